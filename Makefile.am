@@ -236,7 +236,7 @@ libserver_a_SOURCES = \
 	src/server/service/service_conditions.c \
 	src/server/service/service_cluster.c src/server/service/service_invited.c \
 	src/server/service/service_range.c src/server/service/service_range.h \
-	src/server/service/service_restore.c src/server/service/service_scan.c \
+	src/server/service/service_restore.c \
 	src/server/service/service_private.h src/server/service/service_reads.c \
 	src/server/service/long_read.c src/server/service/long_read.h \
 	src/server/service/service_history.h src/server/service/service_changes.c src/server/service/service_undo.c \

@@ -23,7 +23,7 @@ server/join:    base/* raft/raft.h wire/* net/* store/datadir.h server/node.h se
 server: base/* raft/raft.h raft/input.h wire/* net/* store/disk/ballast.h store/log/log_store.h store/kv/kv_store.h store/disk/dump_file.h store/datadir.h server/state/* server/tasks/recorder.h server/service/service.h server/join/*
 front:  base/* net/certificate.h net/http_head.h net/socket.h net/tls.h
 api_common: base/* wire/* net/certificate.h net/http_list.h server/service/service.h '"$of_front"'
-api:    base/* wire/* net/http_list.h server/service/service.h server/service/service_history.h server/service/service_json.h server/service/service_leases.h server/service/service_survey.h api_common/* '"$of_front"'
+api:    base/* wire/* net/http_list.h server/service/service.h server/service/service_history.h server/service/service_json.h server/service/service_leases.h server/service/service_range.h server/service/service_survey.h api_common/* '"$of_front"'
 etcd:   base/* wire/* server/service/service.h server/service/service_range.h api_common/* '"$of_front"'
 cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h front/http.h api_common/context.h api_common/users.h api/api.h etcd/etcd.h server/node.h server/event.h server/replay.h server/service/service.h server/join/join.h
 ctl:    */limits.h base/* wire/base64.h wire/command.h wire/dump.h wire/key.h wire/pairs.h wire/reader.h wire/record.h wire/members.h wire/right.h

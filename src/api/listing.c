@@ -6,7 +6,7 @@
  *   only if the limit ended the listing: after=KEY continues it. NDJSON: a line
  *   {"key":..,"etag":N,"value":..} for each key, with "value_base64" if the value is not UTF-8.
  * - With `folders`, the keys that have a slash after the prefix appear as their folder, once. The
- *   scan seeks past each folder, so its cost does not depend on the keys within.
+ *   range seeks past each folder, so its cost does not depend on the keys within.
  * - A listing is sent in pieces (pieces.h). It ends incomplete after 30 s, or because the server
  *   stops. */
 #include "api/listing.h"
@@ -23,8 +23,10 @@
 #include "api/refusal.h"
 #include "base/check.h"
 #include "base/text.h"
+#include "front/reply.h"
 #include "wire/key.h"
 #include "wire/pairs.h"
+#include "wire/txn.h"
 
 static const char *const form_types[] = {[FORM_TEXT] = TYPE_TEXT, [FORM_JSON] = TYPE_JSON, [FORM_PAIRS] = TYPE_NDJSON};
 
@@ -32,11 +34,11 @@ static const char *const form_types[] = {[FORM_TEXT] = TYPE_TEXT, [FORM_JSON] = 
 
 struct listing {
     struct exchange *x;
-    struct service_scan *scan;
+    struct service_range *range;
     const struct listing_query *query;
     struct bytes *out;
     uint64_t count;
-    struct bytes last;     /* the key or folder that was listed last, or `after` */
+    struct bytes last;     /* the key or folder that was listed last */
     struct bytes wanted;   /* query->contains, in lower case */
     struct bytes compared; /* a key, in lower case */
 
@@ -46,20 +48,47 @@ struct listing {
     uint64_t lease_ttl_ms;
 };
 
-struct service_scan *listing_open(struct exchange *x, struct view after, enum service_consistency consistency)
+/* ---- the range ---- */
+
+/* A key of the prefix up to its first slash after that; empty: it is in no folder. */
+static struct view folder_of(struct view prefix, struct view key)
 {
-    struct service_scan *scan = NULL;
+    const uint8_t *slash = memchr(key.data + prefix.size, '/', key.size - prefix.size);
+
+    return slash != NULL ? view_of(key.data, (size_t)(slash - key.data) + 1) : NO_KEY;
+}
+
+/* The least key that may be listed. The page before has left its bookmark at just this one. */
+static struct view first_key(struct view prefix, const struct listing_query *query, uint8_t buffer[SERVICE_KEY_MAX + 1])
+{
+    const struct view after = query->after;
+
+    if (after.size == 0 || view_compare(after, prefix) < 0)
+        return prefix;
+    if (query->has_folders && view_starts_with(after, prefix) && folder_of(prefix, after).size > 0)
+        return txn_prefix_end(folder_of(prefix, after), buffer);
+    memcpy(buffer, after.data, after.size);
+    buffer[after.size] = 0;
+    return view_of(buffer, after.size + 1);
+}
+
+struct service_range *listing_open(struct exchange *x, const struct listing_query *query,
+                                   enum service_consistency consistency)
+{
+    uint8_t first_bytes[SERVICE_KEY_MAX + 1], end_bytes[SERVICE_KEY_MAX];
+    const struct service_range_query of_range = {
+        .keys = {first_key(x->key, query, first_bytes), txn_prefix_end(x->key, end_bytes)},
+        .at = x->at,
+        .is_in_parts = query->limit != LISTING_NO_LIMIT};
+    struct service_range *range = NULL;
 
     CHECK(http_request_is_in_worker(x->request));
     if (!access_may(x, RIGHT_READ, x->key))
         return NULL;
-    if (x->at.kind == MOMENT_PRESENT) {
-        service_scan_open(x->api->node, x->key, after, consistency, SERVICE_DEADLINE_MS, &scan, &x->scratch->result);
-    } else {
-        service_scan_open_at(x->api->node, x->key, after, x->at, consistency, &scan, &x->scratch->result);
+    range = service_range_open(x->api->node, consistency, &of_range, &x->scratch->result);
+    if (x->at.kind != MOMENT_PRESENT)
         past_add_header(x);
-    }
-    return result_is_ok(x, OPERATION_READ) ? scan : NULL;
+    return result_is_ok(x, OPERATION_READ) ? range : NULL;
 }
 
 /* ---- which items there are ---- */
@@ -72,14 +101,9 @@ static void set_to_lower_case(struct bytes *out, struct view text)
         out->data[i] = (uint8_t)tolower(out->data[i]);
 }
 
-static struct view after_prefix(const struct listing *l, struct view key)
-{
-    return view_of(key.data + l->x->key.size, key.size - l->x->key.size);
-}
-
 static bool is_wanted(struct listing *l, struct view key)
 {
-    const struct view rest = after_prefix(l, key);
+    const struct view rest = view_of(key.data + l->x->key.size, key.size - l->x->key.size);
 
     if (l->wanted.size == 0)
         return true;
@@ -89,35 +113,38 @@ static bool is_wanted(struct listing *l, struct view key)
     return memmem(l->compared.data, l->compared.size, l->wanted.data, l->wanted.size) != NULL;
 }
 
-/* The key up to its first slash after the prefix; empty: it is in no folder. */
-static struct view folder_of(const struct listing *l, struct view key)
+static void pass_folder(struct listing *l)
 {
-    const struct view rest = after_prefix(l, key);
-    const uint8_t *slash = memchr(rest.data, '/', rest.size);
+    uint8_t buffer[SERVICE_KEY_MAX];
 
-    if (!l->query->has_folders || slash == NULL)
-        return NO_KEY;
-    return view_of(key.data, (size_t)(slash - key.data) + 1);
+    service_range_seek(l->range, txn_prefix_end(l->folder, buffer));
 }
 
 static bool next_item(struct listing *l)
 {
+    struct service_result *result = &l->x->scratch->result;
+
     if (!pieces_send_if_full(l->x, form_types[l->query->form]))
         return false;
-    while (service_scan_next(l->scan, &l->record)) {
-        if (!is_wanted(l, l->record.key))
-            continue;
-        l->folder = folder_of(l, l->record.key);
-        if (l->folder.size == 0) {
-            if (l->query->form == FORM_TEXT) /* it shows only keys */
-                return true;
-            return service_scan_lease_ttl(l->scan, &l->record, &l->lease_ttl_ms);
-        }
-        service_scan_pass(l->scan, l->folder);
-        if (view_compare(l->folder, bytes_view(&l->last)) > 0)
-            return true;
+    do {
+        if (!service_range_next(l->range, &l->record, result))
+            return false;
+    } while (!is_wanted(l, l->record.key));
+    l->folder = l->query->has_folders ? folder_of(l->x->key, l->record.key) : NO_KEY;
+    if (l->folder.size > 0) {
+        pass_folder(l);
+        return true;
     }
-    return false;
+    if (l->query->form == FORM_TEXT) /* it shows only keys */
+        return true;
+    return service_range_lease_ttl(l->range, &l->record, &l->lease_ttl_ms, result);
+}
+
+/* The range goes back to this place when it closes, so that its bookmark serves the next page. */
+static bool has_another_item(struct listing *l)
+{
+    service_range_mark(l->range);
+    return next_item(l);
 }
 
 /* ---- their text ---- */
@@ -200,16 +227,16 @@ static void end_json(struct bytes *out, struct view next)
     bytes_append_text(out, "}\n");
 }
 
-bool listing_write(struct exchange *x, struct service_scan *scan, const struct listing_query *query)
+bool listing_write(struct exchange *x, struct service_range *range, const struct listing_query *query)
 {
-    struct listing l = {.x = x, .scan = scan, .query = query, .out = &x->scratch->text};
-    bool has_more = false, scan_has_ended = false;
+    struct listing l = {.x = x, .range = range, .query = query, .out = &x->scratch->text};
+    struct service_result *result = &x->scratch->result;
+    bool has_more = false, has_ended = false;
 
     CHECK(query->limit > 0);
     bytes_init(&l.last, SERVICE_KEY_MAX);
     bytes_init(&l.wanted, SERVICE_KEY_MAX);
     bytes_init(&l.compared, SERVICE_KEY_MAX);
-    set_last(&l, query->after);
     set_to_lower_case(&l.wanted, query->contains);
 
     bytes_reset(l.out);
@@ -218,15 +245,18 @@ bool listing_write(struct exchange *x, struct service_scan *scan, const struct l
     while (l.count < query->limit && next_item(&l))
         append_item(&l);
     if (l.count == query->limit)
-        has_more = next_item(&l);
+        has_more = has_another_item(&l);
     if (query->form == FORM_JSON)
         end_json(l.out, has_more ? bytes_view(&l.last) : NO_KEY);
+    has_ended = result->code == SERVICE_NOT_FOUND;
+    if (has_ended)
+        result->code = SERVICE_OK;
 
-    service_scan_close(scan, &scan_has_ended);
+    service_range_close(range);
     bytes_clear(&l.compared);
     bytes_clear(&l.wanted);
     bytes_clear(&l.last);
-    return scan_has_ended || has_more || x->head->method == METHOD_HEAD;
+    return has_ended || has_more || x->head->method == METHOD_HEAD;
 }
 
 /* ---- the handler ---- */
@@ -253,10 +283,12 @@ static bool take_preview(struct exchange *x, struct listing_query *query)
     return true;
 }
 
-static void send_listing(struct exchange *x, struct service_scan *scan, const struct listing_query *query)
+static void send_listing(struct exchange *x, struct service_range *range, const struct listing_query *query)
 {
-    if (listing_write(x, scan, query))
+    if (listing_write(x, range, query))
         pieces_end(x, form_types[query->form]);
+    else if (http_reply_status(x->request) == 0 && x->scratch->result.code != SERVICE_TOO_LONG)
+        refuse_result(x, OPERATION_READ);
     else
         pieces_break_off(x, "the listing took too long: read it in parts with limit= and after=");
 }
@@ -266,7 +298,7 @@ void api_listing_get(struct exchange *x)
     struct listing_query query = {.form = form_of(x->request), .limit = LISTING_NO_LIMIT};
     enum service_consistency consistency;
     uint8_t after_bytes[SERVICE_KEY_MAX], contains_bytes[SERVICE_KEY_MAX];
-    struct service_scan *scan;
+    struct service_range *range = NULL;
 
     if (!exchange_consistency(x, &consistency))
         return;
@@ -282,7 +314,7 @@ void api_listing_get(struct exchange *x)
         return;
     if (!exchange_flag(x, "folders", &query.has_folders) || !take_preview(x, &query))
         return;
-    scan = listing_open(x, query.after, consistency);
-    if (scan != NULL)
-        send_listing(x, scan, &query);
+    range = listing_open(x, &query, consistency);
+    if (range != NULL)
+        send_listing(x, range, &query);
 }

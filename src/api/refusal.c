@@ -56,6 +56,7 @@ static const struct refusal {
     [SERVICE_NOT_READY] = {503, "not_ready", MAY_RETRY, NULL, NULL},
     [SERVICE_OLD_FORMAT] = {503, "old_format", MAY_RETRY, NULL, NULL},
     [SERVICE_GONE] = {410, "gone", FINAL, NULL, NULL},
+    [SERVICE_TOO_LONG] = {500, "failed", FINAL, NULL, NULL},
     [SERVICE_FAILED] = {500, "failed", FINAL, NULL, NULL},
 };
 
@@ -285,6 +286,7 @@ static void add_details(struct exchange *x, enum operation operation, struct dra
     case SERVICE_QUARANTINED:
     case SERVICE_RESTORED_APART:
     case SERVICE_NOT_READY:
+    case SERVICE_TOO_LONG:
     case SERVICE_FAILED:
         break;
     }

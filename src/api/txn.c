@@ -7,6 +7,7 @@
 #include "api/refusal.h"
 #include "base/check.h"
 #include "front/reply.h"
+#include "server/service/service_range.h"
 #include "wire/pairs.h"
 #include "wire/reader.h"
 #include "wire/txn.h"
@@ -258,22 +259,16 @@ static void answer_deleted(struct exchange *x, uint64_t count)
 
 static void count_keys(struct exchange *x)
 {
-    struct service_scan *scan = NULL;
-    struct record r;
-    uint64_t count = 0;
-    bool is_complete = false;
+    uint8_t end_bytes[SERVICE_KEY_MAX];
+    const struct service_range_query query = {.keys = {x->key, txn_prefix_end(x->key, end_bytes)}, .is_counted = true};
+    struct service_range *range = service_range_open(x->api->node, SERVICE_LINEARIZABLE, &query, &x->scratch->result);
+    const uint64_t count = range != NULL ? service_range_count(range) : 0;
 
-    service_scan_open(x->api->node, x->key, NO_KEY, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, &scan,
-                      &x->scratch->result);
-    if (!result_is_ok(x, OPERATION_WRITE))
-        return;
-    while (service_scan_next(scan, &r))
-        count++;
-    service_scan_close(scan, &is_complete);
-    if (is_complete)
-        answer_deleted(x, count);
-    else
+    service_range_close(range);
+    if (x->scratch->result.code == SERVICE_TOO_LONG)
         answer_error(x->request, 503, "interrupted", "counting the keys took too long: try a longer prefix");
+    else if (result_is_ok(x, OPERATION_WRITE))
+        answer_deleted(x, count);
 }
 
 static void after_deletion(struct exchange *x)

@@ -40,16 +40,17 @@ static void continue_as_stream(struct exchange *x)
 
 /* ---- from a listing on ---- */
 
-/* The scan need not ask a quorum again. If it fails on the way, the connection just ends. */
+/* The listing need not ask a quorum again. If it fails on the way, the connection just ends. */
 static void list_keys(struct exchange *x)
 {
-    struct service_scan *scan = listing_open(x, NO_KEY, SERVICE_STALE);
+    const struct listing_query query = {.form = FORM_PAIRS, .limit = LISTING_NO_LIMIT};
+    struct service_range *range = listing_open(x, &query, SERVICE_STALE);
     struct bytes *rest = &x->scratch->text;
 
-    if (scan == NULL)
+    if (range == NULL)
         return;
     begin_answer(x);
-    if (!listing_write(x, scan, &(struct listing_query){.form = FORM_PAIRS, .limit = LISTING_NO_LIMIT}))
+    if (!listing_write(x, range, &query))
         return;
     x->watch_since = x->scratch->result.stamp.index;
     watch_lines_append_revision(rest, x->watch_since);

@@ -7,7 +7,7 @@
 
 struct fake_history fake_history;
 
-static void note_moment(struct service_moment at, struct service_result *r)
+void fake_history_note_moment(struct service_moment at, struct service_result *r)
 {
     fake_history.at = at;
     r->at = at.kind == MOMENT_TIME ? FAKE_REVISION_OF_TIME : at.revision;
@@ -19,15 +19,7 @@ void service_get_at(struct node *n, struct view key, struct service_moment at, e
 {
     CHECK(at.kind != MOMENT_PRESENT);
     service_get(n, key, c, SERVICE_DEADLINE_MS, value, r);
-    note_moment(at, r);
-}
-
-void service_scan_open_at(struct node *n, struct view prefix, struct view after, struct service_moment at,
-                          enum service_consistency c, struct service_scan **out, struct service_result *r)
-{
-    CHECK(at.kind != MOMENT_PRESENT);
-    service_scan_open(n, prefix, after, c, SERVICE_DEADLINE_MS, out, r);
-    note_moment(at, r);
+    fake_history_note_moment(at, r);
 }
 
 /* ---- changes ---- */
@@ -91,7 +83,7 @@ void service_undo_plan(struct node *n, const struct service_undo *undo, undo_vis
     fake_history.plans++;
     service_scan_barrier(n, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, r);
     r->store_revision = r->stamp.index;
-    note_moment(undo->to, r);
+    fake_history_note_moment(undo->to, r);
     out->effect = (struct undo_plan){0};
     for (size_t i = 0; r->code == SERVICE_OK && i < fake_history.undone_count; i++) {
         visit(context, fake_history.undone[i].action, fake_history.undone[i].key);

@@ -32,4 +32,7 @@ struct fake_history {
 };
 extern struct fake_history fake_history;
 
+/* For a read of keys as they were. */
+void fake_history_note_moment(struct service_moment at, struct service_result *r);
+
 #endif

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/notifier.h"
+#include "fake_history.h"
 #include "server/service/service_range.h"
 #include "wire/old_lease.h"
 #include "wire/reader.h"
@@ -30,13 +31,10 @@ struct node {
     struct notifier notifier;
 };
 
-struct service_scan {
+struct service_range {
     struct node *node;
-    size_t at;
+    size_t at, end; /* positions of pairs */
     unsigned given;
-    uint8_t prefix[SERVICE_KEY_MAX];
-    size_t prefix_size;
-    bool complete;
 };
 
 struct node *fake_new(void)
@@ -470,74 +468,72 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
     return true;
 }
 
-/* The index of the first pair of a scan. */
-static size_t first_position(const struct node *n, struct view prefix, struct view after)
+/* ---- ranges of the plain API ---- */
+
+struct service_range *service_range_open(struct node *n, enum service_consistency c,
+                                         const struct service_range_query *query, struct service_result *r)
 {
-    size_t at = position_of(n, prefix), past = position_of(n, after);
+    struct service_range *range = NULL;
 
-    if (after.size > 0 && past < n->count && view_equal(key_of(&n->pairs[past]), after))
-        past++;
-    return past > at ? past : at;
-}
-
-void service_scan_open(struct node *n, struct view prefix, struct view after, enum service_consistency c,
-                       unsigned deadline_ms, struct service_scan **out, struct service_result *r)
-{
-    struct service_scan *s;
-
-    (void)deadline_ms;
     if (begin(n, r)) {
         n->fake.consistency = c;
-        s = xcalloc(1, sizeof *s);
-        s->node = n;
-        if (prefix.size > 0)
-            memcpy(s->prefix, prefix.data, prefix.size);
-        s->prefix_size = prefix.size;
-        s->at = first_position(n, prefix, after);
-        *out = s;
+        range = xcalloc(1, sizeof *range);
+        range->node = n;
+        range->at = position_of(n, query->keys.key);
+        range->end = view_equal(query->keys.end, TXN_END_OF_KEYS) ? n->count : position_of(n, query->keys.end);
     }
     pthread_mutex_unlock(&n->lock);
+    if (query->at.kind != MOMENT_PRESENT)
+        fake_history_note_moment(query->at, r);
+    return range;
 }
 
-bool service_scan_next(struct service_scan *s, struct record *out)
+uint64_t service_range_count(const struct service_range *range)
 {
-    struct node *n = s->node;
-    const struct pair *p = s->at < n->count ? &n->pairs[s->at] : NULL;
+    return range->end - range->at;
+}
 
-    if (n->fake.scan_breaks != 0 && s->given == n->fake.scan_breaks)
-        return false;
-    if (p == NULL || !view_starts_with(key_of(p), view_of(s->prefix, s->prefix_size))) {
-        s->complete = true;
+bool service_range_next(struct service_range *range, struct record *out, struct service_result *r)
+{
+    const struct node *n = range->node;
+    const struct pair *p = NULL;
+
+    if (n->fake.scan_breaks != 0 && range->given == n->fake.scan_breaks) {
+        r->code = SERVICE_TOO_LONG;
         return false;
     }
+    if (range->at >= range->end) {
+        r->code = SERVICE_NOT_FOUND;
+        return false;
+    }
+    p = &n->pairs[range->at++];
     *out = (struct record){.key = key_of(p), .value = view_of(p->value, p->value_size), .revision = p->etag};
-    s->at++;
-    s->given++;
+    range->given++;
     return true;
 }
 
-void service_scan_pass(struct service_scan *s, struct view prefix)
+void service_range_seek(struct service_range *range, struct view key)
 {
-    while (s->at < s->node->count && view_starts_with(key_of(&s->node->pairs[s->at]), prefix))
-        s->at++;
+    range->at = position_of(range->node, key);
 }
 
-/* The fake has no leases. */
-bool service_scan_lease_ttl(struct service_scan *s, const struct record *r, uint64_t *ttl_ms)
+/* The fake has no bookmarks, and no leases. */
+void service_range_mark(struct service_range *range)
 {
-    (void)s;
-    (void)r;
+    (void)range;
+}
+
+bool service_range_lease_ttl(struct service_range *range, const struct record *record, uint64_t *ttl_ms,
+                             struct service_result *r)
+{
+    (void)range, (void)record, (void)r;
     *ttl_ms = 0;
     return true;
 }
 
-void service_scan_close(struct service_scan *s, bool *complete)
+void service_range_close(struct service_range *range)
 {
-    if (s == NULL)
-        return;
-    if (complete != NULL)
-        *complete = s->complete;
-    free(s);
+    free(range);
 }
 
 /* It has no history: tests/e2e has the tests of watches. */
@@ -580,35 +576,19 @@ void service_read_steps(struct node *n, uint64_t index, struct view steps, struc
     r->code = SERVICE_BUSY;
 }
 
-struct service_range *service_range_open(struct node *n, uint64_t index, const struct service_range_query *query,
-                                         struct budget *budget, struct service_result *r)
+struct service_range *service_range_open_after(struct node *n, uint64_t index, const struct service_range_query *query,
+                                               struct budget *budget, struct service_result *r)
 {
     (void)n, (void)index, (void)query, (void)budget;
     r->code = SERVICE_BUSY;
     return NULL;
 }
 
-/* No range opens, so only service_range_close is ever called. */
-uint64_t service_range_count(const struct service_range *range)
-{
-    (void)range;
-    abort();
-}
-
-bool service_range_next(struct service_range *range, struct record *out, struct service_result *r)
+/* None opens in that way, so these are never called. */
+bool service_range_skim(struct service_range *range, struct record *out, struct service_result *r)
 {
     (void)range, (void)out, (void)r;
     abort();
-}
-
-bool service_range_skim(struct service_range *range, struct record *out, struct service_result *r)
-{
-    return service_range_next(range, out, r);
-}
-
-void service_range_mark(struct service_range *range)
-{
-    CHECK(range == NULL);
 }
 
 void service_range_return(struct service_range *range)
@@ -633,11 +613,6 @@ bool service_range_resume(struct service_range *range, struct budget *budget)
     abort();
 }
 
-void service_range_close(struct service_range *range)
-{
-    CHECK(range == NULL);
-}
-
 void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct budget *budget, struct bytes *output,
                          struct service_result *r)
 {
@@ -645,8 +620,7 @@ void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct 
     r->code = SERVICE_BUSY;
 }
 
-void service_read_hash(struct node *n, uint64_t index, const struct budget *budget, uint64_t *hash,
-                       struct service_result *r)
+void service_read_hash(struct node *n, uint64_t index, struct budget *budget, uint64_t *hash, struct service_result *r)
 {
     (void)n, (void)index, (void)budget;
     *hash = 0;

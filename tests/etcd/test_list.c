@@ -1,5 +1,6 @@
 /* Ranges of many keys: responses in parts, clients that read slowly, and the commits that a range
- * needs. tests/store/test_range.c has pages and their work. */
+ * needs; also the pages of the plain API, which has the same reader. tests/store/test_range.c has
+ * pages and their work. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -49,6 +50,18 @@ uint64_t skipping_clock_now_ms(void) __asm__("__wrap_clock_now_ms");
 uint64_t skipping_clock_now_ms(void)
 {
     return real_clock_now_ms() + skipped_ms;
+}
+
+/* The same for budget_spend. */
+static _Atomic uint64_t work; /* of all reads */
+typedef bool spend(struct budget *b, uint64_t amount);
+spend real_spend __asm__("__real_budget_spend");
+spend counted_spend __asm__("__wrap_budget_spend");
+
+bool counted_spend(struct budget *b, uint64_t amount)
+{
+    work += amount;
+    return real_spend(b, amount);
 }
 
 static long revisions[KEYS];
@@ -192,11 +205,11 @@ static struct budget budget;
 
 static struct service_range *open_range(void)
 {
-    const struct service_range_query query = {.keys = {view_of_text("k/"), view_of_text("k0")}};
+    const struct service_range_query query = {.keys = {view_of_text("k/"), view_of_text("k0")}, .is_in_parts = true};
     struct service_range *range = NULL;
 
     budget = budget_unlimited();
-    range = service_range_open(member->node, (uint64_t)revisions[KEYS - 1], &query, &budget, &result);
+    range = service_range_open_after(member->node, (uint64_t)revisions[KEYS - 1], &query, &budget, &result);
     ck_assert_ptr_nonnull(range);
     return range;
 }
@@ -277,9 +290,9 @@ START_TEST(a_range_expires_only_if_its_revision_is_lost)
     start_with_keys(1);
     range = open_range();
     ck_assert(service_range_pause(range));
-    ck_assert(resumes_after(range, SERVICE_SCAN_MS));
+    ck_assert(resumes_after(range, SERVICE_READ_MS));
     compact_beyond_range();
-    ck_assert(!resumes_after(range, UINT64_C(2) * SERVICE_SCAN_MS));
+    ck_assert(!resumes_after(range, UINT64_C(2) * SERVICE_READ_MS));
     service_range_close(range);
     ck_assert_uint_eq(member->node->paused_ranges, 0);
     stop_member();
@@ -357,9 +370,98 @@ START_TEST(a_commit_wakes_the_reader_that_waits_for_it)
 }
 END_TEST
 
+/* ---- pages of the plain API ---- */
+
+#define FOLDERS 2000u
+#define PAGE    50u
+
+/* Each folder has one key. Returns the revision. */
+static uint64_t fill_folders(void)
+{
+    struct service_bulk *bulk = NULL;
+    uint64_t written = 0;
+
+    service_bulk_open(member->node, (struct origin){.time_ms = 0}, TIMEOUT_MS, &bulk, &result);
+    ck_assert_int_eq(result.code, SERVICE_OK);
+    for (unsigned i = 0; i < FOLDERS; i++) {
+        char key[16];
+
+        snprintf(key, sizeof key, "%04u/k", i);
+        ck_assert(service_bulk_set(bulk, &(struct record){.key = view_of_text(key)}, i + 1));
+    }
+    service_bulk_close(bulk, &written, &result);
+    ck_assert_int_eq(result.code, SERVICE_OK);
+    return (uint64_t)put("other", "");
+}
+
+/* The page of a listing that begins with the folder `first`. Each item is a number and `suffix`. */
+static void expect_page(const char *parameters, const char *suffix, unsigned first)
+{
+    const int fd = connect_to_member();
+    char answer[4096] = "", after[32] = "", page[PAGE * 16] = "\r\n\r\n";
+
+    if (first > 0)
+        snprintf(after, sizeof after, "&after=%04u%s", first - 1, suffix);
+    ck_assert_int_gt(dprintf(fd, "GET /db/?%s&limit=%u%s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n",
+                             parameters, PAGE, after),
+                     0);
+    for (ssize_t size = 0, more = 1; more > 0; size += more) {
+        more = TEMP_FAILURE_RETRY(recv(fd, answer + size, sizeof answer - 1 - (size_t)size, 0));
+        ck_assert_int_ge(more, 0);
+    }
+    close(fd);
+    for (unsigned i = first; i < first + PAGE; i++)
+        snprintf(page + strlen(page), sizeof page - strlen(page), "%04u%s\n", i, suffix);
+    ck_assert_str_eq(strstr(answer, "\r\n\r\n"), page);
+}
+
+/* Without bookmarks each page would walk all rows after the revision, as the first one does. */
+static void expect_cheap_pages(const char *option, const char *suffix)
+{
+    char parameters[64];
+    uint64_t of_first = 0;
+
+    start_member();
+    snprintf(parameters, sizeof parameters, "at=%llu%s", (unsigned long long)fill_folders(), option);
+    (void)fill_folders();
+    work = 0;
+    expect_page(parameters, suffix, 0);
+    of_first = work;
+    for (unsigned first = PAGE; first < FOLDERS; first += PAGE) {
+        work = 0;
+        expect_page(parameters, suffix, first);
+        ck_assert_uint_lt(work, of_first / 4);
+    }
+    stop_member();
+}
+
+START_TEST(pages_of_the_past_walk_the_history_once)
+{
+    expect_cheap_pages("", "/k");
+}
+END_TEST
+
+START_TEST(so_do_pages_of_folders)
+{
+    expect_cheap_pages("&folders", "/");
+}
+END_TEST
+
+START_TEST(a_page_of_the_present_counts_no_keys)
+{
+    start_member();
+    (void)fill_folders();
+    work = 0;
+    expect_page("prefix=", "/k", 0);
+    ck_assert_uint_lt(work, 1000 * PAGE); /* 500 for each record; a count adds 64 for each key */
+    stop_member();
+}
+END_TEST
+
 TEST_MAIN("etcd lists", a_response_in_parts_is_one_message, a_response_in_parts_is_one_object,
           a_list_goes_on_in_the_next_pool, an_error_after_the_first_part_ends_the_call,
           the_gateway_then_sends_no_last_chunk, a_range_that_waits_lets_go_of_old_pages, a_range_outlasts_a_compaction,
           a_range_expires_only_if_its_revision_is_lost, ranges_that_wait_leave_read_transactions_to_others,
           a_range_needs_no_commit_for_writes_of_other_keys, a_range_shows_each_write_of_its_own_keys,
-          a_commit_wakes_the_reader_that_waits_for_it)
+          a_commit_wakes_the_reader_that_waits_for_it, pages_of_the_past_walk_the_history_once, so_do_pages_of_folders,
+          a_page_of_the_present_counts_no_keys)

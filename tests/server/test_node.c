@@ -52,13 +52,21 @@ START_TEST(one_server_serves_and_recovers)
 }
 END_TEST
 
+static struct service_range *open_range(struct server *s, struct key_span keys)
+{
+    const struct service_range_query query = {.keys = keys};
+    struct service_range *range = service_range_open(s->node, SERVICE_LINEARIZABLE, &query, &result);
+
+    ck_assert_int_eq(result.code, SERVICE_OK);
+    return range;
+}
+
 START_TEST(a_listing_is_a_snapshot)
 {
     struct service_status status;
     struct server *s = &servers[0];
-    struct service_scan *scan = NULL;
+    struct service_range *range = NULL;
     struct record r;
-    bool complete = false;
     char name[8];
 
     begin_test();
@@ -69,21 +77,20 @@ START_TEST(a_listing_is_a_snapshot)
         ck_assert_int_eq(set(s, name, "x"), SERVICE_OK);
     }
     ck_assert_int_eq(set(s, "b", "x"), SERVICE_OK);
-    service_scan_open(s->node, view_of_text("a"), view_of_text("a2"), SERVICE_LINEARIZABLE, TIMEOUT_MS, &scan, &result);
-    ck_assert_int_eq(result.code, SERVICE_OK);
+    range = open_range(s, (struct key_span){view_of_text("a3"), view_of_text("b")});
     ck_assert_int_eq(set(s, "a33", "later"), SERVICE_OK);
     service_status(s->node, &status);
     /* G3: the oldest reader, which prevents the reuse of pages, is known */
     ck_assert_uint_eq(status.scans, 1);
     for (unsigned i = 3; i < 6; i++) {
         snprintf(name, sizeof name, "a%u", i);
-        ck_assert(service_scan_next(scan, &r));
+        ck_assert(service_range_next(range, &r, &result));
         ck_assert(view_equal(r.key, view_of_text(name)));
     }
-    ck_assert(!service_scan_next(scan, &r));
-    ck_assert(!service_scan_next(scan, &r));
-    service_scan_close(scan, &complete);
-    ck_assert(complete);
+    ck_assert(!service_range_next(range, &r, &result));
+    ck_assert(!service_range_next(range, &r, &result));
+    ck_assert_int_eq(result.code, SERVICE_NOT_FOUND);
+    service_range_close(range);
     service_status(s->node, &status);
     ck_assert_uint_eq(status.scans, 0);
     close_server(s);
@@ -91,30 +98,28 @@ START_TEST(a_listing_is_a_snapshot)
 }
 END_TEST
 
-START_TEST(a_scan_passes_over_the_keys_of_a_prefix)
+START_TEST(a_range_seeks_past_keys)
 {
     static const char *const keys[] = {"a/2", "a/3", "a0", "\xffx", "\xffy"};
     struct server *s = &servers[0];
-    struct service_scan *scan = NULL;
+    struct service_range *range = NULL;
     struct record r;
-    bool complete = false;
 
     begin_test();
     bootstrap(new_server(0));
     set_until_accepted(s, "a/1", "x");
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
         set_until_accepted(s, keys[i], "x");
-    service_scan_open(s->node, view_of_text(""), view_of_text(""), SERVICE_LINEARIZABLE, TIMEOUT_MS, &scan, &result);
-    ck_assert_int_eq(result.code, SERVICE_OK);
-    ck_assert(service_scan_next(scan, &r));
-    service_scan_pass(scan, view_of_text("a/"));
-    ck_assert(service_scan_next(scan, &r));
+    range = open_range(s, KEY_SPAN_ALL);
+    ck_assert(service_range_next(range, &r, &result));
+    service_range_seek(range, view_of_text("a0"));
+    ck_assert(service_range_next(range, &r, &result));
     ck_assert(view_equal(r.key, view_of_text("a0")));
-    ck_assert(service_scan_next(scan, &r));
-    service_scan_pass(scan, view_of_text("\xff"));
-    ck_assert(!service_scan_next(scan, &r));
-    service_scan_close(scan, &complete);
-    ck_assert(complete);
+    ck_assert(service_range_next(range, &r, &result));
+    service_range_seek(range, view_of_text("\xffz"));
+    ck_assert(!service_range_next(range, &r, &result));
+    ck_assert_int_eq(result.code, SERVICE_NOT_FOUND);
+    service_range_close(range);
     close_server(s);
     end_test();
 }
@@ -395,7 +400,6 @@ START_TEST(many_clients_at_once)
 {
     struct patient p[CLIENTS];
     pthread_t threads[CLIENTS];
-    struct service_scan *scan = NULL;
     struct service_status status;
 
     start_three();
@@ -407,10 +411,8 @@ START_TEST(many_clients_at_once)
         pthread_join(threads[i], NULL);
         ck_assert_int_eq(p[i].code, SERVICE_OK);
     }
-    service_scan_open(servers[0].node, view_of_text(""), view_of_text(""), SERVICE_LINEARIZABLE, TIMEOUT_MS, &scan,
-                      &result); /* what it sees is committed, and counted */
-    ck_assert_int_eq(result.code, SERVICE_OK);
-    service_scan_close(scan, NULL);
+    /* The keys that a range sees are committed, and counted. */
+    service_range_close(open_range(&servers[0], KEY_SPAN_ALL));
     service_status(servers[0].node, &status);
     ck_assert_uint_eq(status.keys, CLIENTS * WRITES + 1);
     ck_assert_uint_eq(status.requests_waiting, 0);
@@ -609,7 +611,7 @@ START_TEST(a_taken_port_is_refused)
 }
 END_TEST
 
-TEST_MAIN("node", one_server_serves_and_recovers, a_listing_is_a_snapshot, a_scan_passes_over_the_keys_of_a_prefix,
+TEST_MAIN("node", one_server_serves_and_recovers, a_listing_is_a_snapshot, a_range_seeks_past_keys,
           an_undo_stays_within_what_was_checked, an_undo_that_does_not_fit_is_refused,
           three_members_serve_the_same_data, two_members_go_on_without_the_leader, a_leader_that_drains_hands_over,
           without_a_quorum_every_request_ends, a_write_that_waits_at_a_stop_has_an_unknown_outcome,

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "sim.h"
 #include "store/kv/kv_history.h"
+#include "store/kv/kv_past.h"
 #include "wire/txn.h"
 
 #define RECENT_REVISIONS 20u
@@ -47,7 +48,7 @@ static void read_past(struct machine *m, struct kv_read_txn *t)
     const raft_index revision = revision_draw(w, metadata->floor, metadata->store_revision);
     uint8_t end[COMMAND_KEY_MAX];
     uint32_t keys = 0;
-    struct kv_past *past = kv_past_open(t, NULL, revision, span_draw(w, end, &keys));
+    struct kv_past *past = kv_past_new(kv_read_txn_tables(t, NULL), revision, span_draw(w, end, &keys));
     struct record r;
     bool is_right = true;
 

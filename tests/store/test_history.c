@@ -12,6 +12,7 @@
 #include "base/codec.h"
 #include "crash_disk.h"
 #include "store/kv/kv_history.h"
+#include "store/kv/kv_past.h"
 #include "store/verify.h"
 #include "store_test.h"
 #include "wire/txn.h"
@@ -160,7 +161,7 @@ static struct kv_read_txn *read_txn(void)
 static const char *keys_at(raft_index revision)
 {
     struct kv_read_txn *t = read_txn();
-    struct kv_past *past = kv_past_open(t, NULL, revision, KEY_SPAN_ALL);
+    struct kv_past *past = kv_past_new(kv_read_txn_tables(t, NULL), revision, KEY_SPAN_ALL);
     struct record r;
 
     bytes_reset(&scratch);
@@ -235,7 +236,7 @@ static struct key_span span_of(unsigned first, unsigned last_key)
 
 static void expect_past(struct kv_read_txn *t, raft_index revision, unsigned first, unsigned last_key)
 {
-    struct kv_past *past = kv_past_open(t, NULL, revision, span_of(first, last_key));
+    struct kv_past *past = kv_past_new(kv_read_txn_tables(t, NULL), revision, span_of(first, last_key));
     struct record r;
 
     for (unsigned key = first; key <= last_key; key++) {
@@ -687,7 +688,7 @@ START_TEST(a_single_key_of_any_size_is_read_with_its_name)
         key[size - 1] = 'k';
         set(key, "v");
         t = read_txn();
-        past = kv_past_open(t, NULL, last, (struct key_span){.key = view_of(key, size)});
+        past = kv_past_new(kv_read_txn_tables(t, NULL), last, (struct key_span){.key = view_of(key, size)});
         ck_assert_int_eq(kv_past_next(past, &r), 0);
         ck_assert_msg(view_equal(r.key, view_of(key, size)), "the key of %zu bytes differs", size);
         kv_past_close(past);
@@ -745,7 +746,7 @@ static uint64_t count_at(struct kv_store *store, raft_index revision, const char
     char before[64] = "";
 
     ck_assert_int_eq(kv_read_txn_open(store, &t), 0);
-    past = kv_past_open(t, NULL, revision, KEY_SPAN_ALL);
+    past = kv_past_new(kv_read_txn_tables(t, NULL), revision, KEY_SPAN_ALL);
     /* An assertion for each key would take longer than the test. */
     while (kv_past_next(past, &r) == 0 && view_compare(T(before), r.key) < 0 && view_equal(r.value, T(value))) {
         snprintf(before, sizeof before, "%.*s", (int)r.key.size, (const char *)r.key.data);
@@ -875,7 +876,7 @@ static void expect_damage_is_found(const char *text)
     ck_assert_int_eq(kv_store_scrub_history(s, &pass, 10, 1000, &looked), ERR_CORRUPT);
     ck_assert_int_eq(kv_store_dump(s, CLUSTER, temp_path("fresh"), temp_path("dump"), &never, &id), ERR_CORRUPT);
     t = read_txn();
-    past = kv_past_open(t, NULL, old, KEY_SPAN_ALL);
+    past = kv_past_new(kv_read_txn_tables(t, NULL), old, KEY_SPAN_ALL);
     ck_assert_int_eq(kv_past_next(past, &r), ERR_CORRUPT);
     kv_past_close(past);
     kv_read_txn_close(t);

@@ -31,7 +31,6 @@ static struct kv_store *s;
 static raft_index last;
 static struct state now;
 static size_t key_size;
-static bool has_history;
 static uint64_t work; /* of all reads */
 
 /* Valid until the next call. */
@@ -54,17 +53,16 @@ static void apply_entry(struct entry *e)
 
 static void apply(struct command c)
 {
-    c.has_envelope = has_history;
+    c.has_envelope = true;
     c.envelope = (struct envelope){.origin.time_ms = 1, .history_room = UINT64_MAX};
     apply_entry(command_at(++last, 1, &c));
 }
 
-static void begin_store(const char *name, uint64_t format)
+static void begin_store(const char *name)
 {
     ck_assert_int_eq(kv_store_open(temp_path(name), 1u << 30, 4, &s, NULL), 0);
     apply_entry(config_at(1, 1, 1));
-    apply_entry(command_at(2, 1, &(struct command){.op = COMMAND_FORMAT, .format = format}));
-    has_history = format == FORMAT_HISTORY;
+    apply_entry(command_at(2, 1, &(struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY}));
     last = 2;
     memset(&now, 0, sizeof now);
 }
@@ -74,7 +72,7 @@ static void setup(void)
     temp_make();
     key_size = 8;
     work = 0;
-    begin_store("kv", FORMAT_HISTORY);
+    begin_store("kv");
 }
 
 static void teardown(void)
@@ -155,6 +153,7 @@ static void load(void)
 struct list {
     const struct state *state;
     bool descends;
+    bool seeks;                  /* past some keys, so it is not counted */
     bool is_disturbed;           /* by writes and by budgets that run out, within a page */
     unsigned begin, end;         /* the numbers of the keys that are to come */
     struct bytes key, range_end; /* of its next page */
@@ -244,17 +243,33 @@ static void look_ahead(struct list *l, uint64_t count)
     kv_range_return(l->range);
 }
 
+/* Returns `count`. Another key must follow them. */
+static uint64_t seek_past(struct list *l, uint64_t count)
+{
+    struct list ahead;
+
+    for (uint64_t i = 0; i < count; i++)
+        (void)take_number(l);
+    ahead = *l;
+    kv_range_seek(l->range, key_of(take_number(&ahead)));
+    return count;
+}
+
 /* Returns whether keys are left. */
 static bool read_page(struct list *l, uint64_t limit)
 {
-    const struct kv_range_query query = {
-        {bytes_view(&l->key), bytes_view(&l->range_end)}, l->state->revision, l->descends};
-    const uint64_t left = keys_left(l);
+    const struct kv_range_query query = {.keys = {bytes_view(&l->key), bytes_view(&l->range_end)},
+                                         .revision = l->state->revision,
+                                         .descends = l->descends,
+                                         .is_counted = !l->seeks,
+                                         .is_in_parts = true};
+    uint64_t left = keys_left(l);
 
     l->txn = read_txn();
     l->budget = budget_unlimited();
     CHECK(kv_range_open(l->txn, &l->budget, &query, &l->range) == 0);
-    ck_assert_uint_eq(kv_range_count(l->range), left);
+    if (query.is_counted)
+        ck_assert_uint_eq(kv_range_count(l->range), left);
     for (uint64_t i = 0; i < MIN(limit, left); i++) {
         unsigned number = 0;
 
@@ -262,6 +277,8 @@ static bool read_page(struct list *l, uint64_t limit)
             move_on(l);
         if (l->is_disturbed && random_below(500) == 0)
             look_ahead(l, random_below((uint32_t)(left - i) + 1));
+        if (l->seeks && random_below(100) == 0)
+            left -= seek_past(l, random_below((uint32_t)MIN(left - i, 300)));
         number = take_number(l);
         expect_next(l, kv_range_next, number);
         assign(l->descends ? &l->range_end : &l->key, key_of(number));
@@ -280,8 +297,8 @@ static bool read_page(struct list *l, uint64_t limit)
 START_TEST(pages_agree_with_the_model)
 {
     static struct state earlier, later;
-    struct list lists[3];
-    bool goes_on[3] = {true, true, true};
+    struct list lists[4];
+    bool goes_on[4] = {true, true, true, true};
 
     random_seed(1 + (uint32_t)_i);
     key_size = _i == 0 ? 470 : 600;
@@ -293,12 +310,14 @@ START_TEST(pages_agree_with_the_model)
     lists[0] = list_of(&earlier, _i == 1);
     lists[1] = list_of(&later, _i == 1);
     lists[2] = list_of(&earlier, _i != 1);
-    for (unsigned round = 0; goes_on[0] || goes_on[1] || goes_on[2]; round++) {
-        struct list *l = &lists[round % 3];
+    lists[3] = list_of(&earlier, false);
+    lists[3].seeks = true;
+    for (unsigned round = 0; goes_on[0] || goes_on[1] || goes_on[2] || goes_on[3]; round++) {
+        struct list *l = &lists[round % 4];
 
         l->is_disturbed = true;
-        if (goes_on[round % 3])
-            goes_on[round % 3] = read_page(l, 1 + random_below(1000));
+        if (goes_on[round % 4])
+            goes_on[round % 4] = read_page(l, 1 + random_below(1000));
         change_some(random_below(50));
         if (round == 10) { /* the old records move to other places */
             apply((struct command){.op = COMMAND_FLOOR, .floor = earlier.revision});
@@ -306,7 +325,7 @@ START_TEST(pages_agree_with_the_model)
             load();
         }
     }
-    for (unsigned i = 0; i < 3; i++)
+    for (unsigned i = 0; i < 4; i++)
         clear_list(&lists[i]);
 }
 END_TEST
@@ -334,6 +353,22 @@ START_TEST(a_count_serves_earlier_and_later_revisions)
     for (unsigned i = 0; i < 20; i++)
         expect_first_page(&states[random_below(4)]);
     ck_assert_uint_lt(work, 20 * 50 * RECORD_WORK);
+}
+END_TEST
+
+START_TEST(a_bookmark_without_a_count_gives_none)
+{
+    static struct state listed;
+    struct list l = list_of(&listed, false);
+
+    fill(1000);
+    listed = now;
+    erase(500);
+    for (unsigned page = 0; page < 4; page++) {
+        l.seeks = page % 2 == 0;
+        ck_assert(read_page(&l, 1));
+    }
+    clear_list(&l);
 }
 END_TEST
 
@@ -369,31 +404,13 @@ START_TEST(no_count_outlasts_a_snapshot_with_the_same_revisions)
     right = now;
     dump();
     kv_store_close(s);
-    begin_store("diverged", FORMAT_HISTORY);
+    begin_store("diverged");
     fill(999);
     set(0);
     ck_assert_uint_eq(now.revision, right.revision);
     expect_first_page(&now);
     load();
     expect_first_page(&right);
-}
-END_TEST
-
-START_TEST(without_a_history_a_count_lasts_until_the_next_write)
-{
-    struct list l = list_of(&now, _i == 1);
-
-    ck_assert_int_eq(kv_store_commit(s), 0);
-    kv_store_close(s);
-    begin_store("old", FORMAT_ATTRIBUTES);
-    fill(1000);
-    ck_assert(read_page(&l, PAGE));
-    work = 0;
-    ck_assert(read_page(&l, PAGE));
-    ck_assert_uint_lt(work, PAGE * RECORD_WORK);
-    erase(500);
-    ck_assert(!read_page(&l, KEYS));
-    clear_list(&l);
 }
 END_TEST
 
@@ -415,7 +432,7 @@ static void damage(struct view key, uint8_t byte)
 
 START_TEST(a_damaged_key_does_not_end_a_count)
 {
-    const struct kv_range_query query = {.keys = {T("k"), T("l")}, .revision = 2 + 1000};
+    const struct kv_range_query query = {.keys = {T("k"), T("l")}, .revision = 2 + 1000, .is_counted = true};
     struct kv_range *range = NULL;
     struct kv_read_txn *t = NULL;
 
@@ -455,6 +472,34 @@ START_TEST(nor_does_it_mislead_the_count_of_an_entry)
     changes_unref(changes);
     entry_unref(e);
     bytes_clear(&steps);
+}
+END_TEST
+
+static bool names_damaged_key(struct view end)
+{
+    const struct kv_range_query query = {.keys = {T("k"), end}, .revision = last};
+    struct kv_read_txn *t = read_txn();
+    struct kv_range *range = NULL;
+    struct record r = {.revision = 0};
+    int err = kv_range_open(t, NULL, &query, &range);
+
+    while (err == 0)
+        err = kv_range_next(range, &r);
+    ck_assert_int_eq(err, ERR_CORRUPT);
+    kv_range_close(range);
+    kv_read_txn_close(t);
+    return r.key.size > 0;
+}
+
+START_TEST(an_error_names_no_key_beyond_the_range)
+{
+    fill(1000);
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    kv_store_close(s);
+    damage(key_of(301), 'o');
+    ck_assert_int_eq(kv_store_open(temp_path("kv"), 1u << 30, 4, &s, NULL), 0);
+    ck_assert(names_damaged_key(T("p")));
+    ck_assert(!names_damaged_key(T("l")));
 }
 END_TEST
 
@@ -538,12 +583,13 @@ static void add(TCase *c)
 {
     tcase_add_loop_test(c, pages_agree_with_the_model, 0, 2);
     tcase_add_test(c, a_count_serves_earlier_and_later_revisions);
+    tcase_add_test(c, a_bookmark_without_a_count_gives_none);
     tcase_add_test(c, no_count_outlasts_its_history);
     tcase_add_test(c, no_count_outlasts_a_restore);
     tcase_add_test(c, no_count_outlasts_a_snapshot_with_the_same_revisions);
-    tcase_add_loop_test(c, without_a_history_a_count_lasts_until_the_next_write, 0, 2);
     tcase_add_test(c, a_damaged_key_does_not_end_a_count);
     tcase_add_test(c, nor_does_it_mislead_the_count_of_an_entry);
+    tcase_add_test(c, an_error_names_no_key_beyond_the_range);
     tcase_add_loop_test(c, a_read_counts_without_the_values, 0, 2);
     tcase_add_loop_test(c, a_list_at_one_revision_takes_linear_work_beside_writes, 0, 2);
     tcase_add_test(c, so_does_a_list_whose_pages_read_the_present);

@@ -125,14 +125,16 @@ static bool open_range(struct rpc *r, struct list *l)
 {
     const struct etcd_range_request *q = &r->request.range;
     const struct txn_step bounds = key_range_step(TXN_READ, q->key, q->range_end);
-    const struct service_range_query query = {.keys = {bounds.key, bounds.end},
-                                              .revision = (uint64_t)MAX(q->revision, 0),
-                                              .descends = q->sort_order == ETCD_SORT_DESCEND};
+    struct service_range_query query = {.keys = {bounds.key, bounds.end},
+                                        .descends = q->sort_order == ETCD_SORT_DESCEND,
+                                        .is_counted = true,
+                                        .is_in_parts = true};
 
-    l->range = service_range_open(r->api->node, r->read_index, &query, rpc_budget(r), r->result);
+    if (q->revision > 0)
+        query.at = (struct service_moment){.kind = MOMENT_REVISION, .revision = (uint64_t)q->revision};
+    l->range = service_range_open_after(r->api->node, r->read_index, &query, rpc_budget(r), r->result);
     if (l->range == NULL) {
-        if (rpc_check_read(r))
-            CHECK(!kv_response_check_absent(r));
+        CHECK(!rpc_check_read(r));
         return false;
     }
     r->header.revision = MAX(r->header.revision, (int64_t)r->result->store_revision);
@@ -241,6 +243,10 @@ void kv_list_begin(struct rpc *r)
 {
     static const struct rpc_hooks hooks = {.tick = tick_list, .end = free_list};
 
+    if (r->request.range.revision > r->header.revision) {
+        rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_FUTURE);
+        return;
+    }
     rpc_keep(r, &hooks, xcalloc(1, sizeof(struct list)));
     rpc_offload(r, continue_list);
 }

@@ -17,8 +17,6 @@
 #include "etcd/rpc/transport.h"
 #include "front/pool.h"
 
-#define READ_MAX_MS 30000 /* from the request on; a read transaction keeps old pages from reuse */
-
 static const struct {
     const char *name;
     unsigned threads;
@@ -60,7 +58,7 @@ static struct budget budget_of(const struct rpc *r)
 
     if (r->parts.sent > 0) /* the client's pace is not the read's */
         budget.asked_ms = clock_now_ms();
-    budget.until_ms = budget.asked_ms + READ_MAX_MS;
+    budget.until_ms = budget.asked_ms + SERVICE_READ_MS;
     if (r->caller.deadline_us != 0)
         budget.until_ms = MIN(budget.until_ms, howmany(r->caller.deadline_us, 1000));
     return budget;

@@ -15,6 +15,8 @@ static const struct {
     [SERVICE_NO_QUORUM] = {GRPC_UNAVAILABLE, "no leader"},
     [SERVICE_LOST] = {GRPC_UNAVAILABLE, "leader changed"},
     [SERVICE_UNKNOWN] = {GRPC_UNAVAILABLE, "request timed out"},
+    [SERVICE_TOO_LONG] = {GRPC_UNAVAILABLE, "request timed out"},
+    [SERVICE_GONE] = {GRPC_OUT_OF_RANGE, ETCD_COMPACTED},
     [SERVICE_BUSY] = {GRPC_EXHAUSTED, "too many requests"},
     [SERVICE_NO_SPACE] = {GRPC_EXHAUSTED, "mvcc: database space exceeded"},
     [SERVICE_STOPPING] = {GRPC_UNAVAILABLE, "server stopped"},

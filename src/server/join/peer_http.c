@@ -168,6 +168,7 @@ static void answer_result(struct answer *a, const struct service_result *r)
         set_answer(a, 409, r->text);
         break;
     case SERVICE_GONE:
+    case SERVICE_TOO_LONG:
     case SERVICE_FAILED:
         set_answer(a, 500, r->text);
         break;

@@ -1,8 +1,8 @@
 #include "server/service/long_read.h"
 
 #include <inttypes.h>
-#include <stdatomic.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/clock.h"
@@ -10,106 +10,186 @@
 #include "base/timestamp.h"
 #include "server/service/service_private.h"
 #include "store/kv/kv_history.h"
+#include "store/kv/kv_range.h"
 #include "store/kv/kv_store.h"
 
-#define SLOTS 64u
+#define CANCEL_LOOK_MS 100 /* between two looks whether a read that waits has been cancelled */
 
-/* When each of the open ones began; 0: the slot is free. */
-static _Atomic uint64_t began_ms[SLOTS];
+/* ---- those that are open ---- */
 
-/* SLOTS: all are taken. */
-static unsigned take_slot(void)
+static void hold_txn(struct long_read *l, struct kv_read_txn *t)
 {
-    for (unsigned i = 0; i < SLOTS; i++) {
-        uint64_t none = 0;
+    const uint64_t now = clock_now_ms();
+    struct shared *s = node_lock(l->node);
 
-        if (atomic_compare_exchange_strong(&began_ms[i], &none, clock_now_ms()))
-            return i;
-    }
-    return SLOTS;
-}
-
-void long_reads_count(struct service_status *out)
-{
-    uint64_t now = clock_now_ms();
-
-    for (unsigned i = 0; i < SLOTS; i++) {
-        uint64_t began = atomic_load(&began_ms[i]);
-
-        if (began == 0)
-            continue;
-        out->scans++;
-        if (began < now && now - began > out->oldest_scan_ms)
-            out->oldest_scan_ms = now - began;
-    }
-}
-
-bool long_read_check(struct long_read *l, int err, struct view key, struct service_result *r)
-{
-    r->code = service_of_store(l->node, err, key, r);
-    if (err == ERR_TIMEOUT)
-        snprintf(r->text, sizeof r->text, "reading the history took more than %d s: try a later revision",
-                 SERVICE_SCAN_MS / 1000);
-    return err == 0;
-}
-
-bool long_read_open(struct long_read *l, struct node *n, enum service_consistency c, unsigned deadline_ms,
-                    struct service_result *r)
-{
-    *l = (struct long_read){.node = n, .slot = take_slot()};
-    if (l->slot == SLOTS) {
-        *r = (struct service_result){.code = SERVICE_BUSY};
-        service_stamp(n, &r->stamp);
-        return false;
-    }
-    service_scan_barrier(n, c, deadline_ms, r);
-    if (r->code != SERVICE_OK || !long_read_check(l, kv_read_txn_open(n->kv, &l->txn), view_of(NULL, 0), r)) {
-        atomic_store(&began_ms[l->slot], 0);
-        return false;
-    }
-    l->budget = budget_unlimited();
-    l->budget.until_ms = l->budget.asked_ms + SERVICE_SCAN_MS;
-    r->stamp.index = kv_read_txn_applied(l->txn);
-    r->metadata = *kv_read_txn_metadata(l->txn);
-    r->store_revision = r->metadata.store_revision;
-    return true;
+    l->txn = t;
+    l->opened_ms = now;
+    LIST_INSERT_HEAD(&s->long_reads, l, link);
+    node_unlock_unchanged(l->node, &s);
 }
 
 void long_read_close(struct long_read *l)
 {
+    struct shared *s = NULL;
+
     if (l->txn == NULL)
         return;
+    s = node_lock(l->node);
+    LIST_REMOVE(l, link);
+    node_unlock_unchanged(l->node, &s);
     kv_read_txn_close(l->txn);
     l->txn = NULL;
-    atomic_store(&began_ms[l->slot], 0);
+}
+
+void long_read_exchange(struct long_read *l, struct kv_read_txn *t)
+{
+    long_read_close(l);
+    hold_txn(l, t);
+}
+
+void long_reads_count(const struct shared *s, struct service_status *out)
+{
+    const uint64_t now = clock_now_ms();
+    uint64_t oldest_ms = now;
+
+    for (const struct long_read *l = LIST_FIRST(&s->long_reads); l != NULL; l = LIST_NEXT(l, link)) {
+        out->scans++;
+        oldest_ms = MIN(oldest_ms, l->opened_ms);
+    }
+    out->oldest_scan_ms = now - oldest_ms;
+}
+
+/* ---- which transaction will do ---- */
+
+/* The published store may not know of the latest compaction. */
+static bool is_kept(struct node *n, raft_index revision)
+{
+    struct shared *s = node_lock(n);
+    const raft_index floor = s->store.metadata.floor;
+
+    node_unlock_unchanged(n, &s);
+    return revision >= floor;
+}
+
+/* The past does not change, so a client that pages through a list causes no commits. */
+static bool shows_all_needed(struct node *n, const struct kv_read_txn *t, const struct read_need *need)
+{
+    if (kv_read_txn_applied(t) >= need->index)
+        return true;
+    return need->newest != 0 && need->newest <= kv_read_txn_store_revision(t) && is_kept(n, need->oldest);
+}
+
+/* Whether a transaction that begins after this call has the keys as they are needed, although it
+ * lacks later changes of other keys. */
+static bool keys_are_published(struct node *n, const struct read_need *need)
+{
+    struct kv_as_of as_of;
+
+    if (need->keys == NULL)
+        return false;
+    if (kv_range_is_changing(n->kv, *need->keys, &as_of) || as_of.applied < need->index)
+        return false;
+    return need->newest == 0 || (need->newest <= as_of.store_revision && is_kept(n, need->oldest));
+}
+
+static bool await_commit(struct node *n, raft_index index, const struct budget *budget)
+{
+    const raft_time until = MIN(budget->asked_ms + SERVICE_DEADLINE_MS, budget->until_ms);
+
+    while (!node_await_published(n, index, MIN(until, clock_now_ms() + CANCEL_LOOK_MS))) {
+        if (clock_now_ms() >= until || budget_has_ended(budget))
+            return false;
+    }
+    return true;
+}
+
+static int open_txn(struct node *n, const struct read_need *need, const struct budget *budget, struct kv_read_txn **out)
+{
+    struct kv_read_txn *t = NULL;
+    const int err = kv_read_txn_open(n->kv, &t);
+
+    if (err != 0)
+        return err;
+    if (shows_all_needed(n, t, need)) {
+        *out = t;
+        return 0;
+    }
+    kv_read_txn_close(t);
+    if (keys_are_published(n, need) || await_commit(n, need->index, budget))
+        return kv_read_txn_open(n->kv, out);
+    return ERR_TIMEOUT;
+}
+
+/* ---- opening ---- */
+
+bool long_read_check(struct long_read *l, int err, struct view key, struct service_result *r)
+{
+    if (err != ERR_TIMEOUT) {
+        r->code = service_of_store(l->node, err, key, r);
+        return err == 0;
+    }
+    r->code = SERVICE_TOO_LONG;
+    snprintf(r->text, sizeof r->text, "reading the history took more than %d s: try a later revision",
+             SERVICE_READ_MS / 1000);
+    return false;
+}
+
+bool long_read_open(struct long_read *l, struct node *n, struct read_need need, struct budget *budget,
+                    struct service_result *r)
+{
+    struct kv_read_txn *t = NULL;
+
+    *l = (struct long_read){.node = n, .budget = budget};
+    if (budget == NULL) {
+        l->own_budget = budget_unlimited();
+        l->own_budget.until_ms = l->own_budget.asked_ms + SERVICE_READ_MS;
+        l->budget = &l->own_budget;
+    }
+    if (!long_read_check(l, open_txn(n, &need, l->budget, &t), view_of(NULL, 0), r))
+        return false;
+    hold_txn(l, t);
+    l->reached = MAX(need.index, kv_read_txn_applied(t));
+    r->stamp.index = kv_read_txn_applied(t);
+    r->metadata = *kv_read_txn_metadata(t);
+    r->store_revision = r->metadata.store_revision;
+    r->floor = r->metadata.floor;
+    return true;
+}
+
+static bool open_after_barrier(struct long_read *l, struct node *n, enum service_consistency c,
+                               struct service_result *r)
+{
+    *l = (struct long_read){.node = n};
+    service_scan_barrier(n, c, SERVICE_DEADLINE_MS, r);
+    return r->code == SERVICE_OK && long_read_open(l, n, (struct read_need){.index = 0}, NULL, r);
+}
+
+bool long_read_await(struct long_read *l, struct node *n, enum service_consistency c, uint64_t revision,
+                     struct service_result *r)
+{
+    if (!open_after_barrier(l, n, c, r))
+        return false;
+    /* Only the leader can tell whether a member that lacks the revision is merely behind. */
+    if (c == SERVICE_STALE && revision > l->reached) {
+        long_read_close(l);
+        if (!open_after_barrier(l, n, SERVICE_LINEARIZABLE, r))
+            return false;
+    }
+    if (long_read_has_reached(l, revision, r))
+        return true;
+    long_read_close(l);
+    return false;
 }
 
 /* ---- the history ---- */
 
-bool long_read_has_reached(uint64_t index, struct service_result *r)
+bool long_read_has_reached(const struct long_read *l, uint64_t index, struct service_result *r)
 {
-    if (index <= r->stamp.index)
+    if (index <= l->reached)
         return true;
     r->code = SERVICE_INVALID;
     snprintf(r->text, sizeof r->text, "this cluster has not reached revision %" PRIu64 ": its latest is %" PRIu64,
              index, r->metadata.store_revision);
-    return false;
-}
-
-bool long_read_open_history(struct long_read *l, struct node *n, enum service_consistency c, uint64_t index,
-                            struct service_result *r)
-{
-    if (!long_read_open(l, n, c, SERVICE_DEADLINE_MS, r))
-        return false;
-    /* Only the leader can tell whether a member that lacks the index is merely behind. */
-    if (c == SERVICE_STALE && index > r->stamp.index) {
-        long_read_close(l);
-        if (!long_read_open(l, n, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, r))
-            return false;
-    }
-    if (long_read_has_reached(index, r))
-        return true;
-    long_read_close(l);
     return false;
 }
 
@@ -120,9 +200,8 @@ static void refuse_as_gone(const char *lacks, struct service_result *r)
 
     r->code = SERVICE_GONE;
     snprintf(r->text, sizeof r->text,
-             "%s: it begins with the keys as they were at revision %" PRIu64 "%s%s (see raftd-history(7))",
-             lacks, r->metadata.floor, has_time ? ", of " : "",
-             has_time ? timestamp_of(r->metadata.floor_ms).text : "");
+             "%s: it begins with the keys as they were at revision %" PRIu64 "%s%s (see raftd-history(7))", lacks,
+             r->metadata.floor, has_time ? ", of " : "", has_time ? timestamp_of(r->metadata.floor_ms).text : "");
 }
 
 bool long_read_has_changes_of(uint64_t revision, struct service_result *r)
@@ -137,25 +216,18 @@ bool long_read_has_changes_of(uint64_t revision, struct service_result *r)
 /* ERR_NOT_FOUND: it is below the floor. */
 static int find_revision(struct long_read *l, struct service_moment at, struct service_result *r)
 {
-    CHECK(at.kind != MOMENT_PRESENT);
     if (at.kind == MOMENT_TIME)
         return kv_history_revision_at(l->txn, at.time_ms, &r->at);
-    r->at = at.revision;
-    return at.revision >= r->metadata.floor ? 0 : ERR_NOT_FOUND;
+    r->at = at.kind == MOMENT_REVISION ? at.revision : r->store_revision;
+    return metadata_can_read(&r->metadata, r->at) ? 0 : ERR_NOT_FOUND;
 }
 
-bool long_read_open_at(struct long_read *l, struct node *n, enum service_consistency c, struct service_moment at,
-                       struct service_result *r)
+bool long_read_find_moment(struct long_read *l, struct service_moment at, struct service_result *r)
 {
-    int err = 0;
+    const int err = find_revision(l, at, r);
 
-    if (!long_read_open_history(l, n, c, at.kind == MOMENT_REVISION ? at.revision : 0, r))
-        return false;
-    err = find_revision(l, at, r);
-    if (err == ERR_NOT_FOUND)
-        refuse_as_gone("the history does not reach back so far", r);
-    else if (long_read_check(l, err, view_of(NULL, 0), r))
-        return true;
-    long_read_close(l);
+    if (err != ERR_NOT_FOUND)
+        return long_read_check(l, err, view_of(NULL, 0), r);
+    refuse_as_gone("the history does not reach back so far", r);
     return false;
 }

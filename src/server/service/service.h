@@ -1,4 +1,4 @@
-/* service.h -- all that HTTP may ask of the node: writes, reads, scans, backups, members, status.
+/* service.h -- all that HTTP may ask of the node: writes, reads, backups, members, status.
  *
  * Every call may be made from any thread that holds no lock. Those for the event loop return at
  * once; the others block until there is an answer or the deadline has passed. Nothing here shows
@@ -23,7 +23,8 @@
 #include "wire/content.h"
 #include "wire/entry.h"
 
-#define SERVICE_DEADLINE_MS 5000 /* of a request, unless the caller gives another */
+#define SERVICE_DEADLINE_MS 5000  /* of a request, unless the caller gives another */
+#define SERVICE_READ_MS     30000 /* of a read transaction, which keeps old pages from reuse */
 #define SERVICE_KEY_MAX     4096
 #define SERVICE_NAME_MAX    64
 #define SERVICE_MEMBERS_MAX 16
@@ -49,6 +50,7 @@ enum service_code {
     SERVICE_NOT_READY,        /* its store is empty or awaits its changeover: text says which */
     SERVICE_OLD_FORMAT,       /* it needs the changeover to the newest format; not applied */
     SERVICE_GONE,             /* the history does not reach back so far: see text and metadata */
+    SERVICE_TOO_LONG,         /* the budget of a read allows no more work or time */
     SERVICE_FAILED            /* this server failed: text says what */
 };
 
@@ -200,29 +202,10 @@ void service_call_look(struct node *n, struct service_call *c);
  * waits for a leader or for space. */
 void service_call_abandon(struct node *n, struct service_call *c);
 
-/* Iterates over the keys that begin with `prefix`, in byte order, after `after` (empty: from the
- * first), all as of one entry. An open scan pins pages of the store, so close it soon. After
- * SERVICE_SCAN_MS it ends by itself: service_scan_next returns false, and
- * *complete is false. BUSY: too many are open. */
-#define SERVICE_SCAN_MS 30000
-struct service_scan;
-void service_scan_open(struct node *n, struct view prefix, struct view after, enum service_consistency c,
-                       unsigned deadline_ms, struct service_scan **out, struct service_result *r);
-/* False at the end. The views are valid until the next call. */
-bool service_scan_next(struct service_scan *s, struct record *out);
-/* Lets the scan pass over its remaining keys that begin with `prefix`, which the last record's key
- * does. That record stays valid. A scan of the past cannot seek, and gives them all the same. */
-void service_scan_pass(struct service_scan *s, struct view prefix);
-/* The full time to live of the record's lease, as of the scan; 0: it has none. If the store cannot
- * be read, the scan ends incomplete, and the result is false. */
-bool service_scan_lease_ttl(struct service_scan *s, const struct record *r, uint64_t *ttl_ms);
-/* Both may be NULL. */
-void service_scan_close(struct service_scan *s, bool *complete);
-
 /* These four wait until the store has published the applied entry `index`, and then read it in one
- * read transaction. They set code, text, store_revision and floor of *r; UNKNOWN: the budget allows
- * no more, or the wait has lasted until SERVICE_DEADLINE_MS after the request. The first two also
- * set r->applied, and append to *output (wire/txn_output.h). */
+ * read transaction. They set code, text, store_revision and floor of *r; TOO_LONG: the budget
+ * allows no more, or the wait has lasted until SERVICE_DEADLINE_MS after the request. The first two
+ * also set r->applied, and append to *output (wire/txn_output.h). */
 /* Runs steps (wire/txn.h) that have no PUT and no DELETE. If they read only revisions that are
  * published already it does not wait, and the store's revisions in its result may be older. */
 void service_read_steps(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
@@ -231,8 +214,7 @@ void service_read_steps(struct node *n, uint64_t index, struct view steps, struc
 void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct budget *budget, struct bytes *output,
                          struct service_result *r);
 /* Reads the sum of the hashes of all records. */
-void service_read_hash(struct node *n, uint64_t index, const struct budget *budget, uint64_t *hash,
-                       struct service_result *r);
+void service_read_hash(struct node *n, uint64_t index, struct budget *budget, uint64_t *hash, struct service_result *r);
 /* Reads a hash of the keys as of `revision` (0: the present). It reads all keys, and leaves out
  * what changes without a revision: leases, and renewals. NOT_FOUND: the revision is above the
  * store's, or cannot be read. */
@@ -465,7 +447,7 @@ struct service_status {
     uint64_t requests_waiting;
     uint64_t writes_waiting; /* those of them that are calls with an entry */
     uint64_t countdowns;     /* of keys with a time to live; only a leader has them */
-    /* open scans, each of which keeps old pages of the store from reuse */
+    /* open read transactions of long_read.h, each of which keeps old pages from reuse */
     uint64_t scans, oldest_scan_ms;
     uint64_t store_hash, store_hash_index; /* the state hash after that entry; 0: unknown */
     /* the store differs from a majority's, or is damaged */

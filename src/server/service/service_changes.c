@@ -48,7 +48,7 @@ static int find_end_of_page(struct service_changes *c, struct service_page page,
         *end = revision.begin;
         return 0;
     }
-    replay = kv_replay_open(c->read.txn, &c->read.budget, &revision);
+    replay = kv_replay_open(c->read.txn, c->read.budget, &revision);
     for (uint64_t i = 0; i < page.passed && err == 0; i++)
         err = next_shown(c, replay, &change);
     kv_replay_close(replay);
@@ -78,7 +78,7 @@ static bool open_replay(struct service_changes *c, struct service_result *r)
     }
     if (q->revision != 0 && query.end.revision > q->revision)
         query.end = start_of(q->revision + 1);
-    c->replay = kv_replay_open(c->read.txn, &c->read.budget, &query);
+    c->replay = kv_replay_open(c->read.txn, c->read.budget, &query);
     return true;
 }
 
@@ -97,7 +97,7 @@ void service_changes_open(struct node *n, const struct service_changes_query *qu
 
     c->query = query;
     c->rest = query->page;
-    if (long_read_open_history(&c->read, n, query->consistency, index_needed(query), r) && open_replay(c, r))
+    if (long_read_await(&c->read, n, query->consistency, index_needed(query), r) && open_replay(c, r))
         *out = c;
     else
         (void)service_changes_close(c);
@@ -110,7 +110,7 @@ bool service_changes_next(struct service_changes *c, struct history_change *out)
     if (c->err != 0)
         return false;
     /* The budget does not count the time that a slow client takes. */
-    c->err = budget_has_ended(&c->read.budget) ? ERR_TIMEOUT : next_shown(c, c->replay, out);
+    c->err = budget_has_ended(c->read.budget) ? ERR_TIMEOUT : next_shown(c, c->replay, out);
     if (!long_read_check(&c->read, c->err, view_of(NULL, 0), &ignored))
         return false;
     if (out->place.revision != c->rest.revision)

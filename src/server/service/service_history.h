@@ -1,8 +1,7 @@
 /* service_history.h -- what HTTP may ask about the past: former keys, their changes, and undo.
  *
- * All of these block, so they are not for the event loop. Each reads as a scan does (service.h): it
- * counts as one, and ends after SERVICE_SCAN_MS. Besides the errors of a read they have GONE, and
- * INVALID for a revision that the cluster has not reached. */
+ * All of these block, so they are not for the event loop. Each ends after SERVICE_READ_MS, and has
+ * the errors of a range (service_range.h). */
 #ifndef SERVER_SERVICE_SERVICE_HISTORY_H
 #define SERVER_SERVICE_SERVICE_HISTORY_H
 
@@ -11,25 +10,17 @@
 
 #include "base/bytes.h"
 #include "server/service/service.h"
+#include "server/service/service_range.h"
 #include "wire/command.h"
 #include "wire/history.h"
 
-/* ---- keys as they were (service_scan.c); result.at is the revision that the moment means ---- */
+/* ---- a key as it was (service_range.c) ---- */
 
-struct service_moment {
-    enum { MOMENT_PRESENT, MOMENT_REVISION, MOMENT_TIME } kind;
-    uint64_t revision; /* any index that the cluster has reached */
-    uint64_t time_ms;  /* since 1970; it means the last revision that was made by then */
-};
-
-/* As service_get and service_scan_open, for a moment that is not MOMENT_PRESENT. The first
- * gives the value and r->revision, but not r->found. */
+/* As service_get. It gives the value, r->revision and r->at, but not r->found. */
 void service_get_at(struct node *n, struct view key, struct service_moment at, enum service_consistency c,
                     struct bytes *value, struct service_result *r);
-void service_scan_open_at(struct node *n, struct view prefix, struct view after, struct service_moment at,
-                          enum service_consistency c, struct service_scan **out, struct service_result *r);
 
-/* ---- their changes, the newest first (service_changes.c) ---- */
+/* ---- changes, the newest first (service_changes.c) ---- */
 
 /* A page of changes begins in that revision, after so many of its changes. Only those count
  * that the query shows, so the number tells nothing about other keys. */

@@ -5,8 +5,6 @@
 #include "server/node.h"
 #include "server/service/service.h"
 
-struct kv_read_txn;
-
 #define SERVICE_ROOM_TRIES  50    /* while the snapshotter or the applier has other work */
 #define ROOM_PAUSE_US       2000u /* before another look whether there is space */
 #define LEADERLESS_PAUSE_MS 10    /* between two looks whether there is a leader again */
@@ -33,20 +31,6 @@ bool service_await_room(struct node *n, uint64_t size);
 /* The code for an error of a read from the store. A damaged record (of `key`, if that is known)
  * quarantines the store. */
 enum service_code service_of_store(struct node *n, int err, struct view key, struct service_result *r);
-/* Sets the result of a read that has ended with `err`, in `t` if that is not NULL. */
-void service_note_read(struct node *n, const struct kv_read_txn *t, int err, struct service_result *r);
-/* Opens a read transaction that shows the applied entry `index`. ERR_TIMEOUT: the applier has not
- * published it in time. */
-int service_open_after(struct node *n, raft_index index, const struct budget *budget, struct kv_read_txn **out);
-/* The same without waiting: ERR_NOT_FOUND. For a reader of nothing but these revisions (`past` may
- * be NULL), an earlier store will do that has them. */
-struct service_revisions {
-    raft_index oldest, newest;
-};
-int service_open_published(struct node *n, raft_index index, const struct service_revisions *past,
-                           struct kv_read_txn **out);
-/* Whether the history has the revision, as far as this member has applied. */
-bool service_keeps_revision(struct node *n, raft_index revision);
 /* Proposes the entry without a batch, and begins to wait for it. OK: the reference is taken over;
  * BUSY: too many entries are unfinished. `size` is as for space_allows. */
 enum service_code service_propose(struct node *n, struct entry *e, uint64_t size, struct request *q,

@@ -1,13 +1,14 @@
-/* service_reads.c -- reads that are no calls and no scans: steps, the hash, a key's time left, the
- * changes for watches; and what an error of the store means for each read. */
+/* service_reads.c -- reads that are no calls and no ranges: txn steps, the hash, a key's time left,
+ * the changes for watches; and what an error of the store means for each read. */
 #include <stdio.h>
 #include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/err.h"
+#include "server/service/long_read.h"
 #include "server/service/service_private.h"
 #include "store/kv/kv_catch_up.h"
-#include "store/kv/kv_history.h"
+#include "store/kv/kv_range.h"
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
 #include "wire/content.h"
@@ -35,167 +36,86 @@ enum service_code service_of_store(struct node *n, int err, struct view key, str
 
 /* ---- transactions that only read ---- */
 
-#define CANCEL_LOOK_MS 100 /* between two looks whether a read that waits has been cancelled */
-
-int service_open_after(struct node *n, raft_index index, const struct budget *budget, struct kv_read_txn **out)
+static void end_read(struct long_read *l, int err, struct service_result *r)
 {
-    const raft_time until = MIN(budget->asked_ms + SERVICE_DEADLINE_MS, budget->until_ms);
-
-    while (!node_await_published(n, index, MIN(until, clock_now_ms() + CANCEL_LOOK_MS))) {
-        if (clock_now_ms() >= until || budget_has_ended(budget))
-            return ERR_TIMEOUT;
-    }
-    return kv_read_txn_open(n->kv, out);
+    (void)long_read_check(l, err, view_of(NULL, 0), r);
+    long_read_close(l);
 }
 
-/* False: a step compares or reads the present, or none reads anything. */
-static bool reads_only_past(struct view steps, struct service_revisions *out)
+static struct read_need need_of_steps(raft_index index, struct view steps)
 {
+    struct read_need need = {.index = index, .oldest = UINT64_MAX};
     struct txn_step step;
 
-    *out = (struct service_revisions){.oldest = UINT64_MAX, .newest = 0};
     while (txn_take(&steps, &step)) {
         if (step.kind == TXN_SKIP)
             continue;
-        if (step.kind != TXN_READ || step.store_revision == 0)
-            return false;
-        out->oldest = MIN(out->oldest, step.store_revision);
-        out->newest = MAX(out->newest, step.store_revision);
+        if (step.kind != TXN_READ || step.store_revision == 0) /* it needs the present */
+            return (struct read_need){.index = index};
+        need.oldest = MIN(need.oldest, step.store_revision);
+        need.newest = MAX(need.newest, step.store_revision);
     }
-    return out->newest != 0;
-}
-
-bool service_keeps_revision(struct node *n, raft_index revision)
-{
-    struct shared *s = node_lock(n);
-    const bool is_kept = metadata_can_read(&s->store.metadata, revision);
-
-    node_unlock_unchanged(n, &s);
-    return is_kept;
-}
-
-/* The past does not change, so a client that pages through a list causes no commits. But the
- * published store may not know of the latest compaction. */
-static bool has_past(struct node *n, const struct kv_read_txn *t, const struct service_revisions *past)
-{
-    const struct metadata *metadata = kv_read_txn_metadata(t);
-
-    return metadata->store_revision >= past->newest && service_keeps_revision(n, past->oldest);
-}
-
-int service_open_published(struct node *n, raft_index index, const struct service_revisions *past,
-                           struct kv_read_txn **out)
-{
-    struct kv_read_txn *t = NULL;
-    const int err = kv_read_txn_open(n->kv, &t);
-
-    if (err != 0)
-        return err;
-    if (kv_read_txn_applied(t) >= index || (past != NULL && has_past(n, t, past))) {
-        *out = t;
-        return 0;
-    }
-    kv_read_txn_close(t);
-    return ERR_NOT_FOUND;
-}
-
-static int open_for_steps(struct node *n, raft_index index, struct view steps, const struct budget *budget,
-                          struct kv_read_txn **out)
-{
-    struct service_revisions past;
-    const int err = service_open_published(n, index, reads_only_past(steps, &past) ? &past : NULL, out);
-
-    return err == ERR_NOT_FOUND ? service_open_after(n, index, budget, out) : err;
-}
-
-void service_note_read(struct node *n, const struct kv_read_txn *t, int err, struct service_result *r)
-{
-    if (t != NULL) {
-        r->store_revision = kv_read_txn_store_revision(t);
-        r->floor = kv_read_txn_metadata(t)->floor;
-    }
-    if (err == ERR_TIMEOUT)
-        r->code = SERVICE_UNKNOWN;
-    else
-        r->code = service_of_store(n, err, view_of(NULL, 0), r);
-}
-
-static void end_read(struct node *n, struct kv_read_txn *t, int err, struct service_result *r)
-{
-    service_note_read(n, t, err, r);
-    kv_read_txn_close(t);
+    return need;
 }
 
 void service_read_steps(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
                         struct service_result *r)
 {
-    struct kv_read_txn *t = NULL;
-    int err = open_for_steps(n, index, steps, budget, &t);
+    struct long_read l;
 
-    if (err == 0)
-        err = kv_read_txn_run(t, steps, budget, output, &r->applied);
-    end_read(n, t, err, r);
+    if (long_read_open(&l, n, need_of_steps(index, steps), budget, r))
+        end_read(&l, kv_read_txn_run(l.txn, steps, budget, output, &r->applied), r);
 }
 
 void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct budget *budget, struct bytes *output,
                          struct service_result *r)
 {
-    struct kv_read_txn *t = NULL;
-    int err = service_open_after(n, index, budget, &t);
+    struct long_read l;
 
-    if (err == 0)
-        err = kv_read_txn_leased(t, lease, budget, output, &r->applied);
-    end_read(n, t, err, r);
+    if (long_read_open(&l, n, (struct read_need){.index = index}, budget, r))
+        end_read(&l, kv_read_txn_leased(l.txn, lease, budget, output, &r->applied), r);
 }
 
-void service_read_hash(struct node *n, uint64_t index, const struct budget *budget, uint64_t *hash,
-                       struct service_result *r)
+void service_read_hash(struct node *n, uint64_t index, struct budget *budget, uint64_t *hash, struct service_result *r)
 {
-    struct kv_read_txn *t = NULL;
-    int err = service_open_after(n, index, budget, &t);
+    struct long_read l;
 
-    if (err == 0)
-        *hash = kv_read_txn_records_hash(t);
-    end_read(n, t, err, r);
-}
-
-static int hash_keys_at(struct kv_read_txn *t, struct budget *budget, raft_index revision, uint64_t *out)
-{
-    struct kv_past *past = kv_past_open(t, budget, revision, KEY_SPAN_ALL);
-    struct record record;
-    uint64_t sum = 0;
-    int err = 0;
-
-    while ((err = kv_past_next(past, &record)) == 0) {
-        record.started_ms = 0; /* a renewal changes it within a revision */
-        sum += content_record_hash(&record);
-    }
-    kv_past_close(past);
-    if (err != ERR_NOT_FOUND)
-        return err;
-    *out = sum;
-    return 0;
+    if (long_read_open(&l, n, (struct read_need){.index = index}, budget, r))
+        *hash = kv_read_txn_records_hash(l.txn);
+    long_read_close(&l);
 }
 
 static int hash_keys(struct kv_read_txn *t, struct budget *budget, struct service_keys_hash *keys)
 {
-    const struct metadata *metadata = kv_read_txn_metadata(t);
-    const raft_index revision = keys->revision != 0 ? keys->revision : metadata->store_revision;
+    const raft_index revision = keys->revision != 0 ? keys->revision : kv_read_txn_store_revision(t);
+    struct kv_range *range = NULL;
+    struct record record;
+    uint64_t sum = 0;
+    int err = 0;
 
-    if (revision > metadata->store_revision || !metadata_can_read(metadata, revision))
+    if (!metadata_can_show(kv_read_txn_metadata(t), revision))
         return ERR_NOT_FOUND;
-    return hash_keys_at(t, budget, revision, &keys->hash);
+    err = kv_range_open(t, budget, &(struct kv_range_query){.keys = KEY_SPAN_ALL, .revision = revision}, &range);
+    if (err != 0)
+        return err;
+    while ((err = kv_range_next(range, &record)) == 0) {
+        record.started_ms = 0; /* a renewal changes it within a revision */
+        sum += content_record_hash(&record);
+    }
+    kv_range_close(range);
+    if (err != ERR_NOT_FOUND)
+        return err;
+    keys->hash = sum;
+    return 0;
 }
 
 void service_read_keys_hash(struct node *n, uint64_t index, struct budget *budget, struct service_keys_hash *keys,
                             struct service_result *r)
 {
-    struct kv_read_txn *t = NULL;
-    int err = service_open_after(n, index, budget, &t);
+    struct long_read l;
 
-    if (err == 0)
-        err = hash_keys(t, budget, keys);
-    end_read(n, t, err, r);
+    if (long_read_open(&l, n, (struct read_need){.index = index}, budget, r))
+        end_read(&l, hash_keys(l.txn, budget, keys), r);
 }
 
 bool service_hide_hash(struct node *n, struct content_hash *hash)
@@ -267,19 +187,16 @@ bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, stru
 {
     struct budget budget = budget_unlimited();
     struct service_result result = {.code = SERVICE_OK};
-    struct kv_read_txn *t = NULL;
-    int err = 0;
+    struct long_read l;
 
     if (is_quarantined(n))
         return false;
     budget.is_cancelled = is_cancelled;
-    err = service_open_after(n, e->needed, &budget, &t);
-    if (err == 0)
-        err = kv_catch_up_read(t, &budget, e);
-    end_read(n, t, err, &result);
+    if (long_read_open(&l, n, (struct read_need){.index = e->needed}, &budget, &result))
+        end_read(&l, kv_catch_up_read(l.txn, &budget, e), &result);
     /* The only voter of a cluster goes on with a damaged store. */
-    e->is_damaged = err == ERR_CORRUPT && !is_quarantined(n);
-    return err == 0 || e->is_damaged;
+    e->is_damaged = result.code == SERVICE_QUARANTINED && !is_quarantined(n);
+    return result.code == SERVICE_OK || e->is_damaged;
 }
 
 bool service_follows(struct node *n)

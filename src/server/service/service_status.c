@@ -50,7 +50,7 @@ void service_status(struct node *n, struct service_status *out)
     out->requests_waiting = s->requests.waiting;
     out->writes_waiting = s->requests.new_writes.count + s->requests.new_writes.under_way;
     out->countdowns = s->countdowns.count;
-    long_reads_count(out);
+    long_reads_count(s, out);
     out->store_hash = s->integrity.last.hash;
     out->store_hash_index = s->integrity.last.index;
     out->store_quarantined = s->integrity.quarantined;

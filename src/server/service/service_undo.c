@@ -38,7 +38,7 @@ static bool open_for_revision(struct long_read *l, struct node *n, const struct 
                               struct undo *command, struct service_result *r)
 {
     *command = (struct undo){.scope = UNDO_REVISION, .revision = undo->revision};
-    if (!long_read_open_history(l, n, SERVICE_LINEARIZABLE, undo->revision, r))
+    if (!long_read_await(l, n, SERVICE_LINEARIZABLE, undo->revision, r))
         return false;
     return long_read_has_changes_of(undo->revision, r);
 }
@@ -46,7 +46,9 @@ static bool open_for_revision(struct long_read *l, struct node *n, const struct 
 static bool open_for_prefix(struct long_read *l, struct node *n, const struct service_undo *undo, struct undo *command,
                             struct service_result *r)
 {
-    if (!long_read_open_at(l, n, SERVICE_LINEARIZABLE, undo->to, r) || !long_read_has_reached(undo->seen, r))
+    if (!long_read_await(l, n, SERVICE_LINEARIZABLE, undo->to.revision, r))
+        return false;
+    if (!long_read_find_moment(l, undo->to, r) || !long_read_has_reached(l, undo->seen, r))
         return false;
     *command = (struct undo){
         .scope = UNDO_PREFIX, .revision = r->at, .prefix = undo->prefix, .seen = MIN(undo->seen, r->store_revision)};
@@ -70,7 +72,7 @@ void service_undo_plan(struct node *n, const struct service_undo *undo, undo_vis
     if (!is_open)
         goto out;
     if (plan.command.revision <= r->store_revision) /* later entries have changed no key */
-        err = kv_history_plan_undo(l.txn, &l.budget, &plan.command, visit, context, &plan.effect);
+        err = kv_history_plan_undo(l.txn, l.budget, &plan.command, visit, context, &plan.effect);
     if (long_read_check(&l, err, view_of(NULL, 0), r))
         *out = plan;
 out:

@@ -9,6 +9,7 @@
 
 #include "base/address.h"
 #include <stdbool.h>
+#include <sys/queue.h>
 
 #include "base/err.h"
 #include "net/secret.h"
@@ -193,7 +194,8 @@ struct shared {
     struct retention retention;
     struct tail tail;
     struct requests requests;
-    struct bytes inbox; /* for service_receive; receivers */
+    LIST_HEAD(long_reads, long_read) long_reads; /* that are open (service/long_read.h) */
+    struct bytes inbox;                          /* for service_receive; receivers */
     struct membership membership;
     struct peer peers[RAFT_MEMBERS_MAX];
     struct bytes outboxes[RAFT_MEMBERS_MAX]; /* of service_send, by the slots of `peers` */

@@ -1,8 +1,9 @@
 /* kv_bookmarks.h -- what reads of ranges (kv_range.h) leave for later ones. Private to store/.
  *
- * A bookmark says how many keys a range had at a revision. That stays true, so nothing has to be
- * told of a write; and it depends on neither user nor filter. The oldest bookmarks give way to new
- * ones. Any thread may call these functions; their lock is a leaf. */
+ * A bookmark says how many keys a range had at a revision, or which of them later rows have
+ * changed, or both. That stays true, so nothing has to be told of a write; and it depends on
+ * neither user nor filter. The oldest bookmarks give way to new ones. Any thread may call these
+ * functions; their lock is a leaf. */
 #ifndef STORE_KV_KV_BOOKMARKS_H
 #define STORE_KV_KV_BOOKMARKS_H
 
@@ -20,6 +21,7 @@ struct kv_version {
 
 struct bookmark {
     struct key_count count;
+    bool is_counted; /* false: `count` has only the revision */
     struct kv_version made_in;
     /* If the range is the rest of a list: the cursor at count.revision that is to read it. */
     struct kv_past *cursor;

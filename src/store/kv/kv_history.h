@@ -1,4 +1,5 @@
 /* kv_history.h -- what a read transaction of the store (kv_store.h) tells about the past.
+ * kv_range.h has the keys as of a revision.
  *
  * Rows are found by revision, not by key. So most of these walk all rows after some revision, at
  * some 50 ns each: call them outside the event loop. Each takes a budget (ERR_TIMEOUT: it allows no
@@ -35,16 +36,6 @@ struct history_revision {
 };
 /* The last revision with changes that is not above `revision`. ERR_NOT_FOUND: none is kept. */
 int kv_history_describe(struct kv_read_txn *t, raft_index revision, struct history_revision *out);
-
-/* ---- the keys as of a revision (kv_past.c) ---- */
-
-/* A cursor over the keys of `keys`, in their order. metadata_can_read must hold for the revision.
- * It takes a few megabytes at most. */
-struct kv_past;
-struct kv_past *kv_past_open(struct kv_read_txn *t, struct budget *budget, raft_index revision, struct key_span keys);
-/* The record is valid until the next call. ERR_NOT_FOUND at the end. */
-int kv_past_next(struct kv_past *p, struct record *out);
-void kv_past_close(struct kv_past *p); /* NULL is fine */
 
 /* ---- the changes (kv_replay.c) ---- */
 

@@ -226,6 +226,7 @@ static int peek_live(struct kv_past *p, unsigned flags)
 
     if (p->live_state != LIVE_UNKNOWN)
         return 0;
+    p->live.key = view_of_text(""); /* an error may leave it so */
     err = find_live(p, flags);
     p->live_is_next = err == 0;
     if (err != 0 && err != ERR_NOT_FOUND)
@@ -288,6 +289,16 @@ static void pass(struct kv_past *p, struct meeting m)
         p->live_state = key_span_is_single(p->keys) ? LIVE_ENDED : LIVE_UNKNOWN;
 }
 
+/* The reader may have no right to know a key beyond its range. */
+static struct view damaged_key(const struct kv_past *p)
+{
+    const bool is_of_live_record = p->live_state == LIVE_UNKNOWN;
+
+    if (key_span_is_single(p->keys))
+        return p->keys.key;
+    return is_of_live_record && key_span_has(p->keys, p->live.key) ? p->live.key : view_of(NULL, 0);
+}
+
 /* `flags` are for the live records. */
 static int take(struct kv_past *p, unsigned flags, struct record *out)
 {
@@ -297,8 +308,10 @@ static int take(struct kv_past *p, unsigned flags, struct record *out)
 
         if (err == 0 && m.former != NULL)
             err = kv_rows_old(&p->tables->rows, key_of(m.former), m.former->old, &p->buffer, out);
-        if (err != 0)
+        if (err != 0) {
+            out->key = err == ERR_CORRUPT ? damaged_key(p) : view_of(NULL, 0);
             return err;
+        }
         pass(p, m);
         if (m.former != NULL)
             return 0;
@@ -336,7 +349,7 @@ static bool is_before_formers(const struct kv_past *p)
     return compare_keys(p, edge, theirs) < 0;
 }
 
-void kv_past_return(struct kv_past *p, struct view edge)
+void kv_past_seek(struct kv_past *p, struct view edge)
 {
     struct formers *all = &p->formers;
 
@@ -346,6 +359,8 @@ void kv_past_return(struct kv_past *p, struct view edge)
         kv_past_forget(p);
     while (all->next > 0 && is_to_come(p, key_of(all->items[all->next - 1])))
         all->next--;
+    while (all->next < all->count && !is_to_come(p, key_of(all->items[all->next])))
+        all->next++;
 }
 
 void kv_past_move(struct kv_past *p, const struct kv_tables *tables, raft_index store_revision)
@@ -354,7 +369,6 @@ void kv_past_move(struct kv_past *p, const struct kv_tables *tables, raft_index 
     p->tables = tables;
     p->is_present = store_revision == p->revision;
     p->has_rows_left = !p->is_present;
-    p->later_walk_bytes = KV_PAST_MOVED_BYTES;
     forget_live(p);
     bytes_trim(&p->buffer, KV_PAST_BUFFER_KEPT_BYTES);
 }
@@ -401,11 +415,9 @@ struct kv_past *kv_past_new_descending(const struct kv_tables *tables, raft_inde
     return p;
 }
 
-struct kv_past *kv_past_open(struct kv_read_txn *t, struct budget *budget, raft_index revision, struct key_span keys)
+void kv_past_keep_small(struct kv_past *p)
 {
-    CHECK(metadata_has_history(kv_read_txn_metadata(t)));
-    CHECK(metadata_can_read(kv_read_txn_metadata(t), revision));
-    return kv_past_new(kv_read_txn_tables(t, budget), revision, keys);
+    p->later_walk_bytes = KV_PAST_SMALL_BYTES;
 }
 
 void kv_past_close(struct kv_past *p)

@@ -12,12 +12,13 @@
 #include "store/kv/limits.h"
 
 struct kv_range {
-    struct kv_bookmarks *bookmarks;
-    struct kv_range_query query; /* its keys are views of `bounds` */
+    struct kv_bookmarks *bookmarks; /* NULL: it takes and leaves none */
+    struct kv_range_query query;    /* its keys are views of `bounds` */
     struct bytes bounds;
     struct kv_past *cursor;    /* NULL only while it opens */
     struct kv_version version; /* that the cursor has read last */
     uint64_t count, given;
+    bool has_ended; /* the cursor has been at the end of the range */
 
     bool is_marked;
     struct bytes marked_edge;
@@ -60,6 +61,13 @@ static int count_keys(struct kv_range *r, const struct kv_tables *tables, raft_i
 
 /* ---- bookmarks ---- */
 
+/* A page that is not counted and reads the present is a search, and no bookmark can save it work.
+ * Its own would only take the place of others. */
+static bool uses_bookmarks(const struct kv_range_query *q, raft_index store_revision)
+{
+    return q->is_in_parts && (q->is_counted || q->revision < store_revision);
+}
+
 static void take_cursor(struct kv_range *r, const struct bookmark *b)
 {
     if (b->count.revision != r->query.revision || b->descends != r->query.descends) {
@@ -72,15 +80,23 @@ static void take_cursor(struct kv_range *r, const struct bookmark *b)
 
 static void leave_count(const struct kv_range *r)
 {
-    if (r->count < KV_BOOKMARK_KEYS_MIN)
-        return;
-    kv_bookmarks_add(r->bookmarks, r->query.keys,
-                     (struct bookmark){.count = {r->query.revision, r->count}, .made_in = r->version});
+    const struct bookmark b = {.count = {r->query.revision, r->count}, .is_counted = true, .made_in = r->version};
+
+    if (r->count >= KV_BOOKMARK_KEYS_MIN)
+        kv_bookmarks_add(r->bookmarks, r->query.keys, b);
+}
+
+static bool has_rest(const struct kv_range *r)
+{
+    if (r->given == 0)
+        return false;
+    return r->query.is_counted ? r->given < r->count : !r->has_ended;
 }
 
 /* Hands the cursor over. */
 static void leave_rest(struct kv_range *r)
 {
+    const uint64_t keys = r->query.is_counted ? r->count - r->given : 0;
     struct key_span rest = r->query.keys;
 
     if (r->query.descends)
@@ -88,7 +104,8 @@ static void leave_rest(struct kv_range *r)
     else
         rest.key = kv_past_edge(r->cursor);
     kv_bookmarks_add(r->bookmarks, rest,
-                     (struct bookmark){.count = {r->query.revision, r->count - r->given},
+                     (struct bookmark){.count = {r->query.revision, keys},
+                                       .is_counted = r->query.is_counted,
                                        .made_in = r->version,
                                        .cursor = r->cursor,
                                        .descends = r->query.descends});
@@ -116,28 +133,33 @@ int kv_range_open(struct kv_read_txn *t, struct budget *budget, const struct kv_
     const struct metadata *metadata = &t->state.metadata;
     struct kv_range *r = xcalloc(1, sizeof *r);
     struct bookmark b = {.cursor = NULL};
-    bool has_bookmark = false, is_later_page = false;
+    bool is_later_page = false;
     int err = 0;
 
-    CHECK(query->revision == metadata->store_revision || metadata_can_show(metadata, query->revision));
-    r->bookmarks = t->store->bookmarks;
+    CHECK(metadata_can_show(metadata, query->revision));
     bytes_init(&r->bounds, BYTES_NO_LIMIT);
     bytes_init(&r->marked_edge, BYTES_NO_LIMIT);
     r->query = *query;
     r->query.keys = key_span_copy(query->keys, &r->bounds);
-    has_bookmark = kv_bookmarks_take(r->bookmarks, query->keys, query->revision, t->file, metadata, &b);
+    if (uses_bookmarks(query, metadata->store_revision)) {
+        r->bookmarks = t->store->bookmarks;
+        (void)kv_bookmarks_take(r->bookmarks, query->keys, query->revision, t->file, metadata, &b);
+    }
     is_later_page = b.cursor != NULL;
     if (is_later_page)
         take_cursor(r, &b);
-    err = count_keys(r, tables, metadata->store_revision, has_bookmark ? &b.count : NULL);
+    if (query->is_counted)
+        err = count_keys(r, tables, metadata->store_revision, b.is_counted ? &b.count : NULL);
     if (err != 0) {
         kv_range_close(r);
         return err;
     }
     if (r->cursor == NULL)
         r->cursor = new_cursor(tables, query);
+    if (query->is_in_parts)
+        kv_past_keep_small(r->cursor);
     kv_range_move(r, t, budget);
-    if (!is_later_page) /* it may well be asked for again */
+    if (r->bookmarks != NULL && !is_later_page) /* it may well be asked for again */
         leave_count(r);
     *out = r;
     return 0;
@@ -145,6 +167,7 @@ int kv_range_open(struct kv_read_txn *t, struct budget *budget, const struct kv_
 
 uint64_t kv_range_count(const struct kv_range *r)
 {
+    CHECK(r->query.is_counted);
     return r->count;
 }
 
@@ -154,7 +177,16 @@ int kv_range_next(struct kv_range *r, struct record *out)
 
     if (err == 0)
         r->given++;
+    if (err == ERR_NOT_FOUND)
+        r->has_ended = true;
     return err;
+}
+
+void kv_range_seek(struct kv_range *r, struct view key)
+{
+    CHECK(!r->query.is_counted);
+    CHECK(!r->query.descends);
+    kv_past_seek(r->cursor, key);
 }
 
 void kv_range_mark(struct kv_range *r)
@@ -178,7 +210,7 @@ void kv_range_return(struct kv_range *r)
     CHECK(r->is_marked);
     r->is_marked = false;
     r->given = r->marked_given;
-    kv_past_return(r->cursor, bytes_view(&r->marked_edge));
+    kv_past_seek(r->cursor, bytes_view(&r->marked_edge));
 }
 
 bool kv_range_can_move(const struct kv_range *r, const struct kv_read_txn *t)
@@ -208,7 +240,7 @@ void kv_range_close(struct kv_range *r)
         return;
     if (r->is_marked)
         kv_range_return(r);
-    if (r->given > 0 && r->given < r->count)
+    if (r->bookmarks != NULL && has_rest(r))
         leave_rest(r);
     kv_past_close(r->cursor);
     bytes_clear(&r->bounds);

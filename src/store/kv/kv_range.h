@@ -1,9 +1,9 @@
-/* kv_range.h -- reads the keys of a range as of one revision, in either order, and knows how many
- * they are. It can go on in a later read transaction, so a slow reader keeps no old pages.
+/* kv_range.h -- reads the keys of a range as of one revision, in either order, and can count them.
+ * It can go on in a later read transaction, so a slow reader keeps no old pages.
  *
- * A range that is closed before its end leaves a bookmark in the store. If the next one asks for
- * the rest, as the next page of a list does, it neither counts its keys nor walks the same rows of
- * the history again. So a whole list takes time in proportion to its length.
+ * A range in parts that is closed before its end leaves a bookmark in the store. If the next one
+ * asks for the rest, as the next page of a list does, it neither counts its keys nor walks the same
+ * rows of the history again. So a whole list takes time in proportion to its length.
  *
  * Errors: ERR_CORRUPT, and ERR_TIMEOUT if the budget allows no more. After the latter it can go on
  * with another budget. One thread at a time may use it, and nothing else its transaction. */
@@ -18,9 +18,13 @@
 #include "wire/history.h"
 
 struct kv_range_query {
-    struct key_span keys; /* not a single key */
-    raft_index revision;  /* the transaction's own, or one for which metadata_can_show holds */
+    struct key_span keys; /* a single key only without the three flags */
+    raft_index revision;  /* for which metadata_can_show holds in the transaction */
     bool descends;
+    bool is_counted; /* when it opens; without a bookmark that passes over all its keys */
+    /* It is a page of a list, or may wait for a client: it takes little memory, and uses
+     * bookmarks. */
+    bool is_in_parts;
 };
 
 /* Whether a change that is not committed is known to be of one of these keys. If none is, a read
@@ -30,9 +34,11 @@ bool kv_range_is_changing(struct kv_store *s, struct key_span keys, struct kv_as
 struct kv_range;
 int kv_range_open(struct kv_read_txn *t, struct budget *budget, const struct kv_range_query *query,
                   struct kv_range **out);
-uint64_t kv_range_count(const struct kv_range *r); /* of all its keys */
-/* The record is valid until the next call. ERR_NOT_FOUND at the end. */
-int kv_range_next(struct kv_range *r, struct record *out);
+uint64_t kv_range_count(const struct kv_range *r);         /* of all keys of one that is counted */
+int kv_range_next(struct kv_range *r, struct record *out); /* as kv_past_next */
+/* For one that ascends and is not counted: passes over the keys that are less than `key`. The last
+ * record stays valid. */
+void kv_range_seek(struct kv_range *r, struct view key);
 
 /* To look ahead: kv_range_return goes back to the place of kv_range_mark. Between the two,
  * kv_range_skim is as kv_range_next, but does not verify the record, and so need not read its

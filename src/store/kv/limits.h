@@ -91,13 +91,13 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
 #define KV_PAST_FIRST_WALK_BYTES (512u << 10)
 #define KV_PAST_LATER_WALK_BYTES (16u << 20)
 /* A cursor that has moved to other tables keeps so much of former keys, and so large a buffer. */
-#define KV_PAST_MOVED_BYTES       (2u << 20)
+#define KV_PAST_SMALL_BYTES       (2u << 20)
 #define KV_PAST_BUFFER_KEPT_BYTES (64u << 10)
 
 /* Each list that is being read in pages needs two. */
 #define KV_BOOKMARKS_MAX 256u
 /* Of the cursors of all bookmarks. */
-#define KV_BOOKMARKS_BYTES_MAX (3 * KV_PAST_MOVED_BYTES)
+#define KV_BOOKMARKS_BYTES_MAX (3 * KV_PAST_SMALL_BYTES)
 /* Fewer keys are counted so fast that a bookmark would be in the way. */
 #define KV_BOOKMARK_KEYS_MIN 256u
 
