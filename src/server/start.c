@@ -174,8 +174,7 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->leader.heard_at = now;
     s->log.max_entries = o->log_max_entries;
     s->log.max_bytes = o->log_max_size;
-    s->space.for_log = UINT64_MAX; /* until the snapshotter has looked */
-    s->space.largest = o->max_value_size + COMMAND_KEY_MAX;
+    space_init(s, o->max_value_size + COMMAND_KEY_MAX);
     retention_init(s, o->history_ms, o->history_size);
     s->snapshot.answer_ms = 2 * o->election_ms;
     s->snapshot.chunk_size = SNAPSHOT_CHUNK_BYTES_MAX;

@@ -475,10 +475,10 @@ START_TEST(the_counter_makes_up_for_the_time_of_a_full_disk)
     begin();
     change_over();
     set(HOUR_MS);
-    m.s.space.exhausted = true;
+    m.s.space.retry_write_at = RAFT_NEVER;
     for (unsigned i = 0; i < 10; i++)
         ck_assert(!expires_at(m.now + ELAPSED_PERIOD_MS));
-    m.s.space.exhausted = false;
+    m.s.space.retry_write_at = 0;
     ck_assert_uint_eq(pass(1000), 1);
     ck_assert_uint_le(left_after_restart(), HOUR_MS - 10 * ELAPSED_PERIOD_MS);
     end();

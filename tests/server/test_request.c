@@ -119,9 +119,9 @@ START_TEST(a_committed_write_awaits_an_applier_that_works)
     m.s.stall.reason = "a disk hangs";
     ck_assert(!request_awaits_applier(&m.s, &r));
     m.s.stall.reason = NULL;
-    m.s.space.exhausted = true;
+    m.s.space.retry_write_at = RAFT_NEVER;
     ck_assert(!request_awaits_applier(&m.s, &r));
-    m.s.space.exhausted = false;
+    m.s.space.retry_write_at = 0;
     run_all(&m);
     ck_assert_int_eq(r.state, REQUEST_DONE);
     member_destroy(&m);

@@ -102,16 +102,15 @@ static void report(raft_id from, uint64_t capacity, uint64_t growth)
     retention_reported(&m.s, m.now, from, &(struct space_report){.capacity = capacity, .growth = growth});
 }
 
-static struct kv_space disk_with(uint64_t room)
+static void note_space(uint64_t for_set, uint64_t on_disk)
 {
-    return (struct kv_space){.for_set = room, .on_disk = room, .beside_data = PLENTY, .used = m.s.store.bytes};
+    space_note(&m.s, &(struct kv_space){
+                         .for_set = for_set, .on_disk = on_disk, .beside_data = PLENTY, .used = m.s.store.bytes});
 }
 
 static void note_disk(uint64_t room)
 {
-    const struct kv_space space = disk_with(room);
-
-    retention_note_space(&m.s, &space);
+    note_space(room, room);
 }
 
 /* For a member that leads. */
@@ -270,7 +269,7 @@ START_TEST(the_history_is_gone_before_a_member_is_full)
     note_disk(MIB + MIB / 2); /* with less a full member stays so */
     ck_assert_uint_eq(retention_capacity(&m.s), 0);
     ck_assert_uint_eq(retention_room(&m.s), 0);
-    retention_note_space(&m.s, &(struct kv_space){.on_disk = PLENTY, .beside_data = KIB});
+    space_note(&m.s, &(struct kv_space){.on_disk = PLENTY, .beside_data = KIB});
     ck_assert_uint_eq(retention_capacity(&m.s), KIB);
     ck_assert_uint_gt(retention_room(&m.s), MIB); /* a deletion in a full store has its history */
     end();
@@ -287,8 +286,8 @@ START_TEST(entries_that_are_not_applied_yet_come_before_the_history)
     before = retention_capacity(&m.s);
     propose_delete("large");
     note_disk(10 * MIB);
-    ck_assert_uint_gt(space_of_entry(&m.s), 0);
-    ck_assert_uint_eq(retention_capacity(&m.s), before - space_of_entry(&m.s));
+    ck_assert_uint_gt(space_budget(&m.s).entry_bytes, 0);
+    ck_assert_uint_eq(retention_capacity(&m.s), before - space_budget(&m.s).entry_bytes);
     end();
 }
 END_TEST
@@ -320,21 +319,19 @@ END_TEST
 
 START_TEST(a_write_displaces_the_history_only_if_that_helps)
 {
-    struct kv_space space;
-
     begin(0, 0);
     set("large", 4 * SIZE);
     set("large", 1);
-    space = disk_with(10 * MIB);
-    ck_assert(!space_take_from_history(&m.s, 20 * MIB, &space));
-    space.for_set = MIB; /* -max-db-size is the reason */
-    ck_assert(!space_take_from_history(&m.s, 10 * MIB + SIZE, &space));
+    note_disk(10 * MIB);
+    ck_assert(!space_take_from_history(&m.s, 20 * MIB));
+    note_space(MIB, 10 * MIB); /* -max-db-size is the reason */
+    ck_assert(!space_take_from_history(&m.s, 10 * MIB + SIZE));
     ck_assert_uint_eq(retain(100), 0);
 
-    space = disk_with(10 * MIB);
-    ck_assert(!space_is_coming(&m.s, m.now, 10 * MIB + SIZE, &space));
-    ck_assert(space_take_from_history(&m.s, 10 * MIB + SIZE, &space));
-    ck_assert(space_is_coming(&m.s, m.now, 10 * MIB + SIZE, &space));
+    note_disk(10 * MIB);
+    ck_assert(!space_is_coming(&m.s, m.now, 10 * MIB + SIZE));
+    ck_assert(space_take_from_history(&m.s, 10 * MIB + SIZE));
+    ck_assert(space_is_coming(&m.s, m.now, 10 * MIB + SIZE));
     ck_assert_uint_eq(retain(100), 1);
     ck_assert_uint_eq(metadata()->kept.bytes, 0);
     ck_assert_uint_gt(retention_capacity(&m.s), 0); /* once only */
@@ -384,9 +381,8 @@ END_TEST
 
 static bool fits(uint64_t size, uint64_t room)
 {
-    const struct kv_space space = disk_with(room);
-
-    return space_has(&m.s, size, &space);
+    note_disk(room);
+    return space_has(&m.s, size);
 }
 
 /* With its index such a key takes four times its size. */

@@ -324,13 +324,13 @@ START_TEST(a_leader_without_space_hands_over)
     changeover_note_format(&m.s, KV_STORE_FORMAT); /* else the timer is due for that */
     m.s.space.largest = 1u << 20;
     look();
-    ck_assert(!m.s.space.full);
+    ck_assert(!space_budget(&m.s).is_full);
     ck_assert_uint_gt(timer_ops.due(&m.s, 0), m.now);
 
     free_bytes(5u << 20);
     look();
 
-    ck_assert(m.s.space.full);
+    ck_assert(space_budget(&m.s).is_full);
     ck_assert_uint_le(timer_ops.due(&m.s, 0), m.now);
     run_all(&m);
     ck_assert(status_of(&m).transferring);
@@ -346,7 +346,7 @@ START_TEST(a_leader_stays_where_all_are_full)
     lead_with_entries(&m, 10);
     free_bytes(1u << 20);
     look();
-    ck_assert(m.s.space.full);
+    ck_assert(space_budget(&m.s).is_full);
     ack.term = status_of(&m).term;
     ack.appended.ok = true;
     ack.appended.index = status_of(&m).last;
@@ -373,16 +373,33 @@ START_TEST(a_full_member_needs_more_space_to_recover)
     m.s.space.largest = 1u << 20;
     free_bytes(7u << 20);
     look();
-    ck_assert(!m.s.space.full);
+    ck_assert(!space_budget(&m.s).is_full);
     free_bytes(6u << 20);
     look();
-    ck_assert(m.s.space.full);
+    ck_assert(space_budget(&m.s).is_full);
     free_bytes(7u << 20);
     look();
-    ck_assert(m.s.space.full);
+    ck_assert(space_budget(&m.s).is_full);
     free_bytes(8u << 20);
     look();
-    ck_assert(!m.s.space.full);
+    ck_assert(!space_budget(&m.s).is_full);
+    member_destroy(&m);
+}
+END_TEST
+
+static bool is_full_with(uint64_t largest, uint64_t for_set)
+{
+    space_init(&m.s, largest);
+    space_note_look(&m.s, &(struct kv_space){.for_set = for_set, .for_all_sets = 2u << 20});
+    return space_budget(&m.s).is_full;
+}
+
+START_TEST(fullness_has_bounds_for_any_size_of_values)
+{
+    lead_with_entries(&m, 10);
+    ck_assert(!is_full_with(2u << 20, 1u << 20)); /* only smaller values are promised to fit */
+    ck_assert(is_full_with(2u << 20, 200000));
+    ck_assert(is_full_with(0, 1000));
     member_destroy(&m);
 }
 END_TEST
@@ -456,6 +473,22 @@ START_TEST(a_burst_of_writes_ends_the_pause_between_compactions_on_a_small_disk)
 }
 END_TEST
 
+START_TEST(sets_wait_for_a_short_log_that_outruns_its_compaction)
+{
+    const struct kv_space measured = {.for_set = 1u << 20, .on_disk = 1u << 20, .disk_left = 20u << 20};
+
+    lead_with_entries(&m, 10);
+    m.s.log.max_bytes = 64u << 20;
+    space_note_look(&m.s, &measured);
+    m.s.log.bytes = 14u << 20; /* its share is 10 MB */
+    ck_assert(space_allows(&m.s, 1));
+    m.s.log.bytes = 16u << 20;
+    ck_assert(!space_allows(&m.s, 1));
+    ck_assert(space_allows(&m.s, 0));
+    member_destroy(&m);
+}
+END_TEST
+
 TEST_MAIN("snapshotter", a_short_log_is_not_compacted, a_long_log_loses_its_first_half, bytes_count_as_well_as_entries,
           the_log_stays_if_the_store_cannot_be_synced, only_entries_that_the_store_committed_are_compacted,
           a_snapshot_that_was_just_installed_is_not_counted_yet, a_snapshot_is_written_for_a_member_that_needs_it,
@@ -463,4 +496,5 @@ TEST_MAIN("snapshotter", a_short_log_is_not_compacted, a_long_log_loses_its_firs
           a_failed_dump_stops_the_member, a_partial_snapshot_goes_once_the_log_has_caught_up,
           a_leader_without_space_hands_over, a_leader_stays_where_all_are_full,
           a_full_member_needs_more_space_to_recover, an_idle_log_returns_its_free_pages_when_the_disk_runs_short,
-          a_burst_of_writes_ends_the_pause_between_compactions_on_a_small_disk)
+          a_burst_of_writes_ends_the_pause_between_compactions_on_a_small_disk,
+          fullness_has_bounds_for_any_size_of_values, sets_wait_for_a_short_log_that_outruns_its_compaction)

@@ -295,7 +295,7 @@ START_TEST(a_full_disk_is_tried_again)
 
     member_open_small(&m, 4u << 20, 64u << 20);
     make_leader(&m);
-    while (!m.s.space.exhausted) {
+    while (!space_budget(&m.s).is_exhausted) {
         durable = status_of(&m).durable;
         ck_assert_uint_ne(propose_large('x', 500000), 0);
         ck_assert(write_round());
@@ -573,7 +573,7 @@ START_TEST(a_full_store_is_tried_again)
     ck_assert_uint_ne(propose_large('x', 2000000), 0);
     run_all(&m);
 
-    ck_assert(m.s.space.exhausted);
+    ck_assert(space_budget(&m.s).is_exhausted);
     ck_assert_int_eq(m.s.lifecycle.failure, 0);
     ck_assert_uint_eq(status_of(&m).applied, applied);
     ck_assert_uint_gt(applier_ops.due(&m.s, 0), m.now);
@@ -582,7 +582,7 @@ START_TEST(a_full_store_is_tried_again)
     member_reopen(&m);
     make_leader(&m);
     ck_assert_uint_eq(status_of(&m).applied, status_of(&m).last);
-    ck_assert(!m.s.space.exhausted);
+    ck_assert(!space_budget(&m.s).is_exhausted);
     member_destroy(&m);
 }
 END_TEST
@@ -609,7 +609,8 @@ START_TEST(a_small_store_has_space_for_all_accepted_writes)
             for (unsigned j = 0; j < loads[i].at_once; j++) {
                 snprintf(key, sizeof key, "k%u", count);
                 space = kv_store_space(m.kv);
-                if (m.s.space.full || !space_has(&m.s, loads[i].size + strlen(key), &space))
+                space_note(&m.s, &space);
+                if (space_budget(&m.s).is_full || !space_has(&m.s, loads[i].size + strlen(key)))
                     refused++;
                 else if (propose_set(&m, key, value) != 0)
                     count++;
@@ -619,7 +620,7 @@ START_TEST(a_small_store_has_space_for_all_accepted_writes)
             while (run_task(&m, &applier_ops, 0, m.applier))
                 ;
             requests_advance(&m.s, 1000 * m.now);
-            ck_assert(!m.s.space.exhausted);
+            ck_assert(!space_budget(&m.s).is_exhausted);
         }
         ck_assert_uint_gt(count * loads[i].size, 2u << 20);
         member_destroy(&m);

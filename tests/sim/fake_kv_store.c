@@ -397,31 +397,19 @@ struct kv_space kv_store_space(struct kv_store *s)
 {
     const uint64_t room = s->machine->disk_full ? 0 : UINT64_MAX;
 
-    return (struct kv_space){.for_set = room, .on_disk = room, .beside_data = UINT64_MAX, .used = kv_store_used(s)};
+    return (struct kv_space){
+        .for_set = room, .on_disk = room, .beside_data = UINT64_MAX, .disk_left = room, .used = kv_store_used(s)};
+}
+
+struct kv_space kv_store_look_at_space(struct kv_store *s)
+{
+    return kv_store_space(s);
 }
 
 uint64_t kv_store_history_pending(const struct kv_store *s)
 {
     (void)s;
     return 0;
-}
-
-bool kv_store_is_full(struct kv_store *s, uint64_t largest, bool was_full)
-{
-    (void)largest;
-    (void)was_full;
-    return s->machine->disk_full;
-}
-
-bool kv_store_commits_early(const struct kv_store *s)
-{
-    (void)s;
-    return false;
-}
-
-uint64_t kv_store_disk_left(struct kv_store *s)
-{
-    return s->machine->disk_full ? 0 : UINT64_MAX;
 }
 
 int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)

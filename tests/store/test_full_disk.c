@@ -223,7 +223,7 @@ START_TEST(a_dropped_history_returns_its_space_to_a_full_disk)
         ck_assert(err == 0 || err == ERR_NO_SPACE);
         ck_assert_uint_lt(commits, 100);
     }
-    ck_assert_uint_ge(kv_store_disk_left(s), 2u << 20);
+    ck_assert_uint_ge(kv_store_space(s).disk_left, 2u << 20);
     kv_store_close(s);
 }
 END_TEST
@@ -305,7 +305,7 @@ START_TEST(a_spent_ballast_shows_until_there_is_space)
     fill_disk(0);
     ck_assert(kv_store_space(m.store).lacks_ballast);
     empty_disk();
-    ck_assert(!kv_store_is_full(m.store, VALUE_SIZE, true));
+    ck_assert_uint_ge(kv_store_look_at_space(m.store).for_set, VALUE_SIZE + VALUE_SIZE / 2);
     fill_disk(0);
     ck_assert(!kv_store_space(m.store).lacks_ballast);
     close_served(&m);
@@ -357,10 +357,10 @@ START_TEST(without_holes_new_values_take_the_place_of_deleted_ones)
     ck_assert(kv_store_space(m.store).keeps_free_pages);
     first = count = fill_store(&m);
     for (unsigned round = 0; round < 3; round++) {
-        ck_assert(kv_store_is_full(m.store, VALUE_SIZE, false));
+        ck_assert_uint_lt(kv_store_look_at_space(m.store).for_set, VALUE_SIZE);
         for (unsigned i = 0; i < count; i++)
             change_key(&m, i, 0);
-        ck_assert(!kv_store_is_full(m.store, VALUE_SIZE, true));
+        ck_assert_uint_ge(kv_store_look_at_space(m.store).for_set, VALUE_SIZE + VALUE_SIZE / 2);
         count = fill_store(&m);
         ck_assert_uint_gt(count, first / 2);
     }

@@ -492,8 +492,6 @@ START_TEST(a_full_store_still_accepts_deletes)
     ck_assert_int_eq(kv_store_open(temp_path("small"), 2 << 20, READERS, &s, NULL), 0);
     ck_assert_uint_ge(kv_store_space(s).for_set, 100000);
     ck_assert_uint_lt(kv_store_space(s).for_set, 2 << 20);
-    /* only smaller values are promised to fit here */
-    ck_assert(!kv_store_is_full(s, 2 << 20, true));
     for (unsigned i = 0; err == 0; i++) {
         bool space = kv_store_space(s).for_set >= sizeof value;
 
@@ -506,13 +504,11 @@ START_TEST(a_full_store_still_accepts_deletes)
         applied += err == 0;
         ck_assert_uint_lt(i, 1000);
         ck_assert(err == 0 || !space); /* a set that was promised space must succeed */
-        ck_assert(!kv_store_is_full(s, sizeof value, false) || kv_store_is_full(s, sizeof value, true));
     }
     ck_assert_int_eq(err, ERR_NO_SPACE);
     ck_assert_uint_eq(position().applied.index, applied);
     expect_now(key, NULL, 0);
     ck_assert_uint_eq(kv_store_space(s).for_set, 0);
-    ck_assert(kv_store_is_full(s, 0, false));
 
     ck_assert_int_eq(do_command(gone).outcome, COMMAND_DELETED);
     for (unsigned i = 10; i < 300; i++) {
@@ -522,7 +518,7 @@ START_TEST(a_full_store_still_accepts_deletes)
     ck_assert_int_eq(kv_store_stats(s, &stats), 0);
     ck_assert_uint_le(stats.bytes_file, (2 << 20) + (32 << 20));
     ck_assert_uint_ge(kv_store_space(s).for_set, sizeof value);
-    ck_assert(!kv_store_is_full(s, sizeof value, true));
+    ck_assert_uint_ge(kv_store_look_at_space(s).for_set, sizeof value + sizeof value / 2);
     set("key 5", "back");
 }
 END_TEST
@@ -548,7 +544,6 @@ START_TEST(a_higher_limit_lets_a_full_store_continue)
     kv_store_close(s);
     ck_assert_int_eq(kv_store_open(temp_path("small"), 1 << 20, READERS, &s, NULL), 0);
     ck_assert_uint_eq(kv_store_space(s).for_set, 0);
-    ck_assert(kv_store_is_full(s, 0, false));
     ck_assert(kv_store_has_client_data(s));
     ck_assert_uint_eq(position().applied.index, 2);
     ck_assert_int_eq(del("a").outcome, COMMAND_DELETED);

@@ -108,7 +108,7 @@ static void apply_at_once(uint64_t *uncommitted)
 
     *uncommitted += batch[0]->size;
     ck_assert_int_eq(kv_store_apply(s, batch, 1, &result, NULL, NULL), 0);
-    if (*uncommitted > COMMIT_BYTES || kv_store_commits_early(s)) {
+    if (*uncommitted > COMMIT_BYTES || kv_store_space(s).txn_is_large) {
         ck_assert_int_eq(kv_store_commit(s), 0);
         *uncommitted = 0;
     }

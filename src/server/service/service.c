@@ -110,15 +110,23 @@ enum service_code service_await_entry(struct node *n, struct request *q, raft_ti
     return service_request_code(q);
 }
 
+struct shared *service_lock_with_space(struct node *n)
+{
+    const struct kv_space measured = kv_store_space(n->kv); /* may ask the disk */
+    struct shared *s = node_lock(n);
+
+    space_note(s, &measured);
+    return s;
+}
+
 enum service_code service_propose(struct node *n, struct entry *e, uint64_t size, struct request *q,
                                   struct service_stamp *stamp)
 {
-    const struct kv_space space = kv_store_space(n->kv);
-    struct shared *s = node_lock(n);
+    struct shared *s = service_lock_with_space(n);
     enum service_code code = service_leads(s);
     raft_index index = 0;
 
-    if (code == SERVICE_OK && !space_allows(s, size, &space))
+    if (code == SERVICE_OK && !space_allows(s, size))
         code = SERVICE_NO_SPACE;
     if (code == SERVICE_OK) {
         index = shared_propose(s, clock_now_ms(), e, NULL);
@@ -147,27 +155,26 @@ bool service_try_again(struct node *n, enum service_code code, raft_time until)
 }
 
 /* Returns how many tries are left. */
-static unsigned look_for_room(struct shared *s, uint64_t size, const struct kv_space *space, unsigned tries)
+static unsigned look_for_room(struct shared *s, uint64_t size, unsigned tries)
 {
     /* The snapshotter is about to look at the disk, or a commit of the store may free pages. */
     const bool may_find_more = s->space.look_at == 0 || s->store.applied != s->store.published;
 
     CHECK(tries > 0);
-    if (space_is_coming(s, clock_now_ms(), size, space))
+    if (space_is_coming(s, clock_now_ms(), size))
         return tries;
     if (may_find_more && tries > 1)
         return tries - 1;
-    if (space_take_from_history(s, size, space))
+    if (space_take_from_history(s, size))
         return tries;
     return 0; /* the next try sees all the space that has come, and is the last */
 }
 
 void service_look_for_room(struct node *n, uint64_t size, unsigned *tries)
 {
-    const struct kv_space space = kv_store_space(n->kv);
-    struct shared *s = node_lock(n);
+    struct shared *s = service_lock_with_space(n);
 
-    *tries = look_for_room(s, size, &space, *tries);
+    *tries = look_for_room(s, size, *tries);
     node_unlock(n, &s);
 }
 

@@ -51,7 +51,7 @@ struct service_bulk {
 /* In a small or nearly full store, a batch must not need more pages at once than there are. */
 static void begin_batch(struct service_bulk *b)
 {
-    b->most = kv_store_sets_in_space(b->node->kv, kv_store_space(b->node->kv).for_set);
+    b->most = kv_store_space(b->node->kv).sets;
     b->count = 0;
     bytes_reset(&b->places);
     bytes_reset(&b->gathered);

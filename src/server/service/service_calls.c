@@ -266,7 +266,7 @@ static void time_from_now(const struct service_call *c, enum time_use use)
 
 /* ---- tries ---- */
 
-static enum service_code begin_write(struct shared *s, struct service_call *c, const struct kv_space *space)
+static enum service_code begin_write(struct shared *s, struct service_call *c)
 {
     enum service_code code = SERVICE_OK;
 
@@ -276,7 +276,7 @@ static enum service_code begin_write(struct shared *s, struct service_call *c, c
     code = service_may_begin(s);
     if (code != SERVICE_OK)
         return code;
-    if (!space_allows(s, c->space, space))
+    if (!space_allows(s, c->space))
         return SERVICE_NO_SPACE;
     request_begin_batched_write(s, &c->request, entry_ref(c->entry));
     return SERVICE_OK;
@@ -332,7 +332,7 @@ static enum service_code begin_read(struct shared *s, struct service_call *c)
     return begin_local_read(s, c);
 }
 
-static void begin_try(struct shared *s, struct service_call *c, raft_time now, const struct kv_space *space)
+static void begin_try(struct shared *s, struct service_call *c, raft_time now)
 {
     CHECK(c->phase != CALL_ASLEEP);
     c->retried = c->phase == CALL_PAUSED;
@@ -344,7 +344,7 @@ static void begin_try(struct shared *s, struct service_call *c, raft_time now, c
         c->room_tries = SERVICE_ROOM_TRIES;
     }
     if (c->kind == CALL_WRITE)
-        c->code = begin_write(s, c, space);
+        c->code = begin_write(s, c);
     else
         c->code = begin_read(s, c);
     if (c->code != SERVICE_OK) /* the owner learns of this end as of any other */
@@ -353,12 +353,11 @@ static void begin_try(struct shared *s, struct service_call *c, raft_time now, c
 
 void service_calls_begin(struct node *n, struct service_call *const *calls, unsigned count, struct service_stamp *stamp)
 {
-    const struct kv_space space = kv_store_space(n->kv); /* may ask the disk, so before the lock */
     const raft_time now = clock_now_ms();
-    struct shared *s = node_lock(n);
+    struct shared *s = service_lock_with_space(n);
 
     for (unsigned i = 0; i < count; i++)
-        begin_try(s, calls[i], now, &space);
+        begin_try(s, calls[i], now);
     service_fill_stamp(s, stamp);
     node_unlock(n, &s); /* proposes the batch, if its time has come */
 }
@@ -625,11 +624,10 @@ static void begin_renewal_entry(struct node *n, struct service_call *c)
 {
     const struct command command = countdowns_renewal_command(&c->renewed);
     struct entry *e = envelopes_entry(&n->shared.envelopes, &command);
-    const struct kv_space space = kv_store_space(n->kv);
-    struct shared *s = node_lock(n);
+    struct shared *s = service_lock_with_space(n);
 
     c->code = countdowns_may_log_renewal(s, c->request.term) ? service_may_begin(s) : SERVICE_NO_QUORUM;
-    if (c->code == SERVICE_OK && !space_allows(s, c->space, &space))
+    if (c->code == SERVICE_OK && !space_allows(s, c->space))
         c->code = SERVICE_NO_SPACE;
     time_from_now(c, TIME_QUEUE);
     c->request.renews = false; /* it is a write like the others of its batch */

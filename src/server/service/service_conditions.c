@@ -56,11 +56,10 @@ static void add_comparisons(struct node *n, struct conditions *out)
 
 void service_conditions(struct node *n, struct conditions *out)
 {
-    const struct kv_space space = kv_store_space(n->kv);
-    struct shared *s = node_lock(n);
+    struct shared *s = service_lock_with_space(n);
 
-    conditions_now(s, &space, out);
-    node_unlock_unchanged(n, &s);
+    conditions_now(s, out);
+    node_unlock(n, &s);
     add_forecasts(n, out);
     add_comparisons(n, out);
 }

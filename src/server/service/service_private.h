@@ -21,6 +21,8 @@ bool service_serves_keys(const struct shared *s);
 /* For a write that failed or was lost for want of a leader: pauses and returns true if it may be
  * tried again. False: `until` has passed, or this server does not serve. */
 bool service_try_again(struct node *n, enum service_code code, raft_time until);
+/* As node_lock, with a new measure of the space (state/space.h). */
+struct shared *service_lock_with_space(struct node *n);
 /* For a write that found no space and tries again after a short pause, as long as *tries is not 0:
  * it is SERVICE_ROOM_TRIES at first. So it tries while log or history are being cut for want of
  * space, until the snapshotter has checked the disk, and once after that. The history gives way to

@@ -54,7 +54,7 @@ void service_status(struct node *n, struct service_status *out)
     out->store_hash = s->integrity.last.hash;
     out->store_hash_index = s->integrity.last.index;
     out->store_quarantined = s->integrity.quarantined;
-    out->full = s->space.full || s->space.exhausted;
+    out->full = space_budget(s).lacks_room;
     out->history_floor = s->store.metadata.floor;
     out->history_floor_ms = s->store.metadata.floor_ms;
     out->history_bytes = s->store.metadata.kept.bytes;
@@ -134,7 +134,7 @@ bool service_ready(struct node *n, char *why, unsigned size)
         snprintf(why, size, "the store is quarantined: %s", integrity_public_reason(s).text);
     else if (stall_is_noticed(s))
         snprintf(why, size, "stalled: %s", s->stall.reason);
-    else if (s->space.exhausted)
+    else if (space_budget(s).is_exhausted)
         snprintf(why, size, "no space on the disk or in the store");
     else if (status.leader == 0 && has_old_store(s))
         snprintf(why, size,

@@ -85,13 +85,12 @@ out:
  * needs that. */
 static bool find_bound(struct node *n, const struct service_undo_plan *plan, uint64_t *bound)
 {
-    const struct kv_space space = kv_store_space(n->kv);
     const uint64_t needed = plan->effect.bytes;
-    struct shared *s = node_lock(n);
-    const bool fits = space_allows(s, needed, &space);
+    struct shared *s = service_lock_with_space(n);
+    const bool fits = space_allows(s, needed);
 
     if (fits)
-        *bound = space_has(s, needed + MARGIN_BYTES, &space) ? needed + MARGIN_BYTES : needed;
+        *bound = space_has(s, needed + MARGIN_BYTES) ? needed + MARGIN_BYTES : needed;
     node_unlock(n, &s);
     return fits;
 }

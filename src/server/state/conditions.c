@@ -44,27 +44,27 @@ bool conditions_clear(struct conditions *all, enum condition c)
 
 /* ---- those that follow from the state ---- */
 
-static void add_space(const struct shared *s, const struct kv_space *space, struct conditions *out)
+static void add_space(const struct shared *s, struct conditions *out)
 {
     const bool lacks_quorum = raft_leader(s->raft) == s->self.id && !raft_quorum_has_room(s->raft);
-    const bool is_at_limit = space->for_set < space->on_disk;
-    const char *place = is_at_limit ? "within -max-db-size" : "on the disk";
-    const char *remedy = is_at_limit ? "delete keys, or raise -max-db-size" : "delete keys, or make room on the disk";
+    const struct space_budget b = space_budget(s);
+    const char *place = b.is_at_limit ? "within -max-db-size" : "on the disk";
+    const char *remedy = b.is_at_limit ? "delete keys, or raise -max-db-size" : "delete keys, or make room on the disk";
 
-    if (s->space.exhausted)
+    if (b.is_exhausted)
         conditions_raise(out, CONDITION_NO_SPACE,
                          "no space on the disk or in the store; make room on the disk, or raise -max-db-size");
-    else if (space->lacks_ballast)
+    else if (b.lacks_ballast)
         conditions_raise(out, CONDITION_NO_SPACE,
                          "no space is left on the disk, not even to delete keys; make room on the disk");
-    else if (space->for_set == 0 || (s->space.full && lacks_quorum))
+    else if (b.for_set == 0 || (b.is_full && lacks_quorum))
         conditions_raise(out, CONDITION_NO_SPACE, "no space is left %s, so keys can only be deleted; %s", place,
                          remedy);
     else if (lacks_quorum)
         conditions_raise(
             out, CONDITION_NO_SPACE,
             "too many other members have no space, so keys can only be deleted; delete keys, or make room there");
-    else if (s->space.full)
+    else if (b.is_full)
         conditions_raise(out, CONDITION_LITTLE_SPACE,
                          "little space is left %s, and no key can be set if that holds for a majority; %s", place,
                          remedy);
@@ -113,7 +113,7 @@ static void add_displaced(const struct shared *s, struct conditions *out)
     }
 }
 
-void conditions_now(const struct shared *s, const struct kv_space *space, struct conditions *out)
+void conditions_now(const struct shared *s, struct conditions *out)
 {
     *out = s->conditions;
     if (s->integrity.quarantined)
@@ -123,9 +123,9 @@ void conditions_now(const struct shared *s, const struct kv_space *space, struct
                          integrity_public_reason(s).text);
     if (stall_is_noticed(s))
         conditions_raise(out, CONDITION_STALLED, "%s; check the disk", s->stall.reason);
-    add_space(s, space, out);
+    add_space(s, out);
     add_old_copy(s, out);
-    if (space->keeps_free_pages)
+    if (s->space.measured.keeps_free_pages)
         conditions_raise(out, CONDITION_NO_HOLES,
                          "the file system of DATADIR cannot punch holes, so the space of deleted keys never returns "
                          "to the disk; move DATADIR to ext4 or XFS");

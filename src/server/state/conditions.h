@@ -11,7 +11,6 @@
 
 #include "server/service/condition.h"
 
-struct kv_space;
 struct shared;
 
 /* The message is "CAUSE; NEXT STEP", about "this member", without a full stop. It replaces an
@@ -20,7 +19,7 @@ bool conditions_raise(struct conditions *all, enum condition c, const char *form
     __attribute__((format(printf, 3, 4)));
 bool conditions_clear(struct conditions *all, enum condition c); /* whether it held */
 
-/* Those that were raised, and those of the state. *space is from kv_store_space, a moment ago. */
-void conditions_now(const struct shared *s, const struct kv_space *space, struct conditions *out);
+/* Those that were raised, and those of the state. Call space_note before. */
+void conditions_now(const struct shared *s, struct conditions *out);
 
 #endif

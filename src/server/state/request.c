@@ -475,7 +475,7 @@ bool request_awaits_applier(const struct shared *s, const struct request *r)
         return false;
     if (s->lifecycle.phase != PHASE_SERVING || shared_is_ending(s))
         return false;
-    return !stall_is_noticed(s) && !s->space.exhausted && !integrity_is_quarantined(s);
+    return !stall_is_noticed(s) && !space_budget(s).is_exhausted && !integrity_is_quarantined(s);
 }
 
 void request_abandon(struct shared *s, struct request *r)

@@ -4,12 +4,7 @@
 
 #include "base/logger.h"
 #include "server/state/shared.h"
-#include "server/state/space.h"
 
-/* The history is gone when there is space for no more than so many of the largest sets. A member
- * is full without space for one, and then stays so until there is space for one and a half. */
-#define SETS_RESERVED  2u
-#define PAGE_OVERHEAD  2u    /* the history takes at most so many times its bytes in pages */
 #define REPORTS_MISSED 3u    /* then a member has fallen silent */
 #define NEWS_PART      8u    /* of a figure: a change by so much is reported at once */
 #define FREEING_MS     1000u /* for all members to apply a floor and return the first pages */
@@ -17,33 +12,12 @@
 
 static const struct space_report unlimited = {.capacity = UINT64_MAX, .growth = UINT64_MAX};
 
-static uint64_t minus(uint64_t a, uint64_t b)
-{
-    return a > b ? a - b : 0;
-}
-
 void retention_init(struct shared *s, uint64_t time_ms, uint64_t size)
 {
     s->retention = (struct retention){.time_ms = time_ms, .size = size, .own = unlimited, .others = unlimited};
 }
 
 /* ---- this member's space, and that of the others ---- */
-
-/* About as many as the entries that wait for the applier will add to the store. */
-static uint64_t bytes_unapplied(const struct shared *s)
-{
-    return minus(raft_last_index(s->raft), s->store.applied) * space_of_entry(s);
-}
-
-/* The history may take as much as is spare beside it, so it shrinks step by step while a disk
- * fills. Its growth does not depend on -max-db-size: old records take the place of live ones. */
-void retention_note_space(struct shared *s, const struct kv_space *space)
-{
-    const uint64_t spare = minus(space->on_disk, SETS_RESERVED * s->space.largest + bytes_unapplied(s));
-
-    s->retention.own.capacity = MIN(spare, space->beside_data);
-    s->retention.own.growth = spare / PAGE_OVERHEAD;
-}
 
 void retention_reported(struct shared *s, raft_time now, raft_id from, const struct space_report *r)
 {

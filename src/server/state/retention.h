@@ -16,7 +16,6 @@
 #include "raft/raft.h"
 #include "wire/space_report.h"
 
-struct kv_space;
 struct peer;
 struct shared;
 
@@ -32,7 +31,7 @@ struct peer_space {
 struct retention {
     uint64_t time_ms, size; /* -history-time and -history-size; 0: no limit */
 
-    struct space_report own;
+    struct space_report own;    /* from the budget, as of the last space_note */
     struct space_report others; /* the least figures of the reports that count */
     raft_id poorest;            /* the other member with the least capacity; 0: none has reported */
     /* The term in which a write needs the history's space; cleared by the retainer. */
@@ -55,7 +54,6 @@ void retention_init(struct shared *s, uint64_t time_ms, uint64_t size);
 
 /* ---- this member's space, and that of the others ---- */
 
-void retention_note_space(struct shared *s, const struct kv_space *space);
 void retention_reported(struct shared *s, raft_time now, raft_id from, const struct space_report *r);
 /* Forgets the reports of members that have fallen silent or have left. Call it every second. */
 void retention_review_reports(struct shared *s, raft_time now);

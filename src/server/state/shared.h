@@ -79,31 +79,6 @@ struct shared {
         uint64_t wall_ns;
     } lifecycle;
 
-    /* All that decides whether a write is answered with 507 (space.h). */
-    struct {
-        uint64_t largest;   /* bytes of the largest key and value that clients may send */
-        bool full;          /* there is no space for one of those; the snapshotter looks */
-        raft_time look_at;  /* when it looks next */
-        bool lacks_ballast; /* as in struct kv_space, at its last look */
-        /* The last write to the log or the store failed for want of space. */
-        bool exhausted;
-        /* The log's next try after that; 0: it did not fail; the writer. */
-        raft_time retry_write_at;
-        /* The same for a term or vote alone, which needs next to no space; the writer. */
-        raft_time retry_save_at;
-        raft_time retry_apply_at; /* the store's next try; 0: it did not fail; the applier */
-        /* Entries in one transaction while space is short; 0: no limit; the applier. */
-        unsigned apply_most;
-        /* The open transaction must not grow any more, as space is short; the applier. */
-        bool commits_early;
-        /* Of entries in the log; the thread that adds one. */
-        struct space_promises promises;
-        /* bytes that the log may take of the disk; the snapshotter */
-        uint64_t for_log;
-        /* Log entries are being deleted for want of space: sets wait until then; likewise. */
-        raft_time compacting_until;
-    } space;
-
     struct {
         uint64_t max_entries, max_bytes; /* beyond either, the older half is compacted */
         uint64_t bytes, entries;         /* on disk; the writer */
@@ -191,6 +166,7 @@ struct shared {
     struct envelopes envelopes; /* also used without the lock */
     struct countdowns countdowns;
     struct change_lists change_lists;
+    struct space space;
     struct retention retention;
     struct tail tail;
     struct requests requests;

@@ -2,20 +2,149 @@
 
 #include <sys/param.h>
 
+#include "base/logger.h"
 #include "server/state/shared.h"
 
-#define LOG_LEAST (4u << 20) /* bytes: no shorter than that for want of room */
+#define FULL_LEAST (4u << 10) /* bytes: with less a member is full, however small its values are */
+#define FULL_PART  8u         /* of -max-db-size: with more it is not, however large they are */
+/* The history is gone when there is space for no more than so many of the largest sets. A member
+ * is full without space for one, and then stays so until there is space for one and a half. */
+#define SETS_RESERVED 2u
+#define PAGE_OVERHEAD 2u           /* the history takes at most so many times its bytes in pages */
+#define LOG_LEAST     (4u << 20)   /* bytes: no shorter than that for want of room */
+#define BURST_PART    8u           /* of the log's share of the disk */
+#define BURST_LEAST   (1u << 20)   /* bytes */
+#define DISK_LOW      (256u << 20) /* bytes: with less, each look has the log return pages */
 
-void space_changed(struct shared *s)
+static uint64_t minus(uint64_t a, uint64_t b)
 {
-    s->space.exhausted = s->space.retry_write_at != 0 || s->space.retry_apply_at != 0;
-    raft_set_full(s->raft, s->space.full || s->space.exhausted);
+    return a > b ? a - b : 0;
 }
+
+/* ---- the budget ---- */
 
 /* The log may have lost the entries of a promise. */
 static uint64_t still_promised(const struct shared *s, struct space_promise promise)
 {
     return MIN(promise.last, raft_last_index(s->raft)) > s->store.applied ? promise.bytes : 0;
+}
+
+static void budget_member(const struct space *space, struct space_budget *b)
+{
+    const uint64_t wanted = MAX(MIN(space->largest, space->measured.for_all_sets / FULL_PART), FULL_LEAST);
+
+    b->is_full = space->was_full;
+    b->is_exhausted = space->retry_write_at != 0 || space->retry_apply_at != 0;
+    b->lacks_room = b->is_full || b->is_exhausted;
+    b->lacks_ballast = space->measured.lacks_ballast;
+    b->is_at_limit = space->measured.for_set < space->measured.on_disk;
+    /* Near the limit the state must not change with each page that is freed. */
+    b->full_below = space->was_full ? wanted + wanted / 2 : wanted;
+}
+
+/* New values need the disk more urgently than old entries. */
+static void budget_log(const struct shared *s, struct space_budget *b)
+{
+    const bool write_failed = s->space.retry_write_at != 0;
+    const uint64_t of_disk = write_failed ? LOG_LEAST : MAX(s->space.log_share, LOG_LEAST);
+    const bool exceeds_option = s->log.bytes > s->log.max_bytes / 8 * 9; /* by an eighth */
+
+    b->for_log = MIN(of_disk, s->log.max_bytes);
+    b->log_is_short = b->for_log < s->log.max_bytes;
+    b->log_burst = MAX(s->space.log_share / BURST_PART, BURST_LEAST);
+    b->entry_bytes = s->log.entries == 0 ? 0 : s->log.bytes / s->log.entries;
+    b->log_deletes_at_once = b->lacks_room || b->log_is_short || exceeds_option;
+    b->log_returns_pages = s->space.measured.disk_left < DISK_LOW;
+}
+
+/* A short log that has half as much again as it may grows faster than its old entries are deleted.
+ * Sets wait, to leave space for deletes. The log of a quarantined store is not compacted. */
+static bool log_outruns_compaction(const struct shared *s, const struct space_budget *b)
+{
+    if (!b->log_is_short || integrity_is_quarantined(s))
+        return false;
+    return s->log.bytes > b->for_log + b->for_log / 2;
+}
+
+static void budget_writes(const struct shared *s, struct space_budget *b)
+{
+    const struct space *space = &s->space;
+    const uint64_t promised = still_promised(s, space->promises.older) + still_promised(s, space->promises.newer);
+    const uint64_t applied_since = minus(s->store.bytes, space->measured.used);
+
+    /* Reads wait for a deletion that was answered, so it must be sure to find space. */
+    b->takes_deletes = !b->is_exhausted && !b->lacks_ballast;
+    b->takes_sets = b->takes_deletes && !log_outruns_compaction(s, b);
+    b->for_set = space->measured.for_set;
+    b->on_disk = space->measured.on_disk;
+    b->in_flight = s->requests.batched_bytes + promised + applied_since;
+    b->commits_early = space->apply_most != 0 || space->txn_is_large;
+}
+
+/* The history may take as much as is spare beside it, so it shrinks step by step while a disk
+ * fills. Its growth does not depend on -max-db-size: old records take the place of live ones. */
+static void budget_history(const struct shared *s, struct space_budget *b)
+{
+    const uint64_t unapplied = minus(raft_last_index(s->raft), s->store.applied) * b->entry_bytes;
+    const uint64_t spare = minus(b->on_disk, SETS_RESERVED * s->space.largest + unapplied);
+
+    b->history.capacity = MIN(spare, s->space.measured.beside_data);
+    b->history.growth = spare / PAGE_OVERHEAD;
+}
+
+/* Each part may read those before it. */
+struct space_budget space_budget(const struct shared *s)
+{
+    struct space_budget b = {.is_full = false};
+
+    budget_member(&s->space, &b);
+    budget_log(s, &b);
+    budget_writes(s, &b);
+    budget_history(s, &b);
+    return b;
+}
+
+/* ---- the facts ---- */
+
+void space_init(struct shared *s, uint64_t largest)
+{
+    s->space = (struct space){.largest = largest, .log_share = UINT64_MAX};
+}
+
+void space_note(struct shared *s, const struct kv_space *measured)
+{
+    s->space.measured = *measured;
+    s->retention.own = space_budget(s).history;
+}
+
+void space_note_look(struct shared *s, const struct kv_space *measured)
+{
+    bool is_full = false;
+
+    space_note(s, measured);
+    /* Half of what the log has and could have: that holds while it grows, until the next look. */
+    s->space.log_share = measured->disk_left / 2 + s->log.bytes / 2;
+    is_full = measured->for_set < space_budget(s).full_below;
+    if (is_full == s->space.was_full)
+        return;
+    s->space.was_full = is_full;
+    space_changed(s);
+    if (is_full)
+        log_warn("little space is left on the disk or in the store, so another member should lead: member=%s",
+                 s->self.name);
+    else
+        log_info("the disk and the store have space again: member=%s", s->self.name);
+}
+
+void space_note_freed(struct shared *s)
+{
+    if (s->space.was_full)
+        s->space.look_at = 0;
+}
+
+void space_changed(struct shared *s)
+{
+    raft_set_full(s->raft, space_budget(s).lacks_room);
 }
 
 void space_promise(struct shared *s, raft_index index, uint64_t bytes)
@@ -30,84 +159,56 @@ void space_promise(struct shared *s, raft_index index, uint64_t bytes)
     p->newer.last = MAX(p->newer.last, index);
 }
 
-/* By how much a write exceeds `room`, after all that is on its way to a store of `used` bytes. */
-static uint64_t bytes_lacking(const struct shared *s, uint64_t size, uint64_t room, uint64_t used)
+/* ---- one write ---- */
+
+/* By how much `needed` exceeds `room`, together with the tail's entries that are not applied. */
+static uint64_t bytes_lacking(const struct shared *s, uint64_t needed, uint64_t room)
 {
-    size += s->requests.batched_bytes; /* not in the tail yet */
-    size += still_promised(s, s->space.promises.older) + still_promised(s, s->space.promises.newer);
-    if (s->store.bytes > used)
-        size += s->store.bytes - used; /* applied since */
-    /* The tail's size is more than what is in flight: as a rule that much fits, and nothing is to
-     * be counted. */
-    if (size + s->tail.bytes <= room)
+    /* As a rule the whole tail fits, and they need not be added up. */
+    if (needed + s->tail.bytes <= room)
         return 0;
-    size += tail_bytes_from(&s->tail, s->store.applied + 1);
-    return size > room ? size - room : 0;
+    return minus(needed + tail_bytes_from(&s->tail, s->store.applied + 1), room);
 }
 
-bool space_has(const struct shared *s, uint64_t size, const struct kv_space *space)
+bool space_has(const struct shared *s, uint64_t size)
 {
-    if (!raft_quorum_has_room(s->raft))
+    const struct space_budget b = space_budget(s);
+
+    if (!b.takes_sets || !raft_quorum_has_room(s->raft))
         return false;
-    /* The log grows faster than its old entries are deleted. It must leave space for deletes. */
-    if (space_is_short(s) && s->log.bytes / 3 > space_for_log(s) / 2 && !integrity_is_quarantined(s))
-        return false;
-    return bytes_lacking(s, size, space->for_set, space->used) == 0;
+    return bytes_lacking(s, size + b.in_flight, b.for_set) == 0;
 }
 
-/* Reads wait for a deletion that was answered, so it must be sure to find space. */
-static bool takes_deletes(const struct shared *s, const struct kv_space *space)
+bool space_allows(struct shared *s, uint64_t size)
 {
-    return !s->space.exhausted && !space->lacks_ballast;
-}
-
-bool space_allows(struct shared *s, uint64_t size, const struct kv_space *space)
-{
-    retention_note_space(s, space);
-    if (takes_deletes(s, space) && (size == 0 || space_has(s, size, space)))
+    if (size == 0 ? space_budget(s).takes_deletes : space_has(s, size))
         return true;
-    if (!s->space.full)
+    if (!s->space.was_full)
         s->space.look_at = 0;
     return false;
 }
 
 /* Whether the keys and values alone leave no space for the write within -max-db-size. */
-static bool exceeds_limit(uint64_t size, const struct kv_space *space)
+static bool exceeds_limit(const struct space_budget *b, uint64_t size)
 {
-    return space->for_set < space->on_disk && size > space->for_set;
+    return b->is_at_limit && size > b->for_set;
 }
 
-bool space_is_coming(const struct shared *s, raft_time now, uint64_t size, const struct kv_space *space)
+bool space_is_coming(const struct shared *s, raft_time now, uint64_t size)
 {
+    const struct space_budget b = space_budget(s);
+
     if (now < s->space.compacting_until)
         return true;
-    return !exceeds_limit(size, space) && retention_frees_space(s, now);
+    return !exceeds_limit(&b, size) && retention_frees_space(s, now);
 }
 
-bool space_take_from_history(struct shared *s, uint64_t size, const struct kv_space *space)
+bool space_take_from_history(struct shared *s, uint64_t size)
 {
-    if (exceeds_limit(size, space))
+    const struct space_budget b = space_budget(s);
+
+    if (exceeds_limit(&b, size))
         return false;
     /* A write goes to the log and to the store. */
-    return retention_displace(s, 2 * bytes_lacking(s, size, space->on_disk, space->used));
-}
-
-uint64_t space_of_entry(const struct shared *s)
-{
-    return s->log.entries == 0 ? 0 : s->log.bytes / s->log.entries;
-}
-
-/* How many bytes the log may have: as many as the options say, but no more than the disk has left
- * beside it. New values need that room more urgently than old entries. */
-uint64_t space_for_log(const struct shared *s)
-{
-    const bool write_failed = s->space.retry_write_at != 0;
-    const uint64_t limit = write_failed ? LOG_LEAST : MAX(s->space.for_log, LOG_LEAST);
-
-    return MIN(limit, s->log.max_bytes);
-}
-
-bool space_is_short(const struct shared *s)
-{
-    return space_for_log(s) < s->log.max_bytes;
+    return retention_displace(s, 2 * bytes_lacking(s, size + b.in_flight, b.on_disk));
 }

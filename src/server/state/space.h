@@ -1,21 +1,11 @@
-/* space.h -- whether there is space for a write. Each reason for refusing a write of keys with 507
- * is here; backups and restores check the space for their files themselves.
+/* space.h -- the budget of disk space: what sets, deletes, the log and the history may take.
  *
- * Five different things can run out:
+ * The store measures (struct kv_space), the tasks note what has failed (struct space), and
+ * space_budget works out from both what everything else goes by. As a disk fills, the history gives
+ * way first (retention.h), then the log gets shorter, then sets are refused, and deletes last.
  *
- *   full       The disk, or -max-db-size, has no space for the largest key and value. The
- *              snapshotter looks every second. Writes go on while they fit; a leader hands over to
- *              a member that is not full.
- *
- *   exhausted  A write to the log or the store has failed for want of space. Writes are refused
- *              until a repeated try succeeds.
- *
- *   ballast    The disk is full, and the space that was kept for that case is spent
- *              (store/disk/ballast.h). Deletes are refused, too, so that reads go on.
- *
- *   space_has  This one write does not fit after what is on its way to the store.
- *
- *   quorum     Too many voters are full for a majority to store it (raft_quorum_has_room). */
+ * Each reason for refusing a write of keys with 507 is in space_allows; backups and restores check
+ * the space for their files themselves. */
 #ifndef SERVER_STATE_SPACE_H
 #define SERVER_STATE_SPACE_H
 
@@ -23,8 +13,9 @@
 #include <stdint.h>
 
 #include "raft/raft.h"
+#include "store/kv/kv_store.h"
+#include "wire/space_report.h"
 
-struct kv_space;
 struct shared;
 
 /* Bytes that unapplied entries may add to the store beyond their size. Each of the two sums counts
@@ -37,29 +28,85 @@ struct space_promises {
     } older, newer;
 };
 
+/* The facts from which the budget is made, and the times of the next tries. */
+struct space {
+    uint64_t largest;               /* bytes of the largest key and value that clients may send */
+    struct kv_space measured;       /* most recently, by any thread */
+    struct space_promises promises; /* the thread that adds an entry to the log */
+
+    /* The snapshotter, which looks at the disk every second. */
+    raft_time look_at;          /* when it looks next */
+    bool was_full;              /* at its last look */
+    uint64_t log_share;         /* bytes of the disk for the log, as of that look */
+    raft_time compacting_until; /* entries are being deleted for want of space: sets wait */
+
+    /* The writer. After a write that found no space, the time of the next try; 0: none did. */
+    raft_time retry_write_at;
+    raft_time retry_save_at; /* for a term or vote alone, which needs next to no space */
+
+    /* The applier. */
+    raft_time retry_apply_at; /* likewise */
+    unsigned apply_most;      /* entries in one transaction after that; 0: no limit */
+    bool txn_is_large;        /* as in struct kv_space, after its last step */
+};
+
+/* Sizes are in bytes. */
+struct space_budget {
+    /* The member. With either of the first two the core counts it as full: as a leader it hands
+     * over, and it is no part of a quorum that has room. */
+    bool is_full;        /* the largest key and value do not fit; smaller writes go on */
+    bool is_exhausted;   /* a write of log or store has failed for want of space, and is repeated */
+    bool lacks_room;     /* either of them */
+    bool lacks_ballast;  /* the disk is full, and the space that was kept for that case is spent */
+    bool is_at_limit;    /* -max-db-size leaves less than the disk does */
+    uint64_t full_below; /* the next look finds it full with less than this `for_set` */
+
+    /* Writes. */
+    bool takes_deletes;
+    bool takes_sets;    /* as far as they fit */
+    uint64_t for_set;   /* keys and values that fit, on the disk and within -max-db-size */
+    uint64_t on_disk;   /* the same if there were no -max-db-size */
+    uint64_t in_flight; /* of either, what is on its way to the store, besides the tail's entries */
+    bool commits_early; /* the store's open transaction must not grow any more */
+
+    /* The log. */
+    uint64_t for_log;         /* -log-max-size, or less where the disk has no more */
+    bool log_is_short;        /* it is less */
+    uint64_t log_burst;       /* so much growth ends the pause between two compactions */
+    uint64_t entry_bytes;     /* of an entry on disk, on average; 0: not known */
+    bool log_deletes_at_once; /* compacted entries, and not a few with each write */
+    bool log_returns_pages;   /* to the disk, also while it is idle */
+
+    struct space_report history; /* what this member reports */
+};
+
+/* It takes only arithmetic, and is as new as the last space_note. */
+struct space_budget space_budget(const struct shared *s);
+
+/* ---- the facts ---- */
+
+void space_init(struct shared *s, uint64_t largest);
+/* *measured is from kv_store_space, a moment ago. */
+void space_note(struct shared *s, const struct kv_space *measured);
+/* The same for the snapshotter's look. Only that changes is_full and the log's share. */
+void space_note_look(struct shared *s, const struct kv_space *measured);
+/* Log or store have freed some space: a full member looks at once whether that is enough. */
+void space_note_freed(struct shared *s);
+/* Tells the core whether this member lacks room, after a change of the times of the next tries. */
+void space_changed(struct shared *s);
 /* The log has got entry `index`, with that extra_space (wire/entry.h). */
 void space_promise(struct shared *s, raft_index index, uint64_t bytes);
 
-/* Whether a write of `size` bytes may begin; 0: a delete. False means 507, and that the snapshotter
- * looks at once. *space is from kv_store_space, a moment ago. */
-bool space_allows(struct shared *s, uint64_t size, const struct kv_space *space);
-/* Whether there is space for `size` bytes more at a quorum, and here after all that is on its way
- * to the store. */
-bool space_has(const struct shared *s, uint64_t size, const struct kv_space *space);
-/* For a write that was not allowed: whether the log is being compacted, or the history is giving
- * way (retention.h), so that it should wait. */
-bool space_is_coming(const struct shared *s, raft_time now, uint64_t size, const struct kv_space *space);
-/* The last resort for such a write: has the history dropped, if that makes space for it. */
-bool space_take_from_history(struct shared *s, uint64_t size, const struct kv_space *space);
-/* Tells the core whether this member is full, after any change of the fields of s->space. */
-void space_changed(struct shared *s);
+/* ---- one write of `size` bytes, after a space_note ---- */
 
-/* Bytes that the log may take: log.max_bytes, or less where the disk has no more beside the
- * store. */
-uint64_t space_for_log(const struct shared *s);
-/* Whether it is less. */
-bool space_is_short(const struct shared *s);
-/* Bytes that an entry takes on disk, on average; 0: not known. */
-uint64_t space_of_entry(const struct shared *s);
+/* Whether it may begin; 0: a delete. False means 507, and that the snapshotter looks at once. */
+bool space_allows(struct shared *s, uint64_t size);
+/* Whether it fits at a quorum, and here after all that is on its way to the store. */
+bool space_has(const struct shared *s, uint64_t size);
+/* For one that was not allowed: whether the log is being compacted, or the history is giving way,
+ * so that it should wait. */
+bool space_is_coming(const struct shared *s, raft_time now, uint64_t size);
+/* The last resort for such a write: has the history dropped, if that makes space for it. */
+bool space_take_from_history(struct shared *s, uint64_t size);
 
 #endif

@@ -71,13 +71,12 @@ struct applier_job {
     struct command_result results[APPLY_ENTRIES_MAX];
     uint64_t hashes[APPLY_ENTRIES_MAX];
     struct changes *changes;
-    uint64_t store_bytes, history_pending;
+    uint64_t history_pending;
     struct metadata metadata;
     bool needs_trim;
-    bool commits_early;
-    struct kv_space space; /* after a commit */
-    uint64_t commit_us;    /* that it took */
-    unsigned format;       /* of the store, for the decider */
+    struct kv_space space;
+    uint64_t commit_us; /* that a commit took */
+    unsigned format;    /* of the store, for the decider */
     raft_index store_readable;
     uint64_t cluster;
     struct raft_pos offered;     /* the position at which the snapshot was offered */
@@ -112,11 +111,6 @@ static uint64_t bytes_changed(const struct shared *s)
     return MIN(pages + VALUE_COPIES * s->store.unpublished_bytes, s->store.bytes);
 }
 
-static bool is_short_of_space(const struct shared *s)
-{
-    return s->space.apply_most != 0 || s->space.commits_early;
-}
-
 static bool is_unpublished(const struct shared *s, raft_index index)
 {
     return index > s->store.published && index <= s->store.applied;
@@ -139,7 +133,7 @@ static raft_time commit_due(const struct shared *s)
 
     if (s->store.applied == s->store.published)
         return RAFT_NEVER;
-    if (is_short_of_space(s) || bytes_changed(s) >= COMMIT_BYTES)
+    if (space_budget(s).commits_early || bytes_changed(s) >= COMMIT_BYTES)
         return 0;
     /* It has a limit of its own, since an earlier commit would write the same keys more often. */
     if (s->store.unpublished_history >= COMMIT_HISTORY_BYTES)
@@ -212,7 +206,7 @@ static void applier_take(struct shared *s, raft_time now, void *job)
     stall_job_begins(s, STALL_APPLIER);
     if (commit_due(s) <= now) {
         j->step = APPLIER_COMMIT;
-        s->store.may_decide = !is_short_of_space(s);
+        s->store.may_decide = !space_budget(s).commits_early;
         return;
     }
     if (apply_due(s) > now) {
@@ -232,7 +226,8 @@ static void applier_take(struct shared *s, raft_time now, void *job)
     if (j->again) {
         j->first = s->store.applied + 1;
         j->last = status.applied;
-        s->store.may_decide = !is_short_of_space(s); /* these entries change nothing for readers */
+        /* These entries change nothing for readers. */
+        s->store.may_decide = !space_budget(s).commits_early;
     } else {
         raft_next_apply(s->raft, &j->first, &j->last);
     }
@@ -315,7 +310,6 @@ static void applier_commit(struct applier_job *j)
     if (j->err != 0)
         kv_store_explain(j->c.kv, j->err, &j->why);
     j->commit_us = clock_now_us() - began_us;
-    j->space = kv_store_space(j->c.kv);
 }
 
 static void applier_work(void *job)
@@ -340,11 +334,10 @@ static void applier_work(void *job)
         (void)dump_file_remove(j->c.incoming_path);
         break;
     }
-    j->store_bytes = kv_store_used(j->c.kv);
+    j->space = kv_store_space(j->c.kv);
     j->history_pending = kv_store_history_pending(j->c.kv);
     j->metadata = kv_store_metadata(j->c.kv);
     j->needs_trim = kv_store_needs_trim(j->c.kv);
-    j->commits_early = kv_store_commits_early(j->c.kv);
     j->store_readable = kv_store_readable(j->c.kv);
 }
 
@@ -477,8 +470,7 @@ static void applier_published(struct shared *s)
     if (s->space.apply_most >= APPLY_ENTRIES_MAX)
         s->space.apply_most = 0; /* no limit */
     s->space.retry_apply_at = 0;
-    if (s->space.full)
-        s->space.look_at = 0; /* the commit may have freed pages */
+    space_note_freed(s);
     space_changed(s);
 }
 
@@ -516,8 +508,7 @@ static void applier_trimmed(struct shared *s, raft_time now, const struct applie
         return;
     }
     retention_note_freeing(s, now);
-    if (s->space.full)
-        s->space.look_at = 0; /* it has freed pages */
+    space_note_freed(s);
 }
 
 /* Without space the snapshot is loaded again later; a file that is of no use is replaced by another
@@ -571,14 +562,14 @@ static void applier_done(struct shared *s, raft_time now, void *job)
     struct applier_job *j = job;
 
     stall_job_ends(s, STALL_APPLIER);
-    s->store.bytes = j->store_bytes;
-    s->space.commits_early = j->commits_early;
+    s->store.bytes = j->space.used;
+    s->space.txn_is_large = j->space.txn_is_large;
     s->store.may_decide = false;
     s->store.unpublished_history = j->history_pending;
     s->store.metadata = j->metadata;
     s->store.trim_at = j->needs_trim ? now + TRIM_PAUSE_MS : RAFT_NEVER;
     if (j->step == APPLIER_COMMIT || j->step == APPLIER_TRIM) {
-        retention_note_space(s, &j->space);
+        space_note(s, &j->space);
         histogram_count(&s->counters.store_commits, &histogram_disk_scale, j->commit_us);
     }
     if (j->step == APPLIER_LOAD || j->step == APPLIER_DROP) {

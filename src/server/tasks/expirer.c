@@ -186,9 +186,8 @@ static void expirer_work(void *job)
 /* Gives up j->entry. Returns its index; 0: it cannot be proposed now. */
 static raft_index propose(struct shared *s, raft_time now, struct expirer_job *j)
 {
-    const bool has_space = !s->space.exhausted && !s->space.lacks_ballast;
     /* In a later term another leader may have renewed the keys meanwhile. */
-    const bool may_propose = s->countdowns.term == countdowns_term(s) && has_space;
+    const bool may_propose = s->countdowns.term == countdowns_term(s) && space_budget(s).takes_deletes;
     const raft_index index = may_propose ? shared_propose(s, now, j->entry, NULL) : 0;
 
     if (index == 0)

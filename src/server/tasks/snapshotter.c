@@ -18,16 +18,13 @@
 
 #define COMPACT_MS    250u       /* between two compactions: each syncs the store */
 #define SHORT_MS      10u        /* the same while space is short: a fast client fills it quickly */
-#define GROWTH_PART   8u         /* of space.for_log: so much growth ends either pause */
-#define GROWTH_LEAST  (1u << 20) /* bytes; less does not */
 #define SPACE_MS      1000u      /* how long sets wait for the space that a compaction frees */
 #define LEAVING_LEAST (1u << 20) /* bytes: the writer leaves a few entries undeleted */
 #define LOG_TAIL      32u        /* entries that stay for slow peers while the disk has space */
 #define PIN_MS        1000u      /* compaction waits so long for the transfer of a new snapshot */
 #define LOOK_MS       1000u      /* between two checks whether the snapshot file is still needed */
 #define DUMP_RETRY_MS 1000u
-#define ROOM_LOOK_MS  1000u        /* between two checks of the free space */
-#define DISK_LOW      (256u << 20) /* bytes: with less, each check has the log return pages */
+#define ROOM_LOOK_MS  1000u /* between two checks of the free space */
 
 /* The most urgent first. */
 enum snapshotter_step {
@@ -46,10 +43,8 @@ struct snapshotter_job {
     raft_index target, synced;
     struct dump_id id;
     uint64_t good; /* intact bytes of an incoming snapshot */
-    bool looks;    /* the free space is checked: full .. disk_left */
-    bool full;
+    bool looks;    /* the free space is checked */
     struct kv_space space;
-    uint64_t largest, disk_left;
     int err;
 };
 
@@ -58,12 +53,13 @@ struct snapshotter_job {
 /* Whether the log is longer than its limits. */
 static bool compaction_is_wanted(const struct shared *s, const struct raft_status *status)
 {
-    uint64_t kept = status->last - status->base.index;
+    const struct space_budget b = space_budget(s);
+    const uint64_t kept = status->last - status->base.index;
 
     /* The snapshot that replaces the store may need all of it. */
     if (integrity_is_quarantined(s))
         return false;
-    return kept > s->log.max_entries || kept * space_of_entry(s) > space_for_log(s);
+    return kept > s->log.max_entries || kept * b.entry_bytes > b.for_log;
 }
 
 /* Compaction waits until then for the transfer of the snapshot that is ready. */
@@ -76,9 +72,7 @@ static raft_time pinned_until(const struct shared *s)
  * of the log are. */
 static raft_time compaction_due(const struct shared *s)
 {
-    const uint64_t most_growth = MAX(s->space.for_log / GROWTH_PART, GROWTH_LEAST);
-
-    if (s->log.written < most_growth)
+    if (s->log.written < space_budget(s).log_burst)
         return s->log.compact_at;
     if (s->snapshot.dump.ready) /* growth ends the pause, but not the pin */
         return MIN(s->log.compact_at, pinned_until(s));
@@ -90,9 +84,10 @@ static raft_time compaction_due(const struct shared *s)
 static bool space_comes(const struct shared *s)
 {
     const struct raft_status status = raft_status(s->raft);
+    const struct space_budget b = space_budget(s);
     const uint64_t leaving = s->log.entries - MIN(s->log.entries, status.last - status.base.index);
 
-    return space_is_short(s) && (compaction_is_wanted(s, &status) || leaving * space_of_entry(s) > LEAVING_LEAST);
+    return b.log_is_short && (compaction_is_wanted(s, &status) || leaving * b.entry_bytes > LEAVING_LEAST);
 }
 
 /* Half of what the limits allow stays, for members that were away for a short time. The core keeps
@@ -100,12 +95,12 @@ static bool space_comes(const struct shared *s)
  * large. */
 static raft_index compaction_target(const struct shared *s, raft_index last)
 {
+    const struct space_budget b = space_budget(s);
     uint64_t keep = s->log.max_entries / 2;
-    uint64_t cost = space_of_entry(s);
 
-    if (cost > 0 && space_for_log(s) / 2 / cost < keep)
-        keep = space_for_log(s) / 2 / cost;
-    if (space_is_short(s))
+    if (b.entry_bytes > 0)
+        keep = MIN(keep, b.for_log / 2 / b.entry_bytes);
+    if (b.log_is_short)
         keep -= MIN(keep, LOG_TAIL);
     return last > keep ? last - keep : 0;
 }
@@ -114,12 +109,13 @@ static raft_index compaction_target(const struct shared *s, raft_index last)
  * the disk has space for. */
 static uint64_t entries_for_peers(const struct shared *s)
 {
-    const uint64_t cost = space_of_entry(s), limit = space_for_log(s);
-    const uint64_t worth_a_snapshot = cost == 0 ? UINT64_MAX : (s->snapshot.dump.id.size + s->log.max_bytes) / cost;
+    const struct space_budget b = space_budget(s);
 
-    if (cost > 0 && limit < s->log.max_bytes)
-        return limit / 2 / cost;
-    return MAX(worth_a_snapshot, LOG_TAIL);
+    if (b.entry_bytes == 0)
+        return UINT64_MAX;
+    if (b.log_is_short)
+        return b.for_log / 2 / b.entry_bytes;
+    return MAX((s->snapshot.dump.id.size + s->log.max_bytes) / b.entry_bytes, LOG_TAIL);
 }
 
 /* Deletes entries up to `target`, as far as the store was synced. */
@@ -205,8 +201,6 @@ static void snapshotter_take(struct shared *s, raft_time now, void *job)
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
         snapshot_look(s, now, &s->peers[i]);
     j->looks = s->space.look_at <= now;
-    j->full = s->space.full;
-    j->largest = s->space.largest;
     s->snapshot.dump.look_at = now + LOOK_MS;
     j->cluster = s->self.cluster;
     find_steps(s, due);
@@ -218,10 +212,12 @@ static void snapshotter_take(struct shared *s, raft_time now, void *job)
     } else if (j->step == SNAPSHOTTER_REMOVE || j->step == SNAPSHOTTER_DUMP) {
         s->snapshot.dump.ready = false;
     } else if (j->step == SNAPSHOTTER_COMPACT) {
+        const bool log_is_short = space_budget(s).log_is_short;
+
         j->target = compaction_target(s, raft_last_index(s->raft));
-        s->log.compact_at = now + (space_is_short(s) ? SHORT_MS : COMPACT_MS);
+        s->log.compact_at = now + (log_is_short ? SHORT_MS : COMPACT_MS);
         s->log.written = 0;
-        if (space_is_short(s))
+        if (log_is_short)
             s->space.compacting_until = now + SPACE_MS;
     }
 }
@@ -233,11 +229,8 @@ static void snapshotter_work(void *job)
     struct snapshotter_job *j = job;
 
     j->err = 0;
-    if (j->looks) {
-        j->full = kv_store_is_full(j->c.kv, j->largest, j->full);
-        j->space = kv_store_space(j->c.kv);
-        j->disk_left = kv_store_disk_left(j->c.kv);
-    }
+    if (j->looks)
+        j->space = kv_store_look_at_space(j->c.kv);
     switch (j->step) {
     case SNAPSHOTTER_NOTHING:
         break;
@@ -285,24 +278,12 @@ static void snapshotter_dumped(struct shared *s, raft_time now, const struct sna
 static void snapshotter_looked(struct shared *s, raft_time now, const struct snapshotter_job *j)
 {
     s->space.look_at = now + ROOM_LOOK_MS;
-    /* Half of what the log has and could have: that holds while it grows, until the next look. */
-    s->space.for_log = j->disk_left / 2 + s->log.bytes / 2;
+    space_note_look(s, &j->space);
     s->space.compacting_until = space_comes(s) ? now + SPACE_MS : 0;
     /* A write of the log returns them too, but while sets are refused none may come. */
-    if (j->disk_left < DISK_LOW)
+    if (space_budget(s).log_returns_pages)
         s->log.checkpoint_wanted = true;
-    s->space.lacks_ballast = j->space.lacks_ballast;
-    retention_note_space(s, &j->space);
     retention_review_reports(s, now);
-    if (s->space.full == j->full)
-        return;
-    s->space.full = j->full;
-    space_changed(s);
-    if (s->space.full)
-        log_warn("little space is left on the disk or in the store, so another member should lead: member=%s",
-                 s->self.name);
-    else
-        log_info("the disk and the store have space again: member=%s", s->self.name);
 }
 
 static void snapshotter_done(struct shared *s, raft_time now, void *job)

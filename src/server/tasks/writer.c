@@ -42,7 +42,7 @@ static void writer_clear(void *job)
  * needed, each write deletes a little, and the rest goes when the log is idle. */
 static bool paces_deletions(const struct shared *s)
 {
-    return !s->space.full && !s->space.exhausted && !space_is_short(s) && s->log.bytes <= s->log.max_bytes / 8 * 9;
+    return !space_budget(s).log_deletes_at_once;
 }
 
 static raft_time writer_due(const struct shared *s, unsigned which)
@@ -66,7 +66,7 @@ static void writer_take(struct shared *s, raft_time now, void *job)
     stall_job_begins(s, STALL_WRITER);
     raft_next_write(s->raft, now, w);
     j->bytes = 0;
-    j->frees_space = s->space.full;
+    j->frees_space = space_budget(s).is_full;
     j->paced = w->first <= w->last && paces_deletions(s);
     if (w->first <= w->last) {
         /* All entries that are not on disk are in the tail. */
@@ -124,8 +124,8 @@ static void writer_done(struct shared *s, raft_time now, void *job)
     case 0:
         s->counters.entries_written += j->count;
         s->log.delete_at = j->paced ? now + IDLE_MS : 0;
-        if (s->space.full && j->log_bytes < s->log.bytes)
-            s->space.look_at = 0; /* the snapshotter looks whether that is enough */
+        if (j->log_bytes < s->log.bytes)
+            space_note_freed(s);
         s->log.bytes = j->log_bytes;
         s->log.entries = j->log_entries;
         s->log.written += j->bytes;

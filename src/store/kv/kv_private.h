@@ -123,6 +123,7 @@ struct kv_store {
      * the limit on the size of files (UINT64_MAX: no limit), and, where these are few, its longest
      * run of free pages. */
     atomic_ullong file_size, file_growth, file_run;
+    atomic_ullong file_limit;      /* that limit itself */
     atomic_ullong pending;         /* bytes that the open transaction may add to the file */
     struct kv_read_txn *read_txns; /* one for each reader of the environment */
     struct kv_bookmarks *bookmarks;

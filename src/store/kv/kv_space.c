@@ -75,6 +75,7 @@ void kv_update_free_space(struct kv_store *s)
     ballast_fill(s->env->ballast);
     look_at_disk(s);
     atomic_store(&s->file_size, size);
+    atomic_store(&s->file_limit, file_growth(0));
     atomic_store(&s->file_growth, file_growth(size));
     atomic_store(&s->file_run, kv_file_ends(s) ? env_free_run(s->env, size) : 0);
 }
@@ -115,7 +116,7 @@ void kv_return_pages(struct kv_store *s, uint64_t used_before)
         env_trim_all(s->env, used);
 }
 
-bool kv_store_commits_early(const struct kv_store *s)
+static bool txn_is_large(const struct kv_store *s)
 {
     const uint64_t growth = atomic_load(&s->file_growth), run = atomic_load(&s->file_run);
     const uint64_t in_file = MAX(growth, run), disk = atomic_load(&s->disk_free);
@@ -146,39 +147,31 @@ struct kv_space kv_store_space(struct kv_store *s)
 {
     const uint64_t fixed = KV_SET_PAGES * s->env->page_size;
     const uint64_t taken = kv_store_used(s);
-    const uint64_t in_map = minus(s->max_size - s->reserve, taken + fixed);
-    const uint64_t free = minus(disk_left(s), atomic_load(&s->pending));
+    const uint64_t in_limit = minus(s->max_size - s->reserve, taken + fixed);
+    const uint64_t disk_free = disk_left(s);
+    const uint64_t free = minus(disk_free, atomic_load(&s->pending));
     const uint64_t in_file = space_in_file(s);
     const uint64_t in_free = minus(free / 2, KV_DISK_RESERVE / 2 + fixed);
     const uint64_t on_disk = MIN(MAX(in_free, space_in_kept_pages(s)), in_file);
+    const uint64_t for_set = MIN(in_limit, on_disk);
 
     return (struct kv_space){
-        .for_set = MIN(in_map, on_disk),
+        .for_set = for_set,
         .on_disk = on_disk,
+        .for_all_sets = s->max_size - s->reserve,
+        .sets = for_set / fixed,
         .beside_data = minus(s->max_size, taken),
+        /* The log's file has the same limit as any other, and grows beyond its content. */
+        .disk_left = MIN(disk_free, atomic_load(&s->file_limit) / 4),
         .used = taken,
+        .txn_is_large = txn_is_large(s),
         .lacks_ballast = lacks_ballast(s),
         .keeps_free_pages = s->env->no_holes,
     };
 }
 
-uint64_t kv_store_disk_left(struct kv_store *s)
+struct kv_space kv_store_look_at_space(struct kv_store *s)
 {
-    /* the log's file has the same limit as any other, and grows beyond its content */
-    const uint64_t free = disk_left(s), limit = file_growth(0) / 4;
-
-    return MIN(free, limit);
-}
-
-uint64_t kv_store_sets_in_space(struct kv_store *s, uint64_t space)
-{
-    return space / (KV_SET_PAGES * s->env->page_size);
-}
-
-bool kv_store_is_full(struct kv_store *s, uint64_t largest, bool was_full)
-{
-    const uint64_t wanted = MAX(MIN(largest, (s->max_size - s->reserve) / 8), KV_SPACE_MIN_BYTES);
-
     kv_update_free_space(s);
-    return kv_store_space(s).for_set < (was_full ? wanted + wanted / 2 : wanted);
+    return kv_store_space(s);
 }

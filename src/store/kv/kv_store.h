@@ -203,14 +203,20 @@ uint64_t kv_store_used(const struct kv_store *s);
 /* The same for the history, which bytes_used leaves out, with the rows below its floor. */
 uint64_t kv_store_history_used(const struct kv_store *s);
 bool kv_store_has_client_data(struct kv_store *s); /* whether it has any key or lease */
-/* The bytes that the store can still take. */
+/* The bytes that the store can still take; server/state/space.h makes the budget of them. */
 struct kv_space {
     /* Key and value of a set that fits, in the store and on the disk, without the reserve for
      * deletes and entries in flight. */
     uint64_t for_set;
-    uint64_t on_disk;     /* the same if there were no -max-db-size */
-    uint64_t beside_data; /* what -max-db-size leaves to the history */
-    uint64_t used;        /* kv_store_used at that time */
+    uint64_t on_disk;      /* the same if there were no -max-db-size */
+    uint64_t for_all_sets; /* -max-db-size without that reserve */
+    uint64_t sets;         /* how many fit in one entry, wherever their keys are, without values */
+    uint64_t beside_data;  /* what -max-db-size leaves to the history */
+    uint64_t disk_left;    /* for other files, mainly the log, under quotas and limits on files */
+    uint64_t used;         /* kv_store_used at that time */
+    /* The open transaction takes much of the space that is left, and should be committed. Only a
+     * commit shows how much that is, and lets later ones use the pages that were freed. */
+    bool txn_is_large;
     /* The disk is full and the ballast spent, so even a deletion might not be applied. */
     bool lacks_ballast;
     bool keeps_free_pages; /* the file system cannot punch holes */
@@ -220,19 +226,8 @@ struct ballast;
 void kv_store_use_ballast(struct kv_store *s, struct ballast *b);
 /* To be asked before a command is proposed. Any thread; may ask the file system. */
 struct kv_space kv_store_space(struct kv_store *s);
-/* How many sets in one entry fit into that space, wherever their keys belong, not counting their
- * values. */
-uint64_t kv_store_sets_in_space(struct kv_store *s, uint64_t space);
-/* Whether the open transaction should be committed now, as it takes much of the space that is left.
- * Only a commit shows how much that is, and lets later ones use the pages that were freed. Any
- * thread. */
-bool kv_store_commits_early(const struct kv_store *s);
-/* Free disk space for other files, mainly the log, under quotas and limits on file size. Any
- * thread. */
-uint64_t kv_store_disk_left(struct kv_store *s);
-/* Whether there is no space for a set of `largest` bytes (at most an eighth of the store's limit).
- * If it was full before, half as much more must be free. */
-bool kv_store_is_full(struct kv_store *s, uint64_t largest, bool was_full);
+/* The same, but it first refills the ballast, and measures disk and file as a commit does. */
+struct kv_space kv_store_look_at_space(struct kv_store *s);
 
 /* ---- read transactions: the store as of one commit ---- */
 struct kv_read_txn;

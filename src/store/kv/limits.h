@@ -36,8 +36,6 @@ _Static_assert(KV_RESERVE_MIN < KV_SIZE_MIN, "the smallest store has space besid
 /* With less free space every set checks it again; otherwise it is checked so often. */
 #define KV_DISK_NEAR_BYTES (256u << 20)
 #define KV_DISK_LOOK_MS    100u
-/* With less space the store is full, however small the largest value is. */
-#define KV_SPACE_MIN_BYTES (4u << 10)
 /* Of the space left: a larger transaction is committed early. */
 #define KV_EARLY_PART 16u
 
@@ -90,7 +88,7 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
 /* Memory for former keys. The first walk takes little, since most readers want only a page. */
 #define KV_PAST_FIRST_WALK_BYTES (512u << 10)
 #define KV_PAST_LATER_WALK_BYTES (16u << 20)
-/* A cursor that has moved to other tables keeps so much of former keys, and so large a buffer. */
+/* A cursor of a range in parts keeps so much of former keys, and so large a buffer. */
 #define KV_PAST_SMALL_BYTES       (2u << 20)
 #define KV_PAST_BUFFER_KEPT_BYTES (64u << 10)
 
