@@ -397,7 +397,8 @@ void rpc_advance(struct rpc *r)
 
     CHECK(loop_is_this_thread(r->api->loop));
     CHECK(r->course.is_admitted || r->status != GRPC_OK);
-    if (r->status == GRPC_OK && is_receiving(r))
+    /* In this order, since an offloaded step owns the status. Its request has come whole. */
+    if (is_receiving(r) && r->status == GRPC_OK)
         check_input(r);
     while (has_more && r->course.state == RPC_IDLE && r->status == GRPC_OK)
         has_more = proceed(r);
