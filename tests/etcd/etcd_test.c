@@ -176,6 +176,11 @@ void quarantine_store(void)
     node_unlock(member->node, &s);
 }
 
+uint64_t counted_response_bytes(void)
+{
+    return atomic_load(&apis->context->counts->message_bytes_out);
+}
+
 void await_watches(unsigned count)
 {
     const uint64_t until = clock_now_ms() + TIMEOUT_MS;

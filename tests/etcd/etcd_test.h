@@ -62,6 +62,8 @@ void quarantine_store(void);
 
 /* Waits until the member has so many watches in its feed. */
 void await_watches(unsigned count);
+/* The bytes of all responses so far, as /metrics has them. */
+uint64_t counted_response_bytes(void);
 
 /* ---- requests ---- */
 

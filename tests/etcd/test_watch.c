@@ -196,6 +196,7 @@ START_TEST(a_revision_that_takes_many_turns_comes_whole_to_each_watch)
         ck_assert(!has_it[number_at("watch_id")]);
         has_it[number_at("watch_id")] = true;
     }
+    ck_assert_uint_gt(counted_response_bytes(), (uint64_t)WATCHES * LARGE_KEYS * VALUE_MAX);
     stop_member();
 }
 END_TEST

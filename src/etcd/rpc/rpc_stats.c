@@ -26,9 +26,9 @@ void rpc_stats_note_request(const struct rpc *r)
     r->api->counts->message_bytes_in += r->request_bytes.size;
 }
 
-void rpc_stats_note_response(const struct rpc *r)
+void rpc_stats_note_response(const struct rpc *r, uint64_t size)
 {
-    atomic_fetch_add_explicit(&r->api->counts->message_bytes_out, r->answer.size, memory_order_relaxed);
+    atomic_fetch_add_explicit(&r->api->counts->message_bytes_out, size, memory_order_relaxed);
 }
 
 /* ---- the key or the lease that a request is about ---- */

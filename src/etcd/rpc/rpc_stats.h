@@ -9,8 +9,8 @@
 
 /* For an rpc that has a client and a method. */
 void rpc_stats_note_start(const struct rpc *r);
-void rpc_stats_note_request(const struct rpc *r);  /* r->request_bytes */
-void rpc_stats_note_response(const struct rpc *r); /* r->answer; also in an offloaded step */
+void rpc_stats_note_request(const struct rpc *r);                 /* r->request_bytes */
+void rpc_stats_note_response(const struct rpc *r, uint64_t size); /* also in an offloaded step */
 
 /* For any rpc, when it ends: sets the status by which it will be counted. */
 void rpc_stats_note_status(struct rpc *r);
