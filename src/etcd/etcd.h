@@ -8,7 +8,8 @@
 #include "front/request.h"
 
 /* Adds a part to the event loop, which must not run yet. It serves the requests that other members
- * forward, so every member needs it, whatever its profile. It also adds to /metrics. */
+ * forward, so every member needs it, whatever its profile. It also defines its types of request in
+ * the table of counts. */
 struct etcd *etcd_new(struct api_context *api);
 void etcd_free(struct etcd *e); /* after http_stop; NULL is fine */
 
