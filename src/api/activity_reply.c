@@ -236,8 +236,7 @@ static void begin_job(struct activity_replier *r)
     r->slow = xmalloc(sizeof *r->slow);
     *r->slow = r->api->counts->last_slow;
     activity_add_watches(r->reply, &r->api->watches.feed);
-    if (!pool_add(&r->pool, &r->job)) /* the survey then says that this member gave no answer */
-        end_job(r);
+    pool_add(&r->pool, &r->job);
 }
 
 /* ---- as a part of the event loop ---- */

@@ -62,8 +62,7 @@ static void order_batch(struct watches *all)
     if (all->batch == NULL)
         return;
     all->has_failed = true; /* unless the thread gets to it */
-    if (!pool_add(&all->pool, &all->job))
-        take_batch(all);
+    pool_add(&all->pool, &all->job);
 }
 
 /* ---- as a part of the event loop ---- */

@@ -1,6 +1,26 @@
 #include "base/thread.h"
 
+#include <stdatomic.h>
+
+#include "base/clock.h"
 #include "base/err.h"
+
+#define RETRY_MS   100  /* after a start that failed, before the kernel is asked again */
+#define FAILING_MS 2000 /* longer than a caller that needs a thread takes to try again */
+
+static _Atomic uint64_t failed_at_ms; /* 0: never */
+
+static bool has_failed_within(uint64_t ms)
+{
+    const uint64_t at_ms = atomic_load(&failed_at_ms);
+
+    return at_ms != 0 && clock_now_ms() < at_ms + ms;
+}
+
+bool thread_starts_fail(void)
+{
+    return has_failed_within(FAILING_MS);
+}
 
 void thread_block_signals(sigset_t *before)
 {
@@ -20,13 +40,18 @@ int thread_start(pthread_t *t, const char *name, size_t stack_bytes, void *(*run
     sigset_t before;
     int error = 0;
 
+    if (has_failed_within(RETRY_MS))
+        return ERR_NO_RESOURCES;
     pthread_attr_init(&attributes);
     (void)pthread_attr_setstacksize(&attributes, stack_bytes); /* if too small, the default stays */
     thread_block_signals(&before);
     error = pthread_create(t, &attributes, run, arg);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     pthread_attr_destroy(&attributes);
-    if (error == 0)
-        (void)pthread_setname_np(*t, name);
-    return error == 0 ? 0 : ERR_NO_RESOURCES;
+    if (error != 0) {
+        atomic_store(&failed_at_ms, clock_now_ms());
+        return ERR_NO_RESOURCES;
+    }
+    (void)pthread_setname_np(*t, name);
+    return 0;
 }

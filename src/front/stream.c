@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/thread.h"
 #include "front/client.h"
 #include "front/limits.h"
 #include "front/pool.h"
@@ -97,10 +98,14 @@ void pushers_send_here(struct pushers *all)
 
 void pushers_send(struct pushers *all)
 {
-    if (all->open != NULL && pool_add(&all->pool, &all->open->job))
-        all->open = NULL;
-    else
-        pushers_send_here(all);
+    struct batch *b = all->open;
+
+    if (b == NULL)
+        return;
+    all->open = NULL;
+    pool_add(&all->pool, &b->job);
+    if (thread_starts_fail() && pool_withdraw(&all->pool, &b->job))
+        take_back(b); /* the event loop is slower, but needs no further thread */
 }
 
 static void add_to_batch(struct client *c)

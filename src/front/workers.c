@@ -10,7 +10,6 @@
 #include <sys/param.h>
 #include <sys/random.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/check.h"
@@ -21,6 +20,10 @@
 
 #define ENDLESS_BODY  (1ULL << 60) /* as a Content-Length: the body ends with the connection */
 #define SECRET_DIGITS 32
+
+/* Looks are counted, not the time, so that a process that was suspended does not give up. */
+#define ACCEPTOR_LOOK_US 200
+#define ACCEPTOR_LOOKS   50000
 
 /* The kinds of thread that civetweb announces. */
 enum { CIVETWEB_ACCEPTOR = 0, CIVETWEB_WORKER = 1 };
@@ -174,18 +177,10 @@ static void *on_thread(const struct mg_context *civetweb, int kind)
     return &all->http->threads[number];
 }
 
-/* The threads of this process, plus a constant. */
-static unsigned thread_count(void)
-{
-    struct stat st;
-
-    return stat("/proc/self/task", &st) == 0 ? (unsigned)st.st_nlink : 0;
-}
-
 /* If a worker cannot be started, civetweb continues with fewer. If its accepting thread cannot be
  * started, civetweb reports nothing, never answers, and cannot be stopped. So in both cases the
  * process ends. */
-static void require_threads(struct workers *all, unsigned count_before)
+static void require_threads(struct workers *all)
 {
     const unsigned workers = all->http->worker_count;
     bool lacks_workers;
@@ -194,8 +189,8 @@ static void require_threads(struct workers *all, unsigned count_before)
     lacks_workers = strstr(all->complaint.text, "Cannot start worker thread") != NULL;
     all->is_starting = false;
     pthread_mutex_unlock(&all->lock);
-    while (!atomic_load(&all->has_acceptor) && thread_count() > count_before + workers)
-        usleep(200); /* the accepting thread exists, but has not run yet */
+    for (unsigned looks = 0; looks < ACCEPTOR_LOOKS && !lacks_workers && !atomic_load(&all->has_acceptor); looks++)
+        usleep(ACCEPTOR_LOOK_US); /* the accepting thread may exist, and not have run yet */
     if (lacks_workers || !atomic_load(&all->has_acceptor))
         DIE("cannot start all %u threads of the HTTP server: see ulimit -u, and -v and -d for their stacks; or lower "
             "-threads",
@@ -239,7 +234,6 @@ static struct mg_context *start_civetweb(struct workers *all)
 int workers_start(struct http *h, struct workers **out, struct why *why)
 {
     struct workers *all = xcalloc(1, sizeof *all + h->worker_count * sizeof all->slots[0]);
-    const unsigned count_before = thread_count();
     struct mg_server_port port = {0};
 
     all->http = h;
@@ -253,7 +247,7 @@ int workers_start(struct http *h, struct workers **out, struct why *why)
         workers_stop(all);
         return err;
     }
-    require_threads(all, count_before);
+    require_threads(all);
     all->port = (uint16_t)port.port;
     *out = all;
     return 0;

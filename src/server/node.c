@@ -25,18 +25,49 @@
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
 
-#define THREAD_STACK_BYTES (192u << 10)
-#define READERS_EXTRA      80 /* of the store, beside the workers */
-#define DRAIN_LOOK_MS      5
-#define LEAD_LOOK_MS       1
-#define NO_DESCRIPTORS     "no more files can be opened: see ulimit -n"
+#define READERS_EXTRA  80 /* of the store, beside the workers */
+#define DRAIN_LOOK_MS  5
+#define LEAD_LOOK_MS   1
+#define NO_DESCRIPTORS "no more files can be opened: see ulimit -n"
+#define NO_THREADS     "no more threads can be started: see ulimit -u, and -v and -d for their stacks"
 #ifndef LOG_MAX_SIZE                       /* valgrind has less address space */
 #define LOG_MAX_SIZE ((uint64_t)256 << 30) /* address space; the disk is the limit */
 #endif
 
 /* ---- start ---- */
 
-static int start_task(struct node *n, const struct task_ops *ops, unsigned which)
+static bool has_recording(const struct options *o)
+{
+    return o->record != NULL;
+}
+
+static bool has_seeds(const struct options *o)
+{
+    return o->join != NULL;
+}
+
+/* All tasks but the senders. A new task needs only its row here. */
+static const struct {
+    const struct task_ops *ops;
+    bool (*is_wanted)(const struct options *o); /* NULL: always */
+} single_tasks[] = {
+    {.ops = &timer_ops},
+    {.ops = &writer_ops},
+    {.ops = &checkpointer_ops},
+    {.ops = &applier_ops},
+    {.ops = &snapshotter_ops},
+    {.ops = &scrubber_ops},
+    {.ops = &decider_ops},
+    {.ops = &expirer_ops},
+    {.ops = &retainer_ops},
+    {.ops = &recorder_ops, .is_wanted = has_recording},
+    {.ops = &seeker_ops, .is_wanted = has_seeds},
+};
+#define SINGLE_TASKS (sizeof single_tasks / sizeof single_tasks[0])
+
+_Static_assert(SINGLE_TASKS + RAFT_MEMBERS_MAX <= NODE_TASKS_MAX, "a set of tasks has a bit for each");
+
+static struct task *add_task(struct node *n, const struct task_ops *ops, unsigned which)
 {
     struct task_context context = {.log = n->log,
                                    .kv = n->kv,
@@ -47,29 +78,20 @@ static int start_task(struct node *n, const struct task_ops *ops, unsigned which
                                    .dump_path = datadir_path(n->datadir, DATADIR_DUMP),
                                    .dump_fresh_path = datadir_path(n->datadir, DATADIR_DUMP_FRESH),
                                    .incoming_path = datadir_path(n->datadir, DATADIR_INCOMING)};
-    struct task *r = &n->tasks[n->task_count];
+    struct task *r = &n->tasks[n->task_count++];
 
-    CHECK(n->task_count < NODE_TASKS_MAX);
-    r->node = n;
-    r->ops = ops;
-    r->which = which;
+    *r = (struct task){.node = n, .ops = ops, .which = which, .job = task_job_new(ops, &context), .state = TASK_NEW};
     sem_init(&r->wake, 0, 0);
-    r->job = task_job_new(ops, &context);
-    if (thread_start(&r->thread, ops->name, THREAD_STACK_BYTES, task_run, r) != 0) {
-        task_job_free(ops, r->job);
-        return ERR_NO_RESOURCES;
-    }
-    n->task_count++;
-    return 0;
+    return r;
 }
 
-/* The task table grows while its first tasks run already: under the lock, so that others see whole
+/* Every member needs the single tasks, so a lack of threads for them shows at the start. Senders
+ * and further receivers start when there are peers for them.
+ *
+ * The task table grows while its first tasks run already: under the lock, so that others see whole
  * entries. */
 static int start_threads(struct node *n, struct why *why)
 {
-    static const struct task_ops *const always[] = {&timer_ops,   &writer_ops,      &checkpointer_ops,
-                                                    &applier_ops, &snapshotter_ops, &scrubber_ops,
-                                                    &decider_ops, &expirer_ops,     &retainer_ops};
     struct shared *s = node_lock(n);
     char servers[EVENT_LINE_MAX];
     int err = 0;
@@ -77,23 +99,16 @@ static int start_threads(struct node *n, struct why *why)
     event_servers(&s->membership.latest, servers, sizeof servers);
     log_info("initial configuration: index=%llu servers=\"%s\"", (unsigned long long)s->membership.latest_index,
              servers);
-    for (unsigned i = 0; i < sizeof always / sizeof always[0] && err == 0; i++)
-        err = start_task(n, always[i], 0);
-    if (err == 0 && n->options.record != NULL)
-        err = start_task(n, &recorder_ops, 0);
-    if (err == 0 && n->options.join != NULL)
-        err = start_task(n, &seeker_ops, 0);
-    for (unsigned i = 0; i < RAFT_MEMBERS_MAX && err == 0; i++)
-        err = start_task(n, &sender_ops, i);
-    for (unsigned i = 0; i < NODE_RECEIVERS && err == 0; i++) {
-        n->receivers[i].node = n;
-        err = thread_start(&n->receivers[i].thread, "receiver", THREAD_STACK_BYTES, receiver_run, &n->receivers[i]);
-        if (err == 0)
-            n->receiver_count++;
-    }
+    for (unsigned i = 0; i < SINGLE_TASKS && err == 0; i++)
+        if (single_tasks[i].is_wanted == NULL || single_tasks[i].is_wanted(&n->options))
+            err = task_start(add_task(n, single_tasks[i].ops, 0));
+    for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
+        (void)add_task(n, &sender_ops, i);
+    if (err == 0)
+        err = receivers_keep_one_idle(n);
     node_unlock(n, &s);
     if (err != 0)
-        return why_set(why, err, "no more threads can be started: see ulimit -u, and -v and -d for their stacks");
+        return why_set(why, err, NO_THREADS);
     return 0;
 }
 
@@ -298,8 +313,12 @@ void node_drain(struct node *n, unsigned timeout_ms)
 static void stop_threads(struct node *n)
 {
     struct shared *s = node_lock(n);
+    uint32_t started = 0;
 
     s->lifecycle.stopping = true;
+    for (unsigned i = 0; i < n->task_count; i++)
+        if (n->tasks[i].state != TASK_NEW)
+            started |= (uint32_t)1 << i;
     for (unsigned i = 0; i < n->receiver_count; i++)
         if (n->receivers[i].link != NULL)
             link_interrupt(n->receivers[i].link);
@@ -312,7 +331,8 @@ static void stop_threads(struct node *n)
     for (unsigned i = 0; i < n->receiver_count; i++)
         pthread_join(n->receivers[i].thread, NULL);
     for (unsigned i = 0; i < n->task_count; i++)
-        pthread_join(n->tasks[i].thread, NULL);
+        if (started >> i & 1)
+            pthread_join(n->tasks[i].thread, NULL);
     for (unsigned i = 0; i < n->task_count; i++) {
         task_job_free(n->tasks[i].ops, n->tasks[i].job);
         sem_destroy(&n->tasks[i].wake);
@@ -453,6 +473,17 @@ void node_set_secret(struct node *n, const struct secret *secret)
     node_unlock(n, &s);
 }
 
+/* Also for the threads of the event loop's pools, which are of the same process. */
+static void note_lack_of_threads(struct shared *s)
+{
+    if (!thread_starts_fail())
+        conditions_clear(&s->conditions, CONDITION_NO_THREADS);
+    else if (conditions_raise(&s->conditions, CONDITION_NO_THREADS,
+                              "a thread cannot be started, so some requests or other members wait; raise ulimit -u, "
+                              "-v or -d, or the limit of tasks of the service or container"))
+        log_error(NO_THREADS);
+}
+
 enum node_news node_news(struct node *n, struct why *failure, struct service_invitation *invitation)
 {
     int err = datadir_check_files(n->datadir, kv_store_is_replaced(n->kv), failure);
@@ -460,6 +491,7 @@ enum node_news node_news(struct node *n, struct why *failure, struct service_inv
     enum node_news news = NODE_NOTHING;
 
     n->main_told = false;
+    note_lack_of_threads(s);
     if (err != 0) {
         shared_fail(s, err, failure->text);
         s->lifecycle.failure_why = *failure; /* of two simultaneous failures, this is the cause */

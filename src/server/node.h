@@ -20,7 +20,7 @@
 #include "server/task.h"
 #include "store/datadir.h"
 
-#define NODE_TASKS_MAX (11 + RAFT_MEMBERS_MAX)
+#define NODE_TASKS_MAX 32 /* the bits of a set of tasks (task.c) */
 /* One for each other member, some for non-members, and two more: for a member that connects again
  * before its old connection has ended, and for the thread that accepts connections. */
 #define NODE_NON_MEMBERS 4
@@ -32,6 +32,7 @@
 
 /* Which thread has a task's job. */
 enum task_state {
+    TASK_NEW,    /* none; it gets its thread when it first has work */
     TASK_AWAKE,  /* its thread */
     TASK_ASLEEP, /* none */
     TASK_LENT,   /* another thread, while its own sleeps */
@@ -102,15 +103,18 @@ struct node {
     struct task tasks[NODE_TASKS_MAX];
     unsigned task_count;
     struct receiver receivers[NODE_RECEIVERS];
-    unsigned receiver_count;
+    unsigned receiver_count; /* that have been started */
+    unsigned receivers_busy; /* of these, with a connection */
 };
+
+#define NODE_STACK_BYTES (192u << 10) /* of tasks and receivers */
 
 /* Sent to the thread that called node_open when it should call node_news: a failure, the removal
  * of this member, an invitation. */
 #define NODE_SIGNAL SIGUSR1
 
 /* Opens the stores of `d`, whose identity has an id and a name, recovers the member, listens for
- * peers and starts all threads. A DATADIR without a cluster gives a member in PHASE_JOINING. The
+ * peers and starts its threads. A DATADIR without a cluster gives a member in PHASE_JOINING. The
  * strings of *o must last until node_close. secret->count 0: none. Errors have *why. */
 int node_open(const struct options *o, struct datadir *d, const struct secret *secret, struct node **out,
               struct why *why);
@@ -171,7 +175,9 @@ bool node_await_published(struct node *n, raft_index index, raft_time until);
 /* Releases the lock until clock_now_ms is `until`, to wait for something that wakes no thread. */
 void node_pause(struct node *n, struct shared *s, raft_time until);
 
-void *task_run(void *arg);     /* task.c: the thread of a task */
-void *receiver_run(void *arg); /* receiver.c: the thread of a receiver */
+/* With the lock, so that no thread starts after the node has begun to stop. If one cannot be
+ * started, its messages or connections wait, and each unlock tries again. */
+int task_start(struct task *r);              /* task.c: the thread of a task in TASK_NEW */
+int receivers_keep_one_idle(struct node *n); /* receiver.c: starts one if all have a connection */
 
 #endif

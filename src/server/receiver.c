@@ -3,7 +3,7 @@
  *
  * Idle receivers take turns at the accept queue (net/accept_queue.h). So a connection takes a
  * thread only after its peer has sent its hello, and only NODE_NON_MEMBERS threads serve
- * non-members at a time. */
+ * non-members at a time. The last idle receiver starts another when it takes a connection. */
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,6 +14,7 @@
 #include "base/failpoint.h"
 #include "base/log_limit.h"
 #include "base/logger.h"
+#include "base/thread.h"
 #include "net/accept_queue.h"
 #include "net/link.h"
 #include "net/socket.h"
@@ -251,6 +252,7 @@ static void take_connection(struct receiver *r, struct link *link, const struct 
     int err = 0;
 
     r->link = link;
+    n->receivers_busy++;
     link_set_secret(link, &s->self.secret);
     node_unlock(n, &s);
     socket_find_peer(c->fd, &from);
@@ -270,11 +272,12 @@ static void take_connection(struct receiver *r, struct link *link, const struct 
     r->peer = 0;
     r->non_member = false;
     r->link = NULL;
+    n->receivers_busy--;
     node_unlock(n, &s);
     link_reset(link);
 }
 
-void *receiver_run(void *arg)
+static void *receiver_run(void *arg)
 {
     struct receiver *r = arg;
     /* The thread keeps its link, so that no connection needs more descriptors when they are
@@ -295,4 +298,19 @@ void *receiver_run(void *arg)
     }
     link_free(link);
     return NULL;
+}
+
+int receivers_keep_one_idle(struct node *n)
+{
+    struct receiver *r = NULL;
+    int err = 0;
+
+    if (n->receivers_busy < n->receiver_count || n->receiver_count == NODE_RECEIVERS)
+        return 0;
+    r = &n->receivers[n->receiver_count];
+    r->node = n;
+    err = thread_start(&r->thread, "receiver", NODE_STACK_BYTES, receiver_run, r);
+    if (err == 0)
+        n->receiver_count++;
+    return err;
 }

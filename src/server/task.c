@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "base/logger.h"
+#include "base/thread.h"
 #include "server/event.h"
 #include "server/node.h"
 
@@ -55,6 +56,17 @@ static bool has_news_for_main(const struct node *n, const struct shared *s)
     return s->lifecycle.failure != 0 || s->lifecycle.removed || n->invitation.cluster != 0;
 }
 
+/* A task gets its thread as soon as it has a time for work, since a thread has to wait for that. */
+static void start_needed_threads(struct node *n, const struct shared *s)
+{
+    if (s->lifecycle.stopping)
+        return;
+    for (struct task *r = n->tasks; r < n->tasks + n->task_count; r++)
+        if (r->state == TASK_NEW && r->ops->due(s, r->which) != RAFT_NEVER)
+            (void)task_start(r);
+    (void)receivers_keep_one_idle(n);
+}
+
 /* Takes the jobs of due tasks that have a non-blocking part and a bit in `may_borrow`: their
  * threads stay asleep. Other tasks are to be woken if they would sleep too long. */
 static struct deferred collect_deferred(struct node *n, uint32_t may_borrow)
@@ -71,12 +83,13 @@ static struct deferred collect_deferred(struct node *n, uint32_t may_borrow)
     s->requests.finished = 0;
     o.has_published = s->store.wanted > n->last_published && s->store.published != n->last_published;
     n->last_published = s->store.published;
+    start_needed_threads(n, s);
     for (unsigned i = 0; i < n->task_count; i++) {
         struct task *r = &n->tasks[i];
         bool sleeps_too_long, may_lend;
         raft_time due;
 
-        if (r->state != TASK_ASLEEP) /* another thread has its job */
+        if (r->state != TASK_ASLEEP) /* it has no thread, or one has its job */
             continue;
         due = r->ops->due(s, r->which);
         sleeps_too_long = due < r->until;
@@ -274,7 +287,7 @@ static struct shared *task_sleep(struct task *r, struct shared *s, raft_time unt
     return s;
 }
 
-void *task_run(void *arg)
+static void *task_run(void *arg)
 {
     struct task *r = arg;
     struct node *n = r->node;
@@ -300,4 +313,15 @@ void *task_run(void *arg)
     }
     node_unlock(n, &s);
     return NULL;
+}
+
+int task_start(struct task *r)
+{
+    int err = 0;
+
+    CHECK(r->state == TASK_NEW);
+    err = thread_start(&r->thread, r->ops->name, NODE_STACK_BYTES, task_run, r);
+    if (err == 0)
+        r->state = TASK_AWAKE;
+    return err;
 }

@@ -7,7 +7,6 @@
 #include "../store/store_test.h"
 #include "../suite.h"
 #include "base/clock.h"
-#include "base/thread.h"
 #include "net/tls.h"
 #include "node_test.h"
 #include "server/service/service_history.h"
@@ -530,9 +529,9 @@ static struct task *add_helped_task(struct node *n)
     memset(&helped, 0, sizeof helped);
     helped.node = n;
     helped.due = RAFT_NEVER;
-    *r = (struct task){.node = n, .ops = &helped_ops};
+    *r = (struct task){.node = n, .ops = &helped_ops, .state = TASK_NEW};
     sem_init(&r->wake, 0, 0);
-    ck_assert_int_eq(thread_start(&r->thread, "helped", 0, task_run, r), 0);
+    ck_assert_int_eq(task_start(r), 0);
     n->task_count++;
     node_unlock(n, &s);
     return r;

@@ -153,11 +153,7 @@ void rpc_offload(struct rpc *r, rpc_step *step)
     r->course.when_sent = NULL;
     r->course.next = step;
     r->course.job = (struct job){.owner = r, .work = run_step, .done = take_back};
-    if (pool_add(&r->etcd->pools[r->course.pool], &r->course.job))
-        return;
-    r->course.state = RPC_IDLE;
-    r->course.next = NULL;
-    rpc_fail(r, GRPC_INTERNAL, "raftd cannot start a thread for the answer: see ulimit -u");
+    pool_add(&r->etcd->pools[r->course.pool], &r->course.job);
 }
 
 void rpc_offload_member_change(struct rpc *r, rpc_step *step)

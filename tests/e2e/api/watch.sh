@@ -84,8 +84,13 @@ secure=https://localhost:$(port 5)
 eventually "a member with TLS is ready" 10 curl -s -f -m "$patience" -o /dev/null --cacert "$CA" "$secure/readyz"
 check "large values come whole with TLS" "${clients[@]}" large "$secure"
 check "a reader may pause with TLS" "${clients[@]}" paused "$secure"
+has_pusher() { # one ends when it is idle
+    grep -qs watch-pusher /proc/"${pids[3]}"/task/*/comm
+}
+wait_for $((60 * slow)) has_pusher &
+looking=$!
 check "300 watches of one prefix get all changes, while some of them leave" "${clients[@]}" fan_out "$(url 3)"
-check "other threads than the event loop's have sent to them" grep -qs watch-pusher /proc/"${pids[3]}"/task/*/comm
+check "other threads than the event loop's have sent to them" wait "$looking"
 check "the same with TLS" "${clients[@]}" fan_out "$secure"
 check "their streams end in order when the member stops" "${clients[@]}" stop "$secure" "${pids[5]}"
 eventually "it ends" 10 ended 5

@@ -37,6 +37,10 @@ for n in 2 3; do
 done
 eventually "all three have a vote" 10 has_voters "$(port 1)" 3
 equals "a new member has what was written before it joined" "value 7" "$(curl -sS "localhost:$(port 3)/db/key-7")"
+for n in 1 2 3; do
+    own=$(cat /proc/"${pids[$n]}"/task/*/comm | grep -vc '^civetweb')
+    check "member $n has at most 30 threads besides civetweb's: $own" test $((own > 0 && own <= 30)) = 1
+done
 
 # A leader that is stopped transfers its leadership, so the others need not wait for an election
 # timeout.
