@@ -282,37 +282,6 @@ START_TEST(writes_make_checkpoints_if_there_is_no_checkpointer)
 }
 END_TEST
 
-static unsigned pauses;
-
-/* Replaces libc's, by which a checkpoint pauses. */
-int usleep(useconds_t useconds)
-{
-    pauses += useconds > 0;
-    return 0;
-}
-
-/* Fills a half of the journal, and writes so many records of a block or more to the other. */
-static unsigned pauses_of_checkpoint_after(unsigned records)
-{
-    pauses = 0;
-    while (!log_store_wants_checkpoint(s))
-        write_steps(1);
-    write_steps(records);
-    ck_assert_uint_eq(pauses, 0); /* writes never pause, not even for a checkpoint of their own */
-    ck_assert(log_store_wants_checkpoint(s));
-    ck_assert_int_eq(log_store_checkpoint(s), 0);
-    expect_history(s);
-    return pauses;
-}
-
-START_TEST(a_checkpoint_pauses_unless_the_writer_will_need_its_half)
-{
-    ck_assert_uint_gt(pauses_of_checkpoint_after(1), 0);
-    ck_assert_uint_eq(pauses_of_checkpoint_after(JOURNAL_HALF_SIZE / BLOCK * 9 / 16), 0);
-    ck_assert_uint_gt(pauses_of_checkpoint_after(1), 0);
-}
-END_TEST
-
 /* Writes a record of several sectors and returns its number. *before: the log without it. */
 static unsigned write_a_large_record_at_last(struct log_history *before)
 {
@@ -828,7 +797,6 @@ static void add(TCase *t)
 {
     tcase_add_test(t, a_kill_loses_no_acknowledged_write);
     tcase_add_test(t, a_full_half_wants_a_checkpoint);
-    tcase_add_test(t, a_checkpoint_pauses_unless_the_writer_will_need_its_half);
     tcase_add_test(t, writes_make_checkpoints_if_there_is_no_checkpointer);
     tcase_add_test(t, an_incomplete_last_record_is_ignored);
     tcase_add_test(t, a_damaged_last_record_is_reported);

@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,9 +11,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/err.h"
-#include "store/disk/limits.h"
 
 _Thread_local struct file_flush file_flush;
 
@@ -179,14 +176,4 @@ int file_write_out(int fd, uint64_t offset, uint64_t size)
     if (errno == ENOSYS || errno == EINVAL || errno == ESPIPE)
         return 0; /* the file system cannot do this, and a later sync does all the work */
     return err_from_errno(errno);
-}
-
-void file_pace(void)
-{
-    if (file_flush.urgent == NULL || atomic_load(file_flush.urgent))
-        return;
-    if (clock_now_us() < file_flush.resumed_us + FILE_PACE_WORK_US)
-        return;
-    (void)usleep(FILE_PACE_PAUSE_US);
-    file_flush.resumed_us = clock_now_us();
 }

@@ -59,12 +59,7 @@ int file_write_out(int fd, uint64_t offset, uint64_t size);
 extern _Thread_local struct file_flush {
     uint64_t size; /* 0: fdatasync only calls that of libc */
     uint64_t piece;
-    atomic_ullong *steps;      /* counts the pieces that are written; may be NULL */
-    const atomic_bool *urgent; /* file_pace pauses while this is false; NULL: never */
-    uint64_t resumed_us;       /* when its last pause ended */
+    atomic_ullong *steps; /* counts the pieces that are written; may be NULL */
 } file_flush;
-/* Between two steps of background work: pauses if the thread has worked for a while, so that the
- * threads for which clients wait get processor and disk. */
-void file_pace(void);
 
 #endif

@@ -6,10 +6,13 @@
  * writes and its flush, but the dynamic linker binds its call of fdatasync to a function of that
  * name in the program before it looks into libc.
  *
+ * Without the pieces, p99 of small writes is 1.4 to 2.2 times as long. They also show the progress
+ * of a long flush, which would otherwise count as a stall.
+ *
  * The replacement always ends with the real fdatasync, so it makes durable exactly what that does.
- * It does nothing else unless the calling thread has set file_flush (file.h), as the applier and
- * the checkpointer do for their commits. It is alone in its file, so that a test which defines its
- * own fdatasync does not link this one. */
+ * It does nothing else unless the calling thread has set file_flush (file.h), as the applier does
+ * for its commits. It is alone in its file, so that a test which defines its own fdatasync does not
+ * link this one. */
 #include <dlfcn.h>
 #include <string.h>
 #include <sys/param.h>
@@ -36,7 +39,6 @@ int fdatasync(int fildes)
     const uint64_t piece = MAX(file_flush.piece, file_flush.size / FILE_FLUSH_PIECES_MAX);
 
     for (uint64_t at = 0; at < file_flush.size; at += piece) {
-        file_pace();
         /* The kernel reports a lost write only once, so the flush below would not fail again. */
         if (file_write_out(fildes, at, piece) != 0)
             return -1;

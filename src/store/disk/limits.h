@@ -22,10 +22,6 @@ _Static_assert(BALLAST_STEP_MIN <= BALLAST_STEP_MAX, "the ballast can grow");
 #define FILE_FLUSH_BYTES (128u << 10)
 /* Of a large file; a piece without changed pages takes a microsecond. */
 #define FILE_FLUSH_PIECES_MAX 4096u
-/* A checkpoint works and pauses in turn. Otherwise it takes a processor for 2 ms and then fills the
- * disk's queue. */
-#define FILE_PACE_WORK_US  250
-#define FILE_PACE_PAUSE_US 1500
 
 /* ---- snapshot files and backups ---- */
 

@@ -18,14 +18,6 @@
 
 _Static_assert(JOURNAL_RECORD_MAX <= JOURNAL_WRITE_MAX, "the largest record can go to the journal");
 
-/* ---- checkpoints ---- */
-
-/* The pages of a checkpoint are adjacent, so a disk takes so many nearly as fast as a few, and each
- * piece costs a wait. */
-#define CHECKPOINT_PIECE_BYTES (512u << 10)
-/* Between two calls of file_pace, which reads the clock. */
-#define CHECKPOINT_PACED_ENTRIES 64u
-
 /* ---- deleting compacted entries ---- */
 
 /* One write deletes so many entries, plus twice the number that it writes: few enough to be fast,

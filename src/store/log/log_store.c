@@ -8,7 +8,6 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/failpoint.h"
-#include "store/disk/file.h"
 #include "store/disk/whole_write.h"
 #include "store/lmdb/env.h"
 #include "store/log/limits.h"
@@ -38,7 +37,6 @@ struct log_store {
     /* LMDB still has many entries that the journal deleted, unless it was checkpointed since */
     bool deletions_pending;
     _Atomic(struct generation *) closed; /* complete: the checkpointer may take it; NULL: none */
-    atomic_bool urgent;                  /* the writer will soon wait for it: no pauses */
 
     pthread_mutex_t table_lock; /* held while LMDB is written */
 
@@ -152,39 +150,25 @@ static int checkpoint_closed(struct log_store *s)
     return g == NULL ? 0 : checkpoint_generation(s, g);
 }
 
-/* For the writer. A checkpointer that has the lock stops pausing, so that the wait is short. */
-static void lock_table(struct log_store *s)
-{
-    atomic_store(&s->urgent, true);
-    pthread_mutex_lock(&s->table_lock);
-}
-
 static int with_table_lock(struct log_store *s, int (*step)(struct log_store *))
 {
     int err;
 
-    lock_table(s);
+    pthread_mutex_lock(&s->table_lock);
     err = step(s);
     pthread_mutex_unlock(&s->table_lock);
     return err;
 }
 
-/* In one go a checkpoint would take processor and disk from the journal for several ms. */
 int log_store_checkpoint(struct log_store *s)
 {
     int err = 0;
 
     pthread_mutex_lock(&s->table_lock);
-    file_flush = (struct file_flush){
-        .size = env_file_size(s->table.env) + JOURNAL_HALF_SIZE,
-        .piece = CHECKPOINT_PIECE_BYTES,
-        .urgent = &s->urgent,
-    };
     if (log_store_wants_checkpoint(s))
         err = checkpoint_closed(s);
     else
         log_table_return_pages(&s->table);
-    file_flush = (struct file_flush){.urgent = NULL};
     pthread_mutex_unlock(&s->table_lock);
     return err;
 }
@@ -354,7 +338,7 @@ static int write_through(struct log_store *s, const struct log_write *w, struct 
 
     if (s->journal.failed)
         return ERR_IO;
-    lock_table(s);
+    pthread_mutex_lock(&s->table_lock);
     if (!w->reset)
         err = checkpoint_all(s);
     if (err == 0) {
@@ -372,7 +356,6 @@ static int write_through(struct log_store *s, const struct log_write *w, struct 
  * checkpointer. */
 static void switch_journal_half(struct log_store *s)
 {
-    atomic_store(&s->urgent, false);
     atomic_store(&s->closed, generation_of(s, s->journal.generation));
     log_journal_next(&s->journal);
     FAILPOINT("journal-turned");
@@ -442,8 +425,6 @@ static int write_journal(struct log_store *s, const struct log_write *w, struct 
     }
     if (s->deletions_pending && !log_store_wants_checkpoint(s))
         switch_journal_half(s);
-    if (s->journal.end > JOURNAL_HALF_SIZE / 2 || s->deletions_pending)
-        atomic_store(&s->urgent, true);
     return 0;
 }
 
@@ -475,7 +456,7 @@ static int raise_format_for(struct log_store *s, const struct log_write *w)
         format = MAX(format, command_format(w->entries[i - w->first]));
     if (format == s->table.format)
         return 0;
-    lock_table(s);
+    pthread_mutex_lock(&s->table_lock);
     err = log_table_raise_format(&s->table, format);
     pthread_mutex_unlock(&s->table_lock);
     return err;

@@ -13,7 +13,6 @@
 #include "base/codec.h"
 #include "base/err.h"
 #include "base/failpoint.h"
-#include "store/disk/file.h"
 #include "store/lmdb/env.h"
 #include "store/log/limits.h"
 #include "store/log/log_journal.h"
@@ -206,8 +205,6 @@ static int delete_range(MDB_cursor *c, raft_index from, raft_index to, MDB_curso
         index = log_index_of(&key);
         if (index < from || index > to)
             break;
-        if (index % CHECKPOINT_PACED_ENTRIES == 0)
-            file_pace();
         rc = mdb_cursor_del(c, 0);
     }
     return rc == MDB_NOTFOUND ? 0 : rc;
@@ -239,8 +236,6 @@ static int put_entries(MDB_cursor *const c[LOG_TABLES], const struct log_write *
         if (rc == 0 && entry_type(e) == RAFT_CONFIG)
             rc = mdb_cursor_put(c[CONFIGS], &key, &(MDB_val){0, term}, MDB_APPEND);
         before = pos.term;
-        if (i % CHECKPOINT_PACED_ENTRIES == 0)
-            file_pace();
     }
     return rc;
 }
