@@ -200,8 +200,6 @@ struct raft {
     uint64_t asked; /* follower: the ticket of the ReadIndex request in flight */
     raft_time ask_at;
 
-    bool busy; /* leader: the voters that its quorum needs get large batches */
-    bool late; /* leader: its own disk is slower than their responses */
     unsigned peer_count;
     struct progress peers[RAFT_PEERS_MAX];
 
@@ -333,12 +331,10 @@ bool progress_sending(struct raft *r, struct progress *p, const struct raft_mess
 raft_time progress_due(const struct raft *r, const struct progress *p);
 
 /* thrifty.c */
-/* An append with `count` entries is sent. */
-void thrifty_sending(struct raft *r, struct progress *p, unsigned count);
+/* An append is sent to p. */
+void thrifty_sending(const struct raft *r, struct progress *p);
 /* Chooses the thrifty peers after a response of p. */
 void thrifty_answered(struct raft *r, struct progress *p);
-/* The leader's own write is durable. */
-void thrifty_wrote(struct raft *r);
 /* A peer fails: no peer is thrifty. */
 void thrifty_suspend(struct raft *r);
 /* When the next append may be sent to p. */

@@ -67,12 +67,10 @@ void raft_wrote(struct raft *r, raft_time now, const struct raft_write *w)
     else
         r->durable = most(r->durable, least(w->last, r->writing)); /* D4 */
     election_count(r);
-    if (r->role == RAFT_LEADER) {
+    if (r->role == RAFT_LEADER)
         leader_advance(r);
-        thrifty_wrote(r);
-    } else {
+    else
         follower_wrote(r);
-    }
 }
 
 void raft_write_failed(struct raft *r, raft_time now)

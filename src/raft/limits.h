@@ -32,16 +32,12 @@ _Static_assert(RAFT_UNFINISHED_MAX < RAFT_LEAP_MIN / 2, "voters tell by its leng
 /* Appends in flight to one peer, and the bytes of their entries; one message may exceed these. */
 #define RAFT_WINDOW_MESSAGES_MAX 64
 #define RAFT_WINDOW_BYTES_MAX    (4U << 20)
-/* A commit index without entries is delayed so long, for entries to join it. */
+/* A commit index without entries is delayed so long, for entries to join it. Together with the
+ * sender's look after the same time, that gains a lone writer about a tenth. */
 #define RAFT_COMMIT_DELAY_MS 2
 
 /* Between appends to a voter that a quorum does not need. */
 #define THRIFTY_MS 5
-/* The same while the other voters get large batches, of at least so many entries. */
-#define THRIFTY_BUSY_MS      10
-#define THRIFTY_BUSY_ENTRIES 8
-
-_Static_assert(THRIFTY_BUSY_ENTRIES <= RAFT_APPEND_MAX, "an append can be a large batch");
 
 /* ---- compaction: entries that stay although the store has them (store.c) ---- */
 

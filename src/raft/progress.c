@@ -256,7 +256,7 @@ bool progress_sending(struct raft *r, struct progress *p, const struct raft_mess
         window_push(&p->window, last, bytes);
     if (p->state == RAFT_REPLICATE)
         p->next = last + 1;
-    thrifty_sending(r, p, m->append.count);
+    thrifty_sending(r, p);
     return true;
 }
 

@@ -18,26 +18,22 @@ static const struct raft_field constant_fields[] =
            R(reset_base.index), R(reset_base.term));
 
 /* Fields that nearly every input changes. */
-static const struct raft_field changing_fields[] =
-    FIELDS(R(now), R(rng_state), R(role), R(term), R(vote), R(leader), R(election_at), R(heard), R(transfer),
-           R(terms.base.index), R(terms.last), R(commit), R(applied), R(matched), R(refused), R(store_durable),
-           R(saved.term), R(saved.vote), R(durable), R(writing), R(write_in_flight), R(write_failed), R(full),
-           R(write_since), R(keep.index), R(kept), R(reset), R(busy), R(late), R(apply_in_flight), R(applying),
-           R(committed.index), R(latest.index), R(transfer_to), R(transfer_by), R(ticket), R(round), R(confirmed),
-           R(lost), R(expire_ticket), R(expire_at), R(asked), R(ask_at));
+static const struct raft_field changing_fields[] = FIELDS(
+    R(now), R(rng_state), R(role), R(term), R(vote), R(leader), R(election_at), R(heard), R(transfer),
+    R(terms.base.index), R(terms.last), R(commit), R(applied), R(matched), R(refused), R(store_durable), R(saved.term),
+    R(saved.vote), R(durable), R(writing), R(write_in_flight), R(write_failed), R(full), R(write_since), R(keep.index),
+    R(kept), R(reset), R(apply_in_flight), R(applying), R(committed.index), R(latest.index), R(transfer_to),
+    R(transfer_by), R(ticket), R(round), R(confirmed), R(lost), R(expire_ticket), R(expire_at), R(asked), R(ask_at));
 static const struct raft_field count_fields[] =
     FIELDS(FIELD_UP_TO(raft, ready_count, RAFT_READY_MAX), FIELD_UP_TO(raft, peer_count, RAFT_PEERS_MAX));
 
-static const struct raft_field peer_fields[] =
-    FIELDS(P(id), P(member), P(used), P(not_before), P(voted.pending), P(voted.pre), P(voted.granted), P(voted.term),
-           P(ack.pending), P(ack.ok), P(ack.index), P(ack.hint), P(ack.round), P(ack.acked), P(ack.at), P(timeout_now),
-           P(granted), P(refused), P(grants), P(vote_at), P(state), P(match), P(next), P(since), P(heard), P(full),
-           P(append_at), P(commit_at), P(thrifty), P(thrifty_at), P(timeout_now_at), P(probed), P(commit_sent),
-           P(round), P(round_sent), P(read_ticket), P(read_index), P(own_ticket), P(snapshot.index), P(snapshot.term),
-           P(recovering), P(removed_at), P(removed_until), P(goal), P(goal_since), P(caught_up));
-/* These follow all others, and only while a peer is questioned. So any other state has the numbers
- * that it had in release 0.3.0, whose recordings lack these. */
-static const struct raft_field question_fields[] = FIELDS(P(question), P(forgot));
+static const struct raft_field peer_fields[] = FIELDS(
+    P(id), P(member), P(used), P(not_before), P(voted.pending), P(voted.pre), P(voted.granted), P(voted.term),
+    P(ack.pending), P(ack.ok), P(ack.index), P(ack.hint), P(ack.round), P(ack.acked), P(ack.at), P(timeout_now),
+    P(granted), P(refused), P(grants), P(vote_at), P(state), P(match), P(next), P(since), P(heard), P(full),
+    P(append_at), P(commit_at), P(thrifty), P(thrifty_at), P(timeout_now_at), P(probed), P(commit_sent), P(round),
+    P(round_sent), P(read_ticket), P(read_index), P(own_ticket), P(snapshot.index), P(snapshot.term), P(recovering),
+    P(removed_at), P(removed_until), P(goal), P(goal_since), P(caught_up), P(question), P(forgot));
 
 static const struct raft_field config_fields[] = FIELDS(FIELD_UP_TO(raft_config, count, RAFT_MEMBERS_MAX));
 static const struct raft_field member_fields[] = FIELDS(FIELD(raft_member, id), FIELD(raft_member, role));
@@ -53,8 +49,7 @@ static const struct raft_field flight_fields[] = FIELDS(FIELD(in_flight, last), 
 #define CONFIG_NUMBERS (COUNT(config_fields) + RAFT_MEMBERS_MAX * COUNT(member_fields))
 #define TERMS_NUMBERS  (COUNT(terms_fields) + RAFT_TERM_RUNS_MAX * COUNT(run_fields))
 #define READS_NUMBERS  (RAFT_READY_MAX * COUNT(ready_fields))
-#define WINDOW_NUMBERS (COUNT(window_fields) + RAFT_WINDOW_MESSAGES_MAX * COUNT(flight_fields))
-#define PEER_NUMBERS   (COUNT(peer_fields) + WINDOW_NUMBERS + COUNT(question_fields))
+#define PEER_NUMBERS   (COUNT(peer_fields) + COUNT(window_fields) + RAFT_WINDOW_MESSAGES_MAX * COUNT(flight_fields))
 
 _Static_assert(OWN_NUMBERS + 2 * CONFIG_NUMBERS + TERMS_NUMBERS + READS_NUMBERS + RAFT_PEERS_MAX * PEER_NUMBERS <=
                    RAFT_STATE_MAX,
@@ -102,16 +97,6 @@ static void walk_config(struct row *w, struct raft_config *c)
         walk_fields(w, &c->members[i], member_fields);
 }
 
-static bool has_questions(const struct row *w, const struct raft *r)
-{
-    if (w->out == NULL)
-        return w->in != w->end;
-    for (unsigned n = 0; n < r->peer_count; n++)
-        if (r->peers[n].question != 0)
-            return true;
-    return false;
-}
-
 static void walk(struct row *w, struct raft *r)
 {
     walk_fields(w, r, constant_fields);
@@ -132,10 +117,6 @@ static void walk(struct row *w, struct raft *r)
         for (unsigned i = 0; i < p->window.count; i++)
             walk_fields(w, &p->window.ring[(p->window.head + i) % RAFT_WINDOW_MESSAGES_MAX], flight_fields);
     }
-    if (!has_questions(w, r))
-        return;
-    for (unsigned n = 0; n < r->peer_count; n++)
-        walk_fields(w, &r->peers[n], question_fields);
 }
 
 size_t raft_save(const struct raft *r, uint64_t *out, const char **names)
@@ -151,11 +132,8 @@ bool raft_load(struct raft *r, const uint64_t *in, size_t count)
     struct row w = {.in = in, .end = in + count};
 
     r->terms.head = 0;
-    for (unsigned i = 0; i < RAFT_PEERS_MAX; i++) {
+    for (unsigned i = 0; i < RAFT_PEERS_MAX; i++)
         r->peers[i].window.head = 0;
-        r->peers[i].question = 0;
-        r->peers[i].forgot = false;
-    }
     walk(&w, r);
     return !w.wrong && w.in == w.end;
 }

@@ -4,12 +4,11 @@
  * A leader needs only a majority. Of three members, two commit an entry or confirm a read; messages
  * and disk writes of the third are a third of all work, and matter only if one of the two is late.
  * So the leader sends at once to the voters that answer fastest, and to the others every THRIFTY_MS
- * (under load THRIFTY_BUSY_MS) in larger batches. The first append after a pause goes to all voters
- * at once.
+ * in larger batches. The first append after a pause goes to all voters at once. Without this,
+ * three members on one machine serve up to a sixth fewer requests.
  *
  * A late voter costs that delay once: a thrifty voter that has acknowledged more takes its place.
- * While the leader's own disk is the slowest, one more voter is not thrifty. After a failed send
- * none is.
+ * After a failed send no voter is thrifty.
  *
  * This changes when messages are sent, never which acknowledgements count. ("Thrifty" is the word
  * of the papers on EPaxos and its successors.) */
@@ -22,33 +21,17 @@ static bool is_needed(const struct raft *r, const struct progress *p)
     return !p->thrifty && p->state == RAFT_REPLICATE && peer_is_voter(r, p);
 }
 
-/* The leader's own disk write, in flight or the last one, is slow. */
-static bool takes_long(const struct raft *r)
-{
-    return r->now > r->write_since + RAFT_COMMIT_DELAY_MS;
-}
-
-/* How many other voters the quorum needs: one more if the leader's own disk is slow. */
+/* How many other voters the quorum needs. */
 static unsigned needed(const struct raft *r)
 {
     const unsigned quorum = config_quorum(config_in_force(r));
-    const bool late = r->late || (r->write_in_flight && takes_long(r));
 
-    if (is_voter(r) && !late)
-        return quorum - 1;
-    return quorum;
+    return is_voter(r) ? quorum - 1 : quorum;
 }
 
-void thrifty_wrote(struct raft *r)
+void thrifty_sending(const struct raft *r, struct progress *p)
 {
-    r->late = takes_long(r) && r->commit >= r->durable;
-}
-
-void thrifty_sending(struct raft *r, struct progress *p, unsigned count)
-{
-    if (count > 0 && is_needed(r, p))
-        r->busy = count >= THRIFTY_BUSY_ENTRIES;
-    p->thrifty_at = r->now + (r->busy ? THRIFTY_BUSY_MS : THRIFTY_MS);
+    p->thrifty_at = r->now + THRIFTY_MS;
     if (p->next <= r->terms.last) /* entries that did not fit into this append are sent at once */
         p->thrifty_at = 0;
 }

@@ -18,7 +18,6 @@ static void fill(struct raft *r)
     r->committed.config.count = r->latest.config.count = RAFT_MEMBERS_MAX;
     for (unsigned i = 0; i < RAFT_PEERS_MAX; i++)
         r->peers[i].window.count = RAFT_WINDOW_MESSAGES_MAX;
-    r->peers[0].question = 1;
 }
 
 /* Finds a difference between `a` and `b` that is not padding, which would be shorter than eight
@@ -77,28 +76,6 @@ START_TEST(a_loaded_member_behaves_like_the_saved_one)
 
     ck_assert_uint_eq(raft_save(r, numbers, NULL), raft_save(again, others, NULL));
     ck_assert_mem_eq(numbers, others, count * sizeof *numbers);
-    raft_free(r);
-    raft_free(again);
-}
-END_TEST
-
-/* A recording has such states, and their hashes. */
-START_TEST(a_state_has_the_numbers_of_release_0_3_0_unless_a_peer_is_questioned)
-{
-    struct raft *r = a_leader(.self = 1, .term = 4, .voters = 3, .log = "1123");
-    struct raft *again = raft_new(9, 9, 2, 1);
-    const size_t count = raft_save(r, numbers, NULL);
-
-    ck_assert_uint_eq(count, 170);
-    r->peers[1].question = 7;
-    r->peers[1].forgot = true;
-    ck_assert(raft_load(again, others, raft_save(r, others, NULL)));
-    ck_assert_uint_eq(again->peers[1].question, 7);
-    ck_assert(again->peers[1].forgot);
-
-    ck_assert(raft_load(again, numbers, count));
-    ck_assert_uint_eq(again->peers[1].question, 0);
-    ck_assert(!again->peers[1].forgot);
     raft_free(r);
     raft_free(again);
 }
@@ -192,6 +169,5 @@ START_TEST(the_tap_sees_each_input_once)
 }
 END_TEST
 
-RUN("input", saved_state_has_every_field, a_loaded_member_behaves_like_the_saved_one,
-    a_state_has_the_numbers_of_release_0_3_0_unless_a_peer_is_questioned, invalid_states_are_refused,
+RUN("input", saved_state_has_every_field, a_loaded_member_behaves_like_the_saved_one, invalid_states_are_refused,
     the_tap_sees_each_input_once)

@@ -15,9 +15,8 @@ static unsigned thrifty_peers(const struct raft *r, unsigned members, raft_id *l
     return count;
 }
 
-#define THRIFTY_BUSY 10 /* milliseconds between two appends to a thrifty voter under load: */
-#define MANY         8  /* entries at a time */
-#define THRIFTY_FEW  5  /* milliseconds without load */
+#define INTERVAL_MS 5 /* between two appends to a thrifty voter */
+#define MANY        8 /* entries at a time */
 
 static raft_index propose_many(struct raft *r)
 {
@@ -57,16 +56,16 @@ START_TEST(of_three_one_is_thrifty)
     raft_id thrifty = 0;
 
     commit_many(r, 3); /* after a pause: all get it */
-    for (unsigned i = 0; i < 5; i++) {
+    for (unsigned i = 1; i < INTERVAL_MS; i++) {
         wait_ms(1);
         thrifty = commit_many(r, 3);
         ck_assert_uint_ne(thrifty, 0);
     }
     last = last_of(r);
-    wait_ms(THRIFTY_BUSY - 5);
+    wait_ms(1);
 
     ck_assert_uint_eq(raft_send_due(r, thrifty), now);
-    ck_assert_uint_eq(sent(r, thrifty).append.count, 5 * MANY);
+    ck_assert_uint_eq(sent(r, thrifty).append.count, (INTERVAL_MS - 1) * MANY);
     acked(r, thrifty, last);
     ck_assert_uint_eq(progress_of(r, thrifty).match, last);
     raft_free(r);
@@ -85,20 +84,19 @@ static void commit_one(struct raft *r)
     ck_assert_uint_eq(commit_of(r), index);
 }
 
-/* With few writers the thrifty voter gets entries sooner, and after a pause at once. */
 START_TEST(all_voters_get_an_append_after_a_pause)
 {
     struct raft *r = an_established_leader(.voters = 3, .term = 1);
     raft_id thrifty = 0;
 
-    wait_ms(THRIFTY_FEW);
+    wait_ms(INTERVAL_MS);
     propose(r);
     ck_assert_uint_eq(thrifty_peers(r, 3, &thrifty), 0);
     commit_one(r);
 
     propose(r);
     ck_assert_uint_eq(thrifty_peers(r, 3, &thrifty), 1);
-    ck_assert_uint_eq(raft_send_due(r, thrifty), now + THRIFTY_FEW);
+    ck_assert_uint_eq(raft_send_due(r, thrifty), now + INTERVAL_MS);
     raft_free(r);
 }
 END_TEST
@@ -115,8 +113,8 @@ START_TEST(reads_need_only_a_quorum)
     raft_read(r, now);
     ck_assert_uint_eq(thrifty_peers(r, 3, &thrifty), 1);
     sent_last(r, thrifty == 2 ? 3 : 2); /* it hangs */
-    ck_assert_uint_le(raft_send_due(r, thrifty), now + THRIFTY_FEW);
-    wait_ms(THRIFTY_FEW);
+    ck_assert_uint_le(raft_send_due(r, thrifty), now + INTERVAL_MS);
+    wait_ms(INTERVAL_MS);
     ticket = sent(r, thrifty).append.round;
     receive(r, appended(.from = thrifty, .term = 1, .ok = true, .index = last_of(r), .round = ticket));
 
@@ -162,8 +160,8 @@ START_TEST(a_thrifty_voter_replaces_a_slow_one)
     index = propose_many(r);
     write_all(r);
     sent_last(r, hung);
-    ck_assert_uint_le(raft_send_due(r, thrifty), now + THRIFTY_BUSY);
-    wait_ms(THRIFTY_BUSY);
+    ck_assert_uint_le(raft_send_due(r, thrifty), now + INTERVAL_MS);
+    wait_ms(INTERVAL_MS);
     ck_assert_uint_eq(sent(r, thrifty).append.count, 2 * MANY);
     acked(r, thrifty, index);
 
@@ -196,36 +194,6 @@ START_TEST(all_are_needed_when_a_send_fails)
 }
 END_TEST
 
-/* While the leader's own disk is slow, the other two are the quorum. */
-START_TEST(all_are_needed_when_our_disk_is_slow)
-{
-    struct raft *r = an_established_leader(.voters = 3, .term = 1);
-    struct raft_write w;
-    raft_id none = 0;
-
-    commit_many(r, 3);
-    propose(r);
-    raft_next_write(r, now, &w);
-    wait_ms(THRIFTY_BUSY);
-    for (raft_id id = 2; id <= 3; id++) {
-        sent_last(r, id);
-        acked(r, id, last_of(r));
-    }
-    ck_assert_uint_eq(commit_of(r), last_of(r));
-    propose(r);
-    ck_assert_uint_eq(thrifty_peers(r, 3, &none), 0);
-
-    raft_wrote(r, now, &w); /* the next write is expected to be slow, too */
-    for (raft_id id = 2; id <= 3; id++) {
-        sent_last(r, id);
-        acked(r, id, last_of(r));
-    }
-    propose(r);
-    ck_assert_uint_eq(thrifty_peers(r, 3, &none), 0);
-    raft_free(r);
-}
-END_TEST
-
 /* A read at a follower waits for the entries before it, too. */
 START_TEST(a_follower_that_reads_gets_entries_at_once)
 {
@@ -241,7 +209,7 @@ START_TEST(a_follower_that_reads_gets_entries_at_once)
 }
 END_TEST
 
-/* Otherwise a thrifty voter would get one message of large entries in ten milliseconds, and never
+/* Otherwise a thrifty voter would get one message of large entries in five milliseconds, and never
  * catch up. */
 START_TEST(entries_that_do_not_fit_are_not_delayed)
 {
@@ -250,7 +218,7 @@ START_TEST(entries_that_do_not_fit_are_not_delayed)
     raft_id thrifty = 0;
 
     thrifty = make_busy(r);
-    wait_ms(THRIFTY_BUSY);
+    wait_ms(INTERVAL_MS);
     raft_next_message(r, now, thrifty, &m);
     ck_assert_uint_eq(m.append.count, MANY);
     m.append.count = 1;
@@ -259,12 +227,11 @@ START_TEST(entries_that_do_not_fit_are_not_delayed)
     ck_assert_uint_eq(sent(r, thrifty).append.count, MANY - 1);
 
     propose(r);
-    ck_assert_uint_eq(raft_send_due(r, thrifty), now + THRIFTY_BUSY);
+    ck_assert_uint_eq(raft_send_due(r, thrifty), now + INTERVAL_MS);
     raft_free(r);
 }
 END_TEST
 
 RUN("thrifty", of_three_one_is_thrifty, all_voters_get_an_append_after_a_pause, reads_need_only_a_quorum,
     of_five_two_are_thrifty, a_thrifty_voter_replaces_a_slow_one, all_are_needed_when_a_send_fails,
-    all_are_needed_when_our_disk_is_slow, a_follower_that_reads_gets_entries_at_once,
-    entries_that_do_not_fit_are_not_delayed)
+    a_follower_that_reads_gets_entries_at_once, entries_that_do_not_fit_are_not_delayed)
