@@ -477,7 +477,7 @@ static unsigned batches_of(unsigned clients)
 
     lead_with_entries(&m, 0);
     now_us = 1000 * m.now;
-    for (unsigned round = 0; round < 30; round++) {
+    for (unsigned round = 0; round < 40; round++) {
         raft_index last = status_of(&m).last;
 
         batches = 0;
@@ -498,53 +498,13 @@ static unsigned batches_of(unsigned clients)
     return batches;
 }
 
-/* Small batches would cost the disks one flush each. With very many clients one part is answered
- * while another is being written. */
+/* Small batches would cost the disks one flush each. */
 START_TEST(clients_answered_together_form_one_batch)
 {
     ck_assert_uint_eq(batches_of(1), 1);
     ck_assert_uint_eq(batches_of(8), 1);
-    /* the last few wait for the next round, if there is one */
-    ck_assert_uint_eq(batches_of(64), 2);
-    ck_assert_uint_eq(batches_of(200), 3);
-}
-END_TEST
-
-/* The size of the first batch of readers that ask together, once the leader knows them and its
- * rounds take so long. */
-static unsigned first_batch_of_readers(unsigned readers, uint64_t round_us)
-{
-    struct request *r = xcalloc(readers, sizeof *r);
-    uint64_t now_us = 0;
-    unsigned size = 0;
-
-    lead_with_entries(&m, 0);
-    now_us = 1000 * m.now;
-    for (unsigned round = 0; round < 30; round++) {
-        for (unsigned i = 0; i < readers; i++) {
-            ck_assert(request_begin_read(&m.s, &r[i]));
-            requests_advance(&m.s, now_us += 1);
-        }
-        size = 0;
-        for (unsigned i = 0; i < readers; i++)
-            size += r[i].ticket == r[0].ticket;
-        for (unsigned answers = 0; m.s.requests.waiting > 0; answers++) {
-            ck_assert_uint_lt(answers, 100);
-            m.now = now_us / 1000;
-            deliver_ack(&m, 2, status_of(&m).last);
-            requests_advance(&m.s, now_us += round_us);
-        }
-    }
-    free(r);
-    member_destroy(&m);
-    return size;
-}
-
-/* If the members are far apart, readers that miss the first round would wait twice as long. */
-START_TEST(a_few_reads_are_a_batch_while_rounds_are_short)
-{
-    ck_assert_uint_eq(first_batch_of_readers(64, 200), 16);
-    ck_assert_uint_gt(first_batch_of_readers(64, 20000), 48);
+    ck_assert_uint_eq(batches_of(64), 1);
+    ck_assert_uint_eq(batches_of(200), 1);
 }
 END_TEST
 
@@ -565,29 +525,11 @@ START_TEST(a_batch_is_proposed_after_its_window)
     last = status_of(&m).last;
     begun = m.now;
     join_batch(&r);
-    while (r.index == 0) { /* soon, but for the batch in progress */
-        ck_assert_uint_gt(r.look_at, 1000 * m.now);
-        ck_assert_uint_le(r.look_at, 1000 * (begun + HEARTBEAT_MS));
-        look(&r);
-    }
-    ck_assert_uint_gt(m.now, begun + 2);
-    ck_assert_uint_eq(r.index, last + 1);
-    member_destroy(&m);
-}
-END_TEST
-
-START_TEST(a_batch_is_proposed_when_the_one_before_it_is_done)
-{
-    struct request before[WRITERS] = {0}, r;
-
-    lead_writers(before);
-    join_batch(&r);
-    look(&r);
     ck_assert_uint_eq(r.index, 0);
-    for (unsigned i = 0; i < WRITERS; i++)
-        request_abandon(&m.s, &before[i]);
-    settle();
-    ck_assert_uint_eq(r.index, status_of(&m).last);
+    ck_assert_uint_gt(r.look_at, 1000 * begun);
+    ck_assert_uint_le(r.look_at, 1000 * (begun + 2));
+    look(&r);
+    ck_assert_uint_eq(r.index, last + 1);
     member_destroy(&m);
 }
 END_TEST
@@ -861,8 +803,7 @@ TEST_MAIN("request", a_write_is_done_when_its_entry_is_applied, a_write_is_lost_
           writes_of_one_bucket_do_not_disturb_each_other, an_abandoned_write_is_forgotten,
           a_committed_write_awaits_an_applier_that_works, a_single_write_is_proposed_at_once,
           a_batch_waits_for_most_of_the_expected_clients, clients_answered_together_form_one_batch,
-          a_few_reads_are_a_batch_while_rounds_are_short, a_batch_is_proposed_after_its_window,
-          a_batch_is_proposed_when_the_one_before_it_is_done, a_batch_is_lost_with_the_leadership,
+          a_batch_is_proposed_after_its_window, a_batch_is_lost_with_the_leadership,
           a_batch_during_a_handover_is_lost_at_once, a_write_in_a_batch_may_be_abandoned,
           too_many_unfinished_writes_are_refused, no_read_begins_without_a_leader,
           a_single_voter_confirms_its_reads_itself, a_read_waits_for_a_quorum_and_for_the_store,

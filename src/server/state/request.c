@@ -9,22 +9,15 @@
 #include "server/state/shared.h"
 
 /* A batch window has a part for each expected client: clients that were answered together ask again
- * about so far apart. The first ask while the event loop still answers the others. */
+ * about so far apart. The first ask while the event loop still answers the others. The window gains
+ * 8 writers up to a tenth, and 8 readers a sixth of p99. */
 #define WINDOW_US 20u
 #define SPREAD_US 150u
-#define BATCH_US  10000u /* the longest batch window, also after an earlier batch */
-/* With fewer clients a batch does not wait for an earlier one: disks limit them, not processors. */
-#define MANY 16u
-/* More clients than that go in two halves: one is answered while the other is on the disks. */
-#define EXPECTED_MAX  128u
-#define EXPECTED_UNIT 16u
-/* So many reads pay for the messages of a round. It runs while the event loop serves others. */
-#define ROUND_READS    16u
-#define SHORT_ROUND_US 1000u
-/* Renewals come by the timers of their clients, not together. Each counts for more than one client,
- * so their batches grow as long as they fill in time. */
-#define RENEWAL_UNIT      19u
+#define BATCH_US  10000u /* the longest batch window */
+/* Renewals come by the timers of their clients, not together. With the window of other requests
+ * they take the members half as much processor time again. */
 #define RENEWAL_WINDOW_US 150u
+#define EXPECTED_UNIT     16u        /* of request_batch.expected, which has fractions */
 #define LONG_AGO_US       1u         /* as `since` of a batch, for which 0 means "not yet" */
 #define WAKE_BYTES_MAX    (4u << 20) /* of changes: to look up more keys would hold the lock */
 
@@ -95,18 +88,6 @@ static unsigned expected_clients(const struct request_batch *g)
     return (g->expected + EXPECTED_UNIT / 2) / EXPECTED_UNIT;
 }
 
-/* Whether the batch need not wait for more clients. */
-static bool has_enough(const struct request_batch *g)
-{
-    unsigned expected = expected_clients(g);
-
-    if (g->has_short_rounds && g->count >= ROUND_READS)
-        return true;
-    if (expected > EXPECTED_MAX)
-        return g->count >= expected / 2;
-    return g->count >= expected - expected / 16;
-}
-
 static unsigned window_us(const struct request_batch *g)
 {
     unsigned per_client = g->list.first->renews ? RENEWAL_WINDOW_US : WINDOW_US;
@@ -115,36 +96,28 @@ static unsigned window_us(const struct request_batch *g)
 }
 
 /* For a batch that is sent: moves the estimate of expected clients an eighth of the way to their
- * present number. If the batch has waited in vain it is a quarter, since clients may be gone. */
+ * present number. Rounded down it would stay one short, and the last client would always wait. */
 static void update_estimate(struct request_batch *g)
 {
-    unsigned unit = g->list.first->renews ? RENEWAL_UNIT : EXPECTED_UNIT;
-    unsigned present = unit * (g->count + g->under_way);
+    const unsigned present = EXPECTED_UNIT * (g->count + g->under_way);
 
-    if (has_enough(g))
-        g->expected = (7 * g->expected + present) / 8;
-    else
-        g->expected = (3 * g->expected + present) / 4;
+    g->expected = howmany(7 * g->expected + present, 8);
 }
-
-/* How long a batch may wait for the clients that it expects. */
-enum patience { FOR_ITS_WINDOW, FOR_EARLIER_BATCH };
 
 /* Whether the batch is to be sent now. If not, the thread of its first request looks again when the
  * time has come. */
-static bool is_due(struct request_batch *g, uint64_t now_us, enum patience patience)
+static bool is_due(struct request_batch *g, uint64_t now_us)
 {
-    uint64_t window_ends = 0, latest = 0;
+    uint64_t window_ends = 0;
 
     if (g->list.first == NULL)
         return false;
     if (g->since == 0)
         g->since = now_us;
     window_ends = g->since + window_us(g);
-    latest = patience == FOR_EARLIER_BATCH ? g->since + BATCH_US : window_ends;
-    if (has_enough(g) || now_us >= latest)
+    if (g->count >= expected_clients(g) || now_us >= window_ends)
         return true;
-    g->list.first->look_at = now_us < window_ends ? window_ends : latest;
+    g->list.first->look_at = window_ends;
     return false;
 }
 
@@ -279,17 +252,13 @@ static void propose_batch(struct shared *s, uint64_t now_us)
 {
     struct request_batch *g = &s->requests.new_writes;
     struct raft_status status;
-    bool disks_are_busy = false;
 
     if (g->list.first == NULL)
         return;
     status = raft_status(s->raft);
     if (status.role != RAFT_LEADER || status.transferring || leap_is_pending(s))
         end_all(s, &g->list, REQUEST_LOST);
-    /* Entries proposed while a batch is being written wait for its end anyway, so the next batch
-     * may grow here. */
-    disks_are_busy = g->under_way > 0 && g->expected > MANY * EXPECTED_UNIT;
-    if (!is_due(g, now_us, disks_are_busy ? FOR_EARLIER_BATCH : FOR_ITS_WINDOW))
+    if (!is_due(g, now_us))
         return;
     update_estimate(g);
     while (g->list.first != NULL)
@@ -325,7 +294,7 @@ static void ask_batch(struct shared *s, struct request_batch *g, uint64_t now_us
 {
     uint64_t ticket;
 
-    if (!is_due(g, now_us, FOR_ITS_WINDOW))
+    if (!is_due(g, now_us))
         return;
     update_estimate(g);
     ticket = raft_read(s->raft, now_us / 1000);
@@ -557,12 +526,6 @@ void requests_give_up(struct shared *s)
         end_all(s, &s->requests.writes[i], REQUEST_UNKNOWN);
 }
 
-static void note_round(struct requests *q, const struct request *confirmed)
-{
-    if (confirmed->batch == &q->new_reads)
-        q->new_reads.has_short_rounds = q->clock.now_us < confirmed->times.sent_us + SHORT_ROUND_US;
-}
-
 /* Notes the index that a read needs as soon as it is known. The core names ever later indexes for
  * the same ticket: a read that followed them would never be served while a leader writes all the
  * time. */
@@ -579,7 +542,6 @@ static void confirm_reads(struct shared *s)
             break;
         case RAFT_READ_READY:
             request_times_note_confirmed(s, r);
-            note_round(&s->requests, r);
             s->requests.unconfirmed = r->next;
             break;
         }

@@ -72,12 +72,8 @@ struct request_list {
  *
  * A batch of writes costs each member a flush and some wake-ups, and a round of reads costs
  * messages, however many requests it has. Clients that were answered together mostly ask again
- * together. So a batch waits until nearly all expected clients are there (half of them, if they
- * are many), or for the batch window: a moment, or longer while an earlier batch of writes is on
- * its way, for disks take one at a time. A lone client does not wait.
- *
- * A read that misses a round waits for its end and then for the next. If rounds are short, that
- * costs less than waiting for all clients, so a few reads are enough for a batch. */
+ * together. So a batch waits until the expected clients are there, at most for the batch window. A
+ * lone client does not wait. */
 struct request_batch {
     struct request_list list;
     unsigned count;
@@ -85,7 +81,6 @@ struct request_batch {
     unsigned under_way; /* sent and not finished */
     unsigned expected;  /* expected clients: recent average of how many wait at a time, in 16ths */
     unsigned eventcount;
-    bool has_short_rounds; /* reads: the last one was confirmed soon after it was sent */
 };
 
 struct requests {
