@@ -9,13 +9,6 @@
 
 #define COLD_MS    1000
 #define SPARES_MAX 256
-/* A turn ends so many calls, and sends their answers. So the first clients of a batch go on while
- * the others are answered, and the event loop has their next requests without a sleep. */
-#define ENDED_TOGETHER 16u
-#define BACKLOG_US     1000u /* then a turn ends all calls, since turns may be long */
-/* So many new calls begin before others end, so that their round or write runs meanwhile. Fewer
- * wait for the loop's flush, which may find more. */
-#define BEGUN_EARLY 16u
 
 /* ---- the beginning ---- */
 
@@ -164,20 +157,6 @@ static bool end_next(struct calls *all)
     return true;
 }
 
-static void end_finished(struct calls *all, uint64_t now_us)
-{
-    const bool is_overdue = all->backlog_us != 0 && now_us >= all->backlog_us + BACKLOG_US;
-
-    for (unsigned ended = 0; ended < ENDED_TOGETHER || is_overdue; ended++) {
-        if (!end_next(all)) {
-            all->backlog_us = 0;
-            return;
-        }
-    }
-    if (all->backlog_us == 0)
-        all->backlog_us = now_us;
-}
-
 /* ---- reads that wait for the disk ---- */
 
 void calls_note_read(struct calls *all)
@@ -208,13 +187,12 @@ static void turn(void *calls)
     const uint64_t now_us = clock_now_us();
 
     service_note_turn(all->node);
-    if (all->unbegun_count >= BEGUN_EARLY)
-        begin_all(all);
     if (now_us >= all->due_us) {
         all->due_us = LOOP_NEVER;
         look_at_due(all, &all->open);
     }
-    end_finished(all, now_us);
+    while (end_next(all))
+        continue;
     if (all->has_read)
         count_disk_faults(all);
     all->has_read = false;
@@ -224,7 +202,7 @@ static uint64_t due_us(const void *calls)
 {
     const struct calls *all = calls;
 
-    if (all->unbegun_count > 0 || all->backlog_us != 0)
+    if (all->unbegun_count > 0)
         return LOOP_AT_ONCE;
     return all->due_us;
 }

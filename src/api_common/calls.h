@@ -38,7 +38,6 @@ struct calls {
     LIST_HEAD(call_list, call) open;
     struct call_list waits; /* open, too, but there may be thousands: only ticks look at them */
     uint64_t due_us;        /* when one of `open` has something to do, at the earliest */
-    uint64_t backlog_us;    /* since when turns have left finished calls to the next; 0: none has */
     unsigned unbegun_count;
     struct service_call *unbegun[CALLS_BEGUN_TOGETHER];
     struct call_list spares; /* most requests need a call, so freed ones are kept for the next */

@@ -70,38 +70,20 @@ static void end(void)
     free(w);
 }
 
-/* No event will come for the calls that a turn has left, so the loop must not sleep. */
-START_TEST(a_turn_begins_all_calls_and_ends_a_few)
+/* No event will come for calls that have not begun, so the loop must not sleep. */
+START_TEST(calls_begin_together_and_end_in_one_turn)
 {
     begin();
     ck_assert_uint_eq(part->due_us(&w->calls), LOOP_AT_ONCE);
+    ck_assert_uint_eq(fake_of(w->node)->calls, 0);
 
-    part->turn(&w->calls);
-
+    part->flush(&w->calls);
     ck_assert_uint_eq(fake_of(w->node)->calls, CLIENTS);
-    ck_assert_uint_gt(w->answered, 0);
-    ck_assert_uint_lt(w->answered, CLIENTS / 4);
-    for (unsigned turns = 0; turns < CLIENTS && w->answered < CLIENTS; turns++) {
-        ck_assert_uint_eq(part->due_us(&w->calls), LOOP_AT_ONCE);
-        part->turn(&w->calls);
-    }
     part->turn(&w->calls);
+
     ck_assert_uint_ne(part->due_us(&w->calls), LOOP_AT_ONCE);
     end();
 }
 END_TEST
 
-/* Beside thousands of watches a turn takes many milliseconds. */
-START_TEST(after_a_long_turn_all_calls_end)
-{
-    begin();
-    part->turn(&w->calls);
-    w->calls.backlog_us -= 5000;
-
-    part->turn(&w->calls);
-
-    end();
-}
-END_TEST
-
-TEST_MAIN("loop_calls", a_turn_begins_all_calls_and_ends_a_few, after_a_long_turn_all_calls_end)
+TEST_MAIN("loop_calls", calls_begin_together_and_end_in_one_turn)
