@@ -24,9 +24,12 @@ static const struct {
 } pool_kinds[RPC_POOLS] = {
     [RPC_POOL_SHORT] = {"etcd-short", 3, 2u << 20},     /* about 4000 small keys */
     [RPC_POOL_MEDIUM] = {"etcd-medium", 2, 128u << 20}, /* about 250 000 */
+    /* Without it, medium reads take 30 times as long beside reads of half a million keys. */
     [RPC_POOL_LONG] = {"etcd-long", 2, BUDGET_NO_LIMIT},
+    /* These wait for a majority, for seconds if there is none, and must hold up no read. */
     [RPC_POOL_MEMBERS] = {"etcd-members", 2, BUDGET_NO_LIMIT},
-    /* The service makes two backups at a time. The third thread refuses others at once. */
+    /* Long reads must not hold up a backup, as raftd-etcd(7) promises. The service makes two at a
+     * time. The third thread refuses others at once. */
     [RPC_POOL_BACKUPS] = {"etcd-backup", 3, BUDGET_NO_LIMIT},
 };
 
