@@ -40,6 +40,14 @@ _Static_assert(LOG_LINE_BYTES <= LOG_QUEUE_BYTES, "the longest line fits into th
 #define LOGGER_FINAL_WAIT_MS 500         /* for it at the end, or without the thread */
 #define LOGGER_STACK_BYTES   (64 * 1024) /* of the logger's thread */
 
+/* ---- threads that cannot be started ---- */
+
+#define THREAD_RETRY_MS 100 /* after a start that failed, before the kernel is asked again */
+/* The failure counts so long: longer than a caller that needs a thread takes to try again. */
+#define THREAD_FAILING_MS 2000
+
+_Static_assert(THREAD_RETRY_MS < THREAD_FAILING_MS, "a lasting shortage shows without a gap");
+
 /* ---- systemd ---- */
 
 #define SD_NOTIFY_MESSAGE_SIZE 512 /* bytes, with the NUL */

@@ -4,9 +4,7 @@
 
 #include "base/clock.h"
 #include "base/err.h"
-
-#define RETRY_MS   100  /* after a start that failed, before the kernel is asked again */
-#define FAILING_MS 2000 /* longer than a caller that needs a thread takes to try again */
+#include "base/limits.h"
 
 static _Atomic uint64_t failed_at_ms; /* 0: never */
 
@@ -19,7 +17,7 @@ static bool has_failed_within(uint64_t ms)
 
 bool thread_starts_fail(void)
 {
-    return has_failed_within(FAILING_MS);
+    return has_failed_within(THREAD_FAILING_MS);
 }
 
 void thread_block_signals(sigset_t *before)
@@ -40,7 +38,7 @@ int thread_start(pthread_t *t, const char *name, size_t stack_bytes, void *(*run
     sigset_t before;
     int error = 0;
 
-    if (has_failed_within(RETRY_MS))
+    if (has_failed_within(THREAD_RETRY_MS))
         return ERR_NO_RESOURCES;
     pthread_attr_init(&attributes);
     (void)pthread_attr_setstacksize(&attributes, stack_bytes); /* if too small, the default stays */

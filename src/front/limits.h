@@ -96,6 +96,8 @@ _Static_assert(REPLY_SMALL_BYTES < REPLY_THREAD_BUFFER_BYTES, "a small answer do
 
 #define LOOP_PARTS_MAX   8 /* that the APIs add to the event loop */
 #define POOL_THREADS_MAX 4 /* of one pool */
+/* Without a job, after which a thread of a pool ends. Any time of seconds makes starts rare. */
+#define POOL_IDLE_MS 10000
 
 #define PUSHERS_MIN              2  /* threads; with many processors, one for each two */
 #define PUSHER_BATCH_CLIENTS     32 /* sockets that the event loop lends at a time */
@@ -107,5 +109,9 @@ _Static_assert(PUSHERS_MIN <= POOL_THREADS_MAX, "a pool has room for the pushers
 #define WORKER_SILENT_MS       1000  /* civetweb's timeout for one read or write */
 #define WORKER_WRITE_MAX_BYTES 16384 /* in one call of civetweb */
 #define WORKER_LISTENER_FD_MAX 1024  /* civetweb opens its socket before clients can come */
+/* For civetweb's accepting thread to begin; then the process ends. Looks are counted, not the time,
+ * so that a process that was suspended does not give up. */
+#define WORKER_ACCEPTOR_LOOK_US 200
+#define WORKER_ACCEPTOR_LOOKS   50000
 
 #endif

@@ -6,15 +6,14 @@
 #include "base/clock.h"
 #include "base/notifier.h"
 #include "base/thread.h"
-
-#define IDLE_MS 10000 /* a start costs some 50 us, so any time of seconds makes that rare */
+#include "front/limits.h"
 
 void pool_init(struct pool *p, const char *name, unsigned threads, struct notifier *notifier)
 {
     pthread_condattr_t monotonic;
 
     *p = (struct pool){
-        .notifier = notifier, .name = name, .threads_max = MIN(threads, POOL_THREADS_MAX), .idle_ms = IDLE_MS};
+        .notifier = notifier, .name = name, .threads_max = MIN(threads, POOL_THREADS_MAX), .idle_ms = POOL_IDLE_MS};
     pthread_mutex_init(&p->lock, NULL);
     pthread_condattr_init(&monotonic);
     pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);

@@ -21,10 +21,6 @@
 #define ENDLESS_BODY  (1ULL << 60) /* as a Content-Length: the body ends with the connection */
 #define SECRET_DIGITS 32
 
-/* Looks are counted, not the time, so that a process that was suspended does not give up. */
-#define ACCEPTOR_LOOK_US 200
-#define ACCEPTOR_LOOKS   50000
-
 /* The kinds of thread that civetweb announces. */
 enum { CIVETWEB_ACCEPTOR = 0, CIVETWEB_WORKER = 1 };
 
@@ -189,8 +185,9 @@ static void require_threads(struct workers *all)
     lacks_workers = strstr(all->complaint.text, "Cannot start worker thread") != NULL;
     all->is_starting = false;
     pthread_mutex_unlock(&all->lock);
-    for (unsigned looks = 0; looks < ACCEPTOR_LOOKS && !lacks_workers && !atomic_load(&all->has_acceptor); looks++)
-        usleep(ACCEPTOR_LOOK_US); /* the accepting thread may exist, and not have run yet */
+    for (unsigned looks = 0; looks < WORKER_ACCEPTOR_LOOKS && !lacks_workers && !atomic_load(&all->has_acceptor);
+         looks++)
+        usleep(WORKER_ACCEPTOR_LOOK_US); /* the accepting thread may exist, and not have run yet */
     if (lacks_workers || !atomic_load(&all->has_acceptor))
         DIE("cannot start all %u threads of the HTTP server: see ulimit -u, and -v and -d for their stacks; or lower "
             "-threads",
