@@ -100,7 +100,9 @@ libwire_a_SOURCES = \
 	src/wire/metadata.c src/wire/metadata.h \
 	src/wire/members.c src/wire/members.h \
 	src/wire/message.c src/wire/message.h \
-	src/wire/old_lease.c src/wire/old_lease.h \
+	src/wire/old/old_forms.c src/wire/old/old_forms.h \
+	src/wire/old/old_lease.c src/wire/old/old_lease.h \
+	src/wire/old/old_rules.c src/wire/old/old_rules.h \
 	src/wire/pairs.c src/wire/pairs.h src/wire/pairs_read.c \
 	src/wire/protobuf.c src/wire/protobuf.h \
 	src/wire/reader.c src/wire/reader.h \
@@ -134,6 +136,7 @@ libstore_a_SOURCES = \
 	src/store/kv/key_table.c src/store/kv/key_table.h \
 	src/store/kv/kv_applying.c src/store/kv/kv_applying.h \
 	src/store/kv/kv_bookmarks.c src/store/kv/kv_bookmarks.h \
+	src/store/kv/kv_changeover.c \
 	src/store/kv/kv_command.c src/store/kv/kv_command.h \
 	src/store/kv/kv_count.c src/store/kv/kv_count.h \
 	src/store/kv/kv_decide.c \

@@ -96,7 +96,7 @@ matches() {
 # of their own.
 find_layer() {
     case $1 in
-    store/* | etcd/* | ctl/*) folder=${1%%/*} ;;
+    wire/* | store/* | etcd/* | ctl/*) folder=${1%%/*} ;;
     *) folder=${1%/*} ;;
     esac
 }

@@ -31,7 +31,6 @@
     X(STALL_UNNOTICED, "a member whose store hangs does not notice")                                                   \
     X(FORMAT_TOO_SOON, "the changeover is proposed without the wait")                                                  \
     X(FORMAT_WAIT_KEPT, "the wait for the changeover does not begin again when a member is upgraded")                  \
-    X(ENVELOPE_TOO_SOON, "commands have an envelope in store format 4")                                                \
     X(FORMAT_WITH_OLDER, "the changeover is proposed although a member tells an older format")                         \
     X(FORMAT_UNHEARD, "the changeover is proposed although a member does not answer")                                  \
     X(RENEWAL_IGNORED, "a renewal succeeds and leaves the countdown as it is")                                         \
@@ -51,7 +50,6 @@
     X(RENEWAL_IN_LATER_TERM, "the entry of a renewal is proposed in another term than that of its countdown")          \
     X(RENEWAL_WITHOUT_START, "the entry of a renewal leaves the record's start as it is")                              \
     X(ELAPSED_ACROSS_TERMS, "a leader goes on with the counter of its earlier term")                                   \
-    X(ELAPSED_PAST_OLD_ENTRY, "the time before an entry without an envelope counts for its keys")                      \
     X(ELAPSED_COUNTS_PAUSE, "the counter makes up for the time in which it stood")                                     \
     X(ELAPSED_DRIFTS, "the counter loses a millisecond with each entry")                                               \
     X(ELAPSED_NEVER_DUE, "an idle leader does not log the counter")                                                    \

@@ -35,8 +35,6 @@ static const char *state_without_reply(enum survey_outcome outcome)
     switch (outcome) {
     case SURVEY_UNREACHABLE:
         return "unreachable";
-    case SURVEY_OLDER_RELEASE:
-        return "older_release";
     case SURVEY_NO_ANSWER:
     case SURVEY_REPLIED:
         break;

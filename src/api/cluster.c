@@ -28,7 +28,7 @@ static json_t *member_object(const struct service_member *m)
 
     if (m->users_compared)
         json_object_set_new(object, "users_agree", json_boolean(m->users_agree));
-    if (m->delays_format != 0)
+    if (m->delays_format)
         json_object_set_new(object, "delays_format", json_true());
     if (m->replaces != 0)
         json_add_number(object, "replaces", m->replaces);

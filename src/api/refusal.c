@@ -197,7 +197,7 @@ static void explain_format(struct exchange *x, struct draft *d)
                  "cluster takes a minute after all its members run a version that knows it: ",
                  FORMAT_LEAPS);
     for (unsigned i = 0; i < c->count; i++) {
-        if (c->members[i].delays_format == 0)
+        if (!c->members[i].delays_format)
             continue;
         bytes_printf(&d->text, "%s%s", named == 0 ? "upgrade, start or remove " : ", ", c->members[i].name);
         named++;

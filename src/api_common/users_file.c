@@ -17,7 +17,7 @@
 #include "base/log_field.h"
 #include "base/logger.h"
 #include "base/text.h"
-#include "wire/old_lease.h"
+#include "wire/old/old_lease.h"
 #include "wire/record.h"
 #include "wire/right.h"
 

@@ -33,13 +33,12 @@ static void begin_macs(struct link *l, const uint8_t key[SECRET_KEY_SIZE], const
     memcpy(l->psk.identity, n, sizeof l->psk.identity);
 }
 
-/* Encrypts an authenticated link if both ends can. The MACs of hello and welcome cover the
- * version, so nobody in between can lower it. */
-static int begin_tls(struct link *l, enum mac_side ours, uint16_t version, struct socket_wait w)
+/* Encrypts an authenticated link. */
+static int begin_tls(struct link *l, enum mac_side ours, struct socket_wait w)
 {
     int err;
 
-    if (!l->authenticated || version < PROTOCOL_VERSION_TLS)
+    if (!l->authenticated)
         return 0;
     if (l->begin != l->end) /* these would pass for bytes that were encrypted */
         return ERR_MALFORMED;
@@ -110,7 +109,7 @@ static int greet(struct link *l, const struct hello *hello, struct socket_wait w
     if (hello->to != 0 && welcome.id != hello->to)
         return ERR_MALFORMED;
     l->welcomed = welcome;
-    return begin_tls(l, MAC_CALLER, welcome.version, w);
+    return begin_tls(l, MAC_CALLER, w);
 }
 
 int link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
@@ -197,7 +196,7 @@ int link_welcome(struct link *l, const struct welcome *w, int timeout_ms)
     welcome_encode(w, &out);
     err = send_greeting(l, FRAME_WELCOME, &out, wait);
     if (err == 0)
-        err = begin_tls(l, MAC_CALLED, w->version, wait);
+        err = begin_tls(l, MAC_CALLED, wait);
     l->accepted = true;
     return link_close_on_error(l, err);
 }

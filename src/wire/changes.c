@@ -98,7 +98,6 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
     p = mempcpy(p, r->key.data, r->key.size);
     c->list.size = (size_t)(p - c->list.data);
     bytes_append(&c->list, previous->value.data, n[PREVIOUS_SIZE]);
-    c->previous_bytes += n[PREVIOUS_SIZE];
     if (!in_entry)
         bytes_append(&c->list, r->value.data, r->value.size);
     if (change->had_ttl || r->ttl_ms != 0)

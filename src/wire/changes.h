@@ -47,8 +47,7 @@ struct changes {
      * many keys; 0: none. */
     raft_index unlisted;
     struct bytes list;
-    size_t previous_bytes; /* of the previous values in the list */
-    struct bytes outputs;  /* of transactions (txn_output.h), until the applier has answered them */
+    struct bytes outputs; /* of transactions (txn_output.h), until the applier has answered them */
     struct changes_search search;
 };
 

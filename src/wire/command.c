@@ -5,7 +5,8 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/err.h"
-#include "wire/old_lease.h"
+#include "wire/old/old_forms.h"
+#include "wire/old/old_lease.h"
 #include "wire/txn.h"
 
 /* An encoded command without the bytes of key and value: op, condition, reference, two lengths. */
@@ -30,11 +31,11 @@ void command_amend(struct entry *e, struct amendment a)
     struct origin origin = {.time_ms = 0};
     uint8_t op = 0, *numbers = NULL;
 
-    if (command_format(e) < FORMAT_HISTORY)
+    if (entry_type(e) != RAFT_COMMAND)
         return;
     codec_u8(&c, &op);
     if ((op & ENVELOPED) == 0)
-        return; /* the changeover of a new cluster */
+        return;
     origin_walk(&c, &origin);
     CHECK(c.err == 0);
     numbers = entry_room(e) + sizeof op + origin_size(&origin); /* as in walk_envelope */
@@ -273,7 +274,7 @@ static uint32_t encoded_size(struct command *c)
     return (uint32_t)size;
 }
 
-static struct entry *encode_entry(const struct command *c)
+struct entry *command_entry(const struct command *c)
 {
     CHECK(c->key.size <= (c->has_envelope ? COMMAND_KEY_MAX : OLD_KEY_MAX));
     CHECK(c->value.size <= VALUE_MAX);
@@ -289,21 +290,6 @@ static struct entry *encode_entry(const struct command *c)
     CHECK(room.size == size);
     e->extra_space = extra_space_of(c);
     entry_finish(e);
-    return e;
-}
-
-struct entry *command_entry(const struct command *c)
-{
-    struct bytes old_steps = {.limit = BYTES_NO_LIMIT};
-    struct command copy = *c;
-    struct entry *e = NULL;
-
-    if (has_steps(c->op) && !c->has_envelope && !txn_has_old_form(c->value)) {
-        txn_append_old(&old_steps, c->value);
-        copy.value = bytes_view(&old_steps);
-    }
-    e = encode_entry(&copy);
-    bytes_clear(&old_steps);
     return e;
 }
 
@@ -392,8 +378,8 @@ void command_decide_restore(const struct command *c, raft_index index, raft_inde
 
 /* Bits in the size of a key. */
 #define LEASED 0x8000u /* lease and time to live follow the value */
-/* Of format 5: creation, version and `is_lease` come before the key. Without it a lease has its old
- * key, and no key is long. */
+/* Creation, version and `is_lease` come before the key. Without it no key is long, and a lease has
+ * its old key, which no encoder writes. */
 #define WHOLE 0x4000u
 
 static void walk_whole_name(struct codec *c, struct record *r, size_t key_size)
@@ -406,16 +392,11 @@ static void walk_whole_name(struct codec *c, struct record *r, size_t key_size)
     codec_require(c, r->version <= RECORD_VERSION_MAX);
 }
 
-static void walk_old_name(struct codec *c, struct record *r, size_t key_size)
+static void walk_short_name(struct codec *c, struct record *r, size_t key_size)
 {
-    uint8_t buffer[OLD_LEASE_KEY_SIZE];
-    struct view key = old_lease_encode(record_name_of(r), buffer);
+    codec_bytes(c, &r->key, key_size);
+    old_lease_decode_key(r);
 
-    codec_bytes(c, &key, key_size);
-    if (c->decoding) {
-        r->key = key;
-        old_lease_decode_key(r);
-    }
     codec_require(c, r->key.size <= OLD_KEY_MAX);
 }
 
@@ -423,8 +404,7 @@ static void walk_old_name(struct codec *c, struct record *r, size_t key_size)
 static void walk_record(struct codec *c, struct record *r, unsigned form)
 {
     const bool expires = r->lease != 0 || r->ttl_ms != 0;
-    const size_t size = r->is_lease && form != WHOLE ? OLD_LEASE_KEY_SIZE : r->key.size;
-    uint16_t key_size = (uint16_t)(size | form | (expires ? LEASED : 0));
+    uint16_t key_size = (uint16_t)(r->key.size | form | (expires ? LEASED : 0));
     uint32_t value_size = (uint32_t)r->value.size;
 
     codec_u16(c, &key_size);
@@ -432,7 +412,7 @@ static void walk_record(struct codec *c, struct record *r, unsigned form)
     if ((key_size & WHOLE) != 0)
         walk_whole_name(c, r, key_size & ~(LEASED | WHOLE));
     else
-        walk_old_name(c, r, key_size & ~LEASED);
+        walk_short_name(c, r, key_size & ~LEASED);
     codec_bytes(c, &r->value, value_size);
     if ((key_size & LEASED) != 0) {
         codec_u64(c, &r->lease);
@@ -458,7 +438,7 @@ void command_part_append(struct bytes *out, const struct record *r)
 
     plain.created = 0;
     plain.version = 0;
-    append_record(out, &plain, r->key.size > OLD_KEY_MAX ? WHOLE : 0);
+    append_record(out, &plain, r->is_lease || r->key.size > OLD_KEY_MAX ? WHOLE : 0);
 }
 
 void command_part_append_whole(struct bytes *out, const struct record *r)
@@ -479,12 +459,27 @@ int command_part_take(struct view *rest, struct record *out)
     return 0;
 }
 
-bool command_part_has_old_form(struct view records)
+static bool has_valid_steps(const struct command *c)
+{
+    struct txn_step step;
+
+    if (!txn_is_valid(c->value))
+        return false;
+    for (struct view rest = c->value; !c->has_envelope && txn_take(&rest, &step);) {
+        if (!old_entry_can_have_step(&step))
+            return false;
+    }
+    return true;
+}
+
+static bool has_valid_records(const struct command *c)
 {
     struct record r;
 
-    for (struct view rest = records; command_part_take(&rest, &r) == 0; records = rest) {
-        if ((codec_get_u16(records.data) & WHOLE) != 0)
+    for (struct view rest = c->value; rest.size > 0;) {
+        if (command_part_take(&rest, &r) != 0)
+            return false;
+        if (!c->has_envelope && !old_entry_can_have_record(&r))
             return false;
     }
     return true;
@@ -493,20 +488,13 @@ bool command_part_has_old_form(struct view records)
 int command_verify(struct view payload)
 {
     struct command c;
-    struct record r;
-    int err = command_decode(payload, &c);
+    const int err = command_decode(payload, &c);
 
     if (err != 0)
         return err;
-    if (has_steps(c.op) && !c.has_envelope && !txn_has_old_form(c.value))
+    if (has_steps(c.op) && !has_valid_steps(&c))
         return ERR_MALFORMED;
-    if (has_steps(c.op))
-        return txn_is_valid(c.value) ? 0 : ERR_MALFORMED;
-    if (!has_records(c.op))
-        return 0;
-    if (!c.has_envelope && !command_part_has_old_form(c.value))
+    if (has_records(c.op) && !has_valid_records(&c))
         return ERR_MALFORMED;
-    while (err == 0 && c.value.size > 0)
-        err = command_part_take(&c.value, &r);
-    return err;
+    return 0;
 }

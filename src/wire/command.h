@@ -59,8 +59,8 @@ enum command_op {
 };
 #define COMMAND_OP_LAST COMMAND_LEAP
 
-/* The leader adds this to a command once it has applied the changeover to FORMAT_HISTORY. An entry
- * is made before it is proposed, so one without an envelope may follow the changeover. */
+/* The leader adds this to each command. Those that earlier releases have left in the log may lack
+ * it, also after the changeover to FORMAT_HISTORY. So does the changeover of a new cluster. */
 struct envelope {
     struct origin origin;
     /* If a change of the entry would make metadata.kept.bytes more than this, the entry keeps no
@@ -144,7 +144,7 @@ struct command_result {
     /* The revision of the command's key after it; 0: the key does not exist. A command that may set
      * many keys has the index of its entry here. */
     raft_index key_revision;
-    raft_index store_revision;  /* after it; 0 in format 3, and of a restore */
+    raft_index store_revision;  /* after it; 0 of a restore */
     uint64_t deleted;           /* how many keys */
     uint64_t restored, skipped; /* keys of an UNDO */
     raft_index restore_begin;   /* STAGED: the index of the RESTORE_BEGIN */
@@ -173,8 +173,6 @@ void command_part_append(struct bytes *out, const struct record *r);
 int command_part_take(struct view *rest, struct record *out);
 /* Appends creation and version, too; command_part_take gives 0 for them otherwise. */
 void command_part_append_whole(struct bytes *out, const struct record *r);
-/* Whether an entry without an envelope can have these records: none is whole or has a long key. */
-bool command_part_has_old_form(struct view records);
 
 /* The numbers of an envelope that must be as of the moment of the proposal. */
 struct amendment {

@@ -7,7 +7,7 @@
 #include "base/checksum.h"
 #include "base/codec.h"
 #include "wire/limits.h"
-#include "wire/old_lease.h"
+#include "wire/old/old_lease.h"
 
 uint64_t content_record_hash(const struct record *r)
 {

@@ -9,7 +9,8 @@
 #include "wire/content.h"
 #include "wire/entry.h"
 #include "wire/limits.h"
-#include "wire/old_lease.h"
+#include "wire/old/old_forms.h"
+#include "wire/old/old_lease.h"
 #include "wire/reader.h"
 
 #define PREFIX_SIZE   16u
@@ -38,29 +39,29 @@ static void walk_prefix(struct codec *c, struct prefix *p)
 }
 
 /* The number of a dump's format is one less than that of its store's. */
-static uint32_t format_of(const struct metadata *m)
-{
-    return metadata_format(m) - 1;
-}
+#define STORE_FORMAT_AHEAD 1u
 
-static void walk_header(struct codec *c, uint32_t format, struct dump_header *h, struct view *members)
+/* h->metadata.format is set in both directions. */
+static void walk_header(struct codec *c, struct dump_header *h, struct view *members)
 {
+    const unsigned format = h->metadata.format;
+
     codec_u64(c, &h->cluster);
     entry_position_walk(c, &h->position.index);
     entry_position_walk(c, &h->position.term);
     codec_u64(c, &h->config_index);
     codec_u64(c, &h->restoring);
     codec_view(c, members, MEMBERS_SIZE_MAX);
-    if (format > DUMP_FORMAT_OLDEST)
+    if (format >= FORMAT_ATTRIBUTES)
         codec_u64(c, &h->metadata.store_revision);
-    if (format >= DUMP_FORMAT_HISTORY)
+    if (format >= FORMAT_HISTORY)
         metadata_walk_history(c, &h->metadata);
-    if (format == DUMP_FORMAT)
+    if (format >= FORMAT_LEAPS)
         hash_key_walk(c, &h->metadata.hash_key);
 
     codec_require(c, h->config_index <= h->position.index && h->restoring <= h->position.index);
     codec_require(c, h->metadata.store_revision <= h->position.index);
-    codec_require(c, format_of(&h->metadata) == format);
+    codec_require(c, h->metadata.store_revision != 0 || format == FORMAT_OLDEST);
 }
 
 static void walk_old_record(struct codec *c, struct view key, struct record *old)
@@ -135,19 +136,20 @@ struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes
 {
     struct dump_encoder e = {.out = out, .sum = checksum_stream_new(SEED)};
     struct dump_header copy = *h;
-    struct prefix prefix = {codec_get_u64(DUMP_MAGIC), format_of(&h->metadata), 0};
+    struct prefix prefix = {codec_get_u64(DUMP_MAGIC), h->metadata.format - STORE_FORMAT_AHEAD, 0};
     struct codec c = codec_encoder(out);
     size_t before = out->size;
     struct bytes members = {.limit = MEMBERS_SIZE_MAX};
 
+    CHECK(h->metadata.format >= FORMAT_OLDEST);
     members_encode(&h->members, &members);
     CHECK(!members.overflow);
     walk_prefix(&c, &prefix);
-    walk_header(&c, prefix.format, &copy, &(struct view){members.data, members.size});
+    walk_header(&c, &copy, &(struct view){members.data, members.size});
     bytes_clear(&members);
     CHECK(!out->overflow);
     codec_put_u32(out->data + before + PREFIX_SIZE - 4, (uint32_t)(out->size - before - PREFIX_SIZE));
-    e.has_old_leases = prefix.format < DUMP_FORMAT_HISTORY;
+    e.has_old_leases = !metadata_has_history(&h->metadata);
     e.hash = content_config_hash(h->config_index, &h->members);
     sum_from(&e, before);
     return e;
@@ -258,10 +260,11 @@ bool dump_read_header(struct reader *r)
     if (!need(r, prefix.size))
         return false;
     c = codec_decoder(take(r, prefix.size));
-    walk_header(&c, prefix.format, &r->header, &members);
+    r->header.metadata.format = prefix.format + STORE_FORMAT_AHEAD;
+    walk_header(&c, &r->header, &members);
     if (codec_finish(&c) != 0 || members_decode(members, &r->header.members) != 0)
         return corrupt(r, "the header does not decode");
-    r->has_old_leases = prefix.format < DUMP_FORMAT_HISTORY;
+    r->has_old_leases = !metadata_has_history(&r->header.metadata);
     r->hash = content_config_hash(r->header.config_index, &r->header.members);
     return true;
 }
@@ -311,16 +314,6 @@ static bool is_extension(const struct record *r)
     return !record_is_as_created(r) || r->lease != 0 || r->ttl_ms != 0;
 }
 
-/* Whether a dump of format 2 or 3 can have a record that one of format 4 can. */
-static bool is_possible_before(const struct reader *r, const struct head *head, const struct record *record)
-{
-    if (head->of_lease || !old_lease_allows(record_name_of(record)))
-        return false;
-    if (record->version == 1 && record->created != record->revision)
-        return false;
-    return r->header.metadata.store_revision != 0 || record_extension_size(head->revision) == 0;
-}
-
 static bool is_possible(const struct reader *r, const struct head *head, const struct record *record)
 {
     if (!record_name_is_valid(record_name_of(record)))
@@ -331,7 +324,9 @@ static bool is_possible(const struct reader *r, const struct head *head, const s
         return false;
     if (record_extension_size(head->revision) != 0 && !is_extension(record))
         return false;
-    return metadata_has_history(&r->header.metadata) || is_possible_before(r, head, record);
+    if (metadata_has_history(&r->header.metadata))
+        return true;
+    return !head->of_lease && old_dump_can_have(r->header.metadata.format, record);
 }
 
 static bool take_record(struct reader *r, const struct head *head, struct record *out)

@@ -31,24 +31,26 @@
 #include "wire/metadata.h"
 #include "wire/record.h"
 
-#define DUMP_MAGIC          "RFDDUMP1"
-#define DUMP_FORMAT         5                      /* of a store of format 6 */
-#define DUMP_FORMAT_HISTORY 4                      /* of one of format 5 */
-#define DUMP_FORMAT_OLDEST  2                      /* of one of format 3 */
-#define DUMP_LEAST_BYTES    (16 + 40 + 4 + 1 + 30) /* the shortest dump */
-#define DUMP_MOST_BYTES     (UINT64_C(1) << 62)
-#define DUMP_SEAL_BLOCK     512u
-#define DUMP_SEAL_SIZE      32u
-#define DUMP_NO_BACKUP      "it is a snapshot of a member during a restore, not a backup"
+#define DUMP_MAGIC         "RFDDUMP1"
+#define DUMP_FORMAT        5                      /* of a store of format 6 */
+#define DUMP_FORMAT_OLDEST 2                      /* of one of format 3 */
+#define DUMP_LEAST_BYTES   (16 + 40 + 4 + 1 + 30) /* the shortest dump */
+#define DUMP_MOST_BYTES    (UINT64_C(1) << 62)
+#define DUMP_SEAL_BLOCK    512u
+#define DUMP_SEAL_SIZE     32u
+#define DUMP_NO_BACKUP     "it is a snapshot of a member during a restore, not a backup"
 
 struct dump_header {
     uint64_t cluster;
     struct raft_pos position;
     raft_index config_index;  /* 0: no configuration yet */
     raft_index restoring;     /* index of the begin of an unfinished restore; 0: none */
-    struct metadata metadata; /* without `dropped`; it tells the format */
+    struct metadata metadata; /* without `dropped` */
     struct members members;
 };
+
+/* A member writes the formats 2 and 3 only as snapshots of an old store: the majority for the
+ * changeover may need a member that lags behind the log. */
 
 /* ---- encoding: header, rows, records, (dump_encode_staged, its records,) end, to `out` ---- */
 struct dump_encoder {

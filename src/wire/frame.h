@@ -16,7 +16,7 @@
  *
  * If members share a secret, the connecting side begins with a CHALLENGE, and the other side
  * responds with one. Then each frame has a MAC of 16 bytes (net/secret.h) over bytes 0..15 and the
- * payload in place of its checksum. Only FRAME_UNAUTHENTICATED never has one. Since version 3 all
+ * payload in place of its checksum. Only FRAME_UNAUTHENTICATED never has one. All
  * frames after the WELCOME are inside TLS, and have a checksum again. */
 #ifndef WIRE_FRAME_H
 #define WIRE_FRAME_H
@@ -28,20 +28,14 @@
 #include "wire/limits.h"
 #include "wire/members.h"
 
-#define FRAME_HEADER_SIZE         24
-#define FRAME_FIELDS_SIZE         16 /* the part of the header that checksum or MAC cover */
-#define FRAME_MAC_HEADER_SIZE     32 /* a header that ends with a MAC */
-#define PROTOCOL_VERSION_MIN      1
+#define FRAME_HEADER_SIZE     24
+#define FRAME_FIELDS_SIZE     16 /* the part of the header that checksum or MAC cover */
+#define FRAME_MAC_HEADER_SIZE 32 /* a header that ends with a MAC */
+
+/* A release speaks its own version and that of its predecessor. */
+#define PROTOCOL_VERSION_MIN      4
 #define PROTOCOL_VERSION_MAX      5
-#define PROTOCOL_VERSION_HASHES   2 /* the first with FRAME_HASH and FRAME_HASH_MISMATCH */
-#define PROTOCOL_VERSION_ABOUT    3 /* the first with FRAME_ABOUT */
-#define PROTOCOL_VERSION_FORMAT_4 3 /* the first whose members take store format 4 */
-#define PROTOCOL_VERSION_FORMAT_5 4 /* the same for format 5 */
-#define PROTOCOL_VERSION_FORMAT_6 5 /* the same for format 6 */
-#define PROTOCOL_VERSION_TLS      3 /* the first that encrypts links with a secret */
-#define PROTOCOL_VERSION_REJOIN   4 /* the first whose leaders know -rejoin */
-#define PROTOCOL_VERSION_SPACE    4 /* the first with FRAME_SPACE */
-#define PROTOCOL_VERSION_SURVEYS  4 /* the first with FRAME_SURVEY and FRAME_SURVEY_REPLY */
+#define PROTOCOL_VERSION_FORMAT_6 5 /* the first whose members take store format 6 */
 #define PROTOCOL_VERSION_OLD_COPY 5 /* the first with REFUSAL_OLD_COPY */
 
 enum frame_type {
@@ -51,18 +45,18 @@ enum frame_type {
     FRAME_MESSAGE = 4,
     FRAME_CHUNK = 5,         /* of a dump (snapshot_transfer.h) */
     FRAME_CHUNK_TAKEN = 6,   /* the response to a chunk */
-    FRAME_HASH = 7,          /* of the sender's store (integrity.h); since version 2 */
+    FRAME_HASH = 7,          /* of the sender's store (integrity.h) */
     FRAME_HASH_MISMATCH = 8, /* the receiver's store differs from the majority's */
     FRAME_CHALLENGE = 9,     /* a nonce; before the HELLO */
     /* In place of WELCOME: a refusal for REFUSAL_SECRET only. Any server may send it, without a
      * MAC. */
     FRAME_UNAUTHENTICATED = 10,
-    FRAME_ABOUT = 11, /* the sender's software and settings; follows the WELCOME since version 3 */
+    FRAME_ABOUT = 11, /* the sender's software and settings; follows the WELCOME */
     /* Forwarded requests and their answers: any number of PARTs, then the last piece. */
     FRAME_FORWARD_PART = 12,
     FRAME_FORWARD = 13,
-    FRAME_SPACE = 14,  /* space_report.h; since version 4 */
-    FRAME_SURVEY = 15, /* survey.h; since version 4 */
+    FRAME_SPACE = 14,  /* space_report.h */
+    FRAME_SURVEY = 15, /* survey.h */
     FRAME_SURVEY_REPLY = 16
 };
 

@@ -31,23 +31,14 @@ void hash_key_walk(struct codec *c, struct hash_key *key)
     codec_require(c, hash_key_is_set(*key));
 }
 
-unsigned metadata_format(const struct metadata *m)
-{
-    if (hash_key_is_set(m->hash_key))
-        return FORMAT_LEAPS;
-    if (metadata_has_history(m))
-        return FORMAT_HISTORY;
-    return m->store_revision != 0 ? FORMAT_ATTRIBUTES : FORMAT_OLDEST;
-}
-
 bool metadata_has_history(const struct metadata *m)
 {
-    return m->first != 0;
+    return m->format >= FORMAT_HISTORY;
 }
 
 bool metadata_can_read(const struct metadata *m, raft_index revision)
 {
-    return revision >= (metadata_has_history(m) ? m->floor : m->store_revision);
+    return revision >= m->floor;
 }
 
 bool metadata_can_show(const struct metadata *m, raft_index revision)
@@ -57,11 +48,12 @@ bool metadata_can_show(const struct metadata *m, raft_index revision)
 
 bool metadata_can_follow(const struct metadata *m, raft_index index)
 {
-    return metadata_has_history(m) && index >= m->first - 1;
+    return index + 1 >= m->first;
 }
 
 void metadata_restart(struct metadata *m, raft_index revision, uint64_t time_ms)
 {
+    CHECK(metadata_has_history(m));
     m->store_revision = revision;
     m->floor = revision;
     m->first = revision + 1;
@@ -78,24 +70,26 @@ void metadata_note_restore(struct metadata *m, raft_index index)
     m->times_from_ms = m->elapsed_ms;
     if (metadata_has_history(m))
         metadata_restart(m, index, m->latest_ms);
-    else if (metadata_format(m) == FORMAT_ATTRIBUTES)
+    else if (m->format == FORMAT_ATTRIBUTES)
         m->store_revision = index;
 }
 
 void metadata_change_over(struct metadata *m, unsigned format, raft_index index, uint64_t time_ms, struct hash_key key)
 {
     /* Format 3 does not know when a key was last changed, so that may be the entry before. */
-    const raft_index last_change = m->store_revision != 0 ? m->store_revision : MAX(index, 2) - 1;
+    const raft_index last_change = m->format >= FORMAT_ATTRIBUTES ? m->store_revision : MAX(index, 2) - 1;
+    const bool begins_history = format >= FORMAT_HISTORY && m->format < FORMAT_HISTORY;
 
-    CHECK(format > metadata_format(m));
-    if (format >= FORMAT_HISTORY && !metadata_has_history(m)) {
+    CHECK(format > m->format);
+    CHECK(hash_key_is_set(key) == (format >= FORMAT_LEAPS));
+    m->format = format;
+    if (begins_history) {
         metadata_restart(m, last_change, time_ms);
         if (last_change == 1) /* a new cluster, whose first entry changes no key */
             m->first = 1;
     }
     m->store_revision = index;
     m->hash_key = key;
-    CHECK(metadata_format(m) == format);
 }
 
 void metadata_note_time(struct metadata *m, uint64_t time_ms, uint64_t elapsed_ms)

@@ -10,7 +10,8 @@
 #include "base/codec.h"
 #include "raft/raft.h"
 
-/* Formats of the store, by what they brought. */
+/* Formats of the store, by what they brought. An empty store has the oldest, since a log may begin
+ * there. Clients are served from FORMAT_HISTORY on; wire/old has what differs before. */
 #define FORMAT_OLDEST     3u
 #define FORMAT_ATTRIBUTES 4u /* versions, times to live, leases, transactions */
 #define FORMAT_HISTORY    5u /* the history, long keys, the envelope of commands */
@@ -37,6 +38,7 @@ struct history_totals {
 };
 
 struct metadata {
+    unsigned format;
     raft_index store_revision; /* of the last change of any key, or a later empty revision */
     uint64_t elapsed_ms;       /* the greatest that an envelope had (command.h) */
     /* Its value at the last restore. No time to live counts from before it, since the restored keys
@@ -61,17 +63,16 @@ struct metadata {
     struct history_totals dropped;
 };
 
-unsigned metadata_format(const struct metadata *m);
 bool metadata_has_history(const struct metadata *m);
 /* Whether the keys can be read as of that revision, which is not above the store's. */
 bool metadata_can_read(const struct metadata *m, raft_index revision);
-/* The same for any revision. Format 3 has none. */
+/* The same for any revision. */
 bool metadata_can_show(const struct metadata *m, raft_index revision);
 /* Whether the history has all changes after that index, so that a watch can go on from there. */
 bool metadata_can_follow(const struct metadata *m, raft_index index);
 
 /* Empties the history, and makes `revision` the floor and the store's revision. Its own changes are
- * not known. This makes a store one of FORMAT_HISTORY. */
+ * not known. */
 void metadata_restart(struct metadata *m, raft_index revision, uint64_t time_ms);
 /* All keys have been replaced at this index, in a store of any format. */
 void metadata_note_restore(struct metadata *m, raft_index index);

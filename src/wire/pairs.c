@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "wire/base64.h"
 #include "wire/key.h"
-#include "wire/old_lease.h"
+#include "wire/old/old_lease.h"
 
 static uint64_t seconds_rounded_up(uint64_t ms)
 {

@@ -11,7 +11,7 @@
 #include "wire/entry.h"
 #include "wire/json_line.h"
 #include "wire/limits.h"
-#include "wire/old_lease.h"
+#include "wire/old/old_lease.h"
 #include "wire/pairs.h"
 
 #define NO_HEADER "it does not begin with {\"raftd_backup\":1}, as a backup does"

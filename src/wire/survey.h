@@ -10,8 +10,7 @@
 enum survey_outcome {
     SURVEY_NO_ANSWER, /* in time */
     SURVEY_REPLIED,
-    SURVEY_UNREACHABLE,
-    SURVEY_OLDER_RELEASE /* its protocol has no surveys */
+    SURVEY_UNREACHABLE
 };
 
 /* Of FRAME_SURVEY and FRAME_SURVEY_REPLY. */

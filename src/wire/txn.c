@@ -1,12 +1,11 @@
 #include "wire/txn.h"
 
 #include <string.h>
-#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/codec.h"
 #include "wire/entry.h"
-#include "wire/old_lease.h"
+#include "wire/old/old_lease.h"
 
 /* Bits beside the kind of an encoded step. Without them it is as release 0.2.0 has it. */
 #define OF_LEASE  0x80u /* its key is the id of a lease */
@@ -54,37 +53,29 @@ static bool has_valid_keys(const struct txn_step *s)
     return !s->is_lease || (s->key.size == RECORD_LEASE_KEY_SIZE && view_equal(s->end, TXN_END_OF_KEYS));
 }
 
-static bool has_long_key(const struct txn_step *s)
+bool txn_step_is_long(const struct txn_step *step)
 {
-    return s->end.size == 0 && s->key.size > OLD_KEY_MAX;
-}
-
-static bool has_long_bound(const struct txn_step *s)
-{
-    if (s->end.size == 0)
-        return false;
-    return s->key.size >= OLD_LEASE_KEY_SIZE || s->end.size > OLD_LEASE_KEY_SIZE;
+    if (step->end.size == 0)
+        return step->key.size > OLD_KEY_MAX;
+    return step->key.size >= OLD_LEASE_KEY_SIZE || step->end.size > OLD_LEASE_KEY_SIZE;
 }
 
 static uint8_t form_of(const struct txn_step *s)
 {
     if (s->is_lease)
         return OF_LEASE;
-    return has_long_key(s) || has_long_bound(s) ? LONG_KEY : 0;
+    return txn_step_is_long(s) ? LONG_KEY : 0;
 }
 
-/* Without bits in `form`, a lease has its old key. */
+/* Without bits in `form`, a lease has its old key. No encoder writes that. */
 static void walk_keys(struct codec *c, struct txn_step *s, uint8_t form)
 {
-    uint8_t buffer[OLD_LEASE_KEY_SIZE];
-    struct record_name name = name_of(s);
-
-    if (form == 0)
-        name.key = old_lease_encode(name, buffer);
-    codec_view(c, &name.key, RECORD_KEY_MAX);
+    codec_view(c, &s->key, RECORD_KEY_MAX);
     codec_view(c, &s->end, RECORD_KEY_MAX);
-    if (c->decoding) {
-        name = form == 0 ? old_lease_decode(name.key) : (struct record_name){name.key, form == OF_LEASE};
+    s->is_lease = form == OF_LEASE;
+    if (form == 0) {
+        const struct record_name name = old_lease_decode(s->key);
+
         s->key = name.key;
         s->is_lease = name.is_lease;
     }
@@ -92,10 +83,9 @@ static void walk_keys(struct codec *c, struct txn_step *s, uint8_t form)
     codec_require(c, has_valid_keys(s));
 }
 
-/* `form` is for encoding. */
-static void walk_step(struct codec *c, struct txn_step *s, uint8_t form)
+static void walk_step(struct codec *c, struct txn_step *s)
 {
-    uint8_t kind_and_form = s->kind | form;
+    uint8_t kind_and_form = s->kind | form_of(s);
     struct slots slots;
 
     codec_u8(c, &kind_and_form);
@@ -128,7 +118,7 @@ void txn_append(struct bytes *out, const struct txn_step *step)
     struct txn_step copy = *step;
 
     CHECK(step->kind != TXN_READ || !step->keeps_value); /* a READ has `with_values` */
-    walk_step(&c, &copy, form_of(step));
+    walk_step(&c, &copy);
 }
 
 bool txn_take(struct view *rest, struct txn_step *step)
@@ -136,7 +126,7 @@ bool txn_take(struct view *rest, struct txn_step *step)
     struct codec c = codec_decoder(*rest);
 
     *step = (struct txn_step){0};
-    walk_step(&c, step, 0);
+    walk_step(&c, step);
     if (c.err != 0)
         return false;
     *rest = c.in;
@@ -152,47 +142,6 @@ bool txn_is_valid(struct view steps)
             return false;
     }
     return true;
-}
-
-bool txn_has_old_form(struct view steps)
-{
-    struct txn_step step;
-
-    for (struct view rest = steps; txn_take(&rest, &step); steps = rest) {
-        if ((steps.data[0] & FORM_BITS) != 0)
-            return false;
-    }
-    return true;
-}
-
-bool txn_has_long_key(struct view steps)
-{
-    struct txn_step step;
-
-    while (txn_take(&steps, &step)) {
-        if (has_long_key(&step))
-            return true;
-    }
-    return false;
-}
-
-/* One byte more than any key has places a bound among them as the whole of it would. */
-static void cut_bounds(struct txn_step *s)
-{
-    s->key.size = MIN(s->key.size, OLD_KEY_MAX + 1);
-    s->end.size = MIN(s->end.size, OLD_KEY_MAX + 1);
-}
-
-void txn_append_old(struct bytes *out, struct view steps)
-{
-    struct codec c = codec_encoder(out);
-    struct txn_step step;
-
-    while (txn_take(&steps, &step)) {
-        if (has_long_bound(&step))
-            cut_bounds(&step);
-        walk_step(&c, &step, 0);
-    }
 }
 
 struct view txn_prefix_end(struct view prefix, uint8_t buffer[COMMAND_KEY_MAX])

@@ -62,12 +62,8 @@ void txn_append(struct bytes *out, const struct txn_step *step);
 bool txn_take(struct view *rest, struct txn_step *step);
 /* Whether all steps decode, and are not too many. */
 bool txn_is_valid(struct view steps);
-/* Whether all steps have a form that release 0.2.0 reads. Those of a single long key have
- * none. Leases and ranges get it from txn_append_old, which appends valid steps without such a key.
- * It cuts long bounds, so the result is only for a store without long keys. */
-bool txn_has_old_form(struct view steps);
-bool txn_has_long_key(struct view steps);
-void txn_append_old(struct bytes *out, struct view steps);
+/* Whether its key, or a bound of its range, is longer than store format 4 has them. */
+bool txn_step_is_long(const struct txn_step *step);
 
 /* The `end` of the range of all keys with that prefix. */
 struct view txn_prefix_end(struct view prefix, uint8_t buffer[COMMAND_KEY_MAX]);

@@ -11,7 +11,7 @@
 #include "base/notifier.h"
 #include "fake_history.h"
 #include "server/service/service_range.h"
-#include "wire/old_lease.h"
+#include "wire/old/old_lease.h"
 #include "wire/reader.h"
 #include "wire/txn.h"
 

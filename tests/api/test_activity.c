@@ -79,11 +79,11 @@ END_TEST
 START_TEST(members_without_a_reply_are_named_with_the_reason)
 {
     fake_survey_set(0, SURVEY_NO_ANSWER, NULL);
-    fake_survey_set(1, SURVEY_OLDER_RELEASE, NULL);
+    fake_survey_set(1, SURVEY_UNREACHABLE, NULL);
     fake_survey_set(2, SURVEY_REPLIED, "{\"window_ms\":");
 
     json_auto_t *activity = get_activity();
-    assert_rows(activity, "members", FIELDS("id", "state"), "1 no_answer 2 older_release 3 no_answer ");
+    assert_rows(activity, "members", FIELDS("id", "state"), "1 no_answer 2 unreachable 3 no_answer ");
     ck_assert(json_is_false(json_object_get(activity, "leases_known")));
     assert_rows(activity, "locks", FIELDS("name"), "");
     ck_assert_uint_gt(row_number(activity, "window_ms"), 0);

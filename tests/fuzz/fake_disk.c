@@ -179,7 +179,7 @@ uint64_t kv_store_used(const struct kv_store *s)
 struct metadata kv_store_metadata(const struct kv_store *s)
 {
     (void)s;
-    return (struct metadata){.store_revision = 0};
+    return (struct metadata){.format = FORMAT_OLDEST};
 }
 
 int kv_store_explain(const struct kv_store *s, int err, struct why *why)

@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "fuzz.h"
 #include "wire/command.h"
+#include "wire/old/old_lease.h"
 #include "wire/txn.h"
 
 static void check_decision(const struct command *c, raft_index current)
@@ -15,22 +16,26 @@ static void check_decision(const struct command *c, raft_index current)
     CHECK(r.key_revision == (changes ? (c->op != COMMAND_DELETE ? 1000 : 0) : current));
 }
 
-/* The records of a part, encoded again, are the same bytes as far as they decode. */
-static void check_part(struct view value)
+/* Each record of a part, encoded again, decodes to the same. Its bytes may be those of an old
+ * form. */
+static void check_part(struct view rest)
 {
-    struct view rest = value;
-    struct record record;
-    struct bytes again;
+    struct bytes again = {.limit = BYTES_NO_LIMIT};
+    struct record r, back;
 
-    bytes_init(&again, value.size + 1);
-    for (struct view before = rest; command_part_take(&rest, &record) == 0; before = rest) {
-        if (command_part_has_old_form(view_of(before.data, before.size - rest.size)))
-            command_part_append(&again, &record);
-        else
-            command_part_append_whole(&again, &record);
+    while (command_part_take(&rest, &r) == 0) {
+        struct view encoded;
+
+        bytes_reset(&again);
+        command_part_append_whole(&again, &r);
+        encoded = bytes_view(&again);
+        CHECK(command_part_take(&encoded, &back) == 0);
+        CHECK(encoded.size == 0);
+        CHECK(record_name_compare(record_name_of(&back), record_name_of(&r)) == 0);
+        CHECK(view_equal(back.value, r.value));
+        CHECK(back.created == r.created && back.version == r.version);
+        CHECK(back.lease == r.lease && back.ttl_ms == r.ttl_ms);
     }
-    CHECK(view_starts_with(value, bytes_view(&again)));
-    CHECK(again.size + rest.size == value.size);
     bytes_clear(&again);
 }
 
@@ -57,15 +62,16 @@ static void check_prefix(struct view prefix, struct view key)
     CHECK(txn_range_has(&range, key) == view_starts_with(key, prefix));
 }
 
-/* As check_part, for steps. Returns whether they are a valid transaction. */
-static bool check_steps(struct view value)
+/* A step, encoded again, is the same bytes, but for the old key of a lease. Returns whether the
+ * steps are a valid transaction. */
+static bool check_steps(const struct command *c)
 {
-    struct view rest = value;
+    struct bytes again = {.limit = BYTES_NO_LIMIT};
+    struct view rest = c->value;
     struct txn_step step;
-    struct bytes again;
     unsigned count = 0;
+    bool has_long_step = false;
 
-    bytes_init(&again, value.size + 1);
     for (struct view before = rest; txn_take(&rest, &step); before = rest, count++) {
         const struct view encoded = view_of(before.data, before.size - rest.size);
 
@@ -77,15 +83,13 @@ static bool check_steps(struct view value)
         check_comparison(step, &(struct record){.value = step.key, .revision = 7, .created = 3, .version = 2});
         check_prefix(step.key, step.key);
         check_prefix(step.key, step.end);
-        if (txn_has_old_form(encoded))
-            txn_append_old(&again, encoded);
-        else
-            txn_append(&again, &step);
+        bytes_reset(&again);
+        txn_append(&again, &step);
+        CHECK(view_equal(bytes_view(&again), encoded) || (step.is_lease && again.size + OLD_KEY_MAX == encoded.size));
+        has_long_step = has_long_step || txn_step_is_long(&step);
     }
-    CHECK(view_starts_with(value, bytes_view(&again)));
-    CHECK(again.size + rest.size == value.size);
     bytes_clear(&again);
-    return rest.size == 0 && count <= TXN_STEPS_MAX;
+    return rest.size == 0 && count <= TXN_STEPS_MAX && (c->has_envelope || !has_long_step);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -99,11 +103,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (command_is_restore(&c) || c.op == COMMAND_SET_MANY) {
         check_part(c.value);
     } else if (c.op == COMMAND_TXN || c.op == COMMAND_EXPIRE) {
-        const bool has_its_form = c.has_envelope || txn_has_old_form(c.value);
-
-        CHECK((check_steps(c.value) && has_its_form) == (command_verify(view_of(data, size)) == 0));
-        if (!has_its_form)
-            return 0; /* command_entry would give other bytes */
+        CHECK(check_steps(&c) == (command_verify(view_of(data, size)) == 0));
     } else if (c.op == COMMAND_FORMAT) {
         CHECK(c.format >= FORMAT_ATTRIBUTES && c.format <= FORMAT_LEAPS);
         CHECK(hash_key_is_set(c.hash_key) == (c.format == FORMAT_LEAPS));

@@ -149,7 +149,8 @@ static void stop(void)
 
 static void greet(unsigned link)
 {
-    struct hello h = {.version_min = 1, .version_max = PROTOCOL_VERSION_MAX, .cluster = CLUSTER, .to = SELF};
+    struct hello h = {
+        .version_min = PROTOCOL_VERSION_MIN, .version_max = PROTOCOL_VERSION_MAX, .cluster = CLUSTER, .to = SELF};
     struct welcome welcome;
     struct refusal refusal;
     struct bytes out;

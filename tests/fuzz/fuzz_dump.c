@@ -21,7 +21,7 @@ static void check_record(const struct dump_header *h, const struct record *r)
 {
     CHECK(record_name_is_valid(record_name_of(r)));
     CHECK(r->version >= 1 && r->created <= r->revision);
-    CHECK(r->version > 1 || r->created == r->revision || metadata_format(&h->metadata) >= FORMAT_HISTORY);
+    CHECK(r->version > 1 || r->created == r->revision || h->metadata.format >= FORMAT_HISTORY);
     CHECK(r->ttl_ms <= RECORD_TTL_MAX_MS);
     CHECK(r->lease == 0 || r->ttl_ms == 0);
     CHECK(h->metadata.store_revision != 0 || (r->version == 1 && r->lease == 0 && r->ttl_ms == 0));

@@ -60,6 +60,7 @@ static void make(struct made *m, struct choices *in)
         h.restoring = choose(in, 2) * 500;
     }
     h.metadata.store_revision = m->changed = choose(in, 3) * 500;
+    h.metadata.format = m->changed != 0 ? FORMAT_ATTRIBUTES : FORMAT_OLDEST;
     e = dump_encode_header(&h, &m->bytes);
     for (; m->count < records; m->count++)
         add_record(&e, m, in);

@@ -66,7 +66,7 @@ static void check_greetings(struct view payload)
 /* Reads until the input ends. */
 static void run_link(struct link *l, int fd)
 {
-    struct welcome welcome = {.version = 1, .id = 2};
+    struct welcome welcome = {.version = PROTOCOL_VERSION_MAX, .id = 2};
     struct hello hello;
     enum frame_type type;
     struct view payload;

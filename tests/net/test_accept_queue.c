@@ -402,9 +402,9 @@ static size_t change(const struct recorder *r, uint8_t *data, size_t size)
     if (!frame_has_magic(data))
         return size;
     if (r->change == LOWER_HELLO && data[4] == FRAME_HELLO)
-        data[FRAME_MAC_HEADER_SIZE + 2] = PROTOCOL_VERSION_TLS - 1;
+        data[FRAME_MAC_HEADER_SIZE + 2] = PROTOCOL_VERSION_MIN;
     if (r->change == LOWER_WELCOME && data[4] == FRAME_WELCOME)
-        data[FRAME_MAC_HEADER_SIZE] = PROTOCOL_VERSION_TLS - 1;
+        data[FRAME_MAC_HEADER_SIZE] = PROTOCOL_VERSION_MIN;
     if (r->change == ADD_TO_WELCOME && data[4] == FRAME_WELCOME)
         size += raw_frame(FRAME_REFUSED, view_of_text("x"), data + size);
     return size;
@@ -443,8 +443,8 @@ out:
     return NULL;
 }
 
-/* Connects two members with a secret through r. `version`: the highest of the first one. */
-static int meet_through(struct recorder *r, struct side *s, struct link *l, uint16_t version)
+/* Connects two members with a secret through r. */
+static int meet_through(struct recorder *r, struct side *s, struct link *l)
 {
     struct secret secret = a_secret(7, 1);
     struct hello hello = a_hello();
@@ -455,7 +455,6 @@ static int meet_through(struct recorder *r, struct side *s, struct link *l, uint
     r->to = s->port.at;
     r->size = 0;
     r->listener = loopback_listen(&r->at);
-    hello.version_max = version;
     link_set_secret(s->link, &secret);
     link_set_secret(l, &secret);
     ck_assert_int_eq(pthread_create(&r->thread, NULL, pass_on, r), 0);
@@ -472,34 +471,32 @@ static void stop_recording(struct recorder *r, struct link *l)
     socket_close(r->listener);
 }
 
-START_TEST(frames_are_encrypted_since_version_3)
+START_TEST(frames_are_encrypted)
 {
-    for (uint16_t version = 2; version <= 3; version++) {
-        struct recorder r = {.change = RECORD_ONLY};
-        struct link *l = link_new();
-        struct refusal refusal;
-        struct side s;
+    struct recorder r = {.change = RECORD_ONLY};
+    struct link *l = link_new();
+    struct refusal refusal;
+    struct side s;
 
-        ck_assert_int_eq(meet_through(&r, &s, l, version), 0);
-        ck_assert_int_eq(s.err, 0);
-        ck_assert_int_eq(send_text(l, "a value", &refusal), 0);
-        expect_text(s.link, "a value");
-        stop_recording(&r, l);
-        ck_assert((memmem(r.recorded, r.size, "a value", 7) == NULL) == (version == 3));
-        link_free(l);
-        part(&s);
-    }
+    ck_assert_int_eq(meet_through(&r, &s, l), 0);
+    ck_assert_int_eq(s.err, 0);
+    ck_assert_int_eq(send_text(l, "a value", &refusal), 0);
+    expect_text(s.link, "a value");
+    stop_recording(&r, l);
+    ck_assert_ptr_null(memmem(r.recorded, r.size, "a value", 7));
+    link_free(l);
+    part(&s);
 }
 END_TEST
 
-START_TEST(nobody_in_between_can_prevent_encryption)
+START_TEST(nobody_in_between_can_change_the_greeting)
 {
     for (enum change c = LOWER_HELLO; c < CHANGES; c++) {
         struct recorder r = {.change = c};
         struct link *l = link_new();
         struct side s;
 
-        ck_assert_int_ne(meet_through(&r, &s, l, PROTOCOL_VERSION_MAX), 0);
+        ck_assert_int_ne(meet_through(&r, &s, l), 0);
         ck_assert(!link_is_open(l));
         ck_assert_int_ne(s.err, 0);
         ck_assert(!link_is_open(s.link));
@@ -512,28 +509,26 @@ END_TEST
 
 START_TEST(a_replayed_connection_is_rejected)
 {
-    for (uint16_t version = 2; version <= 3; version++) {
-        struct recorder r = {.change = RECORD_ONLY};
-        struct link *l = link_new();
-        struct refusal refusal;
-        struct side s;
-        int fd;
+    struct recorder r = {.change = RECORD_ONLY};
+    struct link *l = link_new();
+    struct refusal refusal;
+    struct side s;
+    int fd;
 
-        ck_assert_int_eq(meet_through(&r, &s, l, version), 0);
-        ck_assert_int_eq(send_text(l, "once", &refusal), 0);
-        expect_text(s.link, "once"); /* forwarding alone does no harm */
-        stop_recording(&r, l);
+    ck_assert_int_eq(meet_through(&r, &s, l), 0);
+    ck_assert_int_eq(send_text(l, "once", &refusal), 0);
+    expect_text(s.link, "once"); /* forwarding alone does no harm */
+    stop_recording(&r, l);
 
-        link_close(s.link);
-        ck_assert_int_eq(pthread_create(&s.thread, NULL, answer_one, &s), 0);
-        fd = connected(&s.port);
-        loopback_send(fd, r.recorded, r.size);
-        pthread_join(s.thread, NULL);
-        ck_assert_int_eq(s.err, ERR_PERMISSION);
-        socket_close(fd);
-        link_free(l);
-        part(&s);
-    }
+    link_close(s.link);
+    ck_assert_int_eq(pthread_create(&s.thread, NULL, answer_one, &s), 0);
+    fd = connected(&s.port);
+    loopback_send(fd, r.recorded, r.size);
+    pthread_join(s.thread, NULL);
+    ck_assert_int_eq(s.err, ERR_PERMISSION);
+    socket_close(fd);
+    link_free(l);
+    part(&s);
 }
 END_TEST
 
@@ -743,8 +738,8 @@ TEST_MAIN("accept_queue", a_member_is_accepted_while_others_are_silent, silent_a
           many_idle_connections_do_not_block_a_member, http_is_accepted_with_its_first_line,
           members_with_the_same_secret_can_connect, one_common_secret_of_several_is_enough,
           a_refused_key_is_followed_by_the_next_one, a_member_without_the_secret_is_refused_with_a_reason,
-          a_refusal_without_the_secret_is_not_believed, frames_are_encrypted_since_version_3,
-          nobody_in_between_can_prevent_encryption, a_replayed_connection_is_rejected,
-          a_mac_is_valid_for_one_frame_of_one_direction_of_one_connection, the_mac_of_a_request_covers_all_of_it,
-          a_secret_file_must_be_private, a_secret_is_the_same_in_each_text_format,
-          a_secret_with_a_byte_order_mark_works_with_both_releases, a_secret_in_utf16_is_refused_with_a_reason)
+          a_refusal_without_the_secret_is_not_believed, frames_are_encrypted, nobody_in_between_can_change_the_greeting,
+          a_replayed_connection_is_rejected, a_mac_is_valid_for_one_frame_of_one_direction_of_one_connection,
+          the_mac_of_a_request_covers_all_of_it, a_secret_file_must_be_private,
+          a_secret_is_the_same_in_each_text_format, a_secret_with_a_byte_order_mark_works_with_both_releases,
+          a_secret_in_utf16_is_refused_with_a_reason)

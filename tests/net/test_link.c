@@ -18,7 +18,7 @@
 static struct link *a_receiver(int *client)
 {
     struct link *l = link_new();
-    struct welcome w = {.version = 1, .id = 2};
+    struct welcome w = {.version = PROTOCOL_VERSION_MAX, .id = 2};
     struct hello hello;
     uint8_t raw[2048];
     int server;
@@ -343,7 +343,7 @@ static int open_to_strange(struct link *l, struct view says, int *fd)
 
 static size_t raw_welcome(uint8_t *out)
 {
-    struct welcome w = {.version = 1, .id = 2};
+    struct welcome w = {.version = PROTOCOL_VERSION_MAX, .id = 2};
     struct bytes b;
     size_t size;
 
@@ -630,7 +630,7 @@ END_TEST
 /* Every kind of pair does the same. */
 int main(void)
 {
-    static const char *const names[PROTECTIONS] = {"pair", "pair with MACs", "encrypted pair"};
+    static const char *const names[PROTECTIONS] = {"pair", "encrypted pair"};
     const TTest *const links[] = {
         a_link_without_a_descriptor_reports_it,      a_frame_may_come_byte_by_byte,
         a_partly_received_frame_is_completed,        a_damaged_frame_ends_the_link,

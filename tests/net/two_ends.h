@@ -29,7 +29,6 @@ static inline struct hello a_hello(void)
 /* How the two ends of a pair protect their frames. */
 enum protection {
     UNPROTECTED, /* no secret */
-    WITH_MACS,   /* a secret, and a peer of version 2 */
     ENCRYPTED,   /* a secret */
     PROTECTIONS
 };
@@ -74,8 +73,7 @@ static inline void protect(struct link *l)
 
 static inline void host_start(struct host *h)
 {
-    *h = (struct host){.link = link_new(),
-                       .welcome = {.version = protection == WITH_MACS ? 2 : PROTOCOL_VERSION_MAX, .id = 2}};
+    *h = (struct host){.link = link_new(), .welcome = {.version = PROTOCOL_VERSION_MAX, .id = 2}};
     h->listener = loopback_listen(&h->at);
     h->queue = accept_queue_new(h->listener, protection == UNPROTECTED ? ACCEPT_QUEUE_PLAIN : ACCEPT_QUEUE_CHALLENGES);
     protect(h->link);

@@ -1,12 +1,10 @@
-/* The changeover of formats (state/changeover.h), and the envelopes that begin with it. */
+/* The changeover of formats (state/changeover.h), the upgrade window, and envelopes. */
 #include "server/state/changeover.h"
 
 #include "../suite.h"
 #include "server/state/deliver.h"
 #include "server/state/envelopes.h"
 #include "server_test.h"
-#include "wire/old_lease.h"
-#include "wire/txn.h"
 
 #define STEP_MS 20
 #define WAIT_MS 2000
@@ -33,150 +31,152 @@ static void pass(raft_time ms, raft_id last)
     }
 }
 
-/* Member 1 leads a cluster of format 3, whose other members take these formats. */
-static void lead(uint16_t second, uint16_t third)
+/* Member 1 leads a cluster of that format, whose log has `last` at its end. Member 2 answers. */
+static void lead_format(unsigned store_format, struct command last)
 {
     lead_with_entries(&m, 1);
+    if (store_format > FORMAT_OLDEST)
+        shared_propose(&m.s, m.now, command_entry(&(struct command){.op = COMMAND_FORMAT, .format = store_format}),
+                       NULL);
+    shared_propose(&m.s, m.now, command_entry(&last), NULL);
+    pass(5 * STEP_MS, 2);
+    ck_assert_uint_eq(format(), store_format);
     m.s.changeover.wait_ms = WAIT_MS;
-    m.s.changeover.term = 0; /* so the shorter wait begins */
+    m.s.changeover.look_at = 0;
+}
+
+/* Of format 5, with other members that take these formats. */
+static void lead(uint16_t second, uint16_t third)
+{
+    lead_format(5, (struct command){.op = COMMAND_SET, .key = view_of_text("k")});
     tell(2, second);
     tell(3, third);
 }
 
-START_TEST(the_leader_goes_to_the_highest_format_that_all_take)
+/* The reason for which a member with these versions is refused; 0: it is welcome. */
+static enum refusal_reason refusal_of(uint16_t version_min, uint16_t version_max)
 {
-    lead(4, 0); /* release 0.1.0 tells none */
+    struct hello h = hello_from(2, 1);
+    struct refusal refusal = {0};
+
+    h.version_min = version_min;
+    h.version_max = version_max;
+    deliver_hello(&m.s, &h, &(struct welcome){0}, &refusal);
+    return refusal.reason;
+}
+
+static bool says_too_old(void)
+{
+    return condition_holds(&m.s.conditions, CONDITION_CLUSTER_TOO_OLD);
+}
+
+/* ---- within the window ---- */
+
+START_TEST(the_changeover_waits_until_all_take_the_format)
+{
+    lead(7, 5); /* a later release, and the predecessor */
     pass(2 * WAIT_MS, 3);
-    ck_assert_uint_eq(format(), 3);
-    ck_assert_uint_eq(changeover_delayed_by(&m.s, m.now, 1), 0);
-    ck_assert_uint_eq(changeover_delayed_by(&m.s, m.now, 2), 5);
-    ck_assert_uint_eq(changeover_delayed_by(&m.s, m.now, 3), 4);
-
-    tell(3, 5);
-    pass(3 * WAIT_MS, 3);
-    ck_assert_uint_eq(format(), 4);
-    ck_assert_int_eq(changeover_state(&m.s, 4), SERVICE_OK);
-    ck_assert_int_eq(changeover_state(&m.s, 5), SERVICE_OLD_FORMAT);
-
-    tell(2, 7); /* a later release */
-    pass(WAIT_MS * 3 / 4, 3);
-    ck_assert_uint_eq(format(), 4);
-    pass(WAIT_MS, 3);
     ck_assert_uint_eq(format(), 5);
+    ck_assert(!changeover_waits_for(&m.s, m.now, 2));
+    ck_assert(changeover_waits_for(&m.s, m.now, 3));
+    ck_assert_int_eq(changeover_state(&m.s, 5), SERVICE_OK);
+    ck_assert_int_eq(changeover_state(&m.s, 6), SERVICE_OLD_FORMAT);
     ck_assert(!hash_key_is_set(m.s.store.metadata.hash_key));
 
     tell(3, 6);
-    pass(3 * WAIT_MS, 3);
+    pass(2 * WAIT_MS, 3);
     ck_assert_uint_eq(format(), 6);
     ck_assert_uint_eq(changeover_due(&m.s), RAFT_NEVER);
     member_reopen(&m);
+    ck_assert_uint_eq(m.s.store.metadata.format, 6);
     ck_assert_uint_eq(m.s.store.metadata.hash_key.high, 4);
     member_destroy(&m);
 }
 END_TEST
 
-START_TEST(a_member_that_is_upgraded_again_has_a_whole_wait_to_go_back)
+START_TEST(the_last_member_has_a_whole_wait_to_go_back)
 {
-    lead(4, 5);
+    lead(5, 6);
     pass(WAIT_MS * 3 / 4, 3);
-    tell(2, 5);
+    tell(2, 6);
     pass(WAIT_MS * 3 / 4, 3);
-    ck_assert_uint_eq(format(), 3);
+    ck_assert_uint_eq(format(), 5);
     pass(WAIT_MS / 2, 3);
-    ck_assert_uint_eq(format(), 5);
+    ck_assert_uint_eq(format(), 6);
     member_destroy(&m);
 }
 END_TEST
 
-START_TEST(a_silent_member_delays_every_format)
+START_TEST(a_silent_member_delays_the_changeover)
 {
-    lead(5, 5);
+    lead(6, 6);
     pass(2 * WAIT_MS, 2);
-    ck_assert_uint_eq(format(), 3);
-    ck_assert_uint_eq(changeover_delayed_by(&m.s, m.now, 3), 4);
-    pass(WAIT_MS / 4, 3);
     ck_assert_uint_eq(format(), 5);
+    ck_assert(changeover_waits_for(&m.s, m.now, 3));
+    pass(WAIT_MS / 4, 3);
+    ck_assert_uint_eq(format(), 6);
     member_destroy(&m);
 }
 END_TEST
 
-static void expect_least_protocol(uint16_t store_format, uint16_t least)
+START_TEST(the_predecessor_is_welcome_until_the_changeover)
 {
-    struct hello h = hello_from(2, 1);
-    struct refusal refusal = {0};
-
-    lead(store_format, 6);
+    lead(6, 6);
+    ck_assert_int_eq(refusal_of(4, 4), 0);
+    ck_assert_int_eq(refusal_of(1, 4), 0); /* its store is still empty */
+    ck_assert_int_eq(refusal_of(1, 3), REFUSAL_VERSION);
     pass(2 * WAIT_MS, 3);
     member_reopen(&m);
-    ck_assert_uint_eq(format(), store_format);
-    ck_assert_uint_eq(changeover_format_of_protocol(least), store_format);
-    h.version_max = least;
-    ck_assert_int_eq(deliver_hello(&m.s, &h, &(struct welcome){0}, &refusal), 0);
-    h.version_max--;
-    ck_assert_int_eq(deliver_hello(&m.s, &h, &(struct welcome){0}, &refusal), ERR_REFUSED);
-    ck_assert_int_eq(refusal.reason, REFUSAL_VERSION);
+    ck_assert_int_eq(refusal_of(4, 4), REFUSAL_VERSION);
+    ck_assert_int_eq(refusal_of(4, 5), 0);
+    ck_assert(!says_too_old());
     member_destroy(&m);
 }
+END_TEST
 
-START_TEST(format_4_needs_protocol_3)
+/* ---- before the window ---- */
+
+/* The restore is one that its release has left unfinished. Its abandonment has to wait. */
+START_TEST(a_majority_changes_over_at_once_and_before_any_other_command)
 {
-    expect_least_protocol(4, 3);
+    for (unsigned old = FORMAT_OLDEST; old < FORMAT_HISTORY; old++) {
+        lead_format(old, (struct command){.op = COMMAND_RESTORE_BEGIN});
+        ck_assert_uint_ne(m.s.store.restoring, 0);
+        ck_assert_int_eq(changeover_state(&m.s, 5), SERVICE_NO_LEADER);
+        pass(5 * STEP_MS, 2);
+        ck_assert_uint_eq(format(), KV_STORE_FORMAT);
+        ck_assert_uint_eq(m.s.store.restoring, 0);
+        member_destroy(&m);
+    }
 }
 END_TEST
 
-START_TEST(format_5_needs_protocol_4)
+START_TEST(no_earlier_release_is_welcome_before_its_changeover)
 {
-    expect_least_protocol(5, 4);
-}
-END_TEST
-
-START_TEST(format_6_needs_protocol_5)
-{
-    expect_least_protocol(6, 5);
+    lead_format(4, (struct command){.op = COMMAND_SET, .key = view_of_text("k")});
+    ck_assert_int_eq(refusal_of(4, 5), 0);
+    ck_assert_int_eq(refusal_of(4, 4), 0); /* it has changed over, so this member lags */
+    ck_assert(!says_too_old());
+    ck_assert_int_eq(refusal_of(3, 4), REFUSAL_VERSION);
+    ck_assert(says_too_old());
+    ck_assert_int_eq(refusal_of(3, 3), REFUSAL_VERSION);
+    ck_assert_int_eq(refusal_of(1, 2), REFUSAL_VERSION);
+    pass(5 * STEP_MS, 2);
+    ck_assert(!says_too_old());
+    member_destroy(&m);
 }
 END_TEST
 
 /* ---- envelopes ---- */
 
-static unsigned format_of(struct command c)
-{
-    struct entry *e = envelopes_entry(&m.s.envelopes, &c);
-    const unsigned needed = command_format(e);
-
-    entry_unref(e);
-    return needed;
-}
-
-START_TEST(before_the_changeover_only_commands_that_need_one_have_an_envelope)
-{
-    static const uint8_t key[OLD_KEY_MAX + 1];
-    struct bytes steps = {.limit = BYTES_NO_LIMIT};
-
-    lead(4, 4);
-    pass(2 * WAIT_MS, 3);
-    ck_assert_uint_eq(format_of((struct command){.op = COMMAND_SET, .key = view_of(key, OLD_KEY_MAX)}), 3);
-    ck_assert_uint_eq(format_of((struct command){.op = COMMAND_DELETE, .key = view_of(key, sizeof key)}), 5);
-    ck_assert_uint_eq(format_of((struct command){.op = COMMAND_COMPACT, .floor = 1}), 5);
-    txn_append(&steps, &(struct txn_step){.kind = TXN_PUT, .key = view_of(key, OLD_KEY_MAX)});
-    ck_assert_uint_eq(format_of((struct command){.op = COMMAND_TXN, .value = bytes_view(&steps)}), 4);
-    txn_append(&steps, &(struct txn_step){.kind = TXN_PUT, .key = view_of(key, sizeof key)});
-    ck_assert_uint_eq(format_of((struct command){.op = COMMAND_TXN, .value = bytes_view(&steps)}), 5);
-    bytes_clear(&steps);
-    member_destroy(&m);
-}
-END_TEST
-
-START_TEST(afterwards_each_has_one_with_the_time_of_its_making)
+START_TEST(each_command_has_an_envelope_with_the_time_of_its_making)
 {
     const struct command set = {
         .op = COMMAND_SET, .key = view_of_text("k"), .envelope.origin.user = view_of_text("ann")};
     struct command decoded;
     struct entry *e = NULL;
 
-    lead(5, 5);
-    pass(2 * WAIT_MS, 3);
-    ck_assert_uint_eq(format_of(set), 5);
-    member_reopen(&m);
+    member_open(&m, 1, 3, CLOSED_PORT);
     m.now += 12345;
     e = envelopes_entry(&m.s.envelopes, &set);
     ck_assert_int_eq(command_decode(entry_payload(e), &decoded), 0);
@@ -188,8 +188,7 @@ START_TEST(afterwards_each_has_one_with_the_time_of_its_making)
 }
 END_TEST
 
-TEST_MAIN("changeover", the_leader_goes_to_the_highest_format_that_all_take,
-          a_member_that_is_upgraded_again_has_a_whole_wait_to_go_back, a_silent_member_delays_every_format,
-          format_4_needs_protocol_3, format_5_needs_protocol_4, format_6_needs_protocol_5,
-          before_the_changeover_only_commands_that_need_one_have_an_envelope,
-          afterwards_each_has_one_with_the_time_of_its_making)
+TEST_MAIN("changeover", the_changeover_waits_until_all_take_the_format, the_last_member_has_a_whole_wait_to_go_back,
+          a_silent_member_delays_the_changeover, the_predecessor_is_welcome_until_the_changeover,
+          a_majority_changes_over_at_once_and_before_any_other_command,
+          no_earlier_release_is_welcome_before_its_changeover, each_command_has_an_envelope_with_the_time_of_its_making)

@@ -66,7 +66,7 @@ static void begin(void)
 {
     lead_with_entries(&m, 0);
     new_expirer();
-    write_command((struct command){.op = COMMAND_FORMAT, .format = 4});
+    write_command((struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
     ck_assert(!expires_at(m.now));
 }
 
@@ -81,6 +81,7 @@ START_TEST(a_key_outlives_turns_of_the_wheel)
     struct record r;
 
     begin();
+    m.s.short_ttl_ms = 3600000; /* so the expirer does not log the counter */
     r = set(3600000);
     ck_assert(!expires_at(m.now + 3000000));
     ck_assert(renew(&r));
@@ -254,11 +255,6 @@ END_TEST
 
 #define HOUR_MS UINT64_C(3600000)
 
-static void change_over(void)
-{
-    write_command((struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
-}
-
 /* Returns how many entries the expirer proposes meanwhile. */
 static unsigned pass(raft_time ms)
 {
@@ -317,7 +313,6 @@ START_TEST(a_long_time_goes_on_after_a_restart)
     uint64_t left = 0, passed = 0;
 
     begin();
-    change_over();
     began = m.now;
     set(200000);
     ck_assert_uint_eq(pass(100000), 3);
@@ -340,7 +335,6 @@ START_TEST(a_key_of_30_days_ends_although_the_member_restarts_daily)
     uint64_t left = 30 * 24 * HOUR_MS;
 
     begin();
-    change_over();
     set(left);
     for (unsigned day = 1; day < 30; day++) {
         const uint64_t before = left;
@@ -371,7 +365,6 @@ START_TEST(a_time_of_a_minute_is_given_anew_and_logs_nothing)
     struct record r;
 
     begin();
-    change_over();
     r = set(60000);
     ck_assert(!countdowns_renewal_needs_entry(&m.s, &r));
     ck_assert_uint_eq(pass(50000), 0);
@@ -384,20 +377,22 @@ START_TEST(a_time_of_a_minute_is_given_anew_and_logs_nothing)
 }
 END_TEST
 
-/* Until then its renewals have no entry. */
+/* Its renewals had no entry. */
 START_TEST(an_older_key_counts_from_the_changeover)
 {
-    struct record r;
+    const struct command format_4 = {.op = COMMAND_FORMAT, .format = FORMAT_ATTRIBUTES};
+    const struct command old_set = {.op = COMMAND_SET_TTL, .key = view_of_text("k"), .ttl_ms = HOUR_MS};
     uint64_t left = 0;
 
-    begin();
-    r = set(HOUR_MS);
+    lead_with_entries(&m, 0);
+    new_expirer();
+    shared_propose(&m.s, m.now, command_entry(&format_4), NULL);
+    shared_propose(&m.s, m.now, command_entry(&old_set), NULL);
+    commit();
     ck_assert_uint_eq(pass(100000), 0);
-    ck_assert(!countdowns_renewal_needs_entry(&m.s, &r));
-    ck_assert_uint_eq(left_after_restart(), HOUR_MS);
-    pass(100000);
-    change_over();
-    ck_assert(countdowns_renewal_needs_entry(&m.s, &r));
+    ck_assert_uint_eq(m.s.countdowns.count, 0);
+    write_command((struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
+    ck_assert(!expires_at(m.now));
     ck_assert_uint_eq(pass(40000), 1);
     left = left_after_restart();
     ck_assert_uint_ge(left, HOUR_MS - 40000);
@@ -412,7 +407,6 @@ START_TEST(a_logged_renewal_changes_nothing_but_the_start)
     struct record r;
 
     begin();
-    change_over();
     r = set(HOUR_MS);
     pass(100000);
     before = m.s.store.metadata;
@@ -437,7 +431,6 @@ START_TEST(a_renewal_is_logged_only_in_the_term_of_its_countdown)
     raft_term term = 0;
 
     begin();
-    change_over();
     set(HOUR_MS);
     term = status_of(&m).term;
     ck_assert(countdowns_may_log_renewal(&m.s, term));
@@ -454,7 +447,6 @@ START_TEST(a_restored_key_counts_from_the_end_of_the_restore)
     raft_index restore;
 
     begin();
-    change_over();
     set(HOUR_MS);
     command_part_append(&part, &(struct record){.key = view_of_text("k"), .ttl_ms = HOUR_MS});
     m.s.store.client_restores = true; /* else the timer abandons it */
@@ -473,7 +465,6 @@ END_TEST
 START_TEST(the_counter_makes_up_for_the_time_of_a_full_disk)
 {
     begin();
-    change_over();
     set(HOUR_MS);
     m.s.space.retry_write_at = RAFT_NEVER;
     for (unsigned i = 0; i < 10; i++)
@@ -500,6 +491,7 @@ START_TEST(the_oldest_lists_of_changes_are_forgotten)
                     NULL);
         change_lists_add(&m.s, changes_finish(c));
         changes_unref(c);
+        changes_unref(change_lists_after(&m.s, i - 1));
     }
     ck_assert_ptr_null(change_lists_after(&m.s, 30000 - CHANGE_LISTS_BYTES_MAX / sizeof key));
     ck_assert_ptr_null(change_lists_after(&m.s, 30000));
@@ -533,13 +525,9 @@ static raft_index add_overwrites(unsigned count, bool are_read)
     return m.s.change_lists.last - m.s.change_lists.base;
 }
 
-START_TEST(the_lists_of_changes_take_little_with_a_history_and_less_without_watches)
+START_TEST(the_lists_of_changes_take_little_and_less_without_watches)
 {
     member_open(&m, 1, 3, CLOSED_PORT);
-    m.s.store.metadata = (struct metadata){.store_revision = 1};
-    ck_assert_uint_eq(add_overwrites(200, false), 200);
-
-    metadata_restart(&m.s.store.metadata, 1, 0);
     ck_assert_uint_eq(add_overwrites(200, true), 63 + 2);
     ck_assert_uint_eq(add_overwrites(200, false), 3 + 2);
     member_destroy(&m);
@@ -563,8 +551,6 @@ static void add_deletions(size_t bytes)
 START_TEST(a_long_list_of_changes_stays_until_another_comes)
 {
     member_open(&m, 1, 3, CLOSED_PORT);
-    m.s.store.metadata = (struct metadata){.store_revision = 1};
-    metadata_restart(&m.s.store.metadata, 1, 0);
     add_deletions(CHANGES_BYTES_MAX * 3 / 4);
     add_deletions(1);
     ck_assert_uint_eq(m.s.change_lists.base, 0);
@@ -583,5 +569,5 @@ TEST_MAIN("countdowns", a_key_outlives_turns_of_the_wheel, a_renewal_that_waits_
           a_logged_renewal_changes_nothing_but_the_start, a_renewal_is_logged_only_in_the_term_of_its_countdown,
           a_restored_key_counts_from_the_end_of_the_restore, the_counter_makes_up_for_the_time_of_a_full_disk,
           a_key_of_30_days_ends_although_the_member_restarts_daily,
-          the_lists_of_changes_take_little_with_a_history_and_less_without_watches,
-          a_long_list_of_changes_stays_until_another_comes, the_oldest_lists_of_changes_are_forgotten)
+          the_lists_of_changes_take_little_and_less_without_watches, a_long_list_of_changes_stays_until_another_comes,
+          the_oldest_lists_of_changes_are_forgotten)

@@ -42,26 +42,6 @@ START_TEST(a_member_is_welcomed)
 }
 END_TEST
 
-START_TEST(what_a_member_told_is_forgotten_when_an_older_version_greets)
-{
-    struct hello h = hello_from(2, 1);
-    enum refusal_reason reason;
-    const struct about *about = NULL;
-
-    member_open(&m, 1, 3, CLOSED_PORT);
-    about = &peer_find(&m.s, 2)->about;
-    peer_note_about(&m.s, 2, &(struct about){.version = "9", .tls = true});
-    peer_note_about(&m.s, 77, &(struct about){.version = "8"}); /* no peer */
-    ck_assert_int_eq(greet(&h, &reason), 0);
-    ck_assert_str_eq(about->version, "9");
-    h.version_max = PROTOCOL_VERSION_ABOUT - 1;
-    ck_assert_int_eq(deliver_hello(&m.s, &h, &(struct welcome){0}, &(struct refusal){0}), 0);
-    ck_assert_str_eq(about->version, "");
-    ck_assert(!about->tls);
-    member_destroy(&m);
-}
-END_TEST
-
 START_TEST(refusals_have_a_reason)
 {
     struct hello good = hello_from(2, 1), h = good;
@@ -594,9 +574,8 @@ START_TEST(absurd_terms_are_refused)
 }
 END_TEST
 
-TEST_MAIN("deliver", a_duplicate_member_stops, a_member_is_welcomed,
-          what_a_member_told_is_forgotten_when_an_older_version_greets, refusals_have_a_reason,
-          removed_members_are_told, a_hello_tells_a_new_address, members_that_swapped_addresses_find_each_other,
+TEST_MAIN("deliver", a_duplicate_member_stops, a_member_is_welcomed, refusals_have_a_reason, removed_members_are_told,
+          a_hello_tells_a_new_address, members_that_swapped_addresses_find_each_other,
           an_empty_address_in_a_hello_is_ignored, the_address_in_a_hello_outlives_older_configurations,
           without_a_leader_the_welcome_names_the_voters, a_member_outside_its_own_configuration_greets,
           our_hello_identifies_us, only_a_newer_configuration_removes_us, a_removed_member_starts_no_election,

@@ -714,7 +714,7 @@ static bool wakes(struct request *r, const struct command *c)
     struct entry *e = command_entry(c);
     struct changes *changes = changes_new(2);
     struct command_result result;
-    struct metadata metadata = {.store_revision = 1};
+    struct metadata metadata = {.format = KV_STORE_FORMAT, .store_revision = 1};
     bool woken;
 
     entry_stamp(e, (struct raft_pos){2, 1});

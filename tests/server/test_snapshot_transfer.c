@@ -498,6 +498,7 @@ static uint64_t make_dump(struct bytes *out, struct raft_pos pos)
 
     h->cluster = m.s.self.cluster;
     h->position = pos;
+    h->metadata.format = FORMAT_OLDEST;
     bytes_init(out, 1u << 16);
     e = dump_encode_header(h, out);
     dump_encode_record(&e, &(struct record){.key = view_of_text("key"), .value = view_of_text("value"), .revision = 1});

@@ -321,7 +321,6 @@ static void look(void)
 START_TEST(a_leader_without_space_hands_over)
 {
     lead_with_entries(&m, 10);
-    changeover_note_format(&m.s, KV_STORE_FORMAT); /* else the timer is due for that */
     m.s.space.largest = 1u << 20;
     look();
     ck_assert(!space_budget(&m.s).is_full);

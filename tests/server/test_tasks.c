@@ -701,7 +701,10 @@ static void listen_to(struct listener *e, struct link *link, struct incoming *in
     enum frame_type type;
     struct view payload;
 
-    while (link_receive(link, TIMEOUT_MS, &type, &payload) == 0 && message_decode(payload, in) == 0) {
+    while (link_receive(link, TIMEOUT_MS, &type, &payload) == 0) {
+        if (type != FRAME_MESSAGE)
+            continue;
+        ck_assert_int_eq(message_decode(payload, in), 0);
         note(e, in);
         incoming_clear(in);
         if (atomic_load(&e->hangs_up))
@@ -723,7 +726,7 @@ static void *listener_run(void *arg)
         if (link_accept(link, fd, NULL, TIMEOUT_MS, &hello) != 0)
             continue;
         atomic_fetch_add(&e->hellos, 1);
-        if (link_welcome(link, &(struct welcome){.version = 1, .id = hello.to}, TIMEOUT_MS) == 0)
+        if (link_welcome(link, &(struct welcome){.version = PROTOCOL_VERSION_MAX, .id = hello.to}, TIMEOUT_MS) == 0)
             listen_to(e, link, in);
     }
     incoming_free(in);

@@ -31,17 +31,11 @@ static void check_lifetime(struct world *w, unsigned key, const struct version *
                  v->record.revision, v->record.ttl_ms, (int64_t)(end - begin) / NS_PER_MS, after);
 }
 
-/* Whether its time goes on under a new leader. */
-static bool goes_on(const struct world *w, const struct version *v)
-{
-    return time_is_long(w, v->record.ttl_ms) && metadata_has_history(&w->checker.model.metadata);
-}
-
 void check_expiry(struct world *w, unsigned key, raft_term term)
 {
     const struct version *v = model_version(&w->checker.keys[key], UINT64_MAX);
 
-    if (goes_on(w, v)) {
+    if (time_is_long(w, v->record.ttl_ms)) {
         check_lifetime(w, key, v, v->sent, fastest_clock(w), "its set or renewal was sent");
         return;
     }
@@ -179,18 +173,14 @@ void check_gone(const struct machine *m, raft_index revision)
                  revision);
 }
 
-/* With a history only its floor decides whether a watch may begin. */
+/* Only the floor decides whether a watch may begin. */
 void check_admission(const struct machine *m, raft_index revision, bool admits)
 {
     const struct metadata *metadata = &m->shared.store.metadata;
 
-    if (!metadata_has_history(metadata)) {
-        if (!admits)
-            check_gone(m, revision);
-    } else if (admits != (revision + 1 >= metadata->first)) {
+    if (admits != (revision + 1 >= metadata->first))
         sim_fail(m->world, "changes", "m%u %s a watch after %" PRIu64 "; its history begins at %" PRIu64, m->slot + 1,
                  admits ? "admits" : "refuses", revision, metadata->first);
-    }
 }
 
 /* The decider's changes are checked even if no client watches. */
@@ -266,5 +256,8 @@ void check_changeover(struct machine *m)
     if (!proposes)
         return;
     m->world->checker.format_proposed = MAX(m->world->checker.format_proposed, now->proposed.format);
-    check_proposal(m, now->proposed.format, common_format);
+    if (m->world->config.formats_behind <= 1)
+        check_proposal(m, now->proposed.format, common_format);
+    else if (now->proposed.format != KV_STORE_FORMAT)
+        sim_fail(m->world, "changeover", "m%u proposes format %u, not the newest", m->slot + 1, now->proposed.format);
 }

@@ -103,7 +103,7 @@ static bool goes_on(const struct machine *m, unsigned key)
 {
     const uint64_t ttl_ms = newest(m->world, key)->record.ttl_ms;
 
-    return time_is_long(m->world, ttl_ms) && m->shared.changeover.format >= FORMAT_HISTORY;
+    return time_is_long(m->world, ttl_ms);
 }
 
 void check_times(struct machine *m)

@@ -64,7 +64,7 @@ uint64_t ttl_draw(const struct machine *leader)
 {
     struct world *w = leader->world;
 
-    if (changeover_state(&leader->shared, FORMAT_ATTRIBUTES) != SERVICE_OK || !sim_chance(w, w->config.ttls))
+    if (!sim_chance(w, w->config.ttls))
         return 0;
     return 1 + sim_below(w, w->config.ttl_max_ms);
 }
@@ -92,9 +92,6 @@ static struct entry *write_entry(struct machine *m, struct client *c, struct op 
         command.condition = op->expected == 0 ? COMMAND_IF_ABSENT : COMMAND_IF_REVISION;
         command.expected = op->expected;
     }
-    /* A thread may have made its entry before the changeover, and get the lock long after it. */
-    if (w->config.changeover_ms != 0 && sim_chance(w, 20))
-        return command_entry(&command);
     return envelopes_entry(&m->shared.envelopes, &command);
 }
 
@@ -116,7 +113,7 @@ static bool begin_write(struct world *w, struct client *c, struct machine *m, st
         return false;
     if (!c->unsure && sim_chance(w, w->config.many))
         return many_begin(w, c, m, p);
-    if (!c->unsure && changeover_state(&m->shared, FORMAT_ATTRIBUTES) == SERVICE_OK && sim_chance(w, w->config.txns))
+    if (!c->unsure && sim_chance(w, w->config.txns))
         return txn_begin(w, c, m, p);
     /* After a write with an unknown outcome the client repeats it, on the condition that the first
      * one had no effect. */
@@ -245,7 +242,7 @@ static void client_begin(struct world *w, struct client *c)
         schedule(w, c, m->resume_at > w->now ? m->resume_at - w->now : 0);
         return;
     }
-    if (m->up && !m->paused && m->shared.lifecycle.phase == PHASE_SERVING) {
+    if (m->up && !m->paused && m->shared.lifecycle.phase == PHASE_SERVING && machine_serves_keys(m)) {
         w->current = m;
         if (w->config.history_uses > 0 && sim_chance(w, w->config.history_uses))
             history_use(m);

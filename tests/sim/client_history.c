@@ -148,9 +148,8 @@ static bool may_undo(const struct world *w)
 void history_use(struct machine *m)
 {
     struct world *w = m->world;
-    const bool leads = raft_is_leader(m->shared.raft) && changeover_state(&m->shared, FORMAT_HISTORY) == SERVICE_OK;
 
-    if (metadata_has_history(&m->kv.committed.metadata) && disk_store_is_correct(&m->kv)) {
+    if (disk_store_is_correct(&m->kv)) {
         struct kv_read_txn *t = NULL;
 
         CHECK(kv_read_txn_open(&m->kv, &t) == 0);
@@ -158,7 +157,7 @@ void history_use(struct machine *m)
         read_changes(m, t);
         kv_read_txn_close(t);
     }
-    if (!leads || !metadata_has_history(&m->shared.store.metadata))
+    if (!raft_is_leader(m->shared.raft))
         return;
     if (sim_chance(w, 100))
         propose(m, &(struct command){.op = COMMAND_COMPACT, .floor = any_revision(w, &m->shared.store.metadata)});

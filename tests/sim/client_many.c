@@ -30,7 +30,7 @@ static void append_record(struct machine *m, struct bytes *records, unsigned key
     struct record r = {.key = key_name(key), .value = value_bytes(m->world, value)};
 
     r.ttl_ms = ttl_draw(m);
-    if (r.ttl_ms == 0 && metadata_format(&m->shared.store.metadata) >= FORMAT_ATTRIBUTES)
+    if (r.ttl_ms == 0)
         r.lease = sim_below(m->world, 3);
     command_part_append(records, &r);
 }

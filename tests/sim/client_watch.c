@@ -122,19 +122,6 @@ static void gone(struct world *w, struct watcher *c)
     c->resumes = sim_chance(w, 500);
 }
 
-/* Whether the watch may have ended for want of a previous record, which format 3 does not list. */
-static bool lacks_previous(struct machine *m, const struct watch *watch)
-{
-    struct changes *list = change_lists_after(&m->shared, watch->index);
-    struct key_change change;
-    bool lacks = false;
-
-    for (size_t at = 0; list != NULL && !lacks && changes_next(list, &at, &change);)
-        lacks = change.record.revision == watch->index + 1 && change.lacks_previous;
-    changes_unref(list);
-    return lacks && watch->wants_previous && !metadata_can_follow(&m->shared.store.metadata, watch->index);
-}
-
 /* A wrong value with the right checksum reaches watches, as it does reads, until members compare
  * their hashes. So the values of a key that has had one are not checked. The store had the record
  * at `seen_at`; at its own revision a record of a restore was only staged. */
@@ -191,8 +178,7 @@ static void serve(struct machine *m, struct watcher *c)
     }
     trace(w, TRACE_WATCHED, m, (uint64_t)(c - w->watchers), c->stream.revision, step == FEED_GONE, 0);
     if (step == FEED_GONE) {
-        if (!lacks_previous(m, &c->watch))
-            check_gone(m, c->watch.index);
+        check_gone(m, c->watch.index);
         gone(w, c);
         disconnect(c);
     } else if (c->slow && !w->healed && sim_chance(w, 300))
@@ -256,7 +242,7 @@ static void begin(struct world *w, struct watcher *c)
 {
     struct machine *m = &w->machines[sim_below(w, w->machine_count)];
 
-    if (!m->up || m->paused || integrity_is_quarantined(&m->shared))
+    if (!m->up || m->paused || integrity_is_quarantined(&m->shared) || !machine_serves_keys(m))
         return;
     if (m->feed == NULL)
         open_feed(m);

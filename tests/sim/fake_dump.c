@@ -198,6 +198,8 @@ static void encode(const struct kv_store *s, uint64_t cluster, struct bytes *out
     h->position = state->applied;
     h->config_index = state->config_index;
     h->metadata = state->metadata;
+    if (h->metadata.format == 0) /* an empty store is all zero here */
+        h->metadata.format = FORMAT_OLDEST;
     h->restoring = state->staged.begin;
     if (state->config != NULL)
         CHECK(members_decode(entry_payload(state->config), &h->members) == 0);

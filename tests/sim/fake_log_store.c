@@ -79,10 +79,13 @@ static void form_with(struct log_store *s, struct entry *e)
 /* As node_bootstrap. */
 void disk_log_form(struct log_store *s, const struct members *m)
 {
+    struct command c = {.op = COMMAND_FORMAT, .format = KV_STORE_FORMAT - s->machine->world->config.formats_behind};
+
     form_with(s, members_entry(m));
-    if (s->machine->world->config.format_entry)
-        form_with(
-            s, command_entry(&(struct command){.op = COMMAND_FORMAT, .format = KV_STORE_FORMAT, .hash_key = {1, 2}}));
+    if (c.format >= FORMAT_LEAPS)
+        c.hash_key = (struct hash_key){1, 2};
+    if (c.format > FORMAT_OLDEST)
+        form_with(s, command_entry(&c));
 }
 
 void disk_log_clear(struct log_store *s)

@@ -88,8 +88,9 @@ static void draw_features(struct sim_config *c, struct world *r)
     uint64_t longest_ms = c->election_ms < 250 ? 4 * c->election_ms : 1000;
 
     c->commit_max = sim_chance(r, 500) ? sim_below(r, 50000) : 0;
-    c->format_entry = sim_chance(r, 550);
-    if (!c->format_entry && sim_chance(r, 700)) {
+    if (sim_chance(r, 400))
+        c->formats_behind = sim_chance(r, 700) ? 1 : sim_between(r, 2, KV_STORE_FORMAT - FORMAT_OLDEST);
+    if (c->formats_behind == 1 && sim_chance(r, 850)) {
         c->changeover_ms = sim_between(r, 1, longest_ms / 2);
         c->older = sim_below(r, 500);
     }

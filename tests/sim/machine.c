@@ -64,6 +64,11 @@ struct machine *machine_by_id(struct world *w, raft_id id)
     return id >= 1 && id <= w->machine_count ? &w->machines[id - 1] : NULL;
 }
 
+bool machine_serves_keys(const struct machine *m)
+{
+    return m->shared.store.published_format >= FORMAT_HISTORY;
+}
+
 struct machine *machine_leader(struct world *w)
 {
     struct machine *best = NULL;
@@ -426,14 +431,14 @@ void machine_touched(struct machine *m)
 static void choose_format(struct machine *m)
 {
     struct world *w = m->world;
+    const bool may_be_older = w->config.formats_behind == 1 && w->checker.format_proposed == 0;
 
     m->shared.changeover.hash_key = (struct hash_key){m->slot + 1, m->generation};
     if (w->config.changeover_ms != 0)
         m->shared.changeover.wait_ms = w->config.changeover_ms;
-    if (!w->healed && w->checker.format_proposed < KV_STORE_FORMAT && sim_chance(w, w->config.older)) {
+    if (may_be_older && !w->healed && sim_chance(w, w->config.older)) {
         w->tally.older_starts++;
-        m->shared.self.about.store_format =
-            (uint16_t)sim_between(w, MAX(w->checker.format_proposed, FORMAT_OLDEST), KV_STORE_FORMAT - 1);
+        m->shared.self.about.store_format = KV_STORE_FORMAT - 1;
         sim_push(w, sim_below(w, 5000 * w->config.election_ms), EVENT_UPGRADE, m->slot, m->generation, 0);
     }
     m->formats = (struct formats_seen){.changeover = m->shared.changeover};

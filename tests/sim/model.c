@@ -49,7 +49,7 @@ static void set(struct turn *t, const struct record *r)
     t->next[key] = first_version(t, r);
     if (r->ttl_ms != 0)
         t->next[key].started_ms = t->model->metadata.elapsed_ms;
-    if (old->revision != 0 && t->model->metadata.store_revision != 0) {
+    if (old->revision != 0) {
         t->next[key].created = old->created;
         t->next[key].version = old->version + 1;
     }
@@ -202,10 +202,11 @@ static void change_over(struct turn *t, const struct command *c)
     struct metadata *m = &t->model->metadata;
     const raft_index last_change = m->store_revision != 0 ? m->store_revision : t->index - 1;
 
-    if (c->format <= metadata_format(m))
+    if (c->format <= m->format)
         return;
-    if (c->format >= FORMAT_HISTORY && metadata_format(m) < FORMAT_HISTORY)
+    if (c->format >= FORMAT_HISTORY && m->format < FORMAT_HISTORY)
         move_floor(t, last_change, last_change == 1 ? 1 : last_change + 1);
+    m->format = (unsigned)c->format;
     m->hash_key = c->hash_key;
     m->store_revision = t->index;
 }
@@ -343,11 +344,7 @@ static void apply_restore(struct turn *t, const struct command *c)
 
 static unsigned format_needed(const struct command *c)
 {
-    if (c->op == COMMAND_LEAP)
-        return FORMAT_LEAPS;
-    if (c->has_envelope)
-        return FORMAT_HISTORY;
-    return c->op > COMMAND_FORMAT ? FORMAT_ATTRIBUTES : FORMAT_OLDEST;
+    return c->op == COMMAND_LEAP ? FORMAT_LEAPS : FORMAT_HISTORY;
 }
 
 static void apply_command(struct turn *t, const struct command *c)
@@ -356,7 +353,7 @@ static void apply_command(struct turn *t, const struct command *c)
     struct record r;
 
     t->result = (struct command_result){.outcome = COMMAND_DONE, .key_revision = t->index};
-    if (c->op != COMMAND_FORMAT && format_needed(c) > metadata_format(&t->model->metadata))
+    if (c->op != COMMAND_FORMAT && format_needed(c) > t->model->metadata.format)
         sim_fail(t->world, "changeover", "entry %llu needs a format that comes later", (unsigned long long)t->index);
     if (c->envelope.elapsed_ms > t->model->metadata.elapsed_ms)
         t->model->metadata.elapsed_ms = c->envelope.elapsed_ms;
@@ -468,13 +465,12 @@ void model_apply(struct world *w, const struct entry *e, struct fact *f)
             check_expiry(w, key, entry_pos(e).term);
         }
         note_version(&t, key, t.next[key].revision != 0 ? KEY_SET : c.op == COMMAND_EXPIRE ? KEY_EXPIRED : KEY_DELETED);
-        if (metadata_has_history(&model->metadata))
-            count_row(&t, &c, key, old, (uint64_t)__builtin_popcount(f->changed));
+        count_row(&t, &c, key, old, (uint64_t)__builtin_popcount(f->changed));
         f->changed |= 1u << key;
     }
-    if (metadata_has_history(&model->metadata) && keeps_no_history(&t, &c, f))
+    if (keeps_no_history(&t, &c, f))
         move_floor(&t, t.index, t.index + 1);
-    if (model->metadata.store_revision != 0 && (f->changed != 0 || t.result.outcome == COMMAND_RESTORED))
+    if (f->changed != 0 || t.result.outcome == COMMAND_RESTORED)
         model->metadata.store_revision = t.index;
     f->result = t.result;
     f->result.store_revision = command_is_restore(&c) ? 0 : model->metadata.store_revision;

@@ -118,7 +118,9 @@ struct sim_config {
     uint64_t chunk;         /* bytes of a snapshot sent at once */
     uint64_t whole_history; /* 1: check also with the exhaustive linearizability checker */
     uint64_t commit_max;    /* what a commit of the store takes more than other work */
-    uint64_t format_entry;  /* 1: the log begins with the changeover, as that of a new cluster */
+    /* So many formats before the newest the log begins. 0: as that of a new cluster; 1: as one of
+     * the predecessor; more: before the upgrade window. */
+    uint64_t formats_behind;
     uint64_t changeover_ms; /* a leader's wait before the changeover; 0: that of raftd */
     uint64_t older;         /* per mille of starts tell an older format, while they may */
     uint64_t ttls, txns;    /* per mille of sets have a time to live; of writes are transactions */
@@ -180,7 +182,7 @@ raft_term disk_term_at(const struct log_store *s, raft_index index); /* 0: no su
 /* `index` is that of the base or of an entry */
 uint64_t disk_chain_at(const struct log_store *s, raft_index index);
 struct entry *disk_entry_at(const struct log_store *s, raft_index index); /* NULL: none */
-/* writes entry 1, the first configuration, and the changeover if the run begins with it */
+/* writes entry 1, the first configuration, and the changeover to the format of the run */
 void disk_log_form(struct log_store *s, const struct members *m);
 void disk_log_clear(struct log_store *s);
 /* deletes the entries after `last`, as an older copy of the disk does; the member must be down */
@@ -724,7 +726,8 @@ void machine_run_task(struct machine *m);
 void machine_finish_task(struct machine *m, struct sim_task *r, enum sim_event_type what);
 void machine_touched(struct machine *m); /* call it after each action under the machine's lock */
 struct machine *machine_by_id(struct world *w, raft_id id);
-struct machine *machine_leader(struct world *w); /* the leader with the highest term; NULL: none */
+bool machine_serves_keys(const struct machine *m); /* as the gate of the service */
+struct machine *machine_leader(struct world *w);   /* that of the highest term; NULL: none */
 
 /* ---- network (net.c) ---- */
 bool net_open(const struct world *w, unsigned from, unsigned to);

@@ -614,14 +614,14 @@ END_TEST
 #define TTL_MS 1000u
 
 /* Without clients: the test proposes all commands. */
-static struct world *a_silent_world(uint64_t format_entry)
+static struct world *a_silent_world(uint64_t formats_behind)
 {
     struct sim_config config;
     struct world *w = NULL;
 
     config_default(&config, 1);
     config.clients = 0;
-    config.format_entry = format_entry;
+    config.formats_behind = formats_behind;
     w = world_new(&config);
     w->healed = true; /* so the expirer is never slow */
     world_run_for(w, 2000000);
@@ -653,7 +653,7 @@ static raft_index set_two(struct world *w, uint64_t ttl_ms)
 
 START_TEST(a_transaction_applied_partly)
 {
-    struct world *w = a_silent_world(1);
+    struct world *w = a_silent_world(0);
     struct machine *m = machine_leader(w);
     const struct entry *e = disk_entry_at(&m->log, set_two(w, 0));
 
@@ -667,7 +667,7 @@ END_TEST
 
 START_TEST(a_wrong_result)
 {
-    struct world *w = a_silent_world(1);
+    struct world *w = a_silent_world(0);
     raft_index index = set_two(w, 0);
     const struct command_result wrong[] = {
         {.outcome = COMMAND_FAILED_CONDITION, .store_revision = index, .key_revision = index},
@@ -687,7 +687,7 @@ END_TEST
 /* The time of key 0 is just over, and no member has noticed it. */
 static struct world *a_world_with_a_key_due(void)
 {
-    struct world *w = a_silent_world(1);
+    struct world *w = a_silent_world(0);
 
     set_two(w, TTL_MS);
     w->now = w->checker.keys[0].versions[0].at + 1000 * TTL_MS;
@@ -732,7 +732,7 @@ END_TEST
 
 START_TEST(an_expiry_of_a_key_that_stays)
 {
-    struct world *w = a_silent_world(1);
+    struct world *w = a_silent_world(0);
 
     set_two(w, 0);
     expiry_is_early(w);
@@ -741,7 +741,7 @@ END_TEST
 
 START_TEST(a_fast_clock_may_halve_the_time)
 {
-    struct world *w = a_silent_world(1);
+    struct world *w = a_silent_world(0);
 
     machine_clock(machine_leader(w), 2000);
     set_two(w, TTL_MS);
@@ -755,7 +755,7 @@ END_TEST
 
 START_TEST(a_renewal_that_succeeds_after_the_expiry)
 {
-    struct world *w = a_silent_world(1);
+    struct world *w = a_silent_world(0);
     raft_index revision = set_two(w, TTL_MS);
     uint64_t later = fastest_clock(w);
 
@@ -771,7 +771,7 @@ END_TEST
 /* A new leader has found a key of an hour, which has served 30 s at least. */
 static struct world *a_world_with_a_long_time(void)
 {
-    struct world *w = a_silent_world(1);
+    struct world *w = a_silent_world(0);
 
     set_two(w, 3600 * TTL_MS);
     world_run_for(w, 100000 * TTL_MS);
@@ -807,7 +807,7 @@ END_TEST
 
 START_TEST(a_renewal_by_a_deposed_leader)
 {
-    struct world *w = a_silent_world(1);
+    struct world *w = a_silent_world(0);
     raft_term term = machine_leader(w)->seen.term;
 
     check_renewer(w, term, fastest_clock(w));
@@ -826,7 +826,7 @@ static const char *const streams[] = {"00",      "01A1",    "2",   "012", "A",  
 
 START_TEST(a_broken_stream)
 {
-    struct world *w = a_silent_world(1);
+    struct world *w = a_silent_world(0);
     raft_index first = set_two(w, 0);
     struct stream s = {.keys = 3};
     char before = 0;
@@ -854,7 +854,7 @@ END_TEST
 
 START_TEST(a_watch_that_lags_or_ends_without_need)
 {
-    struct world *w = a_silent_world(1);
+    struct world *w = a_silent_world(0);
     struct machine *m = machine_leader(w);
     raft_index index = set_two(w, 0);
 
@@ -883,7 +883,7 @@ END_TEST
 
 START_TEST(a_decider_that_leaves_out_changes)
 {
-    struct world *w = a_silent_world(1);
+    struct world *w = a_silent_world(0);
     struct machine *m = machine_leader(w);
     struct changes *list = change_lists_after(&m->shared, set_two(w, 0) - 1);
 
@@ -898,7 +898,7 @@ END_TEST
 
 START_TEST(a_changeover_too_soon)
 {
-    struct world *w = a_silent_world(0);
+    struct world *w = a_silent_world(1);
     struct machine *m = machine_leader(w);
 
     m->shared.changeover.wait_ms = 1000;
@@ -910,11 +910,11 @@ START_TEST(a_changeover_too_soon)
     if (_i == 0)
         m->shared.changeover.wait_ms = 2000;
     else if (_i == 1)
-        m->formats.told[a_follower(w)->slot] = FORMAT_OLDEST;
+        m->formats.told[a_follower(w)->slot] = FORMAT_HISTORY;
     else if (_i == 2)
         m->formats.heard[a_follower(w)->slot]--;
     else if (_i == 3)
-        m->shared.changeover.proposed.format = FORMAT_ATTRIBUTES;
+        m->shared.changeover.proposed.format = FORMAT_HISTORY;
     else if (_i == 4)
         m->formats.lacked_at[KV_STORE_FORMAT] = machine_ms(m);
     else
@@ -924,11 +924,15 @@ START_TEST(a_changeover_too_soon)
 }
 END_TEST
 
-START_TEST(a_transaction_before_the_changeover)
+START_TEST(a_leap_before_the_changeover)
 {
-    struct world *w = a_silent_world(0);
+    struct world *w = a_silent_world(1);
+    struct machine *m = machine_leader(w);
 
-    set_two(w, 0);
+    shared_propose(&m->shared, machine_ms(m),
+                   envelopes_entry(&m->shared.envelopes, &(struct command){.op = COMMAND_LEAP}), NULL);
+    machine_touched(m);
+    world_run_for(w, 200000);
     objects(w, "changeover");
 }
 END_TEST
@@ -981,7 +985,7 @@ static void add_key_tests(TCase *tests)
     tcase_add_loop_test(tests, a_watch_that_lags_or_ends_without_need, 0, 3);
     tcase_add_test(tests, a_decider_that_leaves_out_changes);
     tcase_add_loop_test(tests, a_changeover_too_soon, 0, 6);
-    tcase_add_test(tests, a_transaction_before_the_changeover);
+    tcase_add_test(tests, a_leap_before_the_changeover);
     tcase_add_test(tests, drawn_runs_have_every_operation);
 }
 

@@ -539,7 +539,6 @@ START_TEST(a_member_that_has_leaped_meets_a_later_term)
         struct machine *first = NULL, *second = NULL;
 
         config_default(&config, seed);
-        config.format_entry = 1;
         config.leaps = 1;
         w = world_new(&config);
         run_ms(w, 2000);
@@ -576,7 +575,6 @@ START_TEST(a_leader_that_cannot_leap_hands_over)
         struct machine *leader = NULL, *behind = NULL, *ahead = NULL;
 
         config_default(&config, seed);
-        config.format_entry = 1;
         config.leaps = 1;
         w = world_new(&config);
         run_ms(w, 2000);
@@ -660,7 +658,6 @@ START_TEST(a_key_of_30_hours_ends_although_the_leader_changes_hourly)
 
     config_default(&config, 1);
     config.clients = 0;
-    config.format_entry = 1;
     config.election_ms = 120000;
     config.heartbeat_ms = 30000;
     w = world_new(&config);

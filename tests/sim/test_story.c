@@ -77,13 +77,13 @@ START_TEST(first_election)
                          "m2 entering follower state: term=2 leader=0\n"
                          "m2 vote granted: to=3 term=2\n"
                          "m3 vote granted: from=1 term=2 tally=2\n"
-                         "m3 added peer, starting replication: peer=1 next=2\n"
-                         "m3 added peer, starting replication: peer=2 next=2\n"
-                         "m3 entering leader state: term=2 last-index=1\n"
+                         "m3 added peer, starting replication: peer=1 next=3\n"
+                         "m3 added peer, starting replication: peer=2 next=3\n"
+                         "m3 entering leader state: term=2 last-index=2\n"
                          "m1 entering follower state: term=2 leader=3\n"
                          "m2 entering follower state: term=2 leader=3\n"
-                         "m3 pipelining replication: peer=1 match=1\n"
-                         "m3 pipelining replication: peer=2 match=1\n");
+                         "m3 pipelining replication: peer=1 match=2\n"
+                         "m3 pipelining replication: peer=2 match=2\n");
     end_world(w);
 }
 END_TEST
@@ -95,7 +95,7 @@ START_TEST(a_cluster_of_one)
     run_ms(w, 100);
     expect_transcript(w, "m1 heartbeat timeout reached, starting election: term=1 last-leader=0\n"
                          "m1 entering candidate state: term=2\n"
-                         "m1 entering leader state: term=2 last-index=1\n");
+                         "m1 entering leader state: term=2 last-index=2\n");
     end_world(w);
 }
 END_TEST
@@ -118,18 +118,18 @@ START_TEST(leader_crash)
                          "m2 entering follower state: term=3 leader=0\n"
                          "m2 vote granted: to=1 term=3\n"
                          "m1 vote granted: from=2 term=3 tally=2\n"
-                         "m1 added peer, starting replication: peer=2 next=3\n"
-                         "m1 added peer, starting replication: peer=3 next=3\n"
-                         "m1 entering leader state: term=3 last-index=2\n"
+                         "m1 added peer, starting replication: peer=2 next=4\n"
+                         "m1 added peer, starting replication: peer=3 next=4\n"
+                         "m1 entering leader state: term=3 last-index=3\n"
                          "m2 entering follower state: term=3 leader=1\n"
-                         "m1 pipelining replication: peer=2 match=2\n");
+                         "m1 pipelining replication: peer=2 match=3\n");
     for (unsigned i = 1; i <= 3; i++)
         if (!m(w, i)->up)
             machine_start(m(w, i));
     run_ms(w, 600);
     expect_transcript(w, "m3 entering follower state: term=3 leader=0\n"
                          "m3 entering follower state: term=3 leader=1\n"
-                         "m1 pipelining replication: peer=3 match=2\n");
+                         "m1 pipelining replication: peer=3 match=3\n");
     end_world(w);
 }
 END_TEST
@@ -154,11 +154,11 @@ START_TEST(partition)
                          "m1 entering follower state: term=3 leader=0\n"
                          "m1 vote granted: to=2 term=3\n"
                          "m2 vote granted: from=1 term=3 tally=2\n"
-                         "m2 added peer, starting replication: peer=1 next=3\n"
-                         "m2 added peer, starting replication: peer=3 next=3\n"
-                         "m2 entering leader state: term=3 last-index=2\n"
+                         "m2 added peer, starting replication: peer=1 next=4\n"
+                         "m2 added peer, starting replication: peer=3 next=4\n"
+                         "m2 entering leader state: term=3 last-index=3\n"
                          "m1 entering follower state: term=3 leader=2\n"
-                         "m2 pipelining replication: peer=1 match=2\n"
+                         "m2 pipelining replication: peer=1 match=3\n"
                          "m3 heartbeat timeout reached, starting election: term=2 last-leader=0\n"
                          "m3 heartbeat timeout reached, starting election: term=2 last-leader=0\n");
     net_heal(w);
@@ -166,7 +166,7 @@ START_TEST(partition)
     expect_transcript(w, "m2 vote refused: to=3 term=3\n"
                          "m3 entering follower state: term=3 leader=0\n"
                          "m3 entering follower state: term=3 leader=2\n"
-                         "m2 pipelining replication: peer=3 match=2\n");
+                         "m2 pipelining replication: peer=3 match=3\n");
     ck_assert_ptr_ne(machine_leader(w), old);
     end_world(w);
 }
@@ -186,19 +186,19 @@ START_TEST(join_and_promotion)
     machine_describe(joiner, &next.list[next.count++]);
     ck_assert(operator_propose(machine_leader(w), &next, joiner->slot + 1));
     run_ms(w, 600);
-    expect_transcript(w, "m2 added peer, starting replication: peer=3 next=4\n"
-                         "m2 updating configuration: index=3 term=2\n"
-                         "m1 updating configuration: index=3 term=2\n"
-                         "m3 entering follower state: term=2 leader=0\n"
-                         "m3 entering follower state: term=2 leader=2\n"
-                         "m3 failed to get previous log: previous-index=3 error=\"log not found\"\n"
-                         "m2 appendEntries rejected, sending older logs: peer=3 next=1\n"
-                         "m3 updating configuration: index=1 term=2\n"
-                         "m3 updating configuration: index=3 term=2\n"
-                         "m2 pipelining replication: peer=3 match=3\n"
+    expect_transcript(w, "m2 added peer, starting replication: peer=3 next=5\n"
                          "m2 updating configuration: index=4 term=2\n"
                          "m1 updating configuration: index=4 term=2\n"
-                         "m3 updating configuration: index=4 term=2\n");
+                         "m3 entering follower state: term=2 leader=0\n"
+                         "m3 entering follower state: term=2 leader=2\n"
+                         "m3 failed to get previous log: previous-index=4 error=\"log not found\"\n"
+                         "m2 appendEntries rejected, sending older logs: peer=3 next=1\n"
+                         "m3 updating configuration: index=1 term=2\n"
+                         "m3 updating configuration: index=4 term=2\n"
+                         "m2 pipelining replication: peer=3 match=4\n"
+                         "m2 updating configuration: index=5 term=2\n"
+                         "m1 updating configuration: index=5 term=2\n"
+                         "m3 updating configuration: index=5 term=2\n");
     ck_assert(joiner->up);
     ck_assert_uint_eq(joiner->shared.membership.latest.list[2].role, RAFT_VOTER);
     end_world(w);
@@ -225,13 +225,13 @@ START_TEST(transfer)
                          "m3 entering follower state: term=3 leader=0\n"
                          "m3 vote granted: to=1 term=3\n"
                          "m1 vote granted: from=2 term=3 tally=2\n"
-                         "m1 added peer, starting replication: peer=2 next=3\n"
-                         "m1 added peer, starting replication: peer=3 next=3\n"
-                         "m1 entering leader state: term=3 last-index=2\n"
+                         "m1 added peer, starting replication: peer=2 next=4\n"
+                         "m1 added peer, starting replication: peer=3 next=4\n"
+                         "m1 entering leader state: term=3 last-index=3\n"
                          "m2 entering follower state: term=3 leader=1\n"
                          "m3 entering follower state: term=3 leader=1\n"
-                         "m1 pipelining replication: peer=2 match=2\n"
-                         "m1 pipelining replication: peer=3 match=2\n");
+                         "m1 pipelining replication: peer=2 match=3\n"
+                         "m1 pipelining replication: peer=3 match=3\n");
     ck_assert_uint_eq(machine_leader(w)->id, leader->id % 3 + 1);
     end_world(w);
 }
@@ -253,9 +253,9 @@ START_TEST(removal_of_the_leader)
             next.list[i] = next.list[--next.count];
     ck_assert(operator_propose(leader, &next, 0));
     run_ms(w, 1000);
-    expect_transcript(w, "m3 updating configuration: index=3 term=2\n"
-                         "m1 updating configuration: index=3 term=2\n"
-                         "m2 updating configuration: index=3 term=2\n"
+    expect_transcript(w, "m3 updating configuration: index=4 term=2\n"
+                         "m1 updating configuration: index=4 term=2\n"
+                         "m2 updating configuration: index=4 term=2\n"
                          "m3 entering follower state: term=2 leader=0\n"
                          "m3 leadership transfer: to=1 term=2\n"
                          "m1 leadership offered: from=3 term=2\n"
@@ -263,10 +263,10 @@ START_TEST(removal_of_the_leader)
                          "m2 entering follower state: term=3 leader=0\n"
                          "m2 vote granted: to=1 term=3\n"
                          "m1 vote granted: from=2 term=3 tally=2\n"
-                         "m1 added peer, starting replication: peer=2 next=4\n"
-                         "m1 entering leader state: term=3 last-index=3\n"
+                         "m1 added peer, starting replication: peer=2 next=5\n"
+                         "m1 entering leader state: term=3 last-index=4\n"
                          "m2 entering follower state: term=3 leader=1\n"
-                         "m1 pipelining replication: peer=2 match=3\n");
+                         "m1 pipelining replication: peer=2 match=4\n");
     ck_assert(leader->gone);
     end_world(w);
 }

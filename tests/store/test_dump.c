@@ -288,7 +288,7 @@ static int restore_file(struct kv_store *into, struct dump_file *f, const struct
  * empty. */
 START_TEST(a_restored_store_gets_the_given_position)
 {
-    struct kv_position as = {.applied = {100, 9}, .config_index = 100};
+    struct kv_position as = {.applied = {100, 9}, .config_index = 100, .metadata.format = FORMAT_OLDEST};
     struct dump_id id = dump();
     struct dump_file *f = dump_file_new(temp_path("dump"));
     struct why why = {""};

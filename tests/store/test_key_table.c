@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "store/kv/key_table.h"
 #include "store_test.h"
-#include "wire/old_lease.h"
+#include "wire/old/old_lease.h"
 
 #define HEAD      (OLD_KEY_MAX + 1u) /* the sizes of the segments */
 #define TAIL      503u

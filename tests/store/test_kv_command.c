@@ -6,7 +6,7 @@
 #include "base/codec.h"
 #include "store/verify.h"
 #include "store_test.h"
-#include "wire/old_lease.h"
+#include "wire/old/old_lease.h"
 #include "wire/txn.h"
 #include "wire/txn_output.h"
 

@@ -9,7 +9,7 @@
 #include "store/verify.h"
 #include "store_test.h"
 #include "wire/content.h"
-#include "wire/old_lease.h"
+#include "wire/old/old_lease.h"
 #include "wire/reader.h"
 #include "wire/txn.h"
 
@@ -100,11 +100,19 @@ static struct view key_of(uint64_t id)
     return record_lease_key(id, buffer);
 }
 
+/* Without an envelope as release 0.2.0 wrote it: the old key, and no bit beside the kind. */
 static void run(struct txn_step step)
 {
     struct bytes steps = {.limit = BYTES_NO_LIMIT};
+    uint8_t buffer[OLD_LEASE_KEY_SIZE];
 
+    if (!with_envelope) {
+        step.key = old_lease_encode((struct record_name){step.key, step.is_lease}, buffer);
+        step.is_lease = false;
+    }
     txn_append(&steps, &step);
+    if (!with_envelope)
+        steps.data[0] = step.kind;
     apply((struct command){.op = COMMAND_TXN, .value = bytes_view(&steps)});
     bytes_clear(&steps);
 }
@@ -138,6 +146,21 @@ static void begin_restore(void)
     restoring = (struct command){.restore_begin = last};
 }
 
+/* As release 0.2.0 wrote it. */
+static void append_old_lease(struct bytes *part, struct record r)
+{
+    uint8_t buffer[OLD_LEASE_KEY_SIZE];
+    struct view key = old_lease_encode(record_name_of(&r), buffer);
+    struct codec c = codec_encoder(part);
+
+    codec_u16(&c, &(uint16_t){0x8000 | OLD_LEASE_KEY_SIZE});
+    codec_u32(&c, &(uint32_t){(uint32_t)r.value.size});
+    codec_bytes(&c, &key, key.size);
+    codec_bytes(&c, &r.value, r.value.size);
+    codec_u64(&c, &r.lease);
+    codec_u64(&c, &r.ttl_ms);
+}
+
 /* As a leader does, in the form that goes with the envelope. */
 static void stage(struct record r)
 {
@@ -146,6 +169,8 @@ static void stage(struct record r)
 
     if (with_envelope)
         command_part_append_whole(&part, &r);
+    else if (r.is_lease)
+        append_old_lease(&part, r);
     else
         command_part_append(&part, &r);
     c.op = COMMAND_RESTORE_PART;
@@ -475,6 +500,7 @@ START_TEST(an_old_dump_is_loaded_into_the_table_of_leases)
     file = fopen(temp_path("dump"), "re");
     backup = dump_stream_reader(file);
     ck_assert(reader_begin_backup(backup));
+    as.metadata.format = FORMAT_HISTORY;
     metadata_restart(&as.metadata, as.applied.index, 0);
     ck_assert_int_eq(kv_store_restore(s, backup, &as), 0);
     reader_free(backup);
@@ -540,13 +566,13 @@ START_TEST(a_part_without_an_envelope_creates_its_keys)
 }
 END_TEST
 
-/* Members of release 0.2.0 could not read it. */
+/* An old store could not keep it. */
 START_TEST(an_entry_without_an_envelope_has_no_whole_record)
 {
     struct bytes part = {.limit = BYTES_NO_LIMIT};
     struct entry *e = NULL;
 
-    command_part_append_whole(&part, &(struct record){.key = T("a")});
+    command_part_append_whole(&part, &(struct record){.key = T("a"), .created = 1, .version = 2});
     e = command_at(2, 1, &(struct command){.op = COMMAND_RESTORE_PART, .value = bytes_view(&part)});
     ck_assert_int_eq(command_verify(entry_payload(e)), ERR_MALFORMED);
     entry_unref(e);

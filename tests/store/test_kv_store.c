@@ -11,7 +11,7 @@
 #include "../records.h"
 #include "base/check.h"
 #include "store_test.h"
-#include "wire/old_lease.h"
+#include "wire/old/old_lease.h"
 
 #define MAP_SIZE (1ull << 30)
 #define READERS  4u

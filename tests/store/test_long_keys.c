@@ -4,7 +4,7 @@
 
 #include "store/verify.h"
 #include "store_test.h"
-#include "wire/old_lease.h"
+#include "wire/old/old_lease.h"
 #include "wire/txn.h"
 
 #define CLUSTER 7u

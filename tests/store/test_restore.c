@@ -305,7 +305,7 @@ START_TEST(a_backup_excludes_a_restore_in_progress)
 {
     struct kv_store *other = open_store("other");
     struct dump_file *f = dump_file_new(temp_path("scratch"));
-    struct kv_position as = {.applied = {100, 9}};
+    struct kv_position as = {.applied = {100, 9}, .metadata.format = FORMAT_OLDEST};
     struct dump_id id;
     struct why why = {""};
 

@@ -11,7 +11,7 @@
 #include "store/lmdb/env.h"
 #include "store/verify.h"
 #include "store_test.h"
-#include "wire/old_lease.h"
+#include "wire/old/old_lease.h"
 
 #define CLUSTER 7u
 

@@ -16,7 +16,7 @@
 
 static struct dump_header a_header(void)
 {
-    struct dump_header h = {.cluster = 5, .position = POSITION, .config_index = 3};
+    struct dump_header h = {.cluster = 5, .position = POSITION, .config_index = 3, .metadata.format = FORMAT_OLDEST};
 
     h.members.count = 1;
     h.members.list[0].id = 1;
@@ -183,10 +183,11 @@ START_TEST(the_start_of_a_time_to_live_is_hashed_and_not_after_the_counter)
 {
     const struct record first = {.key = view_of_text("k"), .revision = 1, .ttl_ms = 5, .started_ms = 1};
     struct record renewed = first;
-    struct metadata metadata = {.store_revision = 1};
+    struct metadata metadata = {.format = FORMAT_ATTRIBUTES, .store_revision = 1};
 
     ck_assert(carries_start(metadata, 0));
     ck_assert(!carries_start(metadata, 1)); /* format 3 */
+    metadata.format = FORMAT_HISTORY;
     metadata_restart(&metadata, 1, 0);
     metadata.elapsed_ms = 700;
     ck_assert(carries_start(metadata, 700));

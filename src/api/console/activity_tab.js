@@ -43,7 +43,6 @@ const ORDERS = {
 const ABSENCES = {
   unreachable: 'cannot be reached',
   no_answer: 'has not answered',
-  older_release: 'runs an older release',
 };
 
 /**

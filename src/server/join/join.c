@@ -77,8 +77,6 @@ static json_t *call(struct http_call *c, json_t *request, int *status, struct wh
     return *status / 100 == 2 ? json_incref(answer) : NULL;
 }
 
-/* Earlier releases ignore "rejoin", and would add a member that was removed on purpose. With
- * "waits" they add only one that they expect. */
 static json_t *request_to_join(const struct join_request *j)
 {
     /* as text, because the field also takes names */
@@ -86,27 +84,25 @@ static json_t *request_to_join(const struct join_request *j)
     json_t *request =
         json_pack("{s:s, s:I, s:s, s:s, s:s, s:s*, s:o*, s:o*, s:o*, s:i}", "name", j->name, "id", (json_int_t)j->id,
                   "client", j->client, "peer", j->peer, "profile", profile_name(j->profile), "role",
-                  j->learner ? "learner" : NULL, "waits", j->waits || j->rejoins ? json_true() : NULL, "rejoin",
+                  j->learner ? "learner" : NULL, "waits", j->waits ? json_true() : NULL, "rejoin",
                   j->rejoins ? json_true() : NULL, "replaces", replaces, "protocol", PROTOCOL_VERSION_MAX);
 
     CHECK(request != NULL);
     return request;
 }
 
-/* A leader at `to` has refused a server that rejoins. That is final unless it lacks -rejoin. */
-static int judge_refusal(struct address to, struct why *why)
+/* The cluster of a release before the predecessor would add this server, which could never link to
+ * its members. A server that does not say who it is gets the request all the same. */
+static int check_release(struct address to, raft_time until, struct why *why)
 {
-    struct join_self leader;
+    struct join_self member;
     char at[ADDRESS_MAX];
 
-    join_identify(to, clock_now_ms() + ASK_MS, NULL, &leader, NULL);
-    if (leader.id == 0)
-        return ERR_UNREACHABLE;
-    if (leader.protocol >= PROTOCOL_VERSION_REJOIN)
-        return ERR_REFUSED;
-    return why_set(why, ERR_UNREACHABLE,
-                   "the leader, %s, has an earlier release, which lacks -rejoin: upgrade it, or let an upgraded member "
-                   "lead",
+    join_identify(to, MIN(clock_now_ms() + ASK_MS, until), NULL, &member, NULL);
+    if (member.id == 0 || member.protocol >= PROTOCOL_VERSION_MIN)
+        return 0;
+    return why_set(why, ERR_REFUSED,
+                   "%s runs a release before 0.3.0, whose cluster this version cannot join: upgrade its members first",
                    address_format(&to, at, sizeof at));
 }
 
@@ -127,8 +123,6 @@ static int attempt(const struct join_request *j, struct address to, raft_time un
         return why_set(why, ERR_NOT_FOUND, "%s", json_text(answer, "message"));
     if (status == 404 && j->waits)
         return ERR_NOT_FOUND;
-    if ((status == 404 || status == 409) && j->rejoins)
-        return judge_refusal(c.to, why);
     /* Any other 4xx is final, except 429 and a proxy's 408. */
     if (status / 100 == 4 && status != 429 && status != 408)
         return ERR_REFUSED;
@@ -185,7 +179,9 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
         address_format(&target, at, sizeof at);
         log_at(told.text[0] != '\0' ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO, "Attempting to join leader: %s attempt=%u", at,
                tries);
-        err = attempt(j, target, MIN(now + ATTEMPT_MS, until), out, why);
+        err = check_release(target, until, why);
+        if (err == 0)
+            err = attempt(j, target, MIN(clock_now_ms() + ATTEMPT_MS, until), out, why);
         if (err == 0 || err == ERR_REFUSED)
             return err;
         if (err == ERR_NOT_FOUND) {

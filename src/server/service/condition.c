@@ -1,6 +1,7 @@
 #include "server/service/condition.h"
 
 const struct condition_kind condition_kinds[CONDITIONS] = {
+    [CONDITION_CLUSTER_TOO_OLD] = {.code = "cluster_too_old", .is_critical = true},
     [CONDITION_RESTORED_APART] = {.code = "restored_apart", .is_critical = true, .stops_writes = true},
     [CONDITION_STORE_QUARANTINED] = {.code = "store_quarantined", .is_critical = true},
     [CONDITION_STORES_DIFFER] = {.code = "stores_differ", .is_critical = true},

@@ -12,6 +12,7 @@
 
 /* In the order in which they are shown: the gravest first. */
 enum condition {
+    CONDITION_CLUSTER_TOO_OLD,
     CONDITION_RESTORED_APART,
     CONDITION_STORE_QUARANTINED,
     CONDITION_STORES_DIFFER,

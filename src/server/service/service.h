@@ -326,8 +326,8 @@ struct service_member {
     int64_t last_contact_ms; /* -1: never */
     uint64_t unheard_ms;     /* if it was silent since the last leader: that long; else 0 */
     bool active;
-    unsigned delays_format; /* the first format whose changeover waits for it; 0: none */
-    bool users_compared;    /* its -users, with those of the leader */
+    bool delays_format;  /* the changeover waits for it */
+    bool users_compared; /* its -users, with those of the leader */
     bool users_agree;
     enum service_store store;  /* compared with the leader's; of this member: not quarantined */
     uint64_t store_hash_index; /* the index of that comparison */

@@ -12,7 +12,7 @@
 #include "store/disk/dump_file.h"
 #include "store/kv/kv_store.h"
 #include "wire/dump.h"
-#include "wire/old_lease.h"
+#include "wire/old/old_lease.h"
 #include "wire/reader.h"
 
 #define BACKUPS_MAX 2u /* at a time: each takes as much disk space as the store */

@@ -179,7 +179,6 @@ void service_call_write(struct node *n, struct service_call *c, const struct ser
                               .expected = w->expected,
                               .key = w->key,
                               .value = w->value,
-                              .has_envelope = true,
                               .envelope.origin = w->origin};
 
     switch (w->op) {

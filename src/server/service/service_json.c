@@ -88,9 +88,9 @@ bool service_json_addition(const json_t *object, struct service_reconfig *out, s
     out->profile = profile[0] != '\0' ? profile_of_name(profile) : PROFILE_RAFTD;
     if (out->id != 0)
         /* Release 0.1.0 names none. */
-        out->protocol = (uint64_t)MAX(protocol, PROTOCOL_VERSION_MIN);
+        out->protocol = (uint64_t)MAX(protocol, 1);
     out->rejoins = json_is_true(json_object_get(object, "rejoin"));
-    /* With "rejoin", "waits" is for leaders of earlier releases alone (join.c). */
+    /* With "rejoin", "waits" means nothing; release 0.3.0 sends both. */
     out->waits = json_is_true(json_object_get(object, "waits")) && !out->rejoins;
     if (out->rejoins && out->id == 0)
         return refuse("id", "given with \"rejoin\"", why);

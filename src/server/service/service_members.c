@@ -338,7 +338,7 @@ static enum service_code add_by_address(struct attempt *a, struct service_reconf
         memcpy(c->name, self.name, sizeof c->name);
         memcpy(c->peer, self.peer, sizeof c->peer);
     }
-    c->protocol = self.id != 0 ? MAX(self.protocol, PROTOCOL_VERSION_MIN) : 0;
+    c->protocol = self.id != 0 ? MAX(self.protocol, 1) : 0; /* release 0.1.0 names none */
     code = invite(a, c, to);
     if (code == SERVICE_OK && c->dry_run)
         return foresee_invitation(a, &self, &unknown);

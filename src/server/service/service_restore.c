@@ -93,7 +93,7 @@ static void count_record(struct upload *u, const struct record *r)
 /* Writes the file. r->stamp has the index that this member has applied. */
 static bool receive(struct upload *u, struct reader *in, struct service_result *r)
 {
-    struct dump_header header = {.position = {FILE_REVISION, 1}};
+    struct dump_header header = {.position = {FILE_REVISION, 1}, .metadata.format = FORMAT_HISTORY};
     struct dump_encoder e;
     struct record record;
     int err = dump_file_create_nameless(u->file);

@@ -21,26 +21,10 @@ static void forget_up_to(struct change_lists *l, raft_index index)
     l->base = MAX(l->base, index);
     while (l->begin < l->end && l->lists[l->begin]->last <= index) {
         l->bytes -= size_of(l->lists[l->begin]);
-        l->previous_bytes -= l->lists[l->begin]->previous_bytes;
         changes_unref(l->lists[l->begin]);
         l->begin++;
     }
 }
-
-/* ---- until the changeover, when the store has no history ---- */
-
-/* Previous values count a sixteenth: else a few large ones would end all watches that lag. */
-static bool are_too_many_without_history(uint64_t bytes, uint64_t previous_bytes)
-{
-    return bytes > CHANGE_LISTS_BYTES_MAX + previous_bytes / 16 * 15;
-}
-
-static raft_index first_without_history(const struct shared *s)
-{
-    return MAX(s->change_lists.base, raft_status(s->raft).base.index) + 1;
-}
-
-/* ---- the lists ---- */
 
 static void notify(struct shared *s)
 {
@@ -70,9 +54,8 @@ static void grow(struct change_lists *l)
 
 /* The newest and the oldest list have a limit of their own, so that a large one stays for a while.
  * The applier needs as much again for the next. */
-static bool are_too_many(const struct shared *s)
+static bool are_too_many(const struct change_lists *l)
 {
-    const struct change_lists *l = &s->change_lists;
     const struct changes *oldest = l->lists[l->begin], *newest = l->lists[l->end - 1];
     const bool are_read = l->next_unread > l->base; /* a feed with watches reads each in time */
     uint64_t bytes = 0;
@@ -80,8 +63,6 @@ static bool are_too_many(const struct shared *s)
     if (oldest == newest)
         return false;
     bytes = l->bytes - size_of(oldest) - size_of(newest);
-    if (!metadata_has_history(&s->store.metadata))
-        return are_too_many_without_history(bytes, l->previous_bytes - oldest->previous_bytes - newest->previous_bytes);
     if (size_of(oldest) + size_of(newest) > CHANGES_BYTES_MAX)
         return true;
     return bytes > (are_read ? CHANGE_LISTS_BYTES_MAX : CHANGE_LISTS_UNREAD_BYTES_MAX);
@@ -96,9 +77,8 @@ void change_lists_add(struct shared *s, struct changes *changes)
         grow(l);
     l->lists[l->end++] = changes_ref(changes);
     l->bytes += size_of(changes);
-    l->previous_bytes += changes->previous_bytes;
     l->last = changes->last;
-    while (are_too_many(s))
+    while (are_too_many(l))
         forget_up_to(l, l->lists[l->begin]->last);
     if (!BROKEN(WATCH_OVER_RESTORE)) /* no watch may pass an entry whose changes are not listed */
         forget_up_to(l, changes->unlisted);
@@ -131,7 +111,5 @@ struct feed_reach change_lists_reach(const struct shared *s)
 {
     const struct metadata *metadata = &s->store.metadata;
 
-    return (struct feed_reach){.first = metadata_has_history(metadata) ? metadata->first : first_without_history(s),
-                               .last = s->change_lists.last,
-                               .metadata = *metadata};
+    return (struct feed_reach){.first = metadata->first, .last = s->change_lists.last, .metadata = *metadata};
 }

@@ -2,8 +2,7 @@
  * log has the values, and the store's history has all that is older.
  *
  * The lists reach back to the start of this member, its last snapshot, or the last entry whose
- * changes are not all listed, whichever is latest, within a limit of bytes. Until the changeover to
- * FORMAT_HISTORY they are all that a watch has. */
+ * changes are not all listed, whichever is latest, within a limit of bytes. */
 #ifndef SERVER_STATE_CHANGE_LISTS_H
 #define SERVER_STATE_CHANGE_LISTS_H
 
@@ -20,9 +19,9 @@ struct change_lists {
     raft_index base, last;  /* the changes after `base` are known, up to `last` */
     struct changes **lists; /* begin..end, without gaps */
     size_t begin, end, capacity;
-    uint64_t bytes, previous_bytes; /* of all lists, and of the previous values in them */
-    raft_index next_unread;         /* the entry after `last`, when a list was last asked for */
-    bool awaited;                   /* the event loop is notified of the next list */
+    uint64_t bytes;         /* of all lists */
+    raft_index next_unread; /* the entry after `last`, when a list was last asked for */
+    bool awaited;           /* the event loop is notified of the next list */
 };
 
 /* Frees all lists; the next one will follow `index`. */

@@ -3,13 +3,41 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "base/logger.h"
 #include "base/mutants.h"
 #include "server/state/shared.h"
 
 #define LOOK_MS 100
 
-/* A member tells its highest format on each new link, before any message. Those of the oldest
- * format tell none. */
+#define WINDOW_FORMAT_MIN FORMAT_HISTORY /* that of the predecessor, release 0.3.0 */
+
+/* ---- before the window ---- */
+
+bool changeover_is_within_window(const struct shared *s)
+{
+    return s->changeover.format >= WINDOW_FORMAT_MIN;
+}
+
+/* An earlier release offers the versions of the protocol that go with its store's format. If this
+ * store is within the window, the cluster has changed over, and the sender only lags or is new. */
+bool changeover_refuses_as_too_old(struct shared *s, const struct hello *h)
+{
+    if (changeover_is_within_window(s) || h->version_min >= PROTOCOL_VERSION_MIN)
+        return false;
+    if (h->cluster != s->self.cluster)
+        return false; /* it is refused for that */
+    if (conditions_raise(&s->conditions, CONDITION_CLUSTER_TOO_OLD,
+                         "member %s runs a release before 0.3.0, or 0.3.0 before its changeover, so this member "
+                         "waits and leaves its data as they are; start all members with this version, or start this "
+                         "one with its former release again and upgrade through 0.3.0",
+                         h->name))
+        log_error("%s", s->conditions.messages[CONDITION_CLUSTER_TOO_OLD].text);
+    return true;
+}
+
+/* ---- the leader's proposal ---- */
+
+/* A member tells its highest format on each new link, before any message. 0: it has not yet. */
 static unsigned format_taken_by(const struct shared *s, raft_id id)
 {
     const struct peer *p = peer_find(s, id); /* NULL: this member */
@@ -17,7 +45,7 @@ static unsigned format_taken_by(const struct shared *s, raft_id id)
 
     if (BROKEN(FORMAT_WITH_OLDER))
         return KV_STORE_FORMAT;
-    return MAX(about->store_format, FORMAT_OLDEST);
+    return about->store_format;
 }
 
 /* Only a leader knows it. */
@@ -30,40 +58,44 @@ static bool is_silent(const struct shared *s, raft_time now, raft_id id)
     return progress.heard == 0 || !progress.active;
 }
 
-unsigned changeover_delayed_by(const struct shared *s, raft_time now, raft_id id)
+bool changeover_waits_for(const struct shared *s, raft_time now, raft_id id)
 {
-    unsigned reached = s->changeover.format;
-
+    if (s->changeover.format != WINDOW_FORMAT_MIN)
+        return false;
     if (!raft_is_leader(s->raft) && id != raft_leader(s->raft))
-        return 0;
-    if (!is_silent(s, now, id))
-        reached = MAX(reached, format_taken_by(s, id));
-    return reached < KV_STORE_FORMAT ? reached + 1 : 0;
+        return false;
+    return is_silent(s, now, id) || format_taken_by(s, id) < KV_STORE_FORMAT;
+}
+
+static bool may_be_in_log(const struct shared *s)
+{
+    const raft_term term = raft_current_term(s->raft);
+
+    if (s->changeover.proposed.term == term && s->changeover.proposed.format > s->changeover.format)
+        return true;
+    /* A leader that has applied no entry of its term may have that of its predecessor in its
+     * log. */
+    return raft_term_at(s->raft, raft_applied_index(s->raft)) != term;
 }
 
 enum service_code changeover_state(const struct shared *s, unsigned format)
 {
-    const raft_term term = raft_current_term(s->raft);
-
     if (s->changeover.format >= format)
         return SERVICE_OK;
-    if (s->changeover.proposed.term == term && s->changeover.proposed.format > s->changeover.format)
-        return SERVICE_NO_LEADER;
-    /* A leader that has applied no entry of its term may have that of its predecessor in its
-     * log. */
-    if (raft_term_at(s->raft, raft_applied_index(s->raft)) != term)
+    if (!changeover_is_within_window(s) || may_be_in_log(s))
         return SERVICE_NO_LEADER;
     return SERVICE_OLD_FORMAT;
 }
 
 raft_time changeover_due(const struct shared *s)
 {
-    if (changeover_state(s, KV_STORE_FORMAT) != SERVICE_OLD_FORMAT || !raft_is_leader(s->raft))
+    if (s->changeover.format >= KV_STORE_FORMAT || !raft_is_leader(s->raft) || may_be_in_log(s))
         return RAFT_NEVER;
     return s->changeover.look_at;
 }
 
-unsigned changeover_look(struct shared *s, raft_time now)
+/* The format that all members are ready for; 0: no higher one than the present. */
+static unsigned look_at_members(struct shared *s, raft_time now)
 {
     struct changeover *c = &s->changeover;
     unsigned common = KV_STORE_FORMAT;
@@ -80,7 +112,6 @@ unsigned changeover_look(struct shared *s, raft_time now)
         c->ready_at = now + c->wait_ms;
     c->term = raft_current_term(s->raft);
     c->common_format = common;
-    c->look_at = now + LOOK_MS;
     if (common <= s->changeover.format)
         return 0;
     if (!all_answer && !BROKEN(FORMAT_UNHEARD))
@@ -89,6 +120,15 @@ unsigned changeover_look(struct shared *s, raft_time now)
         return 0;
     /* The members that were looked at must be those of a committed configuration. */
     return raft_may_reconfigure(s->raft, raft_config_latest(s->raft)) == RAFT_RECONFIG_OK ? common : 0;
+}
+
+unsigned changeover_look(struct shared *s, raft_time now)
+{
+    s->changeover.look_at = now + LOOK_MS;
+    if (changeover_is_within_window(s))
+        return look_at_members(s, now);
+    /* Only members of this release have acknowledged the entry that this leader has applied. */
+    return KV_STORE_FORMAT;
 }
 
 void changeover_proposed(struct shared *s, unsigned format)
@@ -100,26 +140,21 @@ void changeover_proposed(struct shared *s, unsigned format)
 
 void changeover_note_format(struct shared *s, unsigned format)
 {
-    const unsigned with_envelopes = BROKEN(ENVELOPE_TOO_SOON) ? FORMAT_ATTRIBUTES : FORMAT_HISTORY;
-
     s->changeover.format = MAX(s->changeover.format, format);
-    atomic_store(&s->envelopes.in_use, s->changeover.format >= with_envelopes);
+    if (changeover_is_within_window(s))
+        conditions_clear(&s->conditions, CONDITION_CLUSTER_TOO_OLD);
 }
+
+/* ---- versions of the protocol ---- */
 
 uint16_t changeover_least_protocol(unsigned format)
 {
-    if (format >= FORMAT_LEAPS)
-        return PROTOCOL_VERSION_FORMAT_6;
-    if (format >= FORMAT_HISTORY)
-        return PROTOCOL_VERSION_FORMAT_5;
-    return format >= FORMAT_ATTRIBUTES ? PROTOCOL_VERSION_FORMAT_4 : PROTOCOL_VERSION_MIN;
+    return format >= FORMAT_LEAPS ? PROTOCOL_VERSION_FORMAT_6 : PROTOCOL_VERSION_MIN;
 }
 
 unsigned changeover_format_of_protocol(uint64_t version)
 {
-    unsigned format = KV_STORE_FORMAT;
-
-    while (format > FORMAT_OLDEST && changeover_least_protocol(format) > version)
-        format--;
-    return format;
+    if (version < PROTOCOL_VERSION_MIN)
+        return 0;
+    return version >= PROTOCOL_VERSION_FORMAT_6 ? FORMAT_LEAPS : WINDOW_FORMAT_MIN;
 }

@@ -1,9 +1,15 @@
 /* changeover.h -- when a cluster goes over to a newer store format.
  *
  * An entry raises the format (COMMAND_FORMAT), so all stores are equal at each index, whenever
- * their members were upgraded. Until then a member writes what the release of the present format
- * writes, and can go back to it. The leader proposes the highest format that all members, learners
- * too, take, when they answer and that format has been the same for a minute. */
+ * their members were upgraded.
+ *
+ * The upgrade window has two formats: that of this release, and that of its predecessor. On the
+ * earlier one members of both serve together, and each can go back. The leader proposes the
+ * changeover when all members, learners too, have taken the new format for a minute, and answer.
+ *
+ * On a format before the window a member links to none of an earlier release. So it has a leader
+ * only when a majority runs this one, and that leader proposes the changeover before any other
+ * command. Until then the member neither votes nor appends, so its release can have it back. */
 #ifndef SERVER_STATE_CHANGEOVER_H
 #define SERVER_STATE_CHANGEOVER_H
 
@@ -12,6 +18,7 @@
 
 #define CHANGEOVER_WAIT_MS 60000
 
+struct hello;
 struct shared;
 
 struct changeover {
@@ -32,6 +39,12 @@ struct changeover {
     } proposed;
 };
 
+/* Whether the format is one on which this release proposes commands. */
+bool changeover_is_within_window(const struct shared *s);
+/* Whether the sender runs an earlier release on a format before the window, as far as this member
+ * can tell. If so, a condition says what to do. */
+bool changeover_refuses_as_too_old(struct shared *s, const struct hello *h);
+
 /* When the timer calls changeover_look, which returns the format to propose; 0: none. */
 raft_time changeover_due(const struct shared *s);
 unsigned changeover_look(struct shared *s, raft_time now);
@@ -39,14 +52,15 @@ void changeover_proposed(struct shared *s, unsigned format);
 /* The store has this format: at the start, by an entry, or from a snapshot. */
 void changeover_note_format(struct shared *s, unsigned format);
 
-/* The first format whose changeover waits for the member, as it is older or does not answer; 0:
- * none does. A follower knows that only of its leader. */
-unsigned changeover_delayed_by(const struct shared *s, raft_time now, raft_id id);
-/* For a leader. OK: the store has that format, or a newer one. NO_LEADER: the log may have the
- * entry, so ask again in a moment. Else OLD_FORMAT. */
+/* Whether the changeover waits for the member, as it is older or does not answer. A follower knows
+ * that only of its leader. */
+bool changeover_waits_for(const struct shared *s, raft_time now, raft_id id);
+/* For a leader. OK: the store has that format, or a newer one. NO_LEADER: the entry may be on
+ * its way, so ask again in a moment. Else OLD_FORMAT. */
 enum service_code changeover_state(const struct shared *s, unsigned format);
 
-/* The first version of the protocol whose members take that format, and the reverse. */
+/* The first version of the protocol whose members take that format, and the reverse, which
+ * is 0 for a version before the window. */
 uint16_t changeover_least_protocol(unsigned format);
 unsigned changeover_format_of_protocol(uint64_t version);
 

@@ -36,7 +36,7 @@ raft_term countdowns_term(const struct shared *s)
 
     if (BROKEN(COUNTDOWNS_STAY) && s->countdowns.term != 0)
         return s->countdowns.term;
-    if (!raft_is_leader(s->raft) || s->changeover.format < FORMAT_ATTRIBUTES)
+    if (!raft_is_leader(s->raft) || !changeover_is_within_window(s))
         return 0;
     if (s->countdowns.term == term || BROKEN(SEARCH_TOO_SOON))
         return term;
@@ -168,15 +168,10 @@ static void end(struct countdowns *c, struct countdown *k)
 
 /* ---- long times ---- */
 
-static bool logs_times(const struct shared *s)
-{
-    return s->changeover.format >= FORMAT_HISTORY;
-}
-
-/* After countdowns have begun or ended, or the store has changed its format. */
+/* After countdowns have begun or ended. */
 static void run_counter_if_needed(struct shared *s, raft_time now)
 {
-    if (logs_times(s) && (s->countdowns.long_count > 0 || BROKEN(ELAPSED_WITHOUT_NEED)))
+    if (s->countdowns.long_count > 0 || BROKEN(ELAPSED_WITHOUT_NEED))
         elapsed_start(s, now);
     else
         elapsed_stop(s);
@@ -342,7 +337,7 @@ bool countdowns_renew(struct shared *s, raft_time now, raft_term term, const str
 
 bool countdowns_renewal_needs_entry(const struct shared *s, const struct record *r)
 {
-    return has_long_time(s, r) && logs_times(s) && !BROKEN(RENEWAL_UNLOGGED);
+    return has_long_time(s, r) && !BROKEN(RENEWAL_UNLOGGED);
 }
 
 struct command countdowns_renewal_command(const struct record *r)

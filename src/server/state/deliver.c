@@ -94,8 +94,13 @@ int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welco
 {
     uint16_t version = MIN(h->version_max, PROTOCOL_VERSION_MAX);
 
+    if (changeover_refuses_as_too_old(s, h))
+        return refuse(s, REFUSAL_VERSION, refusal,
+                      "member %s runs raftd " PACKAGE_VERSION ", for which this cluster is too old: see its log",
+                      s->self.name);
     if (version < h->version_min || version < least_version(s))
-        return refuse(s, REFUSAL_VERSION, refusal, "no common protocol version: ours %d to %d, yours %d to %d",
+        return refuse(s, REFUSAL_VERSION, refusal,
+                      "no common protocol version: ours %d to %d, yours %d to %d; upgrade the older member",
                       least_version(s), PROTOCOL_VERSION_MAX, h->version_min, h->version_max);
     if (s->lifecycle.phase == PHASE_JOINING || s->lifecycle.stopping)
         return refuse(s, REFUSAL_NOT_READY, refusal, s->lifecycle.stopping ? "stopping" : "joining");
@@ -113,8 +118,6 @@ int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welco
     if (h->to != s->self.id || h->from == s->self.id)
         return refuse(s, REFUSAL_WRONG_ID, refusal, "this is member %llu (%s), not member %llu",
                       (unsigned long long)s->self.id, s->self.name, (unsigned long long)h->to);
-    if (version < PROTOCOL_VERSION_ABOUT)
-        peer_note_about(s, h->from, &(struct about){.version = ""});
     *welcome = (struct welcome){.version = version, .id = s->self.id};
     name_leader(s, welcome);
     return 0;

@@ -4,7 +4,6 @@
 
 #include "base/mutants.h"
 #include "server/state/shared.h"
-#include "wire/command.h"
 
 /* Until the expirer has dropped the countdowns of an earlier term, they have its counter. */
 static bool runs(const struct shared *s)
@@ -52,13 +51,6 @@ uint64_t elapsed_log(struct shared *s, raft_time now, const struct entry *e)
 
     if (!runs(s) || entry_type(e) != RAFT_COMMAND)
         return 0;
-    /* It was made before the changeover, and has no envelope. Its records will note the value that
-     * was logged last, so the time since then must never count. */
-    if (command_format(e) < FORMAT_HISTORY) {
-        if (!BROKEN(ELAPSED_PAST_OLD_ENTRY))
-            count_from(counter, now);
-        return 0;
-    }
     counter->logged_ms = elapsed_now_ms(s, now);
     counter->since = MAX(counter->since, now);
     if (BROKEN(ELAPSED_DRIFTS))

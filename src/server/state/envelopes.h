@@ -4,23 +4,19 @@
 #ifndef SERVER_STATE_ENVELOPES_H
 #define SERVER_STATE_ENVELOPES_H
 
-#include <stdatomic.h>
 #include <stdint.h>
 
 #include "wire/command.h"
 #include "wire/entry.h"
 
 struct envelopes {
-    /* This member has applied the changeover to the format that has them (changeover.h). */
-    atomic_bool in_use;
     /* Reads the wall clock, in ms since 1970. It is set before a second thread starts. */
     uint64_t (*wall_ms)(const void *clock);
     const void *clock;
 };
 
 /* As command_entry. The caller sets user and client in c->envelope.origin, if there are any; the
- * time is added here. Before the changeover an entry has an envelope only if its command cannot do
- * without one. command_format then tells that it must not be proposed. */
+ * time is added here. */
 struct entry *envelopes_entry(const struct envelopes *e, const struct command *c);
 
 #endif

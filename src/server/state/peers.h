@@ -65,7 +65,7 @@ const struct peer *peer_find(const struct shared *s, raft_id id);
 struct peer *peer_slot(struct shared *s, raft_id id);
 /* Whether this member leads, and has found that member `id` has lost acknowledged entries. */
 bool peer_is_old_copy(const struct shared *s, raft_id id);
-/* Server `id` told about itself; version "": it is too old to do so. */
+/* Server `id` told about itself. */
 void peer_note_about(struct shared *s, raft_id id, const struct about *about);
 /* Counts the payload of a frame from server `id`. */
 void peer_note_received(struct shared *s, raft_id id, size_t bytes);

@@ -88,12 +88,12 @@ void shared_installed(struct shared *s, raft_time now, const struct kv_position 
     peers_assign(s);
     s->store.applied = p->applied.index;
     s->store.published = p->applied.index;
-    s->store.published_format = metadata_format(&p->metadata);
+    s->store.published_format = p->metadata.format;
     s->store.readable = p->applied.index;
     integrity_installed(s, p);
     s->store.restoring = p->restoring;
     s->store.metadata = p->metadata;
-    changeover_note_format(s, metadata_format(&p->metadata));
+    changeover_note_format(s, p->metadata.format);
     change_lists_reset(s, p->applied.index);
     requests_superseded(s, p->applied.index);
     if (p->config_index > s->self.joined && membership_find(&s->membership, s->self.id) == NULL)

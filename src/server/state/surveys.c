@@ -123,9 +123,9 @@ uint64_t surveys_next_frame(struct shared *s, unsigned slot, enum frame_type *ty
     return frame.number;
 }
 
-void surveys_miss(struct shared *s, unsigned slot, uint64_t number, enum survey_outcome reason)
+void surveys_miss(struct shared *s, unsigned slot, uint64_t number)
 {
-    settle(&s->surveys, slot, number, reason, view_of(NULL, 0));
+    settle(&s->surveys, slot, number, SURVEY_UNREACHABLE, view_of(NULL, 0));
 }
 
 int surveys_receive(struct shared *s, raft_id from, enum frame_type type, struct view payload)

@@ -62,8 +62,8 @@ void surveys_reply(struct shared *s, struct view reply); /* to the questions tha
 bool surveys_have_frame(const struct shared *s, unsigned slot);
 /* Returns the number of the survey. */
 uint64_t surveys_next_frame(struct shared *s, unsigned slot, enum frame_type *type, struct bytes *payload);
-/* The question of that survey has not reached the member, for this reason. */
-void surveys_miss(struct shared *s, unsigned slot, uint64_t number, enum survey_outcome reason);
+/* The question of that survey has not reached the member. */
+void surveys_miss(struct shared *s, unsigned slot, uint64_t number);
 /* ERR_MALFORMED. The frame of a server that is no member is dropped. */
 int surveys_receive(struct shared *s, raft_id from, enum frame_type type, struct view payload);
 void surveys_clear_slot(struct shared *s, unsigned slot);

@@ -467,7 +467,7 @@ static void applier_failed(struct shared *s, raft_time now, const struct applier
 static void applier_published(struct shared *s)
 {
     s->store.published = s->store.applied;
-    s->store.published_format = metadata_format(&s->store.metadata);
+    s->store.published_format = s->store.metadata.format;
     s->space.apply_most *= 2;
     if (s->space.apply_most >= APPLY_ENTRIES_MAX)
         s->space.apply_most = 0; /* no limit */

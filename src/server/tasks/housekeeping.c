@@ -81,6 +81,8 @@ static bool must_abandon(const struct shared *s)
 {
     if (s->store.restoring == 0 || s->store.client_restores || BROKEN(NEVER_ABANDONS))
         return false;
+    if (!changeover_is_within_window(s))
+        return false;
     return raft_is_leader(s->raft) && !raft_is_transferring(s->raft);
 }
 

@@ -275,18 +275,6 @@ static void sender_take(struct shared *s, raft_time now, void *job)
     link_set_secret(j->link, &s->self.secret);
 }
 
-/* Whether the peer's version of the protocol has the frame. It would treat another as an error. */
-static bool is_understood(const struct sender_job *j)
-{
-    if (j->type == FRAME_HASH || j->type == FRAME_HASH_MISMATCH)
-        return link_welcomed(j->link)->version >= PROTOCOL_VERSION_HASHES;
-    if (j->type == FRAME_SPACE)
-        return link_welcomed(j->link)->version >= PROTOCOL_VERSION_SPACE;
-    if (j->type == FRAME_SURVEY)
-        return link_welcomed(j->link)->version >= PROTOCOL_VERSION_SURVEYS;
-    return true;
-}
-
 static void look_at_round_trip(struct sender_job *j)
 {
     if (j->began < j->round_trip_due)
@@ -301,8 +289,6 @@ static int send_now(struct sender_job *j)
     struct iovec parts[LINK_PARTS_MAX];
 
     FAILPOINT("message-ready");
-    if (!is_understood(j))
-        return 0;
     look_at_round_trip(j);
     parts[0] = (struct iovec){j->frame.data, j->frame.size};
     for (unsigned i = 0; i < j->count; i++)
@@ -332,7 +318,7 @@ static int open_link(struct sender_job *j)
             bytes_clear(&j->outbox);
         err = link_open(j->link, &address, &j->hello, timeout_ms, &j->refusal);
     }
-    if (err != 0 || link_welcomed(j->link)->version < PROTOCOL_VERSION_ABOUT)
+    if (err != 0)
         return err;
     about_encode(&j->about, &about);
     err = link_send(j->link, FRAME_ABOUT, &(struct iovec){about.data, about.size}, 1, timeout_ms, &j->refusal);
@@ -491,15 +477,6 @@ static void note_sent(struct shared *s, raft_time now, struct peer *p, struct se
     count_sent(s, p, j);
 }
 
-/* The survey need not wait for a member that has not got its question. */
-static void note_question(struct shared *s, const struct sender_job *j)
-{
-    if (j->err != 0)
-        surveys_miss(s, j->c.which, j->survey, SURVEY_UNREACHABLE);
-    else if (!is_understood(j))
-        surveys_miss(s, j->c.which, j->survey, SURVEY_OLDER_RELEASE);
-}
-
 static void sender_done(struct shared *s, raft_time now, void *job)
 {
     struct sender_job *j = job;
@@ -543,8 +520,8 @@ static void sender_done(struct shared *s, raft_time now, void *job)
         note_sent(s, now, p, j);
         break;
     case SENDER_SURVEY:
-        if (j->type == FRAME_SURVEY)
-            note_question(s, j);
+        if (j->type == FRAME_SURVEY && j->err != 0) /* the survey need not wait for this member */
+            surveys_miss(s, j->c.which, j->survey);
         note_sent(s, now, p, j);
         break;
     case SENDER_SEND:

@@ -291,6 +291,7 @@ static void begin_dump(struct import *i)
         return;
     h = xcalloc(1, sizeof *h);
     h->position = (struct raft_pos){.index = i->facts.revision, .term = 1};
+    h->metadata.format = FORMAT_HISTORY;
     metadata_restart(&h->metadata, i->facts.revision, 0);
     i->encoder = dump_encode_header(h, &i->encoded);
     i->stage = DUMP_BEGUN;

@@ -28,7 +28,7 @@
 #include "base/codec.h"
 #include "base/err.h"
 #include "wire/limits.h"
-#include "wire/old_lease.h"
+#include "wire/old/old_lease.h"
 #include "wire/record.h"
 
 #define ID_SIZE       8u

@@ -3,7 +3,7 @@
  *
  * A short key is a row of the table of heads, as in formats 3 and 4, and costs what it costs there.
  * A long key also has rows in a table of tails, which exists from format 5 on (key_table.c).
- * The leases that format 4 has among the heads (wire/old_lease.h) are counted, but never found.
+ * The leases that format 4 has among the heads (wire/old/old_lease.h) are counted, but never found.
  *
  * Errors besides those named: as env_error gives them, and ERR_CORRUPT for a damaged row. Values
  * are not checked here; they are valid until the next write, or the end of the transaction. */

@@ -6,12 +6,7 @@
 #include "base/err.h"
 #include "base/mutants.h"
 #include "store/kv/limits.h"
-#include "wire/old_lease.h"
-
-bool kv_applying_is_changed_over(const struct kv_applying *a)
-{
-    return metadata_format(a->metadata) >= FORMAT_ATTRIBUTES;
-}
+#include "wire/old/old_rules.h"
 
 int kv_applying_lacks(struct kv_applying *a, enum command_absence what)
 {
@@ -29,12 +24,11 @@ int kv_applying_find(struct kv_applying *a, struct view key, unsigned flags, str
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-/* Only watches of etcd's API ask for the previous record, and format 3 does not have that API. */
 static void note_previous(const struct kv_applying *a, const struct record *old, struct key_change *change)
 {
     if (!record_exists(old) || old->is_lease)
         return;
-    if (kv_applying_is_changed_over(a) && a->changes->list.size + old->value.size <= KV_PREVIOUS_BYTES_MAX)
+    if (a->changes->list.size + old->value.size <= KV_PREVIOUS_BYTES_MAX)
         change->previous = *old;
     else
         change->lacks_previous = true;
@@ -42,9 +36,9 @@ static void note_previous(const struct kv_applying *a, const struct record *old,
 
 static bool raises_revision(const struct kv_applying *a, const struct record *changed)
 {
-    if (!changed->is_lease)
-        return true;
-    return metadata_format(a->metadata) < FORMAT_HISTORY && record_lease_id(changed->key) == OLD_LEASE_RAISING_ID;
+    if (a->metadata->format < FORMAT_HISTORY)
+        return old_rules_raise_revision(a->metadata, changed);
+    return !changed->is_lease;
 }
 
 static bool keeps_history(const struct kv_applying *a, const struct record *changed)
@@ -81,7 +75,7 @@ static int write_change(struct kv_applying *a, enum key_event kind, const struct
 
     CHECK(a->entry != NULL); /* a transaction that only reads changes nothing */
     change.keeps_revision = !raises_revision(a, next);
-    if (kv_applying_is_changed_over(a) && !change.keeps_revision)
+    if (!change.keeps_revision)
         a->metadata->store_revision = a->index;
 
     if (!next->is_lease)
@@ -103,24 +97,16 @@ static int write_change(struct kv_applying *a, enum key_event kind, const struct
 /* Whether a set makes the next version of `old`, not the first version of a new key. */
 static bool continues(const struct kv_applying *a, const struct record *old)
 {
-    if (!kv_applying_is_changed_over(a))
-        return false; /* format 3 has no versions */
     if (old->created == 0)
         return false; /* there is no such key */
     /* A record that is older than the entry has smaller numbers, unless it is damaged. */
     if (old->created > a->index)
         return false;
-    if (metadata_format(a->metadata) < FORMAT_HISTORY)
-        return old->version <= a->index;
     return old->version < RECORD_VERSION_MAX; /* a restore may have brought it from elsewhere */
 }
 
 int kv_applying_set(struct kv_applying *a, const struct record *old, struct record next)
 {
-    if (!kv_applying_is_changed_over(a)) {
-        next.lease = 0;
-        next.ttl_ms = 0;
-    }
     next.revision = a->index;
     next.started_ms = next.ttl_ms != 0 && !BROKEN(SET_WITHOUT_START) ? a->metadata->elapsed_ms : 0;
     if (continues(a, old)) {
@@ -130,6 +116,8 @@ int kv_applying_set(struct kv_applying *a, const struct record *old, struct reco
         next.created = a->index;
         next.version = 1;
     }
+    if (a->metadata->format < FORMAT_HISTORY)
+        old_rules_limit_record(a->metadata, &next);
     return write_change(a, KEY_SET, old, &next);
 }
 

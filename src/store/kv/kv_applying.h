@@ -29,9 +29,6 @@ struct kv_applying {
     uint64_t history_room; /* as in struct envelope */
 };
 
-/* Whether the store has format 4, in which records have attributes and the store a revision. */
-bool kv_applying_is_changed_over(const struct kv_applying *a);
-
 /* Makes the outcome COMMAND_ABSENT for that reason. That is no error, so it returns 0. */
 int kv_applying_lacks(struct kv_applying *a, enum command_absence what);
 

@@ -86,7 +86,7 @@ static int apply(struct kv_applying *a, const struct command *c)
     case COMMAND_SET_MANY:
         return apply_many(a, c->value);
     case COMMAND_FORMAT:
-        if (c->format > metadata_format(a->metadata)) /* a second changeover has no effect */
+        if (c->format > a->metadata->format) /* a second changeover has no effect */
             metadata_change_over(a->metadata, (unsigned)c->format, a->index, c->envelope.origin.time_ms, c->hash_key);
         return 0;
     case COMMAND_TXN:
@@ -117,7 +117,7 @@ static int apply(struct kv_applying *a, const struct command *c)
  * same, it has no effect. */
 static bool comes_too_early(const struct kv_applying *a, const struct command *c)
 {
-    return c->op != COMMAND_FORMAT && command_format(a->entry) > metadata_format(a->metadata);
+    return c->op != COMMAND_FORMAT && command_format(a->entry) > a->metadata->format;
 }
 
 int kv_command_apply(const struct kv_tables *tables, const struct entry *e, const struct command *c,

@@ -6,8 +6,6 @@
  * ones (kv_recent.h), where the next entry and clients find them. The applier later applies the
  * same entries to the store, and must come to the same results. So the decider stops at the first
  * entry for which it cannot be sure of that. */
-#include <sys/param.h>
-
 #include "base/check.h"
 #include "base/err.h"
 #include "base/mutants.h"
@@ -74,11 +72,7 @@ static bool begin(struct deciding *d, unsigned format)
     struct kv_as_of as_of = {0};
     int err = kv_store_as_of(d->store, &as_of);
 
-    /* metadata_format tells the formats apart by the numbers that are not 0. */
-    if (format >= FORMAT_ATTRIBUTES)
-        d->metadata.store_revision = MAX(as_of.store_revision, 1);
-    if (format >= FORMAT_HISTORY)
-        d->metadata.first = 1;
+    d->metadata = (struct metadata){.format = format, .store_revision = as_of.store_revision};
     return err == 0 && kv_store_readable(d->store) == d->changes->first - 1;
 }
 

@@ -107,7 +107,8 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
     h->metadata = p.metadata;
     if (kind == DUMP_OF_BACKUP) {
         metadata_note_restore(&h->metadata, p.metadata.store_revision);
-        h->metadata.hash_key = (struct hash_key){0, 0}; /* it stays among the members */
+        /* A later format has the key for hashes, which stays among the members. */
+        h->metadata.format = MIN(p.metadata.format, FORMAT_HISTORY);
     }
     h->members = p.members;
     h->restoring = kind == DUMP_OF_SNAPSHOT ? t->state.restoring.begin : 0;
@@ -207,7 +208,7 @@ static int load_record(struct loading *l, struct kv_cursors *live, struct kv_cur
     const struct kv_leases leases = {.env = l->fresh,
                                      .txn = live->records.table.txn,
                                      .table = r->staged ? TABLE_2 : TABLE_1,
-                                     .format = metadata_format(&l->as->metadata)};
+                                     .format = l->as->metadata.format};
     uint64_t *sum = r->staged ? &l->state.restoring.sum : &l->state.records;
 
     if (r->staged)
@@ -251,7 +252,7 @@ static int load_piece(struct loading *l)
     kv_cursors_open(&live, l->fresh, txn, TABLE_1);
     kv_cursors_open(&partial, l->fresh, txn, TABLE_2);
     if (l->r->count == 0)
-        err = env_put_format(l->fresh, txn, metadata_format(&l->as->metadata));
+        err = env_put_format(l->fresh, txn, l->as->metadata.format);
     if (err == 0)
         err = load_rows(l, txn, end);
     while (err == 0 && !l->r->ended && l->r->offset < end) {

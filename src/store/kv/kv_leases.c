@@ -3,10 +3,9 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/check.h"
 #include "base/err.h"
 #include "store/kv/kv_private.h"
-#include "wire/old_lease.h"
+#include "wire/old/old_lease.h"
 
 #define OWN_TIME_SIZE 8u /* in the index of leases, so many bytes 0 stand for a time to live */
 
@@ -144,7 +143,7 @@ static int delete_if_there(struct env *e, MDB_cursor *c, MDB_val key)
     return rc == 0 ? env_delete(e, c) : rc;
 }
 
-/* Release 0.2.0 finds the leases that need a countdown in the index of leases. */
+/* Format 4 has each lease in the index of leases, too, as a key with a time to live. */
 static int update_index(const struct kv_leases *l, const struct record *old, const struct record *next)
 {
     uint8_t buffer[OWN_TIME_SIZE + OLD_LEASE_KEY_SIZE] = {0};
@@ -225,55 +224,4 @@ int kv_leases_count(const struct kv_leases *l, uint64_t *count)
 {
     *count = 0;
     return has_own_table(l) ? env_count(l->env, l->txn, LEASE_RECORDS + l->table, count) : 0;
-}
-
-/* ---- the changeover ---- */
-
-/* Moves the first lease of `from`. ERR_NOT_FOUND: none is left. A damaged one is ERR_CORRUPT, since
- * its new record would have a hash that fits the damage. */
-static int transfer_first(const struct kv_leases *from, const struct kv_leases *to, struct bytes *copy)
-{
-    struct key_change deletion = {.kind = KEY_DELETED};
-    struct view rest;
-    struct record r;
-    uint64_t sum = 0; /* the two writes cancel each other */
-    int err = kv_leases_find(from, view_of(NULL, 0), KV_FIND_FROM | KV_FIND_VERIFIED, &r);
-
-    if (err != 0)
-        return err;
-    bytes_reset(copy);
-    record_append(copy, &r); /* a write may move the original */
-    rest = bytes_view(copy);
-    CHECK(record_take(&rest, &r));
-    record_set_name(&deletion.record, record_name_of(&r));
-    err = kv_leases_write(from, &deletion, &sum);
-    return err == 0 ? kv_leases_append(to, &r, &sum) : err;
-}
-
-static struct kv_leases in_new_table(struct kv_leases l)
-{
-    l.format = FORMAT_HISTORY;
-    return l;
-}
-
-static int transfer_all(struct kv_store *s, unsigned table)
-{
-    const struct kv_leases from = kv_open_leases(s, table), to = in_new_table(from);
-    struct bytes copy = {.limit = BYTES_NO_LIMIT};
-    int err = 0;
-
-    while (err == 0) {
-        kv_count_step(s);
-        err = transfer_first(&from, &to, &copy);
-    }
-    bytes_clear(&copy);
-    return err == ERR_NOT_FOUND ? 0 : err;
-}
-
-/* A restore in progress loses no lease, because its later parts count the records before them. */
-int kv_leases_change_over(struct kv_store *s)
-{
-    const int err = transfer_all(s, TABLE_1);
-
-    return err == 0 ? transfer_all(s, TABLE_2) : err;
 }

@@ -1,14 +1,12 @@
 /* kv_leases.h -- the records of leases in LMDB. They are stored and hashed as those of keys are
  * (kv_record.c). From store format 5 on they have a table of their own, by id; before that they
- * stand at the end of the table of keys (wire/old_lease.h). */
+ * stand at the end of the table of keys (wire/old/old_lease.h). */
 #ifndef STORE_KV_KV_LEASES_H
 #define STORE_KV_KV_LEASES_H
 
 #include "store/lmdb/env.h"
 #include "wire/changes.h"
 #include "wire/record.h"
-
-struct kv_store;
 
 /* The leases that belong to one table of keys, as one transaction sees them. */
 struct kv_leases {
@@ -29,9 +27,5 @@ int kv_leases_append(const struct kv_leases *l, const struct record *r, uint64_t
 /* These two are about their own table, and do nothing before format 5: the count is 0. */
 int kv_leases_clear(const struct kv_leases *l);
 int kv_leases_count(const struct kv_leases *l, uint64_t *count);
-
-/* For the changeover to format 5, in the open transaction, once that has the new tables: moves all
- * leases there, also those of a restore in progress. Their hashes stay. */
-int kv_leases_change_over(struct kv_store *s);
 
 #endif

@@ -58,10 +58,10 @@ struct kv_row_writer {
     raft_index first_held; /* the revision of the first of them */
 };
 
-/* Whether the store has format 4, in which records have attributes and each table has an index. */
-static inline bool kv_is_changed_over(const struct kv_state *state)
+/* Whether each table of keys has an index of leases. */
+static inline bool kv_has_index(const struct kv_state *state)
 {
-    return metadata_format(&state->metadata) >= FORMAT_ATTRIBUTES;
+    return state->metadata.format >= FORMAT_ATTRIBUTES;
 }
 
 /* A table of keys and its index of leases, in one transaction. */
@@ -145,7 +145,7 @@ static inline void kv_note_floor(struct kv_store *s, raft_index floor)
 static inline struct kv_leases kv_open_leases(const struct kv_store *s, unsigned table)
 {
     return (struct kv_leases){
-        .env = s->env, .txn = s->open.txn, .table = table, .format = metadata_format(&s->open.state.metadata)};
+        .env = s->env, .txn = s->open.txn, .table = table, .format = s->open.state.metadata.format};
 }
 
 /* The same in a read transaction, for the table that it reads. */
@@ -155,7 +155,7 @@ static inline struct kv_leases kv_read_leases(const struct kv_read_txn *t)
                               .txn = t->reader->txn,
                               .reader = t->reader,
                               .table = t->table,
-                              .format = metadata_format(&t->state.metadata)};
+                              .format = t->state.metadata.format};
 }
 
 /* ---- kv_record.c ---- */
@@ -211,6 +211,12 @@ int kv_rows_finish(struct kv_store *s, bool *has_more);
 typedef int kv_row_visitor(void *context, const struct history_row *row, const struct record *old);
 int kv_rows_visit_all(struct kv_read_txn *t, kv_row_visitor *visit, void *context);
 uint64_t kv_rows_used(struct env *e, MDB_txn *txn); /* bytes of both tables */
+
+/* ---- kv_changeover.c ---- */
+
+/* Gives the store the tables of a higher format, in the open transaction, before its metadata
+ * follow. */
+int kv_change_tables(struct kv_store *s, unsigned format);
 
 /* ---- kv_restore.c ---- */
 

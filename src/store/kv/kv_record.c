@@ -298,7 +298,7 @@ static int write_key(struct kv_store *s, const struct key_change *change)
         err = put_key(&c->records, key_cursor_put, r, &s->open.state.records);
     else
         err = key_cursor_delete(&c->records);
-    if (err == 0 && kv_is_changed_over(&s->open.state)) /* format 3 has no index of leases */
+    if (err == 0 && kv_has_index(&s->open.state))
         err = update_index(&c->index, &s->open.found, r);
     return err;
 }

@@ -14,6 +14,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "store/kv/kv_private.h"
+#include "wire/old/old_rules.h"
 
 unsigned kv_staging_table(const struct kv_restoring *r)
 {
@@ -30,7 +31,7 @@ static int discard_partial(struct kv_store *s)
 
     kv_cursors_open(&staged, s->env, s->open.txn, kv_staging_table(r));
     err = key_table_clear(&staged.records.table);
-    if (err == 0 && kv_is_changed_over(&s->open.state))
+    if (err == 0 && kv_has_index(&s->open.state))
         err = key_table_clear(&staged.index.table);
     if (err == 0)
         err = kv_leases_clear(&leases);
@@ -67,10 +68,8 @@ static int append_part(struct kv_store *s, const struct command *c, raft_index i
         }
         record.revision = index;
         record.created = MIN(record.created, index);
-        if (!kv_is_changed_over(&s->open.state)) {
-            record.lease = 0;
-            record.ttl_ms = 0;
-        }
+        if (s->open.state.metadata.format < FORMAT_HISTORY)
+            old_rules_limit_record(&s->open.state.metadata, &record);
         err = append_record(s, &staged, &record);
         if (err == 0)
             r->count++;

@@ -34,10 +34,14 @@
 #include "store/kv/kv_command.h"
 #include "store/kv/kv_private.h"
 
-/* The numbers of the records "position" and "restoring". Format 3 has no revision. */
+/* The numbers of the records "position" and "restoring". */
 enum { APPLIED_INDEX, APPLIED_TERM, RECORDS_HASH, STORE_REVISION, POSITION_NUMBERS };
-enum { POSITION_NUMBERS_OLD = STORE_REVISION };
 enum { LIVE_TABLE, RESTORE_BEGIN, STAGED_COUNT, STAGED_HASH, RESTORING_NUMBERS };
+
+static size_t position_numbers(unsigned format)
+{
+    return format >= FORMAT_ATTRIBUTES ? POSITION_NUMBERS : STORE_REVISION;
+}
 
 /* ---- opening ---- */
 
@@ -73,7 +77,7 @@ static void walk_history_state(struct codec *c, struct kv_state *state)
     codec_u64(c, &state->metadata.dropped.bytes);
     codec_u64(c, &state->metadata.dropped.sum);
     codec_u64(c, &state->stream_end);
-    if (c->decoding ? c->in.size > 0 : hash_key_is_set(state->metadata.hash_key))
+    if (state->metadata.format >= FORMAT_LEAPS)
         hash_key_walk(c, &state->metadata.hash_key);
 }
 
@@ -84,7 +88,7 @@ static int read_history_state(struct kv_store *s, MDB_txn *txn, struct kv_state 
     int err = env_meta_get(s->env, txn, "history", &value);
 
     if (err != 0)
-        return err == ERR_NOT_FOUND ? 0 : err; /* an older format has none */
+        return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
     c = codec_decoder(value);
     walk_history_state(&c, state);
     return codec_finish(&c) == 0 ? 0 : ERR_CORRUPT;
@@ -106,19 +110,20 @@ static int put_history_state(struct kv_store *s, MDB_txn *txn, struct kv_state s
 int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
 {
     uint64_t p[POSITION_NUMBERS] = {0}, r[RESTORING_NUMBERS] = {0};
-    int err = env_numbers_get(s->env, txn, "position", p, POSITION_NUMBERS);
+    unsigned format = 0;
+    int err = env_get_format(s->env, txn, &format);
 
-    if (err == ERR_CORRUPT) /* the record has another size, as it has in format 3 */
-        err = env_numbers_get(s->env, txn, "position", p, POSITION_NUMBERS_OLD);
+    if (err == 0)
+        err = env_numbers_get(s->env, txn, "position", p, position_numbers(format));
     if (err == 0)
         err = env_numbers_get(s->env, txn, "restoring", r, RESTORING_NUMBERS);
     *out = (struct kv_state){
         .applied = {p[APPLIED_INDEX], p[APPLIED_TERM]},
         .records = p[RECORDS_HASH],
-        .metadata.store_revision = p[STORE_REVISION],
+        .metadata = {.format = format, .store_revision = p[STORE_REVISION]},
         .restoring = {(unsigned)r[LIVE_TABLE], r[RESTORE_BEGIN], r[STAGED_COUNT], r[STAGED_HASH]},
     };
-    if (err == 0)
+    if (err == 0 && format >= FORMAT_HISTORY)
         err = read_history_state(s, txn, out);
     return r[LIVE_TABLE] > TABLE_2 ? ERR_CORRUPT : err;
 }
@@ -270,16 +275,6 @@ int kv_store_position(struct kv_store *s, struct kv_position *out)
 
 /* ---- applying ---- */
 
-/* Gives the store the tables of a newer format. */
-static int change_tables(struct kv_store *s, unsigned format)
-{
-    const int err = env_put_format(s->env, s->open.txn, format);
-
-    if (err != 0 || format < FORMAT_HISTORY || metadata_has_history(&s->open.state.metadata))
-        return err;
-    return kv_leases_change_over(s);
-}
-
 /* A command that does not decode although all checksums are right stops the store: skipping it
  * would make this member differ from those that understand it. */
 static int apply_command(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
@@ -297,8 +292,8 @@ static int apply_command(struct kv_store *s, struct entry *e, struct changes *ch
             changes->unlisted = entry_pos(e).index;
         return err;
     }
-    if (c.op == COMMAND_FORMAT && c.format > metadata_format(&s->open.state.metadata))
-        err = change_tables(s, (unsigned)c.format);
+    if (c.op == COMMAND_FORMAT && c.format > s->open.state.metadata.format)
+        err = kv_change_tables(s, (unsigned)c.format);
     if (err != 0)
         return err;
     return kv_command_apply(&tables, e, &c, &s->open.state.metadata, changes, output, result);
@@ -322,8 +317,7 @@ int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
     const uint64_t restoring[RESTORING_NUMBERS] = {r->live, r->begin, r->count, r->sum};
     /* Outside a restore the record "restoring" stays as it is, and need not be written. */
     const bool restores = r->begin != 0 || was->begin != 0 || r->live != was->live;
-    int err = env_numbers_put(s->env, txn, "position", position,
-                              kv_is_changed_over(state) ? POSITION_NUMBERS : POSITION_NUMBERS_OLD);
+    int err = env_numbers_put(s->env, txn, "position", position, position_numbers(state->metadata.format));
 
     if (err == 0 && restores)
         err = env_numbers_put(s->env, txn, "restoring", restoring, RESTORING_NUMBERS);

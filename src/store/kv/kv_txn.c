@@ -10,6 +10,7 @@
 #include "store/kv/kv_applying.h"
 #include "store/kv/kv_count.h"
 #include "store/kv/kv_past.h"
+#include "wire/old/old_rules.h"
 #include "wire/txn.h"
 #include "wire/txn_output.h"
 
@@ -92,13 +93,15 @@ static int compare(struct kv_applying *a, const struct txn_step *step, bool *hol
 
 static int check_read(struct kv_applying *a, const struct txn_step *step)
 {
+    const struct metadata *m = a->metadata;
+
     if (step->store_revision == 0)
         return 0;
-    if (metadata_has_history(a->metadata) && a->tables->rows.find == NULL)
+    if (metadata_has_history(m) && a->tables->rows.find == NULL)
         return ERR_INVALID;
-    if (!metadata_can_read(a->metadata, step->store_revision))
+    if (step->store_revision < (metadata_has_history(m) ? m->floor : old_rules_floor(m)))
         return kv_applying_lacks(a, COMMAND_PAST_REVISION);
-    if (step->store_revision > a->metadata->store_revision)
+    if (step->store_revision > m->store_revision)
         return kv_applying_lacks(a, COMMAND_FUTURE_REVISION);
     return 0;
 }

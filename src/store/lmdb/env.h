@@ -158,6 +158,8 @@ int env_remove(const char *path);
 
 /* Raises the format and makes its tables, if the transaction commits. */
 int env_put_format(struct env *e, MDB_txn *txn, uint64_t format);
+/* The format as of that transaction. ERR_CORRUPT. */
+int env_get_format(struct env *e, MDB_txn *txn, unsigned *out);
 
 MDB_dbi env_table(const struct env *e, unsigned which);
 MDB_val env_val(struct view v); /* LMDB does not write through it, though its type is not const */

@@ -386,9 +386,27 @@ void env_close(struct env *e)
 
 int env_put_format(struct env *e, MDB_txn *txn, uint64_t format)
 {
+    CHECK(format >= e->options.oldest);
     if (!env_format_is_changing(e)) {
         atomic_store(&e->format_txn, mdb_txn_id(txn));
         atomic_fetch_add(&e->format_changes, 1);
     }
     return env_error(e, put_format(txn, &e->options, format));
+}
+
+int env_get_format(struct env *e, MDB_txn *txn, unsigned *out)
+{
+    struct view value = {NULL, 0};
+    const int err = env_meta_get(e, txn, "format", &value);
+    uint64_t format = 0;
+
+    if (err != 0)
+        return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
+    if (value.size != KIND_SIZE + sizeof format)
+        return ERR_CORRUPT;
+    format = codec_get_u64(value.data + KIND_SIZE);
+    if (format < e->options.oldest || format > e->options.newest)
+        return ERR_CORRUPT;
+    *out = (unsigned)format;
+    return 0;
 }

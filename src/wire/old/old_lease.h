@@ -3,8 +3,8 @@
  *
  * It is 480 bytes 0xff and the lease's id, so it sorts after all keys that these formats have.
  * Only encoders and decoders use it; in memory a lease is known by `is_lease` (record.h). */
-#ifndef WIRE_OLD_LEASE_H
-#define WIRE_OLD_LEASE_H
+#ifndef WIRE_OLD_OLD_LEASE_H
+#define WIRE_OLD_OLD_LEASE_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,7 +16,7 @@
 #define OLD_LEASE_KEY_SIZE (OLD_KEY_MAX + RECORD_LEASE_KEY_SIZE)
 
 /* In store format 4 the changes of the lease with this id raise the store's revision. Members of
- * release 0.2.0 grant it for that purpose. In format 5 it is a lease like any other. */
+ * release 0.2.0 granted it for that purpose. In format 5 it is a lease like any other. */
 #define OLD_LEASE_RAISING_ID UINT64_MAX
 
 bool old_lease_is_key(struct view bytes);
@@ -26,7 +26,5 @@ struct view old_lease_encode(struct record_name name, uint8_t buffer[OLD_LEASE_K
 struct record_name old_lease_decode(struct view bytes);
 /* The same for a record whose `key` has such bytes. */
 void old_lease_decode_key(struct record *r);
-/* Whether those formats can have a record of this name. */
-bool old_lease_allows(struct record_name name);
 
 #endif

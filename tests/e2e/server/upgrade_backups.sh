@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# Leases between release 0.2.0 and this one: in a cluster of both, through the changeover, in the
-# backups of that release, and on the way back (raftd-operations(7)).
+# Backups and the directory of release 0.2.0, with leases, in this version; and the way back through
+# lines of JSON.
 . "$(dirname "$0")/lib.sh"
 has_release 0.2.0 || skip "the history of git has no release 0.2.0 here"
 begin 24
 build_release 0.2.0
 old=$build/released/0.2.0/raftd new=$raftd
-both_agree='("map_agrees":true.*){2}'
 
 # candidate N NAME LEASE: a new lease, and a key that has it.
 candidate() {
@@ -30,11 +29,6 @@ leases() {
     grep -o '"ID":"[-0-9]*"' "$dir/body" | cut -d'"' -f4 | xargs
 }
 
-# has_keys N COUNT
-has_keys() {
-    look "$1" /status && [ "$(number keys)" = "$2" ]
-}
-
 # backups N NAME: in both forms.
 backups() {
     answers GET "$1" /backup 200
@@ -43,39 +37,12 @@ backups() {
     mv "$dir/body" "$dir/$2.ndjson"
 }
 
-# ---- a cluster of both releases ----
-
 run "$old" 1
 candidate 1 c 7
-run "$new" 2 -join "localhost:$(port 1)"
-answers POST 2 /v3/lock/lock 200 -d '{"name":"bg==","lease":7}'
-equals "the new member serves a lock under the old leader" "c:7 n/7:7" "$(candidates 1)"
-answers POST 2 /v3/lock/unlock 200 -d '{"key":"bi83"}'
-eventually "the new member leads" 30 lead 2
-run "$old" 1 -election-timeout 10000
-candidate 2 b 8
+candidate 1 b 8
 candidate 1 a 9
-equals "the old member has the leases of the new leader" "7 8 9" "$(leases 1)"
-eventually "and the same store" 10 shows 2 "$both_agree"
 backups 1 old
-backups 2 mixed
-for form in dump ndjson; do
-    check "their backups are the same bytes ($form)" cmp "$dir/old.$form" "$dir/mixed.$form"
-done
-
-put_backup 2 "$dir/old.dump"
-equals "a restore works before the changeover" 200 "$status"
-equals "but as in the old release" "a:9=b:8=c:7" "$(candidates 2)"
-eventually "so the leader warns" 5 grep -q 'new create_revision.*keys=3$' "$dir/node.2.log"
-eventually "both have the same store after it" 10 shows 2 "$both_agree"
-
-noise 1200000 >"$dir/large"
-answers PUT 1 /db/large 413 -L --data-binary @"$dir/large"
-answers PUT 2 /db/large 201 --data-binary @"$dir/large"
-answers GET 1 /db/large 200
-check "the old member serves a value that is above its own limit" cmp "$dir/large" "$dir/body"
-answers DELETE 2 /db/large 204
-run "$new" 1 # the changeover follows in a minute
+stop 1
 
 # ---- old backups in a new cluster ----
 
@@ -116,18 +83,12 @@ equals "and the keys of those" "a:9 c:7 d:256 plain:None" "$(candidates 4 | tr '
 stop 3
 stop 4
 
-# ---- the changeover ----
+# ---- its directory ----
 
-for n in 1 2; do
-    eventually "member $n goes over to format 6" 70 shows $n '"format":6'
-    equals "it has the leases" "7 8 9" "$(leases $n)"
-    eventually "and does not count them as keys" 10 has_keys $n 3
-done
+check "raftd recover takes it" "$new" recover -force-new-cluster "$dir/node.1"
+run "$new" 1
+check "the member changes over before it is ready" shows 1 '"format":6'
+equals "it has the keys and the leases" "c:7 b:8 a:9, 7 8 9" "$(candidates 1), $(leases 1)"
 answers POST 1 /v3/lease/keepalive 200 -d '{"ID":7}'
 matches "a lease of the old release is renewed" '"TTL":"3600"' "$body"
-answers POST 1 /v3/lease/revoke 200 -d '{"ID":8}'
-equals "and one is revoked with its key" "a:9=c:7" "$(candidates 2)"
-eventually "the stores are equal" 10 shows "$(leader)" "$both_agree"
-stop 1
-check "and sound" "$new" verify "$dir/node.1"
 finish

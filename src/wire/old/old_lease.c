@@ -1,4 +1,4 @@
-#include "wire/old_lease.h"
+#include "wire/old/old_lease.h"
 
 #include <string.h>
 
@@ -37,9 +37,4 @@ struct record_name old_lease_decode(struct view bytes)
 void old_lease_decode_key(struct record *r)
 {
     record_set_name(r, old_lease_decode(r->key));
-}
-
-bool old_lease_allows(struct record_name name)
-{
-    return record_name_is_valid(name) && name.key.size <= OLD_KEY_MAX;
 }
