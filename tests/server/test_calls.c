@@ -425,14 +425,13 @@ START_TEST(no_key_is_served_on_an_old_store)
     struct node *n = start_with_old_store();
     struct bytes value = {.limit = 100};
     struct service_bulk *bulk = NULL;
-    struct service_scan *scan = NULL;
     struct why why;
 
     service_write(n, &w, deadline_ms, &result);
     ck_assert_int_eq(result.code, SERVICE_NO_LEADER);
     service_bulk_open(n, (struct origin){0}, deadline_ms, &bulk, &result);
     ck_assert_int_eq(result.code, SERVICE_NO_LEADER);
-    service_scan_open(n, w.key, view_of(NULL, 0), SERVICE_STALE, deadline_ms, &scan, &result);
+    service_scan_barrier(n, SERVICE_STALE, deadline_ms, &result);
     ck_assert_int_eq(result.code, SERVICE_NOT_READY);
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
         service_get(n, w.key, all[i], deadline_ms, &value, &result);
