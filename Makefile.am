@@ -198,9 +198,11 @@ libnet_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 # ---- src/server ----
 noinst_LIBRARIES += libserver.a
 libserver_a_SOURCES = \
+	src/server/tasks/limits.h \
 	src/server/tasks/applier.c \
 	src/server/tasks/audit.c src/server/tasks/audit.h \
 	src/server/tasks/scrubber.c \
+	src/server/state/limits.h \
 	src/server/state/reconfig.c src/server/state/reconfig.h \
 	src/server/state/rejoin.c src/server/state/rejoin.h \
 	src/server/state/changeover.c src/server/state/changeover.h \
@@ -210,6 +212,7 @@ libserver_a_SOURCES = \
 	src/server/state/leap.c src/server/state/leap.h \
 	src/server/state/change_lists.c src/server/state/change_lists.h \
 	src/server/state/surveys.c src/server/state/surveys.h \
+	src/server/service/limits.h \
 	src/server/service/service_survey.c src/server/service/service_survey.h \
 	src/server/service/service_leases.c src/server/service/service_locks.c src/server/service/service_leases.h \
 	src/server/state/conditions.c src/server/state/conditions.h \
@@ -219,8 +222,10 @@ libserver_a_SOURCES = \
 	src/server/state/successor.c src/server/state/successor.h \
 	src/server/state/deliver.c src/server/state/deliver.h \
 	src/server/state/membership.c src/server/state/membership.h \
+	src/server/limits.h \
 	src/server/event.c src/server/event.h \
 	src/server/state/integrity.c src/server/state/integrity.h \
+	src/server/join/limits.h \
 	src/server/join/join.c src/server/join/join.h src/server/join/seeker.c \
 	src/server/node.c src/server/node.h \
 	src/server/join/peer_http.c src/server/join/peer_http.h \
@@ -285,6 +290,7 @@ libfront_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 # ---- src/api_common ----
 noinst_LIBRARIES += libapi_common.a
 libapi_common_a_SOURCES = \
+	src/api_common/limits.h \
 	src/api_common/activity.c src/api_common/activity.h src/api_common/tally.c src/api_common/tally.h \
 	src/api_common/answer.c src/api_common/answer.h \
 	src/api_common/calls.c src/api_common/calls.h \
@@ -306,6 +312,7 @@ libapi_common_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 # ---- src/api ----
 noinst_LIBRARIES += libapi.a
 libapi_a_SOURCES = \
+	src/api/limits.h \
 	src/api/access.c src/api/access.h \
 	src/api/activity.c src/api/activity_reply.c \
 	src/api/activity_rows.c src/api/activity_rows.h src/api/activity_watches.c src/api/activity_watches.h \
@@ -385,6 +392,7 @@ page_files.c: $(console_files) $(srcdir)/scripts/embed-page.sh
 # ---- src/etcd ----
 noinst_LIBRARIES += libetcd.a
 libetcd_a_SOURCES = \
+	src/etcd/limits.h \
 	src/etcd/etcd.c src/etcd/etcd.h \
 	src/etcd/methods.c src/etcd/methods.h \
 	src/etcd/admin/auth.c src/etcd/admin/auth.h \
@@ -439,6 +447,7 @@ libetcd_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 # ---- raftd ----
 bin_PROGRAMS += raftd
 raftd_SOURCES = src/cmd/apis.c src/cmd/apis.h \
+	src/cmd/limits.h \
 	src/cmd/env_file.c src/cmd/env_file.h \
 	src/cmd/etcd_file.c src/cmd/etcd_file.h \
 	src/cmd/tls_facts.c src/cmd/tls_facts.h \
@@ -457,6 +466,7 @@ raftd_LDADD = $(api_layers) libserver.a libstore.a libnet.a libwire.a libraft.a 
 # ---- raftctl ----
 bin_PROGRAMS += raftctl
 raftctl_SOURCES = \
+	src/ctl/limits.h \
 	src/ctl/ctl.h \
 	src/ctl/raftctl.c \
 	src/ctl/args/command_line.c src/ctl/args/command_line.h \

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "api/body.h"
+#include "api/limits.h"
 #include "api/query.h"
 #include "api/routes.h"
 #include "base/log_limit.h"
@@ -11,8 +12,7 @@
 #include "front/body.h"
 #include "front/reply.h"
 
-#define SIGNED_MAX_BYTES 65536 /* of a body with a MAC */
-#define A_TOKEN          "a valid token in \"Authorization: Bearer TOKEN\" (curl -L drops it: use --location-trusted)"
+#define A_TOKEN "a valid token in \"Authorization: Bearer TOKEN\" (curl -L drops it: use --location-trusted)"
 
 /* Writes the line, unless `limit` leaves it out; NULL: there is none. `reason` may be NULL. */
 static void log_request(const struct exchange *x, struct log_limit *limit, const char *event, const char *reason)
@@ -177,7 +177,7 @@ bool access_has_secret(struct exchange *x)
     char challenge[SERVICE_CHALLENGE_MAX] = "";
     struct view mac;
 
-    if (find_mac(x, &mac) && !body_receive(x, (struct body_limit){.bytes = SIGNED_MAX_BYTES}))
+    if (find_mac(x, &mac) && !body_receive(x, (struct body_limit){.bytes = SIGNED_BODY_MAX_BYTES}))
         return false;
     if (service_knows_secret(x->api->node, method, path_and_query, x->request->body.received, mac, challenge)) {
         x->authority = AUTHORITY_SECRET;

@@ -5,10 +5,9 @@
 #include "api/activity_rows.h"
 #include "api/handlers.h"
 #include "api/json_body.h"
+#include "api/limits.h"
 #include "base/text.h"
 #include "server/service/service_survey.h"
-
-#define REPLY_DEPTH_MAX 8 /* jansson recurses */
 
 struct merged {
     uint64_t window_ms, watch_count;
@@ -25,7 +24,7 @@ static json_t *parse(const struct service_reply *reply)
 {
     const struct view text = bytes_view(&reply->text);
 
-    if (reply->outcome != SURVEY_REPLIED || text.size == 0 || text_json_depth(text) > REPLY_DEPTH_MAX)
+    if (reply->outcome != SURVEY_REPLIED || text.size == 0 || text_json_depth(text) > JSON_DEPTH_MAX)
         return NULL;
     return json_loadb((const char *)text.data, text.size, 0, NULL);
 }
@@ -149,11 +148,11 @@ static void add_merged(json_t *answer, struct merged *m)
     json_object_set_new(answer, "users", heaviest_of(m->users));
     json_object_set_new(answer, "prefixes", heaviest_of(m->prefixes));
     json_add_number(answer, "watch_count", m->watch_count);
-    json_object_set_new(answer, "watches", rows_keep_first(m->watches, by_lag, ROWS_MAX));
+    json_object_set_new(answer, "watches", rows_keep_first(m->watches, by_lag, ACTIVITY_ROWS_MAX));
     json_object_set_new(answer, "leases_known", json_boolean(m->of_leader != NULL));
     add_list_of_leader(answer, m->of_leader, "lease_count", "leases");
     add_list_of_leader(answer, m->of_leader, "lock_count", "locks");
-    json_object_set_new(answer, "slow", rows_keep_first(m->slow, by_youth, ROWS_MAX));
+    json_object_set_new(answer, "slow", rows_keep_first(m->slow, by_youth, ACTIVITY_ROWS_MAX));
     json_decref(m->of_leader);
 }
 

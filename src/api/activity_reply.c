@@ -10,6 +10,7 @@
 #include "api/activity_watches.h"
 #include "api/api.h"
 #include "api/json_body.h"
+#include "api/limits.h"
 #include "api_common/counts.h"
 #include "base/check.h"
 #include "base/clock.h"
@@ -17,9 +18,6 @@
 #include "front/pool.h"
 #include "server/service/service_leases.h"
 #include "server/service/service_survey.h"
-
-/* A leader without a majority still replies in time, without leases. */
-#define BARRIER_MS (SERVICE_SURVEY_MS / 2)
 
 struct activity_replier {
     struct api_context *api;
@@ -183,7 +181,7 @@ static bool leads_with_published_store(struct node *node)
     service_stamp(node, &result.stamp);
     if (result.stamp.leader_id != result.stamp.id)
         return false;
-    service_scan_barrier(node, SERVICE_LINEARIZABLE, BARRIER_MS, &result);
+    service_scan_barrier(node, SERVICE_LINEARIZABLE, ACTIVITY_BARRIER_MS, &result);
     return result.code == SERVICE_OK;
 }
 

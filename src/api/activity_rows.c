@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "api/json_body.h"
+#include "api/limits.h"
 #include "base/check.h"
 #include "base/text.h"
 
@@ -119,7 +120,7 @@ static void mark_heaviest(const json_t *rows, row_rank *rank, bool *is_heavy)
 {
     struct ranked_row *ranked = rank_rows(rows, rank);
 
-    for (size_t i = 0; i < MIN(json_array_size(rows), ROWS_HEAVIEST_MAX); i++)
+    for (size_t i = 0; i < MIN(json_array_size(rows), ACTIVITY_HEAVIEST_MAX); i++)
         is_heavy[ranked[i].index] = true;
     free(ranked);
 }

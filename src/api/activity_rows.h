@@ -9,9 +9,6 @@
 #include "api_common/tally.h"
 #include "base/bytes.h"
 
-#define ROWS_MAX          100 /* of a list without loads */
-#define ROWS_HEAVIEST_MAX 50  /* for each of requests, bytes and time */
-
 /* Keys are percent-encoded. Of a name only the beginning that is UTF-8 is taken. */
 void row_add_key(json_t *row, const char *field, struct view key);
 void row_add_name(json_t *row, const char *field, struct view name);

@@ -4,22 +4,23 @@
 
 #include "api/activity_rows.h"
 #include "api/json_body.h"
+#include "api/limits.h"
 #include "server/service/service_leases.h"
 #include "wire/history.h"
 #include "wire/txn.h"
 
 struct laggards {
     unsigned count;
-    const struct watch *list[ROWS_MAX]; /* the greatest lag first */
+    const struct watch *list[ACTIVITY_ROWS_MAX]; /* the greatest lag first */
 };
 
 static void consider(struct laggards *l, const struct watch *w)
 {
     const uint64_t lag = watch_lag(w);
 
-    if (l->count == ROWS_MAX && lag <= watch_lag(l->list[ROWS_MAX - 1]))
+    if (l->count == ACTIVITY_ROWS_MAX && lag <= watch_lag(l->list[ACTIVITY_ROWS_MAX - 1]))
         return;
-    if (l->count < ROWS_MAX)
+    if (l->count < ACTIVITY_ROWS_MAX)
         l->count++;
 
     unsigned place = l->count - 1;

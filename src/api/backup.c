@@ -25,6 +25,7 @@
 #include "api/refusal.h"
 #include "base/checksum.h"
 #include "front/reply.h"
+#include "server/service/limits.h"
 #include "wire/pairs.h"
 #include "wire/reader.h"
 

@@ -20,6 +20,7 @@
 #include "api/refusal.h"
 #include "front/reply.h"
 #include "net/http_list.h"
+#include "server/service/limits.h"
 #include "wire/pairs.h"
 #include "wire/reader.h"
 

@@ -14,9 +14,11 @@
 #include "api/body.h"
 #include "api/handlers.h"
 #include "api/json_body.h"
+#include "api/limits.h"
 #include "api/refusal.h"
 #include "base/check.h"
 #include "base/text.h"
+#include "server/service/limits.h"
 #include "server/service/service_json.h"
 
 static json_t *member_object(const struct service_member *m)
@@ -82,7 +84,7 @@ void api_cluster_get_members(struct exchange *x)
 }
 
 /* {"name":..} or {"id":..}. */
-static bool take_target_object(struct exchange *x, char name[SERVICE_NAME_MAX])
+static bool take_target_object(struct exchange *x, char name[MEMBER_NAME_MAX])
 {
     json_auto_t *object = json_body_object(x, NULL);
     struct why why;
@@ -95,21 +97,21 @@ static bool take_target_object(struct exchange *x, char name[SERVICE_NAME_MAX])
     return false;
 }
 
-static bool take_target(struct exchange *x, char name[SERVICE_NAME_MAX])
+static bool take_target(struct exchange *x, char name[MEMBER_NAME_MAX])
 {
     struct view body = text_trim(x->request->body.received, " \t\n\v\f\r");
 
     if (body.size > 0 && body.data[0] == '{')
         return take_target_object(x, name);
-    if (text_copy(name, SERVICE_NAME_MAX, body) == 0)
+    if (text_copy(name, MEMBER_NAME_MAX, body) == 0)
         return true;
-    answer_invalid(x->request, "a member's name has at most %d bytes", SERVICE_NAME_MAX - 1);
+    answer_invalid(x->request, "a member's name has at most %d bytes", MEMBER_NAME_MAX - 1);
     return false;
 }
 
 void api_cluster_transfer(struct exchange *x)
 {
-    char name[SERVICE_NAME_MAX] = "";
+    char name[MEMBER_NAME_MAX] = "";
 
     if (!body_receive(x, (struct body_limit){.bytes = JSON_BODY_MAX_BYTES}) || !take_target(x, name))
         return;

@@ -3,6 +3,7 @@
 #include "api/access.h"
 #include "api/api.h"
 #include "api/exchange.h"
+#include "api/limits.h"
 #include "api/page.h"
 #include "api/query.h"
 #include "api/refusal.h"

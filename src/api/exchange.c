@@ -11,7 +11,7 @@
 struct exchange *exchange_new(struct http_request *request)
 {
     /* No key is longer than its encoding. */
-    const size_t key_room = MIN(request->head.path.size + request->head.query.size, SERVICE_KEY_MAX);
+    const size_t key_room = MIN(request->head.path.size + request->head.query.size, COMMAND_KEY_MAX);
     struct exchange *x = xcalloc(1, sizeof *x + key_room);
 
     x->key_room = key_room;
@@ -98,7 +98,7 @@ static bool key_has_decoded(struct exchange *x, int err, const char *name)
 {
     if (err == ERR_TOO_LONG)
         answer_error(x->request, 414, "key_too_long", "%s is longer than %d bytes, the limit of a key", name,
-                     SERVICE_KEY_MAX);
+                     COMMAND_KEY_MAX);
     else if (err != 0)
         answer_invalid(x->request, "%s has a %% without two hexadecimal digits", name);
     return err == 0;
@@ -126,7 +126,7 @@ static bool decode_parameter(struct exchange *x, const char *name, uint8_t *buff
     return key_has_decoded(x, query_decode(raw, buffer, x->key_room, out), name);
 }
 
-bool exchange_key_parameter(struct exchange *x, const char *name, uint8_t buffer[SERVICE_KEY_MAX], struct view *out)
+bool exchange_key_parameter(struct exchange *x, const char *name, uint8_t buffer[COMMAND_KEY_MAX], struct view *out)
 {
     return decode_parameter(x, name, buffer, out);
 }

@@ -7,6 +7,7 @@
 
 #include "api/access.h"
 #include "api/handlers.h"
+#include "api/limits.h"
 #include "api/past.h"
 #include "api/pieces.h"
 #include "api/query.h"
@@ -17,8 +18,6 @@
 #include "wire/key.h"
 #include "wire/pairs.h"
 #include "wire/txn.h"
-
-#define LIMIT_DEFAULT 100
 
 struct history_answer {
     struct exchange *x;
@@ -124,7 +123,7 @@ static void count_change(struct change_counts *t, const struct history_change *c
 static void append_revision(struct history_answer *h)
 {
     const uint64_t revision = h->change.place.revision;
-    struct bytes first_key = {.limit = SERVICE_KEY_MAX};
+    struct bytes first_key = {.limit = COMMAND_KEY_MAX};
     struct change_counts t = {0};
 
     bytes_printf(h->out, "{\"revision\":%" PRIu64, revision);
@@ -212,7 +211,7 @@ static bool take_form(struct exchange *x, struct history_answer *h)
 /* All but the keys. */
 static bool take_parameters(struct exchange *x, struct history_answer *h)
 {
-    *h = (struct history_answer){.x = x, .out = &x->scratch->text, .limit = LIMIT_DEFAULT};
+    *h = (struct history_answer){.x = x, .out = &x->scratch->text, .limit = HISTORY_LIMIT_DEFAULT};
     if (!exchange_consistency(x, &h->query.consistency) || !exchange_limit(x, &h->limit))
         return false;
     if (!past_take_revision(x, "revision", &h->query.revision) || !take_page(x, &h->query.page))
@@ -241,7 +240,7 @@ static bool user_may_read(void *user, struct view key)
 
 void api_history_get_prefix(struct exchange *x)
 {
-    uint8_t end_bytes[SERVICE_KEY_MAX];
+    uint8_t end_bytes[COMMAND_KEY_MAX];
     struct history_answer h;
 
     if (!take_parameters(x, &h) || !exchange_prefix(x))

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "api/body.h"
+#include "api/limits.h"
 #include "api/query.h"
 #include "api/refusal.h"
 #include "base/text.h"

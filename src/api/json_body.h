@@ -10,10 +10,6 @@
 
 #include "api/exchange.h"
 
-#define JSON_BODY_MAX_BYTES 65536
-/* jansson recurses, and its own limit, 2048, would overflow the stack of a worker. */
-#define JSON_DEPTH_MAX 8
-
 /* The object in the body, to be released with json_decref. NULL: the request is answered. It
  * refuses misspellings of the names in `known`, which has commas between them, or is NULL. Other
  * fields are ignored, so that versions can differ. */

@@ -5,6 +5,7 @@
 #include "api_common/calls.h"
 #include "base/check.h"
 #include "front/reply.h"
+#include "server/service/limits.h"
 
 /* ---- in a worker ---- */
 

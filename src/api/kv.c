@@ -15,15 +15,12 @@
 #include "api/bulk.h"
 #include "api/etag.h"
 #include "api/handlers.h"
+#include "api/limits.h"
 #include "api/past.h"
 #include "api/query.h"
 #include "api/refusal.h"
 #include "base/text.h"
 #include "wire/record.h"
-
-#define IGNORED_BODY_MAX_BYTES 65536
-#define WAIT_MAX_MS            600000
-#define WRITE_TRIES_MAX        16 /* with a list of tags, if other clients keep changing the key */
 
 /* ---- reads ---- */
 
@@ -62,7 +59,7 @@ static void wait_for_change(struct exchange *x, struct view time)
     const char *tag = http_request_header(x->request, HEADER_IF_NONE_MATCH);
     uint64_t revision = 0, ms = 0;
 
-    if (tag == NULL || etag_parse(tag, &revision) != 0 || query_time(time, WAIT_MAX_MS, &ms) != 0) {
+    if (tag == NULL || etag_parse(tag, &revision) != 0 || query_time(time, KEY_WAIT_MAX_MS, &ms) != 0) {
         answer_invalid(x->request, "wait takes a time up to 10m, and If-None-Match: \"N\" (\"0\": no such key)");
         return;
     }
@@ -193,7 +190,7 @@ static void repeat_write(struct exchange *x)
     struct service_result *result = &x->scratch->result;
 
     x->write_tries++;
-    if (x->write_tries == WRITE_TRIES_MAX) {
+    if (x->write_tries == KEY_WRITE_TRIES_MAX) {
         result->code = SERVICE_BUSY;
         refuse_result(x, OPERATION_WRITE);
     } else if (result->revision == 0) {

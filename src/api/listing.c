@@ -17,6 +17,7 @@
 
 #include "api/access.h"
 #include "api/handlers.h"
+#include "api/limits.h"
 #include "api/past.h"
 #include "api/pieces.h"
 #include "api/query.h"
@@ -29,8 +30,6 @@
 #include "wire/txn.h"
 
 static const char *const form_types[] = {[FORM_TEXT] = TYPE_TEXT, [FORM_JSON] = TYPE_JSON, [FORM_PAIRS] = TYPE_NDJSON};
-
-#define PREVIEW_MAX_BYTES 1024
 
 struct listing {
     struct exchange *x;
@@ -59,7 +58,7 @@ static struct view folder_of(struct view prefix, struct view key)
 }
 
 /* The least key that may be listed. The page before has left its bookmark at just this one. */
-static struct view first_key(struct view prefix, const struct listing_query *query, uint8_t buffer[SERVICE_KEY_MAX + 1])
+static struct view first_key(struct view prefix, const struct listing_query *query, uint8_t buffer[COMMAND_KEY_MAX + 1])
 {
     const struct view after = query->after;
 
@@ -75,7 +74,7 @@ static struct view first_key(struct view prefix, const struct listing_query *que
 struct service_range *listing_open(struct exchange *x, const struct listing_query *query,
                                    enum service_consistency consistency)
 {
-    uint8_t first_bytes[SERVICE_KEY_MAX + 1], end_bytes[SERVICE_KEY_MAX];
+    uint8_t first_bytes[COMMAND_KEY_MAX + 1], end_bytes[COMMAND_KEY_MAX];
     const struct service_range_query of_range = {
         .keys = {first_key(x->key, query, first_bytes), txn_prefix_end(x->key, end_bytes)},
         .at = x->at,
@@ -115,7 +114,7 @@ static bool is_wanted(struct listing *l, struct view key)
 
 static void pass_folder(struct listing *l)
 {
-    uint8_t buffer[SERVICE_KEY_MAX];
+    uint8_t buffer[COMMAND_KEY_MAX];
 
     service_range_seek(l->range, txn_prefix_end(l->folder, buffer));
 }
@@ -234,9 +233,9 @@ bool listing_write(struct exchange *x, struct service_range *range, const struct
     bool has_more = false, has_ended = false;
 
     CHECK(query->limit > 0);
-    bytes_init(&l.last, SERVICE_KEY_MAX);
-    bytes_init(&l.wanted, SERVICE_KEY_MAX);
-    bytes_init(&l.compared, SERVICE_KEY_MAX);
+    bytes_init(&l.last, COMMAND_KEY_MAX);
+    bytes_init(&l.wanted, COMMAND_KEY_MAX);
+    bytes_init(&l.compared, COMMAND_KEY_MAX);
     set_to_lower_case(&l.wanted, query->contains);
 
     bytes_reset(l.out);
@@ -272,8 +271,8 @@ static enum listing_form form_of(const struct http_request *request)
 
 static bool take_preview(struct exchange *x, struct listing_query *query)
 {
-    if (query_number(x->head->query, "preview", PREVIEW_MAX_BYTES, &query->preview_bytes) != 0) {
-        answer_invalid(x->request, "preview takes a number of bytes from 1 to %d", PREVIEW_MAX_BYTES);
+    if (query_number(x->head->query, "preview", LISTING_PREVIEW_MAX_BYTES, &query->preview_bytes) != 0) {
+        answer_invalid(x->request, "preview takes a number of bytes from 1 to %d", LISTING_PREVIEW_MAX_BYTES);
         return false;
     }
     if (query->preview_bytes > 0 && query->form != FORM_JSON) {
@@ -297,7 +296,7 @@ void api_listing_get(struct exchange *x)
 {
     struct listing_query query = {.form = form_of(x->request), .limit = LISTING_NO_LIMIT};
     enum service_consistency consistency;
-    uint8_t after_bytes[SERVICE_KEY_MAX], contains_bytes[SERVICE_KEY_MAX];
+    uint8_t after_bytes[COMMAND_KEY_MAX], contains_bytes[COMMAND_KEY_MAX];
     struct service_range *range = NULL;
 
     if (!exchange_consistency(x, &consistency))

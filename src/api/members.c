@@ -26,9 +26,11 @@
 #include "api/body.h"
 #include "api/handlers.h"
 #include "api/json_body.h"
+#include "api/limits.h"
 #include "api/query.h"
 #include "api/refusal.h"
 #include "base/text.h"
+#include "server/service/limits.h"
 #include "server/service/service_json.h"
 
 /* ?dry-run=1 and ?force=1. */
@@ -74,13 +76,13 @@ void api_members_add(struct exchange *x)
 }
 
 /* Decodes a member's name or id from the path. False, and answered, if it is neither. */
-static bool take_member(struct exchange *x, char name[SERVICE_NAME_MAX])
+static bool take_member(struct exchange *x, char name[MEMBER_NAME_MAX])
 {
     size_t size = 0;
-    int err = text_percent_decode(x->rest, (uint8_t *)name, SERVICE_NAME_MAX - 1, &size);
+    int err = text_percent_decode(x->rest, (uint8_t *)name, MEMBER_NAME_MAX - 1, &size);
 
     if (err != 0 || size == 0 || memchr(name, '\0', size) != NULL) {
-        answer_invalid(x->request, "a member's name has 1 to %d bytes", SERVICE_NAME_MAX - 1);
+        answer_invalid(x->request, "a member's name has 1 to %d bytes", MEMBER_NAME_MAX - 1);
         return false;
     }
     name[size] = '\0';

@@ -240,7 +240,7 @@ static void append_peers(struct bytes *out, struct node *node)
         {"etcd_network_peer_sent_failures_total", "To", sends_failed, "Messages that could not be sent to it."},
     };
     static const char round_trips[] = "etcd_network_peer_round_trip_time_seconds";
-    struct service_peer *peers = xcalloc(SERVICE_MEMBERS_MAX, sizeof *peers);
+    struct service_peer *peers = xcalloc(RAFT_MEMBERS_MAX, sizeof *peers);
     const unsigned count = service_peers(node, peers);
 
     for (size_t c = 0; c < sizeof counters / sizeof counters[0]; c++) {

@@ -6,14 +6,13 @@
 #include <strings.h>
 
 #include "api/handlers.h"
+#include "api/limits.h"
 #include "base/address.h"
 #include "base/check.h"
 #include "front/reply.h"
 
 #define HTTP_PORT  80
 #define HTTPS_PORT 443
-
-#define PREFLIGHT_KEPT_S 600
 
 /* Members come and go while the console is open, so it may connect to any address. With the last
  * two directives a browser refuses to make HTML or a script of any text. */
@@ -144,7 +143,7 @@ bool page_admit(struct exchange *x, enum page_access access)
     http_reply_header(x->request, "Access-Control-Allow-Credentials", "true");
     http_reply_header(x->request, "Access-Control-Allow-Headers", "Authorization, X-Requested-With");
     http_reply_header(x->request, "Access-Control-Expose-Headers", "Raftd-Index, Raftd-Node");
-    http_reply_number(x->request, "Access-Control-Max-Age", PREFLIGHT_KEPT_S);
+    http_reply_number(x->request, "Access-Control-Max-Age", PAGE_PREFLIGHT_KEPT_S);
     http_reply_header(x->request, "Vary", "Origin");
     return true;
 }

@@ -10,7 +10,7 @@ bool profile_take_key(struct exchange *x, enum right right)
     if (!exchange_key_of_path(x))
         return false;
     if (x->key.size == 0) {
-        answer_invalid(x->request, "a key has 1 to %d bytes", SERVICE_KEY_MAX);
+        answer_invalid(x->request, "a key has 1 to %d bytes", COMMAND_KEY_MAX);
         return false;
     }
     return access_may(x, right, x->key);

@@ -47,20 +47,20 @@ static bool take_key(struct exchange *x, enum right right)
     if (!take_value(x, "key", x->key_bytes, x->key_room, &x->key))
         return false;
     if (x->key.size == 0) {
-        answer_invalid(x->request, "key= has 1 to %d bytes", SERVICE_KEY_MAX);
+        answer_invalid(x->request, "key= has 1 to %d bytes", COMMAND_KEY_MAX);
         return false;
     }
     return access_may(x, right, x->key);
 }
 
 /* A GET may change the members here, so the route cannot demand the right for it. */
-static bool take_node(struct exchange *x, char name[SERVICE_NAME_MAX])
+static bool take_node(struct exchange *x, char name[MEMBER_NAME_MAX])
 {
     struct view value = {0};
 
     if (!access_may(x, RIGHT_ADMIN, NO_KEY))
         return false;
-    if (!take_value(x, "nodeId", (uint8_t *)name, SERVICE_NAME_MAX - 1, &value))
+    if (!take_value(x, "nodeId", (uint8_t *)name, MEMBER_NAME_MAX - 1, &value))
         return false;
     name[value.size] = '\0';
     if (value.size > 0 && strlen(name) == value.size)

@@ -61,7 +61,7 @@ static void put(struct exchange *x)
 /* ---- members ---- */
 
 /* A member's name is its id in decimal. `failure`: the original's text if there is no id. */
-static bool take_name(struct exchange *x, const char *failure, char name[SERVICE_NAME_MAX])
+static bool take_name(struct exchange *x, const char *failure, char name[MEMBER_NAME_MAX])
 {
     uint64_t id = 0;
 
@@ -69,7 +69,7 @@ static bool take_name(struct exchange *x, const char *failure, char name[SERVICE
         profile_error(x, 400, "bad_request", failure);
         return false;
     }
-    snprintf(name, SERVICE_NAME_MAX, "%" PRIu64, id);
+    snprintf(name, MEMBER_NAME_MAX, "%" PRIu64, id);
     return true;
 }
 

@@ -19,16 +19,14 @@
 #include "api/access.h"
 #include "api/body.h"
 #include "api/json_body.h"
+#include "api/limits.h"
 #include "api/profile.h"
 #include "api/refusal.h"
 #include "api/routes.h"
 #include "base/check.h"
 #include "base/text.h"
 
-#define JSON_GROWTH 6 /* a byte can be written as \u00xx */
-/* the key, and the field names and fields that are ignored */
-#define JSON_OVERHEAD (JSON_GROWTH * SERVICE_KEY_MAX + 4096)
-#define NS_PER_S      1000000000
+#define NS_PER_S 1000000000
 
 /* Values of raftpb.MemberType. Its staging member, 3, is a learner here. */
 enum { MEMBER_VOTER = 0, MEMBER_REMOVED = 1, MEMBER_LEARNER = 2 };
@@ -68,7 +66,7 @@ static json_t *field(json_t *object, const char *name)
 /* The object in the body, to be released with json_decref. NULL, and answered, if there is none. */
 static json_t *take_object(struct exchange *x)
 {
-    const struct body_limit limit = {.bytes = x->api->options.max_value_size * JSON_GROWTH + JSON_OVERHEAD,
+    const struct body_limit limit = {.bytes = x->api->options.max_value_size * JSON_ESCAPED_MAX + JSON_PAIR_REST_BYTES,
                                      .option = "-max-value-size"};
     json_error_t error = {.text = "unexpected end of JSON input"};
     json_t *object = NULL;
@@ -105,8 +103,8 @@ static bool take_pair(struct exchange *x, json_t *object, struct service_write *
     }
     w->key = view_of(json_string_value(key), json_string_length(key));
     w->value = view_of(json_string_value(value), json_string_length(value));
-    if (w->key.size == 0 || w->key.size > SERVICE_KEY_MAX) {
-        answer_invalid(x->request, "Key must have 1 to %d bytes", SERVICE_KEY_MAX);
+    if (w->key.size == 0 || w->key.size > COMMAND_KEY_MAX) {
+        answer_invalid(x->request, "Key must have 1 to %d bytes", COMMAND_KEY_MAX);
         return false;
     }
     if (w->value.size > max_value_size) {

@@ -3,14 +3,13 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "api/limits.h"
 #include "base/text.h"
 #include "base/timestamp.h"
 #include "net/http_list.h"
 
-#define QUOTED_MAX     40 /* bytes of an unknown name in an error */
-#define TIME_MAX_BYTES 64
-#define A_LISTING      "GET /db/?prefix=KEY or DELETE /db/?prefix=KEY"
-#define THE_PAST       "GET /db/KEY?at=AT or GET /db/?at=AT, which read the past, or POST /undo?prefix=P&to=AT"
+#define A_LISTING "GET /db/?prefix=KEY or DELETE /db/?prefix=KEY"
+#define THE_PAST  "GET /db/KEY?at=AT or GET /db/?at=AT, which read the past, or POST /undo?prefix=P&to=AT"
 
 /* Parameters of other systems, and raftd's way to do the same. */
 static const struct {
@@ -117,8 +116,8 @@ int query_decode(struct view raw, uint8_t *out, size_t size, struct view *value)
 
 int query_time(struct view value, uint64_t max_ms, uint64_t *ms)
 {
-    uint8_t bytes[TIME_MAX_BYTES];
-    char text[TIME_MAX_BYTES + 1];
+    uint8_t bytes[QUERY_TIME_MAX_BYTES];
+    char text[QUERY_TIME_MAX_BYTES + 1];
     struct view decoded;
 
     if (query_decode(value, bytes, sizeof bytes, &decoded) != 0)
@@ -130,7 +129,7 @@ int query_time(struct view value, uint64_t max_ms, uint64_t *ms)
 
 int query_moment(struct view value, struct service_moment *out, struct why *why)
 {
-    uint8_t bytes[TIME_MAX_BYTES];
+    uint8_t bytes[QUERY_TIME_MAX_BYTES];
     struct view text;
     uint64_t number = 0;
 
@@ -197,7 +196,7 @@ static struct view suggestion_for(struct view name, const char *known)
 static void explain_unknown(struct view name, const char *known, struct why *why)
 {
     const struct view meant = suggestion_for(name, known);
-    const int quoted = (int)MIN(name.size, QUOTED_MAX);
+    const int quoted = (int)MIN(name.size, QUOTED_NAME_MAX);
 
     if (meant.size > 0)
         (void)why_set(why, ERR_INVALID, "unknown parameter \"%.*s\": did you mean %.*s?", quoted,

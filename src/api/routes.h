@@ -7,6 +7,7 @@
 #include <stddef.h>
 
 #include "api/exchange.h"
+#include "api/limits.h"
 #include "api_common/request_begin.h"
 #include "front/request.h"
 
@@ -19,8 +20,6 @@
 #define ON_PATCH           METHOD_BIT(METHOD_PATCH)
 #define ON_DELETE          METHOD_BIT(METHOD_DELETE)
 #define ON_ANY             (METHOD_BIT(METHODS) - 1) /* also OPTIONS and unknown methods */
-
-#define ROUTE_ACTIONS_MAX 6
 
 enum place {
     IN_LOOP,  /* the handler never blocks; a worker runs it only if its body is pending */

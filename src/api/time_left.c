@@ -6,6 +6,7 @@
 #include "api/access.h"
 #include "api/handlers.h"
 #include "api/refusal.h"
+#include "server/service/limits.h"
 #include "wire/key.h"
 #include "wire/record.h"
 

@@ -4,22 +4,21 @@
 #include "api/access.h"
 #include "api/body.h"
 #include "api/handlers.h"
+#include "api/limits.h"
 #include "api/refusal.h"
 #include "base/check.h"
 #include "front/reply.h"
+#include "server/service/limits.h"
 #include "server/service/service_range.h"
 #include "wire/pairs.h"
 #include "wire/reader.h"
 #include "wire/txn.h"
 
-#define LINES_MAX      128
-#define BODY_MAX_BYTES (8u << 20)
-
 /* The lines of a body so far. Their conditions are in x->txn_conditions. */
 struct lines {
-    struct bytes changes;         /* steps */
-    struct bytes keys;            /* one after the other ... */
-    size_t key_at[LINES_MAX + 1]; /* ... and where each begins */
+    struct bytes changes;             /* steps */
+    struct bytes keys;                /* one after the other ... */
+    size_t key_at[TXN_LINES_MAX + 1]; /* ... and where each begins */
     unsigned count;
 };
 
@@ -48,9 +47,9 @@ static bool check_line(struct exchange *x, const struct lines *lines, const stru
 
     if (!access_may(x, right, item->pair.key))
         return false;
-    if (lines->count == LINES_MAX)
+    if (lines->count == TXN_LINES_MAX)
         answer_invalid(x->request, "a transaction has at most %d lines: POST /db/ writes more, but not at one revision",
-                       LINES_MAX);
+                       TXN_LINES_MAX);
     else if (item->pair.value.size > max_value_size)
         answer_error(x->request, 413, "too_large",
                      "line %" PRIu64 ": the value is longer than %" PRIu64 " bytes, the limit set by -max-value-size",
@@ -240,7 +239,7 @@ void api_txn_post(struct exchange *x)
 {
     struct bytes steps = {.limit = BYTES_NO_LIMIT};
 
-    if (!check_headers(x) || !body_receive(x, (struct body_limit){.bytes = BODY_MAX_BYTES}))
+    if (!check_headers(x) || !body_receive(x, (struct body_limit){.bytes = TXN_BODY_MAX_BYTES}))
         return;
     if (make_steps(x, &steps))
         exchange_write(x, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&steps)}, answer_txn);
@@ -259,7 +258,7 @@ static void answer_deleted(struct exchange *x, uint64_t count)
 
 static void count_keys(struct exchange *x)
 {
-    uint8_t end_bytes[SERVICE_KEY_MAX];
+    uint8_t end_bytes[COMMAND_KEY_MAX];
     const struct service_range_query query = {.keys = {x->key, txn_prefix_end(x->key, end_bytes)}, .is_counted = true};
     struct service_range *range = service_range_open(x->api->node, SERVICE_LINEARIZABLE, &query, &x->scratch->result);
     const uint64_t count = range != NULL ? service_range_count(range) : 0;
@@ -279,7 +278,7 @@ static void after_deletion(struct exchange *x)
 
 static void delete_keys(struct exchange *x)
 {
-    uint8_t end_bytes[SERVICE_KEY_MAX];
+    uint8_t end_bytes[COMMAND_KEY_MAX];
     const struct txn_step step = {.kind = TXN_DELETE, .key = x->key, .end = txn_prefix_end(x->key, end_bytes)};
     struct bytes steps = {.limit = BYTES_NO_LIMIT};
 

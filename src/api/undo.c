@@ -8,21 +8,18 @@
 #include "api/access.h"
 #include "api/body.h"
 #include "api/handlers.h"
+#include "api/limits.h"
 #include "api/past.h"
 #include "api/query.h"
 #include "api/refusal.h"
 #include "server/service/service_history.h"
 #include "wire/key.h"
 
-#define NAMED_MAX   100 /* keys in each list of an answer */
-#define IN_TEXT_MAX 5   /* keys in the sentence of an error */
-#define PLANS_MAX   4
-
 /* The first keys of one action, as the items of a JSON array. */
 struct named_keys {
     struct bytes items;
     unsigned count;
-    size_t size_in_text; /* of the first IN_TEXT_MAX items */
+    size_t size_in_text; /* of the first UNDO_IN_TEXT_MAX items */
 };
 
 struct undo_request {
@@ -46,13 +43,13 @@ static void note_key(void *request, enum undo_action action, struct view key)
 
     if (u->checks_each_key && !u->is_forbidden)
         u->is_forbidden = !users_may(&u->x->user, RIGHT_WRITE, key);
-    if (named->count == NAMED_MAX)
+    if (named->count == UNDO_NAMED_MAX)
         return;
     bytes_append_text(&named->items, named->count == 0 ? "\"" : ",\"");
     key_encode(&named->items, key);
     bytes_append_char(&named->items, '"');
     named->count++;
-    if (named->count <= IN_TEXT_MAX)
+    if (named->count <= UNDO_IN_TEXT_MAX)
         named->size_in_text = named->items.size;
 }
 
@@ -77,7 +74,7 @@ static void refuse_changed(struct undo_request *u)
     bytes_printf(&text, "raftd: nothing was undone, as %" PRIu64 " %s changed since revision %" PRIu64 ": ", changed,
                  changed == 1 ? "key has" : "keys have", since);
     bytes_append(&text, named->items.data, named->size_in_text);
-    bytes_append_text(&text, changed > IN_TEXT_MAX ? " and more; " : "; ");
+    bytes_append_text(&text, changed > UNDO_IN_TEXT_MAX ? " and more; " : "; ");
     if (u->undo.scope == UNDO_PREFIX)
         bytes_append_text(&text, "look at a new dry run, or leave out seen");
     else if (reaches_before)
@@ -180,7 +177,7 @@ static bool follow_plan(struct undo_request *u)
 
 static void run(struct undo_request *u)
 {
-    for (unsigned plans = 0; plans < PLANS_MAX; plans++)
+    for (unsigned plans = 0; plans < UNDO_PLANS_MAX; plans++)
         if (!make_plan(u) || follow_plan(u))
             return;
     answer_error(u->x->request, 429, "busy",

@@ -6,14 +6,13 @@
 #include <string.h>
 
 #include "api/exchange.h"
+#include "api/limits.h"
 #include "api_common/feed.h"
 #include "api_common/watches.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "wire/changes.h"
 #include "wire/pairs.h"
-
-#define PIECE_BYTES 16384
 
 struct watcher {
     struct watch watch;
@@ -65,7 +64,7 @@ static bool is_within_line(const struct watcher *w)
 static void append_value(struct watcher *w, const struct key_change *change, struct bytes *out)
 {
     w->line.value = change->record.value;
-    if (pairs_append_value(out, &w->line, PIECE_BYTES))
+    if (pairs_append_value(out, &w->line, WATCH_PIECE_BYTES))
         w->line = (struct pairs_value){.sent = 0};
     else
         feed_put_back(feed_of(w), &w->watch);
@@ -152,7 +151,7 @@ static bool make_piece(struct watcher *w, uint64_t until_us, struct bytes *out)
     const bool may_read = is_allowed(w);
 
     /* A line that does not fit fills the piece, so no other follows it. */
-    while (out->size < PIECE_BYTES && !w->has_ended) {
+    while (out->size < WATCH_PIECE_BYTES && !w->has_ended) {
         enum feed_result result;
 
         if (!may_read && !is_within_line(w)) {

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "api_common/limits.h"
 #include "base/check.h"
 
 #define SLICE_US  (UINT64_C(1000) * ACTIVITY_WINDOW_MS / TALLY_SLICES)

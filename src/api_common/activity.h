@@ -8,8 +8,6 @@
 #include "api_common/tally.h"
 #include "base/bytes.h"
 
-#define ACTIVITY_WINDOW_MS 60000u
-
 /* A prefix ends with a slash, or is the whole key. A slash at the front of a key ends none, so
  * /registry/pods/web counts for /registry/ and for /registry/pods/. */
 enum activity_tally { BY_CLIENT, BY_USER, BY_FIRST_PREFIX, BY_SECOND_PREFIX };

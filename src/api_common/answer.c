@@ -6,13 +6,13 @@
 #include <string.h>
 
 #include "api_common/context.h"
+#include "api_common/limits.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "front/reply.h"
 #include "net/http_list.h"
 
 #define ERROR_TEXT_SIZE 512 /* enough, as callers shorten the texts that come from clients */
-#define RETRY_AFTER_S   1
 
 bool client_prefers(const struct http_request *r, const char *type, const char *other)
 {
@@ -118,7 +118,7 @@ void answer_error_as(struct http_request *r, const struct error_answer *e)
     }
     http_reply_header(r, "Raftd-Error", e->code);
     if (e->may_retry)
-        http_reply_number(r, "Retry-After", RETRY_AFTER_S);
+        http_reply_number(r, "Retry-After", ANSWER_RETRY_AFTER_S);
     a.body = bytes_view(body);
     answer_send(r, &a);
 }

@@ -7,9 +7,6 @@
 #include "base/check.h"
 #include "base/clock.h"
 
-#define COLD_MS    1000
-#define SPARES_MAX 256
-
 /* ---- the beginning ---- */
 
 static struct call *allocate(struct calls *all)
@@ -53,7 +50,7 @@ void call_free(struct call *call)
     if (call == NULL)
         return;
     CHECK(!call->is_open);
-    if (call->all->spare_count == SPARES_MAX) {
+    if (call->all->spare_count == CALLS_SPARES_MAX) {
         deallocate(call);
         return;
     }
@@ -176,7 +173,7 @@ static void count_disk_faults(struct calls *all)
     if (getrusage(RUSAGE_THREAD, &usage) != 0 || usage.ru_majflt == all->disk_faults)
         return;
     all->disk_faults = usage.ru_majflt;
-    all->cold_until_ms = all->loop->now_ms + COLD_MS;
+    all->cold_until_ms = all->loop->now_ms + CALLS_COLD_MS;
 }
 
 /* ---- as a part of the event loop ---- */

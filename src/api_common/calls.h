@@ -10,11 +10,10 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
+#include "api_common/limits.h"
 #include "base/bytes.h"
 #include "front/loop.h"
 #include "server/service/service.h"
-
-#define CALLS_BEGUN_TOGETHER 256
 
 struct call {
     struct calls *all;

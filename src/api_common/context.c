@@ -3,9 +3,8 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "api_common/limits.h"
 #include "base/check.h"
-
-#define KEPT_MAX_BYTES 65536 /* of a buffer between two requests */
 
 struct api_context *api_context_new(const struct api_options *o, struct node *node, struct http *http)
 {
@@ -56,6 +55,6 @@ void scratch_trim(struct http_request *request)
 {
     struct scratch *s = scratch_of(request);
 
-    bytes_trim(&s->value, KEPT_MAX_BYTES);
-    bytes_trim(&s->text, KEPT_MAX_BYTES);
+    bytes_trim(&s->value, SCRATCH_KEPT_MAX_BYTES);
+    bytes_trim(&s->text, SCRATCH_KEPT_MAX_BYTES);
 }

@@ -15,8 +15,6 @@
 #include "front/request.h"
 #include "server/service/service.h"
 
-#define API_WATCH_PROGRESS_MS 10000 /* tests take less */
-
 struct api_options {
     uint64_t max_value_size;
     /* The server is for this machine alone, so browsers must use a local name (screening.c). */

@@ -12,13 +12,13 @@
 
 #include "api_common/activity.h"
 #include "api_common/ended_request.h"
+#include "api_common/limits.h"
 #include "api_common/slow_requests.h"
 #include "base/histogram.h"
 #include "base/stopwatch.h"
 #include "front/request.h"
 
-#define REQUEST_TYPES_MAX 80
-#define STATUS_CLASSES    6 /* 1xx to 5xx, by their first digit */
+#define STATUS_CLASSES 6 /* 1xx to 5xx, by their first digit */
 
 struct type_counts {
     struct request_type type;

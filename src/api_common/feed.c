@@ -8,10 +8,10 @@
 #include "base/mutants.h"
 #include "wire/record.h"
 
-#define SKIPPED_MAX 256u /* changes in one call of feed_next */
-
-static const struct feed_limits limits = {
-    .held_bytes = 16u << 20, .batch_bytes = 2u << 20, .batch_rows = 250000, .entries_behind = 256};
+static const struct feed_limits limits = {.held_bytes = FEED_HELD_BYTES,
+                                          .batch_bytes = CATCH_UP_BYTES,
+                                          .batch_rows = CATCH_UP_ROWS,
+                                          .entries_behind = FEED_ENTRIES_BEHIND};
 
 void feed_init(struct feed *f, struct feed_source source)
 {
@@ -294,7 +294,7 @@ static enum feed_result next_of_list(struct feed *f, struct watch *w, struct cha
     const size_t first_offset = w->offset;
     struct key_interval keys;
 
-    for (unsigned skipped = 0; skipped < SKIPPED_MAX; skipped++) {
+    for (unsigned skipped = 0; skipped < FEED_SKIPPED_MAX; skipped++) {
         size_t next_offset = w->offset;
 
         if (!changes_next(list, &next_offset, out))

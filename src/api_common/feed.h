@@ -16,6 +16,7 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
+#include "api_common/limits.h"
 #include "base/bytes.h"
 #include "base/prefix_table.h"
 #include "server/service/service.h"
@@ -23,8 +24,6 @@
 #include "wire/changes.h"
 #include "wire/entry.h"
 #include "wire/history.h"
-
-#define FEED_ENTRIES 16u
 
 struct hold;
 

@@ -3,9 +3,8 @@
 #include <string.h>
 
 #include "api_common/feed_private.h"
+#include "api_common/limits.h"
 #include "base/check.h"
-
-#define CACHED_MAX_BYTES (32u << 20)
 
 /* ---- the list and the entries ---- */
 
@@ -59,7 +58,7 @@ static unsigned free_slot(struct feed *f)
 {
     unsigned slot = 0;
 
-    trim_entries(f, CACHED_MAX_BYTES);
+    trim_entries(f, FEED_CACHED_MAX_BYTES);
     while (slot < FEED_ENTRIES - 1 && f->entries[slot] != NULL)
         slot++;
     entry_unref(f->entries[slot]);

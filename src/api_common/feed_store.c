@@ -9,12 +9,9 @@
 #include <sys/param.h>
 
 #include "api_common/feed_private.h"
+#include "api_common/limits.h"
 #include "base/check.h"
 #include "base/mutants.h"
-
-/* The event loop copies the keys of an order. Watches beyond these limits wait for the next. */
-#define ORDER_WATCHES_MAX   16384u
-#define ORDER_KEY_BYTES_MAX (4u << 20)
 
 struct order {
     struct catch_up_batch batch;
@@ -65,7 +62,7 @@ static struct order *order_new(const struct feed *f)
     for (const struct watch *w = TAILQ_FIRST(&f->waiting); w != NULL; w = TAILQ_NEXT(w, waiting)) {
         key_bytes += w->keys.prefix.size + w->keys.span.key.size + w->keys.span.end.size;
         count++;
-        if (count == ORDER_WATCHES_MAX || key_bytes >= ORDER_KEY_BYTES_MAX)
+        if (count == CATCH_UP_WATCHES_MAX || key_bytes >= CATCH_UP_KEY_BYTES_MAX)
             break;
     }
     CHECK(count > 0);

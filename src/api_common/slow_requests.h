@@ -6,10 +6,8 @@
 #include <stdint.h>
 
 #include "api_common/ended_request.h"
+#include "api_common/limits.h"
 #include "base/address.h"
-
-#define SLOW_REQUESTS_KEPT 32
-#define SLOW_KEY_MAX       128 /* bytes that are kept of a key */
 
 struct slow_key {
     size_t size;

@@ -13,14 +13,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "api_common/limits.h"
 #include "base/bytes.h"
 
-#define TALLY_BUCKET_BITS 6
-#define TALLY_BUCKETS     (1u << TALLY_BUCKET_BITS)
-#define TALLY_WAYS        4u /* rows of a bucket */
-#define TALLY_ROWS        (TALLY_BUCKETS * TALLY_WAYS)
-#define TALLY_NAME_BYTES  64u /* that are kept of a name */
-#define TALLY_SLICES      6u  /* of the window, beside the present one */
+#define TALLY_BUCKETS (1u << TALLY_BUCKET_BITS)
+#define TALLY_ROWS    (TALLY_BUCKETS * TALLY_WAYS)
 
 struct load {
     uint64_t requests, failed, refused, bytes_in, bytes_out, time_us;

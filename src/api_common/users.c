@@ -6,14 +6,12 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "api_common/limits.h"
 #include "api_common/users_file.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "wire/key.h"
 #include "wire/txn.h"
-
-#define BASIC_MAX_BYTES 384  /* of the base64 of "NAME:TOKEN", with a NUL */
-#define KEY_SHOWN_MAX   100u /* bytes of a key in an explanation, so that its end is not cut off */
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct permissions loaded; /* guarded by `lock` */
@@ -130,7 +128,7 @@ static const struct permission *next_permission(enum right right, const struct p
 /* ---- who a client is ---- */
 
 /* Returns the token, as a view of `credentials` or of `decoded`, which is all zero before. */
-static struct view token_of(struct view credentials, uint8_t decoded[BASIC_MAX_BYTES])
+static struct view token_of(struct view credentials, uint8_t decoded[USERS_BASIC_MAX_BYTES])
 {
     struct view token;
 
@@ -138,7 +136,7 @@ static struct view token_of(struct view credentials, uint8_t decoded[BASIC_MAX_B
         return credentials;
     if (!text_skip(&credentials, "Basic "))
         return credentials;
-    if (credentials.size >= BASIC_MAX_BYTES)
+    if (credentials.size >= USERS_BASIC_MAX_BYTES)
         return credentials;
     if (EVP_DecodeBlock(decoded, credentials.data, (int)credentials.size) <= 0)
         return credentials;
@@ -150,7 +148,7 @@ static struct view token_of(struct view credentials, uint8_t decoded[BASIC_MAX_B
 
 bool users_find(struct view credentials, struct user *out)
 {
-    uint8_t decoded[BASIC_MAX_BYTES] = {0};
+    uint8_t decoded[USERS_BASIC_MAX_BYTES] = {0};
     struct user claimed = {0};
     struct view token;
     const struct permission *g = NULL;
@@ -295,8 +293,8 @@ static void append_keys(struct bytes *out, const char *before, struct view prefi
         return;
     }
     bytes_printf(out, "%s \"", before);
-    key_encode(out, view_of(prefix.data, MIN(prefix.size, KEY_SHOWN_MAX)));
-    bytes_append_text(out, prefix.size > KEY_SHOWN_MAX ? "\"..." : "\"");
+    key_encode(out, view_of(prefix.data, MIN(prefix.size, USERS_KEY_SHOWN_MAX)));
+    bytes_append_text(out, prefix.size > USERS_KEY_SHOWN_MAX ? "\"..." : "\"");
 }
 
 static void append_missing_right(struct bytes *out, const struct user *u, enum right right)

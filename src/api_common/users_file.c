@@ -13,6 +13,7 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
+#include "api_common/limits.h"
 #include "base/check.h"
 #include "base/log_field.h"
 #include "base/logger.h"
@@ -20,12 +21,6 @@
 #include "wire/old/old_lease.h"
 #include "wire/record.h"
 #include "wire/right.h"
-
-#define PERMISSIONS_MAX 10000
-#define FILE_MAX_MIB    4
-#define FILE_MAX_BYTES  (FILE_MAX_MIB << 20)
-
-#define NAME_SIZE 64 /* of a user with a token, with a NUL; part of the hash of the file */
 
 #define BLANKS      " \t\r\n"
 #define LINE_ENDS   "\r\n"
@@ -56,7 +51,7 @@ static bool parse_name(const char *word, struct user *user)
 {
     if (!text_consists_of(word, NAME_BYTES))
         return false;
-    return text_copy(user->name, NAME_SIZE, view_of_text(word)) == 0;
+    return text_copy(user->name, USER_NAME_SIZE, view_of_text(word)) == 0;
 }
 
 /* `word` is NULL if the line has ended. */
@@ -212,7 +207,7 @@ static int parse_words(char *line, enum tokens tokens, struct bytes *all, struct
     if (err != 0)
         return err;
     if (all->overflow)
-        return why_set(why, ERR_TOO_LONG, "all tokens together have more than %d rights", PERMISSIONS_MAX);
+        return why_set(why, ERR_TOO_LONG, "all tokens together have more than %d rights", USERS_RIGHTS_MAX);
     warn_of_doubt(&user, view_of_text(w.rights), why);
     return 0;
 }
@@ -273,7 +268,7 @@ static bool is_unfit(const char *path)
 
     if (stat(path, &st) != 0)
         return false;
-    return !S_ISREG(st.st_mode) || st.st_size > FILE_MAX_BYTES;
+    return !S_ISREG(st.st_mode) || st.st_size > USERS_FILE_MAX_BYTES;
 }
 
 static int compare_holders(const struct permission *x, const struct permission *y)
@@ -328,7 +323,7 @@ void users_file_encode(const struct permissions *p, struct bytes *out)
         const uint8_t size_and_right[] = {(uint8_t)(g->prefix_size >> 8), (uint8_t)g->prefix_size, (uint8_t)g->right};
 
         bytes_append(out, g->user.token, sizeof g->user.token);
-        bytes_append(out, g->user.name, MAX(NAME_SIZE, strlen(g->user.name) + 1));
+        bytes_append(out, g->user.name, MAX(USER_NAME_SIZE, strlen(g->user.name) + 1));
         bytes_append(out, g->prefix, g->prefix_size);
         if (g->prefix_size < sizeof zeros)
             bytes_append(out, zeros, sizeof zeros - g->prefix_size);
@@ -338,13 +333,13 @@ void users_file_encode(const struct permissions *p, struct bytes *out)
 
 int users_file_read(const char *path, enum tokens tokens, struct permissions *out, struct why *why)
 {
-    struct bytes all = {.limit = PERMISSIONS_MAX * sizeof(struct permission)};
+    struct bytes all = {.limit = USERS_RIGHTS_MAX * sizeof(struct permission)};
     struct permissions read = {.count = 0};
     FILE *file = NULL;
     int err = 0;
 
     if (is_unfit(path))
-        return why_set(why, ERR_INVALID, "-users %s is not a regular file of at most %d MiB", path, FILE_MAX_MIB);
+        return why_set(why, ERR_INVALID, "-users %s is not a regular file of at most %d MiB", path, USERS_FILE_MAX_MIB);
     file = fopen(path, "re");
     if (file == NULL)
         return why_set(why, err_from_errno(errno), "-users %s cannot be read: %s", path, strerror(errno));

@@ -2,18 +2,11 @@
 
 #include <malloc.h>
 
+#include "api_common/limits.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "front/http.h"
 #include "front/stream.h"
-
-#define LISTS_MAX  16     /* of changes that the feed looks at in one turn */
-#define TURN_US    200    /* for watches in one turn ... */
-#define EVENT_US   20     /* ... and for each event of the last turn, to keep up with writers */
-#define OVERRUN_US 200    /* by which the last watch of a turn may exceed that */
-#define RETRY_US   100000 /* after a catch-up batch could not be read */
-
-#define TRIMMED_MIN_BYTES (8u << 20) /* of holds, after which the heap is trimmed */
 
 void watches_add(struct watches *all, struct watch *w)
 {
@@ -51,7 +44,7 @@ static void take_batch(void *watches)
 
     feed_take_batch(&all->feed);
     if (all->has_failed)
-        all->read_at_us = clock_now_us() + RETRY_US;
+        all->read_at_us = clock_now_us() + CATCH_UP_RETRY_US;
 }
 
 static void order_batch(struct watches *all)
@@ -75,7 +68,7 @@ static bool feed_may_lag(const struct watches *all)
 
 static void advance_feed(struct watches *all)
 {
-    for (unsigned lists = 0; lists < LISTS_MAX && feed_may_lag(all); lists++) {
+    for (unsigned lists = 0; lists < WATCHES_LISTS_MAX && feed_may_lag(all); lists++) {
         bool has_more = feed_advance(&all->feed);
 
         if (!has_more)
@@ -92,7 +85,7 @@ static void serve_due(struct watches *all, uint64_t until_us)
 
         if (w == NULL)
             break;
-        w->serve(w, until_us + OVERRUN_US);
+        w->serve(w, until_us + WATCHES_OVERRUN_US);
         if (!feed_has_due(&all->feed))
             pushers_send_here(pushers);
         if (clock_now_us() >= until_us)
@@ -104,7 +97,7 @@ static void serve_due(struct watches *all, uint64_t until_us)
 /* Holds that have ended leave gaps in the heap, which free() does not return to the kernel. */
 static void trim_after_holds(struct watches *all)
 {
-    if (all->feed.held_bytes >= TRIMMED_MIN_BYTES)
+    if (all->feed.held_bytes >= FEED_TRIMMED_MIN_BYTES)
         all->has_held_much = true;
     if (!all->has_held_much || all->feed.held_bytes > 0 || all->feed.order != NULL)
         return;
@@ -115,7 +108,7 @@ static void trim_after_holds(struct watches *all)
 static void turn(void *watches)
 {
     struct watches *all = watches;
-    const uint64_t allowed_us = TURN_US + (uint64_t)EVENT_US * all->loop->event_count;
+    const uint64_t allowed_us = WATCHES_TURN_US + (uint64_t)WATCHES_EVENT_US * all->loop->event_count;
 
     pool_serve(&all->pool);
     if (all->feed.count == 0) {

@@ -15,6 +15,7 @@
 
 #include "base/address.h"
 #include "base/text.h"
+#include "cmd/limits.h"
 #include "cmd/options.h"
 #include "cmd/subcommand.h"
 #include "net/socket.h"
@@ -23,12 +24,6 @@
 #define COMMANDS "stop b (orderly), kill b (a crash), start b, pause b, resume b; also for a and c; quit"
 /* The peer port of the last member must be a port, too. */
 #define FIRST_PORT_MAX (UINT16_MAX - PEER_PORT_OFFSET - (COUNT - 1))
-
-#define CONNECT_MS       1000
-#define LISTEN_LOOK_MS   10 /* between two looks whether a member listens */
-#define LISTEN_LOOKS_MAX 1000
-#define TURN_MS          50 /* between two looks at the logs */
-#define HELP_TURN        30 /* the help comes after the log lines of the start */
 
 /* Escape sequences of the terminal. */
 #define CLEAR_LINE "\r\033[K"
@@ -72,7 +67,7 @@ static bool port_is_open(uint16_t port)
     const struct address at = {.host = "localhost", .port = port};
     int fd = -1;
 
-    if (socket_connect(&at, socket_wait_for(CONNECT_MS, -1), &fd) != 0)
+    if (socket_connect(&at, socket_wait_for(DEV_CONNECT_MS, -1), &fd) != 0)
         return false;
     socket_close(fd);
     return true;
@@ -200,14 +195,14 @@ static void send_signal(const struct dev *d, struct child *c, int number)
 /* A member that ends before it listens has met an error, which its log tells. */
 static void await_port(const struct dev *d, struct child *c)
 {
-    for (int looks = 0; looks < LISTEN_LOOKS_MAX; looks++) {
+    for (int looks = 0; looks < DEV_LISTEN_LOOKS_MAX; looks++) {
         if (port_is_open(c->port))
             return;
         if (waitpid(c->pid, NULL, WNOHANG) == c->pid) {
             show_log(d, c, WNOHANG);
             error(EXIT_FAILURE, 0, "member %s has ended", c->name);
         }
-        poll(NULL, 0, LISTEN_LOOK_MS);
+        poll(NULL, 0, DEV_LISTEN_LOOK_MS);
     }
 }
 
@@ -268,9 +263,9 @@ static void converse(struct dev *d)
 
         for (unsigned i = 0; i < COUNT; i++)
             show_log(d, &d->children[i], WNOHANG);
-        if (turn == HELP_TURN)
+        if (turn == DEV_HELP_TURN)
             print_help(d);
-        if (poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, TURN_MS) <= 0)
+        if (poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, DEV_TURN_MS) <= 0)
             continue;
         if (fgets(line, sizeof line, stdin) == NULL || strcmp(line, "quit\n") == 0)
             break;

@@ -9,9 +9,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/text.h"
-
-#define FILE_MAX_BYTES (1 << 20)
-#define NAME_MAX_BYTES 255
+#include "cmd/limits.h"
 
 #define BLANKS     " \t"
 #define LINE_ENDS  "\r\n"
@@ -44,7 +42,7 @@ static int take_comment(const char **at, struct why *why)
     return why_set(why, ERR_INVALID, "the comment ends with a backslash, which hides the next line from systemd");
 }
 
-static int take_name(const char **at, char name[NAME_MAX_BYTES + 1], struct why *why)
+static int take_name(const char **at, char name[ENV_FILE_NAME_MAX + 1], struct why *why)
 {
     const struct view word = view_of(*at, strspn(*at, NAME_BYTES));
     const char *next = *at + word.size + strspn(*at + word.size, BLANKS);
@@ -53,8 +51,8 @@ static int take_name(const char **at, char name[NAME_MAX_BYTES + 1], struct why 
         return why_set(why, ERR_INVALID, "systemd ignores a line with \"export\": write NAME=VALUE alone");
     if (*next != '=' || word.size == 0 || isdigit(word.data[0]))
         return why_set(why, ERR_INVALID, "systemd ignores this line: write NAME=VALUE, or # before a comment");
-    if (text_copy(name, NAME_MAX_BYTES + 1, word) != 0)
-        return why_set(why, ERR_INVALID, "a name has at most %d characters", NAME_MAX_BYTES);
+    if (text_copy(name, ENV_FILE_NAME_MAX + 1, word) != 0)
+        return why_set(why, ERR_INVALID, "a name has at most %d characters", ENV_FILE_NAME_MAX);
     *at = next + 1;
     return 0;
 }
@@ -120,7 +118,7 @@ static int take_value(const char **at, struct bytes *value, struct why *why)
 
 static int take_line(const char **at, struct why *why)
 {
-    char name[NAME_MAX_BYTES + 1] = "";
+    char name[ENV_FILE_NAME_MAX + 1] = "";
     struct bytes value;
     int err = 0;
 
@@ -178,15 +176,15 @@ static int take_lines(const char *path, const char *text, struct why *why)
     return why_set(why, err, "%s:%u: %s", path, line_of(text, line), fault.text);
 }
 
-/* `text` has room for FILE_MAX_BYTES and a NUL. */
+/* `text` has room for ENV_FILE_MAX_BYTES and a NUL. */
 static int read_text(FILE *file, const char *path, char *text, struct why *why)
 {
-    const size_t size = fread(text, 1, FILE_MAX_BYTES, file);
+    const size_t size = fread(text, 1, ENV_FILE_MAX_BYTES, file);
 
     text[size] = '\0';
     if (ferror(file))
         return why_set(why, ERR_INVALID, "-env-file %s cannot be read: %s", path, strerror(errno));
-    if (size == FILE_MAX_BYTES)
+    if (size == ENV_FILE_MAX_BYTES)
         return why_set(why, ERR_INVALID, "-env-file %s is too long for a file of options", path);
     if (strlen(text) != size)
         return why_set(why, ERR_INVALID, "%s has a zero byte, which systemd refuses: save it as UTF-8, not UTF-16",
@@ -196,7 +194,7 @@ static int read_text(FILE *file, const char *path, char *text, struct why *why)
 
 static int load(FILE *file, const char *path, struct why *why)
 {
-    char *text = xmalloc(FILE_MAX_BYTES + 1);
+    char *text = xmalloc(ENV_FILE_MAX_BYTES + 1);
     int err = read_text(file, path, text, why);
 
     if (err == 0)

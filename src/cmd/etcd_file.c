@@ -11,15 +11,9 @@
 #include "base/check.h"
 #include "base/options.h"
 #include "base/text.h"
+#include "cmd/limits.h"
 #include "store/disk/file.h"
 #include "store/import/bbolt.h"
-
-#define SORT_MEMORY      (4u << 20)
-#define QUIET_BYTES      (8u << 20)  /* a smaller file takes a moment, and shows no progress */
-#define PERCENT_PER_LINE 10u         /* unless stderr is a terminal, where one line changes */
-#define UNUSED_BYTES     (32u << 20) /* etcd extends its file by 16 MiB at a time */
-#define EXCESSES_SHOWN   20u
-#define KEY_SHOWN        100u /* bytes */
 
 struct etcd_file {
     const char *name;
@@ -49,7 +43,7 @@ static void show_progress(void *context, enum import_step step, unsigned percent
     struct etcd_file *f = context;
 
     if (!f->on_terminal)
-        percent -= percent % PERCENT_PER_LINE;
+        percent -= percent % ETCD_FILE_PERCENT_PER_LINE;
     if (!f->shows_progress || (f->has_shown && step == f->shown_step && percent == f->shown_percent))
         return;
     close_line(f);
@@ -65,12 +59,12 @@ static void show_excess(void *context, const struct record *r)
     struct etcd_file *f = context;
     struct bytes key = {.limit = BYTES_NO_LIMIT};
 
-    if (++f->excesses > EXCESSES_SHOWN)
+    if (++f->excesses > ETCD_FILE_EXCESSES_SHOWN)
         return;
-    text_percent_encode(&key, view_of(r->key.data, MIN(r->key.size, KEY_SHOWN)));
+    text_percent_encode(&key, view_of(r->key.data, MIN(r->key.size, ETCD_FILE_KEY_SHOWN)));
     close_line(f);
     fprintf(stderr, "raftd: %s: too large: the key %.*s%s of revision %" PRIu64 " has %zu bytes, and its value %zu\n",
-            f->name, (int)key.size, (const char *)key.data, r->key.size > KEY_SHOWN ? "..." : "", r->revision,
+            f->name, (int)key.size, (const char *)key.data, r->key.size > ETCD_FILE_KEY_SHOWN ? "..." : "", r->revision,
             r->key.size, r->value.size);
     bytes_clear(&key);
 }
@@ -80,11 +74,11 @@ static int check_length(int copy, uint64_t size, struct why *why)
 {
     struct bbolt file;
 
-    if (size <= UNUSED_BYTES)
+    if (size <= ETCD_FILE_UNUSED_BYTES)
         return 0;
     if (!bbolt_init(&file, copy, UINT64_MAX))
         return why_set(why, file.err, "%s", file.fault.text);
-    if ((size - UNUSED_BYTES) / 2 > file.pages * file.page_size)
+    if ((size - ETCD_FILE_UNUSED_BYTES) / 2 > file.pages * file.page_size)
         return why_set(why, ERR_CORRUPT,
                        "it goes on far beyond the %" PRIu64 " bytes of its pages: send the snapshot alone, or name "
                        "its file",
@@ -127,7 +121,7 @@ struct etcd_file *etcd_file_open(const struct etcd_file_source *source)
     struct import_options o = {.fd = fileno(source->stream),
                                .size = source->peeked->size,
                                .scratch = source->scratch,
-                               .sort_memory = SORT_MEMORY,
+                               .sort_memory = ETCD_FILE_SORT_BYTES,
                                .on_progress = show_progress,
                                .on_excess = show_excess,
                                .context = f};
@@ -143,7 +137,7 @@ struct etcd_file *etcd_file_open(const struct etcd_file_source *source)
         o.fd = f->copy;
         o.size = source->peeked->offset;
     }
-    f->shows_progress = o.size >= QUIET_BYTES;
+    f->shows_progress = o.size >= ETCD_FILE_QUIET_BYTES;
     f->on_terminal = isatty(STDERR_FILENO) == 1;
     f->import = import_new(&o);
     f->reader = import_reader(f->import);

@@ -7,10 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define FILE_WATCH_PATHS 4
-/* The files must have stayed the same for so long. So none is read while it is half written, and a
- * certificate is not read before its key. */
-#define FILE_WATCH_SETTLE_MS 1000
+#include "cmd/limits.h"
 
 /* Files that are read together. */
 struct file_watch {

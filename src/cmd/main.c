@@ -13,16 +13,12 @@
 #include "base/check.h"
 #include "base/logger.h"
 #include "cmd/env_file.h"
+#include "cmd/limits.h"
 #include "cmd/options.h"
 #include "cmd/run.h"
 #include "cmd/subcommand.h"
 #include "server/node.h"
 #include "store/lmdb/guard.h"
-
-/* LMDB allocates megabytes of which it touches little. The threshold is fixed because glibc raises
- * it when the first such block is freed, and then takes such blocks from the heap and clears
- * them. */
-#define MMAP_THRESHOLD_BYTES (128 << 10)
 
 /* The stores are memory-mapped: if their disk cannot be read, or their file was truncated, a read
  * raises a signal. guard.h then reports the file, and the process ends. */

@@ -6,8 +6,6 @@
 #include "base/err.h"
 #include "base/options.h"
 
-#define JOIN_TIMEOUT_MS 30000
-
 /* Chooses the profile and parses with its options. The command line (`-x v`, `-x=v`, `--x v`,
  * `--x=v`) has priority over the environment (RAFTD_PEER_PORT=... for -peer-port), and that over
  * the defaults. The strings point into argv, the environment and *out itself, which must not be

@@ -10,14 +10,12 @@
 #include "base/err.h"
 #include "base/options.h"
 #include "base/profile.h"
+#include "cmd/limits.h"
 #include "cmd/options.h"
 #include "raft/raft.h"
 #include "wire/members.h"
 
 #define BLANKS                " \t\r\n"
-#define HEARTBEAT_MS          100                 /* the default's maximum */
-#define HISTORY_SIZE          ((uint64_t)1 << 30) /* likewise */
-#define HISTORY_PART          4                   /* of -max-db-size: the most for -history-size */
 #define RAFTEXAMPLE_PEER_PORT 9021
 #define SHAJ13_PEER_PORT      8080
 #define NO_TIMEOUT_MS         ((uint64_t)1 << 50) /* milliseconds */
@@ -390,9 +388,9 @@ int options_complete(struct options *o, struct why *why)
 
     /* A follower must miss at least two heartbeats before it starts an election. */
     if (o->heartbeat_ms == 0)
-        o->heartbeat_ms = o->election_ms / 3 < HEARTBEAT_MS ? o->election_ms / 3 : HEARTBEAT_MS;
+        o->heartbeat_ms = o->election_ms / 3 < HEARTBEAT_DEFAULT_MAX_MS ? o->election_ms / 3 : HEARTBEAT_DEFAULT_MAX_MS;
     if (o->history_size == 0)
-        o->history_size = MIN(HISTORY_SIZE, o->max_db_size / HISTORY_PART);
+        o->history_size = MIN(HISTORY_DEFAULT_MAX_BYTES, o->max_db_size / HISTORY_PART);
     err = complete[o->profile](o, why);
     if (err != 0)
         return err;

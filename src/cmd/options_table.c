@@ -1,14 +1,14 @@
 #include "cmd/options_table.h"
 
 #include "base/address.h"
+#include "cmd/limits.h"
 #include "cmd/options.h"
+#include "front/limits.h"
 #include "raft/raft.h"
 
-#define AT(field)        offsetof(struct options, field)
-#define MINUTE_MS        UINT64_C(60000)
-#define DAY_MS           (MINUTE_MS * 60 * 24)
-#define LOG_MAX_ENTRIES  200000
-#define SNAPSHOT_ENTRIES 10000 /* of raftexample: between two snapshots, and kept after one */
+#define AT(field) offsetof(struct options, field)
+#define MINUTE_MS UINT64_C(60000)
+#define DAY_MS    (MINUTE_MS * 60 * 24)
 
 enum {
     RAFTD = 1 << PROFILE_RAFTD,
@@ -87,7 +87,7 @@ static const struct option options[] = {
      .text = "keep so many bytes of them, at most a quarter of -max-db-size", .default_text = "1 GiB"},
     {ALL & ~ETCD, KIND_NUMBER, "log-max-entries", AT(log_max_entries), "N", 100, 1000000000, LOG_MAX_ENTRIES,
      .text = "entries in the log before its older half is compacted"},
-    {ETCD, KIND_NUMBER, "log-max-entries", AT(log_max_entries), "N", 100, 1000000000, 2 * SNAPSHOT_ENTRIES,
+    {ETCD, KIND_NUMBER, "log-max-entries", AT(log_max_entries), "N", 100, 1000000000, 2 * RAFTEXAMPLE_SNAPSHOT_ENTRIES,
      .text = "entries in the log before its older half is compacted"},
     {ALL, KIND_SIZE, "log-max-size", AT(log_max_size), "BYTES", MIB, 1024 * GIB, 128 * MIB,
      .text = "size of the log before its older half is compacted"},
@@ -97,7 +97,7 @@ static const struct option options[] = {
     {ALL, KIND_TEXT, "secret", AT(secret), "FILE", .text = "reject members that do not share the secret in this file"},
     {ALL, KIND_TEXT, "users", AT(users), "FILE", .text = "admit only the clients in this file, with their rights"},
     {ALL, KIND_NUMBER, "threads", AT(threads), "N", 2, 4096, 64, .text = "requests that may have to wait, at a time"},
-    {ALL, KIND_TIME, "idle-timeout", AT(idle_timeout_ms), "MS", 1000, 86400000, 75000,
+    {ALL, KIND_TIME, "idle-timeout", AT(idle_timeout_ms), "MS", 1000, 86400000, HTTP_KEEP_ALIVE_MS,
      .text = "close client connections without a request for so long"},
     {ALL, KIND_TIME, "slow-request", AT(slow_request_ms), "MS", 0, 86400000, 100,
      .text = "log requests that take so long, and where their time went; 0: none"},

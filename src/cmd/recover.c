@@ -13,6 +13,7 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "cmd/left_out.h"
+#include "cmd/limits.h"
 #include "cmd/new_cluster.h"
 #include "cmd/subcommand.h"
 #include "store/datadir.h"
@@ -21,11 +22,6 @@
 #include "store/log/log_store.h"
 #include "wire/entry.h"
 #include "wire/members.h"
-
-#define ENV_MAX_SIZE ((uint64_t)256 << 30) /* address space of a store, unless it is larger */
-#define READERS      8
-#define BATCH        128u /* entries that are applied in one transaction */
-#define BATCH_BYTES  (4u << 20)
 
 /* The contents of the DATADIR. */
 struct recovery {
@@ -57,11 +53,11 @@ static int open_all(const char *path, struct recovery *r, struct why *why)
         return why_set(why, ERR_INVALID, "%s is no member of a cluster yet: there is nothing to recover", path);
     err = datadir_check_log(r->datadir, why);
     if (err == 0)
-        err = log_store_open(datadir_path(r->datadir, DATADIR_LOG), ENV_MAX_SIZE, &r->log, why);
+        err = log_store_open(datadir_path(r->datadir, DATADIR_LOG), OFFLINE_MAX_SIZE, &r->log, why);
     if (err == 0 && r->before != 0)
         err = kv_store_take_back(datadir_path(r->datadir, DATADIR_KV), why);
     if (err == 0)
-        err = kv_store_open(datadir_path(r->datadir, DATADIR_KV), ENV_MAX_SIZE, READERS, &r->kv, why);
+        err = kv_store_open(datadir_path(r->datadir, DATADIR_KV), OFFLINE_MAX_SIZE, OFFLINE_READERS, &r->kv, why);
     if (err != 0)
         return err;
     err = log_store_state(r->log, &r->state);
@@ -135,10 +131,11 @@ static void print_doubts(const struct recovery *r)
 
 static int apply_batch(struct recovery *r, raft_index last, struct why *why)
 {
-    struct command_result results[BATCH];
-    struct entry *entries[BATCH];
+    struct command_result results[RECOVER_BATCH_ENTRIES];
+    struct entry *entries[RECOVER_BATCH_ENTRIES];
     unsigned count = 0;
-    int err = log_store_read(r->log, r->position.applied.index + 1, last, BATCH_BYTES, BATCH, entries, &count);
+    int err = log_store_read(r->log, r->position.applied.index + 1, last, RECOVER_BATCH_BYTES, RECOVER_BATCH_ENTRIES,
+                             entries, &count);
 
     if (err != 0)
         return why_set(why, err, "the log cannot be read: %s", err_text(err));

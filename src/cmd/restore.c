@@ -25,6 +25,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "cmd/etcd_file.h"
+#include "cmd/limits.h"
 #include "cmd/new_cluster.h"
 #include "store/datadir.h"
 #include "store/disk/dump_file.h"
@@ -33,10 +34,6 @@
 #include "wire/entry.h"
 #include "wire/members.h"
 #include "wire/reader.h"
-
-#define ENV_MAX_SIZE   ((uint64_t)256 << 30) /* address space of a store, unless it is larger */
-#define READERS        8
-#define POSITION_LIMIT (ENTRY_POSITION_LIMIT / 2) /* no server reaches such an index or term */
 
 /* The wishes of the command line. */
 struct order {
@@ -87,7 +84,7 @@ static void make_identity(struct restoration *r, struct raft_pos last)
 static int write_store(struct restoration *r, struct why *why)
 {
     struct kv_store *kv = NULL;
-    int err = kv_store_open(datadir_path(r->datadir, DATADIR_KV), ENV_MAX_SIZE, READERS, &kv, why);
+    int err = kv_store_open(datadir_path(r->datadir, DATADIR_KV), OFFLINE_MAX_SIZE, OFFLINE_READERS, &kv, why);
 
     if (err != 0)
         return err;
@@ -103,7 +100,7 @@ static int write_log(struct restoration *r, struct why *why)
     const struct raft_pos at = r->position.applied;
     const struct log_write w = {.hard = {.term = at.term}, .reset = true, .base = at, .first = 1, .last = 0};
     struct log_store *log = NULL;
-    int err = log_store_open(datadir_path(r->datadir, DATADIR_LOG), ENV_MAX_SIZE, &log, why);
+    int err = log_store_open(datadir_path(r->datadir, DATADIR_LOG), OFFLINE_MAX_SIZE, &log, why);
 
     if (err != 0)
         return err;
@@ -119,7 +116,8 @@ static int begin_with_backup(struct restoration *r, struct why *why)
 {
     struct raft_pos *last = &r->backup->header.position;
 
-    if (reader_begin_backup(r->backup) && (last->index >= POSITION_LIMIT || last->term >= POSITION_LIMIT))
+    if (reader_begin_backup(r->backup) &&
+        (last->index >= RESTORED_POSITION_LIMIT || last->term >= RESTORED_POSITION_LIMIT))
         reader_fail(r->backup, ERR_FORMAT, "no server has such an index or term");
     if (r->backup->err != 0)
         return r->backup->err;

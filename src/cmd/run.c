@@ -16,6 +16,7 @@
 #include "base/sd_notify.h"
 #include "cmd/apis.h"
 #include "cmd/file_watch.h"
+#include "cmd/limits.h"
 #include "cmd/tls_facts.h"
 #include "front/http.h"
 #include "net/http_call.h"
@@ -26,24 +27,6 @@
 #include "server/service/service.h"
 #include "store/datadir.h"
 #include "wire/members.h"
-
-/* A stop may take 5 s. Its first three steps share DRAIN_MS: the leadership transfer, the wait
- * until no client has connected for QUIET_MS, and the wait for the requests that the node has. */
-#define DRAIN_MS        3000
-#define HAND_OVER_MS    1200 /* at most, for the first step */
-#define RETIRE_MS       1000 /* at most, for the second */
-#define QUIET_MS        300
-#define LAST_ANSWERS_MS 1000 /* after these steps, for the answers to reach their clients */
-
-#define ANSWER_FIRST_MS 50   /* an invited server answers the invitation before it stops to join */
-#define LEAD_FIRST_MS   2000 /* for the election in a cluster of one, before it listens */
-#define FILES_LOOK_MS   250  /* interval at which a member checks that its files still exist */
-
-/* Set once the stores are open. A value of a megabyte is allocated a dozen times on its way through
- * the members. Mapping, clearing and unmapping each block took more than half of the time of a
- * PUT. */
-#define MMAP_OPEN_BYTES (8 << 20)
-#define KEPT_FREE_BYTES (6 << 20) /* of the heap, before memory is returned to the kernel */
 
 struct run {
     struct options *options;
@@ -281,7 +264,7 @@ static int open_member(struct run *r, struct why *why)
     if (err != 0)
         return err;
     mallopt(M_MMAP_THRESHOLD, MMAP_OPEN_BYTES);
-    mallopt(M_TRIM_THRESHOLD, KEPT_FREE_BYTES);
+    mallopt(M_TRIM_THRESHOLD, HEAP_KEPT_FREE_BYTES);
     if (!first_start && o->profile == PROFILE_RAFTEXAMPLE) { /* its lines for an existing log */
         service_status(r->node, &status);
         log_info("replaying WAL of member %llu", (unsigned long long)o->id);
@@ -291,7 +274,7 @@ static int open_member(struct run *r, struct why *why)
     tls_facts_report(&r->tls_facts, o, time(NULL), r->node);
     report_users(r);
     /* A client may write as soon as the port is open. */
-    node_await_own_leadership(r->node, LEAD_FIRST_MS);
+    node_await_own_leadership(r->node, START_LEAD_MS);
     err = serve_clients(r, why);
     if (err != 0)
         return err;
@@ -464,9 +447,9 @@ static void retire(struct run *r, enum node_news ending)
 
     if (ending != NODE_NOTHING && ending != NODE_REMOVED)
         return;
-    handed_over = node_hand_over(r->node, HAND_OVER_MS);
+    handed_over = node_hand_over(r->node, STOP_HAND_OVER_MS);
     if (handed_over || ending == NODE_REMOVED)
-        http_retire(r->apis->http, QUIET_MS, RETIRE_MS);
+        http_retire(r->apis->http, STOP_QUIET_MS, STOP_RETIRE_MS);
 }
 
 static void close_member(struct run *r, uint64_t until)
@@ -476,7 +459,7 @@ static void close_member(struct run *r, uint64_t until)
     if (r->node != NULL)
         node_drain(r->node, until > now ? (unsigned)(until - now) : 0);
     if (r->apis != NULL)
-        http_drain(r->apis->http, LAST_ANSWERS_MS);
+        http_drain(r->apis->http, STOP_LAST_ANSWERS_MS);
     apis_stop(r->apis);
     node_close(r->node);
     log_limits_report(UINT64_MAX);
@@ -498,7 +481,7 @@ static int await_list(struct run *r, struct why *why)
     if (err != 0 || taken)
         return err;
     CHECK(r->join.bootstraps);
-    close_member(r, clock_now_ms() + DRAIN_MS);
+    close_member(r, clock_now_ms() + STOP_DRAIN_MS);
     datadir_close(r->datadir);
     r->datadir = NULL;
     r->join.targets = NULL;
@@ -560,11 +543,11 @@ static enum node_news run_member(struct run *r, struct why *why)
         r->join.targets = r->invitation.leader;
         r->join.learner = r->join.learner || r->invitation.learner;
         r->join.replaces = r->invitation.replaces;
-        nanosleep(&(struct timespec){.tv_nsec = ANSWER_FIRST_MS * 1000000L}, NULL);
+        nanosleep(&(struct timespec){.tv_nsec = START_INVITED_MS * 1000000L}, NULL);
     } else {
         sd_notify_send("STOPPING=1");
     }
-    until = clock_now_ms() + DRAIN_MS;
+    until = clock_now_ms() + STOP_DRAIN_MS;
     if (r->apis != NULL)
         retire(r, ending);
     close_member(r, until);

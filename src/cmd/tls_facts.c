@@ -4,8 +4,7 @@
 
 #include "base/err.h"
 #include "base/logger.h"
-
-#define WARNING_S (14 * 86400) /* before an end */
+#include "cmd/limits.h"
 
 struct tls_facts tls_facts_of(const struct options *o, struct tls_context *server, const struct tls_context *trust)
 {
@@ -30,7 +29,7 @@ bool tls_facts_are_valid(const struct tls_facts *f, int64_t now_s)
 
 static bool ends_soon(int64_t end_s, int64_t now_s)
 {
-    return end_s != 0 && end_s <= now_s + WARNING_S;
+    return end_s != 0 && end_s <= now_s + CERTIFICATE_WARNING_S;
 }
 
 static const char *verb_for(int64_t end_s, int64_t now_s)

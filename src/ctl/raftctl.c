@@ -6,6 +6,7 @@
 #include "ctl/args/subcommand.h"
 #include "ctl/ctl.h"
 #include "ctl/io/output.h"
+#include "ctl/limits.h"
 
 /* In the order of the help. A new subcommand also belongs into man/raftctl.1 and
  * scripts/completion. */

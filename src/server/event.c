@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "base/logger.h"
+#include "server/limits.h"
 
-#define PEER_MAX    24
-#define PART_MAX    (ADDRESS_MAX + 48)
-#define SERVERS_MAX 760 /* bytes: a log line has 1023, so longer lists are cut */
+#define PEER_MAX 24
+#define PART_MAX (ADDRESS_MAX + 48)
 
 /* The member's name, or its id where that is unknown. */
 static const char *peer_text(const struct event_names *names, raft_id id, char out[PEER_MAX])
@@ -152,7 +152,7 @@ void event_log_reconfig(const struct members *now, const struct members *next, r
 {
     const struct member *subject = NULL;
     const char *command = command_of(now, next, &subject);
-    char servers[SERVERS_MAX];
+    char servers[EVENT_SERVERS_MAX];
 
     log_successions(now, next);
     event_servers(next, servers, sizeof servers);

@@ -25,14 +25,8 @@
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
 
-#define READERS_EXTRA  80 /* of the store, beside the workers */
-#define DRAIN_LOOK_MS  5
-#define LEAD_LOOK_MS   1
 #define NO_DESCRIPTORS "no more files can be opened: see ulimit -n"
 #define NO_THREADS     "no more threads can be started: see ulimit -u, and -v and -d for their stacks"
-#ifndef LOG_MAX_SIZE                       /* valgrind has less address space */
-#define LOG_MAX_SIZE ((uint64_t)256 << 30) /* address space; the disk is the limit */
-#endif
 
 /* ---- start ---- */
 
@@ -115,7 +109,7 @@ static int start_threads(struct node *n, struct why *why)
 static int open_stores(struct node *n, struct why *why)
 {
     const char *path = datadir_path(n->datadir, DATADIR_KV);
-    const unsigned readers = (unsigned)n->options.threads + READERS_EXTRA + NODE_PAUSED_RANGES;
+    const unsigned readers = (unsigned)n->options.threads + NODE_EXTRA_READERS + NODE_PAUSED_RANGES;
     struct why damage = {""};
     int err = datadir_check_log(n->datadir, why);
 
@@ -236,7 +230,7 @@ void node_await_own_leadership(struct node *n, unsigned timeout_ms)
     raft_time until = clock_now_ms() + timeout_ms;
 
     while (is_lone_voter(s) && !raft_is_leader(s->raft) && s->lifecycle.failure == 0 && clock_now_ms() < until)
-        node_pause(n, s, clock_now_ms() + LEAD_LOOK_MS);
+        node_pause(n, s, clock_now_ms() + NODE_LEAD_LOOK_MS);
     node_unlock(n, &s);
 }
 
@@ -279,10 +273,10 @@ bool node_hand_over(struct node *n, unsigned timeout_ms)
 
     s->lifecycle.hands_over = led;
     while (led && has_long_writes(s) && clock_now_ms() < began + timeout_ms / 2)
-        node_pause(n, s, clock_now_ms() + DRAIN_LOOK_MS);
+        node_pause(n, s, clock_now_ms() + NODE_DRAIN_LOOK_MS);
     while (led && !has_successor(s) && s->lifecycle.failure == 0 && clock_now_ms() < began + timeout_ms) {
         successor_ask_any(s, clock_now_ms());
-        node_pause(n, s, clock_now_ms() + DRAIN_LOOK_MS);
+        node_pause(n, s, clock_now_ms() + NODE_DRAIN_LOOK_MS);
         led = hears_members(n, s);
     }
     node_unlock(n, &s);
@@ -300,11 +294,11 @@ void node_drain(struct node *n, unsigned timeout_ms)
     /* Requests in flight first, then the leadership: after handing over, this member cannot answer
      * them. */
     while (s->requests.waiting > 0 && s->lifecycle.failure == 0 && clock_now_ms() < until)
-        node_pause(n, s, clock_now_ms() + DRAIN_LOOK_MS);
+        node_pause(n, s, clock_now_ms() + NODE_DRAIN_LOOK_MS);
     requests_give_up(s);
     successor_ask_any(s, clock_now_ms());
     while (raft_is_transferring(s->raft) && s->lifecycle.failure == 0 && clock_now_ms() < until)
-        node_pause(n, s, clock_now_ms() + DRAIN_LOOK_MS);
+        node_pause(n, s, clock_now_ms() + NODE_DRAIN_LOOK_MS);
     node_unlock(n, &s);
 }
 

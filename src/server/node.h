@@ -15,20 +15,11 @@
 #include "base/eventcount.h"
 #include "base/notifier.h"
 #include "base/options.h"
+#include "server/limits.h"
 #include "server/service/service.h"
 #include "server/state/shared.h"
 #include "server/task.h"
 #include "store/datadir.h"
-
-#define NODE_TASKS_MAX 32 /* the bits of a set of tasks (task.c) */
-/* One for each other member, some for non-members, and two more: for a member that connects again
- * before its old connection has ended, and for the thread that accepts connections. */
-#define NODE_NON_MEMBERS 4
-#define NODE_RECEIVERS   (RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS + 2)
-/* Nonces that were given out for requests about members (service_secret.c), and not used yet. */
-#define NODE_NONCES 64
-/* Ranges that keep a read transaction between two steps (service_range.h). */
-#define NODE_PAUSED_RANGES 256
 
 /* Which thread has a task's job. */
 enum task_state {
@@ -106,8 +97,6 @@ struct node {
     unsigned receiver_count; /* that have been started */
     unsigned receivers_busy; /* of these, with a connection */
 };
-
-#define NODE_STACK_BYTES (192u << 10) /* of tasks and receivers */
 
 /* Sent to the thread that called node_open when it should call node_news: a failure, the removal
  * of this member, an invitation. */

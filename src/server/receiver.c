@@ -20,15 +20,9 @@
 #include "net/socket.h"
 #include "server/incoming.h"
 #include "server/join/peer_http.h"
+#include "server/limits.h"
 #include "server/node.h"
 #include "server/state/deliver.h"
-
-/* A link without a frame for so long is closed; its sender opens it again when needed. */
-#define IDLE_MS               60000
-#define NON_MEMBER_IDLE_MS    5000 /* the same for non-members: their links hold threads, too */
-#define OUT_OF_DESCRIPTORS_MS 50
-/* between two log lines: a server without the secret tries again and again */
-#define UNAUTHENTICATED_LOG_MS 10000
 
 /* The receiver of the peer's newest connection, or NULL. */
 static struct receiver *find_serving(struct node *n, raft_id peer)
@@ -102,7 +96,7 @@ static int greet(struct receiver *r, int timeout_ms, int *idle_ms)
         r->peer = hello->from;
         r->duplicate_logged = false;
         atomic_store(&r->heard_at, 0);
-        *idle_ms = known ? IDLE_MS : NON_MEMBER_IDLE_MS;
+        *idle_ms = known ? RECEIVER_IDLE_MS : RECEIVER_NON_MEMBER_IDLE_MS;
     }
     node_unlock(r->node, &s);
     if (err == 0)
@@ -267,7 +261,7 @@ static void take_connection(struct receiver *r, struct link *link, const struct 
     s->counters.peers_refused += err == ERR_PERMISSION;
     if (err == ERR_PERMISSION && clock_now_ms() >= n->unauthenticated_logged_at) {
         log_warn("refused a server that does not have the same secret (-secret): from=%s", from.address);
-        n->unauthenticated_logged_at = clock_now_ms() + UNAUTHENTICATED_LOG_MS;
+        n->unauthenticated_logged_at = clock_now_ms() + RECEIVER_REFUSAL_LOG_MS;
     }
     r->peer = 0;
     r->non_member = false;
@@ -294,7 +288,7 @@ static void *receiver_run(void *arg)
         if (err == 0)
             take_connection(r, link, &connection);
         else if (err == ERR_NO_RESOURCES)
-            nanosleep(&(struct timespec){.tv_nsec = OUT_OF_DESCRIPTORS_MS * 1000000L}, NULL);
+            nanosleep(&(struct timespec){.tv_nsec = RECEIVER_NO_FILES_PAUSE_MS * 1000000L}, NULL);
     }
     link_free(link);
     return NULL;

@@ -7,12 +7,10 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/logger.h"
+#include "server/limits.h"
 #include "server/state/shared.h"
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
-
-#define REPORT_MS 2000
-#define SCRUB_MS  500
 
 /* The store's configuration is the newest one applied. Of those in the log only the last two
  * matter: the latest, and the committed one before it. */
@@ -179,8 +177,8 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->snapshot.answer_ms = 2 * o->election_ms;
     s->snapshot.chunk_size = SNAPSHOT_CHUNK_BYTES_MAX;
     s->rejoin_after_ms = o->rejoin_after_ms;
-    s->report_ms = REPORT_MS;
-    s->scrub_ms = SCRUB_MS;
+    s->report_ms = NODE_REPORT_MS;
+    s->scrub_ms = NODE_SCRUB_MS;
     s->short_ttl_ms = COUNTDOWNS_SHORT_MS;
     s->elapsed_period_ms = ELAPSED_PERIOD_MS;
     s->lifecycle.phase = self->cluster == 0 ? PHASE_JOINING : PHASE_SERVING;

@@ -15,6 +15,7 @@
 #include "base/logger.h"
 #include "base/thread.h"
 #include "server/event.h"
+#include "server/limits.h"
 #include "server/node.h"
 
 /* The work that an unlock defers until the lock is released. */
@@ -209,11 +210,9 @@ static bool await_end(struct node *n, const struct request *r, struct timespec u
     }
 }
 
-#define APPLIER_WAIT_MAX_MS 300000u /* beyond the deadline of a write that is committed */
-
 void node_await(struct node *n, struct request *r, raft_time until)
 {
-    const raft_time latest = until + APPLIER_WAIT_MAX_MS;
+    const raft_time latest = until + NODE_APPLIER_WAIT_MAX_MS;
     struct shared *s = NULL;
     uint64_t looked_at = 0;
 

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "fake_service.h"
+#include "server/service/limits.h"
 
 struct fake_history fake_history;
 

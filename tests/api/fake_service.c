@@ -970,7 +970,7 @@ void service_status(struct node *n, struct service_status *out)
     };
 }
 
-unsigned service_peers(struct node *n, struct service_peer out[SERVICE_MEMBERS_MAX])
+unsigned service_peers(struct node *n, struct service_peer out[RAFT_MEMBERS_MAX])
 {
     (void)n;
     out[0] = (struct service_peer){.id = 2};

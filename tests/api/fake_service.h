@@ -8,7 +8,7 @@
 struct fake_call {
     unsigned count;
     struct service_reconfig change;
-    char name[SERVICE_NAME_MAX];
+    char name[MEMBER_NAME_MAX];
 };
 
 struct fake {

@@ -8,7 +8,7 @@
 static struct {
     _Atomic enum survey_outcome outcome;
     const char *_Atomic text;
-} replies[SERVICE_MEMBERS_MAX];
+} replies[RAFT_MEMBERS_MAX];
 
 void fake_survey_set(unsigned member, enum survey_outcome outcome, const char *text)
 {

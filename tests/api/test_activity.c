@@ -7,6 +7,7 @@
 #include "../suite.h"
 #include "api/activity_rows.h"
 #include "api/activity_watches.h"
+#include "api/limits.h"
 #include "client.h"
 #include "fake_survey.h"
 #include "wire/txn.h"
@@ -100,10 +101,10 @@ START_TEST(the_heaviest_by_bytes_and_by_time_stay_despite_few_requests)
     json_array_append_new(rows, json_pack("{s:i, s:i}", "requests", 1, "time_us", 9999));
 
     json_auto_t *kept = rows_keep_heaviest(rows);
-    ck_assert_uint_eq(json_array_size(kept), ROWS_HEAVIEST_MAX + 2);
+    ck_assert_uint_eq(json_array_size(kept), ACTIVITY_HEAVIEST_MAX + 2);
     ck_assert_uint_eq(row_number(json_array_get(kept, 0), "requests"), 309);
-    ck_assert_uint_eq(row_number(json_array_get(kept, ROWS_HEAVIEST_MAX), "bytes_out"), 9999);
-    ck_assert_uint_eq(row_number(json_array_get(kept, ROWS_HEAVIEST_MAX + 1), "time_us"), 9999);
+    ck_assert_uint_eq(row_number(json_array_get(kept, ACTIVITY_HEAVIEST_MAX), "bytes_out"), 9999);
+    ck_assert_uint_eq(row_number(json_array_get(kept, ACTIVITY_HEAVIEST_MAX + 1), "time_us"), 9999);
 }
 END_TEST
 
@@ -147,8 +148,8 @@ START_TEST(of_many_watches_those_with_the_greatest_lag_are_listed)
     json_auto_t *reply = reply_for(watches, COUNT);
     const json_t *rows = json_object_get(reply, "watches");
     ck_assert_uint_eq(row_number(reply, "watch_count"), COUNT - 1);
-    ck_assert_uint_eq(json_array_size(rows), ROWS_MAX);
-    for (size_t i = 0; i < ROWS_MAX; i++)
+    ck_assert_uint_eq(json_array_size(rows), ACTIVITY_ROWS_MAX);
+    for (size_t i = 0; i < ACTIVITY_ROWS_MAX; i++)
         ck_assert_uint_eq(row_number(json_array_get(rows, i), "lag"), COUNT - 1 - i);
     free(watches);
 }

@@ -96,7 +96,7 @@ struct lines_read {
     unsigned pairs;
     uint64_t cluster;
     struct raft_pos position;
-    uint8_t key[SERVICE_KEY_MAX], value[4096]; /* of the last pair */
+    uint8_t key[COMMAND_KEY_MAX], value[4096]; /* of the last pair */
     size_t key_size, value_size;
     char fault[400];
 };
@@ -157,7 +157,7 @@ END_TEST
 /* Keys and values can have any bytes. */
 START_TEST(lines_carry_any_bytes)
 {
-    uint8_t key[SERVICE_KEY_MAX], value[256];
+    uint8_t key[COMMAND_KEY_MAX], value[256];
     static const char *const texts[] = {"", "plain", "\"\\\n\t\x01", "\xc3\xa9\xe2\x82\xac", "\xff"};
     struct bytes out;
     struct lines_read o;

@@ -29,15 +29,15 @@ static bool has_dots(struct view path)
 /* A key encoded as in a listing decodes to the same key, in a path and in a query. */
 static void check_key(struct view raw)
 {
-    uint8_t room[SERVICE_KEY_MAX], room_again[SERVICE_KEY_MAX];
+    uint8_t room[COMMAND_KEY_MAX], room_again[COMMAND_KEY_MAX];
     struct view key, again;
     struct bytes encoded;
 
     if (key_decode(raw, room, &key) != 0)
         return;
-    CHECK(key.size <= SERVICE_KEY_MAX);
+    CHECK(key.size <= COMMAND_KEY_MAX);
     CHECK(key.size <= raw.size);
-    bytes_init(&encoded, 3 * SERVICE_KEY_MAX);
+    bytes_init(&encoded, 3 * COMMAND_KEY_MAX);
     key_encode(&encoded, key);
     CHECK(key_decode(bytes_view(&encoded), room_again, &again) == 0);
     CHECK(view_equal(key, again));

@@ -410,7 +410,7 @@ START_TEST(a_member_has_caught_up_at_the_index_set_when_it_fell_behind)
     /* a few entries behind, as under load */
     deliver_append(&m, 2, 2, (struct raft_pos){9, 2}, 9, NULL, 0);
     ck_assert(deliver_caught_up(&m.s));
-    deliver_append(&m, 2, 2, (struct raft_pos){4, 2}, 4 + LAG_MAX + 1, NULL, 0);
+    deliver_append(&m, 2, 2, (struct raft_pos){4, 2}, 4 + READY_LAG_MAX + 1, NULL, 0);
     ck_assert(!deliver_caught_up(&m.s));
 
     member_reopen(&m);

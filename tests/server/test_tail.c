@@ -3,6 +3,7 @@
 
 #include "../store/store_test.h"
 #include "../suite.h"
+#include "server/state/limits.h"
 
 static struct tail tail;
 

@@ -17,10 +17,10 @@
 #include "ctl/client/token.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
+#include "ctl/limits.h"
 
 #define DEFAULT_SERVERS "localhost"
 #define DEFAULT_TIMEOUT "10s"
-#define TIME_MAX_S      UINT64_C(9000000000) /* the longest time to live that a server takes */
 
 /* ---- the name ---- */
 
@@ -287,7 +287,7 @@ static uint64_t parse_time_ms(const struct typed *typed, enum option_id id)
     const char *text = typed->values[id];
     uint64_t ms = 0;
 
-    if (text_seconds_to_ms(text, TIME_MAX_S * 1000, &ms) != 0 || ms == 0)
+    if (text_seconds_to_ms(text, INPUT_TIME_MAX_S * 1000, &ms) != 0 || ms == 0)
         errx(EXIT_USAGE, "-%s takes a time such as 30s, 1.5s, 1h30m or 7d, not \"%s\"", ctl_options[id].name, text);
     return ms;
 }

@@ -6,11 +6,9 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "ctl/limits.h"
 
 #define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
-
-/* Fewer letters than this begin too many names, and are one slip away from too many. */
-#define TELLING_LETTERS 3
 
 /* The words of other programs. */
 static const struct {
@@ -75,7 +73,7 @@ static bool resembles(struct view typed, const char *name)
 {
     if (text_is_almost(typed, view_of_text(name)))
         return true;
-    return typed.size >= TELLING_LETTERS && view_starts_with(view_of_text(name), typed);
+    return typed.size >= MEANT_LETTERS_MIN && view_starts_with(view_of_text(name), typed);
 }
 
 /* NULL: the words are none of other_subcommands. */
@@ -134,7 +132,7 @@ enum option_id meant_option(struct view name, unsigned own_options)
 {
     enum option_id meant = OPTION_NONE;
 
-    if (name.size < TELLING_LETTERS)
+    if (name.size < MEANT_LETTERS_MIN)
         return OPTION_NONE;
     for (size_t i = 0; i < COUNT_OF(other_options); i++)
         if (text_is_almost(name, view_of_text(other_options[i].theirs)))

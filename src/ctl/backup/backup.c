@@ -18,11 +18,9 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/io/progress.h"
 #include "ctl/io/spool.h"
+#include "ctl/limits.h"
 #include "wire/dump.h"
 #include "wire/reader.h"
-
-/* A member sends nothing until it has written the backup to its own disk. */
-#define SILENCE_LEAST_MS (10 * 60 * 1000)
 
 struct draft {
     char path[PATH_MAX];
@@ -138,7 +136,7 @@ int run_backup(struct ctl *ctl)
     if (!may_be_replaced(target))
         errx(EXIT_USAGE, "%s is not a regular file", target);
     draft_open(&draft, target);
-    r.http.limit_ms = MAX(client->options.timeout_ms, SILENCE_LEAST_MS);
+    r.http.limit_ms = MAX(client->options.timeout_ms, BACKUP_SILENCE_MIN_MS);
     if (ctl->args.lines)
         r.http.wants = WANTS_LINES;
     http_set_path(&r.http, "/backup?stale=%d", ctl->args.stale);

@@ -11,13 +11,9 @@
 #include "ctl/io/output.h"
 #include "ctl/io/progress.h"
 #include "ctl/io/spool.h"
+#include "ctl/limits.h"
 #include "wire/pairs.h"
 #include "wire/reader.h"
-
-/* As much as a leader has on its way at a time. A part ends with the line that exceeds it. */
-#define PART_BYTES (4u << 20)
-/* More than a member allows for the body of a part, and for the writing of its last batch. */
-#define PART_ANSWER_MS 120000
 
 struct part {
     struct view text;
@@ -69,7 +65,7 @@ static struct part take_part(struct reader *lines, struct view content)
     struct part part = {.lines_before = lines->line};
     bool has_more = true;
 
-    while (has_more && lines->offset - begin < PART_BYTES)
+    while (has_more && lines->offset - begin < IMPORT_PART_BYTES)
         has_more = read_pair(lines);
     part.text = view_of(content.data + begin, (size_t)(lines->offset - begin));
     return part;
@@ -98,7 +94,7 @@ static void send_file(struct client *client, const struct spool *file, uint64_t 
         const struct request r = {
             .http = {.method = "POST", .path = "/db/", .body = part.text, .body_type = "application/x-ndjson"},
             .is_repeatable_write = true,
-            .answer_ms = PART_ANSWER_MS,
+            .answer_ms = IMPORT_PART_ANSWER_MS,
         };
 
         if (lines->err != 0 || part.text.size == 0) {

@@ -12,12 +12,9 @@
 #include "ctl/io/output.h"
 #include "ctl/io/progress.h"
 #include "ctl/io/spool.h"
+#include "ctl/limits.h"
 #include "wire/pairs.h"
 #include "wire/reader.h"
-
-/* The leader answers when it has replicated the whole backup. */
-#define ANSWER_LEAST_MS    600000
-#define SLOWEST_BYTES_A_MS 500
 
 /* A backup, or the store that it is to replace. */
 struct content {
@@ -90,7 +87,7 @@ static void send_backup(struct client *client, const struct spool *file, uint64_
     struct request r = {
         .http = {.method = "PUT", .path = "/backup", .body = file->content, .progress = &progress},
         .at_most_once = true,
-        .answer_ms = ANSWER_LEAST_MS + file->content.size / SLOWEST_BYTES_A_MS,
+        .answer_ms = RESTORE_ANSWER_MIN_MS + file->content.size / RESTORE_SLOWEST_BYTES_A_MS,
     };
 
     http_set_if_match(&r.http, cluster);

@@ -12,9 +12,7 @@
 #include "ctl/client/advice.h"
 #include "ctl/io/exit_status.h"
 
-#define PROBE_PATH         "/livez"
-#define PROBES_PER_TIMEOUT 4      /* so many members may hang before -timeout is over */
-#define ROUND_PAUSE_US     100000 /* after the last server, before the first is asked again */
+#define PROBE_PATH "/livez"
 
 void client_init(struct client *c, const struct client_options *options)
 {
@@ -35,7 +33,8 @@ void client_next_server(struct client *c)
 
 uint64_t client_probe_ms(const struct client *c)
 {
-    uint64_t share_ms = c->options.timeout_ms / PROBES_PER_TIMEOUT + 1; /* 0 would mean no limit */
+    /* 0 would mean no limit. */
+    uint64_t share_ms = c->options.timeout_ms / CLIENT_PROBES_PER_TIMEOUT + 1;
 
     return MIN(share_ms, CLIENT_ANSWER_MS);
 }
@@ -193,7 +192,7 @@ enum outcome client_ask(struct client *c, const struct request *r)
             best = *answer;
         client_next_server(c);
         if (c->current == 0)
-            usleep(ROUND_PAUSE_US);
+            usleep(CLIENT_ROUND_PAUSE_US);
     }
     c->answer = best;
     return is_in_doubt ? OUTCOME_UNKNOWN : OUTCOME_NOT_APPLIED;

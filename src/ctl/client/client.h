@@ -11,11 +11,9 @@
 
 #include "ctl/client/http.h"
 #include "ctl/client/token.h"
+#include "ctl/limits.h"
 
-#define CLIENT_SERVERS_MAX 32
-#define CLIENT_READY_PATH  "/readyz"
-/* A member that runs answers within this time: it waits for a quorum for at most 5 seconds. */
-#define CLIENT_ANSWER_MS 7000
+#define CLIENT_READY_PATH "/readyz"
 
 struct client_options {
     char servers[CLIENT_SERVERS_MAX][ADDRESS_MAX]; /* HOST:PORT */

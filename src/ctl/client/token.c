@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/limits.h"
 
 #define USER_NAME_SIGNS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.@"
 

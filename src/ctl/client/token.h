@@ -7,7 +7,6 @@
 #define TOKEN_DIGITS    64
 #define TOKEN_SIZE      (TOKEN_DIGITS + 1) /* with the NUL */
 #define TOKEN_HASH_SIZE 65                 /* SHA-256 in hexadecimal, with the NUL */
-#define USER_NAME_MAX   63
 
 struct token {
     char text[TOKEN_SIZE];

@@ -10,8 +10,7 @@
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
-
-#define BODY_MAX_BYTES 1000 /* more than any name and address */
+#include "ctl/limits.h"
 
 static bool names_members(const struct bytes *body)
 {
@@ -120,7 +119,7 @@ struct reconfig {
     const char *address;     /* NULL: none is given */
     const char *peer;        /* NULL: none is given */
     struct operand path_end; /* the subject, or empty */
-    char body[BODY_MAX_BYTES];
+    char body[MEMBERS_BODY_MAX_BYTES];
     size_t body_size;
 };
 

@@ -7,8 +7,7 @@
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
-
-#define PAUSE_US 100000
+#include "ctl/limits.h"
 
 static _Noreturn void give_up(enum exit_status status, const char *server, const struct http_answer *answer)
 {
@@ -30,7 +29,7 @@ static void await_server(struct client *client, const char *server, uint64_t dea
             return;
         if (answer->contact == CONTACT_UNFIT || http_is_client_error(answer))
             give_up(EXIT_REFUSED, server, answer);
-        usleep(PAUSE_US);
+        usleep(CLIENT_POLL_PAUSE_US);
     } while (clock_now_ms() < deadline_ms);
     give_up(EXIT_NOT_APPLIED, server, answer);
 }

@@ -7,6 +7,7 @@
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/visible.h"
+#include "ctl/limits.h"
 
 /* Any key will do for a read that is expected to fail. */
 #define ANY_KEY_PATH "/db/%00"

@@ -10,8 +10,7 @@
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
-
-#define PAUSE_US 100000
+#include "ctl/limits.h"
 
 static uint64_t ask_for_floor(struct client *client)
 {
@@ -60,7 +59,7 @@ static uint64_t await_floor(struct client *client, uint64_t revision)
 
         if (floor >= revision)
             return floor;
-        usleep(PAUSE_US);
+        usleep(CLIENT_POLL_PAUSE_US);
     } while (clock_now_ms() < deadline_ms);
     errx(EXIT_UNKNOWN, "the outcome is unknown: the floor has not risen yet; raftctl info shows it");
 }

@@ -10,9 +10,7 @@
 #include "ctl/history/history_table.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
-
-#define DEFAULT_ROWS 20
-#define PAGE_ROWS    100 /* a page is in memory, with two values for each row */
+#include "ctl/limits.h"
 
 struct history {
     const struct arguments *args;
@@ -114,7 +112,7 @@ static _Noreturn void exit_without_changes(const struct history *h)
 int run_history(struct ctl *ctl)
 {
     const struct arguments *args = &ctl->args;
-    const uint64_t limit = args->limit != 0 ? args->limit : DEFAULT_ROWS;
+    const uint64_t limit = args->limit != 0 ? args->limit : HISTORY_DEFAULT_ROWS;
     struct history h = {
         .args = args,
         .subject = operand_parse(subject_of(args)),
@@ -125,7 +123,7 @@ int run_history(struct ctl *ctl)
     if (args->before != NULL)
         snprintf(h.before, sizeof h.before, "%s", args->before);
     while (has_more && h.row_count < limit)
-        has_more = print_page(&h, &ctl->client, MIN(limit - h.row_count, PAGE_ROWS));
+        has_more = print_page(&h, &ctl->client, MIN(limit - h.row_count, HISTORY_PAGE_ROWS));
     if (h.row_count == 0)
         exit_without_changes(&h);
     if (has_more && args->json)

@@ -10,10 +10,10 @@
 #include "ctl/io/diff.h"
 #include "ctl/io/output.h"
 #include "ctl/io/visible.h"
+#include "ctl/limits.h"
 #include "wire/base64.h"
 
-#define TIME_WIDTH           19
-#define VALUE_CHARACTERS_MAX 40
+#define TIME_WIDTH 19
 
 /* The counts of a summary, which are also the words for them. */
 static const char *const verbs[] = {"created", "changed", "deleted", "expired"};
@@ -101,7 +101,7 @@ static void print_value(const struct history_table *table, const json_t *change)
         printf(": %zu bytes that are not text", binary_size(change));
     } else if (!gets_diff(table, change)) {
         fputs(": ", stdout);
-        visible_print_quoted(field_view(change, "value"), VALUE_CHARACTERS_MAX);
+        visible_print_quoted(field_view(change, "value"), HISTORY_VALUE_CHARACTERS_MAX);
     }
 }
 

@@ -14,10 +14,7 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/io/visible.h"
-
-#define NAMED_KEYS_MAX 5
-/* The leader answers when it has applied the undo, which takes long for millions of keys. */
-#define ANSWER_MS 600000
+#include "ctl/limits.h"
 
 struct undoing {
     uint64_t revision; /* 0: it takes the prefix back to `to` */
@@ -48,7 +45,7 @@ static void print_group(const json_t *answer, const struct group *group)
     if (count == 0)
         return;
     printf("  %s %ld %s%s", group->verb, count, output_keys_word(count), group->remark);
-    while (named < NAMED_KEYS_MAX && json_is_string(json_array_get(keys, named))) {
+    while (named < UNDO_PRINTED_KEYS_MAX && json_is_string(json_array_get(keys, named))) {
         fputs(named == 0 ? ": " : ", ", stdout);
         visible_print_text(json_string_value(json_array_get(keys, named)));
         named++;
@@ -136,7 +133,7 @@ static _Noreturn void exit_without_work(const struct ctl *ctl, const struct undo
 
 static struct request request_of(const struct undoing *u)
 {
-    struct request r = {.http.method = "POST", .answer_ms = ANSWER_MS};
+    struct request r = {.http.method = "POST", .answer_ms = UNDO_ANSWER_MS};
 
     if (u->revision != 0)
         http_set_path(&r.http, "/undo?revision=%" PRIu64, u->revision);

@@ -21,15 +21,15 @@
 #include "ctl/init/init_steps.h"
 #include "ctl/init/init_users.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/limits.h"
 
-#define DEFAULT_TTL_S ((time_t)365 * 24 * 60 * 60)
-#define ALIASES_MAX   32
-#define SEPARATORS    ", \t\r\n" /* in a list of hosts */
+#define SEPARATORS ", \t\r\n" /* in a list of hosts */
 
 /* Probes and health checks ask a member on its own machine. */
 static const char *const loopback_hosts[] = {"localhost", "127.0.0.1", "::1"};
 #define LOOPBACK_HOSTS (sizeof loopback_hosts / sizeof loopback_hosts[0])
-_Static_assert(1 + LOOPBACK_HOSTS + ALIASES_MAX <= SERVER_HOSTS_MAX, "a certificate has room for all its hosts");
+_Static_assert(1 + LOOPBACK_HOSTS + INIT_ALIASES_MAX <= INIT_SERVER_HOSTS_MAX,
+               "a certificate has room for all its hosts");
 
 /* One run. */
 struct setup {
@@ -113,7 +113,7 @@ static void add_host(struct server_hosts *hosts, const char *host)
     for (unsigned i = 0; i < hosts->count; i++)
         if (strcmp(hosts->all[i].host, host) == 0)
             return;
-    CHECK(hosts->count < SERVER_HOSTS_MAX);
+    CHECK(hosts->count < INIT_SERVER_HOSTS_MAX);
     snprintf(hosts->all[hosts->count++].host, sizeof hosts->all[0].host, "%s", host);
 }
 
@@ -126,8 +126,8 @@ static void take_aliases(struct setup *s, const char *source, struct view list)
         if (machine_parse_alias(word, &alias, &why) != 0)
             refuse_word(source, word, &why);
         add_host(&s->aliases, alias.host);
-        if (s->aliases.count > ALIASES_MAX)
-            errx(EXIT_USAGE, "%s has more than %d names", source, ALIASES_MAX);
+        if (s->aliases.count > INIT_ALIASES_MAX)
+            errx(EXIT_USAGE, "%s has more than %d names", source, INIT_ALIASES_MAX);
     }
 }
 
@@ -150,7 +150,7 @@ static char *take_dir(const char *typed)
 
 static time_t end_of_new_certificates(const struct arguments *args)
 {
-    return time(NULL) + (args->ttl_ms > 0 ? (time_t)((args->ttl_ms + 999) / 1000) : DEFAULT_TTL_S);
+    return time(NULL) + (args->ttl_ms > 0 ? (time_t)((args->ttl_ms + 999) / 1000) : INIT_DEFAULT_TTL_S);
 }
 
 static struct setup *setup_new(const struct arguments *args, time_t end)

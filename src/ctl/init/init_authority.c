@@ -13,10 +13,8 @@
 #include "ctl/init/init_machines.h"
 #include "ctl/io/exit_status.h"
 
-#define CURVE          "P-256"         /* every client of TLS 1.2 and 1.3 knows it */
-#define AUTHORITY_DAYS (30 * 365)      /* long, since a new one must reach every client */
-#define BACKDATED_S    (24L * 60 * 60) /* for machines whose clocks are behind this one's */
-#define SERIAL_BITS    127
+#define CURVE       "P-256" /* every client of TLS 1.2 and 1.3 knows it */
+#define SERIAL_BITS 127
 
 static void require(bool has_succeeded, const char *step)
 {
@@ -60,7 +58,7 @@ static X509 *new_certificate(const char *name, EVP_PKEY *key)
     require(X509_NAME_add_entry_by_NID(X509_get_subject_name(x), NID_commonName, MBSTRING_UTF8,
                                        (const unsigned char *)name, -1, -1, 0) == 1,
             "set the name");
-    require(X509_gmtime_adj(X509_getm_notBefore(x), -BACKDATED_S) != NULL, "set the beginning");
+    require(X509_gmtime_adj(X509_getm_notBefore(x), -INIT_BACKDATED_S) != NULL, "set the beginning");
     require(X509_set_pubkey(x, key) == 1, "set the key");
     return x;
 }
@@ -136,7 +134,7 @@ void authority_create(struct authority *a)
     snprintf(name, sizeof name, "raftd authority %08" PRIx32, (uint32_t)clock_random());
     a->key = new_key();
     a->certificate = new_certificate(name, a->key);
-    require(X509_time_adj_ex(X509_getm_notAfter(a->certificate), AUTHORITY_DAYS, 0, NULL) != NULL, "set the end");
+    require(X509_time_adj_ex(X509_getm_notAfter(a->certificate), INIT_AUTHORITY_DAYS, 0, NULL) != NULL, "set the end");
     extend(a->certificate, a, NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
     extend(a->certificate, a, NID_key_usage, "critical,keyCertSign");
     sign(a->certificate, a);

@@ -13,6 +13,7 @@
 #include "base/address.h"
 #include "base/bytes.h"
 #include "base/err.h"
+#include "ctl/limits.h"
 
 struct authority {
     EVP_PKEY *key;
@@ -20,9 +21,8 @@ struct authority {
 };
 
 /* The names and addresses by which clients may know a member. */
-#define SERVER_HOSTS_MAX 36
 struct server_hosts {
-    struct address all[SERVER_HOSTS_MAX]; /* the ports do not count */
+    struct address all[INIT_SERVER_HOSTS_MAX]; /* the ports do not count */
     unsigned count;
 };
 

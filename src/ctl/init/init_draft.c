@@ -14,15 +14,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "api_common/limits.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "base/timestamp.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/limits.h"
 
-#define FILE_MAX_MIB     4 /* as for the file of -users */
-#define OPEN_FOLDERS_MAX 8
-#define NOT_OPEN         (-1)
+#define NOT_OPEN (-1)
 
 struct file {
     char *name;
@@ -135,8 +135,8 @@ static struct stat look_at_file(const char *path)
 
     if (stat(path, &st) != 0)
         errx(EXIT_LOCAL_ERROR, "%s: %s; -dir needs the files that raftctl init has made", path, strerror(errno));
-    if (!S_ISREG(st.st_mode) || st.st_size > FILE_MAX_MIB << 20)
-        errx(EXIT_LOCAL_ERROR, "%s is not a regular file of at most %d MiB", path, FILE_MAX_MIB);
+    if (!S_ISREG(st.st_mode) || st.st_size > USERS_FILE_MAX_MIB << 20)
+        errx(EXIT_LOCAL_ERROR, "%s is not a regular file of at most %d MiB", path, USERS_FILE_MAX_MIB);
     return st;
 }
 
@@ -324,7 +324,7 @@ static int remove_entry(const char *path, const struct stat *st, int kind, struc
 
 static void remove_temporary(const struct draft *d)
 {
-    if (nftw(d->temporary.text, remove_entry, OPEN_FOLDERS_MAX, FTW_DEPTH | FTW_PHYS) != 0)
+    if (nftw(d->temporary.text, remove_entry, INIT_OPEN_FOLDERS_MAX, FTW_DEPTH | FTW_PHYS) != 0)
         warn("%s is left over: delete it", d->temporary.text);
 }
 

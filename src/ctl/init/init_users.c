@@ -9,6 +9,7 @@
 #include "ctl/client/token.h"
 #include "ctl/init/init_layout.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/limits.h"
 #include "wire/right.h"
 
 #define BLANKS " \t\r"

@@ -9,6 +9,7 @@
 #include "ctl/client/token.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/limits.h"
 
 /* The file has no line end, since some programs put all of it into their header. An existing file
  * stays, because it may have the only copy of a token that is in use. */

@@ -13,9 +13,9 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "ctl/io/visible.h"
+#include "ctl/limits.h"
 
-#define CONTEXT_LINES 2
-#define INDENT        "    "
+#define INDENT "    "
 
 struct line {
     struct view text; /* with its newline, if it has one */
@@ -151,7 +151,7 @@ static void mark_all_but_equal_ends(const struct search *s)
 
 static bool differs_near(const struct lines *lines, long position)
 {
-    for (long i = position - CONTEXT_LINES; i <= position + CONTEXT_LINES; i++)
+    for (long i = position - DIFF_CONTEXT_LINES; i <= position + DIFF_CONTEXT_LINES; i++)
         if (i >= 0 && i < lines->count && lines->items[i].differs)
             return true;
     return false;

@@ -4,10 +4,6 @@
 
 #include "base/bytes.h"
 
-/* With more lines removed and added than this, all from the first difference to the last are
- * printed as replaced. The search takes memory by the square of it. */
-#define DIFF_EDITS_MAX 1000
-
 struct diff_texts {
     struct view before, after;
 };

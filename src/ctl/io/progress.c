@@ -9,8 +9,7 @@
 
 #include "base/clock.h"
 #include "ctl/io/output.h"
-
-#define REFRESH_MS 100
+#include "ctl/limits.h"
 
 static struct output_text amount_of(const struct progress *p, uint64_t count)
 {
@@ -36,7 +35,7 @@ void progress_note(struct progress *p, struct progress_count count)
     const bool has_just_ended = count.done == count.total && count.done != p->count.done;
 
     p->count = count;
-    if (now_ms < p->shown_at_ms + REFRESH_MS && !has_just_ended)
+    if (now_ms < p->shown_at_ms + PROGRESS_REFRESH_MS && !has_just_ended)
         return;
     p->shown_at_ms = now_ms;
     if (isatty(STDERR_FILENO))

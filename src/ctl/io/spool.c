@@ -14,9 +14,9 @@
 
 #include "base/check.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/limits.h"
 
 #define USUAL_DIRECTORY "/tmp"
-#define MEMORY_MAX_MIB  256 /* raftctl may share the limit of a container with a member */
 #define NO_STREAM       (-1)
 
 /* NULL: the user has chosen none. */
@@ -62,11 +62,11 @@ void spool_append(void *spool, struct view piece)
     struct spool *s = spool;
 
     s->appended += piece.size;
-    if (s->is_in_memory && s->appended > (uint64_t)MEMORY_MAX_MIB << 20)
+    if (s->is_in_memory && s->appended > (uint64_t)SPOOL_MEMORY_MAX_MIB << 20)
         errx(EXIT_LOCAL_ERROR,
              "more than %d MiB need a temporary file, and " USUAL_DIRECTORY " cannot be written: name a directory "
              "in TMPDIR",
-             MEMORY_MAX_MIB);
+             SPOOL_MEMORY_MAX_MIB);
     while (piece.size > 0) {
         const ssize_t written = write(s->fd, piece.data, piece.size);
 

@@ -10,10 +10,9 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "ctl/limits.h"
 
 #define STAT_MAX_BYTES 1024 /* holds the fields of /proc/PID/stat up to the time of the start */
-#define LOOK_PAUSE_US  10000
-#define KILL_LIMIT_MS  5000
 
 struct process {
     pid_t id, parent, group, session;
@@ -188,7 +187,7 @@ static bool signal_until_end(struct family *f, int signal, uint64_t limit_ms)
             return true;
         if (clock_now_ms() >= until_ms)
             return false;
-        usleep(LOOK_PAUSE_US);
+        usleep(FAMILY_LOOK_PAUSE_US);
     }
 }
 
@@ -199,5 +198,5 @@ bool family_await_end(struct family *f, uint64_t limit_ms)
 
 bool family_kill(struct family *f)
 {
-    return signal_until_end(f, SIGKILL, KILL_LIMIT_MS);
+    return signal_until_end(f, SIGKILL, FAMILY_KILL_LIMIT_MS);
 }

@@ -17,10 +17,10 @@
 #include "ctl/jobs/family.h"
 #include "ctl/jobs/job.h"
 #include "ctl/jobs/lock_guard.h"
+#include "ctl/limits.h"
 
-#define DEFAULT_TTL_MS 30000
-#define KEY_PREFIX     "lock/"
-#define VALUE_MAX      128
+#define KEY_PREFIX "lock/"
+#define VALUE_MAX  128
 
 /* Moments, in tenths of the time to live after a renewal was sent. The leader starts its countdown
  * when the renewal arrives, which is later, so the key cannot expire before EXPIRES_AT. */
@@ -58,7 +58,7 @@ static uint64_t time_of(const struct lock *lock, enum moment moment)
 static void lock_init(struct lock *lock, struct ctl *ctl)
 {
     struct operand name = operand_parse(ctl->args.operands[0]);
-    uint64_t ttl_ms = ctl->args.ttl_ms != 0 ? ctl->args.ttl_ms : DEFAULT_TTL_MS;
+    uint64_t ttl_ms = ctl->args.ttl_ms != 0 ? ctl->args.ttl_ms : LOCK_DEFAULT_TTL_MS;
     char host[HOST_NAME_MAX + 1] = "";
 
     *lock = (struct lock){.client = &ctl->client, .tenth_ms = ttl_ms / EXPIRES_AT};

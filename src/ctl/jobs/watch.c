@@ -16,10 +16,7 @@
 #include "ctl/io/output.h"
 #include "ctl/jobs/family.h"
 #include "ctl/jobs/job.h"
-
-#define SILENCE_MAX_MS  15000 /* a member repeats the revision more often than this */
-#define RESUME_PAUSE_US 100000
-#define GRACE_MS        3000 /* for the command, between a signal that ends the watch and SIGKILL */
+#include "ctl/limits.h"
 
 struct watch {
     const struct arguments *args;
@@ -65,7 +62,7 @@ static void end_family_of(pid_t job, int signal)
 
     family_init(&family, job);
     family_signal(&family, signal);
-    if (!family_await_end(&family, GRACE_MS))
+    if (!family_await_end(&family, WATCH_GRACE_MS))
         family_kill(&family);
     family_clear(&family);
 }
@@ -166,7 +163,7 @@ static void take_piece(void *context, struct view piece)
 /* Returns OUTCOME_DONE when a stream has begun and has broken. */
 static enum outcome follow_stream(struct watch *w, struct client *client)
 {
-    struct request r = {.http = {.take = take_piece, .context = w, .limit_ms = SILENCE_MAX_MS}};
+    struct request r = {.http = {.take = take_piece, .context = w, .limit_ms = WATCH_SILENCE_MAX_MS}};
 
     if (w->resumes)
         http_set_path(&r.http, "/db/?watch&prefix=%s&since=%ld", w->prefix.encoded, w->revision);
@@ -201,6 +198,6 @@ int run_watch(struct ctl *ctl)
             client_exit(client, outcome);
         has_begun = true;
         client_next_server(client);
-        usleep(RESUME_PAUSE_US);
+        usleep(WATCH_RESUME_PAUSE_US);
     }
 }

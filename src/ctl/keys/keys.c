@@ -10,14 +10,10 @@
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
+#include "ctl/limits.h"
 #include "wire/pairs.h"
 #include "wire/record.h"
 
-/* This is more than any -max-value-size, so the server refuses an input that is cut off here. */
-#define INPUT_MAX_BYTES (33 << 20)
-
-/* For each page of the past a member reads all changes since then, so the pages are large. */
-#define PAGE_KEYS       100000
 #define JSON_LIST_BEGIN "{\"items\":["
 
 static bool asks_for_past(const struct arguments *args)
@@ -87,7 +83,7 @@ static void list_past(struct ctl *ctl, const struct operand *prefix)
         struct request list = {.reads_past = true};
 
         http_set_path(&list.http, "/db/?prefix=%s&stale=%d&at=%s&limit=%d&after=%s", prefix->encoded, ctl->args.stale,
-                      at.text, PAGE_KEYS, after.encoded);
+                      at.text, PAST_PAGE_KEYS, after.encoded);
         client_ask_or_exit(&ctl->client, &list);
         http_request_clear(&list.http);
         snprintf(at.text, sizeof at.text, "%" PRIu64, ctl->client.answer.at);

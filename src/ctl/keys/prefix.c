@@ -14,14 +14,10 @@
 #include "ctl/io/output.h"
 #include "ctl/io/spool.h"
 #include "ctl/io/visible.h"
+#include "ctl/limits.h"
 #include "wire/key.h"
 #include "wire/pairs.h"
 #include "wire/reader.h"
-
-/* A member ends a listing after 30 seconds, in which it may have found no key to send. */
-#define LISTING_SILENCE_MS 35000
-/* The leader counts or deletes the keys before it answers, which takes long for millions. */
-#define DELETION_ANSWER_MS 600000
 
 static _Noreturn void exit_without_keys(const struct operand *prefix)
 {

@@ -10,13 +10,12 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/io/visible.h"
+#include "ctl/limits.h"
 #include "ctl/top/top_grid.h"
 #include "ctl/top/top_screen.h"
 #include "ctl/top/top_tables.h"
 
-#define REFRESH_MS   2000
-#define PRINTED_ROWS 10 /* of each table, without -limit */
-#define ALL_TABLES   ((1u << TOP_TABLES) - 1)
+#define ALL_TABLES ((1u << TOP_TABLES) - 1)
 
 struct top {
     struct client *client;
@@ -61,7 +60,7 @@ static void take_answer(struct top *top)
 /* An outage is what an operator watches, so the last answer stays, with a line that says so. */
 static void refresh(struct top *top)
 {
-    const enum outcome outcome = ask(top->client, clock_now_ms() + REFRESH_MS);
+    const enum outcome outcome = ask(top->client, clock_now_ms() + TOP_REFRESH_MS);
 
     if (outcome == OUTCOME_REFUSED) {
         screen_close();
@@ -115,7 +114,7 @@ static void obey(struct top_view *view, int key)
 
 static void show_until_quit(struct top *top)
 {
-    uint64_t refresh_ms = clock_now_ms() + REFRESH_MS;
+    uint64_t refresh_ms = clock_now_ms() + TOP_REFRESH_MS;
     int key = SCREEN_NO_KEY;
 
     screen_open();
@@ -123,7 +122,7 @@ static void show_until_quit(struct top *top)
         obey(&top->view, key);
         if (clock_now_ms() >= refresh_ms) {
             refresh(top);
-            refresh_ms = clock_now_ms() + REFRESH_MS;
+            refresh_ms = clock_now_ms() + TOP_REFRESH_MS;
         }
         draw(top);
         key = screen_await_key(refresh_ms);
@@ -154,7 +153,7 @@ static void print_json(const struct top *top)
 int run_top(struct ctl *ctl)
 {
     const bool refreshes = !ctl->args.once && screen_is_available();
-    const size_t usual_rows = refreshes ? SIZE_MAX : PRINTED_ROWS;
+    const size_t usual_rows = refreshes ? SIZE_MAX : TOP_PRINTED_ROWS;
     struct top top = {.client = &ctl->client,
                       .view = {.order = parse_order(ctl->args.sort),
                                .tables = ALL_TABLES,

@@ -13,6 +13,7 @@
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/rpc_waits.h"
+#include "server/service/limits.h"
 
 #define URL_SIZE  (sizeof "https://" + ADDRESS_MAX)
 #define NO_MEMBER 0
@@ -104,9 +105,9 @@ static enum standing standing_of(const struct rpc *r, int64_t id)
     return standing;
 }
 
-static void name_by_id(char name[SERVICE_NAME_MAX], int64_t id)
+static void name_by_id(char name[MEMBER_NAME_MAX], int64_t id)
 {
-    snprintf(name, SERVICE_NAME_MAX, "%" PRIu64, (uint64_t)id);
+    snprintf(name, MEMBER_NAME_MAX, "%" PRIu64, (uint64_t)id);
 }
 
 /* After the barrier this member knows the present members, and their leader. */
@@ -213,7 +214,7 @@ void cluster_handle_member_promote(struct rpc *r)
 
 static void move_leader(struct rpc *r)
 {
-    char name[SERVICE_NAME_MAX];
+    char name[MEMBER_NAME_MAX];
 
     name_by_id(name, r->request.move.targetID);
     service_transfer(r->api->node, name, SERVICE_DEADLINE_MS, r->result);

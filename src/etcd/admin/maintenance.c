@@ -9,6 +9,7 @@
 
 #include "api_common/users.h"
 #include "base/check.h"
+#include "etcd/limits.h"
 #include "etcd/rpc/offload.h"
 #include "etcd/rpc/rpc_errors.h"
 #include "etcd/rpc/rpc_fail.h"
@@ -16,11 +17,11 @@
 #include "etcd/rpc/rpc_reads.h"
 #include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/rpc_waits.h"
+#include "server/service/limits.h"
 #include "wire/dump.h"
 
 #define NOT_READY_TEXT_SIZE 300
-#define NEVER_COMPACTED     (-1)         /* as etcd's compact_revision */
-#define BLOB_BYTES          (256u << 10) /* of a backup, in one response */
+#define NEVER_COMPACTED     (-1) /* as etcd's compact_revision */
 
 /* ---- Status ---- */
 
@@ -233,7 +234,7 @@ static void send_next_blob(struct rpc *r)
 
     CHECK(rpc_is_offloaded(r));
     bytes_reset(&r->fetched);
-    has_blob = service_backup_read(s->backup, BLOB_BYTES, &r->fetched);
+    has_blob = service_backup_read(s->backup, BACKUP_BLOB_BYTES, &r->fetched);
     if (service_backup_failed(s->backup)) {
         rpc_fail(r, GRPC_INTERNAL, "raftd cannot read the backup that it has written");
         return;

@@ -11,6 +11,7 @@
 #include "etcd/kv/kv_plan.h"
 #include "etcd/kv/kv_response.h"
 #include "etcd/lease/lease_rights.h"
+#include "etcd/limits.h"
 #include "etcd/message/key_range.h"
 #include "etcd/rpc/offload.h"
 #include "etcd/rpc/rpc_errors.h"

@@ -6,7 +6,7 @@
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_rights.h"
 
-_Static_assert(SERVICE_KEY_MAX == 4096, "the error of kv_check_sizes names the limit");
+_Static_assert(COMMAND_KEY_MAX == 4096, "the error of kv_check_sizes names the limit");
 
 /* An enum of protobuf can have any number. */
 static bool is_known(int64_t value, int64_t last_known)
@@ -53,7 +53,7 @@ bool kv_check_sizes(struct rpc *r, const struct txn_step *step)
         return false;
     }
     /* The bounds of a range need not be keys, so they may be longer. */
-    if (key_range_is_single(step) && step->key.size > SERVICE_KEY_MAX) {
+    if (key_range_is_single(step) && step->key.size > COMMAND_KEY_MAX) {
         rpc_fail(r, GRPC_INVALID, "raftd takes keys of at most 4096 bytes");
         return false;
     }

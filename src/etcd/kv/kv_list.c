@@ -10,16 +10,13 @@
 
 #include "base/check.h"
 #include "etcd/kv/kv_response.h"
+#include "etcd/limits.h"
 #include "etcd/message/key_range.h"
 #include "etcd/rpc/offload.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/rpc_reads.h"
 #include "server/service/service_range.h"
-
-#define PART_BYTES         (256u << 10) /* a part ends with the record that reaches this size */
-#define PART_ROOM          (PART_BYTES + (16u << 10))
-#define RESPONSE_MAX_BYTES INT32_MAX /* of any message of protobuf */
 
 /* How far a walk through the range has come. */
 struct walk_progress {
@@ -101,7 +98,7 @@ static bool append_part(struct rpc *r, struct list *l)
     const struct pb_field *kvs = pb_field(etcd_range_response, "kvs");
     struct record record;
 
-    while (r->answer.size < PART_BYTES) {
+    while (r->answer.size < LIST_PART_BYTES) {
         if (!take_record(r, service_range_next, &l->appended, &record))
             return l->appended.has_ended;
         kv_response_append_record(&r->answer, kvs, &record);
@@ -148,7 +145,7 @@ static bool resume_range(struct rpc *r, struct list *l)
         rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_COMPACTED);
         return false;
     }
-    (void)bytes_reserve(&r->answer, PART_ROOM);
+    (void)bytes_reserve(&r->answer, LIST_PART_ROOM);
     return true;
 }
 
@@ -157,7 +154,7 @@ static bool announce_size(struct rpc *r, struct list *l)
     const struct etcd_range_response end = end_of(l, &l->measured);
     const uint64_t size = r->answer.size + l->rest_bytes + pb_size(etcd_range_response, &end);
 
-    if (size > RESPONSE_MAX_BYTES) {
+    if (size > RPC_RESPONSE_MAX_BYTES) {
         rpc_fail(r, GRPC_EXHAUSTED, "a response has at most 2 GiB: read the range in parts, with a limit");
         return false;
     }

@@ -7,19 +7,14 @@
 #include "base/err.h"
 #include "etcd/kv/kv_check.h"
 #include "etcd/kv/kv_response.h"
+#include "etcd/limits.h"
 #include "etcd/message/key_range.h"
 #include "etcd/message/kv_op.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "wire/command.h"
 #include "wire/txn.h"
 
-/* As in etcd: the items in each list of a Txn. A nested Txn has what the longest list leaves. */
-#define LIST_ITEMS_MAX 128u
-/* The steps of a whole request. The event loop compares each write with each other one. */
-#define STEPS_MAX 2048u
-#define TOO_MANY  "too many operations in txn request"
-
-_Static_assert(STEPS_MAX <= TXN_STEPS_MAX, "the store takes every plan");
+#define TOO_MANY "too many operations in txn request"
 
 struct planned_txn_step {
     struct txn_step step;
@@ -41,7 +36,7 @@ struct plan {
 
 static struct plan plan_begin(struct rpc *r)
 {
-    return (struct plan){.rpc = r, .steps.limit = STEPS_MAX * sizeof(struct planned_txn_step)};
+    return (struct plan){.rpc = r, .steps.limit = ETCD_TXN_STEPS_MAX * sizeof(struct planned_txn_step)};
 }
 
 /* Valid until the next step is added. */
@@ -106,7 +101,7 @@ static bool append_step(struct plan *p, const struct txn_step *step)
 {
     const struct planned_txn_step planned = {.step = *step};
 
-    if (p->count == STEPS_MAX) {
+    if (p->count == ETCD_TXN_STEPS_MAX) {
         rpc_fail(p->rpc, GRPC_INVALID, TOO_MANY);
         return false;
     }
@@ -320,7 +315,7 @@ static unsigned count_items(struct view list)
     unsigned count = 0;
     struct view item;
 
-    while (count <= LIST_ITEMS_MAX && pb_take(&list, &item))
+    while (count <= ETCD_TXN_ITEMS_MAX && pb_take(&list, &item))
         count++;
     return count;
 }
@@ -394,7 +389,7 @@ bool kv_plan_delete(struct rpc *r, const struct etcd_delete_request *q)
 bool kv_plan_txn(struct rpc *r, const struct etcd_txn_request *q, struct kv_needs *needs)
 {
     struct plan p = plan_begin(r);
-    const bool is_complete = plan_txn(&p, q, LIST_ITEMS_MAX);
+    const bool is_complete = plan_txn(&p, q, ETCD_TXN_ITEMS_MAX);
 
     /* Only a Range can allow a stale read, and a Txn without operations has none. */
     if (q->success.size == 0 && q->failure.size == 0)

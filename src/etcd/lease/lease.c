@@ -15,6 +15,7 @@
 #include "api_common/users.h"
 #include "base/check.h"
 #include "etcd/lease/lease_rights.h"
+#include "etcd/limits.h"
 #include "etcd/rpc/offload.h"
 #include "etcd/rpc/rpc_errors.h"
 #include "etcd/rpc/rpc_fail.h"
@@ -27,9 +28,7 @@
 #include "wire/txn.h"
 #include "wire/txn_output.h"
 
-#define MS_PER_S  1000
-#define TTL_MIN_S 2 /* as in etcd, which grants this much to a client that asks for less */
-#define TTL_MAX_S ((int64_t)(RECORD_TTL_MAX_MS / MS_PER_S))
+#define MS_PER_S 1000
 
 #define NO_ID           0    /* no lease has it; in a grant it asks the member to choose an id */
 #define TTL_OF_NO_LEASE (-1) /* the answer of LeaseTimeToLive if the lease does not exist */
@@ -85,8 +84,8 @@ static void build_grant_txn(struct rpc *r, const struct etcd_grant_request *q)
                                  .ttl_ms = (uint64_t)q->TTL * MS_PER_S};
 
     CHECK(q->ID != NO_ID);
-    CHECK(q->TTL >= TTL_MIN_S);
-    CHECK(q->TTL <= TTL_MAX_S);
+    CHECK(q->TTL >= LEASE_TTL_MIN_S);
+    CHECK(q->TTL <= LEASE_TTL_MAX_S);
     txn_append(&r->txn_steps, &if_absent);
     txn_append(&r->txn_steps, &put);
 }
@@ -95,13 +94,13 @@ void lease_handle_grant(struct rpc *r)
 {
     struct etcd_grant_request *q = &r->request.grant;
 
-    if (q->TTL > TTL_MAX_S) {
+    if (q->TTL > LEASE_TTL_MAX_S) {
         rpc_fail(r, GRPC_OUT_OF_RANGE, "too large lease TTL");
         return;
     }
     /* The decoded request takes what the member chooses, so that after_grant finds it there. A
      * request that is forwarded goes as it came, and the leader chooses again. */
-    q->TTL = MAX(q->TTL, TTL_MIN_S);
+    q->TTL = MAX(q->TTL, LEASE_TTL_MIN_S);
     if (q->ID == NO_ID)
         q->ID = choose_id(r);
     build_grant_txn(r, q);

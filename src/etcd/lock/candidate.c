@@ -18,6 +18,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "etcd/limits.h"
 #include "etcd/lock/key_watch.h"
 #include "etcd/lock/recipe.h"
 #include "etcd/rpc/internal_request.h"
@@ -26,10 +27,6 @@
 #include "etcd/rpc/rpc_waits.h"
 #include "front/http.h"
 #include "wire/protobuf.h"
-
-#define OWN_LEASE_S 60 /* as in etcd */
-/* A key that stays keeps all others out for as long as its lease is renewed. */
-#define WITHDRAWAL_PATIENCE_MS 60000
 
 struct candidate {
     struct rpc *rpc; /* NULL: it has ended, and with it the views of `asked` */
@@ -78,7 +75,7 @@ static void leave(struct candidate *c)
               &(struct etcd_compare){.key = key, .target = ETCD_TARGET_MOD, .mod_revision = c->put_revision});
     recipe_then(&c->internal_request.request, "request_delete_range", &(struct etcd_delete_request){.key = key});
     internal_request_begin(&c->internal_request, PATH_OF_TXN, after_withdrawal);
-    c->internal_request.until_ms += WITHDRAWAL_PATIENCE_MS - INTERNAL_REQUEST_PATIENCE_MS;
+    c->internal_request.until_ms += LOCK_WITHDRAWAL_PATIENCE_MS - INTERNAL_REQUEST_PATIENCE_MS;
 }
 
 static void on_rpc_ended(struct rpc *r)
@@ -248,7 +245,7 @@ static void after_grant(void *candidate, const struct internal_request_outcome *
 
 static void grant_lease(struct candidate *c)
 {
-    pb_encode(&c->internal_request.request, etcd_grant_request, &(struct etcd_grant_request){.TTL = OWN_LEASE_S});
+    pb_encode(&c->internal_request.request, etcd_grant_request, &(struct etcd_grant_request){.TTL = LOCK_OWN_LEASE_S});
     internal_request_begin(&c->internal_request, PATH_OF_GRANT, after_grant);
 }
 

@@ -1,9 +1,8 @@
 #include "etcd/lock/key_watch.h"
 
 #include "base/check.h"
+#include "etcd/limits.h"
 #include "etcd/message/key_range.h"
-
-#define TURN_STEPS_MAX 64u /* then other clients have their turn */
 
 static void serve(struct watch *in_feed, uint64_t until_us)
 {
@@ -59,7 +58,7 @@ static enum key_news take_change(struct key_watch *w, const struct key_change *c
 enum key_news key_watch_next(struct key_watch *w, struct record *out)
 {
     CHECK(w->is_open);
-    for (unsigned steps = 0; steps < TURN_STEPS_MAX; steps++) {
+    for (unsigned steps = 0; steps < WATCH_TURN_STEPS_MAX; steps++) {
         struct key_change change;
 
         switch (feed_next(&w->watches->feed, &w->in_feed, &change)) {

@@ -5,8 +5,8 @@
 #include "server/service/service.h"
 
 /* A client may send bounds of any length, but a step takes only short ones. No key is longer than
- * SERVICE_KEY_MAX, so one byte more places a bound among all keys as the whole of it would. */
-#define BOUND_MAX (SERVICE_KEY_MAX + 1)
+ * COMMAND_KEY_MAX, so one byte more places a bound among all keys as the whole of it would. */
+#define BOUND_MAX (COMMAND_KEY_MAX + 1)
 
 struct txn_step key_range_step(enum txn_kind kind, struct view key, struct view range_end)
 {
@@ -41,8 +41,8 @@ bool key_range_has(const struct txn_step *range, struct view key)
 
 struct view key_range_prefix(const struct txn_step *range)
 {
-    struct view prefix = view_of(range->key.data, MIN(range->key.size, SERVICE_KEY_MAX));
-    uint8_t buffer[SERVICE_KEY_MAX];
+    struct view prefix = view_of(range->key.data, MIN(range->key.size, COMMAND_KEY_MAX));
+    uint8_t buffer[COMMAND_KEY_MAX];
 
     if (key_range_is_single(range))
         return prefix;

@@ -7,11 +7,10 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "etcd/limits.h"
 #include "etcd/message/json_numbers.h"
 #include "wire/base64.h"
 
-#define VALUES_MAX      50000 /* of a request; jansson needs some hundred bytes for each */
-#define DEPTH_MAX       400   /* enough for 128 nested transactions, of three levels each */
 #define FIELD_NAME_SIZE 32
 #define BLANKS          " \t\n\v\f\r"
 
@@ -230,7 +229,7 @@ static bool is_too_complex(struct view json)
     for (size_t i = 0; i < json.size; i++)
         if (json.data[i] == ',' || json.data[i] == '{' || json.data[i] == '[')
             values++;
-    return values > VALUES_MAX || text_json_depth(json) > DEPTH_MAX;
+    return values > GATEWAY_VALUES_MAX || text_json_depth(json) > GATEWAY_DEPTH_MAX;
 }
 
 static int refuse_body(const char *reason, struct why *why)

@@ -19,6 +19,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "etcd/limits.h"
 #include "etcd/message/messages.h"
 #include "etcd/rpc/method_table.h"
 #include "etcd/rpc/offload.h"
@@ -29,11 +30,6 @@
 #include "etcd/rpc/rpc_waits.h"
 #include "etcd/rpc/transport.h"
 #include "wire/protobuf.h"
-
-/* Longer than the leader's own deadline, so that its more exact error has the time to arrive. */
-#define DEADLINE_MS     (SERVICE_DEADLINE_MS + 2000)
-#define FIRST_REPEAT_MS 500  /* without an answer, until a read or renewal is sent again */
-#define DEPOSED_MS      1000 /* that a write waits for a member that has lost the lead */
 
 /* ---- messages ---- */
 
@@ -129,7 +125,7 @@ static void serve_request(struct etcd *e, const struct etcd_envelope *request)
 
 static struct rpc_list *bucket_of(struct etcd *e, uint64_t id)
 {
-    return &e->unanswered[id % UNANSWERED_BUCKETS];
+    return &e->unanswered[id % FORWARD_BUCKETS];
 }
 
 static void leave_bucket(struct rpc *r)
@@ -179,11 +175,11 @@ void forward_request(struct rpc *r, uint64_t leader)
     CHECK(r->caller.member == 0);
     /* Each try has a new id, so a late answer of an earlier leader is dropped. */
     f->id = rpc_unique_number(r);
-    f->allowed_ms = DEADLINE_MS;
+    f->allowed_ms = FORWARD_DEADLINE_MS;
     f->leader = leader;
     f->leader_seen_ms = r->api->loop->now_ms;
     f->sent_ms = r->api->loop->now_ms;
-    f->repeat_ms = FIRST_REPEAT_MS;
+    f->repeat_ms = FORWARD_FIRST_REPEAT_MS;
     if (send_request(r)) {
         rpc_begin_wait(r, &for_answer);
         stopwatch_switch_from_last(&r->stats.stopwatch, TIME_FORWARDING);
@@ -266,7 +262,7 @@ static void check_on_write(struct rpc *r)
         f->leader_seen_ms = now_ms;
     if (is_past_deadline(r))
         rpc_fail(r, GRPC_UNAVAILABLE, "request timed out");
-    else if (now_ms >= f->leader_seen_ms + DEPOSED_MS)
+    else if (now_ms >= f->leader_seen_ms + FORWARD_DEPOSED_MS)
         rpc_fail(r, GRPC_UNAVAILABLE, "request timed out, possibly due to previous leader failure");
 }
 

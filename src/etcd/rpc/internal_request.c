@@ -5,12 +5,12 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "etcd/limits.h"
 #include "etcd/rpc/method_table.h"
 #include "etcd/rpc/transport.h"
 #include "wire/protobuf.h"
 
-#define TURN_INTERNAL_REQUESTS_MAX 256 /* then other clients have their turn */
-#define TIMED_OUT                  "etcdserver: request timed out"
+#define TIMED_OUT "etcdserver: request timed out"
 
 static void set_state(struct internal_request *e, enum internal_request_state state)
 {

@@ -19,8 +19,6 @@
 #include "etcd/message/messages.h"
 #include "etcd/rpc/rpc.h"
 
-#define INTERNAL_REQUEST_PATIENCE_MS 10000 /* after its beginning no further try is made */
-
 /* The views are valid only within the function that gets it. */
 struct internal_request_outcome {
     enum grpc_status status;

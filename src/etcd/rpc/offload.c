@@ -11,6 +11,7 @@
 #include "base/budget.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "etcd/limits.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/rpc_private.h"
@@ -22,15 +23,14 @@ static const struct {
     unsigned threads;
     uint64_t read_work_max; /* base/budget.h */
 } pool_kinds[RPC_POOLS] = {
-    [RPC_POOL_SHORT] = {"etcd-short", 3, 2u << 20},     /* about 4000 small keys */
-    [RPC_POOL_MEDIUM] = {"etcd-medium", 2, 128u << 20}, /* about 250 000 */
+    [RPC_POOL_SHORT] = {"etcd-short", POOL_SHORT_THREADS, POOL_SHORT_WORK_MAX},
+    [RPC_POOL_MEDIUM] = {"etcd-medium", POOL_MEDIUM_THREADS, POOL_MEDIUM_WORK_MAX},
     /* Without it, medium reads take 30 times as long beside reads of half a million keys. */
-    [RPC_POOL_LONG] = {"etcd-long", 2, BUDGET_NO_LIMIT},
+    [RPC_POOL_LONG] = {"etcd-long", POOL_LONG_THREADS, BUDGET_NO_LIMIT},
     /* These wait for a majority, for seconds if there is none, and must hold up no read. */
-    [RPC_POOL_MEMBERS] = {"etcd-members", 2, BUDGET_NO_LIMIT},
-    /* Long reads must not hold up a backup, as raftd-etcd(7) promises. The service makes two at a
-     * time. The third thread refuses others at once. */
-    [RPC_POOL_BACKUPS] = {"etcd-backup", 3, BUDGET_NO_LIMIT},
+    [RPC_POOL_MEMBERS] = {"etcd-members", POOL_MEMBERS_THREADS, BUDGET_NO_LIMIT},
+    /* Long reads must not hold up a backup, as raftd-etcd(7) promises. */
+    [RPC_POOL_BACKUPS] = {"etcd-backup", POOL_BACKUP_THREADS, BUDGET_NO_LIMIT},
 };
 
 void offload_init(struct etcd *e)

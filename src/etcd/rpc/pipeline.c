@@ -5,12 +5,9 @@
 #include <sys/queue.h>
 
 #include "base/check.h"
+#include "etcd/limits.h"
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/transport.h"
-
-/* Of the parts that are under way. The first limit allows a stream some thousands of renewals. */
-#define STREAM_MAX_BYTES (8u << 20)
-#define MEMBER_MAX_BYTES (64u << 20)
 
 struct part {
     struct pipeline *pipeline;
@@ -54,7 +51,7 @@ static bool is_full(const struct rpc *stream)
 
     if (!has_parts(stream))
         return false;
-    return p->bytes >= STREAM_MAX_BYTES || stream->etcd->pipelined_bytes >= MEMBER_MAX_BYTES;
+    return p->bytes >= PIPELINE_STREAM_MAX_BYTES || stream->etcd->pipelined_bytes >= PIPELINE_MEMBER_MAX_BYTES;
 }
 
 static void free_pipeline(struct rpc *stream)

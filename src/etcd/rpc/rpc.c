@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "etcd/limits.h"
 #include "etcd/message/grpc_frame.h"
 #include "etcd/message/message_json.h"
 #include "etcd/rpc/rpc_fail.h"
@@ -17,12 +18,6 @@
 #include "front/http2.h"
 #include "wire/protobuf.h"
 #include "wire/txn_output.h"
-
-#define ETCD_REQUEST_BYTES (1536u << 10) /* the most that etcd takes by default */
-/* For a Txn that compares, puts and reads the longest key. */
-#define KEYS_BYTES   (16u << 10)
-#define MARGIN_BYTES (512u << 10) /* beyond a value that is larger than etcd's request */
-#define UNREAD_BYTES (256u << 10) /* of output that a client may leave unread for ever */
 
 static bool is_counted(const struct rpc *r)
 {
@@ -58,8 +53,8 @@ size_t rpc_request_max(const struct etcd *e)
     const size_t value_max = (size_t)e->api->options.max_value_size;
 
     if (value_max > ETCD_REQUEST_BYTES)
-        return value_max + MARGIN_BYTES;
-    return ETCD_REQUEST_BYTES + KEYS_BYTES;
+        return value_max + ETCD_REQUEST_MARGIN_BYTES;
+    return ETCD_REQUEST_BYTES + ETCD_REQUEST_KEYS_BYTES;
 }
 
 /* Flow control lets one request and a window wait. Before them take_request leaves as many bytes
@@ -446,7 +441,7 @@ static bool reads_too_slowly(struct rpc *r)
     const size_t unread = output->queued.size + output->sending.size - output->sent;
     const bool holds_up_input = has_backlog(r) && !rpc_output_has_room(r);
 
-    if (unread < UNREAD_BYTES && !holds_up_input)
+    if (unread < RPC_UNREAD_BYTES && !holds_up_input)
         output->progress_ms = now_ms(r);
     return now_ms(r) >= output->progress_ms + r->api->http->limits.stream_stall_ms;
 }

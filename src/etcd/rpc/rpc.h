@@ -35,11 +35,7 @@
 
 #define ETCD_VERSION "3.5.30" /* clients choose their calls by it */
 
-/* An rpc makes no more responses while so many bytes of earlier ones wait for its client. */
-#define RPC_UNSENT_MAX_BYTES 16384u
-/* A larger answer would hold the event loop up, so an offloaded step makes it. */
-#define RPC_LOOP_ANSWER_MAX_BYTES 65536u
-#define RPC_ERROR_SIZE            256
+#define RPC_ERROR_SIZE 256
 
 /* The status codes of gRPC that raftd uses. */
 enum grpc_status {

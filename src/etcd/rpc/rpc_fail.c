@@ -4,13 +4,9 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "etcd/limits.h"
 #include "etcd/rpc/transport.h"
 #include "wire/protobuf.h"
-
-/* Bytes that all rpcs hold together. Beyond the first limit only small ones go on. */
-#define HELD_LARGE_BYTES (256u << 20)
-#define HELD_MAX_BYTES   (1024u << 20)
-#define SMALL_RPC_BYTES  16384
 
 void rpc_fail_without_prefix(struct rpc *r, enum grpc_status status, const char *text)
 {
@@ -75,12 +71,12 @@ bool rpc_decode(struct rpc *r, const struct pb_field *fields, struct view in, vo
 
 bool rpc_memory_is_spent(const struct rpc *r)
 {
-    return atomic_load(&r->etcd->held_bytes) >= HELD_MAX_BYTES;
+    return atomic_load(&r->etcd->held_bytes) >= RPC_HELD_MAX_BYTES;
 }
 
 bool rpc_has_room(struct rpc *r, size_t bytes)
 {
-    const size_t limit = bytes > SMALL_RPC_BYTES ? HELD_LARGE_BYTES : HELD_MAX_BYTES;
+    const size_t limit = bytes > RPC_SMALL_BYTES ? RPC_HELD_LARGE_BYTES : RPC_HELD_MAX_BYTES;
 
     if (atomic_load(&r->etcd->held_bytes) < limit)
         return true;

@@ -1,6 +1,7 @@
 #include "etcd/rpc/rpc_output.h"
 
 #include "base/check.h"
+#include "etcd/limits.h"
 #include "etcd/message/grpc_frame.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_stats.h"

@@ -12,12 +12,11 @@
 
 #include "api_common/context.h"
 #include "base/bytes.h"
+#include "etcd/limits.h"
 #include "etcd/rpc/internal_request.h"
 #include "etcd/rpc/method_table.h"
 #include "etcd/rpc/rpc.h"
 #include "front/pool.h"
-
-#define UNANSWERED_BUCKETS 256
 
 /* The state that all rpcs share. */
 struct etcd {
@@ -26,11 +25,11 @@ struct etcd {
     struct pool pools[RPC_POOLS]; /* for rpc_offload */
     /* Those that no client's connection owns. etcd.c gives them their ticks. */
     LIST_HEAD(rpc_list, rpc) clientless;
-    struct rpc_list unanswered[UNANSWERED_BUCKETS]; /* those that are forwarded, by their id */
-    uint64_t last_number;                           /* of rpc_unique_number */
-    size_t pipelined_bytes;                         /* of the parts of all pipelines (pipeline.h) */
-    size_t partial_bytes;                           /* of all watches (watch_stream.h) */
-    uint64_t leaderless_since_ms;                   /* as ticks have seen it; 0: it has one */
+    struct rpc_list unanswered[FORWARD_BUCKETS]; /* those that are forwarded, by their id */
+    uint64_t last_number;                        /* of rpc_unique_number */
+    size_t pipelined_bytes;                      /* of the parts of all pipelines (pipeline.h) */
+    size_t partial_bytes;                        /* of all watches (watch_stream.h) */
+    uint64_t leaderless_since_ms;                /* as ticks have seen it; 0: it has one */
     struct internal_requests internal_requests;
     const struct request_type *request_types[REQUEST_TYPES_MAX]; /* one for each row of `methods` */
     const struct request_type *other_request_type;               /* for a path without a method */

@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "etcd/etcd.h"
+#include "etcd/limits.h"
 #include "etcd/message/grpc_frame.h"
 #include "etcd/message/message_json.h"
 #include "etcd/rpc/method_table.h"
@@ -23,8 +24,6 @@
 #include "front/reply.h"
 
 #define CLUSTER_VERSION "3.5.0"
-#define WHOLE_MAX_BYTES (4u << 20) /* of protobuf; a longer response is converted in parts */
-#define PART_BYTES      (256u << 10)
 
 static bool is_stream(const struct rpc *r)
 {
@@ -49,7 +48,7 @@ static void encode_part(struct rpc *r, struct bytes *out)
 
 static void continue_object(struct rpc *r)
 {
-    if (!json_writer_write(r->parts.writer, PART_BYTES, &r->output.queued)) {
+    if (!json_writer_write(r->parts.writer, GATEWAY_PART_BYTES, &r->output.queued)) {
         rpc_offload_when_sent(r, continue_object);
         return;
     }
@@ -83,7 +82,7 @@ static void encode(struct rpc *r, struct bytes *out)
         encode_part(r, out);
     } else if (is_stream(r)) {
         encode_line(r, out);
-    } else if (r->answer.size > WHOLE_MAX_BYTES) {
+    } else if (r->answer.size > GATEWAY_WHOLE_MAX_BYTES) {
         begin_object(r);
     } else {
         message_to_json(r->method->response, bytes_view(&r->answer), out);

@@ -7,6 +7,7 @@
 
 #include "api_common/feed.h"
 #include "base/check.h"
+#include "etcd/limits.h"
 #include "etcd/message/key_range.h"
 #include "etcd/rpc/rpc_errors.h"
 #include "etcd/rpc/rpc_fail.h"
@@ -17,8 +18,7 @@
 #include "etcd/watch/watch_large.h"
 #include "etcd/watch/watch_stream.h"
 
-#define WATCHES_MAX 1000000 /* of both APIs on this member */
-#define NO_WATCH_ID (-1)    /* in a response that is about no single watch */
+#define NO_WATCH_ID (-1) /* in a response that is about no single watch */
 
 /* ---- the hooks of the rpc ---- */
 

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "etcd/limits.h"
 #include "etcd/watch/watch_encoding.h"
 #include "etcd/watch/watch_large.h"
 #include "wire/changes.h"
@@ -65,8 +66,8 @@ static bool turn_is_over(const struct range_watch *w, const struct turn *t)
     if (t->last_result == FEED_IDLE || t->last_result == FEED_WAITING || t->last_result == FEED_GONE)
         return true;
     if (w->in_feed.open == 0)
-        return t->steps >= TURN_STEPS_MAX || w->stream->rpc->answer.size >= RPC_UNSENT_MAX_BYTES;
-    return t->steps >= TURN_STEPS_MAX || t->changes >= TURN_CHANGES_MAX || t->is_overfull;
+        return t->steps >= WATCH_TURN_STEPS_MAX || w->stream->rpc->answer.size >= RPC_UNSENT_MAX_BYTES;
+    return t->steps >= WATCH_TURN_STEPS_MAX || t->changes >= WATCH_TURN_CHANGES_MAX || t->is_overfull;
 }
 
 static void gather_event(struct range_watch *w, const struct key_change *change, struct turn *t)

@@ -5,14 +5,13 @@
 
 #include "api_common/feed.h"
 #include "base/check.h"
+#include "etcd/limits.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/transport.h"
 #include "etcd/watch/watch_encoding.h"
 
-#define FRAGMENT_BYTES   (1536u << 10)       /* as in etcd, and in protobuf at the gateway, too */
-#define EVENTS_BYTES_MAX (INT32_MAX - 1024u) /* of a response, which has 2 GiB with its head */
-#define BROKEN_OFF       "the rest of this response is not available: resume the watches after their last events"
+#define BROKEN_OFF "the rest of this response is not available: resume the watches after their last events"
 
 struct large_revision {
     /* For each response a uint64_t: the size of its events, as the client gets them. */
@@ -74,7 +73,7 @@ static bool measure_event(struct range_watch *w, const struct watch_event *event
 {
     struct large_revision *l = w->large;
     const uint64_t protobuf_bytes = watch_event_size(event);
-    const bool exceeds_fragment = w->takes_fragments && l->protobuf_bytes + protobuf_bytes > FRAGMENT_BYTES;
+    const bool exceeds_fragment = w->takes_fragments && l->protobuf_bytes + protobuf_bytes > WATCH_FRAGMENT_BYTES;
     uint64_t *size = NULL;
 
     if (response_count(l) == 0 || exceeds_fragment) {
@@ -84,7 +83,7 @@ static bool measure_event(struct range_watch *w, const struct watch_event *event
     l->protobuf_bytes += protobuf_bytes;
     size = size_of_response(l, response_count(l) - 1);
     *size += encoding_of(w)->append_event(event, (struct event_window){.out = &w->stream->rpc->answer});
-    return *size <= EVENTS_BYTES_MAX;
+    return *size <= WATCH_EVENTS_BYTES_MAX;
 }
 
 static enum large_result measure(struct range_watch *w)
@@ -92,7 +91,7 @@ static enum large_result measure(struct range_watch *w)
     struct feed *feed = watch_stream_feed(w->stream);
     unsigned steps = 0, changes = 0;
 
-    while (steps < TURN_STEPS_MAX && changes < TURN_CHANGES_MAX) {
+    while (steps < WATCH_TURN_STEPS_MAX && changes < WATCH_TURN_CHANGES_MAX) {
         struct key_change change;
         struct watch_event event;
 
@@ -182,11 +181,11 @@ static enum large_result send_part(struct range_watch *w)
     const size_t full_size = out->size + watch_stream_turn_bytes(w->stream);
     unsigned steps = 0, changes = 0;
 
-    while (steps < TURN_STEPS_MAX && !has_sent_all(w->large)) {
+    while (steps < WATCH_TURN_STEPS_MAX && !has_sent_all(w->large)) {
         struct key_change change;
         struct watch_event event;
         const enum feed_result result = feed_next(feed, &w->in_feed, &change);
-        const bool has_room = out->size < full_size && changes < TURN_CHANGES_MAX;
+        const bool has_room = out->size < full_size && changes < WATCH_TURN_CHANGES_MAX;
 
         if (result == FEED_WAITING)
             return LARGE_WAITING;

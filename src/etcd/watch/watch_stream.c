@@ -10,18 +10,12 @@
 #include "api_common/users.h"
 #include "api_common/watches.h"
 #include "base/check.h"
+#include "etcd/limits.h"
 #include "etcd/message/key_range.h"
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/transport.h"
 
 #define NEVER UINT64_MAX
-
-/* A client that reads nothing keeps the output of two turns. So turns are long only while all rpcs
- * together hold less than AMPLE_HELD_BYTES. */
-#define LONG_TURN_BYTES   (1u << 20)
-#define SHORT_TURN_BYTES  RPC_UNSENT_MAX_BYTES
-#define AMPLE_HELD_BYTES  (8u << 20)
-#define PARTIAL_BYTES_MAX (8u << 20) /* of all watches together */
 
 struct feed *watch_stream_feed(const struct watch_stream *s)
 {
@@ -62,7 +56,8 @@ bool watch_stream_event(const struct range_watch *w, const struct key_change *ch
 
 size_t watch_stream_turn_bytes(const struct watch_stream *s)
 {
-    return atomic_load(&s->rpc->etcd->held_bytes) < AMPLE_HELD_BYTES ? LONG_TURN_BYTES : SHORT_TURN_BYTES;
+    return atomic_load(&s->rpc->etcd->held_bytes) < WATCH_AMPLE_HELD_BYTES ? WATCH_LONG_TURN_BYTES
+                                                                           : WATCH_SHORT_TURN_BYTES;
 }
 
 bool watch_stream_keep_partial(struct range_watch *w, struct bytes *events)
@@ -70,7 +65,7 @@ bool watch_stream_keep_partial(struct range_watch *w, struct bytes *events)
     struct etcd *e = w->stream->rpc->etcd;
 
     CHECK(w->partial.capacity == 0);
-    if (e->partial_bytes + events->capacity > PARTIAL_BYTES_MAX)
+    if (e->partial_bytes + events->capacity > WATCH_PARTIAL_BYTES_MAX)
         return false;
     e->partial_bytes += events->capacity;
     w->partial = bytes_move(events);

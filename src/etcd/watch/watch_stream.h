@@ -15,11 +15,6 @@
 #include "etcd/watch/watch_encoding.h"
 #include "wire/txn.h"
 
-/* A turn lets other clients in after so many revisions, or runs of other keys. Within a revision it
- * also ends after so many changes. */
-#define TURN_STEPS_MAX   64u
-#define TURN_CHANGES_MAX 4096u
-
 struct large_revision;
 
 struct range_watch {

@@ -15,15 +15,8 @@
 #include "base/logger.h"
 #include "base/text.h"
 #include "net/http_call.h"
+#include "server/join/limits.h"
 #include "wire/frame.h"
-
-#define ATTEMPT_MS         6000 /* longer than a request's deadline, so that its answer arrives */
-#define BACKOFF_FIRST_MS   100
-#define BACKOFF_MAX_MS     2000
-#define BACKOFF_WAITING_MS 500 /* an operator who adds this server waits for it */
-#define BACKOFF_STEP_MS    20  /* between two looks whether to stop, during a pause */
-#define ASK_MS             1000
-#define ASK_PAUSE_MS       100 /* between two rounds */
 
 static uint64_t json_number(json_t *root, const char *name)
 {
@@ -98,7 +91,7 @@ static int check_release(struct address to, raft_time until, struct why *why)
     struct join_self member;
     char at[ADDRESS_MAX];
 
-    join_identify(to, MIN(clock_now_ms() + ASK_MS, until), NULL, &member, NULL);
+    join_identify(to, MIN(clock_now_ms() + JOIN_ASK_MS, until), NULL, &member, NULL);
     if (member.id == 0 || member.protocol >= PROTOCOL_VERSION_MIN)
         return 0;
     return why_set(why, ERR_REFUSED,
@@ -142,7 +135,7 @@ static bool pause_or_stop(const struct join_request *j, raft_time until)
     while (j->stop == NULL || !j->stop()) {
         if (clock_now_ms() >= until)
             return false;
-        nanosleep(&(struct timespec){.tv_nsec = BACKOFF_STEP_MS * 1000000L}, NULL);
+        nanosleep(&(struct timespec){.tv_nsec = JOIN_BACKOFF_STEP_MS * 1000000L}, NULL);
     }
     return true;
 }
@@ -159,9 +152,9 @@ static void log_wait(const struct join_request *j, const struct why *reason, str
 
 int join_run(const struct join_request *j, struct joined *out, struct why *why)
 {
-    const raft_time backoff_max = j->waits ? BACKOFF_WAITING_MS : BACKOFF_MAX_MS;
+    const raft_time backoff_max = j->waits ? JOIN_BACKOFF_WAITING_MS : JOIN_BACKOFF_MAX_MS;
     struct why last = {""}, told = {""};
-    raft_time until = clock_now_ms() + j->timeout_ms, backoff = BACKOFF_FIRST_MS;
+    raft_time until = clock_now_ms() + j->timeout_ms, backoff = JOIN_BACKOFF_FIRST_MS;
     struct view rest = {NULL, 0};
     struct address target;
     char at[ADDRESS_MAX];
@@ -181,7 +174,7 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
                tries);
         err = check_release(target, until, why);
         if (err == 0)
-            err = attempt(j, target, MIN(clock_now_ms() + ATTEMPT_MS, until), out, why);
+            err = attempt(j, target, MIN(clock_now_ms() + JOIN_ATTEMPT_MS, until), out, why);
         if (err == 0 || err == ERR_REFUSED)
             return err;
         if (err == ERR_NOT_FOUND) {
@@ -240,11 +233,11 @@ int join_await_member(const struct join_request *j, uint64_t cluster)
             struct address target;
 
             if (join_next_target(&rest, &target) == 0)
-                join_identify(target, clock_now_ms() + ASK_MS, NULL, &one, NULL);
+                join_identify(target, clock_now_ms() + JOIN_ASK_MS, NULL, &one, NULL);
             if (one.cluster == cluster && one.id != j->id)
                 return 0;
         }
-        if (pause_or_stop(j, clock_now_ms() + ASK_PAUSE_MS))
+        if (pause_or_stop(j, clock_now_ms() + JOIN_ASK_PAUSE_MS))
             return ERR_STOPPED;
     } while (clock_now_ms() < until);
     return ERR_TIMEOUT;
@@ -337,7 +330,7 @@ static void ask_one(const struct join_request *j, struct address target, struct 
 {
     char at[ADDRESS_MAX];
 
-    join_identify(target, clock_now_ms() + ASK_MS, j->forming, one, why);
+    join_identify(target, clock_now_ms() + JOIN_ASK_MS, j->forming, one, why);
     if (!one->free)
         return;
     if (!roll_has(roll, one)) {
@@ -389,9 +382,9 @@ int join_ask_others(const struct join_request *j, bool *taken, struct why *why)
         if (j->bootstraps && strcmp(missing.text, told.text) != 0)
             log_info("waiting for all members to form the cluster: missing=\"%s\"", missing.text);
         told = missing;
-        if (pause_or_stop(j, clock_now_ms() + ASK_PAUSE_MS))
+        if (pause_or_stop(j, clock_now_ms() + JOIN_ASK_PAUSE_MS))
             return why_set(why, ERR_STOPPED, "stopped while the cluster was being formed");
-    } while (clock_now_ms() < until + ASK_PAUSE_MS);
+    } while (clock_now_ms() < until + JOIN_ASK_PAUSE_MS);
     return why_set(why, ERR_TIMEOUT,
                    "no cluster was formed within %llu ms (-join-timeout): all of the list must be up at its first "
                    "start; %.200s",

@@ -9,11 +9,11 @@
 #include "base/text.h"
 #include "net/http_message.h"
 #include "net/tls.h"
+#include "server/join/limits.h"
 #include "server/service/service.h"
 #include "server/service/service_json.h"
 
-#define HEADER_MAX   (ADDRESS_MAX + HTTP_REQUEST_MAX + 80)
-#define BRACKETS_MAX 16 /* jansson recurses, and a receiver's stack is small */
+#define HEADER_MAX (ADDRESS_MAX + HTTP_REQUEST_MAX + 80)
 
 #define NO_ID     "the request must have the id of a member"
 #define NO_OBJECT "the body is no JSON object"
@@ -25,7 +25,7 @@ static json_t *object_of(struct view body)
 
     for (size_t i = 0; i < body.size; i++)
         brackets += body.data[i] == '{' || body.data[i] == '[';
-    if (brackets > BRACKETS_MAX || body.size == 0)
+    if (brackets > PEER_HTTP_BRACKETS_MAX || body.size == 0)
         return NULL;
     return json_loadb((const char *)body.data, body.size, 0, NULL);
 }

@@ -6,11 +6,9 @@
 #include "base/clock.h"
 #include "base/logger.h"
 #include "server/join/join.h"
+#include "server/join/limits.h"
 #include "server/state/shared.h"
 #include "server/task.h"
-
-#define SEEK_MS       500
-#define SEEK_AFTER_MS 2000 /* so long without a leader: the known addresses are tried first */
 
 struct seeker_job {
     struct task_context c;

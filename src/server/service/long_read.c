@@ -8,12 +8,11 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/timestamp.h"
+#include "server/service/limits.h"
 #include "server/service/service_private.h"
 #include "store/kv/kv_history.h"
 #include "store/kv/kv_range.h"
 #include "store/kv/kv_store.h"
-
-#define CANCEL_LOOK_MS 100 /* between two looks whether a read that waits has been cancelled */
 
 /* ---- those that are open ---- */
 
@@ -96,7 +95,7 @@ static bool await_commit(struct node *n, raft_index index, const struct budget *
 {
     const raft_time until = MIN(budget->asked_ms + SERVICE_DEADLINE_MS, budget->until_ms);
 
-    while (!node_await_published(n, index, MIN(until, clock_now_ms() + CANCEL_LOOK_MS))) {
+    while (!node_await_published(n, index, MIN(until, clock_now_ms() + SERVICE_CANCEL_LOOK_MS))) {
         if (clock_now_ms() >= until || budget_has_ended(budget))
             return false;
     }

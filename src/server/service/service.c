@@ -8,13 +8,10 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "server/node.h"
+#include "server/service/limits.h"
 #include "server/service/service_private.h"
 #include "server/state/space.h"
 #include "store/kv/kv_store.h"
-
-_Static_assert(SERVICE_KEY_MAX == COMMAND_KEY_MAX, "one limit");
-_Static_assert(SERVICE_NAME_MAX == MEMBER_NAME_MAX, "one limit");
-_Static_assert(SERVICE_MEMBERS_MAX == RAFT_MEMBERS_MAX, "one limit");
 
 void service_fill_stamp(const struct shared *s, struct service_stamp *out)
 {
@@ -150,7 +147,7 @@ bool service_try_again(struct node *n, enum service_code code, raft_time until)
     serves = s->lifecycle.phase == PHASE_SERVING;
     node_unlock(n, &s);
     if (serves)
-        nanosleep(&(struct timespec){.tv_nsec = LEADERLESS_PAUSE_MS * 1000000L}, NULL);
+        nanosleep(&(struct timespec){.tv_nsec = SERVICE_LEADERLESS_PAUSE_MS * 1000000L}, NULL);
     return serves;
 }
 
@@ -186,7 +183,7 @@ bool service_await_room(struct node *n, uint64_t size)
     while (kv_store_space(n->kv).for_set < size) {
         if (tries == 0 || clock_now_ms() >= until)
             return false;
-        nanosleep(&(struct timespec){.tv_nsec = ROOM_PAUSE_US * 1000L}, NULL);
+        nanosleep(&(struct timespec){.tv_nsec = SERVICE_ROOM_PAUSE_US * 1000L}, NULL);
         service_look_for_room(n, size, &tries);
     }
     return true;

@@ -23,12 +23,6 @@
 #include "wire/content.h"
 #include "wire/entry.h"
 
-#define SERVICE_DEADLINE_MS 5000  /* of a request, unless the caller gives another */
-#define SERVICE_READ_MS     30000 /* of a read transaction, which keeps old pages from reuse */
-#define SERVICE_KEY_MAX     4096
-#define SERVICE_NAME_MAX    64
-#define SERVICE_MEMBERS_MAX 16
-
 struct node;
 
 enum service_code {
@@ -56,8 +50,8 @@ enum service_code {
 
 /* The member that answers, and its leader: the Raftd-* headers of every response. */
 struct service_stamp {
-    char node[SERVICE_NAME_MAX];
-    char leader[SERVICE_NAME_MAX];   /* "" if none is known */
+    char node[MEMBER_NAME_MAX];
+    char leader[MEMBER_NAME_MAX];    /* "" if none is known */
     char leader_client[ADDRESS_MAX]; /* HOST:PORT, "" if none is known */
     bool leader_tls;                 /* spoken at leader_client */
     enum profile leader_profile;     /* spoken at leader_client */
@@ -113,7 +107,7 @@ struct service_write {
     enum service_op op;
     enum command_condition condition;
     uint64_t expected; /* the revision that the condition names */
-    struct view key;   /* 1 .. SERVICE_KEY_MAX bytes */
+    struct view key;   /* 1 .. COMMAND_KEY_MAX bytes */
     bool is_lease;     /* of a renewal: `key` is that of a lease (wire/record.h) */
     struct view value;
     uint64_t ttl_ms;      /* of a set; 0: the key stays */
@@ -308,7 +302,7 @@ uint64_t service_upload_limit(struct node *n); /* larger backups are refused: -m
 enum service_store { SERVICE_STORE_UNKNOWN, SERVICE_STORE_AGREES, SERVICE_STORE_DIFFERS };
 struct service_member {
     uint64_t id;
-    char name[SERVICE_NAME_MAX];
+    char name[MEMBER_NAME_MAX];
     const char *role; /* "leader", "follower" (also a candidate), "learner" */
     bool voter;
     uint64_t replaces; /* the member that it replaces once it has caught up; 0: none */
@@ -342,9 +336,9 @@ struct service_cluster {
     uint64_t leader; /* id; 0: none known */
     unsigned format; /* of the store */
     unsigned count;
-    struct service_member members[SERVICE_MEMBERS_MAX];
+    struct service_member members[RAFT_MEMBERS_MAX];
     unsigned gone_count; /* removed recently, the oldest first */
-    struct service_gone gone[SERVICE_MEMBERS_MAX];
+    struct service_gone gone[MEMBERS_GONE_MAX];
 };
 void service_cluster(struct node *n, struct service_cluster *out); /* at once */
 
@@ -366,7 +360,7 @@ struct service_reconfig {
     /* 0: the server at `client`, or if that is "" the one at `peer`, is invited to join and tells
      * its identity; a name then must be its own. */
     uint64_t id;
-    char name[SERVICE_NAME_MAX];
+    char name[MEMBER_NAME_MAX];
     char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* "": unchanged */
     enum profile profile;                        /* spoken at `client` */
     /* it is to become the member that was expected by its name, and is NOT_FOUND until there is
@@ -375,7 +369,7 @@ struct service_reconfig {
     bool rejoins; /* it asks for the place of the member with its name (state/rejoin.h) */
     enum { SERVICE_ROLE_UNCHANGED, SERVICE_ROLE_VOTER, SERVICE_ROLE_LEARNER } role;
     /* of a new member: name or id of the member that it replaces; "": none */
-    char replaces[SERVICE_NAME_MAX];
+    char replaces[MEMBER_NAME_MAX];
     uint64_t protocol; /* the newest version of a server that joins; 0: not known */
     bool dry_run;      /* do nothing; outlook and text say what would happen */
     bool force;        /* even if the reachable voters are no quorum afterwards */
@@ -429,7 +423,7 @@ struct service_peer {
     struct peer_counters counters;
 };
 /* At once. Returns the number of other members. */
-unsigned service_peers(struct node *n, struct service_peer out[SERVICE_MEMBERS_MAX]);
+unsigned service_peers(struct node *n, struct service_peer out[RAFT_MEMBERS_MAX]);
 
 struct service_status {
     const char *forming; /* the list of -cluster that it was started with; NULL: none */

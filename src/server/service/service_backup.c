@@ -8,14 +8,13 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "server/service/limits.h"
 #include "server/service/service_private.h"
 #include "store/disk/dump_file.h"
 #include "store/kv/kv_store.h"
 #include "wire/dump.h"
 #include "wire/old/old_lease.h"
 #include "wire/reader.h"
-
-#define BACKUPS_MAX 2u /* at a time: each takes as much disk space as the store */
 
 void service_backup_file_failed(struct service_result *r, int err)
 {
@@ -60,7 +59,7 @@ void service_backup_open(struct node *n, enum service_consistency c, unsigned de
     struct service_backup *b = NULL;
 
     *r = (struct service_result){.code = SERVICE_OK};
-    if (atomic_fetch_add(&n->backups, 1) >= BACKUPS_MAX) {
+    if (atomic_fetch_add(&n->backups, 1) >= SERVICE_BACKUPS_MAX) {
         atomic_fetch_sub(&n->backups, 1);
         service_stamp(n, &r->stamp);
         r->code = SERVICE_BUSY;

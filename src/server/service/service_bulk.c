@@ -1,9 +1,9 @@
 /* service_bulk.c -- many keys in a few entries.
  *
- * Pairs are gathered into a COMMAND_SET_MANY of BATCH_BYTES, which is proposed at once. BATCHES of
- * them are in flight at a time, so that the next one is read while disks and peers have the last.
- * One thread proposes them all: if one is lost with its leader, so are those after it, and the
- * lines that count as written have no gaps.
+ * Pairs are gathered into a COMMAND_SET_MANY of BULK_BATCH_BYTES, which is proposed at once.
+ * BULK_BATCHES of them are in flight at a time, so that the next one is read while disks and peers
+ * have the last. One thread proposes them all: if one is lost with its leader, so are those after
+ * it, and the lines that count as written have no gaps.
  *
  * The keys of a batch are sorted once, so that each member changes the store page by page. */
 #include <stdlib.h>
@@ -11,15 +11,9 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "server/service/limits.h"
 #include "server/service/service_private.h"
 #include "store/kv/kv_store.h"
-
-/* Bytes in a batch, unless one pair is larger. Entries of this size bypass the log's journal: their
- * bytes cost more than the flushes that it saves. */
-#define BATCH_BYTES (512u << 10)
-#define BATCHES     8u
-#define TTL_KEYS    1024u /* in a batch: the leader starts their countdowns under the lock */
-#define PAUSE_MS    2     /* before another try */
 
 struct batch {
     struct request request;
@@ -39,7 +33,7 @@ struct service_bulk {
     struct bytes gathered, sorted; /* the next batch */
     uint64_t count, most;          /* pairs in it, and their limit */
     struct bytes places;           /* a struct place for each of them */
-    struct batch batches[BATCHES];
+    struct batch batches[BULK_BATCHES];
     unsigned first, under_way; /* in `batches`, a ring */
     uint64_t last_line;        /* of the next batch */
     uint64_t written;          /* the last line that took effect */
@@ -100,7 +94,7 @@ static void await_first(struct service_bulk *b)
 
     CHECK(b->under_way > 0);
     code = service_await_entry(b->node, &batch->request, batch->until);
-    b->first = (b->first + 1) % BATCHES;
+    b->first = (b->first + 1) % BULK_BATCHES;
     b->under_way--;
     if (b->gap)
         return;
@@ -129,7 +123,7 @@ static enum service_code propose(struct service_bulk *b, struct batch *batch, st
         if (b->under_way > 0) {
             await_first(b);
         } else {
-            nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
+            nanosleep(&(struct timespec){.tv_nsec = SERVICE_BULK_PAUSE_MS * 1000000L}, NULL);
             if (code == SERVICE_NO_SPACE)
                 service_look_for_room(b->node, size, &tries);
         }
@@ -177,11 +171,11 @@ static void send_batch(struct service_bulk *b)
     struct entry *e = NULL;
     enum service_code code = SERVICE_OK;
 
-    if (b->under_way == BATCHES)
+    if (b->under_way == BULK_BATCHES)
         await_first(b);
     if (b->code != SERVICE_OK || b->count == 0)
         return;
-    batch = &b->batches[(b->first + b->under_way) % BATCHES];
+    batch = &b->batches[(b->first + b->under_way) % BULK_BATCHES];
     *batch = (struct batch){.until = clock_now_ms() + b->deadline_ms, .last_line = b->last_line};
     e = envelopes_entry(
         &b->node->shared.envelopes,
@@ -203,9 +197,9 @@ bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_
     struct place place = {.key_size = (uint32_t)pair->key.size};
     bool is_full = false;
 
-    if (pair->ttl_ms != 0 && b->most > TTL_KEYS)
-        b->most = TTL_KEYS;
-    is_full = b->gathered.size + size > BATCH_BYTES || b->count >= b->most;
+    if (pair->ttl_ms != 0 && b->most > BULK_TTL_KEYS)
+        b->most = BULK_TTL_KEYS;
+    is_full = b->gathered.size + size > BULK_BATCH_BYTES || b->count >= b->most;
     if (b->count > 0 && is_full)
         send_batch(b);
     if (b->code != SERVICE_OK)

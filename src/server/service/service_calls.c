@@ -17,18 +17,13 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/failpoint.h"
+#include "server/service/limits.h"
 #include "server/service/service_private.h"
 #include "server/state/space.h"
 #include "store/kv/kv_store.h"
 #include "wire/txn.h"
 
-#define SHORT_KEY_MAX       480u  /* a call has room for such a key, and allocates for others */
-#define TXN_KEY_BYTES       4096u /* each key of a transaction may split a page */
-#define LEADERLESS_PAUSE_US (1000u * LEADERLESS_PAUSE_MS)
-#define READ_ELECTIONS      4u /* a read waits so many election timeouts for a leader */
-/* A renewal with an entry rewrites its record. Up to this size of the value the store's reserve
- * takes that, as it takes a deletion, so a full store goes on renewing. */
-#define RENEWAL_FREE_BYTES (64u << 10)
+#define LEADERLESS_PAUSE_US (1000u * SERVICE_LEADERLESS_PAUSE_MS)
 
 enum call_kind {
     CALL_WRITE,
@@ -72,7 +67,7 @@ struct service_call {
     bool is_lease;          /* `key` is that of a lease */
     size_t key_size;
     uint8_t *long_key; /* NULL: the key is in `short_key` */
-    uint8_t short_key[SHORT_KEY_MAX];
+    uint8_t short_key[SERVICE_SHORT_KEY_MAX];
 };
 
 struct service_call *service_call_new(void *owner)
@@ -133,7 +128,7 @@ static void prepare(struct service_call *c, enum call_kind kind, enum service_co
 static void copy_key(struct service_call *c, struct view key)
 {
     CHECK(key.size > 0);
-    CHECK(key.size <= SERVICE_KEY_MAX);
+    CHECK(key.size <= COMMAND_KEY_MAX);
     if (key.size <= sizeof c->short_key)
         memcpy(c->short_key, key.data, key.size);
     else
@@ -155,7 +150,7 @@ static uint64_t space_of_steps(struct view steps)
         const struct record put = {.key = step.key, .lease = step.lease, .ttl_ms = step.ttl_ms};
 
         if (step.kind == TXN_PUT)
-            size += command_space_of_key(&put) + step.value.size + TXN_KEY_BYTES;
+            size += command_space_of_key(&put) + step.value.size + SERVICE_TXN_KEY_BYTES;
     }
     return size;
 }
@@ -372,7 +367,7 @@ static raft_time pauses_until(const struct node *n, const struct service_call *c
 {
     const bool needs_this_leader = c->kind == CALL_WRITE || c->kind == CALL_RENEW;
     const bool is_patient = needs_this_leader || c->code == SERVICE_NOT_READY;
-    const raft_time most = is_patient ? SERVICE_DEADLINE_MS : READ_ELECTIONS * n->options.election_ms;
+    const raft_time most = is_patient ? SERVICE_DEADLINE_MS : SERVICE_READ_ELECTIONS * n->options.election_ms;
 
     return c->began + MIN(most, c->deadline_ms);
 }
@@ -388,7 +383,7 @@ static bool begin_pause(const struct node *n, struct service_call *c)
     if (lacks_leader(c->code) || c->code == SERVICE_NOT_READY)
         pause_us = LEADERLESS_PAUSE_US;
     else if (c->code == SERVICE_NO_SPACE && c->room_tries > 0)
-        pause_us = ROOM_PAUSE_US;
+        pause_us = SERVICE_ROOM_PAUSE_US;
     else
         return false;
     c->phase = CALL_PAUSED;
@@ -603,7 +598,7 @@ static void renew(struct node *n, struct service_call *c, struct service_result 
 
         node_unlock_unchanged(n, &s);
         read_key(n, c, &value, r);
-        c->space = value.size > RENEWAL_FREE_BYTES ? value.size : 0;
+        c->space = value.size > SERVICE_RENEWAL_FREE_BYTES ? value.size : 0;
         r->found.value = view_of(NULL, 0);
         bytes_clear(&value);
         s = node_lock(n);

@@ -4,13 +4,8 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "server/service/limits.h"
 #include "server/service/service_private.h"
-
-/* Without a leader each voter asks for votes every two election timeouts or sooner. So one that was
- * heard within so many is running. */
-#define ACTIVE_ELECTIONS 3
-
-_Static_assert(SERVICE_MEMBERS_MAX == MEMBERS_GONE_MAX, "there is room for removed members");
 
 static const char *role_of(const struct member *m, raft_id leader)
 {
@@ -57,7 +52,7 @@ static void fill_progress(const struct shared *s, raft_time now, raft_time elect
     out->tracked = out->id == s->self.id || raft_progress(s->raft, now, out->id, &progress);
     if (!out->tracked) {
         progress = (struct raft_progress){.heard = heard_at};
-        progress.active = heard_at != 0 && now < heard_at + ACTIVE_ELECTIONS * election_ms;
+        progress.active = heard_at != 0 && now < heard_at + SERVICE_ACTIVE_ELECTIONS * election_ms;
     } else if (progress.heard == 0 && heard_at >= s->leader.heard_at) {
         progress.heard = heard_at; /* it has not answered this leader, but spoke in the election */
     }

@@ -5,13 +5,9 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "server/service/limits.h"
 #include "server/service/service_private.h"
 #include "store/kv/kv_store.h"
-
-#define STORE_WARNING_PERCENT 80
-/* A disk is nearly full if less than both is free. */
-#define DISK_WARNING_PERCENT 10
-#define DISK_WARNING_BYTES   (UINT64_C(1) << 30)
 
 static void add_forecasts(struct node *n, struct conditions *out)
 {

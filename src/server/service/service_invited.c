@@ -2,12 +2,10 @@
  * loses nothing by that; its main thread then wipes DATADIR and joins (node_news). */
 #include "base/clock.h"
 #include "base/logger.h"
+#include "server/service/limits.h"
 #include "server/service/service_private.h"
 #include "server/state/reconfig.h"
 #include "store/kv/kv_store.h"
-
-#define SETTLE_MS 500 /* how long an invitation waits for requests in progress */
-#define LOOK_MS   5   /* between two looks whether they have ended */
 
 /* Whether this server is the only member of a cluster that it bootstrapped itself. */
 static bool is_sole_member(const struct shared *s, uint64_t cluster)
@@ -26,10 +24,10 @@ static bool is_settled(const struct shared *s)
  * read transaction of the store then shows all earlier ones. */
 static bool stop_writes_if_sole(struct node *n, struct shared *s, uint64_t cluster)
 {
-    raft_time until = clock_now_ms() + SETTLE_MS;
+    raft_time until = clock_now_ms() + SERVICE_SETTLE_MS;
 
     while (is_sole_member(s, cluster) && !is_settled(s) && clock_now_ms() < until)
-        node_pause(n, s, clock_now_ms() + LOOK_MS);
+        node_pause(n, s, clock_now_ms() + SERVICE_SETTLE_LOOK_MS);
     if (!is_sole_member(s, cluster) || !is_settled(s))
         return false;
     s->lifecycle.phase = PHASE_INVITED;

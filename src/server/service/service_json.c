@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "server/service/limits.h"
 #include "wire/frame.h"
 #include "wire/members.h"
 
@@ -124,14 +125,14 @@ bool service_json_invitation(const json_t *object, struct service_invitation *ou
     return true;
 }
 
-bool service_json_leader(const json_t *object, char out[SERVICE_NAME_MAX], struct why *why)
+bool service_json_leader(const json_t *object, char out[MEMBER_NAME_MAX], struct why *why)
 {
     uint64_t id = 0;
 
-    if (!take_text(object, "name", out, SERVICE_NAME_MAX, why) || !take_id(object, "id", &id, why))
+    if (!take_text(object, "name", out, MEMBER_NAME_MAX, why) || !take_id(object, "id", &id, why))
         return false;
     if (out[0] == '\0' && id != 0)
-        snprintf(out, SERVICE_NAME_MAX, "%llu", (unsigned long long)id);
+        snprintf(out, MEMBER_NAME_MAX, "%llu", (unsigned long long)id);
     /* Probably a misspelt field: only an empty body leaves the choice to the leader. */
     if (out[0] == '\0')
         return refuse("name", "the name of the new leader", why);

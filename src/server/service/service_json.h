@@ -14,7 +14,7 @@ bool service_json_addition(const json_t *object, struct service_reconfig *out, s
 bool service_json_update(const json_t *object, struct service_reconfig *out, struct why *why);
 bool service_json_join(const json_t *object, struct service_reconfig *out, struct why *why);
 bool service_json_invitation(const json_t *object, struct service_invitation *out, struct why *why);
-bool service_json_leader(const json_t *object, char out[SERVICE_NAME_MAX], struct why *why);
+bool service_json_leader(const json_t *object, char out[MEMBER_NAME_MAX], struct why *why);
 
 /* These make the call and return its answer; NULL: it has failed, or has an answer without body. */
 json_t *service_json_reconfig(struct node *n, struct service_reconfig *c, struct service_result *r);

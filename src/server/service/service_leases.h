@@ -8,10 +8,8 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "server/service/limits.h"
 #include "server/service/service.h"
-
-#define SERVICE_LISTED_MAX  100
-#define SERVICE_SHOWN_BYTES 128 /* of a key, a user or a value */
 
 /* The beginning of a key, a user or a value. */
 struct shown_bytes {

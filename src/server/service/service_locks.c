@@ -7,6 +7,7 @@
 #include "base/checksum.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "server/service/limits.h"
 #include "server/service/service_leases.h"
 #include "server/service/service_private.h"
 #include "store/kv/kv_store.h"

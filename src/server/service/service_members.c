@@ -14,14 +14,12 @@
 #include "net/link.h"
 #include "server/event.h"
 #include "server/join/join.h"
+#include "server/service/limits.h"
 #include "server/service/service_private.h"
 #include "server/state/deliver.h"
 #include "server/state/peers.h"
 #include "server/state/reconfig.h"
 #include "server/state/successor.h"
-
-#define RETRY_MS    5    /* between two attempts of a reconfiguration that has to wait */
-#define IDENTITY_MS 1000 /* for a server to tell its identity */
 
 /* ---- leadership ---- */
 
@@ -30,7 +28,7 @@ static bool wait_a_little(struct node *n, struct shared *s, raft_time until)
 {
     if (s->lifecycle.phase == PHASE_DRAINING || s->lifecycle.failure != 0 || clock_now_ms() >= until)
         return false;
-    node_pause(n, s, clock_now_ms() + RETRY_MS);
+    node_pause(n, s, clock_now_ms() + SERVICE_RECONFIG_PAUSE_MS);
     return true;
 }
 
@@ -189,7 +187,7 @@ static enum service_code reconfigure(struct attempt *a)
 
         if (code != SERVICE_BUSY || clock_now_ms() >= a->until)
             return code;
-        node_pause(a->n, a->s, clock_now_ms() + RETRY_MS);
+        node_pause(a->n, a->s, clock_now_ms() + SERVICE_RECONFIG_PAUSE_MS);
     }
 }
 
@@ -239,7 +237,7 @@ static enum service_code check_secret(struct attempt *a, const struct service_re
     /* After a refusal the link tries the next key of the secret. Without a secret it tries once. */
     for (unsigned i = 0; i < MAX(a->secret.count, 1) && refusal.reason == REFUSAL_SECRET; i++) {
         refusal.reason = 0;
-        (void)link_open(link, &to, &hello, IDENTITY_MS, &refusal);
+        (void)link_open(link, &to, &hello, SERVICE_IDENTITY_MS, &refusal);
     }
     link_free(link);
     a->s = node_lock(a->n);
@@ -325,7 +323,7 @@ static enum service_code add_by_address(struct attempt *a, struct service_reconf
         return reconfigure(a);
     CHECK(address_parse(c->client[0] != '\0' ? c->client : c->peer, &to) == 0);
     node_unlock(a->n, &a->s);
-    join_identify(to, clock_now_ms() + IDENTITY_MS, NULL, &self, &unknown);
+    join_identify(to, clock_now_ms() + SERVICE_IDENTITY_MS, NULL, &self, &unknown);
     a->s = node_lock(a->n);
     if (self.id != 0 && complete_from(c, membership_find(&a->s->membership, self.id)))
         return reconfigure(a);

@@ -5,10 +5,6 @@
 #include "server/node.h"
 #include "server/service/service.h"
 
-#define SERVICE_ROOM_TRIES  50    /* while the snapshotter or the applier has other work */
-#define ROOM_PAUSE_US       2000u /* before another look whether there is space */
-#define LEADERLESS_PAUSE_MS 10    /* between two looks whether there is a leader again */
-
 void service_fill_stamp(const struct shared *s, struct service_stamp *out);
 /* OK if this member leads and takes proposals, else the reason. */
 enum service_code service_leads(const struct shared *s);

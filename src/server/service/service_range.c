@@ -8,12 +8,11 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "server/node.h"
+#include "server/service/limits.h"
 #include "server/service/long_read.h"
 #include "server/service/service_history.h"
 #include "store/kv/kv_range.h"
 #include "store/kv/kv_store.h"
-
-#define EXCHANGE_MS 100 /* the age at which a read transaction is exchanged */
 
 struct service_range {
     struct long_read read; /* closed if its transaction was kept for too long */
@@ -158,7 +157,7 @@ void service_range_tick(struct service_range *range)
     const uint64_t age_ms = clock_now_ms() - l->opened_ms;
     struct kv_read_txn *fresh = NULL;
 
-    if (l->txn == NULL || age_ms < EXCHANGE_MS)
+    if (l->txn == NULL || age_ms < SERVICE_EXCHANGE_MS)
         return;
     if (kv_read_txn_open(l->node->kv, &fresh) == 0 && kv_range_can_move(range->keys, fresh)) {
         long_read_exchange(l, fresh);

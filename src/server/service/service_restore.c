@@ -22,6 +22,7 @@
 #include "base/err.h"
 #include "base/log_limit.h"
 #include "base/logger.h"
+#include "server/service/limits.h"
 #include "server/service/service_private.h"
 #include "store/disk/dump_file.h"
 #include "store/disk/limits.h"
@@ -29,10 +30,8 @@
 #include "wire/dump.h"
 #include "wire/reader.h"
 
-#define PART_BYTES    (1u << 20) /* bytes of records in one entry, unless one record is larger */
 #define VALUE_MAX     (COMMAND_PART_MAX - COMMAND_PART_OVERHEAD_MAX - RECORD_KEY_MAX)
 #define INDEX_BYTES   20u /* beside a key, in the index of leases */
-#define BUSY_PAUSE_MS 5
 #define NS_PER_MS     1000000
 #define FILE_REVISION (ENTRY_POSITION_LIMIT / 2) /* of each record in the file */
 
@@ -185,7 +184,7 @@ static enum service_code propose_and_await(struct node *n, struct entry *e, stru
     enum service_code code = service_propose(n, e, e->size, q, stamp);
 
     while (code == SERVICE_BUSY && clock_now_ms() < until) {
-        nanosleep(&(struct timespec){.tv_nsec = BUSY_PAUSE_MS * 1000000L}, NULL);
+        nanosleep(&(struct timespec){.tv_nsec = SERVICE_RESTORE_PAUSE_MS * 1000000L}, NULL);
         code = service_propose(n, e, e->size, q, stamp);
     }
     if (code != SERVICE_OK) {
@@ -265,7 +264,7 @@ static void put_all(struct upload *u, struct service_result *r)
     struct record record;
 
     while (good && next_record(in, &record)) {
-        if (u->part.size + COMMAND_PART_OVERHEAD_MAX + record.key.size + record.value.size > PART_BYTES)
+        if (u->part.size + COMMAND_PART_OVERHEAD_MAX + record.key.size + record.value.size > RESTORE_PART_BYTES)
             good = put_part(u, in->count - 1, r);
         append_to_part(u, record);
     }

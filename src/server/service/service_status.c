@@ -75,9 +75,7 @@ void service_status(struct node *n, struct service_status *out)
     out->peer = n->options.peer;
 }
 
-_Static_assert(SERVICE_MEMBERS_MAX >= RAFT_MEMBERS_MAX, "there is room for each slot");
-
-unsigned service_peers(struct node *n, struct service_peer out[SERVICE_MEMBERS_MAX])
+unsigned service_peers(struct node *n, struct service_peer out[RAFT_MEMBERS_MAX])
 {
     struct shared *s = node_lock(n);
     unsigned count = 0;

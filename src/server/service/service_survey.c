@@ -5,10 +5,9 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "server/service/limits.h"
 #include "server/service/service_private.h"
 #include "server/state/surveys.h"
-
-#define LOOK_MS 2 /* between two looks for replies */
 
 static bool have_all_outcomes(const struct shared *s, const struct service_cluster *c, uint64_t number)
 {
@@ -50,7 +49,7 @@ struct service_survey *service_survey(struct node *n)
 
     s = node_lock(n);
     while (!have_all_outcomes(s, &survey->cluster, number) && clock_now_ms() < until && !shared_is_ending(s))
-        node_pause(n, s, clock_now_ms() + LOOK_MS);
+        node_pause(n, s, clock_now_ms() + SERVICE_SURVEY_LOOK_MS);
     copy_outcomes(s, number, survey);
     surveys_end(s);
     node_unlock(n, &s);

@@ -9,14 +9,12 @@
 #include "server/service/service.h"
 #include "wire/survey.h"
 
-#define SERVICE_SURVEY_MS 2000 /* that a survey waits for replies */
-
 struct service_survey {
     struct service_cluster cluster;
     struct service_reply {
         enum survey_outcome outcome;
         struct bytes text;
-    } replies[SERVICE_MEMBERS_MAX]; /* of cluster.members, in their order */
+    } replies[RAFT_MEMBERS_MAX]; /* of cluster.members, in their order */
 };
 /* Blocks until each member has an outcome, or for SERVICE_SURVEY_MS. */
 struct service_survey *service_survey(struct node *n);

@@ -6,15 +6,13 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "server/service/limits.h"
 #include "server/service/long_read.h"
 #include "server/service/service_history.h"
 #include "server/service/service_private.h"
 #include "server/state/envelopes.h"
 #include "server/state/space.h"
 #include "store/kv/kv_history.h"
-
-/* Writes that come between plan and entry may add keys to an undo of a prefix. */
-#define MARGIN_BYTES (1u << 20)
 
 /* ---- the plan ---- */
 
@@ -90,7 +88,7 @@ static bool find_bound(struct node *n, const struct service_undo_plan *plan, uin
     const bool fits = space_allows(s, needed);
 
     if (fits)
-        *bound = space_has(s, needed + MARGIN_BYTES) ? needed + MARGIN_BYTES : needed;
+        *bound = space_has(s, needed + SERVICE_UNDO_MARGIN_BYTES) ? needed + SERVICE_UNDO_MARGIN_BYTES : needed;
     node_unlock(n, &s);
     return fits;
 }

@@ -6,10 +6,10 @@
 
 #include "base/check.h"
 #include "base/mutants.h"
+#include "server/state/limits.h"
 #include "server/state/shared.h"
 
 #define ALLOCATOR_BYTES 32 /* that malloc needs for a list, besides its content */
-#define SPARE_LISTS     64
 
 static uint64_t size_of(const struct changes *c)
 {
@@ -48,7 +48,7 @@ static void grow(struct change_lists *l)
         memmove(l->lists, l->lists + l->begin, (l->end - l->begin) * sizeof(struct changes *));
     l->end -= l->begin;
     l->begin = 0;
-    l->capacity = 2 * l->end + SPARE_LISTS;
+    l->capacity = 2 * l->end + CHANGE_LISTS_SPARE;
     l->lists = xrealloc(l->lists, l->capacity * sizeof(struct changes *));
 }
 

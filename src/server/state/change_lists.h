@@ -9,10 +9,6 @@
 #include "server/service/service.h"
 #include "wire/changes.h"
 
-/* Both are besides the oldest and the newest list. */
-#define CHANGE_LISTS_BYTES_MAX        (4u << 20)
-#define CHANGE_LISTS_UNREAD_BYTES_MAX (256u << 10) /* while the member has no watches */
-
 struct shared;
 
 struct change_lists {

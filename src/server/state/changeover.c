@@ -5,9 +5,8 @@
 #include "base/check.h"
 #include "base/logger.h"
 #include "base/mutants.h"
+#include "server/state/limits.h"
 #include "server/state/shared.h"
-
-#define LOOK_MS 100
 
 #define WINDOW_FORMAT_MIN FORMAT_HISTORY /* that of the predecessor, release 0.3.0 */
 
@@ -124,7 +123,7 @@ static unsigned look_at_members(struct shared *s, raft_time now)
 
 unsigned changeover_look(struct shared *s, raft_time now)
 {
-    s->changeover.look_at = now + LOOK_MS;
+    s->changeover.look_at = now + CHANGEOVER_LOOK_MS;
     if (changeover_is_within_window(s))
         return look_at_members(s, now);
     /* Only members of this release have acknowledged the entry that this leader has applied. */

@@ -16,8 +16,6 @@
 #include "raft/raft.h"
 #include "server/service/service.h"
 
-#define CHANGEOVER_WAIT_MS 60000
-
 struct hello;
 struct shared;
 

@@ -13,11 +13,6 @@
 #include "server/state/shared.h"
 #include "wire/txn.h"
 
-/* Of one list of changes, so many deletions end their countdowns at once. More would hold the lock
- * for too long. The others end when their time is over, with a deletion that has no effect. */
-#define ENDED_MAX 16384u
-#define TREES     65536u /* so many that the table need not grow under the lock */
-
 struct countdown {
     struct record_name name; /* first, so that a tree can compare countdowns with names */
     raft_index revision;
@@ -65,7 +60,7 @@ void countdowns_free(void **trees)
 {
     if (trees == NULL)
         return;
-    for (unsigned i = 0; i < TREES; i++)
+    for (unsigned i = 0; i < COUNTDOWNS_TREES; i++)
         if (trees[i] != NULL)
             tdestroy(trees[i], free);
     free(trees);
@@ -76,8 +71,8 @@ void countdowns_free(void **trees)
 static void **tree_of(struct countdowns *c, struct view key)
 {
     if (c->trees == NULL)
-        c->trees = xcalloc(TREES, sizeof(void *));
-    return &c->trees[checksum(key.data, key.size, 0) % TREES];
+        c->trees = xcalloc(COUNTDOWNS_TREES, sizeof(void *));
+    return &c->trees[checksum(key.data, key.size, 0) % COUNTDOWNS_TREES];
 }
 
 static int compare_names(const void *a, const void *b)
@@ -239,11 +234,11 @@ void countdowns_note(struct shared *s, raft_time now, const struct changes *chan
             note_set(s, now, &change.record, changes->last);
         } else if (change.had_ttl) {
             ends++;
-            if (ends <= ENDED_MAX)
+            if (ends <= COUNTDOWNS_ENDED_MAX)
                 note_end(c, record_name_of(&change.record));
         }
     }
-    if (changes->unlisted != 0 || ends > ENDED_MAX)
+    if (changes->unlisted != 0 || ends > COUNTDOWNS_ENDED_MAX)
         c->missed = changes->last;
     run_counter_if_needed(s, now);
 }

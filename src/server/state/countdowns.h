@@ -33,13 +33,10 @@
 #include "base/bytes.h"
 #include "raft/raft.h"
 #include "server/state/elapsed.h"
+#include "server/state/limits.h"
 #include "wire/changes.h"
 #include "wire/command.h"
 #include "wire/record.h"
-
-#define COUNTDOWNS_SLOTS    1024u
-#define COUNTDOWNS_SLOT_MS  100u
-#define COUNTDOWNS_SHORT_MS 60000u /* a time to live of more than this is long */
 
 struct shared;
 

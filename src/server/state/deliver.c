@@ -9,9 +9,8 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/logger.h"
+#include "server/state/limits.h"
 #include "server/state/space.h"
-
-#define ABSURD_LOG_MS 10000 /* between two log lines */
 
 __attribute__((format(printf, 4, 5))) static int refuse(struct shared *s, enum refusal_reason reason,
                                                         struct refusal *out, const char *format, ...)
@@ -181,7 +180,7 @@ static bool has_absurd_term(struct shared *s, raft_time now, const struct hello 
         log_error(
             "a peer speaks of a term beyond reason, and is not listened to: peer=%llu name=%s term=%llu ours=%llu",
             (unsigned long long)h->from, h->name, (unsigned long long)m->term, (unsigned long long)status.term);
-        s->leader.absurd_logged_at = now + ABSURD_LOG_MS;
+        s->leader.absurd_logged_at = now + ABSURD_TERM_LOG_MS;
     }
     return true;
 }
@@ -199,7 +198,7 @@ bool deliver_caught_up(const struct shared *s)
         return false;
     if (!is_of_this_term(s, s->store.published))
         return false;
-    return status.applied + LAG_MAX >= status.commit;
+    return status.applied + READY_LAG_MAX >= status.commit;
 }
 
 bool deliver_awaits_commit(const struct shared *s)
@@ -237,7 +236,7 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
     if (m->type == RAFT_APPEND && m->from == raft_leader(s->raft) && m->term == raft_current_term(s->raft)) {
         s->leader.heard_at = now;
         /* This member has to catch up with a leader that is new to it, or far ahead. */
-        if (leader_before != m->from || m->append.commit > raft_applied_index(s->raft) + LAG_MAX)
+        if (leader_before != m->from || m->append.commit > raft_applied_index(s->raft) + READY_LAG_MAX)
             s->lifecycle.catch_up_to = m->append.commit;
     }
     if (m->type == RAFT_APPEND)

@@ -20,9 +20,8 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
                     struct refusal *refusal);
 
 /* Whether all reads here show what the leader had committed when this member first heard from it,
- * and it is at most LAG_MAX committed entries behind since. A member whose store shows no entry of
- * the present term does not know yet what it lacks. */
-#define LAG_MAX 1000
+ * and it is at most READY_LAG_MAX committed entries behind since. A member whose store shows no
+ * entry of the present term does not know yet what it lacks. */
 bool deliver_caught_up(const struct shared *s);
 /* Whether the store's open transaction has entries that deliver_caught_up waits for. */
 bool deliver_awaits_commit(const struct shared *s);
@@ -33,8 +32,6 @@ bool deliver_is_removed(const struct shared *s);
 
 /* The hello that this member sends to `to`. */
 void deliver_our_hello(const struct shared *s, raft_id to, struct hello *out);
-/* Two processes with one identity for so long: one of them ends. */
-#define DUPLICATE_TIMEOUT_MS 3000
 /* Another member refused this one. It is logged unless `before`, the last reason (0: none), was
  * the same. `lasts`: for how long it has given that reason. */
 void deliver_refusal(struct shared *s, raft_id from, const struct refusal *r, enum refusal_reason before,

@@ -20,8 +20,6 @@
 #include "raft/raft.h"
 #include "wire/entry.h"
 
-#define ELAPSED_PERIOD_MS 30000 /* without another command, a leader logs the counter so often */
-
 struct shared;
 
 /* Of one term: it is a part of struct countdowns. */

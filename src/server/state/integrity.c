@@ -10,10 +10,6 @@
 #include "base/text.h"
 #include "server/state/shared.h"
 
-/* Reports in a row that differ before a decision: by then all voters have reported. */
-#define PATIENCE  3u
-#define KEY_SHOWN 64u /* bytes of a damaged key, for the log */
-
 /* ---- this member's store ---- */
 
 static void note(struct integrity *g, raft_index index, uint64_t hash)
@@ -117,9 +113,9 @@ struct why integrity_public_reason(const struct shared *s)
 
 void integrity_found_damage(struct shared *s, struct view key, char *text, size_t size)
 {
-    struct bytes shown = {.limit = 3 * KEY_SHOWN};
+    struct bytes shown = {.limit = 3 * INTEGRITY_KEY_SHOWN};
 
-    text_percent_encode(&shown, view_of(key.data, MIN(key.size, KEY_SHOWN)));
+    text_percent_encode(&shown, view_of(key.data, MIN(key.size, INTEGRITY_KEY_SHOWN)));
     snprintf(text, size, "a record is damaged: key=%.*s", (int)shown.size, (const char *)shown.data);
     bytes_clear(&shown);
     integrity_quarantine(s, text);
@@ -255,7 +251,7 @@ static void judge(struct shared *s, struct peer *p)
     } else if (is_majority(s, t.with_us) || BROKEN(LEADER_IS_RIGHT)) {
         log_difference(p, "verdict=\"it is sent a snapshot\"");
         o->owed = true;
-    } else if (o->apart >= PATIENCE && !is_majority(s, t.with_us_since)) {
+    } else if (o->apart >= INTEGRITY_PATIENCE && !is_majority(s, t.with_us_since)) {
         log_difference(
             p, "verdict=\"none: no majority has either hash\" to-do=\"GET /backup?stale of each, which finds damage; "
                "then write the keys again that differ, or remove the member that is wrong: raftd-operations(7), "

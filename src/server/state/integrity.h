@@ -24,16 +24,13 @@
 #include <stdbool.h>
 
 #include "server/service/service.h"
+#include "server/state/limits.h"
 #include "store/kv/kv_store.h"
 #include "wire/frame.h"
 #include "wire/integrity.h"
 
 struct shared;
 struct peer;
-
-#define INTEGRITY_STEP        64u   /* all members note the hash at multiples of this index */
-#define INTEGRITY_CHECKPOINTS 1024u /* how many of these are kept */
-#define INTEGRITY_RECENT      256u  /* and how many hashes of the last entries */
 
 /* The hash that a peer reported, for a leader. */
 struct reported_hash {

@@ -8,18 +8,7 @@
 #include "base/mutants.h"
 #include "server/state/shared.h"
 
-/* A batch window has a part for each expected client: clients that were answered together ask again
- * about so far apart. The first ask while the event loop still answers the others. The window gains
- * 8 writers up to a tenth, and 8 readers a sixth of p99. */
-#define WINDOW_US 20u
-#define SPREAD_US 150u
-#define BATCH_US  10000u /* the longest batch window */
-/* Renewals come by the timers of their clients, not together. With the window of other requests
- * they take the members half as much processor time again. */
-#define RENEWAL_WINDOW_US 150u
-#define EXPECTED_UNIT     16u        /* of request_batch.expected, which has fractions */
-#define LONG_AGO_US       1u         /* as `since` of a batch, for which 0 means "not yet" */
-#define WAKE_BYTES_MAX    (4u << 20) /* of changes: to look up more keys would hold the lock */
+#define LONG_AGO_US 1u /* as `since` of a batch, for which 0 means "not yet" */
 
 static void append(struct request_list *l, struct request *r)
 {
@@ -85,21 +74,21 @@ static bool is_in_batch(const struct request *r)
 
 static unsigned expected_clients(const struct request_batch *g)
 {
-    return (g->expected + EXPECTED_UNIT / 2) / EXPECTED_UNIT;
+    return (g->expected + BATCH_EXPECTED_UNIT / 2) / BATCH_EXPECTED_UNIT;
 }
 
 static unsigned window_us(const struct request_batch *g)
 {
-    unsigned per_client = g->list.first->renews ? RENEWAL_WINDOW_US : WINDOW_US;
+    unsigned per_client = g->list.first->renews ? BATCH_RENEWAL_US : BATCH_CLIENT_US;
 
-    return MIN(SPREAD_US + per_client * expected_clients(g), BATCH_US);
+    return MIN(BATCH_SPREAD_US + per_client * expected_clients(g), BATCH_WINDOW_MAX_US);
 }
 
 /* For a batch that is sent: moves the estimate of expected clients an eighth of the way to their
  * present number. Rounded down it would stay one short, and the last client would always wait. */
 static void update_estimate(struct request_batch *g)
 {
-    const unsigned present = EXPECTED_UNIT * (g->count + g->under_way);
+    const unsigned present = BATCH_EXPECTED_UNIT * (g->count + g->under_way);
 
     g->expected = howmany(7 * g->expected + present, 8);
 }
@@ -355,7 +344,7 @@ static uint64_t hash_of(const struct shared *s, struct view key)
 /* The lowest bit of a hash is always set, so that it is never 0. */
 static struct wait_list *waits_of(struct shared *s, uint64_t hash)
 {
-    return &s->requests.waits[hash / 2 % WAIT_BUCKETS];
+    return &s->requests.waits[hash / 2 % REQUEST_WAIT_BUCKETS];
 }
 
 void request_wait(struct shared *s, struct request *r, struct view key)
@@ -412,7 +401,7 @@ static void wake_key(struct shared *s, struct view key)
 
 static void wake_all(struct shared *s)
 {
-    for (unsigned i = 0; i < WAIT_BUCKETS && s->requests.waits_open > 0; i++)
+    for (unsigned i = 0; i < REQUEST_WAIT_BUCKETS && s->requests.waits_open > 0; i++)
         for (struct request *r = LIST_FIRST(&s->requests.waits[i]); r != NULL; r = LIST_NEXT(r, waits))
             request_wake(s, r);
 }
@@ -424,7 +413,7 @@ void requests_changed(struct shared *s, const struct changes *changes)
 
     if (s->requests.waits_open == 0)
         return;
-    if (changes->unlisted != 0 || changes->list.size > WAKE_BYTES_MAX) {
+    if (changes->unlisted != 0 || changes->list.size > REQUEST_WAKE_BYTES_MAX) {
         wake_all(s);
         return;
     }

@@ -13,6 +13,7 @@
 #include <sys/queue.h>
 
 #include "raft/raft.h"
+#include "server/state/limits.h"
 #include "server/state/request_times.h"
 #include "wire/changes.h"
 #include "wire/command.h"
@@ -28,7 +29,6 @@ enum request_state {
     REQUEST_UNKNOWN /* this member fails or stops before it knows the result */
 };
 
-#define REQUEST_EVENTCOUNTS 31u
 /* In place of an eventcount: the notifier of struct node. */
 #define REQUEST_NOTIFIER REQUEST_EVENTCOUNTS
 
@@ -59,9 +59,6 @@ struct request {
     bool sleeps;  /* its read has ended, and the next change begins another */
     bool changed; /* the key has changed while it did not sleep */
 };
-
-#define REQUEST_BUCKETS 1024u
-#define WAIT_BUCKETS    8192u
 
 /* In the order in which they were appended. */
 struct request_list {
@@ -101,8 +98,8 @@ struct requests {
     /* Ended requests with `notifies`, as a stack. Other threads push under the lock, the event loop
      * collects them without it. */
     struct request *_Atomic ended;
-    struct request *collected;                         /* the oldest first */
-    LIST_HEAD(wait_list, request) waits[WAIT_BUCKETS]; /* by key_hash */
+    struct request *collected;                                 /* the oldest first */
+    LIST_HEAD(wait_list, request) waits[REQUEST_WAIT_BUCKETS]; /* by key_hash */
     unsigned waits_open;
     unsigned eventcounts_taken;
     unsigned waiting;

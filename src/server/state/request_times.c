@@ -2,6 +2,7 @@
 
 #include <sys/param.h>
 
+#include "server/state/limits.h"
 #include "server/state/shared.h"
 
 /* ---- noting ---- */

@@ -3,12 +3,8 @@
 #include <sys/param.h>
 
 #include "base/logger.h"
+#include "server/state/limits.h"
 #include "server/state/shared.h"
-
-#define REPORTS_MISSED 3u    /* then a member has fallen silent */
-#define NEWS_PART      8u    /* of a figure: a change by so much is reported at once */
-#define FREEING_MS     1000u /* for all members to apply a floor and return the first pages */
-#define LOSS_LOG_MS    60000u
 
 static const struct space_report unlimited = {.capacity = UINT64_MAX, .growth = UINT64_MAX};
 
@@ -26,7 +22,7 @@ void retention_reported(struct shared *s, raft_time now, raft_id from, const str
     if (p == NULL)
         return;
     p->space.theirs = *r;
-    p->space.counts_until = now + REPORTS_MISSED * s->report_ms;
+    p->space.counts_until = now + RETENTION_REPORTS_MISSED * s->report_ms;
     retention_review_reports(s, now);
 }
 
@@ -49,7 +45,7 @@ void retention_review_reports(struct shared *s, raft_time now)
 
 static bool is_news(uint64_t figure, uint64_t told)
 {
-    return MAX(figure, told) - MIN(figure, told) > told / NEWS_PART;
+    return MAX(figure, told) - MIN(figure, told) > told / RETENTION_NEWS_PART;
 }
 
 raft_time retention_report_due(const struct shared *s, const struct peer *p)
@@ -98,7 +94,7 @@ uint64_t retention_room(const struct shared *s)
 
 void retention_begin_freeing(struct shared *s, raft_time now)
 {
-    s->retention.freeing_until = now + FREEING_MS;
+    s->retention.freeing_until = now + RETENTION_FREEING_MS;
 }
 
 void retention_note_freeing(struct shared *s, raft_time now)
@@ -130,7 +126,7 @@ void retention_note_loss(struct shared *s, raft_time now, raft_index index)
 {
     if (now < s->retention.loss_logged_until)
         return;
-    s->retention.loss_logged_until = now + LOSS_LOG_MS;
+    s->retention.loss_logged_until = now + RETENTION_LOSS_LOG_MS;
     log_warn("a change keeps no history and cannot be undone, since a member is short of space: revision=%llu",
              (unsigned long long)index);
 }

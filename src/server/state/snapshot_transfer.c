@@ -6,15 +6,8 @@
 #include "base/err.h"
 #include "base/logger.h"
 #include "base/mutants.h"
+#include "server/state/limits.h"
 #include "server/state/shared.h"
-
-#define WINDOW_MAX   (1u << 20)
-#define WINDOW_FIRST (64u << 10)
-#define WINDOW_MIN   (4u << 10)
-/* A snapshot file waits so many answer times for a silent receiver, which may be restarting. */
-#define AWAIT_FACTOR 50u
-#define RETRY_PART   8u /* after a failed send the leader asks after this part of the answer time */
-#define REST_FACTOR  2u /* a pause follows a chunk, of so many times its sending time, and 1 ms */
 
 /* ---- the leader's side ---- */
 
@@ -42,7 +35,7 @@ void snapshot_look(struct shared *s, raft_time now, struct peer *p)
     if (!p->out.wanted)
         p->out.known = false;
     if (needed && !p->out.wanted && p->out.begun) /* it fell silent during its transfer */
-        p->out.awaits_it = status.heard + AWAIT_FACTOR * s->snapshot.answer_ms;
+        p->out.awaits_it = status.heard + SNAPSHOT_AWAIT_FACTOR * s->snapshot.answer_ms;
     else
         p->out.awaits_it = 0;
 }
@@ -114,9 +107,9 @@ static void fit_window(const struct shared *s, struct snapshot_out *t, raft_time
 {
     raft_time goal = s->snapshot.answer_ms / 4;
 
-    if (took > goal && t->window / 2 >= WINDOW_MIN)
+    if (took > goal && t->window / 2 >= SNAPSHOT_WINDOW_MIN)
         t->window /= 2;
-    else if (took <= goal / 2 && t->window * 2 <= WINDOW_MAX)
+    else if (took <= goal / 2 && t->window * 2 <= SNAPSHOT_WINDOW_MAX)
         t->window *= 2;
 }
 
@@ -136,7 +129,7 @@ bool snapshot_next(struct shared *s, raft_time now, struct peer *p, struct chunk
                                    .lacks_log = t->lacks_log,
                                    .begun = true,
                                    .id = s->snapshot.dump.id,
-                                   .window = WINDOW_FIRST};
+                                   .window = SNAPSHOT_WINDOW_FIRST};
     if (t->ask_at <= now) {
         if (t->sent > t->acked)
             fit_window(s, t, s->snapshot.answer_ms);
@@ -165,10 +158,10 @@ void snapshot_sent(struct shared *s, raft_time now, raft_time took, struct peer 
     if (err != 0) {
         t->known = false;
         /* The peer may have restarted and be back soon. */
-        t->ask_at = now + s->snapshot.answer_ms / RETRY_PART;
+        t->ask_at = now + s->snapshot.answer_ms / SNAPSHOT_RETRY_PART;
     } else if (size > 0) {
         /* With a limit: this member may have been held up, not the link. */
-        t->send_at = now + 1 + MIN(REST_FACTOR * took, s->snapshot.answer_ms);
+        t->send_at = now + 1 + MIN(SNAPSHOT_REST_FACTOR * took, s->snapshot.answer_ms);
     }
 }
 

@@ -3,18 +3,8 @@
 #include <sys/param.h>
 
 #include "base/logger.h"
+#include "server/state/limits.h"
 #include "server/state/shared.h"
-
-#define FULL_LEAST (4u << 10) /* bytes: with less a member is full, however small its values are */
-#define FULL_PART  8u         /* of -max-db-size: with more it is not, however large they are */
-/* The history is gone when there is space for no more than so many of the largest sets. A member
- * is full without space for one, and then stays so until there is space for one and a half. */
-#define SETS_RESERVED 2u
-#define PAGE_OVERHEAD 2u           /* the history takes at most so many times its bytes in pages */
-#define LOG_LEAST     (4u << 20)   /* bytes: no shorter than that for want of room */
-#define BURST_PART    8u           /* of the log's share of the disk */
-#define BURST_LEAST   (1u << 20)   /* bytes */
-#define DISK_LOW      (256u << 20) /* bytes: with less, each look has the log return pages */
 
 static uint64_t minus(uint64_t a, uint64_t b)
 {
@@ -31,7 +21,8 @@ static uint64_t still_promised(const struct shared *s, struct space_promise prom
 
 static void budget_member(const struct space *space, struct space_budget *b)
 {
-    const uint64_t wanted = MAX(MIN(space->largest, space->measured.for_all_sets / FULL_PART), FULL_LEAST);
+    const uint64_t wanted =
+        MAX(MIN(space->largest, space->measured.for_all_sets / SPACE_FULL_PART), SPACE_FULL_MIN_BYTES);
 
     b->is_full = space->was_full;
     b->is_exhausted = space->retry_write_at != 0 || space->retry_apply_at != 0;
@@ -46,15 +37,15 @@ static void budget_member(const struct space *space, struct space_budget *b)
 static void budget_log(const struct shared *s, struct space_budget *b)
 {
     const bool write_failed = s->space.retry_write_at != 0;
-    const uint64_t of_disk = write_failed ? LOG_LEAST : MAX(s->space.log_share, LOG_LEAST);
+    const uint64_t of_disk = write_failed ? SPACE_LOG_MIN_BYTES : MAX(s->space.log_share, SPACE_LOG_MIN_BYTES);
     const bool exceeds_option = s->log.bytes > s->log.max_bytes / 8 * 9; /* by an eighth */
 
     b->for_log = MIN(of_disk, s->log.max_bytes);
     b->log_is_short = b->for_log < s->log.max_bytes;
-    b->log_burst = MAX(s->space.log_share / BURST_PART, BURST_LEAST);
+    b->log_burst = MAX(s->space.log_share / SPACE_BURST_PART, SPACE_BURST_MIN_BYTES);
     b->entry_bytes = s->log.entries == 0 ? 0 : s->log.bytes / s->log.entries;
     b->log_deletes_at_once = b->lacks_room || b->log_is_short || exceeds_option;
-    b->log_returns_pages = s->space.measured.disk_left < DISK_LOW;
+    b->log_returns_pages = s->space.measured.disk_left < SPACE_DISK_LOW_BYTES;
 }
 
 /* A short log that has half as much again as it may grows faster than its old entries are deleted.
@@ -86,10 +77,10 @@ static void budget_writes(const struct shared *s, struct space_budget *b)
 static void budget_history(const struct shared *s, struct space_budget *b)
 {
     const uint64_t unapplied = minus(raft_last_index(s->raft), s->store.applied) * b->entry_bytes;
-    const uint64_t spare = minus(b->on_disk, SETS_RESERVED * s->space.largest + unapplied);
+    const uint64_t spare = minus(b->on_disk, SPACE_SETS_RESERVED * s->space.largest + unapplied);
 
     b->history.capacity = MIN(spare, s->space.measured.beside_data);
-    b->history.growth = spare / PAGE_OVERHEAD;
+    b->history.growth = spare / SPACE_PAGE_OVERHEAD;
 }
 
 /* Each part may read those before it. */

@@ -2,6 +2,7 @@
 
 #include "base/logger.h"
 #include "base/mutants.h"
+#include "server/state/limits.h"
 #include "server/state/shared.h"
 
 #define LOOKS_MAX (STALL_MS / STALL_LOOK_MS)

@@ -14,9 +14,6 @@
 
 #include "raft/raft.h"
 
-#define STALL_MS      5000u /* without progress */
-#define STALL_LOOK_MS 500u
-
 struct shared;
 
 /* The checkpointer and the snapshotter hold a write up only by holding up one of these. */

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/mutants.h"
+#include "server/state/limits.h"
 
 static struct entry **slot(const struct tail *t, raft_index index)
 {

@@ -8,10 +8,6 @@
 #include "raft/raft.h"
 #include "wire/entry.h"
 
-#define TAIL_ENTRIES_MAX      16384u      /* a power of two, twice RAFT_UNFINISHED_MAX */
-#define TAIL_WINDOW_BYTES     (1u << 20)  /* of entries that are on disk */
-#define TAIL_UNFINISHED_BYTES (64u << 20) /* not yet on disk: further writes get 429 */
-
 struct tail {
     raft_index first, last; /* entries held; first = last + 1: none */
     uint64_t bytes;         /* of all held */

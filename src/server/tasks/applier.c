@@ -5,10 +5,10 @@
  * has the entry on a majority of disks, and a restart applies again what a crash took back. So one
  * transaction takes many batches. Reads of one key find unpublished changes at once
  * (store/kv/kv_recent.h), read transactions only after the commit. The applier commits when a
- * confirmed read waits for that, and otherwise when nothing came for IDLE_MS, after COMMIT_MS, or
- * when changed pages may take COMMIT_BYTES of memory. Each commit writes every changed page and
- * flushes twice. So a commit that can wait saves most of the disk's work where the same keys change
- * again and again.
+ * confirmed read waits for that, and otherwise when nothing came for COMMIT_IDLE_MS, after
+ * COMMIT_MS, or when changed pages may take COMMIT_BYTES of memory. Each commit writes every
+ * changed page and flushes twice. So a commit that can wait saves most of the disk's work where the
+ * same keys change again and again.
  *
  * A commit takes many milliseconds. Meanwhile a second task, the decider, answers from memory
  * (kv_store_decide); the applier then applies those entries without answering again, and the
@@ -30,27 +30,10 @@
 #include "server/state/space.h"
 #include "server/task.h"
 #include "server/tasks/audit.h"
+#include "server/tasks/limits.h"
 #include "store/disk/dump_file.h"
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
-
-#define APPLY_ENTRIES_MAX 1024u
-#define APPLY_BYTES_MAX   (1u << 20) /* in memory twice: with the values that they replace */
-#define DECIDED_MAX       2048u
-#define DECIDED_BYTES_MAX (1u << 20)
-#define NO_SPACE_RETRY_MS 1000
-#define IDLE_MS           20
-#define COMMIT_MS         500
-/* a store of ten thousand small values fits: then COMMIT_MS ends a transaction */
-#define COMMIT_BYTES         (8u << 20)
-#define COMMIT_HISTORY_BYTES (6u << 20)
-/* of a value until the commit: in its page, in kv_recent, and in lists of changes or entries */
-#define VALUE_COPIES  3u
-#define PAGE_BYTES    4096u
-#define TRIM_PAUSE_MS 10 /* between two commits that only delete rows below the floor */
-/* Between two batches of a member for which no client waits. Without the pause, large updates are a
- * twelfth fewer and their p99 is a fifth longer. */
-#define FOLLOWER_MS 10
 
 enum applier_step {
     APPLIER_APPLY,
@@ -108,9 +91,9 @@ static bool snapshot_has_come(const struct shared *s)
  * and the copies of its values, but never more than the whole store. */
 static uint64_t bytes_changed(const struct shared *s)
 {
-    const uint64_t pages = (s->store.applied - s->store.published) * PAGE_BYTES;
+    const uint64_t pages = (s->store.applied - s->store.published) * COMMIT_PAGE_BYTES;
 
-    return MIN(pages + VALUE_COPIES * s->store.unpublished_bytes, s->store.bytes);
+    return MIN(pages + COMMIT_VALUE_COPIES * s->store.unpublished_bytes, s->store.bytes);
 }
 
 static bool is_unpublished(const struct shared *s, raft_index index)
@@ -145,7 +128,7 @@ static raft_time commit_due(const struct shared *s)
     if (commit_is_awaited(s))
         return 0;
     if (raft_apply_due(s->raft) == RAFT_NEVER) /* no entry waits */
-        return MIN(s->store.unpublished_last + IDLE_MS, latest);
+        return MIN(s->store.unpublished_last + COMMIT_IDLE_MS, latest);
     return latest;
 }
 
@@ -176,7 +159,7 @@ static raft_time apply_due(const struct shared *s)
     if (s->store.applied == status.applied) /* else the store lacks entries that are answered */
         due = raft_apply_due(s->raft);
     if (due == 0 && !is_awaited(s, &status))
-        due = s->store.unpublished_last + FOLLOWER_MS;
+        due = s->store.unpublished_last + APPLY_FOLLOWER_MS;
     return MAX(due, s->space.retry_apply_at);
 }
 
@@ -569,7 +552,7 @@ static void applier_done(struct shared *s, raft_time now, void *job)
     s->store.may_decide = false;
     s->store.unpublished_history = j->history_pending;
     s->store.metadata = j->metadata;
-    s->store.trim_at = j->needs_trim ? now + TRIM_PAUSE_MS : RAFT_NEVER;
+    s->store.trim_at = j->needs_trim ? now + COMMIT_TRIM_PAUSE_MS : RAFT_NEVER;
     if (j->step == APPLIER_COMMIT || j->step == APPLIER_TRIM) {
         space_note(s, &j->space);
         histogram_count(&s->counters.store_commits, &histogram_disk_scale, j->commit_us);

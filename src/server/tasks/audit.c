@@ -6,6 +6,7 @@
 #include "base/log_field.h"
 #include "base/logger.h"
 #include "base/text.h"
+#include "server/tasks/limits.h"
 #include "wire/txn.h"
 
 /* There may be no users, and an entry from before store format 5 names neither user nor client. */

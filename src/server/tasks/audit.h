@@ -8,9 +8,6 @@
 #include "wire/command.h"
 #include "wire/entry.h"
 
-/* A deletion of a range is logged from two keys on, and any other from so many. */
-#define AUDIT_MANY_KEYS 100
-
 /* For any applied entry; most have no line. The applier calls it without the lock. */
 void audit_entry(const struct entry *e, const struct command_result *result);
 

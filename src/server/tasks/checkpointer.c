@@ -3,9 +3,8 @@
 #include "base/err.h"
 #include "server/state/shared.h"
 #include "server/task.h"
+#include "server/tasks/limits.h"
 #include "store/log/log_store.h"
-
-#define NO_SPACE_RETRY_MS 1000
 
 struct checkpointer_job {
     struct task_context c;

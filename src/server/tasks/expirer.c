@@ -9,11 +9,9 @@
 #include "base/err.h"
 #include "server/state/shared.h"
 #include "server/task.h"
+#include "server/tasks/limits.h"
 #include "store/kv/kv_store.h"
 #include "wire/command.h"
-
-#define KEYS_MAX 1024u /* of one piece */
-#define RETRY_MS 100
 
 enum expirer_step {
     EXPIRER_RESET, /* a term has begun or ended */
@@ -116,7 +114,7 @@ static void expirer_take(struct shared *s, raft_time now, void *job)
         break;
     case EXPIRER_DELETE:
         if (j->steps.size == 0) /* else the deletions of the last round are proposed again */
-            countdowns_expire(s, now, KEYS_MAX, &j->steps);
+            countdowns_expire(s, now, EXPIRER_KEYS_MAX, &j->steps);
         break;
     }
 }
@@ -142,7 +140,7 @@ static int search(struct expirer_job *j)
     struct kv_read_txn *t = NULL;
     int err = kv_read_txn_open(j->c.kv, &t);
 
-    for (unsigned i = 0; err == 0 && i < KEYS_MAX; i++) {
+    for (unsigned i = 0; err == 0 && i < EXPIRER_KEYS_MAX; i++) {
         struct record r = {.revision = 0};
 
         err = find_next(j, t, &r);
@@ -207,7 +205,7 @@ static void end_search(struct shared *s, raft_time now, struct expirer_job *j)
         c->search_at = 0;
     if (j->err == ERR_CORRUPT)
         integrity_quarantine(s, "a record with a time to live is damaged");
-    c->retry_at = failed ? now + RETRY_MS : 0;
+    c->retry_at = failed ? now + EXPIRER_RETRY_MS : 0;
 }
 
 static void propose_deletions(struct shared *s, raft_time now, struct expirer_job *j)
@@ -216,7 +214,7 @@ static void propose_deletions(struct shared *s, raft_time now, struct expirer_jo
     const raft_index index = propose(s, now, j);
 
     if (index == 0) {
-        c->retry_at = now + RETRY_MS;
+        c->retry_at = now + EXPIRER_RETRY_MS;
         return;
     }
     c->proposed = index;
@@ -232,7 +230,7 @@ static void expirer_done(struct shared *s, raft_time now, void *job)
         break;
     case EXPIRER_LOG_TIME:
         if (propose(s, now, j) == 0)
-            s->countdowns.elapsed.retry_at = now + RETRY_MS;
+            s->countdowns.elapsed.retry_at = now + EXPIRER_RETRY_MS;
         break;
     case EXPIRER_SEARCH:
         end_search(s, now, j);

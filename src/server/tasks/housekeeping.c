@@ -14,15 +14,13 @@
 #include "server/state/shared.h"
 #include "server/state/stall.h"
 #include "server/state/successor.h"
+#include "server/tasks/limits.h"
 #include "store/kv/kv_store.h"
 #include "wire/command.h"
 #include "wire/entry.h"
 #include "wire/members.h"
 
-#define RETRY_MS           50
-#define HAND_OVER_RETRY_MS 1000 /* a failed attempt stops clients for an election timeout */
-#define ABANDON_RETRY_MS   1000 /* a repeated COMMAND_RESTORE_ABANDON has no effect */
-#define NS_PER_MS          1000000
+#define NS_PER_MS 1000000
 
 /* ---- what is to be done ---- */
 
@@ -154,7 +152,7 @@ static void plan_config(struct shared *s, raft_time now, struct housekeeping *ou
     plan_moves(s, &out->members);
     plan_vote(s, now, &out->members);
     if (reconfig_is_none(s, &out->members))
-        s->leader.housekeeping_at = now + RETRY_MS;
+        s->leader.housekeeping_at = now + HOUSEKEEPING_RETRY_MS;
     else
         out->kind = HOUSEKEEPING_CONFIG;
 }
@@ -165,7 +163,7 @@ static void hand_over(struct shared *s, raft_time now)
 {
     const raft_id best = successor_best(s, now);
 
-    s->leader.housekeeping_at = now + HAND_OVER_RETRY_MS;
+    s->leader.housekeeping_at = now + HOUSEKEEPING_HAND_OVER_MS;
     if (integrity_is_quarantined(s)) {
         if (best != 0) /* else it waits for one */
             successor_ask(s, now, best);
@@ -203,7 +201,7 @@ void housekeeping_plan(struct shared *s, raft_time now, struct housekeeping *out
     if (out->kind == HOUSEKEEPING_NONE && s->store.abandon_at <= now && must_abandon(s)) {
         out->kind = HOUSEKEEPING_ABANDON;
         out->restoring = s->store.restoring;
-        s->store.abandon_at = now + ABANDON_RETRY_MS;
+        s->store.abandon_at = now + HOUSEKEEPING_ABANDON_MS;
     }
     if (changeover_due(s) <= now) {
         /* The look also sets the time of the next one, so it is not left out for another entry. */
@@ -277,7 +275,7 @@ void housekeeping_propose(struct shared *s, raft_time now, const struct housekee
         index = shared_propose(s, now, entry, members);
     if (index == 0) {
         entry_unref(entry);
-        s->leader.housekeeping_at = now + RETRY_MS;
+        s->leader.housekeeping_at = now + HOUSEKEEPING_RETRY_MS;
         return;
     }
     s->leader.housekeeping_at = 0;

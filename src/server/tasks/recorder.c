@@ -18,14 +18,9 @@
 #include "base/logger.h"
 #include "server/state/shared.h"
 #include "server/task.h"
+#include "server/tasks/limits.h"
 #include "store/disk/file.h"
 #include "wire/recording.h"
-
-#define FLUSH_MS        250   /* a kill may lose the inputs of so long */
-#define RETRY_MS        10000 /* after an error of the file */
-#define WRITE_OUT_BYTES (1u << 20)
-#define BLOCKS          2u    /* one is filled while the other is written */
-#define ABORT_WAIT_MS   1000u /* for the task to finish the block that it writes */
 
 struct recording_file {
     int fd; /* -1: not open */
@@ -38,8 +33,8 @@ struct recorder {
     const struct shared *shared; /* its lock guards this struct */
     struct recording_file file;  /* written by the task, recorder_close and on_abort */
     uint64_t run, inputs;
-    struct recording_block blocks[BLOCKS];
-    uint8_t data[BLOCKS][RECORDING_BLOCK_MAX];
+    struct recording_block blocks[RECORDER_BLOCKS];
+    uint8_t data[RECORDER_BLOCKS][RECORDING_BLOCK_MAX];
     unsigned oldest, finished;       /* the queue of blocks that are to be written */
     struct recording_block *current; /* the one after them; NULL: inputs are left out */
     bool taken;                      /* the task owns the oldest block */
@@ -58,7 +53,7 @@ static _Atomic(struct recorder *) active_recorder;
 
 static struct recording_block *block_at(struct recorder *c, unsigned place)
 {
-    return &c->blocks[(c->oldest + place) % BLOCKS];
+    return &c->blocks[(c->oldest + place) % RECORDER_BLOCKS];
 }
 
 /* ---- the file ---- */
@@ -119,7 +114,7 @@ static int write_block(struct recording_file *f, struct recording_block *b)
         return ftruncate(f->fd, (off_t)f->size) == 0 ? err : ERR_IO;
     f->size += block.size;
     /* Writes out bit by bit, so that a sync of the log does not have to wait for much of it. */
-    if (f->size - f->written_out >= WRITE_OUT_BYTES) {
+    if (f->size - f->written_out >= RECORDER_WRITE_OUT_BYTES) {
         (void)file_write_out(f->fd, f->written_out, f->size - f->written_out);
         f->written_out = f->size;
     }
@@ -157,7 +152,7 @@ static void begin_block(struct recorder *c)
 static void switch_block(struct recorder *c)
 {
     c->finished++;
-    if (c->finished < BLOCKS)
+    if (c->finished < RECORDER_BLOCKS)
         begin_block(c);
     else
         c->current = NULL;
@@ -200,7 +195,7 @@ static void recorder_take(struct shared *s, raft_time now, void *job)
     struct recorder *c = s->recorder;
     struct recorder_job *j = job;
 
-    c->look_at = now + FLUSH_MS;
+    c->look_at = now + RECORDER_FLUSH_MS;
     if (c->finished == 0 && c->current == NULL)
         begin_block(c);
     else if (c->finished == 0 && c->current->inputs > 0)
@@ -228,7 +223,7 @@ static void note_error(struct recorder *c, raft_time now, int err)
     c->left_out += c->blocks[0].inputs + c->blocks[1].inputs;
     c->finished = 0;
     c->current = NULL;
-    c->look_at = now + RETRY_MS;
+    c->look_at = now + RECORDER_RETRY_MS;
 }
 
 static void recorder_done(struct shared *s, raft_time now, void *job)
@@ -278,7 +273,7 @@ static void on_abort(int number)
     struct recorder *c = atomic_exchange(&active_recorder, NULL);
 
     if (c != NULL) {
-        for (unsigned i = 0; i < ABORT_WAIT_MS && c->taken && !atomic_load(&c->written); i++)
+        for (unsigned i = 0; i < RECORDER_ABORT_WAIT_MS && c->taken && !atomic_load(&c->written); i++)
             (void)nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
         write_blocks_from(c, c->taken ? 1 : 0);
     }
@@ -302,7 +297,7 @@ int recorder_open(struct shared *s, const char *path, uint64_t max_bytes, struct
     c->shared = s;
     c->run = clock_random();
     bytes_init(&c->members, MEMBERS_SIZE_MAX);
-    for (unsigned i = 0; i < BLOCKS; i++)
+    for (unsigned i = 0; i < RECORDER_BLOCKS; i++)
         c->blocks[i].data = c->data[i];
     begin_block(c);
     s->recorder = c;

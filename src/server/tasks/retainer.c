@@ -11,16 +11,11 @@
 #include "base/logger.h"
 #include "server/state/shared.h"
 #include "server/task.h"
+#include "server/tasks/limits.h"
 #include "store/kv/kv_history.h"
 #include "store/kv/kv_store.h"
 #include "wire/command.h"
 
-#define OVERSIZE_MS  3600000u /* how long a revision stays that alone exceeds -history-size */
-#define SLACK_PART   16u      /* of a size is dropped in advance, so that entries are rare */
-#define AGE_LOOKS    60u      /* within -history-time */
-#define AGE_LOOK_MS  60000u   /* at most between two of them */
-#define PAUSE_MS     20u      /* at least between two looks */
-#define SPACE_LOG_MS 60000u
 #define FLOOR_OF_ALL UINT64_MAX /* drops the whole history, without reading a row */
 
 struct retainer_job {
@@ -115,7 +110,8 @@ static void retainer_take(struct shared *s, raft_time now, void *job)
     }
     r->looked = s->store.published;
     r->looked_capacity = j->capacity;
-    r->ages_at = now + (r->time_ms != 0 ? MIN(r->time_ms / AGE_LOOKS, AGE_LOOK_MS) : AGE_LOOK_MS);
+    r->ages_at =
+        now + (r->time_ms != 0 ? MIN(r->time_ms / RETAINER_AGE_LOOKS, RETAINER_AGE_LOOK_MS) : RETAINER_AGE_LOOK_MS);
     if (retention_is_displaced(s))
         retention_begin_freeing(s, now);
     r->displaced_in = 0;
@@ -140,7 +136,7 @@ static int floor_within(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
 
     if (err != 0 || kv_read_txn_metadata(t)->kept.bytes <= bytes)
         return err;
-    err = find_overhang(t, bytes - bytes / SLACK_PART, &overhang);
+    err = find_overhang(t, bytes - bytes / RETAINER_SLACK_PART, &overhang);
     if (err == 0)
         *out = MAX(*out, overhang.revision);
     return err;
@@ -149,7 +145,7 @@ static int floor_within(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
 /* A time that is far ahead comes from a wrong clock, and must not keep a revision for ever. */
 static bool is_recent(uint64_t time_ms, uint64_t now_ms)
 {
-    return MAX(time_ms, now_ms) - MIN(time_ms, now_ms) < OVERSIZE_MS;
+    return MAX(time_ms, now_ms) - MIN(time_ms, now_ms) < RETAINER_OVERSIZE_MS;
 }
 
 /* The oldest recent revision of more than `size` bytes; ERR_NOT_FOUND: there is none. Such a one
@@ -231,7 +227,7 @@ static void log_want_of_space(struct shared *s, raft_time now, const struct reta
 
     if (now < r->space_logged_until)
         return;
-    r->space_logged_until = now + SPACE_LOG_MS;
+    r->space_logged_until = now + RETAINER_SPACE_LOG_MS;
     log_warn("the history is shortened for want of space: member=%s floor=%llu affordable-bytes=%llu",
              poorest != NULL ? poorest->name : s->self.name, (unsigned long long)j->floor,
              (unsigned long long)j->capacity);
@@ -269,7 +265,7 @@ static void retainer_done(struct shared *s, raft_time now, void *job)
         must_repeat = true;
     entry_unref(j->entry);
     j->entry = NULL;
-    s->retention.next_at = now + PAUSE_MS;
+    s->retention.next_at = now + RETAINER_PAUSE_MS;
     if (must_repeat)
         s->retention.ages_at = 0;
 }

@@ -10,11 +10,8 @@
 #include "base/logger.h"
 #include "server/state/shared.h"
 #include "server/task.h"
+#include "server/tasks/limits.h"
 #include "store/kv/kv_store.h"
-
-#define SCRUB_RECORDS 512u
-#define SCRUB_BYTES   (1u << 20) /* of one step; the last value may exceed it */
-#define PASS_FACTOR   120u       /* the pause after a whole pass, in units of scrub_ms */
 
 enum scrubber_step {
     SCRUBBER_NOTE,  /* notes on the disk that the store is quarantined */
@@ -146,7 +143,7 @@ static void scrubber_looked(struct shared *s, raft_time now, struct scrubber_job
         return;
     g->passes++;
     g->whole = !j->damaged;
-    g->scrub_at = now + (g->quarantined && g->whole ? 0 : PASS_FACTOR * s->scrub_ms);
+    g->scrub_at = now + (g->quarantined && g->whole ? 0 : SCRUB_PASS_FACTOR * s->scrub_ms);
     j->damaged = false;
     bytes_reset(&j->after);
     j->part = PART_KEYS;
@@ -172,7 +169,7 @@ static void scrubber_done(struct shared *s, raft_time now, void *job)
         break;
     case SCRUBBER_TRUST:
         g->quarantined = j->err != 0;
-        g->scrub_at = now + PASS_FACTOR * s->scrub_ms;
+        g->scrub_at = now + SCRUB_PASS_FACTOR * s->scrub_ms;
         if (j->err == 0)
             log_info("no record of the store is damaged any more, and its quarantine ends");
         break;

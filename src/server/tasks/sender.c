@@ -17,23 +17,11 @@
 #include "server/state/deliver.h"
 #include "server/state/shared.h"
 #include "server/task.h"
+#include "server/tasks/limits.h"
 #include "store/disk/dump_file.h"
 #include "store/log/log_store.h"
 #include "wire/message.h"
 #include "wire/survey.h"
-
-#define HEAD_BYTES_MAX     4096u /* of a frame, without its entries or the bytes of a chunk */
-#define SEND_BYTES_MAX     (256u << 10)
-#define SEND_NOW_BYTES_MAX (32u << 10) /* more is left to the sender's own thread */
-#define SEND_BYTES_PER_MS  1024u       /* more time for large messages; a slower link is given up */
-/* After entries were sent, the sender looks again by itself after so long. They will soon be
- * committed, and the new commit index must follow them unless other entries carry it; so no commit
- * has to wake the sender to shorten its sleep. */
-#define LOOK_MS  2
-#define GREET_MS 500 /* between two hellos of a member that moved, until all know its address */
-
-/* Between two looks at the round trip of the link; each is a system call. */
-#define ROUND_TRIP_MS 1000
 
 enum sender_step {
     SENDER_NOTHING,
@@ -81,7 +69,7 @@ static void sender_init(void *job)
     struct sender_job *j = job;
 
     j->link = link_new();
-    bytes_init(&j->frame, HEAD_BYTES_MAX + MAX(SNAPSHOT_CHUNK_BYTES_MAX, SURVEY_REPLY_MAX_BYTES));
+    bytes_init(&j->frame, SEND_HEAD_BYTES_MAX + MAX(SNAPSHOT_CHUNK_BYTES_MAX, SURVEY_REPLY_MAX_BYTES));
 }
 
 static void sender_clear(void *job)
@@ -175,7 +163,7 @@ static enum sender_step take_message(struct shared *s, raft_time now, struct pee
         j->bytes += j->entries[i]->size;
     if (!raft_sending(s->raft, now, &m, (uint32_t)j->bytes))
         return SENDER_NOTHING;
-    p->look_at = wanted > 0 ? now + LOOK_MS : 0;
+    p->look_at = wanted > 0 ? now + SENDER_LOOK_MS : 0;
     j->type = FRAME_MESSAGE;
     message_encode(&m, &j->frame);
     return SENDER_SEND;
@@ -218,7 +206,7 @@ static enum sender_step take_step(struct shared *s, raft_time now, struct peer *
         return SENDER_CLOSE;
     }
     if (!p->loaded && p->greet_at <= now && is_greeted(s, p)) {
-        p->greet_at = now + GREET_MS;
+        p->greet_at = now + SENDER_GREET_MS;
         return SENDER_GREET;
     }
     if (!p->loaded && is_turn_of_outbox(s, now, p, j))
@@ -279,7 +267,7 @@ static void look_at_round_trip(struct sender_job *j)
 {
     if (j->began < j->round_trip_due)
         return;
-    j->round_trip_due = j->began + ROUND_TRIP_MS;
+    j->round_trip_due = j->began + SENDER_ROUND_TRIP_MS;
     j->round_trip_us = link_round_trip_us(j->link);
 }
 
@@ -307,7 +295,7 @@ static int send_rest(struct sender_job *j, int err)
 /* Opens the link unless it is open, and tells about this member. */
 static int open_link(struct sender_job *j)
 {
-    struct bytes about = {.limit = HEAD_BYTES_MAX};
+    struct bytes about = {.limit = SEND_HEAD_BYTES_MAX};
     struct address address;
     int err = 0, timeout_ms = (int)j->c.election_ms;
 

@@ -13,18 +13,9 @@
 #include "server/state/shared.h"
 #include "server/state/space.h"
 #include "server/task.h"
+#include "server/tasks/limits.h"
 #include "store/disk/dump_file.h"
 #include "store/kv/kv_store.h"
-
-#define COMPACT_MS    250u       /* between two compactions: each syncs the store */
-#define SHORT_MS      10u        /* the same while space is short: a fast client fills it quickly */
-#define SPACE_MS      1000u      /* how long sets wait for the space that a compaction frees */
-#define LEAVING_LEAST (1u << 20) /* bytes: the writer leaves a few entries undeleted */
-#define LOG_TAIL      32u        /* entries that stay for slow peers while the disk has space */
-#define PIN_MS        1000u      /* compaction waits so long for the transfer of a new snapshot */
-#define LOOK_MS       1000u      /* between two checks whether the snapshot file is still needed */
-#define DUMP_RETRY_MS 1000u
-#define ROOM_LOOK_MS  1000u /* between two checks of the free space */
 
 /* The most urgent first. */
 enum snapshotter_step {
@@ -65,7 +56,7 @@ static bool compaction_is_wanted(const struct shared *s, const struct raft_statu
 /* Compaction waits until then for the transfer of the snapshot that is ready. */
 static raft_time pinned_until(const struct shared *s)
 {
-    return s->snapshot.dump.offer_at + PIN_MS;
+    return s->snapshot.dump.offer_at + COMPACT_PIN_MS;
 }
 
 /* During a whole pause a fast client can write more than a small disk has, however low the limits
@@ -87,11 +78,11 @@ static bool space_comes(const struct shared *s)
     const struct space_budget b = space_budget(s);
     const uint64_t leaving = s->log.entries - MIN(s->log.entries, status.last - status.base.index);
 
-    return b.log_is_short && (compaction_is_wanted(s, &status) || leaving * b.entry_bytes > LEAVING_LEAST);
+    return b.log_is_short && (compaction_is_wanted(s, &status) || leaving * b.entry_bytes > COMPACT_LEAVING_MIN);
 }
 
 /* Half of what the limits allow stays, for members that were away for a short time. The core keeps
- * LOG_TAIL entries before the target, too, which count where space is short and entries are
+ * RAFT_KEEP_TAIL entries before the target, too, which count where space is short and entries are
  * large. */
 static raft_index compaction_target(const struct shared *s, raft_index last)
 {
@@ -101,7 +92,7 @@ static raft_index compaction_target(const struct shared *s, raft_index last)
     if (b.entry_bytes > 0)
         keep = MIN(keep, b.for_log / 2 / b.entry_bytes);
     if (b.log_is_short)
-        keep -= MIN(keep, LOG_TAIL);
+        keep -= MIN(keep, RAFT_KEEP_TAIL);
     return last > keep ? last - keep : 0;
 }
 
@@ -115,7 +106,7 @@ static uint64_t entries_for_peers(const struct shared *s)
         return UINT64_MAX;
     if (b.log_is_short)
         return b.for_log / 2 / b.entry_bytes;
-    return MAX((s->snapshot.dump.id.size + s->log.max_bytes) / b.entry_bytes, LOG_TAIL);
+    return MAX((s->snapshot.dump.id.size + s->log.max_bytes) / b.entry_bytes, RAFT_KEEP_TAIL);
 }
 
 /* Deletes entries up to `target`, as far as the store was synced. */
@@ -201,7 +192,7 @@ static void snapshotter_take(struct shared *s, raft_time now, void *job)
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
         snapshot_look(s, now, &s->peers[i]);
     j->looks = s->space.look_at <= now;
-    s->snapshot.dump.look_at = now + LOOK_MS;
+    s->snapshot.dump.look_at = now + SNAPSHOTTER_FILE_LOOK_MS;
     j->cluster = s->self.cluster;
     find_steps(s, due);
     j->step = SNAPSHOTTER_DROP;
@@ -215,10 +206,10 @@ static void snapshotter_take(struct shared *s, raft_time now, void *job)
         const bool log_is_short = space_budget(s).log_is_short;
 
         j->target = compaction_target(s, raft_last_index(s->raft));
-        s->log.compact_at = now + (log_is_short ? SHORT_MS : COMPACT_MS);
+        s->log.compact_at = now + (log_is_short ? COMPACT_SHORT_MS : COMPACT_MS);
         s->log.written = 0;
         if (log_is_short)
-            s->space.compacting_until = now + SPACE_MS;
+            s->space.compacting_until = now + COMPACT_SPACE_MS;
     }
 }
 
@@ -271,15 +262,15 @@ static void snapshotter_dumped(struct shared *s, raft_time now, const struct sna
     } else {
         if (j->err != ERR_STOPPED)
             log_warn("the snapshot for members that fell behind cannot be written: error=\"%s\"", err_text(j->err));
-        s->snapshot.dump.retry_at = now + DUMP_RETRY_MS;
+        s->snapshot.dump.retry_at = now + SNAPSHOTTER_RETRY_MS;
     }
 }
 
 static void snapshotter_looked(struct shared *s, raft_time now, const struct snapshotter_job *j)
 {
-    s->space.look_at = now + ROOM_LOOK_MS;
+    s->space.look_at = now + SNAPSHOTTER_SPACE_LOOK_MS;
     space_note_look(s, &j->space);
-    s->space.compacting_until = space_comes(s) ? now + SPACE_MS : 0;
+    s->space.compacting_until = space_comes(s) ? now + COMPACT_SPACE_MS : 0;
     /* A write of the log returns them too, but while sets are refused none may come. */
     if (space_budget(s).log_returns_pages)
         s->log.checkpoint_wanted = true;

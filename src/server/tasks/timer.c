@@ -9,10 +9,9 @@
 #include "server/state/deliver.h"
 #include "server/task.h"
 #include "server/tasks/housekeeping.h"
+#include "server/tasks/limits.h"
 #include "store/kv/kv_store.h"
 #include "wire/entry.h"
-
-#define SILENCE_MS 5000 /* without a message from any member, before that is logged */
 
 struct timer_job {
     struct task_context c;
@@ -38,12 +37,12 @@ static raft_time timer_due(const struct shared *s, unsigned which)
 
 static bool hears_nobody(const struct shared *s, raft_time now)
 {
-    if (raft_leader(s->raft) != 0 || now < s->leader.heard_at + SILENCE_MS)
+    if (raft_leader(s->raft) != 0 || now < s->leader.heard_at + TIMER_SILENCE_MS)
         return false;
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++) {
         const struct peer *p = &s->peers[i];
 
-        if (p->id != 0 && p->heard_at != 0 && now < p->heard_at + SILENCE_MS)
+        if (p->id != 0 && p->heard_at != 0 && now < p->heard_at + TIMER_SILENCE_MS)
             return false;
     }
     return true;

@@ -1,6 +1,6 @@
 /* writer.c -- the task that makes the log durable: one write and one flush (log_store.h) for all
- * entries that wait, but at most WRITE_BYTES_MAX of large ones at a time. A longer write would look
- * like a disk that hangs, and delay answers.
+ * entries that wait, but at most WRITER_BYTES_MAX of large ones at a time. A longer write would
+ * look like a disk that hangs, and delay answers.
  *
  * During a write, proposals and appended entries gather, and the next round takes them all (group
  * commit). One write is in flight at a time (raft.h, D4). */
@@ -13,11 +13,8 @@
 #include "server/state/shared.h"
 #include "server/state/space.h"
 #include "server/task.h"
+#include "server/tasks/limits.h"
 #include "store/log/log_store.h"
-
-#define NO_SPACE_RETRY_MS 250
-#define IDLE_MS           20
-#define WRITE_BYTES_MAX   (4u << 20)
 
 struct writer_job {
     struct task_context c;
@@ -70,8 +67,8 @@ static void writer_take(struct shared *s, raft_time now, void *job)
     j->paced = w->first <= w->last && paces_deletions(s);
     if (w->first <= w->last) {
         /* All entries that are not on disk are in the tail. */
-        j->count =
-            tail_borrow(&s->tail, w->first, (unsigned)(w->last - w->first + 1), WRITE_BYTES_MAX, j->entries, &j->bytes);
+        j->count = tail_borrow(&s->tail, w->first, (unsigned)(w->last - w->first + 1), WRITER_BYTES_MAX, j->entries,
+                               &j->bytes);
         CHECK(j->count > 0);
         w->last = w->first + j->count - 1;
     }
@@ -123,7 +120,7 @@ static void writer_done(struct shared *s, raft_time now, void *job)
     switch (j->err) {
     case 0:
         s->counters.entries_written += j->count;
-        s->log.delete_at = j->paced ? now + IDLE_MS : 0;
+        s->log.delete_at = j->paced ? now + WRITER_IDLE_MS : 0;
         if (j->log_bytes < s->log.bytes)
             space_note_freed(s);
         s->log.bytes = j->log_bytes;
@@ -138,7 +135,7 @@ static void writer_done(struct shared *s, raft_time now, void *job)
     case ERR_NO_SPACE:
         if (s->space.retry_write_at == 0)
             log_error("no space for the log: clients get 507 until there is room; member=%s", s->self.name);
-        s->space.retry_write_at = now + NO_SPACE_RETRY_MS;
+        s->space.retry_write_at = now + WRITER_NO_SPACE_RETRY_MS;
         s->space.retry_save_at = j->write.first <= j->write.last ? 0 : s->space.retry_write_at;
         space_changed(s);
         raft_write_failed(s->raft, now);
