@@ -156,10 +156,12 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_restore.c \
 	src/store/kv/kv_rows.c \
 	src/store/kv/kv_space.c \
+	src/store/kv/kv_state.c \
 	src/store/kv/kv_store.c src/store/kv/kv_store.h \
 	src/store/kv/kv_tables.h \
 	src/store/kv/kv_txn.c src/store/kv/kv_txn.h \
 	src/store/kv/kv_undo.c src/store/kv/kv_undo.h \
+	src/store/kv/kv_write_txn.c \
 	src/store/lmdb/limits.h \
 	src/store/lmdb/env.c src/store/lmdb/env.h \
 	src/store/lmdb/env_open.c \

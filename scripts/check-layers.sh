@@ -61,7 +61,7 @@ etcd:       base wire net server front api_common
 '
 
 # The files of these libraries use each other's symbols in no circle.
-without_circles='etcd'
+without_circles='store etcd'
 
 # The core may use no more of libc than this: no clock, no file, no output.
 core_libc=' assert.h limits.h stdbool.h stddef.h stdint.h stdlib.h string.h '
@@ -163,14 +163,14 @@ check_symbols() {
     done <<<"$libraries"
 }
 
-# tsort names the files of a circle.
+# tsort names the files of a circle. Three functions of store/disk stand in for those of libc.
 check_circles() {
     local layer
     for layer in $without_circles; do
         "${NM:-nm}" -P -A --extern-only "$top_builddir/lib$layer.a" |
             awk '{ gsub(/.*\[(lib[a-z_]*_a-)?|[.]o\]:$/, "", $1) }
                 $3 == "U" { used[$1, $2] = 1 }
-                $3 ~ /^[TDRB]$/ { owner[$2] = $1 }
+                $3 ~ /^[TDRB]$/ && $2 !~ /^(fdatasync|pwrite|writev)$/ { owner[$2] = $1 }
                 END { for (use in used) if (split(use, by, SUBSEP) && by[2] in owner) print by[1], owner[by[2]] }' |
             tsort >/dev/null || refuse "lib$layer.a has a circle of files: open it with a callback, or split a file"
     done

@@ -163,8 +163,9 @@ static inline struct kv_leases kv_read_leases(const struct kv_read_txn *t)
 /* For TABLE_1 or TABLE_2. They must be closed before the transaction ends. */
 void kv_cursors_open(struct kv_cursors *c, struct env *env, MDB_txn *txn, unsigned table);
 void kv_cursors_close(struct kv_cursors *c);
-/* Writes a record, and adds its hash to *sum. Its key must be greater than all that are there:
- * ERR_EXISTS. */
+/* Writes the record of a key, and adds its hash to *sum. The index of leases stays as it is. */
+int kv_record_set(struct kv_cursors *c, const struct record *r, uint64_t *sum);
+/* The same with the index, for a key that must be greater than all that are there: ERR_EXISTS. */
 int kv_record_append(struct kv_cursors *c, const struct record *r, uint64_t *sum);
 /* Writes the value of a record under that key of LMDB, as env_put does, and adds its hash to
  * *sum. */
@@ -184,7 +185,12 @@ int kv_record_split(struct view key, const MDB_val *data, struct record *out);
 /* The least key from `from` on that has this lease; 0: a time of its own. It is valid until the
  * next use of the index. */
 int kv_record_find_leased(struct kv_cursors *c, uint64_t lease, struct view from, struct view *key);
-struct kv_tables kv_record_tables(struct kv_store *s); /* of the open transaction */
+/* For a key whose record changes from `old` to `next`. */
+int kv_record_update_index(struct key_cursor *index, const struct record *old, const struct record *next);
+
+/* ---- kv_write_txn.c ---- */
+
+struct kv_tables kv_write_txn_tables(struct kv_store *s); /* of the open transaction */
 
 /* ---- kv_rows.c ---- */
 
@@ -226,6 +232,15 @@ int kv_apply_restore(struct kv_store *s, const struct command *c, raft_index ind
 
 /* ---- kv_space.c ---- */
 
+/* Bytes of the pages in use. */
+struct kv_usage {
+    uint64_t data, history;
+};
+struct kv_usage kv_usage_of(struct env *e, MDB_txn *txn);
+/* For the applier only: with its open transaction, and after a commit. */
+void kv_note_used(struct kv_store *s, struct kv_usage usage);
+void kv_note_committed(struct kv_store *s, struct kv_usage usage);
+
 void kv_update_free_space(struct kv_store *s); /* any thread */
 /* Notes what the open transaction may add to the file; only for the applier. */
 void kv_note_pending(struct kv_store *s);
@@ -244,14 +259,7 @@ struct kv_quarantine {
 #define KV_NOTE ".doubt" /* the note is the file with this suffix */
 int kv_quarantine_read(const char *path, struct kv_quarantine *out);
 
-/* ---- kv_store.c: records besides the key-value pairs, as of a transaction ---- */
-
-/* Bytes of the pages in use. */
-struct kv_usage {
-    uint64_t data, history;
-};
-struct kv_usage kv_usage_of(struct env *e, MDB_txn *txn);
-void kv_note_committed(struct kv_store *s, struct kv_usage usage); /* for the applier only */
+/* ---- kv_state.c: records besides the key-value pairs, as of a transaction ---- */
 
 int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out); /* without `config` */
 int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out);

@@ -76,8 +76,7 @@ static int add_to_index(struct key_cursor *index, uint64_t lease, struct view ke
     return key_cursor_put(index, index_key(lease, key, &buffer), 0, &no_value);
 }
 
-/* For a key whose record changes from `old` to `next`. */
-static int update_index(struct key_cursor *index, const struct record *old, const struct record *next)
+int kv_record_update_index(struct key_cursor *index, const struct record *old, const struct record *next)
 {
     int err = 0;
 
@@ -189,6 +188,11 @@ static int put_key(struct key_cursor *c, int (*reserve)(struct key_cursor *, str
     return err;
 }
 
+int kv_record_set(struct kv_cursors *c, const struct record *r, uint64_t *sum)
+{
+    return put_key(&c->records, key_cursor_put, r, sum);
+}
+
 int kv_record_append(struct kv_cursors *c, const struct record *r, uint64_t *sum)
 {
     const int err = put_key(&c->records, key_cursor_append, r, sum);
@@ -233,106 +237,4 @@ int kv_record_split(struct view key, const MDB_val *data, struct record *out)
     int err = kv_record_head(key, data, out, &hash);
 
     return err == 0 ? kv_record_verify(out, hash) : err;
-}
-
-/* ---- struct kv_tables ---- */
-
-/* A count verifies its first record, and then goes from row to row: a search for the key after a
- * damaged one would leave out others, or go back and never end. */
-static bool is_step_of_count(unsigned flags)
-{
-    return (flags & KV_FIND_KEY) != 0 && (flags & KV_FIND_NEXT) != 0;
-}
-
-static int move_to_key(struct key_cursor *c, struct view key, unsigned flags)
-{
-    if (is_step_of_count(flags))
-        return key_cursor_next(c);
-    return (flags & KV_FIND_FROM) != 0 ? key_cursor_seek(c, key) : key_cursor_find(c, key);
-}
-
-/* The cursor stays at the record, and write_change needs its hash and its place in the index of
- * leases. An absent key has neither. */
-static int find_key(struct kv_store *s, struct view key, unsigned flags, struct record *out)
-{
-    struct key_cursor *c = &s->open.cursors.records;
-    int err = move_to_key(c, key, flags);
-
-    s->open.found.lease = 0;
-    s->open.found.ttl_ms = 0;
-    s->open.found_hash = 0;
-    if (err == 0)
-        err = kv_record_head(c->key, &c->value, &s->open.found, &s->open.found_hash);
-    *out = s->open.found;
-    if (err != 0 || is_step_of_count(flags) || (flags & (KV_FIND_VERIFIED | KV_FIND_KEY)) == 0)
-        return err;
-    return kv_record_verify(out, s->open.found_hash);
-}
-
-static int find(void *context, struct view key, unsigned flags, struct record *out)
-{
-    struct kv_store *s = context;
-    const struct kv_leases leases = kv_open_leases(s, s->open.state.restoring.live);
-
-    kv_count_step(s);
-    if ((flags & KV_FIND_LEASE) != 0)
-        return kv_leases_find(&leases, key, flags, out);
-    return find_key(s, key, flags, out);
-}
-
-static int find_leased(void *context, uint64_t lease, struct view *key)
-{
-    struct kv_store *s = context;
-
-    return kv_record_find_leased(&s->open.cursors, lease, view_of(NULL, 0), key);
-}
-
-static int write_key(struct kv_store *s, const struct key_change *change)
-{
-    const struct record *r = &change->record;
-    struct kv_cursors *c = &s->open.cursors;
-    int err = 0;
-
-    s->open.state.records -= s->open.found_hash;
-    if (change->kind == KEY_SET)
-        err = put_key(&c->records, key_cursor_put, r, &s->open.state.records);
-    else
-        err = key_cursor_delete(&c->records);
-    if (err == 0 && kv_has_index(&s->open.state))
-        err = update_index(&c->index, &s->open.found, r);
-    return err;
-}
-
-static int write_record(struct kv_store *s, const struct key_change *change)
-{
-    const struct kv_leases leases = kv_open_leases(s, s->open.state.restoring.live);
-
-    s->open.changes++;
-    if (change->kind == KEY_SET)
-        s->open.bytes += RECORD_HEAD + change->record.value.size;
-    if (change->record.is_lease)
-        return kv_leases_write(&leases, change, &s->open.state.records);
-    return write_key(s, change);
-}
-
-static int write_change(void *context, const struct key_change *change)
-{
-    struct kv_store *s = context;
-    int err = 0;
-
-    if (change->kind == KEY_SET)
-        s->open.grows = true;
-    err = write_record(s, change);
-    return err == 0 ? kv_rows_flush_if_many(s) : err;
-}
-
-/* A record grows once at most, by its start. So like a deletion this may take the whole reserve. */
-static int renew(void *context, const struct record *r)
-{
-    return write_record(context, &(struct key_change){.kind = KEY_SET, .record = *r});
-}
-
-struct kv_tables kv_record_tables(struct kv_store *s)
-{
-    return (struct kv_tables){s, find, find_leased, write_change, renew, kv_rows_of_store(s)};
 }

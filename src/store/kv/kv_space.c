@@ -15,6 +15,36 @@
 #include "store/kv/kv_private.h"
 #include "store/kv/limits.h"
 
+struct kv_usage kv_usage_of(struct env *e, MDB_txn *txn)
+{
+    const uint64_t history = kv_rows_used(e, txn);
+
+    return (struct kv_usage){.data = env_used(e, txn) - history, .history = history};
+}
+
+void kv_note_used(struct kv_store *s, struct kv_usage usage)
+{
+    atomic_store(&s->used, usage.data);
+    atomic_store(&s->history_used, usage.history);
+}
+
+void kv_note_committed(struct kv_store *s, struct kv_usage usage)
+{
+    s->committed = usage.data;
+    s->history_committed = usage.history;
+    kv_note_used(s, usage);
+}
+
+uint64_t kv_store_used(const struct kv_store *s)
+{
+    return atomic_load(&s->used);
+}
+
+uint64_t kv_store_history_used(const struct kv_store *s)
+{
+    return atomic_load(&s->history_used);
+}
+
 static uint64_t minus(uint64_t a, uint64_t b)
 {
     return a > b ? a - b : 0;

@@ -5,12 +5,7 @@
  * and "leases.2" (kv_record.c). From format 5 on each of these has a table NAME.tails and may have
  * a record NAME.links, for long keys (key_table.c). The leases of each of the first two are then in
  * a table NAME.leases (kv_leases.c).
- * Records: "position" u64 index and u64 term of the last entry
- * applied, u64 sum of the hashes of all records, from format 4 on u64 revision of the store;
- * "members" u64 index of the configuration entry, then its payload (wire/members.h); "installed"
- * u64 index of the snapshot loaded last; "restoring" see kv_restore.c. Format 5 adds the tables of
- * the history (kv_rows.c), and the record "history": the metadata (wire/metadata.h), u64 bytes and
- * u64 sum of the dropped rows, u64 end of the stream of old records, in format 6 the hash key.
+ * Format 5 also adds the tables of the history (kv_rows.c). kv_state.c has the other records.
  *
  * The address space is many times larger. A value of several pages needs adjacent pages; the end of
  * the file has some even if the free pages are scattered, so a committed entry can always be
@@ -26,22 +21,12 @@
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "base/codec.h"
 #include "base/err.h"
 #include "base/failpoint.h"
 #include "store/disk/limits.h"
 #include "store/kv/kv_bookmarks.h"
 #include "store/kv/kv_command.h"
 #include "store/kv/kv_private.h"
-
-/* The numbers of the records "position" and "restoring". */
-enum { APPLIED_INDEX, APPLIED_TERM, RECORDS_HASH, STORE_REVISION, POSITION_NUMBERS };
-enum { LIVE_TABLE, RESTORE_BEGIN, STAGED_COUNT, STAGED_HASH, RESTORING_NUMBERS };
-
-static size_t position_numbers(unsigned format)
-{
-    return format >= FORMAT_ATTRIBUTES ? POSITION_NUMBERS : STORE_REVISION;
-}
 
 /* ---- opening ---- */
 
@@ -68,85 +53,6 @@ const struct env_options kv_env_options = {
             {"map.2.leases", 0, 5},
         },
 };
-
-#define HISTORY_STATE_SIZE (METADATA_HISTORY_SIZE + 3 * 8 + HASH_KEY_SIZE)
-
-static void walk_history_state(struct codec *c, struct kv_state *state)
-{
-    metadata_walk_history(c, &state->metadata);
-    codec_u64(c, &state->metadata.dropped.bytes);
-    codec_u64(c, &state->metadata.dropped.sum);
-    codec_u64(c, &state->stream_end);
-    if (state->metadata.format >= FORMAT_LEAPS)
-        hash_key_walk(c, &state->metadata.hash_key);
-}
-
-static int read_history_state(struct kv_store *s, MDB_txn *txn, struct kv_state *state)
-{
-    struct view value;
-    struct codec c;
-    int err = env_meta_get(s->env, txn, "history", &value);
-
-    if (err != 0)
-        return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
-    c = codec_decoder(value);
-    walk_history_state(&c, state);
-    return codec_finish(&c) == 0 ? 0 : ERR_CORRUPT;
-}
-
-static int put_history_state(struct kv_store *s, MDB_txn *txn, struct kv_state state)
-{
-    struct bytes value = {.limit = HISTORY_STATE_SIZE};
-    struct codec c = codec_encoder(&value);
-    int err = 0;
-
-    walk_history_state(&c, &state);
-    CHECK(!value.overflow);
-    err = env_meta_put(s->env, txn, "history", bytes_view(&value));
-    bytes_clear(&value);
-    return err;
-}
-
-int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
-{
-    uint64_t p[POSITION_NUMBERS] = {0}, r[RESTORING_NUMBERS] = {0};
-    unsigned format = 0;
-    int err = env_get_format(s->env, txn, &format);
-
-    if (err == 0)
-        err = env_numbers_get(s->env, txn, "position", p, position_numbers(format));
-    if (err == 0)
-        err = env_numbers_get(s->env, txn, "restoring", r, RESTORING_NUMBERS);
-    *out = (struct kv_state){
-        .applied = {p[APPLIED_INDEX], p[APPLIED_TERM]},
-        .records = p[RECORDS_HASH],
-        .metadata = {.format = format, .store_revision = p[STORE_REVISION]},
-        .restoring = {(unsigned)r[LIVE_TABLE], r[RESTORE_BEGIN], r[STAGED_COUNT], r[STAGED_HASH]},
-    };
-    if (err == 0 && format >= FORMAT_HISTORY)
-        err = read_history_state(s, txn, out);
-    return r[LIVE_TABLE] > TABLE_2 ? ERR_CORRUPT : err;
-}
-
-struct kv_usage kv_usage_of(struct env *e, MDB_txn *txn)
-{
-    const uint64_t history = kv_rows_used(e, txn);
-
-    return (struct kv_usage){.data = env_used(e, txn) - history, .history = history};
-}
-
-static void note_used(struct kv_store *s, struct kv_usage usage)
-{
-    atomic_store(&s->used, usage.data);
-    atomic_store(&s->history_used, usage.history);
-}
-
-void kv_note_committed(struct kv_store *s, struct kv_usage usage)
-{
-    s->committed = usage.data;
-    s->history_committed = usage.history;
-    note_used(s, usage);
-}
 
 static int load(struct kv_store *s)
 {
@@ -227,32 +133,6 @@ void kv_store_close(struct kv_store *s)
     free(s);
 }
 
-int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out)
-{
-    struct kv_state state;
-    struct view value;
-    raft_index installed = 0;
-    int err = kv_read_state(s, txn, &state);
-
-    *out =
-        (struct kv_position){.applied = state.applied, .metadata = state.metadata, .restoring = state.restoring.begin};
-    if (err == 0)
-        err = env_numbers_get(s->env, txn, "installed", &installed, 1);
-    if (err == 0)
-        err = env_meta_get(s->env, txn, "members", &value);
-    if (err == 0) {
-        struct codec c = codec_decoder(value);
-
-        codec_u64(&c, &out->config_index);
-        if (c.err != 0 || members_decode(c.in, &out->members) != 0)
-            return ERR_CORRUPT;
-    }
-    out->installed = installed != 0 && installed == out->applied.index;
-    state.config = content_config_hash(out->config_index, &out->members);
-    out->hash = kv_state_hash(&state);
-    return err == ERR_NOT_FOUND ? 0 : err; /* there is no configuration yet */
-}
-
 int kv_store_position(struct kv_store *s, struct kv_position *out)
 {
     struct kv_quarantine note = {.there = false};
@@ -280,7 +160,7 @@ int kv_store_position(struct kv_store *s, struct kv_position *out)
 static int apply_command(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
                          struct command_result *result)
 {
-    const struct kv_tables tables = kv_record_tables(s);
+    const struct kv_tables tables = kv_write_txn_tables(s);
     struct command c;
     int err = 0;
 
@@ -307,36 +187,6 @@ static int apply_config(struct kv_store *s, struct entry *e, raft_index index)
         return ERR_CORRUPT;
     s->open.state.config = content_config_hash(index, &members);
     return kv_put_members(s, s->open.txn, index, entry_payload(e));
-}
-
-int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
-{
-    const struct kv_restoring *r = &state->restoring, *was = &s->state.restoring;
-    const uint64_t position[POSITION_NUMBERS] = {state->applied.index, state->applied.term, state->records,
-                                                 state->metadata.store_revision};
-    const uint64_t restoring[RESTORING_NUMBERS] = {r->live, r->begin, r->count, r->sum};
-    /* Outside a restore the record "restoring" stays as it is, and need not be written. */
-    const bool restores = r->begin != 0 || was->begin != 0 || r->live != was->live;
-    int err = env_numbers_put(s->env, txn, "position", position, position_numbers(state->metadata.format));
-
-    if (err == 0 && restores)
-        err = env_numbers_put(s->env, txn, "restoring", restoring, RESTORING_NUMBERS);
-    if (err == 0 && metadata_has_history(&state->metadata))
-        err = put_history_state(s, txn, *state);
-    return err;
-}
-
-int kv_put_members(struct kv_store *s, MDB_txn *txn, raft_index index, struct view payload)
-{
-    struct bytes value = {.limit = INDEX_SIZE + ENTRY_PAYLOAD_MAX};
-    struct codec c = codec_encoder(&value);
-    int err;
-
-    codec_u64(&c, &index);
-    bytes_append(&value, payload.data, payload.size);
-    err = env_meta_put(s->env, txn, "members", bytes_view(&value));
-    bytes_clear(&value);
-    return err;
 }
 
 /* Ends the open transaction, and with it its cursors: commits if err is 0, else aborts. */
@@ -461,7 +311,7 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
             err = ERR_NO_SPACE;
     }
     if (err == 0) {
-        note_used(s, usage);
+        kv_note_used(s, usage);
         kv_note_floor(s, s->open.state.metadata.floor);
         list->last = s->open.state.applied.index;
         kv_recent_add(s->recent, entries, list, 0);
@@ -619,16 +469,6 @@ int kv_store_stats(struct kv_store *s, struct kv_stats *out)
 uint64_t kv_store_steps(const struct kv_store *s)
 {
     return atomic_load(&s->steps);
-}
-
-uint64_t kv_store_used(const struct kv_store *s)
-{
-    return atomic_load(&s->used);
-}
-
-uint64_t kv_store_history_used(const struct kv_store *s)
-{
-    return atomic_load(&s->history_used);
 }
 
 bool kv_store_has_client_data(struct kv_store *s)

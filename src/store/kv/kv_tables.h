@@ -1,7 +1,8 @@
 /* kv_tables.h -- the records as a command sees them (kv_command.h).
  *
- * There are four kinds of tables: the store's open transaction (kv_record.c), a read transaction
- * (kv_read_txn.c), the recent changes during a commit (kv_decide.c), and the simulator's memory. */
+ * There are four kinds of tables: the store's open transaction (kv_write_txn.c), a read
+ * transaction (kv_read_txn.c), the recent changes during a commit (kv_decide.c), and the
+ * simulator's memory. */
 #ifndef STORE_KV_KV_TABLES_H
 #define STORE_KV_KV_TABLES_H
 
