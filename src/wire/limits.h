@@ -101,7 +101,7 @@ _Static_assert(COMMAND_COMPARES_TOLD % 64 == 0, "a result has a bit for each com
 /* Arrays and objects within each other, in a field that is ignored. */
 #define JSON_LINE_DEPTH_MAX 64
 
-_Static_assert(JSON_ESCAPED_MAX *OPTIONS_VALUE_SIZE_MAX + JSON_PAIR_REST_BYTES <= JSON_LINE_MAX_BYTES,
+_Static_assert(JSON_LINE_MAX_BYTES >= JSON_ESCAPED_MAX * OPTIONS_VALUE_SIZE_MAX + JSON_PAIR_REST_BYTES,
                "a line holds the largest value, with each byte escaped");
 
 /* After so many bytes of a line the reader asks whether it can be valid, so that a file without a

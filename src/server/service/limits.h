@@ -34,7 +34,7 @@ _Static_assert(SERVICE_IDENTITY_MS < SERVICE_DEADLINE_MS, "a server that stays s
 #define SERVICE_SURVEY_LOOK_MS      2     /* for the replies to a survey */
 #define SERVICE_SETTLE_LOOK_MS      5     /* whether the requests in progress have ended */
 
-_Static_assert(SERVICE_ROOM_TRIES *SERVICE_ROOM_PAUSE_US / 1000 < SERVICE_DEADLINE_MS,
+_Static_assert(SERVICE_DEADLINE_MS > SERVICE_ROOM_TRIES * SERVICE_ROOM_PAUSE_US / 1000,
                "a full member says so before the deadline");
 
 /* ---- single keys, transactions and undo ---- */
@@ -65,7 +65,7 @@ _Static_assert(SERVICE_ROOM_TRIES *SERVICE_ROOM_PAUSE_US / 1000 < SERVICE_DEADLI
 
 _Static_assert(BULK_BATCH_BYTES <= COMMAND_PART_MAX && RESTORE_PART_BYTES <= COMMAND_PART_MAX,
                "a batch or a part fits into an entry");
-_Static_assert(BULK_BATCHES *BULK_BATCH_BYTES <= RAFT_WINDOW_BYTES_MAX,
+_Static_assert(RAFT_WINDOW_BYTES_MAX >= BULK_BATCHES * BULK_BATCH_BYTES,
                "the batches of a bulk write fit into a peer's window");
 
 /* ---- long reads, whose read transactions keep old pages of the store from reuse ---- */
