@@ -3,7 +3,7 @@
  * A watch is a place in the sequence of all changes, so a slow one costs no memory. One that is up
  * to date reads the member's lists of changes. The feed looks at each of those once, and makes the
  * watches of its prefixes due; the others cost nothing. In a long list a watch jumps over the
- * changes of other keys (changes_skip). A watch whose next change is not in memory waits for an
+ * changes of other keys (changes_skip). A watch whose next change is not in memory waits for a
  * catch-up batch of the store's history, which it shares with all others that wait.
  *
  * One thread uses a feed and its watches. It has no clock and no I/O, so the simulator runs it,

@@ -40,7 +40,7 @@ static bool has_seeds(const struct options *o)
     return o->join != NULL;
 }
 
-/* All tasks but the senders. A new task needs only its row here. */
+/* All tasks but the senders. A new task needs a row here. */
 static const struct {
     const struct task_ops *ops;
     bool (*is_wanted)(const struct options *o); /* NULL: always */

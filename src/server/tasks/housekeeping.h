@@ -1,4 +1,4 @@
-/* housekeeping.h -- all that a leader does without a request of a client, in the timer's task.
+/* housekeeping.h -- what a leader does without a request of a client, in the timer's task.
  *
  * No housekeeping alters the voters so that the members that answer at that time are no quorum of
  * them: a learner that caught up and then died is not promoted [thesis 4.2.1].
