@@ -98,6 +98,8 @@ static int start_threads(struct node *n, struct why *why)
             err = task_start(add_task(n, single_tasks[i].ops, 0));
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
         (void)add_task(n, &sender_ops, i);
+    for (unsigned i = 0; i < NODE_RECEIVERS; i++)
+        n->receivers[i] = (struct receiver){.node = n, .own_link = link_new()};
     if (err == 0)
         err = receivers_keep_one_idle(n);
     node_unlock(n, &s);
@@ -331,6 +333,8 @@ static void stop_threads(struct node *n)
         task_job_free(n->tasks[i].ops, n->tasks[i].job);
         sem_destroy(&n->tasks[i].wake);
     }
+    for (unsigned i = 0; i < NODE_RECEIVERS; i++)
+        link_free(n->receivers[i].own_link);
 }
 
 void node_close(struct node *n)

@@ -51,7 +51,10 @@ struct receiver {
     _Atomic raft_time heard_at; /* when its last frame came; 0: none yet */
     bool duplicate_logged;      /* a duplicate of this member */
     bool non_member;            /* it serves a non-member */
-    /* NULL: none; another thread may only interrupt it, under the lock. */
+    /* Made with the node, since the thread may start when descriptors have run out. */
+    struct link *own_link;
+    /* That one while it has a connection, else NULL. Another thread may only interrupt it, under
+     * the lock. */
     struct link *link;
     struct bytes forwarded; /* parts that have come on that link; for its thread alone */
     pthread_t thread;

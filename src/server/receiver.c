@@ -274,9 +274,6 @@ static void take_connection(struct receiver *r, struct link *link, const struct 
 static void *receiver_run(void *arg)
 {
     struct receiver *r = arg;
-    /* The thread keeps its link, so that no connection needs more descriptors when they are
-     * short. */
-    struct link *link = link_new();
     struct pending_connection connection;
     int err = 0;
 
@@ -286,11 +283,10 @@ static void *receiver_run(void *arg)
         err = accept_queue_next(r->node->accept_queue, &connection);
         pthread_mutex_unlock(&r->node->accept_mutex);
         if (err == 0)
-            take_connection(r, link, &connection);
+            take_connection(r, r->own_link, &connection);
         else if (err == ERR_NO_RESOURCES)
             nanosleep(&(struct timespec){.tv_nsec = RECEIVER_NO_FILES_PAUSE_MS * 1000000L}, NULL);
     }
-    link_free(link);
     return NULL;
 }
 
@@ -302,7 +298,6 @@ int receivers_keep_one_idle(struct node *n)
     if (n->receivers_busy < n->receiver_count || n->receiver_count == NODE_RECEIVERS)
         return 0;
     r = &n->receivers[n->receiver_count];
-    r->node = n;
     err = thread_start(&r->thread, "receiver", NODE_STACK_BYTES, receiver_run, r);
     if (err == 0)
         n->receiver_count++;

@@ -34,7 +34,7 @@ check_PROGRAMS += tests/server/test_node_members
 tests_server_test_node_members_LDADD = $(server_test_libs)
 check_PROGRAMS += tests/server/test_threads
 tests_server_test_threads_LDADD = $(server_test_libs)
-tests_server_test_threads_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pthread_create
+tests_server_test_threads_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pthread_create,--wrap=eventfd
 check_PROGRAMS += tests/server/test_power_member
 tests_server_test_power_member_SOURCES = tests/server/test_power_member.c \
 	tests/store/crash_disk.c tests/store/crash_disk.h

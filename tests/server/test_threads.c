@@ -1,4 +1,4 @@
-/* A node whose threads cannot be started when it needs them. */
+/* A node that lacks threads, or descriptors for them, when it needs them. */
 #include <errno.h>
 #include <limits.h>
 #include <pthread.h>
@@ -21,6 +21,19 @@ int limited_create(pthread_t *t, const pthread_attr_t *attributes, void *(*run)(
         return EAGAIN;
     started++;
     return real_create(t, attributes, run, arg);
+}
+
+static _Thread_local bool is_test_thread;
+static atomic_uint eventfds_of_others;
+
+int real_eventfd(unsigned count, int flags) __asm__("__real_eventfd");
+int counted_eventfd(unsigned count, int flags) __asm__("__wrap_eventfd");
+
+int counted_eventfd(unsigned count, int flags)
+{
+    if (!is_test_thread)
+        eventfds_of_others++;
+    return real_eventfd(count, flags);
 }
 
 static bool lacks_threads(struct server *s)
@@ -63,4 +76,18 @@ START_TEST(a_sender_that_cannot_start_is_reported_and_starts_later)
 }
 END_TEST
 
-TEST_MAIN("threads", a_sender_that_cannot_start_is_reported_and_starts_later)
+/* A connection may take the last descriptor, and a link without its own cannot be interrupted. */
+START_TEST(a_receiver_that_starts_later_needs_no_descriptor)
+{
+    is_test_thread = true;
+    eventfds_of_others = 0;
+    start_three();
+    for (unsigned i = 0; i < 3; i++)
+        close_server(&servers[i]);
+    end_test();
+    ck_assert_uint_eq(eventfds_of_others, 0);
+}
+END_TEST
+
+TEST_MAIN("threads", a_sender_that_cannot_start_is_reported_and_starts_later,
+          a_receiver_that_starts_later_needs_no_descriptor)
