@@ -198,8 +198,9 @@ static const char *find_obstacle(const json_t *member)
     for (size_t i = 0; i < json_array_size(conditions); i++)
         if (field_is_true(json_array_get(conditions, i), "stops_writes"))
             return field_text(json_array_get(conditions, i), "message");
-    /* Release 0.3.0 has no conditions. If it has no space, it is not ready. */
-    if (conditions == NULL && field_has_text(status, "reason"))
+    /* Releases up to 0.3.0 have no code for a lack of space, but their words are final. With other
+     * reasons their leader may take writes, such as while it catches up. */
+    if (conditions == NULL && view_starts_with(view_of_text(field_text(status, "reason")), view_of_text("no space")))
         return field_text(status, "reason");
     return NULL;
 }
