@@ -457,6 +457,20 @@ START_TEST(an_empty_store_is_not_read)
 }
 END_TEST
 
+/* The client port opens when the member leads, which is before it has applied its first entries. */
+START_TEST(the_first_member_answers_a_stale_read_as_soon_as_it_leads)
+{
+    char value[16];
+
+    begin_test();
+    bootstrap(new_server(0));
+    node_await_own_leadership(servers[0].node, TIMEOUT_MS);
+    ck_assert_int_eq(get(&servers[0], "k", SERVICE_STALE, value, sizeof value), SERVICE_NOT_FOUND);
+    close_server(&servers[0]);
+    end_test();
+}
+END_TEST
+
 /* The write gets a new entry for its second try, which must have the same origin. */
 START_TEST(calls_wait_for_the_changeover)
 {
@@ -737,7 +751,8 @@ TEST_MAIN("calls", many_calls_run_at_once, a_barrier_gives_the_revision_and_the_
           a_renewal_that_loses_against_a_deletion_says_so, a_full_store_renews_all_but_large_values,
           a_serializable_read_sees_a_bulk_write, a_serializable_read_waits_for_a_write_that_was_passed_on,
           a_follower_refuses_calls_at_once, calls_without_a_quorum_end, calls_wait_for_a_leader,
-          no_key_is_served_on_an_old_store, an_empty_store_is_not_read, calls_wait_for_the_changeover,
+          no_key_is_served_on_an_old_store, an_empty_store_is_not_read,
+          the_first_member_answers_a_stale_read_as_soon_as_it_leads, calls_wait_for_the_changeover,
           a_call_says_why_the_store_is_not_read, a_limit_shortens_the_deadline_of_a_call, an_abandoned_write_goes_on,
           a_wait_ends_when_its_key_changes, a_wait_ends_like_a_read,
           a_member_without_a_quorum_ends_waits_when_their_time_is_over, a_stop_ends_waits,

@@ -280,8 +280,9 @@ static enum service_code begin_write(struct shared *s, struct service_call *c)
 static enum service_code begin_local_read(struct shared *s, struct service_call *c)
 {
     if (!service_serves_keys(s)) {
-        /* It waits for no other member, only for the commit of a changeover that is applied. */
-        c->may_pause = s->changeover.format > s->store.published_format;
+        /* It waits only for a changeover that is at hand. A new cluster's first member leads, and
+         * opens its port, before it has applied anything. */
+        c->may_pause = raft_is_leader(s->raft) || s->changeover.format > s->store.published_format;
         return SERVICE_NOT_READY;
     }
     if (c->consistency == SERVICE_STALE) {
