@@ -200,6 +200,8 @@ int node_open(const struct options *o, struct datadir *d, const struct secret *s
         open_ballast(n);
     if (err == 0)
         err = shared_recover(s, o, datadir_identity(d), clock_random(), n->log, n->kv, clock_now_ms(), why);
+    if (err == 0 && !changeover_has_old_store(s)) /* else its release may get the directory back */
+        ballast_make(n->ballast);
     s->self.secret = *secret;
     s->envelopes.wall_ms = read_wall_ms;
     s->changeover.hash_key = (struct hash_key){clock_random(), clock_random()};
@@ -486,6 +488,7 @@ enum node_news node_news(struct node *n, struct why *failure, struct service_inv
 {
     int err = datadir_check_files(n->datadir, kv_store_is_replaced(n->kv), failure);
     struct shared *s = node_lock(n);
+    const bool has_changed_over = changeover_is_within_window(s);
     enum node_news news = NODE_NOTHING;
 
     n->main_told = false;
@@ -505,5 +508,7 @@ enum node_news node_news(struct node *n, struct why *failure, struct service_inv
         news = NODE_INVITED;
     }
     node_unlock(n, &s);
+    if (has_changed_over)
+        ballast_make(n->ballast);
     return news;
 }

@@ -1,6 +1,8 @@
 /* The changeover of formats (state/changeover.h), the upgrade window, and envelopes. */
 #include "server/state/changeover.h"
 
+#include <string.h>
+
 #include "../suite.h"
 #include "server/state/deliver.h"
 #include "server/state/envelopes.h"
@@ -169,6 +171,16 @@ END_TEST
 
 /* ---- envelopes ---- */
 
+/* It has no former release to go back to. */
+START_TEST(a_new_member_of_a_cluster_that_is_too_old_asks_for_its_removal)
+{
+    member_open(&m, 1, 3, CLOSED_PORT);
+    ck_assert_int_eq(refusal_of(3, 4), REFUSAL_VERSION);
+    ck_assert_ptr_nonnull(strstr(m.s.conditions.messages[CONDITION_CLUSTER_TOO_OLD].text, "add it again afterwards"));
+    member_destroy(&m);
+}
+END_TEST
+
 START_TEST(each_command_has_an_envelope_with_the_time_of_its_making)
 {
     const struct command set = {
@@ -191,4 +203,6 @@ END_TEST
 TEST_MAIN("changeover", the_changeover_waits_until_all_take_the_format, the_last_member_has_a_whole_wait_to_go_back,
           a_silent_member_delays_the_changeover, the_predecessor_is_welcome_until_the_changeover,
           a_majority_changes_over_at_once_and_before_any_other_command,
-          no_earlier_release_is_welcome_before_its_changeover, each_command_has_an_envelope_with_the_time_of_its_making)
+          no_earlier_release_is_welcome_before_its_changeover,
+          a_new_member_of_a_cluster_that_is_too_old_asks_for_its_removal,
+          each_command_has_an_envelope_with_the_time_of_its_making)

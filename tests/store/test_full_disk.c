@@ -242,6 +242,7 @@ static struct served open_served(void)
     ck_assert_int_eq(mount(NULL, directory, NULL, MS_REMOUNT, "size=32m"), 0);
     ck_assert_int_eq(kv_store_open(temp_path("kv"), MAP_SIZE, 2, &m.store, NULL), 0);
     m.ballast = ballast_open(temp_path("ballast"));
+    ballast_make(m.ballast);
     kv_store_use_ballast(m.store, m.ballast);
     return m;
 }
@@ -318,7 +319,9 @@ START_TEST(a_ballast_that_root_has_left_is_replaced)
 
     ck_assert_int_eq(chdir(directory), 0);
     ck_assert_int_eq(chmod(".", 0777), 0);
-    ballast_close(ballast_open("./ballast"));
+    b = ballast_open("./ballast");
+    ballast_make(b);
+    ballast_close(b);
     ck_assert_int_eq(seteuid(1), 0);
     b = ballast_open("./ballast");
     ck_assert_int_eq(seteuid(0), 0);

@@ -100,12 +100,6 @@ static bool awaits_vote(const struct shared *s)
     return self == NULL || !self->stays_learner;
 }
 
-/* An empty store is not served either, but its cluster need not be old. */
-static bool has_old_store(const struct shared *s)
-{
-    return !service_serves_keys(s) && s->store.published > 0;
-}
-
 void service_note_turn(struct node *n)
 {
     atomic_store_explicit(&n->shared.stall.loop_has_turned, true, memory_order_relaxed);
@@ -134,7 +128,7 @@ bool service_ready(struct node *n, char *why, unsigned size)
         snprintf(why, size, "stalled: %s", s->stall.reason);
     else if (space_budget(s).is_exhausted)
         snprintf(why, size, "no space on the disk or in the store");
-    else if (status.leader == 0 && has_old_store(s))
+    else if (status.leader == 0 && changeover_has_old_store(s))
         snprintf(why, size,
                  "no leader is known, and the store has format %u, on which no keys are served: start a majority of "
                  "the members with this version, which then changes over",

@@ -17,6 +17,19 @@ bool changeover_is_within_window(const struct shared *s)
     return s->changeover.format >= WINDOW_FORMAT_MIN;
 }
 
+bool changeover_has_old_store(const struct shared *s)
+{
+    return !changeover_is_within_window(s) && s->store.published > 0;
+}
+
+/* A leader of 0.3.0 adds a new member before its changeover, too, and then waits for it in vain. */
+static const char *way_back(const struct shared *s)
+{
+    if (!changeover_has_old_store(s))
+        return "remove this one, since it delays that changeover, and add it again afterwards";
+    return "start this one with its former release again and upgrade through 0.3.0";
+}
+
 /* An earlier release offers the versions of the protocol that go with its store's format. If this
  * store is within the window, the cluster has changed over, and the sender only lags or is new. */
 bool changeover_refuses_as_too_old(struct shared *s, const struct hello *h)
@@ -27,9 +40,8 @@ bool changeover_refuses_as_too_old(struct shared *s, const struct hello *h)
         return false; /* it is refused for that */
     if (conditions_raise(&s->conditions, CONDITION_CLUSTER_TOO_OLD,
                          "member %s runs a release before 0.3.0, or 0.3.0 before its changeover, so this member "
-                         "waits and leaves its data as they are; start all members with this version, or start this "
-                         "one with its former release again and upgrade through 0.3.0",
-                         h->name))
+                         "waits and leaves its data as they are; start all members with this version, or %s",
+                         h->name, way_back(s)))
         log_error("%s", s->conditions.messages[CONDITION_CLUSTER_TOO_OLD].text);
     return true;
 }

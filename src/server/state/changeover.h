@@ -39,6 +39,8 @@ struct changeover {
 
 /* Whether the format is one on which this release proposes commands. */
 bool changeover_is_within_window(const struct shared *s);
+/* Whether the store has an earlier one, and is not just empty. */
+bool changeover_has_old_store(const struct shared *s);
 /* Whether the sender runs an earlier release on a format before the window, as far as this member
  * can tell. If so, a condition says what to do. */
 bool changeover_refuses_as_too_old(struct shared *s, const struct hello *h);

@@ -18,7 +18,7 @@
 
 struct ballast {
     struct path path;
-    uint64_t wanted;      /* bytes */
+    atomic_ullong wanted; /* bytes; 0 until it is made */
     pthread_mutex_t lock; /* held while the following change */
     int fd;               /* -1: the file could not be opened yet */
     atomic_ullong size;
@@ -54,11 +54,10 @@ struct ballast *ballast_open(const char *path)
     struct ballast *b = xcalloc(1, sizeof *b);
 
     b->path = path_add(path, "");
-    b->wanted = size_for_disk(path_parent(path).text);
     b->fd = -1;
     CHECK(pthread_mutex_init(&b->lock, NULL) == 0);
-    ballast_fill(b);
-    (void)owed_to_root(b); /* to see the reserve */
+    if (access(path, F_OK) == 0)
+        ballast_make(b);
     return b;
 }
 
@@ -88,12 +87,12 @@ static void open_file(struct ballast *b)
 }
 
 /* A call that asks for more than the disk has may get nothing, so the steps become smaller. */
-static void grow(struct ballast *b)
+static void grow(struct ballast *b, uint64_t wanted)
 {
     uint64_t step = BALLAST_STEP_MAX;
 
-    while (b->size < b->wanted && step >= BALLAST_STEP_MIN) {
-        const uint64_t bytes = MIN(step, b->wanted - b->size);
+    while (b->size < wanted && step >= BALLAST_STEP_MIN) {
+        const uint64_t bytes = MIN(step, wanted - b->size);
 
         if (bytes <= file_growth(b->size) && posix_fallocate(b->fd, (off_t)b->size, (off_t)bytes) == 0)
             b->size += bytes;
@@ -102,16 +101,34 @@ static void grow(struct ballast *b)
     }
 }
 
-void ballast_fill(struct ballast *b)
+static void fill_to(struct ballast *b, uint64_t wanted)
 {
-    if (b == NULL || b->size >= b->wanted)
+    if (b->size >= wanted)
         return;
     pthread_mutex_lock(&b->lock);
     if (b->fd < 0)
         open_file(b);
     if (b->fd >= 0)
-        grow(b);
+        grow(b, wanted);
     pthread_mutex_unlock(&b->lock);
+}
+
+void ballast_make(struct ballast *b)
+{
+    uint64_t wanted = 0;
+
+    if (b->wanted != 0)
+        return;
+    wanted = size_for_disk(path_parent(b->path.text).text);
+    fill_to(b, wanted);
+    b->wanted = wanted;    /* last, so that no other thread finds it spent meanwhile */
+    (void)owed_to_root(b); /* to see the reserve */
+}
+
+void ballast_fill(struct ballast *b)
+{
+    if (b != NULL)
+        fill_to(b, b->wanted);
 }
 
 bool ballast_release(struct ballast *b, uint64_t bytes)

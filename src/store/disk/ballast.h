@@ -16,8 +16,11 @@
 
 struct ballast;
 
-/* Makes the file if it is missing, and fills it. An error only leaves it short. */
+/* Fills the file if there is one. Else the ballast gives nothing and lacks nothing until it is
+ * made. */
 struct ballast *ballast_open(const char *path);
+/* Makes the file and fills it, unless that is done. An error only leaves it short. */
+void ballast_make(struct ballast *b);
 void ballast_close(struct ballast *b);
 
 /* Takes as much of what it lacks as the disk has. */

@@ -28,9 +28,9 @@ says_too_old() {
     look 3 /status && [[ $body =~ cluster_too_old.*start\ all\ members\ with\ this\ version ]]
 }
 
-# Identity, term, vote, log and store.
+# The names of all files; identity, term, vote, log and store.
 contents_of_3() {
-    (cd "$dir/node.3" && cksum raftd log/data.mdb log/journal kv/data.mdb)
+    (cd "$dir/node.3" && find . | sort && cksum raftd log/data.mdb log/journal kv/data.mdb)
 }
 
 # too_early WHAT: member 3, which is stopped, runs this version for a while.
@@ -88,6 +88,7 @@ for n in 1 3; do
     eventually "member $n is ready" 30 ready $n
     check "with the new format, although member 2 is down" shows $n '"format":6'
 done
+eventually "it makes its ballast after the changeover" 10 test -s "$dir/node.3/ballast"
 check "member 3 has got a snapshot" grep -q 'snapshot' "$dir/node.3.log"
 answers PUT 3 '/db/timed?ttl=1h' 201 -L -d 1
 run "$new" 2
