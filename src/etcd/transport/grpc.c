@@ -48,12 +48,15 @@ static void encode(struct rpc *r, struct bytes *out)
 {
     if (r->parts.sent == 0)
         grpc_frame_begin(out, r->parts.size > 0 ? r->parts.size : r->answer.size);
-    if (out->size > 0) {
+    if (out->size == 0) { /* a later part needs no copy */
+        bytes_clear(out);
+        *out = bytes_move(&r->answer);
+    } else if (r->parts.size > 0) {
+        /* A part is short, and the next one would have to fault its pages in again. */
+        bytes_append(out, r->answer.data, r->answer.size);
+    } else {
         bytes_append_and_discard(out, bytes_view(&r->answer));
-        return;
     }
-    bytes_clear(out); /* a later part needs no copy */
-    *out = bytes_move(&r->answer);
 }
 
 static void fill_head(struct http2_field fields[HEAD_FIELDS])
