@@ -33,6 +33,8 @@ install_packages $packages_to_build $packages_to_run $packages_to_test
 export TEST_PROGRAMS=${TEST_PROGRAMS:-$build/programs}
 build_tree "$build" --enable-werror
 if [[ $test == tests/e2e/* || $test == tests/nemesis/* ]]; then
+    # shellcheck disable=SC2086 # a list of words
+    install_packages $packages_to_test_all
     "$top/tests/unpack.sh" "$TEST_PROGRAMS"
     quietly "make e2e-tools in $build" make -C "$build" -j"$(nproc)" e2e-tools
 fi
@@ -41,6 +43,7 @@ result=$build/${test%.sh}
 rm -f "$result.trs" "$result.log"
 quietly "the build of $test" make -C "$build" -j"$(nproc)" "${test%.sh}.log"
 cat "$result.log"
+! grep -q '%: Checks: 0,' "$result.log" || die "nothing ran: the list at the end of $test.c lacks that case"
 case $(sed -n 's/^:test-result: *//p' "$result.trs" | head -n 1) in
 PASS) exit 0 ;;
 SKIP) exit 77 ;;
