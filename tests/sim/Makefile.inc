@@ -1,7 +1,11 @@
 # The simulator and its tests (tests/sim/README).
 
 # The roles as they are; the fakes take the place of store, net and logger by being found first.
+# So little room that lists of changes lack previous records, as they do with large values.
+SIM_LIMITS = -DKV_PREVIOUS_BYTES_MAX=100
+
 check_LIBRARIES += libsim.a
+libsim_a_CPPFLAGS = $(AM_CPPFLAGS) $(SIM_LIMITS)
 libsim_a_SOURCES = \
 	tests/sim/check_bounds.c \
 	tests/sim/check_keys.c \
@@ -56,7 +60,7 @@ libraft_mutant_a_CPPFLAGS = $(AM_CPPFLAGS) $(RAFT_MUTANT)
 # And its roles: those that the simulator uses.
 check_LIBRARIES += libtasks_mutant.a
 libtasks_mutant_a_SOURCES = $(SIM_TASKS)
-libtasks_mutant_a_CPPFLAGS = $(AM_CPPFLAGS) $(SERVER_MUTANT)
+libtasks_mutant_a_CPPFLAGS = $(AM_CPPFLAGS) $(SIM_LIMITS) $(SERVER_MUTANT)
 SIM_TASKS = \
 	src/server/tasks/applier.c src/server/tasks/scrubber.c src/server/state/integrity.c \
 	src/server/state/reconfig.c src/server/state/rejoin.c \

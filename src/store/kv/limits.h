@@ -70,7 +70,9 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
 #define KV_RECENT_BUCKETS 16384u
 /* Previous records take the first part of a list of changes at most, so that the rest is left for
  * the changes themselves. */
+#ifndef KV_PREVIOUS_BYTES_MAX /* the simulator's values are small */
 #define KV_PREVIOUS_BYTES_MAX (CHANGES_BYTES_MAX / 4)
+#endif
 
 /* ---- writing the history ---- */
 
