@@ -60,7 +60,7 @@ libraft_mutant_a_CPPFLAGS = $(AM_CPPFLAGS) $(RAFT_MUTANT)
 # And its roles: those that the simulator uses.
 check_LIBRARIES += libtasks_mutant.a
 libtasks_mutant_a_SOURCES = $(SIM_TASKS)
-libtasks_mutant_a_CPPFLAGS = $(AM_CPPFLAGS) $(SIM_LIMITS) $(SERVER_MUTANT)
+libtasks_mutant_a_CPPFLAGS = $(AM_CPPFLAGS) $(SERVER_MUTANT)
 SIM_TASKS = \
 	src/server/tasks/applier.c src/server/tasks/scrubber.c src/server/state/integrity.c \
 	src/server/state/reconfig.c src/server/state/rejoin.c \
@@ -88,7 +88,7 @@ tests_sim_raftsim_mutant_SOURCES = tests/sim/raftsim.c tests/mutants.h \
 	src/store/kv/kv_floor.c src/store/kv/kv_past.c src/store/kv/kv_replay.c src/store/kv/kv_undo.c \
 	src/store/kv/kv_applying.c src/store/kv/kv_command.c src/store/kv/kv_decide.c src/store/kv/kv_txn.c \
 	src/store/kv/kv_catch_up.c src/api_common/feed.c src/api_common/feed_store.c
-tests_sim_raftsim_mutant_CPPFLAGS = $(AM_CPPFLAGS) $(RAFT_MUTANT) $(SERVER_MUTANT)
+tests_sim_raftsim_mutant_CPPFLAGS = $(AM_CPPFLAGS) $(SIM_LIMITS) $(RAFT_MUTANT) $(SERVER_MUTANT)
 tests_sim_raftsim_mutant_LDADD = libsim.a libtasks_mutant.a libsim.a libwire.a libbase.a libraft_mutant.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
 
 sim_test_libs = $(SIM_ADD) $(CHECK_LIBS)
@@ -107,7 +107,9 @@ dist_check_SCRIPTS += tests/sim/chaos.sh tests/sim/compilers.sh tests/sim/mutant
 EXTRA_DIST += tests/sim/healthy.h tests/sim/README tests/sim/scripts scripts/sim-hunt.sh
 
 # Every file that is compiled into raftsim, for tests/sim/compilers.sh.
-.PHONY: sim-sources
+.PHONY: sim-limits sim-sources
+sim-limits:
+	@echo $(SIM_LIMITS)
 sim-sources:
 	@echo $(tests_sim_raftsim_SOURCES) $(libsim_a_SOURCES) $(SIM_TASKS) $(libwire_a_SOURCES) $(libbase_a_SOURCES) \
 		$(libraft_a_SOURCES)

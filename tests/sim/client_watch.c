@@ -153,6 +153,19 @@ static void take_change(struct machine *m, struct watcher *c, struct key_change 
         check_previous(w, change);
 }
 
+/* Whether it needs a previous record that neither the list in memory nor the history has. */
+static bool lacks_previous(struct machine *m, const struct watch *watch)
+{
+    struct changes *list = change_lists_after(&m->shared, watch->index);
+    struct key_change change;
+    bool lacks = false;
+
+    for (size_t at = 0; list != NULL && !lacks && changes_next(list, &at, &change);)
+        lacks = change.record.revision == watch->index + 1 && change.lacks_previous;
+    changes_unref(list);
+    return lacks && watch->wants_previous && !metadata_can_follow(&m->shared.store.metadata, watch->index);
+}
+
 static bool has_more(enum feed_result step)
 {
     return step != FEED_IDLE && step != FEED_WAITING && step != FEED_GONE;
@@ -178,7 +191,8 @@ static void serve(struct machine *m, struct watcher *c)
     }
     trace(w, TRACE_WATCHED, m, (uint64_t)(c - w->watchers), c->stream.revision, step == FEED_GONE, 0);
     if (step == FEED_GONE) {
-        check_gone(m, c->watch.index);
+        if (!lacks_previous(m, &c->watch))
+            check_gone(m, c->watch.index);
         gone(w, c);
         disconnect(c);
     } else if (c->slow && !w->healed && sim_chance(w, 300))

@@ -16,6 +16,7 @@ trap 'rm -rf "$work"' EXIT
 unset MAKEFLAGS MFLAGS MAKELEVEL
 # Without headers, and without the logger, which is replaced by a fake.
 mapfile -t sources < <(make -s sim-sources | tr ' ' '\n' | grep '\.c$' | grep -v '^src/base/logger')
+read -ra limits < <(make -s sim-limits)
 version=$(sed -n 's/^PACKAGE_VERSION = //p' Makefile)
 
 # traces SIMULATOR: a line for each seed.
@@ -29,7 +30,7 @@ for with in "gcc -O0" "clang -O1"; do
     read -ra compiler <<<"$with"
     command -v "${compiler[0]}" >/dev/null || continue
     (cd "$top_srcdir" && "${compiler[@]}" -w -std=gnu11 -D_GNU_SOURCE "-DPACKAGE_VERSION=\"$version\"" -Isrc \
-        "${sources[@]}" -lxxhash -lcrypto -pthread -o "$work/sim")
+        "${limits[@]}" "${sources[@]}" -lxxhash -lcrypto -pthread -o "$work/sim")
     traces "$work/sim" >"$work/there"
     compared=$((compared + 1))
     if cmp -s "$work/here" "$work/there"; then
