@@ -83,6 +83,7 @@ libraft_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 noinst_LIBRARIES += libwire.a
 libwire_a_SOURCES = \
 	src/wire/limits.h \
+	src/wire/auth.h src/wire/auth_change.h src/wire/auth_update.h \
 	src/wire/base64.c src/wire/base64.h \
 	src/wire/changes.c src/wire/changes.h src/wire/catch_up.h \
 	src/wire/command.c src/wire/command.h \
@@ -241,6 +242,7 @@ libserver_a_SOURCES = \
 	src/server/state/retention.c src/server/state/retention.h src/server/tasks/retainer.c \
 	src/server/tasks/sender.c \
 	src/server/service/service.c src/server/service/service.h \
+	src/server/service/service_auth.h \
 	src/server/service/service_backup.c src/server/service/service_bulk.c \
 	src/server/service/service_calls.c src/server/service/service_members.c \
 	src/server/service/service_conditions.c \

@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "raft/raft.h"
+#include "wire/auth_change.h"
 #include "wire/entry.h"
 #include "wire/history.h"
 #include "wire/limits.h"
@@ -148,6 +149,8 @@ struct command_result {
     uint64_t deleted;           /* how many keys */
     uint64_t restored, skipped; /* keys of an UNDO */
     raft_index restore_begin;   /* STAGED: the index of the RESTORE_BEGIN */
+
+    enum auth_outcome auth; /* of a COMMAND_AUTH; FAILED_CONDITION unless it is AUTH_DONE */
 
     /* Of a transaction. */
     struct command_failures failed;

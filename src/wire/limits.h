@@ -1,6 +1,6 @@
 /* limits.h -- the sizes of keys, entries and frames, and the limits of their readers.
  *
- * Decoders refuse an entry, a frame or a file that exceeds the limits of the first three sections.
+ * Decoders refuse an entry, a frame or a file that exceeds the limits of the first four sections.
  * So a change of these needs a new format or protocol version. */
 #ifndef WIRE_LIMITS_H
 #define WIRE_LIMITS_H
@@ -26,6 +26,21 @@
 
 _Static_assert(COMMAND_KEY_MAX < 1 << 14, "a command has two flags above the size of its key");
 _Static_assert(TXN_STEPS_MAX % 64 == 0, "the store notes a bit for each step in words of 64");
+
+/* ---- users and roles ---- */
+
+/* Bytes of the name of a user or role. Kamaji joins two names of Kubernetes, of 63 bytes each. */
+#define AUTH_NAME_MAX 200u
+/* Bytes of the hash of a password; one of bcrypt has 60. */
+#define AUTH_PASSWORD_HASH_MAX 128u
+/* Of one user or role, which each change writes anew: some 5000 permissions. */
+#define AUTH_RECORD_MAX_BYTES (256u << 10)
+/* Of all users, roles and limits, which each member also has in memory: some 100 000 users with a
+ * role each. Each record counts so many bytes more than its key and value. */
+#define AUTH_STATE_MAX_BYTES (64u << 20)
+#define AUTH_RECORD_OVERHEAD 96u
+
+_Static_assert(AUTH_NAME_MAX <= ORIGIN_TEXT_MAX, "the history has the whole name of a user");
 
 /* ---- entries ---- */
 

@@ -101,7 +101,8 @@ enum service_op {
     SERVICE_DELETE,
     SERVICE_RENEW,   /* gives the key its full time again; CONFLICT: it has none */
     SERVICE_COMPACT, /* has only `floor`; NOT_FOUND as COMMAND_COMPACT is ABSENT */
-    SERVICE_TXN      /* has only `steps` */
+    SERVICE_TXN,     /* has only `steps` */
+    SERVICE_AUTH     /* has only `auth`; see service_auth.h */
 };
 struct service_write {
     enum service_op op;
@@ -114,6 +115,7 @@ struct service_write {
     struct view steps;    /* of a transaction (wire/txn.h) */
     struct origin origin; /* user and client, for the history; the service sets the time */
     uint64_t floor;       /* of a compaction */
+    const struct auth_change *auth;
 };
 /* OK once committed and applied on this member. A delete of a missing key is NOT_FOUND. */
 void service_write(struct node *n, const struct service_write *w, unsigned deadline_ms, struct service_result *r);

@@ -197,6 +197,8 @@ void service_call_write(struct node *n, struct service_call *c, const struct ser
         command.floor = w->floor;
         prepare_write(n, c, &command, 0);
         break;
+    case SERVICE_AUTH:
+        DIE("users cannot be changed yet");
     case SERVICE_RENEW:
         prepare(c, CALL_RENEW, SERVICE_LINEARIZABLE);
         copy_key(c, w->key);

@@ -1,0 +1,46 @@
+/* auth_update.h -- what some entries or a snapshot have done to users, roles, limits and the
+ * switch. It stays in this process. */
+#ifndef WIRE_AUTH_UPDATE_H
+#define WIRE_AUTH_UPDATE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "wire/auth.h"
+
+#define AUTH_LOGIN_KEY_SIZE 32u
+
+struct auth_status {
+    /* False: this member has lost its store, or cannot read these records, until a snapshot comes.
+     * Then there are no records, and nobody knows whether the switch is on. */
+    bool is_known;
+    bool is_on; /* the switch */
+    /* The auth revision. As in etcd it begins at 1, and rises with each change but that of
+     * switching on. */
+    uint64_t revision;
+    uint64_t switched_off; /* the auth revision that the last switching off made; 0: none */
+    /* The cluster's secret for the tokens of logins. It is in no backup, and a restored cluster has
+     * another. There is none before the changeover. */
+    bool has_login_key;
+    uint8_t login_key[AUTH_LOGIN_KEY_SIZE];
+};
+
+struct auth_update {
+    struct auth_status status; /* afterwards */
+    bool is_whole;             /* `records` are all that there are: at first, and by a snapshot */
+    /* For auth_update_take, in the order of their changes; there may be none. A role comes before
+     * the users that have it, and is removed after they have lost it. */
+    struct view records;
+};
+/* The views of the update end with the call. */
+typedef void auth_follower(void *context, const struct auth_update *update);
+
+struct auth_item {
+    struct auth_record record; /* as it is now; of a removed one only kind and name */
+    bool is_removed;
+};
+/* Takes the first record from *rest, which moves on. False: it is empty. */
+bool auth_update_take(struct view *rest, struct auth_item *out);
+
+#endif
