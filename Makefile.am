@@ -482,6 +482,7 @@ raftctl_SOURCES = \
 	src/ctl/args/subcommand.h \
 	src/ctl/args/tls_files.c src/ctl/args/tls_files.h \
 	src/ctl/args/when.c src/ctl/args/when.h \
+	src/ctl/args/zone.c src/ctl/args/zone.h \
 	src/ctl/backup/backup.c \
 	src/ctl/backup/import.c \
 	src/ctl/backup/restore.c \

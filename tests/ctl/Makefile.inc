@@ -11,5 +11,5 @@ tests_ctl_test_top_SOURCES = tests/ctl/test_top.c src/ctl/client/fields.c src/ct
 	src/ctl/top/top_tables.c src/ctl/io/output.c src/ctl/io/visible.c
 tests_ctl_test_top_LDADD = $(base_test_libs) $(JANSSON_LIBS)
 check_PROGRAMS += tests/ctl/test_when
-tests_ctl_test_when_SOURCES = tests/ctl/test_when.c src/ctl/args/when.c
+tests_ctl_test_when_SOURCES = tests/ctl/test_when.c src/ctl/args/when.c src/ctl/args/zone.c
 tests_ctl_test_when_LDADD = $(base_test_libs)

@@ -124,6 +124,111 @@ START_TEST(a_time_of_the_table_can_be_typed)
 }
 END_TEST
 
+START_TEST(zones_seconds_and_the_output_of_date)
+{
+    static const char *const cases[][2] = {
+        {"Sat Dec 26 14:30:05 CET 2026", "2026-12-26T13:30:05.000Z"},
+        {"Sat Dec  5 14:30:05 UTC 2026\r\n", "2026-12-05T14:30:05.000Z"},
+        {"Sat Dec 26 02:30:05 PM CET 2026", "2026-12-26T13:30:05.000Z"},
+        {"Sat 26 Dec 2026 12:30:05 AM EST", "2026-12-26T05:30:05.000Z"},
+        {"Sat 26 Dec 14:30:05 GMT 2026", "2026-12-26T14:30:05.000Z"},
+        {"Sat Dec 26 14:30:05 -03 2026", "2026-12-26T17:30:05.000Z"},
+        {"Sat Dec 26 14:30:05 2026", "2026-12-26T13:30:05.000Z"},
+        {"Sat, 26 Dec 2026 14:30:05 +0545", "2026-12-26T08:45:05.000Z"},
+        {"Sat 2026-12-26 14:30:05 CET", "2026-12-26T13:30:05.000Z"},
+        {"Sun Oct 25 02:30:00 CEST 2026", "2026-10-25T00:30:00.000Z"},
+        {"Sun Oct 25 02:30:00 CET 2026", "2026-10-25T01:30:00.000Z"},
+        {"2026-12-26 14:30 UTC", "2026-12-26T14:30:00.000Z"},
+        {"2026-12-26 14:30 JST", "2026-12-26T05:30:00.000Z"},
+        {"2026-12-26 utc", "2026-12-26T00:00:00.000Z"},
+        {"@1798291805", "2026-12-26T13:30:05.000Z"},
+        {"@1798291805.123456789", "2026-12-26T13:30:05.123Z"},
+        {"@1798291805123", "refused"},
+        {"@", "refused"},
+        {"@-1", "refused"},
+        {"@1.x", "refused"},
+        {"UTC", "refused"},
+        {"Mon Feb 30 14:30:05 CET 2026", "refused"},
+        {"Sat Dec 26 14:30:05 CST 2026", "refused"},
+        {"Sat Dec 26 14:30:05 +99 2026", "refused"},
+        {"Sat Dec 26 14:30:05 Europe 2026", "refused"},
+    };
+
+    move_to(BERLIN);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const struct when got = parse(cases[i][0]);
+
+        ck_assert_msg(strcmp(got.text, cases[i][1]) == 0, "\"%s\" gives %s", cases[i][0], got.text);
+    }
+}
+END_TEST
+
+START_TEST(a_name_of_several_zones_is_that_of_this_machine)
+{
+    move_to("CST-8");
+    const struct when china = parse("Sat Dec 26 14:30:05 CST 2026");
+    move_to("CST6CDT,M3.2.0,M11.1.0");
+    const struct when chicago = parse("Sat Dec 26 14:30:05 CST 2026");
+
+    ck_assert_str_eq(china.text, "2026-12-26T06:30:05.000Z");
+    ck_assert_str_eq(chicago.text, "2026-12-26T20:30:05.000Z");
+}
+END_TEST
+
+START_TEST(a_time_of_day_in_utc_is_of_the_day_there)
+{
+    const uint64_t day_ms = UINT64_C(24) * 3600 * 1000;
+    const struct timestamp earliest = timestamp_of(now_ms() / day_ms * day_ms);
+
+    move_to("FAR-14");
+    const struct when east = parse("0:00 UTC");
+    move_to("FAR12");
+    const struct when west = parse("00:00 UTC");
+    const struct timestamp latest = timestamp_of(now_ms() / day_ms * day_ms);
+
+    ck_assert(strcmp(east.text, earliest.text) == 0 || strcmp(east.text, latest.text) == 0);
+    ck_assert(strcmp(west.text, earliest.text) == 0 || strcmp(west.text, latest.text) == 0);
+}
+END_TEST
+
+START_TEST(a_zone_that_is_not_found_refuses_the_times_that_need_it)
+{
+    static const char *const missing[] = {"Europe/Berlim", ":Nowhere", "CEST", "Europe", "/dev/null", "Berlin time"};
+    static const char *const found[] = {"", "UTC", "Etc/UTC", ":UTC", "UTC0", "<+00>0", "GMT0BST,M3.5.0/1,M10.5.0"};
+    struct when when;
+    struct why why;
+
+    for (size_t i = 0; i < sizeof missing / sizeof missing[0]; i++) {
+        move_to(missing[i]);
+        ck_assert_msg(when_parse("2026-12-26 14:30", &when, &why) != 0, "%s", missing[i]);
+        ck_assert_ptr_nonnull(strstr(why.text, "TZ"));
+        ck_assert_int_ne(when_parse("0:00", &when, &why), 0);
+        ck_assert_int_eq(when_parse("2026-12-26 14:30 UTC", &when, &why), 0);
+        ck_assert_int_eq(when_parse("10m", &when, &why), 0);
+    }
+    for (size_t i = 0; i < sizeof found / sizeof found[0]; i++) {
+        move_to(found[i]);
+        ck_assert_msg(when_parse("2026-12-26 14:30", &when, &why) == 0, "%s", found[i]);
+        ck_assert_str_eq(when.text, "2026-12-26T14:30:00.000Z");
+    }
+}
+END_TEST
+
+START_TEST(a_preview_names_time_and_zone)
+{
+    move_to(BERLIN);
+    const struct when_words summer = when_with_zone("2026-07-01T22:30:05.999Z"), revision = when_with_zone("4711");
+    move_to("UTC");
+    const struct when_words utc = when_with_zone("2026-07-01T22:30:05.999Z");
+
+    ck_assert_str_eq(summer.text, "2026-07-02 00:30:05 CEST (UTC+0200)");
+    ck_assert_str_eq(utc.text, "2026-07-01 22:30:05 UTC");
+    ck_assert_str_eq(revision.text, "");
+}
+END_TEST
+
 TEST_MAIN("when", revisions_and_times_with_a_date, a_local_time_that_came_twice_or_never_is_refused,
           a_number_with_a_unit_is_so_long_ago, a_time_of_day_is_of_today_and_must_have_passed,
-          a_time_of_the_table_can_be_typed)
+          a_time_of_the_table_can_be_typed, zones_seconds_and_the_output_of_date,
+          a_name_of_several_zones_is_that_of_this_machine, a_time_of_day_in_utc_is_of_the_day_there,
+          a_zone_that_is_not_found_refuses_the_times_that_need_it, a_preview_names_time_and_zone)

@@ -1,84 +1,98 @@
-/* Revisions, times and "so long ago". base/timestamp.h reads times with a zone; those of this
- * machine's zone are first read as if they were in UTC. */
+/* Revisions, times and "so long ago". base/timestamp.h reads the times of RFC 3339. Others are
+ * first taken as the reading of a clock, which zone.h then places. */
 #include "ctl/args/when.h"
 
 #include <ctype.h>
+#include <err.h>
 #include <inttypes.h>
+#include <langinfo.h>
+#include <locale.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/param.h>
 #include <time.h>
 
 #include "base/clock.h"
 #include "base/text.h"
 #include "base/timestamp.h"
+#include "ctl/args/zone.h"
 
-#define NS_PER_MS 1000000
-#define TYPED_MAX 64
+#define NS_PER_MS    1000000
+#define TYPED_MAX    256
+#define SECONDS_LAST UINT64_C(253402300799) /* of the year 9999 */
 
-static struct tm local_time_of(uint64_t wall_ms)
+/* What date prints in the C locale and the English ones, and with -R; and systemd's form. */
+static const char *const english_formats[] = {
+    "%a %b %e %T %Z %Y", "%a %b %e %r %Z %Y", "%a %e %b %T %Z %Y",  "%a %e %b %Y %T %Z",
+    "%a %e %b %Y %r %Z", "%a %b %e %T %Y",    "%a, %e %b %Y %T %Z", "%a %F %T %Z",
+};
+
+static uint64_t now_ms(void)
 {
-    const time_t seconds = (time_t)(wall_ms / 1000);
-    struct tm local = {0};
-
-    (void)localtime_r(&seconds, &local);
-    return local;
+    return clock_wall_ns() / NS_PER_MS;
 }
 
-/* A local time, read as if it were in UTC. */
-static bool read_wall_clock(const char *date, const char *time_of_day, uint64_t *as_utc_ms)
+/* ---- readings of a clock ---- */
+
+static bool read_clock(const char *date, const char *time_of_day, uint64_t *reading_ms)
 {
     char text[2 * TYPED_MAX + sizeof "Z"];
 
     snprintf(text, sizeof text, "%s%sZ", date, time_of_day);
-    return timestamp_parse(view_of_text(text), as_utc_ms, NULL) == 0;
+    return timestamp_parse(view_of_text(text), reading_ms, NULL) == 0;
 }
 
-/* False: the local clocks never showed that time with, or without, summer time. */
-static bool find_moment(uint64_t as_utc_ms, bool in_summer, uint64_t *wall_ms)
+static bool read_time_with_date(const char *text, uint64_t *reading_ms)
 {
-    const time_t as_utc = (time_t)(as_utc_ms / 1000);
-    struct tm local;
-
-    if (gmtime_r(&as_utc, &local) == NULL)
-        return false;
-    local.tm_isdst = in_summer;
-    const time_t seconds = mktime(&local);
-    if (seconds < 0 || timegm(&local) != as_utc)
-        return false;
-    *wall_ms = (uint64_t)seconds * 1000 + as_utc_ms % 1000;
-    return true;
+    return read_clock(text, "", reading_ms) || read_clock(text, " 00:00", reading_ms);
 }
 
-static int place_in_local_zone(uint64_t as_utc_ms, uint64_t *wall_ms, struct why *why)
+static bool read_time_of_today(const char *text, struct view zone, uint64_t *reading_ms)
 {
-    uint64_t winter_ms = 0, summer_ms = 0;
-    const bool in_winter = find_moment(as_utc_ms, false, &winter_ms);
-    const bool in_summer = find_moment(as_utc_ms, true, &summer_ms);
-
-    if (!in_winter && !in_summer)
-        return why_set(why, ERR_INVALID, "takes a local time that the clocks have not skipped");
-    if (in_winter && in_summer && winter_ms != summer_ms)
-        return why_set(why, ERR_INVALID, "takes %s or %s for a local time that the clocks showed twice",
-                       timestamp_of(MIN(summer_ms, winter_ms)).text, timestamp_of(MAX(summer_ms, winter_ms)).text);
-    *wall_ms = in_winter ? winter_ms : summer_ms;
-    return 0;
-}
-
-static bool read_time_with_date(const char *text, uint64_t *as_utc_ms)
-{
-    return read_wall_clock(text, "", as_utc_ms) || read_wall_clock(text, " 00:00", as_utc_ms);
-}
-
-static bool read_time_of_today(const char *text, uint64_t now_ms, uint64_t *as_utc_ms)
-{
-    const struct tm now = local_time_of(now_ms);
     const bool hour_has_one_digit = strcspn(text, ":") == 1;
     char today[WHEN_TEXT_SIZE] = "";
 
-    strftime(today, sizeof today, hour_has_one_digit ? "%F 0" : "%F ", &now);
-    return read_wall_clock(today, text, as_utc_ms);
+    snprintf(today, sizeof today, "%.10s %s", timestamp_of(zone_reading_of(zone, now_ms())).text,
+             hour_has_one_digit ? "0" : "");
+    return read_clock(today, text, reading_ms);
 }
+
+/* strptime takes any word for %Z, and any day up to 31. */
+static bool read_format(const char *text, const char *format, uint64_t *reading_ms)
+{
+    struct tm parts = {0};
+    char plain[TYPED_MAX] = "";
+    const char *rest = strptime(text, format, &parts);
+
+    if (rest == NULL || rest[0] != '\0')
+        return false;
+    if (strstr(format, "%Z") != NULL && zone_find_word(text).size == 0)
+        return false;
+    strftime(plain, sizeof plain, "%F %T", &parts);
+    return read_clock(plain, "", reading_ms);
+}
+
+static bool read_date_of_users_locale(const char *text, uint64_t *reading_ms)
+{
+    const locale_t users = newlocale(LC_TIME_MASK, "", (locale_t)0);
+
+    if (users == (locale_t)0)
+        return false;
+    const locale_t before = uselocale(users);
+    const bool is_read = read_format(text, nl_langinfo(_DATE_FMT), reading_ms);
+    uselocale(before);
+    freelocale(users);
+    return is_read;
+}
+
+static bool read_output_of_date(const char *text, uint64_t *reading_ms)
+{
+    for (size_t i = 0; i < sizeof english_formats / sizeof english_formats[0]; i++)
+        if (read_format(text, english_formats[i], reading_ms))
+            return true;
+    return read_date_of_users_locale(text, reading_ms);
+}
+
+/* ---- moments ---- */
 
 static struct view without_ago(const char *text)
 {
@@ -90,7 +104,7 @@ static struct view without_ago(const char *text)
 }
 
 /* It needs a unit, for a number alone is a revision. */
-static bool read_time_ago(const char *text, uint64_t now_ms, uint64_t *wall_ms)
+static bool read_time_ago(const char *text, uint64_t *wall_ms)
 {
     const struct view length = text_trim(without_ago(text), " ");
     char length_text[TYPED_MAX];
@@ -100,36 +114,68 @@ static bool read_time_ago(const char *text, uint64_t now_ms, uint64_t *wall_ms)
         return false;
     if (text_copy(length_text, sizeof length_text, length) != 0)
         return false;
-    if (text_ms(length_text, now_ms, &length_ms) != 0)
+    if (text_ms(length_text, now_ms(), &length_ms) != 0)
         return false;
-    *wall_ms = now_ms - length_ms;
+    *wall_ms = now_ms() - length_ms;
+    return true;
+}
+
+/* "@1798291805", perhaps with a fraction. */
+static bool read_seconds(const char *text, uint64_t *wall_ms)
+{
+    struct view fraction = view_of_text(text);
+    char whole[TYPED_MAX];
+    uint64_t seconds = 0, ms = 0, weight = 100;
+
+    if (!text_skip(&fraction, "@") || text_copy(whole, sizeof whole, text_cut(&fraction, '.')) != 0)
+        return false;
+    if (text_u64(whole, SECONDS_LAST, &seconds) != 0)
+        return false;
+    for (size_t i = 0; i < fraction.size; i++, weight /= 10) {
+        if (!isdigit(fraction.data[i]))
+            return false;
+        ms += weight * (uint64_t)(fraction.data[i] - '0');
+    }
+    *wall_ms = 1000 * seconds + ms;
     return true;
 }
 
 static int refuse(struct why *why)
 {
     return why_set(why, ERR_INVALID,
-                   "takes a revision (4711), a time ago (10m, 1h30m) or a time (14:30, \"2026-12-26 14:30:05\", "
-                   "2026-12-26T13:30:05Z)");
+                   "takes a revision (4711), a time ago (10m, 1h30m) or a time (14:30, \"14:30 UTC\", "
+                   "\"2026-12-26 14:30:05\", 2026-12-26T13:30:05Z, @SECONDS, what date prints here)");
+}
+
+static int parse_reading(const char *text, uint64_t *wall_ms, struct why *why)
+{
+    const struct view zone = zone_find_word(text);
+    char without_zone[TYPED_MAX];
+    uint64_t reading_ms = 0;
+    struct view before_zone = view_of_text(text);
+
+    if (zone.size > 0 && zone.data + zone.size == before_zone.data + before_zone.size)
+        before_zone.size -= zone.size;
+    (void)text_copy(without_zone, sizeof without_zone, text_trim(before_zone, " "));
+    if (read_time_with_date(without_zone, &reading_ms) || read_output_of_date(text, &reading_ms))
+        return zone_moment_of(zone, reading_ms, wall_ms, why);
+    if (!read_time_of_today(without_zone, zone, &reading_ms))
+        return refuse(why);
+    if (zone_moment_of(zone, reading_ms, wall_ms, why) != 0)
+        return ERR_INVALID;
+    /* It is probably meant as yesterday, and a member would take it for the present. */
+    if (*wall_ms > now_ms())
+        return why_set(why, ERR_INVALID, "takes a time with its date, or one that has passed today");
+    return 0;
 }
 
 static int parse_time(const char *text, uint64_t *wall_ms, struct why *why)
 {
-    const uint64_t now_ms = clock_wall_ns() / NS_PER_MS;
-    uint64_t as_utc_ms = 0;
-
-    if (read_time_ago(text, now_ms, wall_ms) || timestamp_parse(view_of_text(text), wall_ms, NULL) == 0)
+    if (read_time_ago(text, wall_ms) || read_seconds(text, wall_ms))
         return 0;
-    if (read_time_with_date(text, &as_utc_ms))
-        return place_in_local_zone(as_utc_ms, wall_ms, why);
-    if (!read_time_of_today(text, now_ms, &as_utc_ms))
-        return refuse(why);
-    if (place_in_local_zone(as_utc_ms, wall_ms, why) != 0)
-        return ERR_INVALID;
-    /* It is probably meant as yesterday, and a member would take it for the present. */
-    if (*wall_ms > now_ms)
-        return why_set(why, ERR_INVALID, "takes a time with its date, or one that has passed today");
-    return 0;
+    if (timestamp_parse(view_of_text(text), wall_ms, NULL) == 0)
+        return 0;
+    return parse_reading(text, wall_ms, why);
 }
 
 int when_parse(const char *typed, struct when *out, struct why *why)
@@ -138,7 +184,7 @@ int when_parse(const char *typed, struct when *out, struct why *why)
     uint64_t revision = 0;
     uint64_t wall_ms = 0;
 
-    if (text_copy(text, sizeof text, text_trim(view_of_text(typed), " ")) != 0)
+    if (text_copy(text, sizeof text, text_trim(view_of_text(typed), " \t\r\n")) != 0)
         return refuse(why);
     if (text_u64(text, INT64_MAX, &revision) == 0 && revision > 0) {
         snprintf(out->text, sizeof out->text, "%" PRIu64, revision);
@@ -150,14 +196,72 @@ int when_parse(const char *typed, struct when *out, struct why *why)
     return 0;
 }
 
+/* ---- to the user ---- */
+
+/* False: it is a revision, or nothing. */
+static bool time_of(const char *rfc_3339, uint64_t *wall_ms)
+{
+    return timestamp_parse(view_of_text(rfc_3339), wall_ms, NULL) == 0;
+}
+
+/* The first time that is shown brings the warning. */
+static struct tm shown_time_of(uint64_t wall_ms)
+{
+    static bool has_warned = false;
+    const time_t seconds = (time_t)(wall_ms / 1000);
+    struct tm shown = {0};
+
+    if (!has_warned && !zone_is_found()) {
+        warnx("TZ names no zone that is installed, so times are shown in UTC");
+        has_warned = true;
+    }
+    if (has_warned) {
+        (void)gmtime_r(&seconds, &shown);
+        shown.tm_zone = "UTC";
+    } else {
+        (void)localtime_r(&seconds, &shown);
+    }
+    return shown;
+}
+
 struct when when_in_local_time(const char *rfc_3339)
 {
     struct when shown = {"-"};
     uint64_t wall_ms = 0;
 
-    if (timestamp_parse(view_of_text(rfc_3339), &wall_ms, NULL) != 0)
+    if (!time_of(rfc_3339, &wall_ms))
         return shown;
-    const struct tm local = local_time_of(wall_ms);
+    const struct tm local = shown_time_of(wall_ms);
     strftime(shown.text, sizeof shown.text, "%F %T", &local);
     return shown;
+}
+
+struct when_words when_with_zone(const char *rfc_3339)
+{
+    struct when_words words = {""};
+    uint64_t wall_ms = 0;
+
+    if (!time_of(rfc_3339, &wall_ms))
+        return words;
+    const struct tm local = shown_time_of(wall_ms);
+    strftime(words.text, sizeof words.text, "%F %T %Z (UTC%z)", &local);
+    if (strcmp(local.tm_zone, "UTC") == 0 && local.tm_gmtoff == 0)
+        strftime(words.text, sizeof words.text, "%F %T UTC", &local);
+    return words;
+}
+
+void when_print_understood(const struct when *when)
+{
+    const struct when_words words = when_with_zone(when->text);
+
+    if (words.text[0] != '\0')
+        printf("The time is taken as %s.\n", words.text);
+}
+
+void when_warn_if_to_come(const struct when *when)
+{
+    uint64_t wall_ms = 0;
+
+    if (time_of(when->text, &wall_ms) && wall_ms > now_ms())
+        warnx("%s is still to come, so it means the present", when_with_zone(when->text).text);
 }

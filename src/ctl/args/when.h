@@ -21,4 +21,15 @@ int when_parse(const char *typed, struct when *out, struct why *why);
  * none. */
 struct when when_in_local_time(const char *rfc_3339);
 
+struct when_words {
+    char text[2 * WHEN_TEXT_SIZE];
+};
+/* The same as "2026-12-26 07:26:24 CET (UTC+0100)"; "" if it is no time. */
+struct when_words when_with_zone(const char *rfc_3339);
+
+/* The line with which a preview names the time and zone that it has understood. Both do nothing
+ * for a revision. */
+void when_print_understood(const struct when *when);
+void when_warn_if_to_come(const struct when *when);
+
 #endif

@@ -188,6 +188,8 @@ static void show_dry_run(struct ctl *ctl, struct undoing *u)
 {
     struct request dry_run = request_of(u);
 
+    if (!ctl->args.json)
+        when_print_understood(&u->to);
     http_add_to_path(&dry_run.http, "&dry-run");
     json_auto_t *plan = ask(ctl, u, &dry_run);
     http_request_clear(&dry_run.http);
