@@ -83,7 +83,8 @@ libraft_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 noinst_LIBRARIES += libwire.a
 libwire_a_SOURCES = \
 	src/wire/limits.h \
-	src/wire/auth.h src/wire/auth_change.h src/wire/auth_update.h \
+	src/wire/auth.c src/wire/auth.h src/wire/auth_change.c src/wire/auth_change.h \
+	src/wire/auth_lists.c src/wire/auth_lists.h src/wire/auth_update.c src/wire/auth_update.h \
 	src/wire/base64.c src/wire/base64.h \
 	src/wire/changes.c src/wire/changes.h src/wire/catch_up.h \
 	src/wire/command.c src/wire/command.h \
@@ -135,7 +136,9 @@ libstore_a_SOURCES = \
 	src/store/import/sorter.c src/store/import/sorter.h \
 	src/store/kv/limits.h \
 	src/store/kv/key_table.c src/store/kv/key_table.h \
+	src/store/kv/auth_mirror.c src/store/kv/auth_mirror.h \
 	src/store/kv/kv_applying.c src/store/kv/kv_applying.h \
+	src/store/kv/kv_auth.c src/store/kv/kv_auth.h src/store/kv/kv_auth_table.c \
 	src/store/kv/kv_bookmarks.c src/store/kv/kv_bookmarks.h \
 	src/store/kv/kv_changeover.c \
 	src/store/kv/kv_command.c src/store/kv/kv_command.h \
@@ -242,7 +245,7 @@ libserver_a_SOURCES = \
 	src/server/state/retention.c src/server/state/retention.h src/server/tasks/retainer.c \
 	src/server/tasks/sender.c \
 	src/server/service/service.c src/server/service/service.h \
-	src/server/service/service_auth.h \
+	src/server/service/service_auth.c src/server/service/service_auth.h \
 	src/server/service/service_backup.c src/server/service/service_bulk.c \
 	src/server/service/service_calls.c src/server/service/service_members.c \
 	src/server/service/service_conditions.c \

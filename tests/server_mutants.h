@@ -78,6 +78,9 @@
     X(UNDO_DELETES_RECREATED, "an undo deletes a key that existed then, if it was created again since")                \
     X(UNDO_BELOW_FLOOR, "an undo uses rows below the floor, which only some members have")                             \
     X(UNDO_UNBOUNDED, "an undo takes more space than its entry allows")                                                \
+    X(USERS_WITHOUT_SNAPSHOT, "a member keeps its old users when it loads a snapshot")                                 \
+    X(USERS_GO_BACK, "the users follow the entries that are applied again after a rollback")                           \
+    X(LAST_ADMINISTRATOR_GOES, "the last administrator can be removed while the switch is on")                         \
     X(DECIDE_STALE, "the decider answers from a store that does not show all earlier entries")
 
 #define SERVER_MUTANT_NAME(name, text) SERVER_MUTANT_##name,

@@ -8,9 +8,11 @@
  * - Raftd-Index is the index of the last entry in the backup, Raftd-Cluster the cluster's id.
  *   Content-Disposition has the file name, raftd-CLUSTER-INDEX.dump or .ndjson. HEAD makes the
  *   backup, too, to get its length.
+ * - An administrator's dump has the users, roles, limits and the switch; lines never have. If the
+ *   cluster has any, Raftd-Users says "included" or "left-out".
  * - A member makes at most two backups at a time; others are 429.
- * - PUT replaces all keys and values by those of a backup in either form. If-Match must have the
- *   cluster's id (428, 412). Only the leader accepts it (307). The whole body is checked before
+ * - PUT replaces all keys and values by those of a backup in either form, and leaves the users
+ *   alone. If-Match must have the cluster's id (428, 412). Only the leader accepts it (307). The whole body is checked before
  *   anything is changed; 400 names the position of an error. 200 with {"keys":N,"index":N} when it
  *   is done. */
 #include <inttypes.h>
@@ -86,7 +88,17 @@ static void add_headers(struct exchange *x, const struct service_backup_info *in
     http_reply_header(x->request, "Content-Disposition", disposition);
 }
 
-static void send_backup(struct exchange *x, struct service_backup *b)
+static bool wants_lines(const struct exchange *x)
+{
+    return client_prefers(x->request, TYPE_NDJSON, TYPE_BYTES);
+}
+
+static enum backup_scope scope_of(const struct exchange *x)
+{
+    return !wants_lines(x) && users_may(&x->user, RIGHT_ADMIN, NO_KEY) ? BACKUP_WITH_USERS : BACKUP_OF_KEYS;
+}
+
+static void send_backup(struct exchange *x, struct service_backup *b, enum backup_scope scope)
 {
     const struct service_backup_info *info = service_backup_info(b);
     const bool wants_body = x->head->method != METHOD_HEAD;
@@ -94,7 +106,9 @@ static void send_backup(struct exchange *x, struct service_backup *b)
     bool is_connected = true;
 
     bytes_reset(piece);
-    if (client_prefers(x->request, TYPE_NDJSON, TYPE_BYTES)) {
+    if (info->cluster_has_users)
+        http_reply_header(x->request, "Raftd-Users", scope == BACKUP_WITH_USERS ? "included" : "left-out");
+    if (wants_lines(x)) {
         add_headers(x, info, TYPE_NDJSON, "ndjson");
         http_reply_begin(x->request, 200);
         if (wants_body)
@@ -114,6 +128,7 @@ static void send_backup(struct exchange *x, struct service_backup *b)
 void api_backup_get(struct exchange *x)
 {
     enum service_consistency consistency = SERVICE_LINEARIZABLE;
+    const enum backup_scope scope = scope_of(x);
     struct service_backup *b = NULL;
 
     if (!access_may(x, RIGHT_READ, ALL_KEYS) || !exchange_consistency(x, &consistency))
@@ -122,10 +137,12 @@ void api_backup_get(struct exchange *x)
         answer_invalid(x->request, "a backup is of the present: GET /db/?at=AT lists the keys as they were");
         return;
     }
-    service_backup_open(x->api->node, consistency, SERVICE_DEADLINE_MS, &b, &x->scratch->result);
+    service_backup_open(x->api->node, scope, consistency, SERVICE_DEADLINE_MS, &b, &x->scratch->result);
     if (!result_is_ok(x, OPERATION_READ))
         return;
-    send_backup(x, b);
+    /* The barrier of the backup may have brought a revocation. */
+    if (access_may(x, scope == BACKUP_WITH_USERS ? RIGHT_ADMIN : RIGHT_READ, ALL_KEYS))
+        send_backup(x, b, scope);
     service_backup_close(b);
 }
 

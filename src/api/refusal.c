@@ -193,7 +193,7 @@ static void explain_format(struct exchange *x, struct draft *d)
     service_cluster(x->api->node, c);
     set_text(d, PREFIX);
     bytes_printf(&d->text,
-                 "this needs store format %u (to go on above the revisions of another cluster's backup), which a "
+                 "this needs store format %u, which a "
                  "cluster takes a minute after all its members run a version that knows it: ",
                  FORMAT_LEAPS);
     for (unsigned i = 0; i < c->count; i++) {

@@ -122,6 +122,9 @@ static void save_command(struct saving *s, const struct command *c)
     case COMMAND_UNDO:
         remark_entry(s, "is an undo");
         break;
+    case COMMAND_AUTH:
+        remark_entry(s, "changes a user, a role, a limit or the switch; if it took a right away, do that again");
+        break;
     case COMMAND_RESTORE_END:
         remark_entry(s, "ends the restore of a backup");
         break;

@@ -21,6 +21,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/text.h"
@@ -72,6 +73,8 @@ static void make_identity(struct restoration *r, struct raft_pos last)
     r->position.metadata.elapsed_ms = r->backup->header.metadata.elapsed_ms;
     r->position.metadata.times_from_ms = r->position.metadata.elapsed_ms;
     r->position.metadata.hash_key = (struct hash_key){clock_random(), clock_random()};
+    r->position.metadata.auth = r->backup->header.metadata.auth;
+    r->position.metadata.auth.revision = MAX(r->position.metadata.auth.revision, AUTH_FIRST_REVISION);
     r->identity.joined = r->position.applied.index;
     members->count = 1;
     /* The first start sets its addresses. */

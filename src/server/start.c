@@ -9,6 +9,7 @@
 #include "base/logger.h"
 #include "server/limits.h"
 #include "server/state/shared.h"
+#include "store/kv/auth_mirror.h"
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
 
@@ -98,6 +99,20 @@ static int refuse_stores(const struct log_state *log, struct raft_pos applied, s
                    (unsigned long long)applied.index, first, last);
 }
 
+static int recover_users(struct shared *s, struct kv_store *kv, struct why *why)
+{
+    int err = 0;
+
+    if (s->integrity.empty) /* nothing is known until a snapshot comes */
+        return 0;
+    err = auth_mirror_load(s->auth, kv);
+    if (err == ERR_CORRUPT)
+        integrity_quarantine(s, AUTH_MIRROR_DAMAGE);
+    else if (err != 0)
+        return why_set(why, err, "the users cannot be read from the store: %s", err_text(err));
+    return 0;
+}
+
 static int restore(struct shared *s, struct log_store *log, struct kv_store *kv, struct kv_position *position,
                    raft_time now, struct why *why)
 {
@@ -185,7 +200,10 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->raft = raft_new(self->id, seed, o->election_ms, o->heartbeat_ms);
     if (s->raft == NULL)
         DIE("out of memory: allow more (ulimit -v, ulimit -d)");
+    s->auth = auth_mirror_new();
     err = restore(s, log, kv, position, now, why);
+    if (err == 0)
+        err = recover_users(s, kv, why);
     free(position);
     if (err != 0)
         shared_close(s);

@@ -221,6 +221,22 @@ static void walk_history(struct walk *w)
                      last_revision);
 }
 
+static int look_at_auth(void *census, const struct record *r)
+{
+    auth_census_add(census, (enum auth_kind)r->key.data[0]);
+    return 0;
+}
+
+static struct auth_census walk_auth(struct walk *w)
+{
+    struct kv_read_txn t = {.store = &w->kv, .reader = w->r, .state = w->kv.state};
+    struct auth_census census = {0, 0, 0};
+
+    if (kv_auth_visit_all(&t, look_at_auth, &census) != 0)
+        verify_fault(w->v, "a record of a user, a role or a limit is damaged or missing");
+    return census;
+}
+
 void verify_store(const char *path, struct verify *v, struct verify_store *out)
 {
     struct walk w = {.v = v};
@@ -246,6 +262,8 @@ void verify_store(const char *path, struct verify *v, struct verify_store *out)
         walk_history(&w);
         *out = (struct verify_store){
             .whole = true, .applied = p.applied, .keys = walk_store(&w), .hash = p.hash, .installed = p.installed};
+        out->auth = p.metadata.auth;
+        out->census = walk_auth(&w);
     }
     env_read_end(w.env, w.r);
     env_close(w.env);

@@ -7,6 +7,7 @@
 #define STORE_VERIFY_H
 
 #include "raft/raft.h"
+#include "wire/auth.h"
 
 /* Receives each fault as one line, without newline or full stop. */
 struct verify {
@@ -21,6 +22,8 @@ struct verify_store {
     struct raft_pos applied;
     uint64_t keys, hash;
     bool installed;
+    struct auth_metadata auth;
+    struct auth_census census;
 };
 void verify_store(const char *path, struct verify *v, struct verify_store *out);
 

@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/codec.h"
 #include "wire/limits.h"
+#include "wire/metadata.h"
 #include "wire/record.h"
 
 #define AUTH_ROOT            "root" /* the role of administrators, and the user that etcd asks for */
@@ -65,6 +66,7 @@ struct auth_limits {
     uint64_t requests, write_bytes; /* a second */
     uint64_t watches;               /* that are open */
 };
+bool auth_has_limits(const struct auth_limits *limits);
 
 /* Fields that its kind does not have are 0. The lists are sorted, and have no item twice. */
 struct auth_record {
@@ -102,8 +104,24 @@ static inline struct view auth_key_view(const struct auth_key *key)
 void auth_record_encode(const struct auth_record *r, struct bytes *value);
 /* Fills *out with views of key and value. ERR_MALFORMED. */
 int auth_record_decode(struct view key, struct view value, struct auth_record *out);
+int auth_key_decode(struct view key, struct auth_record *out); /* only kind and name */
+
 /* What a record counts towards AUTH_STATE_MAX_BYTES. */
 uint64_t auth_record_bytes(const struct record *r);
+void auth_count_record(struct auth_totals *totals, const struct record *r);
+void auth_discount_record(struct auth_totals *totals, const struct record *r);
+bool auth_totals_equal(struct auth_totals a, struct auth_totals b);
+
+/* How many there are, for messages. */
+struct auth_census {
+    uint64_t users, roles, limits;
+};
+void auth_census_add(struct auth_census *census, enum auth_kind kind);
+struct auth_summary {
+    char text[128];
+};
+/* "2 users, 1 role, limits for 1 name; checks are on" */
+struct auth_summary auth_summarise(const struct auth_census *census, bool is_on);
 
 /* The parts of a record that a change has, too. */
 void auth_walk_password(struct codec *c, struct view *password);

@@ -84,7 +84,7 @@ enum auth_outcome {
     AUTH_LAST_ADMINISTRATOR, /* clients are checked, and none would be left who can log in */
     AUTH_ROTATING,           /* AUTH_USER_ROTATE: the last rotation is not finished */
     AUTH_NOT_ROTATING,       /* there is none to finish or to cancel */
-    AUTH_RECORD_TOO_LARGE,   /* AUTH_RECORD_MAX_BYTES */
+    AUTH_RECORD_TOO_LARGE,   /* AUTH_LIST_MAX_BYTES */
     AUTH_STATE_TOO_LARGE     /* AUTH_STATE_MAX_BYTES */
 };
 /* The cause and the next step, in raftd's own words and without a full stop. It names nobody. */
@@ -93,7 +93,7 @@ const char *auth_outcome_text(enum auth_outcome outcome);
 /* The outcome as far as it does not depend on the store. Only a change for which that is AUTH_DONE
  * may be encoded. Names and permissions may be anything that a client has sent. */
 enum auth_outcome auth_change_check(const struct auth_change *change);
-/* Whether it can only take rights away or set limits, so that a full store must take it. */
+/* Whether it may be needed to shut a client out or to slow it, so that a full store must take it. */
 bool auth_change_restricts(const struct auth_change *change);
 
 void auth_change_encode(const struct auth_change *in, struct bytes *out);

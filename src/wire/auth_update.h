@@ -8,12 +8,13 @@
 
 #include "base/bytes.h"
 #include "wire/auth.h"
+#include "wire/content.h"
 
-#define AUTH_LOGIN_KEY_SIZE 32u
+#define AUTH_LOGIN_KEY_SIZE CONTENT_LOGIN_KEY_SIZE
 
 struct auth_status {
-    /* False: this member has lost its store, or cannot read these records, until a snapshot comes.
-     * Then there are no records, and nobody knows whether the switch is on. */
+    /* False: this member has lost its store, and waits for a snapshot. Until then it has no
+     * records, and does not know whether the switch is on. */
     bool is_known;
     bool is_on; /* the switch */
     /* The auth revision. As in etcd it begins at 1, and rises with each change but that of
@@ -25,6 +26,7 @@ struct auth_status {
     bool has_login_key;
     uint8_t login_key[AUTH_LOGIN_KEY_SIZE];
 };
+struct auth_status auth_status_of(const struct metadata *m);
 
 struct auth_update {
     struct auth_status status; /* afterwards */
@@ -42,5 +44,7 @@ struct auth_item {
 };
 /* Takes the first record from *rest, which moves on. False: it is empty. */
 bool auth_update_take(struct view *rest, struct auth_item *out);
+/* Appends a record of the store, unless it is an AUTH_HOLDER. One with revision 0 is removed. */
+void auth_update_add(struct bytes *records, const struct record *r);
 
 #endif

@@ -46,6 +46,7 @@ struct changes *changes_new(raft_index first)
 
     *c = (struct changes){.refs = 1, .first = first, .last = first - 1, .outputs.limit = CHANGES_OUTPUTS_MAX};
     bytes_init(&c->list, BYTES_NO_LIMIT);
+    bytes_init(&c->auth, CHANGES_AUTH_MAX);
     bytes_init(&c->search.index, BYTES_NO_LIMIT);
     return c;
 }
@@ -125,6 +126,7 @@ void changes_unref(struct changes *c)
         return;
     bytes_clear(&c->list);
     bytes_clear(&c->outputs);
+    bytes_clear(&c->auth);
     bytes_clear(&c->search.index);
     free(c);
 }

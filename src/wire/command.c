@@ -62,7 +62,7 @@ unsigned command_format(const struct entry *e)
         return FORMAT_OLDEST;
     if (command_op_of(e) == COMMAND_FORMAT && command_decode(payload, &c) == 0 && c.format > FORMAT_ATTRIBUTES)
         return (unsigned)c.format;
-    if (command_op_of(e) == COMMAND_LEAP)
+    if (command_op_of(e) == COMMAND_LEAP || command_op_of(e) == COMMAND_AUTH)
         return FORMAT_LEAPS;
     if ((payload.data[0] & ENVELOPED) != 0)
         return FORMAT_HISTORY;
@@ -158,7 +158,7 @@ static bool has_steps(enum command_op op)
 
 static bool may_have_value(enum command_op op)
 {
-    return op == COMMAND_SET || op == COMMAND_SET_TTL || has_records(op) || has_steps(op);
+    return op == COMMAND_SET || op == COMMAND_SET_TTL || op == COMMAND_AUTH || has_records(op) || has_steps(op);
 }
 
 static bool has_hash_key(const struct command *c)
@@ -496,5 +496,7 @@ int command_verify(struct view payload)
         return ERR_MALFORMED;
     if (has_records(c.op) && !has_valid_records(&c))
         return ERR_MALFORMED;
+    if (c.op == COMMAND_AUTH)
+        return auth_change_decode(c.value, &(struct auth_change){.kind = AUTH_ENABLE});
     return 0;
 }

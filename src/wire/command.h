@@ -56,9 +56,11 @@ enum command_op {
     COMMAND_ELAPSED = 17,     /* has no effect but that of its envelope */
 
     /* It needs FORMAT_LEAPS: store and log go on after the index `leap` (server/state/leap.h). */
-    COMMAND_LEAP = 18
+    COMMAND_LEAP = 18,
+    /* Likewise. `value`: auth_change.h. It changes no key, and so makes no revision. */
+    COMMAND_AUTH = 19
 };
-#define COMMAND_OP_LAST COMMAND_LEAP
+#define COMMAND_OP_LAST COMMAND_AUTH
 
 /* The leader adds this to each command. Those that earlier releases have left in the log may lack
  * it, also after the changeover to FORMAT_HISTORY. So does the changeover of a new cluster. */

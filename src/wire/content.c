@@ -2,6 +2,7 @@
 
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
+#include <string.h>
 
 #include "base/check.h"
 #include "base/checksum.h"
@@ -45,11 +46,20 @@ uint64_t content_row_hash(const struct history_row *row, const struct record *ol
     return hash_numbers(numbers, sizeof numbers / sizeof *numbers, hash);
 }
 
+static uint64_t hash_auth(const struct auth_metadata *auth, uint64_t seed)
+{
+    const uint64_t numbers[] = {auth->is_on, auth->revision, auth->switched_off, auth->totals.bytes, auth->totals.sum};
+
+    return hash_numbers(numbers, sizeof numbers / sizeof *numbers, seed);
+}
+
 uint64_t content_metadata_hash(const struct metadata *m)
 {
     const uint64_t numbers[] = {m->floor, m->first, m->compacted, m->elapsed_ms, m->times_from_ms, m->kept.sum};
-    const uint64_t seed = m->hash_key.low ^ m->hash_key.high; /* so damage to the key is found */
+    uint64_t seed = m->hash_key.low ^ m->hash_key.high; /* so damage to the key is found */
 
+    if (m->format >= FORMAT_LEAPS)
+        seed = hash_auth(&m->auth, seed);
     return metadata_has_history(m) ? hash_numbers(numbers, sizeof numbers / sizeof *numbers, seed) : 0;
 }
 
@@ -66,16 +76,32 @@ uint64_t content_config_hash(raft_index index, const struct members *members)
     return hash;
 }
 
-uint64_t content_hmac(struct hash_key key, struct content_hash hash)
+static void sign(struct hash_key key, struct view message, uint8_t mac[EVP_MAX_MD_SIZE])
 {
-    uint8_t secret[HASH_KEY_SIZE], message[3 * 8], mac[EVP_MAX_MD_SIZE];
+    uint8_t secret[HASH_KEY_SIZE];
 
     CHECK(hash_key_is_set(key));
     codec_put_u64(secret, key.low);
     codec_put_u64(secret + 8, key.high);
+    CHECK(HMAC(EVP_sha256(), secret, sizeof secret, message.data, message.size, mac, NULL) != NULL);
+}
+
+uint64_t content_hmac(struct hash_key key, struct content_hash hash)
+{
+    uint8_t message[3 * 8], mac[EVP_MAX_MD_SIZE];
+
     codec_put_u64(message, hash.kind);
     codec_put_u64(message + 8, hash.at);
     codec_put_u64(message + 16, hash.value);
-    CHECK(HMAC(EVP_sha256(), secret, sizeof secret, message, sizeof message, mac, NULL) != NULL);
+    sign(key, view_of(message, sizeof message), mac);
     return codec_get_u64(mac);
+}
+
+/* The message has another size than those of content_hmac, whose results clients see. */
+void content_login_key(struct hash_key key, uint8_t out[CONTENT_LOGIN_KEY_SIZE])
+{
+    uint8_t mac[EVP_MAX_MD_SIZE];
+
+    sign(key, view_of_text("logins"), mac);
+    memcpy(out, mac, CONTENT_LOGIN_KEY_SIZE);
 }

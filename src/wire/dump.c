@@ -6,6 +6,7 @@
 #include "base/checksum.h"
 #include "base/codec.h"
 #include "base/err.h"
+#include "wire/auth.h"
 #include "wire/content.h"
 #include "wire/entry.h"
 #include "wire/limits.h"
@@ -15,7 +16,7 @@
 
 #define PREFIX_SIZE   16u
 #define FORMAT_MAX    0xffffu /* the high bytes are 0 in all formats */
-#define HEADER_MAX    (48u + 4u + MEMBERS_SIZE_MAX + METADATA_HISTORY_SIZE + HASH_KEY_SIZE)
+#define HEADER_MAX    (48u + 4u + MEMBERS_SIZE_MAX + METADATA_HISTORY_SIZE + HASH_KEY_SIZE + AUTH_METADATA_SIZE)
 #define ROW_SIZE_SIZE 4u
 #define ROW_MAX       (ENTRY_PAYLOAD_MAX + (64u << 10)) /* a value, and all else of a row */
 #define HEAD_SIZE     14u                               /* of a record, and of the trailer */
@@ -56,8 +57,11 @@ static void walk_header(struct codec *c, struct dump_header *h, struct view *mem
         codec_u64(c, &h->metadata.store_revision);
     if (format >= FORMAT_HISTORY)
         metadata_walk_history(c, &h->metadata);
-    if (format >= FORMAT_LEAPS)
-        hash_key_walk(c, &h->metadata.hash_key);
+    if (format >= FORMAT_LEAPS) {
+        codec_u64(c, &h->metadata.hash_key.low);
+        codec_u64(c, &h->metadata.hash_key.high);
+        auth_metadata_walk(c, &h->metadata.auth);
+    }
 
     codec_require(c, h->config_index <= h->position.index && h->restoring <= h->position.index);
     codec_require(c, h->metadata.store_revision <= h->position.index);
@@ -97,6 +101,13 @@ static void walk_row(struct codec *c, struct history_row *row, struct record *ol
 
     codec_require(c, kind <= KEY_EXPIRED && row->key.size > 0);
     codec_require(c, kind == KEY_SET || record_exists(old));
+}
+
+static void walk_auth(struct codec *c, struct record *r)
+{
+    codec_u64(c, &r->revision);
+    codec_view(c, &r->key, AUTH_KEY_MAX);
+    codec_view(c, &r->value, ROW_MAX);
 }
 
 /* The beginning of each record, and of the trailer: there the key size is 0. */
@@ -155,18 +166,41 @@ struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes
     return e;
 }
 
+/* Rows and users have their size before them. Returns its place, for end_sized. */
+static size_t begin_sized(struct codec *c)
+{
+    const size_t before = c->out->size;
+
+    codec_u32(c, &(uint32_t){0});
+    return before;
+}
+
+static void end_sized(struct dump_encoder *e, size_t before)
+{
+    CHECK(!e->out->overflow);
+    codec_put_u32(e->out->data + before, (uint32_t)(e->out->size - before - ROW_SIZE_SIZE));
+    sum_from(e, before);
+}
+
 void dump_encode_row(struct dump_encoder *e, const struct history_row *row, const struct record *old)
 {
     struct history_row row_copy = *row;
     struct record old_copy = *old;
     struct codec c = codec_encoder(e->out);
-    const size_t before = e->out->size;
+    const size_t before = begin_sized(&c);
 
-    codec_u32(&c, &(uint32_t){0});
     walk_row(&c, &row_copy, &old_copy);
-    CHECK(!e->out->overflow);
-    codec_put_u32(e->out->data + before, (uint32_t)(e->out->size - before - ROW_SIZE_SIZE));
-    sum_from(e, before);
+    end_sized(e, before);
+}
+
+void dump_encode_auth(struct dump_encoder *e, const struct record *r)
+{
+    struct record copy = *r;
+    struct codec c = codec_encoder(e->out);
+    const size_t before = begin_sized(&c);
+
+    walk_auth(&c, &copy);
+    end_sized(e, before);
 }
 
 void dump_encode_record(struct dump_encoder *e, const struct record *r)
@@ -382,19 +416,30 @@ static bool count_row(struct reader *r, struct history_row *row, const struct re
     return true;
 }
 
-bool dump_read_row(struct reader *r, struct history_row *row, struct record *old)
+/* Takes a row or a user, and gives a decoder for what follows its size. */
+static bool take_sized(struct reader *r, const char *if_too_long, struct codec *out)
 {
     size_t size = 0;
-    struct codec c;
 
-    if (r->err != 0 || !has_more_rows(r) || !need(r, ROW_SIZE_SIZE))
+    if (!need(r, ROW_SIZE_SIZE))
         return false;
     size = codec_get_u32(r->rest.data);
     if (size > ROW_MAX)
-        return corrupt(r, "the size of a row of the history is over its limit");
+        return corrupt(r, if_too_long);
     if (!need(r, ROW_SIZE_SIZE + size))
         return false;
-    c = codec_decoder(view_of(take(r, ROW_SIZE_SIZE + size).data + ROW_SIZE_SIZE, size));
+    *out = codec_decoder(view_of(take(r, ROW_SIZE_SIZE + size).data + ROW_SIZE_SIZE, size));
+    return true;
+}
+
+bool dump_read_row(struct reader *r, struct history_row *row, struct record *old)
+{
+    struct codec c = {.decoding = true};
+
+    if (r->err != 0 || !has_more_rows(r))
+        return false;
+    if (!take_sized(r, "the size of a row of the history is over its limit", &c))
+        return false;
     *row = (struct history_row){.kind = KEY_SET};
     *old = (struct record){.revision = 0};
     walk_row(&c, row, old);
@@ -415,9 +460,62 @@ static bool pass_over_rows(struct reader *r)
     return true;
 }
 
+static bool has_more_auth(const struct reader *r)
+{
+    return r->auth_read.bytes < r->header.metadata.auth.totals.bytes;
+}
+
+static bool count_auth(struct reader *r, const struct record *record)
+{
+    struct auth_record decoded;
+
+    if (auth_record_decode(record->key, record->value, &decoded) != 0)
+        return corrupt(r, "a user, a role or a limit is impossible");
+    if (record->revision == 0 || record->revision > r->header.position.index)
+        return corrupt(r, "the index of a user, a role or a limit is 0 or above that of the dump");
+    if (decoded.generation > r->header.metadata.auth.revision)
+        return corrupt(r, "a user is newer than the auth revision");
+    if (!reader_ascends(r, record_name_of(record)))
+        return corrupt(r, "users, roles and limits are out of order");
+    auth_count_record(&r->auth_read, record);
+    auth_census_add(&r->census, decoded.kind);
+    if (has_more_auth(r))
+        return true;
+    r->last = (struct record_name){.is_lease = false}; /* the keys have an order of their own */
+    if (!auth_totals_equal(r->auth_read, r->header.metadata.auth.totals))
+        return corrupt(r, "the hash of its users, roles and limits is not the one in its header");
+    return true;
+}
+
+bool dump_read_auth(struct reader *r, struct record *out)
+{
+    struct codec c = {.decoding = true};
+
+    if (!pass_over_rows(r) || r->err != 0 || !has_more_auth(r))
+        return false;
+    if (!take_sized(r, "the size of a user, a role or a limit is over its limit", &c))
+        return false;
+    *out = (struct record){.revision = 0};
+    walk_auth(&c, out);
+    if (codec_finish(&c) != 0)
+        return corrupt(r, "a user, a role or a limit does not decode");
+    return count_auth(r, out);
+}
+
+static bool pass_over_auth(struct reader *r)
+{
+    struct record record;
+
+    while (has_more_auth(r)) {
+        if (!dump_read_auth(r, &record))
+            return false;
+    }
+    return true;
+}
+
 bool dump_read_record(struct reader *r, struct record *out)
 {
-    if (!pass_over_rows(r))
+    if (!pass_over_rows(r) || !pass_over_auth(r))
         return false;
     while (!r->ended && need(r, HEAD_SIZE)) {
         struct codec c = codec_decoder(r->rest);

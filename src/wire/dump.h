@@ -4,12 +4,15 @@
  *              and u64 term of the last entry applied, u64 index of the configuration entry, u64
  *              index of the begin of an unfinished restore (0: none), and the configuration (u32
  *              size, members.h); from format 3 on then u64 revision of the store, from format 4 on
- *              the metadata (metadata.h), in format 5 the key for hashes. A backup has no
- *              such key, and so is of format 4
+ *              the metadata (metadata.h), in format 5 the key for hashes and struct
+ *              auth_metadata. A backup has zeros for that key, and without users it is of format 4
  *     history  rows (history.h), up to the bytes that the metadata names; a backup has none.
  *              u32 size of the rest; u64 revision, u64 number, u8 kind, the key (u32 size), the
  *              origin if the number is 0, u64 revision of the old record; unless that is 0, its
  *              extension and its value (u32 size)
+ *     users    in format 5: users, roles and limits (auth.h) in the order of their keys, up to the
+ *              bytes that the metadata names. u32 size of the rest; u64 revision, key and value
+ *              (each with u32 size)
  *     records  u16 key size (not 0), u32 value size, u64 revision of the key, from format
  *              3 on its extension (record.h), key, value; keys in memcmp order, then the leases
  *              in the same order. From format 4 on a lease has bit 15 in its key size, in format 3
@@ -40,6 +43,12 @@
 #define DUMP_SEAL_SIZE     32u
 #define DUMP_NO_BACKUP     "it is a snapshot of a member during a restore, not a backup"
 
+/* A backup never has the history, or the key for hashes. */
+enum backup_scope {
+    BACKUP_OF_KEYS,   /* and leases */
+    BACKUP_WITH_USERS /* also roles, limits and the switch: for administrators alone */
+};
+
 struct dump_header {
     uint64_t cluster;
     struct raft_pos position;
@@ -52,7 +61,7 @@ struct dump_header {
 /* A member writes the formats 2 and 3 only as snapshots of an old store: the majority for the
  * changeover may need a member that lags behind the log. */
 
-/* ---- encoding: header, rows, records, (dump_encode_staged, its records,) end, to `out` ---- */
+/* ---- encoding: header, rows, users, records, (dump_encode_staged, records,) end ---- */
 struct dump_encoder {
     struct bytes *out; /* the caller may empty it between calls; it must not overflow */
     struct checksum_stream *sum;
@@ -64,6 +73,7 @@ struct dump_encoder {
 struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes *out);
 /* `old` is all zero if the row has no old record. */
 void dump_encode_row(struct dump_encoder *e, const struct history_row *row, const struct record *old);
+void dump_encode_auth(struct dump_encoder *e, const struct record *r);
 void dump_encode_record(struct dump_encoder *e, const struct record *r);
 void dump_encode_staged(struct dump_encoder *e); /* if header.restoring is not 0 */
 /* Returns the checksum. It frees what the encoder holds, so a dump that fails needs it, too. */
@@ -76,7 +86,10 @@ bool dump_read_header(struct reader *r);
 /* The next row of the history, with row->before counted from the first. False also if the records
  * come next. */
 bool dump_read_row(struct reader *r, struct history_row *row, struct record *old);
-/* For reader_next. It passes over the rows that are left. */
+/* The next record of a user, a role or a limit, which auth_record_decode takes. It passes over the
+ * rows that are left. False also if the records of keys come next. */
+bool dump_read_auth(struct reader *r, struct record *out);
+/* For reader_next. It passes over the rows and the users that are left. */
 bool dump_read_record(struct reader *r, struct record *out);
 
 #endif

@@ -33,12 +33,14 @@ _Static_assert(TXN_STEPS_MAX % 64 == 0, "the store notes a bit for each step in 
 #define AUTH_NAME_MAX 200u
 /* Bytes of the hash of a password; one of bcrypt has 60. */
 #define AUTH_PASSWORD_HASH_MAX 128u
-/* Of one user or role, which each change writes anew: some 5000 permissions. */
-#define AUTH_RECORD_MAX_BYTES (256u << 10)
+/* Of the roles, and of the permissions, of one record, which each change writes anew: some 5000. */
+#define AUTH_LIST_MAX_BYTES (256u << 10)
 /* Of all users, roles and limits, which each member also has in memory: some 100 000 users with a
  * role each. Each record counts so many bytes more than its key and value. */
 #define AUTH_STATE_MAX_BYTES (64u << 20)
 #define AUTH_RECORD_OVERHEAD 96u
+/* A new password or token is never refused, and may more than double the smallest user. */
+#define AUTH_STATE_BOUND_BYTES (3 * (uint64_t)AUTH_STATE_MAX_BYTES)
 
 _Static_assert(AUTH_NAME_MAX <= ORIGIN_TEXT_MAX, "the history has the whole name of a user");
 
@@ -99,6 +101,8 @@ _Static_assert(COMMAND_COMPARES_TOLD % 64 == 0, "a result has a bit for each com
 #define CHANGES_BYTES_MAX (32u << 20)
 /* Bytes of the outputs of its transactions, which are copied under the lock. */
 #define CHANGES_OUTPUTS_MAX (64u << 20)
+/* Bytes of the users and roles that they have changed. Beyond it the applier reads all anew. */
+#define CHANGES_AUTH_MAX (8u << 20)
 /* Passes over a whole list before it gets an index by key; they cost about as much as that. */
 #define CHANGES_PASSES_UNINDEXED 4u
 /* Changes in one run of that index: sorting so many takes a few milliseconds. */

@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "wire/limits.h"
 
 /* Entries get their time before their place in the log, and the clocks of leaders differ a little.
  * Within this limit an earlier time counts as the latest one, so that times ascend with revisions.
@@ -29,6 +30,24 @@ void hash_key_walk(struct codec *c, struct hash_key *key)
     codec_u64(c, &key->high);
 
     codec_require(c, hash_key_is_set(*key));
+}
+
+void auth_metadata_walk(struct codec *c, struct auth_metadata *auth)
+{
+    codec_bool(c, &auth->is_on);
+    codec_u64(c, &auth->revision);
+    codec_u64(c, &auth->switched_off);
+    codec_u64(c, &auth->totals.bytes);
+    codec_u64(c, &auth->totals.sum);
+
+    codec_require(c, auth->switched_off <= auth->revision && auth->revision < ENTRY_POSITION_LIMIT);
+    codec_require(c, auth->totals.bytes <= AUTH_STATE_BOUND_BYTES);
+    codec_require(c, auth->totals.bytes != 0 || auth->totals.sum == 0);
+}
+
+bool auth_metadata_is_used(const struct auth_metadata *auth)
+{
+    return auth->is_on || auth->totals.bytes > 0;
 }
 
 bool metadata_has_history(const struct metadata *m)
@@ -90,6 +109,8 @@ void metadata_change_over(struct metadata *m, unsigned format, raft_index index,
     }
     m->store_revision = index;
     m->hash_key = key;
+    if (format >= FORMAT_LEAPS)
+        m->auth.revision = AUTH_FIRST_REVISION;
 }
 
 void metadata_note_time(struct metadata *m, uint64_t time_ms, uint64_t elapsed_ms)

@@ -1,6 +1,7 @@
 /* metadata.h -- the numbers that a store has besides its records: its revision, the extent of its
- * history, the leaders' counter of time, and the cluster's key for hashes. Those that its format
- * does not have are 0. Entries move them, so they are equal on all members at each index. */
+ * history, the leaders' counter of time, the cluster's key for hashes, and the switch for checks of
+ * clients. Those that its format does not have are 0. Entries move them, so they are equal on all
+ * members at each index. */
 #ifndef WIRE_METADATA_H
 #define WIRE_METADATA_H
 
@@ -15,7 +16,7 @@
 #define FORMAT_OLDEST     3u
 #define FORMAT_ATTRIBUTES 4u /* versions, times to live, leases, transactions */
 #define FORMAT_HISTORY    5u /* the history, long keys, the envelope of commands */
-#define FORMAT_LEAPS      6u /* leaps of the log, the key for hashes */
+#define FORMAT_LEAPS      6u /* leaps of the log, the key for hashes, users */
 
 /* The index after which a cluster goes on that takes the place of another, whose data end at
  * `last`: that one may have given out later revisions, which clients use as fencing tokens. */
@@ -37,6 +38,23 @@ struct history_totals {
     uint64_t sum;   /* content_row_hash, modulo 2^64 */
 };
 
+/* Of the records of users, roles and limits (auth.h). */
+struct auth_totals {
+    uint64_t bytes; /* auth_record_bytes */
+    uint64_t sum;   /* content_record_hash, modulo 2^64 */
+};
+#define AUTH_FIRST_REVISION 1u
+/* The first three are as in struct auth_status (auth_update.h). */
+struct auth_metadata {
+    bool is_on;
+    uint64_t revision, switched_off;
+    struct auth_totals totals;
+};
+#define AUTH_METADATA_SIZE 33u
+void auth_metadata_walk(struct codec *c, struct auth_metadata *auth);
+/* Whether there is any user, role or limit, or the switch is on. */
+bool auth_metadata_is_used(const struct auth_metadata *auth);
+
 struct metadata {
     unsigned format;
     raft_index store_revision; /* of the last change of any key, or a later empty revision */
@@ -56,7 +74,9 @@ struct metadata {
     uint64_t changed_ms;        /* of the last change of any key */
     struct history_totals kept; /* of the rows from `first` on */
 
-    struct hash_key hash_key; /* from FORMAT_LEAPS on */
+    /* From FORMAT_LEAPS on. */
+    struct hash_key hash_key;
+    struct auth_metadata auth;
 
     /* Of the rows before `first`. It counts from the last snapshot that this member has loaded, so
      * unlike the others it differs between members, and is in no dump. */

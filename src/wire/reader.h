@@ -7,6 +7,7 @@
 #define WIRE_READER_H
 
 #include "base/err.h"
+#include "wire/auth.h"
 #include "wire/dump.h"
 
 /* Gets at most `size` bytes, from r->received on. 0: the end, or an error, which it sets in *r. */
@@ -25,6 +26,7 @@ struct reader {
     struct dump_header header; /* lines have only cluster and position, or 0 */
     uint64_t count, line;      /* records and lines read */
     uint64_t keys;             /* of those records: all but leases and staged ones */
+    struct auth_census census; /* of the users that were read or passed over */
     bool in_lines;             /* the header of a backup in lines was read */
     bool has_old_leases;       /* see old_lease.h */
     bool ended;                /* the trailer was read */
@@ -34,9 +36,10 @@ struct reader {
     struct record_name last; /* of the last record; a view of `last_key` */
     struct bytes last_key;
     struct checksum_stream *sum, *trimmed_sum;
-    struct evp_md_ctx_st *seal;    /* SHA-256 of the bytes taken; NULL: no seal may follow */
-    uint64_t hash;                 /* of the content so far */
-    struct metadata rows_read;     /* only `kept` */
+    struct evp_md_ctx_st *seal; /* SHA-256 of the bytes taken; NULL: no seal may follow */
+    uint64_t hash;              /* of the content so far */
+    struct metadata rows_read;  /* only `kept` */
+    struct auth_totals auth_read;
     struct history_place next_row; /* if the revision of the last row has another */
     bool staged;                   /* the records that follow are staged ... */
     uint64_t before_staged;        /* ... and so many were not */

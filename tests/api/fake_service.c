@@ -670,9 +670,10 @@ struct service_backup {
     bool failed;
 };
 
-void service_backup_open(struct node *n, enum service_consistency c, unsigned deadline_ms, struct service_backup **out,
-                         struct service_result *r)
+void service_backup_open(struct node *n, enum backup_scope scope, enum service_consistency c, unsigned deadline_ms,
+                         struct service_backup **out, struct service_result *r)
 {
+    (void)scope;
     (void)deadline_ms;
     if (begin(n, r)) {
         struct service_backup *b = xcalloc(1, sizeof *b);

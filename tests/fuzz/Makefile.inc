@@ -58,7 +58,8 @@ tests_fuzz_fuzz_users_LDADD = libapi_common.a $(fuzz_libs)
 
 # These are slow, and compile a runner of their own that varies fewer bytes of each input.
 FUZZ_TARGETS += tests/fuzz/fuzz_deliver
-tests_fuzz_fuzz_deliver_SOURCES = tests/fuzz/fuzz_deliver.c tests/fuzz/fake_disk.c tests/fuzz/fake_disk.h $(FUZZ_MAIN)
+tests_fuzz_fuzz_deliver_SOURCES = tests/fuzz/fuzz_deliver.c tests/fuzz/fake_disk.c tests/fuzz/fake_disk.h \
+	src/store/kv/auth_mirror.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_deliver_CPPFLAGS = $(AM_CPPFLAGS) -DVARIED_MAX=8
 tests_fuzz_fuzz_deliver_LDADD = libserver.a libraft.a $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_etcd

@@ -300,6 +300,21 @@ int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, uns
     return ERR_NOT_FOUND;
 }
 
+/* It has no users. */
+int kv_store_read_auth(struct kv_store *s, struct bytes *records)
+{
+    (void)s;
+    (void)records;
+    return 0;
+}
+
+int kv_store_scrub_auth(struct kv_store *s, unsigned *looked)
+{
+    (void)s;
+    *looked = 0;
+    return ERR_NOT_FOUND;
+}
+
 int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned most, unsigned *looked)
 {
     (void)s;

@@ -30,13 +30,15 @@ libsim_a_SOURCES = \
 	tests/sim/shrink.c \
 	tests/sim/sim.c tests/sim/sim.h \
 	tests/sim/trace.c \
+	tests/sim/users.c \
 	tests/linear.c tests/linear.h \
 	src/store/kv/kv_command.c src/store/kv/kv_command.h \
 	src/store/kv/kv_applying.c src/store/kv/kv_applying.h src/store/kv/kv_tables.h src/store/kv/kv_txn.c src/store/kv/kv_txn.h \
-	src/store/kv/kv_decide.c \
+	src/store/kv/kv_auth.c src/store/kv/kv_auth.h src/store/kv/kv_decide.c \
 	src/store/kv/kv_floor.c src/store/kv/kv_floor.h src/store/kv/kv_history.h src/store/kv/kv_past.c src/store/kv/kv_past.h \
 	src/store/kv/kv_count.c src/store/kv/kv_count.h \
 	src/store/kv/kv_replay.c src/store/kv/kv_undo.c src/store/kv/kv_undo.h \
+	src/store/kv/auth_mirror.c src/store/kv/auth_mirror.h \
 	src/store/kv/kv_recent.c src/store/kv/kv_recent.h \
 	src/store/kv/kv_catch_up.c src/store/kv/kv_catch_up.h \
 	src/api_common/feed.c src/api_common/feed.h src/api_common/feed_memory.c src/api_common/feed_store.c
@@ -87,7 +89,7 @@ SIM_TASKS = \
 tests_sim_raftsim_mutant_SOURCES = tests/sim/raftsim.c tests/mutants.h \
 	src/store/kv/kv_floor.c src/store/kv/kv_past.c src/store/kv/kv_replay.c src/store/kv/kv_undo.c \
 	src/store/kv/kv_applying.c src/store/kv/kv_command.c src/store/kv/kv_decide.c src/store/kv/kv_txn.c \
-	src/store/kv/kv_catch_up.c src/api_common/feed.c src/api_common/feed_store.c
+	src/store/kv/kv_auth.c src/store/kv/kv_catch_up.c src/api_common/feed.c src/api_common/feed_store.c
 tests_sim_raftsim_mutant_CPPFLAGS = $(AM_CPPFLAGS) $(SIM_LIMITS) $(RAFT_MUTANT) $(SERVER_MUTANT)
 tests_sim_raftsim_mutant_LDADD = libsim.a libtasks_mutant.a libsim.a libwire.a libbase.a libraft_mutant.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
 

@@ -246,6 +246,8 @@ static void client_begin(struct world *w, struct client *c)
         w->current = m;
         if (w->config.history_uses > 0 && sim_chance(w, w->config.history_uses))
             history_use(m);
+        if (w->config.user_changes > 0 && sim_chance(w, w->config.user_changes))
+            users_change(m);
         if (begin_restore(w, c, m))
             c->count = wanted = 1;
         while (c->count < wanted && begin_one(w, c, m, &c->pending[c->count]))

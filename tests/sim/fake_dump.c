@@ -91,7 +91,7 @@ int dump_file_whole(const char *path, const atomic_bool *cancel, uint64_t *whole
     (void)cancel;
     while (valid) {
         *whole = r->offset;
-        valid = dump_read_row(r, &row, &record) || reader_next(r, &record);
+        valid = dump_read_row(r, &row, &record) || dump_read_auth(r, &record) || reader_next(r, &record);
     }
     if (r->ended)
         *whole = r->offset;
@@ -188,6 +188,15 @@ static void encode_rows(struct dump_encoder *e, const struct kv_store *s)
     }
 }
 
+static void encode_users(struct dump_encoder *e, const struct store_users *users)
+{
+    struct record r;
+
+    for (unsigned row = 0; row < SIM_USER_ROWS; row++)
+        if (users_show_row(users, row, &r))
+            dump_encode_auth(e, &r);
+}
+
 static void encode(const struct kv_store *s, uint64_t cluster, struct bytes *out)
 {
     const struct store_state *state = &s->committed;
@@ -205,6 +214,7 @@ static void encode(const struct kv_store *s, uint64_t cluster, struct bytes *out
         CHECK(members_decode(entry_payload(state->config), &h->members) == 0);
     e = dump_encode_header(h, out);
     encode_rows(&e, s);
+    encode_users(&e, &state->users);
     for (unsigned key = 0; key < SIM_KEYS_MAX; key++)
         encode_slot(&e, key, store_true_record(state, key));
     if (state->staged.begin != 0) {
@@ -273,6 +283,8 @@ static int decode(struct kv_store *s, struct view in, struct store_state *state)
     dump_read_header(r);
     while (dump_read_row(r, &row, &record))
         sim_row_append(s, state, &row, &record);
+    while (dump_read_auth(r, &record))
+        users_write_row(&state->users, &record);
     while (reader_next(r, &record))
         take_record(state, &record);
     err = r->err;

@@ -252,8 +252,12 @@ static void apply_restore(struct kv_store *s, const struct command *c, raft_inde
 static int apply_command(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
                          struct command_result *result)
 {
-    struct kv_tables tables = {
-        .context = s, .find = find, .write = write_change, .renew = renew, .rows = sim_rows_open(s)};
+    struct kv_tables tables = {.context = s,
+                               .find = find,
+                               .write = write_change,
+                               .renew = renew,
+                               .rows = sim_rows_open(s),
+                               .auth = users_table(s)};
     raft_index index = entry_pos(e).index;
     struct command c;
 
@@ -611,6 +615,7 @@ uint64_t store_true_hash(const struct store_state *s)
     uint64_t hash =
         store_right_hash(s) + 2 * m->store_revision + 2 * of_history + 2 * sim_mix(m->elapsed_ms, m->times_from_ms);
 
+    hash += 2 * users_digest(s->users.bits, m->auth.is_on, m->auth.revision);
     if (s->staged.begin == 0)
         return hash;
     hash = sim_mix(sim_mix(hash, s->staged.begin), s->staged.count);

@@ -105,6 +105,8 @@ static void draw_features(struct sim_config *c, struct world *r)
         c->watchers = sim_between(r, 1, SIM_WATCHERS_MAX);
     if (sim_chance(r, 500))
         c->history_uses = sim_below(r, 300);
+    if (sim_mix(c->seed, SIM_USERS) % 5 == 0) /* no draw, so the other seeds keep their runs */
+        c->user_changes = 100;
 }
 
 void config_draw(struct sim_config *c, uint64_t seed)

@@ -400,6 +400,7 @@ void machine_touched(struct machine *m)
     check_changeover(m);
     check_bounds(m);
     check_stall(m);
+    check_users(m, m->tasks[TASK_APPLIER].busy);
     if (m->clients != 0)
         clients_poll(w, m);
     operator_poll(w, m);
@@ -484,6 +485,7 @@ void machine_start(struct machine *m)
     }
     if (core_watch != NULL)
         core_watch->begins(m);
+    users_follow(m);
     m->shared.envelopes.wall_ms = read_wall_ms;
     m->shared.envelopes.clock = m;
     m->shared.snapshot.chunk_size = w->config.chunk;

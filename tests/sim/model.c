@@ -208,6 +208,7 @@ static void change_over(struct turn *t, const struct command *c)
         move_floor(t, last_change, last_change == 1 ? 1 : last_change + 1);
     m->format = (unsigned)c->format;
     m->hash_key = c->hash_key;
+    m->auth.revision = m->format >= FORMAT_LEAPS ? AUTH_FIRST_REVISION : 0;
     m->store_revision = t->index;
 }
 
@@ -344,7 +345,7 @@ static void apply_restore(struct turn *t, const struct command *c)
 
 static unsigned format_needed(const struct command *c)
 {
-    return c->op == COMMAND_LEAP ? FORMAT_LEAPS : FORMAT_HISTORY;
+    return c->op == COMMAND_LEAP || c->op == COMMAND_AUTH ? FORMAT_LEAPS : FORMAT_HISTORY;
 }
 
 static void apply_command(struct turn *t, const struct command *c)
@@ -369,6 +370,12 @@ static void apply_command(struct turn *t, const struct command *c)
         break;
     case COMMAND_LEAP:
         tally->leaps++;
+        break;
+    case COMMAND_AUTH:
+        if (users_model_apply(t->model, c->value))
+            tally->users_changed++;
+        else
+            t->result.outcome = COMMAND_FAILED_CONDITION;
         break;
     case COMMAND_SET:
     case COMMAND_SET_TTL:
@@ -477,4 +484,5 @@ void model_apply(struct world *w, const struct entry *e, struct fact *f)
     f->is_txn = c.op == COMMAND_TXN;
     f->store_hash = store_true_hash(model) | 1;
     f->reported = model->hash;
+    f->users = users_digest(model->users.bits, model->metadata.auth.is_on, model->metadata.auth.revision);
 }

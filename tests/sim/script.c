@@ -72,6 +72,7 @@ static const struct field {
     FIELD(history_uses, 0, 1000),
     FIELD(leaps, 0, 10),
     FIELD(repeats, 0, 500),
+    FIELD(user_changes, 0, 1000),
 /* clang-format on */
 #undef FIELD
 };

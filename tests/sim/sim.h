@@ -22,6 +22,7 @@
 #include "store/kv/kv_recent.h"
 #include "store/kv/kv_tables.h"
 #include "store/log/log_store.h"
+#include "wire/auth_update.h"
 
 #define SIM_NEVER        UINT64_MAX
 #define WORLD_BEGINS     1000000u
@@ -29,6 +30,8 @@
 #define SIM_CLIENTS_MAX  8
 #define SIM_WATCHERS_MAX 4
 #define SIM_KEYS_MAX     6
+#define SIM_USERS        3
+#define SIM_USER_ROWS    (2 * SIM_USERS)
 #define SIM_VALUE_MAX    (128u << 10)
 #define SIM_TASKS        (8 + RAFT_MEMBERS_MAX)
 #define SIM_DUMP         "dump" /* file names */
@@ -130,6 +133,7 @@ struct sim_config {
     uint64_t history_uses; /* per mille of a client's turns */
     uint64_t leaps;        /* so many restores begin with a leap that is committed, if they can */
     uint64_t repeats;      /* per mille of the applier's calls end in ERR_AGAIN */
+    uint64_t user_changes; /* per mille of a client's turns */
 };
 
 /* One fault with the random choices that it made, so that it can be written to a script and
@@ -204,6 +208,14 @@ struct staged_restore {
     uint64_t count;   /* of records */
     struct store_record records[SIM_KEYS_MAX];
 };
+struct user_bits {
+    uint8_t users, administrators;
+};
+struct store_users { /* users.c; the model has only the bits */
+    struct user_bits bits;
+    raft_index revisions[SIM_USER_ROWS]; /* 0: no such record */
+    uint64_t generations[SIM_USERS];
+};
 struct store_state {
     struct raft_pos applied;
     raft_index config_index;
@@ -216,6 +228,7 @@ struct store_state {
     uint32_t damaged, wrong;
     raft_index installed; /* the index of the installed snapshot; 0: none */
     struct staged_restore staged;
+    struct store_users users;
 };
 #define SIM_ORIGIN_MAX 16
 struct sim_row { /* as struct history_row */
@@ -335,6 +348,10 @@ struct machine {
     bool batch_is_read;
     struct feed *feed;       /* NULL: this process has had no watch */
     bool notified, turn_due; /* the feed has lists to look at; an EVENT_FEED is scheduled */
+    struct {
+        struct user_bits bits;
+        struct auth_status status;
+    } users; /* as its mirror has told them */
     /* the last state that the checkers saw */
     struct formats_seen formats;
     struct times_seen times;
@@ -453,6 +470,7 @@ struct fact { /* about one index of the committed log */
     uint64_t chain;
     uint64_t store_hash;          /* of the model after this entry */
     uint64_t reported;            /* the hash that a member with a correct store reports */
+    uint64_t users;               /* users_digest of the model */
     struct command_result result; /* by the model */
     uint32_t changed;             /* bits of keys */
     bool is_txn;
@@ -614,6 +632,7 @@ struct watcher {
     X(renewals)                                                                                                        \
     X(renewals_refused)                                                                                                \
     X(past_reads)                                                                                                      \
+    X(users_changed)                                                                                                   \
     X(undone_keys)                                                                                                     \
     X(expiries)                                                                                                        \
     X(expiries_void)                                                                                                   \
@@ -800,6 +819,16 @@ struct view prefix_draw(struct world *w, uint32_t *keys); /* *keys: bits of thos
 
 /* ---- reads of the past, Compact and undo (client_history.c) ---- */
 void history_use(struct machine *m);
+
+/* ---- users (users.c) ---- */
+uint64_t users_digest(struct user_bits bits, bool is_on, uint64_t revision);
+bool users_show_row(const struct store_users *u, unsigned row, struct record *out);
+void users_write_row(struct store_users *u, const struct record *r);
+struct kv_auth_table users_table(struct kv_store *s); /* of the open transaction */
+void users_change(struct machine *leader);
+bool users_model_apply(struct store_state *model, struct view encoded); /* false: it is refused */
+void users_follow(struct machine *m);                                   /* after each start */
+void check_users(const struct machine *m, bool applier_works);
 
 /* ---- watches (client_watch.c) ---- */
 void watcher_step(struct world *w, uint32_t number);

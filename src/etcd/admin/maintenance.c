@@ -250,10 +250,12 @@ static void send_next_blob(struct rpc *r)
 
 static void open_backup(struct rpc *r)
 {
+    const bool is_administrator = users_may(&r->caller.user, RIGHT_ADMIN, NO_KEY);
     struct backup_stream *s = r->kept;
 
     CHECK(rpc_is_offloaded(r));
-    service_backup_open(r->api->node, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, &s->backup, r->result);
+    service_backup_open(r->api->node, is_administrator ? BACKUP_WITH_USERS : BACKUP_OF_KEYS, SERVICE_LINEARIZABLE,
+                        SERVICE_DEADLINE_MS, &s->backup, r->result);
     if (!rpc_check_result(r))
         return;
     s->unsent_bytes = roundup(service_backup_info(s->backup)->size, DUMP_SEAL_BLOCK);

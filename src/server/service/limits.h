@@ -43,6 +43,8 @@ _Static_assert(SERVICE_DEADLINE_MS > SERVICE_ROOM_TRIES * SERVICE_ROOM_PAUSE_US 
 #define SERVICE_SHORT_KEY_MAX 480u
 /* Space for each key of a transaction, which may split a page. */
 #define SERVICE_TXN_KEY_BYTES 4096u
+/* While users, roles and limits take less than so many bytes, a full store takes more of them. */
+#define SERVICE_AUTH_FREE_BYTES (256u << 10)
 /* A renewal with an entry rewrites its record. Up to this size of the value the store's reserve
  * takes that, as it takes a deletion, so a full store goes on renewing. */
 #define SERVICE_RENEWAL_FREE_BYTES (64u << 10)

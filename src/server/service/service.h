@@ -21,6 +21,7 @@
 #include "wire/changes.h"
 #include "wire/command.h"
 #include "wire/content.h"
+#include "wire/dump.h"
 #include "wire/entry.h"
 
 struct node;
@@ -268,12 +269,13 @@ struct service_backup;
 struct service_backup_info {
     uint64_t cluster, index, term; /* index and term of the last entry in it */
     uint64_t size;                 /* of the dump, in bytes */
+    bool cluster_has_users;        /* or roles or limits, or its switch is on */
 };
 /* Returns when the file is written, which may take longer than the deadline: that is for the read
  * barrier only. Linearizable: the backup has every write that was acknowledged before the call.
  * BUSY: too many are in progress; NO_SPACE: no space for the file. */
-void service_backup_open(struct node *n, enum service_consistency c, unsigned deadline_ms, struct service_backup **out,
-                         struct service_result *r);
+void service_backup_open(struct node *n, enum backup_scope scope, enum service_consistency c, unsigned deadline_ms,
+                         struct service_backup **out, struct service_result *r);
 const struct service_backup_info *service_backup_info(const struct service_backup *b);
 /* Appends the next bytes of the dump (raftd-protocol(7)), at most `size`. False at its end, or if
  * they cannot be read. */

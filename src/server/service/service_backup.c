@@ -34,18 +34,24 @@ struct service_backup {
     struct service_backup_info info;
 };
 
-static void write_file(struct service_backup *b, struct service_result *r)
+static void write_file(struct service_backup *b, enum backup_scope scope, struct service_result *r)
 {
     struct node *n = b->node;
     struct dump_id id = {.size = 0};
+    struct kv_stats stats = {.has_users = false};
     struct service_stamp now;
     int err = dump_file_create_nameless(b->file);
 
     service_stamp(n, &now);
     if (err == 0)
-        err = kv_store_backup(n->kv, now.cluster, b->file, &n->leaving, &id);
-    b->info = (struct service_backup_info){
-        .cluster = now.cluster, .index = id.pos.index, .term = id.pos.term, .size = id.size};
+        err = kv_store_backup(n->kv, now.cluster, scope, b->file, &n->leaving, &id);
+    if (err == 0)
+        err = kv_store_stats(n->kv, &stats);
+    b->info = (struct service_backup_info){.cluster = now.cluster,
+                                           .index = id.pos.index,
+                                           .term = id.pos.term,
+                                           .size = id.size,
+                                           .cluster_has_users = stats.has_users};
     r->stamp.index = id.pos.index;
     if (err == ERR_CORRUPT || err == ERR_NO_RESOURCES || err == 0)
         r->code = service_of_store(n, err, view_of(NULL, 0), r);
@@ -53,8 +59,8 @@ static void write_file(struct service_backup *b, struct service_result *r)
         service_backup_file_failed(r, err);
 }
 
-void service_backup_open(struct node *n, enum service_consistency c, unsigned deadline_ms, struct service_backup **out,
-                         struct service_result *r)
+void service_backup_open(struct node *n, enum backup_scope scope, enum service_consistency c, unsigned deadline_ms,
+                         struct service_backup **out, struct service_result *r)
 {
     struct service_backup *b = NULL;
 
@@ -70,7 +76,7 @@ void service_backup_open(struct node *n, enum service_consistency c, unsigned de
     b->file = dump_file_new(datadir_path(n->datadir, DATADIR_SCRATCH));
     service_scan_barrier(n, c, deadline_ms, r);
     if (r->code == SERVICE_OK)
-        write_file(b, r);
+        write_file(b, scope, r);
     b->reader = dump_file_reader(b->file);
     if (r->code == SERVICE_OK)
         *out = b;

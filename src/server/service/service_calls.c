@@ -20,6 +20,7 @@
 #include "server/service/limits.h"
 #include "server/service/service_private.h"
 #include "server/state/space.h"
+#include "store/kv/auth_mirror.h"
 #include "store/kv/kv_store.h"
 #include "wire/txn.h"
 
@@ -55,8 +56,10 @@ struct service_call {
     bool may_pause;
     unsigned room_tries; /* for service_look_for_room */
 
-    struct entry *entry; /* CALL_WRITE: until the call has ended */
-    uint64_t space;      /* bytes that its entry needs in the store; 0: the reserve takes it */
+    struct entry *entry;            /* CALL_WRITE: until the call has ended */
+    uint64_t space;                 /* bytes that its entry needs in the store; 0: the reserve takes it */
+    bool changes_users;             /* CALL_WRITE: its entry is a COMMAND_AUTH ... */
+    enum auth_outcome auth_refusal; /* ... or it has none, for this reason */
 
     /* All kinds but CALL_WRITE. */
     enum service_consistency consistency;
@@ -120,6 +123,8 @@ static void prepare(struct service_call *c, enum call_kind kind, enum service_co
     c->deadline_ms = SERVICE_DEADLINE_MS;
     c->wait_until = 0;
     c->is_lease = false;
+    c->changes_users = false;
+    c->auth_refusal = AUTH_DONE;
     forget_key(c);
     c->request.renews = false;
     c->request.of_key = kind != CALL_SCAN_BARRIER;
@@ -162,6 +167,24 @@ static void prepare_write(struct node *n, struct service_call *c, const struct c
     c->space = space;
 }
 
+static void prepare_auth(struct node *n, struct service_call *c, const struct service_write *w)
+{
+    const enum auth_outcome outcome = auth_change_check(w->auth);
+    struct command command = {.op = COMMAND_AUTH, .envelope.origin = w->origin};
+    struct bytes encoded = {.limit = BYTES_NO_LIMIT};
+
+    if (outcome != AUTH_DONE) {
+        prepare(c, CALL_WRITE, SERVICE_LINEARIZABLE);
+        c->auth_refusal = outcome;
+        return;
+    }
+    auth_change_encode(w->auth, &encoded);
+    command.value = bytes_view(&encoded);
+    prepare_write(n, c, &command, auth_change_restricts(w->auth) ? 0 : encoded.size + SERVICE_TXN_KEY_BYTES);
+    c->changes_users = true;
+    bytes_clear(&encoded);
+}
+
 static void drop_entry(struct service_call *c)
 {
     entry_unref(c->entry);
@@ -198,7 +221,8 @@ void service_call_write(struct node *n, struct service_call *c, const struct ser
         prepare_write(n, c, &command, 0);
         break;
     case SERVICE_AUTH:
-        DIE("users cannot be changed yet");
+        prepare_auth(n, c, w);
+        break;
     case SERVICE_RENEW:
         prepare(c, CALL_RENEW, SERVICE_LINEARIZABLE);
         copy_key(c, w->key);
@@ -262,14 +286,29 @@ static void time_from_now(const struct service_call *c, enum time_use use)
 
 /* ---- tries ---- */
 
+static enum service_code may_change_users(const struct shared *s, struct service_call *c)
+{
+    if (s->store.metadata.auth.totals.bytes < SERVICE_AUTH_FREE_BYTES)
+        c->space = 0;
+    /* Only a lone voter leads with a damaged store, and a change that met the damage would stop
+     * it. */
+    if (s->integrity.quarantined && strcmp(s->integrity.reason, AUTH_MIRROR_DAMAGE) == 0)
+        return SERVICE_QUARANTINED;
+    return changeover_state(s, FORMAT_LEAPS);
+}
+
 static enum service_code begin_write(struct shared *s, struct service_call *c)
 {
     enum service_code code = SERVICE_OK;
 
+    if (c->auth_refusal != AUTH_DONE)
+        return SERVICE_CONFLICT;
     CHECK(c->entry != NULL);
     if (s->lifecycle.phase == PHASE_JOINING)
         c->may_pause = false; /* it may take long until this server has a leader */
     code = service_may_begin(s);
+    if (code == SERVICE_OK && c->changes_users)
+        code = may_change_users(s, c);
     if (code != SERVICE_OK)
         return code;
     if (!space_allows(s, c->space))
@@ -510,6 +549,13 @@ static void count_if_failed(struct node *n, const struct service_call *c)
     node_unlock_unchanged(n, &s);
 }
 
+static void refuse_auth(enum auth_outcome outcome, struct service_result *r)
+{
+    r->code = SERVICE_CONFLICT;
+    r->applied.auth = outcome;
+    snprintf(r->text, sizeof r->text, "%s", auth_outcome_text(outcome));
+}
+
 static void take_outcome(struct request *q, struct bytes *output, struct service_result *r)
 {
     FAILPOINT("answer-known");
@@ -522,7 +568,9 @@ static void take_outcome(struct request *q, struct bytes *output, struct service
         *output = bytes_move(&q->output);
     }
     r->created = q->result.outcome == COMMAND_CREATED;
-    if (q->result.outcome == COMMAND_ABSENT)
+    if (q->result.auth != AUTH_DONE)
+        refuse_auth(q->result.auth, r);
+    else if (q->result.outcome == COMMAND_ABSENT)
         r->code = SERVICE_NOT_FOUND;
     else if (q->result.outcome == COMMAND_FAILED_CONDITION)
         r->code = SERVICE_CONDITION_FAILED;
@@ -746,6 +794,8 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
     r->text[0] = '\0';
     if (c->code != SERVICE_OK || c->retried)
         explain(n, r);
+    if (c->auth_refusal != AUTH_DONE)
+        refuse_auth(c->auth_refusal, r);
     if (c->code == SERVICE_OK && !complete(n, c, value, r))
         return false;
     if (c->code == SERVICE_NO_QUORUM && begin_pause(n, c)) /* a renewal that has to read again */

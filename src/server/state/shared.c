@@ -4,6 +4,7 @@
 #include "base/err.h"
 #include "base/mutants.h"
 #include "server/state/space.h"
+#include "store/kv/auth_mirror.h"
 
 bool shared_is_ending(const struct shared *s)
 {
@@ -112,6 +113,8 @@ void shared_close(struct shared *s)
         bytes_clear(&s->outboxes[i]);
     for (unsigned i = 0; i <= SURVEYS_OWN_SLOT; i++)
         surveys_clear_slot(s, i);
+    auth_mirror_free(s->auth);
+    s->auth = NULL;
     raft_free(s->raft);
     s->raft = NULL;
 }

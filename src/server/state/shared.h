@@ -164,6 +164,7 @@ struct shared {
     struct changeover changeover;
     struct leap leap;
     struct envelopes envelopes; /* also used without the lock */
+    struct auth_mirror *auth;   /* likewise (store/kv/auth_mirror.h) */
     struct countdowns countdowns;
     struct change_lists change_lists;
     struct space space;

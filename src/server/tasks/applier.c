@@ -32,6 +32,7 @@
 #include "server/tasks/audit.h"
 #include "server/tasks/limits.h"
 #include "store/disk/dump_file.h"
+#include "store/kv/auth_mirror.h"
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
 
@@ -46,6 +47,7 @@ enum applier_step {
 
 struct applier_job {
     struct task_context c;
+    struct auth_mirror *auth;
     enum applier_step step;
     bool again;             /* answered before: by the decider, or before a rollback */
     raft_index first, last; /* as requested; the entries applied end at first + count - 1 */
@@ -66,6 +68,7 @@ struct applier_job {
     uint64_t cluster;
     struct raft_pos offered;     /* the position at which the snapshot was offered */
     struct kv_position position; /* of the loaded snapshot */
+    int mirror_err;              /* of auth_mirror_load or _apply, after the step itself worked */
     int err;
     struct why why; /* of `err`, unless the step is about a snapshot */
     bool of_log;    /* it is about the log, not the store */
@@ -189,6 +192,7 @@ static void applier_take(struct shared *s, raft_time now, void *job)
 
     CHECK(!s->store.deciding);
     stall_job_begins(s, STALL_APPLIER);
+    j->auth = s->auth;
     if (commit_due(s) <= now) {
         j->step = APPLIER_COMMIT;
         s->store.may_decide = !space_budget(s).commits_early;
@@ -250,6 +254,8 @@ static void applier_load(struct applier_job *j)
     FAILPOINT("map-installed");
     if (j->err == 0)
         j->err = kv_store_position(j->c.kv, &j->position);
+    if (j->err == 0 && !BROKEN(USERS_WITHOUT_SNAPSHOT))
+        j->mirror_err = auth_mirror_load(j->auth, j->c.kv);
     if (j->err != ERR_NO_SPACE && j->err != ERR_STOPPED)
         /* a file that stays is replaced by the next transfer or start */
         (void)dump_file_remove(j->c.incoming_path);
@@ -281,10 +287,14 @@ static void applier_apply(struct applier_job *j)
     } else {
         j->err = kv_store_apply_for(j->c.kv, j->entries, j->count, j->awaited, j->results, j->hashes, &j->changes);
     }
-    if (j->err == 0)
-        audit_applied(j);
-    else
+    if (j->err != 0) {
         kv_store_explain(j->c.kv, j->err, &j->why);
+        return;
+    }
+    audit_applied(j);
+    /* The decider takes no entry that changes users, so the mirror has those that come again. */
+    if (j->step == APPLIER_APPLY && (!j->again || BROKEN(USERS_GO_BACK)))
+        j->mirror_err = auth_mirror_apply(j->auth, j->c.kv, j->changes);
 }
 
 static void applier_commit(struct applier_job *j)
@@ -302,6 +312,7 @@ static void applier_work(void *job)
     struct applier_job *j = job;
 
     j->err = 0;
+    j->mirror_err = 0;
     j->of_log = false;
     switch (j->step) {
     case APPLIER_APPLY:
@@ -337,7 +348,7 @@ static void note_config(struct shared *s, const struct entry *e)
     free(m);
 }
 
-/* Notes the changeover, and whether a restore is under way: if its leader is gone, the next
+/* Notes changes of users, the changeover, and whether a restore is under way: if its leader is gone, the next
  * leader's timer abandons it. */
 static void note_command(struct shared *s, const struct entry *e, const struct command_result *result)
 {
@@ -346,6 +357,10 @@ static void note_command(struct shared *s, const struct entry *e, const struct c
         s->store.restoring = result->restore_begin;
     if (result->outcome == COMMAND_RESTORED || result->outcome == COMMAND_ABANDONED)
         s->store.restoring = 0;
+    /* After a restart stale reads are checked against the published store, until a leader tells
+     * what else is committed. */
+    if (command_op_of(e) == COMMAND_AUTH && result->outcome == COMMAND_DONE)
+        s->store.wanted = MAX(s->store.wanted, entry_pos(e).index);
     if (command_op_of(e) == COMMAND_FORMAT && command_format(e) > s->changeover.format) {
         changeover_note_format(s, command_format(e));
         log_info("store format raised: format=%u index=%llu", s->changeover.format,
@@ -570,6 +585,10 @@ static void applier_done(struct shared *s, raft_time now, void *job)
     } else {
         applier_applied(s, now, j);
     }
+    if (j->mirror_err == ERR_CORRUPT)
+        integrity_quarantine(s, AUTH_MIRROR_DAMAGE);
+    else if (j->mirror_err != 0)
+        shared_fail(s, j->mirror_err, "the users cannot be read from the store");
     end_round(s, j);
 }
 

@@ -19,11 +19,12 @@ static struct view or_dash(struct view text)
 static void log_deed(const char *event, const struct entry *e, const struct command *c, struct bytes *details)
 {
     const struct view client = or_dash(c->envelope.origin.client);
+    const char *const number = c->op == COMMAND_AUTH ? "index" : "revision"; /* users are no keys */
     struct bytes line = {.limit = BYTES_NO_LIMIT};
 
     bytes_append_text(&line, "user=");
     text_percent_encode(&line, or_dash(c->envelope.origin.user));
-    bytes_printf(&line, " client=%.*s revision=%" PRIu64, (int)client.size, (const char *)client.data,
+    bytes_printf(&line, " client=%.*s %s=%" PRIu64, (int)client.size, (const char *)client.data, number,
                  entry_pos(e).index);
     bytes_append(&line, details->data, details->size);
     log_info("%s: %.*s", event, (int)line.size, (const char *)line.data);
@@ -124,6 +125,99 @@ static void audit_restore(const struct entry *e)
     log_deed("backup restored", e, &c, &details);
 }
 
+/* ---- users ---- */
+
+static const struct {
+    const char *event;
+    const char *subject; /* the field for the name; NULL: it has none */
+} auth_deeds[AUTH_CHANGE_KIND_LAST + 1] = {
+    [AUTH_ENABLE] = {"checks of clients switched on", NULL},
+    [AUTH_SWITCH_ON] = {"checks of clients switched on", NULL},
+    [AUTH_SWITCH_OFF] = {"checks of clients switched off", NULL},
+    [AUTH_USER_ADD] = {"user added", "name"},
+    [AUTH_USER_REMOVE] = {"user removed", "name"},
+    [AUTH_USER_SET_PASSWORD] = {"password changed", "name"},
+    [AUTH_USER_GRANT] = {"rights granted", "name"},
+    [AUTH_USER_REVOKE] = {"rights revoked", "name"},
+    [AUTH_USER_ROTATE] = {"token added", "name"},
+    [AUTH_USER_ROTATE_FINISH] = {"old token removed", "name"},
+    [AUTH_USER_ROTATE_CANCEL] = {"new token removed", "name"},
+    [AUTH_ROLE_ADD] = {"role added", "role"},
+    [AUTH_ROLE_REMOVE] = {"role removed", "role"},
+    [AUTH_ROLE_GRANT] = {"rights granted", "role"},
+    [AUTH_ROLE_REVOKE] = {"rights revoked", "role"},
+    [AUTH_SET_LIMITS] = {"limits set", "name"},
+};
+
+static void append_permission(struct bytes *details, const struct auth_change *change, const struct auth_permission *p)
+{
+    static const char *const accesses[] = {
+        [AUTH_READ] = "read", [AUTH_WRITE] = "write", [AUTH_READWRITE] = "readwrite"};
+    struct view prefix;
+
+    if (change->kind != AUTH_ROLE_REVOKE) /* which names only the range */
+        bytes_printf(details, " access=%s", accesses[p->access]);
+    if (auth_permission_is_prefix(p, &prefix)) {
+        log_field_append(details, "prefix", prefix);
+        return;
+    }
+    log_field_append(details, "key", p->key);
+    if (p->end.size > 0)
+        log_field_append(details, "range_end", p->end);
+}
+
+/* How many it has, and the first of them. */
+static void append_rights(struct bytes *details, const struct auth_change *change)
+{
+    struct auth_permission p;
+    struct view role;
+    unsigned count = 0;
+
+    for (struct view rest = change->roles; auth_names_take(&rest, &role); count++) {
+        if (count < AUDIT_RIGHTS_SHOWN)
+            log_field_append(details, "role", role);
+    }
+    for (struct view rest = change->permissions; auth_permissions_take(&rest, &p); count++) {
+        if (count < AUDIT_RIGHTS_SHOWN)
+            append_permission(details, change, &p);
+    }
+    if (count > AUDIT_RIGHTS_SHOWN)
+        bytes_printf(details, " more=%u", count - AUDIT_RIGHTS_SHOWN);
+}
+
+static void append_limit(struct bytes *details, const char *field, uint64_t limit)
+{
+    if (limit != AUTH_LIMIT_UNCHANGED)
+        bytes_printf(details, " %s=%" PRIu64, field, limit);
+}
+
+static bool has_rights(enum auth_change_kind kind)
+{
+    if (kind == AUTH_USER_ADD || kind == AUTH_USER_GRANT || kind == AUTH_USER_REVOKE)
+        return true;
+    return kind == AUTH_ROLE_GRANT || kind == AUTH_ROLE_REVOKE;
+}
+
+/* No hash of a password or token is shown. */
+static void audit_auth(const struct entry *e)
+{
+    const struct command c = command_of(e);
+    struct bytes details = {.limit = BYTES_NO_LIMIT};
+    struct auth_change change = {.kind = AUTH_ENABLE};
+
+    CHECK(auth_change_decode(c.value, &change) == 0);
+    if (auth_deeds[change.kind].subject != NULL)
+        log_field_append(&details, auth_deeds[change.kind].subject, change.name);
+    if (has_rights(change.kind))
+        append_rights(&details, &change);
+    if (change.kind == AUTH_SET_LIMITS) {
+        append_limit(&details, "requests", change.limits.requests);
+        append_limit(&details, "write_bytes", change.limits.write_bytes);
+        append_limit(&details, "watches", change.limits.watches);
+    }
+    log_deed(auth_deeds[change.kind].event, e, &c, &details);
+}
+
 void audit_entry(const struct entry *e, const struct command_result *result)
 {
     enum command_op op;
@@ -137,6 +231,8 @@ void audit_entry(const struct entry *e, const struct command_result *result)
         audit_undo(e, result);
     else if (op == COMMAND_COMPACT && result->outcome == COMMAND_DONE)
         audit_compaction(e);
+    else if (op == COMMAND_AUTH && result->outcome == COMMAND_DONE)
+        audit_auth(e);
     else if (result->outcome == COMMAND_RESTORED)
         audit_restore(e);
 }

@@ -113,6 +113,8 @@ _Static_assert(COMPACT_MS < COMPACT_SPACE_MS, "sets wait through the pause betwe
 #define HOUSEKEEPING_ABANDON_MS 1000
 /* A deletion of a range is logged from two keys on, and any other from so many. */
 #define AUDIT_MANY_KEYS 100
+/* Roles and permissions that the line about a user names. */
+#define AUDIT_RIGHTS_SHOWN 8u
 
 /* ---- expirer ---- */
 

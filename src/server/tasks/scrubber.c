@@ -11,6 +11,7 @@
 #include "server/state/shared.h"
 #include "server/task.h"
 #include "server/tasks/limits.h"
+#include "store/kv/auth_mirror.h"
 #include "store/kv/kv_store.h"
 
 enum scrubber_step {
@@ -21,7 +22,7 @@ enum scrubber_step {
 };
 
 /* The parts of a pass, in their order. */
-enum scrubber_part { PART_KEYS, PART_LEASES, PART_HISTORY };
+enum scrubber_part { PART_KEYS, PART_LEASES, PART_USERS, PART_HISTORY };
 
 struct scrubber_job {
     struct task_context c;
@@ -83,6 +84,8 @@ static int scrub_part(struct scrubber_job *j, unsigned *looked)
         return kv_store_scrub(j->c.kv, &j->after, SCRUB_RECORDS, SCRUB_BYTES, looked);
     case PART_LEASES:
         return kv_store_scrub_leases(j->c.kv, &j->after, SCRUB_RECORDS, looked);
+    case PART_USERS:
+        return kv_store_scrub_auth(j->c.kv, looked);
     case PART_HISTORY:
         break;
     }
@@ -136,8 +139,12 @@ static void scrubber_looked(struct shared *s, raft_time now, struct scrubber_job
             integrity_found_history_damage(s, j->history.damaged);
         else if (j->part == PART_LEASES)
             integrity_quarantine(s, "the record of a lease is damaged");
+        else if (j->part == PART_USERS)
+            integrity_quarantine(s, AUTH_MIRROR_DAMAGE);
         else
             integrity_found_damage(s, bytes_view(&j->after), reason, sizeof reason);
+        if (j->part == PART_USERS) /* they are verified in one step, which would be repeated */
+            j->part++;
     }
     if (j->err != ERR_NOT_FOUND)
         return;

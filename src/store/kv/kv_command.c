@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "store/kv/kv_applying.h"
+#include "store/kv/kv_auth.h"
 #include "store/kv/kv_floor.h"
 #include "store/kv/kv_txn.h"
 #include "store/kv/kv_undo.h"
@@ -101,6 +102,8 @@ static int apply(struct kv_applying *a, const struct command *c)
     case COMMAND_RENEW:
     case COMMAND_RENEW_LEASE:
         return apply_renewal(a, c);
+    case COMMAND_AUTH:
+        return kv_auth_apply(a, c->value);
     case COMMAND_ELAPSED:
     case COMMAND_LEAP: /* a member calls kv_store_leap instead; raftd recover makes its own leap */
         return 0;

@@ -61,6 +61,7 @@ static bool is_about_single_keys(enum command_op op)
     case COMMAND_UNDO:
     case COMMAND_RENEW_LEASE:
     case COMMAND_LEAP:
+    case COMMAND_AUTH:
         break;
     }
     return false;

@@ -50,6 +50,14 @@ static int write_row(void *context, const struct history_row *row, const struct 
     return write_full_piece(d);
 }
 
+static int write_auth(void *context, const struct record *r)
+{
+    struct dumping *d = context;
+
+    dump_encode_auth(&d->encoder, r);
+    return write_full_piece(d);
+}
+
 /* Replaces *r, which is all zero at first, by the record that follows it: the keys, then the
  * leases. */
 static int next_record(struct kv_read_txn *t, struct record *r)
@@ -80,7 +88,20 @@ static int write_records(struct dumping *d, struct kv_read_txn *t)
 }
 
 /* A snapshot has the history and the records of a restore in progress, and a backup has not. */
-enum dump_kind { DUMP_OF_SNAPSHOT, DUMP_OF_BACKUP };
+enum dump_kind { DUMP_OF_SNAPSHOT, DUMP_OF_KEYS, DUMP_OF_KEYS_AND_USERS };
+
+/* The key for hashes stays among the members. Without users a backup has the format that the
+ * releases before 0.4.0 read. */
+static struct metadata metadata_of_backup(struct metadata m, enum dump_kind kind)
+{
+    metadata_note_restore(&m, m.store_revision);
+    m.hash_key = (struct hash_key){0, 0};
+    if (kind == DUMP_OF_KEYS || !auth_metadata_is_used(&m.auth)) {
+        m.format = MIN(m.format, FORMAT_HISTORY);
+        m.auth = (struct auth_metadata){.is_on = false};
+    }
+    return m;
+}
 
 /* Closes the read transaction as soon as the last record is encoded. */
 static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file, const atomic_bool *cancel,
@@ -104,17 +125,14 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
     h->cluster = cluster;
     h->position = p.applied;
     h->config_index = p.config_index;
-    h->metadata = p.metadata;
-    if (kind == DUMP_OF_BACKUP) {
-        metadata_note_restore(&h->metadata, p.metadata.store_revision);
-        /* A later format has the key for hashes, which stays among the members. */
-        h->metadata.format = MIN(p.metadata.format, FORMAT_HISTORY);
-    }
+    h->metadata = kind == DUMP_OF_SNAPSHOT ? p.metadata : metadata_of_backup(p.metadata, kind);
     h->members = p.members;
     h->restoring = kind == DUMP_OF_SNAPSHOT ? t->state.restoring.begin : 0;
     d.encoder = dump_encode_header(h, &piece);
     if (kind == DUMP_OF_SNAPSHOT)
         err = kv_rows_visit_all(t, write_row, &d);
+    if (err == 0 && h->metadata.format >= FORMAT_LEAPS)
+        err = kv_auth_visit_all(t, write_auth, &d);
     if (err == 0)
         err = write_records(&d, t);
     /* A store whose content does not match its hash is not given to other members. */
@@ -141,10 +159,10 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
     return err;
 }
 
-int kv_store_backup(struct kv_store *s, uint64_t cluster, struct dump_file *file, const atomic_bool *cancel,
-                    struct dump_id *out)
+int kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scope, struct dump_file *file,
+                    const atomic_bool *cancel, struct dump_id *out)
 {
-    return dump_to(s, cluster, file, cancel, DUMP_OF_BACKUP, out);
+    return dump_to(s, cluster, file, cancel, scope == BACKUP_WITH_USERS ? DUMP_OF_KEYS_AND_USERS : DUMP_OF_KEYS, out);
 }
 
 int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const char *path, const atomic_bool *cancel,
@@ -237,6 +255,20 @@ static int load_rows(struct loading *l, MDB_txn *txn, uint64_t end)
     return err;
 }
 
+/* The same for users, roles and limits. */
+static int load_auth(struct loading *l, MDB_txn *txn, uint64_t end)
+{
+    struct record r;
+    int err = 0;
+
+    if (l->as->metadata.auth.totals.bytes == 0)
+        return 0;
+    CHECK(auth_totals_equal(l->as->metadata.auth.totals, l->r->header.metadata.auth.totals));
+    while (err == 0 && l->r->offset < end && dump_read_auth(l->r, &r))
+        err = kv_auth_append(l->fresh, txn, &r);
+    return err == 0 ? l->r->err : err;
+}
+
 /* Loads records up to the end of a piece of the file, in one transaction. The last transaction also
  * writes position and members. TABLE_1 becomes the live table. */
 static int load_piece(struct loading *l)
@@ -255,6 +287,8 @@ static int load_piece(struct loading *l)
         err = env_put_format(l->fresh, txn, l->as->metadata.format);
     if (err == 0)
         err = load_rows(l, txn, end);
+    if (err == 0)
+        err = load_auth(l, txn, end);
     while (err == 0 && !l->r->ended && l->r->offset < end) {
         if (reader_next(l->r, &record))
             err = load_record(l, &live, &partial, &record);
@@ -326,6 +360,8 @@ int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const 
         err = r->err;
     if (err == 0 && h->cluster != cluster)
         err = ERR_INVALID;
+    if (err == 0 && h->metadata.format >= FORMAT_LEAPS && !hash_key_is_set(h->metadata.hash_key))
+        err = ERR_FORMAT; /* a backup */
     if (err == 0) {
         const struct kv_position as = {
             .applied = h->position, .config_index = h->config_index, .members = h->members, .metadata = h->metadata};

@@ -15,6 +15,7 @@
  * Each of these four has the tails of its long keys in the table that is TAILS further on.
  * From format 5 on, the leases that belong to table T are in LEASE_RECORDS + T (kv_leases.c). */
 enum { TABLE_1, TABLE_2, LEASES, TAILS = LEASES + 2, HISTORY_ROWS = TAILS + 4, HISTORY_RECORDS, LEASE_RECORDS };
+enum { AUTH_RECORDS = LEASE_RECORDS + 2 };      /* from format 6 on (kv_auth_table.c) */
 extern const struct env_options kv_env_options; /* sizes excepted */
 
 #define INDEX_SIZE  8u
@@ -217,6 +218,16 @@ int kv_rows_finish(struct kv_store *s, bool *has_more);
 typedef int kv_row_visitor(void *context, const struct history_row *row, const struct record *old);
 int kv_rows_visit_all(struct kv_read_txn *t, kv_row_visitor *visit, void *context);
 uint64_t kv_rows_used(struct env *e, MDB_txn *txn); /* bytes of both tables */
+
+/* ---- kv_auth_table.c ---- */
+
+struct kv_auth_table kv_auth_table_of_store(struct kv_store *s); /* of the open transaction */
+/* For a record whose key is greater than all that are there. */
+int kv_auth_append(struct env *env, MDB_txn *txn, const struct record *r);
+/* Shows each record that is intact, until `visit` returns an error. ERR_CORRUPT: afterwards, if they
+ * do not add up to the metadata. */
+typedef int kv_auth_visitor(void *context, const struct record *r);
+int kv_auth_visit_all(struct kv_read_txn *t, kv_auth_visitor *visit, void *context);
 
 /* ---- kv_changeover.c ---- */
 

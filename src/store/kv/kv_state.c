@@ -6,13 +6,14 @@
  *     "installed"   u64 index of the snapshot loaded last
  *     "restoring"   see kv_restore.c
  *     "history"     from format 5 on: the metadata (wire/metadata.h), u64 bytes and u64 sum of the
- *                   dropped rows, u64 end of the stream of old records, in format 6 the hash key */
+ *                   dropped rows, u64 end of the stream of old records, in format 6 the hash key
+ *                   and struct auth_metadata */
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/err.h"
 #include "store/kv/kv_private.h"
 
-#define HISTORY_STATE_SIZE (METADATA_HISTORY_SIZE + 3 * 8 + HASH_KEY_SIZE)
+#define HISTORY_STATE_SIZE (METADATA_HISTORY_SIZE + 3 * 8 + HASH_KEY_SIZE + AUTH_METADATA_SIZE)
 
 /* The numbers of the records "position" and "restoring". */
 enum { APPLIED_INDEX, APPLIED_TERM, RECORDS_HASH, STORE_REVISION, POSITION_NUMBERS };
@@ -29,8 +30,10 @@ static void walk_history_state(struct codec *c, struct kv_state *state)
     codec_u64(c, &state->metadata.dropped.bytes);
     codec_u64(c, &state->metadata.dropped.sum);
     codec_u64(c, &state->stream_end);
-    if (state->metadata.format >= FORMAT_LEAPS)
+    if (state->metadata.format >= FORMAT_LEAPS) {
         hash_key_walk(c, &state->metadata.hash_key);
+        auth_metadata_walk(c, &state->metadata.auth);
+    }
 }
 
 static int read_history_state(struct kv_store *s, MDB_txn *txn, struct kv_state *state)

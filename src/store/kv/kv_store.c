@@ -5,7 +5,8 @@
  * and "leases.2" (kv_record.c). From format 5 on each of these has a table NAME.tails and may have
  * a record NAME.links, for long keys (key_table.c). The leases of each of the first two are then in
  * a table NAME.leases (kv_leases.c).
- * Format 5 also adds the tables of the history (kv_rows.c). kv_state.c has the other records.
+ * Format 5 also adds the tables of the history (kv_rows.c), and format 6 that of the users
+ * (kv_auth_table.c). kv_state.c has the other records.
  *
  * The address space is many times larger. A value of several pages needs adjacent pages; the end of
  * the file has some even if the free pages are scattered, so a committed entry can always be
@@ -36,7 +37,7 @@ const struct env_options kv_env_options = {
     .oldest = KV_STORE_OLDEST,
     .newest = KV_STORE_FORMAT,
     .flags = MDB_NOMETASYNC, /* after a power cut the log is applied again */
-    .table_count = 12,
+    .table_count = 13,
     .tables =
         {
             {"map", 0, 3},
@@ -51,6 +52,7 @@ const struct env_options kv_env_options = {
             {"history.records", 0, 5},
             {"map.leases", 0, 5},
             {"map.2.leases", 0, 5},
+            {"auth", 0, 6},
         },
 };
 
@@ -443,6 +445,7 @@ int kv_store_sync(struct kv_store *s, raft_index *synced)
 int kv_store_stats(struct kv_store *s, struct kv_stats *out)
 {
     uint64_t keys = 0, leases = 0;
+    bool has_users = false;
     struct kv_read_txn *t = NULL;
     int err = kv_read_txn_open(s, &t);
 
@@ -452,12 +455,14 @@ int kv_store_stats(struct kv_store *s, struct kv_stats *out)
         const struct kv_leases of_table = kv_read_leases(t);
 
         err = kv_leases_count(&of_table, &leases);
+        has_users = auth_metadata_is_used(&t->state.metadata.auth);
     }
     kv_read_txn_close(t);
     if (err != 0)
         return err;
     *out = (struct kv_stats){.keys = keys,
                              .leases = leases,
+                             .has_users = has_users,
                              .bytes_used = kv_store_used(s),
                              .bytes_file = env_disk_size(s->env),
                              .bytes_max = s->max_size,
@@ -476,5 +481,5 @@ bool kv_store_has_client_data(struct kv_store *s)
     struct kv_stats stats;
 
     /* on an error, assume that there is data to lose */
-    return kv_store_stats(s, &stats) != 0 || stats.keys + stats.leases > 0;
+    return kv_store_stats(s, &stats) != 0 || stats.keys + stats.leases > 0 || stats.has_users;
 }

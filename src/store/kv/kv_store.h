@@ -17,6 +17,7 @@
 #include "store/kv/limits.h"
 #include "wire/changes.h"
 #include "wire/command.h"
+#include "wire/dump.h"
 #include "wire/entry.h"
 #include "wire/members.h"
 #include "wire/metadata.h"
@@ -76,6 +77,9 @@ static inline int kv_store_apply(struct kv_store *s, struct entry *const *entrie
     return kv_store_apply_for(s, entries, count, NULL, results, hashes, changes);
 }
 struct metadata kv_store_metadata(const struct kv_store *s); /* after the last entry; same thread */
+/* Appends all users, roles and limits, with auth_update_add; likewise. ERR_CORRUPT: it has left out
+ * some that are damaged. ERR_NO_RESOURCES as for read transactions. */
+int kv_store_read_auth(struct kv_store *s, struct bytes *records);
 /* Commits what was applied, with position and configuration, so that read transactions show it; 0
  * if there is nothing to commit. It also deletes some of the rows below the history's floor, even
  * if nothing was applied. Errors as for kv_store_apply; same thread. */
@@ -132,8 +136,8 @@ int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const
                   struct dump_id *out);
 /* Writes a backup, which is a snapshot without a restore in progress, to `file`, which must be
  * empty and open for writing; the caller keeps it. It is not synced. */
-int kv_store_backup(struct kv_store *s, uint64_t cluster, struct dump_file *file, const atomic_bool *cancel,
-                    struct dump_id *out);
+int kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scope, struct dump_file *file,
+                    const atomic_bool *cancel, struct dump_id *out);
 /* Replaces the whole store by a snapshot, atomically: open read transactions keep their state, a
  * crash leaves the old store or the new one, and on return the new one is durable. The snapshot is
  * loaded into a shadow environment (env.h), which is swapped in once all of it was verified, so
@@ -144,8 +148,9 @@ int kv_store_backup(struct kv_store *s, uint64_t cluster, struct dump_file *file
  * For the applier's thread, with nothing uncommitted. ERR_STOPPED: *cancel became true; other
  * errors as for kv_store_apply. */
 int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const atomic_bool *cancel);
-/* Fills a new store with the records of a backup whose header was read, durably. Position and
- * members come from *as. After an error, which may be backup->err, the store stays empty. */
+/* Fills a new store with the records of a backup whose header was read, durably. Position, members
+ * and metadata come from *as; its users are taken if as->metadata.auth is that of the backup.
+ * After an error, which may be backup->err, the store stays empty. */
 int kv_store_restore(struct kv_store *s, struct reader *backup, const struct kv_position *as);
 
 /* Moves the store ahead to the position and members of *as, durably, as if it had been loaded from
@@ -181,6 +186,8 @@ int kv_store_take_back(const char *path, struct why *why);
 int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *looked);
 /* The same for the leases. */
 int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned most, unsigned *looked);
+/* The same for all users, roles and limits at once, so it never returns 0. */
+int kv_store_scrub_auth(struct kv_store *s, unsigned *looked);
 /* The same for the rows of the history with their old records. A pass begins with all zero, and
  * ends with the revision that the store had then. After ERR_CORRUPT the damage is in the revision
  * pass->damaged or in the next one with changes; the next call goes on after the former. */
@@ -193,6 +200,7 @@ int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, uns
 
 struct kv_stats {
     uint64_t keys, leases; /* before format 5 the leases count as keys */
+    bool has_users;        /* auth_metadata_is_used */
     uint64_t bytes_used, bytes_file, bytes_max;
     uint64_t bytes_for_sets; /* bytes_max without the reserve */
     unsigned readers;        /* open read transactions */
@@ -202,7 +210,7 @@ int kv_store_stats(struct kv_store *s, struct kv_stats *out);
 uint64_t kv_store_used(const struct kv_store *s);
 /* The same for the history, which bytes_used leaves out, with the rows below its floor. */
 uint64_t kv_store_history_used(const struct kv_store *s);
-bool kv_store_has_client_data(struct kv_store *s); /* whether it has any key or lease */
+bool kv_store_has_client_data(struct kv_store *s); /* whether it has any key, lease or user */
 /* The bytes that the store can still take; server/state/space.h makes the budget of them. */
 struct kv_space {
     /* Key and value of a set that fits, in the store and on the disk, without the reserve for

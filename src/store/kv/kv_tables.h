@@ -73,6 +73,16 @@ static inline int kv_rows_old(const struct kv_rows *rows, struct view key, struc
     return old.revision != 0 ? rows->read_old(rows->context, key, old, buffer, out) : 0;
 }
 
+/* The records of users, roles and limits (wire/auth.h). */
+#define KV_AUTH_AFTER 1u /* a flag of `find`: the first record whose key is greater */
+struct kv_auth_table {
+    void *context;
+    /* ERR_NOT_FOUND; ERR_CORRUPT if it is damaged. Its views are valid until the next call. */
+    int (*find)(void *context, struct view key, unsigned flags, struct record *out);
+    /* A record with the revision 0 deletes the one with its key, which must exist. */
+    int (*write)(void *context, const struct record *r);
+};
+
 /* Views that the functions return are valid until the next call, whatever `rows` does meanwhile,
  * and the other way round. All that find something may return ERR_NOT_FOUND. */
 struct kv_tables {
@@ -86,7 +96,8 @@ struct kv_tables {
     /* Replaces the record of the last `find` by one that differs in started_ms alone. NULL with
      * `write`. */
     int (*renew)(void *context, const struct record *r);
-    struct kv_rows rows; /* all zero: these tables have no history */
+    struct kv_rows rows;       /* all zero: these tables have no history */
+    struct kv_auth_table auth; /* all zero: no COMMAND_AUTH is applied to them */
 };
 
 /* Finds the record that follows the one found last, which has that key. `flags` include FROM. */

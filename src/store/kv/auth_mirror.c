@@ -1,0 +1,216 @@
+#include "store/kv/auth_mirror.h"
+
+#include <pthread.h>
+#define entry hsearch_entry /* libc has a struct of that name, too */
+#include <search.h>
+#undef entry
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "base/err.h"
+#include "store/kv/kv_store.h"
+
+struct auth_mirror {
+    pthread_mutex_t lock; /* guards all below; the applier alone reads `source` */
+    struct auth_status status;
+    /* For each kind a tree of tsearch(3). An item is a struct record, which its bytes follow. */
+    void *trees[AUTH_HOLDER];
+    auth_follower *follow;
+    void *context;
+    /* What `status` was made from. */
+    struct {
+        struct auth_metadata auth;
+        unsigned format;
+    } source;
+};
+
+struct auth_mirror *auth_mirror_new(void)
+{
+    struct auth_mirror *m = xcalloc(1, sizeof *m);
+
+    pthread_mutex_init(&m->lock, NULL);
+    m->status.revision = AUTH_FIRST_REVISION;
+    return m;
+}
+
+static void forget_all(struct auth_mirror *m)
+{
+    for (unsigned kind = AUTH_ROLE; kind < AUTH_HOLDER; kind++) {
+        tdestroy(m->trees[kind], free);
+        m->trees[kind] = NULL;
+    }
+}
+
+void auth_mirror_free(struct auth_mirror *m)
+{
+    if (m == NULL)
+        return;
+    forget_all(m);
+    pthread_mutex_destroy(&m->lock);
+    free(m);
+}
+
+/* ---- the trees ---- */
+
+static int compare_keys(const void *a, const void *b)
+{
+    return view_compare(((const struct record *)a)->key, ((const struct record *)b)->key);
+}
+
+static void **tree_of(struct auth_mirror *m, enum auth_kind kind)
+{
+    CHECK(kind >= AUTH_ROLE && kind < AUTH_HOLDER);
+    return &m->trees[kind];
+}
+
+/* NULL: there is none with the key of `probe`. */
+static struct record *find(void *const *tree, const struct record *probe)
+{
+    struct record *const *node = tfind(probe, tree, compare_keys);
+
+    return node != NULL ? *node : NULL;
+}
+
+static struct record *copy_record(const struct record *r)
+{
+    struct record *copy = xmalloc(sizeof *copy + r->key.size + r->value.size);
+    uint8_t *bytes = (uint8_t *)(copy + 1);
+
+    *copy = *r;
+    copy->key.data = memcpy(bytes, r->key.data, r->key.size);
+    copy->value.data = memcpy(bytes + r->key.size, r->value.data, r->value.size);
+    return copy;
+}
+
+static void take_record(struct auth_mirror *m, const struct record *r)
+{
+    void **tree = tree_of(m, (enum auth_kind)r->key.data[0]);
+    struct record *old = find(tree, r);
+
+    if (old != NULL) {
+        tdelete(old, tree, compare_keys);
+        free(old);
+    }
+    if (record_exists(r) && tsearch(copy_record(r), tree, compare_keys) == NULL)
+        DIE("out of memory: allow more (ulimit -v, ulimit -d)");
+}
+
+static void list_node(const void *node, VISIT visit, void *records)
+{
+    if (visit == postorder || visit == leaf) /* between its two children */
+        record_append(records, *(const struct record *const *)node);
+}
+
+/* ---- writing ---- */
+
+static void take_update(struct auth_mirror *m, const struct metadata *metadata, struct auth_update update)
+{
+    struct record r;
+
+    update.status = auth_status_of(metadata);
+    pthread_mutex_lock(&m->lock);
+    if (update.is_whole)
+        forget_all(m);
+    for (struct view rest = update.records; record_take(&rest, &r);)
+        take_record(m, &r);
+    m->status = update.status;
+    m->source.auth = metadata->auth;
+    m->source.format = metadata->format;
+    if (m->follow != NULL)
+        m->follow(m->context, &update);
+    pthread_mutex_unlock(&m->lock);
+}
+
+int auth_mirror_load(struct auth_mirror *m, struct kv_store *kv)
+{
+    const struct metadata metadata = kv_store_metadata(kv);
+    struct bytes records = {.limit = BYTES_NO_LIMIT};
+    const int err = kv_store_read_auth(kv, &records);
+
+    /* Also after an error: a record that is missing gives no right, but an outdated one may. */
+    take_update(m, &metadata, (struct auth_update){.is_whole = true, .records = bytes_view(&records)});
+    bytes_clear(&records);
+    return err;
+}
+
+static bool is_outdated(const struct auth_mirror *m, const struct metadata *metadata)
+{
+    if (metadata->format != m->source.format) /* a changeover may bring the key for logins */
+        return true;
+    return metadata->auth.revision != m->source.auth.revision || metadata->auth.is_on != m->source.auth.is_on;
+}
+
+int auth_mirror_apply(struct auth_mirror *m, struct kv_store *kv, struct changes *changes)
+{
+    const struct metadata metadata = kv_store_metadata(kv);
+    int err = 0;
+
+    if (changes->auth.overflow)
+        err = auth_mirror_load(m, kv);
+    else if (is_outdated(m, &metadata))
+        take_update(m, &metadata, (struct auth_update){.records = bytes_view(&changes->auth)});
+    bytes_clear(&changes->auth);
+    return err;
+}
+
+/* ---- reading ---- */
+
+struct auth_status auth_mirror_status(struct auth_mirror *m)
+{
+    struct auth_status status;
+
+    pthread_mutex_lock(&m->lock);
+    status = m->status;
+    pthread_mutex_unlock(&m->lock);
+    return status;
+}
+
+bool auth_mirror_get(struct auth_mirror *m, enum auth_kind kind, struct view name, struct bytes *buffer,
+                     struct auth_record *out)
+{
+    const struct record *found = NULL;
+    struct auth_item item;
+    struct auth_key key;
+    struct view rest;
+
+    bytes_reset(buffer);
+    if (!auth_name_is_valid(name))
+        return false;
+    key = auth_key_of(kind, name);
+    pthread_mutex_lock(&m->lock);
+    found = find(tree_of(m, kind), &(struct record){.key = auth_key_view(&key)});
+    if (found != NULL)
+        record_append(buffer, found);
+    pthread_mutex_unlock(&m->lock);
+    CHECK(!buffer->overflow);
+    rest = bytes_view(buffer);
+    if (!auth_update_take(&rest, &item))
+        return false;
+    *out = item.record;
+    return true;
+}
+
+void auth_mirror_list(struct auth_mirror *m, enum auth_kind kind, struct bytes *records)
+{
+    pthread_mutex_lock(&m->lock);
+    twalk_r(*tree_of(m, kind), list_node, records);
+    pthread_mutex_unlock(&m->lock);
+    CHECK(!records->overflow);
+}
+
+void auth_mirror_follow(struct auth_mirror *m, auth_follower *follow, void *context)
+{
+    struct bytes records = {.limit = BYTES_NO_LIMIT};
+
+    pthread_mutex_lock(&m->lock);
+    m->follow = follow;
+    m->context = context;
+    if (follow != NULL) {
+        for (unsigned kind = AUTH_ROLE; kind < AUTH_HOLDER; kind++)
+            twalk_r(m->trees[kind], list_node, &records);
+        follow(context, &(struct auth_update){.status = m->status, .is_whole = true, .records = bytes_view(&records)});
+    }
+    pthread_mutex_unlock(&m->lock);
+    bytes_clear(&records);
+}

@@ -1,0 +1,621 @@
+/* kv_auth.c -- each change first reads and decides, and writes only when nothing can refuse it any
+ * more. Its work is in proportion to the records that it changes: a record AUTH_HOLDER for each
+ * role of each user finds the users of a role, and so the administrators.
+ *
+ * The functions return 0, an error of the tables, or ERR_REFUSED. */
+#include "store/kv/kv_auth.h"
+
+#include <string.h>
+
+#include "base/check.h"
+#include "base/err.h"
+#include "base/mutants.h"
+#include "wire/auth_change.h"
+#include "wire/auth_lists.h"
+#include "wire/auth_update.h"
+
+#define ERR_REFUSED ERR_INVALID /* the result has the outcome; no table returns this */
+
+/* A record and its copy, which outlives the next use of the tables. */
+struct held {
+    struct auth_record record;
+    bool exists;
+    struct bytes copy;
+};
+
+struct changing {
+    struct kv_applying *applying;
+    struct auth_change change;
+    struct auth_metadata *metadata;
+    struct held subject;             /* the user or role that the change is about */
+    struct bytes roles, permissions; /* its new lists */
+    struct bytes value;              /* of the record that is written */
+    bool has_changed;                /* so the auth revision rises */
+};
+
+static int refuse(struct changing *c, enum auth_outcome outcome)
+{
+    c->applying->result->outcome = COMMAND_FAILED_CONDITION;
+    c->applying->result->auth = outcome;
+    return ERR_REFUSED;
+}
+
+/* ---- the table ---- */
+
+/* *out is all zero if there is no such record. */
+static int find(const struct changing *c, const struct auth_key *key, unsigned flags, struct record *out)
+{
+    const struct kv_auth_table *table = &c->applying->tables->auth;
+    const int err = table->find(table->context, auth_key_view(key), flags, out);
+
+    if (err != 0)
+        *out = (struct record){.revision = 0};
+    return err == ERR_NOT_FOUND ? 0 : err;
+}
+
+static int hold(const struct changing *c, enum auth_kind kind, struct view name, struct held *out)
+{
+    const struct auth_key key = auth_key_of(kind, name);
+    struct record r;
+    struct view rest;
+    const int err = find(c, &key, 0, &r);
+
+    out->exists = record_exists(&r);
+    out->record = (struct auth_record){.kind = kind, .name = name};
+    if (!out->exists)
+        return err;
+    out->copy.limit = BYTES_NO_LIMIT;
+    bytes_reset(&out->copy);
+    record_append(&out->copy, &r);
+    rest = bytes_view(&out->copy);
+    CHECK(record_take(&rest, &r));
+    return auth_record_decode(r.key, r.value, &out->record) == 0 ? 0 : ERR_CORRUPT;
+}
+
+/* A record that does not exist is deleted. One that is there already stays as it is. */
+static int write_record(struct changing *c, const struct auth_key *key, struct record next)
+{
+    const struct kv_auth_table *table = &c->applying->tables->auth;
+    struct record old;
+    const int err = find(c, key, 0, &old);
+
+    next.key = auth_key_view(key);
+    if (err != 0)
+        return err;
+    if (record_exists(&old) == record_exists(&next) && view_equal(old.value, next.value))
+        return 0;
+    if (record_exists(&old))
+        auth_discount_record(&c->metadata->totals, &old);
+    if (record_exists(&next))
+        auth_count_record(&c->metadata->totals, &next);
+    c->has_changed = true;
+    auth_update_add(&c->applying->changes->auth, &next);
+    return table->write(table->context, &next);
+}
+
+static int erase(struct changing *c, struct auth_key key)
+{
+    return write_record(c, &key, (struct record){.revision = 0});
+}
+
+static struct record encode(struct changing *c, const struct auth_record *r)
+{
+    bytes_reset(&c->value);
+    auth_record_encode(r, &c->value);
+    return (struct record){.value = bytes_view(&c->value), .revision = c->applying->index};
+}
+
+static int put(struct changing *c, const struct auth_record *r)
+{
+    const struct auth_key key = auth_key_of(r->kind, r->name);
+
+    return write_record(c, &key, encode(c, r));
+}
+
+/* Replaces *holder, which is auth_key_of_holder(role, "") at first, by the key of the role's next
+ * holder, whose name *user shows. That is empty if there is no other. */
+static int next_holder(const struct changing *c, struct view role, struct auth_key *holder, struct view *user)
+{
+    const struct auth_key prefix = auth_key_of_holder(role, view_of(NULL, 0));
+    struct record r;
+    const int err = find(c, holder, KV_AUTH_AFTER, &r);
+
+    *user = view_of(NULL, 0);
+    if (!view_starts_with(r.key, auth_key_view(&prefix)))
+        return err;
+    if (r.key.size - prefix.size > AUTH_NAME_MAX || view_compare(r.key, auth_key_view(holder)) <= 0)
+        return ERR_CORRUPT;
+    memcpy(holder->bytes, r.key.data, r.key.size);
+    holder->size = r.key.size;
+    *user = view_of(holder->bytes + prefix.size, holder->size - prefix.size);
+    return 0;
+}
+
+/* ---- bounds ---- */
+
+static uint64_t bytes_with_holders(struct changing *c, const struct auth_record *r)
+{
+    struct auth_key key = auth_key_of(r->kind, r->name);
+    uint64_t bytes = auth_record_bytes(&(struct record){.key = auth_key_view(&key), .value = encode(c, r).value});
+    struct view role;
+
+    for (struct view rest = r->roles; auth_names_take(&rest, &role);) {
+        key = auth_key_of_holder(role, r->name);
+        bytes += auth_record_bytes(&(struct record){.key = auth_key_view(&key)});
+    }
+    return bytes;
+}
+
+/* For the record that is to replace the subject. A new password or token is never refused: it may
+ * replace one that has leaked, and a user grows by them only once. */
+static int check_bounds(struct changing *c, const struct auth_record *next)
+{
+    const bool replaces_secret = c->change.kind == AUTH_USER_SET_PASSWORD || c->change.kind == AUTH_USER_ROTATE;
+    uint64_t before = 0, after = 0;
+
+    if (next->roles.size > AUTH_LIST_MAX_BYTES || next->permissions.size > AUTH_LIST_MAX_BYTES)
+        return refuse(c, AUTH_RECORD_TOO_LARGE);
+    if (c->subject.exists)
+        before = bytes_with_holders(c, &c->subject.record);
+    after = bytes_with_holders(c, next);
+    if (after <= before || replaces_secret)
+        return 0;
+    return c->metadata->totals.bytes + (after - before) <= AUTH_STATE_MAX_BYTES ? 0 : refuse(c, AUTH_STATE_TOO_LARGE);
+}
+
+/* ---- administrators ---- */
+
+static bool has_root(const struct auth_record *user)
+{
+    return auth_names_have(user->roles, view_of_text(AUTH_ROOT));
+}
+
+static bool can_administer(const struct changing *c, const struct auth_record *user)
+{
+    const bool can_log_in = user->password.size > 0 || user->token.size > 0 || c->change.outside.takes_certificates;
+
+    return can_log_in && has_root(user);
+}
+
+/* Whether the store has one who can log in, other than the user of that name. */
+static int find_administrator(const struct changing *c, struct view except, bool *is_found)
+{
+    const struct view root = view_of_text(AUTH_ROOT);
+    struct auth_key holder = auth_key_of_holder(root, view_of(NULL, 0));
+    struct held user = {.exists = false};
+    struct view name;
+    int err = 0;
+
+    *is_found = false;
+    while (err == 0 && !*is_found) {
+        err = next_holder(c, root, &holder, &name);
+        if (name.size == 0)
+            break;
+        err = hold(c, AUTH_USER, name, &user);
+        *is_found = err == 0 && !view_equal(name, except) && can_administer(c, &user.record);
+    }
+    bytes_clear(&user.copy);
+    return err;
+}
+
+static bool needs_administrator(const struct changing *c)
+{
+    const struct auth_outside *outside = &c->change.outside;
+
+    return (c->metadata->is_on || outside->has_file) && !outside->has_administrator;
+}
+
+/* For the user that is to replace the subject. */
+static int guard_last_administrator(struct changing *c, const struct auth_record *next)
+{
+    bool has_other = false;
+    int err = 0;
+
+    if (!needs_administrator(c) || !can_administer(c, &c->subject.record) || can_administer(c, next))
+        return 0;
+    if (BROKEN(LAST_ADMINISTRATOR_GOES))
+        return 0;
+    err = find_administrator(c, next->name, &has_other);
+    return err != 0 || has_other ? err : refuse(c, AUTH_LAST_ADMINISTRATOR);
+}
+
+/* etcd's own guard, which holds whether or not there is such a user or role. */
+static bool is_guarded_root(const struct changing *c)
+{
+    return c->metadata->is_on && auth_is_root(c->change.name);
+}
+
+/* ---- the switch ---- */
+
+static int require_root_user(struct changing *c)
+{
+    const int err = hold(c, AUTH_USER, view_of_text(AUTH_ROOT), &c->subject);
+
+    if (err != 0)
+        return err;
+    if (!c->subject.exists)
+        return refuse(c, AUTH_NO_ROOT_USER);
+    return has_root(&c->subject.record) ? 0 : refuse(c, AUTH_ROOT_LACKS_ROLE);
+}
+
+static int switch_on(struct changing *c)
+{
+    bool has_administrator = c->change.outside.has_administrator;
+    int err = 0;
+
+    if (c->metadata->is_on)
+        return 0;
+    if (c->change.kind == AUTH_ENABLE)
+        err = require_root_user(c);
+    if (err == 0 && !has_administrator)
+        err = find_administrator(c, view_of(NULL, 0), &has_administrator);
+    if (err != 0)
+        return err;
+    if (!has_administrator)
+        return refuse(c, AUTH_NO_ADMINISTRATOR);
+    c->metadata->is_on = true;
+    return 0;
+}
+
+static uint64_t next_revision(const struct changing *c)
+{
+    return c->metadata->revision + 1;
+}
+
+static void switch_off(struct changing *c)
+{
+    if (!c->metadata->is_on)
+        return;
+    c->metadata->is_on = false;
+    c->metadata->switched_off = next_revision(c);
+    c->has_changed = true;
+}
+
+/* ---- users ---- */
+
+static int hold_subject(struct changing *c, enum auth_kind kind)
+{
+    const int err = hold(c, kind, c->change.name, &c->subject);
+
+    if (err != 0 || c->subject.exists)
+        return err;
+    return refuse(c, kind == AUTH_USER ? AUTH_USER_NOT_FOUND : AUTH_ROLE_NOT_FOUND);
+}
+
+/* For the user of the change. `revision` is that of the new records; 0 deletes them. */
+static int write_holders(struct changing *c, struct view roles, uint64_t revision)
+{
+    struct view role;
+    int err = 0;
+
+    while (err == 0 && auth_names_take(&roles, &role)) {
+        const struct auth_key key = auth_key_of_holder(role, c->change.name);
+
+        err = write_record(c, &key, (struct record){.revision = revision});
+    }
+    return err;
+}
+
+static int replace_user(struct changing *c, const struct auth_record *next)
+{
+    int err = check_bounds(c, next);
+
+    if (err == 0)
+        err = guard_last_administrator(c, next);
+    return err == 0 ? put(c, next) : err;
+}
+
+static int require_role(struct changing *c, struct view name)
+{
+    struct auth_key key;
+    struct record role;
+    int err = 0;
+
+    if (!auth_name_is_valid(name))
+        return refuse(c, AUTH_ROLE_NOT_FOUND);
+    if (auth_is_root(name))
+        return 0;
+    key = auth_key_of(AUTH_ROLE, name);
+    err = find(c, &key, 0, &role);
+    return err != 0 || record_exists(&role) ? err : refuse(c, AUTH_ROLE_NOT_FOUND);
+}
+
+/* Makes `next`, with the roles and permissions of the change besides its own, the subject. */
+static int grant_to_user(struct changing *c, struct auth_record next)
+{
+    struct view role;
+    int err = 0;
+
+    for (struct view rest = c->change.roles; err == 0 && auth_names_take(&rest, &role);)
+        err = require_role(c, role);
+    if (err != 0)
+        return err;
+    auth_lists_join(AUTH_LIST_OF_NAMES, next.roles, c->change.roles, &c->roles);
+    auth_lists_join(AUTH_LIST_OF_PERMISSIONS, next.permissions, c->change.permissions, &c->permissions);
+    next.roles = bytes_view(&c->roles);
+    next.permissions = bytes_view(&c->permissions);
+    err = replace_user(c, &next);
+    return err == 0 ? write_holders(c, c->change.roles, c->applying->index) : err;
+}
+
+static int add_user(struct changing *c)
+{
+    struct auth_record next = {.kind = AUTH_USER,
+                               .name = c->change.name,
+                               .token = c->change.token,
+                               .generation = next_revision(c),
+                               .bars_password = c->change.bars_password};
+    const int err = hold(c, AUTH_USER, c->change.name, &c->subject);
+
+    if (err != 0)
+        return err;
+    if (c->subject.exists)
+        return refuse(c, AUTH_USER_EXISTS);
+    if (!next.bars_password)
+        next.password = c->change.password;
+    return grant_to_user(c, next);
+}
+
+static int remove_user(struct changing *c)
+{
+    const struct auth_record nobody = {.kind = AUTH_USER, .name = c->change.name};
+    int err = is_guarded_root(c) ? refuse(c, AUTH_ROOT_IS_GUARDED) : hold_subject(c, AUTH_USER);
+
+    if (err == 0)
+        err = guard_last_administrator(c, &nobody);
+    if (err == 0)
+        err = write_holders(c, c->subject.record.roles, 0);
+    if (err == 0)
+        err = erase(c, auth_key_of(AUTH_USER, c->change.name));
+    return err == 0 ? erase(c, auth_key_of(AUTH_LIMITS, c->change.name)) : err;
+}
+
+static int revoke_from_user(struct changing *c)
+{
+    const bool takes_root = auth_names_have(c->change.roles, view_of_text(AUTH_ROOT));
+    int err = takes_root && is_guarded_root(c) ? refuse(c, AUTH_ROOT_IS_GUARDED) : hold_subject(c, AUTH_USER);
+    struct auth_record next = c->subject.record;
+
+    if (err != 0)
+        return err;
+    if (!auth_lists_subtract(AUTH_LIST_OF_NAMES, next.roles, c->change.roles, &c->roles))
+        return refuse(c, AUTH_ROLE_NOT_GRANTED);
+    if (!auth_lists_subtract(AUTH_LIST_OF_PERMISSIONS, next.permissions, c->change.permissions, &c->permissions))
+        return refuse(c, AUTH_PERMISSION_NOT_GRANTED);
+    next.roles = bytes_view(&c->roles);
+    next.permissions = bytes_view(&c->permissions);
+    err = replace_user(c, &next);
+    return err == 0 ? write_holders(c, c->change.roles, 0) : err;
+}
+
+static int set_password(struct changing *c, struct auth_record next)
+{
+    if (!next.bars_password)
+        next.password = c->change.password;
+    next.generation = next_revision(c);
+    return replace_user(c, &next);
+}
+
+static int begin_rotation(struct changing *c, struct auth_record next)
+{
+    if (next.new_token.size > 0)
+        return refuse(c, AUTH_ROTATING);
+    if (next.token.size > 0)
+        next.new_token = c->change.token;
+    else
+        next.token = c->change.token;
+    return replace_user(c, &next);
+}
+
+static int end_rotation(struct changing *c, struct auth_record next)
+{
+    if (next.new_token.size == 0)
+        return refuse(c, AUTH_NOT_ROTATING);
+    if (c->change.kind == AUTH_USER_ROTATE_FINISH)
+        next.token = next.new_token;
+    next.new_token = view_of(NULL, 0);
+    return replace_user(c, &next);
+}
+
+static int edit_user(struct changing *c, int (*edit)(struct changing *c, struct auth_record next))
+{
+    const int err = hold_subject(c, AUTH_USER);
+
+    return err == 0 ? edit(c, c->subject.record) : err;
+}
+
+/* ---- roles ---- */
+
+static int add_role(struct changing *c)
+{
+    int err = hold(c, AUTH_ROLE, c->change.name, &c->subject);
+
+    if (err == 0 && c->subject.exists)
+        return refuse(c, AUTH_ROLE_EXISTS);
+    if (err == 0)
+        err = check_bounds(c, &c->subject.record);
+    return err == 0 ? put(c, &c->subject.record) : err;
+}
+
+/* Takes the role of the change from one user. */
+static int take_role_from(struct changing *c, struct view name, struct held *user)
+{
+    struct view role;
+    const int err = hold(c, AUTH_USER, name, user);
+
+    if (err != 0 || !user->exists) /* a backup that was edited may have a holder without a user */
+        return err;
+    bytes_reset(&c->roles);
+    for (struct view rest = user->record.roles; auth_names_take(&rest, &role);) {
+        if (!view_equal(role, c->change.name))
+            auth_names_append(&c->roles, role);
+    }
+    user->record.roles = bytes_view(&c->roles);
+    return put(c, &user->record);
+}
+
+static int take_role_from_all(struct changing *c)
+{
+    struct auth_key holder = auth_key_of_holder(c->change.name, view_of(NULL, 0));
+    struct held user = {.exists = false};
+    struct view name;
+    int err = 0;
+
+    while (err == 0) {
+        err = next_holder(c, c->change.name, &holder, &name);
+        if (name.size == 0)
+            break;
+        err = take_role_from(c, name, &user);
+        if (err == 0)
+            err = erase(c, holder);
+    }
+    bytes_clear(&user.copy);
+    return err;
+}
+
+static int remove_role(struct changing *c)
+{
+    bool loses_administrator = false;
+    int err = is_guarded_root(c) ? refuse(c, AUTH_ROOT_IS_GUARDED) : hold_subject(c, AUTH_ROLE);
+
+    if (err == 0 && auth_is_root(c->change.name) && needs_administrator(c))
+        err = find_administrator(c, view_of(NULL, 0), &loses_administrator);
+    if (loses_administrator)
+        return refuse(c, AUTH_LAST_ADMINISTRATOR);
+    if (err == 0)
+        err = take_role_from_all(c);
+    return err == 0 ? erase(c, auth_key_of(AUTH_ROLE, c->change.name)) : err;
+}
+
+/* Appends the subject's permissions but the one with the range of the change. False: it has none
+ * with that range. */
+static bool copy_other_ranges(const struct changing *c, struct bytes *out)
+{
+    struct view given = c->change.permissions;
+    struct auth_permission range, p;
+
+    CHECK(auth_permissions_take(&given, &range));
+    for (struct view rest = c->subject.record.permissions; auth_permissions_take(&rest, &p);) {
+        if (!view_equal(p.key, range.key) || !view_equal(p.end, range.end))
+            auth_permissions_append(out, &p);
+    }
+    return out->size < c->subject.record.permissions.size;
+}
+
+static int grant_to_role(struct changing *c)
+{
+    struct bytes others = {.limit = BYTES_NO_LIMIT};
+    int err = hold_subject(c, AUTH_ROLE);
+    struct auth_record next = c->subject.record;
+
+    if (err != 0)
+        return err;
+    (void)copy_other_ranges(c, &others);
+    auth_lists_join(AUTH_LIST_OF_PERMISSIONS, bytes_view(&others), c->change.permissions, &c->permissions);
+    bytes_clear(&others);
+    next.permissions = bytes_view(&c->permissions);
+    err = check_bounds(c, &next);
+    if (err != 0)
+        return err;
+    c->has_changed = true; /* as in etcd, even if the role had just this permission */
+    return put(c, &next);
+}
+
+static int revoke_from_role(struct changing *c)
+{
+    const int err = hold_subject(c, AUTH_ROLE);
+    struct auth_record next = c->subject.record;
+
+    if (err != 0)
+        return err;
+    if (!copy_other_ranges(c, &c->permissions))
+        return refuse(c, AUTH_PERMISSION_NOT_GRANTED);
+    next.permissions = bytes_view(&c->permissions);
+    return put(c, &next);
+}
+
+/* ---- limits ---- */
+
+static void set_limit(uint64_t *limit, uint64_t value)
+{
+    if (value != AUTH_LIMIT_UNCHANGED)
+        *limit = value;
+}
+
+static int set_limits(struct changing *c)
+{
+    int err = hold(c, AUTH_LIMITS, c->change.name, &c->subject);
+    struct auth_record next = c->subject.record;
+
+    if (err != 0)
+        return err;
+    set_limit(&next.limits.requests, c->change.limits.requests);
+    set_limit(&next.limits.write_bytes, c->change.limits.write_bytes);
+    set_limit(&next.limits.watches, c->change.limits.watches);
+    if (!auth_has_limits(&next.limits))
+        return erase(c, auth_key_of(AUTH_LIMITS, c->change.name));
+    err = check_bounds(c, &next);
+    return err == 0 ? put(c, &next) : err;
+}
+
+/* ---- the command ---- */
+
+static int apply(struct changing *c)
+{
+    switch (c->change.kind) {
+    case AUTH_ENABLE:
+    case AUTH_SWITCH_ON:
+        return switch_on(c);
+    case AUTH_SWITCH_OFF:
+        switch_off(c);
+        return 0;
+    case AUTH_USER_ADD:
+        return add_user(c);
+    case AUTH_USER_REMOVE:
+        return remove_user(c);
+    case AUTH_USER_SET_PASSWORD:
+        return edit_user(c, set_password);
+    case AUTH_USER_GRANT:
+        return edit_user(c, grant_to_user);
+    case AUTH_USER_REVOKE:
+        return revoke_from_user(c);
+    case AUTH_USER_ROTATE:
+        return edit_user(c, begin_rotation);
+    case AUTH_USER_ROTATE_FINISH:
+    case AUTH_USER_ROTATE_CANCEL:
+        return edit_user(c, end_rotation);
+    case AUTH_ROLE_ADD:
+        return add_role(c);
+    case AUTH_ROLE_REMOVE:
+        return remove_role(c);
+    case AUTH_ROLE_GRANT:
+        return grant_to_role(c);
+    case AUTH_ROLE_REVOKE:
+        return revoke_from_role(c);
+    case AUTH_SET_LIMITS:
+        return set_limits(c);
+    }
+    return ERR_CORRUPT; /* auth_change_decode lets no other kind pass */
+}
+
+int kv_auth_apply(struct kv_applying *a, struct view encoded)
+{
+    struct changing c = {.applying = a,
+                         .metadata = &a->metadata->auth,
+                         .roles.limit = BYTES_NO_LIMIT,
+                         .permissions.limit = BYTES_NO_LIMIT,
+                         .value.limit = BYTES_NO_LIMIT};
+    int err = auth_change_decode(encoded, &c.change) == 0 ? apply(&c) : ERR_CORRUPT;
+
+    if (a->result->auth != AUTH_DONE) {
+        CHECK(!c.has_changed);
+        err = 0;
+    }
+    if (c.has_changed)
+        c.metadata->revision = next_revision(&c);
+    bytes_clear(&c.subject.copy);
+    bytes_clear(&c.roles);
+    bytes_clear(&c.permissions);
+    bytes_clear(&c.value);
+    return err;
+}

@@ -1,0 +1,13 @@
+/* kv_auth.h -- the effect of a COMMAND_AUTH on users, roles, limits and the switch. For
+ * kv_command.c. */
+#ifndef STORE_KV_KV_AUTH_H
+#define STORE_KV_KV_AUTH_H
+
+#include "base/bytes.h"
+#include "store/kv/kv_applying.h"
+
+/* `encoded`: wire/auth_change.h. Sets a->result->auth, and adds the records that it writes to
+ * a->changes->auth. Errors are those of the tables; ERR_CORRUPT also if it does not decode. */
+int kv_auth_apply(struct kv_applying *a, struct view encoded);
+
+#endif
