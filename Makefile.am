@@ -7,7 +7,7 @@
 # The rules for tests stand beside them, from tests/Makefile.inc on.
 
 AM_CPPFLAGS = -I$(top_srcdir)/src -D_GNU_SOURCE $(RAFTD_CPPFLAGS)
-AM_CFLAGS = $(RAFTD_CFLAGS) $(LMDB_CFLAGS) $(XXHASH_CFLAGS) $(CRYPTO_CFLAGS) $(JANSSON_CFLAGS) $(NGHTTP2_CFLAGS) $(CHECK_CFLAGS)
+AM_CFLAGS = $(RAFTD_CFLAGS) $(LMDB_CFLAGS) $(XXHASH_CFLAGS) $(CRYPTO_CFLAGS) $(CRYPT_CFLAGS) $(JANSSON_CFLAGS) $(NGHTTP2_CFLAGS) $(CHECK_CFLAGS)
 AM_LDFLAGS = $(RAFTD_LDFLAGS)
 
 noinst_LIBRARIES =
@@ -299,19 +299,22 @@ noinst_LIBRARIES += libapi_common.a
 libapi_common_a_SOURCES = \
 	src/api_common/limits.h \
 	src/api_common/activity.c src/api_common/activity.h src/api_common/tally.c src/api_common/tally.h \
+	src/api_common/accounts.c src/api_common/accounts.h src/api_common/key_set.c src/api_common/key_set.h \
 	src/api_common/answer.c src/api_common/answer.h \
 	src/api_common/calls.c src/api_common/calls.h \
 	src/api_common/context.c src/api_common/context.h \
 	src/api_common/counts.c src/api_common/counts.h \
+	src/api_common/credentials.c src/api_common/credentials.h \
 	src/api_common/ended_request.c src/api_common/ended_request.h \
 	src/api_common/feed.c src/api_common/feed.h src/api_common/feed_private.h \
 	src/api_common/feed_memory.c \
 	src/api_common/feed_store.c \
+	src/api_common/inquiry.c src/api_common/inquiry.h src/api_common/passwords.c src/api_common/passwords.h \
 	src/api_common/request_begin.c src/api_common/request_begin.h \
 	src/api_common/request_end.c src/api_common/request_end.h \
 	src/api_common/screening.c src/api_common/screening.h \
 	src/api_common/slow_requests.c src/api_common/slow_requests.h \
-	src/api_common/users.c src/api_common/users.h \
+	src/api_common/users.c src/api_common/users.h src/api_common/users_explain.c \
 	src/api_common/users_file.c src/api_common/users_file.h \
 	src/api_common/watches.c src/api_common/watches.h
 libapi_common_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
@@ -439,6 +442,7 @@ libetcd_a_SOURCES = \
 	src/etcd/rpc/rpc_private.h \
 	src/etcd/rpc/rpc_reads.c src/etcd/rpc/rpc_reads.h \
 	src/etcd/rpc/rpc_stats.c src/etcd/rpc/rpc_stats.h \
+	src/etcd/rpc/rpc_may.c src/etcd/rpc/rpc_passwords.c src/etcd/rpc/rpc_passwords.h \
 	src/etcd/rpc/rpc_rights.c src/etcd/rpc/rpc_rights.h \
 	src/etcd/rpc/rpc_waits.c src/etcd/rpc/rpc_waits.h \
 	src/etcd/rpc/transport.h \
@@ -468,7 +472,7 @@ raftd_SOURCES = src/cmd/apis.c src/cmd/apis.h \
 raftd_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 api_layers = libetcd.a libapi.a libapi_common.a libfront.a
 raftd_LDADD = $(api_layers) libserver.a libstore.a libnet.a libwire.a libraft.a libbase.a \
-	$(CIVETWEB_LIBS) $(NGHTTP2_LIBS) $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
+	$(CIVETWEB_LIBS) $(NGHTTP2_LIBS) $(CRYPT_LIBS) $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
 
 # ---- raftctl ----
 bin_PROGRAMS += raftctl

@@ -22,26 +22,27 @@ server/service: base/* raft/raft.h wire/* net/* store/log/log_store.h store/kv/k
 server/join:    base/* raft/raft.h wire/* net/* store/datadir.h server/node.h server/task.h server/state/shared.h server/service/service.h server/service/service_json.h
 server: base/* raft/raft.h raft/input.h wire/* net/* store/disk/ballast.h store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/disk/dump_file.h store/datadir.h server/state/* server/tasks/recorder.h server/service/service.h server/join/*
 front:  base/* net/certificate.h net/http_head.h net/socket.h net/tls.h
-api_common: base/* wire/* net/certificate.h net/http_list.h server/service/service.h '"$of_front"'
-api:    base/* wire/* net/http_list.h server/service/service.h server/service/service_history.h server/service/service_json.h server/service/service_leases.h server/service/service_range.h server/service/service_survey.h api_common/* '"$of_front"'
-etcd:   base/* wire/* server/service/service.h server/service/service_range.h api_common/* '"$of_front"'
+api_common: base/* wire/* net/certificate.h net/http_list.h server/service/service.h server/service/service_auth.h '"$of_front"'
+api:    base/* wire/* net/http_list.h server/service/service.h server/service/service_auth.h server/service/service_history.h server/service/service_json.h server/service/service_leases.h server/service/service_range.h server/service/service_survey.h api_common/* '"$of_front"'
+etcd:   base/* wire/* server/service/service.h server/service/service_auth.h server/service/service_range.h api_common/* '"$of_front"'
 cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h front/http.h api_common/context.h api_common/users.h api/api.h etcd/etcd.h server/node.h server/event.h server/replay.h server/service/service.h server/join/join.h
 ctl:    */limits.h base/* wire/base64.h wire/command.h wire/dump.h wire/key.h wire/pairs.h wire/reader.h wire/record.h wire/members.h wire/right.h
 '
 
 # header outside libc: the only files that may include it.
 outside='
-pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/thread.h src/store/disk/ballast.c src/store/lmdb/env* src/store/kv/auth_mirror.c src/store/kv/kv_bookmarks.c src/store/kv/kv_recent.c src/store/log/log_store.c src/front/http.h src/front/loop.h src/front/pool.h src/front/workers.c src/api_common/users.c
+pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/thread.h src/store/disk/ballast.c src/store/lmdb/env* src/store/kv/auth_mirror.c src/store/kv/kv_bookmarks.c src/store/kv/kv_recent.c src/store/log/log_store.c src/front/http.h src/front/loop.h src/front/pool.h src/front/workers.c src/api_common/users.c src/api_common/accounts.c
 civetweb.h: src/front/workers.c
 nghttp2/nghttp2.h: src/front/http2.c
 jansson.h:  src/ctl/* src/api_common/answer.h src/api/* src/etcd/* src/cmd/main.c src/server/join/join.c src/server/service/service_json.h
 curl/curl.h: src/ctl/*
 lmdb.h:     src/store/*
 xxhash.h:   src/base/checksum.c
-openssl/evp.h: src/etcd/admin/maintenance.c src/net/secret.c src/store/import/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/api_common/users.c src/ctl/init/init_authority.c src/wire/content.c src/base/chain.c
-openssl/crypto.h: src/net/secret.c src/api_common/users_file.c
+openssl/evp.h: src/etcd/admin/maintenance.c src/net/secret.c src/store/import/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/api_common/accounts.c src/api_common/credentials.c src/ctl/init/init_authority.c src/wire/content.c src/base/chain.c
+openssl/crypto.h: src/net/secret.c src/api_common/users_file.c src/api_common/passwords.c
 openssl/ssl.h: src/net/tls.c src/ctl/client/http.c
 openssl/err.h: src/base/chain.c src/net/tls.c src/net/certificate.c src/ctl/init/init_authority.c
+crypt.h:    src/api_common/passwords.c
 netdb.h:    src/net/*
 '
 

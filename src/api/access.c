@@ -6,11 +6,16 @@
 #include "api/limits.h"
 #include "api/query.h"
 #include "api/routes.h"
+#include "api_common/credentials.h"
+#include "api_common/inquiry.h"
+#include "api_common/limits.h"
+#include "base/clock.h"
 #include "base/log_limit.h"
 #include "base/logger.h"
 #include "base/text.h"
 #include "front/body.h"
 #include "front/reply.h"
+#include "server/service/service_auth.h"
 
 #define A_TOKEN "a valid token in \"Authorization: Bearer TOKEN\" (curl -L drops it: use --location-trusted)"
 
@@ -117,7 +122,7 @@ static void forbid(struct exchange *x, struct bytes *reason)
     if (users_may(&x->user, RIGHT_STATUS, NO_KEY)) {
         answer_error(x->request, 403, "forbidden", "%.*s", (int)reason->size, (const char *)reason->data);
         log_refusal(x, NULL);
-    } else { /* a reload has removed the user */
+    } else { /* the user has been removed */
         access_ask_for_credentials(x);
     }
     bytes_clear(reason);
@@ -144,14 +149,132 @@ void access_note_right(struct exchange *x, enum right right)
     x->authority = right == RIGHT_ADMIN && users_are_checked() ? AUTHORITY_ADMIN : AUTHORITY_NONE;
 }
 
-bool access_may(struct exchange *x, enum right right, struct view key)
+/* ---- inquiries ---- */
+
+/* A route for anybody looks at no proof, so its requests are counted and logged without a user. */
+struct new_request access_describe(const struct exchange *x)
 {
-    if (!users_may(&x->user, right, key)) {
-        access_forbid(x, right, key);
+    if (x->action->access == FOR_ANYBODY)
+        return (struct new_request){.access = FOR_ANYBODY};
+    return (struct new_request){.credentials = x->head->fields.headers[HEADER_AUTHORIZATION],
+                                .certificate = http_request_certificate(x->request),
+                                .ip = http_request_ip(x->request),
+                                .access = x->action->access};
+}
+
+static void begin_again(struct http_request *request)
+{
+    struct exchange *x = request->state;
+
+    x->begin_again(x);
+}
+
+static void refuse_password_for_now(struct http_request *request)
+{
+    answer_error(request, 503, "busy", "too many passwords wait to be checked: try again, or use a token");
+}
+
+static void on_inquiry_ended(void *exchange, enum password_outcome outcome, const char *token)
+{
+    struct exchange *x = exchange;
+
+    if (outcome == PASSWORD_DONE)
+        (void)users_find(view_of_text(token), &x->user);
+    http_request_resume(x->request, outcome == PASSWORD_BUSY ? refuse_password_for_now : begin_again);
+}
+
+static void abandon_inquiry(struct http_request *request)
+{
+    struct exchange *x = request->state;
+
+    inquiry_abandon(x->inquiry);
+}
+
+bool access_inquire(struct exchange *x)
+{
+    static const struct http_deferral for_inquiry = {.abandon = abandon_inquiry};
+    const struct new_request request = access_describe(x);
+
+    if (x->has_inquired)
         return false;
-    }
-    access_note_right(x, right);
+    x->inquiry = request_inquire(x->api, &request, &x->user, on_inquiry_ended, x);
+    if (x->inquiry == NULL)
+        return false;
+    x->has_inquired = true;
+    stopwatch_switch(&x->request->stopwatch, TIME_QUEUE, clock_now_us());
+    http_request_defer(x->request, &for_inquiry);
     return true;
+}
+
+/* A worker waits for itself. Strangers do not get here, so these rounds need no pause. */
+static void inquire_in_worker(struct exchange *x)
+{
+    struct service_result ignored; /* the handler may still need its own */
+
+    if (!x->has_inquired && service_auth_may_lag(x->api->node))
+        service_scan_barrier(x->api->node, SERVICE_LINEARIZABLE, INQUIRY_WAIT_MS, &ignored);
+    x->has_inquired = true;
+}
+
+/* ---- rights ---- */
+
+static bool has_right(const struct exchange *x, struct asked_right asked)
+{
+    if (asked.is_prefix)
+        return users_may(&x->user, asked.right, asked.key);
+    return users_may_key(&x->user, asked.right, asked.key);
+}
+
+/* Checks have come on since the request began, and a worker cannot check its password. */
+static bool has_unchecked_password(const struct exchange *x)
+{
+    struct credentials credentials;
+
+    if (!x->began_unchecked || !users_have_passwords() || users_may(&x->user, RIGHT_STATUS, NO_KEY))
+        return false;
+    credentials_parse(x->head->fields.headers[HEADER_AUTHORIZATION], &credentials);
+    return credentials.name.size > 0;
+}
+
+static bool grant(struct exchange *x, struct asked_right asked)
+{
+    x->asked = asked;
+    access_note_right(x, asked.right);
+    return true;
+}
+
+static bool may(struct exchange *x, struct asked_right asked)
+{
+    if (has_right(x, asked))
+        return grant(x, asked);
+    if (http_request_is_in_worker(x->request))
+        inquire_in_worker(x);
+    else if (access_inquire(x))
+        return false;
+    if (has_right(x, asked))
+        return grant(x, asked);
+    if (has_unchecked_password(x))
+        answer_error(x->request, 503, "busy", "checks of users have just been switched on: try again");
+    else
+        access_forbid(x, asked.right, asked.key);
+    return false;
+}
+
+bool access_may(struct exchange *x, enum right right, struct view prefix)
+{
+    return may(x, (struct asked_right){.right = right, .key = prefix, .is_prefix = true});
+}
+
+bool access_may_key(struct exchange *x, enum right right, struct view key)
+{
+    return may(x, (struct asked_right){.right = right, .key = key, .is_prefix = false});
+}
+
+bool access_still_holds(struct exchange *x)
+{
+    if (x->users_version == users_version() || x->action->access == FOR_ANYBODY)
+        return true;
+    return may(x, x->asked);
 }
 
 /* ---- servers ---- */
@@ -163,11 +286,16 @@ static bool find_mac(const struct exchange *x, struct view *mac)
     return text_skip(mac, "Raftd ");
 }
 
-bool access_awaits_body(const struct exchange *x)
+bool access_has_mac(const struct exchange *x)
 {
     struct view mac;
 
-    return find_mac(x, &mac) && http_body_is_pending(x->request);
+    return find_mac(x, &mac);
+}
+
+bool access_awaits_body(const struct exchange *x)
+{
+    return access_has_mac(x) && http_body_is_pending(x->request);
 }
 
 bool access_has_secret(struct exchange *x)
@@ -223,12 +351,19 @@ void access_log_authority(const struct exchange *x)
     }
 }
 
+static bool may_read_all_keys(const struct exchange *x)
+{
+    if (!users_in_use() && !service_auth_is_known(x->api->node))
+        return false;
+    return users_may(&x->user, RIGHT_READ, ALL_KEYS);
+}
+
 void access_fit_hash(const struct exchange *x, struct service_status *status)
 {
     struct content_hash hash = {.kind = CONTENT_OF_STORE, .at = status->store_hash_index, .value = status->store_hash};
 
     /* The port of -metrics gives out no key, even where the other ports admit every client. */
-    if (x->action->access != FOR_ANYBODY && users_may(&x->user, RIGHT_READ, ALL_KEYS))
+    if (x->action->access != FOR_ANYBODY && may_read_all_keys(x))
         return;
     if (!service_hide_hash(x->api->node, &hash))
         status->store_hash_index = 0;

@@ -104,7 +104,7 @@ static void handle(struct exchange *x)
     access_log_authority(x);
 }
 
-/* A reload of -users may have taken the right admin away while the request waited for its worker.
+/* The right admin may have been taken away while the request waited for its worker.
  * A handler checks the rights to keys itself. */
 static void handle_in_worker(struct exchange *x)
 {
@@ -141,39 +141,49 @@ static void meet_stranger(struct exchange *x)
         handle_if_server(x);
 }
 
-/* A route for anybody looks at no proof, so its requests are counted and logged without a user. */
-static struct new_request describe(const struct exchange *x)
+static void admit(struct exchange *x, struct new_request request)
 {
-    if (x->action->access == FOR_ANYBODY)
-        return (struct new_request){.access = FOR_ANYBODY};
-    return (struct new_request){.credentials = x->head->fields.headers[HEADER_AUTHORIZATION],
-                                .certificate = http_request_certificate(x->request),
-                                .access = x->action->access};
-}
-
-static void begin(struct exchange *x)
-{
-    const struct new_request request = describe(x);
-
+    x->users_version = users_version();
+    x->began_unchecked = !users_in_use();
+    x->asked = (struct asked_right){.right = RIGHT_STATUS};
     switch (request_begin(x->api, &request, &x->user)) {
     case ADMITTED:
         if (access_needs_admin(request.access))
-            access_note_right(x, RIGHT_ADMIN);
+            x->asked.right = RIGHT_ADMIN;
+        access_note_right(x, x->asked.right);
         handle_admitted(x);
         break;
     case REFUSED_STOPPING:
         screen_refuse_stopping(x->request);
         break;
     case REFUSED_STRANGER:
-        meet_stranger(x);
+        if (access_has_mac(x) || !access_inquire(x))
+            meet_stranger(x);
         break;
     case REFUSED_NO_ADMIN:
-        access_forbid(x, RIGHT_ADMIN, NO_KEY);
+        if (!access_inquire(x))
+            access_forbid(x, RIGHT_ADMIN, NO_KEY);
+        break;
+    case REFUSED_UNKNOWN_USERS:
+        answer_error(x->request, 503, "not_ready",
+                     "this member does not know the cluster's users until it has caught up: ask another member");
         break;
     case REFUSED_OVERDUE:
     case REFUSED_NO_LEADER:
         DIE("a request of the plain API names no deadline, and requires no leader");
     }
+}
+
+static void begin_again(struct exchange *x)
+{
+    exchange_reset(x);
+    admit(x, (struct new_request){.on_behalf_of = &x->user, .access = x->action->access});
+}
+
+static void begin(struct exchange *x)
+{
+    x->begin_again = begin_again;
+    admit(x, access_describe(x));
 }
 
 static bool is_safe(enum http_method method)

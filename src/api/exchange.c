@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "server/service/service_auth.h"
 
 struct exchange *exchange_new(struct http_request *request)
 {
@@ -31,6 +32,14 @@ struct origin exchange_origin(const struct exchange *x)
     return (struct origin){.user = view_of_text(x->user.name), .client = view_of_text(http_request_ip(x->request))};
 }
 
+void exchange_reset(struct exchange *x)
+{
+    x->key = NO_KEY;
+    x->at = (struct service_moment){.kind = MOMENT_PRESENT};
+    bytes_reset(&x->txn_key);
+    bytes_reset(&x->txn_conditions);
+}
+
 void exchange_free(struct http_request *request)
 {
     struct exchange *x = request->state;
@@ -46,6 +55,7 @@ static void enter_worker(struct http_request *request)
     struct exchange *x = request->state;
 
     x->scratch = scratch_of(request);
+    service_auth_vouch_for_thread(x->users_version);
     x->worker_step(x);
 }
 

@@ -31,6 +31,12 @@ typedef void exchange_step(struct exchange *x);
 /* The reason why a request may administer the cluster, if users are checked. It is logged. */
 enum authority { AUTHORITY_NONE, AUTHORITY_ADMIN, AUTHORITY_SECRET };
 
+struct asked_right {
+    enum right right;
+    struct view key;
+    bool is_prefix;
+};
+
 struct exchange {
     struct http_request *request;
     const struct request_head *head; /* of the request */
@@ -44,6 +50,12 @@ struct exchange {
     struct view rest;     /* of the path, after that of the route, as received */
     struct user user;
     enum authority authority;
+    exchange_step *begin_again; /* from its admission on, because users have changed */
+    uint64_t users_version;     /* as of which its rights were checked */
+    struct asked_right asked;   /* the last one that it was found to have */
+    struct inquiry *inquiry;    /* that it waits for */
+    bool has_inquired;          /* it does so once */
+    bool began_unchecked;       /* no user counted then, so no password was looked at */
 
     /* Set by the handler: the key or prefix that the request is about. */
     struct view key;
@@ -71,6 +83,7 @@ struct exchange {
 /* ---- exchange.c ---- */
 
 struct exchange *exchange_new(struct http_request *request);
+void exchange_reset(struct exchange *x); /* forgets what the handler has set */
 void exchange_free(struct http_request *request);
 
 /* Names a step that may block. It runs at once if this is a worker. */

@@ -171,6 +171,10 @@ static void send_changes(struct history_answer *h)
     service_changes_open(h->x->api->node, &h->query, &h->changes, &h->x->scratch->result);
     if (!result_is_ok(h->x, OPERATION_READ))
         return;
+    if (!access_still_holds(h->x)) {
+        (void)service_changes_close(h->changes);
+        return;
+    }
     write_lines(h);
     if (service_changes_close(h->changes)) {
         pieces_end(h->x, TYPE_NDJSON);
@@ -227,7 +231,7 @@ void api_history_get_key(struct exchange *x)
         answer_invalid(x->request, "/history/KEY takes no prefix: GET /history/?prefix=P has the changes of many keys");
         return;
     }
-    if (!take_parameters(x, &h) || !exchange_key_of_path(x) || !access_may(x, RIGHT_READ, x->key))
+    if (!take_parameters(x, &h) || !exchange_key_of_path(x) || !access_may_key(x, RIGHT_READ, x->key))
         return;
     h.query.keys = (struct key_span){.key = x->key};
     send_changes(&h);
@@ -235,7 +239,7 @@ void api_history_get_key(struct exchange *x)
 
 static bool user_may_read(void *user, struct view key)
 {
-    return users_may(user, RIGHT_READ, key);
+    return users_may_key(user, RIGHT_READ, key);
 }
 
 void api_history_get_prefix(struct exchange *x)

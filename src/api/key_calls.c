@@ -6,30 +6,48 @@
 #include "base/check.h"
 #include "front/reply.h"
 #include "server/service/limits.h"
+#include "server/service/service_auth.h"
 
 /* ---- in a worker ---- */
 
-/* A reload of -users may have taken the right away while the request waited for its worker. */
+/* The right may have been taken away while the request waited for its worker. */
 static void read_in_worker(struct exchange *x)
 {
-    if (!access_may(x, RIGHT_READ, x->key))
+    if (!access_may_key(x, RIGHT_READ, x->key))
         return;
     if (x->at.kind == MOMENT_PRESENT) {
         service_get(x->api->node, x->key, x->consistency, SERVICE_DEADLINE_MS, &x->scratch->value, &x->scratch->result);
     } else {
         service_get_at(x->api->node, x->key, x->at, x->consistency, &x->scratch->value, &x->scratch->result);
-        past_add_header(x);
     }
+    if (!access_still_holds(x))
+        return;
+    if (x->at.kind != MOMENT_PRESENT)
+        past_add_header(x);
     x->after_call(x);
 }
 
 /* ---- in the event loop: the request is deferred until its call has ended ---- */
 
-static void go_on(struct http_request *request)
+static void go_on_after_barrier(struct http_request *request)
 {
     struct exchange *x = request->state;
 
-    x->after_call(x);
+    if (access_still_holds(x))
+        x->after_call(x);
+}
+
+/* A new leader takes no write whose rights were checked before it knew its users. */
+static void go_on_after_write(struct http_request *request)
+{
+    struct exchange *x = request->state;
+    const enum service_code code = x->scratch->result.code;
+    const bool is_lost = code == SERVICE_LOST || code == SERVICE_NO_QUORUM; /* a renewal's */
+
+    if (is_lost && x->users_version != users_version())
+        x->begin_again(x);
+    else
+        x->after_call(x);
 }
 
 static void on_ended(void *exchange)
@@ -47,6 +65,8 @@ static void go_on_after_read(struct http_request *request)
     const bool has_long_value = x->scratch->result.code == SERVICE_OK && x->scratch->value.size > REPLY_SMALL_BYTES;
 
     calls_note_read(&x->api->calls);
+    if (!access_still_holds(x))
+        return;
     if (has_long_value && http_reply_memory_is_short(request))
         exchange_in_worker(x, read_in_worker);
     else
@@ -103,24 +123,25 @@ void exchange_write(struct exchange *x, const struct service_write *w, exchange_
         return;
     }
     x->after_call = next;
-    service_call_write(x->api->node, prepare_call(x, go_on), &write);
+    service_call_write(x->api->node, prepare_call(x, go_on_after_write), &write);
+    service_auth_vouch_for_call(x->call->service, x->users_version);
     await_call(x);
 }
 
 void exchange_barrier(struct exchange *x, enum service_consistency consistency, exchange_step *next)
 {
     x->after_call = next;
-    service_call_scan_barrier(prepare_call(x, go_on), consistency);
+    service_call_scan_barrier(prepare_call(x, go_on_after_barrier), consistency);
     await_call(x);
 }
 
-/* ---- waits for a change: a reload of -users may take the right away meanwhile ---- */
+/* ---- waits for a change: the right may be taken away meanwhile ---- */
 
 static void go_on_after_wait(struct http_request *request)
 {
     struct exchange *x = request->state;
 
-    if (access_may(x, RIGHT_READ, x->key))
+    if (access_may_key(x, RIGHT_READ, x->key))
         go_on_after_read(request);
 }
 
@@ -135,7 +156,7 @@ static bool check_right(struct http_request *request)
 {
     struct exchange *x = request->state;
 
-    if (!users_may(&x->user, RIGHT_READ, x->key)) {
+    if (!users_may_key(&x->user, RIGHT_READ, x->key)) {
         call_abandon(x->call);
         http_request_resume(request, forbid_wait);
     }

@@ -85,6 +85,10 @@ struct service_range *listing_open(struct exchange *x, const struct listing_quer
     if (!access_may(x, RIGHT_READ, x->key))
         return NULL;
     range = service_range_open(x->api->node, consistency, &of_range, &x->scratch->result);
+    if (!access_still_holds(x)) {
+        service_range_close(range);
+        return NULL;
+    }
     if (x->at.kind != MOMENT_PRESENT)
         past_add_header(x);
     return result_is_ok(x, OPERATION_READ) ? range : NULL;

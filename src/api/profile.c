@@ -13,7 +13,7 @@ bool profile_take_key(struct exchange *x, enum right right)
         answer_invalid(x->request, "a key has 1 to %d bytes", COMMAND_KEY_MAX);
         return false;
     }
-    return access_may(x, right, x->key);
+    return access_may_key(x, right, x->key);
 }
 
 void profile_get(struct exchange *x, exchange_step *next)

@@ -50,7 +50,7 @@ static bool take_key(struct exchange *x, enum right right)
         answer_invalid(x->request, "key= has 1 to %d bytes", COMMAND_KEY_MAX);
         return false;
     }
-    return access_may(x, right, x->key);
+    return access_may_key(x, right, x->key);
 }
 
 /* A GET may change the members here, so the route cannot demand the right for it. */

@@ -55,7 +55,9 @@ void api_time_left_get(struct exchange *x)
     struct bytes *out = &x->scratch->text;
     struct expiry e;
 
-    if (!exchange_key_of_path(x) || !access_may(x, RIGHT_READ, x->key) || !read_expiry(x, &e))
+    if (!exchange_key_of_path(x) || !access_may_key(x, RIGHT_READ, x->key))
+        return;
+    if (!read_expiry(x, &e) || !access_still_holds(x))
         return;
     bytes_reset(out);
     bytes_append_text(out, "{\"key\":\"");

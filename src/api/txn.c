@@ -43,9 +43,11 @@ static bool has_key(const struct lines *lines, struct view key)
 static bool check_line(struct exchange *x, const struct lines *lines, const struct pairs_item *item)
 {
     const uint64_t max_value_size = x->api->options.max_value_size;
-    const enum right right = item->sets || item->deletes ? RIGHT_WRITE : RIGHT_READ;
+    const bool writes = item->sets || item->deletes;
 
-    if (!access_may(x, right, item->pair.key))
+    if (writes && !access_may_key(x, RIGHT_WRITE, item->pair.key))
+        return false;
+    if ((item->checks || !writes) && !access_may_key(x, RIGHT_READ, item->pair.key))
         return false;
     if (lines->count == TXN_LINES_MAX)
         answer_invalid(x->request, "a transaction has at most %d lines: POST /db/ writes more, but not at one revision",
@@ -184,15 +186,15 @@ static bool next_failed_key(const struct exchange *x, struct failed_keys *keys, 
     return false;
 }
 
-/* A reload of -users may have taken a right away while the request waited for its worker. False: it
- * is answered. */
+/* A right may have been taken away while the request waited for its worker. False: it is
+ * answered. */
 static bool may_read_failed_keys(struct exchange *x)
 {
     struct failed_keys keys = {.conditions = bytes_view(&x->txn_conditions)};
     struct view key = NO_KEY;
 
     while (next_failed_key(x, &keys, &key))
-        if (!access_may(x, RIGHT_READ, key))
+        if (!access_may_key(x, RIGHT_READ, key))
             return false;
     return true;
 }
@@ -264,6 +266,8 @@ static void count_keys(struct exchange *x)
     const uint64_t count = range != NULL ? service_range_count(range) : 0;
 
     service_range_close(range);
+    if (!access_still_holds(x))
+        return;
     if (x->scratch->result.code == SERVICE_TOO_LONG)
         answer_error(x->request, 503, "interrupted", "counting the keys took too long: try a longer prefix");
     else if (result_is_ok(x, OPERATION_WRITE))

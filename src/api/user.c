@@ -1,36 +1,54 @@
 /* GET /user: the user that the request is from, and its rights.
  *
  * {"name":NAME|null,"admin":bool,"read":[PREFIX,..],"write":[PREFIX,..]}. The prefixes are
- * percent-encoded, and "" stands for all keys. */
+ * percent-encoded, and "" stands for all keys. Rights to other ranges, which etcd's calls can
+ * grant, follow as "read_ranges" and "write_ranges":[{"key":KEY,"end":END},..], if there are
+ * any. */
 #include "api/handlers.h"
 #include "api_common/users.h"
 #include "wire/key.h"
 
-static void add_prefix(void *array, struct view prefix)
+static json_t *json_of_key(struct view key)
 {
     struct bytes encoded = {.limit = BYTES_NO_LIMIT};
+    json_t *text = NULL;
 
-    key_encode(&encoded, prefix);
+    key_encode(&encoded, key);
     bytes_append_char(&encoded, '\0');
-    json_array_append_new(array, json_string((const char *)encoded.data));
+    text = json_string((const char *)encoded.data);
     bytes_clear(&encoded);
+    return text;
 }
 
-static json_t *prefixes_of(const struct user *u, enum right right)
+static void add_ranges(json_t *object, const struct user *u, enum right right, const char *name_of_others)
 {
-    json_t *array = json_array();
+    struct bytes list = {.limit = BYTES_NO_LIMIT};
+    json_t *prefixes = json_array(), *others = json_array();
+    struct auth_permission range;
+    struct view prefix;
 
-    users_visit_prefixes(u, right, add_prefix, array);
-    return array;
+    users_list_ranges(u, right, &list);
+    for (struct view rest = bytes_view(&list); auth_permissions_take(&rest, &range);) {
+        if (auth_permission_is_prefix(&range, &prefix))
+            json_array_append_new(prefixes, json_of_key(prefix));
+        else
+            json_array_append_new(
+                others, json_pack("{s:o, s:o}", "key", json_of_key(range.key), "end", json_of_key(range.end)));
+    }
+    json_object_set_new(object, right_name(right), prefixes);
+    if (json_array_size(others) > 0)
+        json_object_set(object, name_of_others, others);
+    json_decref(others);
+    bytes_clear(&list);
 }
 
 void api_user_get(struct exchange *x)
 {
     const struct user *u = &x->user;
     json_t *name = u->name[0] != '\0' ? json_string(u->name) : NULL;
+    json_t *object = json_pack("{s:o?, s:b}", "name", name, "admin", users_may(u, RIGHT_ADMIN, NO_KEY));
 
-    answer_json(x->request, 200,
-                json_pack("{s:o?, s:b, s:o, s:o}", "name", name, "admin", users_may(u, RIGHT_ADMIN, NO_KEY), "read",
-                          prefixes_of(u, RIGHT_READ), "write", prefixes_of(u, RIGHT_WRITE)),
-                NULL);
+    add_ranges(object, u, RIGHT_READ, "read_ranges");
+    add_ranges(object, u, RIGHT_WRITE, "write_ranges");
+    answer_json(x->request, 200, object, NULL);
 }

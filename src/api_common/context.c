@@ -3,8 +3,12 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "api_common/inquiry.h"
 #include "api_common/limits.h"
+#include "api_common/passwords.h"
+#include "api_common/users.h"
 #include "base/check.h"
+#include "server/service/service_auth.h"
 
 struct api_context *api_context_new(const struct api_options *o, struct node *node, struct http *http)
 {
@@ -27,6 +31,9 @@ struct api_context *api_context_new(const struct api_options *o, struct node *no
     api->loop = http->loop;
     api->scratch = &api->scratches[0];
     calls_init(&api->calls, node, api->loop, &api->scratch->result);
+    api->passwords = passwords_new(api->loop);
+    api->inquiries = inquiries_new(&api->calls, api->passwords);
+    service_auth_follow(node, users_follow_store, NULL);
     watches_init(&api->watches, node, api->loop);
     api->counts = counts_new(o->slow_request_ms);
     return api;
@@ -41,6 +48,9 @@ void api_context_free(struct api_context *api)
         bytes_clear(&api->scratches[i].text);
     }
     counts_free(api->counts);
+    service_auth_follow(api->node, NULL, NULL);
+    inquiries_free(api->inquiries);
+    passwords_free(api->passwords);
     calls_free_spares(&api->calls);
     free(api->scratches);
     free(api);

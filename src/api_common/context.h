@@ -34,6 +34,8 @@ struct api_context {
     struct loop *loop;
     struct scratch *scratch;
     struct calls calls;
+    struct passwords *passwords;
+    struct inquiries *inquiries;
     struct watches watches;
     struct counts *counts;
 
@@ -51,7 +53,8 @@ struct scratch {
     struct bytes text;            /* the body of an answer */
 };
 
-/* Adds the calls and the watches to the event loop of `http`, which must not run yet. */
+/* Adds the calls and the watches to the event loop of `http`, which must not run yet. Until
+ * api_context_free the table of users follows the store of `node`. */
 struct api_context *api_context_new(const struct api_options *o, struct node *node, struct http *http);
 void api_context_free(struct api_context *api); /* after http_stop; NULL is fine */
 

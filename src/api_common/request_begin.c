@@ -1,22 +1,44 @@
 #include "api_common/request_begin.h"
 
 #include "api_common/context.h"
+#include "api_common/credentials.h"
+#include "api_common/inquiry.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "server/service/service_auth.h"
 
 static bool is_of_client(const struct new_request *request)
 {
     return request->on_behalf_of == NULL;
 }
 
+/* False: the request has no name, and so no password. *out has views of *parsed. */
+static bool find_login(const struct new_request *request, struct credentials *parsed, struct login *out)
+{
+    credentials_parse(request->credentials, parsed);
+    *out = (struct login){.name = parsed->name, .password = parsed->secret, .ip = request->ip};
+    return out->name.size > 0;
+}
+
+static bool recall_password(struct api_context *api, const struct new_request *request, struct user *user)
+{
+    struct credentials parsed;
+    struct user_password right;
+    struct login login;
+
+    if (!users_have_passwords() || !find_login(request, &parsed, &login))
+        return false;
+    return passwords_recall(api->passwords, &login, &right) && users_find(view_of_text(right.login_token), user);
+}
+
 /* Returns whether the user has any right. This member's own users decide that, also for a user
  * that another member has found. */
-static bool find_user(const struct new_request *request, struct user *user)
+static bool find_user(struct api_context *api, const struct new_request *request, struct user *user)
 {
     if (is_of_client(request))
-        return users_identify(request->credentials, request->certificate, user);
+        return users_identify(request->credentials, request->certificate, user) || recall_password(api, request, user);
     *user = *request->on_behalf_of;
-    return users_may(user, RIGHT_STATUS, NO_KEY);
+    return users_note_use(user);
 }
 
 static enum admission admit_by_server(const struct api_context *api, const struct new_request *request)
@@ -42,7 +64,7 @@ static enum admission admit_by_user(const struct new_request *request, const str
 
 enum admission request_begin(struct api_context *api, const struct new_request *request, struct user *user)
 {
-    const bool is_known = find_user(request, user);
+    const bool is_known = find_user(api, request, user);
     const enum admission by_server = admit_by_server(api, request);
 
     CHECK(loop_is_this_thread(api->loop));
@@ -52,5 +74,31 @@ enum admission request_begin(struct api_context *api, const struct new_request *
         return ADMITTED;
     if (!is_known)
         return REFUSED_STRANGER;
+    /* Others reach keys only through the service, which serves none then. */
+    if (request->access == FOR_ADMIN && !users_in_use() && !service_auth_is_known(api->node))
+        return REFUSED_UNKNOWN_USERS;
     return admit_by_user(request, user);
+}
+
+/* Whether some change of the store would let in a client with such proofs. */
+static bool may_become_user(const struct user *user)
+{
+    if (user->fault != NULL)
+        return false;
+    if (user->has_token || user->is_certified)
+        return true;
+    return !users_have_file() && !users_have_certificates(); /* the switch may be off */
+}
+
+struct inquiry *request_inquire(struct api_context *api, const struct new_request *request, const struct user *user,
+                                password_ended *ended, void *owner)
+{
+    struct credentials parsed;
+    struct login login;
+    const bool has_login = find_login(request, &parsed, &login) && !users_may(user, RIGHT_STATUS, NO_KEY);
+    const bool may_have_password = has_login && users_have_passwords() && users_in_use();
+
+    if (!may_have_password && !(may_become_user(user) && inquiries_may_learn(api->inquiries)))
+        return NULL;
+    return inquiry_begin(api->inquiries, has_login ? &login : NULL, ended, owner);
 }

@@ -1,23 +1,24 @@
 /* request_begin.h -- the one place where a request begins, in either API and on any transport: it
  * gets its user, and is admitted or refused. request_end.h is its counterpart.
  *
- * A request begins once, in the event loop, when its head has come and its API has looked up the
- * handler. A stream of etcd's API is one request. Each API has its own words for a refusal:
- * api/dispatch.c and etcd/rpc/rpc_begin.c have a case for each.
+ * A request begins in the event loop, when its head has come and its API has looked up the handler,
+ * and once more after an inquiry. A stream of etcd's API is one request. Each API has its own words
+ * for a refusal: api/dispatch.c and etcd/rpc/rpc_begin.c have a case for each.
  *
  * Admission is no right to a key. Handlers ask for that (users.h), and ask again after a wait,
- * because a reload of -users can take a right away at any time. */
+ * because a right can be taken away at any time. */
 #ifndef API_COMMON_REQUEST_BEGIN_H
 #define API_COMMON_REQUEST_BEGIN_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "api_common/passwords.h"
 #include "api_common/users.h"
 #include "base/bytes.h"
 #include "net/certificate.h"
 
-/* The clients that may reach a handler if there is -users or -tls-client-ca. */
+/* The clients that may reach a handler if clients are checked. */
 enum access {
     FOR_ADMIN,
     FOR_ADMIN_OR_SERVER, /* the plain API lets a stranger in that proves the members' -secret */
@@ -35,8 +36,10 @@ struct new_request {
     /* The proofs of a client. It may have none. */
     struct view credentials;
     const struct certificate *certificate;
+    const char *ip; /* from which the credentials have come */
     /* In their place, for a request that a member makes of a client's: a forwarded or an internal
-     * one, or a renewal of a stream. The client's own request has begun before it. */
+     * one, or a renewal of a stream. The client's own request has begun before it. Also for a
+     * request that begins again. */
     const struct user *on_behalf_of;
 
     enum access access;   /* of its handler */
@@ -51,11 +54,16 @@ enum admission {
     REFUSED_STOPPING,
     REFUSED_NO_LEADER,
     REFUSED_STRANGER, /* no proof names a user with any right */
-    REFUSED_NO_ADMIN
+    REFUSED_NO_ADMIN,
+    REFUSED_UNKNOWN_USERS /* it needs an administrator, and this member cannot tell who is one */
 };
 
 struct api_context;
 /* Sets *user also for a request that is refused, since that is counted and logged, too. */
 enum admission request_begin(struct api_context *api, const struct new_request *request, struct user *user);
+/* For a request whose user is a stranger, or lacks a right: begins an inquiry (inquiry.h), with
+ * its password if it has one. NULL: none could change that. */
+struct inquiry *request_inquire(struct api_context *api, const struct new_request *request, const struct user *user,
+                                password_ended *ended, void *owner);
 
 #endif

@@ -1,34 +1,39 @@
-/* Tokens are compared by their hashes, so the time of a comparison tells nothing about a token. */
 #include "api_common/users.h"
 
-#include <openssl/evp.h>
 #include <pthread.h>
+#include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
+#include <time.h>
 
+#include "api_common/accounts.h"
+#include "api_common/credentials.h"
 #include "api_common/limits.h"
 #include "api_common/users_file.h"
 #include "base/check.h"
 #include "base/text.h"
-#include "wire/key.h"
 #include "wire/txn.h"
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct permissions loaded; /* guarded by `lock` */
-static _Atomic bool in_use;       /* so that a server without users takes no lock for a request */
-static _Atomic bool takes_certificates;
+#define FIRST_KEY view_of("", 1) /* no key is empty */
 
-static void sha256(struct view in, uint8_t out[USERS_HASH_SIZE])
-{
-    CHECK(EVP_Digest(in.data, in.size, out, NULL, EVP_sha256(), NULL) == 1);
-}
+_Static_assert(sizeof(struct user_password){0}.login_token == ACCOUNT_LOGIN_TOKEN_SIZE, "a login's token has room");
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct accounts of_file, of_store; /* guarded by `lock` */
+static struct why doubt;                  /* likewise */
+
+/* Written with the lock, and read without it, so that a server without users takes none for a
+ * request. */
+static _Atomic bool has_file, takes_certificates, is_on, is_unknown, has_passwords, has_limits;
+static _Atomic uint64_t version;
+
+/* ---- the sources ---- */
 
 /* Clears *meaning. */
 static void hash_meaning(struct bytes *meaning, uint8_t hash[USERS_HASH_SIZE])
 {
     if (takes_certificates)
         bytes_append_text(meaning, "certificates");
-    sha256(bytes_view(meaning), hash);
+    accounts_hash_token(bytes_view(meaning), hash);
     bytes_clear(meaning);
 }
 
@@ -38,47 +43,112 @@ void users_take_certificates(uint8_t hash[USERS_HASH_SIZE])
     hash_meaning(&(struct bytes){.limit = BYTES_NO_LIMIT}, hash);
 }
 
+/* With the lock. Afterwards *fresh has the old table, so that it can be freed without. */
+static void replace(struct accounts *table, struct accounts *fresh)
+{
+    const struct accounts old = *table;
+
+    accounts_inherit(fresh, &old);
+    *table = *fresh;
+    *fresh = old;
+}
+
 int users_load(const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why)
 {
     struct bytes meaning = {.limit = BYTES_NO_LIMIT};
-    struct permissions fresh;
-    int err = users_file_read(path, takes_certificates ? TOKENS_OPTIONAL : TOKENS_NEEDED, &fresh, why);
+    struct accounts fresh = {.by_name = NULL};
+    struct permissions read;
+    int err = users_file_read(path, takes_certificates ? TOKENS_OPTIONAL : TOKENS_NEEDED, &read, why);
 
     if (err != 0)
         return err;
-    users_file_encode(&fresh, &meaning);
+    users_file_encode(&read, &meaning);
     hash_meaning(&meaning, hash);
+    users_file_fill(&read, &fresh);
     pthread_mutex_lock(&lock);
-    users_file_clear(&loaded);
-    loaded = fresh;
-    in_use = true;
+    replace(&of_file, &fresh);
+    doubt = read.doubt;
+    has_file = true;
     pthread_mutex_unlock(&lock);
+    accounts_clear(&fresh);
+    users_file_clear(&read);
     return 0;
 }
 
 struct why users_doubt(void)
 {
-    struct why doubt;
+    struct why copy;
 
     pthread_mutex_lock(&lock);
-    doubt = loaded.doubt;
+    copy = doubt;
     pthread_mutex_unlock(&lock);
-    return doubt;
+    return copy;
+}
+
+/* A member that has lost its store keeps the users that it had: they are the best that it knows. */
+void users_follow_store(void *context, const struct auth_update *update)
+{
+    struct accounts fresh = {.by_name = NULL};
+
+    (void)context;
+    if (!update->status.is_known) {
+        is_unknown = true;
+        return;
+    }
+    if (update->is_whole)
+        accounts_update(&fresh, update);
+    pthread_mutex_lock(&lock);
+    if (update->is_whole)
+        replace(&of_store, &fresh);
+    else
+        accounts_update(&of_store, update);
+    is_on = update->status.is_on;
+    has_passwords = of_store.password_count > 0;
+    has_limits = of_store.limits_count > 0;
+    is_unknown = false;
+    version = auth_version(update->status.revision, update->status.is_on); /* last of all */
+    pthread_mutex_unlock(&lock);
+    accounts_clear(&fresh);
 }
 
 void users_forget(void)
 {
     pthread_mutex_lock(&lock);
-    users_file_clear(&loaded);
-    loaded = (struct permissions){.count = 0};
-    in_use = false;
+    accounts_clear(&of_file);
+    accounts_clear(&of_store);
+    doubt = (struct why){""};
+    has_file = false;
     takes_certificates = false;
+    is_on = false;
+    is_unknown = false;
+    has_passwords = false;
+    has_limits = false;
     pthread_mutex_unlock(&lock);
 }
 
 bool users_in_use(void)
 {
-    return in_use;
+    return has_file || is_on;
+}
+
+bool users_are_checked(void)
+{
+    return users_in_use() || takes_certificates;
+}
+
+bool users_are_known(void)
+{
+    return !is_unknown;
+}
+
+bool users_have_passwords(void)
+{
+    return has_passwords;
+}
+
+bool users_have_file(void)
+{
+    return has_file;
 }
 
 bool users_have_certificates(void)
@@ -86,106 +156,124 @@ bool users_have_certificates(void)
     return takes_certificates;
 }
 
-bool users_are_checked(void)
+struct auth_outside users_outside(void)
 {
-    return in_use || takes_certificates;
+    struct auth_outside outside = {.has_file = has_file, .takes_certificates = takes_certificates};
+
+    pthread_mutex_lock(&lock);
+    outside.has_administrator = of_file.admin_count > 0;
+    pthread_mutex_unlock(&lock);
+    return outside;
 }
 
-/* ---- the permissions of a user; the caller holds the lock while it uses them ---- */
-
-/* The first permission from `position` on that has the holder of `sample`, and at least that right;
- * NULL: none. */
-static const struct permission *permission_from(size_t position, const struct permission *sample, enum right right)
+uint64_t users_version(void)
 {
-    for (size_t i = position; i < loaded.count; i++) {
-        const struct permission *g = &loaded.items[i];
-
-        if (!permission_has_same_holder(g, sample))
-            return NULL;
-        if (g->right >= right)
-            return g;
-    }
-    return NULL;
+    return version;
 }
 
-/* These two go through the permissions that give the user at least that right, by ascending
- * prefix. */
-static const struct permission *first_permission(const struct user *u, enum right right)
-{
-    const struct permission *first =
-        u->is_certified ? permissions_of_name(&loaded, u->name) : permissions_of_token(&loaded, u->token);
+/* ---- accounts, with the lock. NULL: there is none ---- */
 
-    if (first == NULL)
-        return NULL;
-    return permission_from((size_t)(first - loaded.items), first, right);
+static struct account *account_of_name(struct view name)
+{
+    struct account *a = accounts_find(&of_file, AUTH_USER, name);
+
+    return a != NULL ? a : accounts_find(&of_store, AUTH_USER, name);
 }
 
-static const struct permission *next_permission(enum right right, const struct permission *previous)
+static struct account *account_of_token(const uint8_t hash[USERS_HASH_SIZE])
 {
-    return permission_from((size_t)(previous - loaded.items) + 1, previous, right);
+    struct account *a = accounts_of_token(&of_file, hash);
+
+    if (a != NULL)
+        return a;
+    a = accounts_of_token(&of_store, hash);
+    if (a != NULL && accounts_find(&of_file, AUTH_USER, a->record.name) != NULL)
+        return NULL; /* the file wins the name */
+    return a;
+}
+
+static struct account *account_of(const struct user *u)
+{
+    return u->is_certified ? account_of_name(view_of_text(u->name)) : account_of_token(u->token);
 }
 
 /* ---- who a client is ---- */
 
-/* Returns the token, as a view of `credentials` or of `decoded`, which is all zero before. */
-static struct view token_of(struct view credentials, uint8_t decoded[USERS_BASIC_MAX_BYTES])
+void users_hash_token(struct view token, uint8_t hash[USERS_HASH_SIZE])
 {
-    struct view token;
+    accounts_hash_token(token, hash);
+}
 
-    if (text_skip(&credentials, "Bearer "))
-        return credentials;
-    if (!text_skip(&credentials, "Basic "))
-        return credentials;
-    if (credentials.size >= USERS_BASIC_MAX_BYTES)
-        return credentials;
-    if (EVP_DecodeBlock(decoded, credentials.data, (int)credentials.size) <= 0)
-        return credentials;
-    /* OpenSSL decodes the padding of base64 to zero bytes, so "NAME:TOKEN" ends at the first. */
-    token = view_of_text((const char *)decoded);
-    (void)text_cut(&token, ':');
-    return token;
+static struct user user_of_credentials(struct view text)
+{
+    struct user u = {.has_token = text.size > 0};
+    struct credentials credentials;
+
+    credentials_parse(text, &credentials);
+    if (credentials.secret.size > 0) /* even if the file has the hash of the empty token */
+        accounts_hash_token(credentials.secret, u.token);
+    return u;
+}
+
+static struct user user_of_certificate(const struct certificate *certificate)
+{
+    struct user u = {.is_certified = certificate->fault == NULL, .fault = certificate->fault};
+
+    memcpy(u.name, certificate->name, sizeof u.name);
+    return u;
+}
+
+static bool may_without_users(const struct user *u)
+{
+    return !takes_certificates || u->is_certified;
+}
+
+bool users_note_use(struct user *u)
+{
+    struct account *a = NULL;
+
+    if (!users_in_use())
+        return may_without_users(u);
+    pthread_mutex_lock(&lock);
+    a = account_of(u);
+    if (a != NULL) {
+        a->last_use_s = time(NULL);
+        CHECK(text_copy(u->name, sizeof u->name, a->record.name) == 0);
+    }
+    pthread_mutex_unlock(&lock);
+    return a != NULL;
 }
 
 bool users_find(struct view credentials, struct user *out)
 {
-    uint8_t decoded[USERS_BASIC_MAX_BYTES] = {0};
-    struct user claimed = {0};
-    struct view token;
-    const struct permission *g = NULL;
-
-    *out = (struct user){0};
-    if (!users_in_use())
-        return true;
-    token = token_of(credentials, decoded);
-    if (token.size == 0) /* even if the file has the hash of the empty token */
-        return false;
-    sha256(token, claimed.token);
-    pthread_mutex_lock(&lock);
-    g = first_permission(&claimed, RIGHT_STATUS);
-    if (g != NULL)
-        *out = g->user;
-    pthread_mutex_unlock(&lock);
-    return g != NULL;
+    *out = user_of_credentials(credentials);
+    return users_note_use(out);
 }
 
-static bool find_certified(const struct certificate *certificate, struct user *out)
-{
-    *out = (struct user){0};
-    if (certificate != NULL) {
-        memcpy(out->name, certificate->name, sizeof out->name);
-        out->is_certified = certificate->fault == NULL;
-        out->fault = certificate->fault;
-    }
-    return users_may(out, RIGHT_STATUS, NO_KEY);
-}
-
+/* A token is kept even while none counts: the switch may be on before the request is served. */
 bool users_identify(struct view credentials, const struct certificate *certificate, struct user *out)
 {
     const bool has_token = credentials.size > 0;
-    const bool is_known = has_token && users_in_use() ? users_find(credentials, out) : find_certified(certificate, out);
 
+    if (certificate == NULL || (has_token && users_in_use()))
+        return users_find(credentials, out);
+    *out = user_of_certificate(certificate);
     out->has_token = has_token;
-    return is_known;
+    return users_note_use(out);
+}
+
+bool users_would_administer(struct view credentials, const struct certificate *certificate)
+{
+    const struct user u = certificate == NULL || credentials.size > 0 ? user_of_credentials(credentials)
+                                                                      : user_of_certificate(certificate);
+    const struct account *a = NULL;
+    bool is_admin = false;
+
+    pthread_mutex_lock(&lock);
+    a = account_of(&u);
+    is_admin = a != NULL && a->is_admin;
+    pthread_mutex_unlock(&lock);
+    return is_admin;
 }
 
 const char *users_proven_name(const struct user *u)
@@ -200,152 +288,195 @@ struct shown_name users_log_name(const struct user *u)
     return certificate_show_name(name[0] != '\0' ? name : "-");
 }
 
+bool users_password_of(struct view name, struct user_password *out)
+{
+    const struct account *a = NULL;
+    bool has_password = false;
+
+    pthread_mutex_lock(&lock);
+    a = account_of_name(name);
+    if (a != NULL && accounts_login_token(&of_store, a, out->login_token))
+        has_password = text_copy(out->hash, sizeof out->hash, a->record.password) == 0;
+    pthread_mutex_unlock(&lock);
+    return has_password;
+}
+
 /* ---- what a user may do ---- */
 
-static bool may_without_file(const struct user *u)
-{
-    return !takes_certificates || u->is_certified;
-}
-
 /* With the lock. */
-static bool grants_cover_key(const struct user *u, enum right right, struct view key)
+static bool account_may(const struct account *a, enum right right, struct key_extent keys)
 {
-    for (const struct permission *g = first_permission(u, right); g != NULL; g = next_permission(right, g)) {
-        if (right == RIGHT_STATUS || view_starts_with(key, permission_prefix(g)))
-            return true;
-    }
-    return false;
-}
-
-/* Whether the keys before `covered_end` include all that are before `end`. */
-static bool reaches(struct view covered_end, struct view end)
-{
-    if (view_equal(covered_end, TXN_END_OF_KEYS))
-        return true;
-    if (end.size == 0 || view_equal(end, TXN_END_OF_KEYS))
+    if (a == NULL)
         return false;
-    return view_compare(end, covered_end) <= 0;
+    if (right == RIGHT_STATUS || a->is_admin)
+        return true;
+    if (right == RIGHT_ADMIN)
+        return false;
+    return accounts_may(&of_store, a, right, keys); /* the file has no role but root */
 }
 
-/* With the lock. Rights add up: the prefixes "a" and "b" together cover the range a..c. The
- * permissions ascend, so one pass finds each prefix that begins where the one before it has
- * ended. */
-static bool grants_cover_range(const struct user *u, enum right right, struct view begin, struct view end)
+static bool may(const struct user *u, enum right right, struct key_extent keys)
 {
-    uint8_t buffer[COMMAND_KEY_MAX];
-    struct view first_uncovered = begin;
-
-    for (const struct permission *g = first_permission(u, right); g != NULL; g = next_permission(right, g)) {
-        if (right == RIGHT_STATUS)
-            return true;
-        if (!view_starts_with(first_uncovered, permission_prefix(g)))
-            continue;
-        first_uncovered = txn_prefix_end(permission_prefix(g), buffer);
-        if (reaches(first_uncovered, end))
-            return true;
-    }
-    return false;
-}
-
-bool users_may(const struct user *u, enum right right, struct view key)
-{
-    bool may = false;
+    bool has_right = false;
 
     if (!users_in_use())
-        return may_without_file(u);
+        return may_without_users(u);
     pthread_mutex_lock(&lock);
-    may = grants_cover_key(u, right, key);
+    has_right = account_may(account_of(u), right, keys);
     pthread_mutex_unlock(&lock);
-    return may;
+    return has_right;
 }
 
 bool users_may_range(const struct user *u, enum right right, struct view begin, struct view end)
 {
-    bool may = false;
+    const bool has_end = end.size > 0 && !view_equal(end, TXN_END_OF_KEYS);
+    const struct key_extent keys = {begin.size > 0 ? begin : FIRST_KEY, {end, has_end ? BOUND_BEFORE : BOUND_NONE}};
 
+    return may(u, right, keys);
+}
+
+bool users_may_key(const struct user *u, enum right right, struct view key)
+{
+    if (key.size == 0)
+        return users_may(u, right, ALL_KEYS);
+    return may(u, right, (struct key_extent){key, {key, BOUND_AFTER}});
+}
+
+bool users_may(const struct user *u, enum right right, struct view prefix)
+{
+    uint8_t end[COMMAND_KEY_MAX];
+
+    if (prefix.size > sizeof end) /* the right to a shorter prefix includes it */
+        prefix.size = sizeof end;
+    return users_may_range(u, right, prefix, txn_prefix_end(prefix, end));
+}
+
+void users_list_ranges(const struct user *u, enum right right, struct bytes *list)
+{
+    const enum auth_access access = right == RIGHT_READ ? AUTH_READ : AUTH_WRITE;
+    const struct account *a = NULL;
+
+    if (users_may(u, RIGHT_ADMIN, NO_KEY)) {
+        auth_permissions_append(list, &(struct auth_permission){access, FIRST_KEY, TXN_END_OF_KEYS});
+        return;
+    }
     if (!users_in_use())
-        return may_without_file(u);
-    pthread_mutex_lock(&lock);
-    may = grants_cover_range(u, right, begin, end);
-    pthread_mutex_unlock(&lock);
-    return may;
-}
-
-void users_visit_prefixes(const struct user *u, enum right right, users_prefix_visitor *visit, void *context)
-{
-    if (!users_in_use()) {
-        if (may_without_file(u))
-            visit(context, ALL_KEYS);
         return;
-    }
     pthread_mutex_lock(&lock);
-    for (const struct permission *g = first_permission(u, right); g != NULL; g = next_permission(right, g))
-        visit(context, permission_prefix(g));
+    a = account_of(u);
+    if (a != NULL)
+        accounts_list_ranges(&of_store, a, right, list);
     pthread_mutex_unlock(&lock);
 }
 
-/* ---- why a user may not ---- */
-
-static void append_keys(struct bytes *out, const char *before, struct view prefix)
+/* With the lock. */
+static struct auth_limits limits_of(struct view name)
 {
-    if (prefix.size == 0) {
-        bytes_printf(out, "%s all keys", before);
-        return;
-    }
-    bytes_printf(out, "%s \"", before);
-    key_encode(out, view_of(prefix.data, MIN(prefix.size, USERS_KEY_SHOWN_MAX)));
-    bytes_append_text(out, prefix.size > USERS_KEY_SHOWN_MAX ? "\"..." : "\"");
+    const struct account *a = accounts_find(&of_store, AUTH_LIMITS, name);
+
+    return a != NULL ? a->record.limits : (struct auth_limits){.requests = 0};
 }
 
-static void append_missing_right(struct bytes *out, const struct user *u, enum right right)
+struct auth_limits users_limits(const struct user *u)
 {
-    const char *separator = ", only";
+    struct auth_limits limits = {.requests = 0};
 
+    if (!has_limits)
+        return limits;
     pthread_mutex_lock(&lock);
-    for (const struct permission *g = first_permission(u, right); g != NULL; g = next_permission(right, g)) {
-        append_keys(out, separator, permission_prefix(g));
-        separator = ",";
-    }
+    limits = limits_of(view_of_text(users_proven_name(u)));
     pthread_mutex_unlock(&lock);
+    return limits;
 }
 
-bool users_explain_certificate(const struct user *u, struct why *why)
-{
-    const struct shown_name name = certificate_show_name(u->name);
-    const bool has_name = u->name[0] != '\0';
+/* ---- for administrators ---- */
 
-    if (u->fault != NULL)
-        why_set(why, 0, "the client certificate %s%s%s%s", has_name ? "of " : "", name.text, has_name ? " " : "",
-                u->fault);
-    else if (u->is_certified && has_name)
-        why_set(why, 0,
-                "the client certificate is valid, but its name %s is not in -users: add a line with that "
-                "name and its rights, at all members",
-                name.text);
-    else if (u->is_certified)
-        why_set(why, 0, "the client certificate has no common name: make one whose CN is a name in -users");
-    else if (!users_in_use())
-        why_set(why, 0,
-                "this needs a client certificate from an authority of -tls-client-ca: give the client one, "
-                "with its key (--cert and --key)");
-    else
+/* With the lock. */
+static enum user_source source_of(struct view name)
+{
+    if (accounts_find(&of_file, AUTH_USER, name) != NULL)
+        return USER_OF_FILE;
+    return accounts_find(&of_store, AUTH_USER, name) != NULL ? USER_OF_STORE : USER_OF_NOWHERE;
+}
+
+/* With the lock. */
+static bool visit_name(struct view name, users_visitor *visit, void *context)
+{
+    const struct account *a = account_of_name(name);
+    struct user_facts facts = {.name = name, .source = source_of(name), .limits = limits_of(name)};
+
+    if (a == NULL && accounts_find(&of_store, AUTH_LIMITS, name) == NULL)
         return false;
+    if (a != NULL) {
+        facts.hides_stored = facts.source == USER_OF_FILE && accounts_find(&of_store, AUTH_USER, name) != NULL;
+        facts.roles = a->record.roles;
+        facts.permissions = a->record.permissions;
+        facts.token_count = a->token_count;
+        facts.has_password = a->record.password.size > 0;
+        facts.last_use_s = a->last_use_s;
+    }
+    visit(context, &facts);
     return true;
 }
 
-void users_explain(const struct user *u, enum right right, struct view key, struct bytes *out)
+bool users_visit_one(struct view name, users_visitor *visit, void *context)
 {
-    if (right == RIGHT_ADMIN) {
-        bytes_printf(out, "%s may not do this: it needs the right admin", users_log_name(u).text);
-    } else {
-        bytes_printf(out, "%s may not ", users_log_name(u).text);
-        append_keys(out, right_name(right), key);
-    }
-    append_missing_right(out, u, right);
+    bool is_there = false;
+
+    pthread_mutex_lock(&lock);
+    is_there = visit_name(name, visit, context);
+    pthread_mutex_unlock(&lock);
+    return is_there;
 }
 
-void users_explain_unnamed(const struct user *u, enum right right, const char *keys, struct bytes *out)
+static int compare_names(const void *a, const void *b)
 {
-    bytes_printf(out, "%s may not %s %s", users_log_name(u).text, right_name(right), keys);
-    append_missing_right(out, u, right);
+    const struct account *x = *(const struct account *const *)a, *y = *(const struct account *const *)b;
+
+    return view_compare(x->record.name, y->record.name);
+}
+
+/* With the lock. Appends the names of all accounts as a sorted list, each once. */
+static void list_names(struct bytes *names)
+{
+    struct bytes array = {.limit = BYTES_NO_LIMIT};
+    const struct account *const *accounts = NULL;
+    size_t count = 0;
+
+    accounts_list(&of_file, &array);
+    accounts_list(&of_store, &array);
+    accounts = (const void *)array.data;
+    count = array.size / sizeof(struct account *);
+    if (count > 0)
+        qsort(array.data, count, sizeof(struct account *), compare_names);
+    for (size_t i = 0; i < count; i++) {
+        if (i > 0 && compare_names(&accounts[i - 1], &accounts[i]) == 0)
+            continue;
+        bytes_append(names, accounts[i]->record.name.data, accounts[i]->record.name.size);
+        bytes_append_char(names, '\0');
+    }
+    bytes_clear(&array);
+}
+
+/* Requests get the lock between two names, since a visit of very many takes long. */
+void users_visit(users_visitor *visit, void *context)
+{
+    struct bytes names = {.limit = BYTES_NO_LIMIT};
+
+    pthread_mutex_lock(&lock);
+    list_names(&names);
+    pthread_mutex_unlock(&lock);
+    for (struct view rest = bytes_view(&names); rest.size > 0;)
+        (void)users_visit_one(text_cut(&rest, '\0'), visit, context);
+    bytes_clear(&names);
+}
+
+enum user_source users_source_of(struct view name)
+{
+    enum user_source source;
+
+    pthread_mutex_lock(&lock);
+    source = source_of(name);
+    pthread_mutex_unlock(&lock);
+    return source;
 }

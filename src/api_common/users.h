@@ -1,8 +1,11 @@
-/* users.h -- the users of this process and their rights: the file of -users (raftd-security(7)),
- * and the certificates of -tls-client-ca.
+/* users.h -- the one table of users, which makes every decision for both APIs (raftd-security(7)).
  *
- * Any thread may call these functions. Without either option every client has every right. With
- * certificates alone, a client with a valid one has every right, and any other has none. */
+ * It has two sources: the file of -users, and the store. If both have a name, the file wins. Users
+ * count if there is a file, or the store's switch is on. Otherwise every client has every right;
+ * or, with -tls-client-ca, every client that has a valid certificate.
+ *
+ * Any thread may call these functions. They answer as of what this member has applied; inquiry.h
+ * says how a request learns of a change that it has not. */
 #ifndef API_COMMON_USERS_H
 #define API_COMMON_USERS_H
 
@@ -12,15 +15,17 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "net/certificate.h"
+#include "wire/auth_change.h"
+#include "wire/auth_update.h"
 #include "wire/right.h"
 
-#define USERS_HASH_SIZE 32 /* SHA-256 */
+#define USERS_HASH_SIZE AUTH_TOKEN_HASH_SIZE /* SHA-256 */
 
 #define NO_KEY   view_of("", 0) /* for a right that needs none */
 #define ALL_KEYS view_of("", 0) /* as a prefix */
 
-/* A value that stays usable across reloads: it has the rights that its token has at present, or
- * else the name in its certificate. */
+/* A value that stays usable across changes: it has the rights that its token has at present, or
+ * else the name in its certificate. A password stands here as the token of its login. */
 struct user {
     uint8_t token[USERS_HASH_SIZE];   /* its hash; all zero: none */
     char name[CERTIFICATE_NAME_SIZE]; /* of a known token, or in the certificate; else "" */
@@ -29,37 +34,75 @@ struct user {
     const char *fault;                /* of a refused certificate, unless a token counts */
 };
 
-/* From now on certificates name users. Call it before users_load. Both set `hash`, by which members
- * see whether they admit the same clients. */
-void users_take_certificates(uint8_t hash[USERS_HASH_SIZE]);
-/* Replaces all users, unless the file is invalid. `hash` ignores comments, blanks and order. */
-int users_load(const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why);
-/* FILE:LINE, cause and remedy for a right in use that is hardly what was meant; "": none is. */
-struct why users_doubt(void);
-/* Takes users and certificates back, for tests that share a process. */
-void users_forget(void);
-bool users_in_use(void);            /* a file is loaded, so tokens count */
-bool users_have_certificates(void); /* users_take_certificates was called */
-bool users_are_checked(void);       /* by tokens, by certificates, or by both */
+/* ---- the sources ---- */
 
+/* From now on certificates name users. Call it before users_load. Both set `hash`, by which members
+ * see whether their options admit the same clients. */
+void users_take_certificates(uint8_t hash[USERS_HASH_SIZE]);
+/* Replaces the users of the file, unless it is invalid. `hash` ignores comments, blanks and
+ * order. */
+int users_load(const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why);
+/* FILE:LINE, cause and remedy for a right in the file that is hardly what was meant; "": none. */
+struct why users_doubt(void);
+/* For service_auth_follow; it needs no context. */
+auth_follower users_follow_store;
+/* Takes all users and certificates back, for tests that share a process. */
+void users_forget(void);
+
+/* These change at any time, but for the last two. */
+bool users_in_use(void);            /* by the file or the switch, so tokens count */
+bool users_are_checked(void);       /* by tokens, by certificates, or by both */
+bool users_are_known(void);         /* false: the store's are not, nor is its switch */
+bool users_have_passwords(void);    /* some user has one */
+bool users_have_file(void);         /* users_load has succeeded */
+bool users_have_certificates(void); /* users_take_certificates was called */
+/* For each change that this member proposes. */
+struct auth_outside users_outside(void);
+/* Rises with each change that the store makes. A decision that was made before may be outdated. */
+uint64_t users_version(void);
+
+/* ---- who a client is ---- */
+
+void users_hash_token(struct view token, uint8_t hash[USERS_HASH_SIZE]);
 /* `credentials`: "Bearer TOKEN", "Basic ..." or a bare token. False: *out is without any right. */
 bool users_find(struct view credentials, struct user *out);
 /* The same for a client that may have sent credentials, and may have shown a certificate (NULL: it
  * has not). Where tokens count, credentials win, also if they are wrong. */
 bool users_identify(struct view credentials, const struct certificate *certificate, struct user *out);
-/* Whether the user has the right to this key, and so to all that begin with it. RIGHT_STATUS and
- * RIGHT_ADMIN do not depend on the key. */
-bool users_may(const struct user *u, enum right right, struct view key);
-/* The same for the keys begin..end. An `end` that is empty, or one byte 0, is no bound. */
-bool users_may_range(const struct user *u, enum right right, struct view begin, struct view end);
-/* Calls `visit` with each prefix to which the user has at least that right, in ascending order. It
- * runs under a lock, so it must call no function of this file. */
-typedef void users_prefix_visitor(void *context, struct view prefix);
-void users_visit_prefixes(const struct user *u, enum right right, users_prefix_visitor *visit, void *context);
+/* A request of the user begins. Gives it the name that its token has here, and notes the use.
+ * False: it has no right at all. */
+bool users_note_use(struct user *u);
+/* Whether such a client would be an administrator if the switch were on, as far as tokens and
+ * certificates tell. */
+bool users_would_administer(struct view credentials, const struct certificate *certificate);
 /* "" for NULL, an unknown user, and a refused certificate, in which anybody can have any name. */
 const char *users_proven_name(const struct user *u);
 /* That name as log lines have it, and "-" for none. */
 struct shown_name users_log_name(const struct user *u);
+
+/* Of a user with a password, for passwords.h. */
+struct user_password {
+    char hash[AUTH_PASSWORD_HASH_MAX + 1];     /* bcrypt */
+    char login_token[2 * USERS_HASH_SIZE + 1]; /* for a client that knows the password */
+};
+/* False: no user has that name, or it has no password. */
+bool users_password_of(struct view name, struct user_password *out);
+
+/* ---- what a user may do. RIGHT_WRITE does not include RIGHT_READ ---- */
+
+/* Whether the user has the right to all keys with that prefix. RIGHT_STATUS and RIGHT_ADMIN do not
+ * depend on it. */
+bool users_may(const struct user *u, enum right right, struct view prefix);
+/* The same for one key. An empty one, which no key is, stands for all. */
+bool users_may_key(const struct user *u, enum right right, struct view key);
+/* The same for the keys begin..end. An `end` that is empty, or one byte 0, is no bound. */
+bool users_may_range(const struct user *u, enum right right, struct view begin, struct view end);
+/* Appends the ranges that the user may read, or write, itself or by its roles: a sorted list for
+ * auth_permissions_take. */
+void users_list_ranges(const struct user *u, enum right right, struct bytes *list);
+/* Those of its name; all 0 if it has none. It takes no lock while no name has limits. */
+struct auth_limits users_limits(const struct user *u);
+
 /* For a client without any right. False: it needs a token, and certificates have no part in that.
  * Else *why has the cause and the next step, in at most 230 bytes of ASCII without quotes. */
 bool users_explain_certificate(const struct user *u, struct why *why);
@@ -67,5 +110,33 @@ bool users_explain_certificate(const struct user *u, struct why *why);
 void users_explain(const struct user *u, enum right right, struct view key, struct bytes *out);
 /* The same with the words `keys` in the place of a key. */
 void users_explain_unnamed(const struct user *u, enum right right, const char *keys, struct bytes *out);
+
+/* ---- for administrators ---- */
+
+enum user_source {
+    USER_OF_NOWHERE, /* the name has only limits */
+    USER_OF_FILE,
+    USER_OF_STORE
+};
+
+struct user_facts {
+    struct view name;
+    enum user_source source;
+    bool hides_stored; /* it is of the file, and the store has a user of that name, too */
+    /* Sorted lists (wire/auth.h). In the file `admin` is the role root, and `write` is
+     * AUTH_READWRITE. */
+    struct view roles, permissions;
+    unsigned token_count; /* of the store: 2 during a rotation */
+    bool has_password;
+    struct auth_limits limits;
+    int64_t last_use_s; /* at this member, since 1970; 0: not since its start */
+};
+/* It runs under a lock, so it must call no function of this file. The views end with the call. */
+typedef void users_visitor(void *context, const struct user_facts *facts);
+/* Visits all names in ascending order. */
+void users_visit(users_visitor *visit, void *context);
+/* Visits that name. False: it is neither a user, nor has it limits. */
+bool users_visit_one(struct view name, users_visitor *visit, void *context);
+enum user_source users_source_of(struct view name);
 
 #endif

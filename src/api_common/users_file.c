@@ -357,47 +357,63 @@ int users_file_read(const char *path, enum tokens tokens, struct permissions *ou
     return 0;
 }
 
-/* ---- finding a holder ---- */
+/* ---- as accounts ---- */
 
-const struct permission *permissions_of_token(const struct permissions *p, const uint8_t token[USERS_HASH_SIZE])
+static bool is_same_right(const struct permission *a, const struct permission *b)
 {
-    size_t begin = 0;
-    size_t end = p->count;
-
-    if (!is_token(token))
-        return NULL;
-    while (begin < end) {
-        const size_t middle = (begin + end) / 2;
-
-        if (memcmp(p->items[middle].user.token, token, USERS_HASH_SIZE) < 0)
-            begin = middle + 1;
-        else
-            end = middle;
-    }
-    if (begin == p->count || memcmp(p->items[begin].user.token, token, USERS_HASH_SIZE) != 0)
-        return NULL;
-    return &p->items[begin];
+    return a->right == b->right && view_equal(permission_prefix(a), permission_prefix(b));
 }
 
-const struct permission *permissions_of_name(const struct permissions *p, const char *name)
+/* Appends it to the roles or the permissions of its user. */
+static void append_right(const struct permission *g, struct bytes *roles, struct bytes *permissions)
 {
-    size_t begin = 0;
-    size_t end = p->count;
+    uint8_t end[COMMAND_KEY_MAX];
+    struct auth_permission range;
 
-    while (begin < end) {
-        const size_t middle = (begin + end) / 2;
-
-        if (strcmp(p->by_name[middle]->user.name, name) < 0)
-            begin = middle + 1;
-        else
-            end = middle;
+    switch (g->right) {
+    case RIGHT_STATUS:
+        break;
+    case RIGHT_READ:
+    case RIGHT_WRITE:
+        range =
+            auth_permission_of_prefix(g->right == RIGHT_READ ? AUTH_READ : AUTH_READWRITE, permission_prefix(g), end);
+        auth_permissions_append(permissions, &range);
+        break;
+    case RIGHT_ADMIN:
+        auth_names_append(roles, view_of_text(AUTH_ROOT));
+        break;
     }
-    if (begin == p->count || strcmp(p->by_name[begin]->user.name, name) != 0)
-        return NULL;
-    return p->by_name[begin];
 }
 
-bool permission_has_same_holder(const struct permission *a, const struct permission *b)
+/* Adds the user whose permissions begin at p->by_name[first], and returns where they end. All its
+ * tokens have the same rights, so those of the first are taken. */
+static size_t add_account(const struct permissions *p, size_t first, struct accounts *out)
 {
-    return compare_holders(a, b) == 0;
+    struct bytes tokens = {.limit = BYTES_NO_LIMIT}, roles = tokens, permissions = tokens;
+    const struct permission *head = p->by_name[first];
+    struct auth_record record = {.kind = AUTH_USER, .name = view_of_text(head->user.name)};
+    size_t i = first;
+
+    for (; i < p->count && strcmp(p->by_name[i]->user.name, head->user.name) == 0; i++) {
+        const struct permission *g = p->by_name[i];
+        const struct permission *previous = i > first ? p->by_name[i - 1] : NULL;
+
+        if (is_token(g->user.token) && (previous == NULL || compare_holders(previous, g) != 0))
+            bytes_append(&tokens, g->user.token, sizeof g->user.token);
+        if (compare_holders(head, g) == 0 && (previous == NULL || !is_same_right(previous, g)))
+            append_right(g, &roles, &permissions);
+    }
+    record.roles = bytes_view(&roles);
+    record.permissions = bytes_view(&permissions);
+    accounts_put(out, &record, bytes_view(&tokens));
+    bytes_clear(&tokens);
+    bytes_clear(&roles);
+    bytes_clear(&permissions);
+    return i;
+}
+
+void users_file_fill(const struct permissions *p, struct accounts *out)
+{
+    for (size_t next = 0; next < p->count;)
+        next = add_account(p, next, out);
 }

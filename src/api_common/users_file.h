@@ -1,5 +1,5 @@
 /* users_file.h -- reads the file of -users (raftd-security(7)) into a sorted list of permissions.
- * It keeps no state; users.c keeps the list, and answers for rights. */
+ * It keeps no state; users.c makes accounts of the list. */
 #ifndef API_COMMON_USERS_FILE_H
 #define API_COMMON_USERS_FILE_H
 
@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "api_common/accounts.h"
 #include "api_common/users.h"
 #include "base/bytes.h"
 #include "base/err.h"
@@ -39,11 +40,8 @@ static inline struct view permission_prefix(const struct permission *g)
  * fopen. */
 int users_file_read(const char *path, enum tokens tokens, struct permissions *out, struct why *why);
 void users_file_clear(struct permissions *p);
-/* The first permission of a holder, which its others follow; NULL: there is none. All tokens of a
- * name have the same rights, so any of them stands for it. */
-const struct permission *permissions_of_token(const struct permissions *p, const uint8_t token[USERS_HASH_SIZE]);
-const struct permission *permissions_of_name(const struct permissions *p, const char *name);
-bool permission_has_same_holder(const struct permission *a, const struct permission *b);
+/* Adds an account for each user. */
+void users_file_fill(const struct permissions *p, struct accounts *out);
 /* Appends what they mean. The bytes are a format: members compare their hash, also with members of
  * other releases. */
 void users_file_encode(const struct permissions *p, struct bytes *out);

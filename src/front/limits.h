@@ -94,8 +94,8 @@ _Static_assert(REPLY_SMALL_BYTES < REPLY_THREAD_BUFFER_BYTES, "a small answer do
 
 /* ---- threads ---- */
 
-#define LOOP_PARTS_MAX   8 /* that the APIs add to the event loop */
-#define POOL_THREADS_MAX 4 /* of one pool */
+#define LOOP_PARTS_MAX   12 /* that the APIs add to the event loop */
+#define POOL_THREADS_MAX 4  /* of one pool */
 /* Without a job, after which a thread of a pool ends. Any time of seconds makes starts rare. */
 #define POOL_IDLE_MS 10000
 

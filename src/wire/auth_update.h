@@ -28,6 +28,12 @@ struct auth_status {
 };
 struct auth_status auth_status_of(const struct metadata *m);
 
+/* Unlike the auth revision it rises with each change, also with that of switching on. */
+static inline uint64_t auth_version(uint64_t revision, bool is_on)
+{
+    return 2 * revision + is_on;
+}
+
 struct auth_update {
     struct auth_status status; /* afterwards */
     bool is_whole;             /* `records` are all that there are: at first, and by a snapshot */

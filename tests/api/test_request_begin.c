@@ -7,6 +7,7 @@
 #include "../suite.h"
 #include "api_common/context.h"
 #include "api_common/request_begin.h"
+#include "fake_service.h"
 
 /* The tokens are "a" and "w". */
 #define ROOT "root admin sha256:ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb\n"
@@ -17,14 +18,6 @@
 static struct http http;
 static struct api_context api = {.http = &http}; /* without a loop, which is that of this thread */
 static struct user user;
-static bool has_leader;
-
-/* In the place of the service. */
-bool service_follows(struct node *n)
-{
-    (void)n;
-    return has_leader;
-}
 
 static void load(const char *users)
 {
@@ -43,7 +36,9 @@ static void start(void)
 {
     users_forget();
     atomic_store(&http.stage, HTTP_SERVING);
-    has_leader = true;
+    if (api.node != NULL)
+        fake_free(api.node);
+    api.node = fake_new();
 }
 
 static enum admission begin_with(const char *token, enum access access)
@@ -78,7 +73,7 @@ START_TEST(the_first_reason_counts_and_a_refused_request_has_its_user)
     start();
     load(WEB);
     atomic_store(&http.stage, HTTP_STOPPING);
-    has_leader = false;
+    fake_of(api.node)->no_leader = true;
 
     ck_assert_int_eq(request_begin(&api, &request, &user), REFUSED_OVERDUE);
     ck_assert_str_eq(user.name, "web");

@@ -130,7 +130,7 @@ static void after_revoke(struct rpc *r)
 }
 
 /* A revocation deletes keys, so only a user who may write all keys may revoke the lease of another.
- * Without -users every client has this right. */
+ * Unless clients are checked, each has this right. */
 static bool may_revoke_any_lease(const struct user *user)
 {
     return users_may(user, RIGHT_WRITE, ALL_KEYS);
@@ -219,7 +219,7 @@ static void append_leased_keys(struct rpc *r)
         return;
     output = bytes_view(&r->fetched);
     while (txn_output_take(&output, &item) && item.kind == TXN_ITEM_RECORD) {
-        if (!users_may(&r->caller.user, RIGHT_READ, item.record.key)) {
+        if (!users_may_key(&r->caller.user, RIGHT_READ, item.record.key)) {
             bytes_clear(&r->answer);
             rpc_continue_in_loop(r, rpc_deny);
             return;

@@ -21,7 +21,7 @@
 
 #define NO_LEASE 0
 
-/* Without -users every client has this right. */
+/* Unless clients are checked, each has this right. */
 static bool may_use_any_lease(const struct rpc *r)
 {
     return users_may(&r->caller.user, RIGHT_WRITE, ALL_KEYS);
@@ -46,7 +46,7 @@ static bool read_keys(struct rpc *r, uint64_t id, bool *may_write)
     output = bytes_view(&r->fetched);
     *may_write = false;
     while (txn_output_take(&output, &item) && item.kind == TXN_ITEM_RECORD) {
-        *may_write = users_may(&r->caller.user, RIGHT_WRITE, item.record.key);
+        *may_write = users_may_key(&r->caller.user, RIGHT_WRITE, item.record.key);
         if (!*may_write)
             break;
     }

@@ -249,12 +249,12 @@ static void grant_lease(struct candidate *c)
     internal_request_begin(&c->internal_request, PATH_OF_GRANT, after_grant);
 }
 
-/* A reload of -users can take the right away at any time. */
+/* The right can be taken away at any time. */
 static void check_right(struct rpc *r)
 {
     const struct candidate *c = r->kept;
 
-    (void)rpc_may(r, RIGHT_WRITE, bytes_view(&c->keys.prefix), NO_KEY);
+    (void)recipe_may(r, &c->keys, RIGHT_WRITE);
 }
 
 void candidate_begin(struct rpc *r, const struct candidacy *asked)

@@ -58,10 +58,10 @@ static void read_leader(struct observer *o)
     internal_request_begin(&o->internal_request, PATH_OF_RANGE, after_read);
 }
 
-/* A reload of -users can take the right away at any time. */
+/* The right can be taken away at any time. */
 static bool has_right(const struct observer *o)
 {
-    return rpc_may(o->rpc, RIGHT_READ, bytes_view(&o->keys.prefix), NO_KEY);
+    return recipe_may(o->rpc, &o->keys, RIGHT_READ);
 }
 
 static void send_set(struct observer *o, const struct record *set)

@@ -13,6 +13,13 @@
 
 /* ---- keys ---- */
 
+bool recipe_may(struct rpc *r, const struct recipe_keys *keys, enum right right)
+{
+    const struct view prefix = bytes_view(&keys->prefix), end = bytes_view(&keys->end);
+
+    return rpc_may(r, RIGHT_READ, prefix, end) && (right == RIGHT_READ || rpc_may(r, right, prefix, end));
+}
+
 bool recipe_keys_init(struct recipe_keys *out, struct rpc *r, struct view name, enum right right)
 {
     struct txn_step as_key = {.kind = TXN_READ};
@@ -23,7 +30,7 @@ bool recipe_keys_init(struct recipe_keys *out, struct rpc *r, struct view name, 
     bytes_append(&out->end, name.data, name.size);
     bytes_append_char(&out->end, '/' + 1);
     as_key.key = bytes_view(&out->prefix);
-    if (kv_check_sizes(r, &as_key) && rpc_may(r, right, as_key.key, NO_KEY))
+    if (kv_check_sizes(r, &as_key) && recipe_may(r, out, right))
         return true;
     recipe_keys_clear(out);
     return false;

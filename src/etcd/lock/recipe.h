@@ -29,6 +29,8 @@ struct recipe_keys {
 /* False: the name is too long or the user lacks the right to its keys, and the rpc has failed. *out
  * then needs no clearing. */
 bool recipe_keys_init(struct recipe_keys *out, struct rpc *r, struct view name, enum right right);
+/* As rpc_may. A writer of these keys has to read them, too. */
+bool recipe_may(struct rpc *r, const struct recipe_keys *keys, enum right right);
 void recipe_keys_clear(struct recipe_keys *keys);
 
 /* Encodes the Range that finds the first candidate. */

@@ -57,7 +57,7 @@ static bool send_message(struct rpc *r, uint64_t member, const struct etcd_envel
 }
 
 /* A user travels as the hash of its token, followed by its name. The leader looks the rights up in
- * its own file of users. One that is known by its certificate has zeros for the hash, and a client
+ * its own table of users. One that is known by its certificate has zeros for the hash, and a client
  * with neither has no bytes here. */
 static void encode_user(const struct user *user, struct bytes *out)
 {

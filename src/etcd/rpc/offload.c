@@ -17,6 +17,7 @@
 #include "etcd/rpc/rpc_private.h"
 #include "etcd/rpc/transport.h"
 #include "front/pool.h"
+#include "server/service/service_auth.h"
 
 static const struct {
     const char *name;
@@ -79,6 +80,7 @@ static void run_step(void *rpc)
     r->result = &result;
     rpc_switch_time(r, r->course.pool == RPC_POOL_MEMBERS ? TIME_MAJORITY : TIME_STORE);
     stopwatch_set_for_thread(&r->stats.stopwatch);
+    service_auth_vouch_for_thread(r->course.users_version);
     if (!atomic_load(&r->course.is_closed))
         step(r);
     r->result = &r->api->scratch->result;

@@ -311,7 +311,25 @@ void rpc_handle(struct rpc *r)
     CHECK(loop_is_this_thread(r->api->loop));
     CHECK(r->course.state == RPC_IDLE);
     bytes_reset(&r->txn_steps);
+    r->course.users_version = users_version();
     r->method->handle(r);
+}
+
+bool rpc_can_handle_again(const struct rpc *r)
+{
+    const bool is_stream = rpc_takes_many_requests(r) && rpc_has_client(r);
+
+    return r->stats.is_decoded && r->hooks == NULL && !r->course.writes && !is_stream;
+}
+
+void rpc_handle_again(struct rpc *r)
+{
+    bytes_reset(&r->fetched);
+    bytes_reset(&r->answer);
+    if (users_note_use(&r->caller.user) || r->method->needs_no_token)
+        rpc_handle(r);
+    else
+        rpc_refuse_stranger(r);
 }
 
 static void handle_taken(struct rpc *r)
@@ -378,11 +396,15 @@ static bool proceed(struct rpc *r)
     return false;
 }
 
-/* Input may come long after the rpc was admitted. Meanwhile a reload of -users may have removed its
- * user, and other rpcs may have taken the memory. */
+/* Input may come long after the rpc was admitted. Meanwhile its user may have been removed, and
+ * other rpcs may have taken the memory. */
 static void check_input(struct rpc *r)
 {
-    if (r->method->needs_no_token || rpc_may(r, RIGHT_STATUS, NO_KEY, NO_KEY))
+    const bool needs_user = r->course.is_admitted && !r->method->needs_no_token;
+
+    if (needs_user && !users_may(&r->caller.user, RIGHT_STATUS, NO_KEY))
+        rpc_refuse_stranger(r);
+    else
         (void)rpc_has_room(r, r->input.frames.size);
 }
 
@@ -391,7 +413,7 @@ void rpc_advance(struct rpc *r)
     bool has_more = true;
 
     CHECK(loop_is_this_thread(r->api->loop));
-    CHECK(r->course.is_admitted || r->status != GRPC_OK);
+    CHECK(r->course.is_admitted || r->course.state == RPC_WAITING || r->status != GRPC_OK);
     /* In this order, since an offloaded step owns the status. Its request has come whole. */
     if (is_receiving(r) && r->status == GRPC_OK)
         check_input(r);

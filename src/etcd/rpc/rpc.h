@@ -156,11 +156,17 @@ enum rpc_pool { RPC_POOL_SHORT, RPC_POOL_MEDIUM, RPC_POOL_LONG, RPC_POOL_MEMBERS
 /* How far an rpc has come. rpc.c and the files that make it wait change it. */
 struct rpc_course {
     enum rpc_state state;
-    const struct rpc_wait *wait; /* in RPC_WAITING and RPC_OFFLOADED */
-    rpc_step *next;              /* the handler's, after the wait or in the pool */
-    rpc_step *when_sent;         /* in RPC_IDLE: it runs first, when the output has room */
-    rpc_step *next_in_loop;      /* after the step that is offloaded; mostly NULL */
-    struct call *call;           /* NULL until the first read or write */
+    const struct rpc_wait *wait;   /* in RPC_WAITING and RPC_OFFLOADED */
+    rpc_step *next;                /* the handler's, after the wait or in the pool */
+    rpc_step *when_sent;           /* in RPC_IDLE: it runs first, when the output has room */
+    rpc_step *next_in_loop;        /* after the step that is offloaded; mostly NULL */
+    struct call *call;             /* NULL until the first read or write */
+    struct inquiry *inquiry;       /* that it waits for ... */
+    struct password_job *hash_job; /* ... or this */
+    uint64_t users_version;        /* as of which the handler has checked rights */
+    bool has_inquired;             /* before a refusal; it does so once */
+    bool call_is_read, call_is_linearizable;
+    bool has_current_users; /* a linearizable read has ended before users_version was taken */
     struct job job;
     enum rpc_pool pool;   /* of the offloaded step, or of the next one */
     struct budget budget; /* for all reads of that step together */

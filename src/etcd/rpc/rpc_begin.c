@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "etcd/rpc/method_table.h"
 #include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_passwords.h"
 #include "etcd/rpc/rpc_private.h"
 #include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/rpc_stats.h"
@@ -45,7 +46,9 @@ static bool needs_leader_at_once(const struct rpc *r)
     return !rpc_takes_many_requests(r) || rpc_is_cut_off(r);
 }
 
-static void take_verdict(struct rpc *r, enum admission admission)
+static rpc_step begin_again;
+
+static void take_verdict(struct rpc *r, const struct new_request *request, enum admission admission)
 {
     switch (admission) {
     case ADMITTED:
@@ -61,10 +64,12 @@ static void take_verdict(struct rpc *r, enum admission admission)
         rpc_fail(r, GRPC_UNAVAILABLE, "no leader");
         break;
     case REFUSED_STRANGER:
-        rpc_refuse_stranger(r);
-        break;
     case REFUSED_NO_ADMIN:
-        rpc_deny(r);
+        if (!rpc_inquire(r, request, begin_again))
+            rpc_refuse(r);
+        break;
+    case REFUSED_UNKNOWN_USERS:
+        rpc_fail(r, GRPC_UNAVAILABLE, "this member does not know its users yet: ask another member");
         break;
     }
 }
@@ -80,13 +85,19 @@ static void begin(struct rpc *r, struct new_request request)
     request.needs_leader = needs_leader_at_once(r);
     admission = request_begin(r->api, &request, &r->caller.user);
     if (r->status == GRPC_OK)
-        take_verdict(r, admission);
+        take_verdict(r, &request, admission);
+}
+
+static void begin_again(struct rpc *r)
+{
+    bytes_reset(&r->fetched);
+    begin(r, (struct new_request){.on_behalf_of = &r->caller.user});
 }
 
 void rpc_begin(struct rpc *r, struct view credentials, const struct certificate *certificate)
 {
     CHECK(rpc_has_client(r));
-    begin(r, (struct new_request){.credentials = credentials, .certificate = certificate});
+    begin(r, (struct new_request){.credentials = credentials, .certificate = certificate, .ip = r->caller.ip});
 }
 
 void rpc_submit(struct rpc *r, const struct user *user, struct view request)

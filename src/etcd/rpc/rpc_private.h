@@ -13,6 +13,10 @@ bool rpc_is_cut_off(const struct rpc *r);
 
 /* Calls the handler for the request that is decoded in r->request. */
 void rpc_handle(struct rpc *r);
+/* The same once more, because users have changed. That is possible while the handler keeps nothing,
+ * and has written nothing. */
+bool rpc_can_handle_again(const struct rpc *r);
+void rpc_handle_again(struct rpc *r);
 /* From RPC_IDLE to RPC_WAITING, and back. The second does not advance the rpc. */
 void rpc_begin_wait(struct rpc *r, const struct rpc_wait *wait);
 void rpc_end_wait(struct rpc *r, const struct rpc_wait *wait);

@@ -17,13 +17,6 @@ void rpc_deny(struct rpc *r)
     rpc_fail(r, GRPC_DENIED, "permission denied");
 }
 
-static bool has_right(const struct user *user, enum right right, struct view key, struct view range_end)
-{
-    if (range_end.size > 0)
-        return users_may_range(user, right, key, range_end);
-    return users_may(user, right, key);
-}
-
 static void refuse_certificate(struct rpc *r, const struct why *why)
 {
     CHECK(!rpc_is_offloaded(r));
@@ -53,13 +46,10 @@ void rpc_refuse_stranger(struct rpc *r)
         rpc_fail(r, GRPC_INVALID, "user name is empty");
 }
 
-bool rpc_may(struct rpc *r, enum right right, struct view key, struct view range_end)
+void rpc_refuse(struct rpc *r)
 {
-    if (has_right(&r->caller.user, right, key, range_end))
-        return true;
     if (users_may(&r->caller.user, RIGHT_STATUS, NO_KEY)) /* every known user has this right */
         rpc_deny(r);
     else
         rpc_refuse_stranger(r);
-    return false;
 }

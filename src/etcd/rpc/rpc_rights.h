@@ -9,7 +9,10 @@
 #include "base/bytes.h"
 #include "etcd/rpc/rpc.h"
 
-/* Whether the user has the right to the key, or to the range if `range_end` is not empty. */
+/* Whether the user has the right to the key, or to the range if `range_end` is not empty; an
+ * empty key alone stands for all. If not, the rpc fails, or waits for an inquiry and then runs its
+ * handler again. That also happens if users change during one of its reads. So a handler checks
+ * rights before it does anything else. */
 bool rpc_may(struct rpc *r, enum right right, struct view key, struct view range_end);
 /* The log line of rpc_may, for a handler that refuses a user in another way. */
 void rpc_log_refusal(const struct rpc *r);
@@ -17,6 +20,7 @@ void rpc_log_refusal(const struct rpc *r);
  * none at all. */
 void rpc_deny(struct rpc *r);
 void rpc_refuse_stranger(struct rpc *r);
+void rpc_refuse(struct rpc *r); /* whichever of the two applies */
 /* Whether it has failed for the client's certificate. Only a new connection can bring another. */
 bool rpc_needs_new_connection(const struct rpc *r);
 

@@ -3,6 +3,7 @@
 #include "api_common/calls.h"
 #include "base/check.h"
 #include "etcd/rpc/rpc_private.h"
+#include "server/service/service_auth.h"
 
 /* ---- the call ---- */
 
@@ -26,6 +27,18 @@ static void fill_header(struct rpc *r)
     };
 }
 
+/* Whether the rights have to be checked again, since the call has brought a change of users. */
+static bool has_outdated_rights(const struct rpc *r)
+{
+    const enum service_code code = r->result->code;
+
+    if (r->course.users_version == users_version() || r->course.has_current_users)
+        return false;
+    if (r->course.call_is_read)
+        return code == SERVICE_OK || code == SERVICE_NOT_FOUND;
+    return code == SERVICE_LOST || code == SERVICE_NO_QUORUM; /* the latter of a renewal */
+}
+
 static void on_call_ended(void *rpc)
 {
     struct rpc *r = rpc;
@@ -35,6 +48,12 @@ static void on_call_ended(void *rpc)
     r->read_index = r->result->stamp.index;
     fill_header(r);
     r->course.next = NULL;
+    if (r->result->code == SERVICE_LOST && !r->course.call_is_read)
+        r->course.writes = false; /* it has not been applied */
+    if (has_outdated_rights(r) && rpc_can_handle_again(r)) {
+        r->course.has_current_users = r->course.call_is_linearizable;
+        next = rpc_handle_again;
+    }
     next(r);
     rpc_advance(r);
 }
@@ -54,26 +73,33 @@ static void await_call(struct rpc *r, rpc_step *next)
     call_begin(r->course.call);
 }
 
+static void await_read(struct rpc *r, enum service_consistency consistency, rpc_step *next)
+{
+    r->course.call_is_read = true;
+    r->course.call_is_linearizable = consistency == SERVICE_LINEARIZABLE;
+    await_call(r, next);
+}
+
 /* ---- for handlers ---- */
 
 void rpc_get(struct rpc *r, struct view key, enum service_consistency consistency, rpc_step *next)
 {
     calls_note_read(&r->api->calls);
     service_call_get(call_of(r), key, consistency);
-    await_call(r, next);
+    await_read(r, consistency, next);
 }
 
 void rpc_get_lease(struct rpc *r, uint64_t id, enum service_consistency consistency, rpc_step *next)
 {
     calls_note_read(&r->api->calls);
     service_call_get_lease(call_of(r), id, consistency);
-    await_call(r, next);
+    await_read(r, consistency, next);
 }
 
 void rpc_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next)
 {
     service_call_barrier(call_of(r), consistency);
-    await_call(r, next);
+    await_read(r, consistency, next);
 }
 
 void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *next)
@@ -82,6 +108,9 @@ void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *next)
 
     write.origin = (struct origin){.user = view_of_text(r->caller.user.name), .client = view_of_text(r->caller.ip)};
     r->course.writes = w->op != SERVICE_RENEW; /* a renewal may be repeated without harm */
+    r->course.call_is_read = false;
+    r->course.call_is_linearizable = false;
+    service_auth_vouch_for_call(call_of(r), r->course.users_version);
     service_call_write(r->api->node, call_of(r), &write);
     await_call(r, next);
 }

@@ -27,7 +27,7 @@ bool watch_stream_may_read(const struct watch_stream *s, const struct txn_step *
     const struct user *user = &s->rpc->caller.user;
 
     if (key_range_is_single(range))
-        return users_may(user, RIGHT_READ, range->key);
+        return users_may_key(user, RIGHT_READ, range->key);
     return users_may_range(user, RIGHT_READ, range->key, range->end);
 }
 

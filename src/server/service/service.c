@@ -44,6 +44,36 @@ void service_stamp(struct node *n, struct service_stamp *out)
     node_unlock(n, &s);
 }
 
+bool service_has_applied_join(const struct shared *s)
+{
+    return s->lifecycle.phase != PHASE_JOINING && raft_applied_index(s->raft) >= s->self.joined;
+}
+
+bool service_has_applied_own_term(const struct shared *s)
+{
+    return s->leader.applied_term == raft_current_term(s->raft);
+}
+
+static bool is_new_leader(struct node *n)
+{
+    struct shared *s = node_lock(n);
+    const bool is_new = raft_is_leader(s->raft) && !service_has_applied_own_term(s);
+
+    node_unlock_unchanged(n, &s);
+    return is_new;
+}
+
+void service_await_own_term(struct node *n, raft_time until)
+{
+    while (is_new_leader(n) && service_try_again(n, SERVICE_NO_LEADER, until))
+        continue;
+}
+
+bool service_rights_are_outdated(const struct shared *s, uint64_t version)
+{
+    return version < s->leader.inherited_users;
+}
+
 enum service_code service_leads(const struct shared *s)
 {
     if (s->lifecycle.phase == PHASE_DRAINING || s->lifecycle.phase == PHASE_INVITED || shared_is_ending(s))
@@ -56,13 +86,17 @@ enum service_code service_leads(const struct shared *s)
         return SERVICE_NO_LEADER; /* the timer hands over soon */
     if (leap_is_pending(s))
         return SERVICE_NO_LEADER; /* for a moment */
-    return raft_is_transferring(s->raft) ? SERVICE_NO_LEADER : SERVICE_OK;
+    if (raft_is_transferring(s->raft))
+        return SERVICE_NO_LEADER;
+    if (!service_has_applied_own_term(s)) /* its log may have a revocation that its store lacks */
+        return s->space.retry_apply_at != 0 ? SERVICE_NO_SPACE : SERVICE_NO_LEADER;
+    return service_rights_are_outdated(s, service_vouched_version()) ? SERVICE_LOST : SERVICE_OK;
 }
 
 /* A scan reads the published store, and a failed commit falls back to it. */
 bool service_serves_keys(const struct shared *s)
 {
-    return s->store.published_format >= FORMAT_HISTORY;
+    return s->store.published_format >= FORMAT_HISTORY && service_has_applied_join(s);
 }
 
 enum service_code service_may_begin(const struct shared *s)
@@ -144,7 +178,7 @@ bool service_try_again(struct node *n, enum service_code code, raft_time until)
     if ((code != SERVICE_NO_LEADER && code != SERVICE_LOST) || clock_now_ms() >= until)
         return false;
     s = node_lock(n);
-    serves = s->lifecycle.phase == PHASE_SERVING;
+    serves = s->lifecycle.phase == PHASE_SERVING && !service_rights_are_outdated(s, service_vouched_version());
     node_unlock(n, &s);
     if (serves)
         nanosleep(&(struct timespec){.tv_nsec = SERVICE_LEADERLESS_PAUSE_MS * 1000000L}, NULL);

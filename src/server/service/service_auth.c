@@ -1,6 +1,9 @@
 #include "server/service/service_auth.h"
 
 #include "server/node.h"
+#include "server/service/service_private.h"
+
+static _Thread_local uint64_t vouched_version = SERVICE_OF_NO_CLIENT;
 #include "store/kv/auth_mirror.h"
 
 struct auth_status service_auth_status(struct node *n)
@@ -22,4 +25,33 @@ void service_auth_list(struct node *n, enum auth_kind kind, struct bytes *record
 void service_auth_follow(struct node *n, auth_follower *follow, void *context)
 {
     auth_mirror_follow(n->shared.auth, follow, context);
+}
+
+bool service_auth_is_known(struct node *n)
+{
+    struct shared *s = node_lock(n);
+    const bool has_joined = service_has_applied_join(s);
+
+    node_unlock_unchanged(n, &s);
+    return has_joined && service_auth_status(n).is_known;
+}
+
+bool service_auth_may_lag(struct node *n)
+{
+    struct shared *s = node_lock(n);
+    const bool can_ask = raft_leader(s->raft) != 0 && !integrity_is_quarantined(s);
+    const bool may_lag = can_ask && !(raft_is_leader(s->raft) && service_has_applied_own_term(s));
+
+    node_unlock_unchanged(n, &s);
+    return may_lag;
+}
+
+void service_auth_vouch_for_thread(uint64_t version)
+{
+    vouched_version = version;
+}
+
+uint64_t service_vouched_version(void)
+{
+    return vouched_version;
 }

@@ -18,6 +18,7 @@
 #include "wire/auth_update.h"
 
 struct node;
+struct service_call;
 
 struct auth_status service_auth_status(struct node *n);
 /* Replaces the content of *buffer by a copy of the record, of which *out has views. Any name may
@@ -31,5 +32,17 @@ void service_auth_list(struct node *n, enum auth_kind kind, struct bytes *record
  * anybody else learns of it. Those calls come from the applier, which waits meanwhile. They may use
  * notifier_notify, but no function of the service. A node has one follower; NULL ends the calls. */
 void service_auth_follow(struct node *n, auth_follower *follow, void *context);
+
+/* False: this member has lost its store, or has not applied the entry by which it has joined. The
+ * switch may be on although it has not seen that. */
+bool service_auth_is_known(struct node *n);
+/* Whether a barrier could bring changes: a leader is known, and it is another member, or has yet to
+ * apply the entries of earlier terms. */
+bool service_auth_may_lag(struct node *n);
+/* The rights to the writes of this thread, or of that call, have been checked as of this
+ * auth_version. They are LOST if it lacks a change that the leader has from an earlier term, since
+ * that may have been acknowledged before the client asked. */
+void service_auth_vouch_for_thread(uint64_t version);
+void service_auth_vouch_for_call(struct service_call *c, uint64_t version);
 
 #endif

@@ -18,6 +18,7 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "server/service/limits.h"
+#include "server/service/service_auth.h"
 #include "server/service/service_private.h"
 #include "server/state/space.h"
 #include "store/kv/auth_mirror.h"
@@ -46,6 +47,7 @@ struct service_call {
     struct stopwatch *stopwatch; /* NULL: the call is not timed */
     enum call_kind kind;
     unsigned deadline_ms;
+    uint64_t vouched_version; /* see service_auth_vouch_for_call */
 
     /* The tries. */
     enum call_phase phase;
@@ -78,6 +80,7 @@ struct service_call *service_call_new(void *owner)
     struct service_call *c = xcalloc(1, sizeof *c);
 
     c->owner = owner;
+    c->vouched_version = SERVICE_OF_NO_CLIENT;
     c->request.notifies = true;
     c->request.output.limit = BYTES_NO_LIMIT;
     return c;
@@ -91,6 +94,11 @@ void *service_call_owner(const struct service_call *c)
 void service_call_set_stopwatch(struct service_call *c, struct stopwatch *stopwatch)
 {
     c->stopwatch = stopwatch;
+}
+
+void service_auth_vouch_for_call(struct service_call *c, uint64_t version)
+{
+    c->vouched_version = version;
 }
 
 static void forget_key(struct service_call *c)
@@ -297,6 +305,19 @@ static enum service_code may_change_users(const struct shared *s, struct service
     return changeover_state(s, FORMAT_LEAPS);
 }
 
+/* Another try would not help a call whose rights are outdated. */
+static enum service_code may_begin(const struct shared *s, struct service_call *c)
+{
+    const enum service_code code = service_may_begin(s);
+
+    if (code != SERVICE_OK && code != SERVICE_LOST)
+        return code;
+    if (!service_rights_are_outdated(s, c->vouched_version))
+        return code;
+    c->may_pause = false;
+    return SERVICE_LOST;
+}
+
 static enum service_code begin_write(struct shared *s, struct service_call *c)
 {
     enum service_code code = SERVICE_OK;
@@ -306,7 +327,7 @@ static enum service_code begin_write(struct shared *s, struct service_call *c)
     CHECK(c->entry != NULL);
     if (s->lifecycle.phase == PHASE_JOINING)
         c->may_pause = false; /* it may take long until this server has a leader */
-    code = service_may_begin(s);
+    code = may_begin(s, c);
     if (code == SERVICE_OK && c->changes_users)
         code = may_change_users(s, c);
     if (code != SERVICE_OK)
@@ -324,6 +345,8 @@ static enum service_code begin_local_read(struct shared *s, struct service_call 
         /* It waits only for a changeover that is at hand. A new cluster's first member leads, and
          * opens its port, before it has applied anything. */
         c->may_pause = raft_is_leader(s->raft) || s->changeover.format > s->store.published_format;
+        if (raft_leader(s->raft) != 0 && !service_has_applied_join(s)) /* so does a new member */
+            c->may_pause = true;
         return SERVICE_NOT_READY;
     }
     if (c->consistency == SERVICE_STALE) {
@@ -357,8 +380,8 @@ static enum service_code begin_read(struct shared *s, struct service_call *c)
     c->renewed.revision = 0;
     if (c->kind == CALL_RENEW)
         countdowns_renewal_begins(s, &c->renewal);
-    if (c->kind == CALL_RENEW && service_may_begin(s) != SERVICE_OK) /* only a leader renews */
-        return service_may_begin(s);
+    if (c->kind == CALL_RENEW && may_begin(s, c) != SERVICE_OK) /* only a leader renews */
+        return may_begin(s, c);
     if (integrity_is_quarantined(s))
         return SERVICE_QUARANTINED;
     if (seeds_refuse_keys(s))
@@ -832,6 +855,7 @@ static void run(struct node *n, struct service_call *c, unsigned deadline_ms, st
 {
     c->deadline_ms = deadline_ms;
     c->stopwatch = stopwatch_of_thread();
+    c->vouched_version = service_vouched_version();
     time_from_now(c, TIME_QUEUE);
     service_calls_begin(n, &c, 1, &r->stamp);
     while (!service_call_ended(n, c, value, r)) {

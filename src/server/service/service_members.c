@@ -62,11 +62,14 @@ static enum service_code transfer(struct node *n, struct shared *s, const char *
 
 void service_transfer(struct node *n, const char *name_or_id, unsigned deadline_ms, struct service_result *r)
 {
-    struct shared *s = node_lock(n);
+    const raft_time until = clock_now_ms() + deadline_ms;
+    struct shared *s = NULL;
 
+    service_await_own_term(n, until);
+    s = node_lock(n);
     *r = (struct service_result){.code = service_leads(s)};
     if (r->code == SERVICE_OK)
-        r->code = transfer(n, s, name_or_id, clock_now_ms() + deadline_ms, r);
+        r->code = transfer(n, s, name_or_id, until, r);
     service_fill_stamp(s, &r->stamp);
     node_unlock(n, &s);
 }
@@ -387,6 +390,7 @@ void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned de
     a->reconfig.r = r;
     a->until = clock_now_ms() + deadline_ms;
     a->n = n;
+    service_await_own_term(n, a->until);
     a->s = node_lock(n);
     a->secret = a->s->self.secret;
     *r = (struct service_result){.code = SERVICE_OK};

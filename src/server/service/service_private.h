@@ -6,12 +6,24 @@
 #include "server/service/service.h"
 
 void service_fill_stamp(const struct shared *s, struct service_stamp *out);
+/* Whether this member has applied the entry that made it one; and one of the present term, and so
+ * all that any earlier leader has acknowledged. */
+bool service_has_applied_join(const struct shared *s);
+bool service_has_applied_own_term(const struct shared *s);
+/* Waits for the latter, if this member leads. */
+void service_await_own_term(struct node *n, raft_time until);
+/* That of service_auth_vouch_for_thread. */
+#define SERVICE_OF_NO_CLIENT UINT64_MAX
+uint64_t service_vouched_version(void);
+/* Whether rights that were checked as of that version have to be checked again. */
+bool service_rights_are_outdated(const struct shared *s, uint64_t version);
 /* OK if this member leads and takes proposals, else the reason. */
 enum service_code service_leads(const struct shared *s);
 /* The same for new writes of keys: while this member hands over, they wait for the next leader. */
 enum service_code service_may_begin(const struct shared *s);
 /* The gate before all requests for keys. It is closed while the store is empty, or has the format
- * of a release before 0.3.0. So all code that serves clients may take for granted that there is a
+ * of a release before 0.3.0, or is from before this member joined, when the switch for users may
+ * have been off. So all code that serves clients may take for granted that there is a
  * history, and that commands have envelopes. */
 bool service_serves_keys(const struct shared *s);
 /* For a write that failed or was lost for want of a leader: pauses and returns true if it may be

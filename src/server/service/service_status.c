@@ -138,7 +138,7 @@ bool service_ready(struct node *n, char *why, unsigned size)
     else if (snapshot->state != SNAPSHOT_IDLE && snapshot_is_news(s, &status))
         snprintf(why, size, "it has %llu of %llu bytes of the snapshot that it needs",
                  (unsigned long long)snapshot->have, (unsigned long long)snapshot->id.size);
-    else if (!deliver_caught_up(s))
+    else if (!deliver_caught_up(s) || !service_has_applied_join(s))
         snprintf(why, size, "committed entries are still to be applied: applied=%llu",
                  (unsigned long long)status.applied);
     else if (!service_serves_keys(s))

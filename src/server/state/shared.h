@@ -135,6 +135,10 @@ struct shared {
         raft_term transfer_term; /* in which this member last began a transfer (successor.h) */
         /* Grows with each voter that a greeted member is told of (deliver.c). */
         unsigned named;
+        /* The term of the last applied entry, and the auth_version when that term began; the
+         * applier. */
+        raft_term applied_term;
+        uint64_t inherited_users;
         raft_time absurd_logged_at; /* no line about a peer's absurd term before that; receivers */
     } leader;
 

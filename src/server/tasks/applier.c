@@ -348,8 +348,8 @@ static void note_config(struct shared *s, const struct entry *e)
     free(m);
 }
 
-/* Notes changes of users, the changeover, and whether a restore is under way: if its leader is gone, the next
- * leader's timer abandons it. */
+/* Notes changes of users, the changeover, and whether a restore is under way: if its leader is
+ * gone, the next leader's timer abandons it. */
 static void note_command(struct shared *s, const struct entry *e, const struct command_result *result)
 {
     CHECK(command_op_of(e) != COMMAND_LEAP);
@@ -368,11 +368,23 @@ static void note_command(struct shared *s, const struct entry *e, const struct c
     }
 }
 
+/* A leader proposes no change of users before it has applied the first entry of its term. */
+static void note_term(struct shared *s, raft_term term)
+{
+    const struct auth_metadata *auth = &s->store.metadata.auth;
+
+    if (term <= s->leader.applied_term)
+        return;
+    s->leader.applied_term = term;
+    s->leader.inherited_users = MAX(s->leader.inherited_users, auth_version(auth->revision, auth->is_on));
+}
+
 /* Tells the results to all that wait for them, once for each entry. */
 static void announce(struct shared *s, raft_time now, const struct applier_job *j)
 {
     s->counters.batches_applied++;
     raft_applied(s->raft, now, j->first + j->count - 1);
+    note_term(s, entry_pos(j->entries[j->count - 1]).term);
     for (unsigned i = 0; i < j->count; i++) {
         enum raft_entry_type type = entry_type(j->entries[i]);
         struct raft_pos pos = entry_pos(j->entries[i]);

@@ -1,0 +1,24 @@
+#include "api_common/credentials.h"
+
+#include <openssl/evp.h>
+
+#include "base/text.h"
+
+void credentials_parse(struct view text, struct credentials *out)
+{
+    int size = 0;
+
+    out->name = view_of("", 0);
+    out->secret = text;
+    if (text_skip(&out->secret, "Bearer ") || !text_skip(&out->secret, "Basic "))
+        return;
+    if (out->secret.size >= sizeof out->decoded)
+        return;
+    size = EVP_DecodeBlock(out->decoded, out->secret.data, (int)out->secret.size);
+    if (size <= 0)
+        return;
+    /* OpenSSL decodes the padding of base64 to zero bytes, so "NAME:SECRET" ends at the first. */
+    out->decoded[size] = '\0';
+    out->secret = view_of_text((const char *)out->decoded);
+    out->name = text_cut(&out->secret, ':');
+}

@@ -1,0 +1,21 @@
+/* credentials.h -- what a client sends to prove who it is: "Bearer TOKEN", "Basic ...", or a bare
+ * token. */
+#ifndef API_COMMON_CREDENTIALS_H
+#define API_COMMON_CREDENTIALS_H
+
+#include <stdint.h>
+
+#include "api_common/limits.h"
+#include "base/bytes.h"
+
+/* It must not be copied, since it has views of itself, and of the text that was parsed. */
+struct credentials {
+    struct view name;   /* only Basic has one */
+    struct view secret; /* a token, or with a name perhaps a password */
+    uint8_t decoded[USERS_BASIC_MAX_BYTES];
+};
+
+/* What is not valid in another form is a bare token. */
+void credentials_parse(struct view text, struct credentials *out);
+
+#endif

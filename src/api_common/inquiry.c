@@ -1,0 +1,211 @@
+#include "api_common/inquiry.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/queue.h>
+
+#include "api_common/limits.h"
+#include "base/address.h"
+#include "base/check.h"
+#include "base/clock.h"
+#include "server/service/service_auth.h"
+
+TAILQ_HEAD(inquiry_list, inquiry);
+
+struct inquiry {
+    struct inquiries *all;
+    password_ended *ended;
+    void *owner;
+    struct inquiry_list *list; /* that it is in; NULL: it waits for `job` */
+    TAILQ_ENTRY(inquiry) link;
+    struct password_job *job;
+
+    bool has_login;
+    struct login login; /* its views are of what follows, and a NUL follows the password */
+    char ip[ADDRESS_IP_MAX];
+    size_t size;
+    uint8_t bytes[];
+};
+
+struct inquiries {
+    struct calls *calls;
+    struct passwords *passwords;
+    /* A round serves only those that have come before it began. */
+    struct inquiry_list for_next_round, in_round, caught_up;
+    uint64_t next_round_us; /* at the earliest */
+    struct call *round;
+    struct stopwatch stopwatch; /* a call needs one */
+};
+
+static void put_in(struct inquiry_list *list, struct inquiry *q)
+{
+    if (q->list != NULL)
+        TAILQ_REMOVE(q->list, q, link);
+    q->list = list;
+    if (list != NULL)
+        TAILQ_INSERT_TAIL(list, q, link);
+}
+
+static void move_all(struct inquiry_list *from, struct inquiry_list *to)
+{
+    while (!TAILQ_EMPTY(from))
+        put_in(to, TAILQ_FIRST(from));
+}
+
+static void free_inquiry(struct inquiry *q)
+{
+    explicit_bzero(q->bytes, q->size);
+    free(q);
+}
+
+/* ---- after the round ---- */
+
+static void end_inquiry(void *inquiry, enum password_outcome outcome, const char *token)
+{
+    struct inquiry *q = inquiry;
+
+    q->ended(q->owner, outcome, token);
+    free_inquiry(q);
+}
+
+static bool has_token_of_name(const struct login *login)
+{
+    struct user user;
+
+    if (login->password.size == 0 || strlen((const char *)login->password.data) < login->password.size)
+        return false;
+    return users_find(login->password, &user) && view_equal(login->name, view_of_text(user.name));
+}
+
+static void go_on(struct inquiry *q)
+{
+    put_in(NULL, q);
+    if (q->has_login && users_in_use() && has_token_of_name(&q->login))
+        end_inquiry(q, PASSWORD_DONE, (const char *)q->login.password.data);
+    else if (q->has_login && users_have_passwords())
+        q->job = password_check(q->all->passwords, &q->login, end_inquiry, q);
+    else
+        end_inquiry(q, PASSWORD_WRONG, "");
+}
+
+/* ---- rounds ---- */
+
+bool inquiries_may_learn(const struct inquiries *all)
+{
+    return service_auth_may_lag(all->calls->node);
+}
+
+/* Its result does not matter: this member has learnt all that it can. */
+static void end_round(void *inquiries)
+{
+    struct inquiries *all = inquiries;
+
+    move_all(&all->in_round, &all->caught_up);
+}
+
+static uint64_t round_due_us(const struct inquiries *all)
+{
+    return all->round->is_open || TAILQ_EMPTY(&all->for_next_round) ? LOOP_NEVER : all->next_round_us;
+}
+
+static void begin_round(struct inquiries *all, uint64_t now_us)
+{
+    move_all(&all->for_next_round, &all->in_round);
+    if (!inquiries_may_learn(all)) {
+        end_round(all);
+        return;
+    }
+    all->next_round_us = now_us + INQUIRY_PAUSE_US;
+    stopwatch_start(&all->stopwatch, TIME_QUEUE, now_us);
+    service_call_barrier(all->round->service, SERVICE_LINEARIZABLE);
+    service_call_limit(all->round->service, INQUIRY_WAIT_MS);
+    call_begin(all->round);
+}
+
+/* ---- for the owner ---- */
+
+static struct view keep(struct view bytes, uint8_t *room)
+{
+    if (bytes.size > 0)
+        memcpy(room, bytes.data, bytes.size);
+    return view_of(room, bytes.size);
+}
+
+struct inquiry *inquiry_begin(struct inquiries *all, const struct login *login, password_ended *ended, void *owner)
+{
+    const size_t size = login != NULL ? login->name.size + login->password.size + 1 : 0;
+    struct inquiry *q = xcalloc(1, sizeof *q + size);
+
+    CHECK(loop_is_this_thread(all->calls->loop));
+    q->all = all;
+    q->ended = ended;
+    q->owner = owner;
+    q->size = size;
+    q->has_login = login != NULL;
+    if (login != NULL) {
+        snprintf(q->ip, sizeof q->ip, "%s", login->ip);
+        q->login = (struct login){.name = keep(login->name, q->bytes),
+                                  .password = keep(login->password, q->bytes + login->name.size),
+                                  .ip = q->ip};
+    }
+    put_in(&all->for_next_round, q);
+    return q;
+}
+
+void inquiry_abandon(struct inquiry *inquiry)
+{
+    if (inquiry->list == NULL)
+        password_abandon(inquiry->job);
+    put_in(NULL, inquiry);
+    free_inquiry(inquiry);
+}
+
+/* ---- as a part of the event loop ---- */
+
+static void turn(void *inquiries)
+{
+    struct inquiries *all = inquiries;
+
+    if (round_due_us(all) != LOOP_NEVER && round_due_us(all) <= clock_now_us())
+        begin_round(all, clock_now_us());
+    while (!TAILQ_EMPTY(&all->caught_up))
+        go_on(TAILQ_FIRST(&all->caught_up));
+}
+
+static uint64_t due_us(const void *inquiries)
+{
+    const struct inquiries *all = inquiries;
+
+    return TAILQ_EMPTY(&all->caught_up) ? round_due_us(all) : LOOP_AT_ONCE;
+}
+
+static void stop(void *inquiries)
+{
+    struct inquiries *all = inquiries;
+
+    if (all->round->is_open)
+        call_abandon(all->round);
+}
+
+struct inquiries *inquiries_new(struct calls *calls, struct passwords *passwords)
+{
+    static const struct loop_part part = {.turn = turn, .due_us = due_us, .stop = stop};
+    struct inquiries *all = xcalloc(1, sizeof *all);
+
+    all->calls = calls;
+    all->passwords = passwords;
+    TAILQ_INIT(&all->for_next_round);
+    TAILQ_INIT(&all->in_round);
+    TAILQ_INIT(&all->caught_up);
+    all->round = call_new(calls, end_round, all, NULL, &all->stopwatch);
+    loop_add_part(calls->loop, &part, all);
+    return all;
+}
+
+void inquiries_free(struct inquiries *all)
+{
+    call_free(all->round);
+    free(all);
+}

@@ -1,0 +1,105 @@
+#include "api_common/key_set.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "wire/txn.h"
+
+/* Whether `next` is `key` and a byte 0. */
+static bool follows_at_once(struct view key, struct view next)
+{
+    return next.size == key.size + 1 && next.data[key.size] == 0 && view_starts_with(next, key);
+}
+
+static int compare_with_next_of(struct view key, struct view other)
+{
+    if (follows_at_once(other, key))
+        return 0;
+    return view_compare(key, other) <= 0 ? -1 : 1;
+}
+
+int key_bound_compare(struct key_bound a, struct key_bound b)
+{
+    if (a.kind == BOUND_NONE || b.kind == BOUND_NONE)
+        return (a.kind == BOUND_NONE) - (b.kind == BOUND_NONE);
+    if (a.kind == b.kind)
+        return view_compare(a.key, b.key);
+    return a.kind == BOUND_BEFORE ? compare_with_next_of(a.key, b.key) : -compare_with_next_of(b.key, a.key);
+}
+
+static bool begins_after(const struct key_extent *extent, struct key_bound bound)
+{
+    return key_bound_compare((struct key_bound){extent->begin, BOUND_BEFORE}, bound) > 0;
+}
+
+static struct key_extent extent_of(const struct auth_permission *p)
+{
+    if (p->end.size == 0)
+        return (struct key_extent){p->key, {p->key, BOUND_AFTER}};
+    return (struct key_extent){p->key, {p->end, view_equal(p->end, TXN_END_OF_KEYS) ? BOUND_NONE : BOUND_BEFORE}};
+}
+
+bool key_set_access_gives(enum auth_access access, enum right right)
+{
+    CHECK(right == RIGHT_READ || right == RIGHT_WRITE);
+    return access == AUTH_READWRITE || access == (right == RIGHT_READ ? AUTH_READ : AUTH_WRITE);
+}
+
+static size_t count_permissions(struct view permissions, enum right right)
+{
+    struct auth_permission p;
+    size_t count = 0;
+
+    while (auth_permissions_take(&permissions, &p))
+        count += key_set_access_gives(p.access, right);
+    return count;
+}
+
+/* No extent of the set begins later than this one. */
+static void add_extent(struct key_set *set, struct key_extent extent)
+{
+    struct key_extent *last = set->count > 0 ? &set->extents[set->count - 1] : NULL;
+
+    if (last == NULL || begins_after(&extent, last->end))
+        set->extents[set->count++] = extent;
+    else if (key_bound_compare(extent.end, last->end) > 0)
+        last->end = extent.end;
+}
+
+void key_set_init(struct key_set *set, struct view permissions, enum right right)
+{
+    const size_t count = count_permissions(permissions, right);
+    struct auth_permission p;
+
+    *set = (struct key_set){.count = 0};
+    if (count == 0)
+        return;
+    set->extents = xcalloc(count, sizeof *set->extents);
+    while (auth_permissions_take(&permissions, &p))
+        if (key_set_access_gives(p.access, right))
+            add_extent(set, extent_of(&p));
+}
+
+void key_set_clear(struct key_set *set)
+{
+    free(set->extents);
+    *set = (struct key_set){.count = 0};
+}
+
+struct key_bound key_set_reach(const struct key_set *set, struct key_bound from)
+{
+    size_t begin = 0;
+    size_t end = set->count;
+
+    while (begin < end) {
+        const size_t middle = (begin + end) / 2;
+
+        if (begins_after(&set->extents[middle], from))
+            end = middle;
+        else
+            begin = middle + 1;
+    }
+    if (begin == 0 || key_bound_compare(set->extents[begin - 1].end, from) <= 0)
+        return from;
+    return set->extents[begin - 1].end;
+}

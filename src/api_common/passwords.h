@@ -1,0 +1,51 @@
+/* passwords.h -- hashes and checks passwords with bcrypt, for both APIs.
+ *
+ * That takes some 60 ms, so it is done in a pool, behind a bounded queue in which addresses take
+ * turns. A name without a password costs the same time. A right password is remembered for the
+ * address that has sent it, so that Basic needs no bcrypt for each request; from any other address
+ * each guess costs one.
+ *
+ * Only the event loop's thread may use these functions. */
+#ifndef API_COMMON_PASSWORDS_H
+#define API_COMMON_PASSWORDS_H
+
+#include <stdbool.h>
+
+#include "api_common/users.h"
+#include "base/bytes.h"
+#include "front/loop.h"
+
+/* The claim of a client. */
+struct login {
+    struct view name, password;
+    const char *ip;
+};
+
+enum password_outcome {
+    PASSWORD_DONE,
+    PASSWORD_WRONG, /* or its name has none */
+    PASSWORD_BUSY   /* too many wait */
+};
+/* `text` is the token of the login, or the hash that was asked for; "" unless it is done. The job
+ * is gone. */
+typedef void password_ended(void *owner, enum password_outcome outcome, const char *text);
+
+/* Adds itself to the event loop, which must not run yet. */
+struct passwords *passwords_new(struct loop *loop);
+void passwords_free(struct passwords *all); /* after http_stop */
+
+/* At most PASSWORD_MAX_BYTES, none of which is 0. Any thread. */
+bool password_is_valid(struct view password);
+/* Whether the password is remembered as the right one. If so, *out has the token of the login. */
+bool passwords_recall(struct passwords *all, const struct login *login, struct user_password *out);
+
+/* Both copy their arguments, and call `ended` in a later turn. The second takes a valid
+ * password. */
+struct password_job *password_check(struct passwords *all, const struct login *login, password_ended *ended,
+                                    void *owner);
+struct password_job *password_hash(struct passwords *all, struct view password, const char *ip, password_ended *ended,
+                                   void *owner);
+/* Ends a job without `ended`. */
+void password_abandon(struct password_job *job);
+
+#endif

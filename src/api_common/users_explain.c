@@ -1,0 +1,98 @@
+/* Why a client is refused, in words for it and for the log. */
+#include <sys/param.h>
+
+#include "api_common/limits.h"
+#include "api_common/users.h"
+#include "wire/key.h"
+#include "wire/txn.h"
+
+static void append_key(struct bytes *out, const char *before, struct view key)
+{
+    bytes_printf(out, "%s \"", before);
+    key_encode(out, view_of(key.data, MIN(key.size, USERS_KEY_SHOWN_MAX)));
+    bytes_append_text(out, key.size > USERS_KEY_SHOWN_MAX ? "\"..." : "\"");
+}
+
+static void append_keys(struct bytes *out, const char *before, struct view prefix)
+{
+    if (prefix.size == 0)
+        bytes_printf(out, "%s all keys", before);
+    else
+        append_key(out, before, prefix);
+}
+
+static void append_range(struct bytes *out, const char *before, const struct auth_permission *range)
+{
+    struct view prefix;
+
+    if (auth_permission_is_prefix(range, &prefix)) {
+        append_keys(out, before, prefix);
+        return;
+    }
+    bytes_append_text(out, before);
+    append_key(out, range->end.size == 0 ? " the key" : " the keys from", range->key);
+    if (range->end.size > 0 && !view_equal(range->end, TXN_END_OF_KEYS))
+        append_key(out, " and before", range->end);
+}
+
+static void append_missing_right(struct bytes *out, const struct user *u, enum right right)
+{
+    struct bytes list = {.limit = BYTES_NO_LIMIT};
+    struct auth_permission range;
+    struct view rest;
+
+    if (right != RIGHT_READ && right != RIGHT_WRITE)
+        return;
+    users_list_ranges(u, right, &list);
+    rest = bytes_view(&list);
+    for (unsigned shown = 0; shown < USERS_RANGES_SHOWN_MAX && auth_permissions_take(&rest, &range); shown++)
+        append_range(out, shown == 0 ? ", only" : ",", &range);
+    if (rest.size > 0)
+        bytes_append_text(out, ", and others");
+    bytes_clear(&list);
+}
+
+bool users_explain_certificate(const struct user *u, struct why *why)
+{
+    const struct shown_name name = certificate_show_name(u->name);
+    const bool has_name = u->name[0] != '\0';
+
+    if (u->fault != NULL)
+        why_set(why, 0, "the client certificate %s%s%s%s", has_name ? "of " : "", name.text, has_name ? " " : "",
+                u->fault);
+    else if (u->is_certified && has_name && !users_have_file())
+        why_set(why, 0, "the client certificate is valid, but its name %s is no user: add it with raftctl user add",
+                name.text);
+    else if (u->is_certified && has_name)
+        why_set(why, 0,
+                "the client certificate is valid, but its name %s is not in -users: add a line with that "
+                "name and its rights, at all members",
+                name.text);
+    else if (u->is_certified)
+        why_set(why, 0, "the client certificate has no common name: make one whose CN is %s",
+                users_have_file() ? "a name in -users" : "the name of a user");
+    else if (!users_in_use())
+        why_set(why, 0,
+                "this needs a client certificate from an authority of -tls-client-ca: give the client one, "
+                "with its key (--cert and --key)");
+    else
+        return false;
+    return true;
+}
+
+void users_explain(const struct user *u, enum right right, struct view key, struct bytes *out)
+{
+    if (right == RIGHT_ADMIN) {
+        bytes_printf(out, "%s may not do this: it needs the right admin", users_log_name(u).text);
+        return;
+    }
+    bytes_printf(out, "%s may not ", users_log_name(u).text);
+    append_keys(out, right_name(right), key);
+    append_missing_right(out, u, right);
+}
+
+void users_explain_unnamed(const struct user *u, enum right right, const char *keys, struct bytes *out)
+{
+    bytes_printf(out, "%s may not %s %s", users_log_name(u).text, right_name(right), keys);
+    append_missing_right(out, u, right);
+}

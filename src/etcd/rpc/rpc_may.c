@@ -1,0 +1,22 @@
+/* The checks of rpc_rights.h that may make an rpc wait, and so are above rpc.c. */
+#include "etcd/rpc/rpc_passwords.h"
+#include "etcd/rpc/rpc_private.h"
+#include "etcd/rpc/rpc_rights.h"
+
+static bool has_right(const struct user *user, enum right right, struct view key, struct view range_end)
+{
+    if (range_end.size > 0)
+        return users_may_range(user, right, key, range_end);
+    return users_may_key(user, right, key);
+}
+
+bool rpc_may(struct rpc *r, enum right right, struct view key, struct view range_end)
+{
+    const struct new_request again = {.on_behalf_of = &r->caller.user};
+
+    if (has_right(&r->caller.user, right, key, range_end))
+        return true;
+    if (!rpc_can_handle_again(r) || !rpc_inquire(r, &again, rpc_handle_again))
+        rpc_refuse(r);
+    return false;
+}

@@ -1,0 +1,83 @@
+#include "etcd/rpc/rpc_passwords.h"
+
+#include "api_common/inquiry.h"
+#include "api_common/passwords.h"
+#include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_private.h"
+
+static void abandon_inquiry(struct rpc *r)
+{
+    inquiry_abandon(r->course.inquiry);
+}
+
+static void abandon_hash(struct rpc *r)
+{
+    password_abandon(r->course.hash_job);
+}
+
+static const struct rpc_wait for_inquiry = {.cancel = abandon_inquiry};
+static const struct rpc_wait for_hash = {.cancel = abandon_hash};
+
+static void await(struct rpc *r, const struct rpc_wait *wait, rpc_step *next)
+{
+    rpc_begin_wait(r, wait);
+    rpc_switch_time(r, TIME_QUEUE);
+    r->course.next = next;
+}
+
+static void go_on(struct rpc *r, enum password_outcome outcome, const char *text)
+{
+    rpc_step *next = r->course.next;
+
+    r->course.next = NULL;
+    rpc_switch_time(r, TIME_STORE);
+    bytes_reset(&r->fetched);
+    bytes_append_text(&r->fetched, text);
+    if (outcome == PASSWORD_BUSY)
+        rpc_fail(r, GRPC_EXHAUSTED, "too many requests");
+    else
+        next(r);
+    rpc_advance(r);
+}
+
+static void on_inquiry_ended(void *rpc, enum password_outcome outcome, const char *token)
+{
+    struct rpc *r = rpc;
+
+    rpc_end_wait(r, &for_inquiry);
+    if (outcome == PASSWORD_DONE)
+        (void)users_find(view_of_text(token), &r->caller.user);
+    go_on(r, outcome, token);
+}
+
+static void on_hashed(void *rpc, enum password_outcome outcome, const char *hash)
+{
+    rpc_end_wait(rpc, &for_hash);
+    go_on(rpc, outcome, hash);
+}
+
+bool rpc_inquire(struct rpc *r, const struct new_request *request, rpc_step *next)
+{
+    if (r->course.has_inquired)
+        return false;
+    r->course.inquiry = request_inquire(r->api, request, &r->caller.user, on_inquiry_ended, r);
+    if (r->course.inquiry == NULL)
+        return false;
+    r->course.has_inquired = true;
+    await(r, &for_inquiry, next);
+    return true;
+}
+
+void rpc_log_in(struct rpc *r, struct view name, struct view password, rpc_step *next)
+{
+    const struct login login = {.name = name, .password = password, .ip = r->caller.ip};
+
+    r->course.inquiry = inquiry_begin(r->api->inquiries, &login, on_inquiry_ended, r);
+    await(r, &for_inquiry, next);
+}
+
+void rpc_hash_password(struct rpc *r, struct view password, rpc_step *next)
+{
+    r->course.hash_job = password_hash(r->api->passwords, password, r->caller.ip, on_hashed, r);
+    await(r, &for_hash, next);
+}
