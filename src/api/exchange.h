@@ -64,8 +64,9 @@ struct exchange {
     struct service_moment at;           /* kv.c, listing.c: as of which keys are read */
     unsigned write_tries;               /* kv.c */
     uint64_t watch_since;               /* watch.c: it has had all changes up to this entry */
+    uint64_t txn_seen;                  /* txn.c: the parameter; 0: it is missing */
     struct bytes txn_key;               /* txn.c: that of its first line, for `key` */
-    struct bytes txn_conditions;        /* txn.c: its COMPARE steps ... */
+    struct bytes txn_conditions;        /* txn.c: the COMPARE steps of its lines ... */
     struct command_failures txn_failed; /* ... and those that did not hold */
 
     /* For exchange.c and key_calls.c. */

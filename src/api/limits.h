@@ -30,13 +30,21 @@ _Static_assert(JSON_BODY_MAX_BYTES <= SIGNED_BODY_MAX_BYTES, "each request about
 #define KEY_WAIT_MAX_MS 600000
 /* Of a write with a list of tags, if other clients keep changing the key. */
 #define KEY_WRITE_TRIES_MAX 16
-/* Of POST /txn, and its bytes. */
-#define TXN_LINES_MAX      128
-#define TXN_BODY_MAX_BYTES (8u << 20)
+/* Of POST /txn, and those with a time to live: the leader starts countdowns under the lock. */
+#define TXN_LINES_MAX     500000
+#define TXN_TTL_LINES_MAX 10000
+/* Of the steps that its lines make. The rest of an entry is for the condition on a prefix. */
+#define TXN_BYTES_MAX_MIB 63
+#define TXN_BYTES_MAX     ((size_t)TXN_BYTES_MAX_MIB << 20)
+/* A longer body is read by a worker. */
+#define TXN_LOOP_BODY_MAX_BYTES 65536
+/* With more bytes a transaction is large: its body is not kept, and a member takes only so many of
+ * these at a time, since each needs three times its size in memory. */
+#define TXN_SMALL_MAX_BYTES (9u << 20)
+#define TXN_LARGE_MAX       2u
 
-_Static_assert(TXN_LINES_MAX <= COMMAND_COMPARES_TOLD, "a result tells of each line whether its condition held");
-_Static_assert(2 * TXN_LINES_MAX <= TXN_STEPS_MAX, "each line can be a comparison and a write");
-_Static_assert(TXN_BODY_MAX_BYTES < COMMAND_PART_MAX, "a transaction fits into an entry");
+_Static_assert(2 * TXN_LINES_MAX < TXN_STEPS_MAX, "each line can be a comparison and a write, beside that of a prefix");
+_Static_assert(TXN_BYTES_MAX + 3 * (size_t)RECORD_KEY_MAX < COMMAND_PART_MAX, "a transaction fits into an entry");
 
 /* ---- listings, watches and the history ---- */
 

@@ -76,7 +76,7 @@ static const struct route raftd_list[] = {
     {"/ttl/", PATH_AND_REST, ALLOW_READ, .actions = {
         {ON_READ, api_time_left_get, FOR_USER, .place = IN_WORKER, .type = PLAIN_GET, .parameters = NONE}}},
     {"/txn", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_txn_post, FOR_USER, .place = IN_LOOP, .type = PLAIN_TXN, .parameters = NONE}}},
+        {ON_POST, api_txn_post, FOR_USER, .place = IN_LOOP, .type = PLAIN_TXN, .parameters = "prefix, seen"}}},
     {"/history/", PATH_AND_REST, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_history_get_key, FOR_USER, .place = IN_WORKER, .type = PLAIN_HISTORY, .parameters = HISTORY}}},
     {"/history/", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {

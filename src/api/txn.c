@@ -1,12 +1,16 @@
 /* POST /txn and DELETE /db/: changes of many keys at one revision, as one entry (wire/txn.h). */
 #include <inttypes.h>
+#include <stdatomic.h>
+#include <stdlib.h>
 
 #include "api/access.h"
 #include "api/body.h"
 #include "api/handlers.h"
 #include "api/limits.h"
+#include "api/query.h"
 #include "api/refusal.h"
 #include "base/check.h"
+#include "front/body.h"
 #include "front/reply.h"
 #include "server/service/limits.h"
 #include "server/service/service_range.h"
@@ -14,12 +18,19 @@
 #include "wire/reader.h"
 #include "wire/txn.h"
 
+/* Where the key of a line is, in struct lines. */
+struct line_key {
+    uint32_t at, size;
+    uint64_t line;
+};
+
 /* The lines of a body so far. Their conditions are in x->txn_conditions. */
 struct lines {
-    struct bytes changes;             /* steps */
-    struct bytes keys;                /* one after the other ... */
-    size_t key_at[TXN_LINES_MAX + 1]; /* ... and where each begins */
-    unsigned count;
+    struct bytes changes; /* steps */
+    struct bytes keys;    /* one after the other */
+    struct bytes places;  /* a struct line_key for each line */
+    unsigned count, count_with_ttl;
+    bool is_large; /* it is counted in api->large_txns */
 };
 
 static bool check_headers(struct exchange *x)
@@ -32,49 +43,27 @@ static bool check_headers(struct exchange *x)
 
 /* ---- POST /txn: the lines ---- */
 
-static bool has_key(const struct lines *lines, struct view key)
+static bool check_rights(struct exchange *x, const struct pairs_item *item)
 {
-    for (unsigned i = 0; i < lines->count; i++)
-        if (view_equal(key, view_of(lines->keys.data + lines->key_at[i], lines->key_at[i + 1] - lines->key_at[i])))
-            return true;
-    return false;
-}
-
-static bool check_line(struct exchange *x, const struct lines *lines, const struct pairs_item *item)
-{
-    const uint64_t max_value_size = x->api->options.max_value_size;
-    const bool writes = item->sets || item->deletes;
-
-    if (writes && !access_may_key(x, RIGHT_WRITE, item->pair.key))
+    if ((item->sets || item->deletes) && !access_may_key(x, RIGHT_WRITE, item->pair.key))
         return false;
-    if ((item->checks || !writes) && !access_may_key(x, RIGHT_READ, item->pair.key))
-        return false;
-    if (lines->count == TXN_LINES_MAX)
-        answer_invalid(x->request, "a transaction has at most %d lines: POST /db/ writes more, but not at one revision",
-                       TXN_LINES_MAX);
-    else if (item->pair.value.size > max_value_size)
-        answer_error(x->request, 413, "too_large",
-                     "line %" PRIu64 ": the value is longer than %" PRIu64 " bytes, the limit set by -max-value-size",
-                     item->line, max_value_size);
-    else if (has_key(lines, item->pair.key))
-        answer_invalid(x->request, "line %" PRIu64 ": its key comes twice: one line takes condition and change",
-                       item->line);
-    else
-        return true;
-    return false;
+    return !item->checks || access_may_key(x, RIGHT_READ, item->pair.key);
 }
 
 static void add_line(struct exchange *x, struct lines *lines, const struct pairs_item *item)
 {
     const struct record *r = &item->pair;
+    const struct line_key place = {(uint32_t)lines->keys.size, (uint32_t)r->key.size, item->line};
 
-    if (lines->count == 0) {
+    if (lines->count == 0 && x->txn_seen == 0) {
         bytes_append(&x->txn_key, r->key.data, r->key.size);
         x->key = bytes_view(&x->txn_key);
     }
     bytes_append(&lines->keys, r->key.data, r->key.size);
+    bytes_append(&lines->places, &place, sizeof place);
     lines->count++;
-    lines->key_at[lines->count] = lines->keys.size;
+    if (r->ttl_ms != 0)
+        lines->count_with_ttl++;
     if (item->checks)
         txn_append(
             &x->txn_conditions,
@@ -86,39 +75,125 @@ static void add_line(struct exchange *x, struct lines *lines, const struct pairs
         txn_append(&lines->changes, &(struct txn_step){.kind = TXN_DELETE, .key = r->key});
 }
 
-static bool read_lines(struct exchange *x, struct reader *body, struct lines *lines)
+/* False: too many are large. */
+static bool count_if_large(struct exchange *x, struct lines *lines, size_t size)
 {
-    struct pairs_item item;
+    if (lines->is_large || size <= TXN_SMALL_MAX_BYTES)
+        return true;
+    lines->is_large = true;
+    return atomic_fetch_add(&x->api->large_txns, 1) < TXN_LARGE_MAX;
+}
 
-    while (pairs_read_step(body, &item)) {
-        if (!check_line(x, lines, &item))
-            return false;
-        add_line(x, lines, &item);
-    }
-    if (body->err != 0) {
-        refuse_unknown(x, body->fault.text);
+static bool check_limits(struct exchange *x, struct lines *lines)
+{
+    const size_t size = x->txn_conditions.size + lines->changes.size;
+
+    if (lines->count > TXN_LINES_MAX) {
+        answer_invalid(x->request, "a transaction has at most %d lines: POST /db/ writes more, but not at one revision",
+                       TXN_LINES_MAX);
         return false;
     }
-    if (lines->count == 0) {
-        answer_invalid(x->request, "the body has no line such as {\"key\":\"K\",\"value\":\"V\"}");
+    if (lines->count_with_ttl > TXN_TTL_LINES_MAX) {
+        answer_invalid(x->request, "a transaction has at most %d lines with a time to live: POST /db/ writes more",
+                       TXN_TTL_LINES_MAX);
+        return false;
+    }
+    if (size > TXN_BYTES_MAX) {
+        answer_error(x->request, 413, "too_large",
+                     "a transaction has at most %d MiB, with %u bytes and the key for each condition and each change: "
+                     "POST /db/ writes more, but not at one revision",
+                     TXN_BYTES_MAX_MIB, TXN_STEP_BYTES);
+        return false;
+    }
+    if (!count_if_large(x, lines, size)) {
+        x->scratch->result.code = SERVICE_BUSY;
+        service_stamp(x->api->node, &x->scratch->result.stamp);
+        refuse_result(x, OPERATION_WRITE);
         return false;
     }
     return true;
 }
 
-/* Appends the steps of the body: all conditions, and then all changes. False: it is answered. */
-static bool make_steps(struct exchange *x, struct bytes *steps)
+static struct view key_of_line(const struct lines *lines, const struct line_key *place)
 {
-    struct lines lines = {.changes.limit = BYTES_NO_LIMIT, .keys.limit = BYTES_NO_LIMIT};
-    struct reader *body = reader_of_view(x->request->body.received);
-    const bool is_valid = read_lines(x, body, &lines);
+    return view_of(lines->keys.data + place->at, place->size);
+}
 
-    bytes_append(steps, x->txn_conditions.data, x->txn_conditions.size);
-    bytes_append(steps, lines.changes.data, lines.changes.size);
-    reader_free(body);
-    bytes_clear(&lines.changes);
-    bytes_clear(&lines.keys);
-    return is_valid;
+static int compare_lines(const void *first, const void *second, void *lines)
+{
+    const struct line_key *a = first, *b = second;
+    const int order = view_compare(key_of_line(lines, a), key_of_line(lines, b));
+
+    return order != 0 ? order : (a->line > b->line) - (a->line < b->line);
+}
+
+static bool check_keys_differ(struct exchange *x, struct lines *lines)
+{
+    struct line_key *places = (void *)lines->places.data;
+
+    qsort_r(places, lines->count, sizeof *places, compare_lines, lines);
+    for (unsigned i = 1; i < lines->count; i++) {
+        if (view_equal(key_of_line(lines, &places[i - 1]), key_of_line(lines, &places[i]))) {
+            answer_invalid(x->request, "line %" PRIu64 ": its key comes twice: one line takes condition and change",
+                           places[i].line);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* False: it is answered. `stream` is the source of the reader, if that has one. */
+static bool read_lines(struct exchange *x, struct reader *body, const struct body_stream *stream, struct lines *lines)
+{
+    const uint64_t max_value_size = x->api->options.max_value_size;
+    struct pairs_item item;
+
+    while (pairs_read_step(body, (size_t)max_value_size, &item)) {
+        if (!check_rights(x, &item))
+            return false;
+        add_line(x, lines, &item);
+        if (!check_limits(x, lines))
+            return false;
+    }
+    if (body->err == ERR_CLOSED)
+        body_stream_refuse(stream);
+    else if (body->err == ERR_TOO_LONG)
+        answer_error(x->request, 413, "too_large",
+                     "line %" PRIu64 ": the value is longer than %" PRIu64 " bytes, the limit set by -max-value-size",
+                     body->line, max_value_size);
+    else if (body->err != 0)
+        refuse_unknown(x, body->fault.text);
+    else if (lines->count == 0)
+        answer_invalid(x->request, "the body has no line such as {\"key\":\"K\",\"value\":\"V\"}");
+    else
+        return check_keys_differ(x, lines);
+    return false;
+}
+
+/* No key of the prefix has been written after the revision `seen`, unless it has a time. */
+static void append_condition_on_prefix(const struct exchange *x, struct bytes *steps)
+{
+    uint8_t end_bytes[COMMAND_KEY_MAX];
+
+    txn_append(steps, &(struct txn_step){.kind = TXN_COMPARE,
+                                         .key = x->key,
+                                         .end = txn_prefix_end(x->key, end_bytes),
+                                         .target = TXN_LASTING_REVISION,
+                                         .relation = TXN_LESS,
+                                         .operand = x->txn_seen + 1,
+                                         .skip = TXN_SKIP_REST});
+}
+
+/* All conditions, and then all changes, which it takes from the lines. */
+static struct bytes make_steps(const struct exchange *x, struct lines *lines)
+{
+    struct bytes steps = {.limit = BYTES_NO_LIMIT};
+
+    bytes_append(&steps, x->txn_conditions.data, x->txn_conditions.size);
+    if (x->txn_seen != 0)
+        append_condition_on_prefix(x, &steps);
+    bytes_append_and_discard(&steps, bytes_view(&lines->changes));
+    return steps;
 }
 
 /* ---- POST /txn: the answer ---- */
@@ -199,6 +274,12 @@ static bool may_read_failed_keys(struct exchange *x)
     return true;
 }
 
+static void refuse_changed_prefix(struct exchange *x)
+{
+    answer_error(x->request, 409, "changed",
+                 "nothing was changed, as a key of the prefix has been written since revision %" PRIu64, x->txn_seen);
+}
+
 /* 412, with the keys whose conditions did not hold. Only the first read has to ask a quorum. */
 static void send_failed_keys(struct exchange *x)
 {
@@ -207,7 +288,11 @@ static void send_failed_keys(struct exchange *x)
     const bool has_failed_key = next_failed_key(x, &keys, &key);
     bool goes_well;
 
-    CHECK(has_failed_key);
+    if (!has_failed_key) {
+        CHECK(x->txn_seen != 0);
+        refuse_changed_prefix(x);
+        return;
+    }
     if (!may_read_failed_keys(x))
         return;
     if (!read_key(x, key, SERVICE_LINEARIZABLE)) {
@@ -237,15 +322,81 @@ static void answer_txn(struct exchange *x)
     }
 }
 
-void api_txn_post(struct exchange *x)
+/* ---- POST /txn: the request ---- */
+
+/* Frees the reader. */
+static void write_lines(struct exchange *x, struct reader *body, const struct body_stream *stream)
 {
+    struct api_context *api = x->api;
+    struct lines lines = {
+        .changes.limit = BYTES_NO_LIMIT, .keys.limit = BYTES_NO_LIMIT, .places.limit = BYTES_NO_LIMIT};
+    const bool is_valid = read_lines(x, body, stream, &lines);
     struct bytes steps = {.limit = BYTES_NO_LIMIT};
 
-    if (!check_headers(x) || !body_receive(x, (struct body_limit){.bytes = TXN_BODY_MAX_BYTES}))
-        return;
-    if (make_steps(x, &steps))
+    reader_free(body);
+    bytes_clear(&lines.keys);
+    bytes_clear(&lines.places);
+    if (is_valid)
+        steps = make_steps(x, &lines);
+    bytes_clear(&lines.changes);
+    if (is_valid)
         exchange_write(x, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&steps)}, answer_txn);
     bytes_clear(&steps);
+    if (lines.is_large)
+        atomic_fetch_sub(&api->large_txns, 1);
+}
+
+/* A client that sends all before it reads might miss an error that comes early. So a body is
+ * received whole if that takes little memory. */
+static void write_whole_body(struct exchange *x)
+{
+    if (body_receive(x, (struct body_limit){.bytes = TXN_SMALL_MAX_BYTES}))
+        write_lines(x, reader_of_view(x->request->body.received), NULL);
+}
+
+static void write_streamed_body(struct exchange *x)
+{
+    struct body_stream stream = {.x = x, .limit.bytes = UINT64_MAX};
+
+    write_lines(x, body_stream_reader(&stream), &stream);
+}
+
+static bool may_be_large(const struct exchange *x)
+{
+    if (x->head->fields.is_chunked && http_body_is_pending(x->request))
+        return true;
+    return http_body_exceeds(x->request, TXN_SMALL_MAX_BYTES);
+}
+
+/* Sets x->txn_seen, and x->key to the prefix. */
+static bool take_condition_on_prefix(struct exchange *x)
+{
+    const struct view query = x->head->query;
+
+    if (query_has(query, "prefix") != query_has(query, "seen")) {
+        answer_invalid(x->request,
+                       "prefix and seen go together: no key of that prefix may be newer than revision seen");
+        return false;
+    }
+    if (query_number(query, "seen", JSON_NUMBER_MAX, &x->txn_seen) != 0) {
+        answer_invalid(x->request, "seen takes a revision, from 1");
+        return false;
+    }
+    if (x->txn_seen == 0)
+        return true;
+    return exchange_prefix(x) && access_may(x, RIGHT_READ, x->key);
+}
+
+void api_txn_post(struct exchange *x)
+{
+    if (!check_headers(x) || !take_condition_on_prefix(x))
+        return;
+    if (may_be_large(x))
+        exchange_in_worker(x, write_streamed_body);
+    else if (http_body_exceeds(x->request, TXN_LOOP_BODY_MAX_BYTES))
+        exchange_in_worker(x, write_whole_body);
+    else
+        write_whole_body(x);
 }
 
 /* ---- DELETE /db/ ---- */

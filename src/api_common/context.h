@@ -4,6 +4,7 @@
 #ifndef API_COMMON_CONTEXT_H
 #define API_COMMON_CONTEXT_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -38,6 +39,8 @@ struct api_context {
     struct inquiries *inquiries;
     struct watches watches;
     struct counts *counts;
+
+    atomic_uint large_txns; /* that workers are reading or writing (api/txn.c) */
 
     /* One for each thread that runs handlers: first the event loop, then the workers. */
     unsigned scratch_count;

@@ -53,6 +53,11 @@ enum command_op command_op_of(const struct entry *e)
     return (enum command_op)(payload.data[0] & ~ENVELOPED);
 }
 
+static bool has_steps(enum command_op op)
+{
+    return op == COMMAND_TXN || op == COMMAND_EXPIRE;
+}
+
 unsigned command_format(const struct entry *e)
 {
     const struct view payload = entry_payload(e);
@@ -63,6 +68,8 @@ unsigned command_format(const struct entry *e)
     if (command_op_of(e) == COMMAND_FORMAT && command_decode(payload, &c) == 0 && c.format > FORMAT_ATTRIBUTES)
         return (unsigned)c.format;
     if (command_op_of(e) == COMMAND_LEAP || command_op_of(e) == COMMAND_AUTH)
+        return FORMAT_LEAPS;
+    if (has_steps(command_op_of(e)) && command_decode(payload, &c) == 0 && txn_needs_format_leaps(c.value))
         return FORMAT_LEAPS;
     if ((payload.data[0] & ENVELOPED) != 0)
         return FORMAT_HISTORY;
@@ -149,11 +156,6 @@ static bool has_key(enum command_op op)
 static bool has_records(enum command_op op)
 {
     return op == COMMAND_RESTORE_PART || op == COMMAND_SET_MANY;
-}
-
-static bool has_steps(enum command_op op)
-{
-    return op == COMMAND_TXN || op == COMMAND_EXPIRE;
 }
 
 static bool may_have_value(enum command_op op)
@@ -299,13 +301,19 @@ CODEC_DEFINE_DECODE(command, walk_command)
 
 void command_failures_add(struct command_failures *f, unsigned comparison)
 {
-    if (comparison < COMMAND_COMPARES_TOLD)
-        f->bits[comparison / 64] |= UINT64_C(1) << comparison % 64;
+    const unsigned block = comparison / COMMAND_COMPARES_TOLD, place = comparison % COMMAND_COMPARES_TOLD;
+
+    if (!command_failures_any(f))
+        f->block = block;
+    if (f->block == block)
+        f->bits[place / 64] |= UINT64_C(1) << place % 64;
 }
 
 bool command_failures_has(const struct command_failures *f, unsigned comparison)
 {
-    return comparison < COMMAND_COMPARES_TOLD && (f->bits[comparison / 64] >> comparison % 64 & 1) != 0;
+    const unsigned block = comparison / COMMAND_COMPARES_TOLD, place = comparison % COMMAND_COMPARES_TOLD;
+
+    return f->block == block && (f->bits[place / 64] >> place % 64 & 1) != 0;
 }
 
 bool command_failures_any(const struct command_failures *f)

@@ -134,9 +134,11 @@ enum command_absence {
 };
 
 /* The comparisons of a transaction that do not hold, also those that were skipped. They are counted
- * from 0 in the order of the steps; only the first COMMAND_COMPARES_TOLD are noted. */
+ * from 0 in the order of the steps, and are added in that order. Of the blocks of
+ * COMMAND_COMPARES_TOLD only the first in which one fails is noted. */
 struct command_failures {
     uint64_t bits[COMMAND_COMPARES_TOLD / 64];
+    unsigned block;
 };
 void command_failures_add(struct command_failures *f, unsigned comparison);
 bool command_failures_has(const struct command_failures *f, unsigned comparison);

@@ -21,11 +21,13 @@
 #define RECORD_TTL_MAX_MS UINT64_C(9000000000000)
 /* Bytes of a user, and of a client, in the history. */
 #define ORIGIN_TEXT_MAX 255u
-/* Steps of one transaction. */
-#define TXN_STEPS_MAX 16384u
+/* Steps of one transaction, and of one before FORMAT_LEAPS. */
+#define TXN_STEPS_MAX     (1u << 20)
+#define TXN_OLD_STEPS_MAX 16384u
+/* Of an encoded step, besides key, end and value. A long skip has 2 more. */
+#define TXN_STEP_BYTES 35u
 
 _Static_assert(COMMAND_KEY_MAX < 1 << 14, "a command has two flags above the size of its key");
-_Static_assert(TXN_STEPS_MAX % 64 == 0, "the store notes a bit for each step in words of 64");
 
 /* ---- users and roles ---- */
 
@@ -91,7 +93,7 @@ _Static_assert(MEMBERS_SIZE_MAX <= ENTRY_PAYLOAD_MAX, "a configuration fits into
 #define FRAME_QUEUE_MAX (256u << 20)
 /* Bytes of the records that one transaction reads. */
 #define TXN_OUTPUT_MAX (256u << 20)
-/* A result tells of so many comparisons whether they held. */
+/* A result tells of so many neighbouring comparisons whether they held. */
 #define COMMAND_COMPARES_TOLD 128u
 
 _Static_assert(OPTIONS_VALUE_SIZE_MAX + RECORD_KEY_MAX < TXN_OUTPUT_MAX, "a transaction can read the largest record");

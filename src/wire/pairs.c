@@ -83,6 +83,18 @@ void pairs_append(struct bytes *out, const struct record *r)
     pairs_append_value(out, &(struct pairs_value){.value = r->value}, SIZE_MAX);
 }
 
+void pairs_append_check(struct bytes *out, const struct record *r)
+{
+    pairs_append_head(out, r);
+    bytes_append_text(out, "}\n");
+}
+
+void pairs_append_deletion(struct bytes *out, const struct record *r)
+{
+    pairs_append_head(out, r);
+    bytes_append_text(out, ",\"delete\":true}\n");
+}
+
 void pairs_append_backup(struct bytes *out, enum pairs_format format, const struct record *r)
 {
     uint8_t buffer[OLD_LEASE_KEY_SIZE];

@@ -32,6 +32,10 @@ enum pairs_format {
 
 void pairs_append(struct bytes *out, const struct record *r);
 void pairs_append_backup(struct bytes *out, enum pairs_format format, const struct record *r);
+/* The lines of a transaction: each has the condition that the key has r->revision. pairs_append
+ * makes one that sets the key. */
+void pairs_append_check(struct bytes *out, const struct record *r);
+void pairs_append_deletion(struct bytes *out, const struct record *r);
 /* pairs_append in pieces. The head is key, etag and ttl. Each call of pairs_append_value then
  * appends about `most` bytes of the value from `sent` on, and the last one, which returns true,
  * ends the line. */
@@ -55,12 +59,14 @@ bool pairs_read_header(struct reader *r);
 bool pairs_read_record(struct reader *r, struct record *out);
 /* A bulk write: key, value and time to live, in any order of keys, without header and trailer. */
 bool pairs_read_bulk(struct reader *r, size_t value_max, struct record *out);
-/* A transaction: the same, with "etag" and "delete", and no unknown fields. */
+/* A listing: the same, and "etag" as the revision. */
+bool pairs_read_listed(struct reader *r, struct record *out);
+/* A transaction: as a bulk write, with "etag" and "delete", and no unknown fields. */
 struct pairs_item {
     struct record pair;         /* numbers that are missing are 0 */
     bool checks, sets, deletes; /* the line has "etag", a value, "delete" */
     uint64_t line;              /* its number, from 1 */
 };
-bool pairs_read_step(struct reader *r, struct pairs_item *out);
+bool pairs_read_step(struct reader *r, size_t value_max, struct pairs_item *out);
 
 #endif

@@ -433,19 +433,38 @@ static bool check_no_lease_is_lost(const struct line *l, const struct record *r)
     return fail(l, "its key has a lease, and the copy would never expire: add \"ttl\", or copy a listing");
 }
 
+static size_t longest_line(size_t value_max)
+{
+    return JSON_ESCAPED_MAX * value_max + JSON_PAIR_REST_BYTES;
+}
+
+static bool check_value_size(struct reader *r, const struct record *pair, size_t value_max)
+{
+    if (pair->value.size > value_max)
+        return reader_fail(r, ERR_TOO_LONG, "the value is too long");
+    return true;
+}
+
 bool pairs_read_bulk(struct reader *r, size_t value_max, struct record *out)
 {
     struct line l;
 
-    if (!read_line(r, JSON_ESCAPED_MAX * value_max + JSON_PAIR_REST_BYTES, &l) || !check_no_backup(&l) ||
-        !take_head(&l, out) || !take_value(&l, &out->value))
+    if (!read_line(r, longest_line(value_max), &l) || !check_no_backup(&l) || !take_head(&l, out) ||
+        !take_value(&l, &out->value))
         return false;
     if (!take_lease_ttl(&l, out) || !check_no_lease_is_lost(&l, out))
         return false;
     r->count++;
-    if (out->value.size > value_max)
-        return reader_fail(r, ERR_TOO_LONG, "the value is too long");
-    return true;
+    return check_value_size(r, out, value_max);
+}
+
+bool pairs_read_listed(struct reader *r, struct record *out)
+{
+    struct line l;
+
+    if (!read_line(r, JSON_LINE_MAX_BYTES, &l) || !take_head(&l, out))
+        return false;
+    return take_number(&l, ETAG, &out->revision) && take_lease_ttl(&l, out) && take_value(&l, &out->value);
 }
 
 static bool fail_at_unknown_field(const struct line *l)
@@ -468,11 +487,11 @@ static bool only_checks(const struct pairs_item *item)
 }
 
 /* Nothing is ignored: a misspelt condition would let two clients succeed. */
-bool pairs_read_step(struct reader *r, struct pairs_item *out)
+bool pairs_read_step(struct reader *r, size_t value_max, struct pairs_item *out)
 {
     struct line l;
 
-    if (!read_line(r, JSON_LINE_MAX_BYTES, &l) || !check_no_backup(&l))
+    if (!read_line(r, longest_line(value_max), &l) || !check_no_backup(&l))
         return false;
     if (l.unknown.data != NULL)
         return fail_at_unknown_field(&l);
@@ -488,7 +507,9 @@ bool pairs_read_step(struct reader *r, struct pairs_item *out)
         return fail(&l, "it has a value and \"delete\": leave one of them out");
     if (!out->sets && !out->deletes && !only_checks(out))
         return fail(&l, "a line has \"value\" (and \"ttl\") to set, \"delete\":true, or \"etag\" alone to check");
-    if (out->sets)
-        return take_lease_ttl(&l, &out->pair) && take_value(&l, &out->pair.value);
-    return true;
+    if (!out->sets)
+        return true;
+    if (!take_lease_ttl(&l, &out->pair) || !take_value(&l, &out->pair.value))
+        return false;
+    return check_value_size(r, &out->pair, value_max);
 }

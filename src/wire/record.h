@@ -34,6 +34,12 @@ static inline bool record_exists(const struct record *r)
     return r->revision != 0;
 }
 
+/* Whether it has a time to live or a lease. */
+static inline bool record_expires(const struct record *r)
+{
+    return r->ttl_ms != 0 || r->lease != 0;
+}
+
 /* It tells one record from all others, where keys and leases stand together. */
 struct record_name {
     struct view key;

@@ -11,6 +11,9 @@
 #define OF_LEASE  0x80u /* its key is the id of a lease */
 #define LONG_KEY  0x40u /* its key is a client's, whatever its size and bytes */
 #define FORM_BITS (OF_LEASE | LONG_KEY)
+#define LONG_SKIP 0x20u /* its skip has 32 bits, not 16 */
+
+#define SHORT_SKIP_REST TXN_OLD_STEPS_MAX /* stands for TXN_SKIP_REST in 16 bits */
 
 /* All kinds of steps have one layout in an entry, with a flag and two numbers whose meaning depends
  * on the kind. These are the fields of a step that are encoded in those places. */
@@ -83,26 +86,50 @@ static void walk_keys(struct codec *c, struct txn_step *s, uint8_t form)
     codec_require(c, has_valid_keys(s));
 }
 
+static bool has_long_skip(const struct txn_step *s)
+{
+    if (s->skip == TXN_SKIP_REST)
+        return false;
+    return s->skip == SHORT_SKIP_REST || s->skip > UINT16_MAX;
+}
+
+static void walk_long_skip(struct codec *c, struct txn_step *s)
+{
+    codec_u32(c, &s->skip);
+    codec_require(c, has_long_skip(s));
+}
+
+static void walk_short_skip(struct codec *c, struct txn_step *s)
+{
+    uint16_t skip = s->skip == TXN_SKIP_REST ? SHORT_SKIP_REST : (uint16_t)s->skip;
+
+    codec_u16(c, &skip);
+    s->skip = skip == SHORT_SKIP_REST ? TXN_SKIP_REST : skip;
+}
+
 static void walk_step(struct codec *c, struct txn_step *s)
 {
-    uint8_t kind_and_form = s->kind | form_of(s);
+    uint8_t kind_and_form = s->kind | form_of(s) | (has_long_skip(s) ? LONG_SKIP : 0);
     struct slots slots;
 
     codec_u8(c, &kind_and_form);
-    s->kind = kind_and_form & (uint8_t)~FORM_BITS;
+    s->kind = kind_and_form & (uint8_t) ~(FORM_BITS | LONG_SKIP);
     slots = slots_of(s);
     codec_u8(c, &s->target);
     codec_u8(c, &s->relation);
     codec_bool(c, slots.flag);
     codec_bool(c, &s->keeps_lease);
-    codec_u16(c, &s->skip);
+    if ((kind_and_form & LONG_SKIP) != 0)
+        walk_long_skip(c, s);
+    else
+        walk_short_skip(c, s);
     codec_u64(c, slots.number);
     codec_u64(c, slots.amount);
     walk_keys(c, s, kind_and_form & FORM_BITS);
     codec_view(c, &s->value, ENTRY_PAYLOAD_MAX);
 
     codec_require(c, s->kind <= TXN_READ);
-    codec_require(c, s->target <= TXN_VALUE);
+    codec_require(c, s->target <= TXN_LASTING_REVISION);
     codec_require(c, s->relation <= TXN_NOT_EQUAL);
     codec_require(c, s->ttl_ms <= RECORD_TTL_MAX_MS);
     codec_require(c, s->limit <= TXN_NO_LIMIT);
@@ -144,6 +171,17 @@ bool txn_is_valid(struct view steps)
     return true;
 }
 
+bool txn_needs_format_leaps(struct view steps)
+{
+    struct txn_step step;
+
+    for (unsigned count = 0; txn_take(&steps, &step); count++) {
+        if (count == TXN_OLD_STEPS_MAX || has_long_skip(&step) || step.target == TXN_LASTING_REVISION)
+            return true;
+    }
+    return false;
+}
+
 struct view txn_prefix_end(struct view prefix, uint8_t buffer[COMMAND_KEY_MAX])
 {
     /* The end is the prefix with its last byte raised by one, and a byte 0xff cannot be raised. */
@@ -179,6 +217,8 @@ static int compare_target(const struct txn_step *step, const struct record *r)
         return compare_signed(r->version, step->operand);
     case TXN_LEASE:
         return compare_signed(record_shown_lease(r), step->operand);
+    case TXN_LASTING_REVISION:
+        return compare_signed(record_expires(r) ? 0 : r->revision, step->operand);
     case TXN_VALUE:
         break;
     }

@@ -4,6 +4,9 @@
  * at any depth without recursion. All comparisons see the store as it was before the entry. The
  * steps that run must not name a key twice, or put one that a range deletes.
  *
+ * A transaction is one entry, however many keys it changes. So its steps have at most
+ * COMMAND_PART_MAX bytes, and applying them takes time in proportion to that.
+ *
  * A READ, and a SKIP with a `branch`, add to the transaction's output (txn_output.h). */
 #ifndef WIRE_TXN_H
 #define WIRE_TXN_H
@@ -28,7 +31,14 @@ enum txn_kind {
     TXN_READ    /* sees what the steps before it have done */
 };
 /* The numbers of an absent key are 0; no comparison of its value holds. */
-enum txn_target { TXN_REVISION, TXN_CREATED, TXN_VERSION, TXN_LEASE, TXN_VALUE };
+enum txn_target {
+    TXN_REVISION,
+    TXN_CREATED,
+    TXN_VERSION,
+    TXN_LEASE,
+    TXN_VALUE,
+    TXN_LASTING_REVISION /* the revision, but 0 for a key with a time to live or a lease */
+};
 enum txn_relation { TXN_EQUAL, TXN_GREATER, TXN_LESS, TXN_NOT_EQUAL };
 
 /* The fields of the other kinds are 0. */
@@ -37,7 +47,7 @@ struct txn_step {
     struct view key, end; /* the range key..end; without `end`, the key alone. A SKIP has neither */
     bool is_lease;        /* these are keys of leases (record.h); a range ends at TXN_END_OF_KEYS */
     struct view value;    /* that a PUT sets, or that a COMPARE of TXN_VALUE compares with */
-    uint16_t skip;        /* how many steps are left out after a SKIP, or a COMPARE that fails */
+    uint32_t skip;        /* how many steps are left out after a SKIP, or a COMPARE that fails */
 
     /* COMPARE holds if the key's `target` stands in `relation` to `operand`, or to `value`. */
     uint8_t target, relation; /* enum txn_target, enum txn_relation */
@@ -62,6 +72,8 @@ void txn_append(struct bytes *out, const struct txn_step *step);
 bool txn_take(struct view *rest, struct txn_step *step);
 /* Whether all steps decode, and are not too many. */
 bool txn_is_valid(struct view steps);
+/* Whether they are so many, or of such a kind, that only FORMAT_LEAPS has them. */
+bool txn_needs_format_leaps(struct view steps);
 /* Whether its key, or a bound of its range, is longer than store format 4 has them. */
 bool txn_step_is_long(const struct txn_step *step);
 

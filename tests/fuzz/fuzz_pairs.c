@@ -62,7 +62,7 @@ static struct outcome read_lines(enum form form, struct view in, size_t piece)
             check_pair(&item);
     for (; form == BULK && pairs_read_bulk(r, VALUE_MAX, &item.pair); o.pairs++)
         check_pair(&item);
-    for (; form == TXN && pairs_read_step(r, &item); o.pairs++)
+    for (; form == TXN && pairs_read_step(r, OPTIONS_VALUE_SIZE_MAX, &item); o.pairs++)
         check_step(&item);
     o.err = r->err;
     o.end = r->ended;

@@ -673,7 +673,7 @@ START_TEST(a_wrong_result)
         {.outcome = COMMAND_FAILED_CONDITION, .store_revision = index, .key_revision = index},
         {.outcome = COMMAND_DONE, .store_revision = index, .key_revision = index - 1},
         {.outcome = COMMAND_DONE, .store_revision = index, .key_revision = index, .deleted = 1},
-        {.outcome = COMMAND_DONE, .store_revision = index, .key_revision = index, .failed = {{1}}},
+        {.outcome = COMMAND_DONE, .store_revision = index, .key_revision = index, .failed.bits = {1}},
         {.outcome = COMMAND_DONE, .store_revision = index - 1, .key_revision = index}};
 
     check_result(w, index,

@@ -106,19 +106,81 @@ START_TEST(an_output_gives_its_items_back_in_order)
 }
 END_TEST
 
-START_TEST(only_the_first_comparisons_are_told)
+START_TEST(only_the_first_block_of_comparisons_with_a_failure_is_told)
 {
-    struct command_failures failed = {{0}};
+    const unsigned first = 2 * COMMAND_COMPARES_TOLD + 5, last = 3 * COMMAND_COMPARES_TOLD - 1;
+    struct command_failures failed = {.block = 0};
 
-    command_failures_add(&failed, COMMAND_COMPARES_TOLD);
     ck_assert(!command_failures_any(&failed));
-    command_failures_add(&failed, COMMAND_COMPARES_TOLD - 1);
+    command_failures_add(&failed, first);
     ck_assert(command_failures_any(&failed));
-    for (unsigned i = 0; i <= COMMAND_COMPARES_TOLD; i++)
-        ck_assert(command_failures_has(&failed, i) == (i == COMMAND_COMPARES_TOLD - 1));
+    command_failures_add(&failed, last);
+    command_failures_add(&failed, last + 1);
+    for (unsigned i = 0; i <= 4 * COMMAND_COMPARES_TOLD; i++)
+        ck_assert(command_failures_has(&failed, i) == (i == first || i == last));
+}
+END_TEST
+
+static void expect_skip(uint32_t skip, struct view expected)
+{
+    ck_assert_uint_eq(expect_step((struct txn_step){.kind = TXN_SKIP, .skip = skip}, expected).skip, skip);
+}
+
+#define AFTER_SKIP U64("\0") U64("\0") NONE NONE NONE
+
+/* Release 0.3.0 writes 16384 for all steps that follow. */
+START_TEST(a_skip_is_long_only_if_16_bits_cannot_say_it)
+{
+    expect_skip(TXN_SKIP_REST, B("\1\0\0\0\0\0\x40" AFTER_SKIP));
+    expect_skip(65535, B("\1\0\0\0\0\xff\xff" AFTER_SKIP));
+    expect_skip(16384, B("\x21\0\0\0\0\0\x40\0\0" AFTER_SKIP));
+    expect_skip(65536, B("\x21\0\0\0\0\0\0\1\0" AFTER_SKIP));
+    ck_assert(!txn_is_valid(B("\x21\0\0\0\0\3\0\0\0" AFTER_SKIP)));
+    ck_assert_uint_eq(B("\1\0\0\0\0\0\0" AFTER_SKIP).size, TXN_STEP_BYTES);
+}
+END_TEST
+
+static unsigned format_of_steps(struct txn_step step, unsigned count)
+{
+    struct bytes steps = {.limit = BYTES_NO_LIMIT};
+
+    for (unsigned i = 0; i < count; i++)
+        txn_append(&steps, &step);
+    struct entry *e =
+        command_entry(&(struct command){.op = COMMAND_TXN, .value = bytes_view(&steps), .has_envelope = true});
+    const unsigned format = command_format(e);
+
+    ck_assert_int_eq(command_verify(entry_payload(e)), 0);
+    entry_unref(e);
+    bytes_clear(&steps);
+    return format;
+}
+
+START_TEST(steps_that_release_0_3_0_cannot_read_need_the_newer_format)
+{
+    const struct txn_step compare = {.kind = TXN_COMPARE, .key = B("k"), .skip = TXN_SKIP_REST};
+
+    ck_assert_uint_eq(format_of_steps(compare, 16384), FORMAT_HISTORY);
+    ck_assert_uint_eq(format_of_steps(compare, 16385), FORMAT_LEAPS);
+    ck_assert_uint_eq(format_of_steps((struct txn_step){.kind = TXN_SKIP, .skip = 65536}, 1), FORMAT_LEAPS);
+    ck_assert_uint_eq(format_of_steps((struct txn_step){.key = B("k"), .target = TXN_LASTING_REVISION}, 1),
+                      FORMAT_LEAPS);
+}
+END_TEST
+
+START_TEST(a_key_with_a_time_has_no_lasting_revision)
+{
+    const struct txn_step is_below_7 = {.target = TXN_LASTING_REVISION, .relation = TXN_LESS, .operand = 7};
+
+    ck_assert(txn_holds(&is_below_7, &(struct record){.revision = 6}));
+    ck_assert(!txn_holds(&is_below_7, &(struct record){.revision = 7}));
+    ck_assert(txn_holds(&is_below_7, &(struct record){.revision = 7, .ttl_ms = 1000}));
+    ck_assert(txn_holds(&is_below_7, &(struct record){.revision = 7, .lease = 1}));
 }
 END_TEST
 
 TEST_MAIN("txn", each_kind_of_step_has_its_own_fields_in_the_same_places,
           the_limit_of_a_read_is_at_most_nine_million_million, each_command_has_its_own_numbers_in_the_same_places,
-          an_output_gives_its_items_back_in_order, only_the_first_comparisons_are_told)
+          an_output_gives_its_items_back_in_order, only_the_first_block_of_comparisons_with_a_failure_is_told,
+          a_skip_is_long_only_if_16_bits_cannot_say_it, steps_that_release_0_3_0_cannot_read_need_the_newer_format,
+          a_key_with_a_time_has_no_lasting_revision)

@@ -306,7 +306,7 @@ static bool plan_failure_branch(struct plan *p, unsigned success_at, struct view
 static void set_skip(struct plan *p, unsigned from, unsigned to)
 {
     CHECK(from < to);
-    step_at(p, from)->step.skip = (uint16_t)(to - from - 1);
+    step_at(p, from)->step.skip = to - from - 1;
 }
 
 /* Stops counting beyond the limit, for a request may have a very long list. */

@@ -41,8 +41,13 @@ _Static_assert(SERVICE_DEADLINE_MS > SERVICE_ROOM_TRIES * SERVICE_ROOM_PAUSE_US 
 
 /* A call has room for a key of so many bytes, and allocates for others. */
 #define SERVICE_SHORT_KEY_MAX 480u
-/* Space for each key of a transaction, which may split a page. */
+/* Space for each of the first keys of a transaction, which may split a page. */
 #define SERVICE_TXN_KEY_BYTES 4096u
+#define SERVICE_TXN_FEW_KEYS  128u
+/* For each further key, besides key and value: many keys share their pages. */
+#define SERVICE_TXN_RECORD_BYTES 64u
+/* The deadline of a transaction is 1 ms later for each so many bytes of its steps. */
+#define SERVICE_TXN_BYTES_A_MS 2048u
 /* While users, roles and limits take less than so many bytes, a full store takes more of them. */
 #define SERVICE_AUTH_FREE_BYTES (256u << 10)
 /* A renewal with an entry rewrites its record. Up to this size of the value the store's reserve

@@ -60,6 +60,8 @@ struct service_call {
 
     struct entry *entry;            /* CALL_WRITE: until the call has ended */
     uint64_t space;                 /* bytes that its entry needs in the store; 0: the reserve takes it */
+    uint64_t page_bytes;            /* of the pages that it may copy and split besides, in a large store */
+    unsigned format;                /* of the store, which its entry needs */
     bool changes_users;             /* CALL_WRITE: its entry is a COMMAND_AUTH ... */
     enum auth_outcome auth_refusal; /* ... or it has none, for this reason */
 
@@ -154,18 +156,30 @@ static uint64_t space_of_set(const struct service_write *w)
     return command_space_of_key(&(struct record){.key = w->key, .ttl_ms = w->ttl_ms}) + w->value.size;
 }
 
-static uint64_t space_of_steps(struct view steps)
+static void add_space_of_steps(struct service_call *c, struct view steps)
 {
     struct txn_step step;
-    uint64_t size = 0;
+    unsigned puts = 0;
 
     while (txn_take(&steps, &step)) {
         const struct record put = {.key = step.key, .lease = step.lease, .ttl_ms = step.ttl_ms};
 
-        if (step.kind == TXN_PUT)
-            size += command_space_of_key(&put) + step.value.size + SERVICE_TXN_KEY_BYTES;
+        if (step.kind != TXN_PUT)
+            continue;
+        c->space += command_space_of_key(&put) + step.value.size;
+        if (puts++ < SERVICE_TXN_FEW_KEYS) {
+            c->space += SERVICE_TXN_KEY_BYTES;
+        } else {
+            c->space += SERVICE_TXN_RECORD_BYTES;
+            c->page_bytes += SERVICE_TXN_KEY_BYTES;
+        }
     }
-    return size;
+}
+
+/* A long entry takes long to reach the disks of a majority. */
+static unsigned time_for_size_ms(const struct service_write *w)
+{
+    return (unsigned)(w->steps.size / SERVICE_TXN_BYTES_A_MS);
 }
 
 static void prepare_write(struct node *n, struct service_call *c, const struct command *command, uint64_t space)
@@ -173,6 +187,8 @@ static void prepare_write(struct node *n, struct service_call *c, const struct c
     prepare(c, CALL_WRITE, SERVICE_LINEARIZABLE);
     c->entry = envelopes_entry(&n->shared.envelopes, command);
     c->space = space;
+    c->page_bytes = 0;
+    c->format = command_format(c->entry);
 }
 
 static void prepare_auth(struct node *n, struct service_call *c, const struct service_write *w)
@@ -221,7 +237,9 @@ void service_call_write(struct node *n, struct service_call *c, const struct ser
         CHECK(w->value.size == 0);
         command.op = COMMAND_TXN;
         command.value = w->steps;
-        prepare_write(n, c, &command, space_of_steps(w->steps));
+        prepare_write(n, c, &command, 0);
+        add_space_of_steps(c, w->steps);
+        c->deadline_ms += time_for_size_ms(w);
         break;
     case SERVICE_COMPACT:
         command.op = COMMAND_COMPACT;
@@ -302,7 +320,7 @@ static enum service_code may_change_users(const struct shared *s, struct service
      * it. */
     if (s->integrity.quarantined && strcmp(s->integrity.reason, AUTH_MIRROR_DAMAGE) == 0)
         return SERVICE_QUARANTINED;
-    return changeover_state(s, FORMAT_LEAPS);
+    return SERVICE_OK;
 }
 
 /* Another try would not help a call whose rights are outdated. */
@@ -332,7 +350,12 @@ static enum service_code begin_write(struct shared *s, struct service_call *c)
         code = may_change_users(s, c);
     if (code != SERVICE_OK)
         return code;
+    code = changeover_state(s, c->format);
+    if (code != SERVICE_OK)
+        return code;
     if (!space_allows(s, c->space))
+        return SERVICE_NO_SPACE;
+    if (c->page_bytes > 0 && !space_has_pages(s, c->space, c->page_bytes))
         return SERVICE_NO_SPACE;
     request_begin_batched_write(s, &c->request, entry_ref(c->entry));
     return SERVICE_OK;
@@ -874,7 +897,7 @@ void service_write(struct node *n, const struct service_write *w, unsigned deadl
     struct service_call c = {.owner = NULL};
 
     service_call_write(n, &c, w);
-    run(n, &c, deadline_ms, NULL, r);
+    run(n, &c, deadline_ms + time_for_size_ms(w), NULL, r);
 }
 
 void service_get(struct node *n, struct view key, enum service_consistency consistency, unsigned deadline_ms,

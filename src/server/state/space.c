@@ -170,6 +170,13 @@ bool space_has(const struct shared *s, uint64_t size)
     return bytes_lacking(s, size + b.in_flight, b.for_set) == 0;
 }
 
+bool space_has_pages(const struct shared *s, uint64_t size, uint64_t page_bytes)
+{
+    const struct space_budget b = space_budget(s);
+
+    return bytes_lacking(s, size + MIN(page_bytes, s->space.measured.used) + b.in_flight, b.on_disk) == 0;
+}
+
 bool space_allows(struct shared *s, uint64_t size)
 {
     if (size == 0 ? space_budget(s).takes_deletes : space_has(s, size))

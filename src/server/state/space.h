@@ -103,6 +103,9 @@ void space_promise(struct shared *s, raft_index index, uint64_t bytes);
 bool space_allows(struct shared *s, uint64_t size);
 /* Whether it fits at a quorum, and here after all that is on its way to the store. */
 bool space_has(const struct shared *s, uint64_t size);
+/* Whether the disk also has `page_bytes` for the pages that a write of many keys may copy or split,
+ * which are at most those of the whole store. -max-db-size does not count them: few stay. */
+bool space_has_pages(const struct shared *s, uint64_t size, uint64_t page_bytes);
 /* For one that was not allowed: whether the log is being compacted, or the history is giving way,
  * so that it should wait. */
 bool space_is_coming(const struct shared *s, raft_time now, uint64_t size);

@@ -4,6 +4,8 @@
  * something has no effect, although no change can be taken back. */
 #include "store/kv/kv_txn.h"
 
+#include <stdlib.h>
+
 #include "base/check.h"
 #include "base/err.h"
 #include "base/mutants.h"
@@ -64,8 +66,13 @@ static int find_next(struct kv_applying *a, const struct txn_step *step, struct 
 
 /* A bit for each step, by its place in the transaction. */
 struct chosen {
-    uint64_t bits[TXN_STEPS_MAX / 64];
+    uint64_t *bits;
 };
+
+static struct chosen chosen_new(struct view steps)
+{
+    return (struct chosen){xcalloc(steps.size / TXN_STEP_BYTES / 64 + 1, sizeof(uint64_t))};
+}
 
 static void choose(struct chosen *chosen, unsigned place)
 {
@@ -394,7 +401,7 @@ static void close_output(struct kv_applying *a)
 
 int kv_txn_apply(struct kv_applying *a, struct view steps)
 {
-    struct chosen chosen = {{0}};
+    struct chosen chosen;
     int err = 0;
 
     CHECK(a->result->outcome == COMMAND_DONE);
@@ -402,12 +409,15 @@ int kv_txn_apply(struct kv_applying *a, struct view steps)
         a->result->output_at = a->output->size;
     if (!txn_is_valid(steps))
         return ERR_CORRUPT;
+    chosen = chosen_new(steps);
     err = choose_steps(a, steps, &chosen);
     if (err != 0 || a->result->outcome == COMMAND_ABSENT)
-        return err;
+        goto out;
     err = run_steps(a, steps, &chosen);
     if (is_awaited(a))
         close_output(a);
+out:
+    free(chosen.bits);
     return err;
 }
 

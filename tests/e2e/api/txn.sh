@@ -67,7 +67,9 @@ answers POST 1 /txn 400 -L -d "$good" -H 'If-Match: "1"'
 answers POST 1 /txn 400 -L -d "$good" -H 'If-None-Match: *'
 answers POST 1 '/txn?dry-run' 400 -L -d "$good"
 answers GET 1 /txn 405
-txn "129 lines" 400 < <(seq -f '{"key":"no/%g","value":""}' 129)
+txn "a key that comes again much later" 400 < <(seq -f '{"key":"no/%g","value":""}' 5000 && echo '{"key":"no/7","etag":0}')
+matches "names that line" 'line 5001: its key comes twice' "$body"
+txn "10001 times to live" 400 < <(seq -f '{"key":"no/%g","value":"","ttl":3600}' 10001)
 txn "a value above -max-value-size" 413 < <(printf '{"key":"no/a","value":"%1572865s"}' '')
 
 # large PREFIX BYTES: 8 lines of that length, for a prefix of three bytes.
@@ -75,7 +77,6 @@ large() {
     local i
     for i in {1..8}; do printf '{"key":"%s","etag":0,"value":"%*s"}\n' "$1$i" $(($2 - 35)) ''; done
 }
-txn "more than 8 MiB" 413 < <(large no/ 1048577)
 equals "nothing that was refused is written" "" "$(keys no/)"
 # With a sanitizer a busy member can need more than the 5 s after which the outcome is unknown.
 for _ in 1 2 3 4 5; do
@@ -93,6 +94,32 @@ txn "three keys" 200 '{"key":"m/'{64,65,128}'","value":""}'
 txn "128 conditions" 412 < <(seq -f '{"key":"m/%g","etag":0}' 128)
 equals "of which those three fail" "m/64 m/65 m/128" "$(cut -d '"' -f 4 <<<"$body" | xargs)"
 txn "128 sets" 200 < <(seq -f '{"key":"m/%g","value":"","ttl":3600}' 128)
+
+# ---- more steps than 16 bits can skip ----
+
+wide() {
+    seq -f '{"key":"wide/%06g","etag":0,"value":"v"}' "$@"
+}
+txn "one key" 200 < <(wide 33333 33333)
+txn "35000 keys, of which that one exists" 412 < <(wide 35000)
+matches "it is named" '^\{"key":"wide/033333",[^}]*\}$' "$body"
+equals "and none of the others is written" wide/033333 "$(keys wide/)"
+
+# ---- the condition on a prefix ----
+
+txn "a key" 200 '{"key":"p/a","value":"1"}'
+seen=$(number revision)
+txn "another with a time, and one outside" 200 '{"key":"p/lock","value":"","ttl":3600}' '{"key":"p0","value":""}'
+post_lines 2 "/txn?prefix=p/&seen=$seen" '{"key":"p/b","value":"1"}'
+equals "these do not count for seen" 200 "$status"
+post_lines 2 "/txn?prefix=p/&seen=$seen" '{"key":"p/c","value":"1"}'
+matches "but a new key of the prefix does" "^409 .*since revision $seen" "$status $body"
+equals "and nothing is written then" "p/a p/b p/lock" "$(keys p/ | xargs)"
+for query in prefix=p/ "seen=$seen" 'prefix=p/&seen=0' 'prefix=p/&seen=x'; do
+    answers POST 1 "/txn?$query" 400 -L -d "$good"
+done
+answers POST 1 /txn 200 -L -H 'Transfer-Encoding: chunked' -H 'Expect: 100-continue' -d '{"key":"p/d","value":"in chunks"}'
+check "a body in chunks is written" test_value 1 p/d 'in chunks'
 
 # ---- clients that compete ----
 
