@@ -491,8 +491,11 @@ raftctl_SOURCES = \
 	src/ctl/args/when.c src/ctl/args/when.h \
 	src/ctl/args/zone.c src/ctl/args/zone.h \
 	src/ctl/backup/backup.c \
+	src/ctl/backup/backup_file.c src/ctl/backup/backup_file.h \
+	src/ctl/backup/from.c src/ctl/backup/from.h \
 	src/ctl/backup/import.c \
 	src/ctl/backup/restore.c \
+	src/ctl/backup/way_back.c src/ctl/backup/way_back.h \
 	src/ctl/client/advice.c src/ctl/client/advice.h \
 	src/ctl/client/client.c src/ctl/client/client.h \
 	src/ctl/client/fields.c src/ctl/client/fields.h \
@@ -503,6 +506,9 @@ raftctl_SOURCES = \
 	src/ctl/cluster/ready.c \
 	src/ctl/cluster/status.c \
 	src/ctl/cluster/status_table.c src/ctl/cluster/status_table.h \
+	src/ctl/files/apply.c \
+	src/ctl/files/export.c \
+	src/ctl/files/folder.c src/ctl/files/folder.h \
 	src/ctl/history/compact.c \
 	src/ctl/history/history.c \
 	src/ctl/history/history_table.c src/ctl/history/history_table.h \
@@ -519,6 +525,7 @@ raftctl_SOURCES = \
 	src/ctl/io/exit_status.h \
 	src/ctl/io/output.c src/ctl/io/output.h \
 	src/ctl/io/progress.c src/ctl/io/progress.h \
+	src/ctl/io/shell.c src/ctl/io/shell.h \
 	src/ctl/io/spool.c src/ctl/io/spool.h \
 	src/ctl/io/visible.c src/ctl/io/visible.h \
 	src/ctl/jobs/family.c src/ctl/jobs/family.h \
@@ -526,9 +533,14 @@ raftctl_SOURCES = \
 	src/ctl/jobs/lock.c \
 	src/ctl/jobs/lock_guard.c src/ctl/jobs/lock_guard.h \
 	src/ctl/jobs/watch.c \
+	src/ctl/keys/difference.c src/ctl/keys/difference.h \
 	src/ctl/keys/keys.c \
+	src/ctl/keys/large_txn.c src/ctl/keys/large_txn.h \
+	src/ctl/keys/listing.c src/ctl/keys/listing.h \
 	src/ctl/keys/prefix.c \
+	src/ctl/keys/preview.c src/ctl/keys/preview.h \
 	src/ctl/keys/ttl.c \
+	src/ctl/keys/undo_offer.c src/ctl/keys/undo_offer.h \
 	src/ctl/top/top.c \
 	src/ctl/top/top_cells.c src/ctl/top/top_cells.h \
 	src/ctl/top/top_grid.c src/ctl/top/top_grid.h \

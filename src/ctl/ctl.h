@@ -39,6 +39,9 @@ int run_members_list(struct ctl *ctl);  /* members.c */
 int run_reconfigure(struct ctl *ctl);   /* members.c */
 int run_backup(struct ctl *ctl);        /* backup.c */
 int run_restore(struct ctl *ctl);       /* restore.c */
+int run_restore_part(struct ctl *ctl);  /* restore.c */
+int run_export(struct ctl *ctl);        /* export.c */
+int run_apply(struct ctl *ctl);         /* apply.c */
 int run_token(struct ctl *ctl);         /* new_token.c */
 int run_init(struct ctl *ctl);          /* init.c */
 int run_init_add(struct ctl *ctl);      /* init.c */

@@ -38,6 +38,8 @@ _Static_assert(RAFT_MEMBERS_MAX <= CLIENT_SERVERS_MAX, "all members of a cluster
 #define DELETION_ANSWER_MS 600000
 /* Likewise it answers when it has applied an undo. */
 #define UNDO_ANSWER_MS 600000
+/* And when it has applied a large transaction. */
+#define LARGE_TXN_ANSWER_MS 600000
 /* A member sends nothing until it has written the backup to its own disk. */
 #define BACKUP_SILENCE_MIN_MS (10 * 60 * 1000)
 /* The leader answers when it has replicated the whole backup, which gets 1 ms more for each so many
@@ -79,7 +81,18 @@ _Static_assert(MEMBERS_BODY_MAX_BYTES <= JSON_BODY_MAX_BYTES, "a member takes ea
 _Static_assert(HTTP_BODY_MS + IMPORT_PART_BYTES / HTTP_BYTES_A_MS + SERVICE_DEADLINE_MS < IMPORT_PART_ANSWER_MS,
                "raftctl waits longer than a member allows for the body of a part and its last batch");
 
+/* Lines of a large transaction go to its temporary file in pieces of this size. */
+#define LARGE_TXN_PENDING_BYTES 65536
+/* Folders within each other, for export and apply: each takes a descriptor while it is listed. */
+#define FOLDER_DEPTH_MAX  256
+#define FOLDER_READ_BYTES 65536 /* of a file, at a time */
+
 /* ---- pages and output ---- */
+
+/* Without -diff a preview names so many keys of each kind of change, and shows the lines of a key
+ * whose two values have at most so many bytes. */
+#define PREVIEW_KEYS_MAX       20
+#define PREVIEW_DIFF_MAX_BYTES 65536
 
 /* For each page of the past a member reads all changes since then, so the pages are large. */
 #define PAST_PAGE_KEYS 100000

@@ -17,6 +17,7 @@
 #include "ctl/client/token.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
+#include "ctl/io/shell.h"
 #include "ctl/limits.h"
 
 #define DEFAULT_SERVERS "localhost"
@@ -328,6 +329,33 @@ static const char *parse_before(const struct typed *typed)
     return text;
 }
 
+static const char *parse_from(const struct typed *typed)
+{
+    if (!option_is_given(typed, OPTION_FROM))
+        return NULL;
+    if (option_is_given(typed, OPTION_AT) || option_is_given(typed, OPTION_STALE))
+        errx(EXIT_USAGE, "a backup has the keys of one moment: -from takes neither -at nor -stale");
+    return typed->values[OPTION_FROM];
+}
+
+/* What the environment says holds for the next command, too. */
+static struct bytes quote_connection(const struct typed *typed)
+{
+    static const enum option_id ids[] = {OPTION_SERVERS, OPTION_TOKEN_FILE, OPTION_CA, OPTION_CERT, OPTION_KEY};
+    struct bytes words = {.limit = BYTES_NO_LIMIT};
+
+    for (size_t i = 0; i < sizeof ids / sizeof ids[0]; i++) {
+        const struct ctl_option *option = &ctl_options[ids[i]];
+        const char *value = typed->values[ids[i]], *inherited = getenv(option->variable);
+
+        if (value == NULL || (inherited != NULL && strcmp(value, inherited) == 0))
+            continue;
+        bytes_printf(&words, " -%s ", option->name);
+        shell_quote(&words, value);
+    }
+    return words;
+}
+
 /* False: `item` is no address, or there are too many. */
 static bool add_server(struct client_options *client, struct view item)
 {
@@ -370,6 +398,8 @@ static void replace_servers(const struct arguments *args, struct client_options 
 static void parse_values(const struct subcommand *s, const struct typed *typed, struct arguments *args,
                          struct client_options *client)
 {
+    const bool asks_server = (s->traits & ASKS_NO_SERVER) == 0 && !option_is_given(typed, OPTION_FROM);
+
     *client = (struct client_options){
         .ca_file = typed->values[OPTION_CA],
         .cert_file = typed->values[OPTION_CERT],
@@ -383,9 +413,9 @@ static void parse_values(const struct subcommand *s, const struct typed *typed, 
     parse_servers(typed->values[OPTION_SERVERS], client);
     if ((s->traits & NAMES_SERVERS) != 0 && args->operand_count > 0)
         replace_servers(args, client);
-    if (option_is_given(typed, OPTION_TOKEN_FILE) && (s->traits & ASKS_NO_SERVER) == 0)
+    if (option_is_given(typed, OPTION_TOKEN_FILE) && asks_server)
         token_read(typed->values[OPTION_TOKEN_FILE], client->token);
-    if ((s->traits & ASKS_NO_SERVER) == 0)
+    if (asks_server)
         tls_files_check(client);
     args->if_etag = parse_number(typed, OPTION_IF_ETAG);
     args->limit = parse_number(typed, OPTION_LIMIT);
@@ -394,6 +424,9 @@ static void parse_values(const struct subcommand *s, const struct typed *typed, 
     args->to = parse_when(typed, OPTION_TO);
     args->before = parse_before(typed);
     args->prefix = typed->values[OPTION_PREFIX];
+    args->from = parse_from(typed);
+    args->prune = option_is_given(typed, OPTION_PRUNE);
+    args->in_parts = option_is_given(typed, OPTION_IN_PARTS);
     args->sort = typed->values[OPTION_SORT];
     args->once = option_is_given(typed, OPTION_ONCE);
     args->out = typed->values[OPTION_OUT];
@@ -436,6 +469,7 @@ const struct subcommand *command_line_parse(int argc, char **argv, const struct 
     const struct subcommand *form = choose_form(table, named, &typed, args);
     keep_meaning_of_to(form, &typed);
     check_options(table, form, &typed);
+    args->connection = quote_connection(&typed);
     if (!option_is_given(&typed, OPTION_SERVERS))
         typed.values[OPTION_SERVERS] = DEFAULT_SERVERS;
     if (!option_is_given(&typed, OPTION_TIMEOUT))
@@ -449,4 +483,5 @@ void arguments_clear(struct arguments *args)
 {
     free(args->operands);
     args->operands = NULL;
+    bytes_clear(&args->connection);
 }

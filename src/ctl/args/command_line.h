@@ -27,7 +27,12 @@ struct arguments {
     const char *prefix;       /* NULL: not given */
     const char *before;       /* REVISION or REVISION.NUMBER; NULL: not given */
     uint64_t limit, revision; /* 0: not given */
-    struct when at, to;       /* "": not given */
+    const char *from;         /* NULL: not given */
+    bool prune, in_parts;
+    /* The options of the command line that say how to reach the cluster, for a shell, each after a
+     * space. */
+    struct bytes connection;
+    struct when at, to; /* "": not given */
 };
 
 /* Returns the row of `table` that fits. If the user asks for help or the version, it prints that

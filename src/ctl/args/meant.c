@@ -25,7 +25,7 @@ static const struct {
     {"write", "put"},
     {"cat", "get"},
     {"read", "get"},
-    {"export", "get"},
+    {"sync", "apply"},
     {"delete", "del"},
     {"remove", "del"},
     {"rm", "del"},

@@ -23,6 +23,9 @@ enum option_id {
     OPTION_AT,
     OPTION_TO,
     OPTION_STALE,
+    OPTION_FROM,
+    OPTION_PRUNE,
+    OPTION_IN_PARTS,
     OPTION_TTL,
     OPTION_IF_ETAG,
     OPTION_IF_ABSENT,
@@ -66,6 +69,9 @@ enum own_option {
     TAKES_ONCE = 1 << 21,
     TAKES_DIR = 1 << 24,
     TAKES_ALIAS = 1 << 25,
+    TAKES_FROM = 1 << 28,
+    TAKES_PRUNE = 1 << 29,
+    TAKES_IN_PARTS = 1 << 30,
 };
 
 struct ctl_option {
@@ -74,7 +80,7 @@ struct ctl_option {
     const char *text;     /* for the help */
     unsigned own;         /* its enum own_option; 0: every subcommand takes it */
     const char *variable; /* of the environment, which stands for it; NULL: there is none */
-    /* Release 0.2.0 had it, so no later option may make one of its abbreviations ambiguous. */
+    /* An earlier release had it, so no later option may make one of its abbreviations ambiguous. */
     bool keeps_abbreviations;
 };
 

@@ -1,57 +1,29 @@
-/* The subcommand restore: it checks a backup, shows what that will replace, and sends it. */
+/* The subcommand restore: it checks a backup, shows what that will replace, and sends it, or the
+ * part of it that differs from the keys of a prefix. */
 #include <err.h>
 #include <inttypes.h>
 #include <stdbool.h>
 #include <stdio.h>
 
-#include "base/options.h"
 #include "ctl/args/confirm.h"
+#include "ctl/args/operand.h"
+#include "ctl/backup/backup_file.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/io/progress.h"
 #include "ctl/io/spool.h"
+#include "ctl/keys/difference.h"
 #include "ctl/limits.h"
-#include "wire/pairs.h"
-#include "wire/reader.h"
+
+/* ---- the whole store ---- */
 
 /* A backup, or the store that it is to replace. */
 struct content {
     uint64_t cluster; /* 0: a backup from another tool does not name it */
     uint64_t keys;
 };
-
-static bool begins_with_pair(struct spool *file)
-{
-    struct reader *lines = spool_reader(file);
-    struct record pair;
-    const bool has_pair = pairs_read_bulk(lines, OPTIONS_VALUE_SIZE_MAX, &pair);
-
-    reader_free(lines);
-    return has_pair;
-}
-
-static struct content check_backup(struct spool *file)
-{
-    struct progress progress = {.label = "checking", .unit = PROGRESS_BYTES};
-    struct record record;
-
-    if (begins_with_pair(file))
-        errx(EXIT_REFUSED, "%s is no backup, but has keys: raftctl import writes them", file->name);
-    struct reader *backup = spool_reader(file);
-    if (reader_begin_backup(backup))
-        while (reader_next(backup, &record))
-            progress_note(&progress, (struct progress_count){backup->offset, file->content.size});
-    progress_note(&progress, (struct progress_count){backup->offset, file->content.size});
-    progress_end(&progress);
-    if (backup->err != 0)
-        errx(EXIT_REFUSED, "nothing was changed: %s, %s", file->name, backup->fault.text);
-
-    const struct content content = {.cluster = backup->header.cluster, .keys = backup->keys};
-    reader_free(backup);
-    return content;
-}
 
 static struct content ask_for_present(struct client *client)
 {
@@ -102,19 +74,74 @@ static void send_backup(struct client *client, const struct spool *file, uint64_
 
 int run_restore(struct ctl *ctl)
 {
-    struct spool file;
+    struct backup_file file;
 
-    spool_open_file(&file, ctl->args.operands[0]);
-    const struct content backup = check_backup(&file);
-    spool_map(&file);
+    backup_file_open(&file, ctl->args.operands[0], view_of_text(""));
+    const struct content backup = {.cluster = file.cluster, .keys = file.keys};
     const struct content present = ask_for_present(&ctl->client);
     print_plan(&ctl->args, backup, present);
     confirm_or_exit(&ctl->args, "Restore");
-    send_backup(&ctl->client, &file, present.cluster);
-    spool_close(&file);
+    send_backup(&ctl->client, &file.spool, present.cluster);
+    backup_file_close(&file);
     if (ctl->args.json)
         output_write(&ctl->client.body);
     else
         printf("Restored %s.\n", output_keys(backup.keys).text);
+    return EXIT_DONE;
+}
+
+/* ---- the keys of a prefix ---- */
+
+static bool next_key(void *file, struct record *out)
+{
+    return backup_file_next(file, out);
+}
+
+/* A user may have the right to the keys, but not to /status. */
+static bool is_of_other_cluster(struct client *client, const struct backup_file *file)
+{
+    const enum outcome outcome = client_ask(client, &(struct request){.http.path = "/status"});
+
+    if (outcome == OUTCOME_NOT_APPLIED)
+        client_exit(client, outcome);
+    if (outcome != OUTCOME_DONE || file->cluster == 0)
+        return false;
+    json_auto_t *status = fields_parse(&client->body);
+    return (uint64_t)field_number(status, "cluster") != file->cluster;
+}
+
+static void describe_backup(struct client *client, const struct backup_file *file, const struct operand *prefix)
+{
+    const bool is_foreign = is_of_other_cluster(client, file);
+
+    printf("The backup has %s", output_keys(file->keys_of_prefix).text);
+    if (prefix->decoded_size > 0)
+        printf(" with the prefix %s", prefix->encoded);
+    if (file->revision != 0)
+        printf(", as of revision %" PRIu64, file->revision);
+    puts(".");
+    if (is_foreign)
+        printf("It is of another cluster, %" PRIu64 ".\n", file->cluster);
+}
+
+int run_restore_part(struct ctl *ctl)
+{
+    struct operand prefix = operand_parse_prefix(&ctl->args);
+    struct backup_file file;
+
+    backup_file_open(&file, ctl->args.operands[0], view_of(prefix.decoded, prefix.decoded_size));
+    if (file.keys_of_prefix == 0) /* it would only delete, and is probably the wrong backup */
+        errx(EXIT_UNMET, "nothing was changed: %s has no such keys; raftctl ls -from FILE shows those that it has",
+             file.spool.name);
+    if (!ctl->args.json)
+        describe_backup(&ctl->client, &file, &prefix);
+    difference_apply(ctl, &(struct wanted_keys){.prefix = &prefix,
+                                                .source = file.spool.name,
+                                                .question = "Restore",
+                                                .next = next_key,
+                                                .context = &file,
+                                                .prunes = true});
+    backup_file_close(&file);
+    operand_clear(&prefix);
     return EXIT_DONE;
 }

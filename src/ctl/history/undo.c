@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "ctl/args/confirm.h"
 #include "ctl/args/operand.h"
+#include "ctl/backup/way_back.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
 #include "ctl/history/history_table.h"
@@ -129,6 +130,16 @@ static _Noreturn void exit_without_work(const struct ctl *ctl, const struct undo
     exit(EXIT_DONE);
 }
 
+static _Noreturn void exit_below_floor(const struct ctl *ctl, const struct undoing *u)
+{
+    warnx("%s", ctl->client.answer.why.text);
+    if (u->revision != 0)
+        way_back_print_for_revision(&ctl->args, u->revision);
+    else
+        way_back_print_for_prefixes(&ctl->args, &u->prefix, 1);
+    exit(EXIT_REFUSED);
+}
+
 /* ---- to the leader ---- */
 
 static struct request request_of(const struct undoing *u)
@@ -154,6 +165,8 @@ static json_t *ask(struct ctl *ctl, const struct undoing *u, const struct reques
 
     if (client->answer.status == HTTP_CONFLICT && strcmp(client->answer.code, "changed") == 0)
         exit_after_conflict(ctl, u);
+    if (client->answer.status == HTTP_GONE)
+        exit_below_floor(ctl, u);
     if (outcome == OUTCOME_UNKNOWN)
         errx(EXIT_UNKNOWN, "the outcome is unknown: %s; raftctl history shows whether the undo has taken place",
              client->answer.why.text);

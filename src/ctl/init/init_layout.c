@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "ctl/init/init_draft.h"
-#include "ctl/init/init_steps.h"
+#include "ctl/io/shell.h"
 
 #define CLUSTER_IS "RAFTD_CLUSTER="
 
@@ -96,7 +96,7 @@ void layout_write_env(const char *absolute_folder, struct bytes *out)
 {
     bytes_append_text(out, env_head);
     bytes_append_text(out, "raftd_folder=");
-    steps_quote(out, absolute_folder);
+    shell_quote(out, absolute_folder);
     bytes_append_char(out, '\n');
     bytes_append_text(out, env_rest);
 }

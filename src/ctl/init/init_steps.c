@@ -12,28 +12,12 @@
 #include "ctl/init/init_draft.h"
 #include "ctl/init/init_layout.h"
 #include "ctl/io/output.h"
+#include "ctl/io/shell.h"
 
-#define PLAIN_IN_SHELL "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_./@:"
-#define GOES_ON        " \\\n    "
+#define GOES_ON " \\\n    "
 
 /* The archive carries the owners, by name. The service may read its files, but not change them. */
 #define TAR_ACCESS "--owner=root --group=raftd --mode=g+rX"
-
-void steps_quote(struct bytes *out, const char *word)
-{
-    if (text_consists_of(word, PLAIN_IN_SHELL)) {
-        bytes_append_text(out, word);
-        return;
-    }
-    bytes_append_char(out, '\'');
-    for (const char *c = word; *c != '\0'; c++) {
-        if (*c == '\'')
-            bytes_append_text(out, "'\\''");
-        else
-            bytes_append_char(out, *c);
-    }
-    bytes_append_char(out, '\'');
-}
 
 void steps_init(struct steps *s, const char *dir, time_t end)
 {
@@ -115,7 +99,7 @@ static void send_files(struct steps *s, const struct machines *list, const char 
     struct bytes command = begin_loop(list);
 
     bytes_append_text(&command, "tar -C ");
-    steps_quote(&command, s->dir);
+    shell_quote(&command, s->dir);
     bytes_printf(&command, "/$h" GOES_ON TAR_ACCESS " -c %s | ssh root@$h" GOES_ON "'%s'; done", files, there);
     add_command(s, &command);
 }
@@ -134,7 +118,7 @@ static void start_in_place(struct steps *s, const struct machines *list)
 
     steps_say(s, "Start each member in its folder, which also gets its data and its log:");
     bytes_append_text(&command, "\\\n    (cd ");
-    steps_quote(&command, s->dir);
+    shell_quote(&command, s->dir);
     bytes_append_text(&command, "/$h && exec raftd -env-file " LAYOUT_OPTIONS " 2>>log) & done");
     add_command(s, &command);
 }
@@ -146,7 +130,7 @@ static void append_server(struct bytes *out, const struct address *a)
     char address[ADDRESS_MAX];
 
     bytes_append_char(out, ' ');
-    steps_quote(out, is_plain ? a->host : address_format(a, address, sizeof address));
+    shell_quote(out, is_plain ? a->host : address_format(a, address, sizeof address));
 }
 
 /* Until the members have found each other, status would report an outage. */
@@ -156,7 +140,7 @@ void steps_show_cluster(struct steps *s, const struct machines *list)
 
     steps_say(s, "Set up this shell for raftctl, etcdctl and raftcurl, and wait for the members:");
     bytes_append_text(&command, ". ");
-    steps_quote(&command, path_of(s->dir, LAYOUT_ADMIN "/" LAYOUT_ENV).text);
+    shell_quote(&command, path_of(s->dir, LAYOUT_ADMIN "/" LAYOUT_ENV).text);
     add_command(s, &command);
     bytes_append_text(&command, "raftctl ready -timeout 1m");
     for (unsigned i = 0; i < list->count; i++)

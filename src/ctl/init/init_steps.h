@@ -19,9 +19,6 @@ struct steps {
     json_t *commands;  /* for -json */
 };
 
-/* Appends `word` as a shell takes it. */
-void steps_quote(struct bytes *out, const char *word);
-
 void steps_init(struct steps *s, const char *dir, time_t end);
 void steps_clear(struct steps *s);
 /* Adds a paragraph. */

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/text.h"
@@ -207,14 +208,11 @@ static void print_difference_of_ends(struct diff_texts texts)
 
 void diff_print(struct diff_texts texts)
 {
-    const size_t places = (size_t)(DIFF_EDITS_MAX + 1) * (DIFF_EDITS_MAX + 2) / 2;
-    const struct search s = {
-        .before = lines_new(texts.before),
-        .after = lines_new(texts.after),
-        .furthest = xcalloc(places, sizeof(long)),
-    };
+    struct search s = {.before = lines_new(texts.before), .after = lines_new(texts.after)};
+    const size_t most_edits = (size_t)MIN(s.before.count + s.after.count, DIFF_EDITS_MAX);
     long edits = 0;
 
+    s.furthest = xcalloc((most_edits + 1) * (most_edits + 2) / 2, sizeof(long));
     if (count_edits(&s, &edits))
         mark_edits(&s, edits);
     else

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "ctl/args/operand.h"
+#include "ctl/backup/from.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
@@ -21,12 +22,12 @@ static bool asks_for_past(const struct arguments *args)
     return args->at.text[0] != '\0';
 }
 
-static void print_pair(const struct operand *key, const struct client *client)
+static void print_pair(const struct operand *key, const struct bytes *value, uint64_t revision)
 {
     const struct record pair = {
         .key = view_of(key->decoded, key->decoded_size),
-        .value = bytes_view(&client->body),
-        .revision = client->answer.etag,
+        .value = bytes_view(value),
+        .revision = revision,
     };
     struct bytes line;
 
@@ -36,27 +37,39 @@ static void print_pair(const struct operand *key, const struct client *client)
     bytes_clear(&line);
 }
 
-static void print_value(const struct client *client)
+static void print_value(const struct bytes *value)
 {
-    output_write(&client->body);
+    output_write(value);
     if (isatty(STDOUT_FILENO))
         putchar('\n');
 }
 
-int run_get(struct ctl *ctl)
+/* As from_read_key, from the cluster. */
+static uint64_t ask_for_key(struct ctl *ctl, const struct operand *key, struct bytes *value)
 {
-    struct operand key = operand_parse(ctl->args.operands[0]);
     struct request get = {.reads_past = asks_for_past(&ctl->args)};
 
-    http_set_path(&get.http, "/db/%s?stale=%d", key.encoded, ctl->args.stale);
+    http_set_path(&get.http, "/db/%s?stale=%d", key->encoded, ctl->args.stale);
     if (get.reads_past)
         http_add_to_path(&get.http, "&at=%s", ctl->args.at.text);
     client_ask_or_exit(&ctl->client, &get);
     http_request_clear(&get.http);
-    if (ctl->args.json)
-        print_pair(&key, &ctl->client);
+    *value = bytes_move(&ctl->client.body);
+    return ctl->client.answer.etag;
+}
+
+int run_get(struct ctl *ctl)
+{
+    const struct arguments *args = &ctl->args;
+    struct operand key = operand_parse(args->operands[0]);
+    struct bytes value = {.limit = BYTES_NO_LIMIT};
+    const uint64_t revision = args->from != NULL ? from_read_key(args, &key, &value) : ask_for_key(ctl, &key, &value);
+
+    if (args->json)
+        print_pair(&key, &value, revision);
     else
-        print_value(&ctl->client);
+        print_value(&value);
+    bytes_clear(&value);
     operand_clear(&key);
     return EXIT_DONE;
 }
@@ -117,7 +130,9 @@ int run_ls(struct ctl *ctl)
 {
     struct operand prefix = operand_parse(ctl->args.operand_count > 0 ? ctl->args.operands[0] : "");
 
-    if (asks_for_past(&ctl->args))
+    if (ctl->args.from != NULL)
+        from_print_keys(&ctl->args, &prefix);
+    else if (asks_for_past(&ctl->args))
         list_past(ctl, &prefix);
     else
         list_present(ctl, &prefix);

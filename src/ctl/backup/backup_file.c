@@ -1,0 +1,117 @@
+/* The file is read twice, since only its end shows that its records are right. */
+#include "ctl/backup/backup_file.h"
+
+#include <err.h>
+#include <stdlib.h>
+
+#include "ctl/io/exit_status.h"
+#include "ctl/io/progress.h"
+#include "ctl/limits.h"
+#include "wire/pairs.h"
+
+struct lease_time {
+    uint64_t id, ttl_ms;
+};
+
+static int compare_leases(const void *first, const void *second)
+{
+    const struct lease_time *a = first, *b = second;
+
+    return (a->id > b->id) - (a->id < b->id);
+}
+
+static size_t count_leases(const struct backup_file *f)
+{
+    return f->leases.size / sizeof(struct lease_time);
+}
+
+static bool begins_with_pair(struct spool *file)
+{
+    struct reader *lines = spool_reader(file);
+    struct record pair;
+    const bool has_pair = pairs_read_bulk(lines, OPTIONS_VALUE_SIZE_MAX, &pair);
+
+    reader_free(lines);
+    return has_pair;
+}
+
+static bool is_of_prefix(const struct backup_file *f, const struct record *r)
+{
+    return !r->is_lease && !r->staged && view_starts_with(r->key, f->prefix);
+}
+
+static void note_record(struct backup_file *f, const struct record *r)
+{
+    if (is_of_prefix(f, r))
+        f->keys_of_prefix++;
+    if (r->is_lease && !r->staged)
+        bytes_append(&f->leases, &(struct lease_time){record_lease_id(r->key), r->ttl_ms}, sizeof(struct lease_time));
+}
+
+static void check(struct backup_file *f)
+{
+    struct progress progress = {.label = "checking", .unit = PROGRESS_BYTES};
+    struct reader *backup = spool_reader(&f->spool);
+    const bool has_header = reader_begin_backup(backup);
+    struct record record;
+
+    while (has_header && reader_next(backup, &record)) {
+        note_record(f, &record);
+        progress_note(&progress, (struct progress_count){backup->offset, f->spool.content.size});
+    }
+    progress_note(&progress, (struct progress_count){backup->offset, f->spool.content.size});
+    progress_end(&progress);
+    if (backup->err != 0)
+        errx(EXIT_REFUSED, "nothing was changed: %s, %s", f->spool.name, backup->fault.text);
+    f->cluster = backup->header.cluster;
+    f->revision = backup->header.position.index;
+    f->keys = backup->keys;
+    reader_free(backup);
+}
+
+void backup_file_open(struct backup_file *f, const char *path, struct view prefix)
+{
+    *f = (struct backup_file){.prefix = prefix, .leases.limit = BYTES_NO_LIMIT};
+    spool_open_file(&f->spool, path);
+    if (begins_with_pair(&f->spool))
+        errx(EXIT_REFUSED, "%s is no backup, but has keys: raftctl import writes them", f->spool.name);
+    check(f);
+    spool_map(&f->spool);
+    if (count_leases(f) > 0)
+        qsort(f->leases.data, count_leases(f), sizeof(struct lease_time), compare_leases);
+}
+
+bool backup_file_next(struct backup_file *f, struct record *out)
+{
+    if (f->reader == NULL) {
+        f->reader = spool_reader(&f->spool);
+        (void)reader_begin_backup(f->reader);
+    }
+    while (f->reader->err == 0 && reader_next(f->reader, out)) {
+        if (is_of_prefix(f, out))
+            return true;
+        if (view_compare(out->key, f->prefix) > 0)
+            return false;
+    }
+    if (f->reader->err != 0)
+        errx(EXIT_LOCAL_ERROR, "%s has changed while it was read", f->spool.name);
+    return false;
+}
+
+uint64_t backup_file_lease_ttl_ms(const struct backup_file *f, uint64_t lease)
+{
+    const struct lease_time wanted = {.id = lease};
+    const struct lease_time *found = NULL;
+
+    if (count_leases(f) > 0)
+        found = bsearch(&wanted, f->leases.data, count_leases(f), sizeof wanted, compare_leases);
+    return found != NULL ? found->ttl_ms : 0;
+}
+
+void backup_file_close(struct backup_file *f)
+{
+    if (f->reader != NULL)
+        reader_free(f->reader);
+    bytes_clear(&f->leases);
+    spool_close(&f->spool);
+}

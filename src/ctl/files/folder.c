@@ -1,0 +1,343 @@
+/* A path is opened part by part, from the folder's descriptor and with O_NOFOLLOW. So a link leads
+ * nowhere, even if it is made while raftctl runs. */
+#include "ctl/files/folder.h"
+
+#include <ctype.h>
+#include <dirent.h>
+#include <err.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "ctl/io/exit_status.h"
+#include "ctl/io/visible.h"
+#include "ctl/limits.h"
+
+#define OPEN_FOLDER (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+#define PERMISSIONS (S_IRWXU | S_IRWXG | S_IRWXO)
+
+/* ---- names ---- */
+
+struct operand folder_parse_prefix(const struct arguments *args)
+{
+    const struct operand prefix = operand_parse_prefix(args);
+    const uint8_t last = prefix.decoded_size > 0 ? prefix.decoded[prefix.decoded_size - 1] : '/';
+
+    if (!args->force && (isalnum(last) || !isascii(last)))
+        errx(EXIT_USAGE,
+             "with this prefix the file x stands for the key %sx: did you mean -prefix %s/? If not, add -force",
+             prefix.encoded, prefix.encoded);
+    return prefix;
+}
+
+/* Some file systems ignore case. */
+static bool is_of_git(struct view part)
+{
+    return text_equals_in_any_case(part, ".git");
+}
+
+static const char *part_fault(struct view part)
+{
+    if (part.size == 0)
+        return "a part of its path is empty";
+    if (view_equal(part, view_of_text(".")) || view_equal(part, view_of_text("..")))
+        return "its path has . or ..";
+    if (is_of_git(part))
+        return "its path has .git";
+    if (part.size > NAME_MAX)
+        return "a part of its path has more than 255 bytes";
+    if (memchr(part.data, '\0', part.size) != NULL)
+        return "its path has a zero byte";
+    return NULL;
+}
+
+const char *folder_name_fault(struct view name)
+{
+    if (name.size == 0)
+        return "it is the prefix itself";
+    if (name.data[name.size - 1] == '/')
+        return "it ends with a slash";
+    for (unsigned depth = 0; name.size > 0; depth++) {
+        const char *fault = part_fault(text_cut(&name, '/'));
+
+        if (fault != NULL)
+            return fault;
+        if (depth > FOLDER_DEPTH_MAX)
+            return "its path has too many folders";
+    }
+    return NULL;
+}
+
+const char *folder_show(struct folder *f, struct view name)
+{
+    bytes_reset(&f->shown);
+    visible_append(&f->shown, view_of_text(f->path));
+    if (f->shown.data[f->shown.size - 1] != '/')
+        bytes_append_char(&f->shown, '/');
+    visible_append(&f->shown, name);
+    bytes_append_char(&f->shown, '\0');
+    return (const char *)f->shown.data;
+}
+
+static _Noreturn void fail(struct folder *f, struct view name)
+{
+    const int cause = errno;
+
+    errx(EXIT_LOCAL_ERROR, "%s: %s", folder_show(f, name), strerror(cause));
+}
+
+/* ---- the list of its entries ---- */
+
+static void add_entry(struct folder *f, struct view name, bool is_file)
+{
+    char *copy = memcpy(xcalloc(name.size + 1, 1), name.data, name.size);
+
+    if (f->count == f->capacity) {
+        f->capacity = 2 * f->capacity + 1;
+        f->entries = xrealloc(f->entries, f->capacity * sizeof *f->entries);
+    }
+    f->entries[f->count++] = (struct folder_entry){.name = copy, .is_file = is_file};
+}
+
+/* NULL: there is no other. */
+static const char *next_part(struct folder *f, DIR *dir, struct view name)
+{
+    for (;;) {
+        errno = 0;
+        const struct dirent *entry = readdir(dir);
+
+        if (entry == NULL && errno != 0)
+            fail(f, name);
+        if (entry == NULL)
+            return NULL;
+        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
+            !is_of_git(view_of_text(entry->d_name)))
+            return entry->d_name;
+    }
+}
+
+/* Takes over `fd`, which is that of the folder *name, or -1 after an error. */
+static void list(struct folder *f, int fd, struct bytes *name, unsigned depth)
+{
+    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    const size_t own_size = name->size;
+    const char *part = NULL;
+
+    if (dir == NULL)
+        fail(f, bytes_view(name));
+    if (depth > FOLDER_DEPTH_MAX)
+        errx(EXIT_REFUSED, "%s has more than %d folders within each other", f->path, FOLDER_DEPTH_MAX);
+    while ((part = next_part(f, dir, bytes_view(name))) != NULL) {
+        struct stat about;
+
+        bytes_append_text(name, part);
+        if (fstatat(dirfd(dir), part, &about, AT_SYMLINK_NOFOLLOW) != 0)
+            fail(f, bytes_view(name));
+        if (S_ISDIR(about.st_mode)) {
+            bytes_append_char(name, '/');
+            list(f, openat(dirfd(dir), part, OPEN_FOLDER), name, depth + 1);
+        } else {
+            add_entry(f, bytes_view(name), S_ISREG(about.st_mode));
+        }
+        name->size = own_size;
+    }
+    closedir(dir);
+}
+
+static int compare_entries(const void *first, const void *second)
+{
+    const struct folder_entry *a = first, *b = second;
+
+    return strcmp(a->name, b->name);
+}
+
+void folder_open(struct folder *f, const char *path)
+{
+    struct bytes name = {.limit = BYTES_NO_LIMIT};
+
+    *f = (struct folder){.path = path, .shown.limit = BYTES_NO_LIMIT};
+    f->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (f->fd < 0)
+        err(EXIT_LOCAL_ERROR, "%s", path);
+    list(f, openat(f->fd, ".", OPEN_FOLDER), &name, 0);
+    bytes_clear(&name);
+    if (f->count > 0)
+        qsort(f->entries, f->count, sizeof *f->entries, compare_entries);
+}
+
+void folder_close(struct folder *f)
+{
+    for (size_t i = 0; i < f->count; i++)
+        free(f->entries[i].name);
+    free(f->entries);
+    bytes_clear(&f->shown);
+    close(f->fd);
+}
+
+/* ---- the way to a file ---- */
+
+enum missing_folders { ARE_AN_ERROR, ARE_MADE };
+
+struct place {
+    int fd;                  /* of the folder that has the file; -1: see `cause` */
+    int cause;               /* an errno */
+    char part[NAME_MAX + 1]; /* the last one that was reached ... */
+    struct view reached;     /* ... and the name up to its end */
+};
+
+static void enter_part(struct place *p, enum missing_folders missing)
+{
+    int fd = openat(p->fd, p->part, OPEN_FOLDER);
+
+    if (fd < 0 && errno == ENOENT && missing == ARE_MADE && mkdirat(p->fd, p->part, S_IRWXU) == 0)
+        fd = openat(p->fd, p->part, OPEN_FOLDER);
+    p->cause = errno;
+    close(p->fd);
+    p->fd = fd;
+}
+
+/* The caller closes the descriptor. */
+static struct place find_place(struct folder *f, struct view name, enum missing_folders missing)
+{
+    struct place p = {.fd = fcntl(f->fd, F_DUPFD_CLOEXEC, 0)};
+    struct view rest = name;
+
+    CHECK(folder_name_fault(name) == NULL);
+    if (p.fd < 0)
+        fail(f, name);
+    while (p.fd >= 0 && rest.size > 0) {
+        const struct view part = text_cut(&rest, '/');
+
+        CHECK(text_copy(p.part, sizeof p.part, part) == 0);
+        p.reached = view_of(name.data, (size_t)(part.data - name.data) + part.size);
+        if (rest.size > 0)
+            enter_part(&p, missing);
+    }
+    return p;
+}
+
+static _Noreturn void fail_on_the_way(struct folder *f, const struct place *p)
+{
+    errno = p->cause;
+    fail(f, p->reached);
+}
+
+struct view folder_find_obstacle(struct folder *f, struct view name)
+{
+    const struct place p = find_place(f, name, ARE_AN_ERROR);
+    const struct view none = view_of(NULL, 0);
+    struct stat about;
+
+    if (p.fd < 0 && p.cause == ENOENT)
+        return none;
+    if (p.fd < 0 && (p.cause == ENOTDIR || p.cause == ELOOP))
+        return p.reached;
+    if (p.fd < 0)
+        fail_on_the_way(f, &p);
+    const bool is_taken = fstatat(p.fd, p.part, &about, AT_SYMLINK_NOFOLLOW) == 0 && !S_ISREG(about.st_mode);
+    close(p.fd);
+    return is_taken ? name : none;
+}
+
+/* ---- reading and writing ---- */
+
+/* It stops when *value has more than `most` bytes. False: see errno. */
+static bool read_file(const struct place *p, size_t most, struct bytes *value)
+{
+    const int fd = openat(p->fd, p->part, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    ssize_t size = 1;
+
+    bytes_reset(value);
+    if (fd < 0)
+        return false;
+    while (size > 0 && value->size <= most) {
+        size = read(fd, bytes_reserve(value, FOLDER_READ_BYTES), FOLDER_READ_BYTES);
+        if (size > 0)
+            value->size += (size_t)size;
+    }
+    close(fd);
+    return size >= 0;
+}
+
+void folder_read(struct folder *f, struct view name, struct bytes *value)
+{
+    const struct place p = find_place(f, name, ARE_AN_ERROR);
+
+    if (p.fd < 0)
+        fail_on_the_way(f, &p);
+    if (!read_file(&p, OPTIONS_VALUE_SIZE_MAX, value))
+        fail(f, name);
+    close(p.fd);
+    if (value->size > OPTIONS_VALUE_SIZE_MAX)
+        errx(EXIT_REFUSED, "nothing was changed: %s has more than %u MiB, which no value can have",
+             folder_show(f, name), OPTIONS_VALUE_SIZE_MAX >> 20);
+}
+
+static bool has_value(const struct place *p, struct view value)
+{
+    struct bytes old = {.limit = BYTES_NO_LIMIT};
+    const bool is_equal = read_file(p, value.size, &old) && view_equal(bytes_view(&old), value);
+
+    bytes_clear(&old);
+    return is_equal;
+}
+
+static bool write_all(int fd, struct view value)
+{
+    while (value.size > 0) {
+        const ssize_t written = write(fd, value.data, value.size);
+
+        if (written < 0)
+            return false;
+        value = view_of(value.data + written, value.size - (size_t)written);
+    }
+    return true;
+}
+
+/* A value may be a secret, so a new file is for its owner alone. */
+static mode_t mode_of(const struct place *p)
+{
+    struct stat old;
+
+    if (fstatat(p->fd, p->part, &old, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(old.st_mode))
+        return old.st_mode & PERMISSIONS;
+    return S_IRUSR | S_IWUSR;
+}
+
+/* A draft takes the place of the file. Writing into that could leave half a value for apply, and
+ * would reach its other names outside the folder. False: see errno. */
+static bool replace_file(const struct place *p, struct view value)
+{
+    char draft[NAME_MAX + 1];
+
+    snprintf(draft, sizeof draft, ".raftctl-draft.%ld", (long)getpid());
+    const int fd = openat(p->fd, draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+    if (fd < 0)
+        return false;
+    (void)fchmod(fd, mode_of(p)); /* some file systems have no modes */
+    const bool is_written = write_all(fd, value);
+    if (close(fd) == 0 && is_written && renameat(p->fd, draft, p->fd, p->part) == 0)
+        return true;
+    const int cause = errno;
+    unlinkat(p->fd, draft, 0);
+    errno = cause;
+    return false;
+}
+
+void folder_write(struct folder *f, struct view name, struct view value)
+{
+    const struct place p = find_place(f, name, ARE_MADE);
+
+    if (p.fd < 0)
+        fail_on_the_way(f, &p);
+    if (!has_value(&p, value) && !replace_file(&p, value))
+        fail(f, name);
+    close(p.fd);
+}

@@ -1,0 +1,48 @@
+/* folder.h -- a folder whose files stand for the keys of a prefix. The name of a key is its part
+ * after the prefix, and is the path of its file in the folder, byte for byte.
+ *
+ * No symbolic link below the folder is followed, and no valid name leads out of it. A failure ends
+ * the process with EXIT_LOCAL_ERROR. */
+#ifndef CTL_FILES_FOLDER_H
+#define CTL_FILES_FOLDER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/bytes.h"
+#include "ctl/args/command_line.h"
+#include "ctl/args/operand.h"
+
+struct folder_entry {
+    char *name;
+    bool is_file; /* else it is a link, a pipe or the like */
+};
+
+struct folder {
+    const char *path;
+    int fd;
+    /* All but folders, and but .git with its content, in the order of their names as keys. */
+    struct folder_entry *entries;
+    size_t count, capacity;
+    struct bytes shown; /* for folder_show */
+};
+
+/* The prefix of the command line. One that ends within a word is refused, unless it is forced. */
+struct operand folder_parse_prefix(const struct arguments *args);
+/* Why no file can have this name; NULL: it is valid. */
+const char *folder_name_fault(struct view name);
+
+void folder_open(struct folder *f, const char *path);
+void folder_close(struct folder *f);
+/* The whole path, safe on a terminal, until the next call. */
+const char *folder_show(struct folder *f, struct view name);
+
+/* The names have to be valid. The first replaces *value. */
+void folder_read(struct folder *f, struct view name, struct bytes *value);
+/* The beginning of the name, or all of it, at which something other than the folder or file that it
+ * needs stands; empty: the file can be written. */
+struct view folder_find_obstacle(struct folder *f, struct view name);
+/* Makes the folders that are missing, and replaces the file at once, unless it has that value. */
+void folder_write(struct folder *f, struct view name, struct view value);
+
+#endif

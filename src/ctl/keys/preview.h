@@ -1,0 +1,40 @@
+/* preview.h -- shows what will happen to each key, as the keys come, and then the sums. Without
+ * -diff it shows only the first keys, and no long value. */
+#ifndef CTL_KEYS_PREVIEW_H
+#define CTL_KEYS_PREVIEW_H
+
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "ctl/args/command_line.h"
+#include "wire/record.h"
+
+#define PREVIEW_HAS_TIME "it has a time to live or a lease"
+
+enum fate {
+    FATE_CREATED,
+    FATE_CHANGED,
+    FATE_DELETED,
+    FATE_SKIPPED,
+    FATE_UNCHANGED, /* the keys of this fate and the next are not named */
+    FATE_KEPT,      /* -prune would delete it */
+    FATES
+};
+
+struct preview {
+    const struct arguments *args;
+    uint64_t counts[FATES];
+    struct bytes named[FATE_UNCHANGED]; /* with -json: the items of an array */
+    struct bytes key;                   /* encoded */
+};
+
+void preview_init(struct preview *p, const struct arguments *args);
+/* `present` is all zero if the key is new. */
+void preview_set(struct preview *p, const struct record *next, const struct record *present);
+void preview_delete(struct preview *p, const struct record *present);
+void preview_skip(struct preview *p, struct view key, const char *reason);
+void preview_count(struct preview *p, enum fate fate);
+void preview_end(const struct preview *p);
+void preview_clear(struct preview *p);
+
+#endif

@@ -1,0 +1,159 @@
+#!/usr/bin/env bash
+# raftctl export and apply: the round trip, the preview and what it binds, and all that must not
+# lead out of the folder or delete keys by mistake.
+. "$(dirname "$0")/../lib.sh"
+begin 31
+. "$top/tests/e2e/ctl/lib.sh"
+exec </dev/null
+RAFTCTL_SERVERS=$(at 1)
+start_cluster 1
+
+# pairs PREFIX: its keys and values, without the prefix and the revisions.
+pairs() {
+    ctl get -prefix "$1" | cut -c $((${#1} + 1))-
+}
+
+newest() {
+    ctl history -limit 1 2>/dev/null | awk 'NR == 2 { print $1 }'
+}
+
+# ---- the round trip ----
+
+mkdir -p site/db site/.git/refs site/sub
+printf 'host = a\nport = 1\n' >site/db/main.conf
+printf '\xef\xbb\xbfline\r\n' >'site/from Windows'
+printf '\xff\xfeh\0i\0' >site/utf-16
+noise 70000 >site/noise
+: >site/empty
+printf x >'site/100%41'
+printf y >site/$'new\nline\e[31m'
+printf z >site/$'\xe9t\xe9'
+printf d >site/-dash
+printf e >site/db-x
+echo '*.o' >site/.gitignore
+echo ref >site/.git/HEAD
+echo 'gitdir: ..' >site/sub/.git
+
+gives 3 'create app/db/main.conf "host = a\\nport = 1\\n".*create 11 keys.*give -yes' apply -prefix app/ site
+check "no name reaches the terminal as it is" test "${said//$'\e'/}" = "$said"
+gives 0 'create 11 keys' apply -prefix app/ site -dry-run
+equals "without a terminal and without -yes nothing is written" "" "$(ctl ls)"
+gives 0 'Done, at revision [0-9]+\. To take this back: raftctl undo [0-9]+$' apply -prefix app/ site -yes
+equals "all keys have one revision" "$(newest)" "$(ctl ls -json | grep -oE '"etag":[0-9]+' | cut -d : -f 2 | sort -u)"
+equals "a name is not decoded" x "$(ctl get app/100%2541)"
+equals ".git is skipped at any depth" app/.gitignore "$(ctl ls | grep -F .git)"
+gives 0 '^Exported 11 keys\.$' export -prefix app/ copy
+check "the files are the same, byte for byte" diff -r -x .git -x sub site copy
+equals "and for their owner alone" "700 600" "$(stat -c %a copy/db copy/noise | xargs)"
+before=$(newest)
+gives 0 '^Nothing to change: 11 unchanged, 0 skipped\.$' apply -prefix app/ copy -prune
+equals "that makes no revision" "$before" "$(newest)"
+
+# ---- changes, -prune and the undo ----
+
+pairs app/ >original
+printf 'host = b\nport = 1\n' >site/db/main.conf
+rm site/empty
+ctl put app/lock me -ttl 1h
+gives 0 $'change app/db/main.conf\n    -host = a\n    \\+host = b\n.*-prune would delete 1 key' \
+    apply -prefix app/ site -dry-run
+gives 0 '^\{"created":0,"changed":1,"deleted":1,"skipped":1,"unchanged":9,"kept":0,"created_keys":\[\],'\
+'"changed_keys":\["app/db/main.conf"\],"deleted_keys":\["app/empty"\],"skipped_keys":\["app/lock"\]\}$' \
+    apply -prefix app/ site -prune -dry-run -json
+ctl put apple 1
+on_terminal y "$raftctl apply -prefix app/ site -prune" >shown
+matches "on a terminal it asks" 'delete app/empty.*skip app/lock: it has a time.*Apply\? \[y/N\].*Done' "$(cat shown)"
+gives 1 'no such key' get app/empty
+equals "a key with a time stays, and so does one of another prefix" me1 "$(ctl get app/lock && ctl get apple)"
+gives 0 Done undo "$(sed -n 's/.*raftctl undo \([0-9]*\).*/\1/p' shown)" -yes
+check "the undo that it names takes all of it back" cmp original <(pairs app/ | grep -v ^lock)
+
+chmod 755 copy/db-x
+echo old >copy/db-x
+echo old >copy/deleted
+ln copy/db-x linked
+gives 0 'app/lock is skipped: it has a time.*copy/deleted is of no exported key.*Exported 11 keys, and skipped 1' \
+    export -prefix app/ copy
+equals "an export replaces a file, with its mode, but not its other names" "e 755 old" \
+    "$(cat copy/db-x) $(stat -c %a copy/db-x) $(cat linked)"
+
+# ---- changes between the preview and the answer ----
+
+# meanwhile OPTIONS COMMAND...: applies site, and runs that command of raftctl before it answers y.
+meanwhile() {
+    rm -f shown
+    { wait_for $((30 * slow)) grep -qsF '[y/N]' shown && ctl "${@:2}" && echo y; } |
+        timeout $((30 * slow)) script -qfec "$raftctl apply -prefix app/ site $1" shown >/dev/null
+    said="$? $(cat shown)"
+}
+
+meanwhile '' put app/db/main.conf theirs
+matches "a change of a key that it would write" '^1 .*since the preview \(app/db/main.conf\)' "$said"
+meanwhile '' del app/db-x
+matches "the deletion of one that was equal" '^1 .*since the preview \(app/db-x\)' "$said"
+meanwhile -prune put app/new 1
+matches "a new key, with -prune" '^1 .*nothing was changed, because keys have changed' "$said"
+equals "none of these has written anything" theirs "$(ctl get app/db/main.conf)"
+meanwhile '' put app/new 2
+matches "without -prune another key does not matter" '^0 .*Done' "$said"
+meanwhile -prune put app/lock2 me -ttl 1h
+matches "nor does a key with a time" '^0 .*Done' "$said"
+
+# ---- folders and prefixes that are probably wrong ----
+
+pairs app/ >original
+mkdir -p bare/.git other
+echo 1 >other/unrelated
+gives 74 'sight: No such file' apply -prefix app/ sight -prune -yes
+gives 74 'Not a directory' apply -prefix app/ original -prune -yes
+gives 2 'bare has no files, so -prune would delete all' apply -prefix app/ bare -prune -yes
+gives 2 'other has none of the present keys' apply -prefix app/ other -prune -yes
+gives 64 'did you mean -prefix app/\?' apply -prefix app site -prune -yes
+gives 64 'the prefix is empty' apply -prefix '' site -prune -yes
+gives 64 'none of the following' apply site -yes
+gives 64 'none of the following' apply -prefix app/ '' -prune -yes
+for target in "$dir/original" "$dir/other" db; do
+    ln -s "$target" site/link
+    gives 2 'site/link: it is a symbolic link' apply -prefix app/ site -yes
+    rm site/link
+done
+mkfifo site/pipe
+gives 2 'site/pipe: .*special file' apply -prefix app/ site -yes
+rm site/pipe
+head -c 1572865 /dev/zero >site/long
+gives 2 'the longest value is that of app/long.*-max-value-size' apply -prefix app/ site -yes
+truncate -s 10G site/long
+gives 2 'site/long has more than 32 MiB' apply -prefix app/ site -yes
+rm site/long
+check "none of these has changed a key" cmp original <(pairs app/)
+gives 0 'delete 10:.*Done' apply -prefix app/ bare -prune -yes -force
+
+# ---- keys that are no files ----
+
+ctl put odd/good 1
+mkdir jail
+for name in ../out a/../../out /root . a//b folder/ .git/config x/.GIT/hooks zero%00 '' "$(printf '%256s' '' | tr ' ' n)"; do
+    ctl put "odd/$name" 1
+done
+gives 2 'odd%2F..%2Fout can be no file: its path has \. or \.\..*11 keys can be no files' export -prefix odd/ jail/odd
+equals "nothing is written then" "" "$(ls -A jail)"
+gives 0 'Exported 1 key, and skipped 11' export -prefix odd/ jail/odd -force
+equals "-force writes only the others" "jail jail/odd jail/odd/good" "$(find jail | xargs)"
+gives 0 'skip odd/folder/: it ends with a slash.*Nothing to change: 1 unchanged, 11 skipped' \
+    apply -prefix odd/ jail/odd -prune -yes
+
+for key in a a-between a/b; do ctl put "both/$key" 1; done
+gives 2 'both/a would be a file.*both/a/b needs a folder' export -prefix both/ both -force
+check "nothing is written" test ! -e both
+ctl del both/a
+mkdir both outside
+ln -s ../outside both/a
+gives 2 'both/a is in the way of the key both/a/b' export -prefix both/ both
+rm both/a
+ln -s ../outside/file both/a-between
+gives 2 'both/a-between is in the way' export -prefix both/ both
+equals "no link is followed" "outside both both/a-between" "$(find outside both | xargs)"
+gives 1 'no key begins with none/' export -prefix none/ none
+gives 0 'Exported 11 keys' export -prefix app/ past -at "$before"
+check "-at exports the past" cmp past/db/main.conf <(printf 'host = a\nport = 1\n')
+finish

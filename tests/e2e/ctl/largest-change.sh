@@ -1,0 +1,33 @@
+#!/usr/bin/env bash
+# The limits of one revision, in lines and in bytes, and a change beyond them in parts.
+. "$(dirname "$0")/../lib.sh"
+begin 34
+. "$top/tests/e2e/ctl/lib.sh"
+exec </dev/null
+start_named
+
+revisions() {
+    ctl ls "$1" -json | grep -oE '"etag":[0-9]+' | sort -u | wc -l
+}
+
+post_lines 1 /txn < <(seq -f '{"key":"n/%06g","etag":0,"value":""}' 500001)
+matches "500001 lines are refused" '^400 .*at most 500000 lines' "$status $body"
+post_lines 1 /txn < <(seq -f '{"key":"n/%06g","etag":0,"value":""}' 500000)
+equals "500000 are written" "200 500000 1" "$status $(ctl ls n/ | wc -l) $(revisions n/)"
+
+# With its key of 4 bytes, twice, and two steps, each file takes just 1 MiB.
+mkdir files
+for i in {10..72}; do noise $((1048576 - 2 * (35 + 4))) "$i" >"files/$i"; done
+term=$(term_of 1)
+gives 0 'Done, at revision' apply -prefix a/ files -yes
+equals "63 MiB are one revision" 1 "$(revisions a/)"
+equals "and cost no election" "$term" "$(term_of 1)"
+printf x >>files/72
+gives 2 'one revision takes 63 MiB.*needs 2.*-in-parts' apply -prefix b/ files -yes
+gives 0 'Part 1 of 2 is done.*raftctl undo.*Part 2 of 2 is done.*raftctl undo' apply -prefix b/ files -prune -yes -in-parts
+equals "a byte more takes two" 2 "$(revisions b/)"
+gives 0 'Exported 63 keys' export -prefix b/ copy
+check "with the same files" diff -r files copy
+post_lines 1 /txn < <(ctl get -prefix b/ -json)
+matches "a member refuses that byte" '^413 .*at most 63 MiB' "$status $body"
+finish
