@@ -338,7 +338,7 @@ static const char *parse_from(const struct typed *typed)
     return typed->values[OPTION_FROM];
 }
 
-/* What the environment says holds for the next command, too. */
+/* The next command has the same environment, so its variables need not be repeated. */
 static struct bytes quote_connection(const struct typed *typed)
 {
     static const enum option_id ids[] = {OPTION_SERVERS, OPTION_TOKEN_FILE, OPTION_CA, OPTION_CERT, OPTION_KEY};

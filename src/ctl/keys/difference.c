@@ -58,7 +58,7 @@ static void compare_other_key(struct difference *d, const struct record *present
     }
 }
 
-/* Negative: the next key is only wanted; positive: it is only present. NULL: that side has ended. */
+/* Negative: the next key is only wanted; positive: only present. NULL: that side has ended. */
 static int compare_sides(const struct record *wanted, const struct record *present)
 {
     if (wanted == NULL)

@@ -59,8 +59,8 @@ struct service_call {
     unsigned room_tries; /* for service_look_for_room */
 
     struct entry *entry;            /* CALL_WRITE: until the call has ended */
-    uint64_t space;                 /* bytes that its entry needs in the store; 0: the reserve takes it */
-    uint64_t page_bytes;            /* of the pages that it may copy and split besides, in a large store */
+    uint64_t space;                 /* bytes that it needs in the store; 0: the reserve takes it */
+    uint64_t page_bytes;            /* of pages that it may copy and split besides */
     unsigned format;                /* of the store, which its entry needs */
     bool changes_users;             /* CALL_WRITE: its entry is a COMMAND_AUTH ... */
     enum auth_outcome auth_refusal; /* ... or it has none, for this reason */
