@@ -27,7 +27,7 @@
 #define PATIENCE_US   120000000u /* for the last answers and events */
 
 static const char usage[] =
-    "usage: etcd_load PORT MODE [keys=10000] [value=256] [calls=64] [seconds=4] [watches=0] [lease=0]\n"
+    "usage: etcd_load PORT MODE [keys=10000] [value=256] [calls=64] [seconds=4] [watches=0] [lease=0] [token=]\n"
     "  fill    writes each key once; the other modes need that\n"
     "  put     Put of a key at random; with lease=1 all under one lease\n"
     "  get     linearizable Range of a key at random\n"
@@ -460,6 +460,10 @@ static void read_option(const char *word)
     } known[] = {{"keys=", &options.keys},       {"value=", &options.value},     {"calls=", &options.calls},
                  {"seconds=", &options.seconds}, {"watches=", &options.watches}, {"lease=", &options.lease}};
 
+    if (view_starts_with(view_of_text(word), view_of_text("token="))) {
+        grpc_set_token(word + strlen("token="));
+        return;
+    }
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
         if (view_starts_with(view_of_text(word), view_of_text(known[i].start))) {
             *known[i].value = number_of(word + strlen(known[i].start));

@@ -194,6 +194,13 @@ static nghttp2_nv header(const char *name, const char *value)
     return pair;
 }
 
+static const char *own_token = "";
+
+void grpc_set_token(const char *token)
+{
+    own_token = token;
+}
+
 void grpc_begin(struct grpc_call *call, const char *path)
 {
     const nghttp2_data_provider body = {.source.ptr = call, .read_callback = give_data};
@@ -204,12 +211,14 @@ void grpc_begin(struct grpc_call *call, const char *path)
         header(":authority", "localhost"),
         header("content-type", "application/grpc"),
         header("te", "trailers"),
+        header("token", own_token), /* last, so that it can be left out */
     };
+    const size_t head_count = sizeof head / sizeof head[0] - (own_token[0] == '\0' ? 1 : 0);
 
     call->in.limit = BYTES_NO_LIMIT;
     bytes_reset(&call->in);
     call->sent = 0;
     call->has_status_ok = false;
     call->status_text[0] = '\0';
-    CHECK(nghttp2_submit_request(call->channel->session, NULL, head, sizeof head / sizeof head[0], &body, call) > 0);
+    CHECK(nghttp2_submit_request(call->channel->session, NULL, head, head_count, &body, call) > 0);
 }

@@ -22,6 +22,7 @@ struct grpc_call {
 };
 
 struct grpc_channel *grpc_connect(unsigned port); /* on the loopback interface */
+void grpc_set_token(const char *token);           /* for all calls; it has to last */
 
 /* Messages are added before the call begins. */
 void grpc_add_message(struct grpc_call *call, struct view message);

@@ -1,0 +1,103 @@
+#!/usr/bin/env bash
+# Measures what users cost, through gRPC on three members: the rates with checks on and off, and the
+# p99 of one user beside another who floods beyond its limit. Each round measures both sides in
+# turn; the table has medians. tests/bench/README has the results.
+#
+#   scripts/users-bench.sh [-rounds N] [-seconds N]        by default 7 rounds of 2 seconds
+set -eu
+. "$(dirname "$0")/lib.sh"
+
+usage() {
+    sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0"
+    exit "$1"
+}
+
+rounds=7 seconds=2 raftd=$build/raftd
+while [ $# -gt 0 ]; do
+    case $1 in
+    -rounds | -seconds)
+        [ $# -ge 2 ] || usage 64 >&2
+        declare "${1#-}=$2"
+        shift 2
+        ;;
+    -h | -help | --help) usage 0 ;;
+    *) usage 64 >&2 ;;
+    esac
+done
+
+first_port=${RAFTD_BENCH_PORT:-4101}
+scratch=$(mktemp -d "${RAFTD_BENCH_DIR:-${TMPDIR:-/tmp}}/raftd-bench.XXXXXX")
+home=$scratch/members
+. "$top/scripts/members.sh"
+
+kill_member() {
+    end_member "$1" KILL
+}
+trap 'each_member kill_member; rm -rf "$scratch"' EXIT
+
+raftctl() {
+    RAFTD_SERVERS=localhost:$port RAFTD_TOKEN=${admin:-} "$build/raftctl" "$@"
+}
+
+# generate TOKEN MODE [OPTION...]: prints the line of etcd_load.
+generate() {
+    chrt -b 0 "$build/tests/bench/etcd_load" "$port" "$2" seconds="$seconds" token="$1" "${@:3}"
+}
+
+# The token that an etcd client has after it has logged in.
+log_in() { # NAME PASSWORD
+    curl -sf "http://localhost:$port/v3/auth/authenticate" -d "{\"name\":\"$1\",\"password\":\"$2\"}" |
+        sed 's/.*"token":"\([^"]*\)".*/\1/'
+}
+
+with_checks_off_and_on() { # LOAD...
+    quietly "raftctl user checks off" raftctl user checks -yes off
+    generate '' "$@"
+    quietly "raftctl user checks on" raftctl user checks on
+    generate "$(log_in web "$web")" "$@"
+}
+
+alone_and_beside_a_flood() { # FLOOD LOAD...
+    generate "$web" "${@:2}"
+    generate "$noisy" "$1" calls=64 seconds=$((seconds + 1)) >/dev/null 2>&1 &
+    generate "$web" "${@:2}"
+    wait
+}
+
+median() { # of an expression of awk over the rounds: one side has $1 to $6, the other $7 to $12
+    awk "{ print $1 }" "$scratch/results" | sort -g |
+        awk '{ all[NR] = $1 } END { print (all[int((NR + 1) / 2)] + all[int(NR / 2) + 1]) / 2 }'
+}
+
+# shellcheck disable=SC2016 # expressions of awk
+print_line() { # NAME COMMAND...
+    for ((round = 1; round <= rounds; round++)); do
+        "${@:2}" | paste -s -d ' '
+    done >"$scratch/results"
+    awk 'NF != 12 || $6 + $12 > 0 { exit 1 }' "$scratch/results" || die "calls have failed in the line '$1'"
+    printf '%-34s %7.0f %7.0f %6.2f %7.2f %7.2f %6.2f\n' "$1" "$(median '$1')" "$(median '$7')" "$(median '$7 / $1')" \
+        "$(median '$3')" "$(median '$9')" "$(median '$9 / $3')"
+}
+
+# shellcheck disable=SC2086 # lists of words
+install_packages $packages_to_build $packages_to_run
+build_tree "$build"
+quietly "make in tests/bench" make -C "$build" tests/bench/etcd_load
+export LC_ALL=C
+
+start_members 3
+port=$(wait_for 30 leader_among "$(port_of 1)" "$(port_of 2)" "$(port_of 3)") || die "there is no leader"
+[[ $(generate '' fill calls=4) == *' 0' ]] || die "raftd has not taken all keys"
+web=$(raftctl user add web write:/registry/ read:config/ 2>/dev/null)
+noisy=$(raftctl user add noisy write:/registry/ 2>/dev/null)
+admin=$(raftctl user add admin admin 2>/dev/null)
+quietly "raftctl user limit" raftctl user limit noisy -requests 100
+
+say "$("$raftd" -version | head -n 1); $rounds x $seconds s each; $(nproc) processors"
+say "                                       calls a second             p99 ms"
+say "                                   without    with  ratio without    with  ratio"
+print_line "checks: Put" with_checks_off_and_on put
+print_line "checks: Range" with_checks_off_and_on get
+print_line "a flood of Puts: 8 Puts" alone_and_beside_a_flood put put calls=8
+print_line "a flood of Puts: a lone Range" alone_and_beside_a_flood put get calls=1
+print_line "a flood of Ranges: 8 Ranges" alone_and_beside_a_flood get get calls=8
