@@ -300,6 +300,7 @@ libapi_common_a_SOURCES = \
 	src/api_common/limits.h \
 	src/api_common/activity.c src/api_common/activity.h src/api_common/tally.c src/api_common/tally.h \
 	src/api_common/accounts.c src/api_common/accounts.h src/api_common/key_set.c src/api_common/key_set.h \
+	src/api_common/throttle.c src/api_common/throttle.h \
 	src/api_common/answer.c src/api_common/answer.h \
 	src/api_common/calls.c src/api_common/calls.h \
 	src/api_common/context.c src/api_common/context.h \
@@ -324,6 +325,7 @@ noinst_LIBRARIES += libapi.a
 libapi_a_SOURCES = \
 	src/api/limits.h \
 	src/api/access.c src/api/access.h \
+	src/api/user_limits.c src/api/user_limits.h \
 	src/api/activity.c src/api/activity_reply.c \
 	src/api/activity_rows.c src/api/activity_rows.h src/api/activity_watches.c src/api/activity_watches.h \
 	src/api/api.h \
@@ -443,6 +445,7 @@ libetcd_a_SOURCES = \
 	src/etcd/rpc/rpc_reads.c src/etcd/rpc/rpc_reads.h \
 	src/etcd/rpc/rpc_stats.c src/etcd/rpc/rpc_stats.h \
 	src/etcd/rpc/rpc_may.c src/etcd/rpc/rpc_passwords.c src/etcd/rpc/rpc_passwords.h \
+	src/etcd/rpc/rpc_limits.c src/etcd/rpc/rpc_limits.h \
 	src/etcd/rpc/rpc_rights.c src/etcd/rpc/rpc_rights.h \
 	src/etcd/rpc/rpc_waits.c src/etcd/rpc/rpc_waits.h \
 	src/etcd/rpc/transport.h \
@@ -591,7 +594,7 @@ EXTRA_DIST += \
 	scripts/alerts/test.yml scripts/cppcheck.cfg scripts/eslint.json scripts/flake8.cfg scripts/fuzz.sh \
 	scripts/package.sh scripts/debian scripts/containers \
 	scripts/bench.sh scripts/cluster.sh scripts/crash-loop.sh scripts/check-comments.sh scripts/history-bench.sh scripts/http-bench.sh scripts/install-bench.sh scripts/lint.sh scripts/soak.sh \
-	scripts/power-hunt.sh scripts/scale-bench.sh scripts/start-bench.sh scripts/valgrind.sh scripts/walkthroughs.sh
+	scripts/power-hunt.sh scripts/scale-bench.sh scripts/start-bench.sh scripts/users-bench.sh scripts/valgrind.sh scripts/walkthroughs.sh
 
 # For editors. clangd finds it in build/. A new source file changes the Makefile.
 noinst_DATA = compile_commands.json

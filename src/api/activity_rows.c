@@ -39,6 +39,7 @@ void row_add_load(json_t *row, const struct load *load)
     json_add_number(row, "requests", load->requests);
     json_add_number(row, "failed", load->failed);
     json_add_number(row, "refused", load->refused);
+    json_add_number(row, "limited", load->limited);
     json_add_number(row, "bytes_in", load->bytes_in);
     json_add_number(row, "bytes_out", load->bytes_out);
     json_add_number(row, "time_us", load->time_us);
@@ -56,6 +57,7 @@ struct load row_load(const json_t *row)
     return (struct load){.requests = row_number(row, "requests"),
                          .failed = row_number(row, "failed"),
                          .refused = row_number(row, "refused"),
+                         .limited = row_number(row, "limited"),
                          .bytes_in = row_number(row, "bytes_in"),
                          .bytes_out = row_number(row, "bytes_out"),
                          .time_us = row_number(row, "time_us")};

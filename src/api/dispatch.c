@@ -8,6 +8,7 @@
 #include "api/query.h"
 #include "api/refusal.h"
 #include "api/routes.h"
+#include "api/user_limits.h"
 #include "api_common/request_begin.h"
 #include "api_common/request_end.h"
 #include "api_common/screening.h"
@@ -151,7 +152,8 @@ static void admit(struct exchange *x, struct new_request request)
         if (access_needs_admin(request.access))
             x->asked.right = RIGHT_ADMIN;
         access_note_right(x, x->asked.right);
-        handle_admitted(x);
+        if (user_limits_admit(x))
+            handle_admitted(x);
         break;
     case REFUSED_STOPPING:
         screen_refuse_stopping(x->request);
@@ -231,11 +233,14 @@ static void refuse_busy(struct http_request *request)
 
 static void end_request(struct http_request *request)
 {
-    const struct exchange *x = request->state;
+    struct exchange *x = request->state;
     struct ended_request ended = ended_request_of_http1(request, x->port->request_types[x->type]);
 
     ended.user = &x->user;
     ended.key = x->key;
+    if (x->excess.kind != LIMIT_NONE)
+        ended.outcome = OUTCOME_LIMITED;
+    user_limits_settle(x);
     request_ended(x->api, &ended);
 }
 

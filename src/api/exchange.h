@@ -57,6 +57,11 @@ struct exchange {
     bool has_inquired;          /* it does so once */
     bool began_unchecked;       /* no user counted then, so no password was looked at */
 
+    /* For user_limits.c. */
+    struct excess excess;
+    uint64_t throttled_bytes;      /* of a write, that had come when it began */
+    struct account *watch_account; /* until the stream of a watch takes it over */
+
     /* Set by the handler: the key or prefix that the request is about. */
     struct view key;
 

@@ -19,6 +19,7 @@ struct watcher {
     struct api_context *api;
     struct stream *stream;
     struct user user;
+    struct account *account;
     char ip[ADDRESS_IP_MAX];
     uint64_t progress_ms; /* when the revision is sent even without a change */
     bool is_to_end;       /* at the next revision: the server stops, or has no leader */
@@ -196,7 +197,7 @@ static struct watch_client client_of(const struct watch *watch)
 
 static void *begin(struct http_request *request, struct stream *stream)
 {
-    const struct exchange *x = request->state;
+    struct exchange *x = request->state;
     struct watcher *w = xcalloc(1, sizeof *w + x->key.size);
 
     memcpy(w->prefix, x->key.data, x->key.size);
@@ -208,6 +209,8 @@ static void *begin(struct http_request *request, struct stream *stream)
     w->api = x->api;
     w->stream = stream;
     w->user = x->user;
+    w->account = x->watch_account;
+    x->watch_account = NULL;
     snprintf(w->ip, sizeof w->ip, "%s", http_request_ip(request));
     postpone_progress(w);
     watches_add(&w->api->watches, &w->watch);
@@ -236,6 +239,7 @@ static void end(void *watcher)
     struct watcher *w = watcher;
 
     watches_remove(&w->api->watches, &w->watch);
+    throttle_close_watch(w->account);
     free(w);
 }
 

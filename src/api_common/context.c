@@ -36,6 +36,7 @@ struct api_context *api_context_new(const struct api_options *o, struct node *no
     service_auth_follow(node, users_follow_store, NULL);
     watches_init(&api->watches, node, api->loop);
     api->counts = counts_new(o->slow_request_ms);
+    api->throttle = throttle_new();
     return api;
 }
 
@@ -47,6 +48,7 @@ void api_context_free(struct api_context *api)
         bytes_clear(&api->scratches[i].value);
         bytes_clear(&api->scratches[i].text);
     }
+    throttle_free(api->throttle);
     counts_free(api->counts);
     service_auth_follow(api->node, NULL, NULL);
     inquiries_free(api->inquiries);

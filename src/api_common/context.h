@@ -10,6 +10,7 @@
 
 #include "api_common/calls.h"
 #include "api_common/counts.h"
+#include "api_common/throttle.h"
 #include "api_common/watches.h"
 #include "base/bytes.h"
 #include "front/http.h"
@@ -39,6 +40,7 @@ struct api_context {
     struct inquiries *inquiries;
     struct watches watches;
     struct counts *counts;
+    struct throttle *throttle;
 
     atomic_uint large_txns; /* that workers are reading or writing (api/txn.c) */
 

@@ -56,7 +56,7 @@ static void add_grpc_code(struct type_counts *row, const struct ended_request *r
     CHECK(request->grpc_code >= 0);
     CHECK(request->grpc_code < GRPC_CODES);
     row->handled[request->grpc_code]++;
-    if (counts_have_handling(request->type))
+    if (counts_have_handling(request->type) && request->outcome != OUTCOME_LIMITED)
         histogram_count(&row->handling, &histogram_call_scale, handling_us(request));
 }
 
@@ -64,7 +64,8 @@ static void add_grpc_code(struct type_counts *row, const struct ended_request *r
 static void add_http_status(struct method_counts *row, const struct ended_request *request)
 {
     const int status_class = request->http_status / 100;
-    const bool takes_no_time = request->type->grpc_path != NULL && !counts_have_handling(request->type);
+    const bool is_wait_of_etcd = request->type->grpc_path != NULL && !counts_have_handling(request->type);
+    const bool takes_no_time = is_wait_of_etcd || request->outcome == OUTCOME_LIMITED;
 
     CHECK(status_class > 0);
     CHECK(status_class < STATUS_CLASSES);
@@ -84,7 +85,7 @@ static void add_status(struct counts *counts, const struct ended_request *reques
 
 bool counts_deem_slow(const struct counts *counts, const struct ended_request *request)
 {
-    return counts->slow_us != 0 && request->duration_us >= counts->slow_us && request_type_is_timed(request->type);
+    return counts->slow_us != 0 && request->duration_us >= counts->slow_us && ended_request_is_timed(request);
 }
 
 /* The client of a wait may leave without a fault. */
@@ -100,6 +101,8 @@ static bool is_refused(const struct ended_request *request)
 {
     const int status = request->http_status;
 
+    if (request->outcome == OUTCOME_LIMITED)
+        return true;
     return request->outcome == OUTCOME_REFUSED && status != 404 && status != 409 && status != 412;
 }
 
@@ -112,9 +115,10 @@ static void add_load(struct activity *last_minute, const struct ended_request *r
         .load = {.requests = 1,
                  .failed = has_failed(request),
                  .refused = is_refused(request),
+                 .limited = request->outcome == OUTCOME_LIMITED,
                  .bytes_in = request->bytes_in,
                  .bytes_out = request->bytes_out,
-                 .time_us = request_type_is_timed(request->type) ? request->duration_us : 0},
+                 .time_us = ended_request_is_timed(request) ? request->duration_us : 0},
     };
 
     activity_count(last_minute, request->ended_us, &counted);
@@ -133,7 +137,7 @@ static void add_request(struct counts *counts, const struct ended_request *reque
 
     row->outcomes[request->outcome]++;
     add_load(counts->last_minute, request);
-    if (request_type_is_timed(request->type))
+    if (ended_request_is_timed(request))
         add_times(row, request);
     if (counts_deem_slow(counts, request)) {
         row->slow++;

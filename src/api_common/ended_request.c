@@ -6,7 +6,7 @@
 
 const char *const outcome_names[OUTCOMES] = {
     [OUTCOME_OK] = "ok",         [OUTCOME_REDIRECTED] = "redirected", [OUTCOME_REFUSED] = "refused",
-    [OUTCOME_FAILED] = "failed", [OUTCOME_ABANDONED] = "abandoned",
+    [OUTCOME_FAILED] = "failed", [OUTCOME_ABANDONED] = "abandoned",   [OUTCOME_LIMITED] = "limited",
 };
 
 const char *const grpc_code_names[GRPC_CODES] = {

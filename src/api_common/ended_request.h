@@ -45,9 +45,10 @@ enum outcome {
     OUTCOME_REDIRECTED, /* to the leader */
     OUTCOME_REFUSED,    /* for a reason in the request: a missing key or right, a condition */
     OUTCOME_FAILED,     /* for a reason in the cluster: no leader, no space, a timeout */
-    OUTCOME_ABANDONED   /* the client has gone, or the time that it has allowed is over */
+    OUTCOME_ABANDONED,  /* the client has gone, or the time that it has allowed is over */
+    OUTCOME_LIMITED     /* by a limit of its user (throttle.h) */
 };
-#define OUTCOMES (OUTCOME_ABANDONED + 1)
+#define OUTCOMES (OUTCOME_LIMITED + 1)
 extern const char *const outcome_names[OUTCOMES];
 enum outcome outcome_of_status(int http_status);
 
@@ -79,6 +80,12 @@ struct ended_request {
     uint64_t duration_us;
     const struct time_spent *spent; /* the parts of the duration */
 };
+
+/* A limited request has only waited for its refusal. */
+static inline bool ended_request_is_timed(const struct ended_request *request)
+{
+    return request_type_is_timed(request->type) && request->outcome != OUTCOME_LIMITED;
+}
 
 /* For the function `ended` of a protocol of HTTP/1.1: all that src/front knows of a request. */
 struct ended_request ended_request_of_http1(const struct http_request *request, const struct request_type *type);

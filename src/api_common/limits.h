@@ -55,6 +55,12 @@ _Static_assert((AUTH_NAME_MAX + 1 + PASSWORD_MAX_BYTES + 2) / 3 * 4 < USERS_BASI
 /* After that the member decides by what it has. */
 #define INQUIRY_WAIT_MS 2000
 
+/* ---- limits of users ---- */
+
+/* Accounts without watches and with empty buckets are freed when there are so many more than twice
+ * those that the last sweep has left. */
+#define THROTTLE_IDLE_ACCOUNTS 256u
+
 /* ---- calls of the service in the event loop ---- */
 
 /* New calls that begin together, at most, and so share a batch. */

@@ -53,8 +53,6 @@ static enum admission admit_by_server(const struct api_context *api, const struc
     return ADMITTED;
 }
 
-/* A rule for all requests of a user belongs here. One that counts them takes only those of clients,
- * or it would count some twice. */
 static enum admission admit_by_user(const struct new_request *request, const struct user *user)
 {
     if (access_needs_admin(request->access) && !users_may(user, RIGHT_ADMIN, NO_KEY))

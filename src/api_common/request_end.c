@@ -63,6 +63,14 @@ static void log_slow_request(const struct ended_request *request)
         log_request(limit.level, "slow request", request);
 }
 
+static void log_limited_request(const struct ended_request *request)
+{
+    static struct log_limit limit = {.level = LOG_LEVEL_INFO, .subject = "limited requests"};
+
+    if (log_limit_admits(&limit, request->ended_us / 1000, 0))
+        log_request(limit.level, "request limited", request);
+}
+
 void request_ended(struct api_context *api, const struct ended_request *request)
 {
     counts_add_end(api->counts, request);
@@ -70,6 +78,8 @@ void request_ended(struct api_context *api, const struct ended_request *request)
         return;
     if (counts_deem_slow(api->counts, request))
         log_slow_request(request);
+    if (request->outcome == OUTCOME_LIMITED)
+        log_limited_request(request);
     if (logger_enabled(LOG_LEVEL_TRACE))
         log_request(LOG_LEVEL_TRACE, "request ended", request);
 }

@@ -30,6 +30,7 @@ struct load load_slices_sum(const struct load_slices *s, double oldest_share)
     load_add(&sum, &(struct load){.requests = share_of(oldest->requests, oldest_share),
                                   .failed = share_of(oldest->failed, oldest_share),
                                   .refused = share_of(oldest->refused, oldest_share),
+                                  .limited = share_of(oldest->limited, oldest_share),
                                   .bytes_in = share_of(oldest->bytes_in, oldest_share),
                                   .bytes_out = share_of(oldest->bytes_out, oldest_share),
                                   .time_us = share_of(oldest->time_us, oldest_share)});

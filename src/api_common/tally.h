@@ -21,6 +21,7 @@
 
 struct load {
     uint64_t requests, failed, refused, bytes_in, bytes_out, time_us;
+    uint64_t limited; /* some of the refused */
 };
 
 static inline void load_add(struct load *restrict sum, const struct load *restrict more)
@@ -28,6 +29,7 @@ static inline void load_add(struct load *restrict sum, const struct load *restri
     sum->requests += more->requests;
     sum->failed += more->failed;
     sum->refused += more->refused;
+    sum->limited += more->limited;
     sum->bytes_in += more->bytes_in;
     sum->bytes_out += more->bytes_out;
     sum->time_us += more->time_us;

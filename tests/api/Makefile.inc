@@ -36,5 +36,7 @@ check_PROGRAMS += tests/api/test_request_begin
 tests_api_test_request_begin_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_slow_requests
 tests_api_test_slow_requests_LDADD = $(api_test_libs)
+check_PROGRAMS += tests/api/test_throttle
+tests_api_test_throttle_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_users
 tests_api_test_users_LDADD = $(api_test_libs)

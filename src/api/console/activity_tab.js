@@ -8,8 +8,8 @@ import {age, duration, number, size} from './words.js';
 
 /**
  * @typedef {import('./dom.js').Child} Child
- * @typedef {{requests: number, failed: number, refused: number, bytes_in: number, bytes_out: number,
- *   time_us: number}} Load
+ * @typedef {{requests: number, failed: number, refused: number, limited: number, bytes_in: number,
+ *   bytes_out: number, time_us: number}} Load
  * @typedef {{member: string, client: string, user: string}} Origin
  * @typedef {Origin & {api: string, prefix: string, key?: string, end?: string, lag: number}} Watch
  * @typedef {{lease?: string, key?: string, first_key?: string, ttl_ms: number, left_ms: number}} Lease
@@ -101,6 +101,7 @@ function loadSections(a, order, most) {
     [title, row => el('span', 'gauge', name(row), bar(measure(row) / (measure(a.total) || 1), 'Share of all'))],
     ['Requests/s', row => number(Number(perSecond(a, row.requests).toFixed(2))), 'number'],
     ['Failed', row => el('span', failures(row) > 0 ? 'failed' : 'soft', number(failures(row))), 'number'],
+    ['Limited', row => row.limited > 0 && el('span', 'failed', number(row.limited)), 'number'],
     ['In/s', row => size(perSecond(a, row.bytes_in)), 'number'],
     ['Out/s', row => size(perSecond(a, row.bytes_out)), 'number'],
     ['Mean time', meanTime, 'number'],

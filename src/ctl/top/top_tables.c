@@ -22,6 +22,7 @@ struct column {
     const char *field;
     struct grid_column layout;
     bool needs_wide_screen;
+    bool needs_total; /* it is left out while the total of its field is 0 */
 };
 
 struct table {
@@ -50,7 +51,8 @@ static const struct table tables[TOP_TABLES] = {
     [TOP_CLIENTS] = {"clients", .if_empty = "No clients.", .has_order = true, .columns = {
         {"CLIENT", cell_name, "client", NAME}, LOAD_COLUMNS}},
     [TOP_USERS] = {"users", .if_empty = "No users.", .has_order = true, .columns = {
-        {"USER", cell_name, "user", NAME}, LOAD_COLUMNS}},
+        {"USER", cell_name, "user", NAME}, LOAD_COLUMNS,
+        {"LIMITED", cell_count, "limited", NUMBER(0), .needs_total = true}}},
     [TOP_PREFIXES] = {"prefixes", .if_empty = "No requests for keys.", .has_order = true, .columns = {
         {"PREFIX", cell_key, "prefix", NAME}, LOAD_COLUMNS}},
     [TOP_WATCHES] = {"watches", "watch_count", "No watches.", .columns = {
@@ -206,6 +208,8 @@ static void share_lines(struct page *p)
 
 static bool is_shown(const struct page *p, const struct column *c)
 {
+    if (c->needs_total && field_number(json_object_get(p->activity, "total"), c->field) == 0)
+        return false;
     return !c->needs_wide_screen || p->view->width >= WIDE_WIDTH_MIN;
 }
 

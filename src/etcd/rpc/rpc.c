@@ -10,6 +10,7 @@
 #include "etcd/message/grpc_frame.h"
 #include "etcd/message/message_json.h"
 #include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_limits.h"
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/rpc_private.h"
 #include "etcd/rpc/rpc_rights.h"
@@ -332,6 +333,15 @@ void rpc_handle_again(struct rpc *r)
         rpc_refuse_stranger(r);
 }
 
+/* The memory of all rpcs together is limited, so a flood must not hold any of it. */
+static void await_refusal(struct rpc *r)
+{
+    bytes_clear(&r->request_bytes);
+    bytes_clear(&r->input.frames);
+    r->input.taken = 0;
+    rpc_begin_wait(r, &rpc_limits_wait);
+}
+
 static void handle_taken(struct rpc *r)
 {
     r->course.has_request = true;
@@ -344,6 +354,10 @@ static void handle_taken(struct rpc *r)
         rpc_stats_note_request(r);
     if (r->method->pipeline != NULL && rpc_has_client(r)) {
         r->method->pipeline(r);
+        return;
+    }
+    if (!rpc_takes_many_requests(r) && !rpc_limits_admit(r)) {
+        await_refusal(r);
         return;
     }
     r->stats.is_decoded = rpc_decode(r, r->method->request, bytes_view(&r->request_bytes), &r->request);
@@ -359,6 +373,13 @@ static bool handler_goes_on(const struct rpc *r)
 static bool handler_is_full(const struct rpc *r)
 {
     return r->hooks != NULL && r->hooks->is_full != NULL && r->hooks->is_full(r);
+}
+
+static bool waits_for_limit(struct rpc *r)
+{
+    if (!rpc_takes_many_requests(r) || !has_backlog(r) || r->input.frames.overflow)
+        return false;
+    return !rpc_limits_admit_next(r);
 }
 
 /* The client sends no more, and no whole request is left. */
@@ -385,9 +406,13 @@ static bool proceed(struct rpc *r)
         end(r);
         return false;
     }
-    if (had_room && !handler_is_full(r) && take_request(r)) {
-        handle_taken(r);
-        return true;
+    if (had_room && !handler_is_full(r)) {
+        if (waits_for_limit(r))
+            return false;
+        if (take_request(r)) {
+            handle_taken(r);
+            return true;
+        }
     }
     if (r->input.frames.overflow)
         rpc_fail(r, GRPC_EXHAUSTED, "too many requests");
@@ -505,7 +530,7 @@ static void tick_running(struct rpc *r)
         r->course.wait->tick(r);
     if (r->hooks != NULL && r->hooks->tick != NULL)
         r->hooks->tick(r);
-    if (r->course.has_request || r->status != GRPC_OK)
+    if (r->course.has_request || has_backlog(r) || r->status != GRPC_OK)
         rpc_advance(r);
 }
 

@@ -79,8 +79,9 @@ struct rpc_method {
     const struct pb_field *request, *response;
     rpc_step *handle;
     enum rpc_shape shape;
-    enum request_kind kind; /* for /metrics; may_wait_for_ever implies REQUEST_KIND_WAIT */
+    enum request_kind kind; /* /metrics has REQUEST_KIND_WAIT if it may_wait_for_ever */
     bool needs_no_token;    /* even with -users */
+    bool is_renewal;        /* no limit of its user holds, or it would lose its locks */
     bool is_local;          /* each member answers it itself: a forwarded one is refused */
     /* It may wait without end. So the gateway ends it with its input, and a server that stops does
      * not wait for it. */
@@ -238,6 +239,7 @@ struct rpc_stats {
     bool is_answered;        /* the transport has sent all output, and the status */
     bool is_reset;           /* the transport has refused it without a status */
     bool is_part;            /* of a pipeline, and so a request of its client */
+    struct excess excess;    /* the limit of its user that has refused it */
     struct bytes unknown_path;
     /* For caller.address, if the client goes while a step is offloaded. */
     char address[sizeof "[]:65535" + ADDRESS_IP_MAX];

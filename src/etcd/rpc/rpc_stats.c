@@ -121,6 +121,8 @@ void rpc_stats_note_status(struct rpc *r)
 
 static enum outcome outcome_of(const struct rpc *r)
 {
+    if (r->stats.excess.kind != LIMIT_NONE)
+        return OUTCOME_LIMITED;
     if (r->stats.is_reset)
         return OUTCOME_REFUSED;
     if (!r->stats.is_answered || r->status == GRPC_DEADLINE)
@@ -167,12 +169,18 @@ void rpc_stats_note_end(struct rpc *r)
     request_ended(r->api, &ended);
 }
 
-void rpc_stats_note_refused_watch(const struct rpc *r, struct view key)
+void rpc_stats_note_refused_watch(const struct rpc *r, struct view key, enum outcome outcome)
 {
-    const struct counted_request refused = {.client = view_of_text(r->caller.ip),
-                                            .user = view_of_text(users_proven_name(&r->caller.user)),
-                                            .key = key,
-                                            .load = {.requests = 1, .refused = 1}};
+    const struct ended_request refused = {.type = type_of(r),
+                                          .unit = ENDED_REQUEST_IN_STREAM,
+                                          .address = r->caller.address,
+                                          .ip = r->caller.ip,
+                                          .user = &r->caller.user,
+                                          .key = key,
+                                          .outcome = outcome,
+                                          .grpc_code = NO_GRPC_CODE,
+                                          .ended_us = clock_now_us(),
+                                          .spent = &(const struct time_spent){.us = {0}}};
 
-    activity_count(r->api->counts->last_minute, clock_now_us(), &refused);
+    request_ended(r->api, &refused);
 }

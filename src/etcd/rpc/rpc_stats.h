@@ -16,7 +16,7 @@ void rpc_stats_note_response(const struct rpc *r, uint64_t size); /* also in an 
 void rpc_stats_note_status(struct rpc *r);
 /* For an rpc that is closed, and is not offloaded. */
 void rpc_stats_note_end(struct rpc *r);
-/* For /activity alone: a watch of `key` is refused, and its stream goes on. */
-void rpc_stats_note_refused_watch(const struct rpc *r, struct view key);
+/* A watch of `key` is refused or limited, and its stream goes on. It counts as a request. */
+void rpc_stats_note_refused_watch(const struct rpc *r, struct view key, enum outcome outcome);
 
 #endif

@@ -203,6 +203,8 @@ static void send_whole(struct http_request *request, const struct rpc *r, struct
         append_error(r, error);
         a.body = bytes_view(error);
     }
+    if (r->stats.excess.kind != LIMIT_NONE)
+        http_reply_number(request, "Retry-After", r->stats.excess.retry_after_s);
     answer_send(request, &a);
 }
 

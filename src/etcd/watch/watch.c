@@ -2,6 +2,7 @@
  * a client asks up to which revision all its watches have had their events. */
 #include "etcd/watch/watch.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -120,13 +121,29 @@ static const char *find_fault(const struct watch_stream *s, const struct etcd_wa
 
 /* An error would end the other watches of the stream, too. So etcd answers that the watch is
  * created and cancelled at once. */
-static void refuse(struct watch_stream *s, struct view key, const char *reason)
+static void refuse(struct watch_stream *s, struct view key, enum outcome outcome, const char *reason)
 {
     const struct etcd_watch_response refusal = {
         .watch_id = NO_WATCH_ID, .created = true, .canceled = true, .cancel_reason = view_of_text(reason)};
 
-    rpc_stats_note_refused_watch(s->rpc, key);
+    rpc_stats_note_refused_watch(s->rpc, key, outcome);
     watch_stream_respond(s, (uint64_t)s->rpc->header.revision, &refusal);
+}
+
+/* False: the watch is refused. */
+static bool take_from_limit(struct watch_stream *s, struct view key, struct account **account)
+{
+    const struct rpc *r = s->rpc;
+    char reason[RPC_ERROR_SIZE + sizeof(struct why)];
+    struct excess excess;
+
+    if (throttle_open_watch(r->api->throttle, throttled_user_of(&r->caller.user), r->api->loop->now_ms, account,
+                            &excess))
+        return true;
+    snprintf(reason, sizeof reason, "rpc error: code = ResourceExhausted desc = etcdserver: %s",
+             excess_explain(&excess).text);
+    refuse(s, key, OUTCOME_LIMITED, reason);
+    return false;
 }
 
 /* The entry after which the watch begins. */
@@ -148,19 +165,23 @@ static void create(struct watch_stream *s, const struct etcd_watch_create *q)
     struct rpc *r = s->rpc;
     const struct txn_step range = range_of(q);
     struct range_watch *w = NULL;
+    struct account *account = NULL;
     const char *fault = NULL;
 
     if (!watch_stream_may_read(s, &range)) {
         rpc_log_refusal(r);
-        refuse(s, q->key, WATCH_DENIED);
+        refuse(s, q->key, OUTCOME_REFUSED, WATCH_DENIED);
         return;
     }
     fault = find_fault(s, q, &range);
     if (fault != NULL) {
-        refuse(s, q->key, fault);
+        refuse(s, q->key, OUTCOME_REFUSED, fault);
         return;
     }
+    if (!take_from_limit(s, q->key, &account))
+        return;
     w = watch_stream_add(s, q, &range, start_index(r, q->start_revision), watch_events_serve);
+    w->account = account;
     watch_stream_respond(s, (uint64_t)r->header.revision,
                          &(struct etcd_watch_response){.watch_id = w->id, .created = true});
     if (q->start_revision != 0 && !feed_admits(watch_stream_feed(s), w->in_feed.index))

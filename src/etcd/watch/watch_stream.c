@@ -217,6 +217,7 @@ void watch_stream_remove(struct range_watch *w)
     bytes_clear(&partial);
     leave_queue(w);
     watches_remove(&s->rpc->api->watches, &w->in_feed);
+    throttle_close_watch(w->account);
     TAILQ_REMOVE(&s->watches, w, link);
     tdelete(w, &s->by_id, compare_ids);
     free(w);

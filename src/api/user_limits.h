@@ -1,0 +1,15 @@
+/* user_limits.h -- holds the requests of the plain API to their user's limits
+ * (api_common/throttle.h). Only the event loop's thread may call these functions. */
+#ifndef API_USER_LIMITS_H
+#define API_USER_LIMITS_H
+
+#include <stdbool.h>
+
+#include "api/exchange.h"
+
+/* Before the handler. False: the request is deferred, and gets 429 at the next tick. */
+bool user_limits_admit(struct exchange *x);
+/* When the request has ended. */
+void user_limits_settle(struct exchange *x);
+
+#endif

@@ -1,0 +1,41 @@
+#include "etcd/rpc/rpc_limits.h"
+
+#include "api_common/throttle.h"
+#include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/transport.h"
+
+static bool is_exempt(const struct rpc *r)
+{
+    if (!rpc_has_client(r)) /* it belongs to a request that has counted */
+        return true;
+    return r->method->needs_no_token || r->method->is_renewal;
+}
+
+bool rpc_limits_admit(struct rpc *r)
+{
+    struct throttle *t = r->api->throttle;
+    const uint64_t now_ms = r->api->loop->now_ms;
+
+    if (is_exempt(r))
+        return true;
+    if (r->method->kind == REQUEST_KIND_WRITE)
+        return throttle_take_write(t, throttled_user_of(&r->caller.user), r->request_bytes.size, now_ms,
+                                   &r->stats.excess);
+    return throttle_take_request(t, throttled_user_of(&r->caller.user), now_ms, &r->stats.excess);
+}
+
+static void refuse(struct rpc *r)
+{
+    rpc_fail(r, GRPC_EXHAUSTED, excess_explain(&r->stats.excess).text);
+}
+
+const struct rpc_wait rpc_limits_wait = {.tick = refuse};
+
+bool rpc_limits_admit_next(struct rpc *r)
+{
+    struct excess excess;
+
+    if (is_exempt(r))
+        return true;
+    return throttle_take_request(r->api->throttle, throttled_user_of(&r->caller.user), r->api->loop->now_ms, &excess);
+}

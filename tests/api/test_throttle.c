@@ -1,0 +1,132 @@
+/* The limits of each user, on virtual time. */
+#include <stdio.h>
+
+#include "api_common/limits.h"
+#include "api_common/throttle.h"
+#include "suite.h"
+
+#define START_MS 5000u
+
+static unsigned take_all(struct throttle *t, struct throttled_user user, uint64_t now_ms, struct excess *excess)
+{
+    unsigned taken = 0;
+
+    while (taken < 100000 && throttle_take_request(t, user, now_ms, excess))
+        taken++;
+    return taken;
+}
+
+START_TEST(a_flood_gets_the_rate_and_a_pause_saves_up_one_second)
+{
+    struct throttle *t = throttle_new();
+    const struct throttled_user web = {"web", {.requests = 100}};
+    struct excess excess;
+    unsigned taken = 0;
+
+    ck_assert_uint_eq(take_all(t, web, START_MS, &excess), 100);
+    ck_assert_int_eq(excess.kind, LIMIT_REQUESTS);
+    ck_assert_uint_eq(excess.limit, 100);
+    ck_assert_uint_eq(excess.retry_after_s, 1);
+    for (unsigned ms = 7; ms <= 10003; ms += 7)
+        taken += take_all(t, web, START_MS + ms, &excess);
+    ck_assert_uint_eq(taken, 1000);
+    ck_assert_uint_eq(take_all(t, web, START_MS + 3600000, &excess), 100);
+    throttle_free(t);
+}
+END_TEST
+
+START_TEST(users_do_not_share_a_limit_and_one_without_has_no_account)
+{
+    struct throttle *t = throttle_new();
+    struct excess excess;
+
+    ck_assert_uint_eq(take_all(t, (struct throttled_user){"a", {.requests = 1}}, START_MS, &excess), 1);
+    ck_assert_uint_eq(take_all(t, (struct throttled_user){"b", {.requests = 2}}, START_MS, &excess), 2);
+    ck_assert_uint_eq(take_all(t, (struct throttled_user){.name = "c"}, START_MS, &excess), 100000);
+    ck_assert_uint_eq(throttle_account_count(t), 2);
+    throttle_free(t);
+}
+END_TEST
+
+START_TEST(a_write_above_the_limit_passes_and_later_writes_wait_as_long_as_they_are_told)
+{
+    struct throttle *t = throttle_new();
+    const struct throttled_user web = {"web", {.requests = 2, .write_bytes = 1000}};
+    struct excess excess;
+
+    ck_assert(throttle_take_write(t, web, 4000, START_MS, &excess));
+    throttle_add_written(t, web, 6500, START_MS);
+    ck_assert(!throttle_take_write(t, web, 1, START_MS, &excess));
+    ck_assert_int_eq(excess.kind, LIMIT_WRITE_BYTES);
+    ck_assert_uint_eq(excess.retry_after_s, 10);
+    ck_assert_msg(take_all(t, web, START_MS, &excess) == 1, "reads go on, and the refused write has not counted");
+    ck_assert(!throttle_take_write(t, web, 1, START_MS + 9000, &excess));
+    ck_assert(throttle_take_write(t, web, 1, START_MS + 10000, &excess));
+    throttle_free(t);
+}
+END_TEST
+
+START_TEST(a_higher_limit_ends_a_long_wait)
+{
+    struct throttle *t = throttle_new();
+    struct throttled_user web = {"web", {.write_bytes = 1}};
+    struct excess excess;
+
+    ck_assert(throttle_take_write(t, web, 1000000, START_MS, &excess));
+    ck_assert(!throttle_take_write(t, web, 1, START_MS + 1000, &excess));
+    web.limits.write_bytes = 1000000;
+    ck_assert(throttle_take_write(t, web, 1, START_MS + 1001, &excess));
+    throttle_free(t);
+}
+END_TEST
+
+START_TEST(watches_from_before_the_limit_count)
+{
+    struct throttle *t = throttle_new();
+    struct throttled_user web = {.name = "web"};
+    struct account *first, *second, *third;
+    struct excess excess;
+
+    ck_assert(throttle_open_watch(t, web, START_MS, &first, &excess));
+    ck_assert(throttle_open_watch(t, web, START_MS, &second, &excess));
+    web.limits.watches = 2;
+    ck_assert(!throttle_open_watch(t, web, START_MS, &third, &excess));
+    ck_assert_int_eq(excess.kind, LIMIT_WATCHES);
+    throttle_close_watch(first);
+    ck_assert(throttle_open_watch(t, web, START_MS, &third, &excess));
+    throttle_close_watch(second);
+    throttle_close_watch(third);
+    throttle_free(t);
+}
+END_TEST
+
+START_TEST(idle_accounts_are_freed_but_none_with_a_watch_or_a_full_bucket)
+{
+    struct throttle *t = throttle_new();
+    const struct throttled_user watcher = {"watcher", {.watches = 1}}, writer = {"writer", {.write_bytes = 1}};
+    struct account *watch, *refused;
+    struct excess excess;
+    uint64_t now_ms = START_MS;
+
+    ck_assert(throttle_open_watch(t, watcher, now_ms, &watch, &excess));
+    ck_assert(throttle_take_write(t, writer, 1000000, now_ms, &excess));
+    for (unsigned i = 0; i < 10 * THROTTLE_IDLE_ACCOUNTS; i++) {
+        char name[32];
+
+        snprintf(name, sizeof name, "tenant-%u", i);
+        now_ms += 1000;
+        ck_assert(throttle_take_request(t, (struct throttled_user){name, {.requests = 1}}, now_ms, &excess));
+    }
+    ck_assert_uint_lt(throttle_account_count(t), THROTTLE_IDLE_ACCOUNTS + 10);
+    ck_assert(!throttle_open_watch(t, watcher, now_ms, &refused, &excess));
+    ck_assert(!throttle_take_write(t, writer, 1, now_ms, &excess));
+    throttle_close_watch(watch);
+    throttle_free(t);
+}
+END_TEST
+
+TEST_MAIN("throttle", a_flood_gets_the_rate_and_a_pause_saves_up_one_second,
+          users_do_not_share_a_limit_and_one_without_has_no_account,
+          a_write_above_the_limit_passes_and_later_writes_wait_as_long_as_they_are_told,
+          a_higher_limit_ends_a_long_wait, watches_from_before_the_limit_count,
+          idle_accounts_are_freed_but_none_with_a_watch_or_a_full_bucket)

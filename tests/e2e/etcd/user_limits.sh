@@ -1,0 +1,15 @@
+#!/usr/bin/env bash
+# The limits of each user, in both APIs, as raftctl user limit sets them for users of the file.
+. "$(dirname "$0")/lib.sh"
+need_modules grpc
+begin 12
+use_memory
+
+add_user admin admin
+for name in {reader,writer,watcher}-{Grpc,Gateway,plain} bulk renewer streamer; do
+    add_user "$name" write
+done
+form_cluster http -users "$dir/users"
+RAFTCTL=$(dirname "$raftd")/raftctl run_cases user_limits.py
+check "a refusal is logged with its user" grep -q 'request limited: call=.* user=reader-' "$dir"/node.*.log
+finish
