@@ -41,7 +41,7 @@ libbase_a_SOURCES = \
 	src/base/logger_message.c src/base/logger_message.h \
 	src/base/pem.c src/base/pem.h \
 	src/base/prefix_table.c src/base/prefix_table.h \
-	src/base/sd_notify.c src/base/sd_notify.h \
+	src/base/sd_notify.c src/base/sd_notify.h src/base/search_tree.h \
 	src/base/stopwatch.c src/base/stopwatch.h \
 	src/base/profile.c src/base/profile.h src/base/options.h \
 	src/base/text.c src/base/text.h \

@@ -8,14 +8,12 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 #include <pthread.h>
-#define entry hsearch_entry /* libc has a struct of that name, too */
-#include <search.h>
-#undef entry
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/search_tree.h"
 #include "base/text.h"
 
 /* ---- tokens ---- */

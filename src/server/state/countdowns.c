@@ -1,8 +1,5 @@
 #include "server/state/countdowns.h"
 
-#define entry hsearch_entry /* libc has a struct of that name, too */
-#include <search.h>
-#undef entry
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -10,6 +7,7 @@
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/mutants.h"
+#include "base/search_tree.h"
 #include "server/state/shared.h"
 #include "wire/txn.h"
 

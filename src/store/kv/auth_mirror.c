@@ -1,14 +1,12 @@
 #include "store/kv/auth_mirror.h"
 
 #include <pthread.h>
-#define entry hsearch_entry /* libc has a struct of that name, too */
-#include <search.h>
-#undef entry
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/err.h"
+#include "base/search_tree.h"
 #include "store/kv/kv_store.h"
 
 struct auth_mirror {
