@@ -36,7 +36,7 @@ kill_member() {
 trap 'each_member kill_member; rm -rf "$scratch"' EXIT
 
 raftctl() {
-    RAFTD_SERVERS=localhost:$port RAFTD_TOKEN=${admin:-} "$build/raftctl" "$@"
+    RAFTCTL_SERVERS=localhost:$port RAFTCTL_TOKEN=${admin:-} "$build/raftctl" "$@"
 }
 
 # generate TOKEN MODE [OPTION...]: prints the line of etcd_load.

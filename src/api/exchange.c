@@ -45,7 +45,7 @@ void exchange_free(struct http_request *request)
     struct exchange *x = request->state;
 
     call_free(x->call);
-    throttle_close_watch(x->watch_account);
+    throttle_close_watch(x->watch_meter);
     bytes_clear(&x->txn_key);
     bytes_clear(&x->txn_conditions);
     free(x);

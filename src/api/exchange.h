@@ -58,9 +58,10 @@ struct exchange {
     bool began_unchecked;       /* no user counted then, so no password was looked at */
 
     /* For user_limits.c. */
+    bool is_within_limits;
     struct excess excess;
-    uint64_t throttled_bytes;      /* of a write, that had come when it began */
-    struct account *watch_account; /* until the stream of a watch takes it over */
+    uint64_t throttled_bytes;  /* of a write, that had come when it began */
+    struct meter *watch_meter; /* until the stream of a watch takes it over */
 
     /* Set by the handler: the key or prefix that the request is about. */
     struct view key;

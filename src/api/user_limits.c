@@ -41,7 +41,7 @@ static bool take(struct exchange *x)
     if (!throttle_take_request(t, user, now_ms, &x->excess))
         return false;
     if (x->action->type == PLAIN_WATCH)
-        return throttle_open_watch(t, user, now_ms, &x->watch_account, &x->excess);
+        return throttle_open_watch(t, user, now_ms, &x->watch_meter, &x->excess);
     return true;
 }
 
@@ -53,7 +53,9 @@ bool user_limits_admit(struct exchange *x)
         return true;
     if (x->action->type == PLAIN_RENEW) /* its client would lose a lock that it holds */
         return true;
-    if (take(x))
+    if (!x->is_within_limits) /* a request that begins again counts once */
+        x->is_within_limits = take(x);
+    if (x->is_within_limits)
         return true;
     http_request_defer(x->request, &until_tick);
     return false;
@@ -62,9 +64,8 @@ bool user_limits_admit(struct exchange *x)
 void user_limits_settle(struct exchange *x)
 {
     const uint64_t received = http_request_received_bytes(x->request);
-    const bool is_taken_write = x->throttled_bytes != 0 && x->excess.kind == LIMIT_NONE;
 
-    if (is_taken_write && received > x->throttled_bytes)
+    if (x->is_within_limits && may_write(x) && received > x->throttled_bytes)
         throttle_add_written(x->api->throttle, throttled_user_of(&x->user), received - x->throttled_bytes,
                              x->api->loop->now_ms);
 }

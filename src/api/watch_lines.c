@@ -19,7 +19,7 @@ struct watcher {
     struct api_context *api;
     struct stream *stream;
     struct user user;
-    struct account *account;
+    struct meter *meter;
     char ip[ADDRESS_IP_MAX];
     uint64_t progress_ms; /* when the revision is sent even without a change */
     bool is_to_end;       /* at the next revision: the server stops, or has no leader */
@@ -209,8 +209,8 @@ static void *begin(struct http_request *request, struct stream *stream)
     w->api = x->api;
     w->stream = stream;
     w->user = x->user;
-    w->account = x->watch_account;
-    x->watch_account = NULL;
+    w->meter = x->watch_meter;
+    x->watch_meter = NULL;
     snprintf(w->ip, sizeof w->ip, "%s", http_request_ip(request));
     postpone_progress(w);
     watches_add(&w->api->watches, &w->watch);
@@ -239,7 +239,7 @@ static void end(void *watcher)
     struct watcher *w = watcher;
 
     watches_remove(&w->api->watches, &w->watch);
-    throttle_close_watch(w->account);
+    throttle_close_watch(w->meter);
     free(w);
 }
 

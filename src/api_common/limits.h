@@ -57,9 +57,9 @@ _Static_assert((AUTH_NAME_MAX + 1 + PASSWORD_MAX_BYTES + 2) / 3 * 4 < USERS_BASI
 
 /* ---- limits of users ---- */
 
-/* Accounts without watches and with empty buckets are freed when there are so many more than twice
+/* Meters without watches and with empty buckets are freed when there are so many more than twice
  * those that the last sweep has left. */
-#define THROTTLE_IDLE_ACCOUNTS 256u
+#define THROTTLE_IDLE_METERS 256u
 
 /* ---- calls of the service in the event loop ---- */
 

@@ -1,7 +1,6 @@
 #include "api_common/throttle.h"
 
 #include <inttypes.h>
-#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +9,7 @@
 
 #include "api_common/limits.h"
 #include "base/check.h"
+#include "base/search_tree.h"
 
 /* ---- refusals ---- */
 
@@ -74,19 +74,19 @@ static void fill(struct leaky_bucket *b, uint64_t amount)
         b->level += (double)amount;
 }
 
-/* ---- the accounts ---- */
+/* ---- the meters ---- */
 
-struct account {
-    const char *name; /* first, so that a pointer to a name can stand for an account in a search */
-    LIST_ENTRY(account) link;
+struct meter {
+    const char *name; /* first, so that a pointer to a name can stand for a meter in a search */
+    LIST_ENTRY(meter) link;
     struct leaky_bucket requests, write_bytes;
     uint64_t watches;
     char name_bytes[];
 };
 
 struct throttle {
-    LIST_HEAD(, account) accounts;
-    void *by_name; /* the same accounts, as a tree of tsearch */
+    LIST_HEAD(, meter) meters;
+    void *by_name; /* the same meters, as a tree of tsearch */
     unsigned count;
     unsigned count_after_sweep;
 };
@@ -96,86 +96,86 @@ static int compare_names(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-static void remove_account(struct throttle *t, struct account *a)
+static void remove_meter(struct throttle *t, struct meter *m)
 {
-    CHECK(a->watches == 0);
-    LIST_REMOVE(a, link);
-    tdelete(a, &t->by_name, compare_names);
+    CHECK(m->watches == 0);
+    LIST_REMOVE(m, link);
+    tdelete(m, &t->by_name, compare_names);
     t->count--;
-    free(a);
+    free(m);
 }
 
 /* Then it is as good as a new one. */
-static bool is_idle(struct account *a, uint64_t now_ms)
+static bool is_idle(struct meter *m, uint64_t now_ms)
 {
-    leak(&a->requests, a->requests.rate, now_ms);
-    leak(&a->write_bytes, a->write_bytes.rate, now_ms);
-    return a->watches == 0 && a->requests.level <= 0 && a->write_bytes.level <= 0;
+    leak(&m->requests, m->requests.rate, now_ms);
+    leak(&m->write_bytes, m->write_bytes.rate, now_ms);
+    return m->watches == 0 && m->requests.level <= 0 && m->write_bytes.level <= 0;
 }
 
 /* Names come and go, those of certificates above all. */
 static void sweep(struct throttle *t, uint64_t now_ms)
 {
-    struct account *a = LIST_FIRST(&t->accounts);
+    struct meter *m = LIST_FIRST(&t->meters);
 
-    while (a != NULL) {
-        struct account *next = LIST_NEXT(a, link);
+    while (m != NULL) {
+        struct meter *next = LIST_NEXT(m, link);
 
-        if (is_idle(a, now_ms))
-            remove_account(t, a);
-        a = next;
+        if (is_idle(m, now_ms))
+            remove_meter(t, m);
+        m = next;
     }
     t->count_after_sweep = t->count;
 }
 
-static struct account *add_account(struct throttle *t, const char *name, uint64_t now_ms)
+static struct meter *add_meter(struct throttle *t, const char *name, uint64_t now_ms)
 {
     const size_t size = strlen(name) + 1;
-    struct account *a = xcalloc(1, sizeof *a + size);
+    struct meter *m = xcalloc(1, sizeof *m + size);
 
-    if (t->count >= 2 * t->count_after_sweep + THROTTLE_IDLE_ACCOUNTS)
+    if (t->count >= 2 * t->count_after_sweep + THROTTLE_IDLE_METERS)
         sweep(t, now_ms);
-    memcpy(a->name_bytes, name, size);
-    a->name = a->name_bytes;
-    if (tsearch(a, &t->by_name, compare_names) == NULL)
+    memcpy(m->name_bytes, name, size);
+    m->name = m->name_bytes;
+    if (tsearch(m, &t->by_name, compare_names) == NULL)
         DIE("out of memory");
-    LIST_INSERT_HEAD(&t->accounts, a, link);
+    LIST_INSERT_HEAD(&t->meters, m, link);
     t->count++;
-    return a;
+    return m;
 }
 
-static struct account *account_of(struct throttle *t, struct throttled_user user, uint64_t now_ms)
+static struct meter *meter_of(struct throttle *t, struct throttled_user user, uint64_t now_ms)
 {
-    struct account *const *found = tfind(&user.name, &t->by_name, compare_names);
-    struct account *a = found != NULL ? *found : add_account(t, user.name, now_ms);
+    struct meter *const *found = tfind(&user.name, &t->by_name, compare_names);
+    struct meter *m = found != NULL ? *found : add_meter(t, user.name, now_ms);
 
-    leak(&a->requests, user.limits.requests, now_ms);
-    leak(&a->write_bytes, user.limits.write_bytes, now_ms);
-    return a;
+    leak(&m->requests, user.limits.requests, now_ms);
+    leak(&m->write_bytes, user.limits.write_bytes, now_ms);
+    return m;
 }
 
 struct throttle *throttle_new(void)
 {
     struct throttle *t = xcalloc(1, sizeof *t);
 
-    LIST_INIT(&t->accounts);
+    LIST_INIT(&t->meters);
     return t;
 }
 
 void throttle_free(struct throttle *t)
 {
-    struct account *a = LIST_FIRST(&t->accounts);
+    struct meter *m = LIST_FIRST(&t->meters);
 
-    while (a != NULL) {
-        struct account *next = LIST_NEXT(a, link);
+    while (m != NULL) {
+        struct meter *next = LIST_NEXT(m, link);
 
-        remove_account(t, a);
-        a = next;
+        remove_meter(t, m);
+        m = next;
     }
     free(t);
 }
 
-unsigned throttle_account_count(const struct throttle *t)
+unsigned throttle_meter_count(const struct throttle *t)
 {
     return t->count;
 }
@@ -184,65 +184,65 @@ unsigned throttle_account_count(const struct throttle *t)
 
 bool throttle_take_request(struct throttle *t, struct throttled_user user, uint64_t now_ms, struct excess *excess)
 {
-    struct account *a;
+    struct meter *m;
 
     if (user.limits.requests == 0)
         return true;
-    a = account_of(t, user, now_ms);
-    if (!has_room(&a->requests, LIMIT_REQUESTS, excess))
+    m = meter_of(t, user, now_ms);
+    if (!has_room(&m->requests, LIMIT_REQUESTS, excess))
         return false;
-    fill(&a->requests, 1);
+    fill(&m->requests, 1);
     return true;
 }
 
 bool throttle_take_write(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms,
                          struct excess *excess)
 {
-    struct account *a;
+    struct meter *m;
 
     if (user.limits.requests == 0 && user.limits.write_bytes == 0)
         return true;
-    a = account_of(t, user, now_ms);
-    if (!has_room(&a->write_bytes, LIMIT_WRITE_BYTES, excess)) /* first, as its wait can be longer */
+    m = meter_of(t, user, now_ms);
+    if (!has_room(&m->write_bytes, LIMIT_WRITE_BYTES, excess)) /* first, as its wait can be longer */
         return false;
-    if (!has_room(&a->requests, LIMIT_REQUESTS, excess))
+    if (!has_room(&m->requests, LIMIT_REQUESTS, excess))
         return false;
-    fill(&a->requests, 1);
-    fill(&a->write_bytes, bytes);
+    fill(&m->requests, 1);
+    fill(&m->write_bytes, bytes);
     return true;
 }
 
 void throttle_add_written(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms)
 {
     if (user.limits.write_bytes != 0)
-        fill(&account_of(t, user, now_ms)->write_bytes, bytes);
+        fill(&meter_of(t, user, now_ms)->write_bytes, bytes);
 }
 
 /* ---- watches ---- */
 
-bool throttle_open_watch(struct throttle *t, struct throttled_user user, uint64_t now_ms, struct account **account,
+bool throttle_open_watch(struct throttle *t, struct throttled_user user, uint64_t now_ms, struct meter **meter,
                          struct excess *excess)
 {
-    struct account *a;
+    struct meter *m;
 
     if (user.name[0] == '\0') {
-        *account = NULL;
+        *meter = NULL;
         return true;
     }
-    a = account_of(t, user, now_ms);
-    if (user.limits.watches != 0 && a->watches >= user.limits.watches) {
+    m = meter_of(t, user, now_ms);
+    if (user.limits.watches != 0 && m->watches >= user.limits.watches) {
         *excess = (struct excess){LIMIT_WATCHES, user.limits.watches, ANSWER_RETRY_AFTER_S};
         return false;
     }
-    a->watches++;
-    *account = a;
+    m->watches++;
+    *meter = m;
     return true;
 }
 
-void throttle_close_watch(struct account *account)
+void throttle_close_watch(struct meter *meter)
 {
-    if (account == NULL)
+    if (meter == NULL)
         return;
-    CHECK(account->watches > 0);
-    account->watches--;
+    CHECK(meter->watches > 0);
+    meter->watches--;
 }

@@ -49,18 +49,18 @@ bool throttle_take_request(struct throttle *t, struct throttled_user user, uint6
 /* A request that may write. A refused one counts for neither limit. */
 bool throttle_take_write(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms,
                          struct excess *excess);
-/* Watches count also without a limit, which may be set while they are open. *account is for
- * throttle_close_watch, and NULL for a user without a name. */
-struct account;
-bool throttle_open_watch(struct throttle *t, struct throttled_user user, uint64_t now_ms, struct account **account,
+/* A meter has all that one user has taken. Watches count also without a limit, which may be set
+ * while they are open. *meter is for throttle_close_watch, and NULL for a user without a name. */
+struct meter;
+bool throttle_open_watch(struct throttle *t, struct throttled_user user, uint64_t now_ms, struct meter **meter,
                          struct excess *excess);
 
 /* ---- afterwards ---- */
 
 /* For the part of a body that has come after throttle_take_write. */
 void throttle_add_written(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms);
-void throttle_close_watch(struct account *account); /* NULL is fine */
+void throttle_close_watch(struct meter *meter); /* NULL is fine */
 
-unsigned throttle_account_count(const struct throttle *t); /* for tests */
+unsigned throttle_meter_count(const struct throttle *t); /* for tests */
 
 #endif

@@ -1,9 +1,9 @@
 /* The limits of each user, on virtual time. */
 #include <stdio.h>
 
+#include "../suite.h"
 #include "api_common/limits.h"
 #include "api_common/throttle.h"
-#include "suite.h"
 
 #define START_MS 5000u
 
@@ -35,7 +35,7 @@ START_TEST(a_flood_gets_the_rate_and_a_pause_saves_up_one_second)
 }
 END_TEST
 
-START_TEST(users_do_not_share_a_limit_and_one_without_has_no_account)
+START_TEST(users_do_not_share_a_limit_and_one_without_has_no_meter)
 {
     struct throttle *t = throttle_new();
     struct excess excess;
@@ -43,7 +43,7 @@ START_TEST(users_do_not_share_a_limit_and_one_without_has_no_account)
     ck_assert_uint_eq(take_all(t, (struct throttled_user){"a", {.requests = 1}}, START_MS, &excess), 1);
     ck_assert_uint_eq(take_all(t, (struct throttled_user){"b", {.requests = 2}}, START_MS, &excess), 2);
     ck_assert_uint_eq(take_all(t, (struct throttled_user){.name = "c"}, START_MS, &excess), 100000);
-    ck_assert_uint_eq(throttle_account_count(t), 2);
+    ck_assert_uint_eq(throttle_meter_count(t), 2);
     throttle_free(t);
 }
 END_TEST
@@ -84,7 +84,7 @@ START_TEST(watches_from_before_the_limit_count)
 {
     struct throttle *t = throttle_new();
     struct throttled_user web = {.name = "web"};
-    struct account *first, *second, *third;
+    struct meter *first, *second, *third;
     struct excess excess;
 
     ck_assert(throttle_open_watch(t, web, START_MS, &first, &excess));
@@ -100,24 +100,24 @@ START_TEST(watches_from_before_the_limit_count)
 }
 END_TEST
 
-START_TEST(idle_accounts_are_freed_but_none_with_a_watch_or_a_full_bucket)
+START_TEST(idle_meters_are_freed_but_none_with_a_watch_or_a_full_bucket)
 {
     struct throttle *t = throttle_new();
     const struct throttled_user watcher = {"watcher", {.watches = 1}}, writer = {"writer", {.write_bytes = 1}};
-    struct account *watch, *refused;
+    struct meter *watch, *refused;
     struct excess excess;
     uint64_t now_ms = START_MS;
 
     ck_assert(throttle_open_watch(t, watcher, now_ms, &watch, &excess));
     ck_assert(throttle_take_write(t, writer, 1000000, now_ms, &excess));
-    for (unsigned i = 0; i < 10 * THROTTLE_IDLE_ACCOUNTS; i++) {
+    for (unsigned i = 0; i < 10 * THROTTLE_IDLE_METERS; i++) {
         char name[32];
 
         snprintf(name, sizeof name, "tenant-%u", i);
         now_ms += 1000;
         ck_assert(throttle_take_request(t, (struct throttled_user){name, {.requests = 1}}, now_ms, &excess));
     }
-    ck_assert_uint_lt(throttle_account_count(t), THROTTLE_IDLE_ACCOUNTS + 10);
+    ck_assert_uint_lt(throttle_meter_count(t), THROTTLE_IDLE_METERS + 10);
     ck_assert(!throttle_open_watch(t, watcher, now_ms, &refused, &excess));
     ck_assert(!throttle_take_write(t, writer, 1, now_ms, &excess));
     throttle_close_watch(watch);
@@ -126,7 +126,7 @@ START_TEST(idle_accounts_are_freed_but_none_with_a_watch_or_a_full_bucket)
 END_TEST
 
 TEST_MAIN("throttle", a_flood_gets_the_rate_and_a_pause_saves_up_one_second,
-          users_do_not_share_a_limit_and_one_without_has_no_account,
+          users_do_not_share_a_limit_and_one_without_has_no_meter,
           a_write_above_the_limit_passes_and_later_writes_wait_as_long_as_they_are_told,
           a_higher_limit_ends_a_long_wait, watches_from_before_the_limit_count,
-          idle_accounts_are_freed_but_none_with_a_watch_or_a_full_bucket)
+          idle_meters_are_freed_but_none_with_a_watch_or_a_full_bucket)

@@ -131,14 +131,13 @@ static void refuse(struct watch_stream *s, struct view key, enum outcome outcome
 }
 
 /* False: the watch is refused. */
-static bool take_from_limit(struct watch_stream *s, struct view key, struct account **account)
+static bool take_from_limit(struct watch_stream *s, struct view key, struct meter **meter)
 {
     const struct rpc *r = s->rpc;
     char reason[RPC_ERROR_SIZE + sizeof(struct why)];
     struct excess excess;
 
-    if (throttle_open_watch(r->api->throttle, throttled_user_of(&r->caller.user), r->api->loop->now_ms, account,
-                            &excess))
+    if (throttle_open_watch(r->api->throttle, throttled_user_of(&r->caller.user), r->api->loop->now_ms, meter, &excess))
         return true;
     snprintf(reason, sizeof reason, "rpc error: code = ResourceExhausted desc = etcdserver: %s",
              excess_explain(&excess).text);
@@ -165,7 +164,7 @@ static void create(struct watch_stream *s, const struct etcd_watch_create *q)
     struct rpc *r = s->rpc;
     const struct txn_step range = range_of(q);
     struct range_watch *w = NULL;
-    struct account *account = NULL;
+    struct meter *meter = NULL;
     const char *fault = NULL;
 
     if (!watch_stream_may_read(s, &range)) {
@@ -178,10 +177,10 @@ static void create(struct watch_stream *s, const struct etcd_watch_create *q)
         refuse(s, q->key, OUTCOME_REFUSED, fault);
         return;
     }
-    if (!take_from_limit(s, q->key, &account))
+    if (!take_from_limit(s, q->key, &meter))
         return;
     w = watch_stream_add(s, q, &range, start_index(r, q->start_revision), watch_events_serve);
-    w->account = account;
+    w->meter = meter;
     watch_stream_respond(s, (uint64_t)r->header.revision,
                          &(struct etcd_watch_response){.watch_id = w->id, .created = true});
     if (q->start_revision != 0 && !feed_admits(watch_stream_feed(s), w->in_feed.index))

@@ -1,15 +1,12 @@
 #include "etcd/watch/watch_stream.h"
 
-/* search.h declares a `struct entry`, and so does wire/entry.h. This renames that of libc. */
-#define entry hsearch_entry
-#include <search.h>
-#undef entry
 #include <stdlib.h>
 #include <string.h>
 
 #include "api_common/users.h"
 #include "api_common/watches.h"
 #include "base/check.h"
+#include "base/search_tree.h"
 #include "etcd/limits.h"
 #include "etcd/message/key_range.h"
 #include "etcd/rpc/rpc_output.h"
@@ -217,7 +214,7 @@ void watch_stream_remove(struct range_watch *w)
     bytes_clear(&partial);
     leave_queue(w);
     watches_remove(&s->rpc->api->watches, &w->in_feed);
-    throttle_close_watch(w->account);
+    throttle_close_watch(w->meter);
     TAILQ_REMOVE(&s->watches, w, link);
     tdelete(w, &s->by_id, compare_ids);
     free(w);

@@ -20,7 +20,8 @@ def bearer(name):
 
 
 def raftctl(*words):
-    settings = {"RAFTD_TOKEN": token("admin"), "RAFTD_SERVERS": ",".join(f"127.0.0.1:{port}" for port in PORTS)}
+    settings = {"RAFTCTL_TOKEN_FILE": os.environ["ADMIN_TOKEN_FILE"],
+                "RAFTCTL_SERVERS": ",".join(f"127.0.0.1:{port}" for port in PORTS)}
     return subprocess.run([os.environ["RAFTCTL"], *words], env={**os.environ, **settings}, check=True, text=True,
                           stdout=subprocess.PIPE).stdout
 

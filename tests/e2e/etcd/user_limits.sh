@@ -10,6 +10,7 @@ for name in {reader,writer,watcher}-{Grpc,Gateway,plain} bulk renewer streamer; 
     add_user "$name" write
 done
 form_cluster http -users "$dir/users"
-RAFTCTL=$(dirname "$raftd")/raftctl run_cases user_limits.py
+token admin >"$dir/admin.token"
+ADMIN_TOKEN_FILE=$dir/admin.token RAFTCTL=$(dirname "$raftd")/raftctl run_cases user_limits.py
 check "a refusal is logged with its user" grep -q 'request limited: call=.* user=reader-' "$dir"/node.*.log
 finish
