@@ -93,6 +93,8 @@ libwire_a_SOURCES = \
 	src/wire/entry.c src/wire/entry.h \
 	src/wire/frame.c src/wire/frame.h \
 	src/wire/history.c src/wire/history.h \
+	src/wire/history_filter.c src/wire/history_filter.h \
+	src/wire/row_runs.c src/wire/row_runs.h \
 	src/wire/integrity.c src/wire/integrity.h \
 	src/wire/space_report.c src/wire/space_report.h \
 	src/wire/survey.c src/wire/survey.h \
@@ -165,6 +167,8 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_tables.h \
 	src/store/kv/kv_txn.c src/store/kv/kv_txn.h \
 	src/store/kv/kv_undo.c src/store/kv/kv_undo.h \
+	src/store/kv/kv_walk.c src/store/kv/kv_walk.h \
+	src/store/kv/key_notes.c src/store/kv/key_notes.h \
 	src/store/kv/kv_write_txn.c \
 	src/store/lmdb/limits.h \
 	src/store/lmdb/env.c src/store/lmdb/env.h \
@@ -349,6 +353,7 @@ libapi_a_SOURCES = \
 	src/api/metrics_requests.c src/api/metrics_requests.h \
 	src/api/metrics_text.c src/api/metrics_text.h \
 	src/api/page.c src/api/page.h \
+	src/api/choice.c src/api/choice.h \
 	src/api/past.c src/api/past.h \
 	src/api/pieces.c src/api/pieces.h \
 	src/api/profile.c src/api/profile.h \
@@ -515,6 +520,7 @@ raftctl_SOURCES = \
 	src/ctl/history/compact.c \
 	src/ctl/history/history.c \
 	src/ctl/history/history_table.c src/ctl/history/history_table.h \
+	src/ctl/history/undo_offer.c src/ctl/history/undo_offer.h \
 	src/ctl/history/undo.c \
 	src/ctl/init/init.c \
 	src/ctl/init/init_authority.c src/ctl/init/init_authority.h \
@@ -543,7 +549,6 @@ raftctl_SOURCES = \
 	src/ctl/keys/prefix.c \
 	src/ctl/keys/preview.c src/ctl/keys/preview.h \
 	src/ctl/keys/ttl.c \
-	src/ctl/keys/undo_offer.c src/ctl/keys/undo_offer.h \
 	src/ctl/top/top.c \
 	src/ctl/top/top_cells.c src/ctl/top/top_cells.h \
 	src/ctl/top/top_grid.c src/ctl/top/top_grid.h \

@@ -77,6 +77,7 @@
     X(UNDO_REVIVES_LOCKS, "an undo sets or deletes keys with a time to live")                                          \
     X(UNDO_DELETES_RECREATED, "an undo deletes a key that existed then, if it was created again since")                \
     X(UNDO_BELOW_FLOOR, "an undo uses rows below the floor, which only some members have")                             \
+    X(UNDO_ONLY_AS_PLANNED, "an undo overlooks the keys that have changed after its plan")                             \
     X(UNDO_UNBOUNDED, "an undo takes more space than its entry allows")                                                \
     X(USERS_WITHOUT_SNAPSHOT, "a member keeps its old users when it loads a snapshot")                                 \
     X(USERS_GO_BACK, "the users follow the entries that are applied again after a rollback")                           \

@@ -83,7 +83,9 @@ static bool check_parameters(struct exchange *x)
 {
     struct why why;
 
-    if (x->action->parameters == NULL || query_has_only(x->head->query, x->action->parameters, &why))
+    if (x->action->parameters == NULL)
+        return true;
+    if (query_has_only_with(x->head->query, x->action->parameters, x->action->repeated, &why))
         return true;
     refuse_unknown(x, why.text);
     return false;

@@ -142,6 +142,12 @@ bool exchange_key_parameter(struct exchange *x, const char *name, uint8_t buffer
     return decode_parameter(x, name, buffer, out);
 }
 
+bool exchange_decode_key(struct exchange *x, const char *name, struct view raw, uint8_t buffer[COMMAND_KEY_MAX],
+                         struct view *out)
+{
+    return key_has_decoded(x, query_decode(raw, buffer, COMMAND_KEY_MAX, out), name);
+}
+
 bool exchange_prefix(struct exchange *x)
 {
     return decode_parameter(x, "prefix", x->key_bytes, &x->key);

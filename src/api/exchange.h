@@ -112,6 +112,9 @@ bool exchange_key_of_path(struct exchange *x);
 bool exchange_prefix(struct exchange *x);
 /* Another parameter that is a key; empty if it is missing. */
 bool exchange_key_parameter(struct exchange *x, const char *name, uint8_t buffer[COMMAND_KEY_MAX], struct view *out);
+/* The same for the value `raw` of a parameter that comes several times. */
+bool exchange_decode_key(struct exchange *x, const char *name, struct view raw, uint8_t buffer[COMMAND_KEY_MAX],
+                         struct view *out);
 
 /* ---- key_calls.c: `next` finds the outcome in x->scratch->result, and a value in ->value ---- */
 

@@ -2,10 +2,12 @@
  *
  * - A line is that of a watch, with "time", "user" and "client" as far as they are known.
  * - With `summary` there is a line for each revision instead, which counts its changes.
- * - If limit= has ended the answer, the last line is {"next":"REVISION.N"}, for before=. */
+ * - If limit= has ended the answer, the last line is {"next":"REVISION.N"}, for before=.
+ * - A search also ends when it has looked at its share of rows, with {"next":"REVISION"}. */
 #include <inttypes.h>
 
 #include "api/access.h"
+#include "api/choice.h"
 #include "api/handlers.h"
 #include "api/limits.h"
 #include "api/past.h"
@@ -22,6 +24,7 @@
 struct history_answer {
     struct exchange *x;
     struct bytes *out;
+    struct choice choice;
     struct service_changes_query query;
     uint64_t limit; /* of lines */
     bool is_summary;
@@ -97,45 +100,24 @@ static void append_change(struct history_answer *h)
     advance(h);
 }
 
-struct change_counts {
-    uint64_t created, changed, deleted, expired;
-};
-
-static void count_change(struct change_counts *t, const struct history_change *change)
-{
-    switch (change->kind) {
-    case KEY_SET:
-        if (record_exists(&change->previous))
-            t->changed++;
-        else
-            t->created++;
-        break;
-    case KEY_DELETED:
-        t->deleted++;
-        break;
-    case KEY_EXPIRED:
-        t->expired++;
-        break;
-    }
-}
-
 /* The changes come backwards, so the revision's first key is the last that is seen. */
 static void append_revision(struct history_answer *h)
 {
     const uint64_t revision = h->change.place.revision;
     struct bytes first_key = {.limit = COMMAND_KEY_MAX};
-    struct change_counts t = {0};
+    uint64_t counts[CHANGE_KINDS] = {0};
 
     bytes_printf(h->out, "{\"revision\":%" PRIu64, revision);
     append_origin(h->out, &h->change.origin);
     while (h->has_change && h->change.place.revision == revision) {
-        count_change(&t, &h->change);
+        counts[change_kind_of(h->change.kind, h->change.previous.revision)]++;
         bytes_reset(&first_key);
         bytes_append(&first_key, h->change.record.key.data, h->change.record.key.size);
         advance(h);
     }
-    bytes_printf(h->out, ",\"created\":%" PRIu64 ",\"changed\":%" PRIu64, t.created, t.changed);
-    bytes_printf(h->out, ",\"deleted\":%" PRIu64 ",\"expired\":%" PRIu64 ",\"key\":\"", t.deleted, t.expired);
+    for (enum change_kind kind = CHANGE_CREATED; kind < CHANGE_KINDS; kind++)
+        bytes_printf(h->out, ",\"%s\":%" PRIu64, change_kind_names[kind], counts[kind]);
+    bytes_append_text(h->out, ",\"key\":\"");
     key_encode(h->out, bytes_view(&first_key));
     bytes_append_text(h->out, "\"}\n");
     bytes_clear(&first_key);
@@ -143,9 +125,14 @@ static void append_revision(struct history_answer *h)
 
 static void append_next_page(struct history_answer *h)
 {
-    const struct service_page page = service_changes_page(h->changes);
+    struct service_page page;
 
-    bytes_printf(h->out, "{\"next\":\"%" PRIu64 ".%" PRIu64 "\"}\n", page.revision, page.passed);
+    if (h->has_change) {
+        page = service_changes_page(h->changes);
+        bytes_printf(h->out, "{\"next\":\"%" PRIu64 ".%" PRIu64 "\"}\n", page.revision, page.passed);
+    } else if (service_changes_rest(h->changes, &page)) {
+        bytes_printf(h->out, "{\"next\":\"%" PRIu64 "\"}\n", page.revision);
+    }
 }
 
 /* ---- the answer ---- */
@@ -162,16 +149,23 @@ static void write_lines(struct history_answer *h)
         else
             append_change(h);
     }
-    if (h->has_change)
-        append_next_page(h);
+    append_next_page(h);
+}
+
+static bool still_may_read(struct history_answer *h)
+{
+    if (h->choice.rows.more_prefixes.size > 0 && h->query.shows == NULL)
+        return choice_is_allowed(h->x, RIGHT_READ, &h->choice);
+    return access_still_holds(h->x);
 }
 
 static void send_changes(struct history_answer *h)
 {
+    h->query.choice = h->choice.rows;
     service_changes_open(h->x->api->node, &h->query, &h->changes, &h->x->scratch->result);
     if (!result_is_ok(h->x, OPERATION_READ))
         return;
-    if (!access_still_holds(h->x)) {
+    if (!still_may_read(h)) {
         (void)service_changes_close(h->changes);
         return;
     }
@@ -212,6 +206,32 @@ static bool take_form(struct exchange *x, struct history_answer *h)
     return true;
 }
 
+static bool is_backwards(struct service_moment since, struct service_moment until)
+{
+    if (since.kind != until.kind)
+        return false;
+    return since.kind == MOMENT_TIME ? since.time_ms > until.time_ms : since.revision > until.revision;
+}
+
+static bool take_search(struct exchange *x, struct history_answer *h)
+{
+    struct service_changes_query *q = &h->query;
+    const struct history_choice *rows = &h->choice.rows;
+
+    if (!past_take_moment(x, "since", &q->since) || !past_take_moment(x, "until", &q->until))
+        return false;
+    if (is_backwards(q->since, q->until)) {
+        answer_invalid(x->request, "since is later than until: since names the older end");
+        return false;
+    }
+    if (!choice_take_user(x, "user", &h->choice) || !choice_take_kinds(x, &h->choice))
+        return false;
+    q->is_search = q->since.kind != MOMENT_PRESENT || q->until.kind != MOMENT_PRESENT;
+    if (rows->user.size > 0 || rows->kinds != 0)
+        q->is_search = true;
+    return true;
+}
+
 /* All but the keys. */
 static bool take_parameters(struct exchange *x, struct history_answer *h)
 {
@@ -220,7 +240,7 @@ static bool take_parameters(struct exchange *x, struct history_answer *h)
         return false;
     if (!past_take_revision(x, "revision", &h->query.revision) || !take_page(x, &h->query.page))
         return false;
-    return take_form(x, h);
+    return take_form(x, h) && take_search(x, h);
 }
 
 void api_history_get_key(struct exchange *x)
@@ -242,21 +262,38 @@ static bool user_may_read(void *user, struct view key)
     return users_may_key(user, RIGHT_READ, key);
 }
 
-void api_history_get_prefix(struct exchange *x)
+/* A user cannot know beforehand which keys a revision or a search has, so it gets those that it may
+ * read. */
+static bool heed_rights(struct exchange *x, struct history_answer *h)
+{
+    const bool finds_keys = h->query.revision != 0 || h->query.is_search;
+
+    if (!finds_keys || !h->choice.has_all_keys || users_may(&x->user, RIGHT_READ, ALL_KEYS))
+        return choice_is_allowed(x, RIGHT_READ, &h->choice);
+    h->query.shows = user_may_read;
+    h->query.context = &x->user;
+    return true;
+}
+
+static void send_prefixes(struct exchange *x, struct history_answer *h)
 {
     uint8_t end_bytes[COMMAND_KEY_MAX];
+
+    if (h->choice.rows.more_prefixes.size > 0) {
+        h->query.is_search = true;
+        h->query.keys = (struct key_span){.end = TXN_END_OF_KEYS};
+    } else {
+        h->query.keys = (struct key_span){.key = x->key, .end = txn_prefix_end(x->key, end_bytes)};
+    }
+    if (heed_rights(x, h))
+        send_changes(h);
+}
+
+void api_history_get_prefix(struct exchange *x)
+{
     struct history_answer h;
 
-    if (!take_parameters(x, &h) || !exchange_prefix(x))
-        return;
-    /* A user cannot know the prefix of a revision beforehand, so it gets the keys that it may
-     * read. */
-    if (h.query.revision != 0 && x->key.size == 0 && !users_may(&x->user, RIGHT_READ, ALL_KEYS)) {
-        h.query.shows = user_may_read;
-        h.query.context = &x->user;
-    } else if (!access_may(x, RIGHT_READ, x->key)) {
-        return;
-    }
-    h.query.keys = (struct key_span){.key = x->key, .end = txn_prefix_end(x->key, end_bytes)};
-    send_changes(&h);
+    if (take_parameters(x, &h) && choice_take_prefixes(x, &h.choice))
+        send_prefixes(x, &h);
+    choice_clear(&h.choice);
 }

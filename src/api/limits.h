@@ -19,6 +19,8 @@
 #define IGNORED_BODY_MAX_BYTES 65536
 /* Of a time in a parameter. */
 #define QUERY_TIME_MAX_BYTES 64
+/* Of a list of kinds of changes. */
+#define QUERY_KINDS_MAX_BYTES 64
 /* Of one route. */
 #define ROUTE_ACTIONS_MAX 6
 
@@ -55,6 +57,10 @@ _Static_assert(TXN_BYTES_MAX + 3 * (size_t)RECORD_KEY_MAX < COMMAND_PART_MAX, "a
 #define UNDO_NAMED_MAX   100 /* keys in each list of an answer */
 #define UNDO_IN_TEXT_MAX 5   /* keys in the sentence of an error */
 #define UNDO_PLANS_MAX   4   /* for one request, if the keys keep changing */
+/* Of the keys whose values a dry run shows: how many without limit=, and the bytes after which no
+ * further one is added. */
+#define UNDO_DIFF_KEYS_DEFAULT 10000
+#define UNDO_DIFF_MAX_BYTES    (16u << 20)
 
 _Static_assert(UNDO_IN_TEXT_MAX <= UNDO_NAMED_MAX, "the sentence names the first keys of a list");
 

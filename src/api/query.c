@@ -57,6 +57,17 @@ bool query_has(struct view query, const char *name)
     return text_query(query, name, &value);
 }
 
+bool query_take(struct view *rest, const char *name, struct view *value)
+{
+    while (rest->size > 0) {
+        struct view pair = text_cut(rest, '&');
+
+        if (text_query(pair, name, value))
+            return true;
+    }
+    return false;
+}
+
 int query_flag(struct view query, const char *name, bool *out)
 {
     struct view value;
@@ -208,6 +219,11 @@ static void explain_unknown(struct view name, const char *known, struct why *why
 
 bool query_has_only(struct view query, const char *known, struct why *why)
 {
+    return query_has_only_with(query, known, NULL, why);
+}
+
+bool query_has_only_with(struct view query, const char *known, const char *repeated, struct why *why)
+{
     while (query.size > 0) {
         struct view pair = text_cut(&query, '&');
         struct view name;
@@ -220,6 +236,8 @@ bool query_has_only(struct view query, const char *known, struct why *why)
             explain_unknown(name, known, why);
             return false;
         }
+        if (repeated != NULL && view_equal(name, view_of_text(repeated)))
+            continue;
         if (text_copy(text, sizeof text, name) == 0 && query_has(query, text)) {
             (void)why_set(why, ERR_INVALID, "%s comes twice", text);
             return false;

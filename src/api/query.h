@@ -13,6 +13,8 @@
 #include "server/service/service_history.h"
 
 bool query_has(struct view query, const char *name);
+/* For a parameter that may come several times: takes its next value from *rest, which moves on. */
+bool query_take(struct view *rest, const char *name, struct view *value);
 /* NAME, NAME=1, =true, =yes: true. Missing, =0, =false, =no: false. Else ERR_INVALID. */
 int query_flag(struct view query, const char *name, bool *out);
 /* NAME=N with N from 1 to `max`; if it is missing, *out is unchanged. ERR_INVALID, ERR_TOO_LONG. */
@@ -31,6 +33,8 @@ int query_page(struct view value, struct service_page *out);
 /* Whether the query has only parameters from `known`, which has commas between them, and each at
  * most once. If not, *why says so, with a suggestion. */
 bool query_has_only(struct view query, const char *known, struct why *why);
+/* The same, but the parameter `repeated` may come any number of times; NULL: none may. */
+bool query_has_only_with(struct view query, const char *known, const char *repeated, struct why *why);
 /* The name from `known` that this one is a misspelling of; empty: it is right, or like none. */
 struct view query_name_meant(struct view name, const char *known);
 

@@ -6,8 +6,8 @@
 
 #define WATCH       "prefix, after, limit, stale, at, watch, since"
 #define LISTING     WATCH ", folders, contains, preview"
-#define HISTORY     "prefix, revision, before, limit, summary, keys, previous, stale"
-#define UNDO        "revision, prefix, all, to, seen, dry-run"
+#define HISTORY     "prefix, revision, since, until, user, kind, before, limit, summary, keys, previous, stale"
+#define UNDO        "revision, prefix, all, to, by, seen, dry-run, diff, limit"
 #define RECONFIGURE "dry-run, force"
 #define NONE        ""
 
@@ -80,11 +80,14 @@ static const struct route raftd_list[] = {
     {"/history/", PATH_AND_REST, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_history_get_key, FOR_USER, .place = IN_WORKER, .type = PLAIN_HISTORY, .parameters = HISTORY}}},
     {"/history/", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
-        {ON_READ, api_history_get_prefix, FOR_USER, .place = IN_WORKER, .type = PLAIN_HISTORY, .parameters = HISTORY}}},
+        {ON_READ, api_history_get_prefix, FOR_USER, .place = IN_WORKER, .type = PLAIN_HISTORY, .parameters = HISTORY,
+         .repeated = "prefix"}}},
     {"/history", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_history_get_prefix, FOR_USER, .place = IN_WORKER, .type = PLAIN_HISTORY, .parameters = HISTORY}}},
+        {ON_READ, api_history_get_prefix, FOR_USER, .place = IN_WORKER, .type = PLAIN_HISTORY, .parameters = HISTORY,
+         .repeated = "prefix"}}},
     {"/undo", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_undo_post, FOR_USER, .place = IN_WORKER, .type = PLAIN_UNDO, .parameters = UNDO}}},
+        {ON_POST, api_undo_post, FOR_USER, .place = IN_WORKER, .type = PLAIN_UNDO, .parameters = UNDO,
+         .repeated = "prefix"}}},
     {"/cluster/identity", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_members_get_identity, FOR_ANYBODY, .place = IN_LOOP}}},
     {"/cluster/invitation", PATH_EXACTLY, ALLOW_POST, .actions = {

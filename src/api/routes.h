@@ -36,6 +36,7 @@ struct action {
      * that sends another system's condition would believe that it was checked. NULL: unknown
      * parameters are ignored. */
     const char *parameters;
+    const char *repeated;                      /* one that may come several times; NULL: none */
     bool (*applies)(const struct exchange *x); /* NULL: to all requests with those methods */
 };
 

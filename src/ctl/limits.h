@@ -40,6 +40,8 @@ _Static_assert(RAFT_MEMBERS_MAX <= CLIENT_SERVERS_MAX, "all members of a cluster
 #define UNDO_ANSWER_MS 600000
 /* And when it has applied a large transaction. */
 #define LARGE_TXN_ANSWER_MS 600000
+/* For the dry run by which the offer of an undo is checked. */
+#define UNDO_OFFER_MS (SERVICE_DEADLINE_MS + SERVICE_READ_MS)
 /* A member sends nothing until it has written the backup to its own disk. */
 #define BACKUP_SILENCE_MIN_MS (10 * 60 * 1000)
 /* The leader answers when it has replicated the whole backup, which gets 1 ms more for each so many

@@ -5,8 +5,10 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/err.h"
+#include "wire/history_filter.h"
 #include "wire/old/old_forms.h"
 #include "wire/old/old_lease.h"
+#include "wire/row_runs.h"
 #include "wire/txn.h"
 
 /* An encoded command without the bytes of key and value: op, condition, reference, two lengths. */
@@ -17,6 +19,8 @@
 #define ENVELOPED     0x80u           /* in the byte of the op: an envelope follows it */
 #define ENVELOPE_SIZE (8 + 8)         /* without its origin */
 #define UNDO_SIZE     (1 + 8 + 8 + 4) /* without its prefix */
+#define PLANNED       0x80u           /* in the byte of an undo's scope: a plan follows */
+#define PLAN_SIZE     (8 + 4 + 4 + 4) /* without its runs, prefixes and user */
 
 _Static_assert(COMMAND_PART_MAX <= VALUE_MAX, "a part must fit into an entry");
 
@@ -70,6 +74,8 @@ unsigned command_format(const struct entry *e)
     if (command_op_of(e) == COMMAND_LEAP || command_op_of(e) == COMMAND_AUTH)
         return FORMAT_LEAPS;
     if (has_steps(command_op_of(e)) && command_decode(payload, &c) == 0 && txn_needs_format_leaps(c.value))
+        return FORMAT_LEAPS;
+    if (command_op_of(e) == COMMAND_UNDO && command_decode(payload, &c) == 0 && c.undo.planned != 0)
         return FORMAT_LEAPS;
     if ((payload.data[0] & ENVELOPED) != 0)
         return FORMAT_HISTORY;
@@ -201,15 +207,33 @@ static void walk_envelope(struct codec *c, struct envelope *e)
     codec_u64(c, &e->elapsed_ms);
 }
 
+static void walk_plan(struct codec *c, struct undo *u)
+{
+    codec_u64(c, &u->planned);
+    codec_view(c, &u->runs, UNDO_RUNS_MAX_BYTES);
+    codec_view(c, &u->more_prefixes, VALUE_MAX);
+    codec_view(c, &u->user, ORIGIN_TEXT_MAX);
+
+    codec_require(c, u->planned != 0 && u->planned >= u->revision);
+    codec_require(c, history_prefixes_are_valid(u->more_prefixes));
+    if (u->scope == UNDO_REVISION)
+        codec_require(c, u->more_prefixes.size == 0 && u->user.size == 0);
+}
+
 static void walk_undo(struct codec *c, struct undo *u)
 {
-    uint8_t scope = (uint8_t)u->scope;
+    uint8_t scope = (uint8_t)(u->scope | (u->planned != 0 ? PLANNED : 0));
+    bool has_plan = false;
 
     codec_u8(c, &scope);
+    has_plan = (scope & PLANNED) != 0;
+    scope &= (uint8_t)~PLANNED;
     u->scope = (enum undo_scope)scope;
     codec_u64(c, &u->seen);
     codec_u64(c, &u->bytes_max);
     codec_view(c, &u->prefix, COMMAND_KEY_MAX);
+    if (has_plan)
+        walk_plan(c, u);
 
     codec_require(c, scope <= UNDO_PREFIX);
     if (scope == UNDO_REVISION)
@@ -271,6 +295,8 @@ static uint32_t encoded_size(struct command *c)
         size += ENVELOPE_SIZE + origin_size(&c->envelope.origin);
     if (c->op == COMMAND_UNDO)
         size += UNDO_SIZE + c->undo.prefix.size;
+    if (c->op == COMMAND_UNDO && c->undo.planned != 0)
+        size += PLAN_SIZE + c->undo.runs.size + c->undo.more_prefixes.size + c->undo.user.size;
     if (has_hash_key(c))
         size += HASH_KEY_SIZE;
     return (uint32_t)size;
@@ -506,5 +532,7 @@ int command_verify(struct view payload)
         return ERR_MALFORMED;
     if (c.op == COMMAND_AUTH)
         return auth_change_decode(c.value, &(struct auth_change){.kind = AUTH_ENABLE});
+    if (c.op == COMMAND_UNDO && !row_runs_are_valid(c.undo.runs))
+        return ERR_MALFORMED;
     return 0;
 }

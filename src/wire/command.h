@@ -82,6 +82,13 @@ struct undo {
     struct view prefix; /* UNDO_PREFIX; empty: all keys */
     raft_index seen;    /* UNDO_PREFIX: no key that it sets or deletes may be newer; 0: any may */
     uint64_t bytes_max; /* it fails if it needs more of the store (struct undo_plan) */
+
+    /* The plan, which needs FORMAT_LEAPS. Without it the applier reads all rows from `revision` on,
+     * and the fields below are empty. */
+    raft_index planned;        /* the store's revision at which it was made; 0: there is none */
+    struct view runs;          /* the rows whose old records the keys get (row_runs.h) */
+    struct view more_prefixes; /* UNDO_PREFIX: as in struct history_choice */
+    struct view user;          /* UNDO_PREFIX: only this user's changes are undone; empty: all */
 };
 
 /* If-Match and If-None-Match [RFC 9110 13.1], by the key's revision. */

@@ -80,13 +80,22 @@ enum undo_action {
     UNDO_RESTORE, /* the key gets its former value */
     UNDO_DELETE,  /* it did not exist then */
     UNDO_SKIP,    /* it has or had a time to live or a lease, and stays as it is */
-    UNDO_CHANGED  /* it has changed since, so nothing is undone */
+    UNDO_LEAVE,   /* another user has changed it after the one whose changes are undone; it stays */
+    UNDO_CHANGED, /* it has changed since, so nothing is undone */
+    UNDO_ACTIONS
 };
-typedef void undo_visitor(void *context, enum undo_action action, struct view key);
+
+struct undone_key {
+    struct view key;
+    struct record then, now; /* all zero: it is absent, or the action is UNDO_LEAVE */
+};
+typedef void undo_visitor(void *context, enum undo_action action, const struct undone_key *key);
 
 struct undo_plan {
-    uint64_t restored, deleted, skipped, changed; /* keys, for each action */
-    uint64_t bytes;                               /* that the store may grow by */
+    uint64_t keys[UNDO_ACTIONS]; /* how many, for each action */
+    /* Keys and values grow by `least_bytes` if their pages become full, and else by up to `bytes`.
+     * The disk needs room for all records that are written. */
+    uint64_t bytes, least_bytes, written_bytes;
 };
 
 #endif

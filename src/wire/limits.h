@@ -21,6 +21,10 @@
 #define RECORD_TTL_MAX_MS UINT64_C(9000000000000)
 /* Bytes of a user, and of a client, in the history. */
 #define ORIGIN_TEXT_MAX 255u
+/* Of one undo, or one search of the history. Kubernetes has one for each kind of resource. */
+#define HISTORY_PREFIXES_MAX 1024u
+/* Bytes of the list of rows in an undo. A row without a neighbour in it takes 3 to 5. */
+#define UNDO_RUNS_MAX_BYTES (48u << 20)
 /* Steps of one transaction, and of one before FORMAT_LEAPS. */
 #define TXN_STEPS_MAX     (1u << 20)
 #define TXN_OLD_STEPS_MAX 16384u
@@ -57,6 +61,8 @@ _Static_assert(AUTH_NAME_MAX <= ORIGIN_TEXT_MAX, "the history has the whole name
 
 _Static_assert(OPTIONS_VALUE_SIZE_MAX + RECORD_KEY_MAX < COMMAND_PART_MAX,
                "the largest key and value fit into a command");
+_Static_assert(UNDO_RUNS_MAX_BYTES + HISTORY_PREFIXES_MAX * (4 + COMMAND_KEY_MAX) < COMMAND_PART_MAX,
+               "the largest undo fits into an entry");
 _Static_assert(ENTRY_POSITION_LIMIT <= RAFT_INDEX_MAX, "the core takes every index that decodes");
 
 #define MEMBER_NAME_MAX  64    /* bytes, with the NUL; letters, digits, "-", "_" and "." */

@@ -62,6 +62,12 @@ struct service_page service_changes_page(const struct service_changes *c)
     return (struct service_page){.revision = fake_history.changes[c->given - 1].place.revision, .passed = 3};
 }
 
+bool service_changes_rest(const struct service_changes *c, struct service_page *out)
+{
+    (void)c, (void)out;
+    return false;
+}
+
 bool service_changes_close(struct service_changes *c)
 {
     const bool has_failed = c->has_failed;
@@ -75,34 +81,34 @@ bool service_changes_close(struct service_changes *c)
 void service_undo_plan(struct node *n, const struct service_undo *undo, undo_visitor *visit, void *context,
                        struct service_undo_plan *out, struct service_result *r)
 {
-    uint64_t *const counts[] = {[UNDO_RESTORE] = &out->effect.restored,
-                                [UNDO_DELETE] = &out->effect.deleted,
-                                [UNDO_SKIP] = &out->effect.skipped,
-                                [UNDO_CHANGED] = &out->effect.changed};
-
     fake_history.undo = *undo;
     fake_history.plans++;
     service_scan_barrier(n, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, r);
     r->store_revision = r->stamp.index;
     fake_history_note_moment(undo->to, r);
-    out->effect = (struct undo_plan){0};
+    *out = (struct service_undo_plan){.effect.bytes = 0};
     for (size_t i = 0; r->code == SERVICE_OK && i < fake_history.undone_count; i++) {
-        visit(context, fake_history.undone[i].action, fake_history.undone[i].key);
-        (*counts[fake_history.undone[i].action])++;
+        visit(context, fake_history.undone[i].action, &(struct undone_key){.key = fake_history.undone[i].key});
+        out->effect.keys[fake_history.undone[i].action]++;
     }
 }
 
-enum service_code service_undo_fits(struct node *n, const struct service_undo_plan *plan)
+void service_undo_plan_clear(struct service_undo_plan *plan)
+{
+    (void)plan;
+}
+
+enum service_undo_room service_undo_room(struct node *n, const struct service_undo_plan *plan)
 {
     (void)n, (void)plan;
-    return fake_history.is_full ? SERVICE_NO_SPACE : SERVICE_OK;
+    return fake_history.is_full ? UNDO_LACKS_ROOM : UNDO_FITS;
 }
 
 void service_undo(struct node *n, const struct service_undo_plan *plan, const struct origin *origin,
                   struct service_result *r)
 {
     (void)origin;
-    r->code = service_undo_fits(n, plan);
+    r->code = service_undo_room(n, plan) == UNDO_FITS ? SERVICE_OK : SERVICE_NO_SPACE;
     if (r->code != SERVICE_OK)
         return;
     if (fake_history.outdated_plans > 0) {
@@ -112,6 +118,7 @@ void service_undo(struct node *n, const struct service_undo_plan *plan, const st
     }
     fake_history.undos++;
     r->store_revision = FAKE_UNDO_REVISION;
-    r->applied = (struct command_result){
-        .restored = plan->effect.restored, .deleted = plan->effect.deleted, .skipped = plan->effect.skipped};
+    r->applied = (struct command_result){.restored = plan->effect.keys[UNDO_RESTORE],
+                                         .deleted = plan->effect.keys[UNDO_DELETE],
+                                         .skipped = plan->effect.keys[UNDO_SKIP]};
 }

@@ -2,7 +2,9 @@
 #include "base/check.h"
 #include "fuzz.h"
 #include "wire/command.h"
+#include "wire/history_filter.h"
 #include "wire/old/old_lease.h"
+#include "wire/row_runs.h"
 #include "wire/txn.h"
 
 static void check_decision(const struct command *c, raft_index current)
@@ -92,6 +94,23 @@ static bool check_steps(const struct command *c)
     return rest.size == 0 && count <= TXN_STEPS_MAX && (c->has_envelope || !has_long_step);
 }
 
+/* The filter has a key if and only if one of the prefixes has. */
+static void check_undo(const struct undo *u, struct view payload)
+{
+    struct view rest = u->more_prefixes, prefix = u->prefix;
+    struct history_filter filter;
+    bool has_key = false;
+
+    CHECK(row_runs_are_valid(u->runs) == (command_verify(payload) == 0));
+    history_filter_init(&filter, &(struct history_choice){.prefix = u->prefix, .more_prefixes = u->more_prefixes});
+    do {
+        CHECK(history_filter_has_key(&filter, prefix));
+        has_key = has_key || view_starts_with(u->user, prefix);
+    } while (history_prefixes_take(&rest, &prefix));
+    CHECK(history_filter_has_key(&filter, u->user) == has_key);
+    history_filter_clear(&filter);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct command c;
@@ -107,6 +126,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     } else if (c.op == COMMAND_FORMAT) {
         CHECK(c.format >= FORMAT_ATTRIBUTES && c.format <= FORMAT_LEAPS);
         CHECK(hash_key_is_set(c.hash_key) == (c.format == FORMAT_LEAPS));
+    } else if (c.op == COMMAND_UNDO) {
+        CHECK(c.has_envelope);
+        check_undo(&c.undo, view_of(data, size));
     } else if (c.op > COMMAND_EXPIRE) {
         CHECK(c.has_envelope);
     } else {

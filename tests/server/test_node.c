@@ -133,9 +133,10 @@ static struct service_undo_plan plan_undo(struct server *s, const struct service
     return plan;
 }
 
-static enum service_code follow_plan(struct server *s, const struct service_undo_plan *plan)
+static enum service_code follow_plan(struct server *s, struct service_undo_plan *plan)
 {
     service_undo(s->node, plan, &(struct origin){.time_ms = 0}, &result);
+    service_undo_plan_clear(plan);
     return result.code;
 }
 
@@ -179,18 +180,23 @@ START_TEST(an_undo_that_does_not_fit_is_refused)
 {
     struct server *s = &servers[0];
     struct service_undo_plan plan;
+    uint64_t revision = 0;
 
     begin_test();
     bootstrap(new_server(0));
     set_until_accepted(s, "k", "old");
     set_until_accepted(s, "k", "new");
-    plan = plan_undo(s, &(struct service_undo){.scope = UNDO_REVISION, .revision = result.revision});
+    revision = result.revision;
+    plan = plan_undo(s, &(struct service_undo){.scope = UNDO_REVISION, .revision = revision});
 
     plan.effect.bytes += s->options.max_db_size;
-    ck_assert_int_eq(service_undo_fits(s->node, &plan), SERVICE_NO_SPACE);
+    ck_assert_int_eq(service_undo_room(s->node, &plan), UNDO_MAY_FILL);
+    plan.effect.least_bytes += s->options.max_db_size;
+    ck_assert_int_eq(service_undo_room(s->node, &plan), UNDO_LACKS_ROOM);
     ck_assert_int_eq(follow_plan(s, &plan), SERVICE_NO_SPACE);
-    plan.effect.bytes -= s->options.max_db_size;
-    ck_assert_int_eq(service_undo_fits(s->node, &plan), SERVICE_OK);
+
+    plan = plan_undo(s, &(struct service_undo){.scope = UNDO_REVISION, .revision = revision});
+    ck_assert_int_eq(service_undo_room(s->node, &plan), UNDO_FITS);
     ck_assert_int_eq(follow_plan(s, &plan), SERVICE_OK);
     close_server(s);
     end_test();

@@ -39,6 +39,7 @@ libsim_a_SOURCES = \
 	src/store/kv/kv_count.c src/store/kv/kv_count.h \
 	src/store/kv/kv_replay.c src/store/kv/kv_undo.c src/store/kv/kv_undo.h \
 	src/store/kv/auth_mirror.c src/store/kv/auth_mirror.h \
+	src/store/kv/kv_walk.c src/store/kv/kv_walk.h src/store/kv/key_notes.c src/store/kv/key_notes.h \
 	src/store/kv/kv_recent.c src/store/kv/kv_recent.h \
 	src/store/kv/kv_catch_up.c src/store/kv/kv_catch_up.h \
 	src/api_common/feed.c src/api_common/feed.h src/api_common/feed_memory.c src/api_common/feed_store.c

@@ -122,12 +122,32 @@ static raft_index any_revision(struct world *w, const struct metadata *metadata)
     return revision_draw(w, metadata->floor > 2 ? metadata->floor - 2 : 1, metadata->store_revision + 1);
 }
 
+/* The plan is of the published store, so other entries come between it and its own. False: it has
+ * been refused. */
+static bool plan_undo(struct machine *leader, struct undo *u, struct bytes *runs)
+{
+    struct kv_read_txn *t = NULL;
+    struct undo_plan plan;
+    int err = 0;
+
+    CHECK(kv_read_txn_open(&leader->kv, &t) == 0);
+    if (kv_read_txn_metadata(t)->format >= FORMAT_LEAPS) {
+        err = kv_history_plan_undo(t, NULL, u, NULL, NULL, runs, &plan);
+        u->planned = kv_read_txn_metadata(t)->store_revision;
+        u->runs = bytes_view(runs);
+    }
+    kv_read_txn_close(t);
+    return u->planned == 0 || (err == 0 && plan.keys[UNDO_CHANGED] == 0);
+}
+
 static void undo(struct machine *leader)
 {
     struct world *w = leader->world;
     const struct metadata *metadata = &leader->shared.store.metadata;
     struct undo u = {.scope = UNDO_REVISION, .revision = any_revision(w, metadata)};
+    struct bytes runs = {.limit = BYTES_NO_LIMIT};
     uint32_t keys = 0;
+    bool has_plan = false;
 
     u.bytes_max = sim_chance(w, 900) ? UINT64_MAX : 0;
     if (sim_chance(w, 500)) {
@@ -135,7 +155,11 @@ static void undo(struct machine *leader)
         u.prefix = prefix_draw(w, &keys);
         u.seen = sim_chance(w, 500) ? any_revision(w, metadata) : 0;
     }
-    propose(leader, &(struct command){.op = COMMAND_UNDO, .undo = u});
+    /* The model knows no plans: an undo has the same effect with and without one. */
+    has_plan = u.bytes_max != 0 && disk_store_is_correct(&leader->kv) && sim_chance(w, 500);
+    if (!has_plan || plan_undo(leader, &u, &runs))
+        propose(leader, &(struct command){.op = COMMAND_UNDO, .undo = u});
+    bytes_clear(&runs);
 }
 
 /* An undo brings old values back, which the exhaustive search takes to be unique; and it could

@@ -256,7 +256,7 @@ static struct undo_plan plan_of(struct undo u)
     struct undo_plan plan;
 
     ck_assert_int_eq(kv_read_txn_open(s, &t), 0);
-    ck_assert_int_eq(kv_history_plan_undo(t, NULL, &u, NULL, NULL, &plan), 0);
+    ck_assert_int_eq(kv_history_plan_undo(t, NULL, &u, NULL, NULL, NULL, &plan), 0);
     kv_read_txn_close(t);
     return plan;
 }
@@ -274,7 +274,8 @@ START_TEST(an_undo_of_more_keys_than_it_holds_knows_them_all)
     erase_from("k0539999");
     run_step((struct txn_step){.kind = TXN_DELETE, .key = T("k0000000")});
     commit();
-    ck_assert_uint_eq(plan_of((struct undo){.scope = UNDO_REVISION, .revision = deletion}).changed, AGAIN + 1);
+    ck_assert_uint_eq(plan_of((struct undo){.scope = UNDO_REVISION, .revision = deletion}).keys[UNDO_CHANGED],
+                      AGAIN + 1);
 
     set_keys((struct keys){KEYS - AGAIN, KEYS + NEW, 2});
     undo((struct undo){.scope = UNDO_PREFIX, .revision = full});

@@ -207,13 +207,16 @@ static void add_words_after_dashes(struct typed *typed)
         typed->words[typed->word_count++] = *word;
 }
 
-/* The operands take over the array of typed->words. */
+/* The arguments take over the arrays of typed->words and typed->prefixes. */
 static void take_operands(const struct subcommand *named, struct typed *typed, struct arguments *args)
 {
     const int skipped = words_in_name(named);
 
     *args = (struct arguments){.operands = typed->words, .operand_count = typed->word_count - skipped};
     typed->words = NULL;
+    args->prefixes = typed->prefixes;
+    args->prefix_count = typed->prefix_count;
+    typed->prefixes = NULL;
     memmove(args->operands, args->operands + skipped, (size_t)args->operand_count * sizeof *args->operands);
     args->operands[args->operand_count] = NULL;
     if (runs_command(named) && typed->after_dashes[0] != NULL)
@@ -273,12 +276,20 @@ static void check_options(const struct subcommand *table, const struct subcomman
 
         if (!option_is_given(typed, id) || is_own || is_common)
             continue;
-        if (id == OPTION_REVISION && (s->own_options & TAKES_AT) != 0) /* etcdctl's --rev */
-            warnx("%s does not take -revision: did you mean -at?", s->name);
+        const enum option_id meant = meant_in_place_of(id, s->own_options);
+        if (meant != OPTION_NONE)
+            warnx("%s does not take -%s: did you mean -%s?", s->name, ctl_options[id].name, ctl_options[meant].name);
         else
             warnx("%s does not take -%s with these arguments", s->name, ctl_options[id].name);
         exit_with_usage(table, s->name);
     }
+}
+
+/* Scripts may rely on it that the last value of an option counts. */
+static void check_prefix_count(const struct subcommand *s, const struct arguments *args)
+{
+    if (args->prefix_count > 1 && (s->own_options & TAKES_MORE_PREFIXES) == 0)
+        warnx("%s takes one -prefix, so only the last counts", s->name);
 }
 
 /* ---- the values of options ---- */
@@ -356,6 +367,14 @@ static struct bytes quote_connection(const struct typed *typed)
     return words;
 }
 
+/* An empty value may be a variable that was not set, and must not mean all. */
+static const char *parse_word(const struct typed *typed, enum option_id id)
+{
+    if (option_is_given(typed, id) && typed->values[id][0] == '\0')
+        errx(EXIT_USAGE, "-%s takes %s, but that is empty", ctl_options[id].name, ctl_options[id].value);
+    return typed->values[id];
+}
+
 /* False: `item` is no address, or there are too many. */
 static bool add_server(struct client_options *client, struct view item)
 {
@@ -422,6 +441,11 @@ static void parse_values(const struct subcommand *s, const struct typed *typed, 
     args->revision = parse_number(typed, OPTION_REVISION);
     args->at = parse_when(typed, OPTION_AT);
     args->to = parse_when(typed, OPTION_TO);
+    args->since = parse_when(typed, OPTION_SINCE);
+    args->until = parse_when(typed, OPTION_UNTIL);
+    args->user = parse_word(typed, OPTION_USER);
+    args->kind = parse_word(typed, OPTION_KIND);
+    args->by = parse_word(typed, OPTION_BY);
     args->before = parse_before(typed);
     args->prefix = typed->values[OPTION_PREFIX];
     args->from = parse_from(typed);
@@ -470,6 +494,7 @@ const struct subcommand *command_line_parse(int argc, char **argv, const struct 
     keep_meaning_of_to(form, &typed);
     check_options(table, form, &typed);
     args->connection = quote_connection(&typed);
+    check_prefix_count(form, args);
     if (!option_is_given(&typed, OPTION_SERVERS))
         typed.values[OPTION_SERVERS] = DEFAULT_SERVERS;
     if (!option_is_given(&typed, OPTION_TIMEOUT))
@@ -484,4 +509,6 @@ void arguments_clear(struct arguments *args)
     free(args->operands);
     args->operands = NULL;
     bytes_clear(&args->connection);
+    free(args->prefixes);
+    args->prefixes = NULL;
 }

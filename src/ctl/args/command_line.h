@@ -19,12 +19,17 @@ struct arguments {
     int operand_count;
     char **command; /* the words after "--", which NULL ends; NULL: there is no command */
     bool json, stale, if_absent, yes, force, all, diff, dry_run, lines, once;
-    const char *out;          /* the file of -out; NULL: not given */
-    const char *dir, *alias;  /* NULL: not given */
-    const char *sort;         /* NULL: not given */
-    uint64_t if_etag;         /* 0: not given */
-    uint64_t ttl_ms;          /* 0: not given */
-    const char *prefix;       /* NULL: not given */
+    const char *out;         /* the file of -out; NULL: not given */
+    const char *dir, *alias; /* NULL: not given */
+    const char *sort;        /* NULL: not given */
+    uint64_t if_etag;        /* 0: not given */
+    uint64_t ttl_ms;         /* 0: not given */
+    const char *prefix;      /* NULL: not given */
+    const char **prefixes;   /* each -prefix, of which `prefix` is the last */
+    int prefix_count;
+    const char *user, *by;    /* NULL: not given */
+    const char *kind;         /* NULL: not given */
+    struct when since, until; /* "": not given */
     const char *before;       /* REVISION or REVISION.NUMBER; NULL: not given */
     uint64_t limit, revision; /* 0: not given */
     const char *from;         /* NULL: not given */

@@ -89,7 +89,7 @@ void help_print_subcommand(const struct subcommand *table, const char *name)
                 print_option(&ctl_options[id]);
         putchar('\n');
     }
-    if ((own_options & (TAKES_AT | TAKES_TO)) != 0)
+    if ((own_options & (TAKES_AT | TAKES_SEARCH | TAKES_TO)) != 0)
         fputs(ABOUT_WHEN, stdout);
     if ((own_options & TAKES_TTL) != 0)
         fputs(ABOUT_TIME, stdout);

@@ -147,3 +147,22 @@ enum option_id meant_option(struct view name, unsigned own_options)
     }
     return meant;
 }
+
+enum option_id meant_in_place_of(enum option_id typed, unsigned own_options)
+{
+    static const struct {
+        enum option_id typed, meant;
+    } pairs[] = {
+        {OPTION_REVISION, OPTION_AT}, /* etcdctl's --rev */
+        {OPTION_BY, OPTION_USER},     {OPTION_SINCE, OPTION_TO},
+        {OPTION_USER, OPTION_BY},     {OPTION_USER, OPTION_TOKEN_FILE}, /* etcdctl's --user */
+    };
+
+    for (size_t i = 0; i < COUNT_OF(pairs); i++) {
+        const unsigned own = ctl_options[pairs[i].meant].own;
+
+        if (pairs[i].typed == typed && (own == 0 || (own & own_options) != 0))
+            return pairs[i].meant;
+    }
+    return OPTION_NONE;
+}

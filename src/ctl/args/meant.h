@@ -12,5 +12,7 @@ const char *meant_subcommand(const struct subcommand *table, const char *first, 
 /* Options of `own_options`, and those that all subcommands take, come first. OPTION_NONE: none is
  * like it. */
 enum option_id meant_option(struct view name, unsigned own_options);
+/* The same for an option that only other subcommands take. */
+enum option_id meant_in_place_of(enum option_id typed, unsigned own_options);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/text.h"
 #include "ctl/io/exit_status.h"
 
 struct operand operand_parse(const char *text)
@@ -35,6 +36,31 @@ struct operand operand_parse_prefix(const struct arguments *args)
     if (args->prefix[0] == '\0') /* it may be a variable that was not set */
         errx(EXIT_USAGE, "the prefix is empty: for all keys, write -all");
     return operand_parse(args->prefix);
+}
+
+void operand_add_prefixes(const struct arguments *args, struct http_request *r)
+{
+    if (args->prefix_count > (int)HISTORY_PREFIXES_MAX)
+        errx(EXIT_USAGE, "%s takes at most %u prefixes: name shorter ones", args->name, HISTORY_PREFIXES_MAX);
+    for (int i = 0; i < args->prefix_count; i++) {
+        struct operand prefix = operand_parse(args->prefixes[i]);
+
+        if (prefix.decoded_size == 0 && args->prefix_count > 1)
+            errx(EXIT_USAGE, "one of the prefixes is empty, and would stand for all keys");
+        http_add_to_path(r, "&prefix=%s", prefix.encoded);
+        operand_clear(&prefix);
+    }
+}
+
+void operand_add_parameter(struct http_request *r, const char *name, const char *text)
+{
+    struct bytes encoded = {.limit = BYTES_NO_LIMIT};
+
+    if (text == NULL || text[0] == '\0')
+        return;
+    text_percent_encode(&encoded, view_of_text(text));
+    http_add_to_path(r, "&%s=%.*s", name, (int)encoded.size, (const char *)encoded.data);
+    bytes_clear(&encoded);
 }
 
 void operand_clear(struct operand *operand)

@@ -21,6 +21,10 @@ struct operand {
 struct operand operand_parse(const char *text);
 /* That of -prefix, or the empty one for -all. One of the two must be given. */
 struct operand operand_parse_prefix(const struct arguments *args);
+/* Adds a parameter prefix= to the path for each -prefix. None of several may be empty. */
+void operand_add_prefixes(const struct arguments *args, struct http_request *r);
+/* Adds the parameter NAME=TEXT, unless the text is NULL or empty. */
+void operand_add_parameter(struct http_request *r, const char *name, const char *text);
 void operand_clear(struct operand *operand);
 
 #endif

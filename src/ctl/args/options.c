@@ -16,7 +16,7 @@ const struct ctl_option ctl_options[OPTION_COUNT] = {
     [OPTION_CA] = {"ca", "FILE", "use TLS, and trust this authority", .variable = "RAFTCTL_CA",
                    .keeps_abbreviations = true},
     [OPTION_CERT] = {"cert", "FILE", "show this certificate", .variable = "RAFTCTL_CERT"},
-    [OPTION_KEY] = {"key", "FILE", "its key, if that is apart", .variable = "RAFTCTL_KEY"},
+    [OPTION_KEY] = {"key", "FILE", "its key, if that is apart", .variable = "RAFTCTL_KEY", .keeps_abbreviations = true},
     [OPTION_TIMEOUT] = {"timeout", "TIME", "how long to try; 10s", .variable = "RAFTCTL_TIMEOUT",
                         .keeps_abbreviations = true},
     [OPTION_JSON] = {"json", NULL, "print JSON", .variable = "RAFTCTL_JSON", .keeps_abbreviations = true},
@@ -38,9 +38,16 @@ const struct ctl_option ctl_options[OPTION_COUNT] = {
     [OPTION_IF_ABSENT] = {"if-absent", NULL, "only if there is no such key", .own = TAKES_IF_ABSENT,
                           .keeps_abbreviations = true},
     [OPTION_REVISION] = {"revision", "N", "each change of this revision", .own = TAKES_REVISION},
+    [OPTION_SINCE] = {"since", "WHEN", "only changes after this", .own = TAKES_SEARCH},
+    [OPTION_UNTIL] = {"until", "WHEN", "only changes up to this", .own = TAKES_SEARCH},
+    [OPTION_USER] = {"user", "USER", "only changes of this user", .own = TAKES_SEARCH},
+    [OPTION_KIND] = {"kind", "KIND,...", "only keys that were created, changed, deleted or expired",
+                     .own = TAKES_SEARCH},
+    [OPTION_BY] = {"by", "USER", "only what this user has changed", .own = TAKES_BY},
     [OPTION_DIFF] = {"diff", NULL, "show the lines that were removed and added", .own = TAKES_DIFF},
     [OPTION_LIMIT] = {"limit", "N", "how many rows to print", .own = TAKES_LIMIT},
-    [OPTION_BEFORE] = {"before", "N", "only changes before this revision", .own = TAKES_BEFORE},
+    [OPTION_BEFORE] = {"before", "N", "only changes before this revision", .own = TAKES_BEFORE,
+                       .keeps_abbreviations = true},
     [OPTION_SORT] = {"sort", "ORDER", "by requests, bytes or time", .own = TAKES_SORT},
     [OPTION_ONCE] = {"once", NULL, "print once, even on a terminal", .own = TAKES_ONCE},
     [OPTION_OUT] = {"out", "FILE", "write the token to this new file", .own = TAKES_OUT},
@@ -126,6 +133,8 @@ static enum option_fault read_option(char ***rest, struct typed *typed)
         typed->values[id] = *(*rest)++;
     else
         return FAULT_LACKS_VALUE;
+    if (id == OPTION_PREFIX)
+        typed->prefixes[typed->prefix_count++] = typed->values[id];
     return FAULT_NONE;
 }
 
@@ -140,6 +149,7 @@ void options_read(int argc, char **argv, struct typed *typed)
     char **rest = argc > 0 ? argv + 1 : argv;
 
     *typed = (struct typed){.words = xcalloc((size_t)argc + 1, sizeof *typed->words), .after_dashes = argv + argc};
+    typed->prefixes = xcalloc((size_t)argc + 1, sizeof *typed->prefixes);
     read_environment(typed);
     while (*rest != NULL) {
         char *word = *rest;

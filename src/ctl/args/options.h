@@ -30,6 +30,11 @@ enum option_id {
     OPTION_IF_ETAG,
     OPTION_IF_ABSENT,
     OPTION_REVISION,
+    OPTION_SINCE,
+    OPTION_UNTIL,
+    OPTION_USER,
+    OPTION_KIND,
+    OPTION_BY,
     OPTION_DIFF,
     OPTION_LIMIT,
     OPTION_BEFORE,
@@ -65,6 +70,9 @@ enum own_option {
     TAKES_FORCE = 1 << 14,
     TAKES_DRY_RUN = 1 << 15,
     TAKES_LINES = 1 << 16,
+    TAKES_SEARCH = 1 << 17,
+    TAKES_BY = 1 << 18,
+    TAKES_MORE_PREFIXES = 1 << 19, /* with TAKES_PREFIX: that option may come several times */
     TAKES_SORT = 1 << 20,
     TAKES_ONCE = 1 << 21,
     TAKES_DIR = 1 << 24,
@@ -92,6 +100,8 @@ enum option_fault { FAULT_NONE, FAULT_UNKNOWN, FAULT_LACKS_VALUE, FAULT_HAS_VALU
 struct typed {
     /* NULL: the option is not given. One that takes no value has "". */
     const char *values[OPTION_COUNT];
+    const char **prefixes; /* the value of each -prefix; free this array */
+    int prefix_count;
     char **words; /* those that are no options, which NULL ends; free this array */
     int word_count;
     char **after_dashes; /* the words after "--", which NULL ends */

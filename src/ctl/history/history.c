@@ -2,6 +2,7 @@
 #include <err.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "ctl/args/operand.h"
@@ -14,7 +15,7 @@
 
 struct history {
     const struct arguments *args;
-    struct operand subject; /* the key, or the prefix */
+    struct operand subject; /* the key, if there is one */
     struct history_table table;
     char before[ARGUMENT_BEFORE_SIZE]; /* where the next page begins; "": at the newest change */
     uint64_t row_count;                /* that have been printed */
@@ -33,9 +34,7 @@ static const char *subject_of(const struct arguments *args)
 {
     if (args->operand_count > 0 && args->prefix != NULL)
         errx(EXIT_USAGE, "history takes a key or -prefix, not both");
-    if (args->operand_count > 0)
-        return args->operands[0];
-    return args->prefix != NULL ? args->prefix : "";
+    return args->operand_count > 0 ? args->operands[0] : "";
 }
 
 static void set_path(const struct history *h, uint64_t rows, struct http_request *r)
@@ -45,12 +44,17 @@ static void set_path(const struct history *h, uint64_t rows, struct http_request
         http_set_path(r, "/history/%s?previous", h->subject.encoded);
         break;
     case HISTORY_OF_KEYS:
-        http_set_path(r, "/history/?prefix=%s&previous", h->subject.encoded);
+        http_set_path(r, "/history/?previous");
         break;
     case HISTORY_SUMMARIES:
-        http_set_path(r, "/history/?prefix=%s&summary", h->subject.encoded);
+        http_set_path(r, "/history/?summary");
         break;
     }
+    operand_add_prefixes(h->args, r);
+    operand_add_parameter(r, "since", h->args->since.text);
+    operand_add_parameter(r, "until", h->args->until.text);
+    operand_add_parameter(r, "user", h->args->user);
+    operand_add_parameter(r, "kind", h->args->kind);
     http_add_to_path(r, "&limit=%" PRIu64, rows);
     if (h->args->revision != 0)
         http_add_to_path(r, "&revision=%" PRIu64, h->args->revision);
@@ -78,7 +82,7 @@ static void print_as_json(const json_t *rows)
     }
 }
 
-/* Returns whether there are older changes. */
+/* Returns whether there may be older changes. A page of a search may be short, or empty. */
 static bool print_page(struct history *h, struct client *client, uint64_t rows)
 {
     struct request r = {.at_most_once = false};
@@ -102,6 +106,8 @@ static bool print_page(struct history *h, struct client *client, uint64_t rows)
 
 static _Noreturn void exit_without_changes(const struct history *h)
 {
+    if (h->args->since.text[0] != '\0' || h->args->until.text[0] != '\0')
+        errx(EXIT_UNMET, "no such change in that time, as far back as the history reaches");
     if (h->table.rows == HISTORY_OF_KEY)
         errx(EXIT_UNMET,
              "no such change of this key as far back as the history reaches; for all keys that begin so: -prefix %s",
@@ -129,7 +135,8 @@ int run_history(struct ctl *ctl)
     if (has_more && args->json)
         printf("{\"next\":\"%s\"}\n", h.before);
     else if (has_more)
-        warnx("there are more: add -before %s, or a greater -limit", h.before);
+        warnx("there %s more: add -before %s, or a greater -limit", strchr(h.before, '.') != NULL ? "are" : "may be",
+              h.before);
     operand_clear(&h.subject);
     return EXIT_DONE;
 }

@@ -105,6 +105,12 @@ static void print_value(const struct history_table *table, const json_t *change)
     }
 }
 
+static void print_diff(const json_t *change)
+{
+    diff_print((struct diff_texts){.before = field_view(json_object_get(change, "previous"), "value"),
+                                   .after = field_view(change, "value")});
+}
+
 static void print_change(const struct history_table *table, const json_t *change)
 {
     fputs(verb_of(change), stdout);
@@ -118,8 +124,21 @@ static void print_change(const struct history_table *table, const json_t *change
         printf(", for %ld s", field_number(change, "ttl"));
     putchar('\n');
     if (gets_diff(table, change))
-        diff_print((struct diff_texts){.before = field_view(json_object_get(change, "previous"), "value"),
-                                       .after = field_view(change, "value")});
+        print_diff(change);
+}
+
+void history_table_print_planned(const json_t *change)
+{
+    const struct history_table table = {.rows = HISTORY_OF_KEYS, .with_diffs = true};
+    const bool deletes = field_is_true(change, "deleted");
+
+    fputs(deletes ? "delete " : "restore ", stdout);
+    visible_print_text(field_text(change, "key"));
+    if (!deletes)
+        print_value(&table, change);
+    putchar('\n');
+    if (gets_diff(&table, change))
+        print_diff(change);
 }
 
 /* ---- the table ---- */

@@ -21,5 +21,7 @@ struct history_table {
 
 /* Prints an array of rows, and before the first of all the headings. */
 void history_table_print(struct history_table *table, const json_t *rows);
+/* Prints a change that is yet to be made, from the "diff" of an undo's dry run. */
+void history_table_print_planned(const json_t *change);
 
 #endif

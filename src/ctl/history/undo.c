@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "ctl/args/confirm.h"
 #include "ctl/args/operand.h"
@@ -12,16 +13,17 @@
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
 #include "ctl/history/history_table.h"
+#include "ctl/history/undo_offer.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
 
 struct undoing {
-    uint64_t revision; /* 0: it takes the prefix back to `to` */
-    struct operand prefix;
+    const struct arguments *args;
+    uint64_t revision; /* 0: it takes the prefixes back to `to` */
     struct when to;
-    long seen; /* it fails if a key of the prefix has changed after this revision; 0: it does not */
+    long seen; /* it fails if one of their keys has changed after this revision; 0: it does not */
 };
 
 /* A count in an answer of /undo, and the list with the first of those keys. */
@@ -33,6 +35,7 @@ struct group {
 static const struct group restored = {"restored", "restored_keys", "restore", ""};
 static const struct group deleted = {"deleted", "deleted_keys", "delete", ""};
 static const struct group skipped = {"skipped", "skipped_keys", "skip", " with a time to live or a lease"};
+static const struct group left = {"left", "left_keys", "leave", " that another user has changed since"};
 static const struct group changed = {"changed", "changed_keys", "cannot undo", " that changed later"};
 
 /* ---- to the user ---- */
@@ -67,27 +70,68 @@ static void print_revision(struct client *client, uint64_t revision)
     history_table_print(&table, rows);
 }
 
+static void print_prefixes(const struct arguments *args)
+{
+    if (args->prefix_count == 0)
+        fputs("all keys", stdout);
+    for (int i = 0; i < args->prefix_count; i++) {
+        struct operand prefix = operand_parse(args->prefixes[i]);
+
+        printf("%s%s", i == 0 ? "" : ", ", prefix.encoded);
+        operand_clear(&prefix);
+    }
+}
+
+static void print_heading(const struct arguments *args, long to)
+{
+    fputs("Taking ", stdout);
+    if (args->by != NULL) {
+        fputs("the changes of ", stdout);
+        visible_print_text(args->by);
+        fputs(" to ", stdout);
+    }
+    print_prefixes(args);
+    printf(" back to revision %ld will\n", to);
+}
+
+static void print_diffs(const json_t *plan)
+{
+    const json_t *changes = json_object_get(plan, "diff");
+    const long shown = (long)json_array_size(changes);
+    const long rest = field_number(plan, restored.count) + field_number(plan, deleted.count) - shown;
+
+    for (size_t i = 0; i < json_array_size(changes); i++)
+        history_table_print_planned(json_array_get(changes, i));
+    if (rest > 0)
+        printf("The differences of %ld more %s are not shown: a longer prefix has them.\n", rest,
+               output_keys_word(rest));
+}
+
 static void print_plan(struct client *client, const struct undoing *u, const json_t *plan)
 {
+    if (u->args->diff)
+        print_diffs(plan);
     if (u->revision != 0) {
         print_revision(client, u->revision);
         printf("The undo of revision %" PRIu64 " will\n", u->revision);
     } else {
-        printf("Taking %s back to revision %ld will\n", u->prefix.decoded_size > 0 ? u->prefix.encoded : "all keys",
-               field_number(plan, "to"));
+        print_heading(u->args, field_number(plan, "to"));
     }
     print_group(plan, &restored);
     print_group(plan, &deleted);
     print_group(plan, &skipped);
+    print_group(plan, &left);
+    if (field_is_true(plan, "may_fill"))
+        puts("The store may then be full, and refuse writes until keys are deleted or -max-db-size is raised.");
 }
 
-static void print_result(const json_t *result)
+static void print_result(struct client *client, const json_t *result)
 {
-    const long revision = field_number(result, "revision");
+    char done[sizeof "Done:  restored,  deleted,  skipped." + 3 * sizeof "-9223372036854775808"];
 
-    printf("Done: %ld restored, %ld deleted, %ld skipped. To take this back: raftctl undo %ld\n",
-           field_number(result, restored.count), field_number(result, deleted.count),
-           field_number(result, skipped.count), revision);
+    snprintf(done, sizeof done, "Done: %ld restored, %ld deleted, %ld skipped.", field_number(result, restored.count),
+             field_number(result, deleted.count), field_number(result, skipped.count));
+    undo_offer(client, done, field_number(result, "revision"), NULL);
 }
 
 static _Noreturn void exit_after_conflict(const struct ctl *ctl, const struct undoing *u)
@@ -116,12 +160,20 @@ static _Noreturn void exit_after_conflict(const struct ctl *ctl, const struct un
 
 static _Noreturn void exit_without_work(const struct ctl *ctl, const struct undoing *u, const json_t *plan)
 {
-    if (field_number(plan, skipped.count) > 0) {
-        if (!ctl->args.json)
-            print_group(plan, &skipped);
-        output_flush();
-        errx(EXIT_UNMET, "nothing was changed: an undo skips all of these keys");
+    if (!ctl->args.json) {
+        print_group(plan, &skipped);
+        print_group(plan, &left);
     }
+    output_flush();
+    if (field_number(plan, left.count) > 0)
+        errx(EXIT_UNMET, "nothing was changed: -by takes back no change of another user, but -prefix without it does");
+    if (field_number(plan, skipped.count) > 0)
+        errx(EXIT_UNMET, "nothing was changed: an undo skips all of these keys");
+    if (u->args->by != NULL)
+        errx(EXIT_UNMET,
+             "nothing was changed: none of these keys differs by a change of that user after revision %ld; "
+             "raftctl history -user lists the changes of a user",
+             field_number(plan, "to"));
     if (u->revision != 0)
         errx(EXIT_UNMET, "revision %" PRIu64 " has changed no key: raftctl history lists those that have", u->revision);
     if (!ctl->args.json)
@@ -130,13 +182,29 @@ static _Noreturn void exit_without_work(const struct ctl *ctl, const struct undo
     exit(EXIT_DONE);
 }
 
+/* Without a -prefix the one prefix is empty. */
+static void print_way_back(const struct arguments *args)
+{
+    const size_t count = args->prefix_count > 0 ? (size_t)args->prefix_count : 1;
+    struct operand *prefixes = xcalloc(count, sizeof *prefixes);
+
+    if (args->by != NULL)
+        warnx("a backup does not tell users apart: the commands below take back the changes of all");
+    for (size_t i = 0; i < count; i++)
+        prefixes[i] = operand_parse(args->prefix_count > 0 ? args->prefixes[i] : "");
+    way_back_print_for_prefixes(args, prefixes, count);
+    for (size_t i = 0; i < count; i++)
+        operand_clear(&prefixes[i]);
+    free(prefixes);
+}
+
 static _Noreturn void exit_below_floor(const struct ctl *ctl, const struct undoing *u)
 {
     warnx("%s", ctl->client.answer.why.text);
     if (u->revision != 0)
         way_back_print_for_revision(&ctl->args, u->revision);
     else
-        way_back_print_for_prefixes(&ctl->args, &u->prefix, 1);
+        print_way_back(&ctl->args);
     exit(EXIT_REFUSED);
 }
 
@@ -148,10 +216,10 @@ static struct request request_of(const struct undoing *u)
 
     if (u->revision != 0)
         http_set_path(&r.http, "/undo?revision=%" PRIu64, u->revision);
-    else if (u->prefix.decoded_size > 0)
-        http_set_path(&r.http, "/undo?prefix=%s&to=%s", u->prefix.encoded, u->to.text);
     else
-        http_set_path(&r.http, "/undo?prefix=&all&to=%s", u->to.text);
+        http_set_path(&r.http, "/undo?to=%s%s", u->to.text, u->args->prefix_count == 0 ? "&all" : "");
+    operand_add_prefixes(u->args, &r.http);
+    operand_add_parameter(&r.http, "by", u->args->by);
     if (u->seen != 0)
         http_add_to_path(&r.http, "&seen=%ld", u->seen);
     return r;
@@ -203,7 +271,7 @@ static void show_dry_run(struct ctl *ctl, struct undoing *u)
 
     if (!ctl->args.json)
         when_print_understood(&u->to);
-    http_add_to_path(&dry_run.http, "&dry-run");
+    http_add_to_path(&dry_run.http, "&dry-run%s", ctl->args.diff ? "&diff" : "");
     json_auto_t *plan = ask(ctl, u, &dry_run);
     http_request_clear(&dry_run.http);
     if (!changes_keys(plan))
@@ -226,7 +294,7 @@ static int run_undo(struct ctl *ctl, struct undoing *u)
         return EXIT_DONE;
     /* With -force another client may have done it meanwhile, and "revision" is then that one's. */
     if (changes_keys(result))
-        print_result(result);
+        print_result(&ctl->client, result);
     else
         puts("Nothing was left to undo.");
     return EXIT_DONE;
@@ -235,7 +303,7 @@ static int run_undo(struct ctl *ctl, struct undoing *u)
 int run_undo_revision(struct ctl *ctl)
 {
     const char *operand = ctl->args.operands[0];
-    struct undoing u = {0};
+    struct undoing u = {.args = &ctl->args};
 
     if (text_u64(operand, INT64_MAX, &u.revision) != 0 || u.revision == 0)
         errx(EXIT_USAGE, "undo takes a revision, as raftctl history shows it, or -prefix and -to; not \"%s\"", operand);
@@ -246,13 +314,14 @@ int run_undo_prefix(struct ctl *ctl)
 {
     const struct arguments *args = &ctl->args;
 
-    if (args->prefix == NULL && !args->all)
+    if (args->prefix == NULL && !args->all && args->by == NULL)
         errx(EXIT_USAGE, "undo takes a revision, as raftctl history shows it, or -prefix and -to");
     if (args->to.text[0] == '\0')
         errx(EXIT_USAGE, "say how far to go back, as in -to 10m or -to 4711");
+    if (args->prefix != NULL) {
+        struct operand last = operand_parse_prefix(args); /* refuses "", and -all beside it */
 
-    struct undoing u = {.prefix = operand_parse_prefix(args), .to = args->to};
-    const int status = run_undo(ctl, &u);
-    operand_clear(&u.prefix);
-    return status;
+        operand_clear(&last);
+    }
+    return run_undo(ctl, &(struct undoing){.args = args, .to = args->to});
 }

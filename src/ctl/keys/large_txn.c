@@ -8,11 +8,11 @@
 #include <string.h>
 
 #include "ctl/client/fields.h"
+#include "ctl/history/undo_offer.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/io/progress.h"
 #include "ctl/io/visible.h"
-#include "ctl/keys/undo_offer.h"
 #include "ctl/limits.h"
 #include "wire/key.h"
 #include "wire/pairs.h"
@@ -183,16 +183,17 @@ static void print_done(const struct large_txn *t, size_t number, struct ctl *ctl
 {
     json_auto_t *answer = fields_parse(&ctl->client.body);
     const long revision = field_number(answer, "revision");
+    char done[sizeof "Part  of  is done, at revision ." + 3 * sizeof "-9223372036854775808"];
 
     if (ctl->args.json) {
         output_write(&ctl->client.body);
         return;
     }
     if (count_parts(t) > 1)
-        printf("Part %zu of %zu is done, at revision %ld.", number + 1, count_parts(t), revision);
+        snprintf(done, sizeof done, "Part %zu of %zu is done, at revision %ld.", number + 1, count_parts(t), revision);
     else
-        printf("Done, at revision %ld.", revision);
-    undo_offer_end_line(&ctl->client, revision);
+        snprintf(done, sizeof done, "Done, at revision %ld.", revision);
+    undo_offer(&ctl->client, done, revision, NULL);
     output_flush();
 }
 

@@ -7,10 +7,10 @@
 #include "ctl/backup/from.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
+#include "ctl/history/undo_offer.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/keys/listing.h"
-#include "ctl/keys/undo_offer.h"
 #include "ctl/limits.h"
 
 /* ---- get ---- */
@@ -82,10 +82,12 @@ static void show_dry_run(struct ctl *ctl, const struct operand *prefix)
         printf("This will delete all that the cluster has: %s\n", output_keys(count).text);
 }
 
-static void print_deleted(struct client *client, uint64_t count, long revision)
+static void print_deleted(struct client *client, uint64_t count, long revision, const struct operand *prefix)
 {
-    printf("Deleted %s.", output_keys(count).text);
-    undo_offer_end_line(client, revision);
+    char done[sizeof "Deleted ." + sizeof output_keys(count).text];
+
+    snprintf(done, sizeof done, "Deleted %s.", output_keys(count).text);
+    undo_offer(client, done, revision, prefix);
 }
 
 int run_del_prefix(struct ctl *ctl)
@@ -102,7 +104,7 @@ int run_del_prefix(struct ctl *ctl)
     if (count == 0) /* another client was faster, and "revision" is that one's */
         listing_exit_without_keys(&prefix);
     if (!ctl->args.json)
-        print_deleted(&ctl->client, count, field_number(result, "revision"));
+        print_deleted(&ctl->client, count, field_number(result, "revision"), &prefix);
     operand_clear(&prefix);
     return EXIT_DONE;
 }

@@ -55,6 +55,9 @@ _Static_assert(SERVICE_DEADLINE_MS > SERVICE_ROOM_TRIES * SERVICE_ROOM_PAUSE_US 
 #define SERVICE_RENEWAL_FREE_BYTES (64u << 10)
 /* Writes that come between plan and entry may add keys to an undo of a prefix. */
 #define SERVICE_UNDO_MARGIN_BYTES (1u << 20)
+/* An undo waits so long for space, and looks so often. Members measure theirs every second. */
+#define SERVICE_UNDO_ROOM_MS       1500
+#define SERVICE_UNDO_ROOM_PAUSE_MS 50
 
 /* ---- bulk writes, restores and backups ---- */
 
@@ -79,6 +82,8 @@ _Static_assert(RAFT_WINDOW_BYTES_MAX >= BULK_BATCHES * BULK_BATCH_BYTES,
 
 #define SERVICE_READ_MS     30000 /* then a read ends, or a range gives up its transaction */
 #define SERVICE_EXCHANGE_MS 100   /* the age at which a range exchanges its read transaction */
+/* A search of the history looks at so many rows, and the rest of their last revision. */
+#define SERVICE_SEARCH_ROWS 250000u
 
 _Static_assert(SERVICE_DEADLINE_MS < SERVICE_READ_MS, "a read that has waited for a leader has time left");
 _Static_assert(SERVICE_EXCHANGE_MS < SERVICE_READ_MS, "a range exchanges its transaction before it must give it up");

@@ -13,6 +13,7 @@
 #include "server/service/service_range.h"
 #include "wire/command.h"
 #include "wire/history.h"
+#include "wire/history_filter.h"
 
 /* ---- a key as it was (service_range.c) ---- */
 
@@ -36,6 +37,11 @@ struct service_changes_query {
     bool (*shows)(void *context, struct view key);
     void *context;
     uint64_t revision; /* only its changes; 0: those of all revisions */
+    /* A search looks at SERVICE_SEARCH_ROWS, and leaves the rest to the next page. Other queries
+     * ignore the next two lines. */
+    bool is_search;
+    struct history_choice choice;
+    struct service_moment since, until; /* after the one, up to the other; MOMENT_PRESENT: any */
     struct service_page page;
     bool with_values, with_previous; /* as in struct history_query */
     enum service_consistency consistency;
@@ -49,6 +55,8 @@ void service_changes_open(struct node *n, const struct service_changes_query *qu
 bool service_changes_next(struct service_changes *c, struct history_change *out);
 /* The page that begins with the change which service_changes_next has just given. */
 struct service_page service_changes_page(const struct service_changes *c);
+/* After the end: whether a search has left rows that it has not looked at, and their page. */
+bool service_changes_rest(const struct service_changes *c, struct service_page *out);
 /* Returns false if the changes have ended early, for lack of time or after an error. */
 bool service_changes_close(struct service_changes *c);
 
@@ -59,7 +67,7 @@ struct service_undo {
     uint64_t revision; /* UNDO_REVISION */
 
     /* UNDO_PREFIX */
-    struct view prefix;
+    struct view prefix, more_prefixes, user; /* as in struct history_choice */
     struct service_moment to;
     uint64_t seen; /* as in struct undo */
 };
@@ -67,14 +75,23 @@ struct service_undo {
 struct service_undo_plan {
     struct undo command;
     struct undo_plan effect;
+    struct bytes runs; /* of the command */
 };
 
 /* Works out what the undo would do now, and shows each key to `visit`. It sets r->store_revision,
- * and for a prefix r->at. */
+ * and for a prefix r->at. OLD_FORMAT: several prefixes, and a user, need the changeover. After OK
+ * *out has to be cleared. */
 void service_undo_plan(struct node *n, const struct service_undo *undo, undo_visitor *visit, void *context,
                        struct service_undo_plan *out, struct service_result *r);
-/* For a dry run: OK or NO_SPACE. */
-enum service_code service_undo_fits(struct node *n, const struct service_undo_plan *plan);
+void service_undo_plan_clear(struct service_undo_plan *plan);
+
+enum service_undo_room {
+    UNDO_FITS,
+    UNDO_MAY_FILL, /* it fits into full pages; if they stay half empty, the store is full then */
+    UNDO_LACKS_ROOM
+};
+/* For a dry run. */
+enum service_undo_room service_undo_room(struct node *n, const struct service_undo_plan *plan);
 /* OK: r->applied has the numbers of keys. CONDITION_FAILED: nothing was changed, because the plan
  * is outdated; a new one tells why. */
 void service_undo(struct node *n, const struct service_undo_plan *plan, const struct origin *origin,

@@ -1,23 +1,31 @@
 /* service_undo.c -- plans an undo at the leader, and proposes it.
  *
- * The entry is small: each member works out from its history what it changes. So the size of the
+ * The entry names rows, and each member takes the old values from its history. So the size of the
  * entry does not tell what it adds to the store. The plan does, and the entry carries that as its
  * bound. Until it is applied, other writes count those bytes as taken (space_promise). */
+#include <stdio.h>
 #include <sys/param.h>
+#include <time.h>
 
 #include "base/clock.h"
 #include "server/service/limits.h"
 #include "server/service/long_read.h"
 #include "server/service/service_history.h"
 #include "server/service/service_private.h"
+#include "server/state/changeover.h"
 #include "server/state/envelopes.h"
 #include "server/state/space.h"
 #include "store/kv/kv_history.h"
 
 /* ---- the plan ---- */
 
+static bool needs_plan_in_entry(const struct service_undo *undo)
+{
+    return undo->more_prefixes.size > 0 || undo->user.size > 0;
+}
+
 /* Waits for a leader, as a write does. */
-static bool leads(struct node *n, struct service_result *r)
+static bool leads(struct node *n, const struct service_undo *undo, struct service_result *r)
 {
     const raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
 
@@ -26,6 +34,8 @@ static bool leads(struct node *n, struct service_result *r)
         struct shared *s = node_lock(n);
 
         r->code = service_may_begin(s);
+        if (r->code == SERVICE_OK && needs_plan_in_entry(undo))
+            r->code = changeover_state(s, FORMAT_LEAPS);
         service_fill_stamp(s, &r->stamp);
         node_unlock(n, &s);
     } while (service_try_again(n, r->code, until));
@@ -48,66 +58,116 @@ static bool open_for_prefix(struct long_read *l, struct node *n, const struct se
         return false;
     if (!long_read_find_moment(l, undo->to, r) || !long_read_has_reached(l, undo->seen, r))
         return false;
-    *command = (struct undo){
-        .scope = UNDO_PREFIX, .revision = r->at, .prefix = undo->prefix, .seen = MIN(undo->seen, r->store_revision)};
+    *command = (struct undo){.scope = UNDO_PREFIX,
+                             .revision = r->at,
+                             .prefix = undo->prefix,
+                             .more_prefixes = undo->more_prefixes,
+                             .user = undo->user,
+                             .seen = MIN(undo->seen, r->store_revision)};
     return command->seen == 0 || long_read_has_changes_of(command->seen + 1, r);
+}
+
+/* Before the changeover the entry has no plan, since members of release 0.3.0 have to apply it. */
+static bool find_rows(struct long_read *l, undo_visitor *visit, void *context, struct service_undo_plan *plan,
+                      struct service_result *r)
+{
+    struct bytes *runs = r->metadata.format >= FORMAT_LEAPS ? &plan->runs : NULL;
+    int err = 0;
+
+    if (plan->command.revision > r->store_revision) /* later entries have changed no key */
+        return true;
+    err = kv_history_plan_undo(l->txn, l->budget, &plan->command, visit, context, runs, &plan->effect);
+    if (!long_read_check(l, err, view_of(NULL, 0), r))
+        return false;
+    if (plan->runs.overflow) {
+        r->code = SERVICE_INVALID;
+        snprintf(r->text, sizeof r->text,
+                 "these are too many keys for one undo: undo them in parts, by longer prefixes");
+        return false;
+    }
+    if (runs != NULL) {
+        plan->command.planned = r->store_revision;
+        plan->command.runs = bytes_view(runs);
+    }
+    return true;
 }
 
 void service_undo_plan(struct node *n, const struct service_undo *undo, undo_visitor *visit, void *context,
                        struct service_undo_plan *out, struct service_result *r)
 {
-    struct service_undo_plan plan = {.effect.bytes = 0};
+    struct service_undo_plan plan = {.runs.limit = UNDO_RUNS_MAX_BYTES};
     struct long_read l = {.txn = NULL};
     bool is_open = false;
-    int err = 0;
 
-    if (!leads(n, r))
+    if (!leads(n, undo, r))
         return;
     if (undo->scope == UNDO_REVISION)
         is_open = open_for_revision(&l, n, undo, &plan.command, r);
     else
         is_open = open_for_prefix(&l, n, undo, &plan.command, r);
-    if (!is_open)
-        goto out;
-    if (plan.command.revision <= r->store_revision) /* later entries have changed no key */
-        err = kv_history_plan_undo(l.txn, l.budget, &plan.command, visit, context, &plan.effect);
-    if (long_read_check(&l, err, view_of(NULL, 0), r))
+    if (is_open && needs_plan_in_entry(undo) && r->metadata.format < FORMAT_LEAPS) {
+        r->code = SERVICE_OLD_FORMAT; /* the changeover is applied, but its commit has failed */
+        is_open = false;
+    }
+    if (is_open && find_rows(&l, visit, context, &plan, r))
         *out = plan;
-out:
+    else
+        service_undo_plan_clear(&plan);
     long_read_close(&l);
+}
+
+void service_undo_plan_clear(struct service_undo_plan *plan)
+{
+    bytes_clear(&plan->runs);
 }
 
 /* ---- space ---- */
 
-/* False: the undo does not fit. Unlike other writes it does not have the history give way, since it
- * needs that. */
-static bool find_bound(struct node *n, const struct service_undo_plan *plan, uint64_t *bound)
+/* The store has held these records before, so -max-db-size need only have room for them in full
+ * pages. The disk must have it in any case. */
+static enum service_undo_room look_for_room(struct node *n, const struct undo_plan *effect, uint64_t *bound)
 {
-    const uint64_t needed = plan->effect.bytes;
+    const uint64_t with_margin = effect->bytes + SERVICE_UNDO_MARGIN_BYTES;
     struct shared *s = service_lock_with_space(n);
-    const bool fits = space_allows(s, needed);
+    const bool fits_on_disk = effect->written_bytes == 0 || space_has_pages(s, effect->written_bytes, 0);
+    enum service_undo_room room = UNDO_LACKS_ROOM;
 
-    if (fits)
-        *bound = space_has(s, needed + SERVICE_UNDO_MARGIN_BYTES) ? needed + SERVICE_UNDO_MARGIN_BYTES : needed;
+    if (space_allows(s, effect->least_bytes) && fits_on_disk)
+        room = effect->bytes == 0 || space_has(s, effect->bytes) ? UNDO_FITS : UNDO_MAY_FILL;
+    *bound = space_has(s, with_margin) ? with_margin : effect->bytes;
     node_unlock(n, &s);
-    return fits;
+    return room;
 }
 
-enum service_code service_undo_fits(struct node *n, const struct service_undo_plan *plan)
+/* The members may not have noticed yet what a deletion has freed. Unlike other writes an undo does
+ * not have the history give way, since it needs that. */
+static enum service_undo_room await_room(struct node *n, const struct undo_plan *effect, uint64_t *bound)
+{
+    const raft_time until = clock_now_ms() + SERVICE_UNDO_ROOM_MS;
+    enum service_undo_room room = look_for_room(n, effect, bound);
+
+    while (room == UNDO_LACKS_ROOM && clock_now_ms() < until) {
+        nanosleep(&(struct timespec){.tv_nsec = SERVICE_UNDO_ROOM_PAUSE_MS * 1000000L}, NULL);
+        room = look_for_room(n, effect, bound);
+    }
+    return room;
+}
+
+enum service_undo_room service_undo_room(struct node *n, const struct service_undo_plan *plan)
 {
     uint64_t bound = 0;
 
-    return find_bound(n, plan, &bound) ? SERVICE_OK : SERVICE_NO_SPACE;
+    return await_room(n, &plan->effect, &bound);
 }
 
 /* ---- the entry ---- */
 
-static void propose_and_await(struct node *n, const struct command *c, struct service_result *r)
+static void propose_and_await(struct node *n, const struct command *c, uint64_t size, struct service_result *r)
 {
     struct entry *e = envelopes_entry(&n->shared.envelopes, c);
     struct request q = {0};
 
-    r->code = service_propose(n, e, c->undo.bytes_max, &q, &r->stamp);
+    r->code = service_propose(n, e, size, &q, &r->stamp);
     if (r->code != SERVICE_OK) {
         entry_unref(e);
         return;
@@ -127,8 +187,8 @@ void service_undo(struct node *n, const struct service_undo_plan *plan, const st
 {
     struct command c = {.op = COMMAND_UNDO, .undo = plan->command, .envelope.origin = *origin};
 
-    if (find_bound(n, plan, &c.undo.bytes_max))
-        propose_and_await(n, &c, r);
+    if (await_room(n, &plan->effect, &c.undo.bytes_max) != UNDO_LACKS_ROOM)
+        propose_and_await(n, &c, plan->effect.least_bytes, r);
     else
         r->code = SERVICE_NO_SPACE;
 }

@@ -7,6 +7,7 @@
 #include "base/logger.h"
 #include "base/text.h"
 #include "server/tasks/limits.h"
+#include "wire/history_filter.h"
 #include "wire/txn.h"
 
 /* There may be no users, and an entry from before store format 5 names neither user nor client. */
@@ -103,7 +104,11 @@ static void audit_undo(const struct entry *e, const struct command_result *resul
         bytes_printf(&details, " undone=%" PRIu64, c.undo.revision);
     } else {
         bytes_printf(&details, " to=%" PRIu64, c.undo.revision);
+        if (c.undo.user.size > 0)
+            log_field_append(&details, "by", c.undo.user);
         log_field_append(&details, "prefix", c.undo.prefix);
+        for (struct view rest = c.undo.more_prefixes, prefix; history_prefixes_take(&rest, &prefix);)
+            log_field_append(&details, "prefix", prefix);
     }
     log_deed("changes undone", e, &c, &details);
 }

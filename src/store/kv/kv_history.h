@@ -16,6 +16,7 @@
 #include "store/kv/kv_store.h"
 #include "wire/command.h"
 #include "wire/history.h"
+#include "wire/history_filter.h"
 
 /* ---- times and sizes (kv_floor.c); each is a binary search, and needs no budget ---- */
 
@@ -48,10 +49,13 @@ struct history_query {
      * but ahead of kv_replay_next, and also for changes that are then left to the rest. */
     bool (*wants)(void *context, struct history_place place, struct view key);
     void *context;
+    const struct history_filter *filter; /* NULL, or a choice before that; it outlives the cursor */
     bool newest_first;
     bool with_values;   /* the new record is looked for, which may walk far beyond `end` */
     bool with_previous; /* the old record is read */
-    uint64_t rows_max;  /* to look at, of any key, before it ends early; 0: no limit */
+    /* To look at, of any key, before it ends early; 0: no limit. With newest_first it then goes on
+     * to the beginning of the revision. */
+    uint64_t rows_max;
 };
 #define HISTORY_END ((struct history_place){UINT64_MAX, 0})
 
@@ -66,10 +70,11 @@ void kv_replay_close(struct kv_replay *r); /* NULL is fine */
 
 /* ---- undo (kv_undo.c) ---- */
 
-/* Works out what a COMMAND_UNDO would do, and shows each key to `visit`, which may be NULL. It
- * ignores undo->bytes_max. ERR_NOT_FOUND: the history does not reach back so far. ERR_INVALID: it
- * names a revision above the store's. */
+/* Works out what a COMMAND_UNDO would do, and shows each key to `visit`, which may be NULL. `undo`
+ * has no plan yet, and its bytes_max is ignored. *runs gets the rows for one, whose `planned` is
+ * the store's revision; NULL: the entry will have no plan. ERR_NOT_FOUND: the history does not
+ * reach back so far. ERR_INVALID: it names a revision above the store's. */
 int kv_history_plan_undo(struct kv_read_txn *t, struct budget *budget, const struct undo *undo, undo_visitor *visit,
-                         void *context, struct undo_plan *out);
+                         void *context, struct bytes *runs, struct undo_plan *out);
 
 #endif

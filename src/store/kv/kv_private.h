@@ -93,6 +93,9 @@ struct kv_store {
     struct path note;        /* of the quarantine */
     atomic_bool quarantined; /* there is a note of that on the disk (kv_quarantine.c) */
     uint64_t max_size, reserve;
+    /* Keys and values after an undo that took them into the reserve or beyond it, while they are
+     * there; else 0. For the applier only. */
+    uint64_t used_after_undo;
     struct kv_state state; /* as of the last commit; for the applier only */
     struct {
         MDB_txn *txn; /* NULL: everything applied is committed */

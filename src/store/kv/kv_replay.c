@@ -52,6 +52,54 @@ static struct history_place place_after(struct history_place place)
     return (struct history_place){place.revision, place.number + 1};
 }
 
+/* ---- origins ---- */
+
+static struct view copy_text(uint8_t buffer[ORIGIN_TEXT_MAX], struct view text)
+{
+    if (text.size > 0)
+        memcpy(buffer, text.data, text.size);
+    return view_of(buffer, text.size);
+}
+
+static void keep_origin(struct kv_replay *r, const struct history_row *first)
+{
+    r->origin_of = first->place.revision;
+    r->origin = (struct origin){.time_ms = first->origin.time_ms,
+                                .user = copy_text(r->user, first->origin.user),
+                                .client = copy_text(r->client, first->origin.client)};
+}
+
+static int find_origin(struct kv_replay *r, raft_index revision)
+{
+    struct history_place place = {revision, 0};
+    struct history_row first;
+    int err = 0;
+
+    if (r->origin_of == revision)
+        return 0;
+    err = kv_rows_take(&r->tables->rows, &place, &first);
+    if (err != 0)
+        return err;
+    if (first.place.revision != revision || first.place.number != 0)
+        return ERR_CORRUPT;
+    keep_origin(r, &first);
+    return 0;
+}
+
+/* The same for the revision of *row, which is valid afterwards. */
+static int find_origin_of_row(struct kv_replay *r, struct history_row *row)
+{
+    struct history_place place = row->place;
+    int err = 0;
+
+    if (place.number == 0)
+        keep_origin(r, row);
+    if (r->origin_of == place.revision)
+        return 0;
+    err = find_origin(r, place.revision);
+    return err == 0 ? kv_rows_take(&r->tables->rows, &place, row) : err;
+}
+
 /* ---- the window ---- */
 
 static void clear_window(struct kv_replay *r)
@@ -68,6 +116,8 @@ static void clear_window(struct kv_replay *r)
 
 static bool is_out_of_rows(const struct kv_replay *r)
 {
+    if (r->query.newest_first && r->query.end.number != 0)
+        return false;
     return r->query.rows_max != 0 && r->rows_seen >= r->query.rows_max;
 }
 
@@ -117,6 +167,27 @@ static void add_item(struct kv_replay *r, const struct history_row *row)
     r->items[r->count++] = item;
 }
 
+/* ERR_NOT_FOUND: the query leaves the row out. */
+static int check_row(struct kv_replay *r, struct history_row *row)
+{
+    const struct history_query *q = &r->query;
+
+    if (!key_span_has(q->keys, row->key))
+        return ERR_NOT_FOUND;
+    if (q->filter != NULL) {
+        int err = 0;
+
+        if (!history_filter_has_key(q->filter, row->key) || !history_filter_has_kind(q->filter, row))
+            return ERR_NOT_FOUND;
+        err = find_origin_of_row(r, row);
+        if (err != 0)
+            return err;
+        if (!history_filter_has_origin(q->filter, &r->origin))
+            return ERR_NOT_FOUND;
+    }
+    return q->wants == NULL || q->wants(q->context, row->place, row->key) ? 0 : ERR_NOT_FOUND;
+}
+
 static int fill_window(struct kv_replay *r)
 {
     size_t key_bytes = 0;
@@ -131,12 +202,12 @@ static int fill_window(struct kv_replay *r)
             r->has_seen_all = true;
             break;
         }
+        if (err == 0)
+            err = check_row(r, &row);
+        if (err == ERR_NOT_FOUND)
+            continue;
         if (err != 0)
             return err;
-        if (!key_span_has(r->query.keys, row.key))
-            continue;
-        if (r->query.wants != NULL && !r->query.wants(r->query.context, row.place, row.key))
-            continue;
         add_item(r, &row);
         key_bytes += row.key.size;
         if (follows_one_key_back(r))
@@ -186,14 +257,15 @@ static void begin_walk(struct kv_replay *r)
 {
     const struct item *newest = r->items[r->query.newest_first ? 0 : r->count - 1];
     const struct item *oldest = r->items[r->query.newest_first ? r->count - 1 : 0];
+    const bool has_gaps = r->query.wants != NULL || r->query.filter != NULL;
 
     r->by_name = xmalloc(r->count * sizeof(struct item *));
     memcpy(r->by_name, r->items, r->count * sizeof(struct item *));
     qsort(r->by_name, r->count, sizeof(struct item *), compare_items);
     for (size_t i = 0; i < r->count; i++)
         note_old(r, key_of(r->items[i]), r->items[i]->old);
-    /* Unless `wants` has left some out, the window has all rows of its keys up to its end. */
-    r->walk_next = place_after(r->query.wants != NULL ? oldest->place : newest->place);
+    /* Unless it has gaps, the window has all rows of its keys up to its end. */
+    r->walk_next = place_after(has_gaps ? oldest->place : newest->place);
 }
 
 static int walk_until_found(struct kv_replay *r, const struct item *item)
@@ -226,33 +298,6 @@ static int find_new_record(struct kv_replay *r, const struct item *item, struct 
 }
 
 /* ---- the cursor ---- */
-
-static struct view copy_text(uint8_t buffer[ORIGIN_TEXT_MAX], struct view text)
-{
-    if (text.size > 0)
-        memcpy(buffer, text.data, text.size);
-    return view_of(buffer, text.size);
-}
-
-static int find_origin(struct kv_replay *r, raft_index revision)
-{
-    struct history_place place = {revision, 0};
-    struct history_row first;
-    int err = 0;
-
-    if (r->origin_of == revision)
-        return 0;
-    err = kv_rows_take(&r->tables->rows, &place, &first);
-    if (err != 0)
-        return err;
-    if (first.place.revision != revision || first.place.number != 0)
-        return ERR_CORRUPT;
-    r->origin_of = revision;
-    r->origin = (struct origin){.time_ms = first.origin.time_ms,
-                                .user = copy_text(r->user, first.origin.user),
-                                .client = copy_text(r->client, first.origin.client)};
-    return 0;
-}
 
 static int show_item(struct kv_replay *r, const struct item *item, struct history_change *out)
 {

@@ -178,7 +178,10 @@ static int apply_command(struct kv_store *s, struct entry *e, struct changes *ch
         err = kv_change_tables(s, (unsigned)c.format);
     if (err != 0)
         return err;
-    return kv_command_apply(&tables, e, &c, &s->open.state.metadata, changes, output, result);
+    err = kv_command_apply(&tables, e, &c, &s->open.state.metadata, changes, output, result);
+    if (err == 0 && c.op == COMMAND_UNDO && c.undo.planned != 0 && result->restored > 0)
+        s->used_after_undo = kv_usage_of(s->env, s->open.txn).data;
+    return err;
 }
 
 static int apply_config(struct kv_store *s, struct entry *e, raft_index index)
@@ -275,10 +278,12 @@ static int apply_entry(struct kv_store *s, struct entry *e, struct changes *chan
     return ERR_CORRUPT;
 }
 
-/* Whether sets have taken the last quarter of the reserve, which is for deletes (kv_space.c). */
+/* Whether sets have taken the last quarter of the reserve, which is for deletes (kv_space.c). No
+ * leader knows how full the pages of an undo become, so one may exceed the limit. The sets that
+ * were proposed behind it then get their reserve on top. */
 static bool has_grown_too_far(const struct kv_store *s, uint64_t used)
 {
-    return s->open.grows && used + s->reserve / 4 > s->max_size;
+    return s->open.grows && used + s->reserve / 4 > MAX(s->max_size, s->used_after_undo + s->reserve);
 }
 
 int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
@@ -313,6 +318,8 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
             err = ERR_NO_SPACE;
     }
     if (err == 0) {
+        if (usage.data + s->reserve <= s->max_size)
+            s->used_after_undo = 0;
         kv_note_used(s, usage);
         kv_note_floor(s, s->open.state.metadata.floor);
         list->last = s->open.state.applied.index;

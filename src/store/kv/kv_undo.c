@@ -1,52 +1,76 @@
-/* kv_undo.c -- an undo is a small entry, from which each member works out the changes by its own
- * history. As a transaction does, it takes two passes over its keys: the first makes the plan, and
- * only if that can be carried out whole, the second changes them. The leader's check before the
- * proposal, and a dry run, are the first pass alone. */
+/* kv_undo.c -- an undo gives each key the old record of one of its rows.
+ *
+ * Finding these rows takes a walk over all later ones. The leader does that in a read transaction,
+ * and the entry lists them. Rows never change, so the applier has to walk only over those that came
+ * after the plan. A key that is not listed was then as it is to become, so it goes back to that
+ * revision:
+ *
+ *     undo.revision              undo.planned          the entry
+ *          |---x------xxx-----x-------|--------------------|
+ *              the listed rows         all of these rows
+ *
+ * An entry of release 0.3.0 has no plan, and the applier walks all the way.
+ *
+ * As a transaction does, the applier takes two passes over the keys: only if the first finds that
+ * all can be changed, the second changes them. */
 #include "store/kv/kv_undo.h"
 
-#include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/check.h"
-#include "base/checksum.h"
 #include "base/err.h"
 #include "base/mutants.h"
 #include "base/options.h"
 #include "store/kv/kv_history.h"
+#include "store/kv/kv_walk.h"
 #include "store/kv/limits.h"
 
-/* The space that a record may take. Pages that are filled in the middle stay half empty, and a long
- * value takes whole pages. Entries name bounds in these bytes, so they belong to the format. */
-#define RECORD_BYTES     32u
-#define LONG_VALUE_BYTES 2000u
+/* For the space that a record takes. Entries name bounds in these bytes, so they belong to the
+ * format. */
+#define RECORD_BYTES     32u   /* besides key and value, at most */
+#define PACKED_BYTES     26u   /* the same at least */
+#define LONG_VALUE_BYTES 2000u /* a longer one takes whole pages */
+#define LONG_HEAD_BYTES  72u   /* in the first of them, at most */
 #define PAGE_BYTES       4096u
 
-/* The keys of those rows after a revision that meet a condition. They may be too many for memory.
- * So the set has answers only for the keys of a window of the undo's rows, and one walk fills it
- * for each window. Most undos never ask it. */
-struct key_set {
-    raft_index after;
-    bool (*belongs)(const struct undo *, const struct history_row *);
-    struct history_place window_end;
-    struct bytes hashes;    /* uint64_t, sorted: of the keys in the window */
-    struct bytes is_in_set; /* bool, for each of them */
+/* Of keys and values in the store. */
+struct sizes {
+    uint64_t values;      /* that are restored, alone */
+    uint64_t least, most; /* of their records: in full pages, and in half empty ones */
+    uint64_t freed;       /* at least, by the records that they replace, or that are deleted */
+    uint64_t old_bound;   /* `most`, as an entry without a plan counts it */
 };
 
 struct undoing {
     const struct kv_tables *tables;
     const struct undo *undo;
-    raft_index store_revision;    /* before the undo */
-    struct kv_applying *applying; /* NULL: this is the first pass */
+    struct metadata metadata;     /* before the undo */
+    struct kv_applying *applying; /* NULL: this is a plan, or the first pass */
     undo_visitor *visit;
     void *context;
-    struct undo_plan plan;
-    uint64_t value_bytes; /* of the records that the plan restores */
+    struct row_runs_writer runs; /* of a plan; without `out` none are listed */
 
-    struct key_set deleted_later, existed_then;
-    struct history_place place; /* of the row in hand */
-    struct bytes key, buffer;   /* its key, and its old record */
+    struct history_filter filter;
+    struct undo_plan plan;
+    struct sizes sizes;
+
+    /* The walk in hand. */
+    struct kv_walk walk;
+    raft_index to;                 /* it takes keys back to this revision */
+    struct kv_inquiry deleted;     /* marks keys that were deleted when they must not change */
+    struct kv_inquiry existed;     /* marks keys that were there at `to` */
+    struct kv_inquiry listed;      /* marks keys that the entry lists */
+    struct kv_inquiry last_turn;   /* note_turn */
+    struct kv_inquiry taken_over;  /* marks keys that another user has changed after the plan */
+    struct kv_walk before_row;     /* the row in hand is its next one */
+    struct history_place place;    /* of that row */
+    struct bytes key, then_buffer; /* its key, and its old record */
 };
 
-/* ---- rows ---- */
+static bool is_of_one_user(const struct undo *undo)
+{
+    return undo->user.size > 0;
+}
 
 /* No key may have changed after this revision; 0: any may. */
 static raft_index unchanged_since(const struct undo *undo)
@@ -54,146 +78,132 @@ static raft_index unchanged_since(const struct undo *undo)
     return undo->scope == UNDO_REVISION ? undo->revision : undo->seen;
 }
 
-static bool is_later_deletion(const struct undo *undo, const struct history_row *row)
+/* ---- what other rows tell of a key ---- */
+
+/* For a row after u->to: whether it has replaced the record that its key had then. */
+static bool has_record_of_then(const struct undoing *u, const struct history_row *row)
 {
-    return row->kind != KEY_SET && row->place.revision > unchanged_since(undo);
+    return row->old.revision != 0 && row->old.revision <= u->to;
 }
 
-/* For a row after undo->revision: whether it has replaced the record that its key had then. */
-static bool has_record_of_then(const struct undo *undo, const struct history_row *row)
+/* An expiry is nobody's change: it follows from the set before it. */
+static bool is_of_another_user(const struct kv_walk *w, const struct history_row *row)
 {
-    return row->old.revision != 0 && row->old.revision <= undo->revision;
+    return !w->is_of_user && row->kind != KEY_EXPIRED;
 }
 
-/* The next row of the prefix, up to the revision `last`. */
-static int take_row(const struct undoing *u, struct history_place *next, raft_index last, struct history_row *row)
+static void note_deletion(const void *u, const struct kv_walk *w, const struct history_row *row, struct key_note *note)
 {
-    for (;;) {
-        int err = kv_rows_take(&u->tables->rows, next, row);
+    (void)u, (void)w;
+    if (row->kind != KEY_SET)
+        note->is_marked = true;
+}
 
-        if (err != 0)
-            return err;
-        if (row->place.revision > last)
-            return ERR_NOT_FOUND;
-        if (view_starts_with(row->key, u->undo->prefix))
-            return 0;
+static void note_existence(const void *u, const struct kv_walk *w, const struct history_row *row, struct key_note *note)
+{
+    (void)w;
+    if (has_record_of_then(u, row))
+        note->is_marked = true;
+}
+
+static void note_any(const void *u, const struct kv_walk *w, const struct history_row *row, struct key_note *note)
+{
+    (void)u, (void)w, (void)row;
+    note->is_marked = true;
+}
+
+static void note_other(const void *u, const struct kv_walk *w, const struct history_row *row, struct key_note *note)
+{
+    (void)u;
+    if (is_of_another_user(w, row))
+        note->is_marked = true;
+}
+
+/* A turn is a series of the user's changes of a key, with none of others between them. The note
+ * gets the revision with which the last turn began, and a mark if another user came after it. */
+static void note_turn(const void *u, const struct kv_walk *w, const struct history_row *row, struct key_note *note)
+{
+    const bool is_in_turn = note->revision != 0 && !note->is_marked;
+
+    (void)u;
+    if (is_in_turn && is_of_another_user(w, row)) {
+        note->is_marked = true;
+    } else if (!is_in_turn && w->is_of_user) {
+        note->revision = row->place.revision & INT64_MAX;
+        note->is_marked = false;
     }
 }
 
-static int compare_hashes(const void *a, const void *b)
+/* These two are for the key of the row in hand. */
+static int ask(struct undoing *u, struct kv_inquiry *q, struct key_note *out)
 {
-    const uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-    return (x > y) - (x < y);
+    return kv_inquiry_ask(q, &u->before_row, u->place, bytes_view(&u->key), out);
 }
 
-static uint64_t hash_of(struct view key)
+static int is_marked(struct undoing *u, struct kv_inquiry *q, bool *out)
 {
-    return checksum(key.data, key.size, 0);
-}
+    struct key_note note;
+    const int err = ask(u, q, &note);
 
-/* The last revision whose rows are undone. */
-static raft_index last_revision(const struct undoing *u)
-{
-    return u->undo->scope == UNDO_REVISION ? u->undo->revision : u->store_revision;
-}
-
-/* ---- sets of keys ---- */
-
-/* NULL: the key is not in the window. */
-static uint8_t *answer_for(const struct key_set *set, struct view key)
-{
-    const uint64_t hash = hash_of(key);
-    const uint8_t *found = NULL;
-
-    if (set->is_in_set.size == 0)
-        return NULL;
-    found = bsearch(&hash, set->hashes.data, set->is_in_set.size, sizeof hash, compare_hashes);
-    return found != NULL ? set->is_in_set.data + (size_t)(found - set->hashes.data) / sizeof hash : NULL;
-}
-
-/* The window begins with the row in hand. */
-static int open_window(const struct undoing *u, struct key_set *set)
-{
-    int err = 0;
-
-    bytes_reset(&set->hashes);
-    bytes_reset(&set->is_in_set);
-    set->window_end = u->place;
-    while (err == 0 && set->is_in_set.size < KV_UNDO_WINDOW_ROWS) {
-        struct history_row row;
-
-        err = take_row(u, &set->window_end, last_revision(u), &row);
-        if (err == 0) {
-            const uint64_t hash = hash_of(row.key);
-
-            bytes_append(&set->hashes, &hash, sizeof hash);
-            bytes_append_char(&set->is_in_set, false);
-        }
-    }
-    if (set->is_in_set.size > 0)
-        qsort(set->hashes.data, set->is_in_set.size, sizeof(uint64_t), compare_hashes);
-    return err == ERR_NOT_FOUND ? 0 : err;
-}
-
-static int take_row_of_set(const struct undoing *u, const struct key_set *set, struct history_place *next,
-                           struct history_row *row)
-{
-    for (;;) {
-        const int err = take_row(u, next, u->store_revision, row);
-
-        if (err != 0 || set->belongs(u->undo, row))
-            return err;
-    }
-}
-
-static int fill_set(const struct undoing *u, struct key_set *set)
-{
-    struct history_place next = {set->after + 1, 0};
-    struct history_row row;
-    int err = take_row_of_set(u, set, &next, &row);
-
-    if (err == ERR_NOT_FOUND) { /* the set is empty, and needs no windows */
-        set->window_end = (struct history_place){u->store_revision + 1, 0};
-        return 0;
-    }
-    if (err != 0)
-        return err;
-    next = row.place;
-    err = open_window(u, set);
-    while (err == 0) {
-        uint8_t *answer = NULL;
-
-        err = take_row_of_set(u, set, &next, &row);
-        if (err == 0)
-            answer = answer_for(set, row.key);
-        if (answer != NULL)
-            *answer = true;
-    }
-    return err == ERR_NOT_FOUND ? 0 : err;
-}
-
-/* For the key of the row in hand. */
-static int set_has(const struct undoing *u, struct key_set *set, struct view key, bool *out)
-{
-    const int err = history_place_compare(u->place, set->window_end) < 0 ? 0 : fill_set(u, set);
-    const uint8_t *answer = answer_for(set, key);
-
-    *out = answer != NULL && *answer;
+    if (err == 0)
+        *out = note.is_marked;
     return err;
 }
 
 /* A key that is absent has no revision, so only the rows tell whether it has changed. */
-static int has_changed(struct undoing *u, struct view key, const struct record *now, bool *out)
+static int has_changed(struct undoing *u, const struct record *now, bool *out)
 {
+    const raft_index since = unchanged_since(u->undo);
+    int err = 0;
+
     *out = false;
-    if (unchanged_since(u->undo) == 0 || BROKEN(UNDO_OVER_CHANGES))
+    if (BROKEN(UNDO_OVER_CHANGES))
         return 0;
-    if (record_exists(now)) {
-        *out = now->revision > unchanged_since(u->undo);
+    if (u->walk.kind == WALK_OF_RUNS && is_of_one_user(u->undo))
+        err = is_marked(u, &u->taken_over, out);
+    if (err != 0 || *out || since == 0)
+        return err;
+    if (!record_exists(now))
+        return is_marked(u, &u->deleted, out);
+    *out = now->revision > since;
+    return 0;
+}
+
+/* ---- space ---- */
+
+static uint64_t least_bytes_of(const struct record *r)
+{
+    const uint64_t name = PACKED_BYTES + r->key.size;
+
+    if (!record_exists(r))
         return 0;
-    }
-    return set_has(u, &u->deleted_later, key, out);
+    if (r->value.size > LONG_VALUE_BYTES)
+        return name + roundup(r->value.size, PAGE_BYTES);
+    if (name + r->value.size > PAGE_BYTES)
+        return name + r->value.size;
+    return PAGE_BYTES / (PAGE_BYTES / (name + r->value.size)); /* no record spans two pages */
+}
+
+/* Pages that are filled in the middle of the table stay half empty. */
+static void count_restored(struct sizes *sizes, const struct record *r)
+{
+    const uint64_t name = 2 * (RECORD_BYTES + r->key.size), value = r->value.size;
+    const bool is_long = value > LONG_VALUE_BYTES;
+
+    sizes->values += value;
+    sizes->least += least_bytes_of(r);
+    sizes->most += name + (is_long ? roundup(LONG_HEAD_BYTES + value, PAGE_BYTES) : 2 * value);
+    sizes->old_bound += name + (is_long ? value + PAGE_BYTES : 2 * value);
+}
+
+static void finish_plan(struct undoing *u)
+{
+    const struct sizes *sizes = &u->sizes;
+    const bool has_plan = u->undo->planned != 0 || u->runs.out != NULL;
+
+    u->plan.bytes = has_plan ? sizes->most - MIN(sizes->most, sizes->freed) : sizes->old_bound;
+    u->plan.least_bytes = has_plan ? sizes->least - MIN(sizes->least, sizes->freed) : sizes->old_bound;
+    u->plan.written_bytes = has_plan ? sizes->most : sizes->old_bound;
 }
 
 /* ---- one key ---- */
@@ -203,153 +213,252 @@ static bool expires(const struct record *r)
     return (r->lease != 0 || r->ttl_ms != 0) && !BROKEN(UNDO_REVIVES_LOCKS);
 }
 
-static bool is_as_then(const struct record *then, const struct record *now)
+static bool is_as_then(const struct undone_key *k)
 {
-    return record_exists(then) == record_exists(now) && view_equal(then->value, now->value);
+    return record_exists(&k->then) == record_exists(&k->now) && view_equal(k->then.value, k->now.value);
 }
 
-static uint64_t bytes_of(const struct record *r)
+static void list_row(struct undoing *u)
 {
-    if (r->value.size > LONG_VALUE_BYTES)
-        return 2 * (RECORD_BYTES + r->key.size) + r->value.size + PAGE_BYTES;
-    return 2 * (RECORD_BYTES + r->key.size + r->value.size);
+    if (u->runs.out != NULL)
+        row_runs_add(&u->runs, u->place, u->walk.ordinal);
 }
 
-static void note(struct undoing *u, enum undo_action action, struct view key, uint64_t *count)
+static void tell(struct undoing *u, enum undo_action action, const struct undone_key *k)
 {
-    (*count)++;
+    u->plan.keys[action]++;
     if (u->visit != NULL)
-        u->visit(u->context, action, key);
+        u->visit(u->context, action, k);
 }
 
-static int plan_key(struct undoing *u, struct view key, const struct record *then, const struct record *now)
+/* A skipped key is listed, too: it was not as it is to become. So is each key of a revision, since
+ * none of them may change. */
+static int plan_key(struct undoing *u, const struct undone_key *k)
 {
     bool changed = false;
-    int err = has_changed(u, key, now, &changed);
+    const int err = has_changed(u, &k->now, &changed);
 
     if (err != 0)
         return err;
+    if (!is_as_then(k) || u->undo->scope == UNDO_REVISION)
+        list_row(u);
     if (changed) {
-        note(u, UNDO_CHANGED, key, &u->plan.changed);
-    } else if (is_as_then(then, now)) {
+        tell(u, UNDO_CHANGED, k);
         return 0;
-    } else if (record_exists(then)) {
-        u->plan.bytes += bytes_of(then);
-        u->value_bytes += then->value.size;
-        note(u, UNDO_RESTORE, key, &u->plan.restored);
-    } else {
-        note(u, UNDO_DELETE, key, &u->plan.deleted);
     }
+    if (is_as_then(k))
+        return 0;
+    u->sizes.freed += least_bytes_of(&k->now);
+    if (record_exists(&k->then))
+        count_restored(&u->sizes, &k->then);
+    tell(u, record_exists(&k->then) ? UNDO_RESTORE : UNDO_DELETE, k);
     return 0;
 }
 
-static int undo_key(struct undoing *u, struct view key, const struct record *then)
+static int change_key(struct undoing *u, const struct undone_key *k)
 {
-    struct record now;
-    int err = u->tables->find(u->tables->context, key, KV_FIND_VERIFIED, &now);
+    if (is_as_then(k))
+        return 0;
+    if (!record_exists(&k->then))
+        return kv_applying_erase(u->applying, k->key, &k->now);
+    return kv_applying_set(u->applying, &k->now, (struct record){.key = k->key, .value = k->then.value});
+}
+
+static int find_now(struct undoing *u, struct record *out)
+{
+    const int err = u->tables->find(u->tables->context, bytes_view(&u->key), KV_FIND_VERIFIED, out);
 
     if (err == ERR_NOT_FOUND)
-        now = (struct record){.revision = 0};
-    else if (err != 0)
+        *out = (struct record){.revision = 0};
+    return err == ERR_NOT_FOUND ? 0 : err;
+}
+
+/* Makes the key as it was before the row in hand, whose old record that is. */
+static int undo_row(struct undoing *u, struct history_old old)
+{
+    struct undone_key k = {.key = bytes_view(&u->key)};
+    int err = kv_rows_old(&u->tables->rows, k.key, old, &u->then_buffer, &k.then);
+
+    if (err == 0)
+        err = find_now(u, &k.now);
+    if (err != 0)
         return err;
-    if (expires(then) || expires(&now)) {
-        note(u, UNDO_SKIP, key, &u->plan.skipped);
+    if (u->undo->scope == UNDO_PREFIX && !record_exists(&k.then) && !record_exists(&k.now))
+        return 0; /* it has come and gone */
+    if (expires(&k.then) || expires(&k.now)) {
+        list_row(u);
+        tell(u, UNDO_SKIP, &k);
         return 0;
     }
-    if (u->applying == NULL)
-        return plan_key(u, key, then, &now);
-    if (is_as_then(then, &now))
-        return 0;
-    if (!record_exists(then))
-        return kv_applying_erase(u->applying, key, &now);
-    return kv_applying_set(u->applying, &now, (struct record){.key = key, .value = then->value});
+    return u->applying == NULL ? plan_key(u, &k) : change_key(u, &k);
+}
+
+/* ---- the one row of each key ---- */
+
+/* A key that did not exist then may have been created and deleted many times since, so only the row
+ * that has created its live record counts. */
+static int undo_creation(struct undoing *u, struct history_old old)
+{
+    struct record now;
+    bool existed = false;
+    int err = find_now(u, &now);
+
+    if (err != 0 || now.created != u->place.revision)
+        return err;
+    err = is_marked(u, &u->existed, &existed);
+    if (err != 0 || (existed && !BROKEN(UNDO_DELETES_RECREATED)))
+        return err;
+    return undo_row(u, old);
+}
+
+/* Only the user's last turn is undone, and only if it is the key's last. So no change of another
+ * user is lost. */
+static int undo_turn(struct undoing *u, struct history_old old)
+{
+    struct key_note turn;
+    const int err = ask(u, &u->last_turn, &turn);
+
+    if (err != 0 || turn.revision != u->place.revision)
+        return err;
+    if (!turn.is_marked)
+        return undo_row(u, old);
+    tell(u, UNDO_LEAVE, &(struct undone_key){.key = bytes_view(&u->key)});
+    return 0;
+}
+
+/* The row's key is copied, since other rows are found and appended meanwhile. */
+static int look_at_row(struct undoing *u, const struct history_row *row)
+{
+    bool is_listed = false;
+    int err = 0;
+
+    u->place = row->place;
+    bytes_reset(&u->key);
+    bytes_append(&u->key, row->key.data, row->key.size);
+    if (u->walk.kind == WALK_OF_RUNS || u->undo->scope == UNDO_REVISION)
+        return undo_row(u, row->old);
+    if (u->undo->planned != 0)
+        err = is_marked(u, &u->listed, &is_listed);
+    if (err != 0 || is_listed)
+        return err;
+    if (is_of_one_user(u->undo))
+        return undo_turn(u, row->old);
+    if (has_record_of_then(u, row))
+        return undo_row(u, row->old);
+    return row->old.revision == 0 ? undo_creation(u, row->old) : 0;
 }
 
 /* ---- all keys ---- */
 
-/* The row's key is copied, since other rows are found and appended meanwhile. */
-static struct view hold_key(struct undoing *u, const struct history_row *row)
+static struct kv_walk walk_after(const struct undoing *u, raft_index revision)
 {
-    u->place = row->place;
-    bytes_reset(&u->key);
-    bytes_append(&u->key, row->key.data, row->key.size);
-    return bytes_view(&u->key);
+    return (struct kv_walk){.rows = &u->tables->rows,
+                            .filter = &u->filter,
+                            .kind = WALK_OF_KEYS,
+                            .next = {revision + 1, 0},
+                            .last = u->metadata.store_revision};
 }
 
-/* Makes the key as it was before this row. */
-static int undo_row(struct undoing *u, const struct history_row *row)
+/* All rows that the undo concerns. */
+static struct kv_walk whole_walk(const struct undoing *u)
 {
-    const struct view key = hold_key(u, row);
-    struct record then;
-    int err = kv_rows_old(&u->tables->rows, key, row->old, &u->buffer, &then);
+    struct kv_walk w = walk_after(u, u->undo->revision);
 
-    return err == 0 ? undo_key(u, key, &then) : err;
+    if (u->undo->scope == UNDO_REVISION) {
+        w.next.revision = u->undo->revision;
+        w.last = u->undo->revision;
+    }
+    return w;
 }
 
-/* Deletes a key that did not exist then. It may have been created and deleted many times since, so
- * only the row that has created its live record counts. */
-static int undo_creation(struct undoing *u, const struct history_row *row)
+static struct kv_walk listed_walk(const struct undoing *u)
 {
-    const struct view key = hold_key(u, row);
-    struct record now;
-    bool existed = false;
-    int err = u->tables->find(u->tables->context, key, KV_FIND_VERIFIED, &now);
+    struct kv_walk w = whole_walk(u);
 
-    if (err != 0 || now.created != row->place.revision)
-        return err == ERR_NOT_FOUND ? 0 : err;
-    err = set_has(u, &u->existed_then, key, &existed);
-    if (err != 0 || (existed && !BROKEN(UNDO_DELETES_RECREATED)))
-        return err;
-    return undo_key(u, key, &(struct record){.revision = 0});
+    w.kind = WALK_OF_RUNS;
+    w.runs = u->undo->runs;
+    w.last = MIN(w.last, u->undo->planned);
+    return w;
+}
+
+static void begin_inquiries(struct undoing *u)
+{
+    const raft_index checked = MAX(unchanged_since(u->undo), u->undo->planned);
+    const struct key_notes notes = {.seed = u->metadata.hash_key.low};
+
+    u->deleted = (struct kv_inquiry){walk_after(u, checked), note_deletion, u, .notes = notes};
+    u->existed = (struct kv_inquiry){walk_after(u, u->to), note_existence, u, .notes = notes};
+    u->listed = (struct kv_inquiry){listed_walk(u), note_any, u, .notes = notes};
+    u->last_turn = (struct kv_inquiry){walk_after(u, u->to), note_turn, u, .notes = notes};
+    u->taken_over = (struct kv_inquiry){walk_after(u, u->undo->planned), note_other, u, .notes = notes};
+}
+
+static void end_inquiries(struct undoing *u)
+{
+    kv_inquiry_clear(&u->deleted);
+    kv_inquiry_clear(&u->existed);
+    kv_inquiry_clear(&u->listed);
+    kv_inquiry_clear(&u->last_turn);
+    kv_inquiry_clear(&u->taken_over);
 }
 
 /* It follows the rows, not the order of keys. So its work grows with the changes, however many keys
- * the prefix has, and nothing has to be sorted but hashes. */
-static int undo_rows(struct undoing *u)
+ * a prefix has, and nothing has to be sorted. */
+static int undo_rows(struct undoing *u, struct kv_walk walk, raft_index to)
 {
-    const struct undo *undo = u->undo;
-    const bool of_revision = undo->scope == UNDO_REVISION;
-    struct history_place next = {of_revision ? undo->revision : undo->revision + 1, 0};
     int err = 0;
 
+    u->walk = walk;
+    if (walk.kind == WALK_OF_KEYS && is_of_one_user(u->undo))
+        u->walk.kind = WALK_OF_USER;
+    u->to = to;
+    begin_inquiries(u);
     while (err == 0) {
         struct history_row row;
 
-        err = take_row(u, &next, last_revision(u), &row);
-        if (err != 0)
-            break;
-        if (of_revision || has_record_of_then(undo, &row))
-            err = undo_row(u, &row);
-        else if (row.old.revision == 0)
-            err = undo_creation(u, &row);
+        u->before_row = u->walk;
+        err = kv_walk_take(&u->walk, &row);
+        if (err == 0)
+            err = look_at_row(u, &row);
     }
+    end_inquiries(u);
     return err == ERR_NOT_FOUND ? 0 : err;
+}
+
+static int undo_keys(struct undoing *u)
+{
+    const struct undo *undo = u->undo;
+    int err = 0;
+
+    if (undo->planned == 0)
+        return undo_rows(u, whole_walk(u), undo->revision);
+    err = undo_rows(u, listed_walk(u), undo->revision);
+    if (err != 0 || undo->scope == UNDO_REVISION || BROKEN(UNDO_ONLY_AS_PLANNED))
+        return err;
+    return undo_rows(u, walk_after(u, undo->planned), undo->planned);
 }
 
 static int run_pass(struct undoing *u)
 {
-    struct bytes *const buffers[] = {&u->deleted_later.hashes,
-                                     &u->deleted_later.is_in_set,
-                                     &u->existed_then.hashes,
-                                     &u->existed_then.is_in_set,
-                                     &u->key,
-                                     &u->buffer};
-    const size_t count = sizeof buffers / sizeof *buffers;
+    const struct undo *undo = u->undo;
     int err = 0;
 
-    u->deleted_later = (struct key_set){.after = unchanged_since(u->undo), .belongs = is_later_deletion};
-    u->existed_then = (struct key_set){.after = u->undo->revision, .belongs = has_record_of_then};
-    for (size_t i = 0; i < count; i++)
-        bytes_init(buffers[i], BYTES_NO_LIMIT);
-    err = undo_rows(u);
-    for (size_t i = 0; i < count; i++)
-        bytes_clear(buffers[i]);
+    history_filter_init(
+        &u->filter,
+        &(struct history_choice){.prefix = undo->prefix, .more_prefixes = undo->more_prefixes, .user = undo->user});
+    bytes_init(&u->key, BYTES_NO_LIMIT);
+    bytes_init(&u->then_buffer, BYTES_NO_LIMIT);
+    err = undo_keys(u);
+    finish_plan(u);
+    bytes_clear(&u->key);
+    bytes_clear(&u->then_buffer);
+    history_filter_clear(&u->filter);
     return err;
 }
 
 static bool is_in_future(const struct metadata *m, const struct undo *undo)
 {
-    return undo->revision > m->store_revision || undo->seen > m->store_revision;
+    return MAX(MAX(undo->revision, undo->seen), undo->planned) > m->store_revision;
 }
 
 static bool is_below_floor(const struct metadata *m, const struct undo *undo)
@@ -363,7 +472,7 @@ static bool is_below_floor(const struct metadata *m, const struct undo *undo)
 
 int kv_undo_apply(struct kv_applying *a, const struct undo *undo)
 {
-    struct undoing first = {.tables = a->tables, .undo = undo, .store_revision = a->metadata->store_revision};
+    struct undoing first = {.tables = a->tables, .undo = undo, .metadata = *a->metadata};
     int err = 0;
 
     CHECK(a->result->outcome == COMMAND_DONE);
@@ -376,38 +485,41 @@ int kv_undo_apply(struct kv_applying *a, const struct undo *undo)
         err = run_pass(&first);
     if (err != 0)
         return err;
-    if (first.plan.changed > 0) {
+    if (first.plan.keys[UNDO_CHANGED] > 0) {
         a->result->outcome = COMMAND_FAILED_CONDITION;
         return 0;
     }
     if (first.plan.bytes > undo->bytes_max && !BROKEN(UNDO_UNBOUNDED))
         return kv_applying_lacks(a, COMMAND_NO_ROOM);
     /* The list of changes would be filled in vain. Its last value may pass the limit. */
-    if (first.value_bytes > (uint64_t)CHANGES_BYTES_MAX + OPTIONS_VALUE_SIZE_MAX)
+    if (first.sizes.values > (uint64_t)CHANGES_BYTES_MAX + OPTIONS_VALUE_SIZE_MAX)
         a->changes->unlisted = a->index;
-    a->result->restored = first.plan.restored;
-    a->result->skipped = first.plan.skipped;
-    return run_pass(
-        &(struct undoing){.tables = a->tables, .undo = undo, .store_revision = first.store_revision, .applying = a});
+    a->result->restored = first.plan.keys[UNDO_RESTORE];
+    a->result->skipped = first.plan.keys[UNDO_SKIP];
+    return run_pass(&(struct undoing){.tables = a->tables, .undo = undo, .metadata = first.metadata, .applying = a});
 }
 
 int kv_history_plan_undo(struct kv_read_txn *t, struct budget *budget, const struct undo *undo, undo_visitor *visit,
-                         void *context, struct undo_plan *out)
+                         void *context, struct bytes *runs, struct undo_plan *out)
 {
     struct undoing u = {.tables = kv_read_txn_tables(t, budget),
                         .undo = undo,
-                        .store_revision = kv_read_txn_metadata(t)->store_revision,
+                        .metadata = *kv_read_txn_metadata(t),
                         .visit = visit,
-                        .context = context};
+                        .context = context,
+                        .runs.out = runs};
     int err = 0;
 
-    CHECK(metadata_has_history(kv_read_txn_metadata(t)));
-    if (is_in_future(kv_read_txn_metadata(t), undo))
+    CHECK(metadata_has_history(&u.metadata));
+    CHECK(undo->planned == 0);
+    if (is_in_future(&u.metadata, undo))
         return ERR_INVALID;
-    if (is_below_floor(kv_read_txn_metadata(t), undo))
+    if (is_below_floor(&u.metadata, undo))
         return ERR_NOT_FOUND;
     err = run_pass(&u);
-    if (err == 0)
-        *out = u.plan;
-    return err;
+    if (err != 0)
+        return err;
+    row_runs_finish(&u.runs);
+    *out = u.plan;
+    return 0;
 }

@@ -82,8 +82,9 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
  * added. That takes some 10 ms. */
 #define KV_TRIM_ROWS   16384u
 #define KV_TRIM_PIECES 2048u
-/* An undo works out its keys in windows. A row takes 17 bytes of memory while they are sorted. */
-#define KV_UNDO_WINDOW_ROWS (512u << 10)
+/* An undo looks for the other rows of so many keys at a time. Their notes take 8 MB, and it has
+ * three such tables at most. */
+#define KV_INQUIRY_KEYS_MAX (384u << 10)
 
 /* ---- reading the past ---- */
 

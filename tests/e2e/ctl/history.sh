@@ -209,7 +209,7 @@ done
 echo drop >fault
 set_key other mistake
 gives 4 'outcome is unknown.*raftctl history' -servers "$(at 8),$RAFTCTL_SERVERS" undo -prefix other -to $((revision - 1)) -force -yes
-equals "the undo was sent once" 1 "$(grep '^POST /undo?prefix=other' relayed | grep -vc dry-run)"
+equals "the undo was sent once" 1 "$(grep '^POST /undo?.*prefix=other' relayed | grep -vc dry-run)"
 gives 0 '^newer$' get other
 stop_writers
 

@@ -51,6 +51,11 @@ put app/size wrong
 type_example undo-prefix "s/4710/$good/"
 has app/colour blue
 has app/size large
+put app/size small
+good=$revision
+put app/size wrong
+type_example undo-user "s/web/admin/; s/1h/$good/"
+has app/size small
 
 put password old
 leaked=$revision

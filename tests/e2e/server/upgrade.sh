@@ -57,6 +57,12 @@ eventually "an upgraded member leads" 10 lead 1
 run "$old" 3 "${patient[@]}"
 put_backup 1 "$dir/foreign"
 matches "another cluster's backup waits for the old member" '^503 .*format 6.* remove n3$' "$status $body"
+answers PUT 1 /db/watched 204 -L -d mistake
+answers POST 1 "/undo?prefix=watched&prefix=other&to=$before" 503
+matches "so does an undo of two prefixes" 'format 6.* remove n3$' "$body"
+answers POST 1 "/undo?prefix=watched&to=$before" 200
+matches "but not that of one" '"restored":1,' "$body"
+before=$(number revision)
 eventually "both releases have the same store" 10 leader_shows "$all_agree"
 run "$old" 2 "${patient[@]}"
 eventually "and so has a member that went back" 10 leader_shows "$all_agree"

@@ -1,0 +1,66 @@
+#include "ctl/history/undo_offer.h"
+
+#include <stdio.h>
+
+#include "ctl/client/fields.h"
+#include "ctl/io/output.h"
+#include "ctl/limits.h"
+
+static void print_keys_option(const struct operand *prefix)
+{
+    if (prefix->decoded_size > 0)
+        printf("-prefix %s", prefix->encoded);
+    else
+        fputs("-all", stdout);
+}
+
+static void offer_plan(const json_t *plan, const char *done, long revision, const struct operand *prefix)
+{
+    const long skipped = field_number(plan, "skipped");
+
+    if (field_number(plan, "restored") + field_number(plan, "deleted") > 0) {
+        if (skipped > 0)
+            printf("An undo will skip %s with a time to live or a lease.\n", output_keys((uint64_t)skipped).text);
+        printf("%s To take this back: raftctl undo %ld\n", done, revision);
+        return;
+    }
+    printf("%s No undo brings back a key with a time to live or a lease.\n", done);
+    if (prefix == NULL)
+        return;
+    fputs("To see what they were: raftctl get ", stdout);
+    print_keys_option(prefix);
+    printf(" -at %ld\n", revision - 1);
+}
+
+static void explain_refusal(const struct client *client, const char *done, long revision, const struct operand *prefix)
+{
+    json_auto_t *refusal = fields_parse(&client->body);
+    const long status = client->answer.status;
+
+    fputs(done, stdout);
+    if (status == HTTP_CONFLICT && prefix != NULL && field_exists(refusal, "to")) {
+        fputs(" Some have been written again. To take both back: raftctl undo ", stdout);
+        print_keys_option(prefix);
+        printf(" -to %ld", revision - 1);
+    } else if (status == HTTP_GONE) {
+        fputs(" This cannot be undone, since the history has no room for it.", stdout);
+    } else if (status == HTTP_INSUFFICIENT_STORAGE) {
+        printf(" The undo of this revision, %ld, needs more space than there is.", revision);
+    }
+    putchar('\n');
+}
+
+void undo_offer(struct client *client, const char *done, long revision, const struct operand *prefix)
+{
+    struct request r = {.http.method = "POST", .answer_ms = UNDO_OFFER_MS};
+
+    http_set_path(&r.http, "/undo?revision=%ld&dry-run", revision);
+    const enum outcome outcome = client_ask(client, &r);
+    http_request_clear(&r.http);
+    if (outcome != OUTCOME_DONE) {
+        explain_refusal(client, done, revision, prefix);
+        return;
+    }
+    json_auto_t *plan = fields_parse(&client->body);
+    offer_plan(plan, done, revision, prefix);
+}

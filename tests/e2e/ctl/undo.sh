@@ -1,0 +1,133 @@
+#!/usr/bin/env bash
+# The search of the history, the undo of several prefixes and of a user, its differences, and that
+# each undo which raftctl offers works.
+. "$(dirname "$0")/../lib.sh"
+begin 38
+use_memory
+. "$top/tests/e2e/ctl/lib.sh"
+exec </dev/null
+
+for name in alice web; do ctl token $name >$name.token; done
+sed -n 's|^alice -|alice admin|p; s|^web -|web write:web/|p' alice.token web.token >users
+(umask 077 && openssl rand -hex 32 >secret)
+export RAFTCTL_TOKEN_FILE=alice.token
+start_named -users users -secret secret
+as_alice=(--location-trusted -H "Authorization: Bearer $(head -n 1 alice.token)")
+
+put() { # ARGUMENT...: sets `revision`
+    revision=$(ctl put -json "$@" | tr -dc 0-9)
+}
+web() {
+    RAFTCTL_TOKEN_FILE=web.token "$@"
+}
+finds() { # ROWS ARGUMENT...: the column WHAT of that history
+    equals "history ${*:2} finds what it should" "$1" \
+        "$(ctl history "${@:2}" 2>&1 | awk 'NR > 1 { print $6, $7 }' | paste -sd ,)"
+}
+fill() { # PREFIX COUNT VALUE
+    seq -f "{\"key\":\"$1%06g\",\"value\":\"$3\"}" "$2" | ctl import - >/dev/null
+}
+
+# ---- the search ----
+
+put web/a $'port 80\nworkers 4\n'
+put web/b old
+put secret old
+then=$revision
+web put web/a $'port 80\nworkers 8\n'
+web ctl del web/b
+web put web/c new
+middle=$revision
+put web/c mended
+put secret new
+
+finds 'created web/c,deleted web/b,changed web/a' -user web
+finds 'changed secret,changed web/c' -since "$middle"
+finds 'created web/c,deleted web/b,changed web/a' -since "$then" -until "$middle"
+finds 'created web/c,deleted web/b' -user web -kind Deleted,created
+finds 'changed secret,deleted web/b' -prefix secret -prefix web/b -since "$then"
+finds 'changed: "mended"' web/c -user alice
+finds 'deleted web/b' -since 1h -kind deleted
+gives 1 'no such change in that time' history -until 1h
+gives 1 'no such change' history -user nobody
+gives 0 'add -before ([0-9.]+),' history -user web -limit 1
+finds 'deleted web/b,changed web/a' -user web -before "${BASH_REMATCH[1]}"
+[[ $(ctl history -revision "$middle" -json) =~ \"time\":\"([^\"]*)\" ]]
+gives 0 'deleted web/b' history -until "${BASH_REMATCH[1]}" -kind deleted
+
+web finds 'changed web/c,created web/b,created web/a' -user alice
+web gives 2 'may not read' history -prefix web/ -prefix secret
+gives 2 'kind takes created, changed, deleted or expired' history -kind put
+gives 2 'since is later than until' history -since "$middle" -until "$then"
+gives 64 '-user takes USER, but that is empty' history -user ''
+gives 64 'did you mean -user' history -by web
+gives 64 'did you mean -by' undo -user web -to 1h
+gives 64 'did you mean -token-file' get secret --user root:password
+gives 0 'created web/a$' history -b "$then" -prefix web/a
+
+# ---- the changes of one user ----
+
+gives 64 'how far' undo -by web
+gives 64 'that is empty' undo -by '' -to "$then"
+gives 1 'none of these keys differs by a change of that user' undo -by nobody -to "$then"
+gives 0 "^restore web/a
+     port 80
+    -workers 8
+    \+workers 4
+restore web/b
+    \+old.*
+Taking the changes of web to all keys back to revision $then will
+  restore 2 keys: web/a, web/b
+  leave 1 key that another user has changed since: web/c$" undo -by web -to "$then" -diff -dry-run
+web gives 2 'may not write' undo -by web -to "$then" -yes
+gives 0 'Done: 2 restored, 0 deleted, 0 skipped. To take this back: raftctl undo ([0-9]+)$' undo -by web -to "$then" -yes
+undone=${BASH_REMATCH[1]}
+gives 0 $'^secret "new"\nweb/a "port 80.nworkers 4.n"\nweb/b "old"\nweb/c "mended"$' get -all
+check "the log names the user" grep -q "changes undone: user=alice .* revision=$undone .* by=\"web\"" node.1.log
+gives 1 'leave 3 keys.*takes back no change of another user' undo -by web -to "$then" -yes
+gives 0 $'^restore web/a.*\ndelete web/b\n    -old' undo "$undone" -diff -dry-run
+answers POST 1 "/undo?revision=$undone&diff" 400 "${as_alice[@]}"
+answers POST 1 "/undo?revision=$undone&dry-run&diff&limit=1" 200 "${as_alice[@]}"
+matches "limit= bounds the differences" "\"diff\":\[\{\"key\":\"web/a\",\"previous\":\{\"etag\":$undone,[^]]*8.n\"\}\]" "$body"
+
+# ---- several prefixes ----
+
+kinds=()
+for ((i = 0; i < 500; i++)); do
+    kinds+=(-prefix "/registry/example.org/kind$i/shop/")
+    printf '{"key":"/registry/example.org/kind%s/x","value":"v"}\n' $i/shop $i/other
+done >kinds
+ctl import kinds >/dev/null
+put mark before
+ctl del -prefix /registry/ -yes >/dev/null
+gives 64 'one of the prefixes is empty' undo -prefix '' -prefix web/ -to "$revision" -yes
+answers POST 1 "/undo?prefix=web/&prefix=&to=$revision" 400 "${as_alice[@]}"
+web gives 2 'may not write' undo -prefix web/ -prefix secret -to "$then" -yes
+for n in 1 2 3; do gives 0 'restore 500 keys' -servers "$(at $n)" undo "${kinds[@]}" -to "$revision" -dry-run; done
+recipe=$(sed -n '/^raftctl undo .*namespaces/,/^\.Ed/{ /^\./d; s/\\e/\\/g; p; }' "$top/man/raftd-etcd.7")
+matches "the manual's undo of a namespace finds them" 'Done: 500 restored' \
+    "$(PATH=$build:$PATH timeout "$patience" bash -c "${recipe//10m/$revision} -yes" 2>&1)"
+gives 0 'created 500 keys' history -limit 1
+equals "only those keys are back" "500 0" "$(ctl ls /registry/ | grep -c shop) $(ctl ls /registry/ | grep -c other)"
+
+# ---- what del offers ----
+
+put locks/a me -ttl 1h
+gives 0 'Deleted 1 key. No undo brings back a key with a time.*: raftctl (get -prefix locks/ -at [0-9]+)$' \
+    del -prefix locks/ -yes
+# shellcheck disable=SC2086 # a list of words
+gives 0 '^locks/a "me"$' ${BASH_REMATCH[1]}
+put locks/a me -ttl 1h
+put locks/b me
+gives 0 $'will skip 1 key with a time.*\nDeleted 2 keys. To take this back: raftctl undo [0-9]+$' del -prefix locks/ -yes
+gives 0 'Done: 1 restored, 0 deleted, 1 skipped' undo "${said##* }" -yes
+
+# ---- a search is bounded ----
+
+if [ -z "$short" ]; then
+    fill noise/ 270000 v
+    answers GET 1 '/history/?user=web' 200 "${as_alice[@]}"
+    matches "a search ends after its share of rows" '^\{"next":"[0-9]+"\}$' "$body"
+    finds 'created web/c,deleted web/b,changed web/a' -user web
+fi
+finish
