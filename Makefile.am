@@ -384,7 +384,7 @@ console_files = \
 	src/api/console/editor.js \
 	src/api/console/graphs.js \
 	src/api/console/health.js \
-	src/api/console/history_tab.js \
+	src/api/console/history_search.js src/api/console/history_tab.js \
 	src/api/console/icon.svg \
 	src/api/console/index.html \
 	src/api/console/key_panel.js \

@@ -1,21 +1,23 @@
-// The tab History: the revisions that have changed a key or a prefix, each with its differences.
-import {LINES, ask, asFailure, parseLines} from './api.js';
-import {decode, encode, shown, typed, valueOf} from './bytes.js';
+// The tab History: the revisions that have changed a key or prefixes, each with its differences.
+import {ask, asFailure, parseLines} from './api.js';
+import {decode, encode, shown, valueOf} from './bytes.js';
 import {toast} from './dialog.js';
 import {diffView} from './diff.js';
 import {badge, button, el, emptyState, fill, notice} from './dom.js';
 import {editKey} from './editor.js';
-import {keepFresh} from './live.js';
+import {KINDS, addressOf, commonPrefix, isFiltered, searchForm, searchOf} from './history_search.js';
+import {keepFresh, onRefresh} from './live.js';
 import {isReached, members, readUrl} from './members.js';
-import {go, link} from './route.js';
+import {link} from './route.js';
 import {mayRead, mayWrite, readableWithin, user} from './session.js';
-import {rollBack, undoRevision} from './undo.js';
+import {rollBack, undoRevision, undoUser} from './undo.js';
 import {count, moment, number} from './words.js';
 import {readPair} from './writes.js';
 
 /**
  * @typedef {import('./bytes.js').Bytes} Bytes
- * @typedef {{key?: Bytes, prefix?: Bytes}} Subject One of the two; neither: all keys.
+ * @typedef {import('./history_search.js').Search} Search
+ * @typedef {{lines: any[], next?: string, index: number}} Page
  * @typedef {{revision: number, time: string, user?: string, client?: string, key: string,
  *   created: number, changed: number, deleted: number, expired: number}} Summary
  * @typedef {{value?: string, value_base64?: string}} Valued
@@ -23,21 +25,26 @@ import {readPair} from './writes.js';
  */
 
 const PAGE_REVISIONS = 50, PAGE_CHANGES = 10, OPEN_AT_FIRST = 3;
+const SEARCH_REQUESTS = 8; // for one page; a member ends each after a part of the history
 
-/** @type {[field: 'created' | 'changed' | 'deleted' | 'expired', tone: import('./dom.js').Tone][]} */
-const KINDS = [['created', 'good'], ['changed', 'warn'], ['deleted', 'bad'], ['expired', 'plain']];
-
-/**
- * @param {Subject} subject
- * @param {import('./route.js').Parameters} parameters
- * @param {AbortSignal} signal
- * @returns {Promise<{lines: any[], next?: string, index: number}>}
- */
-async function readHistory({key, prefix}, parameters, signal) {
+/** @type {(search: Search, parameters: import('./route.js').Parameters, signal: AbortSignal) => Promise<Page>} */
+async function readHistory({key, prefixes, filter}, parameters, signal) {
   const path = 'history/' + encode(key ?? '').replace(/\//g, '%2F');
-  const answer = await ask(readUrl(path, {prefix, ...parameters}), {signal, accept: LINES});
+  const answer = await ask(readUrl(path, {prefix: prefixes, ...filter, ...parameters}), {signal});
   const lines = parseLines(answer.text);
   return {lines: lines.filter(line => !line.next), next: lines.find(line => line.next)?.next, index: answer.index};
+}
+
+/** @type {(search: Search, before: string | undefined, signal: AbortSignal) => Promise<Page>} */
+async function readSummaries(search, before, signal) {
+  const page = await readHistory(search, {summary: '1', limit: String(PAGE_REVISIONS), before}, signal);
+  for (let asked = 1; page.next && page.lines.length < PAGE_REVISIONS && asked < SEARCH_REQUESTS; asked++) {
+    const limit = String(PAGE_REVISIONS - page.lines.length);
+    const older = await readHistory(search, {summary: '1', limit, before: page.next}, signal);
+    page.lines.push(...older.lines);
+    page.next = older.next;
+  }
+  return page;
 }
 
 /** @type {(key: Bytes, value: Bytes) => Promise<void>} */
@@ -56,21 +63,21 @@ function changeView(change) {
 
 /**
  * @param {HTMLElement} into
- * @param {Subject} subject
+ * @param {Search} search
  * @param {number} revision
  * @param {AbortSignal} signal
  * @param {string} [before] The page of that revision.
  */
-async function appendChanges(into, subject, revision, signal, before) {
+async function appendChanges(into, search, revision, signal, before) {
   const last = el('div', '', el('p', 'soft', 'Loading…'));
   /** @type {(label: string, from?: string) => HTMLElement} */
   const more = (label, from) => button(label, () => {
     last.remove();
-    appendChanges(into, subject, revision, signal, from);
+    appendChanges(into, search, revision, signal, from);
   });
   into.append(last);
   try {
-    const {lines, next} = await readHistory(subject,
+    const {lines, next} = await readHistory(search,
       {revision: String(revision), previous: '1', limit: String(PAGE_CHANGES), before}, signal);
     last.before(...lines.map(changeView));
     fill(last, next && more('More keys', next));
@@ -92,47 +99,45 @@ function headOf(summary) {
     el('span', 'soft revision', `rev ${summary.revision}`));
 }
 
-/** @type {(subject: Subject, summary: Summary, signal: AbortSignal) => HTMLDetailsElement} */
-function revisionView(subject, summary, signal) {
-  const {revision} = summary, {key, prefix = ''} = subject, changes = el('div');
+/** @type {(search: Search, revision: number) => import('./dom.js').Child} */
+function rollBackButton({key, prefixes, filter: {user: author}}, revision) {
+  if (key || !(prefixes.length > 0 ? prefixes : ['']).every(mayWrite)) return null;
+  if (!author) return button('Roll back to here…', () => rollBack(prefixes, revision));
+  return button('Undo this user from here on…', () => undoUser(prefixes, author, revision));
+}
+
+/** @type {(search: Search, summary: Summary, signal: AbortSignal) => HTMLDetailsElement} */
+function revisionView(search, summary, signal) {
+  const {revision} = summary, changes = el('div');
   const view = el('details', {'data-revision': revision}, headOf(summary), el('div', 'inside', changes, el('div', 'row',
     mayWrite(decode(summary.key)) && button('Undo…', () => undoRevision(revision)),
-    !key && mayWrite(prefix) && button('Roll back to here…', () => rollBack(prefix, revision)))));
-  view.addEventListener('toggle', () => appendChanges(changes, subject, revision, signal), {once: true});
+    rollBackButton(search, revision))));
+  view.addEventListener('toggle', () => appendChanges(changes, search, revision, signal), {once: true});
   return view;
 }
+
+/** @param {HTMLElement} list */
+const newestIn = list => Number(list.querySelector('details')?.dataset.revision ?? 0);
 
 /**
  * Adds and removes revisions, and leaves the others as they are. One that is open stays even if
  * newer ones have pushed it off the page, since its user may be reading it.
- * @type {(list: HTMLElement, subject: Subject, summaries: Summary[], signal: AbortSignal) => void}
+ * @type {(list: HTMLElement, search: Search, summaries: Summary[], signal: AbortSignal) => void}
  */
-function mergeRevisions(list, subject, summaries, signal) {
-  const views = [...list.querySelectorAll('details')], newest = Number(views[0]?.dataset.revision ?? 0);
-  const fresh = summaries.filter(s => s.revision > newest).map(s => revisionView(subject, s, signal));
+function mergeRevisions(list, search, summaries, signal) {
+  const views = [...list.querySelectorAll('details')], newest = newestIn(list);
+  const fresh = summaries.filter(s => s.revision > newest).map(s => revisionView(search, s, signal));
   for (const view of views)
     if (!view.open && !summaries.some(s => s.revision === Number(view.dataset.revision))) view.remove();
   list.prepend(...fresh);
   if (views.length === 0) for (const view of fresh.slice(0, OPEN_AT_FIRST)) view.open = true;
 }
 
-function floorNote() {
+/** @param {Search} search */
+function floorNote(search) {
   const time = members().find(isReached)?.status.history?.floor_time;
-  return time ? `The history reaches back to ${moment(new Date(time))}.` : 'There are no earlier changes.';
-}
-
-/** @param {Subject} subject */
-function subjectForm({key, prefix}) {
-  const kind = el('select', {'aria-label': 'Which keys'}, el('option', {value: 'prefix'}, 'Keys that begin with'),
-    el('option', {value: 'key', selected: Boolean(key)}, 'The key'));
-  const field = el('input', {id: 'search', class: 'mono', value: shown(key ?? prefix ?? ''), placeholder: 'anything',
-    'aria-label': 'Key or prefix', autocapitalize: 'off', spellcheck: 'false'});
-  /** @param {Event} event */
-  const onsubmit = event => {
-    event.preventDefault();
-    go('history', {[kind.value]: typed(field.value)});
-  };
-  return el('form', {class: 'row search', role: 'search', onsubmit}, kind, field, el('button', '', 'Show'));
+  if (time) return `The history reaches back to ${moment(new Date(time))}.`;
+  return isFiltered(search) ? 'The search finds no earlier changes.' : 'There are no earlier changes.';
 }
 
 /** @param {Bytes} prefix */
@@ -140,29 +145,92 @@ const forbidden = prefix => emptyState(`${user.name} may not read all of these k
   ...readableWithin(prefix).flatMap((own, i) => [i === 0 ? 'See the history of ' : ', ',
     el('a', {class: 'mono', href: link('history', {prefix: own})}, shown(own))]));
 
-/** @type {import('./route.js').Tab} */
-export const historyTab = root => ({key, prefix, before}, signal) => {
-  // A browser removes the keys "." and ".." from a path, so they are taken as prefixes.
-  const subject = key && !/^\.\.?$/.test(key) ? {key} : {prefix: key || prefix};
-  const watched = key || prefix || '';
-  const problem = el('div', {role: 'alert'}), list = el('div', {id: 'revisions'}), footer = el('div', {id: 'pager'});
-  const wasTyping = document.activeElement?.id === 'search', form = subjectForm(subject);
-  root.replaceChildren(el('div', 'row heading', el('h1', '', 'History')), problem,
-    el('section', 'card history', form, list, footer));
-  if (wasTyping) form.querySelector('input')?.focus();
-  if (!mayRead(watched)) return fill(footer, forbidden(watched));
+/** @type {(search: Search, before: string | undefined, page: Page) => HTMLElement} */
+function pager(search, before, {lines, next}) {
+  if (lines.length === 0 && !before && !next) return emptyState('No changes', floorNote(search));
+  const note = next ? lines.length < PAGE_REVISIONS && 'Older changes have not been searched yet.' : floorNote(search);
+  return el('div', 'row', el('span', 'soft', note), el('span', 'spacer'),
+    before && el('a', {class: 'button', href: link('history', addressOf(search))}, 'Newest'),
+    next && el('a', {class: 'button', href: link('history', {...addressOf(search), before: next})}, 'Older'));
+}
 
-  async function load() {
-    const page = {summary: '1', limit: String(PAGE_REVISIONS), before};
-    const {lines, next, index} = await readHistory(subject, page, signal);
-    mergeRevisions(list, subject, lines, signal);
-    if (lines.length === 0 && !before) fill(footer, emptyState('No changes', floorNote()));
-    else fill(footer, el('div', 'row', el('span', 'soft', !next && floorNote()), el('span', 'spacer'),
-      before && el('a', {class: 'button', href: link('history', subject)}, 'Newest'),
-      next && el('a', {class: 'button', href: link('history', {...subject, before: next})}, 'Older')));
-    return index;
+/**
+ * The rows, which follow the cluster unless they are paused or under the pointer. The line above
+ * them keeps its height, so that it moves none either.
+ * @type {(search: Search, before: string | undefined, signal: AbortSignal) => HTMLElement[]}
+ */
+function stream(search, before, signal) {
+  const problem = el('div', {role: 'alert'}), list = el('div', {id: 'revisions'});
+  const footer = el('div', {id: 'pager'}, el('p', 'soft', 'Loading…'));
+  const state = el('span', {id: 'stream-state', class: 'soft'});
+  /** @type {Page | null} */
+  let page = null;
+  /** @type {import('./api.js').Failure | null} */
+  let failure = null;
+  let isPaused = false, isPointedAt = false;
+  let isAwaited = true; // the first page, or the one with this user's own write
+  let hasWritten = false; // since the last load began
+
+  function describe() {
+    const waiting = page?.lines.filter(summary => summary.revision > newestIn(list)).length ?? 0;
+    const news = `${count(waiting, 'newer revision')}${waiting === PAGE_REVISIONS ? ' or more' : ''}`;
+    if (failure) return 'Not up to date';
+    if (isPaused) return waiting > 0 ? `Paused: ${news}` : 'Paused';
+    return waiting > 0 ? `Held under the pointer: ${news}` : 'Live';
   }
 
-  fill(footer, el('p', 'soft', 'Loading…'));
-  keepFresh(watched, signal, load, failure => fill(problem, failure && notice('bad', failure.message)));
+  function draw() {
+    const mayMove = !isPointedAt || isAwaited;
+    if (mayMove) fill(problem, failure && notice('bad', failure.message));
+    if (mayMove && !isPaused && page) {
+      mergeRevisions(list, search, page.lines, signal);
+      fill(footer, pager(search, before, page));
+    }
+    if (failure && !page) fill(footer);
+    fill(pause, isPaused ? 'Resume' : 'Pause');
+    fill(state, describe());
+  }
+
+  const pause = button('Pause', () => {
+    isPaused = !isPaused;
+    draw();
+  });
+  /** @param {PointerEvent} event */
+  function onPointer(event) {
+    isPointedAt = event.type === 'pointerenter';
+    if (!isPointedAt) draw();
+  }
+
+  onRefresh(() => hasWritten = true, signal);
+  async function load() {
+    const followsWrite = hasWritten;
+    hasWritten = false;
+    page = await readSummaries(search, before, signal);
+    isAwaited ||= followsWrite;
+    return page.index;
+  }
+
+  keepFresh(commonPrefix(search), signal, load, outcome => {
+    failure = outcome;
+    draw();
+    isAwaited = page === null;
+  });
+  return [el('div', {id: 'stream', class: 'row'}, pause, state),
+    el('div', {onpointerenter: onPointer, onpointerleave: onPointer}, problem, list, footer)];
+}
+
+/** @type {(search: Search) => Bytes | undefined} A search of all keys gets those that the user may read. */
+function unreadablePart(search) {
+  if (search.key) return mayRead(search.key) ? undefined : search.key;
+  if (search.prefixes.length > 0) return search.prefixes.find(prefix => !mayRead(prefix));
+  return isFiltered(search) || mayRead('') ? undefined : '';
+}
+
+/** @type {import('./route.js').Tab} */
+export const historyTab = root => (parameters, signal) => {
+  const search = searchOf(parameters), unreadable = unreadablePart(search), form = searchForm(search);
+  const focused = root.querySelector('form :focus')?.id;
+  root.replaceChildren(el('div', 'row heading', el('h1', '', 'History')), el('section', 'card history', form,
+    ...unreadable === undefined ? stream(search, parameters.before, signal) : [forbidden(unreadable)]));
+  if (focused) document.getElementById(focused)?.focus();
 };

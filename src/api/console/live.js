@@ -18,6 +18,9 @@ const events = new EventTarget();
 /** Has the views loaded again at once, as after a write of this user. */
 export const refresh = () => events.dispatchEvent(new Event('refresh'));
 
+/** @type {(listener: () => void, signal: AbortSignal) => void} */
+export const onRefresh = (listener, signal) => events.addEventListener('refresh', listener, {signal});
+
 /**
  * @typedef {object} Watch
  * @property {import('./bytes.js').Bytes} prefix

@@ -85,7 +85,7 @@ function reader() {
 
 /**
  * The address for a read of keys or of the history. Without a leader that is stale.
- * @type {(path: string, parameters: import('./route.js').Parameters) => string}
+ * @type {(path: string, parameters: import('./route.js').Query) => string}
  */
 export const readUrl = (path, parameters) =>
   reader() + path + query({...parameters, stale: cluster.newest && !leader() ? '1' : undefined});

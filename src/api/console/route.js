@@ -4,14 +4,17 @@ import {decode, encode} from './bytes.js';
 
 /**
  * @typedef {Record<string, import('./bytes.js').Bytes | undefined>} Parameters
+ * @typedef {Record<string, import('./bytes.js').Bytes | import('./bytes.js').Bytes[] | undefined>} Query For a
+ *   member, which may take a parameter several times.
  * @typedef {(parameters: Parameters, signal: AbortSignal) => unknown} View Shows an address of a
  *   tab, and keeps it up to date until the signal.
  * @typedef {(root: HTMLElement) => View} Tab Makes the elements that all its addresses share.
  */
 
-/** @type {(parameters: Parameters) => string} Those that are empty are left out. */
+/** @type {(parameters: Query) => string} Those that are empty are left out. */
 export function query(parameters) {
-  const pairs = Object.entries(parameters).flatMap(([name, value]) => value ? [`${name}=${encode(value)}`] : []);
+  const pairs = Object.entries(parameters).flatMap(([name, values]) =>
+    [values].flat().flatMap(value => value ? [`${name}=${encode(value)}`] : []));
   return pairs.length > 0 ? '?' + pairs.join('&') : '';
 }
 

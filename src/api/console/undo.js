@@ -1,24 +1,45 @@
 // The dialogue that shows what an undo would do, and then does it.
 import {asFailure} from './api.js';
-import {decode, shown} from './bytes.js';
+import {decode, shown, valueOf} from './bytes.js';
 import {keyList, openDialog} from './dialog.js';
+import {diffView} from './diff.js';
 import {el, fill, notice} from './dom.js';
 import {query} from './route.js';
-import {count} from './words.js';
+import {count, list} from './words.js';
 import {postToLeader} from './writes.js';
 
 /**
- * @typedef {{revision: number, restored: number, deleted: number, skipped: number,
- *   restored_keys: string[], deleted_keys: string[], skipped_keys: string[]}} Plan
+ * @typedef {import('./bytes.js').Bytes} Bytes
+ * @typedef {import('./history_tab.js').Change} Change
+ * @typedef {{revision: number, restored: number, deleted: number, skipped: number, left?: number,
+ *   restored_keys: string[], deleted_keys: string[], skipped_keys: string[], left_keys?: string[],
+ *   may_fill?: boolean, diff?: Change[]}} Plan
  */
 
-const CHANGED_SINCE = 409;
+const CHANGED_SINCE = 409, UNKNOWN_PARAMETER = 400;
+const DIFF_KEYS = 20, NAMED_PREFIXES = 3;
 
 /** @type {(total: number, keys: string[], fate: string) => import('./dom.js').Child} */
 const group = (total, keys, fate) =>
   total > 0 && el('div', 'field', el('b', '', `${count(total, 'key')} ${fate}`), keyList(keys.map(decode), total));
 
-/** @type {(title: string, parameters: import('./route.js').Parameters) => void} */
+/** @type {(changes: Change[], total: number) => import('./dom.js').Child} */
+const differences = (changes, total) => changes.length > 0 && el('details', 'differences',
+  el('summary', '',
+    changes.length < total ? `Differences of the first ${count(changes.length, 'key')}` : 'Differences'),
+  ...changes.map(change => el('div', 'change', el('div', 'mono', shown(decode(change.key))),
+    diffView(change.previous ? valueOf(change.previous) : null, change.deleted ? null : valueOf(change)))));
+
+/** @type {(parameters: import('./route.js').Query) => Promise<Plan>} A leader of release 0.3.0 knows no diff. */
+function dryRun(parameters) {
+  const path = 'undo' + query({...parameters, 'dry-run': '1'});
+  return postToLeader(`${path}&diff&limit=${DIFF_KEYS}`).catch(error => {
+    if (asFailure(error).status !== UNKNOWN_PARAMETER) throw error;
+    return postToLeader(path);
+  });
+}
+
+/** @type {(title: string, parameters: import('./route.js').Query) => void} */
 function confirmUndo(title, parameters) {
   const dialog = openDialog(title, {label: 'Preview again', kind: 'primary', run: () => plan ? undo(plan) : preview()});
   /** @type {Plan | null} */
@@ -33,7 +54,10 @@ function confirmUndo(title, parameters) {
       el('p', 'soft', total > 0 ? 'Nothing has changed yet. An undo can itself be undone.' : 'Nothing would change.'),
       group(fresh.restored, fresh.restored_keys, 'will get the former value'),
       group(fresh.deleted, fresh.deleted_keys, 'will be deleted'),
-      group(fresh.skipped, fresh.skipped_keys, 'with a time to live or a lease will be left alone'));
+      group(fresh.skipped, fresh.skipped_keys, 'with a time to live or a lease will be left alone'),
+      group(fresh.left ?? 0, fresh.left_keys ?? [], 'that another user has changed since will be left alone'),
+      fresh.may_fill && notice('warn', 'The store may then be full, and refuse writes until keys are deleted.'),
+      differences(fresh.diff ?? [], total));
     Object.assign(dialog.submit, {textContent: `Change ${count(total, 'key')}`, disabled: total === 0});
   }
 
@@ -49,7 +73,7 @@ function confirmUndo(title, parameters) {
       parameters.revision && ' Undo those first.'));
   }
 
-  const preview = () => postToLeader('undo' + query({...parameters, 'dry-run': '1'})).then(show, showRefusal);
+  const preview = () => dryRun(parameters).then(show, showRefusal);
 
   /** @param {Plan} seen An undo of a revision has its condition in itself. */
   const undo = seen => postToLeader('undo' + query({...parameters, seen: parameters.to && String(seen.revision)})).then(
@@ -63,7 +87,21 @@ function confirmUndo(title, parameters) {
 /** @param {number} revision */
 export const undoRevision = revision => confirmUndo(`Undo revision ${revision}?`, {revision: String(revision)});
 
-/** @type {(prefix: import('./bytes.js').Bytes, revision: number) => void} */
-export const rollBack = (prefix, revision) => confirmUndo(
-  `Roll ${prefix ? shown(prefix) : 'all keys'} back to revision ${revision}?`,
-  {prefix, all: prefix ? undefined : '1', to: String(revision)});
+/** @param {Bytes[]} prefixes None: all keys. */
+function keysOf(prefixes) {
+  if (prefixes.length === 0) return 'all keys';
+  return prefixes.length > NAMED_PREFIXES ? count(prefixes.length, 'prefix', 'prefixes') : list(prefixes.map(shown));
+}
+
+/** @type {(prefixes: Bytes[], revision: number) => import('./route.js').Query} */
+const backTo = (prefixes, revision) =>
+  ({prefix: prefixes, all: prefixes.length > 0 ? undefined : '1', to: String(revision)});
+
+/** @type {(prefixes: Bytes[], revision: number) => void} */
+export const rollBack = (prefixes, revision) =>
+  confirmUndo(`Roll ${keysOf(prefixes)} back to revision ${revision}?`, backTo(prefixes, revision));
+
+/** @type {(prefixes: Bytes[], user: Bytes, first: number) => void} */
+export const undoUser = (prefixes, user, first) =>
+  confirmUndo(`Undo what ${shown(user)} did to ${keysOf(prefixes)} from revision ${first} on?`,
+    {...backTo(prefixes, first - 1), by: user});
