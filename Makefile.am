@@ -347,6 +347,7 @@ libapi_a_SOURCES = \
 	src/api/json_body.c src/api/json_body.h \
 	src/api/key_calls.c \
 	src/api/kv.c \
+	src/api/last_uses.c src/api/last_uses.h \
 	src/api/listing.c src/api/listing.h \
 	src/api/members.c \
 	src/api/metrics.c \
@@ -362,11 +363,16 @@ libapi_a_SOURCES = \
 	src/api/profile_shaj13.c \
 	src/api/query.c src/api/query.h \
 	src/api/refusal.c src/api/refusal.h \
+	src/api/revocation.c src/api/revocation.h \
+	src/api/rights_text.c src/api/rights_text.h \
 	src/api/routes.c src/api/routes.h \
 	src/api/time_left.c \
 	src/api/txn.c \
 	src/api/undo.c \
 	src/api/user.c \
+	src/api/user_request.c src/api/user_request.h \
+	src/api/users_change.c \
+	src/api/users_list.c \
 	src/api/watch.c \
 	src/api/watch_lines.c src/api/watch_lines.h
 libapi_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
@@ -396,7 +402,10 @@ console_files = \
 	src/api/console/route.js \
 	src/api/console/samples.js \
 	src/api/console/session.js \
+	src/api/console/table.js \
 	src/api/console/undo.js \
+	src/api/console/user_dialogs.js \
+	src/api/console/users_tab.js \
 	src/api/console/value.js \
 	src/api/console/words.js \
 	src/api/console/writes.js
@@ -553,7 +562,9 @@ raftctl_SOURCES = \
 	src/ctl/top/top_cells.c src/ctl/top/top_cells.h \
 	src/ctl/top/top_grid.c src/ctl/top/top_grid.h \
 	src/ctl/top/top_screen.c src/ctl/top/top_screen.h \
-	src/ctl/top/top_tables.c src/ctl/top/top_tables.h
+	src/ctl/top/top_tables.c src/ctl/top/top_tables.h \
+	src/ctl/users/user.c src/ctl/users/user.h \
+	src/ctl/users/user_list.c
 raftctl_CFLAGS = $(AM_CFLAGS) $(CURL_CFLAGS) $(RAFTD_SRC_CFLAGS)
 raftctl_LDADD = libwire.a libbase.a $(CURL_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
 dist_man1_MANS = man/raftctl.1

@@ -6,7 +6,6 @@
 #include "api/handlers.h"
 #include "api/json_body.h"
 #include "api/limits.h"
-#include "base/text.h"
 #include "server/service/service_survey.h"
 
 struct merged {
@@ -18,16 +17,6 @@ struct merged {
 };
 
 /* ---- one reply ---- */
-
-/* NULL: there is none that can be read. */
-static json_t *parse(const struct service_reply *reply)
-{
-    const struct view text = bytes_view(&reply->text);
-
-    if (reply->outcome != SURVEY_REPLIED || text.size == 0 || text_json_depth(text) > JSON_DEPTH_MAX)
-        return NULL;
-    return json_loadb((const char *)text.data, text.size, 0, NULL);
-}
 
 static const char *state_without_reply(enum survey_outcome outcome)
 {
@@ -87,7 +76,7 @@ static void merge_reply(struct merged *m, json_t *reply, const char *member)
 static void merge_member(struct merged *m, const struct service_survey *survey, unsigned which)
 {
     const struct service_member *member = &survey->cluster.members[which];
-    json_auto_t *reply = parse(&survey->replies[which]);
+    json_auto_t *reply = rows_of_reply(&survey->replies[which]);
     const char *state = reply != NULL ? "ok" : state_without_reply(survey->replies[which].outcome);
     json_t *row = json_pack("{s:I, s:s, s:b, s:s}", "id", (json_int_t)member->id, "name", member->name, "leader",
                             member->id == survey->cluster.leader, "state", state);

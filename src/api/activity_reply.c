@@ -1,8 +1,8 @@
 /* Replies to the surveys of all members with the activity of this one.
  *
  * A reply has the fields of GET /activity, but neither "members" nor any "member". Only a leader's
- * has leases and locks. The event loop copies what it alone may read; a thread of its own does the
- * rest, for one reply at a time. */
+ * has leases and locks. It also serves GET /users (last_uses.h). The event loop copies what it
+ * alone may read; a thread of its own does the rest, for one reply at a time. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -10,6 +10,7 @@
 #include "api/activity_watches.h"
 #include "api/api.h"
 #include "api/json_body.h"
+#include "api/last_uses.h"
 #include "api/limits.h"
 #include "api_common/counts.h"
 #include "base/check.h"
@@ -207,6 +208,7 @@ static void complete_and_send(void *replier)
     if (leads_with_published_store(r->api->node))
         add_leases_and_locks(r->reply, r->api->node);
     add_slow(r->reply, r->slow);
+    last_uses_add_to_reply(r->reply);
     text = json_dumps(r->reply, JSON_COMPACT);
     if (text != NULL)
         service_survey_reply(r->api->node, view_of_text(text));

@@ -7,6 +7,16 @@
 #include "api/limits.h"
 #include "base/check.h"
 #include "base/text.h"
+#include "server/service/service_survey.h"
+
+json_t *rows_of_reply(const struct service_reply *reply)
+{
+    const struct view text = bytes_view(&reply->text);
+
+    if (reply->outcome != SURVEY_REPLIED || text.size == 0 || text_json_depth(text) > JSON_DEPTH_MAX)
+        return NULL;
+    return json_loadb((const char *)text.data, text.size, 0, NULL);
+}
 
 /* ---- fields ---- */
 

@@ -9,6 +9,10 @@
 #include "api_common/tally.h"
 #include "base/bytes.h"
 
+struct service_reply;
+/* The object in a member's reply to a survey. NULL: there is none that can be read. */
+json_t *rows_of_reply(const struct service_reply *reply);
+
 /* Keys are percent-encoded. Of a name only the beginning that is UTF-8 is taken. */
 void row_add_key(json_t *row, const char *field, struct view key);
 void row_add_name(json_t *row, const char *field, struct view name);

@@ -23,6 +23,9 @@ exchange_step api_info_root, api_info_status, api_info_livez, api_info_readyz, a
 exchange_step api_metrics_get;
 exchange_step api_activity_get;
 exchange_step api_user_get;
+exchange_step api_users_list;
+exchange_step api_users_add, api_users_grant, api_users_revoke, api_users_rotate, api_users_limit, api_users_remove,
+    api_users_checks; /* users_change.c */
 exchange_step api_page_get, api_page_get_file, api_page_redirect;
 
 #endif

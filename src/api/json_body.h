@@ -1,4 +1,4 @@
-/* json_body.h -- JSON objects in the bodies of requests about members.
+/* json_body.h -- JSON objects in the bodies of requests about members and users.
  *
  * Content-Type is ignored, because curl -d sends that of a form. */
 #ifndef API_JSON_BODY_H

@@ -64,6 +64,16 @@ _Static_assert(TXN_BYTES_MAX + 3 * (size_t)RECORD_KEY_MAX < COMMAND_PART_MAX, "a
 
 _Static_assert(UNDO_IN_TEXT_MAX <= UNDO_NAMED_MAX, "the sentence names the first keys of a list");
 
+/* ---- /users ---- */
+
+/* Of a word that is no right, in the error. */
+#define USERS_WORD_SHOWN_BYTES 40
+/* Users whose last use a member tells in a survey, the latest first, and the bytes of each. */
+#define LAST_USES_MAX  10000
+#define LAST_USE_BYTES 40
+
+_Static_assert(LAST_USES_MAX *LAST_USE_BYTES < SURVEY_REPLY_MAX_BYTES / 2, "a reply keeps room for the activity");
+
 /* ---- /activity and the console ---- */
 
 /* Of a list without loads. */

@@ -12,7 +12,7 @@ static const struct {
     [PLAIN_UNDO] = {"undo", REQUEST_KIND_WRITE},        [PLAIN_RESTORE] = {"restore", REQUEST_KIND_OTHER},
     [PLAIN_RENEW] = {"renew", REQUEST_KIND_OTHER},      [PLAIN_MEMBERS] = {"members", REQUEST_KIND_OTHER},
     [PLAIN_WAIT] = {"wait", REQUEST_KIND_WAIT},         [PLAIN_WATCH] = {"watch", REQUEST_KIND_WAIT},
-    [PLAIN_ACTIVITY] = {"activity", REQUEST_KIND_WAIT},
+    [PLAIN_ACTIVITY] = {"activity", REQUEST_KIND_WAIT}, [PLAIN_USERS] = {"users", REQUEST_KIND_OTHER},
 };
 
 void plain_types_define(struct counts *counts, const struct request_type *types[PLAIN_TYPES])

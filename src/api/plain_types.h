@@ -20,7 +20,8 @@ enum plain_type {
     PLAIN_RESTORE,
     PLAIN_RENEW,
     PLAIN_MEMBERS,  /* changes of the members or of the leader */
-    PLAIN_ACTIVITY, /* it waits for a member that hangs, which is no slowness of this one */
+    PLAIN_USERS,    /* changes of users or of the switch */
+    PLAIN_ACTIVITY, /* a survey waits for a member that hangs, which is no slowness of this one */
     PLAIN_WAIT,
     PLAIN_WATCH
 };

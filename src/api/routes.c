@@ -36,6 +36,22 @@ static const struct route admin_list[] = {
         {ON_READ, api_info_status, FOR_USER, .place = IN_LOOP}}},
     {"/activity", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_activity_get, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_ACTIVITY, .parameters = NONE}}},
+    {"/users", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_users_list, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_ACTIVITY, .parameters = "stale"}}},
+    {"/users/add", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
+        {ON_POST, api_users_add, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_USERS, .parameters = "force"}}},
+    {"/users/grant", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
+        {ON_POST, api_users_grant, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_USERS, .parameters = "force"}}},
+    {"/users/revoke", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
+        {ON_POST, api_users_revoke, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_USERS, .parameters = "force"}}},
+    {"/users/rotate", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
+        {ON_POST, api_users_rotate, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_USERS, .parameters = "force"}}},
+    {"/users/limit", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
+        {ON_POST, api_users_limit, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_USERS, .parameters = "force"}}},
+    {"/users/remove", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
+        {ON_POST, api_users_remove, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_USERS, .parameters = "force"}}},
+    {"/users/checks", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
+        {ON_POST, api_users_checks, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_USERS, .parameters = RECONFIGURE}}},
     {"/livez", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_info_livez, FOR_ANYBODY, .place = IN_LOOP}}},
     {"/readyz", PATH_EXACTLY, ALLOW_READ, .actions = {

@@ -281,6 +281,11 @@ const char *users_proven_name(const struct user *u)
     return u != NULL && u->fault == NULL ? u->name : "";
 }
 
+struct shown_name users_show_name(const char *name)
+{
+    return certificate_show_name(name);
+}
+
 struct shown_name users_log_name(const struct user *u)
 {
     const char *name = users_proven_name(u);

@@ -79,6 +79,7 @@ bool users_would_administer(struct view credentials, const struct certificate *c
 const char *users_proven_name(const struct user *u);
 /* That name as log lines have it, and "-" for none. */
 struct shown_name users_log_name(const struct user *u);
+struct shown_name users_show_name(const char *name); /* any name in that form */
 
 /* Of a user with a password, for passwords.h. */
 struct user_password {

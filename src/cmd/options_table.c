@@ -51,7 +51,7 @@ static const struct option options[] = {
     {BALSA, KIND_TEXT, "raft-volume-dir", AT(datadir), "DIR", .text = "directory of its data"},
 
     {ALL, KIND_NUMBER, "admin", AT(admin_port), "PORT", 1, 65535,
-     .text = "port for /cluster, /backup, /status, /activity, /metrics, /livez, /readyz and /leader alone"},
+     .text = "port for /cluster, /backup, /status, /activity, /users, /metrics, /livez, /readyz and /leader alone"},
     {ALL, KIND_TEXT, "metrics", AT(metrics), "ADDR:PORT",
      .text = "serve /metrics, /health, /livez and /readyz there to anybody, without TLS"},
 

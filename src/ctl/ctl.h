@@ -37,6 +37,12 @@ int run_lock(struct ctl *ctl);          /* lock.c */
 int run_members(struct ctl *ctl);       /* members.c */
 int run_members_list(struct ctl *ctl);  /* members.c */
 int run_reconfigure(struct ctl *ctl);   /* members.c */
+int run_user_list(struct ctl *ctl);     /* user_list.c */
+int run_user_add(struct ctl *ctl);      /* user.c */
+int run_user_change(struct ctl *ctl);   /* user.c */
+int run_user_rotate(struct ctl *ctl);   /* user.c */
+int run_user_limit(struct ctl *ctl);    /* user.c */
+int run_user_checks(struct ctl *ctl);   /* user.c */
 int run_backup(struct ctl *ctl);        /* backup.c */
 int run_restore(struct ctl *ctl);       /* restore.c */
 int run_restore_part(struct ctl *ctl);  /* restore.c */

@@ -30,3 +30,27 @@ void service_auth_vouch_for_call(struct service_call *c, uint64_t version)
     (void)c;
     (void)version;
 }
+
+struct auth_status service_auth_status(struct node *n)
+{
+    (void)n;
+    return (struct auth_status){.is_known = true, .revision = 1};
+}
+
+bool service_auth_get(struct node *n, enum auth_kind kind, struct view name, struct bytes *buffer,
+                      struct auth_record *out)
+{
+    (void)n;
+    (void)kind;
+    (void)name;
+    (void)buffer;
+    (void)out;
+    return false;
+}
+
+void service_auth_list(struct node *n, enum auth_kind kind, struct bytes *records)
+{
+    (void)n;
+    (void)kind;
+    (void)records;
+}

@@ -4,6 +4,7 @@ import {decode, shown} from './bytes.js';
 import {choice, el, emptyState, factList, fill, notice} from './dom.js';
 import {go, link} from './route.js';
 import {user} from './session.js';
+import {table} from './table.js';
 import {age, duration, number, size} from './words.js';
 
 /**
@@ -21,10 +22,6 @@ import {age, duration, number, size} from './words.js';
  *   watch_count: number, watches: Watch[], leases_known: boolean, lease_count: number, leases: Lease[],
  *   lock_count: number, locks: Lock[], slow: Slow[]}} Activity
  * @typedef {keyof ORDERS} Order
- */
-/**
- * @template Row
- * @typedef {[title: string, cell: (row: Row) => Child, kind?: 'number']} Column
  */
 
 const POLL_MS = 2000, FEW_ROWS = 10;
@@ -47,21 +44,8 @@ const ABSENCES = {
 
 /**
  * @template Row
- * @param {Column<Row>[]} columns
- * @param {Row[]} rows
- */
-function table(columns, rows) {
-  const used = columns.filter(([, cell]) => rows.some(cell));
-  return el('table', '',
-    el('thead', '', el('tr', '', ...used.map(([title, , kind]) => el('th', {scope: 'col', class: kind}, title)))),
-    el('tbody', '', ...rows.map(row => el('tr', '',
-      ...used.map(([title, cell, kind]) => el('td', {class: kind, 'data-title': title}, cell(row)))))));
-}
-
-/**
- * @template Row
  * @param {{title: string, total?: number, none: string, most: number}} about
- * @param {Column<Row>[]} columns
+ * @param {import('./table.js').Column<Row>[]} columns
  * @param {Row[]} rows
  */
 function section({title, none, most, total}, columns, rows) {

@@ -12,6 +12,7 @@ import {narrate, raftTab} from './raft_tab.js';
 import {currentRoute, link} from './route.js';
 import {takeSamples} from './samples.js';
 import {setToken, setUser, token, user} from './session.js';
+import {usersTab} from './users_tab.js';
 
 const UNAUTHORIZED = 401;
 const CAUSES_OF_TOKENS = ['needs_token', 'needs_token_or_certificate'];
@@ -23,6 +24,7 @@ const TABS = [
   {name: 'keys', title: 'Keys', make: keysTab},
   {name: 'history', title: 'History', make: historyTab},
   {name: 'activity', title: 'Activity', make: activityTab},
+  {name: 'users', title: 'Users', make: usersTab},
   {name: 'raft', title: 'Raft', make: raftTab},
 ];
 
@@ -76,7 +78,7 @@ function signOut() {
 function homeBanner() {
   const other = members().find(isReached);
   return cluster.homeFailure && other && notice('warn',
-    'The member that served this page does not answer, so it cannot write keys or show Activity. ',
+    'The member that served this page does not answer, so it cannot write keys or show Activity and Users. ',
     el('a', {href: `${other.reachedAt}ui${location.hash}`}, `Go on at ${other.name}`), '.');
 }
 

@@ -317,6 +317,26 @@ static uint64_t parse_number(const struct typed *typed, enum option_id id)
     return number;
 }
 
+static struct amount parse_count(const struct typed *typed, enum option_id id)
+{
+    struct amount count = {.is_given = option_is_given(typed, id)};
+
+    if (count.is_given && text_u64(typed->values[id], INT64_MAX, &count.value) != 0)
+        errx(EXIT_USAGE, "-%s takes a whole number, or 0 for no limit, not \"%s\"", ctl_options[id].name,
+             typed->values[id]);
+    return count;
+}
+
+static struct amount parse_size(const struct typed *typed, enum option_id id)
+{
+    struct amount size = {.is_given = option_is_given(typed, id)};
+
+    if (size.is_given && text_size(typed->values[id], INT64_MAX, &size.value) != 0)
+        errx(EXIT_USAGE, "-%s takes a size such as 512K or 1M, or 0 for no limit, not \"%s\"", ctl_options[id].name,
+             typed->values[id]);
+    return size;
+}
+
 static struct when parse_when(const struct typed *typed, enum option_id id)
 {
     struct when when = {""};
@@ -456,6 +476,11 @@ static void parse_values(const struct subcommand *s, const struct typed *typed, 
     args->out = typed->values[OPTION_OUT];
     args->dir = typed->values[OPTION_DIR];
     args->alias = typed->values[OPTION_ALIAS];
+    args->finish = option_is_given(typed, OPTION_FINISH);
+    args->cancel = option_is_given(typed, OPTION_CANCEL);
+    args->requests = parse_count(typed, OPTION_REQUESTS);
+    args->write_bytes = parse_size(typed, OPTION_WRITE_BYTES);
+    args->watches = parse_count(typed, OPTION_WATCHES);
     args->json = option_is_given(typed, OPTION_JSON);
     args->stale = option_is_given(typed, OPTION_STALE);
     args->if_absent = option_is_given(typed, OPTION_IF_ABSENT);

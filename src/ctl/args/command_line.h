@@ -12,6 +12,12 @@
 
 #define ARGUMENT_BEFORE_SIZE 48 /* two numbers of 64 bits, a full stop and a NUL */
 
+/* Of an option for which 0 has a meaning. */
+struct amount {
+    bool is_given;
+    uint64_t value;
+};
+
 /* The texts belong to argv. */
 struct arguments {
     const char *name; /* of the subcommand, as in the table */
@@ -38,6 +44,9 @@ struct arguments {
      * space. */
     struct bytes connection;
     struct when at, to; /* "": not given */
+
+    bool finish, cancel;
+    struct amount requests, write_bytes, watches;
 };
 
 /* Returns the row of `table` that fits. If the user asks for help or the version, it prints that

@@ -9,9 +9,10 @@
 #define NAME_WIDTH   16
 #define OPTION_WIDTH 26
 
-#define OUTLINE    "usage: raftctl SUBCOMMAND [OPERAND...] [OPTION...]\n"
-#define ABOUT_WHEN "WHEN is a revision (4711), a time ago (10m) or a time (14:30, \"2026-12-26 14:30:05\")\n"
-#define ABOUT_TIME "TIME has the units w, d, h, m, s and ms, as in 30s or 1h30m\n"
+#define OUTLINE     "usage: raftctl SUBCOMMAND [OPERAND...] [OPTION...]\n"
+#define ABOUT_WHEN  "WHEN is a revision (4711), a time ago (10m) or a time (14:30, \"2026-12-26 14:30:05\")\n"
+#define ABOUT_RIGHT "RIGHT is read:PREFIX, write:PREFIX (which includes read), read, write or admin\n"
+#define ABOUT_TIME  "TIME has the units w, d, h, m, s and ms, as in 30s or 1h30m\n"
 
 void help_print_outline(FILE *out)
 {
@@ -74,6 +75,7 @@ void help_print_overview(const struct subcommand *table)
 void help_print_subcommand(const struct subcommand *table, const char *name)
 {
     unsigned own_options = 0;
+    bool takes_rights = false;
 
     for (const struct subcommand *s = table; s->name != NULL; s++) {
         if (!subcommand_belongs_to(s, name))
@@ -81,6 +83,8 @@ void help_print_subcommand(const struct subcommand *table, const char *name)
         print_form(stdout, "usage:", s);
         printf("  %s\n  Example: %s\n\n", s->summary, s->example);
         own_options |= s->own_options;
+        if (s->usage != NULL && strstr(s->usage, "RIGHT") != NULL)
+            takes_rights = true;
     }
     if (own_options != 0) {
         puts("Options:");
@@ -93,5 +97,7 @@ void help_print_subcommand(const struct subcommand *table, const char *name)
         fputs(ABOUT_WHEN, stdout);
     if ((own_options & TAKES_TTL) != 0)
         fputs(ABOUT_TIME, stdout);
+    if (takes_rights)
+        fputs(ABOUT_RIGHT, stdout);
     puts("raftctl help lists the options of all subcommands; man raftctl has the details.");
 }

@@ -35,6 +35,9 @@ static const struct phrase hints[] = {
     {"gone", "older keys and values are only in backups"},
     {"old_format", "raftctl status shows the version of each member"},
     {"no_space", "raftctl status shows what is full"},
+    {"would_lock_out", "with raftctl, -token-file has the token, and -force does it all the same"},
+    {"rotating", "with raftctl, add -finish, or -cancel if the new token is lost"},
+    {"no_such_user", "raftctl user list shows their names"},
     {"no_such_member", "raftctl members list shows their names"},
     {NULL, NULL},
 };

@@ -1,7 +1,8 @@
-/* Tokens: a new one, and the file of -token-file. */
+/* Tokens: a new one, and the files of -token-file and -out. */
 #include "ctl/client/token.h"
 
 #include <err.h>
+#include <fcntl.h>
 #include <openssl/sha.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -45,6 +46,28 @@ void token_read(const char *path, char token[TOKEN_SIZE])
     if (!has_word || !is_token(word))
         errx(EXIT_USAGE, "-token-file %s does not begin with a token of %d hexadecimal digits", path, TOKEN_DIGITS);
     memcpy(token, word, TOKEN_SIZE);
+}
+
+/* An existing file stays, because it may have the only copy of a token that is in use. */
+int token_file_create(const char *path)
+{
+    if (strcmp(path, "-") == 0)
+        errx(EXIT_USAGE, "-out takes a file; without it the token is printed");
+    const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL, 0600);
+    if (fd < 0)
+        err(EXIT_LOCAL_ERROR, "-out %s", path);
+    return fd;
+}
+
+/* The file has no line end, since some programs put all of it into their header. */
+void token_file_fill(const char *path, int fd, const char *token)
+{
+    if (dprintf(fd, "%s", token) != TOKEN_DIGITS || fsync(fd) != 0) {
+        warn("-out %s", path);
+        unlink(path);
+        exit(EXIT_LOCAL_ERROR);
+    }
+    close(fd);
 }
 
 struct token token_new(void)

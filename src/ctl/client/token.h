@@ -20,5 +20,9 @@ bool token_is_user_name(const char *name);
 /* Reads the first word of a file. Ends the process with EXIT_LOCAL_ERROR if the file cannot be
  * read, and with EXIT_USAGE if the word is no token. */
 void token_read(const char *path, char token[TOKEN_SIZE]);
+/* The file of -out: the first makes it, for its owner alone, and the second writes and closes it.
+ * Both end the process if they fail. */
+int token_file_create(const char *path);
+void token_file_fill(const char *path, int fd, const char *token);
 
 #endif

@@ -44,6 +44,8 @@ def rights():
     shows("main", "web may not read all of these keys.*app/")
     click("Activity")
     shows("main", "Activity needs the right admin")
+    click("Users")
+    shows("main", "Users needs the right admin")
 
 
 def untrusted_leader():

@@ -39,6 +39,12 @@ member list|members list
 members ls|members list
 members remvoe kv1|members remove
 add kv4|members add
+users|user
+user remvoe web|user remove
+user delete web|user remove
+user passwd web|user rotate
+auth enable|user checks
+user limit web -write_bytes 1M|-write-bytes
 snapshot restore a|restore
 get a -stael|-stale
 put a b --if_absent|-if-absent
@@ -56,6 +62,7 @@ touch 5
 for kept in -c -ti -to; do # abbreviations of release 0.2.0
     gives 0 sha256: token a $kept 5
 done
+gives 64 'token does not take -revision' token a -re 5 # and one of 0.3.0
 gives 64 'get does not take -to' get a -to 10m
 gives 64 '"members remove" with these' members -- remove
 
@@ -72,6 +79,7 @@ prepare() {
     *' members move '*) eventually "the removed member ends" 20 ended 5 && stop_third ;;
     *' members demote '*) start 3 -name kv3 && eventually "the member is back" 20 is_whole ;;
     *' members lead '*) eventually "the learner has its vote" 20 is_whole ;;
+    *' user checks '*) ctl user add ops admin -out ops.token 2>/dev/null ;;
     esac
 }
 

@@ -1,0 +1,116 @@
+// The tab Users: the answer of /users, with the buttons that change it.
+import {HOME, askJson, asFailure, pause} from './api.js';
+import {badge, button, el, emptyState, fill, notice} from './dom.js';
+import {leader} from './members.js';
+import {user as self} from './session.js';
+import {table} from './table.js';
+import {addUser, editLimits, editRights, endToken, nameOf, removeUser, rotate, switchChecks} from './user_dialogs.js';
+import {age, count, list, number, size} from './words.js';
+
+/**
+ * @typedef {import('./dom.js').Child} Child
+ * @typedef {import('./user_dialogs.js').User} User
+ * @typedef {{checked: boolean, switch: boolean, file: boolean, users: User[], roles: Record<string, string[]>,
+ *   unheard: string[]}} Users
+ */
+
+const POLL_MS = 5000, ROWS_MAX = 200, RIGHTS_MAX = 20;
+
+/** @type {(rights: string[]) => Child[]} */
+const rightList = rights => [
+  ...rights.slice(0, RIGHTS_MAX).map(right => el('span', 'right mono', right)),
+  rights.length > RIGHTS_MAX && el('span', 'soft', `and ${number(rights.length - RIGHTS_MAX)} more`),
+];
+
+/** @type {(all: Users, user: User) => Child} */
+const rightsOf = (all, {rights, roles}) => rights.length + roles.length === 0 ? el('span', 'soft', 'none') :
+  el('div', 'field', rights.length > 0 && el('div', 'row', ...rightList(rights)), ...roles.map(role =>
+    el('div', 'row', el('span', 'soft', 'role ', el('bdi', '', nameOf(role))), ...rightList(all.roles[role] ?? []))));
+
+/** @param {User} user */
+const proofOf = ({tokens, password}) =>
+  [tokens === 1 && 'token', tokens > 1 && `${tokens} tokens`, password && 'password'].filter(Boolean).join(', ');
+
+/** @param {User} user */
+function limitsOf({limits: {requests, write_bytes: bytes, watches}}) {
+  const texts = [requests > 0 && `${count(requests, 'request')}/s`, bytes > 0 && `${size(bytes)}/s`,
+    watches > 0 && count(watches, 'watch', 'watches')].filter(Boolean);
+  return texts.length > 0 ? el('div', '', ...texts.map(text => el('div', '', text))) : el('span', 'soft', 'none');
+}
+
+/** @type {(user: User, changed: () => unknown) => Child} */
+function actionsOf(user, changed) {
+  /** @type {(label: string, open: (user: User, changed: () => unknown) => void, kind?: string) => Child} */
+  const action = (label, open, kind = 'quiet') => button(label, () => open(user, changed), kind);
+  const isOfStore = user.source === 'store', isChangeable = isOfStore && !user.hidden, isRotating = user.tokens > 1;
+  return el('div', 'row',
+    isChangeable && action('Rights', editRights),
+    !user.hidden && action('Limits', editLimits),
+    isChangeable && !isRotating && action('Rotate', rotate),
+    isChangeable && isRotating && action('End old token', endToken('old')),
+    isChangeable && isRotating && action('End new token', endToken('new')),
+    isOfStore && action('Remove', removeUser, 'quiet risky'));
+}
+
+/** @type {(all: Users, users: User[], changed: () => unknown) => HTMLElement} */
+const userTable = (all, users, changed) => table([
+  ['Name', user => el('b', '', el('bdi', '', nameOf(user.name)))],
+  ['Source', user => el('span', 'word', user.source, ' ', user.hidden && badge('warn', 'hidden'))],
+  ['Proof', user => el('span', 'word', proofOf(user) || '–')],
+  ['Rights', user => rightsOf(all, user)],
+  ['Limits', user => el('div', 'word', limitsOf(user))],
+  ['Last use', ({last_use_ms: ms}) => ms === null ? el('span', 'soft', 'not seen') : `${age(ms)} ago`, 'number'],
+  ['Change', user => actionsOf(user, changed), 'actions'],
+], users);
+
+/** @type {(all: Users, sought: string, changed: () => unknown) => Child[]} */
+function report(all, sought, changed) {
+  const found = all.users.filter(user => nameOf(user.name).toLowerCase().includes(sought.toLowerCase()));
+  const none = sought ? emptyState('No name has this text') :
+    emptyState('There are no users', 'Add an administrator first, and then switch checks on.');
+  return [
+    el('div', '',
+      !all.checked && notice('warn', el('b', '', 'Nobody is checked. '),
+        'Rights and limits have no effect until checks are switched on.'),
+      all.unheard.length > 0 && notice('warn', `Last use lacks the requests at ${list(all.unheard)}.`)),
+    el('section', {class: 'card', 'aria-label': 'Users'},
+      found.length > 0 ? userTable(all, found.slice(0, ROWS_MAX), changed) : none,
+      found.length > ROWS_MAX && el('p', 'soft', `${ROWS_MAX} of ${number(found.length)}: search for the others.`)),
+    all.file && el('p', 'soft', 'Users of the file are changed in the file of -users, except for their limits.'),
+  ];
+}
+
+/** @type {import('./route.js').Tab} */
+export function usersTab(root) {
+  const tools = el('div', 'row'), problem = el('div', {role: 'alert'}), body = el('div', {id: 'users'});
+  const search = el('input', {id: 'search', type: 'search', placeholder: 'Search', 'aria-label': 'Search names'});
+  root.append(el('div', 'row heading', el('h1', '', 'Users'), el('span', 'spacer'), self.admin && search, tools),
+    problem, body);
+
+  return async (_, signal) => {
+    if (!self.admin) {
+      fill(body, el('div', 'card', emptyState('Users needs the right admin', `${self.name} does not have it.`)));
+      return;
+    }
+
+    /** @param {Users} all */
+    function draw(all) {
+      const isOn = all.switch;
+      search.oninput = () => draw(all);
+      fill(tools, !all.file && button(`Switch checks ${isOn ? 'off' : 'on'}`, () => switchChecks(!isOn)),
+        button('Add user', () => addUser(load), 'primary'));
+      fill(body, ...report(all, search.value.trim(), load));
+    }
+
+    async function load() {
+      try {
+        draw(await askJson(HOME + (leader() ? 'users' : 'users?stale'), {signal}));
+        fill(problem);
+      } catch (error) {
+        if (!signal.aborted) fill(problem, notice('bad', asFailure(error).message));
+      }
+    }
+
+    for (fill(body, el('p', 'soft', 'Loading…')); !signal.aborted; await pause(POLL_MS)) await load();
+  };
+}

@@ -1,0 +1,25 @@
+/* last_uses.h -- when each user was last seen at any member. Each member knows only of its own
+ * requests, and tells of them in its reply to a survey (activity_reply.c). */
+#ifndef API_LAST_USES_H
+#define API_LAST_USES_H
+
+#include <jansson.h>
+
+#include "base/bytes.h"
+
+struct node;
+
+/* Adds those of this member to its reply. */
+void last_uses_add_to_reply(json_t *reply);
+
+struct last_uses {
+    json_t *ages;    /* for last_uses_of */
+    json_t *unheard; /* the names of the members whose part is missing */
+};
+/* Surveys all members, and so blocks. */
+struct last_uses last_uses_gather(struct node *node);
+/* A new reference to the milliseconds since then, or to null. */
+json_t *last_uses_of(const struct last_uses *uses, struct view name);
+void last_uses_clear(struct last_uses *uses);
+
+#endif

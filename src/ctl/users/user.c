@@ -1,0 +1,217 @@
+/* The subcommands that change a user, or switch the checks. Each is one request to /users/VERB; the
+ * member judges names and rights, so that curl and the console get the same answers. */
+#include "ctl/users/user.h"
+
+#include <err.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "ctl/args/confirm.h"
+#include "ctl/args/operand.h"
+#include "ctl/client/fields.h"
+#include "ctl/client/token.h"
+#include "ctl/ctl.h"
+#include "ctl/io/exit_status.h"
+#include "ctl/io/output.h"
+#include "ctl/io/visible.h"
+
+#define UNCHECKED                                                                                                      \
+    "nobody is checked, so every client may do everything. To switch checks on, with the token of an "                 \
+    "administrator: raftctl -token-file FILE user checks on"
+
+/* ---- the request ---- */
+
+/* The name, and the rights that follow it. The caller owns the result. */
+static json_t *body_of_operands(const struct arguments *args)
+{
+    struct operand name = operand_parse(args->operands[0]);
+    json_t *body = json_pack("{s:s}", "name", name.encoded);
+
+    operand_clear(&name);
+    if (args->operand_count == 1)
+        return body;
+    json_t *rights = json_array();
+    json_object_set_new(body, "rights", rights);
+    for (int i = 1; i < args->operand_count; i++)
+        if (json_array_append_new(rights, json_string(args->operands[i])) != 0)
+            errx(EXIT_USAGE, "a right is not UTF-8: write other bytes as %%XX");
+    return body;
+}
+
+/* `query` begins with "?". The verb is the second word of the subcommand. */
+static enum outcome post(struct ctl *ctl, const json_t *body, const char *query)
+{
+    char *text = json_dumps(body, JSON_COMPACT);
+    struct request request = {.http = {.method = "POST", .body = view_of_text(text)}, .at_most_once = true};
+
+    http_set_path(&request.http, "/users/%s%sforce=%d", strchr(ctl->args.name, ' ') + 1, query, ctl->args.force);
+    const enum outcome outcome = user_ask(&ctl->client, &request);
+    http_request_clear(&request.http);
+    free(text);
+    return outcome;
+}
+
+enum outcome user_ask(struct client *client, const struct request *request)
+{
+    const enum outcome outcome = client_ask(client, request);
+
+    if (strcmp(client->answer.code, "no_such_path") == 0)
+        why_set(&client->answer.why, 0, "this member keeps no users: upgrade all members to raftd 0.4.0 or later");
+    return outcome;
+}
+
+void user_warn_if_unchecked(const json_t *answer)
+{
+    output_flush();
+    if (!field_is_true(answer, "checked"))
+        warnx(UNCHECKED);
+}
+
+/* Prints what every answer can have, and returns that answer. */
+static json_t *report(struct ctl *ctl)
+{
+    json_t *answer = fields_parse(&ctl->client.body);
+
+    if (field_has_text(answer, "notice"))
+        warnx("%s", field_text(answer, "notice"));
+    return answer;
+}
+
+/* The caller owns the answer. */
+static json_t *change_or_exit(struct ctl *ctl, const json_t *body)
+{
+    const enum outcome outcome = post(ctl, body, "?");
+
+    if (outcome != OUTCOME_DONE)
+        client_exit(&ctl->client, outcome);
+    if (ctl->args.json)
+        output_write(&ctl->client.body);
+    return report(ctl);
+}
+
+/* ---- changes that make a token ---- */
+
+static void hand_over_token(const struct arguments *args, json_t *answer, int file)
+{
+    if (args->out != NULL) {
+        token_file_fill(args->out, file, field_text(answer, "token"));
+        json_object_del(answer, "token");
+    }
+    if (args->json) {
+        json_dumpf(answer, stdout, JSON_COMPACT);
+        putchar('\n');
+    } else if (args->out == NULL) {
+        puts(field_text(answer, "token"));
+    }
+    output_flush();
+}
+
+/* The file of -out is made first: a token that cannot be saved would be lost. The caller owns the
+ * answer. */
+static json_t *make_token_or_exit(struct ctl *ctl, const json_t *body)
+{
+    const int file = ctl->args.out != NULL ? token_file_create(ctl->args.out) : -1;
+    const enum outcome outcome = post(ctl, body, "?");
+
+    if (outcome != OUTCOME_DONE && ctl->args.out != NULL)
+        (void)remove(ctl->args.out);
+    if (outcome == OUTCOME_UNKNOWN)
+        warnx("no token has arrived: if user list shows the change, take it back (user remove, or rotate -cancel)");
+    if (outcome != OUTCOME_DONE)
+        client_exit(&ctl->client, outcome);
+    json_t *answer = report(ctl);
+    hand_over_token(&ctl->args, answer, file);
+    return answer;
+}
+
+int run_user_add(struct ctl *ctl)
+{
+    /* The word may be a right, or etcdctl's NAME:PASSWORD, which must not get into a log. */
+    if (strchr(ctl->args.operands[0], ':') != NULL)
+        errx(EXIT_USAGE, "user add takes a name and then rights, and no password; write %%3A for a colon in a name");
+    json_auto_t *body = body_of_operands(&ctl->args);
+    json_auto_t *answer = make_token_or_exit(ctl, body);
+
+    user_warn_if_unchecked(answer);
+    return EXIT_DONE;
+}
+
+int run_user_rotate(struct ctl *ctl)
+{
+    if (ctl->args.finish + ctl->args.cancel + (ctl->args.out != NULL) > 1)
+        errx(EXIT_USAGE, "user rotate takes only one of -out, -finish and -cancel");
+    json_auto_t *body = body_of_operands(&ctl->args);
+
+    if (ctl->args.finish || ctl->args.cancel) {
+        json_object_set_new(body, ctl->args.finish ? "finish" : "cancel", json_true());
+        json_decref(change_or_exit(ctl, body));
+        return EXIT_DONE;
+    }
+    json_auto_t *answer = make_token_or_exit(ctl, body);
+    if (field_number(answer, "tokens") > 1)
+        warnx("the old token lasts until: raftctl user rotate -finish %s", field_text(answer, "name"));
+    return EXIT_DONE;
+}
+
+/* ---- other changes ---- */
+
+int run_user_change(struct ctl *ctl)
+{
+    json_auto_t *body = body_of_operands(&ctl->args);
+
+    json_decref(change_or_exit(ctl, body));
+    return EXIT_DONE;
+}
+
+static void add_limit(json_t *body, const char *field, struct amount limit)
+{
+    if (limit.is_given)
+        json_object_set_new(body, field, json_integer((json_int_t)limit.value));
+}
+
+int run_user_limit(struct ctl *ctl)
+{
+    const struct arguments *args = &ctl->args;
+
+    if (!args->requests.is_given && !args->write_bytes.is_given && !args->watches.is_given)
+        errx(EXIT_USAGE, "give -requests, -write-bytes or -watches; 0 takes a limit away, and user list shows them");
+    json_auto_t *body = body_of_operands(args);
+    add_limit(body, "requests", args->requests);
+    add_limit(body, "write_bytes", args->write_bytes);
+    add_limit(body, "watches", args->watches);
+    json_auto_t *answer = change_or_exit(ctl, body);
+    user_warn_if_unchecked(answer);
+    return EXIT_DONE;
+}
+
+/* ---- the switch ---- */
+
+static void show_dry_run(struct ctl *ctl, const json_t *body)
+{
+    const enum outcome outcome = post(ctl, body, "?dry-run&");
+
+    if (outcome != OUTCOME_DONE)
+        client_exit(&ctl->client, outcome);
+    if (ctl->args.json) {
+        output_write(&ctl->client.body);
+        return;
+    }
+    json_auto_t *outlook = fields_parse(&ctl->client.body);
+    visible_print_text(field_text(outlook, "message"));
+    putchar('\n');
+}
+
+int run_user_checks(struct ctl *ctl)
+{
+    const char *position = ctl->args.operands[0];
+    const bool is_on = strcmp(position, "on") == 0;
+
+    if (!is_on && strcmp(position, "off") != 0)
+        errx(EXIT_USAGE, "user checks takes on or off; raftctl user list shows which they are");
+    json_auto_t *body = json_pack("{s:b}", "on", is_on);
+    show_dry_run(ctl, body);
+    confirm_or_exit(&ctl->args, "Switch checks %s", position);
+    json_decref(change_or_exit(ctl, body));
+    return EXIT_DONE;
+}

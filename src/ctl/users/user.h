@@ -1,0 +1,14 @@
+/* user.h -- what the subcommands of "user" share. */
+#ifndef CTL_USERS_USER_H
+#define CTL_USERS_USER_H
+
+#include <jansson.h>
+
+#include "ctl/client/client.h"
+
+/* client_ask for /users and the paths below it, which older members lack. */
+enum outcome user_ask(struct client *client, const struct request *request);
+/* Names the command that switches checks on, unless the member's answer says that they are. */
+void user_warn_if_unchecked(const json_t *answer);
+
+#endif

@@ -1,0 +1,174 @@
+/* The subcommand user list: a line for each user of GET /users. Names and prefixes stay
+ * percent-encoded, so they can be typed as they are printed. */
+#include <err.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "ctl/client/fields.h"
+#include "ctl/ctl.h"
+#include "ctl/io/exit_status.h"
+#include "ctl/io/output.h"
+#include "ctl/io/visible.h"
+#include "ctl/top/top_grid.h"
+#include "ctl/users/user.h"
+
+/* The rights come last, because they can have any length. */
+#define HEADINGS     "NAME\tSOURCE\tPROOF\tLAST USE\tLIMITS\tRIGHTS\t"
+#define COLUMN_COUNT 6
+
+/* ---- a cell is a list of items, or "-" ---- */
+
+static bool cell_is_empty(const struct bytes *cells)
+{
+    return cells->data[cells->size - 1] == '\t';
+}
+
+static void add_item(struct bytes *cells, const char *separator, const char *text)
+{
+    if (!cell_is_empty(cells))
+        bytes_append_text(cells, separator);
+    visible_append(cells, view_of_text(text));
+}
+
+static void end_cell(struct bytes *cells)
+{
+    bytes_append_text(cells, cell_is_empty(cells) ? "-\t" : "\t");
+}
+
+/* ---- the columns ---- */
+
+static void add_name(struct bytes *cells, const json_t *user)
+{
+    add_item(cells, "", field_text(user, "name"));
+}
+
+static void add_source(struct bytes *cells, const json_t *user)
+{
+    add_item(cells, "", field_text(user, "source"));
+    if (field_is_true(user, "hidden"))
+        add_item(cells, ", ", "hidden");
+}
+
+static void add_proof(struct bytes *cells, const json_t *user)
+{
+    const long tokens = field_number(user, "tokens");
+
+    if (tokens == 1)
+        add_item(cells, "", "token");
+    if (tokens > 1)
+        bytes_printf(cells, "%ld tokens", tokens);
+    if (field_is_true(user, "password"))
+        add_item(cells, ", ", "password");
+}
+
+static void add_last_use(struct bytes *cells, const json_t *user)
+{
+    if (json_is_integer(json_object_get(user, "last_use_ms")))
+        bytes_printf(cells, "%s ago", output_time((uint64_t)field_number(user, "last_use_ms") / 1000).text);
+}
+
+static void add_limit(struct bytes *cells, long limit, const char *unit)
+{
+    if (limit == 0)
+        return;
+    add_item(cells, ", ", "");
+    bytes_printf(cells, "%ld %s", limit, unit);
+}
+
+static void add_limits(struct bytes *cells, const json_t *user)
+{
+    const json_t *limits = json_object_get(user, "limits");
+    const long write_bytes = field_number(limits, "write_bytes");
+
+    add_limit(cells, field_number(limits, "requests"), "requests/s");
+    if (write_bytes != 0) {
+        add_item(cells, ", ", output_size((uint64_t)write_bytes).text);
+        bytes_append_text(cells, "/s");
+    }
+    add_limit(cells, field_number(limits, "watches"), "watches");
+}
+
+static const char *text_at(const json_t *array, size_t i)
+{
+    const char *text = json_string_value(json_array_get(array, i));
+
+    return text != NULL ? text : "?";
+}
+
+static void add_each(struct bytes *cells, const json_t *rights)
+{
+    for (size_t i = 0; i < json_array_size(rights); i++)
+        add_item(cells, " ", text_at(rights, i));
+}
+
+/* "write:app/; role readers: read:config/ read:[a,c)" */
+static void add_rights(struct bytes *cells, const json_t *user, const json_t *all_roles)
+{
+    const json_t *roles = json_object_get(user, "roles");
+
+    add_each(cells, json_object_get(user, "rights"));
+    for (size_t i = 0; i < json_array_size(roles); i++) {
+        const json_t *rights = json_object_get(all_roles, text_at(roles, i));
+
+        add_item(cells, "; ", "role");
+        add_item(cells, " ", text_at(roles, i));
+        bytes_append_text(cells, json_array_size(rights) > 0 ? ":" : ": -");
+        add_each(cells, rights);
+    }
+}
+
+static void add_row(struct bytes *cells, const json_t *user, const json_t *all_roles)
+{
+    static void (*const columns[COLUMN_COUNT - 1])(struct bytes *, const json_t *) = {add_name, add_source, add_proof,
+                                                                                      add_last_use, add_limits};
+
+    for (size_t i = 0; i < COLUMN_COUNT - 1; i++) {
+        columns[i](cells, user);
+        end_cell(cells);
+    }
+    add_rights(cells, user, all_roles);
+    end_cell(cells);
+}
+
+/* ---- the table ---- */
+
+static void print_table(const json_t *answer)
+{
+    const json_t *users = json_object_get(answer, "users");
+    struct grid grid = {.column_count = COLUMN_COUNT, .cells.limit = BYTES_NO_LIMIT};
+    struct bytes table = {.limit = BYTES_NO_LIMIT};
+
+    bytes_append_text(&grid.cells, HEADINGS);
+    for (size_t i = 0; i < json_array_size(users); i++)
+        add_row(&grid.cells, json_array_get(users, i), json_object_get(answer, "roles"));
+    grid_append(&table, &grid, GRID_ANY_WIDTH);
+    output_write(&table);
+    bytes_clear(&table);
+    bytes_clear(&grid.cells);
+}
+
+static void warn_of_silent_members(const json_t *answer)
+{
+    const json_t *names = json_object_get(answer, "unheard");
+
+    for (size_t i = 0; i < json_array_size(names); i++)
+        warnx("LAST USE lacks the requests at %s, which has not told them", text_at(names, i));
+}
+
+int run_user_list(struct ctl *ctl)
+{
+    const struct request get = {.http.path = ctl->args.stale ? "/users?stale" : "/users"};
+    const enum outcome outcome = user_ask(&ctl->client, &get);
+
+    if (outcome != OUTCOME_DONE)
+        client_exit(&ctl->client, outcome);
+    if (ctl->args.json) {
+        output_write(&ctl->client.body);
+        return EXIT_DONE;
+    }
+    json_auto_t *answer = fields_parse(&ctl->client.body);
+    print_table(answer);
+    warn_of_silent_members(answer);
+    user_warn_if_unchecked(answer);
+    return EXIT_DONE;
+}
