@@ -71,6 +71,11 @@ as_web() {
 }
 
 eventually "a key is written" 20 raftctl put config/a 1
+type_example client-token
+for host in alpha beta gamma; do
+    eventually "$host admits a user by its token" 20 prints 1 \
+        env -u RAFTCTL_CERT raftctl -servers $host -token-file app.token get config/a
+done
 type_example client
 type_its_output
 cp -r raftd-cluster/web elsewhere

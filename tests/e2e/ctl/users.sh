@@ -1,0 +1,217 @@
+#!/usr/bin/env bash
+# raftctl user and /users: the commands of raftd-security(7) as they stand there, with the way back
+# in; roles and odd names from etcd's API; users of the file; what would lock somebody out.
+# shellcheck disable=SC2119 # start_named needs no options
+. "$(dirname "$0")/../lib.sh"
+begin 30
+use_memory
+. "$top/tests/e2e/ctl/lib.sh"
+. "$top/tests/e2e/operations/lib.sh"
+exec </dev/null
+PATH=$build:$PATH
+umask 077
+
+# row NAME: that line of the list, with one blank between its words.
+row() {
+    ctl user list 2>/dev/null | awk -v name="$1" '$1 == name { $1 = $1; print }'
+}
+
+# post N VERB BODY [CURL-OPTION...]: as `http`, for the user of RAFTCTL_TOKEN_FILE.
+post() {
+    http POST "$1" "/users/$2" --location-trusted -u ":$(<"$RAFTCTL_TOKEN_FILE")" -d "$3" "${@:4}"
+}
+
+# restart_each OPTION...
+restart_each() {
+    local n
+    for n in 1 2 3; do
+        stop $n
+        start $n -name kv$n "$@"
+        eventually "member $n is ready again" 20 ready $n
+    done
+}
+
+openssl rand -hex 32 >secret
+export RAFTD_SECRET=secret
+start_named
+
+# ---- while nobody is checked ----
+
+type_example user-add
+matches "the token is printed, and the command that switches checks on" \
+    $'^[0-9a-f]{64}\nraftctl: nobody is checked.*raftctl -token-file FILE user checks on$' "$typed"
+head -n 1 <<<"$typed" >old.token
+gives 2 'exists already.*user grant' user add web read -out second.token
+check "a refused user leaves no file" [ ! -e second.token ]
+gives 74 'old.token: File exists' user add other -out old.token
+equals "and no user is added whose token cannot be saved" "" "$(row other)"
+matches "standard output has the token alone" '^[0-9a-f]{64}$' "$(ctl user add bare 2>/dev/null)"
+
+gives 2 'no administrator.*add' user checks on -yes
+gives 2 'no administrator' user checks on -yes -force
+ctl user add first admin -out first.token 2>/dev/null
+gives 2 'would lock you out.*-token-file' user checks on -yes
+gives 2 'would lock you out' user checks on -yes -token-file old.token
+gives 3 'Every client will need.*give -yes' user checks on -token-file first.token
+gives 0 'Every client will need' user checks on -token-file first.token -dry-run
+gives 0 '^$' put app/a 1
+
+# ---- the manual's way ----
+
+type_example checks-on 's/checks on/& -yes/'
+for n in 1 2 3; do
+    RAFTCTL_TOKEN_FILE='' gives 2 'needs a valid token' -servers "$(at $n)" get app/a
+    gives 0 '^1$' -servers "$(at $n)" -token-file old.token get app/a
+done
+gives 2 'web may not write' -token-file old.token put config/a 1
+gives 2 'needs the right admin' -token-file old.token user list
+gives 2 'needs the right admin' -token-file old.token user grant web admin
+gives 0 '^$' user remove first
+type_example user-rights
+matches "the list has the rights that are left" \
+    $'^NAME +SOURCE +PROOF +LAST USE +LIMITS +RIGHTS\n.*\nweb +store +token +[0-9ms]+ ago +- +write:app/ write:session/$' "$typed"
+gives 0 '^$' -token-file old.token put session/1 x
+gives 2 'web may not read' -token-file old.token get config/a
+
+# ---- the last use is that at any member ----
+
+ctl user add rare read -out rare.token
+equals "a user that has not come has none" 'rare store token - - read' "$(row rare)"
+gives 0 '^1$' -servers "$(at 3)" -token-file rare.token get app/a -stale
+for n in 1 2; do
+    matches "member $n knows of it" 'rare store token [0-9ms]+ ago' "$(RAFTCTL_SERVERS=$(at $n) row rare)"
+done
+stop 3
+gives 0 'LAST USE lacks the requests at kv3' user list
+start 3 -name kv3
+eventually "the member is back" 20 is_whole
+
+# ---- limits ----
+
+gives 0 '^$' user limit rare -requests 100 -write-bytes 1M -watches 500
+matches "the list has them" ' 100 requests/s, 1.0 MiB/s, 500 watches read$' "$(row rare)"
+gives 0 '^$' user limit rare -requests 0 -watches 7
+gives 0 '"name":"rare"[^}]*"limits":\{"requests":0,"write_bytes":1048576,"watches":7\}' user list -json
+gives 2 'no such user: rear; raftctl user list' user limit rear -requests 1
+gives 64 'give -requests' user limit rare
+gives 64 'takes a size' user limit rare -write-bytes 1.5X
+gives 64 'takes a whole number' user limit rare -requests -1
+gives 0 '^$' user remove rare
+equals "they go with their user" "" "$(row rare)"
+gives 0 '^$' user limit ops -requests 1 -write-bytes 1
+gives 0 '^$' user limit ops -requests 0 -write-bytes 0
+
+# ---- rights that are wrong, or that come from elsewhere ----
+
+gives 2 'wirte:a/ is no right' user grant web read:b/ wirte:a/
+gives 2 'is no wildcard' user grant web 'read:config/*'
+gives 2 'read: is no right' user grant web read:
+gives 2 'keys/ is no right.*%20' user grant web 'read:my keys/'
+gives 2 'only a role has single keys' user grant web 'read:[a]'
+gives 64 'and no password' user add write:app/
+gives 2 'no such user' user grant wbe read
+gives 2 'web does not have read:b/' user revoke web write:app/ read:b/
+gives 2 'does not have read:app/x/ as such, but write:app/: revoke that' user revoke web read:app/x/
+matches "none of them has changed anything" ' write:app/ write:session/$' "$(row web)"
+gives 0 '^$' user grant web read:my%20keys/,write:app/x/
+gives 0 'web keeps write:app/$' user revoke web write:app/x/
+
+
+# ---- with curl ----
+
+follower=$(followers | head -n 1)
+post "$follower" add '{"name":"a@b","rights":"write:a/, read"}'
+matches "a follower leads curl to the leader" \
+    '^200 \{"name":"a@b","checked":true,"rights":\["write:a/","read"\],"token":"[0-9a-f]{64}","tokens":1\}' "$status $body"
+post 1 limit '{"name":"a%40b","write_bytes":"2K","watches":3}'
+equals "a limit may be text" 'a@b store token - 2.0 KiB/s, 3 watches read write:a/' "$(row a@b)"
+while IFS='|' read -r verb sent expected; do
+    post 1 "$verb" "$sent"
+    matches "/users/$verb with $sent" "^$expected" "$status $body"
+done <<END
+add|{}|400 .*"name"
+add|{"name":""}|400 .*1 to 200 bytes
+add|{"name":"a%00"}|400 .*1 to 200 bytes
+add|{"name":"$(printf %0201d 0)"}|400 .*1 to 200 bytes
+add|{"name":"c","right":"read"}|400 .*did you mean rights
+add|{"name":"c","rights":[1]}|400 .*"rights"
+add|{"name":"c","password":"p"}|400 .*etcdctl user add
+grant|{"name":"web"}|400 .*"rights"
+limit|{"name":"web","requests":-1}|400 .*"requests"
+limit|{"name":"web"}|400 .*give
+rotate|{"name":"web","finish":"yes"}|400 .*"finish"
+checks|{"on":"off"}|400 .*"on"
+remove|{"name":"nobody"}|404 .*no such user
+remove?dry-run|{"name":"web"}|400 .*dry-run
+END
+post 1 remove '{"name":"web"}' -H 'Origin: http://elsewhere.example'
+equals "a foreign page changes no user" 403 "$status"
+gives 0 '^$' put users/add 1
+gives 0 '^1$' get users/add
+
+# ---- rotation ----
+
+type_example user-rotate '1!d'
+matches "it names the next step" 'raftctl user rotate -finish web$' "$typed"
+gives 0 '^1$' -token-file old.token get app/a
+gives 0 '^1$' -token-file web.token get app/a
+matches "the list shows that it is under way" '^web store 2 tokens' "$(row web)"
+gives 2 'two tokens already.*-finish, or -cancel' user rotate web
+gives 0 '^$' user rotate -cancel web
+gives 2 'valid token' -token-file web.token get app/a
+gives 0 '^\{"name":"web","checked":true,"tokens":2\}' user rotate web -json -out newer.token
+type_example user-rotate '2!d'
+for n in 1 2 3; do
+    gives 2 'valid token' -servers "$(at $n)" -token-file old.token get app/a
+    gives 0 '^1$' -servers "$(at $n)" -token-file newer.token get app/a
+done
+gives 2 'no second token' user rotate -finish web
+type_example user-remove
+gives 2 'valid token' -token-file newer.token get app/a
+
+# ---- the last administrator ----
+
+for command in 'remove ops' 'revoke ops admin'; do
+    # shellcheck disable=SC2086 # a list of words
+    gives 2 'would lock you out.*-force' user $command
+    # shellcheck disable=SC2086
+    gives 2 'no administrator would be left' user $command -force
+done
+gives 0 '' user rotate ops -out lost.token
+gives 2 'would lock you out.*new token' user rotate -finish ops
+gives 2 'would lock you out.*old token' user rotate -cancel ops -token-file lost.token
+gives 0 '^$' user rotate -cancel ops
+
+# ---- the way back in ----
+
+type_example rescue-file
+restart_each -users rescue.users
+type_example rescue
+gives 2 'valid token' -token-file ops.token user list
+RAFTCTL_TOKEN_FILE=ops.new
+
+matches "the list has the user of the file" '^rescue file token .* admin$' "$(row rescue)"
+for command in 'add rescue' 'grant rescue read' 'revoke rescue admin' 'rotate rescue' 'remove rescue'; do
+    # shellcheck disable=SC2086 # a list of words
+    gives 2 'rescue is a user of the file of -users: change' user $command
+done
+gives 0 '^$' user limit rescue -watches 9
+matches "its limits can be set" ' 9 watches admin$' "$(row rescue)"
+gives 2 'file of -users' user checks off -yes
+echo "bare read:b/ sha256:$(printf %064d 0)" >>rescue.users
+eventually "the file hides a user of the store" 20 says 'bare +file .*read:b/.*bare +store, hidden' user list
+eventually "which can be removed" 20 ctl user remove bare
+matches "alone" '^bare file [^'$'\n'']*$' "$(row bare)"
+
+restart_each
+gives 2 'valid token' -token-file rescue.token user list
+equals "limits outlast a user of the file" 'rescue none - - 9 watches -' "$(row rescue)"
+gives 0 '^$' user limit rescue -watches 0
+gives 0 'may read and change everything' user checks off -yes
+RAFTCTL_TOKEN_FILE='' gives 0 'ops +store.*nobody is checked' user list
+
+for n in 1 2 3; do
+    check "member $n has logged who removed web" grep -qE 'user removed: .*user="?ops.* name="web"' "node.$n.log"
+done
+equals "no log has a token" "" "$(grep -lF "$(cat old.token && awk 1 ops.token web.token ops.new)" node.*.log)"
+finish
