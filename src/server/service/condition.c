@@ -17,6 +17,7 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
 
     [CONDITION_STORE_NEARLY_FULL] = {.code = "store_nearly_full"},
     [CONDITION_DISK_NEARLY_FULL] = {.code = "disk_nearly_full"},
+    [CONDITION_OPEN_PEER_PORT] = {.code = "open_peer_port"},
     [CONDITION_USERS_DIFFER] = {.code = "users_differ"},
     [CONDITION_USERS_FILE_REFUSED] = {.code = "users_file_refused",
                                       .public_message = "the file of -users was refused, and would stop the next "

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "server/service/limits.h"
+#include "server/service/service_auth.h"
 #include "server/service/service_private.h"
 #include "store/kv/kv_store.h"
 
@@ -23,6 +24,16 @@ static void add_forecasts(struct node *n, struct conditions *out)
     if (s.disk_free < MIN(s.disk_size / 100 * DISK_WARNING_PERCENT, DISK_WARNING_BYTES))
         conditions_raise(out, CONDITION_DISK_NEARLY_FULL,
                          "the disk of DATADIR has only %" PRIu64 " MiB free; make room on it", s.disk_free >> 20);
+}
+
+/* A member with -users does not start like this. But etcd's installers switch checks on at any
+ * time, and would fail at a refusal. */
+static void add_open_peer_port(struct node *n, struct conditions *out)
+{
+    if (node_secret(n).count == 0 && service_auth_status(n).is_on)
+        conditions_raise(out, CONDITION_OPEN_PEER_PORT,
+                         "clients are checked, but whoever reaches the port for members can act as one, and no server "
+                         "can join; stop all members, and start them with the same -secret");
 }
 
 /* Only a leader compares the members. Of several that differ, one is named. */
@@ -57,5 +68,6 @@ void service_conditions(struct node *n, struct conditions *out)
     conditions_now(s, out);
     node_unlock(n, &s);
     add_forecasts(n, out);
+    add_open_peer_port(n, out);
     add_comparisons(n, out);
 }
