@@ -422,6 +422,9 @@ libetcd_a_SOURCES = \
 	src/etcd/etcd.c src/etcd/etcd.h \
 	src/etcd/methods.c src/etcd/methods.h \
 	src/etcd/admin/auth.c src/etcd/admin/auth.h \
+	src/etcd/admin/auth_role.c \
+	src/etcd/admin/auth_user.c \
+	src/etcd/admin/auth_write.c src/etcd/admin/auth_write.h \
 	src/etcd/admin/cluster.c src/etcd/admin/cluster.h \
 	src/etcd/admin/health.c src/etcd/admin/health.h \
 	src/etcd/admin/maintenance.c src/etcd/admin/maintenance.h \

@@ -126,7 +126,7 @@ _Static_assert(FEED_TRIMMED_MIN_BYTES <= FEED_HELD_BYTES, "holds can reach the s
 /* The beginning of a name that is kept. */
 #define TALLY_NAME_BYTES 64u
 /* Methods and families of routes, of both APIs together. */
-#define REQUEST_TYPES_MAX 80
+#define REQUEST_TYPES_MAX 112
 /* The latest slow requests, and the bytes that are kept of their keys. */
 #define SLOW_REQUESTS_KEPT 32
 #define SLOW_KEY_MAX       128

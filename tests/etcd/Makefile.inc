@@ -5,6 +5,8 @@ tests_etcd_libsupport_a_SOURCES = tests/etcd/etcd_test.c tests/etcd/etcd_test.h 
 etcd_test_libs = tests/etcd/libsupport.a tests/server/libsupport.a tests/store/libsupport.a \
 	$(raftd_LDADD) $(CHECK_LIBS)
 
+check_PROGRAMS += tests/etcd/test_auth
+tests_etcd_test_auth_LDADD = $(etcd_test_libs)
 check_PROGRAMS += tests/etcd/test_feed
 tests_etcd_test_feed_LDADD = $(etcd_test_libs)
 check_PROGRAMS += tests/etcd/test_forward

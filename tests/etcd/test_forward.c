@@ -87,6 +87,30 @@ static void stop(void)
 
 /* ---- single requests ---- */
 
+/* Links are not encrypted without -secret. */
+START_TEST(the_leader_gets_only_the_hash_of_a_password)
+{
+    static const char *const methods[] = {"/etcdserverpb.Auth/UserAdd", "/etcdserverpb.Auth/UserChangePassword"};
+
+    start_follower();
+    for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++) {
+        struct etcd_envelope request;
+
+        open_stream(methods[i]);
+        send_message("{'name':'web', 'password':'confidential', 'hashedPassword':'confidential'}");
+        for (int try = 0; try < 2; try++) {
+            request = take_request();
+            ck_assert_ptr_nonnull(memmem(request.message.data, request.message.size, "$10$", 4));
+            ck_assert_ptr_null(memmem(request.message.data, request.message.size, "confidential", 12));
+            answer_error(request.id, try == 0 ? NOT_LEADER : FAILED_PRECONDITION, "etcdserver: no");
+        }
+        receive_message();
+        expect_error(FAILED_PRECONDITION, "no");
+    }
+    stop();
+}
+END_TEST
+
 START_TEST(the_client_gets_the_answer_or_the_error_of_the_leader)
 {
     struct etcd_envelope request;
@@ -317,7 +341,8 @@ START_TEST(a_renewal_that_fails_ends_its_stream_after_the_earlier_answers)
 }
 END_TEST
 
-TEST_MAIN("etcd forward", the_client_gets_the_answer_or_the_error_of_the_leader,
+TEST_MAIN("etcd forward", the_leader_gets_only_the_hash_of_a_password,
+          the_client_gets_the_answer_or_the_error_of_the_leader,
           a_renewal_is_repeated_and_the_answer_to_the_first_try_counts, a_write_is_sent_again_if_it_was_refused,
           the_outcome_of_a_write_is_unknown_if_its_leader_is_lost,
           a_serializable_read_waits_for_a_write_that_the_member_lacks,

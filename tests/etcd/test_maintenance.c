@@ -225,7 +225,6 @@ START_TEST(a_method_that_is_not_served_names_the_way_of_raftd)
         {"cluster/member/add", "start the new server with -join, or invite it with raftctl members add"},
         {"cluster/member/update",
          "restart the member with its new -host or port: see MOVING MEMBERS in raftd-operations(7)"},
-        {"auth/user/add", "users and their rights are in the file of -users"},
         {"maintenance/downgrade", "raftd-etcd(7) lists what it serves"},
     };
 

@@ -61,6 +61,22 @@ static const struct method_paths {
     {PB "Cluster/MemberRemove", "cluster/member/remove", etcd_members_response},
     {PB "Cluster/MemberPromote", "cluster/member/promote", etcd_members_response},
     {PB "Maintenance/MoveLeader", "maintenance/transfer-leadership", etcd_empty},
+    /* Not AuthEnable, which would shut all later inputs out. */
+    {PB "Auth/AuthDisable", "auth/disable", etcd_empty},
+    {PB "Auth/AuthStatus", "auth/status", etcd_auth_status_response},
+    {PB "Auth/UserAdd", "auth/user/add", etcd_empty},
+    {PB "Auth/UserChangePassword", "auth/user/changepw", etcd_empty},
+    {PB "Auth/UserDelete", "auth/user/delete", etcd_empty},
+    {PB "Auth/UserGrantRole", "auth/user/grant", etcd_empty},
+    {PB "Auth/UserRevokeRole", "auth/user/revoke", etcd_empty},
+    {PB "Auth/UserGet", "auth/user/get", etcd_roles_response},
+    {PB "Auth/UserList", "auth/user/list", etcd_users_response},
+    {PB "Auth/RoleAdd", "auth/role/add", etcd_empty},
+    {PB "Auth/RoleDelete", "auth/role/delete", etcd_empty},
+    {PB "Auth/RoleGrantPermission", "auth/role/grant", etcd_empty},
+    {PB "Auth/RoleRevokePermission", "auth/role/revoke", etcd_empty},
+    {PB "Auth/RoleGet", "auth/role/get", etcd_permissions_response},
+    {PB "Auth/RoleList", "auth/role/list", etcd_roles_response},
 };
 
 static struct datadir *datadir;

@@ -1,40 +1,87 @@
-/* A client of etcd trades a name and a password for a token, and sends that with each call. In
- * raftd the password is the user's token already, so the client gets it back. Every member knows
- * it, and none has to keep a session. */
+/* A client of etcd trades a name and a password for a token, and sends that with each call. Every
+ * member knows each token, and none keeps a session (api_common/users.h). */
 #include "etcd/admin/auth.h"
 
 #include "api_common/users.h"
+#include "etcd/admin/auth_write.h"
+#include "etcd/rpc/rpc_errors.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_output.h"
+#include "etcd/rpc/rpc_passwords.h"
 #include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/rpc_waits.h"
+#include "server/service/service_auth.h"
 
-static void answer_token(struct rpc *r)
-{
-    rpc_answer(r, &(struct etcd_authenticate_response){.token = r->request.login.password});
-}
+/* ---- Authenticate ---- */
 
-/* Sets r->caller.user to the owner of the password, whom the log line of a refusal names. */
-static bool log_in(struct rpc *r, const struct etcd_authenticate_request *q)
-{
-    if (q->password.size == 0)
-        return false;
-    if (!users_find(q->password, &r->caller.user))
-        return false;
-    return view_equal(q->name, view_of_text(r->caller.user.name));
-}
-
-void auth_handle_authenticate(struct rpc *r)
+/* Clients go on without a token after the first of these errors. */
+static void after_login(struct rpc *r)
 {
     if (!users_in_use()) {
         rpc_fail(r, GRPC_PRECONDITION, "authentication is not enabled");
         return;
     }
-    if (!log_in(r, &r->request.login)) {
+    if (r->fetched.size == 0) {
         rpc_log_refusal(r);
         rpc_fail(r, GRPC_INVALID, "authentication failed, invalid user ID or password");
         return;
     }
-    /* The barrier only fills in the header of the response, so its failure does not matter. */
-    rpc_barrier(r, SERVICE_STALE, answer_token);
+    rpc_answer(r, &(struct etcd_authenticate_response){.token = bytes_view(&r->fetched)});
+}
+
+static void log_in(struct rpc *r)
+{
+    rpc_log_in(r, r->request.login.name, r->request.login.password, after_login);
+}
+
+/* The barrier only fills in the header of the response, so its failure does not matter. */
+void auth_handle_authenticate(struct rpc *r)
+{
+    rpc_barrier(r, SERVICE_STALE, log_in);
+}
+
+/* ---- AuthEnable and AuthDisable ---- */
+
+/* The store looks for root among its own users, and does not know those of the file. */
+void auth_handle_enable(struct rpc *r)
+{
+    const struct view root = view_of_text(AUTH_ROOT);
+
+    if (!rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY))
+        return;
+    if (users_source_of(root) != USER_OF_FILE)
+        auth_write(r, (struct auth_change){.kind = AUTH_ENABLE});
+    else if (auth_user_has_role(root, root))
+        auth_write(r, (struct auth_change){.kind = AUTH_SWITCH_ON});
+    else
+        auth_fail(r, AUTH_ROOT_LACKS_ROLE);
+}
+
+void auth_handle_disable(struct rpc *r)
+{
+    if (!rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY))
+        return;
+    if (users_have_file())
+        rpc_fail(r, GRPC_PRECONDITION,
+                 "clients are checked as long as there is a file of -users: restart all members without that option "
+                 "first");
+    else
+        auth_write(r, (struct auth_change){.kind = AUTH_SWITCH_OFF});
+}
+
+/* ---- AuthStatus ---- */
+
+static void answer_status(struct rpc *r)
+{
+    const uint64_t revision = service_auth_status(r->api->node).revision;
+
+    if (rpc_check_result(r))
+        rpc_answer(r,
+                   &(struct etcd_auth_status_response){.enabled = users_in_use(), .authRevision = (int64_t)revision});
+}
+
+void auth_handle_status(struct rpc *r)
+{
+    if (rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY))
+        rpc_barrier(r, SERVICE_LINEARIZABLE, answer_status);
 }

@@ -80,13 +80,19 @@ static void answer_with_header(struct rpc *r)
     rpc_answer(r, NULL);
 }
 
-/* The response to DEACTIVATE lists the alarms that it has ended, which are none. */
+/* The response lists the alarms that it has ended, which are none. */
+static void disarm(struct rpc *r)
+{
+    if (rpc_may_maintain(r))
+        rpc_barrier(r, SERVICE_STALE, answer_with_header);
+}
+
 void maintenance_handle_alarm(struct rpc *r)
 {
     if (r->request.alarm.action == ETCD_ALARM_GET)
         rpc_barrier(r, SERVICE_STALE, answer_alarms);
     else if (r->request.alarm.action == ETCD_ALARM_DEACTIVATE)
-        rpc_barrier(r, SERVICE_STALE, answer_with_header);
+        disarm(r);
     else
         rpc_fail(r, GRPC_UNIMPLEMENTED, "raftd begins and ends its alarms by itself");
 }
@@ -96,7 +102,8 @@ void maintenance_handle_alarm(struct rpc *r)
 /* The store returns free space by itself, so there is nothing to do. */
 void maintenance_handle_defragment(struct rpc *r)
 {
-    rpc_barrier(r, SERVICE_STALE, answer_with_header);
+    if (rpc_may_maintain(r))
+        rpc_barrier(r, SERVICE_STALE, answer_with_header);
 }
 
 /* ---- Hash and HashKV ---- */
@@ -134,7 +141,8 @@ static void after_hash_barrier(struct rpc *r)
 
 void maintenance_handle_hash(struct rpc *r)
 {
-    rpc_barrier(r, SERVICE_LINEARIZABLE, after_hash_barrier);
+    if (rpc_may_maintain(r))
+        rpc_barrier(r, SERVICE_LINEARIZABLE, after_hash_barrier);
 }
 
 /* No change has the revision 1, so with that floor nothing is lost. */
@@ -173,7 +181,8 @@ static void after_hash_kv_barrier(struct rpc *r)
 
 void maintenance_handle_hash_kv(struct rpc *r)
 {
-    rpc_barrier(r, SERVICE_LINEARIZABLE, after_hash_kv_barrier);
+    if (rpc_may_maintain(r))
+        rpc_barrier(r, SERVICE_LINEARIZABLE, after_hash_kv_barrier);
 }
 
 /* ---- Snapshot, which sends a backup ---- */
@@ -279,6 +288,8 @@ static void after_backup_barrier(struct rpc *r)
 
 void maintenance_handle_snapshot(struct rpc *r)
 {
+    if (!rpc_may_maintain(r))
+        return;
     /* The empty key is the prefix of all keys. */
     if (!rpc_may(r, RIGHT_READ, ALL_KEYS, NO_KEY))
         return;

@@ -18,6 +18,7 @@
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/rpc_reads.h"
+#include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/rpc_waits.h"
 #include "wire/command.h"
 #include "wire/record.h"
@@ -276,5 +277,6 @@ static void after_compact_barrier(struct rpc *r)
 
 void kv_handle_compact(struct rpc *r)
 {
-    rpc_barrier(r, SERVICE_LINEARIZABLE, after_compact_barrier);
+    if (rpc_may_maintain(r))
+        rpc_barrier(r, SERVICE_LINEARIZABLE, after_compact_barrier);
 }

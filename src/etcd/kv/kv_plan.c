@@ -155,13 +155,15 @@ static bool plan_range(struct plan *p, const struct etcd_range_request *q)
 }
 
 /* A write has no output, so a READ before it counts its keys, and takes up to `limit` of their
- * records as they were. */
+ * records as they were. As in etcd, the count alone needs no right to read. */
 static bool plan_read_before(struct plan *p, const struct txn_step *write, uint64_t limit)
 {
     struct txn_step read = key_range_step(TXN_READ, write->key, write->end);
 
     read.limit = limit;
     read.with_values = true;
+    if (limit == 0)
+        return kv_check_sizes(p->rpc, &read) && append_step(p, &read);
     return add_keyed_step(p, &read);
 }
 

@@ -280,13 +280,60 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(2, INT, remaining_bytes, ) \
       F(3, BYTES, blob, ))
 
+/* A name_request serves UserGet, UserDelete and RoleAdd, and a role_request RoleGet and RoleDelete.
+ * Others, too, differ only in the name of a field, which matters in JSON. */
 #define ETCD_AUTH_MESSAGES(M, F) \
     M(authenticate_request, \
       F(1, TEXT, name, ) \
       F(2, TEXT, password, )) \
     M(authenticate_response, \
       ETCD_HEADER(F) \
-      F(2, TEXT, token, ))
+      F(2, TEXT, token, )) \
+    M(auth_status_response, \
+      ETCD_HEADER(F) \
+      F(2, BOOL, enabled, ) \
+      F(3, INT, authRevision, )) \
+    M(name_request, \
+      F(1, TEXT, name, )) \
+    M(user_options, \
+      F(1, BOOL, no_password, )) \
+    M(user_add_request, \
+      F(1, TEXT, name, ) \
+      F(2, TEXT, password, ) \
+      F(3, MESSAGE, options, .fields = etcd_user_options) \
+      F(4, TEXT, hashedPassword, )) \
+    M(password_request, \
+      F(1, TEXT, name, ) \
+      F(2, TEXT, password, ) \
+      F(3, TEXT, hashedPassword, )) \
+    M(grant_role_request, \
+      F(1, TEXT, user, ) \
+      F(2, TEXT, role, )) \
+    M(revoke_role_request, \
+      F(1, TEXT, name, ) \
+      F(2, TEXT, role, )) \
+    M(users_response, \
+      ETCD_HEADER(F) \
+      F(2, TEXT, users, .repeated = true)) \
+    M(roles_response, \
+      ETCD_HEADER(F) \
+      F(2, TEXT, roles, .repeated = true)) \
+    M(role_request, \
+      F(1, TEXT, role, )) \
+    M(permission, \
+      F(1, ENUM, permType, .values = "READ WRITE READWRITE") \
+      F(2, BYTES, key, ) \
+      F(3, BYTES, range_end, )) \
+    M(grant_permission_request, \
+      F(1, TEXT, name, ) \
+      F(2, MESSAGE, perm, .fields = etcd_permission)) \
+    M(revoke_permission_request, \
+      F(1, TEXT, role, ) \
+      F(2, BYTES, key, ) \
+      F(3, BYTES, range_end, )) \
+    M(permissions_response, \
+      ETCD_HEADER(F) \
+      F(2, MESSAGE, perm, .fields = etcd_permission, .repeated = true))
 
 #define ETCD_HEALTH_MESSAGES(M, F) \
     M(health_response, \

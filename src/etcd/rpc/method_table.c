@@ -46,7 +46,6 @@ static const char *advice_for(const char *path)
         {"memberupdate", UPDATE_ADVICE},
         {"member/update", UPDATE_ADVICE},
         {"member", "change members with raftctl members"},
-        {"auth/", "users and their rights are in the file of -users"},
     };
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)

@@ -333,6 +333,19 @@ void rpc_handle_again(struct rpc *r)
         rpc_refuse_stranger(r);
 }
 
+void rpc_rewrite(struct rpc *r, const void *request)
+{
+    struct bytes encoded = {.limit = BYTES_NO_LIMIT};
+
+    CHECK(!rpc_takes_many_requests(r));
+    pb_encode(&encoded, r->method->request, request);
+    bytes_clear(&r->request_bytes);
+    r->request_bytes = encoded;
+    r->is_rewritten = true;
+    CHECK(pb_decode(r->method->request, bytes_view(&r->request_bytes), &r->request));
+    rpc_handle(r);
+}
+
 /* The memory of all rpcs together is limited, so a flood must not hold any of it. */
 static void await_refusal(struct rpc *r)
 {
@@ -427,7 +440,7 @@ static void check_input(struct rpc *r)
 {
     const bool needs_user = r->course.is_admitted && !r->method->needs_no_token;
 
-    if (needs_user && !users_may(&r->caller.user, RIGHT_STATUS, NO_KEY))
+    if (needs_user && !users_may(&r->caller.user, RIGHT_STATUS, NO_KEY) && !rpc_admits_stranger(r))
         rpc_refuse_stranger(r);
     else
         (void)rpc_has_room(r, r->input.frames.size);

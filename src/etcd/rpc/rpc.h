@@ -79,10 +79,11 @@ struct rpc_method {
     const struct pb_field *request, *response;
     rpc_step *handle;
     enum rpc_shape shape;
-    enum request_kind kind; /* /metrics has REQUEST_KIND_WAIT if it may_wait_for_ever */
-    bool needs_no_token;    /* even with -users */
-    bool is_renewal;        /* no limit of its user holds, or it would lose its locks */
-    bool is_local;          /* each member answers it itself: a forwarded one is refused */
+    enum request_kind kind;    /* /metrics has REQUEST_KIND_WAIT if it may_wait_for_ever */
+    bool needs_no_token;       /* even if clients are checked */
+    bool is_renewal;           /* no limit of its user holds, or it would lose its locks */
+    bool is_local;             /* each member answers it itself: a forwarded one is refused */
+    bool refuses_in_responses; /* see rpc_admits_stranger */
     /* It may wait without end. So the gateway ends it with its input, and a server that stops does
      * not wait for it. */
     bool may_wait_for_ever;
@@ -111,6 +112,14 @@ union rpc_request {
     struct etcd_move_leader_request move;
     struct etcd_alarm_request alarm;
     struct etcd_authenticate_request login;
+    struct etcd_name_request named;
+    struct etcd_user_add_request user_add;
+    struct etcd_password_request password;
+    struct etcd_grant_role_request grant_role;
+    struct etcd_revoke_role_request revoke_role;
+    struct etcd_role_request role;
+    struct etcd_grant_permission_request grant_permission;
+    struct etcd_revoke_permission_request revoke_permission;
 };
 
 /* For a handler that keeps state beyond one step or request, such as the watches of a stream. The
@@ -255,6 +264,7 @@ struct rpc {
     /* For handlers. */
     union rpc_request request;
     struct bytes request_bytes;    /* as it came, in protobuf */
+    bool is_rewritten;             /* by rpc_rewrite, so these two are not the client's */
     struct service_result *result; /* of the last wait; valid only within the step after it */
     struct etcd_header header;     /* for the response, as of the last wait */
     uint64_t read_index;           /* the entry as of which the last wait has read */
@@ -296,6 +306,9 @@ static inline bool rpc_has_ended(const struct rpc *r)
 
 /* Sets r->kept and r->hooks, once. */
 void rpc_keep(struct rpc *r, const struct rpc_hooks *hooks, void *state);
+/* Replaces the only request of an rpc by this one, of the same method, and runs the handler again.
+ * It may have views of the old one, and of r->fetched. */
+void rpc_rewrite(struct rpc *r, const void *request);
 /* Marks the requests that have come whole and wait for their turn. A wait that begins after this is
  * late enough for all of them, so their handler need not make one for each. */
 void rpc_mark_input(struct rpc *r);

@@ -46,13 +46,26 @@ static bool needs_leader_at_once(const struct rpc *r)
     return !rpc_takes_many_requests(r) || rpc_is_cut_off(r);
 }
 
+static void admit(struct rpc *r)
+{
+    r->course.is_admitted = rpc_has_room(r, r->input.frames.size);
+}
+
+static void admit_or_refuse(struct rpc *r)
+{
+    if (rpc_admits_stranger(r))
+        admit(r);
+    else
+        rpc_refuse(r);
+}
+
 static rpc_step begin_again;
 
 static void take_verdict(struct rpc *r, const struct new_request *request, enum admission admission)
 {
     switch (admission) {
     case ADMITTED:
-        r->course.is_admitted = rpc_has_room(r, r->input.frames.size);
+        admit(r);
         break;
     case REFUSED_OVERDUE:
         rpc_fail_as_overdue(r);
@@ -66,7 +79,7 @@ static void take_verdict(struct rpc *r, const struct new_request *request, enum 
     case REFUSED_STRANGER:
     case REFUSED_NO_ADMIN:
         if (!rpc_inquire(r, request, begin_again))
-            rpc_refuse(r);
+            admit_or_refuse(r);
         break;
     case REFUSED_UNKNOWN_USERS:
         rpc_fail(r, GRPC_UNAVAILABLE, "this member does not know its users yet: ask another member");

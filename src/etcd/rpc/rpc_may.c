@@ -20,3 +20,10 @@ bool rpc_may(struct rpc *r, enum right right, struct view key, struct view range
         rpc_refuse(r);
     return false;
 }
+
+bool rpc_may_maintain(struct rpc *r)
+{
+    if (users_source_of(view_of_text(users_proven_name(&r->caller.user))) == USER_OF_FILE)
+        return true;
+    return rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY);
+}

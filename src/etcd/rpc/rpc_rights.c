@@ -3,6 +3,12 @@
 #include "base/check.h"
 #include "base/log_limit.h"
 #include "etcd/rpc/rpc_fail.h"
+#include "server/service/service_auth.h"
+
+/* etcd's clients compare the whole text, and log in again after the last two. */
+#define DENIED        "permission denied"
+#define INVALID_TOKEN "invalid auth token"
+#define NO_TOKEN      "user name is empty"
 
 void rpc_log_refusal(const struct rpc *r)
 {
@@ -14,7 +20,7 @@ void rpc_log_refusal(const struct rpc *r)
 void rpc_deny(struct rpc *r)
 {
     rpc_log_refusal(r);
-    rpc_fail(r, GRPC_DENIED, "permission denied");
+    rpc_fail(r, GRPC_DENIED, DENIED);
 }
 
 static void refuse_certificate(struct rpc *r, const struct why *why)
@@ -30,7 +36,6 @@ bool rpc_needs_new_connection(const struct rpc *r)
     return r->status == GRPC_UNAUTHENTICATED && r->caller.user.fault != NULL;
 }
 
-/* etcd's clients log in again after the two texts about tokens. */
 void rpc_refuse_stranger(struct rpc *r)
 {
     struct why why;
@@ -41,9 +46,9 @@ void rpc_refuse_stranger(struct rpc *r)
     }
     rpc_log_refusal(r);
     if (r->caller.user.has_token)
-        rpc_fail(r, GRPC_UNAUTHENTICATED, "invalid auth token");
+        rpc_fail(r, GRPC_UNAUTHENTICATED, INVALID_TOKEN);
     else
-        rpc_fail(r, GRPC_INVALID, "user name is empty");
+        rpc_fail(r, GRPC_INVALID, NO_TOKEN);
 }
 
 void rpc_refuse(struct rpc *r)
@@ -52,4 +57,36 @@ void rpc_refuse(struct rpc *r)
         rpc_deny(r);
     else
         rpc_refuse_stranger(r);
+}
+
+/* ---- refusals within a stream ---- */
+
+/* Until AuthEnable a file of users has streams refused as in release 0.3.0. */
+static bool refuses_as_etcd(const struct rpc *r)
+{
+    return service_auth_status(r->api->node).is_on;
+}
+
+/* Only the status of a stream can say what is wrong with a certificate. */
+bool rpc_admits_stranger(const struct rpc *r)
+{
+    struct why why;
+
+    if (!r->method->refuses_in_responses || !refuses_as_etcd(r))
+        return false;
+    return !users_explain_certificate(&r->caller.user, &why);
+}
+
+/* These are errors as Go prints them. */
+const char *rpc_refusal_reason(const struct rpc *r)
+{
+    const struct user *user = &r->caller.user;
+
+    if (!refuses_as_etcd(r))
+        return "etcdserver: " DENIED;
+    if (users_may(user, RIGHT_STATUS, NO_KEY) || user->is_certified)
+        return "rpc error: code = PermissionDenied desc = etcdserver: " DENIED;
+    if (user->has_token)
+        return "rpc error: code = Unauthenticated desc = etcdserver: " INVALID_TOKEN;
+    return "rpc error: code = InvalidArgument desc = etcdserver: " NO_TOKEN;
 }

@@ -14,6 +14,9 @@
  * handler again. That also happens if users change during one of its reads. So a handler checks
  * rights before it does anything else. */
 bool rpc_may(struct rpc *r, enum right right, struct view key, struct view range_end);
+/* For the calls that etcd leaves to root, such as Compact and Defragment. A user of the file
+ * passes, since releases up to 0.3.0 have let it; its handler may ask for more. */
+bool rpc_may_maintain(struct rpc *r);
 /* The log line of rpc_may, for a handler that refuses a user in another way. */
 void rpc_log_refusal(const struct rpc *r);
 /* Both log the refusal, and end the rpc: for a user that lacks a right, and for a client that has
@@ -23,5 +26,11 @@ void rpc_refuse_stranger(struct rpc *r);
 void rpc_refuse(struct rpc *r); /* whichever of the two applies */
 /* Whether it has failed for the client's certificate. Only a new connection can bring another. */
 bool rpc_needs_new_connection(const struct rpc *r);
+
+/* Whether a stream goes on although its client has no right at all, since its handler refuses each
+ * request in a response. Some clients log in again only after such a one. */
+bool rpc_admits_stranger(const struct rpc *r);
+/* The text for that response, also for a user that lacks a right. */
+const char *rpc_refusal_reason(const struct rpc *r);
 
 #endif

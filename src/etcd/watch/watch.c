@@ -169,7 +169,7 @@ static void create(struct watch_stream *s, const struct etcd_watch_create *q)
 
     if (!watch_stream_may_read(s, &range)) {
         rpc_log_refusal(r);
-        refuse(s, q->key, OUTCOME_REFUSED, WATCH_DENIED);
+        refuse(s, q->key, OUTCOME_REFUSED, rpc_refusal_reason(r));
         return;
     }
     fault = find_fault(s, q, &range);

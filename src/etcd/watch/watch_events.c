@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "etcd/limits.h"
+#include "etcd/rpc/rpc_rights.h"
 #include "etcd/watch/watch_encoding.h"
 #include "etcd/watch/watch_large.h"
 #include "wire/changes.h"
@@ -212,7 +213,9 @@ static bool gather_and_send(struct range_watch *w)
 bool watch_events_send(struct range_watch *w)
 {
     if (is_denied(w)) {
-        watch_events_cancel(w, (struct etcd_watch_response){.cancel_reason = view_of_text(WATCH_DENIED)});
+        const struct view reason = view_of_text(rpc_refusal_reason(w->stream->rpc));
+
+        watch_events_cancel(w, (struct etcd_watch_response){.cancel_reason = reason});
         return false;
     }
     if (!gets_turn(w))

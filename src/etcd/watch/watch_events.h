@@ -12,8 +12,6 @@
 #include "api_common/feed.h"
 #include "etcd/watch/watch_stream.h"
 
-#define WATCH_DENIED "etcdserver: permission denied" /* as a cancel_reason */
-
 /* Gives the watch a turn, in which it sends its next events, in whole revisions. Returns whether it
  * has had all up to the revision of the feed. It may cancel the watch, which frees it. */
 bool watch_events_send(struct range_watch *w);

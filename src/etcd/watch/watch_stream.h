@@ -81,7 +81,7 @@ bool watch_stream_event(const struct range_watch *w, const struct key_change *ch
 /* After a response to the watch its next notification is due later. */
 void watch_stream_note_response(struct range_watch *w);
 
-/* Whether the stream's user may read the range. A reload of -users can change that at any time. */
+/* Whether the stream's user may read the range. That can change at any time. */
 bool watch_stream_may_read(const struct watch_stream *s, const struct txn_step *range);
 struct feed *watch_stream_feed(const struct watch_stream *s);
 /* Sends a response with the events that are in the rpc's `answer`, and this revision in its

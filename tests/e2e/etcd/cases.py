@@ -14,6 +14,7 @@ TIMEOUT = 10 * int(os.environ["SLOW"])
 PIDS = dict(sorted(tuple(map(int, member.split(":"))) for member in os.environ["MEMBERS"].split()))
 PORTS = list(PIDS)
 CASES = []
+STATUS_HEADERS = {}  # cases whose members check clients put a token here
 random.seed(os.environ["SEED"])
 
 
@@ -73,7 +74,7 @@ def plain(port, method, path, body=None, headers=None):
 
 
 def status(port):
-    return json.loads(plain(port, "GET", "/status").body)
+    return json.loads(plain(port, "GET", "/status", headers=STATUS_HEADERS).body)
 
 
 def leader(ports=PORTS):

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Patroni with two PostgreSQL servers, configured as in raftd-etcd(7): the move from a real etcd,
-# switchover, the death of raftd's leader, the death of the primary, and a restart of all members.
-# Patroni's user may write only its prefix; with USERS=no the members have no users.
+# switchover, the death of raftd's leader, a change of password, the death of the primary, and a
+# restart of all members. Each Patroni has a user that may write only its prefix: that of pg0 is in
+# the file of -users, and etcdctl makes that of pg1. With USERS=no the members have no users.
 . "$(dirname "$0")/lib.sh"
 need_programs patroni patronictl setpriv etcd etcdctl
 need_modules etcd
@@ -29,7 +30,7 @@ export PGCONNECT_TIMEOUT=$slow HOME=$dir/pg
 # Server N, 0 or 1, has the port 10 + N, and its Patroni 12 + N.
 configure() {
     example Patroni
-    [ ${#options[@]} = 0 ] || printf '  username: patroni\n  password: "%s"\n' "$(token patroni)"
+    [ ${#options[@]} = 0 ] || printf '  username: %s\n  password: "%s"\n' "${users[$1]}" "${passwords[$1]}"
     cat <<END
 scope: test
 name: pg$1
@@ -137,10 +138,30 @@ all_vote() {
     [ "$(at 1 /cluster | grep -o '"voter":true' | wc -l)" = 3 ]
 }
 
+# as_root ARGUMENT...: etcdctl with a user of the file.
+as_root() {
+    check "etcdctl $1 $2" etcdctl --endpoints "$(endpoints)" --user "root:$(token root)" "$@"
+}
+
+# In the order of raftd-etcd(7).
+change_password() {
+    passwords[1]=second$SRANDOM
+    check "Patroni pauses" timeout "$patience" patronictl -c 0.yml pause --wait test
+    configure 1 >1.yml
+    kill -HUP "${helpers[1]}"
+    eventually "pg1 goes on with its token and the next password" 10 more_cycles_than $(($(cycles) + 2))
+    as_root user passwd pg1 --interactive=false <<<"${passwords[1]}"
+    eventually "pg1 is told that its token has ended" 10 grep -q 'Invalid auth token' node.pg1.log
+    eventually "and renews its lock with another" 10 more_cycles_than $(($(cycles) + 2))
+    check "Patroni resumes" timeout "$patience" patronictl -c 0.yml resume --wait test
+}
+
 options=()
 [ "${USERS:-}" = no ] || options=(-users users)
 password=p$SRANDOM$SRANDOM
 add_user patroni write:/service/test/
+add_user root admin
+users=(patroni pg1) passwords=("$(token patroni)" "first$SRANDOM")
 export RAFTD_ELECTION_TIMEOUT=1000
 start_etcd
 etcd_pid=${helpers[0]}
@@ -163,6 +184,13 @@ check "etcd's snapshot is restored" env PATH="$(dirname "$raftd"):$PATH" bash -e
 kill_own "$etcd_pid"
 join_restored "${options[@]}"
 equals "raftd has the leader's lock" pg0 "$(at 2 /db//service/test/leader)"
+if [ ${#options[@]} != 0 ]; then
+    as_root role add patroni
+    as_root role grant-permission patroni --prefix readwrite /service/test/
+    as_root user add "pg1:${passwords[1]}"
+    as_root user grant-role pg1 patroni
+    as_root auth enable
+fi
 for n in 0 1; do
     configure $n >$n.yml
     start_patroni $n
@@ -181,6 +209,8 @@ for n in 1 2 3; do
 done
 kill9 "$n"
 eventually "pg1 renews its lock without raftd's leader" 10 more_cycles_than $(($(cycles) + 2))
+replicates 1 0
+[ ${#options[@]} = 0 ] || change_password
 replicates 1 0
 equals "and has not stepped down" "" "$(grep -i demot node.pg1.log)"
 
