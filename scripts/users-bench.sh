@@ -36,7 +36,7 @@ kill_member() {
 trap 'each_member kill_member; rm -rf "$scratch"' EXIT
 
 raftctl() {
-    RAFTCTL_SERVERS=localhost:$port RAFTCTL_TOKEN=${admin:-} "$build/raftctl" "$@"
+    RAFTCTL_SERVERS=localhost:$port RAFTCTL_TOKEN_FILE=$scratch/admin.token "$build/raftctl" "$@"
 }
 
 # generate TOKEN MODE [OPTION...]: prints the line of etcd_load.
@@ -44,17 +44,11 @@ generate() {
     chrt -b 0 "$build/tests/bench/etcd_load" "$port" "$2" seconds="$seconds" token="$1" "${@:3}"
 }
 
-# The token that an etcd client has after it has logged in.
-log_in() { # NAME PASSWORD
-    curl -sf "http://localhost:$port/v3/auth/authenticate" -d "{\"name\":\"$1\",\"password\":\"$2\"}" |
-        sed 's/.*"token":"\([^"]*\)".*/\1/'
-}
-
 with_checks_off_and_on() { # LOAD...
     quietly "raftctl user checks off" raftctl user checks -yes off
     generate '' "$@"
-    quietly "raftctl user checks on" raftctl user checks on
-    generate "$(log_in web "$web")" "$@"
+    quietly "raftctl user checks on" raftctl user checks -yes on
+    generate "$web" "$@"
 }
 
 alone_and_beside_a_flood() { # FLOOD LOAD...
@@ -88,9 +82,9 @@ export LC_ALL=C
 start_members 3
 port=$(wait_for 30 leader_among "$(port_of 1)" "$(port_of 2)" "$(port_of 3)") || die "there is no leader"
 [[ $(generate '' fill calls=4) == *' 0' ]] || die "raftd has not taken all keys"
+quietly "raftctl user add" "$build/raftctl" -servers "localhost:$port" user add -out "$scratch/admin.token" admin admin
 web=$(raftctl user add web write:/registry/ read:config/ 2>/dev/null)
 noisy=$(raftctl user add noisy write:/registry/ 2>/dev/null)
-admin=$(raftctl user add admin admin 2>/dev/null)
 quietly "raftctl user limit" raftctl user limit noisy -requests 100
 
 say "$("$raftd" -version | head -n 1); $rounds x $seconds s each; $(nproc) processors"
