@@ -57,6 +57,7 @@ bool user_limits_admit(struct exchange *x)
         x->is_within_limits = take(x);
     if (x->is_within_limits)
         return true;
+    (void)stopwatch_switch_thread(TIME_QUEUE);
     http_request_defer(x->request, &until_tick);
     return false;
 }

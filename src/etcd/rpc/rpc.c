@@ -352,6 +352,7 @@ static void await_refusal(struct rpc *r)
     bytes_clear(&r->request_bytes);
     bytes_clear(&r->input.frames);
     r->input.taken = 0;
+    rpc_switch_time(r, TIME_QUEUE);
     rpc_begin_wait(r, &rpc_limits_wait);
 }
 

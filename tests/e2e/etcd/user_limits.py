@@ -114,12 +114,12 @@ def after_a_large_write_others_are_refused_but_reads_are_not(client):
 @case()
 def a_body_counts_whole_also_if_it_comes_after_its_request_has_begun():
     line = json.dumps({"key": "bulk", "value": "x" * 100000}).encode() + b"\n"
-    for name, path, body in ("writer-plain", "/db/large", b"x" * MIB), ("bulk", "/db/", [line] * 200):
+    writes = [("writer-plain", "/db/large", b"x" * MIB, 500), ("bulk", "/db/", [line] * 200, 19000)]
+    for name, path, body, wait in writes:
         limit(name, "-write-bytes", "1K")
-        assert plain(leader(), "POST", path, body, bearer(name)).status < 300
-        answer = plain(leader(), "PUT", "/db/small", b"x", bearer(name))
-        same(refusal_in(answer)[:2], ("limited", "write_bytes"))
-        assert int(answer.getheader("Retry-After")) > (19000 if name == "bulk" else 500), answer.getheaders()
+        same(plain(leader(), "POST", path, body, {**bearer(name), "Content-Type": "application/x-ndjson"}).status, 200)
+        until(lambda: int(plain(leader(), "DELETE", "/db/none", None, bearer(name)).getheader("Retry-After", 0)) > wait)
+        same(refusal_in(plain(leader(), "PUT", "/db/small", b"x", bearer(name)))[:2], ("limited", "write_bytes"))
     same(plain(leader(), "GET", "/db/small", headers=bearer("admin")).status, 404)
 
 
