@@ -101,6 +101,7 @@ libwire_a_SOURCES = \
 	src/wire/json_line.c src/wire/json_line.h \
 	src/wire/key.c src/wire/key.h \
 	src/wire/right.c src/wire/right.h \
+	src/wire/backup_name.c src/wire/backup_name.h \
 	src/wire/metadata.c src/wire/metadata.h \
 	src/wire/members.c src/wire/members.h \
 	src/wire/message.c src/wire/message.h \
@@ -120,6 +121,7 @@ libwire_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 noinst_LIBRARIES += libstore.a
 libstore_a_SOURCES = \
 	src/store/limits.h \
+	src/store/backup_folder.c src/store/backup_folder.h \
 	src/store/datadir.c src/store/datadir.h \
 	src/store/datadir_copy.c \
 	src/store/datadir_identity.c \
@@ -211,6 +213,8 @@ libserver_a_SOURCES = \
 	src/server/tasks/limits.h \
 	src/server/tasks/applier.c \
 	src/server/tasks/audit.c src/server/tasks/audit.h \
+	src/server/tasks/archiver.c src/server/state/backup_schedule.c src/server/state/backup_schedule.h \
+	src/server/tasks/backup_command.c src/server/tasks/backup_command.h \
 	src/server/tasks/scrubber.c \
 	src/server/state/limits.h \
 	src/server/state/reconfig.c src/server/state/reconfig.h \
@@ -513,6 +517,7 @@ raftctl_SOURCES = \
 	src/ctl/backup/backup.c \
 	src/ctl/backup/backup_file.c src/ctl/backup/backup_file.h \
 	src/ctl/backup/from.c src/ctl/backup/from.h \
+	src/ctl/backup/scheduled.c src/ctl/backup/scheduled.h \
 	src/ctl/backup/import.c \
 	src/ctl/backup/restore.c \
 	src/ctl/backup/way_back.c src/ctl/backup/way_back.h \

@@ -17,7 +17,7 @@ shift
 # Debian 12 has promtool in the package prometheus.
 [ $# -gt 0 ] || set -- etcd-client etcd-server jq python3-grpcio python3-etcd3 python3-etcd3gw python3-etcd patroni postgresql \
     prometheus "$(apt-cache show promtool >/dev/null 2>&1 && echo promtool || echo prometheus)" kubernetes-server=1.34 \
-    kubernetes-client=1.34 docker-compose=5
+    kubernetes-client=1.34 docker-compose=5 minio-server=2025 rclone=1
 [ "$*" != soak ] || set -- etcd-client etcd-server jq python3-grpcio golang-go golang-etcd-server-dev vault=1.21
 
 # unpack PACKAGE: leaves an empty file with the name of each package that is complete.

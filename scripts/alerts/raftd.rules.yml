@@ -79,10 +79,20 @@ groups:
         expr: raftd_tls_certificate_expiry_timestamp_seconds - time() < 7 * 86400
         labels: {severity: warning}
         annotations: {summary: "the certificate of {{ $labels.instance }} ends within a week"}
-      # It has the severity of the condition. Those that are left out have a rule above, which also
-      # covers members of release 0.3.0.
+      # The age counts from the last check, so a store that does not change sets off no alert.
+      - alert: RaftdBackupOld
+        expr: raftd_backup_age_seconds > 2 * raftd_backup_interval_seconds
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} has missed a backup: raftctl status says why"}
+      - alert: RaftdBackupFails
+        expr: raftd_condition{code=~"backup_fails|backup_command_fails"} == 1
+        for: 10m
+        annotations: {summary: "{{ $labels.instance }} reports {{ $labels.code }}: raftctl status has the cause"}
+      # It has the severity of the condition. Those that are left out have a rule above, which
+      # covers members of release 0.3.0, too, or waits longer.
       - alert: RaftdCondition
-        expr: raftd_condition{code!~"store_quarantined|stores_differ|(store|disk)_nearly_full|users_differ|certificate_ends"} == 1
+        expr: raftd_condition{code!~"store_quarantined|stores_differ|(store|disk)_nearly_full|users_differ|certificate_ends|backup_.*"} == 1
         for: 1m
         annotations: {summary: "{{ $labels.instance }} reports {{ $labels.code }}: raftctl status has the next step"}
       - alert: RaftdLogLinesDropped

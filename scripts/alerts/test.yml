@@ -190,3 +190,25 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: raftd, instance: a, code: no_space}
             exp_annotations: {summary: "a reports no_space: raftctl status has the next step"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_backup_age_seconds{job="raftd",instance="a"}', values: 6000+60x41}
+      - {series: 'raftd_backup_interval_seconds{job="raftd",instance="a"}', values: 3600x41}
+    alert_rule_test:
+      - {alertname: RaftdBackupOld, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdBackupOld
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a}
+            exp_annotations: {summary: "a has missed a backup: raftctl status says why"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_condition{job="raftd",instance="a",code="backup_fails",severity="warning"}', values: 0x20 1x20}
+    alert_rule_test:
+      - {alertname: RaftdBackupFails, eval_time: 20m, exp_alerts: []}
+      - {alertname: RaftdCondition, eval_time: 40m, exp_alerts: []}
+      - alertname: RaftdBackupFails
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a, code: backup_fails}
+            exp_annotations: {summary: "a reports backup_fails: raftctl status has the cause"}

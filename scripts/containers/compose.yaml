@@ -16,23 +16,24 @@ x-member: &member
   environment:
     RAFTD_REJOIN: "1"
     RAFTD_JOIN_TIMEOUT: 10m
+    RAFTD_BACKUP_DIR: /var/backups/raftd
     RAFTCTL_CA: /etc/raftd/ca.pem # for the image's health check
 
 services:
   alpha:
     <<: *member
     env_file: alpha/raftd.env
-    volumes: ["./alpha:/etc/raftd:ro,z", "alpha:/var/lib/raftd"]
+    volumes: ["./alpha:/etc/raftd:ro,z", "alpha:/var/lib/raftd", "alpha-backups:/var/backups/raftd"]
     ports: ["127.0.0.1:4001:4001"]
   beta:
     <<: *member
     env_file: beta/raftd.env
-    volumes: ["./beta:/etc/raftd:ro,z", "beta:/var/lib/raftd"]
+    volumes: ["./beta:/etc/raftd:ro,z", "beta:/var/lib/raftd", "beta-backups:/var/backups/raftd"]
     ports: ["127.0.0.1:4002:4001"]
   gamma:
     <<: *member
     env_file: gamma/raftd.env
-    volumes: ["./gamma:/etc/raftd:ro,z", "gamma:/var/lib/raftd"]
+    volumes: ["./gamma:/etc/raftd:ro,z", "gamma:/var/lib/raftd", "gamma-backups:/var/backups/raftd"]
     ports: ["127.0.0.1:4003:4001"]
 
   # The administrator's client: docker compose run --rm raftctl status
@@ -53,3 +54,6 @@ volumes:
   alpha:
   beta:
   gamma:
+  alpha-backups:
+  beta-backups:
+  gamma-backups:

@@ -89,6 +89,7 @@ spec:
             - {name: RAFTD_TLS_CERT, value: /etc/raftd/cert.pem}
             - {name: RAFTD_TLS_CA, value: /etc/raftd/ca.pem}
             - {name: RAFTD_TLS_CLIENT_CA, value: /etc/raftd/ca.pem}
+            - {name: RAFTD_BACKUP_DIR, value: /var/backups/raftd}
             # For kubectl exec raftd-0 -- raftctl status
             - {name: RAFTCTL_SERVERS, value: "$(RAFTD_CLUSTER)"}
             - {name: RAFTCTL_CA, value: /etc/raftctl/ca.pem}
@@ -120,6 +121,7 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /var/lib/raftd}
+            - {name: backups, mountPath: /var/backups/raftd}
             - {name: member, mountPath: /etc/raftd, readOnly: true}
             - {name: admin, mountPath: /etc/raftctl, readOnly: true}
       # raftd refuses a secret or key that all users can read. 288 is mode 0440.
@@ -133,3 +135,10 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: {storage: 10Gi}
+    # For 24 backups, each nearly as large as the store.
+    - metadata:
+        name: backups
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 20Gi}

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Collects the files of the container image on a Debian system, as root: the programs, their
-# libraries, the public authorities, the user raftd and its data directory.
+# libraries, the public authorities, the user raftd and its directories.
 #
 #   make-root.sh DIRECTORY PROGRAM...
 set -euo pipefail
@@ -12,9 +12,9 @@ id=4001 # USER in the Containerfile
 authorities=/etc/ssl/certs/ca-certificates.crt
 umask 022
 
-mkdir -p "$root"/{dev,etc/raftd,proc,sys,usr/bin,usr/lib/ssl,var/lib/dpkg/status.d}
+mkdir -p "$root"/{dev,etc/raftd,proc,sys,usr/bin,usr/lib/ssl,var/backups,var/lib/dpkg/status.d}
 install -d -m 1777 "$root/tmp" "$root/var/tmp"
-install -d -m 700 -o $id -g $id "$root/var/lib/raftd"
+install -d -m 700 -o $id -g $id "$root/var/lib/raftd" "$root/var/backups/raftd"
 echo "raftd:x:$id:$id::/var/lib/raftd:/usr/sbin/nologin" >"$root/etc/passwd"
 echo "raftd:x:$id:" >"$root/etc/group"
 echo "hosts: files dns" >"$root/etc/nsswitch.conf"

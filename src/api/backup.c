@@ -14,18 +14,25 @@
  * - PUT replaces all keys and values by those of a backup in either form, and leaves the users
  *   alone. If-Match must have the cluster's id (428, 412). Only the leader accepts it (307). The whole body is checked before
  *   anything is changed; 400 names the position of an error. 200 with {"keys":N,"index":N} when it
- *   is done. */
+ *   is done.
+ *
+ * /backups lists those that were made by schedule, and /backups/NAME sends one in the same way. */
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "api/access.h"
 #include "api/body.h"
 #include "api/etag.h"
 #include "api/handlers.h"
+#include "api/json_body.h"
+#include "api/past.h"
 #include "api/query.h"
 #include "api/refusal.h"
 #include "base/checksum.h"
+#include "base/text.h"
+#include "base/timestamp.h"
 #include "front/reply.h"
 #include "server/service/limits.h"
 #include "wire/pairs.h"
@@ -143,6 +150,72 @@ void api_backup_get(struct exchange *x)
     /* The barrier of the backup may have brought a revocation. */
     if (access_may(x, scope == BACKUP_WITH_USERS ? RIGHT_ADMIN : RIGHT_READ, ALL_KEYS))
         send_backup(x, b, scope);
+    service_backup_close(b);
+}
+
+/* ---- scheduled backups ---- */
+
+static bool is_before(const struct backup_name *name, struct service_moment moment)
+{
+    switch (moment.kind) {
+    case MOMENT_REVISION:
+        return name->revision < moment.revision;
+    case MOMENT_TIME:
+        return name->time_ms <= moment.time_ms;
+    case MOMENT_PRESENT:
+        break;
+    }
+    return true;
+}
+
+static json_t *item_of(const struct backup_file *file)
+{
+    json_t *item = json_pack("{s:s, s:s, s:s}", "name", backup_name_format(&file->name).text, "member",
+                             file->name.member, "time", timestamp_of(file->name.time_ms).text);
+
+    json_add_number(item, "revision", file->name.revision);
+    json_add_number(item, "keys", file->name.keys);
+    json_add_number(item, "size", file->size);
+    return item;
+}
+
+void api_backup_list(struct exchange *x)
+{
+    struct service_result *result = &x->scratch->result;
+    struct service_scheduled found;
+    struct service_moment before;
+
+    if (!past_take_moment(x, "before", &before))
+        return;
+    service_scheduled_list(x->api->node, &found, result);
+    if (!result_is_ok(x, OPERATION_READ))
+        return;
+    json_t *list = json_array();
+    for (size_t i = found.files.count; i-- > 0;)
+        if (is_before(&found.files.all[i].name, before))
+            json_array_append_new(list, item_of(&found.files.all[i]));
+    free(found.files.all);
+    answer_json(x->request, 200,
+                json_pack("{s:I, s:s, s:b, s:I, s:o}", "cluster", (json_int_t)result->stamp.cluster, "member",
+                          result->stamp.node, "scheduled", found.has_folder, "of_other_clusters",
+                          (json_int_t)found.of_other_clusters, "backups", list),
+                &result->stamp);
+}
+
+void api_backup_get_scheduled(struct exchange *x)
+{
+    struct service_result *result = &x->scratch->result;
+    struct service_backup *b = NULL;
+    struct backup_file_name typed;
+    struct backup_name name;
+
+    result->code = SERVICE_NOT_FOUND;
+    if (text_copy(typed.text, sizeof typed.text, x->rest) == 0 && backup_name_parse(typed.text, &name))
+        service_scheduled_open(x->api->node, &name, &b, result);
+    if (result->code == SERVICE_NOT_FOUND)
+        answer_error(x->request, 404, "no_such_backup", "this member has no such backup: GET /backups lists them");
+    else if (result_is_ok(x, OPERATION_READ))
+        send_backup(x, b, wants_lines(x) ? BACKUP_OF_KEYS : BACKUP_WITH_USERS);
     service_backup_close(b);
 }
 

@@ -5,8 +5,8 @@
  *   "store_used","store_file","store_max","log_file"
  *   (bytes),"history" (null, or {"floor","floor_time","bytes"}),
  *   "uptime_ms","requests_waiting","map_hash" (16 hexadecimal digits, because JSON parsers
- *   would round a number),"map_index","map_trusted","conditions","ready","reason"}; "reason" only
- *   if it is not ready. A condition is {"code","severity","stops_writes","message"}.
+ *   would round a number),"map_index","map_trusted","backups","conditions","ready","reason"};
+ *   "reason" only if it is not ready. A condition is {"code","severity","stops_writes","message"}.
  * - /livez is 200 `alive`. /readyz is 200 `ready`, or 503 with the reason. */
 #include <inttypes.h>
 #include <stdio.h>
@@ -32,6 +32,25 @@ static json_t *history_of(const struct service_status *s)
                         s->history_floor_ms != 0 ? json_string(timestamp_of(s->history_floor_ms).text) : json_null());
     json_add_number(history, "bytes", s->history_bytes);
     return history;
+}
+
+static json_t *backups_of(const struct service_backups *b)
+{
+    json_t *backups = NULL, *newest = NULL;
+
+    if (b->every_ms == 0)
+        return json_null();
+    newest = b->count > 0 ? json_pack("{s:s, s:I, s:I}", "time", timestamp_of(b->time_ms).text, "revision",
+                                      (json_int_t)b->revision, "age_ms", (json_int_t)b->age_ms)
+                          : json_null();
+    backups = json_object();
+    json_add_number(backups, "every_ms", b->every_ms);
+    json_add_number(backups, "count", b->count);
+    json_object_set_new(backups, "newest", newest);
+    json_add_number(backups, "checked_ms", b->checked_ms);
+    json_add_number(backups, "failures", b->failures);
+    json_add_number(backups, "command_failures", b->command_failures);
+    return backups;
 }
 
 static json_t *conditions_of(struct exchange *x)
@@ -90,6 +109,7 @@ void api_info_status(struct exchange *x)
     json_object_set_new(object, "map_hash", s.store_hash_index != 0 ? json_string(hash) : json_null());
     json_add_number(object, "map_index", s.store_hash_index);
     json_object_set_new(object, "map_trusted", json_boolean(!s.store_quarantined));
+    json_object_set_new(object, "backups", backups_of(&s.backups));
     json_object_set_new(object, "conditions", conditions_of(x));
     json_object_set_new(object, "ready", json_boolean(ready));
     if (!ready)
@@ -109,7 +129,8 @@ void api_info_root(struct exchange *x)
     else
         send_line(x,
                   "raftd: /db/KEY /db/?prefix= /db/?watch /ttl/KEY /txn /history/KEY /history/?prefix= /undo /cluster "
-                  "/backup /status /livez /readyz /leader /metrics /activity /user /users /ui, see raftd-http(7)\n");
+                  "/backup /backups /status /livez /readyz /leader /metrics /activity /user /users /ui, "
+                  "see raftd-http(7)\n");
 }
 
 void api_info_livez(struct exchange *x)

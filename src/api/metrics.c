@@ -118,6 +118,19 @@ static void append_history(struct bytes *out, const struct service_status *s)
     metric_gauge(out, "raftd_history_bytes", s->history_bytes, "Size of the history, as -history-size counts it.");
 }
 
+static void append_backups(struct bytes *out, const struct service_backups *b)
+{
+    if (b->every_ms == 0)
+        return;
+    metric_gauge(out, "raftd_backups", b->count, "Scheduled backups that this member has.");
+    metric_gauge(out, "raftd_backup_interval_seconds", b->every_ms / 1000, "Time between two of them: -backup-every.");
+    metric_gauge(out, "raftd_backup_age_seconds", b->checked_ms / 1000,
+                 "Time since the newest was made, or was found to have what the store has.");
+    metric_counter(out, "raftd_backup_failures_total", b->failures, "Scheduled backups that have failed.");
+    metric_counter(out, "raftd_backup_command_failures_total", b->command_failures,
+                   "Runs of -backup-command that have failed.");
+}
+
 static void append_conditions(struct bytes *out, struct node *node)
 {
     struct conditions *all = xmalloc(sizeof *all);
@@ -337,6 +350,7 @@ void api_metrics_get(struct exchange *x)
     append_store(out, &status);
     append_integrity(out, &status);
     append_history(out, &status);
+    append_backups(out, &status.backups);
     append_conditions(out, x->api->node);
     append_members(out, x->api->node);
     append_traffic(out, &status.counters);

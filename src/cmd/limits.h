@@ -23,6 +23,8 @@
 #define HISTORY_PART 4
 /* Without -log-max-entries. */
 #define LOG_MAX_ENTRIES 200000
+/* The most for -backup-keep: each backup and GET /backups list the whole folder. */
+#define BACKUP_KEEP_MAX 10000
 /* Between two snapshots of raftexample, and kept after one. */
 #define RAFTEXAMPLE_SNAPSHOT_ENTRIES 10000
 

@@ -34,6 +34,7 @@ static void prepare_process(void)
     /* This thread alone takes them. A write to a broken pipe returns an error. */
     pthread_sigmask(SIG_BLOCK, &set, NULL);
     guard_install();
+    signal(SIGCHLD, SIG_DFL); /* if it were left ignored, -backup-command would have no status */
     /* Without memory jansson leaves out a field and returns no error. */
     json_set_alloc_funcs(xmalloc, free);
     /* getaddrinfo cannot be interrupted, and a stop waits for it. So a name server that does not
@@ -138,6 +139,8 @@ int main(int argc, char **argv)
         printf("raftd %s\nMIT licence\n", PACKAGE_VERSION);
         return EXIT_SUCCESS;
     }
+    if (start_check_backup_dir(&options, &why) != 0)
+        return end_with(SUBCOMMAND_USAGE, why.text);
     prepare_process();
     logger_configure(options.log_level, options.log_format, options.name);
     if (!options.check && logger_start() != 0)

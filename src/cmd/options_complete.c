@@ -226,6 +226,8 @@ static int check_combinations(const struct options *o, struct why *why)
         return ERR_INVALID;
     if (check_rejoin(o, why) != 0)
         return ERR_INVALID;
+    if (o->backup_command != NULL && o->backup_dir == NULL)
+        return why_set(why, ERR_INVALID, "-backup-command needs -backup-dir: without it no backup is written");
     if (o->heartbeat_ms * 2 > o->election_ms)
         return why_set(why, ERR_INVALID, "-heartbeat must be at most half of -election-timeout");
     if (o->history_size > o->max_db_size / HISTORY_PART)

@@ -51,7 +51,7 @@ static const struct option options[] = {
     {BALSA, KIND_TEXT, "raft-volume-dir", AT(datadir), "DIR", .text = "directory of its data"},
 
     {ALL, KIND_NUMBER, "admin", AT(admin_port), "PORT", 1, 65535,
-     .text = "port for /cluster, /backup, /status, /activity, /users, /metrics, /livez, /readyz and /leader alone"},
+     .text = "port for /cluster, /backup(s), /status, /activity, /users, /metrics, /livez, /readyz and /leader alone"},
     {ALL, KIND_TEXT, "metrics", AT(metrics), "ADDR:PORT",
      .text = "serve /metrics, /health, /livez and /readyz there to anybody, without TLS"},
 
@@ -91,6 +91,13 @@ static const struct option options[] = {
      .text = "entries in the log before its older half is compacted"},
     {ALL, KIND_SIZE, "log-max-size", AT(log_max_size), "BYTES", MIB, 1024 * GIB, 128 * MIB,
      .text = "size of the log before its older half is compacted"},
+    {ALL, KIND_TEXT, "backup-dir", AT(backup_dir), "DIR", .text = "write backups by schedule there, outside DATADIR"},
+    {ALL, KIND_LONG_TIME, "backup-every", AT(backup_every_ms), "TIME", 1000, 366 * DAY_MS, 60 * MINUTE_MS,
+     .text = "write one so often, unless nothing has changed", .default_text = "1h"},
+    {ALL, KIND_NUMBER, "backup-keep", AT(backup_keep), "N", 1, BACKUP_KEEP_MAX, 24,
+     .text = "keep so many of this member's"},
+    {ALL, KIND_TEXT, "backup-command", AT(backup_command), "PROGRAM",
+     .text = "run it with the path of each, without a shell"},
     {ALL, KIND_TEXT, "record", AT(record), "FILE", .text = "record the inputs of the Raft core for raftd replay"},
     {ALL, KIND_SIZE, "record-size", AT(record_size), "BYTES", MIB / 8, 16 * GIB, 128 * MIB,
      .text = "size of the recording, which keeps the latest inputs"},

@@ -100,15 +100,32 @@ static bool has_overlong_name(const char *path)
     return false;
 }
 
-static void check_new(const char *path, struct verify *v)
+/* A start makes missing parents. */
+static struct path nearest_existing(const char *path)
 {
     struct path nearest = path_add(path, "");
-    struct why why = {""};
-    int error = 0;
 
-    while (is_missing(nearest.text)) /* a start makes missing parents */
+    while (is_missing(nearest.text))
         nearest = path_parent(nearest.text);
-    error = has_overlong_name(path) ? ENAMETOOLONG : try_directory(nearest.text);
+    return nearest;
+}
+
+/* A member serves without its backups, so this is no error. */
+static void warn_of_backup_dir(const char *path)
+{
+    const int error = try_directory(nearest_existing(path).text);
+
+    if (error != 0)
+        log_warn("backups will fail, since -backup-dir cannot be written to: dir=%s error=\"%s\"", path,
+                 strerror(error));
+}
+
+static void check_new(const char *path, struct verify *v)
+{
+    const struct path nearest = nearest_existing(path);
+    struct why why = {""};
+    const int error = has_overlong_name(path) ? ENAMETOOLONG : try_directory(nearest.text);
+
     if (error == ENOENT)
         verify_fault(v, "cannot make %s: %s is a link that leads nowhere, or was removed", path, nearest.text);
     else if (error != 0 && is_missing(path))
@@ -199,6 +216,15 @@ void start_check_admission(const struct options *o)
         log_info("every client may do everything: TLS keeps none out without -tls-client-ca or -users");
 }
 
+int start_check_backup_dir(const struct options *o, struct why *why)
+{
+    if (o->backup_dir == NULL || !path_is_within(o->backup_dir, o->datadir))
+        return 0;
+    return why_set(why, ERR_INVALID,
+                   "-backup-dir %.100s lies within DATADIR, which a recovery empties: choose a folder outside %.100s",
+                   o->backup_dir, o->datadir);
+}
+
 /* ---- the check ---- */
 
 static void check_tls(const struct options *o, struct verify *v)
@@ -256,6 +282,8 @@ int start_check(const struct options *o)
     check_tls(o, &v);
     if (o->record != NULL)
         check_record(o->record, o->datadir, &v);
+    if (o->backup_dir != NULL)
+        warn_of_backup_dir(o->backup_dir);
     err = datadir_look(o->datadir, &d, &why);
     if (err == 0)
         err = start_check_identity(o, datadir_identity(d), &why);

@@ -1,5 +1,5 @@
-/* raftd verify: checks the checksums and the order of everything in a backup, in a snapshot of
- * etcd, or in a DATADIR that no server uses. Changes nothing. */
+/* raftd verify: checks the checksums and the order of everything in a backup, in a folder of them,
+ * in a snapshot of etcd, or in a DATADIR that no server uses. Changes nothing. */
 
 #include <errno.h>
 #include <inttypes.h>
@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "cmd/etcd_file.h"
 #include "cmd/subcommand.h"
+#include "store/backup_folder.h"
 #include "store/datadir.h"
 #include "store/disk/dump_file.h"
 #include "store/disk/file.h"
@@ -109,6 +110,31 @@ static bool verify_file(const char *path)
     whole = verify_backup(path, file);
     fclose(file);
     return whole;
+}
+
+/* ---- a folder of scheduled backups ---- */
+
+static bool has_backups(const char *path)
+{
+    struct backup_files files = {.count = 0};
+
+    if (access(path_add(path, "/raftd").text, F_OK) == 0) /* it is a DATADIR */
+        return false;
+    (void)backup_folder_list(path, &files, NULL);
+    free(files.all);
+    return files.count > 0;
+}
+
+static bool verify_folder(const char *path)
+{
+    struct backup_files files = {.count = 0};
+    bool are_whole = backup_folder_list(path, &files, NULL) == 0;
+
+    for (size_t i = 0; i < files.count; i++)
+        if (!verify_file(backup_folder_path(path, &files.all[i].name).text))
+            are_whole = false;
+    free(files.all);
+    return are_whole;
 }
 
 /* ---- a data directory ---- */
@@ -218,7 +244,8 @@ int verify_main(int argc, char **argv)
         .usage = "[options] DATADIR|FILE",
         .about =
             "Checks the checksums and the order of everything in the DATADIR of a stopped\nserver, or in a "
-            "backup or a snapshot of etcd, - for standard input, and prints a\nline for each error. Changes nothing.",
+            "backup or a snapshot of etcd, - for standard input, or in each\nbackup of a -backup-dir, "
+            "and prints a line for each error. Changes nothing.",
         .operands = {"DATADIR or FILE"},
     };
     const char *path = NULL;
@@ -232,6 +259,8 @@ int verify_main(int argc, char **argv)
         sound = verify_backup("standard input", stdin);
     else if (etcd_file_refuse_directory(path))
         sound = false;
+    else if (has_backups(path))
+        sound = verify_folder(path);
     else if (stat(path, &st) == 0 && S_ISDIR(st.st_mode))
         sound = verify_datadir(path);
     else

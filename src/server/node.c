@@ -35,6 +35,11 @@ static bool has_recording(const struct options *o)
     return o->record != NULL;
 }
 
+static bool has_backup_dir(const struct options *o)
+{
+    return o->backup_dir != NULL;
+}
+
 static bool has_seeds(const struct options *o)
 {
     return o->join != NULL;
@@ -55,6 +60,7 @@ static const struct {
     {.ops = &expirer_ops},
     {.ops = &retainer_ops},
     {.ops = &recorder_ops, .is_wanted = has_recording},
+    {.ops = &archiver_ops, .is_wanted = has_backup_dir},
     {.ops = &seeker_ops, .is_wanted = has_seeds},
 };
 #define SINGLE_TASKS (sizeof single_tasks / sizeof single_tasks[0])
@@ -67,6 +73,7 @@ static struct task *add_task(struct node *n, const struct task_ops *ops, unsigne
                                    .kv = n->kv,
                                    .envelopes = &n->shared.envelopes,
                                    .election_ms = n->options.election_ms,
+                                   .options = &n->options,
                                    .which = which,
                                    .cancel = &n->stopping,
                                    .dump_path = datadir_path(n->datadir, DATADIR_DUMP),
@@ -206,6 +213,8 @@ int node_open(const struct options *o, struct datadir *d, const struct secret *s
     s->envelopes.wall_ms = read_wall_ms;
     s->changeover.hash_key = (struct hash_key){clock_random(), clock_random()};
     s->lifecycle.wall_ns = clock_wall_ns() - clock_now_ms() * 1000000;
+    if (has_backup_dir(o))
+        backup_schedule_init(&s->backups, clock_now_ms(), o->backup_every_ms);
     if (err == 0)
         incoming_recover(s, datadir_path(d, DATADIR_INCOMING));
     if (err == 0 && o->record != NULL)

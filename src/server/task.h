@@ -17,6 +17,7 @@ struct shared;
 struct envelopes;
 struct log_store;
 struct kv_store;
+struct options;
 
 /* Resources for `work`: the stores of this member, and copies of options. */
 struct task_context {
@@ -24,6 +25,7 @@ struct task_context {
     struct kv_store *kv;
     const struct envelopes *envelopes; /* makes the entries of commands */
     raft_time election_ms;
+    const struct options *options; /* NULL in the simulator */
     /* A sender's slot of shared.peers. */
     unsigned which;
     /* When it becomes true, a long `work` ends soon. */
@@ -73,6 +75,8 @@ extern const struct task_ops timer_ops, writer_ops, checkpointer_ops, applier_op
     retainer_ops, snapshotter_ops, scrubber_ops;
 /* One, if there is something to record (recorder.h). */
 extern const struct task_ops recorder_ops;
+/* One, with -backup-dir. */
+extern const struct task_ops archiver_ops;
 /* One for each slot of shared.peers; `which` is the slot. */
 extern const struct task_ops sender_ops;
 

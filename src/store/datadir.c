@@ -40,28 +40,6 @@ static const char *const file_names[DATADIR_PATHS] = {
 
 /* ---- the directory ---- */
 
-static int make_with_parents(const char *path, struct why *why)
-{
-    char part[PATH_MAX];
-    struct stat st;
-    int err = 0;
-
-    if (stat(path, &st) == 0) {
-        if (!S_ISDIR(st.st_mode))
-            return why_set(why, ERR_EXISTS, "%s is a file, not a directory", path);
-        return 0;
-    }
-    for (const char *end = path; *end != '\0' && err == 0;) {
-        end = strchrnul(end + 1, '/');
-        snprintf(part, sizeof part, "%.*s", (int)(end - path), path);
-        if (mkdir(part, 0700) == 0)
-            err = file_explain(why, dir_sync_parent(part), "sync the directory of", part);
-        else if (errno != EEXIST)
-            err = file_failed(why, "make", part);
-    }
-    return err;
-}
-
 /* Calls `visit` for each name in the directory, until one call fails. */
 static int each_name(const char *path, int (*visit)(const char *path, const char *name, struct why *why),
                      struct why *why)
@@ -236,7 +214,7 @@ typedef int enter_function(struct datadir *d, struct why *why);
 
 static int enter_to_serve(struct datadir *d, struct why *why)
 {
-    int err = make_with_parents(d->path, why);
+    int err = dir_make_with_parents(d->path, why);
 
     if (err == 0)
         err = lock_directory(d, LOCK_EX, why);
@@ -263,7 +241,7 @@ static int enter_to_fill(struct datadir *d, struct why *why)
     int err;
 
     d->made = stat(d->path, &st) != 0;
-    err = make_with_parents(d->path, why);
+    err = dir_make_with_parents(d->path, why);
     if (err == 0)
         err = lock_directory(d, LOCK_EX, why);
     if (err == 0)

@@ -688,6 +688,24 @@ void service_backup_open(struct node *n, enum backup_scope scope, enum service_c
     pthread_mutex_unlock(&n->lock);
 }
 
+/* The fake makes none by schedule: tests/e2e/server/backups.sh has those. */
+void service_scheduled_list(struct node *n, struct service_scheduled *out, struct service_result *r)
+{
+    *out = (struct service_scheduled){.has_folder = false};
+    (void)begin(n, r);
+    pthread_mutex_unlock(&n->lock);
+}
+
+void service_scheduled_open(struct node *n, const struct backup_name *name, struct service_backup **out,
+                            struct service_result *r)
+{
+    (void)name;
+    (void)out;
+    if (begin(n, r))
+        r->code = SERVICE_NOT_FOUND;
+    pthread_mutex_unlock(&n->lock);
+}
+
 const struct service_backup_info *service_backup_info(const struct service_backup *b)
 {
     return &b->info;

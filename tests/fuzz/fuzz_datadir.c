@@ -1,6 +1,6 @@
 /* The identity file of a DATADIR, damaged or of another program: it is refused, or decodes to a
  * valid identity. If the first byte is odd the input gets a correct checksum, which no fuzzer would
- * guess. */
+ * guess. The input is also tried as the name of a file in -backup-dir. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -8,6 +8,7 @@
 #include "fuzz.h"
 #include "scratch.h"
 #include "store/datadir.h"
+#include "wire/backup_name.h"
 
 static void write_identity(const uint8_t *data, size_t size, bool fix)
 {
@@ -22,6 +23,18 @@ static void write_identity(const uint8_t *data, size_t size, bool fix)
     close(fd);
 }
 
+static void try_as_backup_name(const uint8_t *data, size_t size)
+{
+    char text[2 * sizeof(struct backup_file_name)] = "";
+    struct backup_name name;
+
+    memcpy(text, data, size < sizeof text ? size : sizeof text - 1);
+    if (!backup_name_parse(text, &name))
+        return;
+    CHECK(strchr(text, '/') == NULL);
+    CHECK(strcmp(backup_name_format(&name).text, text) == 0);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct datadir *d = NULL;
@@ -30,6 +43,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     if (size == 0)
         return 0;
+    try_as_backup_name(data, size);
     write_identity(data + 1, size - 1, data[0] & 1);
     err = datadir_look(scratch, &d, &why);
     CHECK(err == 0 || err == ERR_CORRUPT || err == ERR_FORMAT);

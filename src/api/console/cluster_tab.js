@@ -24,10 +24,20 @@ function lagOf(m) {
   return listed.active ? 'none' : undefined;
 }
 
+/** @param {import('./members.js').Backups} backups */
+function backupFacts({newest, checked_ms: checkedMs, count: kept, failures, command_failures: commandFailures}) {
+  const unchanged = newest && newest.age_ms > checkedMs ? `, unchanged ${age(checkedMs)} ago` : '';
+  return {
+    newest: newest ? `${age(newest.age_ms)} ago${unchanged}` : 'none yet',
+    kept: number(kept) + (failures + commandFailures > 0 ? `, ${count(failures + commandFailures, 'failure')}` : ''),
+  };
+}
+
 /** @param {Member} m */
 function memberCard(m) {
   const {tone, word, reason} = healthOf(m);
   const status = isReached(m) ? m.status : undefined, reading = status && readings.get(m.id);
+  const backups = status?.backups ? backupFacts(status.backups) : undefined;
   return el('article', {class: `card member ${tone}`, 'aria-label': m.name},
     el('div', 'row', el('h3', '', m.name), el('span', m === leader() ? 'badge accent' : 'soft', roleOf(m)),
       el('span', 'spacer'), badge(tone, word)),
@@ -38,6 +48,8 @@ function memberCard(m) {
       ['Running for', status && age(status.uptime_ms)],
       ['Lag', lagOf(m)],
       ['Disk free', reading?.diskFreeBytes !== undefined && size(reading.diskFreeBytes)],
+      ['Last backup', backups?.newest],
+      ['Backups', backups?.kept],
       ['Certificate ends', reading?.certificateEnd && day(reading.certificateEnd)],
     ]));
 }

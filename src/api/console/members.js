@@ -7,10 +7,13 @@ import {user} from './session.js';
 /**
  * The answers of /status and /cluster, as far as the console reads them.
  * @typedef {{code: string, severity: string, stops_writes: boolean, message: string}} Condition
+ * @typedef {{count: number, newest: {age_ms: number} | null, checked_ms: number, failures: number,
+ *   command_failures: number}} Backups
  * @typedef {{id: number, cluster: number, name: string, version: string, role: string, term: number,
  *   leader: string | null, leader_id: number | null, keys: number, log_last: number, commit: number,
  *   applied: number, store_used: number, store_max: number, uptime_ms: number, ready: boolean, reason?: string,
- *   history: {floor: number, floor_time: string | null, bytes: number} | null, conditions?: Condition[]}} Status
+ *   history: {floor: number, floor_time: string | null, bytes: number} | null, conditions?: Condition[],
+ *   backups?: Backups | null}} Status
  * @typedef {{cluster: number, term: number, commit: number, leader_id: number | null, members: Listed[]}} Overview
  * @typedef {{id: number, name: string, role: string, voter: boolean, client: string, version?: string,
  *   tls?: boolean, active?: boolean, match?: number, lag?: number, last_contact_ms?: number | null,

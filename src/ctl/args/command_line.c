@@ -247,6 +247,8 @@ static bool fits(const struct subcommand *s, const struct typed *typed, const st
         return false;
     if (!has_prefix && (s->traits & NEEDS_PREFIX) != 0)
         return false;
+    if ((s->own_options & TAKES_LIST) != 0 && !option_is_given(typed, OPTION_LIST))
+        return false;
     return !(option_is_given(typed, OPTION_IF_ETAG) && option_is_given(typed, OPTION_IF_ABSENT));
 }
 
@@ -466,7 +468,10 @@ static void parse_values(const struct subcommand *s, const struct typed *typed, 
     args->user = parse_word(typed, OPTION_USER);
     args->kind = parse_word(typed, OPTION_KIND);
     args->by = parse_word(typed, OPTION_BY);
-    args->before = parse_before(typed);
+    if ((s->traits & BEFORE_IS_WHEN) != 0)
+        args->before_moment = parse_when(typed, OPTION_BEFORE);
+    else
+        args->before = parse_before(typed);
     args->prefix = typed->values[OPTION_PREFIX];
     args->from = parse_from(typed);
     args->prune = option_is_given(typed, OPTION_PRUNE);

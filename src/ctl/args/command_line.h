@@ -37,6 +37,7 @@ struct arguments {
     const char *kind;         /* NULL: not given */
     struct when since, until; /* "": not given */
     const char *before;       /* REVISION or REVISION.NUMBER; NULL: not given */
+    struct when before_moment; /* in its place with BEFORE_IS_WHEN; "": not given */
     uint64_t limit, revision; /* 0: not given */
     const char *from;         /* NULL: not given */
     bool prune, in_parts;

@@ -17,7 +17,8 @@ enum trait {
     ASKS_NO_SERVER = 1 << 3,       /* so the files of the options need not exist */
     READS_INPUT = 1 << 4,          /* in place of its last operand, the value, if that is missing */
     NEEDS_PREFIX = 1 << 5,         /* -prefix or -all */
-    NAMES_SERVERS = 1 << 6         /* its operands, if it has any, take the place of -servers */
+    NAMES_SERVERS = 1 << 6,        /* its operands, if it has any, take the place of -servers */
+    BEFORE_IS_WHEN = 1 << 7        /* -before takes what -at does */
 };
 
 /* A row without a name ends the table. Rows with the same name are neighbours, and differ in their

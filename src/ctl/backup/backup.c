@@ -14,10 +14,14 @@
 #include <unistd.h>
 
 #include "base/checksum.h"
+#include "ctl/backup/scheduled.h"
+#include "ctl/client/fields.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/io/output.h"
 #include "ctl/io/progress.h"
 #include "ctl/io/spool.h"
+#include "ctl/io/visible.h"
 #include "ctl/limits.h"
 #include "wire/dump.h"
 #include "wire/reader.h"
@@ -41,6 +45,7 @@ static _Noreturn void draft_fail(struct draft *draft, const char *name)
 
 static void draft_open(struct draft *draft, const char *target)
 {
+    *draft = (struct draft){.progress = {.label = "saving", .unit = PROGRESS_BYTES}};
     snprintf(draft->path, sizeof draft->path, "%s.XXXXXX", target);
     int fd = mkstemp(draft->path);
     if (fd < 0)
@@ -126,19 +131,24 @@ static bool may_be_replaced(const char *target)
     return lstat(target, &old) != 0 || S_ISREG(old.st_mode);
 }
 
-int run_backup(struct ctl *ctl)
+static struct http_request request_into(struct draft *draft, const struct ctl *ctl)
+{
+    return (struct http_request){
+        .take = draft_append,
+        .context = draft,
+        .progress = &draft->progress,
+        .limit_ms = MAX(ctl->client.options.timeout_ms, BACKUP_SILENCE_MIN_MS),
+        .wants = ctl->args.lines ? WANTS_LINES : WANTS_JSON,
+    };
+}
+
+static void save_present(struct ctl *ctl, const char *target)
 {
     struct client *client = &ctl->client;
-    const char *target = ctl->args.operands[0];
-    struct draft draft = {.progress = {.label = "saving", .unit = PROGRESS_BYTES}};
-    struct request r = {.http = {.take = draft_append, .context = &draft, .progress = &draft.progress}};
+    struct draft draft;
 
-    if (!may_be_replaced(target))
-        errx(EXIT_USAGE, "%s is not a regular file", target);
     draft_open(&draft, target);
-    r.http.limit_ms = MAX(client->options.timeout_ms, BACKUP_SILENCE_MIN_MS);
-    if (ctl->args.lines)
-        r.http.wants = WANTS_LINES;
+    struct request r = {.http = request_into(&draft, ctl)};
     http_set_path(&r.http, "/backup?stale=%d", ctl->args.stale);
     enum outcome outcome = client_ask(client, &r);
     http_request_clear(&r.http);
@@ -152,5 +162,71 @@ int run_backup(struct ctl *ctl)
         errx(EXIT_NOT_APPLIED, "the backup broke off or is damaged: %s stays as it was", target);
     }
     draft_commit(&draft, target);
+}
+
+/* ---- a scheduled backup ---- */
+
+/* False, after a warning, if it does not arrive whole. */
+static bool fetch(struct ctl *ctl, const json_t *backup, const char *target)
+{
+    const struct http_answer *answer = &ctl->client.answer;
+    struct draft draft;
+
+    draft_open(&draft, target);
+    struct http_request get = request_into(&draft, ctl);
+    http_set_path(&get, "/backups/%s", field_text(backup, "name"));
+    client_ask_member(&ctl->client, scheduled_server(backup), &get);
+    http_request_clear(&get);
+    progress_end(&draft.progress);
+    if (answer->status == HTTP_OK && draft_is_whole(&draft, &ctl->args)) {
+        draft_commit(&draft, target);
+        return true;
+    }
+    fclose(draft.file);
+    unlink(draft.path);
+    warnx("the backup of revision %ld at %s is passed over: %s", field_number(backup, "revision"),
+          field_text(backup, "client"), answer->status == HTTP_OK ? "it broke off or is damaged" : answer->why.text);
+    return false;
+}
+
+static void print_fetched(const struct ctl *ctl, const json_t *backup)
+{
+    if (ctl->args.json) {
+        json_dumpf(backup, stdout, JSON_COMPACT);
+    } else {
+        printf("saved the backup of %s: revision %ld, %s, by ", when_with_zone(field_text(backup, "time")).text,
+               field_number(backup, "revision"), output_keys((uint64_t)field_number(backup, "keys")).text);
+        visible_print_text(field_text(backup, "member"));
+    }
+    putchar('\n');
+}
+
+static int save_scheduled(struct ctl *ctl, const char *target)
+{
+    json_auto_t *backups = scheduled_find(ctl);
+
+    if (json_array_size(backups) == 0) {
+        warnx("the members have no such backup: raftctl backup -list shows what they have");
+        return EXIT_UNMET;
+    }
+    for (size_t i = 0; i < json_array_size(backups); i++) {
+        if (fetch(ctl, json_array_get(backups, i), target)) {
+            print_fetched(ctl, json_array_get(backups, i));
+            return EXIT_DONE;
+        }
+    }
+    warnx("no such backup has arrived whole: %s stays as it was", target);
+    return EXIT_NOT_APPLIED;
+}
+
+int run_backup(struct ctl *ctl)
+{
+    const char *target = ctl->args.operands[0];
+
+    if (!may_be_replaced(target))
+        errx(EXIT_USAGE, "%s is not a regular file", target);
+    if (ctl->args.before_moment.text[0] != '\0' || ctl->args.revision != 0)
+        return save_scheduled(ctl, target);
+    save_present(ctl, target);
     return EXIT_DONE;
 }

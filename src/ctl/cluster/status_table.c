@@ -1,4 +1,4 @@
-/* The table of the subcommand status: a row for each member, and a line for each condition. */
+/* The table of status: a row for each member, and lines for their backups and conditions. */
 #include "ctl/cluster/status_table.h"
 
 #include <stdbool.h>
@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "ctl/client/fields.h"
+#include "ctl/io/output.h"
 #include "ctl/io/visible.h"
 
 #define SHOWN_KIB_MAX     9999 /* a larger store is shown in MiB */
@@ -119,6 +120,31 @@ static void print_row(const struct table *table, const json_t *member)
     putchar('\n');
 }
 
+static struct output_text age_of(const json_t *object, const char *name)
+{
+    const uint64_t seconds = (uint64_t)field_number(object, name) / 1000;
+
+    return output_time(seconds <= SHOWN_SECONDS_MAX ? seconds : seconds - seconds % 60);
+}
+
+static void print_backups(const json_t *status)
+{
+    const json_t *backups = json_object_get(status, "backups");
+    const json_t *newest = json_object_get(backups, "newest");
+    const long failures = field_number(backups, "failures") + field_number(backups, "command_failures");
+
+    if (!json_is_object(backups))
+        return;
+    printf("backups: %s has %ld", field_text(status, "name"), field_number(backups, "count"));
+    if (json_is_object(newest))
+        printf(", the newest from %s ago", age_of(newest, "age_ms").text);
+    if (field_number(newest, "age_ms") > field_number(backups, "checked_ms"))
+        printf("; nothing had changed %s ago", age_of(backups, "checked_ms").text);
+    if (failures > 0)
+        printf("; %ld failure%s since its start", failures, failures == 1 ? "" : "s");
+    putchar('\n');
+}
+
 void status_print_conditions(const json_t *status)
 {
     const json_t *conditions = json_object_get(status, "conditions");
@@ -145,6 +171,8 @@ void status_table_print(const json_t *members, enum status_source source)
            table.address_width, "ADDRESS", table.applied_width, "APPLIED");
     for (size_t i = 0; i < json_array_size(members); i++)
         print_row(&table, json_array_get(members, i));
+    for (size_t i = 0; i < json_array_size(members); i++)
+        print_backups(json_object_get(json_array_get(members, i), "status"));
     for (size_t i = 0; i < json_array_size(members); i++)
         status_print_conditions(json_object_get(json_array_get(members, i), "status"));
 }

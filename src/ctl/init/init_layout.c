@@ -8,6 +8,8 @@
 #include "ctl/io/shell.h"
 
 #define CLUSTER_IS "RAFTD_CLUSTER="
+/* The package and the image make it, and the service may write to it. */
+#define BACKUPS_ON_MACHINE "/var/backups/raftd"
 
 bool layout_reserves(const char *name)
 {
@@ -42,6 +44,7 @@ void layout_write_options(const struct machine *m, const struct machines *cluste
     bytes_printf(out, "RAFTD_TLS_CERT=%s" LAYOUT_CERTIFICATE "\n", place);
     bytes_printf(out, "RAFTD_TLS_CA=%s" LAYOUT_AUTHORITY "\n", place);
     bytes_printf(out, "RAFTD_TLS_CLIENT_CA=%s" LAYOUT_AUTHORITY "\n", place);
+    bytes_printf(out, "RAFTD_BACKUP_DIR=%s\n", is_local ? "backups" : BACKUPS_ON_MACHINE);
     if (is_local) {
         bytes_printf(out, "RAFTD_BIND=%s\n", m->address.host);
         bytes_append_text(out, "RAFTD_DATADIR=data\n");

@@ -18,6 +18,11 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_STORE_NEARLY_FULL] = {.code = "store_nearly_full"},
     [CONDITION_DISK_NEARLY_FULL] = {.code = "disk_nearly_full"},
     [CONDITION_OPEN_PEER_PORT] = {.code = "open_peer_port"},
+    [CONDITION_BACKUP_FAILS] = {.code = "backup_fails",
+                                .public_message = "scheduled backups fail; an administrator is told why"},
+    [CONDITION_BACKUP_OVERDUE] = {.code = "backup_overdue"},
+    [CONDITION_BACKUP_COMMAND_FAILS] = {.code = "backup_command_fails",
+                                        .public_message = "-backup-command fails; an administrator is told why"},
     [CONDITION_USERS_DIFFER] = {.code = "users_differ"},
     [CONDITION_USERS_FILE_REFUSED] = {.code = "users_file_refused",
                                       .public_message = "the file of -users was refused, and would stop the next "

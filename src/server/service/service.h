@@ -17,6 +17,7 @@
 #include "base/stopwatch.h"
 #include "base/text.h"
 #include "server/service/condition.h"
+#include "wire/backup_name.h"
 #include "wire/catch_up.h"
 #include "wire/changes.h"
 #include "wire/command.h"
@@ -288,6 +289,18 @@ bool service_backup_next(struct service_backup *b, struct record *out);
 bool service_backup_failed(const struct service_backup *b); /* a read failed before the end */
 void service_backup_close(struct service_backup *b);        /* NULL is fine */
 
+/* The backups in -backup-dir, by any member of this cluster. Those of other clusters are only
+ * counted, since this one's administrators may have no right to them. */
+struct service_scheduled {
+    bool has_folder;
+    struct backup_files files; /* in the order of their times */
+    uint64_t of_other_clusters;
+};
+void service_scheduled_list(struct node *n, struct service_scheduled *out, struct service_result *r);
+/* As service_backup_open, for one of those. NOT_FOUND: there is none of that name. */
+void service_scheduled_open(struct node *n, const struct backup_name *name, struct service_backup **out,
+                            struct service_result *r);
+
 /* ---- restoring the whole store ---- */
 
 /* Replaces the whole store by a backup, on all members at one index: until then reads see the old
@@ -429,6 +442,16 @@ struct service_peer {
 /* At once. Returns the number of other members. */
 unsigned service_peers(struct node *n, struct service_peer out[RAFT_MEMBERS_MAX]);
 
+/* This member's backups by schedule. */
+struct service_backups {
+    uint64_t every_ms; /* 0: it makes none, and the rest means nothing */
+    uint64_t count;
+    uint64_t time_ms, revision, age_ms; /* of the newest, if there is one */
+    /* Since that was made, or was found to be current; without one, since the start. */
+    uint64_t checked_ms;
+    uint64_t failures, command_failures; /* since the start */
+};
+
 struct service_status {
     const char *forming; /* the list of -cluster that it was started with; NULL: none */
     const char *peer;    /* HOST:PORT for other members */
@@ -453,6 +476,7 @@ struct service_status {
     bool full; /* there is no space for the largest value */
     /* records verified, whole passes, damaged records found */
     uint64_t records_scrubbed, scrub_passes, records_damaged;
+    struct service_backups backups;
     struct counters counters;
 };
 void service_status(struct node *n, struct service_status *out); /* at once */

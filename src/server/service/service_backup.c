@@ -1,15 +1,17 @@
-/* service_backup.c -- makes a backup. It is written to a file without a name, from one read
- * transaction and at the disk's speed. A slow client reads that file, and so pins no pages of the
- * store. */
+/* service_backup.c -- makes a backup, or opens a scheduled one. A new one is written to a file
+ * without a name, from one read transaction and at the disk's speed. A slow client reads that file,
+ * and so pins no pages of the store. */
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 
 #include "base/check.h"
 #include "base/err.h"
 #include "server/service/limits.h"
 #include "server/service/service_private.h"
+#include "store/backup_folder.h"
 #include "store/disk/dump_file.h"
 #include "store/kv/kv_store.h"
 #include "wire/dump.h"
@@ -33,6 +35,33 @@ struct service_backup {
     struct reader *reader;
     struct service_backup_info info;
 };
+
+/* NULL: too many are open. */
+static struct service_backup *backup_new(struct node *n, const char *path, struct service_result *r)
+{
+    struct service_backup *b = NULL;
+
+    *r = (struct service_result){.code = SERVICE_OK};
+    service_stamp(n, &r->stamp);
+    if (atomic_fetch_add(&n->backups, 1) >= SERVICE_BACKUPS_MAX) {
+        atomic_fetch_sub(&n->backups, 1);
+        r->code = SERVICE_BUSY;
+        return NULL;
+    }
+    b = xcalloc(1, sizeof *b);
+    b->node = n;
+    b->file = dump_file_new(path);
+    return b;
+}
+
+static void hand_out(struct service_backup *b, struct service_backup **out, const struct service_result *r)
+{
+    b->reader = dump_file_reader(b->file);
+    if (r->code == SERVICE_OK)
+        *out = b;
+    else
+        service_backup_close(b);
+}
 
 static void write_file(struct service_backup *b, enum backup_scope scope, struct service_result *r)
 {
@@ -62,26 +91,82 @@ static void write_file(struct service_backup *b, enum backup_scope scope, struct
 void service_backup_open(struct node *n, enum backup_scope scope, enum service_consistency c, unsigned deadline_ms,
                          struct service_backup **out, struct service_result *r)
 {
-    struct service_backup *b = NULL;
+    struct service_backup *b = backup_new(n, datadir_path(n->datadir, DATADIR_SCRATCH), r);
 
-    *r = (struct service_result){.code = SERVICE_OK};
-    if (atomic_fetch_add(&n->backups, 1) >= SERVICE_BACKUPS_MAX) {
-        atomic_fetch_sub(&n->backups, 1);
-        service_stamp(n, &r->stamp);
-        r->code = SERVICE_BUSY;
+    if (b == NULL)
         return;
-    }
-    b = xcalloc(1, sizeof *b);
-    b->node = n;
-    b->file = dump_file_new(datadir_path(n->datadir, DATADIR_SCRATCH));
     service_scan_barrier(n, c, deadline_ms, r);
     if (r->code == SERVICE_OK)
         write_file(b, scope, r);
-    b->reader = dump_file_reader(b->file);
-    if (r->code == SERVICE_OK)
-        *out = b;
+    hand_out(b, out, r);
+}
+
+void service_scheduled_list(struct node *n, struct service_scheduled *out, struct service_result *r)
+{
+    struct backup_files found = {.count = 0};
+    struct why why = {""};
+
+    *r = (struct service_result){.code = SERVICE_OK};
+    service_stamp(n, &r->stamp);
+    if (n->options.backup_dir != NULL && backup_folder_list(n->options.backup_dir, &found, &why) != 0) {
+        r->code = SERVICE_FAILED;
+        snprintf(r->text, sizeof r->text, "%s", why.text);
+        return;
+    }
+    *out = (struct service_scheduled){.has_folder = n->options.backup_dir != NULL, .files.all = found.all};
+    for (size_t i = 0; i < found.count; i++)
+        if (found.all[i].name.cluster == r->stamp.cluster)
+            out->files.all[out->files.count++] = found.all[i];
+    out->of_other_clusters = found.count - out->files.count;
+}
+
+static bool has_users(struct dump_file *file)
+{
+    struct reader *r = dump_file_reader(file);
+    const bool has = dump_read_header(r) && auth_metadata_is_used(&r->header.metadata.auth);
+
+    reader_free(r);
+    return has;
+}
+
+static void open_scheduled(struct service_backup *b, const char *path, struct service_result *r)
+{
+    struct dump_id id = {.size = 0};
+    struct stat st;
+    int err = 0;
+
+    if (lstat(path, &st) != 0 || !S_ISREG(st.st_mode)) {
+        r->code = SERVICE_NOT_FOUND;
+        return;
+    }
+    err = dump_file_open(b->file, &id);
+    if (err != 0) {
+        r->code = SERVICE_FAILED;
+        snprintf(r->text, sizeof r->text, "the backup cannot be read: %s", err_text(err));
+        return;
+    }
+    b->info = (struct service_backup_info){.cluster = r->stamp.cluster,
+                                           .index = id.pos.index,
+                                           .term = id.pos.term,
+                                           .size = id.size,
+                                           .cluster_has_users = has_users(b->file)};
+    r->stamp.index = id.pos.index;
+}
+
+void service_scheduled_open(struct node *n, const struct backup_name *name, struct service_backup **out,
+                            struct service_result *r)
+{
+    const char *folder = n->options.backup_dir;
+    const struct path path = backup_folder_path(folder != NULL ? folder : "", name);
+    struct service_backup *b = backup_new(n, path.text, r);
+
+    if (b == NULL)
+        return;
+    if (folder == NULL || name->cluster != r->stamp.cluster)
+        r->code = SERVICE_NOT_FOUND;
     else
-        service_backup_close(b);
+        open_scheduled(b, path.text, r);
+    hand_out(b, out, r);
 }
 
 const struct service_backup_info *service_backup_info(const struct service_backup *b)

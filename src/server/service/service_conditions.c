@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "server/service/limits.h"
 #include "server/service/service_auth.h"
 #include "server/service/service_private.h"
@@ -66,6 +67,7 @@ void service_conditions(struct node *n, struct conditions *out)
     struct shared *s = service_lock_with_space(n);
 
     conditions_now(s, out);
+    backup_schedule_add_condition(s, clock_now_ms(), out);
     node_unlock(n, &s);
     add_forecasts(n, out);
     add_open_peer_port(n, out);

@@ -62,6 +62,7 @@ void service_status(struct node *n, struct service_status *out)
     out->scrub_passes = s->integrity.passes;
     out->records_damaged = s->integrity.damaged;
     out->counters = s->counters;
+    out->backups = backup_schedule_status(&s->backups, clock_now_ms());
     node_unlock(n, &s);
     out->disk_free = disk.free_bytes;
     out->disk_size = disk.size_bytes;

@@ -130,6 +130,13 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
 /* Reports in a row that differ before a decision: by then all voters have reported. */
 #define INTEGRITY_PATIENCE 3u
 
+/* ---- backups by schedule ---- */
+
+/* The pause after a failure, which doubles up to -backup-every. */
+#define BACKUP_RETRY_MIN_MS 5000u
+/* A backup is overdue when it is late by -backup-every, and by so much: a start takes its time. */
+#define BACKUP_OVERDUE_MIN_MS 10000u
+
 /* ---- members ---- */
 
 /* Without progress for so long a thread is stalled. The timer looks at this period. */

@@ -15,6 +15,7 @@
 #include "net/secret.h"
 #include "raft/raft.h"
 #include "server/service/service.h"
+#include "server/state/backup_schedule.h"
 #include "server/state/change_lists.h"
 #include "server/state/changeover.h"
 #include "server/state/conditions.h"
@@ -173,6 +174,7 @@ struct shared {
     struct change_lists change_lists;
     struct space space;
     struct retention retention;
+    struct backup_schedule backups;
     struct tail tail;
     struct requests requests;
     LIST_HEAD(long_reads, long_read) long_reads; /* that are open (service/long_read.h) */

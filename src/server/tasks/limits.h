@@ -142,6 +142,21 @@ _Static_assert(RECORD_KEY_MAX < COMMAND_PART_MAX / EXPIRER_KEYS_MAX, "an entry h
 /* The pause after a whole pass is so many times that after a step. */
 #define SCRUB_PASS_FACTOR 120u
 
+/* ---- archiver ---- */
+
+/* Between two looks whether the member can make a backup that is due. */
+#define ARCHIVER_WAIT_MS 250u
+/* Between two looks at -backup-command. */
+#define BACKUP_COMMAND_LOOK_MS 50u
+/* It is killed after -backup-every, but not before this time. */
+#define BACKUP_COMMAND_LIMIT_MIN_MS 60000u
+/* A stop waits so long for its end, after it was killed. */
+#define BACKUP_COMMAND_STOP_MS 200u
+/* Of its output: read at each look, which empties a pipe, and kept for a message. */
+#define BACKUP_COMMAND_PIECE_BYTES 4096u
+#define BACKUP_COMMAND_PIECES_MAX  16u
+#define BACKUP_COMMAND_LINE_SIZE   200u
+
 /* ---- recorder ---- */
 
 #define RECORDER_BLOCKS          2u         /* one is filled while the other is written */

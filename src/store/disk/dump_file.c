@@ -25,6 +25,7 @@ struct dump_file {
     char *path;
     int fd;        /* -1: closed */
     uint64_t size; /* as it was opened, or written so far */
+    uint64_t reserve;
 };
 
 struct dump_file *dump_file_new(const char *path)
@@ -33,6 +34,7 @@ struct dump_file *dump_file_new(const char *path)
 
     f->path = xstrdup(path);
     f->fd = -1;
+    f->reserve = DUMP_FILE_RESERVE;
     return f;
 }
 
@@ -56,6 +58,12 @@ void dump_file_free(struct dump_file *f)
 uint64_t dump_file_size(const struct dump_file *f)
 {
     return f->size;
+}
+
+void dump_file_drop_cache(struct dump_file *f)
+{
+    if (f->fd >= 0)
+        (void)posix_fadvise(f->fd, 0, 0, POSIX_FADV_DONTNEED);
 }
 
 static int open_with(struct dump_file *f, int flags)
@@ -156,6 +164,16 @@ int dump_file_create(struct dump_file *f)
     return open_with(f, O_RDWR | O_CREAT | O_TRUNC);
 }
 
+int dump_file_create_new(struct dump_file *f)
+{
+    return open_with(f, O_RDWR | O_CREAT | O_EXCL);
+}
+
+void dump_file_set_reserve(struct dump_file *f, uint64_t bytes)
+{
+    f->reserve = bytes;
+}
+
 int dump_file_create_nameless(struct dump_file *f)
 {
     dump_file_close(f);
@@ -168,7 +186,7 @@ static bool leaves_reserve(const struct dump_file *f, size_t size)
 
     if (fstatvfs(f->fd, &fs) != 0)
         return true; /* the write will tell */
-    return (uint64_t)fs.f_bavail * fs.f_frsize >= size + DUMP_FILE_RESERVE;
+    return (uint64_t)fs.f_bavail * fs.f_frsize >= size + f->reserve;
 }
 
 int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)

@@ -24,6 +24,7 @@ int dump_file_open(struct dump_file *f, struct dump_id *id);
 int dump_file_read(struct dump_file *f, uint64_t offset, void *out,
                    size_t size);                    /* all of it, or ERR_CORRUPT, ERR_IO */
 uint64_t dump_file_size(const struct dump_file *f); /* 0 if it is not open */
+void dump_file_drop_cache(struct dump_file *f);     /* the kernel's, of what is on the disk */
 /* A new reader of an open file from its beginning, or of a stream that stdio has not read
  * from. The caller keeps these. */
 struct reader *dump_file_reader(struct dump_file *f);
@@ -31,6 +32,10 @@ struct reader *dump_stream_reader(FILE *stream);
 
 /* Makes the file, or empties it, for writing. */
 int dump_file_create(struct dump_file *f);
+/* The same for a directory that others write to: it follows no link. ERR_EXISTS. */
+int dump_file_create_new(struct dump_file *f);
+/* Writes leave so many bytes of the disk free, in place of DUMP_FILE_RESERVE. */
+void dump_file_set_reserve(struct dump_file *f, uint64_t bytes);
 /* Makes a file without a name in the directory of `path`: no other process sees it, and it is gone
  * once closed. A crash during the call can leave PATH.XXXXXX, empty; datadir_open removes it. */
 int dump_file_create_nameless(struct dump_file *f);

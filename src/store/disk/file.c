@@ -8,10 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/err.h"
+#include "base/text.h"
 
 _Thread_local struct file_flush file_flush;
 
@@ -80,6 +82,60 @@ int dir_sync(const char *path)
 int dir_sync_parent(const char *path)
 {
     return dir_sync(path_parent(path).text);
+}
+
+int dir_make_with_parents(const char *path, struct why *why)
+{
+    char part[PATH_MAX];
+    struct stat st;
+    int err = 0;
+
+    if (stat(path, &st) == 0) {
+        if (!S_ISDIR(st.st_mode))
+            return why_set(why, ERR_EXISTS, "%s is a file, not a directory", path);
+        return 0;
+    }
+    for (const char *end = path; *end != '\0' && err == 0;) {
+        end = strchrnul(end + 1, '/');
+        snprintf(part, sizeof part, "%.*s", (int)(end - path), path);
+        if (mkdir(part, 0700) == 0)
+            err = file_explain(why, dir_sync_parent(part), "sync the directory of", part);
+        else if (errno != EEXIST)
+            err = file_failed(why, "make", part);
+    }
+    return err;
+}
+
+/* Without links, "." and "..". A part that is missing is taken as it is written. */
+static struct path path_resolve(const char *path)
+{
+    struct path resolved = {""};
+    struct view rest = view_of_text(path);
+
+    if (realpath(path[0] == '/' ? "/" : ".", resolved.text) == NULL)
+        return path_add(path, "");
+    while (rest.size > 0) {
+        const struct view part = text_cut(&rest, '/');
+        struct path next = path_add(resolved.text, "/");
+        const size_t length = strlen(next.text);
+
+        snprintf(next.text + length, sizeof next.text - length, "%.*s", (int)part.size, (const char *)part.data);
+        if (part.size == 0 || view_equal(part, view_of_text(".")))
+            continue;
+        if (view_equal(part, view_of_text("..")))
+            resolved = path_parent(resolved.text);
+        else if (realpath(next.text, resolved.text) == NULL)
+            resolved = next;
+    }
+    return resolved;
+}
+
+bool path_is_within(const char *path, const char *directory)
+{
+    const struct path inner = path_add(path_resolve(path).text, "/");
+    const struct path outer = path_add(path_resolve(directory).text, "/");
+
+    return view_starts_with(view_of_text(inner.text), view_of_text(outer.text));
 }
 
 int file_create_nameless(const char *prefix, int *fd)

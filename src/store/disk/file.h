@@ -18,6 +18,8 @@ struct path {
 };
 struct path path_add(const char *path, const char *suffix);
 struct path path_parent(const char *path); /* "." without a slash */
+/* Whether it is that directory or lies below it, also by way of links. Neither need exist. */
+bool path_is_within(const char *path, const char *directory);
 
 int file_result(long result); /* of a system call: 0, or the error in errno if it is negative */
 /* Returns err. Unless that is 0, *why becomes "cannot WHAT PATH: " and the text of errno. */
@@ -31,6 +33,8 @@ uint64_t file_growth(uint64_t size);
 uint64_t dir_free(const char *path);   /* bytes on its disk; UINT64_MAX: unknown */
 int dir_sync(const char *path);        /* makes the names in it durable */
 int dir_sync_parent(const char *path); /* for a file or directory */
+/* Makes those that are missing, durably and with mode 0700. */
+int dir_make_with_parents(const char *path, struct why *why);
 
 /* Makes a file for reading and writing that has no name: no other process sees it, and it is gone
  * once closed. A crash during the call can leave PREFIX.XXXXXX, empty. */

@@ -52,6 +52,18 @@ await_cluster "and the third voter"
 has_own_copy alpha first 1
 has_own_copy alpha second 2
 
+# ---- backups by schedule ----
+
+has_backup_of() { # MEMBER
+    raftctl backup -list | grep -q " $1$"
+}
+
+for member in alpha beta gamma; do eventually "$member has a backup" 10 has_backup_of $member; done
+equals "that of alpha has outlived its data, and no restart has made another" "-n1-" \
+    "$(echo /run/engine/volumes/raftd_alpha-backups/*.dump | grep -o -- '-n[0-9]*-' | xargs)"
+eventually "the service raftctl fetches one" 10 raftctl backup -before 1000000 scheduled.dump
+check "into the folder admin" raftd verify admin/scheduled.dump
+
 # ---- a first start in the opposite order ----
 
 docker compose down

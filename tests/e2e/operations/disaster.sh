@@ -3,7 +3,7 @@
 # section.
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
-need_tools $python systemd-analyze
+need_tools $python
 begin_machines
 open_terminal
 set_up_cluster
@@ -49,26 +49,19 @@ type_example new-cluster
 is_new_cluster
 all_have colour blue
 
-# ---- the backup of each night: systemd checks the units, and a shell runs their commands ----
+# ---- backups by schedule, which raftctl init has switched on ----
 
-check "there is a user for backups" type_command "raftctl init client backup read"
-cp typed.last client.out
-type_printed client.out
-mkdir nightly && cd nightly || exit 1
-save_example raftd-backup.service
-save_example raftd-backup.timer
-equals "systemd has no complaint" "" \
-    "$({ systemd-analyze verify ./raftd-backup.{service,timer} 2>&1 || echo "raftd-backup: status $?"; } | grep raftd-backup)"
-sed -n "s/\\$\\$/$/g; s|%d|$dir/nightly|g; s/^Environment=/export /p; s/^ExecStart=//p
-    s|^LoadCredential=\(.*\):/etc/raftd-backup\(.*\)|cp ../raftd-cluster/backup\2 \1|p" raftd-backup.service >service.sh
-service() { # TIMEOUT
-    env -i PATH="$PATH" RAFTCTL_TIMEOUT="$1" sh -e service.sh
+has_backups() { # COUNT
+    pause 0.2
+    [ "$(raftctl backup -list -json 2>/dev/null | wc -l)" = "$1" ]
 }
-touch -d '20 days ago' old.dump
-touch -d '10 days ago' recent.dump
-eventually "the service succeeds" 20 service "$RAFTCTL_TIMEOUT"
-matches "and deletes the old backup alone" '^[0-9-]{10}\.dump recent\.dump$' "$(echo *.dump*)"
-check "the new one is sound" raftd verify ./[0-9]*.dump
+
+eventually "each member of the new cluster has made one" 20 has_backups 3
+type_example scheduled "s/03:00/@$((EPOCHSECONDS + 5))/"
+matches "which has the key" 'saved the backup of .*, 1 key, by ' "$typed"
+check "and is sound" raftd verify night.dump
+equals "the old cluster's is still there, and both are the service's alone" "raftd 600,raftd 600" \
+    "$(ssh root@alpha "stat -c '%U %a' /var/backups/raftd/*" | paste -sd ,)"
 
 # ---- a lost majority ----
 
@@ -78,11 +71,6 @@ for host in beta gamma; do
     kill -KILL "$(<"$machines/$host/run/raftd.pid")"
     eventually "$host is dead" 10 [ ! -e "$machines/$host/run/raftd.pid" ]
 done
-rm ./[0-9]*.dump
-touch -d '20 days ago' old.dump
-equals "without a majority the service fails" failed "$(service 1s || echo failed)"
-equals "and changes no file" "old.dump recent.dump" "$(echo *.dump*)"
-cd "$dir" || exit 1
 
 type_example inspect
 matches "the last entry is shown" 'term' "$typed"

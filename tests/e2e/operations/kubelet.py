@@ -93,6 +93,11 @@ def write_secret(api, pod, volume):
 def make_volume(api, pod, volume):
     if "secret" in volume:
         return write_secret(api, pod, volume)
+    if "emptyDir" in volume:
+        folder = STATE / "empty" / pod["metadata"]["uid"] / volume["name"]
+        folder.mkdir(parents=True, exist_ok=True)
+        folder.chmod(0o777)
+        return folder
     claim = api.call("GET", path_of(pod, "persistentvolumeclaims", volume["persistentVolumeClaim"]["claimName"]))
     if "deletionTimestamp" in claim["metadata"]:
         raise Refused(f"{claim['metadata']['name']} is being deleted")
@@ -122,6 +127,8 @@ def start(api, pod):
 
 def passes(pod, address, probe):
     [container] = pod["spec"]["containers"]
+    if probe not in container:
+        return True
     get = container[probe]["httpGet"]
     [port] = [one["containerPort"] for one in container["ports"] if get["port"] in (one["name"], one["containerPort"])]
     if get["scheme"] == "HTTPS":

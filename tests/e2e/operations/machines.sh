@@ -62,7 +62,7 @@ make_root() {
         mknod -m 666 "$root/dev/null" c 1 3 && mknod -m 666 "$root/dev/urandom" c 1 9 &&
         ln -s /proc/self/fd/0 "$root/dev/stdin" && ln -s /proc/self/fd "$root/dev/fd" &&
         touch "$dir/node.$1.log" "$root/run/journal" && mount --bind "$dir/node.$1.log" "$root/run/journal" &&
-        rm -rf "$root"/etc/{hosts,raftd,apt/sources.list,apt/sources.list.d/*} "$root"/var/lib/{raftd,man-db/auto-update} &&
+        rm -rf "$root"/etc/{hosts,raftd,apt/sources.list,apt/sources.list.d/*} "$root"/var/{lib/raftd,backups/raftd,lib/man-db/auto-update} &&
         cp "$machines/hosts" "$root/etc/hosts" && install -D "$stand_ins/systemctl" "$root/usr/local/bin/systemctl" &&
         env | grep -E '^(RAFTD_ELECTION_TIMEOUT|[A-Z]+SAN_OPTIONS)=' >"$root/run/manager.env"
 }

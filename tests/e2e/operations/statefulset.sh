@@ -150,6 +150,32 @@ touch pass-secrets-on
 install -m 644 raftd-cluster/web/cert.pem /run/engine/images/*/tmp/
 eventually "the new user may write, without a restart" 20 raftctl -cert /tmp/cert.pem put session/1 open
 
+# ---- a StatefulSet from a backup ----
+
+has_backup_with_keys() {
+    pause 0.2
+    backup=$(raftctl backup -list -json | grep -oP 'raftd-[^"]*-k3-raftd-0\.dump' | head -n 1) && [ -n "$backup" ]
+}
+
+# The next backup is due in an hour, or at a start that finds none.
+rm /run/engine/volumes/*/*-raftd-0.dump
+: >steps
+check "raftd-0 starts again" kubectl delete pod raftd-0
+eventually "and is ready" 30 has_come_to ready raftd-0
+eventually "it has a backup of the three keys" 20 has_backup_with_keys
+eventually "a later key is written" 10 raftctl put later 4
+old_id=$(wait_for "$patience" id_of raftd-0)
+type_example kubernetes-empty
+type_example kubernetes-backups
+matches "the backup is named" "$backup: a whole dump of cluster [0-9]+: 3 keys" "$typed"
+: >steps
+type_example kubernetes-restore "s/NAME/$backup/"
+for n in 0 1 2; do eventually "raftd-$n is ready" 30 has_come_to ready raftd-$n; done
+await_cluster "three voters have come of the backup"
+eventually "as new members" 10 has_new_id raftd-0 "$old_id"
+eventually "raftd-2 has its keys, and no other" 10 \
+    prints $'first\nsecond\nsession/1' raftctl -servers raftd-2.raftd-members.store.svc ls -stale
+
 : >steps
 check "the members are stopped" kubectl scale statefulset raftd --replicas=0
 for n in 0 1 2; do eventually "raftd-$n has stopped" 30 has_come_to stopped raftd-$n; done

@@ -1,0 +1,184 @@
+/* The members' scheduled backups: the search for them, and backup -list. */
+#include "ctl/backup/scheduled.h"
+
+#include <err.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "ctl/client/fields.h"
+#include "ctl/io/exit_status.h"
+#include "ctl/io/output.h"
+#include "ctl/io/visible.h"
+
+struct search {
+    struct ctl *ctl;
+    struct http_request get;
+    long cluster;
+    json_t *backups;
+    json_t *answered; /* has a field for the name of each member that has */
+    bool is_scheduled;
+    long of_other_clusters; /* the most that one member sees */
+};
+
+struct member_address scheduled_server(const json_t *backup)
+{
+    return (struct member_address){.address = field_text(backup, "client"), .tls = field_is_true(backup, "tls")};
+}
+
+static void take_answer(struct search *s, const json_t *answer, struct member_address server)
+{
+    const json_t *backups = json_object_get(answer, "backups");
+    const uint64_t revision = s->ctl->args.revision;
+
+    json_object_set_new(s->answered, field_text(answer, "member"), json_true());
+    s->is_scheduled = s->is_scheduled || field_is_true(answer, "scheduled");
+    s->of_other_clusters = MAX(s->of_other_clusters, field_number(answer, "of_other_clusters"));
+    for (size_t i = 0; i < json_array_size(backups); i++) {
+        json_t *backup = json_array_get(backups, i);
+
+        if (revision != 0 && (uint64_t)field_number(backup, "revision") != revision)
+            continue;
+        json_object_set_new(backup, "client", json_string(server.address));
+        json_object_set_new(backup, "tls", json_boolean(server.tls));
+        json_array_append(s->backups, backup);
+    }
+}
+
+/* False: client->answer says why not. */
+static bool ask(struct search *s, struct member_address server)
+{
+    struct client *client = &s->ctl->client;
+
+    client_ask_member(client, server, &s->get);
+    if (client->answer.status == HTTP_NOT_FOUND)
+        http_fail(&client->answer, CONTACT_UNFIT, "it makes no scheduled backups before raftd 0.4.0");
+    if (client->answer.status != HTTP_OK)
+        return false;
+    json_auto_t *answer = fields_parse(&client->body);
+    if (field_number(answer, "cluster") != s->cluster) {
+        http_fail(&client->answer, CONTACT_UNFIT, "a server of another cluster answers at its address");
+        return false;
+    }
+    take_answer(s, answer, server);
+    return true;
+}
+
+/* The servers of -servers come first: through a tunnel or published ports the members' own
+ * addresses are out of reach. */
+static void ask_all(struct search *s, const json_t *members)
+{
+    struct client *client = &s->ctl->client;
+
+    for (unsigned i = 0; i < client->options.server_count; i++) {
+        (void)ask(s, (struct member_address){.address = client->options.servers[i]});
+        if (client->answer.status == HTTP_FORBIDDEN)
+            client_exit(client, OUTCOME_REFUSED);
+    }
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+
+        if (!field_has_text(member, "client") || field_exists(s->answered, field_text(member, "name")))
+            continue;
+        if (!ask(s, scheduled_server(member)))
+            warnx("the backups of %s are left out: %s", field_text(member, "name"), client->answer.why.text);
+    }
+}
+
+/* By revision before time, since the members' clocks may differ. */
+static int compare_newest_first(const void *a, const void *b)
+{
+    const json_t *one = *(json_t *const *)a, *other = *(json_t *const *)b;
+    const int by_time = strcmp(field_text(other, "time"), field_text(one, "time"));
+
+    if (field_number(one, "revision") != field_number(other, "revision"))
+        return field_number(one, "revision") > field_number(other, "revision") ? -1 : 1;
+    return by_time != 0 ? by_time : strcmp(field_text(one, "name"), field_text(other, "name"));
+}
+
+static json_t *sorted(const json_t *backups)
+{
+    const size_t count = json_array_size(backups);
+    json_t **items = xcalloc(count + 1, sizeof(json_t *));
+    json_t *in_order = json_array();
+
+    for (size_t i = 0; i < count; i++)
+        items[i] = json_array_get(backups, i);
+    qsort(items, count, sizeof(json_t *), compare_newest_first);
+    for (size_t i = 0; i < count; i++)
+        json_array_append(in_order, items[i]);
+    free(items);
+    return in_order;
+}
+
+static void warn_of_gaps(const struct search *s)
+{
+    if (json_object_size(s->answered) == 0)
+        errx(EXIT_NOT_APPLIED, "no member tells of its backups");
+    if (!s->is_scheduled)
+        warnx("no member makes backups by schedule: see -backup-dir in raftd(8)");
+    if (s->of_other_clusters > 0)
+        warnx("-backup-dir also has backups of other or earlier clusters: there, raftd verify DIR lists them");
+}
+
+json_t *scheduled_find(struct ctl *ctl)
+{
+    struct search s = {.ctl = ctl, .backups = json_array(), .answered = json_object()};
+
+    members_ask_or_exit(&ctl->client, "/cluster");
+    json_auto_t *cluster = fields_parse(&ctl->client.body);
+    s.cluster = field_number(cluster, "cluster");
+    s.get.limit_ms = client_probe_ms(&ctl->client);
+    http_set_path(&s.get, "/backups");
+    if (ctl->args.before_moment.text[0] != '\0')
+        http_add_to_path(&s.get, "?before=%s", ctl->args.before_moment.text);
+    ask_all(&s, json_object_get(cluster, "members"));
+    warn_of_gaps(&s);
+
+    json_t *found = sorted(s.backups);
+    http_request_clear(&s.get);
+    json_decref(s.backups);
+    json_decref(s.answered);
+    return found;
+}
+
+/* ---- backup -list ---- */
+
+static void print_row(const json_t *backup, int revision_width)
+{
+    printf("%-19s  %*ld  %9ld  %10s  ", when_in_local_time(field_text(backup, "time")).text, revision_width,
+           field_number(backup, "revision"), field_number(backup, "keys"),
+           output_size((uint64_t)field_number(backup, "size")).text);
+    visible_print_text(field_text(backup, "member"));
+    putchar('\n');
+}
+
+static bool repeats_last(const json_t *backups, size_t i)
+{
+    const char *name = field_text(json_array_get(backups, i), "name");
+
+    return i > 0 && strcmp(name, field_text(json_array_get(backups, i - 1), "name")) == 0;
+}
+
+int run_backup_list(struct ctl *ctl)
+{
+    json_auto_t *backups = scheduled_find(ctl);
+    const int highest_width = snprintf(NULL, 0, "%ld", field_number(json_array_get(backups, 0), "revision"));
+    const int revision_width = MAX(highest_width, (int)strlen("REVISION"));
+
+    if (!ctl->args.json)
+        printf("%-19s  %*s  %9s  %10s  MEMBER\n", "TIME", revision_width, "REVISION", "KEYS", "SIZE");
+    for (size_t i = 0; i < json_array_size(backups); i++) {
+        if (repeats_last(backups, i))
+            continue;
+        if (ctl->args.json) {
+            json_dumpf(json_array_get(backups, i), stdout, JSON_COMPACT);
+            putchar('\n');
+        } else {
+            print_row(json_array_get(backups, i), revision_width);
+        }
+    }
+    return EXIT_DONE;
+}

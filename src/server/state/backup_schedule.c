@@ -1,0 +1,96 @@
+#include "server/state/backup_schedule.h"
+
+#include <sys/param.h>
+
+#include "server/state/deliver.h"
+#include "server/state/limits.h"
+#include "server/state/shared.h"
+
+void backup_schedule_init(struct backup_schedule *b, raft_time now, raft_time every_ms)
+{
+    *b = (struct backup_schedule){
+        .every_ms = every_ms,
+        .owed_from = now,
+        .writing.next_at = now,
+        .sending.next_at = RAFT_NEVER,
+        .made.as_of = now,
+        .checked.as_of = now,
+    };
+}
+
+void backup_schedule_resume(struct backup_schedule *b, raft_time now, uint64_t age_ms)
+{
+    b->made = (struct backup_age){.ms = age_ms, .as_of = now};
+    b->checked = b->made;
+    b->owed_from = now + b->every_ms - MIN(age_ms, b->every_ms);
+    b->writing.next_at = b->owed_from;
+}
+
+void backup_schedule_met(struct backup_schedule *b, raft_time began)
+{
+    b->checked = (struct backup_age){.as_of = began};
+    b->owed_from = began + b->every_ms;
+    b->writing.next_at = b->owed_from;
+}
+
+void backup_schedule_failed(const struct backup_schedule *b, raft_time now, struct backup_attempts *attempts)
+{
+    attempts->failures++;
+    attempts->pause_ms = MIN(MAX(2 * attempts->pause_ms, BACKUP_RETRY_MIN_MS), b->every_ms);
+    attempts->next_at = now + attempts->pause_ms;
+}
+
+/* Its backups would displace good ones, and their times would promise what they do not have. */
+const char *backup_schedule_obstacle(const struct shared *s)
+{
+    if (s->lifecycle.phase != PHASE_SERVING)
+        return "this server is no member of a cluster yet";
+    if (seeds_refuse_keys(s))
+        return "this member was restored beside another cluster";
+    if (s->integrity.quarantined)
+        return "the store is quarantined";
+    if (raft_leader(s->raft) == 0)
+        return "no leader is known";
+    if (!deliver_caught_up(s) || s->store.published_format < FORMAT_HISTORY)
+        return "this member is behind its leader";
+    if (s->space.retry_apply_at != 0 || s->space.retry_write_at != 0)
+        return "this member has no space to follow its leader";
+    return NULL;
+}
+
+static uint64_t age_ms(struct backup_age age, raft_time now)
+{
+    return age.ms + (now - MIN(now, age.as_of));
+}
+
+struct service_backups backup_schedule_status(const struct backup_schedule *b, raft_time now)
+{
+    return (struct service_backups){
+        .every_ms = b->every_ms,
+        .count = b->count,
+        .time_ms = b->newest_time_ms,
+        .revision = b->newest_revision,
+        .age_ms = age_ms(b->made, now),
+        .checked_ms = age_ms(b->checked, now),
+        .failures = b->writing.failures,
+        .command_failures = b->sending.failures,
+    };
+}
+
+void backup_schedule_add_condition(const struct shared *s, raft_time now, struct conditions *out)
+{
+    const struct backup_schedule *b = &s->backups;
+    const char *obstacle = NULL;
+
+    if (b->every_ms == 0 || condition_holds(out, CONDITION_BACKUP_FAILS))
+        return;
+    if (now <= b->owed_from + MAX(b->every_ms, BACKUP_OVERDUE_MIN_MS))
+        return;
+    obstacle = backup_schedule_obstacle(s);
+    if (obstacle != NULL)
+        conditions_raise(out, CONDITION_BACKUP_OVERDUE, "a backup is overdue, because %s; it is made when that ends",
+                         obstacle);
+    else
+        conditions_raise(out, CONDITION_BACKUP_OVERDUE,
+                         "a backup takes longer than -backup-every; check the disk of -backup-dir, or raise that time");
+}

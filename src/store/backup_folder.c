@@ -1,0 +1,341 @@
+#include "store/backup_folder.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "store/disk/dump_file.h"
+#include "store/disk/limits.h"
+#include "store/kv/kv_store.h"
+#include "store/limits.h"
+#include "wire/content.h"
+#include "wire/reader.h"
+
+#define SERIAL_TEXT_SIZE sizeof "18446744073709551615\n"
+
+/* ---- names and lists ---- */
+
+struct path backup_folder_path(const char *folder, const struct backup_name *name)
+{
+    return path_add(path_add(folder, "/").text, backup_name_format(name).text);
+}
+
+static struct path hidden_path(const struct backup_folder *f, const char *ending)
+{
+    struct path path;
+
+    snprintf(path.text, sizeof path.text, "%s/.raftd-%" PRIu64 "-%s.%s", f->path, f->cluster, f->member, ending);
+    return path;
+}
+
+static void append_if_backup(struct bytes *files, DIR *dir, const char *name)
+{
+    struct backup_file file;
+    struct stat st;
+
+    if (!backup_name_parse(name, &file.name))
+        return;
+    if (fstatat(dirfd(dir), name, &st, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG(st.st_mode))
+        return;
+    file.size = (uint64_t)st.st_size;
+    bytes_append(files, &file, sizeof file);
+}
+
+static int compare_names(const void *a, const void *b)
+{
+    const struct backup_file *one = a, *other = b;
+
+    return strcmp(backup_name_format(&one->name).text, backup_name_format(&other->name).text);
+}
+
+static int compare_serials(const void *a, const void *b)
+{
+    const struct backup_file *one = a, *other = b;
+
+    if (one->name.serial == other->name.serial)
+        return compare_names(a, b);
+    return one->name.serial < other->name.serial ? -1 : 1;
+}
+
+static void sort(struct backup_files *files, int (*compare)(const void *a, const void *b))
+{
+    if (files->count > 0) /* qsort must not be given NULL */
+        qsort(files->all, files->count, sizeof files->all[0], compare);
+}
+
+int backup_folder_list(const char *folder, struct backup_files *out, struct why *why)
+{
+    struct bytes files = {.limit = BYTES_NO_LIMIT};
+    DIR *dir = opendir(folder);
+
+    if (dir == NULL && errno != ENOENT)
+        return file_failed(why, "read", folder);
+    if (dir != NULL) {
+        for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir))
+            append_if_backup(&files, dir, entry->d_name);
+        closedir(dir);
+    }
+    *out = (struct backup_files){.all = (void *)files.data, .count = files.size / sizeof out->all[0]};
+    sort(out, compare_names);
+    return 0;
+}
+
+int backup_folder_list_own(const struct backup_folder *f, struct backup_files *out, struct why *why)
+{
+    const int err = backup_folder_list(f->path, out, why);
+    size_t own = 0;
+
+    if (err != 0)
+        return err;
+    for (size_t i = 0; i < out->count; i++)
+        if (out->all[i].name.cluster == f->cluster && strcmp(out->all[i].name.member, f->member) == 0)
+            out->all[own++] = out->all[i];
+    out->count = own;
+    sort(out, compare_serials);
+    return 0;
+}
+
+int backup_folder_prepare(const struct backup_folder *f, struct why *why)
+{
+    const struct path draft = hidden_path(f, "draft");
+    const int err = dir_make_with_parents(f->path, why);
+
+    return err == 0 ? file_explain(why, file_remove(draft.text), "write to", f->path) : err;
+}
+
+/* ---- checking ---- */
+
+struct content {
+    struct metadata metadata;
+    uint64_t keys;
+    uint64_t hash; /* of records and configuration */
+};
+
+static int read_content(const char *path, const atomic_bool *cancel, struct content *out, struct why *why)
+{
+    struct dump_file *file = dump_file_new(path);
+    int err = file_explain(why, dump_file_open(file, NULL), "read", path);
+    struct reader *r = dump_file_reader(file);
+    struct record record;
+    bool has_more = false;
+
+    dump_file_drop_cache(file); /* so that the disk is checked, and not the memory */
+    has_more = err == 0 && reader_begin_backup(r);
+    while (has_more && !atomic_load(cancel))
+        has_more = reader_next(r, &record);
+    dump_file_drop_cache(file); /* which the store needs */
+    if (has_more)
+        err = ERR_STOPPED;
+    else if (err == 0 && r->err != 0)
+        err = why_set(why, ERR_IO, "%s is damaged: %s", path, r->fault.text);
+    if (err == 0)
+        *out = (struct content){.metadata = r->header.metadata, .keys = r->keys, .hash = r->hash};
+    reader_free(r);
+    dump_file_free(file);
+    return err;
+}
+
+/* Leases, renewals and members change the hash without a revision, and users have their own. */
+static bool is_same(const struct content *backup, const struct kv_position *store)
+{
+    const struct auth_metadata *then = &backup->metadata.auth, *now = &store->metadata.auth;
+
+    if (then->is_on != now->is_on || !auth_totals_equal(then->totals, now->totals))
+        return false;
+    return backup->hash + content_metadata_hash(&store->metadata) == store->hash;
+}
+
+bool backup_folder_is_current(const struct backup_folder *f, const struct backup_name *name, struct kv_store *kv)
+{
+    struct kv_position store;
+    struct content backup;
+
+    if (kv_store_position(kv, &store) != 0 || store.metadata.store_revision != name->revision)
+        return false;
+    if (read_content(backup_folder_path(f->path, name).text, f->cancel, &backup, NULL) != 0)
+        return false;
+    return is_same(&backup, &store);
+}
+
+/* ---- writing ---- */
+
+/* Subvolumes of Btrfs and datasets of ZFS are devices of their own, but have the same free
+ * space. */
+static bool share_disk(const char *one, const char *other)
+{
+    const uint64_t free_one = dir_free(one), free_other = dir_free(other);
+    struct stat a, b;
+
+    if (MAX(free_one, free_other) - MIN(free_one, free_other) < DUMP_FILE_RESERVE)
+        return true;
+    return stat(one, &a) == 0 && stat(other, &b) == 0 && a.st_dev == b.st_dev;
+}
+
+/* The bytes that a backup must leave free. */
+static uint64_t reserve_for(const struct backup_folder *f, const struct backup_order *order)
+{
+    const uint64_t used = kv_store_used(order->kv) + kv_store_history_used(order->kv);
+    uint64_t to_grow = order->to_grow;
+    struct statvfs disk;
+
+    if (!share_disk(f->path, order->datadir))
+        return DUMP_FILE_RESERVE;
+    if (statvfs(order->datadir, &disk) == 0)
+        to_grow = MIN(to_grow, (uint64_t)disk.f_blocks * disk.f_frsize / BACKUP_GROWTH_DISK_PART);
+    return DUMP_FILE_RESERVE + BACKUP_STORE_COPIES * used + to_grow;
+}
+
+static int explain_no_space(const struct backup_folder *f, uint64_t reserve, struct why *why)
+{
+    if (reserve == DUMP_FILE_RESERVE)
+        return why_set(why, ERR_NO_SPACE, "there is no space for a backup in %s", f->path);
+    return why_set(why, ERR_NO_SPACE,
+                   "a backup in %s would leave less than the %" PRIu64 " MiB that DATADIR needs on the same disk",
+                   f->path, reserve >> 20);
+}
+
+static int write_draft(const struct backup_folder *f, const struct backup_order *order, struct dump_file *draft,
+                       struct why *why)
+{
+    const uint64_t reserve = reserve_for(f, order);
+    struct dump_id id;
+    int err = file_explain(why, dump_file_create_new(draft), "write to", f->path);
+
+    if (err != 0)
+        return err;
+    dump_file_set_reserve(draft, reserve);
+    err = kv_store_backup(order->kv, f->cluster, BACKUP_WITH_USERS, draft, f->cancel, &id);
+    if (err == 0)
+        err = dump_file_sync(draft);
+    if (err == ERR_NO_SPACE)
+        return explain_no_space(f, reserve, why);
+    if (err != 0)
+        return why_set(why, err, "no backup can be written to %s: %s", f->path, err_text(err));
+    return 0;
+}
+
+/* A time of the history is by the leader's clock. If this member's is behind, the backup must not
+ * claim to be older than a change that it has. */
+static struct backup_name name_of(const struct backup_folder *f, const struct backup_order *order,
+                                  const struct content *content)
+{
+    struct backup_name name = {
+        .time_ms = roundup(MAX(order->wall_ms, content->metadata.latest_ms), 1000),
+        .cluster = f->cluster,
+        .serial = order->serial,
+        .revision = content->metadata.store_revision,
+        .keys = content->keys,
+    };
+
+    memcpy(name.member, f->member, sizeof name.member);
+    return name;
+}
+
+int backup_folder_add(const struct backup_folder *f, const struct backup_order *order, struct backup_name *out,
+                      struct why *why)
+{
+    const struct path path = hidden_path(f, "draft");
+    struct dump_file *draft = dump_file_new(path.text);
+    struct content content = {.keys = 0};
+    struct backup_name name = {.serial = 0};
+    int err = write_draft(f, order, draft, why);
+
+    if (err == 0)
+        err = read_content(path.text, f->cancel, &content, why);
+    if (err == 0) {
+        name = name_of(f, order, &content);
+        err = file_explain(why, dump_file_publish(draft, backup_folder_path(f->path, &name).text), "rename", path.text);
+    }
+    dump_file_free(draft);
+    if (err == 0)
+        *out = name;
+    else
+        (void)file_remove(path.text); /* else the next attempt does */
+    return err;
+}
+
+/* ---- removing ---- */
+
+static bool counts(const struct backup_file *file, const struct backup_name *newest)
+{
+    return newest->keys > 0 || file->name.keys == 0;
+}
+
+static uint64_t surplus_of(const struct backup_files *own, uint64_t keep)
+{
+    uint64_t count = 0;
+
+    for (size_t i = 0; i < own->count; i++)
+        count += counts(&own->all[i], &own->all[own->count - 1].name);
+    return count > keep ? count - keep : 0;
+}
+
+int backup_folder_prune(const struct backup_folder *f, struct backup_pruning how, struct backup_files *own,
+                        struct why *why)
+{
+    uint64_t surplus = surplus_of(own, how.keep);
+    size_t left = 0;
+    int first_err = 0;
+
+    CHECK(how.keep > 0);
+    for (size_t i = 0; i < own->count; i++) {
+        const struct backup_file file = own->all[i];
+        const bool is_surplus = surplus > 0 && counts(&file, &own->all[own->count - 1].name);
+        const struct path path = backup_folder_path(f->path, &file.name);
+        bool stays = !is_surplus || file.name.serial == how.in_use;
+
+        surplus -= is_surplus;
+        if (!stays) {
+            const int err = file_remove(path.text);
+
+            stays = err != 0;
+            if (first_err == 0)
+                first_err = file_explain(why, err, "remove", path.text);
+        }
+        if (stays)
+            own->all[left++] = file;
+    }
+    own->count = left;
+    return first_err;
+}
+
+/* ---- the note for -backup-command ---- */
+
+uint64_t backup_folder_sent(const struct backup_folder *f)
+{
+    char text[SERIAL_TEXT_SIZE] = "";
+    uint64_t serial = 0;
+
+    (void)file_load(hidden_path(f, "sent").text, text, sizeof text - 1);
+    text[strcspn(text, "\n")] = '\0';
+    return text_u64(text, INT64_MAX - 1, &serial) == 0 ? serial : 0;
+}
+
+/* By way of the draft, since a file that is overwritten may be a link that leads elsewhere. */
+int backup_folder_note_sent(const struct backup_folder *f, uint64_t serial, struct why *why)
+{
+    const struct path path = hidden_path(f, "sent"), fresh = hidden_path(f, "draft");
+    struct dump_file *draft = dump_file_new(fresh.text);
+    char text[SERIAL_TEXT_SIZE];
+    int err = dump_file_create_new(draft);
+
+    snprintf(text, sizeof text, "%" PRIu64 "\n", serial);
+    dump_file_set_reserve(draft, 0);
+    if (err == 0)
+        err = dump_file_write(draft, 0, view_of_text(text));
+    if (err == 0)
+        err = dump_file_publish(draft, path.text);
+    err = file_explain(why, err, "write", path.text);
+    dump_file_free(draft);
+    (void)file_remove(fresh.text);
+    return err;
+}

@@ -1,0 +1,70 @@
+/* backup_folder.h -- the folder of -backup-dir, and one member's files in it.
+ *
+ *     DIR/                           mode 0700, made with its parents; its files have 0600
+ *         raftd-TIME-...dump         a backup that was checked (wire/backup_name.h)
+ *         .raftd-CLUSTER-NAME.draft  one that is being written or checked
+ *         .raftd-CLUSTER-NAME.sent   the serial number of the last that -backup-command has taken
+ *
+ * Other members, clusters and programs may share the folder. A member changes only the files that
+ * have its cluster's id and its name. A cluster that was restored, recovered or formed anew has
+ * another id, so it leaves the backups of its predecessor alone. All calls may block for long. */
+#ifndef STORE_BACKUP_FOLDER_H
+#define STORE_BACKUP_FOLDER_H
+
+#include <stdatomic.h>
+
+#include "base/err.h"
+#include "store/disk/file.h"
+#include "wire/backup_name.h"
+
+struct kv_store;
+
+/* ---- anybody's backups ---- */
+
+/* Regular files, in the order of their names; none if there is no such folder. */
+int backup_folder_list(const char *folder, struct backup_files *out, struct why *why);
+struct path backup_folder_path(const char *folder, const struct backup_name *name);
+
+/* ---- those of one member ---- */
+
+struct backup_folder {
+    const char *path;
+    uint64_t cluster;
+    char member[MEMBER_NAME_MAX];
+    const atomic_bool *cancel; /* when it becomes true, long calls end with ERR_STOPPED */
+};
+
+/* Makes the folder if needed, and removes a draft that a crash has left. */
+int backup_folder_prepare(const struct backup_folder *f, struct why *why);
+/* In the order of their serial numbers. */
+int backup_folder_list_own(const struct backup_folder *f, struct backup_files *out, struct why *why);
+/* Whether that file is whole, and has what the store has now. */
+bool backup_folder_is_current(const struct backup_folder *f, const struct backup_name *name, struct kv_store *kv);
+
+struct backup_order {
+    struct kv_store *kv;
+    const char *datadir;
+    uint64_t to_grow; /* bytes by which log and history may grow, by the options */
+    uint64_t serial;
+    uint64_t wall_ms;
+};
+/* Writes a draft, reads it back from the disk as raftd verify would, and only then gives it its
+ * name. On the disk of DATADIR it leaves the space that log and store may need (ERR_NO_SPACE).
+ * ERR_CORRUPT: the store is damaged. An error leaves no draft. */
+int backup_folder_add(const struct backup_folder *f, const struct backup_order *order, struct backup_name *out,
+                      struct why *why);
+
+struct backup_pruning {
+    uint64_t keep;   /* at least 1 */
+    uint64_t in_use; /* the serial number of one that stays in any case; 0: none */
+};
+/* Removes the oldest of *own, from the folder and from the list. While the newest has no keys, all
+ * that have keys stay and do not count: an emptied store does not displace what it had before. */
+int backup_folder_prune(const struct backup_folder *f, struct backup_pruning how, struct backup_files *own,
+                        struct why *why);
+
+/* 0: none, or the note is lost; then files are sent again. */
+uint64_t backup_folder_sent(const struct backup_folder *f);
+int backup_folder_note_sent(const struct backup_folder *f, uint64_t serial, struct why *why);
+
+#endif

@@ -1,0 +1,130 @@
+#!/usr/bin/env bash
+# A kill, a stop, a failing disk or a full one in the middle of a scheduled backup costs no old
+# backup, leaves no half one, and takes no space that the store needs.
+if [ -z "${RAFTD_TEST_MOUNTS:-}" ] && unshare -rm true 2>/dev/null; then
+    RAFTD_TEST_MOUNTS=own exec unshare -rm "$0" "$@"
+fi
+. "$(dirname "$0")/../lib.sh"
+begin 4
+. "$top/tests/e2e/backups/lib.sh"
+export ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0
+
+start_faulty() {
+    LD_PRELOAD=$build/tests/e2e/tools/iofault.so IOF_PATH=$folder/ IOF_RULES=$dir/rules start_saving 1 -backup-keep 1
+}
+
+has_draft() {
+    pause 0.05
+    [ -e "$(echo "$folder"/.*.draft)" ]
+}
+
+has_only() { # SUMMARY
+    ! has_draft && has "$1"
+}
+
+: >rules
+start_faulty
+noise 1000000 >value
+equals "the store has several pieces" 3 "$(put_many 1 large 1 3 value)"
+eventually "and a backup" 10 eval '[[ $(summary) =~ ^[0-9]+:3$ ]] && ! has_draft'
+serial=$(summary | cut -d : -f 1) keys=3
+
+# ---- kill -9 ----
+
+for operation in write sync; do
+    echo "$operation:*:kill" >rules
+    put 1 "before-$operation"
+    eventually "the member is killed at a $operation of the backup" 10 ended 1
+    check "its draft is left" has_draft
+    equals "and the old backup" "$serial:$keys" "$(summary)"
+    : >rules
+    start_faulty
+    eventually "the next start replaces both" 10 has_only $((++serial)):$((++keys))
+done
+
+# ---- a stop ----
+
+echo 'write:*:delay500' >rules
+put 1 before-stop
+eventually "a slow backup has begun" 10 has_draft
+stop 1
+equals "the member stops in an orderly way" 0 "$exit_status"
+check "and leaves no draft" eval '! has_draft'
+check "nor half a backup" "$raftd" verify "$folder"
+: >rules
+start_faulty
+eventually "the next start makes it" 10 has_only $((++serial)):$((++keys))
+
+# ---- a disk that fails ----
+
+fails_with() { # RULE EXTENDED-REGEX
+    echo "$1" >rules
+    put 1 "$SRANDOM"
+    eventually "$1 is a condition" 10 status_has 1 "\"backup_fails\"[^}]*$2"
+    equals "the old backup stays" "$serial:$keys" "$(summary)"
+    : >rules
+    eventually "it is made up for" 10 has_only $((++serial)):$((++keys))
+    eventually "and the condition ends" 10 status_has 1 '"conditions":\[\]'
+}
+
+fails_with 'write:*:ENOSPC' 'no space for a backup in .*; make room there'
+fails_with 'sync:*:EIO' 'no backup can be written to .*; check -backup-dir'
+fails_with 'look:*:EIO' ''
+check "the failures are counted" [ "$(metric_of 1 raftd_backup_failures_total)" -ge 3 ]
+gives 0 'backups: kv1 has 1, .*; [0-9]+ failures since its start' status
+
+# The disk takes a write, and has other bytes afterwards.
+echo 'sync:*:delay600000' >rules
+put 1 before-damage
+eventually "a draft is complete" 10 eval '"$raftd" verify "$folder"/.*.draft >/dev/null 2>&1'
+printf damage | dd of="$(echo "$folder"/.*.draft)" bs=1 seek=2000000 conv=notrunc status=none
+: >rules
+eventually "its damage is found" 10 grep -q 'a scheduled backup has failed.*draft is damaged' node.1.log
+eventually "and only a sound one gets a name" 10 has_only $((++serial)):$((++keys))
+check "as raftd verify confirms" "$raftd" verify "$folder"
+stop 1
+
+mv "$folder" aside && touch "$folder"
+matches "-check warns of a folder that is a file" 'backups will fail' \
+    "$("$raftd" -check -p "$(port 1)" -peer-port "$(peer_port 1)" -backup-dir "$folder" node.1 2>&1)"
+start_saving 1
+eventually "the member serves, and says so" 10 status_has 1 'backup_fails.*is a file, not a directory'
+rm "$folder"
+eventually "it makes the folder when it can" 10 has "1:$keys"
+stop 1
+
+# ---- real disks ----
+
+mkdir small shared
+if [ -z "${RAFTD_TEST_MOUNTS:-}" ] || ! mount -t tmpfs -o size=16M small small; then
+    echo "SKIPPED in part: no file system may be mounted"
+    finish
+fi
+
+# fill_with_backups: changes a key until a backup fails.
+fill_with_backups() {
+    put 1 counter "$SRANDOM"
+    pause 0.3
+    status_has 1 backup_fails
+}
+
+folder=$dir/small/backups
+start_saving 1
+eventually "a disk of their own fills" 20 fill_with_backups
+matches "the member says so" 'no space for a backup in' "$body"
+stop 1
+matches "and has removed none" '^1:[0-9]+ 2:[0-9]+$' "$(summary)"
+
+mount -t tmpfs -o size=64M shared shared
+rm -r node.1 && mkdir shared/data && ln -s shared/data node.1
+folder=$dir/shared/backups
+start_saving 1
+equals "a store on the disk of its backups has 3 MB" 3 "$(put_many 1 large 1 3 value)"
+eventually "they stop" 30 fill_with_backups
+matches "for the sake of the store" 'would leave less than the [0-9]+ MiB that DATADIR needs' "$body"
+check "a quarter of the disk is free, and twice the store" [ "$(df --output=avail -m shared | tail -n 1)" -ge 22 ]
+equals "so the store can double" 3 "$(put_many 1 more 1 3 value)"
+check "and has its whole history" status_has 1 '"floor_time":null'
+stop 1
+umount small shared
+finish

@@ -1,0 +1,54 @@
+# lib.sh -- for the tests of backups by schedule; sourced after `begin`.
+# shellcheck shell=bash
+# shellcheck disable=SC2034,SC2154 # variables are from lib.sh, and for the tests
+use_memory
+. "$top/tests/e2e/ctl/lib.sh"
+folder=$dir/backups
+
+# start_saving N [OPTION...]: member kvN, which looks every second whether to make a backup.
+start_saving() {
+    start "$1" -name "kv$1" -backup-dir "$folder" -backup-every 1s "${@:2}"
+    eventually "member $1 is ready" 10 ready "$1"
+}
+
+put() { # N KEY [VALUE]
+    write_until "$2" "${3:-value}" "$1" || not_ok "$2 is written"
+}
+
+# files [PATTERN]: prints the names of backups that end so, in the order of their serial numbers.
+files() {
+    find "$folder" -type f -name "raftd-*${1:-}.dump" -printf '%f\n' 2>/dev/null | sort -t n -k 2n
+}
+
+# summary [PATTERN]: prints SERIAL:KEYS for each.
+summary() {
+    files "$@" | sed -E 's/.*-n([0-9]+)-r[0-9]+-k([0-9]+)-.*/\1:\2/' | xargs
+}
+
+has() { # SUMMARY [PATTERN]
+    pause 0.05
+    [ "$(summary "${@:2}")" = "$1" ]
+}
+
+status_has() { # N EXTENDED-REGEX
+    pause 0.05
+    look "$1" /status && [[ $body =~ $2 ]]
+}
+
+# has_checked_again N: returns when the member has made or checked a backup after this call.
+has_checked_again() {
+    local since=$(($(now_ms) + 100))
+    wait_for "$patience" has_checked_since "$1" "$since"
+}
+
+has_checked_since() { # N MILLISECONDS
+    local before
+    pause 0.05
+    before=$(now_ms)
+    look "$1" /status && [ $((before - $(number checked_ms))) -gt "$2" ]
+}
+
+metric_of() { # N NAME
+    http GET "$1" /metrics
+    sed -n "s/^$2 //p" <<<"$body"
+}

@@ -1,0 +1,145 @@
+#!/usr/bin/env bash
+# Backups by schedule: when a member writes one and when not, which it removes, and what it says.
+. "$(dirname "$0")/../lib.sh"
+begin 3
+. "$top/tests/e2e/backups/lib.sh"
+
+# ---- options ----
+
+refused() { # EXTENDED-REGEX OPTION...
+    matches "raftd ${*:2} is refused" "$1.* 64$" "$("$raftd" -check "${@:2}" data 2>&1 | tr '\n' ' '; echo "${PIPESTATUS[0]}")"
+}
+
+mkdir -p data && ln -s data link
+for inside in data data/ ./data/a/b link/backups "$dir/missing/../data/backups"; do
+    refused 'lies within DATADIR' -backup-dir "$inside"
+done
+refused 'needs -backup-dir' -backup-command true
+refused 'with its unit' -backup-dir b -backup-every 3600
+refused 'from 1 to 10000' -backup-dir b -backup-keep 0
+check "a folder whose name only begins so is taken" "$raftd" -check -p "$(port 1)" -peer-port "$(peer_port 1)" -backup-dir data-backups data
+check "and -check has not made it" [ ! -e data-backups ]
+
+# ---- one member ----
+
+start_saving 1 -backup-keep 3
+eventually "the first backup is written at once" 10 has 1:0
+equals "for the member's user alone" "700 600" "$(stat -c %a "$folder" "$folder"/*.dump | xargs)"
+check "it looks again" has_checked_again 1
+equals "and writes none, since nothing has changed" 1:0 "$(summary)"
+gives 0 'backups: kv1 has 1, the newest from [0-9ms]+ ago; nothing had changed [0-9]+s ago' status
+
+strangers=(notes.txt "$(files).gz" "$(files | sed 's/-c[0-9]*-/-c7-/')" "$(files | sed 's/kv1/kv1.copy/')"
+    "$(files | sed 's/-n1-/-n01-/')")
+for name in "${strangers[@]}"; do echo mine >"$folder/$name"; done
+ln -s "$dir/link" "$folder/$(files 'c*[0-9][0-9]-n1-*kv1' | sed 's/-n1-/-n0-/')"
+own="c$(number_of 1 cluster)-n[1-9]*-kv1"
+put 1 a && eventually "a change brings the second" 10 has "1:0 2:1" "$own"
+put 1 b && eventually "and the third" 10 has "1:0 2:1 3:2" "$own"
+put 1 c && eventually "the fourth displaces the first" 10 has "2:1 3:2 4:3" "$own"
+equals "other people's files stay" "mine mine mine mine mine" "$(cd "$folder" && cat "${strangers[@]}" | xargs)"
+check "and a link with such a name" [ -L "$(echo "$folder"/*-n0-*)" ]
+(cd "$folder" && rm "${strangers[@]}" ./*-n0-*)
+matches "raftd verify checks the folder" '^(.*: a whole dump of cluster [0-9]+: [123] keys? .*){3}$' "$("$raftd" verify "$folder")"
+
+http POST 1 /v3/lease/grant -d '{"TTL":3600}'
+eventually "a lease is a change, though it has no revision" 10 has "3:2 4:3 5:3"
+
+printf X | dd of="$folder/$(files '-n5-*')" bs=1 seek=250 conv=notrunc status=none
+eventually "a damaged backup does not count as current" 10 has "4:3 5:3 6:3"
+"$raftd" verify "$folder" >verify.out
+equals "raftd verify finds it" "1 2" "$? $(grep -c 'a whole dump' verify.out)"
+
+gives 0 '' del -all -yes
+eventually "a backup without keys displaces none" 10 has "4:3 5:3 6:3 7:0"
+put 1 d && eventually "the next with keys does" 10 has "6:3 7:0 8:1"
+eventually "the status has the newest" 10 status_has 1 \
+    '"backups":\{"every_ms":1000,"count":3,"newest":\{"time":"20[^"]*","revision":[0-9]+,"age_ms":[0-9]+\},"checked_ms":[0-9]+,"failures":0,"command_failures":0\}'
+equals "and the metrics" "3 1 0" "$(for m in s _interval_seconds _failures_total; do metric_of 1 raftd_backup$m; done | xargs)"
+
+# ---- restarts and clocks ----
+
+# redate WHEN: gives the newest backup another time.
+redate() {
+    local old
+    old=$(files | tail -n 1)
+    mv "$folder/$old" "$folder/raftd-$(date -u -d "$1" +%Y%m%dT%H%M%SZ)-${old#raftd-*-}"
+}
+
+stop 1
+redate '30 minutes ago'
+start_saving 1 -backup-keep 3 -backup-every 1h
+put 1 e
+eventually "after a restart the newest has its age" 10 status_has 1 '"age_ms":(18|19|2[0-9])[0-9]{5}\}'
+check "also in the metric" [ "$(metric_of 1 raftd_backup_age_seconds)" -ge 1800 ]
+equals "and the start has made none" "6:3 7:0 8:1" "$(summary)"
+kill9 1
+redate '3597 seconds ago'
+start_saving 1 -backup-keep 3 -backup-every 1h
+eventually "the next comes an hour after the last, not after the start" 10 has "7:0 8:1 9:2"
+put 1 f
+stop 1
+redate '10 years'
+start_saving 1 -backup-keep 1 -backup-every 1h
+eventually "one from the future neither delays the next nor outlasts it" 10 has 10:3
+stop 1
+
+echo '1 0' >clock
+CLOCK_RULE=$dir/clock LD_PRELOAD=$build/tests/nemesis/clock.so ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 \
+    start_saving 1 -backup-keep 2
+echo '1 -86400' >clock
+is_yesterday() {
+    put 1 g "$SRANDOM" && pause 0.2 && [[ $(files | tail -n 1) == raftd-$(date -u -d yesterday +%Y%m%d)T* ]]
+}
+eventually "backups go on when the clock is set back by a day" 10 is_yesterday
+eventually "and displace those with later times" 10 eval 'put 1 g "$SRANDOM" && pause 0.2 && [ -z "$(files -n10-\*)" ]'
+stop 1
+
+# ---- a cluster that has formed anew, under the same name ----
+
+before=$(files)
+rm -r node.1
+start_saving 1 -backup-keep 1
+put 1 new
+eventually "the new cluster has its own" 10 eval '[ -n "$(files "c$(number_of 1 cluster)-*-k1-kv1")" ]'
+check "it looks again" has_checked_again 1
+equals "those of the old one stay" "$before" "$(files | grep -v "c$(number_of 1 cluster)-")"
+gives 0 'also has backups of other or earlier clusters' backup -list
+answers GET 1 "/backups/${before##*$'\n'}" 404
+stop 1
+
+# ---- members that share a folder, and do not know the present ----
+
+rm -r "$folder" node.1
+start_saving 1 -backup-keep 1
+put 1 first
+start_saving 2 -backup-keep 1 -join "$(at 1)"
+start_saving 3 -backup-keep 1 -join "$(at 1)" -learner
+eventually "both have a vote" 10 has_voters "$(port 1)" 2
+each_has() { # KEYS
+    pause 0.1
+    [ "$(files | sed 's/.*-k\([0-9]\)/\1/' | sort | xargs)" = "$1-kv1.dump $1-kv2.dump $1-kv3.dump" ]
+}
+put 1 second
+eventually "each member keeps its own" 10 each_has 2
+stop 1
+for n in 2 3; do
+    eventually "member $n says that it makes none without a leader" 20 status_has $n \
+        '"code":"backup_overdue","severity":"warning","stops_writes":false,"message":"a backup is overdue, because no leader'
+done
+rm "$folder"/*-kv2.dump
+start_saving 1 -backup-keep 1
+eventually "and makes one when there is a leader again" 10 each_has 2
+eventually "which ends the condition" 10 status_has 2 '"conditions":\[\]'
+
+stop 2
+stop 1
+check "a record of member 2 is damaged" "$build/tests/e2e/tools/spoil_map" bit node.2/kv first 70
+rm "$folder"/*-kv2.dump
+start 2 -backup-dir "$folder" -backup-every 1s
+eventually "it quarantines its store" 20 status_has 2 '"map_trusted":false'
+equals "and has made no backup of it" "" "$(files kv2)"
+start_saving 1 -backup-keep 1
+eventually "it makes one of the leader's snapshot" 30 each_has 2
+check "all are sound" "$raftd" verify "$folder"
+finish
