@@ -199,7 +199,7 @@ static int explain_no_space(const struct backup_folder *f, uint64_t reserve, str
     if (reserve == DUMP_FILE_RESERVE)
         return why_set(why, ERR_NO_SPACE, "there is no space for a backup in %s", f->path);
     return why_set(why, ERR_NO_SPACE,
-                   "a backup in %s would leave less than the %" PRIu64 " MiB that DATADIR needs on the same disk",
+                   "there is no space for a backup in %s, beside the %" PRIu64 " MiB that DATADIR needs on that disk",
                    f->path, reserve >> 20);
 }
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # A kill, a stop, a failing disk or a full one in the middle of a scheduled backup costs no old
 # backup, leaves no half one, and takes no space that the store needs.
-if [ -z "${RAFTD_TEST_MOUNTS:-}" ] && unshare -rm true 2>/dev/null; then
-    RAFTD_TEST_MOUNTS=own exec unshare -rm "$0" "$@"
+if [ -z "${HAS_OWN_MOUNTS:-}" ] && unshare -rm true 2>/dev/null; then
+    HAS_OWN_MOUNTS=own exec unshare -rm "$0" "$@"
 fi
 . "$(dirname "$0")/../lib.sh"
 begin 4
@@ -96,7 +96,7 @@ stop 1
 # ---- real disks ----
 
 mkdir small shared
-if [ -z "${RAFTD_TEST_MOUNTS:-}" ] || ! mount -t tmpfs -o size=16M small small; then
+if [ -z "${HAS_OWN_MOUNTS:-}" ] || ! mount -t tmpfs -o size=16M small small; then
     echo "SKIPPED in part: no file system may be mounted"
     finish
 fi
@@ -121,7 +121,7 @@ folder=$dir/shared/backups
 start_saving 1
 equals "a store on the disk of its backups has 3 MB" 3 "$(put_many 1 large 1 3 value)"
 eventually "they stop" 30 fill_with_backups
-matches "for the sake of the store" 'would leave less than the [0-9]+ MiB that DATADIR needs' "$body"
+matches "for the sake of the store" 'no space for a backup in .*, beside the [0-9]+ MiB that DATADIR needs' "$body"
 check "a quarter of the disk is free, and twice the store" [ "$(df --output=avail -m shared | tail -n 1)" -ge 22 ]
 equals "so the store can double" 3 "$(put_many 1 more 1 3 value)"
 check "and has its whole history" status_has 1 '"floor_time":null'

@@ -1,5 +1,6 @@
 """The tabs Cluster and Raft, while the members of raftd dev fail. Run by cluster.sh."""
 import contextlib
+import os
 import subprocess
 
 from harness import (Cluster, browser, click, directory, eventually, first_port, fits, go, has, raftd,
@@ -13,7 +14,7 @@ def dev():
     """Yields a function that types a line at the prompt."""
     with open(directory + "/node.dev.log", "ab") as log, subprocess.Popen(
             [raftd, "dev", "-dir", directory + "/dev", "-port", str(first_port)], text=True, stdin=subprocess.PIPE,
-            stdout=log) as process:
+            stdout=log, env=os.environ | {"RAFTD_BACKUP_DIR": directory + "/backups"}) as process:
         for members.member in "cba":
             members.curl("/readyz")
         yield lambda line: print(line, file=process.stdin, flush=True)
@@ -23,6 +24,7 @@ def healthy():
     visit(members.urls["a"] + "/")
     leader = shows("#headline", r"All 3 members are healthy\s+(\w) leads\. The cluster can lose 1 voter")[1]
     shows("#members", r"(healthy.*Version\s+\d+\.\d+.*){3}")
+    shows("#members", r"(Last backup\s+(under )?\d+ (s|min) ago\s+Backups\s+1\b.*){3}")
 
     def has_measured():
         members.put("load", "x")
@@ -66,6 +68,8 @@ def rare_faults():
                       "^[abc]: no writes$")
     shows("#headline", "are not ready")
     assert "can lose" not in text("#headline"), "no reserve while the leader refuses writes"
+    shows_headline_if("/status", r'"checked_ms":\d+,"failures":0', '"checked_ms":0,"failures":2', "are healthy$")
+    shows("#members", r"ago, unchanged under 1 s ago\s+Backups\s+1, 2 failures")
     shows_headline_if("/status", r'"version":"[^"]*"(?=.*"name":"c")', '"version":"0.0.1"',
                       r"^The members run 0\.0\.1 and \d")
 
