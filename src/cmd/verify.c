@@ -242,10 +242,9 @@ int verify_main(int argc, char **argv)
     const struct subcommand command = {
         .name = "verify",
         .usage = "[options] DATADIR|FILE",
-        .about =
-            "Checks the checksums and the order of everything in the DATADIR of a stopped\nserver, or in a "
-            "backup or a snapshot of etcd, - for standard input, or in each\nbackup of a -backup-dir, "
-            "and prints a line for each error. Changes nothing.",
+        .about = "Checks the checksums and the order of everything in the DATADIR of a stopped\nserver, or in a "
+                 "backup or a snapshot of etcd, - for standard input, or in each\nbackup of a -backup-dir, "
+                 "and prints a line for each error. Changes nothing.",
         .operands = {"DATADIR or FILE"},
     };
     const char *path = NULL;
