@@ -33,13 +33,13 @@ struct arguments {
     const char *prefix;      /* NULL: not given */
     const char **prefixes;   /* each -prefix, of which `prefix` is the last */
     int prefix_count;
-    const char *user, *by;    /* NULL: not given */
-    const char *kind;         /* NULL: not given */
-    struct when since, until; /* "": not given */
-    const char *before;       /* REVISION or REVISION.NUMBER; NULL: not given */
+    const char *user, *by;     /* NULL: not given */
+    const char *kind;          /* NULL: not given */
+    struct when since, until;  /* "": not given */
+    const char *before;        /* REVISION or REVISION.NUMBER; NULL: not given */
     struct when before_moment; /* in its place with BEFORE_IS_WHEN; "": not given */
-    uint64_t limit, revision; /* 0: not given */
-    const char *from;         /* NULL: not given */
+    uint64_t limit, revision;  /* 0: not given */
+    const char *from;          /* NULL: not given */
     bool prune, in_parts;
     /* The options of the command line that say how to reach the cluster, for a shell, each after a
      * space. */

@@ -297,7 +297,7 @@ static void archiver_sent(struct shared *s, raft_time now, const struct archiver
     } else if (j->err != 0) {
         backup_schedule_failed(&s->backups, now, sending);
         conditions_raise(&s->conditions, CONDITION_BACKUP_COMMAND_FAILS,
-                         "-backup-command %.300s; correct that, and it gets the backups that it has missed",
+                         "-backup-command %.320s; correct that, and it gets the backups that it has missed",
                          j->why.text);
         log_warn("-backup-command has failed: error=\"%s\"", j->why.text);
     } else {

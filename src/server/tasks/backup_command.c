@@ -88,8 +88,11 @@ static void note_character(struct backup_command *c, char character)
     if (!ends_line && c->has_line_ended)
         memset(c->line, 0, sizeof c->line);
     c->has_line_ended = ends_line;
-    if (!ends_line && strlen(c->line) < sizeof c->line - 1)
-        c->line[strlen(c->line)] = character;
+    if (ends_line)
+        return;
+    if (strlen(c->line) == sizeof c->line - 1)
+        memmove(c->line, c->line + 1, sizeof c->line - 1);
+    c->line[strlen(c->line)] = character;
 }
 
 static void read_output(struct backup_command *c)
@@ -118,7 +121,7 @@ static int explain_end(const struct backup_command *c, int status, struct why *w
         snprintf(how, sizeof how, "was killed after %" PRIu64 " s", c->limit_ms / 1000);
     else
         snprintf(how, sizeof how, "ended by signal %d", WTERMSIG(status));
-    return why_set(why, ERR_REFUSED, "%.100s %s%s%s", c->program, how, c->line[0] != '\0' ? ": " : "", c->line);
+    return why_set(why, ERR_REFUSED, "%.80s %s%s%s", c->program, how, c->line[0] != '\0' ? ": " : "", c->line);
 }
 
 static void forget(struct backup_command *c)

@@ -21,7 +21,7 @@ struct backup_command {
     uint64_t started_ms;
     bool is_killed;
     int output; /* a pipe from its stdout and stderr */
-    /* The last line of that which is not empty, or its beginning. */
+    /* The last line of that which is not empty, or its end, where programs put the cause. */
     char line[BACKUP_COMMAND_LINE_SIZE];
     bool has_line_ended;
 };

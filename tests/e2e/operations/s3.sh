@@ -20,14 +20,16 @@ configure() { # SECRET
 
 bucket_has_all() {
     pause 0.5
-    [ "$(rclone --config rclone.conf lsf s3:backups/raftd)" = "$(files | sort)" ]
+    [ "$(rclone --config rclone.conf lsf s3:backups/raftd 2>/dev/null)" = "$(files | sort)" ]
 }
 
 minio server --quiet --address "$endpoint" objects >node.minio.log 2>&1 </dev/null &
 helpers+=($!)
 eventually "MinIO is ready" 20 curl -sf -o /dev/null "http://$endpoint/minio/health/cluster"
 configure "$MINIO_ROOT_PASSWORD"
-check "there is a bucket" rclone --config rclone.conf --s3-no-check-bucket=false mkdir s3:backups
+RCLONE_CONFIG_S3_NO_CHECK_BUCKET=false rclone --config rclone.conf mkdir s3:backups
+check "there is a bucket" [ -d objects/backups ]
+[ $not_oks = 0 ] || finish
 save_example upload "$here"
 chmod 755 upload
 
@@ -37,7 +39,8 @@ eventually "it arrives in the bucket" 20 bucket_has_all
 
 configure wrong-secret
 put 1 colour blue
-eventually "with a wrong key the status has rclone's words" 20 status_has 1 'backup_command_fails.*status 1: .*Failed to copy'
+eventually "with a wrong key the status has rclone's words" 20 status_has 1 'backup_command_fails.*status 1: .*Forbidden'
+eventually "the backup is there" 10 has "1:0 2:1"
 put 1 shape round
 eventually "backups go on" 10 has "1:0 2:1 3:2"
 configure "$MINIO_ROOT_PASSWORD"
