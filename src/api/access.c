@@ -206,8 +206,8 @@ bool access_inquire(struct exchange *x)
     return true;
 }
 
-/* A worker waits for itself. Strangers do not get here, so these rounds need no pause. */
-static void inquire_in_worker(struct exchange *x)
+/* Strangers do not get here, so these rounds need no pause. */
+void access_catch_up(struct exchange *x)
 {
     struct service_result ignored; /* the handler may still need its own */
 
@@ -248,7 +248,7 @@ static bool may(struct exchange *x, struct asked_right asked)
     if (has_right(x, asked))
         return grant(x, asked);
     if (http_request_is_in_worker(x->request))
-        inquire_in_worker(x);
+        access_catch_up(x);
     else if (access_inquire(x))
         return false;
     if (has_right(x, asked))

@@ -41,6 +41,8 @@ bool access_may_key(struct exchange *x, enum right right, struct view key);
 /* After a read, whose barrier may have brought a revocation: whether it still has the last right
  * that was asked for, or else that to its route. The view of that key must have lasted. */
 bool access_still_holds(struct exchange *x);
+/* In a worker: the inquiry of a handler whose answer depends on rights that it does not demand. */
+void access_catch_up(struct exchange *x);
 /* The refusal of access_may, for a handler that has asked users_may itself. */
 void access_forbid(struct exchange *x, enum right right, struct view key);
 /* The same for keys that the user may not know of; `keys` stands for them in the sentence. */

@@ -135,7 +135,7 @@ static void send_backup(struct exchange *x, struct service_backup *b, enum backu
 void api_backup_get(struct exchange *x)
 {
     enum service_consistency consistency = SERVICE_LINEARIZABLE;
-    const enum backup_scope scope = scope_of(x);
+    enum backup_scope scope;
     struct service_backup *b = NULL;
 
     if (!access_may(x, RIGHT_READ, ALL_KEYS) || !exchange_consistency(x, &consistency))
@@ -144,6 +144,9 @@ void api_backup_get(struct exchange *x)
         answer_invalid(x->request, "a backup is of the present: GET /db/?at=AT lists the keys as they were");
         return;
     }
+    if (consistency == SERVICE_LINEARIZABLE)
+        access_catch_up(x);
+    scope = scope_of(x);
     service_backup_open(x->api->node, scope, consistency, SERVICE_DEADLINE_MS, &b, &x->scratch->result);
     if (!result_is_ok(x, OPERATION_READ))
         return;

@@ -39,7 +39,7 @@ struct undo_request {
     bool may_fill;
     bool checks_each_key; /* the user's rights do not cover all that it may have */
     bool is_forbidden;
-    bool has_unreadable_value; /* in the diff */
+    bool has_unreadable_key;
 };
 
 /* ---- the plan ---- */
@@ -58,8 +58,6 @@ static void note_values(struct undo_request *u, const struct undone_key *k)
 
     if (u->diff_keys == u->diff_keys_max || out->size >= UNDO_DIFF_MAX_BYTES)
         return;
-    if (!users_may_key(&u->x->user, RIGHT_READ, k->key))
-        u->has_unreadable_value = true;
     bytes_append_text(out, u->diff_keys == 0 ? "{\"key\":\"" : ",{\"key\":\"");
     u->diff_keys++;
     key_encode(out, k->key);
@@ -92,6 +90,8 @@ static void note_key(void *request, enum undo_action action, const struct undone
 
     if (u->checks_each_key && !u->is_forbidden)
         u->is_forbidden = !users_may_key(&u->x->user, RIGHT_WRITE, k->key);
+    if (u->checks_each_key && !u->has_unreadable_key)
+        u->has_unreadable_key = !users_may_key(&u->x->user, RIGHT_READ, k->key);
     name_key(&u->named[action], k->key);
     if (action == UNDO_RESTORE || action == UNDO_DELETE)
         note_values(u, k);
@@ -153,7 +153,8 @@ static bool make_plan(struct undo_request *u)
     struct exchange *x = u->x;
 
     forget_plan(u);
-    u->checks_each_key = !users_may(&x->user, RIGHT_WRITE, u->undo.prefix);
+    u->checks_each_key =
+        !users_may(&x->user, RIGHT_WRITE, u->undo.prefix) || !users_may(&x->user, RIGHT_READ, u->undo.prefix);
     service_undo_plan(x->api->node, &u->undo, note_key, u, &u->plan, &x->scratch->result);
     if (!result_is_ok(x, OPERATION_WRITE))
         return false;
@@ -161,8 +162,8 @@ static bool make_plan(struct undo_request *u)
         access_forbid_unnamed(x, RIGHT_WRITE, "every key that this would undo");
         return false;
     }
-    if (u->has_unreadable_value) {
-        access_forbid_unnamed(x, RIGHT_READ, "every value that diff would show");
+    if (u->has_unreadable_key) {
+        access_forbid_unnamed(x, RIGHT_READ, "every key that the answer would name");
         return false;
     }
     if (u->plan.effect.keys[UNDO_CHANGED] > 0) {
@@ -287,7 +288,7 @@ static bool take_prefixes(struct exchange *x, struct choice *choice, struct serv
     undo->prefix = choice->rows.prefix;
     undo->more_prefixes = choice->rows.more_prefixes;
     undo->user = choice->rows.user;
-    return choice_is_allowed(x, RIGHT_WRITE, choice);
+    return choice_is_allowed(x, RIGHT_WRITE, choice) && choice_is_allowed(x, RIGHT_READ, choice);
 }
 
 static bool take_diff(struct exchange *x, struct undo_request *u)
