@@ -25,6 +25,7 @@
 #include "server/join/join.h"
 #include "server/node.h"
 #include "server/service/service.h"
+#include "server/service/service_auth.h"
 #include "store/datadir.h"
 #include "wire/members.h"
 
@@ -38,6 +39,8 @@ struct run {
     int64_t reload_tls_at_s; /* since 1970: a new certificate begins then; 0: none waits */
     struct file_watch secret_file, tls_files, users_file;
     struct why users_refusal; /* it outlasts a node, as the users do; "": there is none */
+    bool has_reported_admission;
+    bool had_users; /* when it did */
     struct datadir *datadir;
     struct node *node;
     struct apis *apis;
@@ -209,11 +212,33 @@ static void report_users(struct run *r)
     node_set_condition(r->node, CONDITION_DOUBTFUL_RIGHT, users_doubt().text);
 }
 
+static const char *client_bind_of(const struct options *o)
+{
+    return o->client_bind != NULL ? o->client_bind : o->listen;
+}
+
+/* At the start, and whenever the switch for users has moved. */
+static void report_admission(struct run *r)
+{
+    const struct options *o = r->options;
+    const bool has_users = users_in_use();
+
+    if (r->has_reported_admission && r->had_users == has_users)
+        return;
+    if (!users_are_checked() && !service_auth_is_known(r->node))
+        return;
+    r->has_reported_admission = true;
+    r->had_users = has_users;
+    start_check_admission(o);
+    if (has_users && o->tls_cert == NULL && !address_is_loopback(client_bind_of(o)))
+        log_warn("tokens cross the network unencrypted: to-do=\"set -tls-cert, or put a proxy with TLS in front\"");
+}
+
 static int serve_clients(struct run *r, struct why *why)
 {
     const struct options *o = r->options;
     struct apis_options apis = {
-        .bind = o->client_bind != NULL ? o->client_bind : o->listen,
+        .bind = client_bind_of(o),
         .port = (uint16_t)o->port,
         .profile = o->profile,
         .admin_bind = o->listen,
@@ -231,8 +256,6 @@ static int serve_clients(struct run *r, struct why *why)
     r->tls = NULL;
     if (o->idle_timeout_ms != 0)
         apis.limits.keep_alive_ms = (unsigned)o->idle_timeout_ms;
-    if (o->users != NULL && o->tls_cert == NULL && !address_is_loopback(apis.bind))
-        log_warn("tokens cross the network unencrypted: to-do=\"set -tls-cert, or put a proxy with TLS in front\"");
     log_info("Initializing HTTP server");
     return apis_start(&apis, r->node, &r->apis, why);
 }
@@ -278,6 +301,7 @@ static int open_member(struct run *r, struct why *why)
     err = serve_clients(r, why);
     if (err != 0)
         return err;
+    report_admission(r);
     node_begin_seeking(r->node);
     r->new_cluster = false;
     log_info("Listening at: http%s://%s", o->tls_cert != NULL ? "s" : "", o->client);
@@ -424,6 +448,7 @@ static enum node_news wait_for_end(struct run *r, struct why *why)
         int signal = sigtimedwait(&signals, NULL, &(struct timespec){.tv_nsec = FILES_LOOK_MS * 1000000L});
 
         report_state(r);
+        report_admission(r);
         log_limits_report(clock_now_ms());
         if (signal == SIGTERM || signal == SIGINT)
             break;
@@ -589,7 +614,6 @@ bool run_server(struct options *o, struct why *why)
     /* First, since the error of some file would not tell how many descriptors are needed. */
     if (http_clients_max((unsigned)o->threads, &(unsigned){0}, why) != 0)
         return false;
-    start_check_admission(o);
     if (o->tls_client_ca != NULL)
         users_take_certificates(o->users_hash);
     if (o->users != NULL && load_users(&r, why) != 0)

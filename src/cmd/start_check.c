@@ -202,7 +202,7 @@ void start_check_admission(const struct options *o)
 {
     static const char *const of_etcd[] = {"ETCD_CLIENT_CERT_AUTH", "ETCD_TRUSTED_CA_FILE"};
 
-    if (o->users != NULL || o->tls_client_ca != NULL)
+    if (users_are_checked())
         return;
     for (size_t i = 0; i < sizeof of_etcd / sizeof of_etcd[0]; i++) {
         const char *value = getenv(of_etcd[i]);
@@ -213,7 +213,7 @@ void start_check_admission(const struct options *o)
                      of_etcd[i]);
     }
     if (o->tls_cert != NULL)
-        log_info("every client may do everything: TLS keeps none out without -tls-client-ca or -users");
+        log_info("every client may do everything: TLS keeps none out without users or -tls-client-ca");
 }
 
 int start_check_backup_dir(const struct options *o, struct why *why)
