@@ -40,6 +40,8 @@ class Answer:
 class Connection:
     """A minimal HTTP client for raftd's answers; http.client is several times slower."""
 
+    credentials = ""  # a header line for requests that have none, once clients are checked
+
     def __init__(self, host, stopping=None):
         self.stopping = stopping  # an event that ends the waiting for an answer
         try:
@@ -90,6 +92,8 @@ class Connection:
 
     def begin(self, method, path, headers, body, until):
         """Sends a request and reads the answer, except for a chunked body."""
+        if "Authorization:" not in headers:
+            headers += self.credentials
         head = f"{method} {path} HTTP/1.1\r\nHost: raftd\r\nContent-Length: {len(body)}\r\n{headers}\r\n".encode()
         self.socket.settimeout(max(0.001, until - time.monotonic()))
         self.socket.sendall(head + body)

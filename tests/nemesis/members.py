@@ -217,7 +217,8 @@ class Member:
         """(status, object or text); None: no answer."""
         connection = http.client.HTTPConnection(self.real, CLIENT_PORT, timeout=timeout)
         try:
-            connection.request(method, path, body=body)
+            token = self.cluster.token
+            connection.request(method, path, body=body, headers={"Authorization": f"Bearer {token}"} if token else {})
             answer = connection.getresponse()
             text = answer.read().decode(errors="replace")
         except (OSError, http.client.HTTPException):
@@ -247,6 +248,7 @@ class Cluster:
         self.members = []
         self.founders = []
         self.formed = False
+        self.token = None  # of an administrator, if clients are checked
         with open(raftd, "rb") as program:
             code = program.read()
         self.sanitized = b"__asan_init" in code or b"__tsan_init" in code

@@ -33,6 +33,10 @@ Those of historians.py have keys of up to 4096 bytes. replay.py checks them agai
     the floor     rises by Compact, by a small -history, or when disks are full, and never falls. Nothing from
                   the floor on is refused, to these clients or to the watches above.
 
+A run with an odd seed, or in which members rejoin, has a secret and checks its clients. rights.py then adds users, and
+revokes their rights, tokens or the users themselves. No request that begins after an acknowledged revocation
+succeeds, at any member and by either API, apart from stale reads.
+
 test_checkers.py shows that the checkers reject doctored histories. -jepsen DIRECTORY writes the
 histories of the single keys for Porcupine (jepsen.py).
 
@@ -65,6 +69,7 @@ import namespaces  # noqa: E402
 from operators import Operator  # noqa: E402
 import replay  # noqa: E402
 import revisions  # noqa: E402
+import rights  # noqa: E402
 import users  # noqa: E402
 
 STEP_S = 0.05
@@ -99,7 +104,8 @@ class Run:
         changes = {"members"} if options.faults is None else {"members", "rejoin"} & set(options.faults)
         if options.seed % 2 and changes:
             changes.add("rejoin")
-        if options.seed % 2 or "rejoin" in changes:  # the other runs are without one
+        self.has_secret = bool(options.seed % 2) or "rejoin" in changes
+        if self.has_secret:
             secret = os.path.join(self.directory, "secret")
             with open(os.open(secret, os.O_WRONLY | os.O_CREAT, 0o600), "w") as f:
                 f.write(f"secret of the run {options.seed:10}\n".replace(" ", "-"))
@@ -128,6 +134,8 @@ class Run:
         self.historians = [user(kind, edited) for kind in (historians.Editor, historians.Reader) * 2]
         self.chronicler = user(historians.Chronicler, historians.ALL)
         self.last_editor, self.last_reader = user(historians.Editor, edited), user(historians.Reader, edited)
+        wardens = [user(rights.Warden) for _ in range(2 if self.has_secret else 0)]
+        self.guards = wardens + [user(rights.Holder, warden) for warden in wardens * 3]
         self.operator = Operator(self.cluster, options.seed, changes, self.note, self.trouble)
         self.excused = {}  # (member, status): until when it may end so
         self.applied = {}  # member: the conditions that it has
@@ -365,6 +373,16 @@ class Run:
             self.trouble(f"{rule}: {text}")
         return f"locks: {sum(locker.taken for locker in self.lockers)}, {check.summary()}"
 
+    def check_rights(self):
+        check = rights.Check([record for client in self.guards for record in client.history])
+        for rule, text in check.wrong[:10]:
+            self.trouble(f"{rule}: {text}")
+        return check.summary() if self.guards else "not checked"
+
+    def has_used_rights(self):
+        check = rights.Check([record for client in self.guards for record in list(client.history)])
+        return not self.guards or (check.allowed > 0 and any(a.outcome == "refused" for a in check.late))
+
     def read_all(self):
         """Reads all keys from every member at the end."""
         reader = Client(self.cluster, IDS - 2, self.options.seed, self.trouble)
@@ -420,18 +438,22 @@ class Run:
         if self.until("the cluster does not form", lambda: all(m.ready() for m in self.cluster.inside())) is None:
             return ""
         self.cluster.formed = True
+        if self.has_secret and self.until("checks do not come on", lambda: rights.switch_on(self.cluster)) is None:
+            return ""
         self.clients = [(GatewayClient if i % 3 == 1 else Client)(self.cluster, i + 1, self.options.seed, self.trouble)
                         for i in range(self.options.clients)]
         workers = list(self.clients)
         self.chronicler.start()
         self.until("the replay does not begin", lambda: self.chronicler.watch)
-        for client in workers + self.writers + self.watchers + self.historians:
+        for client in workers + self.writers + self.watchers + self.historians + self.guards:
             client.start()
         if self.operator.changes:
             self.operator.start()
         self.run_plan()
         self.operator.finish()
         first = self.heal()
+        self.until("no right is used and revoked", self.has_used_rights)
+        self.stop(self.guards)
         for writer in self.writers + self.historians:  # their keys expire while the other clients go on
             writer.stopping.set()
         self.until("no transaction succeeds", lambda: self.inspector.mark(ttl=1))
@@ -447,7 +469,7 @@ class Run:
             status = member.end(signal.SIGTERM, self.patience)
             if status != 0:
                 self.trouble(f"member {member.number} stops with status {status}")
-        result = f"{self.check_history()}; {self.check_revisions()}; of the past: {past}"
+        result = f"{self.check_history()}; {self.check_revisions()}; of the past: {past}; rights: {self.check_rights()}"
         acknowledged = sum(o.outcome == "done" and o.kind != "read" for c in workers for o in c.history)
         acknowledged += sum(len(c.once) for c in workers)
         terms = max(self.cluster.leaders_of_terms(), default=0)

@@ -11,6 +11,7 @@ sys.dont_write_bytecode = True
 import jepsen  # noqa: E402
 import replay  # noqa: E402
 from replay import Changes, Compact, Edit, Floor, OnlyCompact, Read, Refusal, Undo  # noqa: E402
+import rights  # noqa: E402
 from revisions import Check, Era, Listing, Probe, Watch, Write, load, save  # noqa: E402
 
 
@@ -334,6 +335,22 @@ class Registers(unittest.TestCase):
                 "0 :invoke :write 0", "0 :ok :write 0", "0 :invoke :write 7", "0 :info :write :timed-out",
                 "1 :invoke :read nil", "2 :invoke :cas [0 9]", "1 :ok :read 7", "2 :fail :cas [0 9]",
                 "2 :invoke :write 0", "2 :ok :write 0")])
+
+
+class Rights(unittest.TestCase):
+    def rules(self, kind, invoked, outcome, right="web"):
+        history = [rights.Revocation("web", 5), rights.Attempt(right, kind, 1, invoked, outcome)]
+        return [rule for rule, _ in rights.Check(history).wrong]
+
+    def test_a_success_after_the_revocation_is_wrong(self):
+        for kind in rights.KINDS:
+            self.assertEqual(self.rules(kind, 5.1, "allowed"), [] if kind == "stale" else ["revoked"])
+
+    def test_all_else_is_right(self):
+        self.assertEqual(self.rules("put", 4.9, "allowed"), [])
+        self.assertEqual(self.rules("put", 5.1, "refused"), [])
+        self.assertEqual(self.rules("put", 5.1, "unknown"), [])
+        self.assertEqual(self.rules("put", 5.1, "allowed", right="job"), [])
 
 
 if __name__ == "__main__":
