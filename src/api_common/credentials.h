@@ -15,7 +15,7 @@ struct credentials {
     uint8_t decoded[USERS_BASIC_MAX_BYTES];
 };
 
-/* What is not valid in another form is a bare token. */
+/* Text that is valid in no other form is a bare token. */
 void credentials_parse(struct view text, struct credentials *out);
 
 #endif

@@ -36,7 +36,9 @@ struct inquiries {
     struct inquiry_list for_next_round, in_round, caught_up;
     uint64_t next_round_us; /* at the earliest */
     struct call *round;
-    struct stopwatch stopwatch; /* a call needs one */
+    /* A call needs these two. A barrier reads no value. */
+    struct bytes value;
+    struct stopwatch stopwatch;
 };
 
 static void put_in(struct inquiry_list *list, struct inquiry *q)
@@ -199,7 +201,7 @@ struct inquiries *inquiries_new(struct calls *calls, struct passwords *passwords
     TAILQ_INIT(&all->for_next_round);
     TAILQ_INIT(&all->in_round);
     TAILQ_INIT(&all->caught_up);
-    all->round = call_new(calls, end_round, all, NULL, &all->stopwatch);
+    all->round = call_new(calls, end_round, all, &all->value, &all->stopwatch);
     loop_add_part(calls->loop, &part, all);
     return all;
 }

@@ -5,6 +5,7 @@ tests_api_libsupport_a_SOURCES = \
 	tests/api/client.c tests/api/client.h \
 	tests/api/fake_service.c tests/api/fake_service.h src/server/service/condition.c \
 	tests/api/fake_auth.c \
+	tests/api/stored_users.c tests/api/stored_users.h \
 	tests/api/fake_history.c tests/api/fake_history.h \
 	tests/api/fake_survey.c tests/api/fake_survey.h \
 	src/cmd/apis.c src/server/service/service_json.c
@@ -32,6 +33,10 @@ check_PROGRAMS += tests/api/test_loop_calls
 tests_api_test_loop_calls_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_profiles
 tests_api_test_profiles_LDADD = $(api_test_libs)
+check_PROGRAMS += tests/api/test_accounts
+tests_api_test_accounts_LDADD = $(api_test_libs)
+check_PROGRAMS += tests/api/test_inquiry
+tests_api_test_inquiry_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_request_begin
 tests_api_test_request_begin_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_slow_requests

@@ -1,4 +1,5 @@
-/* The users of the store in memory: there are none, and this member never lags. */
+/* The users of the store in memory: there are none. */
+#include "fake_service.h"
 #include "server/service/service_auth.h"
 
 void service_auth_follow(struct node *n, auth_follower *follow, void *context)
@@ -10,14 +11,12 @@ void service_auth_follow(struct node *n, auth_follower *follow, void *context)
 
 bool service_auth_is_known(struct node *n)
 {
-    (void)n;
-    return true;
+    return !fake_of(n)->knows_no_users;
 }
 
 bool service_auth_may_lag(struct node *n)
 {
-    (void)n;
-    return false;
+    return fake_of(n)->may_lag;
 }
 
 void service_auth_vouch_for_thread(uint64_t version)

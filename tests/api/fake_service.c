@@ -174,6 +174,8 @@ void service_stamp(struct node *n, struct service_stamp *out)
 /* Takes the lock. Whether the call proceeds; else *r has the outcome that the test has set. */
 static bool begin_call(struct node *n, struct service_result *r)
 {
+    if (n->fake.during_call != NULL)
+        n->fake.during_call();
     pthread_mutex_lock(&n->lock);
     memset(r, 0, sizeof *r);
     fill_stamp(n, &r->stamp);

@@ -444,6 +444,31 @@ START_TEST(no_key_is_served_on_an_old_store)
 }
 END_TEST
 
+/* It applies the log from its beginning, when the switch for users may have been off. */
+START_TEST(no_key_is_served_from_before_a_member_has_joined)
+{
+    struct bytes value = {.limit = 100};
+    struct shared *s = NULL;
+    struct node *n = NULL;
+
+    begin_test();
+    bootstrap(new_server(0));
+    set_until_accepted(&servers[0], "k", "v");
+    n = servers[0].node;
+    ck_assert(service_auth_is_known(n));
+    ck_assert(!service_auth_may_lag(n));
+    s = node_lock(n);
+    s->self.joined = result.stamp.index + 1000;
+    node_unlock(n, &s);
+
+    service_get(n, view_of_text("k"), SERVICE_STALE, 30, &value, &result);
+    ck_assert_int_eq(result.code, SERVICE_NOT_READY);
+    ck_assert(!service_auth_is_known(n));
+    close_server(&servers[0]);
+    end_test();
+}
+END_TEST
+
 START_TEST(an_empty_store_is_not_read)
 {
     char value[16];
@@ -751,9 +776,9 @@ TEST_MAIN("calls", many_calls_run_at_once, a_barrier_gives_the_revision_and_the_
           a_renewal_that_loses_against_a_deletion_says_so, a_full_store_renews_all_but_large_values,
           a_serializable_read_sees_a_bulk_write, a_serializable_read_waits_for_a_write_that_was_passed_on,
           a_follower_refuses_calls_at_once, calls_without_a_quorum_end, calls_wait_for_a_leader,
-          no_key_is_served_on_an_old_store, an_empty_store_is_not_read,
-          the_first_member_answers_a_stale_read_as_soon_as_it_leads, calls_wait_for_the_changeover,
-          a_call_says_why_the_store_is_not_read, a_limit_shortens_the_deadline_of_a_call, an_abandoned_write_goes_on,
-          a_wait_ends_when_its_key_changes, a_wait_ends_like_a_read,
+          no_key_is_served_on_an_old_store, no_key_is_served_from_before_a_member_has_joined,
+          an_empty_store_is_not_read, the_first_member_answers_a_stale_read_as_soon_as_it_leads,
+          calls_wait_for_the_changeover, a_call_says_why_the_store_is_not_read, a_limit_shortens_the_deadline_of_a_call,
+          an_abandoned_write_goes_on, a_wait_ends_when_its_key_changes, a_wait_ends_like_a_read,
           a_member_without_a_quorum_ends_waits_when_their_time_is_over, a_stop_ends_waits,
           waits_cost_nothing_while_other_keys_change)

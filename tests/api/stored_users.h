@@ -1,0 +1,22 @@
+/* stored_users.h -- changes the table of users as the store does (wire/auth_update.h). */
+#ifndef TESTS_API_STORED_USERS_H
+#define TESTS_API_STORED_USERS_H
+
+#include <stdbool.h>
+
+#include "api_common/users.h"
+
+extern struct auth_status stored_status; /* for the next change */
+
+void stored_begin(void); /* no users of any source, and the switch is on */
+void stored_put(const struct auth_record *record);
+void stored_remove(enum auth_kind kind, const char *name);
+void stored_switch(bool is_on);
+
+/* `rights` has words such as r:a..c, w:k, rw:a.. (without an end) and @ROLE, each kind in ascending
+ * order. A ~ in a key is a byte 0. A user's token is its name. */
+void stored_put_user(const char *name, const char *rights);
+void stored_put_role(const char *name, const char *rights);
+void stored_put_user_with_password(const char *name, const char *rights, const char *hash);
+
+#endif

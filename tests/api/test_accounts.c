@@ -1,0 +1,302 @@
+/* The table of users as the store fills it: ranges, roles, tokens, and the file beside it. */
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "../suite.h"
+#include "stored_users.h"
+
+#define V(text) view_of(text, sizeof(text) - 1)
+#define HASH    "$2b$04$only.its.presence.matters"
+/* Its token is "a". */
+#define FILE_LINE(name_and_rights)                                                                                     \
+    name_and_rights " sha256:ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb\n"
+
+static void load(const char *text)
+{
+    const int fd = memfd_create("users", 0);
+    uint8_t hash[USERS_HASH_SIZE];
+    struct why why = {""};
+    char path[40];
+
+    ck_assert(write(fd, text, strlen(text)) == (ssize_t)strlen(text));
+    snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+    ck_assert_msg(users_load(path, hash, &why) == 0, "%s", why.text);
+    close(fd);
+}
+
+static bool is_known(const char *token)
+{
+    struct user u;
+
+    return users_find(view_of_text(token), &u);
+}
+
+static struct user user_with(const char *rights)
+{
+    struct user u;
+
+    stored_put_user("web", rights);
+    ck_assert(users_find(V("web"), &u));
+    return u;
+}
+
+START_TEST(write_does_not_include_read)
+{
+    stored_begin();
+    const struct user u = user_with("r:a..b w:b..c rw:c..d");
+
+    ck_assert(users_may(&u, RIGHT_READ, V("a")) && !users_may(&u, RIGHT_WRITE, V("a")));
+    ck_assert(!users_may(&u, RIGHT_READ, V("b")) && users_may(&u, RIGHT_WRITE, V("b")));
+    ck_assert(users_may(&u, RIGHT_READ, V("c")) && users_may(&u, RIGHT_WRITE, V("c")));
+    ck_assert(users_may_range(&u, RIGHT_WRITE, V("b"), V("d")) && !users_may_range(&u, RIGHT_READ, V("a"), V("d")));
+    ck_assert(!users_may(&u, RIGHT_ADMIN, NO_KEY));
+}
+END_TEST
+
+START_TEST(the_right_to_a_key_is_none_to_its_prefix)
+{
+    stored_begin();
+    const struct user u = user_with("r:~ r:k r:m..m5");
+
+    ck_assert(users_may_key(&u, RIGHT_READ, V("k")) && users_may_range(&u, RIGHT_READ, V("k"), V("k\0")));
+    ck_assert(!users_may(&u, RIGHT_READ, V("k")) && !users_may_key(&u, RIGHT_READ, V("k\0")));
+    ck_assert(users_may_key(&u, RIGHT_READ, V("m")) && !users_may(&u, RIGHT_READ, V("m")));
+    ck_assert(users_may(&u, RIGHT_READ, V("m4")) && !users_may_key(&u, RIGHT_READ, V("m5")));
+    ck_assert(!users_may_key(&u, RIGHT_READ, ALL_KEYS) && !users_may(&u, RIGHT_READ, ALL_KEYS));
+}
+END_TEST
+
+START_TEST(roles_add_up_and_change_at_once)
+{
+    stored_begin();
+    stored_put_role("even", "r:b..c r:d..e");
+    stored_put_role("odd", "r:a~..b r:c..d");
+    const struct user u = user_with("r:a r:e.. @even @odd");
+
+    ck_assert(users_may_range(&u, RIGHT_READ, V("a"), V("\0")));
+    stored_put_role("odd", "r:a~~..b r:c..d");
+    ck_assert(!users_may_range(&u, RIGHT_READ, V("a"), V("b")) && users_may_range(&u, RIGHT_READ, V("b"), V("z")));
+    (void)user_with("@root");
+    ck_assert(users_may(&u, RIGHT_ADMIN, NO_KEY) && users_may(&u, RIGHT_WRITE, ALL_KEYS));
+    stored_remove(AUTH_USER, "web");
+    ck_assert(!users_may(&u, RIGHT_STATUS, NO_KEY));
+}
+END_TEST
+
+/* They ascend. No key lies between one and that with a ~ more; else some do. */
+static const char *const bounds[] = {"~", "a", "a~", "a~~", "aa", "b", "b~", "c"};
+#define BOUNDS (sizeof bounds / sizeof bounds[0])
+
+static struct view bound(size_t i, uint8_t buffer[4])
+{
+    if (i == BOUNDS)
+        return V("\0");
+    for (size_t k = 0; k < strlen(bounds[i]); k++)
+        buffer[k] = bounds[i][k] == '~' ? 0 : (uint8_t)bounds[i][k];
+    return view_of(buffer, strlen(bounds[i]));
+}
+
+static bool is_one_key(size_t i)
+{
+    return i + 1 < BOUNDS && bounds[i + 1][strlen(bounds[i + 1]) - 1] == '~';
+}
+
+/* Writes random rights, and marks each stretch between two bounds that they cover. */
+static void choose_rights(unsigned *seed, char text[200], bool covered[BOUNDS])
+{
+    text[0] = '\0';
+    for (size_t begin = 0; begin < BOUNDS; begin++) {
+        const size_t end = begin + (size_t)rand_r(seed) % 3;
+        char *rest = text + strlen(text);
+
+        if (rand_r(seed) % 4 != 0 || end > BOUNDS)
+            continue;
+        if (end == begin)
+            snprintf(rest, 20, "r:%s ", bounds[begin]);
+        else
+            snprintf(rest, 20, "r:%s..%s ", bounds[begin], end < BOUNDS ? bounds[end] : "");
+        covered[begin] |= end == begin && is_one_key(begin);
+        for (size_t i = begin; i < end; i++)
+            covered[i] = true;
+    }
+}
+
+START_TEST(a_range_is_allowed_if_each_of_its_keys_is)
+{
+    unsigned seed = 1, allowed = 0;
+
+    stored_begin();
+    for (unsigned round = 0; round < 1000; round++) {
+        bool covered[BOUNDS] = {false};
+        char one[200], two[200];
+
+        choose_rights(&seed, one, covered);
+        choose_rights(&seed, two, covered);
+        stored_put_role("one", one);
+        stored_put_role("two", two);
+        const struct user u = user_with("@one @two");
+
+        for (size_t begin = 0; begin < BOUNDS; begin++) {
+            bool expected = true;
+
+            for (size_t end = begin + 1; end <= BOUNDS; end++) {
+                uint8_t first[4], last[4];
+
+                expected = expected && covered[end - 1];
+                allowed += expected;
+                if (users_may_range(&u, RIGHT_READ, bound(begin, first), bound(end, last)) != expected)
+                    ck_abort_msg("%s and %s: bounds %zu to %zu", one, two, begin, end);
+            }
+        }
+    }
+    ck_assert_uint_gt(allowed, 3000);
+}
+END_TEST
+
+START_TEST(a_refusal_names_the_ranges_that_are_allowed)
+{
+    struct bytes reason = {.limit = BYTES_NO_LIMIT};
+
+    stored_begin();
+    stored_put_role("role", "r:a/..a0 r:m..p");
+    const struct user u = user_with("rw:a/..a0 r:k w:s r:x.. @role");
+
+    users_explain(&u, RIGHT_READ, V("q"), &reason);
+    bytes_append_char(&reason, '\0');
+    ck_assert_str_eq((const char *)reason.data, "web may not read \"q\", only \"a/\", the key \"k\", the keys from "
+                                                "\"m\" and before \"p\", the keys from \"x\"");
+    bytes_clear(&reason);
+}
+END_TEST
+
+static struct user_password login_of(const char *name)
+{
+    struct user_password login;
+
+    ck_assert(users_password_of(view_of_text(name), &login));
+    ck_assert(is_known(login.login_token));
+    return login;
+}
+
+START_TEST(a_login_ends_with_its_password_its_user_or_the_switch)
+{
+    struct user_password login;
+
+    stored_begin();
+    stored_put_user_with_password("web", "", HASH);
+    login = login_of("web");
+    stored_put_user_with_password("job", "", HASH);
+    ck_assert_str_ne(login_of("job").login_token, login.login_token);
+    ck_assert(is_known(login.login_token));
+
+    stored_put_user_with_password("web", "", HASH); /* a new generation */
+    ck_assert(!is_known(login.login_token));
+    login = login_of("web");
+    stored_switch(false);
+    stored_switch(true);
+    ck_assert(!is_known(login.login_token) && is_known("web"));
+    login = login_of("web");
+    stored_status.login_key[0]++; /* as in a restored cluster */
+    stored_switch(true);
+    ck_assert(!is_known(login.login_token));
+    login = login_of("web");
+    stored_remove(AUTH_USER, "web");
+    ck_assert(!is_known(login.login_token) && !is_known("web"));
+}
+END_TEST
+
+START_TEST(the_file_makes_clients_checked_and_wins_a_name)
+{
+    struct user_password login;
+    struct user u;
+
+    stored_begin();
+    stored_put_user_with_password("web", "@root", HASH);
+    stored_put_user_with_password("job", "", HASH);
+    stored_switch(false);
+    ck_assert(!users_are_checked() && is_known("anybody"));
+    ck_assert(users_would_administer(V("Bearer web"), NULL) && !users_would_administer(V("Bearer job"), NULL));
+
+    load(FILE_LINE("other read"));
+    login = login_of("web");
+    ck_assert(!is_known("anybody") && is_known("web") && !users_outside().has_administrator);
+    load(FILE_LINE("web read"));
+    ck_assert(!is_known("web") && !is_known(login.login_token) && !users_password_of(V("web"), &login));
+    ck_assert(users_find(V("a"), &u) && !users_may(&u, RIGHT_ADMIN, NO_KEY));
+    (void)login_of("job");
+}
+END_TEST
+
+START_TEST(a_certificate_names_a_user_of_the_store)
+{
+    uint8_t hash[USERS_HASH_SIZE];
+    struct user u;
+
+    stored_begin();
+    users_take_certificates(hash);
+    stored_put_user("web", "r:a..b");
+    ck_assert(users_identify(V(""), &(struct certificate){.name = "web"}, &u));
+    ck_assert(users_may(&u, RIGHT_READ, V("a")) && !users_may(&u, RIGHT_WRITE, V("a")));
+    ck_assert(!users_identify(V(""), &(struct certificate){.name = "job"}, &u));
+    ck_assert(!users_identify(V(""), &(struct certificate){.name = "web", .fault = "has expired"}, &u));
+    stored_switch(false);
+    ck_assert(users_identify(V(""), &(struct certificate){.name = "job"}, &u) && users_may(&u, RIGHT_ADMIN, NO_KEY));
+    ck_assert(!users_identify(V("web"), NULL, &u));
+}
+END_TEST
+
+static void describe(void *text, const struct user_facts *f)
+{
+    bytes_printf(text, "%.*s:%d%s%s%s%s ", (int)f->name.size, (const char *)f->name.data, f->source,
+                 f->hides_stored ? ",hides" : "", f->roles.size > 0 ? ",roles" : "",
+                 f->limits.requests != 0 ? ",limited" : "", f->last_use_s > time(NULL) - 600 ? ",used" : "");
+}
+
+START_TEST(the_list_has_each_name_once_with_its_last_use)
+{
+    struct bytes text = {.limit = BYTES_NO_LIMIT};
+    struct user u;
+
+    stored_begin();
+    load(FILE_LINE("ops admin"));
+    stored_put_role("role", "");
+    stored_put_user("ops", "");
+    stored_put_user("web", "");
+    stored_put_user("idle", "");
+    stored_put(&(struct auth_record){.kind = AUTH_LIMITS, .name = V("gone"), .limits.requests = 1});
+    stored_put(&(struct auth_record){.kind = AUTH_LIMITS, .name = V("ops"), .limits.requests = 7});
+    ck_assert(is_known("web") && users_find(V("a"), &u));
+    ck_assert_uint_eq(users_limits(&u).requests, 7);
+    load(FILE_LINE("ops admin"));
+    stored_put_user("web", "@role");
+
+    users_visit(describe, &text);
+    bytes_append_char(&text, '\0');
+    ck_assert_str_eq((const char *)text.data, "gone:0,limited idle:2 ops:1,hides,roles,limited,used web:2,roles,used ");
+    bytes_clear(&text);
+}
+END_TEST
+
+/* It would not end if a change cost more with each user. */
+START_TEST(many_users_come_one_by_one)
+{
+    char name[20];
+
+    stored_begin();
+    for (unsigned i = 0; i < 50000; i++) {
+        snprintf(name, sizeof name, "user%u", i);
+        stored_put_user(name, "r:a");
+    }
+    ck_assert(is_known("user0") && is_known("user49999") && !is_known("user50000"));
+    users_forget();
+}
+END_TEST
+
+TEST_MAIN("accounts", write_does_not_include_read, the_right_to_a_key_is_none_to_its_prefix,
+          roles_add_up_and_change_at_once, a_range_is_allowed_if_each_of_its_keys_is,
+          a_refusal_names_the_ranges_that_are_allowed, a_login_ends_with_its_password_its_user_or_the_switch,
+          the_file_makes_clients_checked_and_wins_a_name, a_certificate_names_a_user_of_the_store,
+          the_list_has_each_name_once_with_its_last_use, many_users_come_one_by_one)

@@ -1,0 +1,366 @@
+/* Requests at a member that lags behind a change of users, and requests with passwords
+ * (api_common/inquiry.h, passwords.h). */
+#include <crypt.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "../suite.h"
+#include "api_common/limits.h"
+#include "client.h"
+#include "stored_users.h"
+#include "wire/base64.h"
+
+#define WEB "Authorization: Bearer web\r\n"
+
+static struct world *w;
+
+static void start(void)
+{
+    struct http_limits limits = patient;
+
+    limits.stream_stall_ms = patient.body_ms; /* the gateway heeds it */
+    w = start_world(2, &limits);
+    stored_begin();
+    fake_set(w->node, view_of_text("k"), view_of_text("v"));
+}
+
+static int status_of(const char *method, const char *path, const char *headers, const char *body)
+{
+    return send_request(w, method, path, headers, body)->status;
+}
+
+/* ---- a member that lags ---- */
+
+static void (*_Atomic missed_change)(void);
+
+static void catch_up(void)
+{
+    void (*change)(void) = atomic_exchange(&missed_change, NULL);
+
+    if (change != NULL)
+        change();
+}
+
+/* The member applies the change during its next call of the service. */
+static void lag_behind(void (*change)(void))
+{
+    missed_change = change;
+    w->fake->may_lag = true;
+    w->fake->during_call = catch_up;
+}
+
+static void grant(void)
+{
+    stored_put_user("web", "rw:~..");
+}
+
+static void revoke_right(void)
+{
+    stored_put_user("web", "");
+}
+
+static void remove_user(void)
+{
+    stored_remove(AUTH_USER, "web");
+}
+
+static void switch_on(void)
+{
+    stored_switch(true);
+}
+
+static void switch_off(void)
+{
+    stored_switch(false);
+}
+
+static const struct {
+    const char *method, *path, *body;
+} reads[] = {
+    {"GET", "/db/k", NULL},
+    {"GET", "/db/?prefix=k", NULL},
+    {"GET", "/ttl/k", NULL},
+    {"GET", "/backup", NULL},
+    {"DELETE", "/db/?prefix=k&dry-run", NULL},
+    {"POST", "/v3/kv/range", "{\"key\":\"aw==\"}"},
+};
+#define READS (sizeof reads / sizeof reads[0])
+
+static void expect_of_reads(void (*before)(void), void (*change)(void), const char *headers, int status)
+{
+    for (size_t i = 0; i < READS; i++) {
+        before();
+        lag_behind(change);
+        const int got = status_of(reads[i].method, reads[i].path, headers, reads[i].body);
+
+        ck_assert_msg(got == status, "%s %s: %d", reads[i].method, reads[i].path, got);
+    }
+}
+
+START_TEST(a_read_is_decided_after_its_barrier)
+{
+    start();
+    expect_of_reads(grant, revoke_right, WEB, 403);
+    expect_of_reads(grant, remove_user, WEB, 401);
+    expect_of_reads(switch_off, switch_on, "Authorization: Bearer stranger\r\n", 401);
+    grant();
+    expect_of_reads(switch_off, switch_on, WEB, 200);
+    lag_behind(revoke_right);
+    ck_assert_int_eq(status_of("GET", "/db/?prefix=k&watch", WEB, NULL), 403);
+    end_world(w);
+}
+END_TEST
+
+START_TEST(a_member_catches_up_before_it_refuses)
+{
+    start();
+    expect_of_reads(revoke_right, grant, WEB, 200);
+    expect_of_reads(remove_user, grant, WEB, 200);
+    expect_of_reads(switch_on, switch_off, NULL, 200);
+
+    switch_on();
+    revoke_right();
+    lag_behind(grant);
+    ck_assert_int_eq(status_of("PUT", "/db/k", WEB, "1"), 204);
+    stored_put_user("web", "rw:a");
+    lag_behind(grant); /* after the first line has passed */
+    ck_assert_int_eq(status_of("POST", "/txn", WEB, "{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":\"b\",\"value\":\"2\"}"),
+                     200);
+    revoke_right();
+    lag_behind(grant);
+    ck_assert_int_eq(status_of("POST", "/v3/kv/put", WEB, "{\"key\":\"aw==\"}"), 200);
+    end_world(w);
+}
+END_TEST
+
+START_TEST(wrong_tokens_share_few_rounds)
+{
+    struct client *clients[100];
+    const size_t count = sizeof clients / sizeof clients[0];
+    const uint64_t began_ms = now_ms();
+
+    start();
+    ck_assert_int_eq(status_of("GET", "/db/k", WEB, NULL), 401);
+    ck_assert_uint_eq(w->fake->calls, 0); /* a leader knows */
+    w->fake->may_lag = true;
+    for (size_t i = 0; i < count; i++) {
+        clients[i] = connect_client(w);
+        for (unsigned k = 0; k < 10; k++)
+            send_text(clients[i], "GET /db/k HTTP/1.1\r\nHost: x\r\n" WEB "\r\n");
+    }
+    for (size_t i = 0; i < count; i++) {
+        for (unsigned k = 0; k < 10; k++)
+            ck_assert_int_eq(receive(clients[i], false)->status, 401);
+        close_client(clients[i]);
+    }
+    ck_assert_uint_ge(w->fake->calls, 10);
+    ck_assert_uint_le(w->fake->calls, 2 + (now_ms() - began_ms) * 1000 / INQUIRY_PAUSE_US);
+    end_world(w);
+}
+END_TEST
+
+START_TEST(a_member_that_does_not_know_its_users_has_no_administrator)
+{
+    start();
+    switch_off();
+    w->fake->knows_no_users = true;
+    ck_assert_int_eq(status_of("GET", "/activity", NULL, NULL), 503);
+    ck_assert_int_eq(status_of("GET", "/status", NULL, NULL), 200);
+    end_world(w);
+}
+END_TEST
+
+START_TEST(a_condition_needs_the_right_to_read)
+{
+    start();
+    stored_put_user("web", "w:k");
+    ck_assert_int_eq(status_of("PUT", "/db/k", WEB, "1"), 204);
+    ck_assert_int_eq(status_of("PUT", "/db/k2", WEB, "1"), 403);
+    ck_assert_int_eq(status_of("GET", "/db/k", WEB, NULL), 403);
+    ck_assert_int_eq(status_of("PUT", "/db/k", WEB "If-Match: \"1\"\r\n", "1"), 403);
+    ck_assert_int_eq(status_of("POST", "/txn", WEB, "{\"key\":\"k\",\"value\":\"1\"}"), 200);
+    ck_assert_int_eq(status_of("POST", "/txn", WEB, "{\"key\":\"k\",\"value\":\"1\",\"etag\":1}"), 403);
+    ck_assert_int_eq(status_of("DELETE", "/db/?prefix=k", WEB, NULL), 403);
+    ck_assert_str_eq(send_request(w, "GET", "/user", WEB, NULL)->body,
+                     "{\"name\":\"web\",\"admin\":false,\"read\":[],\"write\":[],"
+                     "\"write_ranges\":[{\"key\":\"k\",\"end\":\"\"}]}\n");
+
+    stored_put_user("web", "rw:k");
+    ck_assert_int_eq(status_of("GET", "/db/k", WEB, NULL), 200);
+    ck_assert_int_eq(status_of("GET", "/history/k", WEB, NULL), 200);
+    ck_assert_int_eq(status_of("GET", "/db/?prefix=k", WEB, NULL), 403);
+    ck_assert_int_eq(status_of("GET", "/db/?prefix=k&watch", WEB, NULL), 403);
+    ck_assert_int_eq(status_of("GET", "/history/?prefix=k", WEB, NULL), 403);
+    ck_assert_int_eq(status_of("POST", "/v3/lock/lock", WEB, "{\"name\":\"aw==\"}"), 403);
+    stored_put_user("web", "w:k..l");
+    ck_assert_int_eq(status_of("POST", "/v3/lock/lock", WEB, "{\"name\":\"aw==\"}"), 403);
+    ck_assert_int_eq(status_of("POST", "/undo?prefix=k&to=5&dry-run", WEB, NULL), 403);
+    end_world(w);
+}
+END_TEST
+
+/* ---- passwords ---- */
+
+#define HASH_OF(password) "$2b$" password
+
+static atomic_uint bcrypts;
+static atomic_bool bcrypt_hangs;
+
+/* In the place of libcrypt's, so that a test can count its calls and hold them up. */
+char *crypt_rn(const char *phrase, const char *setting, void *data, int size)
+{
+    (void)setting;
+    bcrypts++;
+    while (bcrypt_hangs)
+        wait_ms(1);
+    snprintf(data, (size_t)size, HASH_OF("%s"), phrase);
+    return data;
+}
+
+static const char *basic(const char *name_and_password)
+{
+    static char line[200];
+    struct bytes encoded = {.limit = BYTES_NO_LIMIT};
+
+    base64_encode(&encoded, view_of_text(name_and_password));
+    snprintf(line, sizeof line, "Authorization: Basic %.*s\r\n", (int)encoded.size, (const char *)encoded.data);
+    bytes_clear(&encoded);
+    return line;
+}
+
+static void start_with_password(void)
+{
+    start();
+    stored_put_user_with_password("web", "rw:~..", HASH_OF("pass:word"));
+    bcrypts = 0;
+}
+
+static struct client *send_read(const char *name_and_password)
+{
+    struct client *c = connect_client(w);
+
+    send_format(c, "GET /db/k HTTP/1.1\r\nHost: x\r\n%s\r\n", basic(name_and_password));
+    return c;
+}
+
+static int receive_and_close(struct client *c)
+{
+    const int status = receive(c, false)->status;
+
+    close_client(c);
+    return status;
+}
+
+START_TEST(a_right_password_costs_one_bcrypt_and_each_wrong_one_another)
+{
+    start_with_password();
+    for (unsigned i = 0; i < 5; i++)
+        ck_assert_int_eq(status_of("GET", "/db/k", basic("web:pass:word"), NULL), 200);
+    ck_assert_int_eq(status_of("GET", "/db/k", basic("anybody:web"), NULL), 200); /* a token */
+    ck_assert_uint_eq(bcrypts, 1);
+
+    stored_put_user("job", "");
+    ck_assert_int_eq(status_of("GET", "/db/k", basic("web:pass"), NULL), 401);
+    ck_assert_int_eq(status_of("GET", "/db/k", basic("nobody:pass:word"), NULL), 401);
+    ck_assert_int_eq(status_of("GET", "/db/k", basic("job:"), NULL), 401);
+    ck_assert_uint_eq(bcrypts, 4);
+
+    stored_put_user_with_password("web", "rw:~..", HASH_OF("new"));
+    ck_assert_int_eq(status_of("GET", "/db/k", basic("web:pass:word"), NULL), 401);
+    ck_assert_int_eq(status_of("POST", "/v3/kv/range", basic("web:new"), "{\"key\":\"aw==\"}"), 200);
+    end_world(w);
+}
+END_TEST
+
+static void change_password(void)
+{
+    stored_put_user_with_password("web", "rw:~..", HASH_OF("new"));
+}
+
+START_TEST(a_new_password_counts_at_a_member_that_lags)
+{
+    start_with_password();
+    ck_assert_int_eq(status_of("GET", "/db/k", basic("web:pass:word"), NULL), 200);
+    lag_behind(change_password);
+    ck_assert_int_eq(status_of("GET", "/db/k", basic("web:pass:word"), NULL), 401);
+    stored_put_user_with_password("web", "rw:~..", HASH_OF("older"));
+    lag_behind(change_password);
+    ck_assert_int_eq(status_of("GET", "/db/k", basic("web:new"), NULL), 200);
+    switch_off();
+    lag_behind(switch_on);
+    ck_assert_int_eq(status_of("GET", "/db/k", basic("web:new"), NULL), 200);
+    end_world(w);
+}
+END_TEST
+
+START_TEST(a_body_may_come_while_its_password_is_checked)
+{
+    struct client *c = NULL;
+
+    start_with_password();
+    c = connect_client(w);
+    bcrypt_hangs = true;
+    send_format(c,
+                "POST /db/ HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-ndjson\r\n%sContent-Length: %d\r\n\r\n",
+                basic("web:pass:word"), 1000 * 28);
+    for (unsigned i = 0; i < 1000; i++) {
+        send_format(c, "{\"key\":\"%04u\",\"value\":\"12\"}\n", i);
+        while (i == 500 && bcrypts == 0)
+            wait_ms(1);
+        if (i == 700)
+            bcrypt_hangs = false;
+    }
+    ck_assert_ptr_nonnull(strstr(receive(c, false)->body, "\"written\":1000"));
+    close_client(c);
+    end_world(w);
+}
+END_TEST
+
+START_TEST(the_queue_is_bounded_and_holds_up_nobody_else)
+{
+    struct client *clients[PASSWORDS_WAITING_OF_IP_MAX + PASSWORD_THREADS_MAX + 1];
+    const unsigned count = sizeof clients / sizeof clients[0];
+    unsigned busy = 0;
+
+    start_with_password();
+    bcrypt_hangs = true;
+    for (unsigned i = 0; i < count; i++)
+        clients[i] = send_read("web:pass:word");
+    ck_assert_int_eq(receive_and_close(send_read("web:pass:word")), 503);
+    ck_assert_int_eq(status_of("GET", "/db/k", WEB, NULL), 200);
+    bcrypt_hangs = false;
+    for (unsigned i = 0; i < count; i++) {
+        const int status = receive_and_close(clients[i]);
+
+        ck_assert(status == 200 || status == 503);
+        busy += status == 503;
+    }
+    ck_assert_uint_lt(busy, count);
+    ck_assert_uint_le(bcrypts, PASSWORD_THREADS_MAX);
+    end_world(w);
+}
+END_TEST
+
+START_TEST(a_server_stops_while_passwords_wait)
+{
+    struct client *clients[10];
+
+    start_with_password();
+    bcrypt_hangs = true;
+    for (unsigned i = 0; i < 10; i++)
+        clients[i] = send_read("web:wrong");
+    while (bcrypts == 0)
+        wait_ms(1);
+    for (unsigned i = 0; i < 10; i++)
+        close_client(clients[i]);
+    bcrypt_hangs = false;
+    end_world(w);
+}
+END_TEST
+
+TEST_MAIN("inquiry", a_read_is_decided_after_its_barrier, a_member_catches_up_before_it_refuses,
+          wrong_tokens_share_few_rounds, a_member_that_does_not_know_its_users_has_no_administrator,
+          a_condition_needs_the_right_to_read, a_right_password_costs_one_bcrypt_and_each_wrong_one_another,
+          a_new_password_counts_at_a_member_that_lags, a_body_may_come_while_its_password_is_checked,
+          the_queue_is_bounded_and_holds_up_nobody_else, a_server_stops_while_passwords_wait)
