@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/notifier.h"
 #include "node_test.h"
+#include "server/service/service_auth.h"
 #include "store/log/log_store.h"
 
 #define CALLS 64u
