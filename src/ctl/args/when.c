@@ -59,7 +59,7 @@ static bool read_time_of_today(const char *text, struct view zone, uint64_t *rea
 /* strptime takes any word for %Z, and any day up to 31. */
 static bool read_format(const char *text, const char *format, uint64_t *reading_ms)
 {
-    struct tm parts = {0};
+    struct tm parts = {.tm_year = -1, .tm_hour = -1};
     char plain[TYPED_MAX] = "";
     const char *rest = strptime(text, format, &parts);
 
@@ -67,6 +67,8 @@ static bool read_format(const char *text, const char *format, uint64_t *reading_
         return false;
     if (strstr(format, "%Z") != NULL && zone_find_word(text).size == 0)
         return false;
+    if (parts.tm_year < 0 || parts.tm_hour < 0)
+        return false; /* the date of some locales has no year, or no time */
     strftime(plain, sizeof plain, "%F %T", &parts);
     return read_clock(plain, "", reading_ms);
 }
@@ -78,7 +80,10 @@ static bool read_date_of_users_locale(const char *text, uint64_t *reading_ms)
     if (users == (locale_t)0)
         return false;
     const locale_t before = uselocale(users);
-    const bool is_read = read_format(text, nl_langinfo(_DATE_FMT), reading_ms);
+    const char *format = nl_langinfo(_DATE_FMT);
+    const bool has_half_days = strstr(format, "%I") != NULL || strstr(format, "%r") != NULL;
+    const bool is_ambiguous = has_half_days && nl_langinfo(PM_STR)[0] == '\0';
+    const bool is_read = !is_ambiguous && read_format(text, format, reading_ms);
     uselocale(before);
     freelocale(users);
     return is_read;

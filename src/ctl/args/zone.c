@@ -20,6 +20,7 @@
 #define WITHOUT_FILE "^((Etc/)?(UTC|GMT)|" RULE_NAME RULE_OFFSET "(" RULE_NAME "(" RULE_OFFSET ")?(,.+)?)?)$"
 #define OFFSET_WORD  "^[-+][0-9]{2}(:?[0-9]{2})?$"
 #define NAME_WORD    "^([A-Z]{3,5}|ChST|utc|gmt|Z)$"
+#define WORD_BYTES   "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+-:"
 
 #define MINUTE_MS INT64_C(60000)
 
@@ -80,13 +81,14 @@ bool zone_is_found(void)
 
 struct view zone_find_word(const char *text)
 {
-    struct view rest = view_of_text(text), found = view_of_text("");
+    struct view found = view_of_text("");
 
-    while (rest.size > 0) {
-        const struct view word = text_trim(text_cut(&rest, ' '), "(),");
+    while (*text != '\0') {
+        const struct view word = view_of(text, strspn(text, WORD_BYTES));
 
         if (matches(NAME_WORD, word) || matches(OFFSET_WORD, word))
             found = word;
+        text += MAX(word.size, 1);
     }
     return found;
 }
