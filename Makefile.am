@@ -150,7 +150,7 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_decide.c \
 	src/store/kv/kv_dump.c \
 	src/store/kv/kv_catch_up.c src/store/kv/kv_catch_up.h \
-	src/store/kv/kv_floor.c src/store/kv/kv_floor.h \
+	src/store/kv/kv_floor.c src/store/kv/kv_floor.h src/store/kv/kv_times.c src/store/kv/kv_filler.c \
 	src/store/kv/kv_history.h \
 	src/store/kv/kv_leases.c src/store/kv/kv_leases.h \
 	src/store/kv/kv_past.c src/store/kv/kv_past.h \
@@ -251,6 +251,8 @@ libserver_a_SOURCES = \
 	src/server/state/request_times.c src/server/state/request_times.h \
 	src/server/task.c src/server/task.h \
 	src/server/state/retention.c src/server/state/retention.h src/server/tasks/retainer.c \
+	src/server/state/clocks.c src/server/state/clocks.h \
+	src/server/state/history_conditions.c src/server/state/history_conditions.h \
 	src/server/tasks/sender.c \
 	src/server/service/service.c src/server/service/service.h \
 	src/server/service/service_auth.c src/server/service/service_auth.h \

@@ -9,11 +9,12 @@ groups:
         annotations: {summary: "{{ $labels.instance }} does not answer"}
       # Every target of the job counts as a voter: give learners a job of their own.
       - alert: RaftdMajorityAtRisk
-        expr: sum by (job) (up{job="raftd"}) <= floor(count by (job) (up{job="raftd"}) / 2) + 1
-          and min by (job) (up{job="raftd"}) == 0
+        expr: count by (job) (up{job="raftd"}) - count by (job) (up{job="raftd"} == 0 or on (instance)
+          max by (job, instance) (raftd_condition{job="raftd",code=~"no_space|little_space"}) == 1)
+          <= floor(count by (job) (up{job="raftd"}) / 2) + 1
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: "members are down, and the cluster cannot lose another"}
+        annotations: {summary: "members are down or full, and the cluster cannot lose another"}
       - alert: RaftdNoLeader
         expr: raftd_has_leader == 0
         for: 30s
@@ -89,10 +90,14 @@ groups:
         expr: raftd_condition{code=~"backup_fails|backup_command_fails"} == 1
         for: 10m
         annotations: {summary: "{{ $labels.instance }} reports {{ $labels.code }}: raftctl status has the cause"}
+      - alert: RaftdHistoryShort
+        expr: raftd_condition{code=~"history_cut_for_.*"} == 1
+        for: 1m
+        annotations: {summary: "an undo reaches back far less than -history-time ({{ $labels.code }}): raftctl status says who filled the history"}
       # It has the severity of the condition. Those that are left out have a rule above, which
       # covers members of release 0.3.0, too, or waits longer.
       - alert: RaftdCondition
-        expr: raftd_condition{code!~"store_quarantined|stores_differ|(store|disk)_nearly_full|users_differ|certificate_ends|backup_.*"} == 1
+        expr: raftd_condition{code!~"store_quarantined|stores_differ|(store|disk)_nearly_full|users_differ|certificate_ends|history_cut_for_.*|backup_.*"} == 1
         for: 1m
         annotations: {summary: "{{ $labels.instance }} reports {{ $labels.code }}: raftctl status has the next step"}
       - alert: RaftdLogLinesDropped

@@ -25,7 +25,31 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: critical, job: raftd}
-            exp_annotations: {summary: "members are down, and the cluster cannot lose another"}
+            exp_annotations: {summary: "members are down or full, and the cluster cannot lose another"}
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="raftd",instance="a"}', values: 1x41}
+      - {series: 'up{job="raftd",instance="b"}', values: 1x41}
+      - {series: 'up{job="raftd",instance="c"}', values: 1x41}
+      - {series: 'raftd_condition{job="raftd",instance="c",code="little_space",severity="warning"}', values: 0x20 1x20}
+    alert_rule_test:
+      - {alertname: RaftdMajorityAtRisk, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdMajorityAtRisk
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: raftd}
+            exp_annotations: {summary: "members are down or full, and the cluster cannot lose another"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_condition{job="raftd",instance="a",code="history_cut_for_size",severity="warning"}', values: 0x20 1x20}
+    alert_rule_test:
+      - {alertname: RaftdHistoryShort, eval_time: 20m, exp_alerts: []}
+      - {alertname: RaftdCondition, eval_time: 40m, exp_alerts: []}
+      - alertname: RaftdHistoryShort
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a, code: history_cut_for_size}
+            exp_annotations: {summary: "an undo reaches back far less than -history-time (history_cut_for_size): raftctl status says who filled the history"}
   - interval: 1m
     input_series:
       - {series: 'raftd_has_leader{job="raftd",instance="a"}', values: 1x20 0x20}

@@ -6,7 +6,7 @@
  *   "client":HOST:PORT,"peer":HOST:PORT}, where known also "version", and "tls":true. The leader
  *   adds for every member, and others for themselves, "match","lag","last_contact_ms" (null:
  *   never),"active", and "map_agrees","map_index": whether its store equals the leader's, and the
- *   index at which they were compared.
+ *   index at which they were compared. "full":true is a member that lacks space.
  * - POST /cluster/leader: the body is a name or id as text, {"name":..} or {"id":..}; empty: the
  *   leader chooses. 200 without a body; members other than the leader answer 307. */
 #include <stdlib.h>
@@ -47,6 +47,8 @@ static json_t *member_object(const struct service_member *m)
     if (m->unheard_ms != 0)
         json_add_number(object, "unheard_ms", m->unheard_ms);
     json_object_set_new(object, "active", json_boolean(m->active));
+    if (m->is_full)
+        json_object_set_new(object, "full", json_true());
     return object;
 }
 

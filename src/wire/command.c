@@ -29,20 +29,40 @@ bool command_is_restore(const struct command *c)
     return c->op >= COMMAND_RESTORE_BEGIN && c->op <= COMMAND_RESTORE_ABANDON;
 }
 
-void command_amend(struct entry *e, struct amendment a)
+/* False: the entry has no envelope. */
+static bool find_origin(const struct entry *e, struct origin *out)
 {
     struct codec c = codec_decoder(entry_payload(e));
-    struct origin origin = {.time_ms = 0};
-    uint8_t op = 0, *numbers = NULL;
+    uint8_t op = 0;
 
     if (entry_type(e) != RAFT_COMMAND)
-        return;
+        return false;
     codec_u8(&c, &op);
     if ((op & ENVELOPED) == 0)
-        return;
-    origin_walk(&c, &origin);
+        return false;
+    origin_walk(&c, out);
     CHECK(c.err == 0);
-    numbers = entry_room(e) + sizeof op + origin_size(&origin); /* as in walk_envelope */
+    return true;
+}
+
+uint64_t command_time_of(const struct entry *e)
+{
+    struct origin origin = {.time_ms = 0};
+
+    return find_origin(e, &origin) ? origin.time_ms : 0;
+}
+
+void command_amend(struct entry *e, struct amendment a)
+{
+    struct origin origin = {.time_ms = 0};
+    uint8_t *envelope = NULL, *numbers = NULL;
+
+    if (!find_origin(e, &origin))
+        return;
+    envelope = entry_room(e) + sizeof(uint8_t); /* after the op */
+    if (a.time_ms != 0)
+        codec_put_u64(envelope, a.time_ms);
+    numbers = envelope + origin_size(&origin); /* as in walk_envelope */
     codec_put_u64(numbers, a.history_room);
     codec_put_u64(numbers + sizeof a.history_room, a.elapsed_ms);
     entry_finish(e);

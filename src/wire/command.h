@@ -191,9 +191,11 @@ void command_part_append_whole(struct bytes *out, const struct record *r);
 /* The numbers of an envelope that must be as of the moment of the proposal. */
 struct amendment {
     uint64_t history_room, elapsed_ms;
+    uint64_t time_ms; /* 0: the envelope keeps its time */
 };
 /* Writes them into an entry that has no position yet. No effect on one without an envelope. */
 void command_amend(struct entry *e, struct amendment a);
+uint64_t command_time_of(const struct entry *e); /* in its envelope; 0: it has none */
 
 /* The bytes that a key needs in the store. With a time to live or a lease it is in the index of
  * leases, too. */

@@ -5,10 +5,7 @@
 #include "base/check.h"
 #include "wire/limits.h"
 
-/* Entries get their time before their place in the log, and the clocks of leaders differ a little.
- * Within this limit an earlier time counts as the latest one, so that times ascend with revisions.
- * Beyond it the clock was wrong, and must not mislabel all that follows. */
-#define DISORDER_MAX_MS 60000u
+#define DISORDER_OF_FORMAT_5_MS 60000u /* in the place of METADATA_DISORDER_MS */
 
 #define INDEX_LEAP UINT64_C(1000000000000)
 
@@ -115,7 +112,8 @@ void metadata_change_over(struct metadata *m, unsigned format, raft_index index,
 
 void metadata_note_time(struct metadata *m, uint64_t time_ms, uint64_t elapsed_ms)
 {
-    const bool is_out_of_order = time_ms < m->latest_ms && m->latest_ms - time_ms <= DISORDER_MAX_MS;
+    const uint64_t disorder_ms = m->format >= FORMAT_LEAPS ? METADATA_DISORDER_MS : DISORDER_OF_FORMAT_5_MS;
+    const bool is_out_of_order = time_ms < m->latest_ms && m->latest_ms - time_ms <= disorder_ms;
 
     if (time_ms != 0 && !is_out_of_order)
         m->latest_ms = time_ms;

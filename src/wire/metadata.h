@@ -99,6 +99,10 @@ void metadata_note_restore(struct metadata *m, raft_index index);
 /* The changeover to a higher format is the entry `index`, which becomes an empty revision. `key`
  * is set from FORMAT_LEAPS on. */
 void metadata_change_over(struct metadata *m, unsigned format, raft_index index, uint64_t time_ms, struct hash_key key);
+/* Entries get their time before their place in the log, and the clocks of leaders differ a little.
+ * Within this limit an earlier time counts as the latest one, so that times ascend with revisions.
+ * Beyond it the clock was wrong, and must not mislabel what follows. */
+#define METADATA_DISORDER_MS 1000u
 /* Notes what the envelope of an entry says about the time; 0: it does not say. */
 void metadata_note_time(struct metadata *m, uint64_t time_ms, uint64_t elapsed_ms);
 

@@ -12,6 +12,7 @@ E2E_TESTS = $$($(srcdir)/scripts/tests-of.sh plain | grep -E '^tests/(e2e|nemesi
 check-e2e: e2e-tools
 	$(MAKE) $(AM_MAKEFLAGS) -j$(E2E_JOBS) check-some SOME="$$(echo $(E2E_TESTS))"
 e2e-tools: all tests/e2e/tools/attack$(EXEEXT) tests/e2e/tools/iofault.so$(EXEEXT) tests/e2e/tools/slow_link$(EXEEXT) \
+	tests/e2e/tools/wrong_clock.so$(EXEEXT) \
 	tests/e2e/tools/bad_key.so$(EXEEXT) tests/e2e/tools/spoil_map$(EXEEXT) $(POWER_DISK) $(nemesis_programs)
 .PHONY: check-e2e e2e-tools
 
@@ -31,6 +32,13 @@ tests/e2e/etcd/slow.log tests/e2e/store/hung-disk.log tests/e2e/store/hung-store
 tests/e2e/backups/faults.log: tests/e2e/tools/iofault.so$(EXEEXT)
 tests/e2e/backups/command.log tests/e2e/backups/schedule.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/backups/schedule.log: tests/e2e/tools/spoil_map$(EXEEXT)
+
+# A wall clock that is wrong; likewise.
+EXTRA_PROGRAMS += tests/e2e/tools/wrong_clock.so
+tests_e2e_tools_wrong_clock_so_SOURCES = tests/e2e/tools/wrong_clock.c
+tests_e2e_tools_wrong_clock_so_CFLAGS = $(AM_CFLAGS) -fPIC
+tests_e2e_tools_wrong_clock_so_LDFLAGS = -shared
+tests/e2e/store/history-clock.log: tests/e2e/tools/wrong_clock.so$(EXEEXT)
 
 # A key that LMDB cannot put; likewise.
 EXTRA_PROGRAMS += tests/e2e/tools/bad_key.so

@@ -1,6 +1,10 @@
 /* test_retention.c -- how far a leader raises the floor of the history, on the real store; and the
  * reports of space by which it does so. Member 1 leads, and member 2 acknowledges all entries. */
+#include <string.h>
+#include <sys/param.h>
+
 #include "../suite.h"
+#include "server/state/history_conditions.h"
 #include "server/state/space.h"
 #include "server_test.h"
 
@@ -13,16 +17,22 @@
 
 static struct test_member m;
 static void *retainer;
+static int64_t clock_error_ms; /* of member 1 */
 
 static const struct metadata *metadata(void)
 {
     return &m.s.store.metadata;
 }
 
+static uint64_t right_time(void)
+{
+    return 100000 * MINUTE_MS + m.now;
+}
+
 static uint64_t read_wall_ms(const void *clock)
 {
     (void)clock;
-    return 1000 * MINUTE_MS + m.now;
+    return (uint64_t)((int64_t)right_time() + clock_error_ms);
 }
 
 static void acknowledge(void)
@@ -118,6 +128,7 @@ static void change_over(uint64_t time_ms, uint64_t size)
 {
     const struct command format = {.op = COMMAND_FORMAT, .format = FORMAT_HISTORY};
 
+    clock_error_ms = 0;
     m.s.envelopes.wall_ms = read_wall_ms;
     retention_init(&m.s, time_ms, size);
     retainer = task_job_new(&retainer_ops, &(struct task_context){.kv = m.kv, .envelopes = &m.s.envelopes});
@@ -127,10 +138,14 @@ static void change_over(uint64_t time_ms, uint64_t size)
     ck_assert(metadata_has_history(metadata()));
 }
 
+/* The clock has been watched for long, and no other member has reported. */
 static void begin(uint64_t time_ms, uint64_t size)
 {
     lead_with_entries(&m, 0);
     change_over(time_ms, size);
+    (void)clocks_steady_ms(&m.s.clocks, m.now, right_time());
+    retain(10 * MINUTE_MS);
+    retention_review_reports(&m.s, m.now);
 }
 
 static void end(void)
@@ -219,7 +234,7 @@ START_TEST(an_oversize_revision_outlasts_later_writes_but_not_want_of_space)
     large = set_aged("large", 1, 50 * MINUTE_MS);
     overwrite(150); /* more than twice the size by themselves */
     ck_assert_uint_eq(metadata()->first, large);
-    report(3, 3 * SIZE, PLENTY);
+    report(2, 3 * SIZE, PLENTY);
     ck_assert_uint_ge(retain(100), 1);
     ck_assert_uint_gt(metadata()->first, large);
     ck_assert_uint_le(metadata()->kept.bytes, SIZE);
@@ -240,37 +255,256 @@ START_TEST(an_oversize_revision_goes_after_an_hour)
 }
 END_TEST
 
-START_TEST(the_member_with_least_space_decides_until_it_falls_silent)
+/* ---- members that are short of space ---- */
+
+/* Member 2 has plenty. Member 3 has so much for the history and beside it, or nothing. */
+static void pass_with_disk(raft_time ms, uint64_t disk)
+{
+    for (const raft_time end = m.now + ms; m.now < end;) {
+        const uint64_t spare = (MAX(disk, metadata()->kept.bytes) - metadata()->kept.bytes) / 2;
+
+        report(2, PLENTY, PLENTY);
+        report(3, spare, spare / 2);
+        retain(m.s.report_ms);
+    }
+}
+
+/* "": it does not hold. */
+static const char *message_of(enum condition c)
+{
+    static struct conditions all;
+
+    memset(&all, 0, sizeof all);
+    history_conditions_add(&m.s, m.now, read_wall_ms(NULL), &all);
+    return all.messages[c].text;
+}
+
+static bool says(enum condition c, const char *words)
+{
+    return strstr(message_of(c), words) != NULL;
+}
+
+START_TEST(a_minority_waits_ten_minutes_and_then_gets_what_it_needs)
+{
+    begin(24 * 60 * MINUTE_MS, 0);
+    overwrite(50);
+    const uint64_t kept = metadata()->kept.bytes;
+    pass_with_disk(MINUTE_MS, PLENTY);
+    ck_assert_str_eq(message_of(CONDITION_MEMBER_SHORT_OF_SPACE), "");
+
+    pass_with_disk(MINUTE_MS, kept);
+    ck_assert(says(CONDITION_MEMBER_SHORT_OF_SPACE, "shortened for it in 9 min"));
+    ck_assert_uint_gt(retention_room(&m.s), MIB);
+    ck_assert(!retention_frees_space(&m.s, m.now));
+    pass_with_disk(9 * MINUTE_MS - 2 * m.s.report_ms, kept);
+    ck_assert_uint_eq(metadata()->kept.bytes, kept);
+
+    /* It may keep a third of that disk. */
+    pass_with_disk(3 * MINUTE_MS, kept);
+    ck_assert_uint_le(metadata()->kept.bytes, kept / 3);
+    ck_assert_uint_ge(metadata()->kept.bytes, kept / 4);
+    ck_assert(says(CONDITION_HISTORY_CUT_FOR_SPACE, "not the 24 h of -history-time, for want of space"));
+    ck_assert(says(CONDITION_HISTORY_CUT_FOR_SPACE, "prefix=\"small\""));
+    ck_assert_str_eq(message_of(CONDITION_MEMBER_SHORT_OF_SPACE), "");
+
+    /* While it stays at its limit it does not wait again. */
+    overwrite(10);
+    pass_with_disk(MINUTE_MS, kept);
+    ck_assert_uint_le(metadata()->kept.bytes, kept / 3);
+    end();
+}
+END_TEST
+
+START_TEST(shortages_that_pass_do_not_add_up)
+{
+    begin(0, 0);
+    overwrite(20);
+    const uint64_t kept = metadata()->kept.bytes;
+    for (unsigned i = 0; i < 3; i++) {
+        pass_with_disk(m.s.report_ms, PLENTY);
+        pass_with_disk(6 * MINUTE_MS, 0);
+    }
+    ck_assert_uint_eq(metadata()->kept.bytes, kept);
+    end();
+}
+END_TEST
+
+START_TEST(a_majority_that_is_short_does_not_wait_and_the_silent_do_not_count)
 {
     begin(0, SIZE);
     overwrite(50);
     report(2, 30 * KIB, PLENTY);
     report(3, 20 * KIB, PLENTY);
     ck_assert(retention_frees_space(&m.s, m.now));
+    ck_assert_str_eq(message_of(CONDITION_MEMBER_SHORT_OF_SPACE), "");
     ck_assert_uint_eq(retain(100), 1);
-    ck_assert_uint_le(metadata()->kept.bytes, 20 * KIB);
-    ck_assert_uint_gt(metadata()->kept.bytes, 15 * KIB);
+    ck_assert_uint_le(metadata()->kept.bytes, 30 * KIB);
+    ck_assert_uint_gt(metadata()->kept.bytes, 25 * KIB);
     ck_assert(retention_frees_space(&m.s, m.now)); /* pages are on their way */
 
     retain(4 * m.s.report_ms);
     ck_assert(!retention_frees_space(&m.s, m.now));
-    report(2, 30 * KIB, PLENTY);
-    ck_assert_uint_eq(retention_capacity(&m.s), 30 * KIB);
+    report(3, 20 * KIB, 0);
+    ck_assert_uint_eq(retention_capacity(&m.s).bytes, 20 * KIB);
+    ck_assert_uint_eq(retention_room(&m.s), 0);
     end();
 }
 END_TEST
+
+START_TEST(a_leader_that_alone_is_short_keeps_the_history_for_its_successor)
+{
+    begin(0, 0);
+    overwrite(5);
+    report(2, PLENTY, PLENTY);
+    report(3, PLENTY, PLENTY);
+    note_disk(0);
+    ck_assert_uint_eq(retain(100), 0);
+    ck_assert_uint_gt(retention_room(&m.s), MIB);
+    ck_assert(space_is_coming(&m.s, m.now, KIB));
+    report(3, 0, 0);
+    ck_assert_uint_eq(retention_capacity(&m.s).bytes, 0);
+    end();
+}
+END_TEST
+
+START_TEST(a_new_leader_does_not_go_by_the_first_report_alone)
+{
+    lead_with_entries(&m, 0);
+    change_over(0, 0);
+    set("key", VALUE);
+    report(3, 0, 0);
+    ck_assert_uint_eq(retain(100), 0);
+    ck_assert_uint_gt(retention_room(&m.s), MIB);
+    end();
+}
+END_TEST
+
+START_TEST(the_history_does_not_outgrow_what_a_waiting_member_can_catch_up_with)
+{
+    begin(0, 0);
+    set("small", VALUE);
+    pass_with_disk(m.s.report_ms, 2 * SIZE - KIB);
+    for (unsigned i = 0; i < 100; i++) {
+        overwrite(1);
+        pass_with_disk(m.s.report_ms, 0);
+    }
+    ck_assert_uint_le(metadata()->kept.bytes, SIZE);
+    ck_assert_uint_ge(metadata()->kept.bytes, SIZE - SIZE / 4);
+
+    /* New keys need the same disk. */
+    set("large", 2 * SIZE);
+    pass_with_disk(MINUTE_MS, 0);
+    ck_assert_uint_lt(metadata()->kept.bytes, VALUE);
+
+    /* One large deletion can be undone all the same. */
+    const raft_index deletion = propose_delete("large");
+    pass_with_disk(MINUTE_MS, 0);
+    ck_assert(metadata_can_follow(metadata(), deletion - 1));
+    end();
+}
+END_TEST
+
+START_TEST(a_member_that_cannot_apply_an_entry_asks_for_a_snapshot_after_the_wait)
+{
+    begin(0, 0);
+    const raft_time began = m.now;
+    note_disk(100 * MIB);
+    retention_note_stuck(&m.s, began);
+    m.s.space.retry_apply_at = began + 1;
+    retention_note_stuck(&m.s, began + 10 * MINUTE_MS);
+    ck_assert(!m.s.integrity.quarantined);
+    note_disk(0); /* no snapshot would fit, so it keeps its store for stale reads */
+    retention_note_stuck(&m.s, began + 12 * MINUTE_MS);
+    ck_assert(!m.s.integrity.quarantined);
+    note_disk(100 * MIB);
+    retention_note_stuck(&m.s, began + 12 * MINUTE_MS);
+    ck_assert(m.s.integrity.quarantined);
+    end();
+}
+END_TEST
+
+START_TEST(a_short_history_is_a_condition_unless_a_client_has_compacted_it)
+{
+    begin(100 * MINUTE_MS, SIZE);
+    overwrite(20);
+    ck_assert_str_eq(message_of(CONDITION_HISTORY_CUT_FOR_SIZE), "");
+    overwrite(60);
+    ck_assert(says(CONDITION_HISTORY_CUT_FOR_SIZE, "not the 100 min of -history-time, since it has reached"));
+    retain(10 * MINUTE_MS);
+    ck_assert_str_eq(message_of(CONDITION_HISTORY_CUT_FOR_SIZE), "");
+
+    propose((struct command){.op = COMMAND_COMPACT, .floor = set("small", 1)}, 0);
+    settle();
+    ck_assert_str_eq(message_of(CONDITION_HISTORY_CUT_FOR_SIZE), "");
+    ck_assert_str_eq(message_of(CONDITION_HISTORY_CUT_FOR_SPACE), "");
+    end();
+}
+END_TEST
+
+/* ---- wrong clocks ---- */
+
+START_TEST(a_clock_that_is_ahead_for_some_minutes_makes_nothing_old)
+{
+    begin(60 * MINUTE_MS, SIZE);
+    set("large", 2 * SIZE);
+    set("large", 1);
+    retain(MINUTE_MS);
+    clock_error_ms = 120 * (int64_t)MINUTE_MS;
+    ck_assert_uint_eq(retain(8 * MINUTE_MS), 0);
+    clock_error_ms = 0;
+    ck_assert_uint_eq(retain(30 * MINUTE_MS), 0);
+    ck_assert_uint_ge(retain(30 * MINUTE_MS), 1);
+    ck_assert_uint_eq(metadata()->kept.bytes, 0);
+    end();
+}
+END_TEST
+
+static void report_clock(raft_id from, uint64_t wall_ms)
+{
+    retention_reported(&m.s, m.now, from, &(struct space_report){PLENTY, PLENTY, wall_ms});
+}
+
+static void sets_with_the_right_time(void)
+{
+    const uint64_t time_ms = right_time();
+
+    set("key", VALUE);
+    ck_assert_uint_eq(metadata()->changed_ms, time_ms);
+}
+
+START_TEST(a_majority_outvotes_the_clock_of_the_leader)
+{
+    begin(60 * MINUTE_MS, SIZE);
+    report_clock(2, right_time());
+    report_clock(3, right_time() + 120 * MINUTE_MS);
+    sets_with_the_right_time();
+    ck_assert(says(CONDITION_CLOCK_DIFFERS, "is 2 h ahead of"));
+
+    report_clock(3, right_time());
+    ck_assert_str_eq(message_of(CONDITION_CLOCK_DIFFERS), "");
+    for (int sign = -1; sign <= 1; sign += 2) {
+        clock_error_ms = sign * 3000 * (int64_t)MINUTE_MS;
+        sets_with_the_right_time();
+        ck_assert(says(CONDITION_CLOCK_DIFFERS, sign < 0 ? "is 50 h behind" : "is 50 h ahead of"));
+        ck_assert_uint_eq(retain(25 * MINUTE_MS), 0);
+    }
+    end();
+}
+END_TEST
+
+/* ---- a member's own figures ---- */
 
 START_TEST(the_history_is_gone_before_a_member_is_full)
 {
     begin(0, SIZE);
     m.s.space.largest = MIB;
     note_disk(10 * MIB);
-    ck_assert_uint_gt(retention_capacity(&m.s), SIZE);
+    ck_assert_uint_gt(retention_capacity(&m.s).bytes, SIZE);
     note_disk(MIB + MIB / 2); /* with less a full member stays so */
-    ck_assert_uint_eq(retention_capacity(&m.s), 0);
+    ck_assert_uint_eq(retention_capacity(&m.s).bytes, 0);
     ck_assert_uint_eq(retention_room(&m.s), 0);
     space_note(&m.s, &(struct kv_space){.on_disk = PLENTY, .beside_data = KIB});
-    ck_assert_uint_eq(retention_capacity(&m.s), KIB);
+    ck_assert_uint_eq(retention_capacity(&m.s).bytes, KIB);
     ck_assert_uint_gt(retention_room(&m.s), MIB); /* a deletion in a full store has its history */
     end();
 }
@@ -283,11 +517,11 @@ START_TEST(entries_that_are_not_applied_yet_come_before_the_history)
     begin(0, SIZE);
     set("large", 4 * SIZE);
     note_disk(10 * MIB);
-    before = retention_capacity(&m.s);
+    before = retention_capacity(&m.s).bytes;
     propose_delete("large");
     note_disk(10 * MIB);
     ck_assert_uint_gt(space_budget(&m.s).entry_bytes, 0);
-    ck_assert_uint_eq(retention_capacity(&m.s), before - space_budget(&m.s).entry_bytes);
+    ck_assert_uint_eq(retention_capacity(&m.s).bytes, before - space_budget(&m.s).entry_bytes);
     end();
 }
 END_TEST
@@ -334,7 +568,7 @@ START_TEST(a_write_displaces_the_history_only_if_that_helps)
     ck_assert(space_is_coming(&m.s, m.now, 10 * MIB + SIZE));
     ck_assert_uint_eq(retain(100), 1);
     ck_assert_uint_eq(metadata()->kept.bytes, 0);
-    ck_assert_uint_gt(retention_capacity(&m.s), 0); /* once only */
+    ck_assert_uint_gt(retention_capacity(&m.s).bytes, 0); /* once only */
     end();
 }
 END_TEST
@@ -365,10 +599,11 @@ START_TEST(a_member_reports_news_at_once_and_else_now_and_then)
     p = peer_slot(&m.s, 2);
     note_disk(100 * MIB);
     ck_assert_uint_eq(retention_report_due(&m.s, p), 0);
-    retention_next_report(&m.s, m.now, p, &frame);
+    retention_next_report(&m.s, m.now, 1, p, &frame);
     ck_assert_int_eq(space_report_decode(bytes_view(&frame), &told), 0);
     ck_assert_uint_eq(told.capacity, m.s.retention.own.capacity);
     ck_assert_uint_eq(told.growth, m.s.retention.own.growth);
+    ck_assert_uint_eq(frame.size, 16); /* without the clock, which release 0.3.0 would refuse */
     ck_assert_int_eq(space_report_decode(view_of(frame.data, frame.size - 1), &told), ERR_MALFORMED);
     note_disk(95 * MIB);
     ck_assert_uint_eq(retention_report_due(&m.s, p), m.now + m.s.report_ms);
@@ -443,8 +678,16 @@ TEST_MAIN("retention", entries_that_are_not_applied_yet_come_before_the_history,
           what_is_too_old_is_dropped, the_last_change_is_dropped_too,
           the_history_stays_just_within_its_size_with_few_entries, a_revision_that_fits_is_not_dropped_in_advance,
           an_oversize_revision_outlasts_later_writes_but_not_want_of_space, an_oversize_revision_goes_after_an_hour,
-          the_member_with_least_space_decides_until_it_falls_silent, the_history_is_gone_before_a_member_is_full,
-          entries_in_flight_share_the_growth_of_the_poorest_member, a_write_displaces_the_history_only_if_that_helps,
-          a_lone_voter_drops_a_damaged_history, a_member_reports_news_at_once_and_else_now_and_then,
+          a_minority_waits_ten_minutes_and_then_gets_what_it_needs, shortages_that_pass_do_not_add_up,
+          a_majority_that_is_short_does_not_wait_and_the_silent_do_not_count,
+          a_leader_that_alone_is_short_keeps_the_history_for_its_successor,
+          a_new_leader_does_not_go_by_the_first_report_alone,
+          the_history_does_not_outgrow_what_a_waiting_member_can_catch_up_with,
+          a_member_that_cannot_apply_an_entry_asks_for_a_snapshot_after_the_wait,
+          a_short_history_is_a_condition_unless_a_client_has_compacted_it,
+          a_clock_that_is_ahead_for_some_minutes_makes_nothing_old, a_majority_outvotes_the_clock_of_the_leader,
+          the_history_is_gone_before_a_member_is_full, entries_in_flight_share_the_growth_of_the_poorest_member,
+          a_write_displaces_the_history_only_if_that_helps, a_lone_voter_drops_a_damaged_history,
+          a_member_reports_news_at_once_and_else_now_and_then,
           long_keys_on_their_way_count_with_their_size_in_the_store, the_bound_of_an_undo_counts_until_it_is_applied,
           nothing_is_reported_or_proposed_before_the_changeover)

@@ -682,6 +682,50 @@ START_TEST(a_key_of_30_hours_ends_although_the_leader_changes_hourly)
 }
 END_TEST
 
+static void set_a_key(struct world *w, uint64_t value)
+{
+    const struct command set = {.op = COMMAND_SET, .key = key_name(0), .value = value_bytes(w, value)};
+    struct machine *m = machine_leader(w);
+
+    shared_propose(&m->shared, machine_ms(m), envelopes_entry(&m->shared.envelopes, &set), NULL);
+    machine_touched(m);
+    run_ms(w, 1000);
+}
+
+START_TEST(the_history_waits_ten_minutes_for_a_full_follower)
+{
+    struct sim_config config;
+
+    config_default(&config, 1);
+    config.clients = 0;
+    config.election_ms = 2000;
+    config.heartbeat_ms = 500;
+    struct world *w = world_new(&config);
+    w->healed = true;
+    run_ms(w, 20 * config.election_ms);
+    const struct metadata *leaders = &machine_leader(w)->shared.store.metadata;
+    struct machine *full = a_follower(w);
+    const raft_index floor = leaders->floor;
+
+    set_a_key(w, 1);
+    full->disk_full = true;
+    for (unsigned minute = 0; minute < 9; minute++) {
+        set_a_key(w, 2 + minute);
+        run_ms(w, 65000);
+    }
+    ck_assert_uint_eq(leaders->floor, floor);
+    run_ms(w, 12000);
+    ck_assert_uint_gt(leaders->floor, floor);
+    ck_assert_uint_gt(leaders->kept.bytes, 0);
+
+    full->disk_full = false;
+    run_ms(w, 20000);
+    ck_assert_uint_eq(full->shared.store.metadata.floor, leaders->floor);
+    ck_assert_uint_eq(full->shared.store.applied, machine_leader(w)->shared.store.applied);
+    world_free(w);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("scenario");
@@ -715,6 +759,7 @@ int main(void)
     tcase_add_test(tests, a_leader_that_cannot_leap_hands_over);
     tcase_add_test(tests, a_snapshot_for_a_quarantined_member_outlives_the_leaders_log);
     tcase_add_test(tests, a_key_of_30_hours_ends_although_the_leader_changes_hourly);
+    tcase_add_test(tests, the_history_waits_ten_minutes_for_a_full_follower);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

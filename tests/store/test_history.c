@@ -602,6 +602,20 @@ static raft_index found(int (*find)(struct kv_read_txn *, uint64_t, raft_index *
     return revision;
 }
 
+#define MINUTE_MS UINT64_C(60000)
+#define HOUR_MS   (60 * MINUTE_MS)
+
+static int revision_at(struct kv_read_txn *t, uint64_t time_ms, raft_index *out)
+{
+    return kv_history_revision_at(t, NULL, time_ms, out);
+}
+
+/* The clock shows an hour later. */
+static int floor_for_time(struct kv_read_txn *t, uint64_t time_ms, raft_index *out)
+{
+    return kv_history_floor_for_age(t, (struct history_age){.now_ms = time_ms + HOUR_MS, .most_ms = HOUR_MS}, out);
+}
+
 START_TEST(times_and_sizes_lead_to_revisions)
 {
     const raft_index one = set("a", "1"), two = set("a", "2"), gap = erase("absent"), four = set("a", "4");
@@ -612,15 +626,15 @@ START_TEST(times_and_sizes_lead_to_revisions)
     kv_read_txn_close(t);
     ck_assert(described.revision == two && described.changes == 1 && described.time_ms == time_of(two));
 
-    ck_assert_uint_eq(found(kv_history_revision_at, time_of(one) - 1), 1);
-    ck_assert_uint_eq(found(kv_history_revision_at, time_of(two) - 1), one);
-    ck_assert_uint_eq(found(kv_history_revision_at, time_of(gap)), two);
-    ck_assert_uint_eq(found(kv_history_revision_at, UINT64_MAX), four);
+    ck_assert_uint_eq(found(revision_at, time_of(one) - 1), 1);
+    ck_assert_uint_eq(found(revision_at, time_of(two) - 1), one);
+    ck_assert_uint_eq(found(revision_at, time_of(gap)), two);
+    ck_assert_uint_eq(found(revision_at, UINT64_MAX), four);
 
-    ck_assert_uint_eq(found(kv_history_floor_for_time, time_of(one) - 1), 1);
-    ck_assert_uint_eq(found(kv_history_floor_for_time, time_of(one)), one);
-    ck_assert_uint_eq(found(kv_history_floor_for_time, time_of(two)), gap);
-    ck_assert_uint_eq(found(kv_history_floor_for_time, time_of(four)), four + 1);
+    ck_assert_uint_eq(found(floor_for_time, time_of(one) - 1), 1);
+    ck_assert_uint_eq(found(floor_for_time, time_of(one)), one);
+    ck_assert_uint_eq(found(floor_for_time, time_of(two)), gap);
+    ck_assert_uint_eq(found(floor_for_time, time_of(four)), four + 1);
 
     ck_assert_uint_eq(found(kv_history_floor_for_size, kv_store_metadata(s).kept.bytes), 1);
     ck_assert_uint_eq(found(kv_history_floor_for_size, 2 * described.bytes), two);
@@ -628,8 +642,8 @@ START_TEST(times_and_sizes_lead_to_revisions)
     ck_assert_uint_eq(found(kv_history_floor_for_size, 0), four + 1);
 
     raise_floor(gap);
-    ck_assert_uint_eq(found(kv_history_revision_at, time_of(two)), gap);
-    ck_assert_uint_eq(found(kv_history_revision_at, time_of(two) - 1), 0);
+    ck_assert_uint_eq(found(revision_at, time_of(two)), gap);
+    ck_assert_uint_eq(found(revision_at, time_of(two) - 1), 0);
     raise_floor(four + 1);
     ck_assert_uint_eq(kv_store_metadata(s).floor_ms, time_of(four));
 }
@@ -647,6 +661,92 @@ START_TEST(times_ascend_unless_a_clock_was_wrong)
     envelope.origin.time_ms = right + 1;
     set("a", "4");
     ck_assert_uint_eq(kv_store_metadata(s).changed_ms, right + 1);
+}
+END_TEST
+
+static uint64_t clock_at(unsigned hour, unsigned minute)
+{
+    return time_of(0) + hour * HOUR_MS + minute * MINUTE_MS;
+}
+
+static raft_index set_when(unsigned hour, unsigned minute)
+{
+    envelope.origin.time_ms = clock_at(hour, minute);
+    return set("a", "value");
+}
+
+/* Wherever the wrong revisions lie among the others, as a binary search would meet them. */
+START_TEST(a_clock_that_was_ahead_hides_no_later_change)
+{
+    const raft_index before = set_when(10, 0);
+
+    for (unsigned i = 0; i < 4; i++)
+        set_when(12, 1 + i);
+    const raft_index after = set_when(10, 6);
+    ck_assert_uint_eq(found(revision_at, clock_at(10, 0)), before);
+    ck_assert_uint_eq(found(revision_at, clock_at(10, 7)), after);
+    ck_assert_uint_eq(found(revision_at, clock_at(12, 2)), after);
+
+    /* The next change comes just when the wrong times have come true. */
+    const raft_index much_later = set_when(12, 5);
+    ck_assert_uint_eq(found(revision_at, clock_at(11, 0)), after);
+    ck_assert_uint_eq(found(revision_at, clock_at(12, 5)), much_later);
+
+    raise_floor(after - 1);
+    ck_assert_uint_eq(found(revision_at, clock_at(10, 7)), after);
+    ck_assert_uint_eq(found(revision_at, clock_at(10, 5)), 0);
+}
+END_TEST
+
+START_TEST(a_clock_that_was_behind_brings_no_change_forward)
+{
+    const raft_index one = set_when(12, 0), two = set_when(12, 1);
+
+    set_when(10, 2);
+    const raft_index behind = set_when(10, 3), right = set_when(12, 4);
+    ck_assert_uint_eq(found(revision_at, clock_at(12, 0)), one);
+    ck_assert_uint_eq(found(revision_at, clock_at(12, 3)), behind);
+    ck_assert_uint_eq(found(revision_at, clock_at(12, 4)), right);
+
+    ck_assert_uint_eq(found(floor_for_time, clock_at(11, 5)), 1);
+    ck_assert_uint_eq(found(floor_for_time, clock_at(12, 0)), two - 1);
+}
+END_TEST
+
+START_TEST(a_time_that_is_far_ahead_keeps_no_change_for_ever)
+{
+    set_when(10, 0);
+    set_when(100000, 0);
+    const raft_index old = set_when(10, 1);
+
+    set_when(11, 0);
+    ck_assert_uint_eq(found(floor_for_time, clock_at(10, 30)), old);
+}
+END_TEST
+
+static void set_as(const char *user, const char *key, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        envelope.origin.user = view_of_text(user);
+        set(key, "value");
+    }
+}
+
+START_TEST(the_user_and_prefix_with_the_most_bytes_have_filled_the_history)
+{
+    struct history_filler filler;
+
+    set_as("web", "app/a", 20);
+    set_as("cron", "jobs/nightly/a", 25);
+    set_as("cron", "jobs/nightly/b", 25);
+    set_as("cron", "jobs/weekly/a", 10);
+    set_as("dns", "jobs/weekly/a", 20);
+    struct kv_read_txn *t = read_txn();
+    ck_assert_int_eq(kv_history_find_filler(t, &filler), 0);
+    kv_read_txn_close(t);
+    ck_assert(view_equal(history_name_view(&filler.user), view_of_text("cron")));
+    ck_assert(view_equal(history_name_view(&filler.prefix), view_of_text("jobs/nightly/")));
+    ck_assert(filler.percent >= 47 && filler.percent <= 54);
 }
 END_TEST
 
@@ -948,6 +1048,10 @@ static void add(TCase *c)
     tcase_add_test(c, a_restore_is_the_floor);
     tcase_add_test(c, times_and_sizes_lead_to_revisions);
     tcase_add_test(c, times_ascend_unless_a_clock_was_wrong);
+    tcase_add_test(c, a_clock_that_was_ahead_hides_no_later_change);
+    tcase_add_test(c, a_clock_that_was_behind_brings_no_change_forward);
+    tcase_add_test(c, a_time_that_is_far_ahead_keeps_no_change_for_ever);
+    tcase_add_test(c, the_user_and_prefix_with_the_most_bytes_have_filled_the_history);
     tcase_add_test(c, a_transaction_reads_the_past_beside_its_own_writes);
     tcase_add_test(c, a_single_key_of_any_size_is_read_with_its_name);
     tcase_add_test(c, an_undo_beyond_its_bound_changes_nothing);

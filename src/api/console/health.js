@@ -80,8 +80,9 @@ function reserve() {
   if (head && conditionsOf(head).some(c => c.stops_writes)) return '';
   const spare = voters().filter(m => !['down', 'cut off'].includes(healthOf(m).word)).length - majority();
   if (spare < 0) return `Writes fail, since they need ${majority()} of ${count(voters().length, 'voter')}.`;
-  if (spare === 0) return 'Writes go on, but would stop if one more voter failed.';
-  return `The cluster can lose ${count(spare, 'voter')} and go on.`;
+  const withRoom = spare - voters().map(seenByLeader).filter(listed => listed?.active && listed.full).length;
+  if (withRoom <= 0) return 'Writes go on, but would stop if one more voter failed.';
+  return `The cluster can lose ${count(withRoom, 'voter')} and go on.`;
 }
 
 /** @returns {Finding[]} One for the members in each state of health. */

@@ -1,6 +1,7 @@
 /* The subcommand status: it asks every member, and judges whether the cluster can be written to. */
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "ctl/client/fields.h"
 #include "ctl/cluster/status_table.h"
@@ -22,6 +23,7 @@ struct survey {
 struct votes {
     int can_lose;          /* further voters; negative if those that respond are no majority */
     const json_t *missing; /* a member that does not respond, if possible a voter; NULL: all do */
+    const json_t *full;    /* a voter that responds, but lacks space and so is no reserve; or NULL */
 };
 
 static json_t *members_of(const json_t *cluster)
@@ -143,9 +145,10 @@ static bool responds(const struct survey *survey, const json_t *member)
 static struct votes count_votes(const struct survey *survey)
 {
     const json_t *members = survey_members(survey);
-    const json_t *missing = NULL;
+    const json_t *missing = NULL, *full = NULL;
     int voters = 0;
     int responding = 0;
+    int without_space = 0;
 
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *member = json_array_get(members, i);
@@ -155,13 +158,19 @@ static struct votes count_votes(const struct survey *survey)
         if (!field_is_true(member, "voter"))
             continue;
         voters++;
-        if (responds(survey, member))
-            responding++;
-        else
+        if (!responds(survey, member)) {
             missing = member;
+            continue;
+        }
+        responding++;
+        if (field_is_true(member, "full")) {
+            without_space++;
+            full = member;
+        }
     }
-    int majority = voters / 2 + 1;
-    return (struct votes){.can_lose = responding - majority, .missing = missing};
+    const int spare = responding - (voters / 2 + 1);
+    const int can_lose = spare < 0 ? spare : MAX(spare - without_space, 0);
+    return (struct votes){.can_lose = can_lose, .missing = missing, .full = full};
 }
 
 /* Without a leader only the refusal of a read tells since when the other members are silent. */
@@ -240,6 +249,8 @@ static bool judge(struct bytes *verdict, struct client *client, const struct sur
         return false;
     }
     bytes_printf(verdict, "can lose %d more member%s", votes.can_lose, votes.can_lose == 1 ? "" : "s");
+    if (votes.full != NULL)
+        bytes_printf(verdict, "; %s waits for space, and is no reserve", field_text(votes.full, "name"));
     if (votes.missing != NULL)
         append_advice(verdict, votes.missing);
     return true;

@@ -14,6 +14,15 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_OLD_COPY] = {.code = "old_copy"},
     [CONDITION_LITTLE_SPACE] = {.code = "little_space"},
     [CONDITION_NO_HOLES] = {.code = "no_holes"},
+    [CONDITION_MEMBER_SHORT_OF_SPACE] = {.code = "member_short_of_space"},
+    [CONDITION_HISTORY_CUT_FOR_SPACE] = {.code = "history_cut_for_space",
+                                         .public_message = "the history is far shorter than -history-time, for want "
+                                                           "of space; an administrator is told who filled it"},
+    [CONDITION_HISTORY_CUT_FOR_SIZE] = {.code = "history_cut_for_size",
+                                        .public_message = "the history is far shorter than -history-time, since it "
+                                                          "has reached -history-size; an administrator is told who "
+                                                          "filled it"},
+    [CONDITION_CLOCK_DIFFERS] = {.code = "clock_differs"},
 
     [CONDITION_STORE_NEARLY_FULL] = {.code = "store_nearly_full"},
     [CONDITION_DISK_NEARLY_FULL] = {.code = "disk_nearly_full"},

@@ -25,6 +25,10 @@ enum condition {
     CONDITION_OLD_COPY,
     CONDITION_LITTLE_SPACE,
     CONDITION_NO_HOLES,
+    CONDITION_MEMBER_SHORT_OF_SPACE,
+    CONDITION_HISTORY_CUT_FOR_SPACE,
+    CONDITION_HISTORY_CUT_FOR_SIZE,
+    CONDITION_CLOCK_DIFFERS,
 
     CONDITION_STORE_NEARLY_FULL,
     CONDITION_DISK_NEARLY_FULL,
@@ -50,7 +54,7 @@ struct condition_kind {
     const char *code;
     bool is_critical;  /* the member fails at some of its work. Otherwise it will later */
     bool stops_writes; /* no key can be set while this member leads */
-    /* If the message may quote a file: the one for users who are no administrators. */
+    /* If the message may quote a file, a user or a key: the one for users who are no administrators. */
     const char *public_message;
 };
 extern const struct condition_kind condition_kinds[CONDITIONS];

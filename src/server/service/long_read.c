@@ -216,7 +216,7 @@ bool long_read_has_changes_of(uint64_t revision, struct service_result *r)
 static int find_revision(struct long_read *l, struct service_moment at, struct service_result *r)
 {
     if (at.kind == MOMENT_TIME)
-        return kv_history_revision_at(l->txn, at.time_ms, &r->at);
+        return kv_history_revision_at(l->txn, l->budget, at.time_ms, &r->at);
     r->at = at.kind == MOMENT_REVISION ? at.revision : r->store_revision;
     return metadata_can_read(&r->metadata, r->at) ? 0 : ERR_NOT_FOUND;
 }

@@ -67,7 +67,7 @@ struct service_outlook {
     bool reconfigures; /* false: the configuration is already as asked */
     unsigned voters, learners;
     unsigned reachable;        /* voters that answer now */
-    unsigned quorum, can_lose; /* how many of the reachable may fail before there is no quorum */
+    unsigned quorum, can_lose; /* how many of those with room may fail before they are no quorum */
 };
 
 /* Why a reconfiguration is a CONFLICT, where each API has its own advice. */
@@ -337,6 +337,7 @@ struct service_member {
     int64_t last_contact_ms; /* -1: never */
     uint64_t unheard_ms;     /* if it was silent since the last leader: that long; else 0 */
     bool active;
+    bool is_full;        /* it is no part of a majority that sets keys; known with `tracked` */
     bool delays_format;  /* the changeover waits for it */
     bool users_compared; /* its -users, with those of the leader */
     bool users_agree;

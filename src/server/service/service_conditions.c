@@ -9,6 +9,7 @@
 #include "server/service/limits.h"
 #include "server/service/service_auth.h"
 #include "server/service/service_private.h"
+#include "server/state/history_conditions.h"
 #include "store/kv/kv_store.h"
 
 static void add_forecasts(struct node *n, struct conditions *out)
@@ -68,6 +69,7 @@ void service_conditions(struct node *n, struct conditions *out)
 
     conditions_now(s, out);
     backup_schedule_add_condition(s, clock_now_ms(), out);
+    history_conditions_add(s, clock_now_ms(), s->envelopes.wall_ms(s->envelopes.clock), out);
     node_unlock(n, &s);
     add_forecasts(n, out);
     add_open_peer_port(n, out);

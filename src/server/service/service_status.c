@@ -129,6 +129,8 @@ bool service_ready(struct node *n, char *why, unsigned size)
         snprintf(why, size, "stalled: %s", s->stall.reason);
     else if (space_budget(s).is_exhausted)
         snprintf(why, size, "no space on the disk or in the store");
+    else if (retention_waits_for_space(s, clock_now_ms()))
+        snprintf(why, size, "no space on the disk: it waits for some, and is no reserve for the others");
     else if (status.leader == 0 && changeover_has_old_store(s))
         snprintf(why, size,
                  "no leader is known, and the store has format %u, on which no keys are served: start a majority of "

@@ -16,7 +16,7 @@ struct envelopes {
 };
 
 /* As command_entry. The caller sets user and client in c->envelope.origin, if there are any; the
- * time is added here. */
+ * time is added here, and shared_propose corrects it if the clock is outvoted (clocks.h). */
 struct entry *envelopes_entry(const struct envelopes *e, const struct command *c);
 
 #endif

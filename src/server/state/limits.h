@@ -103,6 +103,25 @@ _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is
 #define RETENTION_FREEING_MS 1000u
 /* Between two log lines about history that was lost. */
 #define RETENTION_LOSS_LOG_MS 60000u
+/* A minority that is short of space waits so long before the history gives way to it. */
+#define RETENTION_WAIT_MS 600000u
+/* Then half of what it has no room for goes at a time, and it has so long to free the pages. */
+#define RETENTION_STEP_MS 10000u
+/* A member that cannot apply an entry for so long asks for a snapshot, of the shortened history. */
+#define RETENTION_STUCK_MS (RETENTION_WAIT_MS + 6 * RETENTION_STEP_MS)
+/* Of a ceiling: a smaller revision is never kept against it, however little is left of it. */
+#define RETENTION_LARGE_PART 16u
+/* A history that reaches back less than this part of -history-time is a condition. */
+#define RETENTION_FAR_SHORTER_PART 10u
+
+/* ---- wall clocks ---- */
+
+/* The leader's clock counts unless it is so far from a majority's. Reports come late, so theirs
+ * are not known exactly. */
+#define CLOCKS_TOLERANCE_MS 5000
+/* A clock that moves by more against the monotonic one has stepped; so far off, it is a
+ * condition. */
+#define CLOCKS_STEP_MS 30000
 
 /* ---- snapshot transfers ---- */
 

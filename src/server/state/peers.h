@@ -8,6 +8,7 @@
 #include "base/address.h"
 #include "raft/raft.h"
 #include "server/service/service.h"
+#include "server/state/clocks.h"
 #include "server/state/integrity.h"
 #include "server/state/retention.h"
 #include "server/state/snapshot_transfer.h"
@@ -57,6 +58,7 @@ struct peer {
     bool answer_owed;              /* the sender clears it */
     struct reported_hash reported; /* the hash of its store, and when this member reports its own */
     struct peer_space space;
+    struct peer_clock clock;
     struct peer_counters counters;
 };
 

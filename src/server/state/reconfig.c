@@ -333,8 +333,18 @@ static enum service_code apply(const struct shared *s, raft_time now, struct rec
 /* The voters of a configuration that is planned. */
 struct votes {
     unsigned all, reachable, unheard;
+    unsigned full;      /* are reachable, but lack room */
     unsigned unchanged; /* have a vote now, at the same address */
 };
+
+static bool is_full(const struct shared *s, raft_time now, raft_id id)
+{
+    struct raft_progress progress;
+
+    if (id == s->self.id)
+        return space_budget(s).lacks_room;
+    return raft_progress(s->raft, now, id, &progress) && progress.full;
+}
 
 static struct votes count_votes(const struct shared *s, raft_time now, const struct members *next)
 {
@@ -347,7 +357,9 @@ static struct votes count_votes(const struct shared *s, raft_time now, const str
         if (m->role != RAFT_VOTER)
             continue;
         /* A voter that moves counts as unreachable until it has answered from its new address. */
-        v.reachable += m->id == s->self.id || (stays && reconfig_is_active(s, now, m->id));
+        const bool is_reachable = m->id == s->self.id || (stays && reconfig_is_active(s, now, m->id));
+        v.reachable += is_reachable;
+        v.full += is_reachable && is_full(s, now, m->id);
         v.unheard += is_unheard(s, now, m->id);
         v.unchanged += stays && known->role == RAFT_VOTER;
     }
@@ -365,7 +377,23 @@ static unsigned can_lose(unsigned voters, unsigned reachable)
     return reachable > quorum_of(voters) ? reachable - quorum_of(voters) : 0;
 }
 
-static void say_outlook(const struct reconfig *c, struct service_result *r)
+static bool has_quorum_with_room(struct votes v)
+{
+    return v.reachable - v.full >= quorum_of(v.all);
+}
+
+static enum service_code check_room(const struct shared *s, raft_time now, struct votes next, struct service_result *r)
+{
+    if (has_quorum_with_room(next) || !has_quorum_with_room(count_votes(s, now, &s->membership.latest)))
+        return SERVICE_OK;
+    r->conflict = SERVICE_CONFLICT_WOULD_STOP;
+    return reconfig_refuse(r, SERVICE_CONFLICT,
+                           "after this: %u voter%s, only %u of them reachable and with space now, which is no "
+                           "majority: no key could be set; make room at the others",
+                           next.all, text_plural(next.all), next.reachable - next.full);
+}
+
+static void say_outlook(const struct reconfig *c, unsigned full, struct service_result *r)
 {
     const struct service_outlook *o = &r->outlook;
     size_t used =
@@ -376,6 +404,8 @@ static void say_outlook(const struct reconfig *c, struct service_result *r)
                                  o->learners == 1 ? "" : "s");
     if (o->reachable < o->voters)
         used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", %u of them reachable now", o->reachable);
+    if (full > 0)
+        used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", %u without space", full);
     used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", can lose %u", o->can_lose);
     if (c->asked->kind == RECONFIG_VACATE)
         snprintf(r->text + used, sizeof r->text - used,
@@ -389,7 +419,7 @@ static void say_outlook(const struct reconfig *c, struct service_result *r)
     else
         snprintf(r->text + used, sizeof r->text - used,
                  "; when the new member has caught up it gets its vote: %u voters, can lose %u", o->voters + 1,
-                 can_lose(o->voters + 1, o->reachable + 1));
+                 can_lose(o->voters + 1, o->reachable - full + 1));
 }
 
 enum service_code reconfig_plan(const struct shared *s, raft_time now, struct reconfig *c)
@@ -407,11 +437,13 @@ enum service_code reconfig_plan(const struct shared *s, raft_time now, struct re
     v = count_votes(s, now, &c->next);
     *o = (struct service_outlook){.voters = v.all, .learners = c->next.count - v.all, .reachable = v.reachable};
     o->quorum = quorum_of(v.all);
-    o->can_lose = can_lose(v.all, v.reachable);
+    o->can_lose = can_lose(v.all, v.reachable - v.full);
     o->reconfigures = r->created || !reconfig_is_none(s, &c->next);
-    say_outlook(c, r);
-    if (o->reachable >= o->quorum || c->asked->force)
+    say_outlook(c, v.full, r);
+    if (c->asked->force)
         return SERVICE_OK;
+    if (o->reachable >= o->quorum)
+        return c->asked->rejoins ? SERVICE_OK : check_room(s, now, v, r);
     if (v.unchanged == v.all && v.all == member_voters(&s->membership.latest))
         return SERVICE_OK; /* the voters stay as they are, so nothing gets worse */
     if (now < c->patience && v.unheard > 0)

@@ -51,7 +51,10 @@ raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, cons
     index = raft_propose(s->raft, now, type, members != NULL ? &config : NULL);
     if (index == 0)
         return 0;
-    command_amend(e, (struct amendment){.history_room = retention_room(s), .elapsed_ms = elapsed_log(s, now, e)});
+    retention_begin_term(s, now);
+    command_amend(e, (struct amendment){.history_room = retention_room(s),
+                                        .elapsed_ms = elapsed_log(s, now, e),
+                                        .time_ms = clocks_time(&s->clocks, now, command_time_of(e))});
     entry_stamp(e, (struct raft_pos){index, status.term});
     space_promise(s, index, e->extra_space);
     leap_note_entry(s, e);

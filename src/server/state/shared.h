@@ -18,6 +18,7 @@
 #include "server/state/backup_schedule.h"
 #include "server/state/change_lists.h"
 #include "server/state/changeover.h"
+#include "server/state/clocks.h"
 #include "server/state/conditions.h"
 #include "server/state/countdowns.h"
 #include "server/state/envelopes.h"
@@ -175,6 +176,7 @@ struct shared {
     struct space space;
     struct retention retention;
     struct backup_schedule backups;
+    struct clocks clocks;
     struct tail tail;
     struct requests requests;
     LIST_HEAD(long_reads, long_read) long_reads; /* that are open (service/long_read.h) */

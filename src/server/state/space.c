@@ -198,6 +198,8 @@ bool space_is_coming(const struct shared *s, raft_time now, uint64_t size)
 
     if (now < s->space.compacting_until)
         return true;
+    if (b.on_disk < b.full_below && retention_is_short_alone(s))
+        return true; /* this leader hands over */
     return !exceeds_limit(&b, size) && retention_frees_space(s, now);
 }
 

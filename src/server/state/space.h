@@ -106,8 +106,8 @@ bool space_has(const struct shared *s, uint64_t size);
 /* Whether the disk also has `page_bytes` for the pages that a write of many keys may copy or split,
  * which are at most those of the whole store. -max-db-size does not count them: few stay. */
 bool space_has_pages(const struct shared *s, uint64_t size, uint64_t page_bytes);
-/* For one that was not allowed: whether the log is being compacted, or the history is giving way,
- * so that it should wait. */
+/* For one that was not allowed: whether the log is being compacted, the history is giving way, or
+ * a member with room is about to lead, so that it should wait. */
 bool space_is_coming(const struct shared *s, raft_time now, uint64_t size);
 /* The last resort for such a write: has the history dropped, if that makes space for it. */
 bool space_take_from_history(struct shared *s, uint64_t size);

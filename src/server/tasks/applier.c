@@ -415,6 +415,14 @@ static bool has_lost_history(const struct applier_job *j)
            command_op_of(e) != COMMAND_FORMAT;
 }
 
+static bool has_floor_command(const struct applier_job *j)
+{
+    for (unsigned i = 0; i < j->count; i++)
+        if (entry_type(j->entries[i]) == RAFT_COMMAND && command_op_of(j->entries[i]) == COMMAND_FLOOR)
+            return true;
+    return false;
+}
+
 static uint64_t bytes_of_entries(const struct applier_job *j)
 {
     uint64_t bytes = 0;
@@ -467,6 +475,7 @@ static void applier_failed(struct shared *s, raft_time now, const struct applier
     }
     if (s->space.retry_apply_at == 0)
         log_error("no space for the store: clients get 507 until there is room; member=%s", s->self.name);
+    retention_note_stuck(s, now);
     s->space.retry_apply_at = now + NO_SPACE_RETRY_MS;
     s->space.apply_most = 1; /* a delete may fit where a batch does not, and frees space */
     space_changed(s);
@@ -572,6 +581,7 @@ static void end_round(struct shared *s, struct applier_job *j)
 static void applier_done(struct shared *s, raft_time now, void *job)
 {
     struct applier_job *j = job;
+    const struct metadata before = s->store.metadata;
 
     stall_job_ends(s, STALL_APPLIER);
     s->store.bytes = j->space.used;
@@ -595,6 +605,8 @@ static void applier_done(struct shared *s, raft_time now, void *job)
     } else if (j->step == APPLIER_LEAP) {
         applier_leaped(s, now, j);
     } else {
+        if (j->metadata.floor != before.floor && has_floor_command(j))
+            retention_note_floor(s, &before);
         applier_applied(s, now, j);
     }
     if (j->mirror_err == ERR_CORRUPT)

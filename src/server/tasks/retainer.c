@@ -1,5 +1,5 @@
 /* retainer.c -- the task of a leader that raises the floor of the history, by COMMAND_FLOOR: for
- * what is older than -history-time, beyond -history-size, or more than a member has room for
+ * what is older than -history-time, beyond -history-size, or more than the members have room for
  * (state/retention.h).
  *
  * It has one entry in flight, and proposes none while there is nothing to drop. It asks the store
@@ -20,11 +20,16 @@
 
 struct retainer_job {
     struct task_context c;
-    uint64_t time_ms, size; /* as in struct retention */
-    uint64_t capacity;
-    raft_index floor; /* at first the present one */
-    bool is_wanted;   /* an entry with that floor */
-    bool for_space;   /* the options would have kept more */
+    uint64_t now_ms;  /* the cluster's time */
+    bool is_steady;   /* that is fit to tell the age of changes */
+    uint64_t time_ms; /* -history-time; 0: no limit */
+    struct history_bound size, capacity;
+    uint64_t oversize;          /* a revision of more bytes outlasts `size` for a while */
+    raft_index floor;           /* at first the present one */
+    bool is_wanted;             /* an entry with that floor */
+    struct history_bound cause; /* of that floor; no member: the options */
+    bool wants_filler, has_filler;
+    struct history_filler filler;
     struct entry *entry;
     int err;
 };
@@ -57,22 +62,24 @@ static bool may_propose(const struct shared *s)
         return false;
     if (shared_is_ending(s) || integrity_is_quarantined(s))
         return false;
+    if (r->led_in != raft_current_term(s->raft))
+        return false; /* the figures are those of an earlier term */
     return r->proposed_in != raft_current_term(s->raft) || r->proposed <= s->store.applied;
 }
 
 static bool is_too_large(const struct shared *s)
 {
-    const uint64_t kept = s->store.metadata.kept.bytes;
-
-    if (s->retention.size != 0 && kept > s->retention.size)
-        return true;
-    return kept > retention_capacity(s);
+    return s->store.metadata.kept.bytes > MIN(retention_size(s).bytes, retention_capacity(s).bytes);
 }
 
 /* Whether another look may find more to drop than the last one. */
 static bool may_find_more(const struct shared *s)
 {
-    return s->store.published != s->retention.looked || retention_capacity(s) < s->retention.looked_capacity;
+    const struct retention *r = &s->retention;
+
+    if (s->store.published != r->looked)
+        return true;
+    return retention_capacity(s).bytes < r->looked_capacity || retention_size(s).bytes < r->looked_size;
 }
 
 static raft_time retainer_due(const struct shared *s, unsigned which)
@@ -92,24 +99,40 @@ static raft_time retainer_due(const struct shared *s, unsigned which)
     return MAX(r->ages_at, r->next_at);
 }
 
+/* A clock that is ahead for a moment must not make the history old. */
+static void read_time(struct shared *s, raft_time now, struct retainer_job *j)
+{
+    const uint64_t time_ms = s->retention.time_ms;
+    const raft_time needed_ms = time_ms != 0 ? MIN(time_ms, RETAINER_STEADY_MS) : RETAINER_STEADY_MS;
+
+    j->now_ms = clocks_time(&s->clocks, now, s->envelopes.wall_ms(s->envelopes.clock));
+    j->is_steady = clocks_steady_ms(&s->clocks, now, j->now_ms) >= needed_ms;
+}
+
 static void retainer_take(struct shared *s, raft_time now, void *job)
 {
     struct retainer_job *j = job;
     struct retention *r = &s->retention;
 
     CHECK(j->entry == NULL);
+    retention_review_reports(s, now); /* a deletion may just have raised the ceilings */
     j->time_ms = r->time_ms;
-    j->size = r->size;
+    read_time(s, now, j);
+    j->size = retention_size(s);
+    j->oversize = r->size != 0 ? MIN(r->size, r->revision_max) : r->revision_max;
     j->capacity = retention_capacity(s);
     j->floor = s->store.metadata.floor;
     j->is_wanted = lacks_last_revision(&s->store.metadata);
-    j->for_space = false;
+    j->cause = (struct history_bound){.member = 0};
+    j->wants_filler = now >= r->filler_at;
+    j->has_filler = false;
     if (must_drop_damage(s)) {
         j->floor = FLOOR_OF_ALL;
         j->is_wanted = true;
     }
     r->looked = s->store.published;
-    r->looked_capacity = j->capacity;
+    r->looked_capacity = j->capacity.bytes;
+    r->looked_size = j->size.bytes;
     r->ages_at =
         now + (r->time_ms != 0 ? MIN(r->time_ms / RETAINER_AGE_LOOKS, RETAINER_AGE_LOOK_MS) : RETAINER_AGE_LOOK_MS);
     if (retention_is_displaced(s))
@@ -119,15 +142,6 @@ static void retainer_take(struct shared *s, raft_time now, void *job)
 
 /* ---- which floor ---- */
 
-/* The newest revision that a history of so many bytes has no room for. ERR_NOT_FOUND: all fit. */
-static int find_overhang(struct kv_read_txn *t, uint64_t bytes, struct history_revision *out)
-{
-    raft_index floor = 0;
-    int err = kv_history_floor_for_size(t, bytes, &floor);
-
-    return err != 0 ? err : kv_history_describe(t, floor - 1, out);
-}
-
 /* A floor that leaves at most `bytes`. The slack costs no revision that reaches into it. */
 static int floor_within(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
 {
@@ -136,29 +150,31 @@ static int floor_within(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
 
     if (err != 0 || kv_read_txn_metadata(t)->kept.bytes <= bytes)
         return err;
-    err = find_overhang(t, bytes - bytes / RETAINER_SLACK_PART, &overhang);
+    err = kv_history_overhang(t, bytes - bytes / RETAINER_SLACK_PART, &overhang);
     if (err == 0)
         *out = MAX(*out, overhang.revision);
     return err;
 }
 
 /* A time that is far ahead comes from a wrong clock, and must not keep a revision for ever. */
-static bool is_recent(uint64_t time_ms, uint64_t now_ms)
+static bool is_recent(const struct retainer_job *j, uint64_t time_ms)
 {
-    return MAX(time_ms, now_ms) - MIN(time_ms, now_ms) < RETAINER_OVERSIZE_MS;
+    return !j->is_steady || MAX(time_ms, j->now_ms) - MIN(time_ms, j->now_ms) < RETAINER_OVERSIZE_MS;
 }
 
-/* The oldest recent revision of more than `size` bytes; ERR_NOT_FOUND: there is none. Such a one
+/* The oldest recent revision that is oversize; ERR_NOT_FOUND: there is none. Such a one
  * lies across a multiple of the size, counted from the history's end. */
-static int find_oversize(struct kv_read_txn *t, uint64_t size, uint64_t now_ms, raft_index *out)
+static int find_oversize(const struct retainer_job *j, struct kv_read_txn *t, raft_index *out)
 {
+    const uint64_t size = j->oversize;
+
     for (uint64_t sizes = (kv_read_txn_metadata(t)->kept.bytes - 1) / size; sizes > 0; sizes--) {
         struct history_revision overhang;
-        int err = find_overhang(t, sizes * size, &overhang);
+        int err = kv_history_overhang(t, sizes * size, &overhang);
 
         if (err != 0)
             return err;
-        if (overhang.bytes > size && is_recent(overhang.time_ms, now_ms)) {
+        if (overhang.bytes > size && is_recent(j, overhang.time_ms)) {
             *out = overhang.revision;
             return 0;
         }
@@ -166,33 +182,36 @@ static int find_oversize(struct kv_read_txn *t, uint64_t size, uint64_t now_ms, 
     return ERR_NOT_FOUND;
 }
 
-static int floor_for_size(struct kv_read_txn *t, uint64_t size, uint64_t now_ms, raft_index *out)
+static int floor_for_size(const struct retainer_job *j, struct kv_read_txn *t, raft_index *out)
 {
     int err = 0;
 
-    if (kv_read_txn_metadata(t)->kept.bytes <= size)
+    if (kv_read_txn_metadata(t)->kept.bytes <= j->size.bytes)
         return 0;
-    err = find_oversize(t, size, now_ms, out);
-    return err == ERR_NOT_FOUND ? floor_within(t, size, out) : err;
+    err = find_oversize(j, t, out);
+    return err == ERR_NOT_FOUND ? floor_within(t, j->size.bytes, out) : err;
 }
 
-static int choose_floor(struct retainer_job *j, struct kv_read_txn *t, uint64_t now_ms)
+static int choose_floor(struct retainer_job *j, struct kv_read_txn *t)
 {
-    raft_index by_time = 0, by_size = 0, by_space = 0, by_options = 0;
-    int err = floor_within(t, j->capacity, &by_space);
+    raft_index by_time = 0, by_size = 0, by_space = 0;
+    int err = floor_within(t, j->capacity.bytes, &by_space);
 
-    if (err == 0 && j->size != 0)
-        err = floor_for_size(t, j->size, now_ms, &by_size);
-    if (err == 0 && j->time_ms != 0 && now_ms > j->time_ms)
-        err = kv_history_floor_for_time(t, now_ms - j->time_ms, &by_time);
+    if (err == 0)
+        err = floor_for_size(j, t, &by_size);
+    if (err == 0 && j->time_ms != 0 && j->is_steady)
+        err = kv_history_floor_for_age(t, (struct history_age){j->now_ms, j->time_ms}, &by_time);
     if (err != 0)
         return err;
-    by_options = MAX(by_time, by_size);
-    if (MAX(by_options, by_space) <= j->floor)
+    const raft_index by_bytes = MAX(by_size, by_space);
+    if (MAX(by_time, by_bytes) <= j->floor)
         return 0;
-    j->floor = MAX(by_options, by_space);
-    j->for_space = by_space > by_options;
+    j->floor = MAX(by_time, by_bytes);
     j->is_wanted = true;
+    if (by_bytes <= by_time)
+        return 0;
+    j->cause = by_space > by_size ? j->capacity : j->size;
+    j->has_filler = j->wants_filler && kv_history_find_filler(t, &j->filler) == 0;
     return 0;
 }
 
@@ -203,7 +222,7 @@ static int look(struct retainer_job *j)
 
     /* The changeover may be applied, but not published yet. */
     if (err == 0 && metadata_has_history(kv_read_txn_metadata(t)))
-        err = choose_floor(j, t, j->c.envelopes->wall_ms(j->c.envelopes->clock));
+        err = choose_floor(j, t);
     kv_read_txn_close(t);
     return err;
 }
@@ -222,15 +241,14 @@ static void retainer_work(void *job)
 static void log_want_of_space(struct shared *s, raft_time now, const struct retainer_job *j)
 {
     struct retention *r = &s->retention;
-    const bool is_other = r->others.capacity < r->own.capacity;
-    const struct member *poorest = is_other ? membership_find(&s->membership, r->poorest) : NULL;
+    const struct member *poorest = membership_find(&s->membership, j->cause.member);
 
     if (now < r->space_logged_until)
         return;
     r->space_logged_until = now + RETAINER_SPACE_LOG_MS;
     log_warn("the history is shortened for want of space: member=%s floor=%llu affordable-bytes=%llu",
              poorest != NULL ? poorest->name : s->self.name, (unsigned long long)j->floor,
-             (unsigned long long)j->capacity);
+             (unsigned long long)j->cause.bytes);
 }
 
 /* False: not now. */
@@ -247,7 +265,12 @@ static bool propose(struct shared *s, raft_time now, struct retainer_job *j)
     if (j->floor == FLOOR_OF_ALL)
         log_warn("the history is dropped, since it is damaged and no other voter has a copy: index=%llu",
                  (unsigned long long)index);
-    if (j->for_space) {
+    if (j->has_filler) {
+        r->filler = j->filler;
+        r->filler_at = now + RETAINER_FILLER_MS;
+    }
+    if (j->cause.member != 0) {
+        r->shortened_for = j->cause.member;
         retention_begin_freeing(s, now);
         log_want_of_space(s, now, j);
     }

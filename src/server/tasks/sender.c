@@ -222,7 +222,7 @@ static enum sender_step take_step(struct shared *s, raft_time now, struct peer *
     /* Before a message, which may tell the leader that this member is full. */
     if (!p->loaded && retention_report_due(s, p) <= now) {
         j->type = FRAME_SPACE;
-        retention_next_report(s, now, p, &j->frame);
+        retention_next_report(s, now, s->envelopes.wall_ms(s->envelopes.clock), p, &j->frame);
         return SENDER_SEND;
     }
     snapshot_look(s, now, p);

@@ -1,16 +1,13 @@
-/* kv_floor.c -- raises the floor, and finds the revisions that belong to a time or a size. The
- * first row of each revision has its time and the totals of all rows before it, so none of this
+/* kv_floor.c -- raises the floor, and finds the revisions that belong to a size. The
+ * first row of each revision has the totals of all rows before it, so none of this
  * walks over rows. */
 #include "store/kv/kv_floor.h"
-
-#include <sys/param.h>
 
 #include "base/err.h"
 #include "base/mutants.h"
 #include "store/kv/kv_history.h"
 
-/* The first row of the first revision with changes from `revision` on. */
-static int find_revision(const struct kv_rows *rows, raft_index revision, struct history_row *out)
+int kv_floor_find_revision(const struct kv_rows *rows, raft_index revision, struct history_row *out)
 {
     int err = rows->find(rows->context, (struct history_place){revision, 0}, ROW_FROM, out);
 
@@ -24,7 +21,7 @@ static int totals_before(const struct kv_rows *rows, const struct metadata *meta
                          struct history_totals *out)
 {
     struct history_row row;
-    int err = find_revision(rows, revision, &row);
+    int err = kv_floor_find_revision(rows, revision, &row);
 
     if (err == 0)
         *out = row.before;
@@ -45,7 +42,7 @@ static int describe(const struct kv_rows *rows, const struct metadata *metadata,
     if (err == 0 && last.place.revision < metadata->first)
         return ERR_NOT_FOUND;
     if (err == 0)
-        err = find_revision(rows, last.place.revision, &first);
+        err = kv_floor_find_revision(rows, last.place.revision, &first);
     if (err == 0)
         err = totals_before(rows, metadata, last.place.revision + 1, &after);
     if (err != 0)
@@ -121,89 +118,50 @@ int kv_floor_compact(struct kv_applying *a, raft_index floor)
 
 /* ---- searches ---- */
 
-/* The border between old and new revisions. A side is 0 if it has no revision with changes. */
-struct border {
-    raft_index last_old, first_new;
-};
-
-static int find_border(struct kv_read_txn *t, bool (*is_old)(const struct history_row *first, uint64_t limit),
-                       uint64_t limit, struct border *out)
+/* The last revision with changes that begins before so many bytes of all rows; 0: none. */
+static int find_last_before(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
 {
     const struct kv_rows *rows = &kv_read_txn_tables(t, NULL)->rows;
     const struct metadata *metadata = kv_read_txn_metadata(t);
-    raft_index begin = metadata->first, end = metadata->store_revision + 1;
-    struct border border = {0, 0};
+    raft_index begin = metadata->first, end = metadata->store_revision + 1, last = 0;
 
     while (begin < end) {
         const raft_index middle = begin + (end - begin) / 2;
         struct history_row row;
-        int err = find_revision(rows, middle, &row);
+        int err = kv_floor_find_revision(rows, middle, &row);
 
         if (err != 0 && err != ERR_NOT_FOUND)
             return err;
-        if (err == ERR_NOT_FOUND || row.place.revision >= end) {
-            end = middle;
-        } else if (is_old(&row, limit)) {
-            border.last_old = row.place.revision;
-            begin = row.place.revision + 1;
+        if (err == 0 && row.place.revision < end && row.before.bytes < bytes) {
+            last = row.place.revision;
+            begin = last + 1;
         } else {
-            border.first_new = row.place.revision;
             end = middle;
         }
     }
-    *out = border;
-    return 0;
-}
-
-static bool was_made_by(const struct history_row *first, uint64_t time_ms)
-{
-    return first->origin.time_ms <= time_ms;
-}
-
-static bool begins_before(const struct history_row *first, uint64_t bytes)
-{
-    return first->before.bytes < bytes;
-}
-
-int kv_history_revision_at(struct kv_read_txn *t, uint64_t time_ms, raft_index *out)
-{
-    const struct metadata *metadata = kv_read_txn_metadata(t);
-    struct border border;
-    int err = time_ms < metadata->floor_ms ? ERR_NOT_FOUND : find_border(t, was_made_by, time_ms, &border);
-
-    if (err != 0)
-        return err;
-    *out = border.first_new == 0 ? metadata->store_revision : MAX(border.last_old, metadata->floor);
-    return 0;
-}
-
-int kv_history_floor_for_time(struct kv_read_txn *t, uint64_t time_ms, raft_index *out)
-{
-    struct border border;
-    int err = find_border(t, was_made_by, time_ms, &border);
-
-    if (err != 0)
-        return err;
-    if (border.last_old == 0)
-        *out = kv_read_txn_metadata(t)->floor;
-    else if (border.first_new == border.last_old + 1)
-        *out = border.last_old; /* no other revision shows the keys as of that time */
-    else
-        *out = border.last_old + 1;
+    *out = last;
     return 0;
 }
 
 int kv_history_floor_for_size(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
 {
     const struct metadata *metadata = kv_read_txn_metadata(t);
-    struct border border = {0, 0};
+    raft_index last = 0;
     int err = 0;
 
     if (metadata->kept.bytes > bytes)
-        err = find_border(t, begins_before, history_totals_of_all(metadata).bytes - bytes, &border);
+        err = find_last_before(t, history_totals_of_all(metadata).bytes - bytes, &last);
     if (err == 0)
-        *out = border.last_old != 0 ? border.last_old + 1 : metadata->floor;
+        *out = last != 0 ? last + 1 : metadata->floor;
     return err;
+}
+
+int kv_history_overhang(struct kv_read_txn *t, uint64_t bytes, struct history_revision *out)
+{
+    raft_index floor = 0;
+    int err = kv_history_floor_for_size(t, bytes, &floor);
+
+    return err != 0 ? err : kv_history_describe(t, floor - 1, out);
 }
 
 int kv_history_describe(struct kv_read_txn *t, raft_index revision, struct history_revision *out)

@@ -10,4 +10,7 @@
 int kv_floor_apply(struct kv_applying *a, raft_index floor);   /* COMMAND_FLOOR */
 int kv_floor_compact(struct kv_applying *a, raft_index floor); /* COMMAND_COMPACT */
 
+/* The first row of the first revision with changes from `revision` on. */
+int kv_floor_find_revision(const struct kv_rows *rows, raft_index revision, struct history_row *out);
+
 #endif

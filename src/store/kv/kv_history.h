@@ -18,15 +18,24 @@
 #include "wire/history.h"
 #include "wire/history_filter.h"
 
-/* ---- times and sizes (kv_floor.c); each is a binary search, and needs no budget ---- */
+/* ---- times (kv_times.c), which need not ascend with revisions ---- */
 
 /* The last revision that was made by that time; the store's revision if no change came later.
- * ERR_NOT_FOUND: the time is before metadata.floor_ms. */
-int kv_history_revision_at(struct kv_read_txn *t, uint64_t time_ms, raft_index *out);
-/* The highest floor that keeps all changes after that time, and reads as of it. The next two may
- * give the store's revision plus 1, which COMMAND_FLOOR takes. With nothing to drop they give
+ * Revisions of a moment in which the clock was behind do not count by their own times.
+ * ERR_NOT_FOUND: the time is before the history. */
+int kv_history_revision_at(struct kv_read_txn *t, struct budget *budget, uint64_t time_ms, raft_index *out);
+
+struct history_age {
+    uint64_t now_ms, most_ms;
+};
+/* The highest floor that keeps the first change of less than that age, and reads as of before it.
+ * A change whose time is still to come goes with the next one that is too old. This and the next
+ * may give the store's revision plus 1, which COMMAND_FLOOR takes. With nothing to drop they give
  * metadata.floor. */
-int kv_history_floor_for_time(struct kv_read_txn *t, uint64_t time_ms, raft_index *out);
+int kv_history_floor_for_age(struct kv_read_txn *t, struct history_age age, raft_index *out);
+
+/* ---- sizes (kv_floor.c, kv_filler.c): binary searches, which need no budget ---- */
+
 /* The lowest floor with which metadata.kept.bytes is at most `bytes`. */
 int kv_history_floor_for_size(struct kv_read_txn *t, uint64_t bytes, raft_index *out);
 
@@ -37,6 +46,23 @@ struct history_revision {
 };
 /* The last revision with changes that is not above `revision`. ERR_NOT_FOUND: none is kept. */
 int kv_history_describe(struct kv_read_txn *t, raft_index revision, struct history_revision *out);
+/* The newest revision that a history of so many bytes has no room for. ERR_NOT_FOUND: all fit. */
+int kv_history_overhang(struct kv_read_txn *t, uint64_t bytes, struct history_revision *out);
+
+/* The beginning of a name or key. */
+struct history_name {
+    size_t size;
+    uint8_t bytes[64];
+};
+struct view history_name_view(const struct history_name *name);
+
+struct history_filler {
+    struct history_name user, client; /* as in struct origin */
+    struct history_name prefix;       /* of most of that writer's changes; may be empty */
+    unsigned percent;                 /* of the history's bytes that these changes have, roughly */
+};
+/* The user with the most bytes, or without users the client. ERR_NOT_FOUND: no row is kept. */
+int kv_history_find_filler(struct kv_read_txn *t, struct history_filler *out);
 
 /* ---- the changes (kv_replay.c) ---- */
 

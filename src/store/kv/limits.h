@@ -121,4 +121,13 @@ _Static_assert(KV_REPLAY_FIRST_ROWS <= KV_REPLAY_ROWS_MAX, "the windows of a rep
  * comparisons count as one row. */
 #define KV_COMPARISONS_A_ROW 8u
 
+/* ---- searches of the history ---- */
+
+/* A clock that is back within this time was wrong for a moment. A search for a time walks over the
+ * changes of so long at most, to find out. */
+#define KV_CLOCK_MOMENT_MS 600000u
+/* Changes that are read to tell who has filled the history. A prime, so that the distance between
+ * them does not follow the rhythm of a writer. */
+#define KV_FILLER_SAMPLES 101u
+
 #endif

@@ -57,8 +57,8 @@ history_of() {
 has_keys() {
     [ "$(number_of "$1" keys)" = "$2" ]
 }
-has_no_history() {
-    [ "$(history_of "$1")" = 0 ]
+tells_of_wait() {
+    look 1 /status && [[ $body == *"$small is short of space"* ]]
 }
 # has_logged N TEXT
 has_logged() {
@@ -141,8 +141,8 @@ equals "the undo restores all keys" 50000 "$(number restored)"
 fill_but 3 3072 # without a byte the log may refuse the entry, and the store would never see it
 kill -CONT "${pids[3]}"
 eventually "the follower has no space for it" 20 has_logged 3 "no space for the store"
-eventually "the leader drops the history for the follower" 20 has_no_history 1
-check "and names it" has_logged 1 "for want of space: member=$small "
+eventually "the leader names it" 20 tells_of_wait
+check "and keeps the history" [ "$(number_of 1 floor)" -lt "$deletion" ]
 equals "the follower has no part of the undo" 100000 "$(number_of 3 keys)"
 empty 3
 eventually "it gets the keys when there is space" 30 has_keys 3 150000
@@ -152,7 +152,8 @@ eventually "it is ready" 10 ready 3
 : >"$dir/node.3.log"
 equals "overwrites of more than the follower's disk are all taken" 600 "$(overwrite 1 600)"
 eventually "the follower has them" 20 agrees_with_leader 3
-check "it affords their history ($(history_of 1))" [ $(($(history_of 1) > 4000000 && $(history_of 1) < 64000000)) = 1 ]
+check "it affords their history ($(history_of 1))" [ $(($(history_of 1) > 4000000 && $(history_of 1) < 86000000)) = 1 ]
+check "which was shortened for it" has_logged 1 "for want of space: member=$small "
 check "it was never full" has_not_logged 3 "no space\|little space"
 check "no write was without history" has_not_logged 1 "keeps no history"
 
@@ -161,7 +162,9 @@ equals "keys fill most of the follower's disk" 200 "$(seq -f "key-%g" 200 | put_
 eventually "the follower has them" 20 agrees_with_leader 3
 answers DELETE 1 "/db/?prefix=key-" 200
 deletion=$(number revision)
-check "their deletion keeps no history" [ "$(number_of 1 floor)" -ge "$deletion" ]
+eventually "the follower waits" 20 tells_of_wait
+check "their deletion keeps its history" [ "$(number_of 1 floor)" -le "$deletion" ]
+check "its disk is enlarged" mount -o remount,size=256m "$dir/node.3"
 eventually "the follower applies it" 20 agrees_with_leader 3
 
 stop 3
