@@ -131,10 +131,11 @@ static void explain_other_profile(const struct service_stamp *stamp, struct draf
 static void explain_not_leader(struct exchange *x, enum operation operation, struct draft *d)
 {
     const struct service_stamp *stamp = &x->scratch->result.stamp;
+    const bool is_of_admin_port = operation == OPERATION_MEMBERS || x->type == PLAIN_USERS;
 
     if (redirect(x, d))
         return;
-    if (operation == OPERATION_MEMBERS && x->port->profile == PROFILE_RAFTD && stamp->leader_profile != PROFILE_RAFTD)
+    if (is_of_admin_port && x->port->profile == PROFILE_RAFTD && stamp->leader_profile != PROFILE_RAFTD)
         explain_other_profile(stamp, d);
 }
 

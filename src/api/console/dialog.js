@@ -14,6 +14,7 @@ import {number} from './words.js';
  * @property {(content: Child) => void} tell Puts a message at the top, or takes it away. It gets
  *   the focus, so that a second press of Enter does not confirm what has only just appeared.
  * @property {HTMLButtonElement} submit
+ * @property {HTMLButtonElement} cancel
  * @property {(work: () => Promise<unknown>) => Promise<void>} attempt Shows a failure as the message.
  * @property {(text: string) => void} finish Closes it after a write.
  */
@@ -85,7 +86,7 @@ export function openDialog(title, action) {
   };
   document.body.append(element);
   element.showModal();
-  return {element, body, submit, tell, attempt, finish};
+  return {element, body, submit, cancel, tell, attempt, finish};
 }
 
 /** @type {(keys: import('./bytes.js').Bytes[], total: number) => HTMLElement} Some keys of so many. */

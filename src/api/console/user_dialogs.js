@@ -48,6 +48,7 @@ function showToken(name, secret, remark) {
     {label: 'I have saved it', kind: 'primary', run: async () => dialog.element.close()});
   const field = input('new-token', secret, {readonly: true});
   present(dialog, labelled('Token', field, `It is shown only once: the cluster keeps only its hash. ${remark}`));
+  dialog.cancel.hidden = true; // the token counts already
   field.select();
 }
 

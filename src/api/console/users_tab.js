@@ -71,7 +71,7 @@ function report(all, sought, changed) {
   return [
     el('div', '',
       !all.checked && notice('warn', el('b', '', 'Nobody is checked. '),
-        'Rights and limits have no effect until checks are switched on.'),
+        'Rights have no effect until checks are switched on.'),
       all.unheard.length > 0 && notice('warn', `Last use lacks the requests at ${list(all.unheard)}.`)),
     el('section', {class: 'card', 'aria-label': 'Users'},
       found.length > 0 ? userTable(all, found.slice(0, ROWS_MAX), changed) : none,

@@ -16,9 +16,9 @@
 #include "ctl/io/output.h"
 #include "ctl/io/visible.h"
 
-#define UNCHECKED                                                                                                      \
-    "nobody is checked, so every client may do everything. To switch checks on, with the token of an "                 \
-    "administrator: raftctl -token-file FILE user checks on"
+/* For "%.*s" in a command that the user is to type next. */
+#define CONNECTION(args)                                                                                               \
+    (int)(args)->connection.size, (args)->connection.size > 0 ? (char *)(args)->connection.data : ""
 
 /* ---- the request ---- */
 
@@ -61,11 +61,13 @@ enum outcome user_ask(struct client *client, const struct request *request)
     return outcome;
 }
 
-void user_warn_if_unchecked(const json_t *answer)
+void user_warn_if_unchecked(const struct arguments *args, const json_t *answer)
 {
     output_flush();
     if (!field_is_true(answer, "checked"))
-        warnx(UNCHECKED);
+        warnx("nobody is checked, so rights have no effect. To switch checks on, with an administrator's token in "
+              "FILE: raftctl%.*s user checks on -token-file FILE",
+              CONNECTION(args));
 }
 
 /* Prints what every answer can have, and returns that answer. */
@@ -133,7 +135,7 @@ int run_user_add(struct ctl *ctl)
     json_auto_t *body = body_of_operands(&ctl->args);
     json_auto_t *answer = make_token_or_exit(ctl, body);
 
-    user_warn_if_unchecked(answer);
+    user_warn_if_unchecked(&ctl->args, answer);
     return EXIT_DONE;
 }
 
@@ -150,7 +152,8 @@ int run_user_rotate(struct ctl *ctl)
     }
     json_auto_t *answer = make_token_or_exit(ctl, body);
     if (field_number(answer, "tokens") > 1)
-        warnx("the old token lasts until: raftctl user rotate -finish %s", field_text(answer, "name"));
+        warnx("the old token lasts until: raftctl%.*s user rotate -finish %s", CONNECTION(&ctl->args),
+              field_text(answer, "name"));
     return EXIT_DONE;
 }
 
@@ -181,7 +184,7 @@ int run_user_limit(struct ctl *ctl)
     add_limit(body, "write_bytes", args->write_bytes);
     add_limit(body, "watches", args->watches);
     json_auto_t *answer = change_or_exit(ctl, body);
-    user_warn_if_unchecked(answer);
+    user_warn_if_unchecked(&ctl->args, answer);
     return EXIT_DONE;
 }
 

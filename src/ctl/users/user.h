@@ -4,11 +4,12 @@
 
 #include <jansson.h>
 
+#include "ctl/args/command_line.h"
 #include "ctl/client/client.h"
 
 /* client_ask for /users and the paths below it, which older members lack. */
 enum outcome user_ask(struct client *client, const struct request *request);
 /* Names the command that switches checks on, unless the member's answer says that they are. */
-void user_warn_if_unchecked(const json_t *answer);
+void user_warn_if_unchecked(const struct arguments *args, const json_t *answer);
 
 #endif

@@ -67,12 +67,12 @@ static void add_last_use(struct bytes *cells, const json_t *user)
         bytes_printf(cells, "%s ago", output_time((uint64_t)field_number(user, "last_use_ms") / 1000).text);
 }
 
-static void add_limit(struct bytes *cells, long limit, const char *unit)
+static void add_limit(struct bytes *cells, long limit, const char *one, const char *many)
 {
     if (limit == 0)
         return;
     add_item(cells, ", ", "");
-    bytes_printf(cells, "%ld %s", limit, unit);
+    bytes_printf(cells, "%ld %s", limit, limit == 1 ? one : many);
 }
 
 static void add_limits(struct bytes *cells, const json_t *user)
@@ -80,12 +80,12 @@ static void add_limits(struct bytes *cells, const json_t *user)
     const json_t *limits = json_object_get(user, "limits");
     const long write_bytes = field_number(limits, "write_bytes");
 
-    add_limit(cells, field_number(limits, "requests"), "requests/s");
+    add_limit(cells, field_number(limits, "requests"), "request/s", "requests/s");
     if (write_bytes != 0) {
         add_item(cells, ", ", output_size((uint64_t)write_bytes).text);
         bytes_append_text(cells, "/s");
     }
-    add_limit(cells, field_number(limits, "watches"), "watches");
+    add_limit(cells, field_number(limits, "watches"), "watch", "watches");
 }
 
 static const char *text_at(const json_t *array, size_t i)
@@ -169,6 +169,6 @@ int run_user_list(struct ctl *ctl)
     json_auto_t *answer = fields_parse(&ctl->client.body);
     print_table(answer);
     warn_of_silent_members(answer);
-    user_warn_if_unchecked(answer);
+    user_warn_if_unchecked(&ctl->args, answer);
     return EXIT_DONE;
 }

@@ -21,6 +21,17 @@ post() {
     http POST "$1" "/users/$2" --location-trusted -u ":$(<"$RAFTCTL_TOKEN_FILE")" -d "$3" "${@:4}"
 }
 
+# etcd CALL BODY: of etcd's Auth service.
+etcd() {
+    answers POST 1 "/v3/auth/$1" 200 -H "Authorization: $(<"$RAFTCTL_TOKEN_FILE")" -d "$2"
+}
+
+# permit ROLE TYPE KEY END
+permit() {
+    etcd role/grant "{\"name\":\"$1\",\"perm\":{\"permType\":\"$2\",\"key\":\"$(printf %s "$3" | base64)\",
+        \"range_end\":\"$(printf %b "$4" | base64)\"}}"
+}
+
 # restart_each OPTION...
 restart_each() {
     local n
@@ -39,7 +50,7 @@ start_named
 
 type_example user-add
 matches "the token is printed, and the command that switches checks on" \
-    $'^[0-9a-f]{64}\nraftctl: nobody is checked.*raftctl -token-file FILE user checks on$' "$typed"
+    $'^[0-9a-f]{64}\nraftctl: nobody is checked.*raftctl user checks on -token-file FILE$' "$typed"
 head -n 1 <<<"$typed" >old.token
 gives 2 'exists already.*user grant' user add web read -out second.token
 check "a refused user leaves no file" [ ! -e second.token ]
@@ -116,6 +127,25 @@ matches "none of them has changed anything" ' write:app/ write:session/$' "$(row
 gives 0 '^$' user grant web read:my%20keys/,write:app/x/
 gives 0 'web keeps write:app/$' user revoke web write:app/x/
 
+etcd role/add '{"name":"pg"}'
+permit pg READWRITE /service/ /service0
+permit pg READ a c
+permit pg WRITE one ''
+permit pg READ x '\0'
+etcd user/grant '{"user":"web","role":"pg"}'
+equals "the list has the rights of a role" \
+    'write:app/ read:my%20keys/ write:session/; role pg: write:/service/ read:[a,c) write-only:[one] read:[x,)' \
+    "$(row web | sed 's/.* ago - //; s/^web store token - - //')"
+gives 2 'write:/service/ from the role pg.*etcdctl user revoke-role' user revoke web write:/service/
+gives 0 '^$' user grant web read:b/
+gives 0 'web keeps read:\[a,c\) from the role pg' user revoke web read:b/
+
+etcd user/add '{"name":"\u001b[2J\n<b> \u202eé","password":"p"}'
+odd='%1B%5B2J%0A%3Cb%3E%20%E2%80%AE%C3%A9'
+equals "a name from etcd's API stays text" "$odd store password - - -" "$(row "$odd")"
+gives 0 '^[0-9a-f]{64}$' user rotate "$odd"
+gives 0 '^$' user remove "$odd"
+gives 2 "^raftctl: no such user: $odd;" user remove $'\e[2J\n<b> \xe2\x80\xae\xc3\xa9'
 
 # ---- with curl ----
 
@@ -214,4 +244,23 @@ for n in 1 2 3; do
     check "member $n has logged who removed web" grep -qE 'user removed: .*user="?ops.* name="web"' "node.$n.log"
 done
 equals "no log has a token" "" "$(grep -lF "$(cat old.token && awk 1 ops.token web.token ops.new)" node.*.log)"
+
+# ---- a server that has only certificates ----
+
+for name in localhost jane joe; do
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 30 -subj /CN=$name \
+        -addext subjectAltName=DNS:$name -keyout $name.pem -out $name.pem 2>>openssl.out
+    openssl x509 -in $name.pem >>ca.pem
+done
+start 4 -tls-cert localhost.pem -tls-key localhost.pem -tls-client-ca ca.pem
+RAFTCTL_SERVERS=$(at 4)
+export RAFTCTL_TOKEN_FILE='' RAFTCTL_CA=ca.pem RAFTCTL_CERT=jane.pem
+gives 0 '' ready
+gives 0 '' user limit joe -watches 1
+gives 0 'nobody is checked.*raftctl -cert joe.pem user checks on' user add jane admin -cert joe.pem
+gives 2 'would lock you out' user checks on -yes -cert joe.pem
+gives 0 'Every client will need' user checks on -yes
+gives 2 'joe' ls -cert joe.pem
+gives 2 'would lock you out' user remove jane
+gives 0 'jane +store +token +[0-9ms]+ ago.*joe +none .*1 watch' user list
 finish

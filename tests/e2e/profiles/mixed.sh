@@ -65,12 +65,18 @@ equals "a member of another profile names the leader's port for it" 503 "$status
 matches "by name, host and option" 'leads, and speaks shaj13 to clients: ask for this at its -admin port \(on localhost\)' "$body"
 curls -X DELETE "$(admin 2)/cluster/members/nobody"
 equals "and there it is answered" 404 "$status"
+curls -L "$(admin 1)/users/add" -d '{"name":"web"}'
+matches "so it does for a change of users" '^503 .*ask for this at its -admin port' "$status $body"
+curls "$(admin 2)/users/add" -d '{"name":"web"}'
+equals "which is made there" 200 "$status"
+gives "the profile keeps its key users" 204 "" -X PUT -d '{"Key":"users","Value":"mine"}' "$(at 2)/"
+gives "and reads it" 200 "mine\n" "$(at 2)/users"
 lead 4
 
 # ---- -admin ----
 
 for n in 1 2 4; do
-    for path in /cluster /status /livez /readyz /metrics; do
+    for path in /cluster /users /status /livez /readyz /metrics; do
         curls "$(admin $n)$path"
         equals "-admin of member $n: $path" 200 "$status"
     done

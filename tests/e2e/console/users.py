@@ -1,0 +1,111 @@
+"""The tab Users. Run by users.sh."""
+import json
+import subprocess
+
+from harness import Cluster, browser, click, enter, eventually, fits, has, script, shows, submit, visit
+
+members = Cluster()
+TABLE = "[aria-label='Users']"
+ODD_NAME = "<img src=x>\u202e\n"
+
+
+def status_of(token, path):
+    command = ["curl", "-s", "-o", "/dev/null", "-w", "%{http_code}", "-u", ":" + token, members.urls["a"] + path]
+    return int(subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout)
+
+
+def etcd(call, **fields):
+    members.curl("/v3/auth/" + call, data=json.dumps(fields).encode())
+
+
+def act(label, name):
+    enter("#search", name)
+    shows(TABLE + " tbody", "^[^\n]*" + name)
+    click(label, TABLE)
+
+
+def take_token():
+    submit("I have saved it")
+    token = script("return document.querySelector('#new-token').value")
+    fits("token")
+    submit("")
+    return token
+
+
+def add(name, rights):
+    click("Add user")
+    enter("#name", name)
+    enter("#rights", rights)
+    return take_token()
+
+
+def etcds_users():
+    etcd("user/add", name=ODD_NAME, password="p")
+    etcd("role/add", name="<i>r")
+    etcd("role/grant", name="<i>r", perm={"permType": "READ", "key": "YQ==", "range_end": "Yw=="})
+    etcd("user/grant", user=ODD_NAME, role="<i>r")
+
+
+def switching_on(web, ops):
+    click("Switch checks on")
+    enter("#admin-token", web)
+    submit("would lock you out")
+    enter("#admin-token", ops)
+    click("Switch on", "dialog")
+    shows("#user", "^ops")
+    shows("main", "Switch checks off")
+    assert status_of("", "/status") == 401
+
+
+def changes(web):
+    act("Rights", "web")
+    enter("#rights", "write:app/ read:a*")
+    submit("is no wildcard")
+    enter("#rights", "write:%61pp/, read:new/")
+    submit("")
+    shows(TABLE, r"write:app/\s+read:new/\s+none")
+    assert [status_of(web, "/db/" + key) for key in ("new/a", "config/a")] == [404, 403]
+
+    act("Limits", "web")
+    enter("#requests", "100")
+    enter("#write_bytes", "1M")
+    submit("")
+    shows(TABLE, r"100 requests/s\s+1 MiB/s\s.* ago")
+
+    act("Rotate", "web")
+    newer = take_token()
+    shows(TABLE, "2 tokens")
+    assert [status_of(token, "/status") for token in (web, newer)] == [200, 200]
+    visit(members.urls["b"] + "/ui#/users")
+    shows(TABLE, r"<img src=x>\\xe2\\x80\\xae\\x0a.*password.*role <i>r\s+read:\[a,c\).*ops.*web")
+    assert not has("main img, main i")
+    fits("users")
+    act("End old token", "web")
+    submit("")
+    assert [status_of(token, "/status") for token in (web, newer)] == [401, 200]
+
+    act("Remove", "web")
+    submit("")
+    shows(TABLE, "No name has this text")
+    assert status_of(newer, "/status") == 401
+
+
+def own_user():
+    act("Remove", "ops")
+    submit("would lock you out")
+    click("Cancel", "dialog")
+    click("Switch checks off")
+    click("Switch off", "dialog")
+    eventually("nobody is checked", lambda: status_of("", "/status") == 200)
+    shows("main", "Nobody is checked")
+
+
+with browser():
+    visit(members.urls["b"] + "/ui#/users")
+    shows("main", "Nobody is checked.*There are no users")
+    fits("no-users")
+    web_token, ops_token = add("web", "write:app/ read:config/"), add("ops", "admin")
+    etcds_users()
+    switching_on(web_token, ops_token)
+    changes(web_token)
+    own_user()
