@@ -136,6 +136,7 @@ libstore_a_SOURCES = \
 	src/store/disk/whole_write.c src/store/disk/whole_write.h \
 	src/store/import/limits.h \
 	src/store/import/bbolt.c src/store/import/bbolt.h \
+	src/store/import/import_auth.c src/store/import/import_auth.h \
 	src/store/import/import.c src/store/import/import.h \
 	src/store/import/sorter.c src/store/import/sorter.h \
 	src/store/kv/limits.h \

@@ -12,9 +12,9 @@
  *   cluster has any, Raftd-Users says "included" or "left-out".
  * - A member makes at most two backups at a time; others are 429.
  * - PUT replaces all keys and values by those of a backup in either form, and leaves the users
- *   alone. If-Match must have the cluster's id (428, 412). Only the leader accepts it (307). The whole body is checked before
- *   anything is changed; 400 names the position of an error. 200 with {"keys":N,"index":N} when it
- *   is done.
+ *   alone. If-Match must have the cluster's id (428, 412). Only the leader accepts it (307).
+ *   The whole body is checked before anything is changed; 400 names the position of an error. 200
+ *   with {"keys":N,"index":N} when it is done.
  *
  * /backups lists those that were made by schedule, and /backups/NAME sends one in the same way. */
 #include <inttypes.h>

@@ -169,13 +169,31 @@ const struct import_facts *etcd_file_finish(struct etcd_file *f)
     return import_facts(f->import);
 }
 
+static void print_users(const struct import_auth_facts *auth)
+{
+    const struct auth_census *lost = &auth->too_large;
+
+    if (auth_metadata_is_used(&auth->metadata))
+        printf("Taken over: %s.\n", auth_summarise(&auth->taken, auth->metadata.is_on).text);
+    if (auth->metadata.is_on)
+        printf("Clients log in with the passwords that they had at etcd.\n");
+    if (auth->without_password > 0)
+        printf("Users without a password: %" PRIu64 ". For their certificates raftd needs -tls-client-ca.\n",
+               auth->without_password);
+    if (lost->users + lost->roles > 0)
+        printf("Also left out: %" PRIu64 " user%s and %" PRIu64 " role%s with a name of more than %u bytes, or with "
+               "thousands of rights.\n",
+               lost->users, text_plural(lost->users), lost->roles, text_plural(lost->roles), AUTH_NAME_MAX);
+    if (auth->invalid_permissions > 0)
+        printf("Also left out: %" PRIu64 " permission%s whose range is empty, or longer than a key may be.\n",
+               auth->invalid_permissions, text_plural(auth->invalid_permissions));
+}
+
 void etcd_file_print_notes(const struct import_facts *facts)
 {
-    printf("Left out: %" PRIu64 " old revision%s, %" PRIu64 " user%s, %" PRIu64 " role%s, and etcd's members.\n",
-           facts->old_revisions, text_plural(facts->old_revisions), facts->users, text_plural(facts->users),
-           facts->roles, text_plural(facts->roles));
-    if (facts->had_authentication)
-        printf("etcd asked its clients for a user. raftd lets everybody in unless it has -users: see raftd-etcd(7).\n");
+    printf("Left out: %" PRIu64 " old revision%s, and etcd's members.\n", facts->old_revisions,
+           text_plural(facts->old_revisions));
+    print_users(&facts->auth);
     if (facts->lost_leases == 1)
         printf("1 key has a lease that etcd has lost. It is kept without one, and does not expire.\n");
     if (facts->lost_leases > 1)

@@ -98,6 +98,9 @@ static void print_state(struct recovery *r)
         printf("log            no entries after %" PRIu64 "\n", s->base.index);
     printf("store          %" PRIu64 " key%s, as of entry %" PRIu64 " of term %" PRIu64 "\n", r->stats.keys,
            text_plural(r->stats.keys), r->position.applied.index, r->position.applied.term);
+    if (r->stats.has_users)
+        printf("users          as of auth revision %" PRIu64 "; checks are %s\n", r->position.metadata.auth.revision,
+               r->position.metadata.auth.is_on ? "on" : "off");
     printf("configuration  of entry %" PRIu64 ":\n", r->config_index);
     for (unsigned k = 0; k < r->members.count; k++) {
         const struct member *m = &r->members.list[k];
@@ -205,6 +208,10 @@ static int leap(struct recovery *r, raft_index index, struct why *why)
     p->metadata = kv_store_metadata(r->kv);
     metadata_note_time(&p->metadata, metadata_has_history(&p->metadata) ? clock_wall_ns() / 1000000 : 0, 0);
     metadata_note_restore(&p->metadata, index);
+    /* The auth revisions of the lost changes will be given out again, so a token of the old
+     * cluster could fit another user of its name. */
+    if (hash_key_is_set(p->metadata.hash_key))
+        p->metadata.hash_key = (struct hash_key){clock_random(), clock_random()};
     p->members = r->members;
     err = log_store_write(r->log, &w);
     if (err == 0)
@@ -288,6 +295,9 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
            ". What was changed is kept in %s%s.\n",
            identity.name, identity.cluster, identity.joined, copy,
            has_store ? "" : ", but for the store: the disk has too little space for it");
+    if (auth_metadata_is_used(&r->position.metadata.auth))
+        printf("It has the users that this member knew: a right that was revoked later holds again. Clients with a "
+               "password log in anew.\n");
     printf("Start it as before. Of the others none belongs to this cluster: give them an empty DATADIR and -join.\n");
     return 0;
 }

@@ -10,6 +10,7 @@
  *   the store contains it like an installed snapshot, in the newest format. So a Raftd-Index or an
  *   ETag that a client remembers does not refer to another entry (new_cluster.c). The keys keep
  *   their ETags and attributes.
+ * - It has a new key for hashes, so the tokens of logins end. Users and their passwords stay.
  *
  * The identity is written last: a DATADIR that a crash has left incomplete does not start
  * (datadir_create). */
@@ -170,6 +171,16 @@ static void settle_owner(const struct restoration *r)
         fprintf(stderr, "raftd: %s\n", why.text);
 }
 
+static void print_users(const struct reader *backup)
+{
+    const struct auth_metadata *auth = &backup->header.metadata.auth;
+
+    if (auth_metadata_is_used(auth))
+        printf("Taken over: %s.\n", auth_summarise(&backup->census, auth->is_on).text);
+    else
+        printf("The backup has no users, so everybody is let in unless raftd has -users or -tls-client-ca.\n");
+}
+
 /* `etcd` is NULL for a backup. */
 static void print_result(const struct restoration *r, const struct import_facts *etcd)
 {
@@ -185,6 +196,8 @@ static void print_result(const struct restoration *r, const struct import_facts 
            r->identity.name);
     if (etcd != NULL)
         etcd_file_print_notes(etcd);
+    else
+        print_users(r->backup);
     printf("Start it: raftd %s; the others join it with an empty DATADIR and -join.\n", r->order->path);
 }
 

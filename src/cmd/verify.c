@@ -30,6 +30,12 @@ static void print_fault(void *context, const char *fault)
     fflush(stdout);
 }
 
+static void print_users(const char *name, const struct auth_metadata *auth, const struct auth_census *census)
+{
+    if (auth_metadata_is_used(auth))
+        printf("%s: it has %s\n", name, auth_summarise(census, auth->is_on).text);
+}
+
 /* ---- backups ---- */
 
 /* Whether all records after the header are valid. */
@@ -85,6 +91,8 @@ static bool verify_own_backup(const char *name, struct reader *r)
                r->header.position.index, r->header.position.term);
     else
         print_fault(&name, r->fault.text);
+    if (whole)
+        print_users(name, &r->header.metadata.auth, &r->census);
     return whole;
 }
 
@@ -185,6 +193,7 @@ static void summarize(const char *path, const struct identity *i, const struct f
         printf("no entries after %" PRIu64 ", ", f->log.base.index);
     printf("%" PRIu64 " key%s as of entry %" PRIu64 ", hash %016" PRIx64 "\n", f->store.keys,
            text_plural(f->store.keys), f->store.applied.index, f->store.hash);
+    print_users(path, &f->store.auth, &f->store.census);
 }
 
 static bool is_there(const struct datadir *d, enum datadir_path which)

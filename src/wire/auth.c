@@ -327,10 +327,12 @@ void auth_census_add(struct auth_census *census, enum auth_kind kind)
 struct auth_summary auth_summarise(const struct auth_census *census, bool is_on)
 {
     struct auth_summary summary;
+    char limits[48] = "";
 
-    snprintf(summary.text, sizeof summary.text,
-             "%" PRIu64 " user%s, %" PRIu64 " role%s, limits for %" PRIu64 " name%s; checks are %s", census->users,
-             text_plural(census->users), census->roles, text_plural(census->roles), census->limits,
-             text_plural(census->limits), is_on ? "on" : "off");
+    if (census->limits > 0)
+        snprintf(limits, sizeof limits, ", limits for %" PRIu64 " name%s", census->limits, text_plural(census->limits));
+    snprintf(summary.text, sizeof summary.text, "%" PRIu64 " user%s, %" PRIu64 " role%s%s; checks are %s",
+             census->users, text_plural(census->users), census->roles, text_plural(census->roles), limits,
+             is_on ? "on" : "off");
     return summary;
 }

@@ -15,7 +15,7 @@
 #include "wire/metadata.h"
 #include "wire/record.h"
 
-#define AUTH_ROOT            "root" /* the role of administrators, and the user that etcd asks for */
+#define AUTH_ROOT            "root" /* the role of administrators, and etcd's chief user */
 #define AUTH_TOKEN_HASH_SIZE 32u    /* SHA-256 */
 
 /* 1 .. AUTH_NAME_MAX bytes, none of which is 0. So it is a C string, but need not be UTF-8. */
@@ -106,7 +106,7 @@ void auth_record_encode(const struct auth_record *r, struct bytes *value);
 int auth_record_decode(struct view key, struct view value, struct auth_record *out);
 int auth_key_decode(struct view key, struct auth_record *out); /* only kind and name */
 
-/* What a record counts towards AUTH_STATE_MAX_BYTES. */
+/* A record counts so much towards AUTH_STATE_MAX_BYTES. */
 uint64_t auth_record_bytes(const struct record *r);
 void auth_count_record(struct auth_totals *totals, const struct record *r);
 void auth_discount_record(struct auth_totals *totals, const struct record *r);

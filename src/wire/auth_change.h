@@ -20,7 +20,7 @@ enum auth_change_kind {
     AUTH_USER_ADD = 4,          /* name; password, bars_password, token, roles, permissions */
     AUTH_USER_REMOVE = 5,       /* name. Its limits go with it */
     AUTH_USER_SET_PASSWORD = 6, /* name, password */
-    /* name; roles, permissions. What it has already is fine. An own permission is an access and a
+    /* name; roles, permissions. It may have them already. An own permission is an access and a
      * range: a user may have READ and READWRITE for one range, and lose either. */
     AUTH_USER_GRANT = 7,
     AUTH_USER_REVOKE = 8, /* the same; it must have each of them */
@@ -40,7 +40,7 @@ enum auth_change_kind {
 
 #define AUTH_LIMIT_UNCHANGED UINT64_MAX
 
-/* What the options of the proposing member say. The store needs it to guard the last
+/* From the options of the proposing member. The store needs these to guard the last
  * administrator, and must not depend on any option itself. */
 struct auth_outside {
     bool has_file;           /* -users: clients are checked even if the switch is off */
@@ -93,7 +93,7 @@ const char *auth_outcome_text(enum auth_outcome outcome);
 /* The outcome as far as it does not depend on the store. Only a change for which that is AUTH_DONE
  * may be encoded. Names and permissions may be anything that a client has sent. */
 enum auth_outcome auth_change_check(const struct auth_change *change);
-/* Whether it may be needed to shut a client out or to slow it, so that a full store must take it. */
+/* Whether it may serve to shut a client out or to slow it. A full store must take it then. */
 bool auth_change_restricts(const struct auth_change *change);
 
 void auth_change_encode(const struct auth_change *in, struct bytes *out);

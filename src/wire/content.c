@@ -56,7 +56,9 @@ static uint64_t hash_auth(const struct auth_metadata *auth, uint64_t seed)
 uint64_t content_metadata_hash(const struct metadata *m)
 {
     const uint64_t numbers[] = {m->floor, m->first, m->compacted, m->elapsed_ms, m->times_from_ms, m->kept.sum};
-    uint64_t seed = m->hash_key.low ^ m->hash_key.high; /* so damage to the key is found */
+    const uint64_t halves = m->hash_key.low ^ m->hash_key.high;
+    /* So damage to the key is found. XXH3 does not hide its seed, and the key signs logins. */
+    uint64_t seed = (uint32_t)(halves ^ halves >> 32);
 
     if (m->format >= FORMAT_LEAPS)
         seed = hash_auth(&m->auth, seed);

@@ -95,6 +95,19 @@ void record_decode(uint64_t encoded_revision, const uint8_t *extension, struct r
     }
 }
 
+struct record *record_copy(const struct record *r)
+{
+    struct record *copy = xmalloc(sizeof *copy + r->key.size + r->value.size);
+    uint8_t *bytes = (uint8_t *)(copy + 1);
+
+    *copy = *r;
+    copy->key.data = memcpy(bytes, r->key.data, r->key.size);
+    copy->value.data = bytes + r->key.size;
+    if (r->value.size > 0)
+        memcpy(bytes + r->key.size, r->value.data, r->value.size);
+    return copy;
+}
+
 void record_append(struct bytes *list, const struct record *r)
 {
     bytes_append(list, r, sizeof *r);

@@ -89,6 +89,9 @@ uint64_t record_encode(const struct record *r, uint8_t extension[RECORD_EXTENSIO
 size_t record_extension_size(uint64_t encoded_revision);
 void record_decode(uint64_t encoded_revision, const uint8_t *extension, struct record *r);
 
+/* The record with its key and value, in one allocation for the caller to free. */
+struct record *record_copy(const struct record *r);
+
 /* A list of records that stays in this process, with copies of keys and values. record_take gives
  * views into *rest, which moves on; false: it is empty. */
 void record_append(struct bytes *list, const struct record *r);

@@ -16,6 +16,8 @@ endif
 fuzz_libs = $(fuzz_runner) libnet.a libwire.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
 EXTRA_DIST += tests/fuzz/choices.h tests/fuzz/fuzz.h tests/fuzz/others.h tests/fuzz/scratch.h tests/fuzz/corpus
 
+FUZZ_TARGETS += tests/fuzz/fuzz_auth
+tests_fuzz_fuzz_auth_LDADD = libstore.a $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_command
 tests_fuzz_fuzz_command_LDADD = $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_core

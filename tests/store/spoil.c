@@ -103,6 +103,14 @@ int spoil_record(const char *path, const char *key, size_t bit)
     return invert_bit(path, "map", key, bit);
 }
 
+int spoil_user(const char *path, const char *name, size_t bit)
+{
+    char key[64];
+
+    snprintf(key, sizeof key, "\2%s", name);
+    return invert_bit(path, "auth", key, bit);
+}
+
 int spoil_lease(const char *path, const char *key, size_t bit)
 {
     return invert_bit(path, "map.leases", key, bit);

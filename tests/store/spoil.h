@@ -10,6 +10,8 @@
 int spoil_record(const char *path, const char *key, size_t bit);
 /* The same in store format 5, for the lease whose id has the 8 bytes of `key`. */
 int spoil_lease(const char *path, const char *key, size_t bit);
+/* The same in store format 6, for the user of that name. */
+int spoil_user(const char *path, const char *name, size_t bit);
 /* Replaces the record by another valid one, as a bug in raftd would: its hash is right, and the
  * store's hash fits the new content. */
 int spoil_value(const char *path, const char *key, const void *value, size_t size);

@@ -142,6 +142,14 @@ static struct http_request request_into(struct draft *draft, const struct ctl *c
     };
 }
 
+static void warn_of_missing_users(const struct ctl *ctl, const char *target)
+{
+    if (ctl->client.answer.leaves_out_users)
+        warnx("%s has the keys alone: users, roles and limits are only in a backup that an administrator makes "
+              "without -lines",
+              target);
+}
+
 static void save_present(struct ctl *ctl, const char *target)
 {
     struct client *client = &ctl->client;
@@ -162,6 +170,7 @@ static void save_present(struct ctl *ctl, const char *target)
         errx(EXIT_NOT_APPLIED, "the backup broke off or is damaged: %s stays as it was", target);
     }
     draft_commit(&draft, target);
+    warn_of_missing_users(ctl, target);
 }
 
 /* ---- a scheduled backup ---- */
@@ -180,6 +189,7 @@ static bool fetch(struct ctl *ctl, const json_t *backup, const char *target)
     progress_end(&draft.progress);
     if (answer->status == HTTP_OK && draft_is_whole(&draft, &ctl->args)) {
         draft_commit(&draft, target);
+        warn_of_missing_users(ctl, target);
         return true;
     }
     fclose(draft.file);

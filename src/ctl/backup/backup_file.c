@@ -66,6 +66,7 @@ static void check(struct backup_file *f)
     f->cluster = backup->header.cluster;
     f->revision = backup->header.position.index;
     f->keys = backup->keys;
+    f->has_users = auth_metadata_is_used(&backup->header.metadata.auth);
     reader_free(backup);
 }
 

@@ -23,6 +23,7 @@
 struct content {
     uint64_t cluster; /* 0: a backup from another tool does not name it */
     uint64_t keys;
+    bool has_users; /* of a backup */
 };
 
 static struct content ask_for_present(struct client *client)
@@ -49,6 +50,8 @@ static void print_plan(const struct arguments *args, struct content backup, stru
            output_keys(present.keys).text, output_keys(backup.keys).text);
     if (backup.cluster != 0 && backup.cluster != present.cluster)
         printf("The backup is of another cluster, %" PRIu64 ".\n", backup.cluster);
+    if (backup.has_users)
+        puts("The cluster's users stay as they are: only raftd restore takes those of the backup.");
     puts("It also ends the history, so it cannot be undone.");
 }
 
@@ -77,7 +80,7 @@ int run_restore(struct ctl *ctl)
     struct backup_file file;
 
     backup_file_open(&file, ctl->args.operands[0], view_of_text(""));
-    const struct content backup = {.cluster = file.cluster, .keys = file.keys};
+    const struct content backup = {.cluster = file.cluster, .keys = file.keys, .has_users = file.has_users};
     const struct content present = ask_for_present(&ctl->client);
     print_plan(&ctl->args, backup, present);
     confirm_or_exit(&ctl->args, "Restore");

@@ -21,7 +21,6 @@
 #include "server/service/service_auth.h"
 #include "server/service/service_private.h"
 #include "server/state/space.h"
-#include "store/kv/auth_mirror.h"
 #include "store/kv/kv_store.h"
 #include "wire/txn.h"
 
@@ -62,8 +61,8 @@ struct service_call {
     uint64_t space;                 /* bytes that it needs in the store; 0: the reserve takes it */
     uint64_t page_bytes;            /* of pages that it may copy and split besides */
     unsigned format;                /* of the store, which its entry needs */
-    bool changes_users;             /* CALL_WRITE: its entry is a COMMAND_AUTH ... */
-    enum auth_outcome auth_refusal; /* ... or it has none, for this reason */
+    bool changes_users;             /* CALL_WRITE: a COMMAND_AUTH ... */
+    enum auth_outcome auth_refusal; /* ... or no entry, for this reason */
 
     /* All kinds but CALL_WRITE. */
     enum service_consistency consistency;
@@ -318,7 +317,7 @@ static enum service_code may_change_users(const struct shared *s, struct service
         c->space = 0;
     /* Only a lone voter leads with a damaged store, and a change that met the damage would stop
      * it. */
-    if (s->integrity.quarantined && strcmp(s->integrity.reason, AUTH_MIRROR_DAMAGE) == 0)
+    if (s->integrity.has_damaged_users)
         return SERVICE_QUARANTINED;
     return SERVICE_OK;
 }
@@ -571,7 +570,12 @@ static void explain(struct node *n, struct service_result *r)
     struct shared *s = node_lock(n);
 
     service_fill_stamp(s, &r->stamp);
-    if (r->code == SERVICE_QUARANTINED)
+    if (r->code == SERVICE_QUARANTINED && s->integrity.has_damaged_users && !integrity_is_quarantined(s))
+        snprintf(
+            r->text, sizeof r->text,
+            "the record of a user, a role or a limit is damaged, and there is no other voter to mend it, so none "
+            "can be changed: make a new cluster with raftd restore, from an earlier backup or from one with -lines");
+    else if (r->code == SERVICE_QUARANTINED)
         snprintf(r->text, sizeof r->text,
                  "the store of this member is quarantined (%s) until a leader has sent it a snapshot: ask another "
                  "member",

@@ -67,6 +67,7 @@ void integrity_installed(struct shared *s, const struct kv_position *p)
     g->noted = false;
     g->empty = false;
     g->damaged_history = 0;
+    g->has_damaged_users = false;
     memset(g->recent, 0, sizeof g->recent);
     memset(g->checkpoints, 0, sizeof g->checkpoints);
     note(g, p->applied.index, p->hash);
@@ -128,6 +129,12 @@ void integrity_found_history_damage(struct shared *s, raft_index revision)
     s->integrity.damaged_history = s->store.metadata.store_revision;
     snprintf(text, sizeof text, "the history is damaged: revision=%llu", (unsigned long long)revision);
     integrity_quarantine(s, text);
+}
+
+void integrity_found_user_damage(struct shared *s)
+{
+    s->integrity.has_damaged_users = true;
+    integrity_quarantine(s, "the record of a user, a role or a limit is damaged");
 }
 
 /* ---- reports of others ---- */

@@ -64,7 +64,8 @@ struct integrity {
     raft_time scrub_at;
     /* The history has damage in this revision or before it; 0: none was found. */
     raft_index damaged_history;
-    bool whole; /* the last complete pass found no damage */
+    bool has_damaged_users; /* or roles or limits; the start and the applier find that, too */
+    bool whole;             /* the last complete pass found no damage */
     /* Records checked, complete passes and damaged records since the start. */
     uint64_t scrubbed, passes, damaged;
 };
@@ -86,6 +87,7 @@ struct why integrity_public_reason(const struct shared *s);
 /* The same for the damaged record of `key`; writes the reason to `text`, too. */
 void integrity_found_damage(struct shared *s, struct view key, char *text, size_t size);
 void integrity_found_history_damage(struct shared *s, raft_index revision); /* near that one */
+void integrity_found_user_damage(struct shared *s);
 /* Whether the store is quarantined and some other member has, or may have, a snapshot: nothing is
  * applied or read. */
 bool integrity_is_quarantined(const struct shared *s);

@@ -11,7 +11,6 @@
 #include "server/state/shared.h"
 #include "server/task.h"
 #include "server/tasks/limits.h"
-#include "store/kv/auth_mirror.h"
 #include "store/kv/kv_store.h"
 
 enum scrubber_step {
@@ -140,7 +139,7 @@ static void scrubber_looked(struct shared *s, raft_time now, struct scrubber_job
         else if (j->part == PART_LEASES)
             integrity_quarantine(s, "the record of a lease is damaged");
         else if (j->part == PART_USERS)
-            integrity_quarantine(s, AUTH_MIRROR_DAMAGE);
+            integrity_found_user_damage(s);
         else
             integrity_found_damage(s, bytes_view(&j->after), reason, sizeof reason);
         if (j->part == PART_USERS) /* they are verified in one step, which would be repeated */

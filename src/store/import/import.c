@@ -31,6 +31,7 @@ struct import {
     struct import_facts facts;
     struct bbolt file; /* it has the error of the import */
     struct bbolt_bucket leases;
+    struct import_auth *auth;
     struct sorter *sorter;
     struct bytes sorted_key, read;
     uint64_t known_lease; /* the last one that was found */
@@ -221,24 +222,7 @@ static bool visit_lease(void *context, const struct bbolt_pair *pair)
     return sort(i, SORTED_LEASE, record_lease_key((uint64_t)lease.id, buffer), view_of(&ttl_ms, sizeof ttl_ms));
 }
 
-static bool count_pair(void *count, const struct bbolt_pair *pair)
-{
-    (void)pair;
-    ++*(uint64_t *)count;
-    return true;
-}
-
-/* These two leave their errors in i->file; a missing bucket or key is none. */
-static uint64_t count_pairs(struct import *i, const char *bucket_name)
-{
-    struct bbolt_bucket bucket;
-    uint64_t count = 0;
-
-    if (bbolt_find_bucket(&i->file, bucket_name, &bucket))
-        (void)bbolt_walk(&i->file, bucket, count_pair, &count);
-    return count;
-}
-
+/* It leaves its errors in i->file; a missing bucket or key is none. */
 static bool read_setting(struct import *i, const char *bucket_name, const char *key, struct bbolt_extent *place)
 {
     struct bbolt_bucket bucket;
@@ -257,10 +241,7 @@ static bool read_small_buckets(struct import *i)
         if (read_setting(i, "meta", compactions[n], &place))
             (void)note_revision(i, bytes_view(&i->read), place.offset);
     }
-    if (read_setting(i, "auth", "authEnabled", &place))
-        i->facts.had_authentication = view_equal(bytes_view(&i->read), view_of_text("\1"));
-    i->facts.users = count_pairs(i, "authUsers");
-    i->facts.roles = count_pairs(i, "authRoles");
+    i->auth = import_auth_read(&i->file, &i->facts.auth);
     return i->file.err == 0;
 }
 
@@ -292,6 +273,10 @@ static void begin_dump(struct import *i)
     h = xcalloc(1, sizeof *h);
     h->position = (struct raft_pos){.index = i->facts.revision, .term = 1};
     h->metadata.format = FORMAT_HISTORY;
+    if (auth_metadata_is_used(&i->facts.auth.metadata)) {
+        h->metadata.format = FORMAT_LEAPS;
+        h->metadata.auth = i->facts.auth.metadata;
+    }
     metadata_restart(&h->metadata, i->facts.revision, 0);
     i->encoder = dump_encode_header(h, &i->encoded);
     i->stage = DUMP_BEGUN;
@@ -368,8 +353,11 @@ static void end_dump(struct import *i)
 static void continue_dump(struct import *i)
 {
     struct sorter_pair pair;
-    const int err = sorter_next(i->sorter, &pair);
+    int err = 0;
 
+    if (import_auth_encode_next(i->auth, &i->encoder))
+        return;
+    err = sorter_next(i->sorter, &pair);
     if (err == ERR_NOT_FOUND)
         end_dump(i);
     else if (sorter_works(i, err))
@@ -418,6 +406,7 @@ void import_free(struct import *i)
         return;
     if (i->stage == DUMP_BEGUN)
         (void)dump_encode_end(&i->encoder);
+    import_auth_free(i->auth);
     sorter_free(i->sorter);
     bytes_clear(&i->sorted_key);
     bytes_clear(&i->read);

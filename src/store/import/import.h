@@ -1,5 +1,5 @@
 /* import.h -- turns a snapshot of etcd, 3.4 or later, into a dump (wire/dump.h) with its present
- * keys and its leases.
+ * keys, its leases, and its users and roles.
  *
  * The file is one of bbolt (bbolt.h). etcdctl snapshot save adds its SHA-256, which the file
  * member/snap/db lacks. Of its buckets these are read; their integers are big-endian:
@@ -9,14 +9,14 @@
  *                nothing, for the revision that a restore of etcd has leapt to
  *     lease      u64 id -> protobuf: 1 id, 2 time to live in seconds
  *     meta       scheduledCompactRev, finishedCompactRev -> a revision as in `key`
- *     auth       authEnabled -> one byte
- *     authUsers, authRoles   a pair for each
+ *     auth, authUsers, authRoles   see import_auth.h
  *
  * So the changes are in the order of time, and a dump needs the last of each key in the order of
  * keys. Keys are sorted with the places of their values, which stay in the file until then. */
 #ifndef STORE_IMPORT_IMPORT_H
 #define STORE_IMPORT_IMPORT_H
 
+#include "store/import/import_auth.h"
 #include "wire/reader.h"
 
 enum import_step { IMPORT_CHECKSUM, IMPORT_REVISIONS, IMPORT_KEYS };
@@ -39,8 +39,7 @@ struct import_facts {
     uint64_t revision; /* of etcd's store */
     uint64_t keys, leases;
     uint64_t old_revisions; /* changes that are not the present value of a key */
-    uint64_t users, roles;
-    bool had_authentication;
+    struct import_auth_facts auth;
     uint64_t lost_leases; /* keys whose lease is not in the file; they get none */
     size_t largest_value;
 };

@@ -2,7 +2,6 @@
 
 #include <pthread.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/check.h"
 #include "base/err.h"
@@ -12,11 +11,11 @@
 struct auth_mirror {
     pthread_mutex_t lock; /* guards all below; the applier alone reads `source` */
     struct auth_status status;
-    /* For each kind a tree of tsearch(3). An item is a struct record, which its bytes follow. */
+    /* For each kind a tree of tsearch(3). Its items are made by record_copy. */
     void *trees[AUTH_HOLDER];
     auth_follower *follow;
     void *context;
-    /* What `status` was made from. */
+    /* The metadata from which `status` was made. */
     struct {
         struct auth_metadata auth;
         unsigned format;
@@ -70,17 +69,6 @@ static struct record *find(void *const *tree, const struct record *probe)
     return node != NULL ? *node : NULL;
 }
 
-static struct record *copy_record(const struct record *r)
-{
-    struct record *copy = xmalloc(sizeof *copy + r->key.size + r->value.size);
-    uint8_t *bytes = (uint8_t *)(copy + 1);
-
-    *copy = *r;
-    copy->key.data = memcpy(bytes, r->key.data, r->key.size);
-    copy->value.data = memcpy(bytes + r->key.size, r->value.data, r->value.size);
-    return copy;
-}
-
 static void take_record(struct auth_mirror *m, const struct record *r)
 {
     void **tree = tree_of(m, (enum auth_kind)r->key.data[0]);
@@ -90,7 +78,7 @@ static void take_record(struct auth_mirror *m, const struct record *r)
         tdelete(old, tree, compare_keys);
         free(old);
     }
-    if (record_exists(r) && tsearch(copy_record(r), tree, compare_keys) == NULL)
+    if (record_exists(r) && tsearch(record_copy(r), tree, compare_keys) == NULL)
         DIE("out of memory: allow more (ulimit -v, ulimit -d)");
 }
 

@@ -23,7 +23,6 @@ void auth_mirror_free(struct auth_mirror *m); /* NULL is fine */
 /* ---- for the applier, and for the start. ERR_CORRUPT: records are damaged, and the mirror lacks
  * them; else as kv_store_read_auth ---- */
 
-#define AUTH_MIRROR_DAMAGE "the record of a user, a role or a limit is damaged"
 /* Replaces all by what the store has. */
 int auth_mirror_load(struct auth_mirror *m, struct kv_store *kv);
 /* The store has just applied the entries of that list, for the first time. It empties

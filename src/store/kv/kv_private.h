@@ -227,8 +227,8 @@ uint64_t kv_rows_used(struct env *e, MDB_txn *txn); /* bytes of both tables */
 struct kv_auth_table kv_auth_table_of_store(struct kv_store *s); /* of the open transaction */
 /* For a record whose key is greater than all that are there. */
 int kv_auth_append(struct env *env, MDB_txn *txn, const struct record *r);
-/* Shows each record that is intact, until `visit` returns an error. ERR_CORRUPT: afterwards, if they
- * do not add up to the metadata. */
+/* Shows each record that is intact, until `visit` returns an error. ERR_CORRUPT: afterwards, if
+ * they do not add up to the metadata. */
 typedef int kv_auth_visitor(void *context, const struct record *r);
 int kv_auth_visit_all(struct kv_read_txn *t, kv_auth_visitor *visit, void *context);
 

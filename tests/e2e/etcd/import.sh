@@ -54,7 +54,7 @@ matches "an etcd without writes" '^empty: a whole snapshot of etcd: 0 keys and 0
 for value in 1 2 3; do at 9 put k $value; done >/dev/null
 at 9 del k >/dev/null
 save deleted
-matches "old revisions are counted" '0 keys .* revision 5.Left out: 4 old revisions, 0 users' "$(said verify deleted)"
+matches "old revisions are counted" '0 keys .* revision 5.Left out: 4 old revisions, and' "$(said verify deleted)"
 at 9 compact --physical 5 >/dev/null
 save compacted
 matches "the revision outlasts the compaction of its change" '0 keys .* revision 5.Left out: [01] old' "$(said verify compacted)"
@@ -167,12 +167,29 @@ refused "each key beyond a limit" excess \
 check "they are deleted or replaced" data mend 9
 {
     at 9 user add root:secret && at 9 user add other:secret && at 9 role add root &&
-        at 9 user grant-role root root && at 9 auth enable
+        at 9 user grant-role root root && at 9 role add app && at 9 user grant-role other app &&
+        at 9 role grant-permission app --prefix readwrite app/ && at 9 role grant-permission app read config &&
+        at 9 role grant-permission app --from-key write z && at 9 user add certified --no-password &&
+        at 9 role add "$(printf 'r%.0s' {0..200})" && at 9 user grant-role other "$(printf 'r%.0s' {0..200})" &&
+        at 9 auth enable
 } >/dev/null 2>&1
 save mended --user root:secret
 matches "then the snapshot is taken, with notes" \
-    '1 key and .*5 old revisions, 2 users, 1 role,.*everybody in unless it has -users.* 2097152 bytes.*-max-value-size.*status 0$' \
+    '1 key and .*5 old revisions.*Taken over: 3 users, 2 roles; checks are on.*without a password: 1.*left out: 0 users and 1 role .* 2097152 bytes.*-max-value-size.*status 0$' \
     "$(said restore mended node.4)"
+matches "the directory has the users" 'sound.*it has 3 users, 2 roles; checks are on.status 0$' "$(said verify node.4)"
+start 4
+eventually "member 4 is ready" 10 ready 4
+matches "it asks for a user" 'user name is empty' "$(at 4 get config 2>&1)"
+matches "and for etcd's password" 'authentication failed' "$(at 4 --user other:wrong get config 2>&1)"
+equals "a role's prefix can be written" OK "$(at 4 --user other:secret put app/k v 2>&1)"
+equals "and its open range" OK "$(at 4 --user other:secret put zz v 2>&1)"
+matches "which cannot be read" 'permission denied' "$(at 4 --user other:secret get zz 2>&1)"
+matches "nor can its single key be written" 'permission denied' "$(at 4 --user other:secret put config v 2>&1)"
+equals "root may do everything" v "$(at 4 --user root:secret get zz --print-value-only 2>&1)"
+at 4 --user root:secret snapshot save again >save.out 2>&1
+matches "and root's snapshot has the users" 'it has 3 users, 2 roles; checks are on' "$(said verify again)"
+stop 4
 kill_own "${helpers[-1]}"
 wait "${helpers[-1]}" 2>/dev/null
 rm -r etcd excess mended
