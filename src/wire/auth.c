@@ -75,7 +75,9 @@ int auth_permission_compare(const struct auth_permission *a, const struct auth_p
 
     if (order == 0)
         order = view_compare(a->end, b->end);
-    return order != 0 ? order : (int)a->access - (int)b->access;
+    if (order != 0 || a->access == b->access)
+        return order;
+    return a->access < b->access ? -1 : 1; /* a revocation may name any number */
 }
 
 /* ---- lists ---- */
