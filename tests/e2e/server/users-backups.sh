@@ -31,7 +31,7 @@ as ann
 gives 0 '' user add web write:app/ read:config/ -out web.token
 gives 0 '' user add reader read -out reader.token
 gives 0 '' user limit web -watches 7
-gives 0 '' set app/k old
+gives 0 '' put app/k old
 gives 0 '' user checks on -yes
 kill9 1
 run 1 -record recording
