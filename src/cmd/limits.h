@@ -23,6 +23,9 @@
 #define HISTORY_PART 4
 /* Without -log-max-entries. */
 #define LOG_MAX_ENTRIES 200000
+/* Without -backup-every and -backup-keep. */
+#define BACKUP_EVERY_MS 3600000
+#define BACKUP_KEEP     24
 /* The most for -backup-keep: each backup and GET /backups list the whole folder. */
 #define BACKUP_KEEP_MAX 10000
 /* Between two snapshots of raftexample, and kept after one. */

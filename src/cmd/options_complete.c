@@ -215,6 +215,22 @@ static int take_metrics(struct options *o, struct why *why)
     return 0;
 }
 
+/* Whoever gives one of the others believes that there are backups. */
+static int take_backups(struct options *o, struct why *why)
+{
+    const bool expects_backups = o->backup_every_ms != 0 || o->backup_keep != 0 || o->backup_command != NULL;
+
+    if (expects_backups && o->backup_dir == NULL)
+        return why_set(why, ERR_INVALID,
+                       "-backup-every, -backup-keep and -backup-command need -backup-dir: without it no backup is "
+                       "written");
+    if (o->backup_every_ms == 0)
+        o->backup_every_ms = BACKUP_EVERY_MS;
+    if (o->backup_keep == 0)
+        o->backup_keep = BACKUP_KEEP;
+    return 0;
+}
+
 /* Checks that apply to all profiles. */
 static int check_combinations(const struct options *o, struct why *why)
 {
@@ -226,8 +242,6 @@ static int check_combinations(const struct options *o, struct why *why)
         return ERR_INVALID;
     if (check_rejoin(o, why) != 0)
         return ERR_INVALID;
-    if (o->backup_command != NULL && o->backup_dir == NULL)
-        return why_set(why, ERR_INVALID, "-backup-command needs -backup-dir: without it no backup is written");
     if (o->heartbeat_ms * 2 > o->election_ms)
         return why_set(why, ERR_INVALID, "-heartbeat must be at most half of -election-timeout");
     if (o->history_size > o->max_db_size / HISTORY_PART)
@@ -406,6 +420,8 @@ int options_complete(struct options *o, struct why *why)
     own_address(o, o->port, o->client);
     own_address(o, o->peer_port, o->peer);
     if (o->metrics != NULL && take_metrics(o, why) != 0)
+        return ERR_INVALID;
+    if (take_backups(o, why) != 0)
         return ERR_INVALID;
     return check_combinations(o, why);
 }

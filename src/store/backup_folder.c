@@ -55,6 +55,8 @@ static int compare_names(const void *a, const void *b)
 {
     const struct backup_file *one = a, *other = b;
 
+    if (one->name.time_ms != other->name.time_ms) /* that comes first in a name */
+        return one->name.time_ms < other->name.time_ms ? -1 : 1;
     return strcmp(backup_name_format(&one->name).text, backup_name_format(&other->name).text);
 }
 

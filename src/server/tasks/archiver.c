@@ -237,13 +237,19 @@ static void wake_command(struct backup_schedule *b, raft_time now, const struct 
         b->sending.next_at = now;
 }
 
+static const char *remedy_for(int err)
+{
+    if (err == ERR_NO_SPACE)
+        return "make room there, or give -backup-dir a larger disk of its own";
+    if (err == ERR_CORRUPT)
+        return "see raftd-operations(7), DAMAGED AND DIVERGED STORES";
+    return "check -backup-dir and its disk";
+}
+
 static void note_failure(struct shared *s, raft_time now, const struct archiver_job *j)
 {
-    const char *remedy = j->err == ERR_NO_SPACE ? "make room there, or give -backup-dir a larger disk of its own"
-                                                : "check -backup-dir and its disk";
-
     backup_schedule_failed(&s->backups, now, &s->backups.writing);
-    conditions_raise(&s->conditions, CONDITION_BACKUP_FAILS, "%.300s; %s", j->why.text, remedy);
+    conditions_raise(&s->conditions, CONDITION_BACKUP_FAILS, "%.300s; %s", j->why.text, remedy_for(j->err));
     log_warn("a scheduled backup has failed: error=\"%s\"", j->why.text);
 }
 

@@ -14,11 +14,18 @@ mkdir -p data && ln -s data link
 for inside in data data/ ./data/a/b link/backups "$dir/missing/../data/backups"; do
     refused 'lies within DATADIR' -backup-dir "$inside"
 done
-refused 'needs -backup-dir' -backup-command true
+refused 'need -backup-dir' -backup-command true
+refused 'need -backup-dir' -backup-every 1h
+refused 'need -backup-dir' -backup-keep 24
 refused 'with its unit' -backup-dir b -backup-every 3600
 refused 'from 1 to 10000' -backup-dir b -backup-keep 0
 check "a folder whose name only begins so is taken" "$raftd" -check -p "$(port 1)" -peer-port "$(peer_port 1)" -backup-dir data-backups data
 check "and -check has not made it" [ ! -e data-backups ]
+
+start 1 -backup-dir defaults
+eventually "by default there is one each hour" 10 status_has 1 '"every_ms":3600000,"count":1,'
+stop 1
+rm -r node.1
 
 # ---- one member ----
 
@@ -57,6 +64,12 @@ eventually "the status has the newest" 10 status_has 1 \
     '"backups":\{"every_ms":1000,"count":3,"newest":\{"time":"20[^"]*","revision":[0-9]+,"age_ms":[0-9]+\},"checked_ms":[0-9]+,"failures":0,"command_failures":0\}'
 equals "and the metrics" "3 1 0" "$(for m in s _interval_seconds _failures_total; do metric_of 1 raftd_backup$m; done | xargs)"
 
+gives 0 '' user add web-shop read
+eventually "a new user is a change" 10 has "7:0 8:1 9:1"
+check "and is in the backup" grep -q web-shop "$folder/$(files '-n9-*')"
+check "it looks again" has_checked_again 1
+equals "and finds the users unchanged" "7:0 8:1 9:1" "$(summary)"
+
 # ---- restarts and clocks ----
 
 # redate WHEN: gives the newest backup another time.
@@ -72,16 +85,16 @@ start_saving 1 -backup-keep 3 -backup-every 1h
 put 1 e
 eventually "after a restart the newest has its age" 10 status_has 1 '"age_ms":(18|19|2[0-9])[0-9]{5}\}'
 check "also in the metric" [ "$(metric_of 1 raftd_backup_age_seconds)" -ge 1800 ]
-equals "and the start has made none" "6:3 7:0 8:1" "$(summary)"
+equals "and the start has made none" "7:0 8:1 9:1" "$(summary)"
 kill9 1
 redate '3597 seconds ago'
 start_saving 1 -backup-keep 3 -backup-every 1h
-eventually "the next comes an hour after the last, not after the start" 10 has "7:0 8:1 9:2"
+eventually "the next comes an hour after the last, not after the start" 10 has "8:1 9:1 10:2"
 put 1 f
 stop 1
 redate '10 years'
 start_saving 1 -backup-keep 1 -backup-every 1h
-eventually "one from the future neither delays the next nor outlasts it" 10 has 10:3
+eventually "one from the future neither delays the next nor outlasts it" 10 has 11:3
 stop 1
 
 echo '1 0' >clock
@@ -92,7 +105,7 @@ is_yesterday() {
     put 1 g "$SRANDOM" && pause 0.2 && [[ $(files | tail -n 1) == raftd-$(date -u -d yesterday +%Y%m%d)T* ]]
 }
 eventually "backups go on when the clock is set back by a day" 10 is_yesterday
-eventually "and displace those with later times" 10 eval 'put 1 g "$SRANDOM" && pause 0.2 && [ -z "$(files -n10-\*)" ]'
+eventually "and displace those with later times" 10 eval 'put 1 g "$SRANDOM" && pause 0.2 && [ -z "$(files -n11-\*)" ]'
 stop 1
 
 # ---- a cluster that has formed anew, under the same name ----
