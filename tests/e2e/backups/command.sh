@@ -6,7 +6,7 @@ begin 5
 . "$top/tests/e2e/backups/lib.sh"
 
 # No shell must see these names.
-folder='-a folder; $(touch shell)'
+folder="-a folder; \$(touch shell)"
 command="$dir/up load"
 cat >"$command" <<'END'
 #!/bin/bash
@@ -52,7 +52,8 @@ kill9 1
 echo work >mode
 start_sending
 eventually "after a restart it gets those that it has missed, and no other" 10 has_taken 1 2 3
-eventually "and all is well" 10 eval '[ "$(cat "./$folder"/.*.sent)" = 3 ] && status_has 1 "conditions.:\[\]"'
+eventually "which is noted" 10 grep -qx 3 "./$folder"/.*.sent
+check "and all is well" status_has 1 '"conditions":\[\]'
 stop 1
 
 # ---- a command that hangs ----

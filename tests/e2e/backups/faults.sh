@@ -18,6 +18,10 @@ has_draft() {
     [ -e "$(echo "$folder"/.*.draft)" ]
 }
 
+has_whole_draft() {
+    has_draft && "$raftd" verify "$folder"/.*.draft >/dev/null 2>&1
+}
+
 has_only() { # SUMMARY
     ! has_draft && has "$1"
 }
@@ -26,7 +30,8 @@ has_only() { # SUMMARY
 start_faulty
 noise 1000000 >value
 equals "the store has several pieces" 3 "$(put_many 1 large 1 3 value)"
-eventually "and a backup" 10 eval '[[ $(summary) =~ ^[0-9]+:3$ ]] && ! has_draft'
+eventually "and a backup" 10 has_any '-k3-*'
+check "which it has finished" has_checked_again 1
 serial=$(summary | cut -d : -f 1) keys=3
 
 # ---- kill -9 ----
@@ -76,7 +81,7 @@ gives 0 'backups: kv1 has 1, .*; [0-9]+ failures since its start' status
 # The disk takes a write, and has other bytes afterwards.
 echo 'sync:*:delay600000' >rules
 put 1 before-damage
-eventually "a draft is complete" 10 eval '"$raftd" verify "$folder"/.*.draft >/dev/null 2>&1'
+eventually "a draft is complete" 10 has_whole_draft
 printf damage | dd of="$(echo "$folder"/.*.draft)" bs=1 seek=2000000 conv=notrunc status=none
 : >rules
 eventually "its damage is found" 10 grep -q 'a scheduled backup has failed.*draft is damaged' node.1.log

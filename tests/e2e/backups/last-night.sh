@@ -20,15 +20,20 @@ pause 1.1 # a time that date prints has whole seconds
 
 # moves_on WHEN: the writer goes on until the keys cannot be read as of then.
 moves_on() {
-    ctl put noise "$(noise 20000 $SRANDOM | base64 -w 0)"
+    ctl put noise "$(noise 20000 "$SRANDOM" | base64 -w 0)"
     pause 0.1
     ! ctl ls -at "$1" >/dev/null 2>&1
+}
+
+has_later_backup() {
+    pause 0.1
+    [[ $(ctl backup -list -json | head -n 1) == *'"keys":2,'* ]]
 }
 
 gives 0 '' del -prefix app/ -yes
 ctl put other 3
 eventually "the history moves on" 20 moves_on "$revision"
-eventually "and there are later backups, without the prefix" 10 eval '[ -n "$(files "-k2-*")" ]'
+eventually "and there are later backups, without the prefix" 10 has_later_backup
 
 for when in "$evening" "$revision"; do
     gives 2 'raftctl backup -before .*raftctl restore -prefix app/' undo -prefix app/ -to "$when"

@@ -30,6 +30,11 @@ has() { # SUMMARY [PATTERN]
     [ "$(summary "${@:2}")" = "$1" ]
 }
 
+has_any() { # PATTERN
+    pause 0.05
+    [ -n "$(files "$1")" ]
+}
+
 status_has() { # N EXTENDED-REGEX
     pause 0.05
     look "$1" /status && [[ $body =~ $2 ]]

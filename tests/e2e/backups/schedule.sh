@@ -104,8 +104,11 @@ echo '1 -86400' >clock
 is_yesterday() {
     put 1 g "$SRANDOM" && pause 0.2 && [[ $(files | tail -n 1) == raftd-$(date -u -d yesterday +%Y%m%d)T* ]]
 }
+displaces_today() {
+    is_yesterday && ! has_any '-n11-*'
+}
 eventually "backups go on when the clock is set back by a day" 10 is_yesterday
-eventually "and displace those with later times" 10 eval 'put 1 g "$SRANDOM" && pause 0.2 && [ -z "$(files -n11-\*)" ]'
+eventually "and displace those with later times" 10 displaces_today
 stop 1
 
 # ---- a cluster that has formed anew, under the same name ----
@@ -114,7 +117,7 @@ before=$(files)
 rm -r node.1
 start_saving 1 -backup-keep 1
 put 1 new
-eventually "the new cluster has its own" 10 eval '[ -n "$(files "c$(number_of 1 cluster)-*-k1-kv1")" ]'
+eventually "the new cluster has its own" 10 has_any "c$(number_of 1 cluster)-*-k1-kv1"
 check "it looks again" has_checked_again 1
 equals "those of the old one stay" "$before" "$(files | grep -v "c$(number_of 1 cluster)-")"
 gives 0 'also has backups of other or earlier clusters' backup -list
