@@ -28,7 +28,6 @@ struct undo_request {
     struct exchange *x;
     struct choice choice;
     struct service_undo undo;
-    bool is_dry_run;
     uint64_t diff_keys_max; /* 0: no values are asked for */
 
     /* Of the present plan. */
@@ -195,7 +194,7 @@ static void answer_undo(struct undo_request *u, const struct undo_plan *effect)
     }
     bytes_printf(out, ",\"restored\":%" PRIu64 ",\"deleted\":%" PRIu64 ",\"skipped\":%" PRIu64,
                  effect->keys[UNDO_RESTORE], effect->keys[UNDO_DELETE], effect->keys[UNDO_SKIP]);
-    if (u->is_dry_run) {
+    if (u->undo.is_dry_run) {
         append_keys(out, "restored_keys", &u->named[UNDO_RESTORE]);
         append_keys(out, "deleted_keys", &u->named[UNDO_DELETE]);
     }
@@ -224,7 +223,7 @@ static bool follow_plan(struct undo_request *u)
     struct undo_plan effect = u->plan.effect;
     const bool changes_keys = effect.keys[UNDO_RESTORE] > 0 || effect.keys[UNDO_DELETE] > 0;
 
-    if (changes_keys && u->is_dry_run) {
+    if (changes_keys && u->undo.is_dry_run) {
         const enum service_undo_room room = service_undo_room(u->x->api->node, &u->plan);
 
         u->may_fill = room == UNDO_MAY_FILL;
@@ -297,7 +296,7 @@ static bool take_diff(struct exchange *x, struct undo_request *u)
 
     if (!exchange_flag(x, "diff", &has_diff))
         return false;
-    if (has_diff && !u->is_dry_run) {
+    if (has_diff && !u->undo.is_dry_run) {
         answer_invalid(x->request, "diff is for a dry run: add dry-run");
         return false;
     }
@@ -319,7 +318,7 @@ static bool take_request(struct exchange *x, struct undo_request *u)
         answer_invalid(x->request, "If-Match and If-None-Match are for one key: an undo of a prefix takes seen=N");
         return false;
     }
-    if (!exchange_flag(x, "dry-run", &u->is_dry_run) || !take_diff(x, u))
+    if (!exchange_flag(x, "dry-run", &u->undo.is_dry_run) || !take_diff(x, u))
         return false;
     if (query_has(x->head->query, "revision"))
         return take_revision(x, &u->undo);

@@ -182,16 +182,16 @@ static _Noreturn void exit_without_work(const struct ctl *ctl, const struct undo
     exit(EXIT_DONE);
 }
 
-/* Without a -prefix the one prefix is empty. */
+/* Without -prefix and -all it is not known which keys the user of -by has changed. */
 static void print_way_back(const struct arguments *args)
 {
-    const size_t count = args->prefix_count > 0 ? (size_t)args->prefix_count : 1;
-    struct operand *prefixes = xcalloc(count, sizeof *prefixes);
+    const size_t count = args->all ? 1 : (size_t)args->prefix_count;
+    struct operand *prefixes = xcalloc(count + 1, sizeof *prefixes);
 
     if (args->by != NULL)
         warnx("a backup does not tell users apart: the commands below take back the changes of all");
     for (size_t i = 0; i < count; i++)
-        prefixes[i] = operand_parse(args->prefix_count > 0 ? args->prefixes[i] : "");
+        prefixes[i] = operand_parse(args->all ? "" : args->prefixes[i]);
     way_back_print_for_prefixes(args, prefixes, count);
     for (size_t i = 0; i < count; i++)
         operand_clear(&prefixes[i]);

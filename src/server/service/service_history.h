@@ -64,6 +64,7 @@ bool service_changes_close(struct service_changes *c);
 
 struct service_undo {
     enum undo_scope scope;
+    bool is_dry_run;
     uint64_t revision; /* UNDO_REVISION */
 
     /* UNDO_PREFIX */

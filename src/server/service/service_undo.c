@@ -14,6 +14,7 @@
 #include "server/service/service_private.h"
 #include "server/state/changeover.h"
 #include "server/state/envelopes.h"
+#include "server/state/retention.h"
 #include "server/state/space.h"
 #include "store/kv/kv_history.h"
 
@@ -40,6 +41,29 @@ static bool leads(struct node *n, const struct service_undo *undo, struct servic
         node_unlock(n, &s);
     } while (service_try_again(n, r->code, until));
     return r->code == SERVICE_OK;
+}
+
+static bool history_gives_way(struct node *n)
+{
+    struct shared *s = service_lock_with_space(n);
+    const bool gives_way = retention_frees_space(s, clock_now_ms());
+
+    node_unlock(n, &s);
+    return gives_way;
+}
+
+static void pause_for_room(void)
+{
+    nanosleep(&(struct timespec){.tv_nsec = SERVICE_UNDO_ROOM_PAUSE_MS * 1000000L}, NULL);
+}
+
+/* A dry run must not promise an undo whose rows the retainer is about to drop. */
+static void await_floor(struct node *n)
+{
+    const raft_time until = clock_now_ms() + SERVICE_UNDO_ROOM_MS;
+
+    while (history_gives_way(n) && clock_now_ms() < until)
+        pause_for_room();
 }
 
 static bool open_for_revision(struct long_read *l, struct node *n, const struct service_undo *undo,
@@ -101,6 +125,8 @@ void service_undo_plan(struct node *n, const struct service_undo *undo, undo_vis
 
     if (!leads(n, undo, r))
         return;
+    if (undo->is_dry_run)
+        await_floor(n);
     if (undo->scope == UNDO_REVISION)
         is_open = open_for_revision(&l, n, undo, &plan.command, r);
     else
@@ -147,7 +173,7 @@ static enum service_undo_room await_room(struct node *n, const struct undo_plan 
     enum service_undo_room room = look_for_room(n, effect, bound);
 
     while (room == UNDO_LACKS_ROOM && clock_now_ms() < until) {
-        nanosleep(&(struct timespec){.tv_nsec = SERVICE_UNDO_ROOM_PAUSE_MS * 1000000L}, NULL);
+        pause_for_room();
         room = look_for_room(n, effect, bound);
     }
     return room;

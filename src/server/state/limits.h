@@ -99,6 +99,8 @@ _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is
 #define RETENTION_REPORTS_MISSED 3u
 /* Of a figure: a change by so much is reported at once. */
 #define RETENTION_NEWS_PART 8u
+/* The others apply a large deletion, and report the space that it frees, within this time. */
+#define RETENTION_DELETION_MS 15000u
 /* For all members to apply a floor and return the first pages. */
 #define RETENTION_FREEING_MS 1000u
 /* Between two log lines about history that was lost. */

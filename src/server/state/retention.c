@@ -156,6 +156,29 @@ static void review_majority(struct shared *s, raft_time now)
 
 /* ---- this member's space, and that of the others ---- */
 
+/* The space that a deletion frees is what its history takes. By a report from before it, a store
+ * that was more than half full would lose the undo of it at once. */
+static void credit_deletion(const struct shared *s, raft_time now, struct space_report *report)
+{
+    const struct retention *r = &s->retention;
+
+    if (now < r->deleted_until && report->capacity < r->own.capacity)
+        report->capacity += MIN(r->deleted_bytes, r->own.capacity - report->capacity);
+}
+
+void retention_note_deletion(struct shared *s, raft_time now, uint64_t bytes)
+{
+    struct retention *r = &s->retention;
+
+    if (now < r->deleted_until && bytes <= r->deleted_bytes)
+        return;
+    r->deleted_bytes = bytes;
+    r->deleted_until = now + RETENTION_DELETION_MS;
+    for (struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++)
+        credit_deletion(s, now, &p->space.theirs);
+    retention_review_reports(s, now);
+}
+
 void retention_reported(struct shared *s, raft_time now, raft_id from, const struct space_report *r)
 {
     struct peer *p = peer_slot(s, from);
@@ -163,6 +186,7 @@ void retention_reported(struct shared *s, raft_time now, raft_id from, const str
     if (p == NULL)
         return;
     p->space.theirs = *r;
+    credit_deletion(s, now, &p->space.theirs);
     p->space.counts_until = now + RETENTION_REPORTS_MISSED * s->report_ms;
     clocks_reported(s, now, p, r->wall_ms);
     retention_review_reports(s, now);

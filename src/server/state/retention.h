@@ -86,6 +86,10 @@ struct retention {
     enum shortening shortened;
     raft_index shortened_to;
 
+    /* The largest recent deletion, which the others may not have applied when they reported. */
+    uint64_t deleted_bytes;
+    raft_time deleted_until;
+
     /* The retainer's. */
     raft_index proposed; /* its last entry */
     raft_term proposed_in;
@@ -116,6 +120,9 @@ bool retention_waits_for_space(const struct shared *s, raft_time now);
 /* The applier has found no space. After RETENTION_STUCK_MS of that on a disk that is not full, the
  * history of one entry is too much for it: it quarantines the store, and so gets a snapshot. */
 void retention_note_stuck(struct shared *s, raft_time now);
+/* A step of the applier has deleted so many bytes of keys and values, which are history now. Call
+ * it after space_note. */
+void retention_note_deletion(struct shared *s, raft_time now, uint64_t bytes);
 /* When the sender has a report for p; RAFT_NEVER: none. */
 raft_time retention_report_due(const struct shared *s, const struct peer *p);
 void retention_next_report(struct shared *s, raft_time now, uint64_t wall_ms, struct peer *p, struct bytes *frame);

@@ -582,6 +582,7 @@ static void applier_done(struct shared *s, raft_time now, void *job)
 {
     struct applier_job *j = job;
     const struct metadata before = s->store.metadata;
+    const uint64_t bytes_before = s->store.bytes;
 
     stall_job_ends(s, STALL_APPLIER);
     s->store.bytes = j->space.used;
@@ -589,6 +590,10 @@ static void applier_done(struct shared *s, raft_time now, void *job)
     s->store.may_decide = false;
     s->store.unpublished_history = j->history_pending;
     s->store.metadata = j->metadata;
+    if (s->store.bytes < bytes_before) {
+        space_note(s, &j->space);
+        retention_note_deletion(s, now, bytes_before - s->store.bytes);
+    }
     s->store.trim_at = j->needs_trim ? now + COMMIT_TRIM_PAUSE_MS : RAFT_NEVER;
     if (j->step == APPLIER_COMMIT || j->step == APPLIER_TRIM) {
         space_note(s, &j->space);

@@ -130,4 +130,36 @@ if [ -z "$short" ]; then
     matches "a search ends after its share of rows" '^\{"next":"[0-9]+"\}$' "$body"
     finds 'created web/c,deleted web/b,changed web/a' -user web
 fi
+
+# ---- below the floor ----
+
+put mark floor
+ctl compact "$revision" -yes >/dev/null
+gives 2 'restore -prefix web/ .*restore -prefix secret ' undo -prefix web/ -prefix secret -to "$then" -yes
+gives 2 'does not tell users apart.*restore -prefix' undo -by web -to "$then" -yes
+finds 'changed mark' -since 1
+gives 2 'does not reach back' history -until "$then"
+for n in 1 2 3; do stop $n; done
+
+# ---- a store that was more than half full ----
+
+unset RAFTCTL_TOKEN_FILE
+for n in 1 2 3; do rm -r "node.$n"; done
+start_named -max-db-size 16M
+for size_and_count in '4000 2200' '900 10000'; do
+    read -r size count <<<"$size_and_count"
+    fill k/ "$count" "$(printf "%${size}s" | tr ' ' x)"
+    gives 0 "Deleted $count keys. To take this back: raftctl undo [0-9]+$" del -prefix k/ -yes
+    gives 0 "Done: $count restored" undo "${said##* }" -yes
+    gives 0 '' put k/more v
+    equals "all keys are there" $((count + 1)) "$(ctl ls | wc -l)"
+    ctl del -prefix k/ -yes >/dev/null
+done
+if [ -z "$short" ]; then
+    fill k/ 50000 "$(printf %60s '')"
+    gives 0 'Deleted 50000 keys. To take this back' del -prefix k/ -yes
+    gives 0 'Done: 50000 restored' undo "${said##* }" -yes
+    fill l/ 120000 v
+    gives 0 'Deleted 170000 keys. This cannot be undone, since the history has no room for it.$' del -all -yes
+fi
 finish
