@@ -62,7 +62,8 @@ run_cases auth.py
 equals "auth disable" "Authentication Disabled" "$(as_root auth disable)"
 equals "lets everybody in, and keeps the users" "User: pg Roles: pg" "$(ctl user get pg)"
 equals "the warning has gone" "" "$(conditions)"
-check "the log names who has changed a user" grep -q 'user=root.*pg\|pg.*user=root' node.1.log
+check "the log names who has added a user" grep -q 'user added: user=root .*name="pg"' node.1.log
+check "logins are among the slow requests" grep -q 'slow request.*Authenticate' node.?.log
 equals "no log or file has a password or a token" "" "$(grep -rlF -e confidential -e "$token" node.*)"
 for n in 1 2 3; do stop $n; done
 rm -rf node.?

@@ -244,6 +244,8 @@ class Comparison:
 
     def watch(self):
         session, keys = self.anybody(), self.keys()
+        if keys.get("range_end") == NO_END:  # of such a watch etcd checks only the first key
+            keys["range_end"] = b"\xff\xff"
         with self.servers.etcd(session).stream("watch", dict(create_request=keys)) as theirs, \
                 self.servers.raftd(session).stream("watch", dict(create_request=keys)) as ours:
             created = next(theirs)
