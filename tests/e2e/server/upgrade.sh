@@ -45,6 +45,11 @@ leader_shows() {
     return 1
 }
 
+role_waits() { # N
+    http POST "$1" /v3/auth/role/add -d '{"name":"a"}'
+    [[ "$status $body" == '503 '*'format 6'* ]]
+}
+
 run "$old" 1
 run "$old" 2 -join "localhost:$(port 1)"
 run "$old" 3 -join "localhost:$(port 1)"
@@ -52,6 +57,7 @@ answers PUT 1 /db/watched 201 -L -d before
 before=$(etag)
 start_writer a 1 2 3
 run "$new" 1
+eventually "a role of etcd waits for the changeover, whoever leads" 10 role_waits 1
 run "$new" 2
 eventually "an upgraded member leads" 10 lead 1
 run "$old" 3 "${patient[@]}"
