@@ -46,9 +46,13 @@ def etcd_has_each_name_with_the_same_type_labels_and_buckets():
         return set(re.findall(r"^# TYPE ((?:etcd|grpc)_\w+) (\w+)$", text_of(port), re.M))
 
     def is_comparable(name, labels=()):
-        """This etcd has no peers, and shows Lock, Election and Health only after their first call."""
+        """This etcd has no peers, and shows Lock, Election and Health only after their first call. Before
+        3.5 it has no AuthStatus."""
+        if dict(labels).get("grpc_method") == "AuthStatus" and not has_auth_status:
+            return False
         return "_peer_" not in name and dict(labels).get("grpc_service", "etcdserverpb.").startswith("etcdserverpb.")
 
+    has_auth_status = '"etcdserver":"3.4.' not in plain(ETCD, "GET", "/version").body.decode()
     same({one for one in types(PORTS[0]) - types(ETCD) if is_comparable(one[0])}, set())
     ours, theirs = samples(PORTS[0]), samples(ETCD)
     assert len(ours) > 300
