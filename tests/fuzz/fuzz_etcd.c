@@ -385,6 +385,18 @@ static void make_calls(int fd, struct choices *c)
 
 /* ---- the gateway ---- */
 
+/* etcd gives these the status Unknown, and so its gateway 500. */
+static bool is_refusal_with_500(void)
+{
+    static const char *const texts[] = {"\"election: no leader\"", "\"election: not leader\"",
+                                        " field must be provided\"", "\"bcrypt: password length exceeds 72 bytes\""};
+
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
+        if (memmem(received.data, received.size, texts[i], strlen(texts[i])) != NULL)
+            return true;
+    return false;
+}
+
 static void post(int fd, struct choices *c)
 {
     const struct method_paths *m = &methods[choose(c, RPC_METHODS)];
@@ -399,7 +411,7 @@ static void post(int fd, struct choices *c)
     while (receive(fd) && !(watches && memmem(received.data, received.size, "}\n", 2) != NULL))
         ;
     CHECK(view_starts_with(bytes_view(&received), view_of_text("HTTP/1.1 ")));
-    CHECK(!view_starts_with(bytes_view(&received), view_of_text("HTTP/1.1 500")));
+    CHECK(!view_starts_with(bytes_view(&received), view_of_text("HTTP/1.1 500")) || is_refusal_with_500());
     /* Lines of the head and around chunks end with CR LF; each other one is a message. */
     for (struct view rest = bytes_view(&received); rest.size > 0 && memchr(rest.data, '\n', rest.size) != NULL;) {
         struct view line = text_cut(&rest, '\n');
