@@ -59,7 +59,7 @@ class Warden(Caller):
         return self.change("remove", name=name) is not None
 
     def take_token(self, name, _):
-        return self.change("rotate", name=name) is not None and self.change("rotate", name=name, finish=True) is not None
+        return all(self.change("rotate", name=name, **more) is not None for more in ({}, {"finish": True}))
 
     def run(self):
         while not self.stopping.wait(0.02):
@@ -109,7 +109,8 @@ class Holder(Caller):
                 right = self.rng.choice(self.warden.rights[-self.rng.randint(1, RECENT):])
                 kind, member = self.rng.choice(KINDS), self.rng.choice(self.cluster.inside())
                 invoked = time.monotonic()
-                self.history.append(Attempt(right.name, kind, member.number, invoked, self.attempt(right, kind, member)))
+                outcome = self.attempt(right, kind, member)
+                self.history.append(Attempt(right.name, kind, member.number, invoked, outcome))
 
 
 class Check:
