@@ -134,8 +134,7 @@ class Run:
         self.historians = [user(kind, edited) for kind in (historians.Editor, historians.Reader) * 2]
         self.chronicler = user(historians.Chronicler, historians.ALL)
         self.last_editor, self.last_reader = user(historians.Editor, edited), user(historians.Reader, edited)
-        wardens = [user(rights.Warden) for _ in range(2 if self.has_secret else 0)]
-        self.guards = wardens + [user(rights.Holder, warden) for warden in wardens * 3]
+        self.wardens = [user(rights.Warden) for _ in range(3 if self.has_secret else 0)]
         self.operator = Operator(self.cluster, options.seed, changes, self.note, self.trouble)
         self.excused = {}  # (member, status): until when it may end so
         self.applied = {}  # member: the conditions that it has
@@ -374,14 +373,14 @@ class Run:
         return f"locks: {sum(locker.taken for locker in self.lockers)}, {check.summary()}"
 
     def check_rights(self):
-        check = rights.Check([record for client in self.guards for record in client.history])
+        check = rights.Check([record for client in self.wardens for record in client.history])
         for rule, text in check.wrong[:10]:
             self.trouble(f"{rule}: {text}")
-        return check.summary() if self.guards else "not checked"
+        return check.summary() if self.wardens else "not checked"
 
     def has_used_rights(self):
-        check = rights.Check([record for client in self.guards for record in list(client.history)])
-        return not self.guards or (check.allowed > 0 and any(a.outcome == "refused" for a in check.late))
+        check = rights.Check([record for client in self.wardens for record in list(client.history)])
+        return not self.wardens or (check.allowed > 0 and any(a.outcome == "refused" for a in check.late))
 
     def read_all(self):
         """Reads all keys from every member at the end."""
@@ -445,7 +444,7 @@ class Run:
         workers = list(self.clients)
         self.chronicler.start()
         self.until("the replay does not begin", lambda: self.chronicler.watch)
-        for client in workers + self.writers + self.watchers + self.historians + self.guards:
+        for client in workers + self.writers + self.watchers + self.historians + self.wardens:
             client.start()
         if self.operator.changes:
             self.operator.start()
@@ -453,7 +452,7 @@ class Run:
         self.operator.finish()
         first = self.heal()
         self.until("no right is used and revoked", self.has_used_rights)
-        self.stop(self.guards)
+        self.stop(self.wardens)
         for writer in self.writers + self.historians:  # their keys expire while the other clients go on
             writer.stopping.set()
         self.until("no transaction succeeds", lambda: self.inspector.mark(ttl=1))

@@ -1,22 +1,27 @@
-"""rights.py -- clients that grant and revoke rights during the faults, clients that use them, and their checker.
+"""rights.py -- clients that grant, revoke and use rights during the faults, and their checker.
 
 No right is granted twice: each has a prefix or a user of its own. So a request that begins after its
 revocation was acknowledged has no excuse for succeeding, unless it is a stale read."""
 import collections
 import json
+import threading
 import time
 
 from clients import Caller, Connection, NotSent
 import gateway
 
 PREFIX = "guarded/"
-RECENT = 3  # of the rights of a warden, those that are tried
+STANDING = 5  # rights of a warden at a time
+CHANGE_S = 1  # then another member is asked
+ATTEMPT_S = 6  # longer than a member waits for a leader
+ALLOWED = (200, 201, 204, 404)  # that a key is absent is an answer, too
+REFUSED = (401, 403)
 
 # `right` names it. `revoked`: when the acknowledgement came.
 Revocation = collections.namedtuple("Revocation", "right revoked")
 # outcome: allowed, refused, or unknown.
 Attempt = collections.namedtuple("Attempt", "right kind member invoked outcome")
-Right = collections.namedtuple("Right", "name token key")
+Right = collections.namedtuple("Right", "name token")
 
 KINDS = ("put", "get", "list", "history", "stale", "etcd put", "etcd txn", "etcd range")
 
@@ -40,77 +45,80 @@ def switch_on(cluster):
     return answer is not None and answer[0] == 200
 
 
+def request_of(kind, key):
+    put = {"key": key.encode(), "value": b"v"}
+    return {"put": ("PUT", f"/db/{key}", b"v"),
+            "get": ("GET", f"/db/{key}", b""),
+            "list": ("GET", f"/db/?prefix={key}", b""),
+            "history": ("GET", f"/history/{key}", b""),
+            "stale": ("GET", f"/db/{key}?stale", b""),
+            "etcd put": ("POST", "/v3/kv/put", gateway.encode(put)),
+            "etcd txn": ("POST", "/v3/kv/txn", gateway.encode({"success": [{"request_put": put}]})),
+            "etcd range": ("POST", "/v3/kv/range", gateway.encode({"key": key.encode()}))}[kind]
+
+
 class Warden(Caller):
-    """Gives a right, and takes it again: from its user, with its user, or with its user's token."""
+    """Gives rights, and takes the oldest again: from its user, with its user, or with its user's token.
+
+    Each right is tried at all members at once after its revocation. So a member that is paused or cut off has
+    requests with rights that it knows, and whose end it has missed."""
 
     def __init__(self, cluster, number, seed, wrong):
         super().__init__(cluster, number, seed, wrong)
-        self.rights = []
+        self.standing = collections.deque()
+        self.attempts = []  # threads
 
     def change(self, verb, **fields):
         """The answer's object. None: it is not acknowledged, and may still take effect."""
-        answer = self.write("POST", "/users/" + verb, "", json.dumps(fields).encode(), self.deadline())
+        answer = self.write("POST", "/users/" + verb, "", json.dumps(fields).encode(), time.monotonic() + CHANGE_S)
         return json.loads(answer.body) if not isinstance(answer, str) and answer.status == 200 else None
 
-    def take_right(self, name, rights):
-        return self.change("revoke", name=name, rights=rights) is not None
+    def take_right(self, name):
+        return self.change("revoke", name=name, rights=f"write:{PREFIX}{name}/") is not None
 
-    def take_user(self, name, _):
+    def take_user(self, name):
         return self.change("remove", name=name) is not None
 
-    def take_token(self, name, _):
+    def take_token(self, name):
         return all(self.change("rotate", name=name, **more) is not None for more in ({}, {"finish": True}))
 
-    def run(self):
-        while not self.stopping.wait(0.02):
-            name = f"user{self.next_number()}"
-            rights = f"write:{PREFIX}{name}/"
-            added = self.change("add", name=name, rights=rights)
-            if added is None:
-                continue
-            self.rights.append(Right(name, added["token"], f"{PREFIX}{name}/key"))
-            self.stopping.wait(self.rng.random() * 0.3)
-            if self.rng.choice((self.take_right, self.take_user, self.take_token))(name, rights):
-                self.history.append(Revocation(name, time.monotonic()))
-
-
-class Holder(Caller):
-    """Uses the latest rights of a warden at any member, before and after their revocation."""
-
-    def __init__(self, cluster, number, seed, wrong, warden):
-        super().__init__(cluster, number, seed, wrong)
-        self.warden = warden
-
-    @staticmethod
-    def request(kind, key):
-        put = {"key": key.encode(), "value": b"v"}
-        return {"put": ("PUT", f"/db/{key}", b"v"),
-                "get": ("GET", f"/db/{key}", b""),
-                "list": ("GET", f"/db/?prefix={key}", b""),
-                "history": ("GET", f"/history/{key}", b""),
-                "stale": ("GET", f"/db/{key}?stale", b""),
-                "etcd put": ("POST", "/v3/kv/put", gateway.encode(put)),
-                "etcd txn": ("POST", "/v3/kv/txn", gateway.encode({"success": [{"request_put": put}]})),
-                "etcd range": ("POST", "/v3/kv/range", gateway.encode({"key": key.encode()}))}[kind]
-
     def attempt(self, right, kind, member):
-        method, path, body = self.request(kind, right.key)
+        method, path, body = request_of(kind, f"{PREFIX}{right.name}/key")
+        invoked = time.monotonic()
         try:
-            status = self.ask(member, method, path, bearer(right.token), body, self.deadline()).status
+            status = self.ask(member, method, path, bearer(right.token), body, invoked + ATTEMPT_S).status
         except (NotSent, OSError, ValueError):
-            return "unknown"
-        if status in (200, 201, 204, 404):  # that a key is absent is an answer, too
-            return "allowed"
-        return "refused" if status in (401, 403) else "unknown"
+            status = None
+        outcome = "allowed" if status in ALLOWED else "refused" if status in REFUSED else "unknown"
+        self.history.append(Attempt(right.name, kind, member.number, invoked, outcome))
+
+    def try_at(self, members, right):
+        self.attempts = [thread for thread in self.attempts if thread.is_alive()]
+        for member in members:
+            self.attempts.append(threading.Thread(target=self.attempt, args=(right, self.rng.choice(KINDS), member)))
+            self.attempts[-1].start()
+
+    def give(self):
+        name = f"user{self.next_number()}"
+        added = self.change("add", name=name, rights=f"write:{PREFIX}{name}/")
+        if added is not None:
+            self.standing.append(Right(name, added["token"]))
+            self.try_at([self.rng.choice(self.cluster.inside())], self.standing[-1])
+
+    def take(self):
+        right = self.standing.popleft()
+        if self.rng.choice((self.take_right, self.take_user, self.take_token))(right.name):
+            self.history.append(Revocation(right.name, time.monotonic()))
+            self.try_at(self.cluster.inside(), right)
 
     def run(self):
-        while not self.stopping.wait(self.rng.random() * 0.01):
-            if self.warden.rights:
-                right = self.rng.choice(self.warden.rights[-self.rng.randint(1, RECENT):])
-                kind, member = self.rng.choice(KINDS), self.rng.choice(self.cluster.inside())
-                invoked = time.monotonic()
-                outcome = self.attempt(right, kind, member)
-                self.history.append(Attempt(right.name, kind, member.number, invoked, outcome))
+        while not self.stopping.wait(self.rng.random() * 0.05):
+            if len(self.standing) < STANDING:
+                self.give()
+            else:
+                self.take()
+        for thread in self.attempts:
+            thread.join()
 
 
 class Check:

@@ -40,26 +40,42 @@ done
 eventually "all have a vote" 10 has_voters "$(port 1)" 3
 answers PUT 1 /db/app/k 201 -d "a value"
 
-# ---- at followers, which apply entries late unless somebody waits ----
+# ---- at a follower that has missed the change ----
+
+missed() { # VERB JSON: a change while member 2 is paused
+    [ "$(as "${ops:-}" GET 2 /db/app/k)" = 200 ] || not_ok "member 2 has not caught up"
+    kill -STOP "${pids[2]}"
+    change "$@"
+}
+on_waking() { # TOKEN METHOD PATH [BODY]: the status of a request that member 2 finds when it goes on
+    local member line body=${4:-}
+    exec {member}<>"/dev/tcp/127.0.0.1/$(port 2)"
+    printf '%s %s HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Length: %s\r\n\r\n%s' \
+        "$2" "$3" "$1" "${#body}" "$body" >&"$member"
+    kill -CONT "${pids[2]}"
+    read -r -t "$patience" line <&"$member"
+    echo "${line:9:3}"
+}
+right='{"name":"web","rights":"write:app/"}'
 
 change add '{"name":"ops","rights":"admin"}'
 ops=$token
-change checks '{"on":true}'
-equals "a follower checks at once" 401 "$(as nobody GET 2 /db/app/k)"
-for round in 1 2 3; do
-    change add '{"name":"web","rights":"read:other/"}'
-    web=$token
-    equals "$round: a new user is known" 200 "$(as "$web" GET 2 /status)"
-    change grant '{"name":"web","rights":"write:app/"}'
-    equals "$round: a new right counts for a stale read" 200 "$(as "$web" GET 3 '/db/app/k?stale')"
-    equals "$round: and for a forwarded write" 200 "$(as "$web" POST 2 /v3/kv/put -d "{$key}")"
-    change revoke '{"name":"web","rights":"write:app/"}'
-    equals "$round: a revocation counts for a read" 403 "$(as "$web" GET 2 /db/app/k)"
-    equals "$round: and then for a stale one" 403 "$(as "$web" GET 2 '/db/app/k?stale')"
-    equals "$round: and for etcd's Range" 403 "$(as "$web" POST 3 /v3/kv/range -d "{$key}")"
-    change remove '{"name":"web"}'
-    equals "$round: a removed user is a stranger" 401 "$(as "$web" GET 3 '/db/?prefix=other/')"
-done
+missed checks '{"on":true}'
+equals "the switch counts" 401 "$(on_waking nobody GET /db/app/k)"
+missed add '{"name":"web","rights":"read:other/"}'
+web=$token
+equals "a new user is known" 200 "$(on_waking "$web" GET /status)"
+missed grant "$right"
+equals "a new right counts for a stale read" 200 "$(on_waking "$web" GET '/db/app/k?stale')"
+missed revoke "$right"
+equals "a revocation counts for a read" 403 "$(on_waking "$web" GET /db/app/k)"
+equals "and then for a stale one" 403 "$(as "$web" GET 2 '/db/app/k?stale')"
+missed grant "$right"
+equals "a new right counts for a forwarded write" 200 "$(on_waking "$web" POST /v3/kv/put "{$key}")"
+missed revoke "$right"
+equals "a revocation counts for etcd's Range" 403 "$(on_waking "$web" POST /v3/kv/range "{$key}")"
+missed remove '{"name":"web"}'
+equals "a removed user is a stranger" 401 "$(on_waking "$web" GET '/db/?prefix=other/')"
 
 # ---- a password, with the real bcrypt ----
 
