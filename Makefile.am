@@ -437,6 +437,7 @@ libetcd_a_SOURCES = \
 	src/etcd/admin/maintenance.c src/etcd/admin/maintenance.h \
 	src/etcd/kv/kv.c src/etcd/kv/kv.h \
 	src/etcd/kv/kv_check.c src/etcd/kv/kv_check.h \
+	src/etcd/kv/kv_duplicates.c src/etcd/kv/kv_duplicates.h \
 	src/etcd/kv/kv_list.c src/etcd/kv/kv_list.h \
 	src/etcd/kv/kv_plan.c src/etcd/kv/kv_plan.h \
 	src/etcd/kv/kv_response.c src/etcd/kv/kv_response.h \

@@ -57,6 +57,7 @@ START_TEST(the_defaults_are_those_of_the_manual)
     ck_assert_ptr_null(o.name);
     ck_assert_uint_eq(o.join_timeout_ms, 30000);
     ck_assert_uint_eq(o.max_value_size, 1536 << 10);
+    ck_assert_uint_eq(o.max_txn_ops, 128);
     ck_assert_uint_eq(o.slow_request_ms, 100);
     ck_assert_uint_eq(o.log_max_entries, 200000);
     ck_assert(!o.learner);

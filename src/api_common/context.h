@@ -19,6 +19,7 @@
 
 struct api_options {
     uint64_t max_value_size;
+    unsigned max_txn_ops; /* items in each list of etcd's Txn */
     /* The server is for this machine alone, so browsers must use a local name (screening.c). */
     bool local_only;
     unsigned watch_progress_ms; /* how often a watch without changes is told the revision */

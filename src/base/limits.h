@@ -10,6 +10,9 @@
 #define OPTIONS_VALUE_SIZE_DEFAULT (3u << 19)
 /* Bytes: the most for -max-value-size. */
 #define OPTIONS_VALUE_SIZE_MAX (32u << 20)
+/* For -max-txn-ops: etcd's default, and the most that programs are known to ask for. */
+#define OPTIONS_TXN_OPS_DEFAULT 128u
+#define OPTIONS_TXN_OPS_MAX     100000u
 /* Bytes of a member's address, with the NUL: "https://", a DNS name of 255, colon, port. */
 #define ADDRESS_MAX 270
 /* Bytes of a list of addresses for the largest cluster, with the NUL. */

@@ -79,6 +79,8 @@ static const struct option options[] = {
      .text = "start an election after one to two times this without a leader"},
     {ALL, KIND_SIZE, "max-value-size", AT(max_value_size), "BYTES", 1, OPTIONS_VALUE_SIZE_MAX,
      OPTIONS_VALUE_SIZE_DEFAULT, .text = "largest value that a client may write", .default_text = "1.5 MiB"},
+    {ALL, KIND_NUMBER, "max-txn-ops", AT(max_txn_ops), "N", 1, OPTIONS_TXN_OPS_MAX, OPTIONS_TXN_OPS_DEFAULT,
+     .text = "most items in each list of a Txn of etcd's API"},
     {ALL, KIND_SIZE, "max-db-size", AT(max_db_size), "BYTES", 16 * MIB, 16384 * GIB, 64 * GIB,
      .text = "largest size of the store on disk"},
     {ALL, KIND_LONG_TIME, "history-time", AT(history_ms), "TIME", MINUTE_MS, 3650 * DAY_MS, DAY_MS,

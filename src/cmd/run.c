@@ -248,6 +248,7 @@ static int serve_clients(struct run *r, struct why *why)
         .limits = http_limits_default,
         .tls = r->tls,
         .api.max_value_size = o->max_value_size,
+        .api.max_txn_ops = (unsigned)o->max_txn_ops,
         .api.local_only = o->bind == NULL && o->client_bind == NULL && address_is_loopback(o->host),
         .api.watch_progress_ms = API_WATCH_PROGRESS_MS,
         .api.slow_request_ms = o->slow_request_ms,

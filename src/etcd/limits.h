@@ -26,17 +26,22 @@ _Static_assert(ETCD_REQUEST_KEYS_BYTES <= ETCD_REQUEST_MARGIN_BYTES,
 _Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < FRAME_QUEUE_MAX,
                "the largest request can be forwarded");
 
-/* As in etcd: the items in each list of a Txn. A nested Txn has what the longest list leaves. */
-#define ETCD_TXN_ITEMS_MAX 128u
-/* The steps of a whole request. The event loop compares each write with each other one. */
-#define ETCD_TXN_STEPS_MAX 2048u
+/* With a greater -max-txn-ops a request grows in proportion, up to the largest value. */
+#define ETCD_REQUEST_BYTES_AN_ITEM (ETCD_REQUEST_BYTES / OPTIONS_TXN_OPS_DEFAULT)
+/* As in etcd, -max-txn-ops limits the items in each list of a Txn, and a nested Txn has what the
+ * longest list leaves. The whole request may make so many steps, or so many for each such item. */
+#define ETCD_TXN_STEPS_LEAST   2048u
+#define ETCD_TXN_STEPS_AN_ITEM 6u
+/* Txns around another one: as many as the default allows. Each takes some of the stack. */
+#define ETCD_TXN_DEPTH_MAX OPTIONS_TXN_OPS_DEFAULT
 /* Of a request in JSON; jansson needs some hundred bytes for each. */
 #define GATEWAY_VALUES_MAX 50000
 /* Its arrays and objects within each other. */
 #define GATEWAY_DEPTH_MAX 400
 
-_Static_assert(ETCD_TXN_STEPS_MAX <= TXN_STEPS_MAX, "the store takes every plan");
-_Static_assert(3 * ETCD_TXN_ITEMS_MAX < GATEWAY_DEPTH_MAX, "the gateway takes the deepest Txn, of three levels each");
+_Static_assert(ETCD_TXN_STEPS_LEAST <= TXN_OLD_STEPS_MAX, "by default a plan needs no changeover");
+_Static_assert(TXN_STEPS_MAX >= ETCD_TXN_STEPS_AN_ITEM * OPTIONS_TXN_OPS_MAX, "the store takes every plan");
+_Static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes the deepest Txn, of three levels each");
 
 /* ---- memory of rpcs ---- */
 

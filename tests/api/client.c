@@ -57,7 +57,9 @@ struct apis_options world_options(unsigned threads, const struct http_limits *li
     return (struct apis_options){.bind = "localhost",
                                  .workers = threads,
                                  .limits = *limits,
-                                 .api = {.max_value_size = MAX_VALUE, .watch_progress_ms = API_WATCH_PROGRESS_MS}};
+                                 .api = {.max_value_size = MAX_VALUE,
+                                         .max_txn_ops = OPTIONS_TXN_OPS_DEFAULT,
+                                         .watch_progress_ms = API_WATCH_PROGRESS_MS}};
 }
 
 struct world *start_world(unsigned threads, const struct http_limits *limits)

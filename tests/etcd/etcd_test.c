@@ -74,7 +74,9 @@ static void start_http(void)
                                    .port = ntohs(address.sin_port),
                                    .workers = 1,
                                    .limits = http_limits_default,
-                                   .api = {.max_value_size = VALUE_MAX, .watch_progress_ms = 20}};
+                                   .api = {.max_value_size = VALUE_MAX,
+                                           .max_txn_ops = (unsigned)member->options.max_txn_ops,
+                                           .watch_progress_ms = 20}};
     struct why why = {""};
 
     options.limits.tick_ms = 10;
@@ -108,6 +110,7 @@ static void configure_member(void)
     member->options.profile = PROFILE_RAFTD;
     member->options.max_db_size = 256u << 20;
     member->options.max_value_size = VALUE_MAX;
+    member->options.max_txn_ops = OPTIONS_TXN_OPS_DEFAULT;
     snprintf(member->options.client, ADDRESS_MAX, "127.0.0.1:%u", ntohs(address.sin_port));
 }
 

@@ -189,6 +189,31 @@ START_TEST(a_list_has_at_most_128_items_with_those_nested_in_it)
 }
 END_TEST
 
+START_TEST(the_option_raises_the_limit_of_a_list_but_not_the_depth)
+{
+    char *most = list_of(1500, GET("a")), *more = list_of(1501, GET("a"));
+    struct bytes nested = {.limit = BYTES_NO_LIMIT};
+
+    start_member();
+    member->options.max_txn_ops = 1500;
+    restart_member();
+    post("kv/txn", "{'success':%s, 'failure':%s}", most, most);
+    ck_assert_uint_eq(json_array_size(field_at("responses")), 1500);
+    post("kv/txn", "{'success':%s}", more);
+    expect_error(INVALID_ARGUMENT, TOO_MANY);
+    for (int i = 0; i < 129; i++)
+        bytes_append_text(&nested, "'success':[{'request_txn':{");
+    for (int i = 0; i < 129; i++)
+        bytes_append_text(&nested, "}}]");
+    post("kv/txn", "{%.*s}", (int)nested.size, nested.data);
+    expect_error(INVALID_ARGUMENT, TOO_MANY);
+    bytes_clear(&nested);
+    free(most);
+    free(more);
+    stop_member();
+}
+END_TEST
+
 /* Each list is within its limit, but together they have 60 times 60 operations. */
 START_TEST(all_nested_txns_together_have_a_limit)
 {
@@ -267,5 +292,6 @@ TEST_MAIN("etcd txn", the_comparisons_choose_the_branch, each_target_of_a_compar
           a_comparison_has_the_key_on_its_left, a_comparison_must_hold_for_each_key_of_its_range,
           an_operation_sees_those_before_it, a_nested_txn_has_its_own_branches,
           writes_that_can_run_together_must_not_share_a_key, a_list_has_at_most_128_items_with_those_nested_in_it,
-          all_nested_txns_together_have_a_limit, both_branches_are_checked_before_one_runs,
-          only_the_branch_that_runs_needs_its_leases, a_malformed_message_inside_a_txn_is_refused)
+          the_option_raises_the_limit_of_a_list_but_not_the_depth, all_nested_txns_together_have_a_limit,
+          both_branches_are_checked_before_one_runs, only_the_branch_that_runs_needs_its_leases,
+          a_malformed_message_inside_a_txn_is_refused)

@@ -119,7 +119,9 @@ static void start_member(void)
     struct apis_options h = {.bind = "127.0.0.1",
                              .workers = 2,
                              .limits = http_limits_default,
-                             .api = {.max_value_size = 1024, .watch_progress_ms = API_WATCH_PROGRESS_MS}};
+                             .api = {.max_value_size = 1024,
+                                     .max_txn_ops = OPTIONS_TXN_OPS_DEFAULT,
+                                     .watch_progress_ms = API_WATCH_PROGRESS_MS}};
     struct options o = {.listen = "127.0.0.1",
                         .election_ms = 1000,
                         .heartbeat_ms = 100,

@@ -28,7 +28,9 @@ static uint16_t start_server(enum profile profile)
                              .profile = profile,
                              .workers = 2,
                              .limits = limits,
-                             .api = {.max_value_size = 4096, .watch_progress_ms = API_WATCH_PROGRESS_MS}};
+                             .api = {.max_value_size = 4096,
+                                     .max_txn_ops = OPTIONS_TXN_OPS_DEFAULT,
+                                     .watch_progress_ms = API_WATCH_PROGRESS_MS}};
     struct why why = {""};
     int err = ERR_IN_USE;
 

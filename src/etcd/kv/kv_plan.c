@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "etcd/kv/kv_check.h"
+#include "etcd/kv/kv_duplicates.h"
 #include "etcd/kv/kv_response.h"
 #include "etcd/limits.h"
 #include "etcd/message/key_range.h"
@@ -16,27 +17,26 @@
 
 #define TOO_MANY "too many operations in txn request"
 
-struct planned_txn_step {
-    struct txn_step step;
-    /* For each Txn whose branch of failure is being planned, and whose other branch has this step,
-     * one. While this is not 0, the step cannot run together with those that are added. */
-    unsigned exclusions;
-};
-
 /* The steps are collected before they are encoded, because a skip gets its length only when the
  * steps that it leaves out are known. */
 struct plan {
     struct rpc *rpc;
     struct bytes steps; /* an array of struct planned_txn_step */
     unsigned count;
+    unsigned depth; /* the Txns around the one that is being planned */
     struct kv_needs needs;
 };
 
 /* ---- the list of steps ---- */
 
+static unsigned most_steps(const struct rpc *r)
+{
+    return MAX(ETCD_TXN_STEPS_LEAST, ETCD_TXN_STEPS_AN_ITEM * r->api->options.max_txn_ops);
+}
+
 static struct plan plan_begin(struct rpc *r)
 {
-    return (struct plan){.rpc = r, .steps.limit = ETCD_TXN_STEPS_MAX * sizeof(struct planned_txn_step)};
+    return (struct plan){.rpc = r, .steps.limit = most_steps(r) * sizeof(struct planned_txn_step)};
 }
 
 /* Valid until the next step is added. */
@@ -77,36 +77,12 @@ static bool is_write(const struct txn_step *step)
     return step->kind == TXN_PUT || step->kind == TXN_DELETE;
 }
 
-static bool puts_key_of(const struct txn_step *step, const struct txn_step *write)
-{
-    return step->kind == TXN_PUT && key_range_has(write, step->key);
-}
-
-/* A key changes at most once in a revision. So it must not be put twice, or be put and deleted. It
- * may be deleted twice, for the second time changes nothing. */
-static bool collides_with_earlier_write(const struct plan *p, const struct txn_step *write)
-{
-    for (unsigned i = 0; i < p->count; i++) {
-        const struct planned_txn_step *earlier = step_at(p, i);
-
-        if (earlier->exclusions > 0 || !is_write(&earlier->step))
-            continue;
-        if (puts_key_of(write, &earlier->step) || puts_key_of(&earlier->step, write))
-            return true;
-    }
-    return false;
-}
-
 static bool append_step(struct plan *p, const struct txn_step *step)
 {
     const struct planned_txn_step planned = {.step = *step};
 
-    if (p->count == ETCD_TXN_STEPS_MAX) {
+    if (p->count == most_steps(p->rpc)) {
         rpc_fail(p->rpc, GRPC_INVALID, TOO_MANY);
-        return false;
-    }
-    if (is_write(step) && collides_with_earlier_write(p, step)) {
-        rpc_fail(p->rpc, GRPC_INVALID, "duplicate key given in txn request");
         return false;
     }
     bytes_append(&p->steps, &planned, sizeof planned);
@@ -275,7 +251,10 @@ static bool plan_op(struct plan *p, struct view message, unsigned items_max)
     }
     /* etcd runs a Txn with a nested one as a write, so clients may count on a present result. */
     p->needs.linearizable = true;
-    return plan_txn(p, &op.request.txn, items_max);
+    p->depth++;
+    const bool is_planned = plan_txn(p, &op.request.txn, items_max);
+    p->depth--;
+    return is_planned;
 }
 
 static bool plan_branch(struct plan *p, enum kv_branch branch, struct view list, unsigned items_max)
@@ -290,20 +269,6 @@ static bool plan_branch(struct plan *p, enum kv_branch branch, struct view list,
     return true;
 }
 
-/* The steps from `success_at` on are the other branch, so this one may write the same keys. */
-static bool plan_failure_branch(struct plan *p, unsigned success_at, struct view list, unsigned items_max)
-{
-    const unsigned failure_at = p->count;
-
-    for (unsigned i = success_at; i < failure_at; i++)
-        step_at(p, i)->exclusions++;
-    if (!plan_branch(p, KV_BRANCH_FAILURE, list, items_max))
-        return false;
-    for (unsigned i = success_at; i < failure_at; i++)
-        step_at(p, i)->exclusions--;
-    return true;
-}
-
 /* Lets the step at `from` go on with that at `to`. */
 static void set_skip(struct plan *p, unsigned from, unsigned to)
 {
@@ -312,34 +277,34 @@ static void set_skip(struct plan *p, unsigned from, unsigned to)
 }
 
 /* Stops counting beyond the limit, for a request may have a very long list. */
-static unsigned count_items(struct view list)
+static unsigned count_items(struct view list, unsigned most)
 {
     unsigned count = 0;
     struct view item;
 
-    while (count <= ETCD_TXN_ITEMS_MAX && pb_take(&list, &item))
+    while (count <= most && pb_take(&list, &item))
         count++;
     return count;
 }
 
-static unsigned count_longest_list(const struct etcd_txn_request *q)
+static unsigned count_longest_list(const struct etcd_txn_request *q, unsigned most)
 {
-    const unsigned compares = count_items(q->compare);
-    const unsigned successes = count_items(q->success);
-    const unsigned failures = count_items(q->failure);
+    const unsigned compares = count_items(q->compare, most);
+    const unsigned successes = count_items(q->success, most);
+    const unsigned failures = count_items(q->failure, most);
 
     return MAX(compares, MAX(successes, failures));
 }
 
-/* kv_plan.h shows the order of the steps. `items_max` also bounds the depth of the recursion. */
+/* kv_plan.h shows the order of the steps. */
 static bool plan_txn(struct plan *p, const struct etcd_txn_request *q, unsigned items_max)
 {
-    const unsigned longest = count_longest_list(q);
+    const unsigned longest = count_longest_list(q, items_max);
     const unsigned compares_at = p->count;
     unsigned success_at = 0;
     unsigned failure_at = 0;
 
-    if (longest > items_max) {
+    if (longest > items_max || p->depth > ETCD_TXN_DEPTH_MAX) {
         rpc_fail(p->rpc, GRPC_INVALID, TOO_MANY);
         return false;
     }
@@ -353,13 +318,23 @@ static bool plan_txn(struct plan *p, const struct etcd_txn_request *q, unsigned 
         return false;
 
     failure_at = p->count;
-    if (!plan_failure_branch(p, success_at, q->failure, items_max - longest))
+    if (!plan_branch(p, KV_BRANCH_FAILURE, q->failure, items_max - longest))
         return false;
 
+    step_at(p, success_at)->failure_begin = failure_at;
+    step_at(p, success_at)->failure_end = p->count;
     for (unsigned compare = compares_at; compare < success_at; compare++)
         set_skip(p, compare, failure_at);
     set_skip(p, failure_at - 1, p->count);
     return true;
+}
+
+static bool check_no_duplicates(const struct plan *p)
+{
+    if (!kv_duplicates_exist(step_at(p, 0), p->count))
+        return true;
+    rpc_fail(p->rpc, GRPC_INVALID, "duplicate key given in txn request");
+    return false;
 }
 
 /* ---- whole requests ---- */
@@ -391,7 +366,7 @@ bool kv_plan_delete(struct rpc *r, const struct etcd_delete_request *q)
 bool kv_plan_txn(struct rpc *r, const struct etcd_txn_request *q, struct kv_needs *needs)
 {
     struct plan p = plan_begin(r);
-    const bool is_complete = plan_txn(&p, q, ETCD_TXN_ITEMS_MAX);
+    const bool is_complete = plan_txn(&p, q, r->api->options.max_txn_ops) && check_no_duplicates(&p);
 
     /* Only a Range can allow a stale read, and a Txn without operations has none. */
     if (q->success.size == 0 && q->failure.size == 0)

@@ -9,6 +9,8 @@
  * Read the functions from the end upwards. */
 #include "etcd/lease/lease_rights.h"
 
+#include <stdlib.h>
+
 #include "api_common/users.h"
 #include "base/check.h"
 #include "etcd/rpc/offload.h"
@@ -65,18 +67,34 @@ bool lease_rights_read(struct rpc *r, const struct record *lease, bool *may_use)
 
 /* ---- the leases of a request, one after the other ---- */
 
-/* The least id above `after` that a PUT names, so that each lease is checked once. */
-static uint64_t next_lease(struct view steps, uint64_t after)
+static int compare_descending(const void *first, const void *second)
 {
-    uint64_t least = NO_LEASE;
+    const uint64_t a = *(const uint64_t *)first, b = *(const uint64_t *)second;
+
+    return (a < b) - (a > b);
+}
+
+static void collect_leases(struct view steps, struct bytes *ids)
+{
     struct txn_step step;
 
-    while (txn_take(&steps, &step)) {
-        if (step.kind != TXN_PUT || step.lease <= after)
-            continue;
-        if (least == NO_LEASE || step.lease < least)
-            least = step.lease;
-    }
+    while (txn_take(&steps, &step))
+        if (step.kind == TXN_PUT && step.lease != NO_LEASE)
+            bytes_append(ids, &step.lease, sizeof step.lease);
+    if (ids->size > 0)
+        qsort(ids->data, ids->size / sizeof step.lease, sizeof step.lease, compare_descending);
+}
+
+/* Takes the least id, however often it comes, so that each lease is checked once. */
+static uint64_t take_lease(struct bytes *others)
+{
+    const uint64_t *ids = (const void *)others->data;
+    size_t count = others->size / sizeof *ids;
+    const uint64_t least = count > 0 ? ids[count - 1] : NO_LEASE;
+
+    while (count > 0 && ids[count - 1] == least)
+        count--;
+    others->size = count * sizeof *ids;
     return least;
 }
 
@@ -86,7 +104,7 @@ static rpc_step after_stale_read;
 static void allow(struct rpc *r)
 {
     bytes_reset(&r->fetched);
-    require(r, next_lease(bytes_view(&r->txn_steps), r->lease_check.id), after_stale_read, r->lease_check.next);
+    require(r, take_lease(&r->lease_check.others), after_stale_read, r->lease_check.next);
 }
 
 static void check_keys(struct rpc *r)
@@ -155,7 +173,8 @@ static void require(struct rpc *r, uint64_t id, rpc_step *after_read, rpc_step *
         next(r);
         return;
     }
-    r->lease_check = (struct rpc_lease_check){.id = id, .next = next};
+    r->lease_check.id = id;
+    r->lease_check.next = next;
     rpc_get_lease(r, r->lease_check.id, SERVICE_STALE, after_read);
 }
 
@@ -166,5 +185,8 @@ void lease_rights_require_for_renewal(struct rpc *r, uint64_t id, rpc_step *next
 
 void lease_rights_require_for_steps(struct rpc *r, rpc_step *next)
 {
-    require(r, next_lease(bytes_view(&r->txn_steps), NO_LEASE), after_stale_read, next);
+    bytes_reset(&r->lease_check.others);
+    if (!may_use_any_lease(r))
+        collect_leases(bytes_view(&r->txn_steps), &r->lease_check.others);
+    require(r, take_lease(&r->lease_check.others), after_stale_read, next);
 }

@@ -3,6 +3,7 @@
 #include "etcd/rpc/rpc.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/clock.h"
@@ -51,10 +52,12 @@ bool rpc_is_cut_off(const struct rpc *r)
 
 size_t rpc_request_max(const struct etcd *e)
 {
-    const size_t value_max = (size_t)e->api->options.max_value_size;
+    const struct api_options *options = &e->api->options;
+    const size_t txn_max = MIN((size_t)options->max_txn_ops * ETCD_REQUEST_BYTES_AN_ITEM, OPTIONS_VALUE_SIZE_MAX);
+    const size_t most = MAX((size_t)options->max_value_size, txn_max);
 
-    if (value_max > ETCD_REQUEST_BYTES)
-        return value_max + ETCD_REQUEST_MARGIN_BYTES;
+    if (most > ETCD_REQUEST_BYTES)
+        return most + ETCD_REQUEST_MARGIN_BYTES;
     return ETCD_REQUEST_BYTES + ETCD_REQUEST_KEYS_BYTES;
 }
 
@@ -75,6 +78,7 @@ struct rpc *rpc_new(struct etcd *e, const struct rpc_transport *transport, void 
     r->result = &r->api->scratch->result;
     bytes_init(&r->request_bytes, BYTES_NO_LIMIT);
     bytes_init(&r->txn_steps, BYTES_NO_LIMIT);
+    bytes_init(&r->lease_check.others, BYTES_NO_LIMIT);
     bytes_init(&r->fetched, TXN_OUTPUT_MAX);
     bytes_init(&r->answer, BYTES_NO_LIMIT);
     r->course.began_us = clock_now_us();
@@ -159,6 +163,7 @@ void rpc_close(struct rpc *r)
     bytes_clear(&r->stats.unknown_path);
     bytes_clear(&r->request_bytes);
     bytes_clear(&r->txn_steps);
+    bytes_clear(&r->lease_check.others);
     bytes_clear(&r->fetched);
     bytes_clear(&r->answer);
     bytes_clear(&r->output.queued);

@@ -1,0 +1,29 @@
+#!/usr/bin/env bash
+# -max-txn-ops: a Txn of 100 000 operations from etcdctl, which a follower forwards.
+. "$(dirname "$0")/lib.sh"
+need_programs etcdctl
+begin 35
+use_memory
+export RAFTD_MAX_TXN_OPS=100000
+start_cluster 2
+
+# txn COMPARISONS SUCCESS FAILURE: each is a file with lines. Sets `said` to the first of the answer.
+txn() {
+    { cat "$1" && echo && cat "$2" && echo && cat "$3" && echo; } |
+        ETCDCTL_API=3 etcdctl --endpoints "localhost:$(port 2)" txn >"$dir/said" 2>&1
+    said=$(grep -m 1 -E '^(SUCCESS|FAILURE|Error)' "$dir/said")
+}
+
+revisions() {
+    listing 1 k | grep -oE '"etag":[0-9]+' | uniq -c | awk '{ print $1 }' | xargs
+}
+
+txn /dev/null <(seq -f 'put k%06g v' 100001) /dev/null
+matches "one operation more is refused" 'too many operations' "$said"
+txn /dev/null <(seq -f 'put k%06g v' 99999 && echo 'del k099999') /dev/null
+matches "so is a key that comes twice" 'duplicate key' "$said"
+txn /dev/null <(seq -f 'put k%06g v' 100000) /dev/null
+equals "100000 keys are put at one revision" "SUCCESS 100000" "$said $(revisions)"
+txn <(seq -f 'version("k%06g") = "1"' 1000 && echo 'version("k") = "1"') <(seq -f 'del k%06g' 40000) <(echo put k000001 w)
+equals "a comparison that fails skips a long branch" "FAILURE 1 99999" "$said $(revisions)"
+finish
