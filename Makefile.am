@@ -91,6 +91,7 @@ libwire_a_SOURCES = \
 	src/wire/content.c src/wire/content.h \
 	src/wire/dump.c src/wire/dump.h \
 	src/wire/entry.c src/wire/entry.h \
+	src/wire/entry_pieces.c src/wire/entry_pieces.h \
 	src/wire/frame.c src/wire/frame.h \
 	src/wire/history.c src/wire/history.h \
 	src/wire/history_filter.c src/wire/history_filter.h \

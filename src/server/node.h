@@ -56,7 +56,8 @@ struct receiver {
     /* That one while it has a connection, else NULL. Another thread may only interrupt it, under
      * the lock. */
     struct link *link;
-    struct bytes forwarded; /* parts that have come on that link; for its thread alone */
+    struct bytes forwarded;    /* parts that have come on that link; for its thread alone */
+    struct bytes entry_pieces; /* likewise */
     pthread_t thread;
 };
 

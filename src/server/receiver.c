@@ -23,6 +23,7 @@
 #include "server/limits.h"
 #include "server/node.h"
 #include "server/state/deliver.h"
+#include "wire/entry_pieces.h"
 
 /* The receiver of the peer's newest connection, or NULL. */
 static struct receiver *find_serving(struct node *n, raft_id peer)
@@ -176,15 +177,23 @@ static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, 
     FAILPOINT("message-received");
     if (type == FRAME_MESSAGE)
         err = message_decode(payload, in);
+    else if (type == FRAME_ENTRY_PIECE)
+        err = entry_pieces_add(&r->entry_pieces, payload);
+    else if (type == FRAME_APPEND_OF_PIECES)
+        err = entry_pieces_decode_append(&r->entry_pieces, payload, in);
     else if (type == FRAME_CHUNK)
         err = chunk_decode(payload, &chunk);
     else if (is_forwarded(type))
         bytes_append(&r->forwarded, payload.data, payload.size);
+    if (err == ERR_NOT_FOUND) /* the first pieces went with an earlier connection */
+        return 0;
     if (err != 0)
         return err;
+    if (type == FRAME_MESSAGE && in->message.type == RAFT_APPENDED) /* the peer leads no more */
+        bytes_clear(&r->entry_pieces);
     s = node_lock(r->node);
     peer_note_received(s, r->hello.from, payload.size);
-    if (type == FRAME_MESSAGE)
+    if (type == FRAME_MESSAGE || type == FRAME_APPEND_OF_PIECES)
         err = deliver_message(s, clock_now_ms(), &r->hello, in, &refusal);
     else if (type == FRAME_CHUNK)
         err = snapshot_came(s, clock_now_ms(), &r->hello, &chunk);
@@ -192,7 +201,7 @@ static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, 
         err = deliver_forwarded(s, r, type);
     else if (type == FRAME_SURVEY || type == FRAME_SURVEY_REPLY)
         err = deliver_survey(s, r, type, payload);
-    else
+    else if (type != FRAME_ENTRY_PIECE)
         err = deliver_short_frame(s, &r->hello, type, payload);
     node_unlock(r->node, &s);
     incoming_clear(in);
@@ -225,12 +234,14 @@ static int serve(struct receiver *r, const struct pending_connection *c)
         return ERR_REFUSED;
     in = incoming_new();
     bytes_init(&r->forwarded, FRAME_QUEUE_MAX);
+    bytes_init(&r->entry_pieces, BYTES_NO_LIMIT);
     while (err == 0)
         err = receive_one(r, in, timeout_ms, idle_ms);
     if (err != ERR_CLOSED && err != ERR_TIMEOUT && err != ERR_REFUSED)
         log_limited(LOG_LEVEL_WARN, "dropped connections of peers", "peer connection dropped: peer=%llu error=\"%s\"",
                     (unsigned long long)r->hello.from, err_text(err));
     bytes_clear(&r->forwarded);
+    bytes_clear(&r->entry_pieces);
     incoming_free(in);
     return err;
 }

@@ -36,7 +36,7 @@ int frame_header_decode(const uint8_t in[FRAME_HEADER_SIZE], uint32_t limit, str
     uint16_t type = codec_get_u16(in + AT_TYPE);
     uint32_t size = codec_get_u32(in + AT_SIZE);
 
-    if (!frame_has_magic(in) || type < FRAME_HELLO || type > FRAME_SURVEY_REPLY)
+    if (!frame_has_magic(in) || type < FRAME_HELLO || type > FRAME_APPEND_OF_PIECES)
         return ERR_MALFORMED;
     if (codec_get_u16(in + AT_RESERVED_16) != 0 || codec_get_u32(in + AT_RESERVED_32) != 0)
         return ERR_MALFORMED;

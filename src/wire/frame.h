@@ -57,7 +57,9 @@ enum frame_type {
     FRAME_FORWARD = 13,
     FRAME_SPACE = 14,  /* space_report.h */
     FRAME_SURVEY = 15, /* survey.h */
-    FRAME_SURVEY_REPLY = 16
+    FRAME_SURVEY_REPLY = 16,
+    FRAME_ENTRY_PIECE = 17, /* entry_pieces.h; from the changeover to store format 6 on */
+    FRAME_APPEND_OF_PIECES = 18
 };
 
 struct frame_header {

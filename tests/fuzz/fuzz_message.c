@@ -7,6 +7,7 @@
 #include "base/checksum.h"
 #include "base/codec.h"
 #include "fuzz.h"
+#include "wire/entry_pieces.h"
 #include "wire/message.h"
 
 #define APPEND_SIZE 61 /* of the fixed part of an append; prev.index at 25, prev.term at 33 */
@@ -64,6 +65,21 @@ static void check_decoded(const struct incoming *in, struct view payload)
     bytes_clear(&again);
 }
 
+/* The input as pieces, and its beginning as the rest of their append. */
+static void check_pieces(struct view input, struct incoming *in)
+{
+    struct bytes collected = {.limit = BYTES_NO_LIMIT};
+
+    if (input.size < APPEND_SIZE)
+        return;
+    (void)entry_pieces_add(&collected, view_of(input.data + APPEND_SIZE, input.size - APPEND_SIZE));
+    (void)entry_pieces_add(&collected, input);
+    CHECK(collected.size <= 2 * input.size);
+    (void)entry_pieces_decode_append(&collected, view_of(input.data, APPEND_SIZE), in);
+    CHECK(collected.size == 0);
+    bytes_clear(&collected);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct incoming *in;
@@ -82,6 +98,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check_decoded(in, view_of(copy, size - 1));
     else
         CHECK(in->count == 0 && in->message.type == 0);
+    check_pieces(view_of(copy, size - 1), in);
     incoming_clear(in);
     free(copy);
     return 0;

@@ -7,6 +7,7 @@
 #include "base/codec.h"
 #include "base/err.h"
 #include "wire/command.h"
+#include "wire/entry_pieces.h"
 #include "wire/members.h"
 
 #define POSITION_MAX ((UINT64_C(1) << 62) - 1)
@@ -197,6 +198,47 @@ START_TEST(an_append_brings_its_entries)
     incoming_clear(in);
     end();
     incoming_free(NULL);
+}
+END_TEST
+
+static int add_piece(struct bytes *collected, const struct entry *e, uint32_t begin_at, uint32_t end_at)
+{
+    bytes_reset(&out);
+    entry_pieces_encode_offset(begin_at, &out);
+    bytes_append(&out, e->bytes + begin_at, end_at - begin_at);
+    return entry_pieces_add(collected, bytes_view(&out));
+}
+
+static int end_pieces(struct bytes *collected)
+{
+    const struct raft_message m = an_append(10, 2, 1);
+
+    bytes_reset(&out);
+    message_encode(&m, &out);
+    return entry_pieces_decode_append(collected, bytes_view(&out), in);
+}
+
+START_TEST(an_entry_in_pieces_comes_whole_or_not_at_all)
+{
+    struct bytes collected = {.limit = BYTES_NO_LIMIT};
+    struct entry *e = a_command();
+
+    begin();
+    entry_stamp(e, (struct raft_pos){11, 9});
+    ck_assert_int_eq(add_piece(&collected, e, 20, e->size), 0); /* as on a new connection */
+    ck_assert_int_eq(end_pieces(&collected), ERR_NOT_FOUND);
+
+    ck_assert_int_eq(add_piece(&collected, e, 0, 7), 0); /* the leader begins again after it */
+    ck_assert_int_eq(add_piece(&collected, e, 0, 20), 0);
+    ck_assert_int_eq(add_piece(&collected, e, 20, e->size), 0);
+    ck_assert_int_eq(end_pieces(&collected), 0);
+    ck_assert(in->count == 1 && view_equal(entry_payload(in->entries[0]), entry_payload(e)));
+    ck_assert_int_eq(end_pieces(&collected), ERR_NOT_FOUND);
+
+    ck_assert_int_eq(entry_pieces_add(&collected, view_of("\0\0\0", 3)), ERR_MALFORMED);
+    ck_assert_int_eq(entry_pieces_add(&collected, view_of("\x20\0\0\4x", 5)), ERR_MALFORMED);
+    entry_unref(e);
+    end();
 }
 END_TEST
 
@@ -407,7 +449,7 @@ END_TEST
 
 TEST_MAIN("message", votes_come_back_as_they_were, responses_and_offers_come_back_as_they_were,
           reads_and_timeout_now_come_back_as_they_were, an_append_brings_its_entries,
-          an_append_may_be_empty_and_may_be_full, entries_follow_each_other,
-          a_configuration_must_decode_and_have_a_voter, a_command_must_decode,
+          an_entry_in_pieces_comes_whole_or_not_at_all, an_append_may_be_empty_and_may_be_full,
+          entries_follow_each_other, a_configuration_must_decode_and_have_a_voter, a_command_must_decode,
           a_damaged_entry_is_corrupt_and_leaves_nothing, wrong_counts_are_malformed, ids_terms_and_indexes_have_limits,
           unknown_types_are_malformed, a_decoded_entry_outlives_the_message_if_referenced)

@@ -59,6 +59,8 @@ _Static_assert(COMMIT_BYTES / COMMIT_VALUE_COPIES + APPLY_BYTES_MAX + DECIDED_BY
 
 /* Of the entries of one append, unless one is larger, and of a piece of forwarded messages. */
 #define SEND_BYTES_MAX (256u << 10)
+/* A longer entry goes in pieces of that size. Values of the default size stay below it. */
+#define SEND_WHOLE_ENTRY_MAX (2u << 20)
 /* Of a frame, without its entries or the bytes of a chunk. */
 #define SEND_HEAD_BYTES_MAX 4096u
 /* A larger message is left to the sender's own thread. */
@@ -78,6 +80,7 @@ _Static_assert(SEND_HEAD_BYTES_MAX + SEND_BYTES_MAX + ENTRY_PAYLOAD_MAX <= FRAME
 _Static_assert(SEND_HEAD_BYTES_MAX + SNAPSHOT_CHUNK_BYTES_MAX <= FRAME_PAYLOAD_MAX, "a frame holds the largest chunk");
 _Static_assert(SEND_HEAD_BYTES_MAX + SURVEY_REPLY_MAX_BYTES <= FRAME_PAYLOAD_MAX,
                "a frame holds the largest reply to a survey");
+_Static_assert(SEND_BYTES_MAX < SEND_WHOLE_ENTRY_MAX, "an entry that goes in pieces is alone in its append");
 _Static_assert(SEND_BYTES_MAX < RAFT_WINDOW_BYTES_MAX, "several appends can be in flight to a peer");
 _Static_assert(SENDER_LOOK_MS <= RAFT_COMMIT_DELAY_MS, "no commit has to wake the sender to shorten its sleep");
 

@@ -4,7 +4,10 @@
  * One `work` does one I/O: it sends a frame (and connects first where needed), or reads entries
  * that left memory from the log. These are sent in the next round, after the core has confirmed
  * under the lock that they are still wanted. While this member leads a term its log only grows, so
- * entries read without the lock are right if it still leads that term. */
+ * entries read without the lock are right if it still leads that term.
+ *
+ * A long entry goes ahead of its append, in pieces (wire/entry_pieces.h). After each piece the core
+ * is told that an append without entries was sent, which is a heartbeat. */
 #include <string.h>
 #include <sys/param.h>
 
@@ -20,6 +23,7 @@
 #include "server/tasks/limits.h"
 #include "store/disk/dump_file.h"
 #include "store/log/log_store.h"
+#include "wire/entry_pieces.h"
 #include "wire/message.h"
 #include "wire/survey.h"
 
@@ -32,8 +36,16 @@ enum sender_step {
     SENDER_CHUNK,   /* reads the bytes of a chunk into the frame, and sends it */
     SENDER_FORWARD, /* a piece of the outbox, by turns with other frames */
     SENDER_SURVEY,  /* a question or a reply, by turns with other frames */
+    SENDER_PIECE,   /* of a long entry, by turns with heartbeats */
     SENDER_SEND,
     SENDER_REST /* of a frame that the socket did not take at once */
+};
+
+struct long_entry {
+    struct entry *entry; /* NULL: none is being sent */
+    raft_term term;      /* in which this member sends it */
+    uint32_t sent;       /* bytes */
+    bool heartbeat_owed;
 };
 
 struct sender_job {
@@ -53,6 +65,7 @@ struct sender_job {
     raft_index first;   /* of entries[0] */
     raft_index load_to; /* the last entry that may be read from disk */
     raft_term term;     /* in which the entries were requested */
+    struct long_entry long_entry;
     struct bytes outbox;
     size_t forwarded; /* bytes of that */
     struct chunk chunk;
@@ -72,10 +85,17 @@ static void sender_init(void *job)
     bytes_init(&j->frame, SEND_HEAD_BYTES_MAX + MAX(SNAPSHOT_CHUNK_BYTES_MAX, SURVEY_REPLY_MAX_BYTES));
 }
 
+static void drop_long_entry(struct sender_job *j)
+{
+    entry_unref(j->long_entry.entry);
+    j->long_entry = (struct long_entry){.entry = NULL};
+}
+
 static void sender_clear(void *job)
 {
     struct sender_job *j = job;
 
+    drop_long_entry(j);
     tail_return(j->entries, &j->count);
     link_free(j->link);
     bytes_clear(&j->outbox);
@@ -131,6 +151,43 @@ static bool has_entries_for(const struct sender_job *j, const struct raft_messag
     return j->count > 0 && j->first == m->append.prev.index + 1 && j->term == m->term;
 }
 
+/* Whether the job's long entry is the first of this append, which has entries. */
+static bool has_long_entry_for(const struct sender_job *j, const struct raft_message *m)
+{
+    const struct long_entry *l = &j->long_entry;
+
+    return l->entry != NULL && entry_pos(l->entry).index == m->append.prev.index + 1 && l->term == m->term;
+}
+
+static bool has_entry_for_pieces(const struct shared *s, const struct sender_job *j)
+{
+    return j->count > 0 && j->entries[0]->size > SEND_WHOLE_ENTRY_MAX && s->changeover.format >= FORMAT_LEAPS;
+}
+
+/* The next frame for the append *m of the long entry: a piece, a heartbeat, or at last *m. */
+static enum sender_step take_long_entry(struct shared *s, raft_time now, struct raft_message *m, struct sender_job *j)
+{
+    struct long_entry *l = &j->long_entry;
+    const uint32_t size = l->entry->size;
+    const bool is_heartbeat = l->heartbeat_owed;
+
+    tail_return(j->entries, &j->count);
+    if (!is_heartbeat && l->sent < size) {
+        j->bytes = MIN(size - l->sent, SEND_BYTES_MAX);
+        entry_pieces_encode_offset(l->sent, &j->frame);
+        return SENDER_PIECE;
+    }
+    l->heartbeat_owed = false;
+    if (!is_heartbeat)
+        drop_long_entry(j);
+    m->append.count = is_heartbeat ? 0 : 1;
+    if (!raft_sending(s->raft, now, m, is_heartbeat ? 0 : size))
+        return SENDER_NOTHING;
+    j->type = is_heartbeat ? FRAME_MESSAGE : FRAME_APPEND_OF_PIECES;
+    message_encode(m, &j->frame);
+    return SENDER_SEND;
+}
+
 /* The core's next message. Its entries are those that the last round read from disk, or come from
  * the tail, or must be read first. Entries read for an earlier term are dropped: they may have been
  * replaced, even if this member leads again. */
@@ -142,6 +199,10 @@ static enum sender_step take_message(struct shared *s, raft_time now, struct pee
 
     raft_next_message(s->raft, now, p->id, &m);
     wanted = m.type == RAFT_APPEND ? m.append.count : 0;
+    if (wanted > 0 && has_long_entry_for(j, &m))
+        return take_long_entry(s, now, &m, j);
+    if (wanted > 0)
+        drop_long_entry(j);
     while (j->count > wanted)
         entry_unref(j->entries[--j->count]);
     if (wanted > 0 && !has_entries_for(j, &m)) {
@@ -156,6 +217,10 @@ static enum sender_step take_message(struct shared *s, raft_time now, struct pee
         j->load_to = MIN(m.append.prev.index + wanted, raft_durable_index(s->raft));
         CHECK(j->load_to >= j->first);
         return SENDER_LOAD;
+    }
+    if (has_entry_for_pieces(s, j)) {
+        j->long_entry = (struct long_entry){.entry = entry_ref(j->entries[0]), .term = m.term};
+        return take_long_entry(s, now, &m, j);
     }
     if (wanted > 0)
         m.append.count = j->count;
@@ -251,7 +316,11 @@ static void sender_take(struct shared *s, raft_time now, void *job)
     bytes_reset(&j->frame);
     j->bytes = 0;
     j->began = now;
+    if (p->stale_link || !raft_is_leader(s->raft))
+        drop_long_entry(j);
     j->step = take_step(s, now, p, j);
+    if (j->long_entry.entry != NULL) /* so that it is dropped if this member stops leading */
+        p->look_at = now + j->c.election_ms;
     p->stale_link = false;
     p->loaded = false;
     /* For the case that the link has to be opened. */
@@ -355,6 +424,19 @@ static int send_forwarded(struct sender_job *j)
     return err;
 }
 
+static int send_piece(struct sender_job *j)
+{
+    struct long_entry *l = &j->long_entry;
+    struct iovec parts[] = {{j->frame.data, j->frame.size}, {l->entry->bytes + l->sent, j->bytes}};
+    int err = link_is_open(j->link) ? 0 : open_link(j);
+
+    if (err == 0)
+        err = send_rest(j, link_send_now(j->link, FRAME_ENTRY_PIECE, parts, 2, &j->refusal));
+    l->sent += (uint32_t)j->bytes;
+    l->heartbeat_owed = true;
+    return err;
+}
+
 /* Appends the chunk's bytes to the frame. ERR_NOT_FOUND: the file is another snapshot's by now. */
 static int read_chunk(struct sender_job *j)
 {
@@ -413,6 +495,9 @@ static void sender_work(void *job)
     case SENDER_FORWARD:
         j->err = send_forwarded(j);
         break;
+    case SENDER_PIECE:
+        j->err = send_piece(j);
+        break;
     case SENDER_SURVEY:
     case SENDER_SEND:
     case SENDER_REST:
@@ -458,6 +543,7 @@ static void note_sent(struct shared *s, raft_time now, struct peer *p, struct se
         log_warn("peer lost: peer=%llu address=%s error=\"%s\"", to, p->address, err_text(j->err));
     note_link(s, now, p, j);
     if (j->err != 0) {
+        drop_long_entry(j); /* its first pieces have gone with the link */
         p->counters.sends_failed++;
         raft_unreachable(s->raft, now, to);
         return;
@@ -512,6 +598,7 @@ static void sender_done(struct shared *s, raft_time now, void *job)
             surveys_miss(s, j->c.which, j->survey);
         note_sent(s, now, p, j);
         break;
+    case SENDER_PIECE:
     case SENDER_SEND:
     case SENDER_REST:
         note_sent(s, now, p, j);

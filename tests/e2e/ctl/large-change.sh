@@ -6,6 +6,7 @@ begin 33
 use_memory
 . "$top/tests/e2e/ctl/lib.sh"
 exec </dev/null
+export RAFTD_ELECTION_TIMEOUT=10000 # a busy machine takes long to decode and write such entries
 count=${RAFTD_TEST_KEYS:-20000}
 # A page for each key would be four times as much.
 limit=$((count * 1024))

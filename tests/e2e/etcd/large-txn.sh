@@ -7,7 +7,7 @@ use_memory
 export RAFTD_MAX_TXN_OPS=100000
 start_cluster 2
 
-# txn COMPARISONS SUCCESS FAILURE: each is a file with lines. Sets `said` to the first of the answer.
+# txn COMPARISONS SUCCESS FAILURE: each is a file with lines. Sets `said` to the verdict.
 txn() {
     { cat "$1" && echo && cat "$2" && echo && cat "$3" && echo; } |
         ETCDCTL_API=3 etcdctl --endpoints "localhost:$(port 2)" txn >"$dir/said" 2>&1
