@@ -20,7 +20,7 @@
 #define TYPED_MAX    256
 #define SECONDS_LAST UINT64_C(253402300799) /* of the year 9999 */
 
-/* What date prints in the C locale and the English ones, and with -R; and systemd's form. */
+/* The output of date in the C locale and the English ones, and with -R; and systemd's form. */
 static const char *const english_formats[] = {
     "%a %b %e %T %Z %Y", "%a %b %e %r %Z %Y", "%a %e %b %T %Z %Y",  "%a %e %b %Y %T %Z",
     "%a %e %b %Y %r %Z", "%a %b %e %T %Y",    "%a, %e %b %Y %T %Z", "%a %F %T %Z",

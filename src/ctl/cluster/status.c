@@ -23,7 +23,7 @@ struct survey {
 struct votes {
     int can_lose;          /* further voters; negative if those that respond are no majority */
     const json_t *missing; /* a member that does not respond, if possible a voter; NULL: all do */
-    const json_t *full;    /* a voter that responds, but lacks space and so is no reserve; or NULL */
+    const json_t *full;    /* a voter that responds, but lacks space; NULL: none */
 };
 
 static json_t *members_of(const json_t *cluster)

@@ -54,7 +54,7 @@ struct condition_kind {
     const char *code;
     bool is_critical;  /* the member fails at some of its work. Otherwise it will later */
     bool stops_writes; /* no key can be set while this member leads */
-    /* If the message may quote a file, a user or a key: the one for users who are no administrators. */
+    /* If the message may quote a file, a user or a key: the one for all but administrators. */
     const char *public_message;
 };
 extern const struct condition_kind condition_kinds[CONDITIONS];

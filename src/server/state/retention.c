@@ -59,7 +59,7 @@ static void note_room(const struct shared *s, raft_time now, struct standing *st
     st->ceiling_at = now;
 }
 
-/* What is dropped adds to the capacity, so a member needs less to go than it lacks. */
+/* Dropped rows add to the capacity, so a member needs less to go than it lacks. */
 static void fit_allowance(struct standing *st, raft_time now, uint64_t kept, uint64_t capacity)
 {
     if (now < st->step_at) {

@@ -27,7 +27,7 @@
 struct peer;
 struct shared;
 
-/* What a leader has seen of the space of one member, or of its own, in its term. */
+/* A leader's record of the space of one member, or of its own, in its term. */
 struct standing {
     raft_time short_since; /* 0: it has room for the history */
     uint64_t ceiling;      /* the most history that it had room for lately; 0: it never had */

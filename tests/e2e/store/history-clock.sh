@@ -62,7 +62,7 @@ TZ=Europe/Berlim gives 64 'TZ names none that is installed' get -at 00:00 app/ke
 TZ=Europe/Berlim gives 0 'times are shown in UTC' history app/key
 # A locale of its own, since a machine may have none but C.
 mkdir locales
-cat >german <<'END'
+cat >german <<'EOF'
 LC_TIME
 abday "So";"Mo";"Di";"Mi";"Do";"Fr";"Sa"
 day "Sonntag";"Montag";"Dienstag";"Mittwoch";"Donnerstag";"Freitag";"Samstag"
@@ -75,7 +75,7 @@ t_fmt "%T"
 t_fmt_ampm ""
 date_fmt "%a %-d. %b %H:%M:%S %Z %Y"
 END LC_TIME
-END
+EOF
 {
     printf '<code_set_name> ANSI_X3.4-1968\nCHARMAP\n'
     for i in {0..127}; do printf '<U%04X> \\x%02x\n' "$i" "$i"; done
