@@ -404,25 +404,6 @@ START_TEST(the_history_does_not_outgrow_what_a_waiting_member_can_catch_up_with)
 }
 END_TEST
 
-START_TEST(a_member_that_cannot_apply_an_entry_asks_for_a_snapshot_after_the_wait)
-{
-    begin(0, 0);
-    const raft_time began = m.now;
-    note_disk(100 * MIB);
-    retention_note_stuck(&m.s, began);
-    m.s.space.retry_apply_at = began + 1;
-    retention_note_stuck(&m.s, began + 10 * MINUTE_MS);
-    ck_assert(!m.s.integrity.quarantined);
-    note_disk(0); /* no snapshot would fit, so it keeps its store for stale reads */
-    retention_note_stuck(&m.s, began + 12 * MINUTE_MS);
-    ck_assert(!m.s.integrity.quarantined);
-    note_disk(100 * MIB);
-    retention_note_stuck(&m.s, began + 12 * MINUTE_MS);
-    ck_assert(m.s.integrity.quarantined);
-    end();
-}
-END_TEST
-
 START_TEST(a_short_history_is_a_condition_unless_a_client_has_compacted_it)
 {
     begin(100 * MINUTE_MS, SIZE);
@@ -683,7 +664,6 @@ TEST_MAIN("retention", entries_that_are_not_applied_yet_come_before_the_history,
           a_leader_that_alone_is_short_keeps_the_history_for_its_successor,
           a_new_leader_does_not_go_by_the_first_report_alone,
           the_history_does_not_outgrow_what_a_waiting_member_can_catch_up_with,
-          a_member_that_cannot_apply_an_entry_asks_for_a_snapshot_after_the_wait,
           a_short_history_is_a_condition_unless_a_client_has_compacted_it,
           a_clock_that_is_ahead_for_some_minutes_makes_nothing_old, a_majority_outvotes_the_clock_of_the_leader,
           the_history_is_gone_before_a_member_is_full, entries_in_flight_share_the_growth_of_the_poorest_member,

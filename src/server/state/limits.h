@@ -109,8 +109,6 @@ _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is
 #define RETENTION_WAIT_MS 600000u
 /* Then half of what it has no room for goes at a time, and it has so long to free the pages. */
 #define RETENTION_STEP_MS 10000u
-/* A member that cannot apply an entry for so long asks for a snapshot, of the shortened history. */
-#define RETENTION_STUCK_MS (RETENTION_WAIT_MS + 6 * RETENTION_STEP_MS)
 /* Of a ceiling: a smaller revision is never kept against it, however little is left of it. */
 #define RETENTION_LARGE_PART 16u
 /* A history that reaches back less than this part of -history-time is a condition. */

@@ -240,19 +240,6 @@ bool retention_waits_for_space(const struct shared *s, raft_time now)
     return now < leader->space.counts_until && leader->space.theirs.growth > 0;
 }
 
-void retention_note_stuck(struct shared *s, raft_time now)
-{
-    struct retention *r = &s->retention;
-
-    if (s->space.retry_apply_at == 0)
-        r->stuck_since = now;
-    if (now < r->stuck_since + RETENTION_STUCK_MS || !shared_has_other_voter(s))
-        return;
-    /* On a full disk no snapshot would fit either, and the store still serves stale reads. */
-    if (raft_leader(s->raft) != 0 && r->own.growth > 0 && space_budget(s).for_set > 0)
-        integrity_quarantine(s, "the history of an entry does not fit on the disk");
-}
-
 static bool is_news(uint64_t figure, uint64_t told)
 {
     return MAX(figure, told) - MIN(figure, told) > told / RETENTION_NEWS_PART;

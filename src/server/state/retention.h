@@ -62,7 +62,6 @@ struct retention {
     uint64_t time_ms, size; /* -history-time and -history-size; 0: no limit */
 
     struct space_report own; /* from the budget, as of the last space_note */
-    raft_time stuck_since;   /* this member has found no space to apply an entry; 0: it has */
 
     /* As of the last review. */
     raft_term led_in; /* the term, if this member led; else 0 */
@@ -117,9 +116,6 @@ void retention_begin_term(struct shared *s, raft_time now);
 /* Whether this follower lacks room while its leader has some, so that the others go on without
  * it. */
 bool retention_waits_for_space(const struct shared *s, raft_time now);
-/* The applier has found no space. After RETENTION_STUCK_MS of that on a disk that is not full, the
- * history of one entry is too much for it: it quarantines the store, and so gets a snapshot. */
-void retention_note_stuck(struct shared *s, raft_time now);
 /* A step of the applier has deleted so many bytes of keys and values, which are history now. Call
  * it after space_note. */
 void retention_note_deletion(struct shared *s, raft_time now, uint64_t bytes);
