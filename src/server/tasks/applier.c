@@ -293,7 +293,7 @@ static void applier_apply(struct applier_job *j)
     }
     audit_applied(j);
     /* The decider takes no entry that changes users, so the mirror has those that come again. */
-    if (j->step == APPLIER_APPLY && (!j->again || BROKEN(USERS_GO_BACK)))
+    if (j->step == APPLIER_APPLY && !j->again)
         j->mirror_err = auth_mirror_apply(j->auth, j->c.kv, j->changes);
 }
 
