@@ -62,8 +62,7 @@ echo hang >mode
 echo '1 0' >clock
 start_hanging() {
     rm -f child
-    CLOCK_RULE=$dir/clock LD_PRELOAD=$build/tests/nemesis/clock.so \
-        ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 start_sending -backup-keep 1
+    with_clock start_sending -backup-keep 1
 }
 start_hanging
 put 1 c

@@ -11,6 +11,13 @@ start_saving() {
     eventually "member $1 is ready" 10 ready "$1"
 }
 
+# with_clock COMMAND...: the member that it starts has the clocks of the file "clock"
+# (tests/nemesis/clock.c). That library frees nothing.
+with_clock() {
+    CLOCK_RULE=$dir/clock LD_PRELOAD=$build/tests/nemesis/clock.so \
+        ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0:detect_leaks=0 "$@"
+}
+
 put() { # N KEY [VALUE]
     write_until "$2" "${3:-value}" "$1" || not_ok "$2 is written"
 }

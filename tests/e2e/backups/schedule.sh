@@ -98,8 +98,7 @@ eventually "one from the future neither delays the next nor outlasts it" 10 has 
 stop 1
 
 echo '1 0' >clock
-CLOCK_RULE=$dir/clock LD_PRELOAD=$build/tests/nemesis/clock.so ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 \
-    start_saving 1 -backup-keep 2
+with_clock start_saving 1 -backup-keep 2
 echo '1 -86400' >clock
 is_yesterday() {
     put 1 g "$SRANDOM" && pause 0.2 && [[ $(files | tail -n 1) == raftd-$(date -u -d yesterday +%Y%m%d)T* ]]
