@@ -174,6 +174,8 @@ static _Noreturn void exit_in_part(const struct large_txn *t, size_t number, con
     if (strcmp(answer->code, "too_large") == 0 && t->longest > 0)
         warnx("the longest value is that of %.*s, with %zu bytes", (int)t->key_of_longest.size, t->key_of_longest.data,
               t->longest);
+    if (answer->status == HTTP_BAD_REQUEST) /* the lines are valid */
+        warnx("a leader of release 0.3.0 cannot do this: raftctl status shows the version of each member");
     if (number > 0)
         warnx("%s: the same command again does the rest", effect);
     client_exit(client, outcome);

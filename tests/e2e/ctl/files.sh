@@ -138,7 +138,7 @@ done
 gives 2 'odd%2F..%2Fout can be no file: its path has \. or \.\..*11 keys can be no files' export -prefix odd/ jail/odd
 equals "nothing is written then" "" "$(ls -A jail)"
 gives 0 'Exported 1 key, and skipped 11' export -prefix odd/ jail/odd -force
-equals "-force writes only the others" "jail jail/odd jail/odd/good" "$(find jail | xargs)"
+equals "-force writes only the others" "jail jail/odd jail/odd/good" "$(find jail | paste -sd " ")"
 gives 0 'skip odd/folder/: it ends with a slash.*Nothing to change: 1 unchanged, 11 skipped' \
     apply -prefix odd/ jail/odd -prune -yes
 
@@ -152,7 +152,7 @@ gives 2 'both/a is in the way of the key both/a/b' export -prefix both/ both
 rm both/a
 ln -s ../outside/file both/a-between
 gives 2 'both/a-between is in the way' export -prefix both/ both
-equals "no link is followed" "outside both both/a-between" "$(find outside both | xargs)"
+equals "no link is followed" "outside both both/a-between" "$(find outside both | paste -sd " ")"
 gives 1 'no key begins with none/' export -prefix none/ none
 gives 0 'Exported 11 keys' export -prefix app/ past -at "$before"
 check "-at exports the past" cmp past/db/main.conf <(printf 'host = a\nport = 1\n')
