@@ -3,7 +3,7 @@
 import {asFailure} from './api.js';
 import {decode, encode, shown, typed} from './bytes.js';
 import {openDialog} from './dialog.js';
-import {el, fill, notice} from './dom.js';
+import {el, fill} from './dom.js';
 import {setToken, token} from './session.js';
 import {postToLeader} from './writes.js';
 
