@@ -203,7 +203,8 @@ bool throttle_take_write(struct throttle *t, struct throttled_user user, uint64_
     if (user.limits.requests == 0 && user.limits.write_bytes == 0)
         return true;
     m = meter_of(t, user, now_ms);
-    if (!has_room(&m->write_bytes, LIMIT_WRITE_BYTES, excess)) /* first, as its wait can be longer */
+    /* The bytes come first, since their wait can be the longer one. */
+    if (!has_room(&m->write_bytes, LIMIT_WRITE_BYTES, excess))
         return false;
     if (!has_room(&m->requests, LIMIT_REQUESTS, excess))
         return false;

@@ -215,7 +215,7 @@ static int take_metrics(struct options *o, struct why *why)
     return 0;
 }
 
-/* Whoever gives one of the others believes that there are backups. */
+/* An operator who gives one of the others believes that there are backups. */
 static int take_backups(struct options *o, struct why *why)
 {
     const bool expects_backups = o->backup_every_ms != 0 || o->backup_keep != 0 || o->backup_command != NULL;
