@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "../suite.h"
+#include "api_common/users.h"
 #include "base/clock.h"
 #include "etcd/message/messages.h"
 #include "etcd/rpc/rpc.h"
@@ -168,6 +169,25 @@ START_TEST(a_write_is_sent_again_if_it_was_refused)
     receive_message();
     expect_error(NOT_FOUND, "requested lease not found");
     stop();
+}
+END_TEST
+
+/* The member may lead by the next try, and the calls of leases ask for no right to a key. */
+START_TEST(a_request_is_not_tried_again_for_a_client_that_is_shut_out)
+{
+    const struct auth_update checks_on = {.status = {.is_known = true, .is_on = true, .revision = 2}};
+    int64_t id = 0;
+
+    start_follower();
+    open_stream("/etcdserverpb.Lease/LeaseRevoke");
+    send_message("{'ID':7}");
+    id = take_request().id;
+    users_follow_store(NULL, &checks_on);
+    answer_error(id, NOT_LEADER, "etcdserver: not leader");
+    receive_message();
+    expect_error(INVALID_ARGUMENT, "user name is empty");
+    stop();
+    users_forget();
 }
 END_TEST
 
@@ -344,6 +364,7 @@ END_TEST
 TEST_MAIN("etcd forward", the_leader_gets_only_the_hash_of_a_password,
           the_client_gets_the_answer_or_the_error_of_the_leader,
           a_renewal_is_repeated_and_the_answer_to_the_first_try_counts, a_write_is_sent_again_if_it_was_refused,
+          a_request_is_not_tried_again_for_a_client_that_is_shut_out,
           the_outcome_of_a_write_is_unknown_if_its_leader_is_lost,
           a_serializable_read_waits_for_a_write_that_the_member_lacks,
           a_forwarded_write_has_one_deadline_for_all_its_waits,

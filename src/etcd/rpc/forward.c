@@ -207,7 +207,7 @@ static void try_again(struct rpc *r)
         return;
     }
     rpc_switch_time(r, TIME_STORE);
-    rpc_handle(r);
+    rpc_handle_again(r); /* its user may have been removed meanwhile */
 }
 
 static void end_wait_for_leader(struct rpc *r)
