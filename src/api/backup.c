@@ -212,6 +212,9 @@ void api_backup_get_scheduled(struct exchange *x)
     struct backup_file_name typed;
     struct backup_name name;
 
+    access_catch_up(x); /* a file is read without a barrier, which could bring a revocation */
+    if (!access_still_holds(x))
+        return;
     result->code = SERVICE_NOT_FOUND;
     if (text_copy(typed.text, sizeof typed.text, x->rest) == 0 && backup_name_parse(typed.text, &name))
         service_scheduled_open(x->api->node, &name, &b, result);

@@ -112,6 +112,20 @@ START_TEST(a_read_is_decided_after_its_barrier)
 }
 END_TEST
 
+START_TEST(scheduled_backups_are_given_out_after_a_barrier)
+{
+    start();
+    stored_put_user("web", "@root");
+    ck_assert_int_eq(status_of("GET", "/backups/none", WEB, NULL), 404);
+    lag_behind(revoke_right);
+    ck_assert_int_eq(status_of("GET", "/backups/none", WEB, NULL), 403);
+    switch_off();
+    lag_behind(switch_on);
+    ck_assert_int_eq(status_of("GET", "/backups/none", NULL, NULL), 401);
+    end_world(w);
+}
+END_TEST
+
 START_TEST(a_member_catches_up_before_it_refuses)
 {
     start();
@@ -359,8 +373,9 @@ START_TEST(a_server_stops_while_passwords_wait)
 }
 END_TEST
 
-TEST_MAIN("inquiry", a_read_is_decided_after_its_barrier, a_member_catches_up_before_it_refuses,
-          wrong_tokens_share_few_rounds, a_member_that_does_not_know_its_users_has_no_administrator,
-          a_condition_needs_the_right_to_read, a_right_password_costs_one_bcrypt_and_each_wrong_one_another,
-          a_new_password_counts_at_a_member_that_lags, a_body_may_come_while_its_password_is_checked,
-          the_queue_is_bounded_and_holds_up_nobody_else, a_server_stops_while_passwords_wait)
+TEST_MAIN("inquiry", a_read_is_decided_after_its_barrier, scheduled_backups_are_given_out_after_a_barrier,
+          a_member_catches_up_before_it_refuses, wrong_tokens_share_few_rounds,
+          a_member_that_does_not_know_its_users_has_no_administrator, a_condition_needs_the_right_to_read,
+          a_right_password_costs_one_bcrypt_and_each_wrong_one_another, a_new_password_counts_at_a_member_that_lags,
+          a_body_may_come_while_its_password_is_checked, the_queue_is_bounded_and_holds_up_nobody_else,
+          a_server_stops_while_passwords_wait)
