@@ -169,8 +169,9 @@ static void admit(struct exchange *x, struct new_request request)
             access_forbid(x, RIGHT_ADMIN, NO_KEY);
         break;
     case REFUSED_UNKNOWN_USERS:
-        answer_error(x->request, 503, "not_ready",
-                     "this member does not know the cluster's users until it has caught up: ask another member");
+        if (!access_inquire(x))
+            answer_error(x->request, 503, "not_ready",
+                         "this member does not know the cluster's users until it has caught up: ask another member");
         break;
     case REFUSED_OVERDUE:
     case REFUSED_NO_LEADER:

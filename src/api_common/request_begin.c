@@ -53,6 +53,17 @@ static enum admission admit_by_server(const struct api_context *api, const struc
     return ADMITTED;
 }
 
+/* Clients give up on a token that is called wrong, but ask another member if this one is not ready.
+ * A server that joins must still be asked for the secret. */
+static enum admission refuse_stranger(const struct api_context *api, enum access access, const struct user *user)
+{
+    const bool has_proof = user->has_token || user->is_certified;
+
+    if (has_proof && users_in_use() && access != FOR_ADMIN_OR_SERVER && !service_auth_is_known(api->node))
+        return REFUSED_UNKNOWN_USERS;
+    return REFUSED_STRANGER;
+}
+
 static enum admission admit_by_user(const struct new_request *request, const struct user *user)
 {
     if (access_needs_admin(request->access) && !users_may(user, RIGHT_ADMIN, NO_KEY))
@@ -71,7 +82,7 @@ enum admission request_begin(struct api_context *api, const struct new_request *
     if (request->access == FOR_ANYBODY)
         return ADMITTED;
     if (!is_known)
-        return REFUSED_STRANGER;
+        return refuse_stranger(api, request->access, user);
     /* Others reach keys only through the service, which serves none then. */
     if (request->access == FOR_ADMIN && !users_in_use() && !service_auth_is_known(api->node))
         return REFUSED_UNKNOWN_USERS;

@@ -55,7 +55,7 @@ enum admission {
     REFUSED_NO_LEADER,
     REFUSED_STRANGER, /* no proof names a user with any right */
     REFUSED_NO_ADMIN,
-    REFUSED_UNKNOWN_USERS /* it needs an administrator, and this member cannot tell who is one */
+    REFUSED_UNKNOWN_USERS /* only the users of the store could tell, which this member lacks */
 };
 
 struct api_context;

@@ -185,6 +185,27 @@ START_TEST(a_member_that_does_not_know_its_users_has_no_administrator)
 }
 END_TEST
 
+/* With a file it checks clients, but it cannot tell a wrong token from one of the store. */
+START_TEST(a_member_that_does_not_know_its_users_calls_no_token_wrong)
+{
+    start();
+    w->fake->knows_no_users = true;
+    ck_assert_int_eq(status_of("GET", "/db/k", WEB, NULL), 503);
+    ck_assert_int_eq(status_of("GET", "/users", WEB, NULL), 503);
+    ck_assert_int_eq(status_of("POST", "/v3/kv/put", WEB, "{\"key\":\"aw==\"}"), 503);
+    ck_assert_int_eq(status_of("POST", "/v3/auth/authenticate", NULL, "{\"name\":\"web\"}"), 503);
+    ck_assert_int_eq(status_of("GET", "/db/k", NULL, NULL), 401);
+    lag_behind(grant);
+    ck_assert_int_eq(status_of("GET", "/db/k", WEB, NULL), 200);
+    remove_user();
+    lag_behind(grant);
+    ck_assert_int_eq(status_of("POST", "/v3/kv/put", WEB, "{\"key\":\"aw==\"}"), 200);
+    switch_off();
+    ck_assert_int_eq(status_of("POST", "/v3/auth/authenticate", NULL, "{\"name\":\"web\"}"), 503);
+    end_world(w);
+}
+END_TEST
+
 START_TEST(a_condition_needs_the_right_to_read)
 {
     start();
@@ -375,7 +396,8 @@ END_TEST
 
 TEST_MAIN("inquiry", a_read_is_decided_after_its_barrier, scheduled_backups_are_given_out_after_a_barrier,
           a_member_catches_up_before_it_refuses, wrong_tokens_share_few_rounds,
-          a_member_that_does_not_know_its_users_has_no_administrator, a_condition_needs_the_right_to_read,
+          a_member_that_does_not_know_its_users_has_no_administrator,
+          a_member_that_does_not_know_its_users_calls_no_token_wrong, a_condition_needs_the_right_to_read,
           a_right_password_costs_one_bcrypt_and_each_wrong_one_another, a_new_password_counts_at_a_member_that_lags,
           a_body_may_come_while_its_password_is_checked, the_queue_is_bounded_and_holds_up_nobody_else,
           a_server_stops_while_passwords_wait)

@@ -14,9 +14,13 @@
 
 /* ---- Authenticate ---- */
 
-/* Clients go on without a token after the first of these errors. */
+/* Clients go on without a token after "not enabled", and give up after "failed". */
 static void after_login(struct rpc *r)
 {
+    if (r->fetched.size == 0 && !service_auth_is_known(r->api->node)) {
+        rpc_refuse_for_now(r);
+        return;
+    }
     if (!users_in_use()) {
         rpc_fail(r, GRPC_PRECONDITION, "authentication is not enabled");
         return;

@@ -82,7 +82,8 @@ static void take_verdict(struct rpc *r, const struct new_request *request, enum 
             admit_or_refuse(r);
         break;
     case REFUSED_UNKNOWN_USERS:
-        rpc_fail(r, GRPC_UNAVAILABLE, "this member does not know its users yet: ask another member");
+        if (!rpc_inquire(r, request, begin_again))
+            rpc_refuse_for_now(r);
         break;
     }
 }

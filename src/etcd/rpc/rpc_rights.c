@@ -59,6 +59,11 @@ void rpc_refuse(struct rpc *r)
         rpc_refuse_stranger(r);
 }
 
+void rpc_refuse_for_now(struct rpc *r)
+{
+    rpc_fail(r, GRPC_UNAVAILABLE, "this member does not know its users yet: ask another member");
+}
+
 /* ---- refusals within a stream ---- */
 
 /* Until AuthEnable a file of users has streams refused as in release 0.3.0. */

@@ -24,6 +24,8 @@ void rpc_log_refusal(const struct rpc *r);
 void rpc_deny(struct rpc *r);
 void rpc_refuse_stranger(struct rpc *r);
 void rpc_refuse(struct rpc *r); /* whichever of the two applies */
+/* In their place, at a member that lacks the users of the store (service_auth_is_known). */
+void rpc_refuse_for_now(struct rpc *r);
 /* Whether it has failed for the client's certificate. Only a new connection can bring another. */
 bool rpc_needs_new_connection(const struct rpc *r);
 
