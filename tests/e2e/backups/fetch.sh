@@ -65,6 +65,10 @@ gives 64 'does not take -list' backup -list x.dump
 
 # ---- damage, and a member that is down ----
 
+# A later time has it tried first, whichever member has made more backups.
+for file in backups/2/*-k2-*; do
+    mv "$file" "${file/T020000Z/T020001Z}"
+done
 truncate -s -1 backups/2/*-k2-*
 gives 0 'passed over: .*saved .* 2 keys, by kv3' backup -revision "$second" x.dump
 stop 3
