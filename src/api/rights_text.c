@@ -16,7 +16,7 @@
 struct name_text name_text_of(struct view name)
 {
     struct bytes encoded = {.limit = BYTES_NO_LIMIT};
-    struct name_text out;
+    struct name_text out = {.text = ""};
 
     for (size_t at = 0; at < MIN(name.size, AUTH_NAME_MAX); at++) {
         if (name.data[at] == '@') /* as in the file of -users */

@@ -85,7 +85,7 @@ struct meter {
 };
 
 struct throttle {
-    LIST_HEAD(, meter) meters;
+    LIST_HEAD(meter_list, meter) meters;
     void *by_name; /* the same meters, as a tree of tsearch */
     unsigned count;
     unsigned count_after_sweep;

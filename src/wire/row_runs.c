@@ -8,8 +8,9 @@
 static void append_varint(struct bytes *out, uint64_t value)
 {
     uint8_t bytes[VARINT_MAX];
+    const size_t size = codec_put_varint(bytes, value);
 
-    bytes_append(out, bytes, codec_put_varint(bytes, value));
+    bytes_append(out, bytes, size);
 }
 
 void row_runs_finish(struct row_runs_writer *w)

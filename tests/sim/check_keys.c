@@ -15,7 +15,8 @@ void check_result(struct world *w, raft_index index, const struct command_result
 
     if (right == NULL || result->outcome != right->outcome || result->key_revision != right->key_revision ||
         result->store_revision != right->store_revision || result->deleted != right->deleted ||
-        memcmp(&result->failed, &right->failed, sizeof right->failed) != 0)
+        result->failed.block != right->failed.block ||
+        memcmp(result->failed.bits, right->failed.bits, sizeof right->failed.bits) != 0)
         sim_fail(w, "result", "a client has a wrong result of entry %" PRIu64 ": outcome %d, revision %" PRIu64, index,
                  (int)result->outcome, result->key_revision);
 }
