@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/text.h"
 #include "ctl/args/operand.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
@@ -104,15 +105,39 @@ static bool print_page(struct history *h, struct client *client, uint64_t rows)
     return has_more;
 }
 
-static _Noreturn void exit_without_changes(const struct history *h)
+static void warn_of_no_changes(const struct history *h)
 {
     if (h->args->since.text[0] != '\0' || h->args->until.text[0] != '\0')
-        errx(EXIT_UNMET, "no such change in that time, as far back as the history reaches");
-    if (h->table.rows == HISTORY_OF_KEY)
-        errx(EXIT_UNMET,
-             "no such change of this key as far back as the history reaches; for all keys that begin so: -prefix %s",
-             h->subject.encoded);
-    errx(EXIT_UNMET, "no such change as far back as the history reaches");
+        warnx("no such change in that time, as far back as the history reaches");
+    else if (h->table.rows == HISTORY_OF_KEY)
+        warnx("no such change of this key as far back as the history reaches; for all keys that begin so: -prefix %s",
+              h->subject.encoded);
+    else
+        warnx("no such change as far back as the history reaches");
+}
+
+/* Both times are in UTC and have one form, so they compare as texts. No -since is before all. */
+static bool is_before_floor(const struct when *since, const json_t *history)
+{
+    uint64_t revision = 0;
+
+    if (text_u64(since->text, INT64_MAX, &revision) == 0)
+        return revision < (uint64_t)field_number(history, "floor");
+    return strcmp(since->text, field_text(history, "floor_time")) < 0;
+}
+
+/* Else the user takes a change that the history has lost for one that has not happened. */
+static void warn_if_cut(struct client *client, const struct when *since)
+{
+    if (client_ask(client, &(struct request){.http.path = "/status"}) != OUTCOME_DONE)
+        return;
+    json_auto_t *status = fields_parse(&client->body);
+    const json_t *history = json_object_get(status, "history");
+
+    if (field_has_text(history, "floor_time") && is_before_floor(since, history))
+        warnx("the history begins with revision %ld of %s. For keys from before that, raftctl undo -prefix PREFIX -to "
+              "WHEN names the way through a backup",
+              field_number(history, "floor"), when_with_zone(field_text(history, "floor_time")).text);
 }
 
 int run_history(struct ctl *ctl)
@@ -131,12 +156,14 @@ int run_history(struct ctl *ctl)
     while (has_more && h.row_count < limit)
         has_more = print_page(&h, &ctl->client, MIN(limit - h.row_count, HISTORY_PAGE_ROWS));
     if (h.row_count == 0)
-        exit_without_changes(&h);
+        warn_of_no_changes(&h);
+    if (!has_more && args->revision == 0 && (h.row_count == 0 || args->since.text[0] != '\0'))
+        warn_if_cut(&ctl->client, &args->since);
     if (has_more && args->json)
         printf("{\"next\":\"%s\"}\n", h.before);
     else if (has_more)
         warnx("there %s more: add -before %s, or a greater -limit", strchr(h.before, '.') != NULL ? "are" : "may be",
               h.before);
     operand_clear(&h.subject);
-    return EXIT_DONE;
+    return h.row_count > 0 ? EXIT_DONE : EXIT_UNMET;
 }

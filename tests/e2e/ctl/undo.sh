@@ -137,7 +137,8 @@ put mark floor
 ctl compact "$revision" -yes >/dev/null
 gives 2 'restore -prefix web/ .*restore -prefix secret ' undo -prefix web/ -prefix secret -to "$then" -yes
 gives 2 'does not tell users apart.*restore -prefix' undo -by web -to "$then" -yes
-finds 'changed mark' -since 1
+gives 0 "^REVISION[A-Z ]*. +$revision [0-9:. -]+alice [0-9a-f:. ]+changed mark.raftctl: the history begins with revision $revision " \
+    history -since 1
 gives 2 'does not reach back' history -until "$then"
 for n in 1 2 3; do stop $n; done
 
