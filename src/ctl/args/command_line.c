@@ -281,6 +281,8 @@ static void check_options(const struct subcommand *table, const struct subcomman
         const enum option_id meant = meant_in_place_of(id, s->own_options);
         if (meant != OPTION_NONE)
             warnx("%s does not take -%s: did you mean -%s?", s->name, ctl_options[id].name, ctl_options[meant].name);
+        else if (id == OPTION_PREFIX && strcmp(s->name, "undo") == 0)
+            warnx("undo does not take -prefix beside a revision; each of several prefixes needs its own -prefix");
         else
             warnx("%s does not take -%s with these arguments", s->name, ctl_options[id].name);
         exit_with_usage(table, s->name);

@@ -158,7 +158,32 @@ static _Noreturn void exit_after_conflict(const struct ctl *ctl, const struct un
     errx(EXIT_UNMET, "nothing was changed, because keys have changed since the dry run: try again, or with -force");
 }
 
-static _Noreturn void exit_without_work(const struct ctl *ctl, const struct undoing *u, const json_t *plan)
+static bool lacks_keys(struct client *client, const struct operand *prefix)
+{
+    struct request r = {.http.wants = WANTS_TEXT};
+
+    http_set_path(&r.http, "/db/?prefix=%s&limit=1", prefix->encoded);
+    const enum outcome outcome = client_ask(client, &r);
+    http_request_clear(&r.http);
+    return outcome == OUTCOME_DONE && client->body.size == 0;
+}
+
+/* A misspelt prefix, too, is as it was. */
+static void warn_of_empty_prefix(struct ctl *ctl)
+{
+    bool is_empty = false;
+
+    for (int i = 0; i < ctl->args.prefix_count && !is_empty; i++) {
+        struct operand prefix = operand_parse(ctl->args.prefixes[i]);
+
+        is_empty = lacks_keys(&ctl->client, &prefix);
+        if (is_empty)
+            warnx("no key begins with %s, neither now nor then: check the prefix, or go further back", prefix.encoded);
+        operand_clear(&prefix);
+    }
+}
+
+static _Noreturn void exit_without_work(struct ctl *ctl, const struct undoing *u, const json_t *plan)
 {
     if (!ctl->args.json) {
         print_group(plan, &skipped);
@@ -179,6 +204,7 @@ static _Noreturn void exit_without_work(const struct ctl *ctl, const struct undo
     if (!ctl->args.json)
         printf("Nothing to undo: the keys are as they were at revision %ld.\n", field_number(plan, "to"));
     output_flush();
+    warn_of_empty_prefix(ctl);
     exit(EXIT_DONE);
 }
 
@@ -271,6 +297,7 @@ static void show_dry_run(struct ctl *ctl, struct undoing *u)
 
     if (!ctl->args.json)
         when_print_understood(&u->to);
+    output_flush();
     http_add_to_path(&dry_run.http, "&dry-run%s", ctl->args.diff ? "&diff" : "");
     json_auto_t *plan = ask(ctl, u, &dry_run);
     http_request_clear(&dry_run.http);

@@ -162,7 +162,7 @@ gives 0 $'^web/changed\nweb/deleted\nweb/lock$' ls web/
 gives 0 '^old$' get web/changed
 gives 0 ' web +[^ ]+ +created 1 key, changed 1 key, deleted 2 keys: ' history -prefix web/ -limit 1
 ctl del web/lock
-gives 0 '^Nothing to undo' undo -prefix web/ -to "$then" -yes
+gives 0 '^Nothing to undo[^/]*$' undo -prefix web/ -to "$then" -yes
 set_key web/changed again
 gives 0 $'^\\{"revision":[^\n]*"restored_keys":\\["web/changed"\\][^\n]*\n\\{"revision":[0-9]+,[^\n]*"restored":1,' \
     undo "$revision" -yes -json

@@ -67,6 +67,8 @@ gives 0 'created web/a$' history -b "$then" -prefix web/a
 
 # ---- the changes of one user ----
 
+gives 0 'Nothing to undo.*no key begins with /web/, neither now nor then' undo -prefix /web/ -to "$then"
+gives 64 'needs its own -prefix' undo -prefix web/ secret -to "$then"
 gives 64 'how far' undo -by web
 gives 64 'that is empty' undo -by '' -to "$then"
 gives 1 'none of these keys differs by a change of that user' undo -by nobody -to "$then"
