@@ -23,6 +23,7 @@ struct exporting {
     struct bytes shown; /* for `show` */
     uint64_t keys;      /* that become files */
     uint64_t with_time, without_name;
+    uint64_t replaced;    /* files that had another content */
     uint64_t other_files; /* that the folder has besides */
 };
 
@@ -138,7 +139,10 @@ static void write_files(struct exporting *e)
 
     listing_rewind(&e->listing);
     for (uint64_t done = 1; next_exported(e, &r); done++) {
-        folder_write(&e->folder, name_of(e, &r), r.value);
+        if (folder_write(&e->folder, name_of(e, &r), r.value) && ++e->replaced <= PREVIEW_KEYS_MAX) {
+            progress_end(&progress);
+            warnx("%s had another content, and is replaced", folder_show(&e->folder, name_of(e, &r)));
+        }
         progress_note(&progress, (struct progress_count){done, e->keys});
     }
     progress_end(&progress);
@@ -175,6 +179,8 @@ static void print_result(const struct arguments *args, const struct exporting *e
     printf("Exported %s", output_keys(e->keys).text);
     if (skipped > 0)
         printf(", and skipped %" PRIu64, skipped);
+    if (e->replaced > 0)
+        printf(". Files that had another content: %" PRIu64, e->replaced);
     if (e->other_files > 0)
         printf(". Other files in the folder, which apply would write as keys: %" PRIu64, e->other_files);
     puts(".");

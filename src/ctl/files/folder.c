@@ -331,13 +331,17 @@ static bool replace_file(const struct place *p, struct view value)
     return false;
 }
 
-void folder_write(struct folder *f, struct view name, struct view value)
+bool folder_write(struct folder *f, struct view name, struct view value)
 {
     const struct place p = find_place(f, name, ARE_MADE);
+    struct stat old;
 
     if (p.fd < 0)
         fail_on_the_way(f, &p);
-    if (!has_value(&p, value) && !replace_file(&p, value))
+    const bool existed = fstatat(p.fd, p.part, &old, AT_SYMLINK_NOFOLLOW) == 0;
+    const bool differs = !has_value(&p, value);
+    if (differs && !replace_file(&p, value))
         fail(f, name);
     close(p.fd);
+    return existed && differs;
 }

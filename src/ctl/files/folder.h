@@ -42,7 +42,8 @@ void folder_read(struct folder *f, struct view name, struct bytes *value);
 /* The beginning of the name, or all of it, at which something other than the folder or file that it
  * needs stands; empty: the file can be written. */
 struct view folder_find_obstacle(struct folder *f, struct view name);
-/* Makes the folders that are missing, and replaces the file at once, unless it has that value. */
-void folder_write(struct folder *f, struct view name, struct view value);
+/* Makes the folders that are missing, and replaces the file at once, unless it has that value.
+ * True: the file had another. */
+bool folder_write(struct folder *f, struct view name, struct view value);
 
 #endif

@@ -74,6 +74,7 @@ echo old >copy/deleted
 ln copy/db-x linked
 gives 0 'app/lock is skipped: it has a time.*copy/deleted is of no exported key.*Exported 11 keys, and skipped 1' \
     export -prefix app/ copy
+matches "it names the file that it replaces" 'copy/db-x had another content.*another content: 1\.' "$said"
 equals "an export replaces a file, with its mode, but not its other names" "e 755 old" \
     "$(cat copy/db-x) $(stat -c %a copy/db-x) $(cat linked)"
 
