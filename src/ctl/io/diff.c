@@ -206,6 +206,25 @@ static void print_difference_of_ends(struct diff_texts texts)
     printf(INDENT "\\ the newline at the end was %s\n", lacks_last_newline(texts.after) ? "removed" : "added");
 }
 
+static bool has_crlf(struct view text)
+{
+    return memmem(text.data, text.size, "\r\n", 2) != NULL;
+}
+
+/* Editors and git on Windows add these unasked, and the mark cannot be seen. */
+static void print_marks_of_windows(struct diff_texts texts)
+{
+    const struct view mark = view_of_text(TEXT_BYTE_ORDER_MARK);
+    const bool has_mark = view_starts_with(texts.after, mark);
+
+    if (texts.before.size == 0 || texts.after.size == 0)
+        return;
+    if (view_starts_with(texts.before, mark) != has_mark)
+        printf(INDENT "\\ a byte-order mark at the beginning was %s\n", has_mark ? "added" : "removed");
+    if (has_crlf(texts.after) && !has_crlf(texts.before))
+        puts(INDENT "\\ line ends of Windows (CR LF) were added");
+}
+
 void diff_print(struct diff_texts texts)
 {
     struct search s = {.before = lines_new(texts.before), .after = lines_new(texts.after)};
@@ -219,6 +238,7 @@ void diff_print(struct diff_texts texts)
         mark_all_but_equal_ends(&s);
     print_lines(&s);
     print_difference_of_ends(texts);
+    print_marks_of_windows(texts);
     free(s.furthest);
     free(s.after.items);
     free(s.before.items);

@@ -52,6 +52,8 @@ equals "that makes no revision" "$before" "$(newest)"
 # ---- changes, -prune and the undo ----
 
 pairs app/ >original
+printf '\xef\xbb\xbfhost = a\r\nport = 1\r\n' >site/db/main.conf
+gives 0 'byte-order mark at the beginning was added.*line ends of Windows' apply -prefix app/ site -dry-run
 printf 'host = b\nport = 1\n' >site/db/main.conf
 rm site/empty
 ctl put app/lock me -ttl 1h
