@@ -88,6 +88,8 @@ struct why advice_for(const struct http_answer *answer, struct advice_context co
         why_set(&why, 0, "a server that joins needs the members' -secret, a client %s", credentials);
     } else if (credentials != NULL) {
         why_set(&why, 0, "this needs %s", credentials);
+        if (context.has_token && strcmp(answer->cause, "needs_certificate") != 0)
+            append(&why, "; ", "no user has the one that was sent, as after user rotate or user remove");
     } else if (hint != NULL) {
         append(&why, "; ", hint);
     }

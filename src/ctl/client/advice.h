@@ -11,6 +11,7 @@
 struct advice_context {
     bool is_read;
     bool suggests_stale; /* the subcommand has the option -stale */
+    bool has_token;
 };
 
 /* The whole message for an error that a member has answered, with its Raftd-Reason. */

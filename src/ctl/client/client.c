@@ -54,7 +54,8 @@ void client_ask_member(struct client *c, struct member_address member, const str
         .key_file = c->options.key_file,
         .token = sends_token ? c->options.token : NULL,
     };
-    const struct advice_context context = {.is_read = r->method == NULL, .suggests_stale = c->options.suggests_stale};
+    const struct advice_context context = {
+        .is_read = r->method == NULL, .suggests_stale = c->options.suggests_stale, .has_token = sends_token};
     struct http_answer *answer = &c->answer;
 
     http_ask(&server, r, answer, &c->body);

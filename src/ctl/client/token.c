@@ -2,6 +2,7 @@
 #include "ctl/client/token.h"
 
 #include <err.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <openssl/sha.h>
 #include <stdio.h>
@@ -54,6 +55,8 @@ int token_file_create(const char *path)
     if (strcmp(path, "-") == 0)
         errx(EXIT_USAGE, "-out takes a file; without it the token is printed");
     const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL, 0600);
+    if (fd < 0 && errno == EEXIST)
+        errx(EXIT_LOCAL_ERROR, "-out %s: File exists, and may have a token that is in use: take another name", path);
     if (fd < 0)
         err(EXIT_LOCAL_ERROR, "-out %s", path);
     return fd;

@@ -54,7 +54,7 @@ matches "the token is printed, and the command that switches checks on" \
 head -n 1 <<<"$typed" >old.token
 gives 2 'exists already.*user grant' user add web read -out second.token
 check "a refused user leaves no file" [ ! -e second.token ]
-gives 74 'old.token: File exists' user add other -out old.token
+gives 74 'old.token: File exists.*another name' user add other -out old.token
 equals "and no user is added whose token cannot be saved" "" "$(row other)"
 matches "standard output has the token alone" '^[0-9a-f]{64}$' "$(ctl user add bare 2>/dev/null)"
 
@@ -184,11 +184,11 @@ gives 0 '^1$' get users/add
 type_example user-rotate '1!d'
 matches "it names the next step" 'raftctl user rotate -finish web$' "$typed"
 gives 0 '^1$' -token-file old.token get app/a
-gives 0 '^1$' -token-file web.token get app/a
+gives 0 '^1$' -token-file web.new get app/a
 matches "the list shows that it is under way" '^web store 2 tokens' "$(row web)"
 gives 2 'two tokens already.*-finish, or -cancel' user rotate web
 gives 0 '^$' user rotate -cancel web
-gives 2 'valid token' -token-file web.token get app/a
+gives 2 'valid token.*no user has the one that was sent' -token-file web.new get app/a
 gives 0 '^\{"name":"web","checked":true,"tokens":2\}' user rotate web -json -out newer.token
 type_example user-rotate '2!d'
 for n in 1 2 3; do
@@ -243,7 +243,7 @@ RAFTCTL_TOKEN_FILE='' gives 0 'ops +store.*nobody is checked' user list
 for n in 1 2 3; do
     check "member $n has logged who removed web" grep -qE 'user removed: .*user="?ops.* name="web"' "node.$n.log"
 done
-equals "no log has a token" "" "$(grep -lF "$(cat old.token && awk 1 ops.token web.token ops.new)" node.*.log)"
+equals "no log has a token" "" "$(grep -lF "$(cat old.token && awk 1 ops.token web.new ops.new)" node.*.log)"
 
 # ---- a server that has only certificates ----
 
