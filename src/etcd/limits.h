@@ -32,6 +32,10 @@ _Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < FRAME_QUEUE_
  * longest list leaves. The whole request may make so many steps, or so many for each such item. */
 #define ETCD_TXN_STEPS_LEAST   2048u
 #define ETCD_TXN_STEPS_AN_ITEM 6u
+/* The steps of a Txn that writes whose work depends on the store, not on the request: they compare
+ * or read a range, read the past, or copy a value. Other writes wait for them, so a greater
+ * -max-txn-ops allows no more. Deletions are not counted, since a key goes only once. */
+#define ETCD_TXN_COSTLY_MAX ETCD_TXN_STEPS_LEAST
 /* Txns around another one: as many as the default allows. Each takes some of the stack. */
 #define ETCD_TXN_DEPTH_MAX OPTIONS_TXN_OPS_DEFAULT
 /* Of a request in JSON; jansson needs some hundred bytes for each. */

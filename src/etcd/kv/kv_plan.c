@@ -23,7 +23,8 @@ struct plan {
     struct rpc *rpc;
     struct bytes steps; /* an array of struct planned_txn_step */
     unsigned count;
-    unsigned depth; /* the Txns around the one that is being planned */
+    unsigned depth;  /* the Txns around the one that is being planned */
+    unsigned costly; /* steps, see ETCD_TXN_COSTLY_MAX */
     struct kv_needs needs;
 };
 
@@ -127,6 +128,8 @@ static bool plan_range(struct plan *p, const struct etcd_range_request *q)
     read.store_revision = (uint64_t)MAX(q->revision, 0); /* less than 0 is the present, too */
     if (!q->serializable)
         p->needs.linearizable = true;
+    if (!key_range_is_single(&read) || read.store_revision != 0)
+        p->costly++;
     return add_keyed_step(p, &read);
 }
 
@@ -156,6 +159,8 @@ static bool plan_put(struct plan *p, const struct etcd_put_request *q)
         return false;
     if (q->prev_kv && !plan_read_before(p, &put, TXN_NO_LIMIT))
         return false;
+    if (put.keeps_value)
+        p->costly++;
     return add_keyed_step(p, &put);
 }
 
@@ -218,6 +223,8 @@ static bool plan_compares(struct plan *p, struct view list)
         if (!kv_check_compare(p->rpc, &compare))
             return false;
         step = compare_step(&compare);
+        if (!key_range_is_single(&step))
+            p->costly++;
         if (!add_keyed_step(p, &step))
             return false;
     }
@@ -337,6 +344,15 @@ static bool check_no_duplicates(const struct plan *p)
     return false;
 }
 
+/* A Txn that only reads has a deadline, and holds nobody up. An entry is applied to its end. */
+static bool check_cost(const struct plan *p)
+{
+    if (!p->needs.writes || p->costly <= ETCD_TXN_COSTLY_MAX)
+        return true;
+    rpc_fail(p->rpc, GRPC_INVALID, TOO_MANY);
+    return false;
+}
+
 /* ---- whole requests ---- */
 
 bool kv_plan_range(struct rpc *r, const struct etcd_range_request *q)
@@ -366,7 +382,7 @@ bool kv_plan_delete(struct rpc *r, const struct etcd_delete_request *q)
 bool kv_plan_txn(struct rpc *r, const struct etcd_txn_request *q, struct kv_needs *needs)
 {
     struct plan p = plan_begin(r);
-    const bool is_complete = plan_txn(&p, q, r->api->options.max_txn_ops) && check_no_duplicates(&p);
+    const bool is_complete = plan_txn(&p, q, r->api->options.max_txn_ops) && check_cost(&p) && check_no_duplicates(&p);
 
     /* Only a Range can allow a stale read, and a Txn without operations has none. */
     if (q->success.size == 0 && q->failure.size == 0)

@@ -26,4 +26,12 @@ txn /dev/null <(seq -f 'put k%06g v' 100000) /dev/null
 equals "100000 keys are put at one revision" "SUCCESS 100000" "$said $(revisions)"
 txn <(seq -f 'version("k%06g") = "1"' 1000 && echo 'version("k") = "1"') <(seq -f 'del k%06g' 40000) <(echo put k000001 w)
 equals "a comparison that fails skips a long branch" "FAILURE 1 99999" "$said $(revisions)"
+txn /dev/null <(seq -f 'get x%g y' 2049) /dev/null
+equals "a Txn that only reads takes many ranges" SUCCESS "$said"
+txn /dev/null <(seq -f 'get x%g y' 2048 && echo put a v) /dev/null
+equals "one that writes takes 2048" SUCCESS "$said"
+txn /dev/null <(seq -f 'get x%g y' 2049 && echo put a v) /dev/null
+matches "and no more, since all writes would wait for them" 'too many operations' "$said"
+txn /dev/null <(seq -f 'get x%g --rev=1' 2049 && echo put a v) /dev/null
+matches "nor more reads of the past" 'too many operations' "$said"
 finish
