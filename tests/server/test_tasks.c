@@ -21,6 +21,7 @@
 #include "server/state/space.h"
 #include "server/state/successor.h"
 #include "server_test.h"
+#include "store/kv/auth_mirror.h"
 #include "wire/message.h"
 #include "wire/txn.h"
 
@@ -587,6 +588,53 @@ START_TEST(a_full_store_is_tried_again)
 }
 END_TEST
 
+static raft_index propose_for_user(enum auth_change_kind kind, struct view name)
+{
+    struct bytes encoded = {.limit = BYTES_NO_LIMIT};
+    struct entry *e = NULL;
+
+    auth_change_encode(&(struct auth_change){.kind = kind, .name = name}, &encoded);
+    e = envelopes_entry(&m.s.envelopes, &(struct command){.op = COMMAND_AUTH, .value = bytes_view(&encoded)});
+    bytes_clear(&encoded);
+    return shared_propose(&m.s, m.now, e, NULL);
+}
+
+/* After a rollback the entries come again one by one, so the store has the user for a while. */
+START_TEST(a_removed_user_does_not_come_back_with_a_rollback)
+{
+    const struct command format = {.op = COMMAND_FORMAT, .format = FORMAT_LEAPS, .hash_key = {1, 2}};
+    const struct view name = view_of_text("web");
+    struct bytes buffer = {.limit = BYTES_NO_LIMIT};
+    struct auth_record user;
+    raft_index added = 0;
+
+    member_open_small(&m, 64u << 20, 1u << 20);
+    make_leader(&m);
+    ck_assert_uint_ne(shared_propose(&m.s, m.now, command_entry(&format), NULL), 0);
+    run_all(&m);
+    added = propose_for_user(AUTH_USER_ADD, name);
+    ck_assert_uint_eq(propose_for_user(AUTH_USER_REMOVE, name), added + 1);
+    ck_assert(write_round());
+    ck_assert(apply_round());
+    ck_assert_uint_eq(status_of(&m).applied, added + 1);
+    ck_assert_uint_eq(auth_mirror_status(m.s.auth).revision, AUTH_FIRST_REVISION + 2);
+
+    m.s.store.wanted = 0; /* so that the next entry fails in place of the commit */
+    ck_assert_uint_ne(propose_large('x', 2000000), 0);
+    ck_assert(write_round());
+    ck_assert(apply_round());
+    ck_assert_uint_eq(m.s.store.applied, added - 1);
+    m.now = m.s.space.retry_apply_at;
+    ck_assert(apply_round());
+
+    ck_assert_uint_eq(m.s.store.applied, added);
+    ck_assert(!auth_mirror_get(m.s.auth, AUTH_USER, name, &buffer, &user));
+    ck_assert_uint_eq(auth_mirror_status(m.s.auth).revision, AUTH_FIRST_REVISION + 2);
+    bytes_clear(&buffer);
+    member_destroy(&m);
+}
+END_TEST
+
 /* Each accepted write must fit into the store, though many are neither in the tail any more nor
  * committed by the store yet: a committed entry that does not fit would block all that follow. */
 START_TEST(a_small_store_has_space_for_all_accepted_writes)
@@ -1108,10 +1156,11 @@ TEST_MAIN("tasks", a_single_voter_leads_and_proposes_its_noop, the_timer_propose
           the_applier_reads_what_left_memory, large_values_wait_for_their_commit_a_few_megabytes_at_a_time,
           a_follower_pauses_only_when_it_has_applied_its_backlog, the_decider_answers_until_the_applier_has_caught_up,
           the_decider_leads_by_a_megabyte_in_each_commit, a_full_store_is_tried_again,
-          a_small_store_has_space_for_all_accepted_writes, a_stop_leaves_the_backlog_in_the_log,
-          the_applier_notices_our_removal, an_unreachable_peer_is_tried_again_later,
-          a_follower_connects_once_after_its_start, a_follower_does_not_retry_after_its_start,
-          entries_go_out_of_the_tail, blocking_work_of_a_sender_is_left_to_its_thread, a_closed_link_loses_no_message,
+          a_removed_user_does_not_come_back_with_a_rollback, a_small_store_has_space_for_all_accepted_writes,
+          a_stop_leaves_the_backlog_in_the_log, the_applier_notices_our_removal,
+          an_unreachable_peer_is_tried_again_later, a_follower_connects_once_after_its_start,
+          a_follower_does_not_retry_after_its_start, entries_go_out_of_the_tail,
+          blocking_work_of_a_sender_is_left_to_its_thread, a_closed_link_loses_no_message,
           old_entries_are_loaded_then_sent, entries_loaded_for_an_earlier_term_do_not_go_out,
           a_slot_gets_another_member_during_work, nothing_is_sent_while_joining_or_after_a_failure,
           stores_of_two_members_are_refused, a_restart_finds_the_last_two_configurations)
