@@ -69,6 +69,14 @@ matches "so does an undo of two prefixes" 'format 6.* remove n3$' "$body"
 answers POST 1 "/undo?prefix=watched&to=$before" 200
 matches "but not that of one" '"restored":1,' "$body"
 before=$(number revision)
+http POST 1 /users/add -d '{"name":"web"}'
+matches "a new user waits, too" '^503 .*format 6.* remove n3$' "$status $body"
+post_lines 1 /txn < <(seq -f '{"key":"many%g","value":"v"}' 16385)
+matches "and a transaction of more steps than the release takes" '^503 .*format 6' "$status $body"
+post_lines 1 "/txn?prefix=many&seen=$before" '{"key":"many","value":"v"}'
+matches "and one with a condition on a prefix" '^503 .*format 6' "$status $body"
+post_lines 1 /txn < <(seq -f "{\"key\":\"many%g\",\"value\":\"$monitor$monitor\"}" 16384)
+equals "the most that it takes go to it in one frame, although they have more than 2 MiB" 200 "$status"
 eventually "both releases have the same store" 10 leader_shows "$all_agree"
 run "$old" 2 "${patient[@]}"
 eventually "and so has a member that went back" 10 leader_shows "$all_agree"
