@@ -165,4 +165,16 @@ has_refused() {
 }
 eventually "a new member refuses a stranger" 20 has_refused
 equals "and has served it nothing before" "" "$(grep -vE '000|401|503' "$dir/statuses")"
+
+# ---- one with a file of users cannot tell a token of the store from a wrong one until then ----
+
+echo "spare - sha256:$(printf spare | sha256sum | cut -d ' ' -f 1)" >"$dir/users"
+kill -STOP "${pids[4]}"
+start_member 5 -join "localhost:$(port 4)" -users "$dir/users"
+has_status() { # STATUS
+    [ "$(as "$ops" GET 5 /db/app/k)" = "$1" ]
+}
+eventually "it sends a user of the store to another member" 20 has_status 503
+kill -CONT "${pids[4]}"
+eventually "and serves it once it has joined" 30 has_status 200
 finish
