@@ -64,7 +64,9 @@ static void check(struct backup_file *f)
     if (backup->err != 0)
         errx(EXIT_REFUSED, "nothing was changed: %s, %s", f->spool.name, backup->fault.text);
     f->cluster = backup->header.cluster;
-    f->revision = backup->header.position.index;
+    f->revision = backup->header.metadata.store_revision;
+    if (f->revision == 0) /* lines and old dumps name only an entry of the log */
+        f->revision = backup->header.position.index;
     f->keys = backup->keys;
     f->has_users = auth_metadata_is_used(&backup->header.metadata.auth);
     reader_free(backup);

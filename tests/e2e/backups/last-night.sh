@@ -53,4 +53,10 @@ for when in "$evening" "$revision"; do
         "$(ctl get app/colour),$(ctl get app/size),$(ctl get other)"
     gives 0 '' del -prefix app/ -yes
 done
+
+# A change of users is an entry of the log, but no revision.
+latest=$(ctl put other 4 -json | grep -oP '"etag":\K[0-9]+')
+ctl user add web >/dev/null 2>&1
+ctl backup today.dump
+gives 0 "as of revision $latest\\." restore -all today.dump -dry-run
 finish
