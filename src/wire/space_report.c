@@ -10,5 +10,6 @@ static void walk_report(struct codec *c, struct space_report *r)
         return;
     codec_u64(c, &r->wall_ms);
     codec_require(c, r->wall_ms != 0);
+    codec_u64(c, &r->held);
 }
 CODEC_DEFINE(space_report, walk_report)

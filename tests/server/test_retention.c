@@ -404,6 +404,33 @@ START_TEST(the_history_does_not_outgrow_what_a_waiting_member_can_catch_up_with)
 }
 END_TEST
 
+/* The applier of a follower fails at that time, while its leader holds so much. */
+static bool gives_up_store(raft_time at, uint64_t held, uint64_t limit)
+{
+    const struct space_report leaders = {.capacity = PLENTY, .growth = PLENTY, .held = held};
+
+    retention_reported(&m.s, at, raft_leader(m.s.raft), &leaders);
+    retention_note_stuck(&m.s, at, &(struct kv_space){.on_disk = 100 * MIB, .for_all_sets = limit});
+    m.s.space.retry_apply_at = at + 1;
+    return m.s.integrity.quarantined;
+}
+
+START_TEST(a_member_that_cannot_apply_an_entry_asks_for_a_snapshot_after_the_wait)
+{
+    member_open(&m, 1, 3, 1);
+    deliver_append(&m, 2, 5, (struct raft_pos){0, 0}, 0, NULL, 0);
+    const raft_time waited = m.now + 10 * MINUTE_MS;
+
+    ck_assert(!gives_up_store(m.now, MIB, PLENTY));
+    ck_assert(!gives_up_store(waited - 1, MIB, PLENTY));
+    ck_assert(!gives_up_store(waited, 101 * MIB, PLENTY));
+    ck_assert(!gives_up_store(waited, 99 * MIB, 98 * MIB));
+    ck_assert(!gives_up_store(waited, 0, PLENTY)); /* a leader of release 0.3.0 */
+    ck_assert(gives_up_store(waited, 99 * MIB, PLENTY));
+    member_destroy(&m);
+}
+END_TEST
+
 START_TEST(a_short_history_is_a_condition_unless_a_client_has_compacted_it)
 {
     begin(100 * MINUTE_MS, SIZE);
@@ -442,7 +469,7 @@ END_TEST
 
 static void report_clock(raft_id from, uint64_t wall_ms)
 {
-    retention_reported(&m.s, m.now, from, &(struct space_report){PLENTY, PLENTY, wall_ms});
+    retention_reported(&m.s, m.now, from, &(struct space_report){PLENTY, PLENTY, wall_ms, 0});
 }
 
 static void sets_with_the_right_time(void)
@@ -664,6 +691,7 @@ TEST_MAIN("retention", entries_that_are_not_applied_yet_come_before_the_history,
           a_leader_that_alone_is_short_keeps_the_history_for_its_successor,
           a_new_leader_does_not_go_by_the_first_report_alone,
           the_history_does_not_outgrow_what_a_waiting_member_can_catch_up_with,
+          a_member_that_cannot_apply_an_entry_asks_for_a_snapshot_after_the_wait,
           a_short_history_is_a_condition_unless_a_client_has_compacted_it,
           a_clock_that_is_ahead_for_some_minutes_makes_nothing_old, a_majority_outvotes_the_clock_of_the_leader,
           the_history_is_gone_before_a_member_is_full, entries_in_flight_share_the_growth_of_the_poorest_member,

@@ -230,14 +230,35 @@ void retention_begin_term(struct shared *s, raft_time now)
         retention_review_reports(s, now);
 }
 
+/* NULL: there is none, or this member leads. */
+static const struct peer *peer_of_leader(const struct shared *s)
+{
+    return raft_leader(s->raft) != 0 ? peer_find(s, raft_leader(s->raft)) : NULL;
+}
+
 bool retention_waits_for_space(const struct shared *s, raft_time now)
 {
-    const struct peer *leader = raft_leader(s->raft) != 0 ? peer_find(s, raft_leader(s->raft)) : NULL;
+    const struct peer *leader = peer_of_leader(s);
     const struct space_budget b = space_budget(s);
 
     if (!b.lacks_room || b.is_at_limit || leader == NULL)
         return false;
     return now < leader->space.counts_until && leader->space.theirs.growth > 0;
+}
+
+void retention_note_stuck(struct shared *s, raft_time now, const struct kv_space *left)
+{
+    const struct peer *leader = peer_of_leader(s);
+    struct retention *r = &s->retention;
+
+    if (s->space.retry_apply_at == 0)
+        r->stuck_since = now;
+    if (now < r->stuck_since + RETENTION_WAIT_MS || leader == NULL || now >= leader->space.counts_until)
+        return;
+    /* A snapshot takes the disk twice, as a set does. If none fits, the store is of more use for
+     * stale reads. */
+    if (leader->space.theirs.held != 0 && leader->space.theirs.held < MIN(left->on_disk, left->for_all_sets))
+        integrity_quarantine(s, "there is no space to apply the log, but enough for a snapshot");
 }
 
 static bool is_news(uint64_t figure, uint64_t told)
@@ -264,6 +285,7 @@ void retention_next_report(struct shared *s, raft_time now, uint64_t wall_ms, st
 {
     p->space.ours = s->retention.own;
     p->space.ours.wall_ms = s->store.metadata.format >= FORMAT_LEAPS ? wall_ms : 0;
+    p->space.ours.held = s->store.bytes + s->store.metadata.kept.bytes;
     p->space.told_in = raft_current_term(s->raft);
     p->space.repeat_at = now + s->report_ms;
     space_report_encode(&p->space.ours, frame);

@@ -24,6 +24,7 @@
 #include "store/kv/kv_history.h"
 #include "wire/space_report.h"
 
+struct kv_space;
 struct peer;
 struct shared;
 
@@ -62,6 +63,7 @@ struct retention {
     uint64_t time_ms, size; /* -history-time and -history-size; 0: no limit */
 
     struct space_report own; /* from the budget, as of the last space_note */
+    raft_time stuck_since;   /* when this member last began to find no space for an entry */
 
     /* As of the last review. */
     raft_term led_in; /* the term, if this member led; else 0 */
@@ -116,6 +118,10 @@ void retention_begin_term(struct shared *s, raft_time now);
 /* Whether this follower lacks room while its leader has some, so that the others go on without
  * it. */
 bool retention_waits_for_space(const struct shared *s, raft_time now);
+/* The applier has found no space, and has so much `left`. No floor helps it past a deletion whose
+ * old values do not fit. So after RETENTION_WAIT_MS it quarantines the store to get a snapshot, as
+ * soon as one fits. */
+void retention_note_stuck(struct shared *s, raft_time now, const struct kv_space *left);
 /* A step of the applier has deleted so many bytes of keys and values, which are history now. Call
  * it after space_note. */
 void retention_note_deletion(struct shared *s, raft_time now, uint64_t bytes);

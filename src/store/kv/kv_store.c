@@ -278,6 +278,11 @@ static int apply_entry(struct kv_store *s, struct entry *e, struct changes *chan
     return ERR_CORRUPT;
 }
 
+static uint64_t all_committed(const struct kv_store *s)
+{
+    return s->committed + s->history_committed;
+}
+
 /* Whether sets have taken the last quarter of the reserve, which is for deletes (kv_space.c). No
  * leader knows how full the pages of an undo become, so one may exceed the limit. The sets that
  * were proposed behind it then get their reserve on top. */
@@ -332,10 +337,15 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
     changes_unref(list);
     kv_note_pending(s);
     if (err == ERR_NO_SPACE) {
-        int worse = commit_empty(s);
+        int worse = 0;
 
+        env_trim_end(s->env); /* with the pages that it has spilled */
+        worse = commit_empty(s);
         if (worse != 0)
             err = worse;
+        if (err == ERR_NO_SPACE)
+            kv_return_pages(s, all_committed(s)); /* it may have filled holes, too */
+        kv_update_free_space(s);
     }
     env_work_end(s->env);
     return err;
@@ -374,11 +384,6 @@ bool kv_store_needs_trim(const struct kv_store *s)
     return s->needs_trim || s->returns_left > 0;
 }
 
-static uint64_t all_committed(const struct kv_store *s)
-{
-    return s->committed + s->history_committed;
-}
-
 static int commit_and_return_pages(struct kv_store *s)
 {
     const uint64_t before = all_committed(s);
@@ -390,6 +395,8 @@ static int commit_and_return_pages(struct kv_store *s)
     file_flush = (struct file_flush){.size = 0};
     if (err == 0 && (all_committed(s) + KV_EMPTY_COMMIT_MIN < before || kv_file_ends(s)))
         (void)commit_empty(s); /* the commit is valid in any case */
+    if (err == ERR_NO_SPACE)
+        env_trim_end(s->env);
     /* also after ERR_NO_SPACE: LMDB may next take free pages that are holes, not those that have
      * blocks */
     if (err == 0 || err == ERR_NO_SPACE)

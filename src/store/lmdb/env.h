@@ -234,6 +234,9 @@ enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t most);
  * on the file, until the disk needs no more or all free pages have been tried. It is brief too; the
  * next call goes on where it stopped. */
 void env_trim_all(struct env *e, uint64_t used);
+/* Gives back what a transaction that has failed wrote beyond the last page. No other may be open
+ * for writing. */
+void env_trim_end(struct env *e);
 
 /* Whether the name of its file has another file, for another reason than env_swap. Any thread. */
 bool env_is_replaced(struct env *e);

@@ -143,6 +143,17 @@ static void free_blocks_beyond_end(struct env *e)
         ballast_fill(e->ballast);
 }
 
+void env_trim_end(struct env *e)
+{
+    const uint64_t end = env_file_size(e) + 2 * (uint64_t)ENV_AHEAD_MAX; /* with all zeros ahead */
+    struct stat st;
+
+    if (fstat(e->file->fd, &st) != 0 || (uint64_t)st.st_size <= end || ftruncate(e->file->fd, (off_t)end) != 0)
+        return;
+    e->ready = MIN(e->ready, end);
+    ballast_fill(e->ballast);
+}
+
 /* ---- LMDB's list of free pages: transaction -> count and page numbers, descending ---- */
 
 /* The newest transaction whose free pages are needed neither by a reader other than `own` nor by a

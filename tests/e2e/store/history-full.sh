@@ -164,6 +164,8 @@ answers DELETE 1 "/db/?prefix=key-" 200
 deletion=$(number revision)
 eventually "the follower waits" 20 tells_of_wait
 check "their deletion keeps its history" [ "$(number_of 1 floor)" -le "$deletion" ]
+eventually "the follower has tried to apply it" 20 has_logged 3 "no space for the store"
+eventually "and leaves its disk free, for the log and a snapshot" 20 has_free_mib 3 4
 check "its disk is enlarged" mount -o remount,size=256m "$dir/node.3"
 eventually "the follower applies it" 20 agrees_with_leader 3
 
