@@ -152,7 +152,7 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_decide.c \
 	src/store/kv/kv_dump.c \
 	src/store/kv/kv_catch_up.c src/store/kv/kv_catch_up.h \
-	src/store/kv/kv_floor.c src/store/kv/kv_floor.h src/store/kv/kv_times.c src/store/kv/kv_filler.c \
+	src/store/kv/kv_floor.c src/store/kv/kv_floor.h src/store/kv/kv_times.c src/store/kv/kv_top_writer.c \
 	src/store/kv/kv_history.h \
 	src/store/kv/kv_leases.c src/store/kv/kv_leases.h \
 	src/store/kv/kv_past.c src/store/kv/kv_past.h \

@@ -98,4 +98,22 @@ struct undo_plan {
     uint64_t bytes, least_bytes, written_bytes;
 };
 
+/* The beginning of a name or key. */
+struct history_name {
+    size_t size;
+    uint8_t bytes[64];
+};
+
+static inline struct view history_name_view(const struct history_name *name)
+{
+    return view_of(name->bytes, name->size);
+}
+
+/* The user or client whose changes take the most of a history. */
+struct history_top_writer {
+    struct history_name user, client; /* as in struct origin */
+    struct history_name prefix;       /* of most of that writer's changes; may be empty */
+    unsigned percent;                 /* of the history's bytes that these changes have, roughly */
+};
+
 #endif

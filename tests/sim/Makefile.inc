@@ -36,7 +36,7 @@ libsim_a_SOURCES = \
 	src/store/kv/kv_applying.c src/store/kv/kv_applying.h src/store/kv/kv_tables.h src/store/kv/kv_txn.c src/store/kv/kv_txn.h \
 	src/store/kv/kv_auth.c src/store/kv/kv_auth.h src/store/kv/kv_decide.c \
 	src/store/kv/kv_floor.c src/store/kv/kv_floor.h src/store/kv/kv_history.h src/store/kv/kv_past.c src/store/kv/kv_past.h \
-	src/store/kv/kv_count.c src/store/kv/kv_count.h src/store/kv/kv_times.c src/store/kv/kv_filler.c \
+	src/store/kv/kv_count.c src/store/kv/kv_count.h src/store/kv/kv_times.c src/store/kv/kv_top_writer.c \
 	src/store/kv/kv_replay.c src/store/kv/kv_undo.c src/store/kv/kv_undo.h \
 	src/store/kv/auth_mirror.c src/store/kv/auth_mirror.h \
 	src/store/kv/kv_walk.c src/store/kv/kv_walk.h src/store/kv/key_notes.c src/store/kv/key_notes.h \

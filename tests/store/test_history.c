@@ -734,7 +734,7 @@ static void set_as(const char *user, const char *key, unsigned count)
 
 START_TEST(the_user_and_prefix_with_the_most_bytes_have_filled_the_history)
 {
-    struct history_filler filler;
+    struct history_top_writer top_writer;
 
     set_as("web", "app/a", 20);
     set_as("cron", "jobs/nightly/a", 25);
@@ -742,11 +742,11 @@ START_TEST(the_user_and_prefix_with_the_most_bytes_have_filled_the_history)
     set_as("cron", "jobs/weekly/a", 10);
     set_as("dns", "jobs/weekly/a", 20);
     struct kv_read_txn *t = read_txn();
-    ck_assert_int_eq(kv_history_find_filler(t, &filler), 0);
+    ck_assert_int_eq(kv_history_find_top_writer(t, &top_writer), 0);
     kv_read_txn_close(t);
-    ck_assert(view_equal(history_name_view(&filler.user), view_of_text("cron")));
-    ck_assert(view_equal(history_name_view(&filler.prefix), view_of_text("jobs/nightly/")));
-    ck_assert(filler.percent >= 47 && filler.percent <= 54);
+    ck_assert(view_equal(history_name_view(&top_writer.user), view_of_text("cron")));
+    ck_assert(view_equal(history_name_view(&top_writer.prefix), view_of_text("jobs/nightly/")));
+    ck_assert(top_writer.percent >= 47 && top_writer.percent <= 54);
 }
 END_TEST
 

@@ -27,7 +27,7 @@ static struct span_text span_of(uint64_t ms)
 }
 
 /* A message is cut at its end, so this comes last. */
-static void append_filler(struct bytes *out, const struct history_filler *f)
+static void append_top_writer(struct bytes *out, const struct history_top_writer *f)
 {
     if (f->percent == 0)
         return;
@@ -57,7 +57,7 @@ static void add_shortening(const struct shared *s, uint64_t time_ms, struct cond
     else
         bytes_printf(&text, "for want of space at %s; make room on the disk, or raise -max-db-size",
                      poorest != NULL ? poorest->name : "some member");
-    append_filler(&text, &r->filler);
+    append_top_writer(&text, &r->top_writer);
     conditions_raise(out, why == SHORTENED_FOR_SIZE ? CONDITION_HISTORY_CUT_FOR_SIZE : CONDITION_HISTORY_CUT_FOR_SPACE,
                      "%.*s", (int)text.size, (const char *)text.data);
     bytes_clear(&text);

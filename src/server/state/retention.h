@@ -21,7 +21,7 @@
 #include <stdint.h>
 
 #include "raft/raft.h"
-#include "store/kv/kv_history.h"
+#include "wire/history.h"
 #include "wire/space_report.h"
 
 struct kv_space;
@@ -100,9 +100,9 @@ struct retention {
     raft_time next_at;        /* the earliest time of the next look */
     raft_time ages_at;        /* when it looks for what has become too old */
     raft_time space_logged_until;
-    raft_id shortened_for;        /* the member whose space last raised the floor; 0: not known */
-    struct history_filler filler; /* before it last raised the floor for size or space */
-    raft_time filler_at;          /* when it looks at that again */
+    raft_id shortened_for;                /* the member whose space last raised the floor; 0: not known */
+    struct history_top_writer top_writer; /* before it last raised the floor for size or space */
+    raft_time top_writer_at;              /* when it looks at that again */
 };
 
 void retention_init(struct shared *s, uint64_t time_ms, uint64_t size);

@@ -110,7 +110,7 @@ static int list(struct archiver_job *j)
     free(j->own.all);
     j->own = own;
     if (own.count > 0)
-        j->last_serial = MAX(j->last_serial, newest_of(j)->serial);
+        j->last_serial = MAX(j->last_serial, own.all[own.count - 1].name.serial);
     return 0;
 }
 

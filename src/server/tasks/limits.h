@@ -129,14 +129,14 @@ _Static_assert(RECORD_KEY_MAX < COMMAND_PART_MAX / EXPIRER_KEYS_MAX, "an entry h
 
 /* ---- retainer ---- */
 
-#define RETAINER_PAUSE_MS     20u      /* at least, between two looks */
-#define RETAINER_AGE_LOOKS    60u      /* at the age of the history, within -history-time */
-#define RETAINER_AGE_LOOK_MS  60000u   /* at most, between two of these */
-#define RETAINER_SLACK_PART   16u      /* of a size is dropped in advance, so entries are rare */
-#define RETAINER_OVERSIZE_MS  3600000u /* for a revision that alone exceeds -history-size */
-#define RETAINER_STEADY_MS    600000u  /* without a step, before the clock makes changes old */
-#define RETAINER_FILLER_MS    5000u    /* between two looks at who fills the history */
-#define RETAINER_SPACE_LOG_MS 60000u   /* between two log lines about a want of space */
+#define RETAINER_PAUSE_MS      20u      /* at least, between two looks */
+#define RETAINER_AGE_LOOKS     60u      /* at the age of the history, within -history-time */
+#define RETAINER_AGE_LOOK_MS   60000u   /* at most, between two of these */
+#define RETAINER_SLACK_PART    16u      /* of a size is dropped in advance, so entries are rare */
+#define RETAINER_OVERSIZE_MS   3600000u /* for a revision that alone exceeds -history-size */
+#define RETAINER_STEADY_MS     600000u  /* without a step, before the clock makes changes old */
+#define RETAINER_TOP_WRITER_MS 5000u    /* between two looks at who fills the history */
+#define RETAINER_SPACE_LOG_MS  60000u   /* between two log lines about a want of space */
 
 /* ---- scrubber ---- */
 

@@ -28,8 +28,8 @@ struct retainer_job {
     raft_index floor;           /* at first the present one */
     bool is_wanted;             /* an entry with that floor */
     struct history_bound cause; /* of that floor; no member: the options */
-    bool wants_filler, has_filler;
-    struct history_filler filler;
+    bool wants_top_writer, has_top_writer;
+    struct history_top_writer top_writer;
     struct entry *entry;
     int err;
 };
@@ -124,8 +124,8 @@ static void retainer_take(struct shared *s, raft_time now, void *job)
     j->floor = s->store.metadata.floor;
     j->is_wanted = lacks_last_revision(&s->store.metadata);
     j->cause = (struct history_bound){.member = 0};
-    j->wants_filler = now >= r->filler_at;
-    j->has_filler = false;
+    j->wants_top_writer = now >= r->top_writer_at;
+    j->has_top_writer = false;
     if (must_drop_damage(s)) {
         j->floor = FLOOR_OF_ALL;
         j->is_wanted = true;
@@ -211,7 +211,7 @@ static int choose_floor(struct retainer_job *j, struct kv_read_txn *t)
     if (by_bytes <= by_time)
         return 0;
     j->cause = by_space > by_size ? j->capacity : j->size;
-    j->has_filler = j->wants_filler && kv_history_find_filler(t, &j->filler) == 0;
+    j->has_top_writer = j->wants_top_writer && kv_history_find_top_writer(t, &j->top_writer) == 0;
     return 0;
 }
 
@@ -265,9 +265,9 @@ static bool propose(struct shared *s, raft_time now, struct retainer_job *j)
     if (j->floor == FLOOR_OF_ALL)
         log_warn("the history is dropped, since it is damaged and no other voter has a copy: index=%llu",
                  (unsigned long long)index);
-    if (j->has_filler) {
-        r->filler = j->filler;
-        r->filler_at = now + RETAINER_FILLER_MS;
+    if (j->has_top_writer) {
+        r->top_writer = j->top_writer;
+        r->top_writer_at = now + RETAINER_TOP_WRITER_MS;
     }
     if (j->cause.member != 0) {
         r->shortened_for = j->cause.member;

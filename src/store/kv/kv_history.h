@@ -34,7 +34,7 @@ struct history_age {
  * metadata.floor. */
 int kv_history_floor_for_age(struct kv_read_txn *t, struct history_age age, raft_index *out);
 
-/* ---- sizes (kv_floor.c, kv_filler.c): binary searches, which need no budget ---- */
+/* ---- sizes (kv_floor.c, kv_top_writer.c): binary searches, which need no budget ---- */
 
 /* The lowest floor with which metadata.kept.bytes is at most `bytes`. */
 int kv_history_floor_for_size(struct kv_read_txn *t, uint64_t bytes, raft_index *out);
@@ -49,20 +49,8 @@ int kv_history_describe(struct kv_read_txn *t, raft_index revision, struct histo
 /* The newest revision that a history of so many bytes has no room for. ERR_NOT_FOUND: all fit. */
 int kv_history_overhang(struct kv_read_txn *t, uint64_t bytes, struct history_revision *out);
 
-/* The beginning of a name or key. */
-struct history_name {
-    size_t size;
-    uint8_t bytes[64];
-};
-struct view history_name_view(const struct history_name *name);
-
-struct history_filler {
-    struct history_name user, client; /* as in struct origin */
-    struct history_name prefix;       /* of most of that writer's changes; may be empty */
-    unsigned percent;                 /* of the history's bytes that these changes have, roughly */
-};
 /* The user with the most bytes, or without users the client. ERR_NOT_FOUND: no row is kept. */
-int kv_history_find_filler(struct kv_read_txn *t, struct history_filler *out);
+int kv_history_find_top_writer(struct kv_read_txn *t, struct history_top_writer *out);
 
 /* ---- the changes (kv_replay.c) ---- */
 

@@ -128,6 +128,6 @@ _Static_assert(KV_REPLAY_FIRST_ROWS <= KV_REPLAY_ROWS_MAX, "the windows of a rep
 #define KV_CLOCK_MOMENT_MS 600000u
 /* Changes that are read to tell who has filled the history. A prime, so that the distance between
  * them does not follow the rhythm of a writer. */
-#define KV_FILLER_SAMPLES 101u
+#define KV_TOP_WRITER_SAMPLES 101u
 
 #endif

@@ -22,6 +22,7 @@ head -c 1000000 /dev/zero
 END
 chmod +x "$command"
 export RAFTD=$raftd
+# shellcheck disable=SC2120 # with_clock passes options
 start_sending() {
     start_saving 1 -backup-command "$command" "$@"
 }

@@ -1,5 +1,5 @@
-/* kv_filler.c -- who has filled the history, and with which keys: from a sample of its changes at
- * equal distances in its bytes, so that the cost does not depend on its size. */
+/* kv_top_writer.c -- who has filled the history, and with which keys: from a sample of its changes
+ * at equal distances in its bytes, so that the cost does not depend on its size. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -22,14 +22,9 @@ static void copy_name(struct history_name *to, struct view from)
         memcpy(to->bytes, from.data, to->size);
 }
 
-struct view history_name_view(const struct history_name *name)
-{
-    return view_of(name->bytes, name->size);
-}
-
 static int take_sample(struct kv_read_txn *t, unsigned which, struct sample *out)
 {
-    const uint64_t bytes_after = kv_read_txn_metadata(t)->kept.bytes * which / KV_FILLER_SAMPLES;
+    const uint64_t bytes_after = kv_read_txn_metadata(t)->kept.bytes * which / KV_TOP_WRITER_SAMPLES;
     const struct kv_rows *rows = &kv_read_txn_tables(t, NULL)->rows;
     struct history_revision revision;
     struct history_row row;
@@ -41,7 +36,7 @@ static int take_sample(struct kv_read_txn *t, unsigned which, struct sample *out
         return err;
     copy_name(&out->user, row.origin.user);
     copy_name(&out->client, row.origin.client);
-    row.place.number = revision.changes * which / KV_FILLER_SAMPLES;
+    row.place.number = revision.changes * which / KV_TOP_WRITER_SAMPLES;
     err = rows->find(rows->context, row.place, ROW_FROM, &row);
     if (err == 0)
         copy_name(&out->key, row.key);
@@ -60,7 +55,7 @@ static unsigned count_alike(const struct sample *all, const struct sample *like,
 {
     unsigned count = 0;
 
-    for (const struct sample *s = all; s < all + KV_FILLER_SAMPLES; s++)
+    for (const struct sample *s = all; s < all + KV_TOP_WRITER_SAMPLES; s++)
         count +=
             have_same_writer(s, like) && view_starts_with(history_name_view(&s->key), view_of(like->key.bytes, size));
     return count;
@@ -80,12 +75,12 @@ static size_t prefix_size_of(const struct sample *all, const struct sample *s)
     return 0;
 }
 
-static void choose(const struct sample *all, struct history_filler *out)
+static void choose(const struct sample *all, struct history_top_writer *out)
 {
     const struct sample *busiest = all;
     unsigned most = 0;
 
-    for (const struct sample *s = all; s < all + KV_FILLER_SAMPLES; s++) {
+    for (const struct sample *s = all; s < all + KV_TOP_WRITER_SAMPLES; s++) {
         const unsigned count = count_alike(all, s, 0);
 
         if (count > most) {
@@ -93,8 +88,8 @@ static void choose(const struct sample *all, struct history_filler *out)
             busiest = s;
         }
     }
-    *out = (struct history_filler){.user = busiest->user, .client = busiest->client};
-    for (const struct sample *s = all; s < all + KV_FILLER_SAMPLES; s++) {
+    *out = (struct history_top_writer){.user = busiest->user, .client = busiest->client};
+    for (const struct sample *s = all; s < all + KV_TOP_WRITER_SAMPLES; s++) {
         const size_t size = have_same_writer(s, busiest) ? prefix_size_of(all, s) : 0;
 
         if (size > out->prefix.size) {
@@ -102,15 +97,15 @@ static void choose(const struct sample *all, struct history_filler *out)
             most = count_alike(all, s, size);
         }
     }
-    out->percent = 100 * most / KV_FILLER_SAMPLES;
+    out->percent = 100 * most / KV_TOP_WRITER_SAMPLES;
 }
 
-int kv_history_find_filler(struct kv_read_txn *t, struct history_filler *out)
+int kv_history_find_top_writer(struct kv_read_txn *t, struct history_top_writer *out)
 {
-    struct sample *all = xcalloc(KV_FILLER_SAMPLES, sizeof *all);
+    struct sample *all = xcalloc(KV_TOP_WRITER_SAMPLES, sizeof *all);
     int err = 0;
 
-    for (unsigned i = 0; err == 0 && i < KV_FILLER_SAMPLES; i++)
+    for (unsigned i = 0; err == 0 && i < KV_TOP_WRITER_SAMPLES; i++)
         err = take_sample(t, i, &all[i]);
     if (err == 0)
         choose(all, out);
