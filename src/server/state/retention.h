@@ -100,9 +100,11 @@ struct retention {
     raft_time next_at;        /* the earliest time of the next look */
     raft_time ages_at;        /* when it looks for what has become too old */
     raft_time space_logged_until;
-    raft_id shortened_for;                /* the member whose space last raised the floor; 0: not known */
-    struct history_top_writer top_writer; /* before it last raised the floor for size or space */
-    raft_time top_writer_at;              /* when it looks at that again */
+
+    /* The causes of the last rise of the floor for size or space. */
+    raft_id shortened_for; /* the member that lacked space; 0: not known */
+    struct history_top_writer top_writer;
+    raft_time top_writer_at; /* when it looks at that again */
 };
 
 void retention_init(struct shared *s, uint64_t time_ms, uint64_t size);
