@@ -1,6 +1,7 @@
 /* The service Auth with users of the store (raftd-etcd(7), USERS AND ROLES). All that etcd 3.4 can
  * confirm is left to tests/e2e/etcd/compare_auth.py. */
 #include <stdio.h>
+#include <string.h>
 
 #include "../store/store_test.h"
 #include "../suite.h"
@@ -258,8 +259,74 @@ START_TEST(the_root_of_auth_enable_may_be_of_the_file)
 }
 END_TEST
 
+/* Lease 1 has no key, lease 2 one that web may write, and lease 3 also another. Lease 4 has no key,
+ * and belongs to root. */
+static void start_with_leases_from_before_the_checks(void)
+{
+    start_with_users();
+    use_token(root.text);
+    post("lease/grant", "{'ID':4, 'TTL':600}");
+    change("auth/disable", "{}");
+    use_token(NULL);
+    for (int id = 1; id <= 3; id++)
+        post("lease/grant", "{'ID':%d, 'TTL':600}", id);
+    change("kv/put", "{'key':<x2>, 'lease':2}");
+    change("kv/put", "{'key':<x3>, 'lease':3}");
+    change("kv/put", "{'key':<r/a>, 'lease':3}");
+}
+
+START_TEST(a_lease_without_an_owner_is_for_those_who_may_write_its_keys)
+{
+    start_with_leases_from_before_the_checks();
+    change("auth/enable", "{}");
+    web = log_in("web");
+    use_token(web.text);
+    post("lease/leases", "{}");
+    expect("{'leases':[{'ID':1}, {'ID':2}]}");
+    for (int id = 1; id <= 2; id++) {
+        open_stream("/etcdserverpb.Lease/LeaseKeepAlive");
+        send_message("{'ID':%d}", id);
+        expect_message("{'ID':%d, 'TTL':600}", id);
+        close_stream();
+        change("kv/put", "{'key':<x1>, 'lease':%d}", id);
+        change("lease/revoke", "{'ID':%d}", id);
+    }
+    for (int id = 3; id <= 4; id++) {
+        open_stream("/etcdserverpb.Lease/LeaseKeepAlive");
+        send_message("{'ID':%d}", id);
+        receive_message();
+        expect_error(PERMISSION_DENIED, DENIED);
+        close_stream();
+        post("kv/put", "{'key':<x1>, 'lease':%d}", id);
+        expect_error(PERMISSION_DENIED, DENIED);
+        post("lease/revoke", "{'ID':%d}", id);
+        expect_error(PERMISSION_DENIED, DENIED);
+    }
+    post("lease/revoke", "{'ID':1}");
+    expect_error(NOT_FOUND, "requested lease not found");
+    post("kv/range", "{'key':<x>, 'range_end':<y>, 'keys_only':true}");
+    expect("{'kvs':[{'key':<x3>, 'lease':3}], 'count':1}");
+    stop();
+}
+END_TEST
+
+START_TEST(a_file_alone_guards_a_lease_without_an_owner_as_release_0_3_did)
+{
+    start_with_leases_from_before_the_checks();
+    load_file_with("job", "write:x");
+    use_token("job");
+    post("lease/leases", "{}");
+    expect("{'leases':[{'ID':2}]}");
+    post("lease/revoke", "{'ID':2}");
+    expect_error(PERMISSION_DENIED, DENIED);
+    stop();
+}
+END_TEST
+
 TEST_MAIN("etcd auth", the_status_has_the_switch_and_counts_the_changes,
           a_permission_needs_a_type_and_a_range_with_a_key, a_name_or_a_password_that_cannot_be_kept_is_refused,
           a_user_without_a_password_gets_none_and_cannot_log_in, a_login_ignores_the_token_that_has_ended,
           write_does_not_include_read_in_any_part_of_a_txn, maintenance_is_for_root_but_for_the_status_and_the_alarms,
-          a_user_of_the_file_shows_and_cannot_be_changed, the_root_of_auth_enable_may_be_of_the_file)
+          a_user_of_the_file_shows_and_cannot_be_changed, the_root_of_auth_enable_may_be_of_the_file,
+          a_lease_without_an_owner_is_for_those_who_may_write_its_keys,
+          a_file_alone_guards_a_lease_without_an_owner_as_release_0_3_did)

@@ -136,9 +136,9 @@ static bool may_revoke_any_lease(const struct user *user)
     return users_may(user, RIGHT_WRITE, ALL_KEYS);
 }
 
-/* The transaction: if the lease has a record, and if that names this user, then delete it. The
+/* The transaction: if the lease has a record, and if that names this owner, then delete it. The
  * store deletes the keys of a lease together with its record. */
-static void build_revoke_txn(struct rpc *r, uint64_t id)
+static void build_revoke_txn(struct rpc *r, uint64_t id, const char *owner)
 {
     uint8_t key_buffer[RECORD_LEASE_KEY_SIZE];
     const struct view key = record_lease_key(id, key_buffer);
@@ -154,7 +154,7 @@ static void build_revoke_txn(struct rpc *r, uint64_t id)
                                       .is_lease = true,
                                       .target = TXN_VALUE,
                                       .relation = TXN_EQUAL,
-                                      .value = view_of_text(r->caller.user.name),
+                                      .value = view_of_text(owner),
                                       .skip = TXN_SKIP_REST};
     const struct txn_step erase = {.kind = TXN_DELETE, .key = key, .is_lease = true};
 
@@ -163,6 +163,27 @@ static void build_revoke_txn(struct rpc *r, uint64_t id)
     if (!may_revoke_any_lease(&r->caller.user))
         txn_append(&r->txn_steps, &if_owner);
     txn_append(&r->txn_steps, &erase);
+}
+
+static void revoke_lease_of(struct rpc *r, const char *owner)
+{
+    build_revoke_txn(r, (uint64_t)r->request.lease.ID, owner);
+    rpc_write_steps(r, after_revoke);
+}
+
+static void revoke_ownerless(struct rpc *r)
+{
+    revoke_lease_of(r, "");
+}
+
+static void after_owner_read(struct rpc *r)
+{
+    if (!rpc_check_result(r))
+        return;
+    if (lease_rights_is_ownerless(r, &r->result->found))
+        lease_rights_require_for_revocation(r, (uint64_t)r->request.lease.ID, revoke_ownerless);
+    else
+        revoke_lease_of(r, r->caller.user.name);
 }
 
 void lease_handle_revoke(struct rpc *r)
@@ -174,8 +195,11 @@ void lease_handle_revoke(struct rpc *r)
         rpc_fail(r, GRPC_NOT_FOUND, LEASE_NOT_FOUND);
         return;
     }
-    build_revoke_txn(r, id);
-    rpc_write_steps(r, after_revoke);
+    /* A stale read will do: a member that has applied the switch has the grants before it. */
+    if (may_revoke_any_lease(&r->caller.user))
+        revoke_lease_of(r, r->caller.user.name);
+    else
+        rpc_get_lease(r, id, SERVICE_STALE, after_owner_read);
 }
 
 /* ---- LeaseKeepAlive ---- */

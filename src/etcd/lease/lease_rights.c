@@ -18,6 +18,7 @@
 #include "etcd/rpc/rpc_reads.h"
 #include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/rpc_waits.h"
+#include "server/service/service_auth.h"
 #include "wire/txn.h"
 #include "wire/txn_output.h"
 
@@ -35,10 +36,15 @@ static bool owns(const struct rpc *r, const struct record *lease)
     return record_exists(lease) && view_equal(lease->value, view_of_text(r->caller.user.name));
 }
 
+bool lease_rights_is_ownerless(const struct rpc *r, const struct record *lease)
+{
+    return record_exists(lease) && lease->value.size == 0 && service_auth_status(r->api->node).is_on;
+}
+
 /* ---- by the keys of the lease ---- */
 
-/* Sets *may_write to whether the lease has keys, and the user may write each. */
-static bool read_keys(struct rpc *r, uint64_t id, bool *may_write)
+/* Sets *may_write to whether the user may write each key. A lease with an owner must have one. */
+static bool read_keys(struct rpc *r, uint64_t id, bool is_ownerless, bool *may_write)
 {
     struct txn_item item;
     struct view output;
@@ -46,7 +52,7 @@ static bool read_keys(struct rpc *r, uint64_t id, bool *may_write)
     if (!rpc_read_leased(r, id))
         return false;
     output = bytes_view(&r->fetched);
-    *may_write = false;
+    *may_write = is_ownerless;
     while (txn_output_take(&output, &item) && item.kind == TXN_ITEM_RECORD) {
         *may_write = users_may_key(&r->caller.user, RIGHT_WRITE, item.record.key);
         if (!*may_write)
@@ -62,7 +68,7 @@ bool lease_rights_read(struct rpc *r, const struct record *lease, bool *may_use)
         *may_use = true;
         return true;
     }
-    return read_keys(r, record_lease_id(lease->key), may_use);
+    return read_keys(r, record_lease_id(lease->key), lease_rights_is_ownerless(r, lease), may_use);
 }
 
 /* ---- the leases of a request, one after the other ---- */
@@ -111,7 +117,7 @@ static void check_keys(struct rpc *r)
 {
     bool may_write = false;
 
-    if (!read_keys(r, r->lease_check.id, &may_write))
+    if (!read_keys(r, r->lease_check.id, r->lease_check.is_ownerless, &may_write))
         return;
     rpc_continue_in_loop(r, may_write ? allow : rpc_deny);
 }
@@ -122,6 +128,7 @@ static void after_linearizable_read(struct rpc *r)
 
     if (!rpc_check_result(r))
         return;
+    r->lease_check.is_ownerless = lease_rights_is_ownerless(r, lease);
     /* The request itself finds that a lease is missing, and answers as etcd does. */
     if (!record_exists(lease) || owns(r, lease))
         allow(r);
@@ -139,7 +146,7 @@ static void check_published_keys(struct rpc *r)
 {
     bool may_write = false;
 
-    if (!read_keys(r, r->lease_check.id, &may_write))
+    if (!read_keys(r, r->lease_check.id, r->lease_check.is_ownerless, &may_write))
         return;
     rpc_continue_in_loop(r, may_write ? allow : read_linearizably);
 }
@@ -152,6 +159,7 @@ static void after_stale_read_for_renewal(struct rpc *r)
         allow(r);
         return;
     }
+    r->lease_check.is_ownerless = lease_rights_is_ownerless(r, &r->result->found);
     r->read_index = 0; /* no entry has to be published first */
     rpc_offload(r, check_published_keys);
 }
@@ -181,6 +189,11 @@ static void require(struct rpc *r, uint64_t id, rpc_step *after_read, rpc_step *
 void lease_rights_require_for_renewal(struct rpc *r, uint64_t id, rpc_step *next)
 {
     require(r, id, after_stale_read_for_renewal, next);
+}
+
+void lease_rights_require_for_revocation(struct rpc *r, uint64_t id, rpc_step *next)
+{
+    require(r, id, after_stale_read, next);
 }
 
 void lease_rights_require_for_steps(struct rpc *r, rpc_step *next)
