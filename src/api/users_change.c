@@ -99,6 +99,10 @@ static bool commit(struct exchange *x, const struct user_request *r, struct auth
     const struct service_write write = {.op = SERVICE_AUTH, .auth = &change, .origin = exchange_origin(x)};
     const uint64_t now_ms = clock_now_ms();
 
+    if (users_leaves_only_hidden_administrators(&change)) {
+        refuse_outcome(x, r, AUTH_LAST_ADMINISTRATOR);
+        return false;
+    }
     service_write(x->api->node, &write, r->deadline_ms > now_ms ? (unsigned)(r->deadline_ms - now_ms) : 1,
                   &x->scratch->result);
     if (x->scratch->result.code != SERVICE_CONFLICT)

@@ -197,6 +197,53 @@ static struct account *account_of(const struct user *u)
     return u->is_certified ? account_of_name(view_of_text(u->name)) : account_of_token(u->token);
 }
 
+/* ---- the last administrator ---- */
+
+static bool can_administer(const struct account *a)
+{
+    return a->is_admin && (a->token_count > 0 || a->record.password.size > 0 || takes_certificates);
+}
+
+/* Whether the store has other administrators than `leaving`, and the file hides them all. */
+static bool others_are_hidden(const struct account *leaving)
+{
+    struct bytes array = {.limit = BYTES_NO_LIMIT};
+    const struct account *const *accounts = NULL;
+    size_t others = 0, hidden = 0;
+
+    accounts_list(&of_store, &array);
+    accounts = (const void *)array.data;
+    for (size_t i = 0; i < array.size / sizeof(struct account *); i++) {
+        if (accounts[i] == leaving || !can_administer(accounts[i]))
+            continue;
+        others++;
+        hidden += account_of_name(accounts[i]->record.name) != accounts[i];
+    }
+    bytes_clear(&array);
+    return others > 0 && hidden == others;
+}
+
+static bool takes_right_admin(const struct auth_change *change)
+{
+    if (change->kind == AUTH_USER_REVOKE)
+        return auth_names_have(change->roles, view_of_text(AUTH_ROOT));
+    return change->kind == AUTH_USER_REMOVE;
+}
+
+bool users_leaves_only_hidden_administrators(const struct auth_change *change)
+{
+    const struct account *a = NULL;
+    bool is_last = false;
+
+    if (!has_file || !takes_right_admin(change))
+        return false;
+    pthread_mutex_lock(&lock);
+    a = account_of_name(change->name);
+    is_last = of_file.admin_count == 0 && a != NULL && can_administer(a) && others_are_hidden(a);
+    pthread_mutex_unlock(&lock);
+    return is_last;
+}
+
 /* ---- who a client is ---- */
 
 void users_hash_token(struct view token, uint8_t hash[USERS_HASH_SIZE])

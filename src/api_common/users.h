@@ -58,6 +58,9 @@ bool users_have_file(void);         /* users_load has succeeded */
 bool users_have_certificates(void); /* users_take_certificates was called */
 /* For each change that this member proposes. */
 struct auth_outside users_outside(void);
+/* Whether the change takes the last administrator away, apart from users that the file hides. The
+ * store would count those. */
+bool users_leaves_only_hidden_administrators(const struct auth_change *change);
 /* Rises with each change that the store makes. A decision that was made before may be outdated. */
 uint64_t users_version(void);
 

@@ -323,10 +323,37 @@ START_TEST(a_file_alone_guards_a_lease_without_an_owner_as_release_0_3_did)
 }
 END_TEST
 
+static void expect_last_administrator(void)
+{
+    ck_assert_int_eq(number_at("code"), FAILED_PRECONDITION);
+    ck_assert_ptr_nonnull(strstr(json_string_value(field_at("message")), "no administrator would be left"));
+}
+
+START_TEST(an_administrator_whom_the_file_hides_is_not_the_one_that_is_left)
+{
+    start_with_users();
+    use_token(root.text);
+    change("auth/user/grant", "{'user':'web', 'role':'root'}");
+    load_file_with("root", "read");
+    use_token(web.text);
+    post("auth/user/delete", "{'name':'web'}");
+    expect_last_administrator();
+    post("auth/user/revoke", "{'name':'web', 'role':'root'}");
+    expect_last_administrator();
+    change("auth/user/revoke", "{'name':'web', 'role':'site'}");
+
+    change("auth/user/add", "{'name':'ops', 'password':'ops'}");
+    change("auth/user/grant", "{'user':'ops', 'role':'root'}");
+    change("auth/user/delete", "{'name':'web'}");
+    stop();
+}
+END_TEST
+
 TEST_MAIN("etcd auth", the_status_has_the_switch_and_counts_the_changes,
           a_permission_needs_a_type_and_a_range_with_a_key, a_name_or_a_password_that_cannot_be_kept_is_refused,
           a_user_without_a_password_gets_none_and_cannot_log_in, a_login_ignores_the_token_that_has_ended,
           write_does_not_include_read_in_any_part_of_a_txn, maintenance_is_for_root_but_for_the_status_and_the_alarms,
           a_user_of_the_file_shows_and_cannot_be_changed, the_root_of_auth_enable_may_be_of_the_file,
           a_lease_without_an_owner_is_for_those_who_may_write_its_keys,
-          a_file_alone_guards_a_lease_without_an_owner_as_release_0_3_did)
+          a_file_alone_guards_a_lease_without_an_owner_as_release_0_3_did,
+          an_administrator_whom_the_file_hides_is_not_the_one_that_is_left)

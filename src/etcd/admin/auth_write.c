@@ -79,5 +79,8 @@ static void after_write(struct rpc *r)
 void auth_write(struct rpc *r, struct auth_change change)
 {
     change.outside = users_outside();
-    rpc_write(r, &(struct service_write){.op = SERVICE_AUTH, .auth = &change}, after_write);
+    if (users_leaves_only_hidden_administrators(&change))
+        auth_fail(r, AUTH_LAST_ADMINISTRATOR);
+    else
+        rpc_write(r, &(struct service_write){.op = SERVICE_AUTH, .auth = &change}, after_write);
 }

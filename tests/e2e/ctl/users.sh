@@ -212,6 +212,14 @@ gives 2 'would lock you out.*new token' user rotate -finish ops
 gives 2 'would lock you out.*old token' user rotate -cancel ops -token-file lost.token
 gives 0 '^$' user rotate -cancel ops
 
+# ---- one whom the file hides cannot log in ----
+
+ctl user add shadow admin >/dev/null
+echo "shadow read sha256:$(printf %064d 0)" >hiding.users
+restart_each -users hiding.users
+gives 2 'no administrator would be left' user remove ops -force
+gives 0 '^$' user remove shadow
+
 # ---- the way back in ----
 
 type_example rescue-file
