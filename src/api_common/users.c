@@ -194,7 +194,9 @@ static struct account *account_of_token(const uint8_t hash[USERS_HASH_SIZE])
 
 static struct account *account_of(const struct user *u)
 {
-    return u->is_certified ? account_of_name(view_of_text(u->name)) : account_of_token(u->token);
+    if (u->is_certified && !u->has_token)
+        return account_of_name(view_of_text(u->name));
+    return account_of_token(u->token);
 }
 
 /* ---- the last administrator ---- */
@@ -251,6 +253,28 @@ void users_hash_token(struct view token, uint8_t hash[USERS_HASH_SIZE])
     accounts_hash_token(token, hash);
 }
 
+static bool has_form_of_token(struct view secret)
+{
+    for (size_t i = 0; i < secret.size; i++)
+        if (text_hex_value(secret.data[i]) < 0)
+            return false;
+    return secret.size == ACCOUNT_LOGIN_TOKEN_SIZE - 1;
+}
+
+/* A user may be forwarded to the leader, and a password is easily guessed from a hash without salt.
+ * A token of another form than raftd's is one of the file, and so is known without an inquiry. */
+static bool may_be_password(const struct credentials *credentials, const uint8_t hash[USERS_HASH_SIZE])
+{
+    bool is_token = false;
+
+    if (!has_passwords || credentials->name.size == 0 || has_form_of_token(credentials->secret))
+        return false;
+    pthread_mutex_lock(&lock);
+    is_token = account_of_token(hash) != NULL;
+    pthread_mutex_unlock(&lock);
+    return !is_token;
+}
+
 static struct user user_of_credentials(struct view text)
 {
     struct user u = {.has_token = text.size > 0};
@@ -259,6 +283,8 @@ static struct user user_of_credentials(struct view text)
     credentials_parse(text, &credentials);
     if (credentials.secret.size > 0) /* even if the file has the hash of the empty token */
         accounts_hash_token(credentials.secret, u.token);
+    if (may_be_password(&credentials, u.token))
+        memset(u.token, 0xff, sizeof u.token); /* a wrong token: it wins over a certificate */
     return u;
 }
 
@@ -281,6 +307,10 @@ bool users_note_use(struct user *u)
 
     if (!users_in_use())
         return may_without_users(u);
+    if (u->is_certified && u->has_token) { /* it was identified before tokens counted */
+        u->is_certified = false;
+        u->name[0] = '\0';
+    }
     pthread_mutex_lock(&lock);
     a = account_of(u);
     if (a != NULL) {
@@ -306,6 +336,11 @@ bool users_identify(struct view credentials, const struct certificate *certifica
         return users_find(credentials, out);
     *out = user_of_certificate(certificate);
     out->has_token = has_token;
+    if (out->is_certified) {
+        const struct user by_token = user_of_credentials(credentials);
+
+        memcpy(out->token, by_token.token, sizeof out->token);
+    }
     return users_note_use(out);
 }
 

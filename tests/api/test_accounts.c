@@ -248,6 +248,51 @@ START_TEST(a_certificate_names_a_user_of_the_store)
 }
 END_TEST
 
+START_TEST(a_token_from_before_the_switch_wins_over_its_certificate)
+{
+    uint8_t hash[USERS_HASH_SIZE];
+    struct user known, unknown;
+
+    stored_begin();
+    users_take_certificates(hash);
+    stored_put_user("ops", "@root");
+    stored_put_user("web", "r:a..b");
+    stored_switch(false);
+    ck_assert(users_identify(V("web"), &(struct certificate){.name = "ops"}, &known));
+    ck_assert(users_identify(V("wrong"), &(struct certificate){.name = "ops"}, &unknown));
+    ck_assert_str_eq(known.name, "ops");
+    stored_switch(true);
+    ck_assert(users_may(&known, RIGHT_READ, V("a")) && !users_may(&known, RIGHT_ADMIN, NO_KEY));
+    ck_assert(users_note_use(&known) && !users_note_use(&unknown));
+    ck_assert_str_eq(known.name, "web");
+    ck_assert_str_eq(unknown.name, "");
+}
+END_TEST
+
+/* A user is forwarded to the leader, and links without -secret are not encrypted. */
+START_TEST(a_user_has_no_hash_of_a_password)
+{
+    uint8_t hash[USERS_HASH_SIZE];
+    struct user u;
+
+    stored_begin();
+    stored_put_user_with_password("web", "r:a..b", "$2b$hash");
+    stored_switch(false);
+    /* web:secret */
+    ck_assert(users_identify(V("Basic d2ViOnNlY3JldA=="), NULL, &u) && u.has_token);
+    users_hash_token(V("secret"), hash);
+    ck_assert_mem_ne(u.token, hash, sizeof hash);
+
+    /* A token that this member does not know yet: a name, and 64 times the digit 0. */
+    ck_assert(users_identify(V("Basic YTow"
+                               "MDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAw"
+                               "MDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAw"),
+                             NULL, &u));
+    users_hash_token(V("0000000000000000000000000000000000000000000000000000000000000000"), hash);
+    ck_assert_mem_eq(u.token, hash, sizeof hash);
+}
+END_TEST
+
 static void describe(void *text, const struct user_facts *f)
 {
     bytes_printf(text, "%.*s:%d%s%s%s%s ", (int)f->name.size, (const char *)f->name.data, f->source,
@@ -299,4 +344,5 @@ TEST_MAIN("accounts", write_does_not_include_read, the_right_to_a_key_is_none_to
           roles_add_up_and_change_at_once, a_range_is_allowed_if_each_of_its_keys_is,
           a_refusal_names_the_ranges_that_are_allowed, a_login_ends_with_its_password_its_user_or_the_switch,
           the_file_makes_clients_checked_and_wins_a_name, a_certificate_names_a_user_of_the_store,
+          a_token_from_before_the_switch_wins_over_its_certificate, a_user_has_no_hash_of_a_password,
           the_list_has_each_name_once_with_its_last_use, many_users_come_one_by_one)

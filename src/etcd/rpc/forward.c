@@ -57,8 +57,8 @@ static bool send_message(struct rpc *r, uint64_t member, const struct etcd_envel
 }
 
 /* A user travels as the hash of its token, followed by its name. The leader looks the rights up in
- * its own table of users. One that is known by its certificate has zeros for the hash, and a client
- * with neither has no bytes here. */
+ * its own table of users. One that is known by its certificate has zeros for the hash, unless it
+ * has sent a token that does not count at the follower. A client with neither has no bytes here. */
 static void encode_user(const struct user *user, struct bytes *out)
 {
     if (!user->has_token && !user->is_certified)
@@ -70,12 +70,13 @@ static void encode_user(const struct user *user, struct bytes *out)
 /* The user is a stranger unless the bytes have the size of one. */
 static struct user decode_user(const struct etcd_envelope *request)
 {
+    static const uint8_t no_token[USERS_HASH_SIZE];
     const struct view in = request->user;
     struct user user = {.has_token = false};
 
     if (in.size < sizeof user.token || in.size - sizeof user.token >= sizeof user.name)
         return user;
-    user.has_token = !request->is_certified;
+    user.has_token = !request->is_certified || memcmp(in.data, no_token, sizeof no_token) != 0;
     user.is_certified = request->is_certified;
     memcpy(user.token, in.data, sizeof user.token);
     memcpy(user.name, in.data + sizeof user.token, in.size - sizeof user.token); /* zeroes follow */
