@@ -264,6 +264,7 @@ static void hold_applier_until(raft_time until)
 
 static atomic_bool answers_late;
 static _Atomic uint64_t last_limit_ms;
+static atomic_uint linearizable_barriers;
 
 /* The linker sends the calls of rpc_barrier and service_call_limit here (Makefile.inc). */
 typedef void barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next);
@@ -277,6 +278,7 @@ void late_barrier(struct rpc *r, enum service_consistency consistency, rpc_step 
 {
     if (atomic_exchange(&answers_late, false))
         r->course.began_us -= 8000000;
+    linearizable_barriers += consistency == SERVICE_LINEARIZABLE;
     real_barrier(r, consistency, next);
 }
 
@@ -308,6 +310,27 @@ START_TEST(a_forwarded_write_has_one_deadline_for_all_its_waits)
     ck_assert_uint_eq(last_limit_ms, 0);
     hold_applier_until(0);
     stop();
+}
+END_TEST
+
+START_TEST(the_watches_of_a_stranger_cost_the_leader_no_round)
+{
+    start_member();
+    post("auth/user/add", "{'name':'root', 'password':'root'}");
+    post("auth/user/grant", "{'user':'root', 'role':'root'}");
+    post("auth/enable", "{}");
+    linearizable_barriers = 0;
+    open_stream("/etcdserverpb.Watch/Watch");
+    for (unsigned i = 0; i < 3; i++) {
+        send_message("{'create_request':{'key':<a>}}");
+        receive_message();
+        ck_assert(json_is_true(field_at("canceled")));
+        send_message("{'progress_request':{}}");
+        expect_message("{'watch_id':-1}");
+    }
+    ck_assert_uint_eq(linearizable_barriers, 0);
+    stop();
+    users_forget();
 }
 END_TEST
 
@@ -367,6 +390,6 @@ TEST_MAIN("etcd forward", the_leader_gets_only_the_hash_of_a_password,
           a_request_is_not_tried_again_for_a_client_that_is_shut_out,
           the_outcome_of_a_write_is_unknown_if_its_leader_is_lost,
           a_serializable_read_waits_for_a_write_that_the_member_lacks,
-          a_forwarded_write_has_one_deadline_for_all_its_waits,
+          a_forwarded_write_has_one_deadline_for_all_its_waits, the_watches_of_a_stranger_cost_the_leader_no_round,
           renewals_do_not_wait_for_each_other_and_are_answered_in_order,
           a_renewal_that_fails_ends_its_stream_after_the_earlier_answers)

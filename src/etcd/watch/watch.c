@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "api_common/feed.h"
+#include "api_common/users.h"
 #include "base/check.h"
 #include "etcd/limits.h"
 #include "etcd/message/key_range.h"
@@ -280,9 +281,15 @@ static void after_linearizable_barrier(struct rpc *r)
 
 /* A new watch must not send a write that was acknowledged before it, and progress should include
  * that write, so the barrier is linearizable. But clients of etcd expect to get a watch even from a
- * member without a quorum, which begins it where its own store is. */
+ * member without a quorum, which begins it where its own store is.
+ *
+ * A stranger gets no watch, and has had its inquiry. Its requests must not cost the leader more. */
 static void await_present(struct rpc *r)
 {
+    if (!users_may(&r->caller.user, RIGHT_STATUS, NO_KEY)) {
+        rpc_barrier(r, SERVICE_STALE, after_barrier);
+        return;
+    }
     rpc_mark_input(r);
     if (service_follows(r->api->node))
         rpc_barrier(r, SERVICE_LINEARIZABLE, after_linearizable_barrier);
