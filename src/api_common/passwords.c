@@ -31,6 +31,7 @@ struct password_job {
     TAILQ_ENTRY(password_job) link; /* unless it runs */
     struct job in_pool;
     uint64_t until_ms;
+    uint64_t round; /* in which it is to run; an address has one job in each */
     char ip[ADDRESS_IP_MAX];
 
     /* While it runs, its thread owns these. */
@@ -51,7 +52,7 @@ struct passwords {
     struct loop *loop;
     struct pool pool;
     TAILQ_HEAD(password_jobs, password_job) waiting, ended;
-    char last_ip[ADDRESS_IP_MAX]; /* of the job that has begun last */
+    uint64_t round; /* of the job that has begun last */
     struct kept_bucket kept[PASSWORDS_KEPT_BUCKETS];
 };
 
@@ -235,13 +236,26 @@ void password_abandon(struct password_job *job)
 
 /* ---- the queue ---- */
 
-/* The first of another address than the last one, so that a flood from one delays others little. */
+/* So a flood delays the job of another address by one job for each address of the flood. */
+static uint64_t next_round_of(const struct passwords *all, const char *ip)
+{
+    uint64_t last = all->round;
+
+    for (const struct password_job *job = TAILQ_FIRST(&all->waiting); job != NULL; job = TAILQ_NEXT(job, link))
+        if (strcmp(job->ip, ip) == 0)
+            last = MAX(last, job->round);
+    return last + 1;
+}
+
+/* The first of the earliest round. */
 static struct password_job *next_job(const struct passwords *all)
 {
-    for (struct password_job *job = TAILQ_FIRST(&all->waiting); job != NULL; job = TAILQ_NEXT(job, link))
-        if (strcmp(job->ip, all->last_ip) != 0)
-            return job;
-    return TAILQ_FIRST(&all->waiting);
+    struct password_job *next = TAILQ_FIRST(&all->waiting);
+
+    for (struct password_job *job = next; job != NULL; job = TAILQ_NEXT(job, link))
+        if (job->round < next->round)
+            next = job;
+    return next;
 }
 
 static void feed_pool(struct passwords *all)
@@ -250,7 +264,7 @@ static void feed_pool(struct passwords *all)
         struct password_job *job = next_job(all);
 
         TAILQ_REMOVE(&all->waiting, job, link);
-        memcpy(all->last_ip, job->ip, sizeof all->last_ip);
+        all->round = job->round;
         job->place = JOB_RUNS;
         job->in_pool = (struct job){.owner = job, .work = work, .done = take_back};
         pool_add(&all->pool, &job->in_pool);
@@ -292,6 +306,7 @@ static struct password_job *enqueue(struct password_job *job)
         return job;
     }
     job->place = JOB_WAITS;
+    job->round = next_round_of(job->all, job->ip);
     TAILQ_INSERT_TAIL(&job->all->waiting, job, link);
     feed_pool(job->all);
     return job;

@@ -94,10 +94,11 @@ void end_world(struct world *w)
     last.body = NULL;
 }
 
-struct client *connect_client(struct world *w)
+struct client *connect_client_from(struct world *w, unsigned host)
 {
     struct client *c = xcalloc(1, sizeof *c);
     struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons(w->port)};
+    struct sockaddr_in from = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK - 1 + host)};
     struct timeval patience = {.tv_sec = PATIENCE_S};
     int on = 1;
 
@@ -106,8 +107,15 @@ struct client *connect_client(struct world *w)
     ck_assert_int_ge(c->fd, 0);
     setsockopt(c->fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
     setsockopt(c->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    if (host != 1)
+        ck_assert_int_eq(bind(c->fd, (struct sockaddr *)&from, sizeof from), 0);
     ck_assert_int_eq(connect(c->fd, (struct sockaddr *)&to, sizeof to), 0);
     return c;
+}
+
+struct client *connect_client(struct world *w)
+{
+    return connect_client_from(w, 1);
 }
 
 void close_client(struct client *c)

@@ -37,7 +37,8 @@ struct client {
     size_t size;
 };
 struct client *connect_client(struct world *w);
-void close_client(struct client *c); /* NULL is allowed */
+struct client *connect_client_from(struct world *w, unsigned host); /* from 127.0.0.HOST */
+void close_client(struct client *c);                                /* NULL is allowed */
 void send_bytes(struct client *c, const void *data, size_t size);
 void send_text(struct client *c, const char *text);
 void send_format(struct client *c, const char *format, ...) __attribute__((format(printf, 2, 3)));

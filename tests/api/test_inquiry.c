@@ -241,13 +241,16 @@ END_TEST
 
 static atomic_uint bcrypts;
 static atomic_bool bcrypt_hangs;
+static atomic_uint guesses, guesses_allowed; /* bcrypts of "guess"; further ones hang */
 
 /* In the place of libcrypt's, so that a test can count its calls and hold them up. */
 char *crypt_rn(const char *phrase, const char *setting, void *data, int size)
 {
+    const unsigned guess = strcmp(phrase, "guess") == 0 ? ++guesses : 0;
+
     (void)setting;
     bcrypts++;
-    while (bcrypt_hangs)
+    while (bcrypt_hangs || guess > guesses_allowed)
         wait_ms(1);
     snprintf(data, (size_t)size, HASH_OF("%s"), phrase);
     return data;
@@ -377,6 +380,30 @@ START_TEST(the_queue_is_bounded_and_holds_up_nobody_else)
 }
 END_TEST
 
+START_TEST(a_flood_from_two_addresses_lets_a_third_log_in)
+{
+    static const char login_by_token[] = "{\"name\":\"web\",\"password\":\"web\"}";
+    struct client *flood[40], *other = NULL;
+    const unsigned count = sizeof flood / sizeof flood[0];
+
+    start_with_password();
+    for (unsigned i = 0; i < count; i++) {
+        flood[i] = connect_client_from(w, 2 + i % 2);
+        send_format(flood[i], "GET /db/k HTTP/1.1\r\nHost: x\r\n%s\r\n", basic("web:guess"));
+    }
+    /* It needs no bcrypt, and shows that the earlier requests have reached the queue. */
+    ck_assert_int_eq(status_of("POST", "/v3/auth/authenticate", NULL, login_by_token), 200);
+    other = send_read("web:pass:word");
+    ck_assert_int_eq(status_of("POST", "/v3/auth/authenticate", NULL, login_by_token), 200);
+    guesses_allowed = PASSWORD_THREADS_MAX;
+    ck_assert_int_eq(receive_and_close(other), 200);
+    guesses_allowed = count;
+    for (unsigned i = 0; i < count; i++)
+        close_client(flood[i]);
+    end_world(w);
+}
+END_TEST
+
 START_TEST(a_server_stops_while_passwords_wait)
 {
     struct client *clients[10];
@@ -400,4 +427,4 @@ TEST_MAIN("inquiry", a_read_is_decided_after_its_barrier, scheduled_backups_are_
           a_member_that_does_not_know_its_users_calls_no_token_wrong, a_condition_needs_the_right_to_read,
           a_right_password_costs_one_bcrypt_and_each_wrong_one_another, a_new_password_counts_at_a_member_that_lags,
           a_body_may_come_while_its_password_is_checked, the_queue_is_bounded_and_holds_up_nobody_else,
-          a_server_stops_while_passwords_wait)
+          a_flood_from_two_addresses_lets_a_third_log_in, a_server_stops_while_passwords_wait)
