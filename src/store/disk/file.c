@@ -132,10 +132,13 @@ static struct path path_resolve(const char *path)
 
 bool path_is_within(const char *path, const char *directory)
 {
-    const struct path inner = path_add(path_resolve(path).text, "/");
-    const struct path outer = path_add(path_resolve(directory).text, "/");
+    const struct path inner = path_resolve(path);
+    const struct path outer = path_resolve(directory);
+    const size_t size = strlen(outer.text);
 
-    return view_starts_with(view_of_text(inner.text), view_of_text(outer.text));
+    if (strncmp(inner.text, outer.text, size) != 0)
+        return false;
+    return inner.text[size] == '\0' || inner.text[size] == '/' || strcmp(outer.text, "/") == 0;
 }
 
 int file_create_nameless(const char *prefix, int *fd)
