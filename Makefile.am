@@ -497,7 +497,7 @@ raftd_SOURCES = src/cmd/apis.c src/cmd/apis.h \
 	src/cmd/options_help.c src/cmd/options_table.c src/cmd/options_table.h src/cmd/subcommand_guess.c \
 	src/cmd/new_cluster.c src/cmd/new_cluster.h \
 	src/cmd/recover.c src/cmd/replay.c src/cmd/restore.c src/cmd/run.c src/cmd/run.h src/cmd/subcommand.c src/cmd/subcommand.h \
-	src/cmd/start_check.c src/cmd/verify.c src/cmd/dev.c
+	src/cmd/start_check.c src/cmd/stop_guard.c src/cmd/stop_guard.h src/cmd/verify.c src/cmd/dev.c
 raftd_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 api_layers = libetcd.a libapi.a libapi_common.a libfront.a
 raftd_LDADD = $(api_layers) libserver.a libstore.a libnet.a libwire.a libraft.a libbase.a \

@@ -61,6 +61,9 @@ _Static_assert(2 * (RAFT_MEMBERS_MAX - 1) < HTTP_OTHER_FILES,
 #define STOP_QUIET_MS 300
 /* After these steps, for the answers to reach their clients. */
 #define STOP_LAST_ANSWERS_MS 1000
+/* A member that is not closed by then waits for a disk that hangs (stop_guard.h). */
+#define STOP_GIVE_UP_MS        30000
+#define STOP_GUARD_STACK_BYTES (192u << 10)
 
 _Static_assert(STOP_HAND_OVER_MS + STOP_RETIRE_MS < STOP_DRAIN_MS, "time is left for the requests that the node has");
 _Static_assert(STOP_QUIET_MS < STOP_RETIRE_MS, "a quiet port ends the second step early");

@@ -17,6 +17,7 @@
 #include "cmd/apis.h"
 #include "cmd/file_watch.h"
 #include "cmd/limits.h"
+#include "cmd/stop_guard.h"
 #include "cmd/tls_facts.h"
 #include "front/http.h"
 #include "net/http_call.h"
@@ -481,13 +482,16 @@ static void retire(struct run *r, enum node_news ending)
 static void close_member(struct run *r, uint64_t until)
 {
     const uint64_t now = clock_now_ms();
+    struct stop_guard guard;
 
+    stop_guard_begin(&guard);
     if (r->node != NULL)
         node_drain(r->node, until > now ? (unsigned)(until - now) : 0);
     if (r->apis != NULL)
         http_drain(r->apis->http, STOP_LAST_ANSWERS_MS);
     apis_stop(r->apis);
     node_close(r->node);
+    stop_guard_end(&guard);
     log_limits_report(UINT64_MAX);
     tls_context_free(r->tls);
     r->apis = NULL;

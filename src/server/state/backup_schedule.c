@@ -92,5 +92,6 @@ void backup_schedule_add_condition(const struct shared *s, raft_time now, struct
                          obstacle);
     else
         conditions_raise(out, CONDITION_BACKUP_OVERDUE,
-                         "a backup takes longer than -backup-every; check the disk of -backup-dir, or raise that time");
+                         "a backup takes longer than -backup-every, and the store may grow meanwhile; check whether "
+                         "the disk of -backup-dir hangs, or raise that time");
 }
