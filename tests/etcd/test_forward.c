@@ -6,6 +6,7 @@
 #include "../suite.h"
 #include "api_common/users.h"
 #include "base/clock.h"
+#include "etcd/limits.h"
 #include "etcd/message/messages.h"
 #include "etcd/rpc/rpc.h"
 #include "etcd_test.h"
@@ -263,7 +264,7 @@ static void hold_applier_until(raft_time until)
 }
 
 static atomic_bool answers_late;
-static _Atomic uint64_t last_limit_ms;
+static _Atomic uint64_t last_limit_ms, last_allowed_ms;
 static atomic_uint linearizable_barriers;
 
 /* The linker sends the calls of rpc_barrier and service_call_limit here (Makefile.inc). */
@@ -279,6 +280,7 @@ void late_barrier(struct rpc *r, enum service_consistency consistency, rpc_step 
     if (atomic_exchange(&answers_late, false))
         r->course.began_us -= 8000000;
     linearizable_barriers += consistency == SERVICE_LINEARIZABLE;
+    last_allowed_ms = r->forwarding.allowed_ms;
     real_barrier(r, consistency, next);
 }
 
@@ -331,6 +333,22 @@ START_TEST(the_watches_of_a_stranger_cost_the_leader_no_round)
     ck_assert_uint_eq(linearizable_barriers, 0);
     stop();
     users_forget();
+}
+END_TEST
+
+START_TEST(a_large_write_has_as_much_more_time_as_at_the_leader)
+{
+    struct bytes response = {.limit = BYTES_NO_LIMIT};
+
+    start_follower();
+    open_stream(TXN);
+    send_message("{'success':[{'request_put':{'key':<a>, 'value':<%s>}}]}", letters(20 * SERVICE_TXN_BYTES_A_MS));
+    pb_nest(&response, etcd_empty, &(struct etcd_header){.revision = 1});
+    answer(&(struct etcd_envelope){.id = take_request().id, .message = bytes_view(&response)});
+    bytes_clear(&response);
+    expect_message("{}");
+    ck_assert_uint_eq(last_allowed_ms, FORWARD_DEADLINE_MS + 20);
+    stop();
 }
 END_TEST
 
@@ -391,5 +409,6 @@ TEST_MAIN("etcd forward", the_leader_gets_only_the_hash_of_a_password,
           the_outcome_of_a_write_is_unknown_if_its_leader_is_lost,
           a_serializable_read_waits_for_a_write_that_the_member_lacks,
           a_forwarded_write_has_one_deadline_for_all_its_waits, the_watches_of_a_stranger_cost_the_leader_no_round,
+          a_large_write_has_as_much_more_time_as_at_the_leader,
           renewals_do_not_wait_for_each_other_and_are_answered_in_order,
           a_renewal_that_fails_ends_its_stream_after_the_earlier_answers)

@@ -176,7 +176,8 @@ void forward_request(struct rpc *r, uint64_t leader)
     CHECK(r->caller.member == 0);
     /* Each try has a new id, so a late answer of an earlier leader is dropped. */
     f->id = rpc_unique_number(r);
-    f->allowed_ms = FORWARD_DEADLINE_MS;
+    /* It grows as the leader's deadline does. */
+    f->allowed_ms = FORWARD_DEADLINE_MS + r->txn_steps.size / SERVICE_TXN_BYTES_A_MS;
     f->leader = leader;
     f->leader_seen_ms = r->api->loop->now_ms;
     f->sent_ms = r->api->loop->now_ms;
