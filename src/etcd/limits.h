@@ -36,6 +36,9 @@ _Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < FRAME_QUEUE_
  * or read a range, read the past, or copy a value. Other writes wait for them, so a greater
  * -max-txn-ops allows no more. Deletions are not counted, since a key goes only once. */
 #define ETCD_TXN_COSTLY_MAX ETCD_TXN_STEPS_LEAST
+/* Each comparison or read of a key checks its whole value. After so many of one key they count as
+ * such steps. */
+#define ETCD_TXN_FREE_LOOKS 4u
 /* Txns around another one: as many as the default allows. Each takes some of the stack. */
 #define ETCD_TXN_DEPTH_MAX OPTIONS_TXN_OPS_DEFAULT
 /* Of a request in JSON; jansson needs some hundred bytes for each. */

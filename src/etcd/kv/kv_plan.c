@@ -1,6 +1,7 @@
 #include "etcd/kv/kv_plan.h"
 
 #include <stdint.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/check.h"
@@ -344,10 +345,41 @@ static bool check_no_duplicates(const struct plan *p)
     return false;
 }
 
+static int compare_keys(const void *a, const void *b)
+{
+    return view_compare(*(const struct view *)a, *(const struct view *)b);
+}
+
+/* The steps that are not counted as costly yet, but check the whole value of their key. */
+static bool looks_at_one_key(const struct txn_step *step)
+{
+    return (step->kind == TXN_COMPARE || step->kind == TXN_READ) && key_range_is_single(step) &&
+           step->store_revision == 0;
+}
+
+/* Those beyond ETCD_TXN_FREE_LOOKS for each key. */
+static unsigned count_repeated_looks(const struct plan *p)
+{
+    struct view *keys = xcalloc(p->count, sizeof *keys);
+    unsigned count = 0, repeated = 0;
+
+    for (unsigned i = 0; i < p->count; i++)
+        if (looks_at_one_key(&step_at(p, i)->step))
+            keys[count++] = step_at(p, i)->step.key;
+    qsort(keys, count, sizeof *keys, compare_keys);
+    for (unsigned i = ETCD_TXN_FREE_LOOKS; i < count; i++)
+        if (view_equal(keys[i], keys[i - ETCD_TXN_FREE_LOOKS]))
+            repeated++;
+    free(keys);
+    return repeated;
+}
+
 /* A Txn that only reads has a deadline, and holds nobody up. An entry is applied to its end. */
 static bool check_cost(const struct plan *p)
 {
-    if (!p->needs.writes || p->costly <= ETCD_TXN_COSTLY_MAX)
+    if (!p->needs.writes || p->count <= ETCD_TXN_COSTLY_MAX)
+        return true;
+    if (p->costly + count_repeated_looks(p) <= ETCD_TXN_COSTLY_MAX)
         return true;
     rpc_fail(p->rpc, GRPC_INVALID, TOO_MANY);
     return false;

@@ -34,4 +34,10 @@ txn /dev/null <(seq -f 'get x%g y' 2049 && echo put a v) /dev/null
 matches "and no more, since all writes would wait for them" 'too many operations' "$said"
 txn /dev/null <(seq -f 'get x%g --rev=1' 2049 && echo put a v) /dev/null
 matches "nor more reads of the past" 'too many operations' "$said"
+txn <(seq -f 'mod("a") > "-%g"' 2052) <(echo put a v) /dev/null
+equals "a key is compared four times, and 2048 more" SUCCESS "$said"
+txn <(seq -f $'mod("a") > "-%g"\nmod("b") > "-1"' 1029) <(echo put a v) /dev/null
+matches "but no more for all keys together, since each time checks the value" 'too many operations' "$said"
+txn <(seq -f 'mod("k%06g") > "-1"' 3000) <(echo put a v) <(seq -f 'get k%06g' 3000)
+equals "different keys do not count" SUCCESS "$said"
 finish
