@@ -48,7 +48,7 @@ static void note_record(struct backup_file *f, const struct record *r)
         bytes_append(&f->leases, &(struct lease_time){record_lease_id(r->key), r->ttl_ms}, sizeof(struct lease_time));
 }
 
-static void check(struct backup_file *f)
+static void check(struct backup_file *f, enum backup_use use)
 {
     struct progress progress = {.label = "checking", .unit = PROGRESS_BYTES};
     struct reader *backup = spool_reader(&f->spool);
@@ -62,7 +62,8 @@ static void check(struct backup_file *f)
     progress_note(&progress, (struct progress_count){backup->offset, f->spool.content.size});
     progress_end(&progress);
     if (backup->err != 0)
-        errx(EXIT_REFUSED, "nothing was changed: %s, %s", f->spool.name, backup->fault.text);
+        errx(EXIT_REFUSED, "%s%s, %s", use == BACKUP_TO_RESTORE ? "nothing was changed: " : "", f->spool.name,
+             backup->fault.text);
     f->cluster = backup->header.cluster;
     f->revision = backup->header.metadata.store_revision;
     if (f->revision == 0) /* lines and old dumps name only an entry of the log */
@@ -72,13 +73,13 @@ static void check(struct backup_file *f)
     reader_free(backup);
 }
 
-void backup_file_open(struct backup_file *f, const char *path, struct view prefix)
+void backup_file_open(struct backup_file *f, const char *path, struct view prefix, enum backup_use use)
 {
     *f = (struct backup_file){.prefix = prefix, .leases.limit = BYTES_NO_LIMIT};
     spool_open_file(&f->spool, path);
     if (begins_with_pair(&f->spool))
         errx(EXIT_REFUSED, "%s is no backup, but has keys: raftctl import writes them", f->spool.name);
-    check(f);
+    check(f, use);
     spool_map(&f->spool);
     if (count_leases(f) > 0)
         qsort(f->leases.data, count_leases(f), sizeof(struct lease_time), compare_leases);

@@ -21,9 +21,11 @@ struct backup_file {
     struct reader *reader; /* NULL: no key has been asked for */
 };
 
+enum backup_use { BACKUP_TO_READ, BACKUP_TO_RESTORE };
+
 /* Reads and checks the whole file; "-" is standard input. If it is no valid backup, the process
  * ends with EXIT_REFUSED. `prefix` has to last until backup_file_close. */
-void backup_file_open(struct backup_file *f, const char *path, struct view prefix);
+void backup_file_open(struct backup_file *f, const char *path, struct view prefix, enum backup_use use);
 /* The keys of the prefix, in their order, each valid until the next call. False: there is no
  * other. */
 bool backup_file_next(struct backup_file *f, struct record *out);

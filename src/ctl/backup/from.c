@@ -33,7 +33,7 @@ uint64_t from_read_key(const struct arguments *args, const struct operand *key, 
     struct backup_file file;
     struct record r;
 
-    backup_file_open(&file, args->from, view_of_operand(key));
+    backup_file_open(&file, args->from, view_of_operand(key), BACKUP_TO_READ);
     if (!backup_file_next(&file, &r) || !view_equal(r.key, view_of_operand(key)))
         errx(EXIT_UNMET, "no such key in %s", file.spool.name);
     bytes_append(value, r.value.data, r.value.size);
@@ -47,7 +47,7 @@ void from_print_pairs(const struct arguments *args, const struct operand *prefix
     struct backup_file file;
     struct record r;
 
-    backup_file_open(&file, args->from, view_of_operand(prefix));
+    backup_file_open(&file, args->from, view_of_operand(prefix), BACKUP_TO_READ);
     if (file.keys_of_prefix == 0 && prefix->decoded_size == 0)
         errx(EXIT_UNMET, "%s has no keys", file.spool.name);
     if (file.keys_of_prefix == 0)
@@ -94,7 +94,7 @@ void from_print_keys(const struct arguments *args, const struct operand *prefix)
     struct bytes line = {.limit = BYTES_NO_LIMIT};
     struct backup_file file;
 
-    backup_file_open(&file, args->from, view_of_operand(prefix));
+    backup_file_open(&file, args->from, view_of_operand(prefix), BACKUP_TO_READ);
     if (args->json)
         print_keys_as_json(&file, &line);
     else

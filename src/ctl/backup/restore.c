@@ -79,7 +79,7 @@ int run_restore(struct ctl *ctl)
 {
     struct backup_file file;
 
-    backup_file_open(&file, ctl->args.operands[0], view_of_text(""));
+    backup_file_open(&file, ctl->args.operands[0], view_of_text(""), BACKUP_TO_RESTORE);
     const struct content backup = {.cluster = file.cluster, .keys = file.keys, .has_users = file.has_users};
     const struct content present = ask_for_present(&ctl->client);
     print_plan(&ctl->args, backup, present);
@@ -132,7 +132,7 @@ int run_restore_part(struct ctl *ctl)
     struct operand prefix = operand_parse_prefix(&ctl->args);
     struct backup_file file;
 
-    backup_file_open(&file, ctl->args.operands[0], view_of(prefix.decoded, prefix.decoded_size));
+    backup_file_open(&file, ctl->args.operands[0], view_of(prefix.decoded, prefix.decoded_size), BACKUP_TO_RESTORE);
     if (file.keys_of_prefix == 0) /* it would only delete, and is probably the wrong backup */
         errx(EXIT_UNMET, "nothing was changed: %s has no such keys; raftctl ls -from FILE shows those that it has",
              file.spool.name);
