@@ -158,25 +158,29 @@ static _Noreturn void exit_after_conflict(const struct ctl *ctl, const struct un
     errx(EXIT_UNMET, "nothing was changed, because keys have changed since the dry run: try again, or with -force");
 }
 
-static bool lacks_keys(struct client *client, const struct operand *prefix)
+/* `revision` 0: at present. */
+static bool lacks_keys(struct client *client, const struct operand *prefix, long revision)
 {
     struct request r = {.http.wants = WANTS_TEXT};
 
     http_set_path(&r.http, "/db/?prefix=%s&limit=1", prefix->encoded);
+    if (revision != 0)
+        http_add_to_path(&r.http, "&at=%ld", revision);
     const enum outcome outcome = client_ask(client, &r);
     http_request_clear(&r.http);
     return outcome == OUTCOME_DONE && client->body.size == 0;
 }
 
-/* A misspelt prefix, too, is as it was. */
-static void warn_of_empty_prefix(struct ctl *ctl)
+/* A misspelt prefix, too, is as it was. Only the first is named: a list of all kinds of Kubernetes
+ * has hundreds without keys. */
+static void warn_of_empty_prefix(struct ctl *ctl, const json_t *plan)
 {
     bool is_empty = false;
 
     for (int i = 0; i < ctl->args.prefix_count && !is_empty; i++) {
         struct operand prefix = operand_parse(ctl->args.prefixes[i]);
 
-        is_empty = lacks_keys(&ctl->client, &prefix);
+        is_empty = lacks_keys(&ctl->client, &prefix, field_number(plan, "to")) && lacks_keys(&ctl->client, &prefix, 0);
         if (is_empty)
             warnx("no key begins with %s, neither now nor then: check the prefix, or go further back", prefix.encoded);
         operand_clear(&prefix);
@@ -204,7 +208,7 @@ static _Noreturn void exit_without_work(struct ctl *ctl, const struct undoing *u
     if (!ctl->args.json)
         printf("Nothing to undo: the keys are as they were at revision %ld.\n", field_number(plan, "to"));
     output_flush();
-    warn_of_empty_prefix(ctl);
+    warn_of_empty_prefix(ctl, plan);
     exit(EXIT_DONE);
 }
 
@@ -305,6 +309,9 @@ static void show_dry_run(struct ctl *ctl, struct undoing *u)
         exit_without_work(ctl, u, plan);
     if (!ctl->args.json)
         print_plan(&ctl->client, u, plan);
+    output_flush();
+    if (ctl->args.prefix_count > 1)
+        warn_of_empty_prefix(ctl, plan);
     bind_to_plan(&ctl->args, u, plan);
 }
 
