@@ -168,9 +168,9 @@ struct raft {
     raft_index durable; /* the log on disk matches `terms` up to here */
     raft_index writing; /* up to where the write in flight may make it durable (D4) */
     bool write_in_flight;
-    bool write_failed; /* the last write found no disk space */
-    bool full;         /* the disk has no space for clients' data (raft_set_full) */
-    raft_time write_since;
+    bool write_failed;          /* the last write found no disk space */
+    bool full;                  /* the disk has no space for clients' data (raft_set_full) */
+    raft_time write_since;      /* later by the time of raft_long_write */
     struct raft_pos keep;       /* entries up to here may be deleted on disk */
     raft_index kept;            /* keep.index as of the last durable write */
     bool reset;                 /* a snapshot was installed: the log on disk must be reset, */

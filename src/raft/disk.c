@@ -51,6 +51,13 @@ void raft_next_write(struct raft *r, raft_time now, struct raft_write *w)
     };
 }
 
+void raft_long_write(struct raft *r, raft_time more_ms)
+{
+    INPUT(r, .verb = RAFT_DO_LONG_WRITE, .more_ms = more_ms);
+    assert(r->write_in_flight);
+    r->write_since += more_ms;
+}
+
 void raft_wrote(struct raft *r, raft_time now, const struct raft_write *w)
 {
     INPUT(r, .verb = RAFT_DO_WROTE, .now = now, .write = w);

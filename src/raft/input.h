@@ -31,7 +31,8 @@
     X(APPLIED, "applied", HAS_NOW | HAS_INDEX)                                                                         \
     X(INSTALLED, "installed", HAS_NOW | HAS_POS | HAS_CONFIG | HAS_INDEX)                                              \
     X(COMPACT, "compact", HAS_INDEX | HAS_AMOUNT)                                                                      \
-    X(LEAPED, "leaped", HAS_NOW | HAS_INDEX)
+    X(LEAPED, "leaped", HAS_NOW | HAS_INDEX)                                                                           \
+    X(LONG_WRITE, "long-write", HAS_AMOUNT)
 
 enum raft_has {
     HAS_NOW = 1,
@@ -63,6 +64,7 @@ struct raft_input {
         raft_term term;      /* OFFERED: the leader's */
         uint64_t bytes;      /* SENDING */
         uint64_t keep_max;   /* COMPACT */
+        raft_time more_ms;   /* LONG_WRITE */
     };
     const struct raft_config *config; /* NULL: none; all pointers are valid during the call only */
     const struct raft_message *message;

@@ -225,6 +225,8 @@ struct raft_write {
     raft_index first, last, keep_from;
 };
 void raft_next_write(struct raft *r, raft_time now, struct raft_write *w); /* marks it in flight */
+/* The write in flight is large, and counts as hung only so much later. */
+void raft_long_write(struct raft *r, raft_time more_ms);
 void raft_next_apply(struct raft *r, raft_index *first, raft_index *last); /* marks it in flight */
 void raft_next_message(const struct raft *r, raft_time now, raft_id peer, struct raft_message *m);
 

@@ -580,6 +580,34 @@ START_TEST(leader_with_a_hung_disk_resigns)
 }
 END_TEST
 
+/* Returns for how long it has led after a write began that does not end. */
+static raft_time lead_while_writing(struct raft *r)
+{
+    const raft_time since = now;
+
+    while (is_leader(r) && now < since + 100 * ELECTION) {
+        acked(r, 2, 1);
+        acked(r, 3, 1);
+        wait_ms(10);
+        raft_tick(r, now);
+    }
+    return now - since;
+}
+
+/* Else every leader in turn would resign over the same large entry. */
+START_TEST(a_long_write_hangs_later)
+{
+    struct raft *r = an_established_leader(.voters = 3, .term = 1);
+    struct raft_write w;
+
+    propose(r);
+    raft_next_write(r, now, &w);
+    raft_long_write(r, 2000);
+    ck_assert_uint_eq(lead_while_writing(r), 3 * ELECTION + 2000);
+    raft_free(r);
+}
+END_TEST
+
 /* Without another voter it continues to lead. */
 START_TEST(single_leader_waits_for_its_disk)
 {
@@ -684,10 +712,10 @@ RUN("election", prevote_raises_no_term, quorum_of_prevotes_makes_a_candidate, an
     transfer_overrides_leader_stickiness, leader_refuses_votes, repeated_grant_is_one_vote,
     only_votes_of_this_election_count, learner_and_non_member_grant_votes, only_voters_start_elections,
     learner_notices_a_silent_leader, single_voter_leads_at_once, leader_without_quorum_steps_down,
-    only_voters_count_for_the_quorum_check, leader_with_a_hung_disk_resigns, single_leader_waits_for_its_disk,
-    leader_with_a_full_disk_stays, slow_disk_does_not_raise_terms, only_a_granted_vote_resets_the_timer,
-    terms_far_ahead_are_ignored, responses_of_non_members_are_ignored, lost_connection_of_the_leader_starts_an_election,
-    voters_start_elections_in_turn_after_the_leader_ended, a_voter_that_refuses_a_shorter_log_starts_an_election,
-    voters_that_refuse_a_shorter_log_start_elections_in_turn, an_election_is_soon_repeated_after_a_split_vote,
-    a_log_that_has_leaped_is_newer_than_any_that_has_not, lost_connection_of_a_follower_changes_nothing,
-    append_after_a_lost_connection_resets_the_election_timeout)
+    only_voters_count_for_the_quorum_check, leader_with_a_hung_disk_resigns, a_long_write_hangs_later,
+    single_leader_waits_for_its_disk, leader_with_a_full_disk_stays, slow_disk_does_not_raise_terms,
+    only_a_granted_vote_resets_the_timer, terms_far_ahead_are_ignored, responses_of_non_members_are_ignored,
+    lost_connection_of_the_leader_starts_an_election, voters_start_elections_in_turn_after_the_leader_ended,
+    a_voter_that_refuses_a_shorter_log_starts_an_election, voters_that_refuse_a_shorter_log_start_elections_in_turn,
+    an_election_is_soon_repeated_after_a_split_vote, a_log_that_has_leaped_is_newer_than_any_that_has_not,
+    lost_connection_of_a_follower_changes_nothing, append_after_a_lost_connection_resets_the_election_timeout)

@@ -143,6 +143,7 @@ START_TEST(the_tap_sees_each_input_once)
     raft_link_lost(r, now, 2);
     raft_offered(r, now, 2, 9, (struct raft_pos){1, 1});
     raft_next_write(r, now, &write);
+    raft_long_write(r, 1);
     raft_write_failed(r, now);
     raft_next_write(r, now, &write);
     raft_wrote(r, now, &write);

@@ -13,6 +13,8 @@
 
 /* Of the entries of one write. A flush of 64 MB took so long that the disk counted as hung. */
 #define WRITER_BYTES_MAX (4u << 20)
+/* The write of a longer entry counts as hung 1 ms later for each so many bytes beyond that. */
+#define WRITER_BYTES_A_MS (16u << 10)
 /* After a write that has deleted few compacted entries, until the writer deletes the others. */
 #define WRITER_IDLE_MS 20
 /* After a write to the log that found no space; and after a checkpoint or a commit. */

@@ -72,6 +72,8 @@ static void writer_take(struct shared *s, raft_time now, void *job)
         CHECK(j->count > 0);
         w->last = w->first + j->count - 1;
     }
+    if (j->bytes > WRITER_BYTES_MAX) /* an entry cannot be divided */
+        raft_long_write(s->raft, (j->bytes - WRITER_BYTES_MAX) / WRITER_BYTES_A_MS);
     if (BROKEN(WROTE_TOO_SOON))
         raft_wrote(s->raft, now, w);
 }
