@@ -56,8 +56,9 @@ struct receiver {
     /* That one while it has a connection, else NULL. Another thread may only interrupt it, under
      * the lock. */
     struct link *link;
-    struct bytes forwarded;    /* parts that have come on that link; for its thread alone */
-    struct bytes entry_pieces; /* likewise */
+    struct bytes forwarded;        /* parts that have come on that link; for its thread alone */
+    struct bytes entry_pieces;     /* likewise */
+    struct raft_message heartbeat; /* the last on this connection; all zero: none */
     pthread_t thread;
 };
 

@@ -4,10 +4,12 @@
  * Idle receivers take turns at the accept queue (net/accept_queue.h). So a connection takes a
  * thread only after its peer has sent its hello, and only NODE_NON_MEMBERS threads serve
  * non-members at a time. The last idle receiver starts another when it takes a connection. */
+#include <errno.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/err.h"
@@ -161,6 +163,66 @@ static int deliver_survey(struct shared *s, struct receiver *r, enum frame_type 
     return err;
 }
 
+/* The append of an entry that has come in pieces. */
+struct decoding {
+    struct bytes *pieces;
+    struct view append;
+    struct incoming *in;
+    int err;
+    sem_t ended;
+};
+
+static void *decode_pieces(void *decoding)
+{
+    struct decoding *d = decoding;
+
+    d->err = entry_pieces_decode_append(d->pieces, d->append, d->in);
+    sem_post(&d->ended);
+    return NULL;
+}
+
+static bool ends_within(struct decoding *d, raft_time ms)
+{
+    const struct timespec until = clock_timespec((clock_now_ms() + ms) * 1000);
+
+    return TEMP_FAILURE_RETRY(sem_clockwait(&d->ended, CLOCK_MONOTONIC, &until)) == 0;
+}
+
+/* The core expects that a message may arrive twice. If it is refused, so is the append. */
+static void repeat_heartbeat(struct receiver *r)
+{
+    struct incoming *again = incoming_new();
+    struct refusal refusal;
+    struct shared *s = NULL;
+
+    again->message = r->heartbeat;
+    again->message.append.heads = again->heads;
+    s = node_lock(r->node);
+    (void)deliver_message(s, clock_now_ms(), &r->hello, again, &refusal);
+    node_unlock(r->node, &s);
+    incoming_free(again);
+}
+
+/* To decode a long entry may take more than an election timeout, and the leader's heartbeats wait
+ * behind it. So another thread decodes, and this one repeats the last of them meanwhile. */
+static int decode_long_append(struct receiver *r, struct view append, struct incoming *in)
+{
+    struct decoding d = {.pieces = &r->entry_pieces, .append = append, .in = in};
+    pthread_t thread;
+
+    sem_init(&d.ended, 0, 0);
+    if (r->heartbeat.type == RAFT_APPEND &&
+        thread_start(&thread, "decoder", NODE_STACK_BYTES, decode_pieces, &d) == 0) {
+        while (!ends_within(&d, r->node->options.election_ms / RECEIVER_REPEATS_A_TIMEOUT))
+            repeat_heartbeat(r);
+        pthread_join(thread, NULL);
+    } else {
+        (void)decode_pieces(&d);
+    }
+    sem_destroy(&d.ended);
+    return d.err;
+}
+
 /* Receives and delivers one frame. Large ones are decoded, and written, without the lock. */
 static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, int idle_ms)
 {
@@ -180,7 +242,7 @@ static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, 
     else if (type == FRAME_ENTRY_PIECE)
         err = entry_pieces_add(&r->entry_pieces, payload);
     else if (type == FRAME_APPEND_OF_PIECES)
-        err = entry_pieces_decode_append(&r->entry_pieces, payload, in);
+        err = decode_long_append(r, payload, in);
     else if (type == FRAME_CHUNK)
         err = chunk_decode(payload, &chunk);
     else if (is_forwarded(type))
@@ -191,6 +253,8 @@ static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, 
         return err;
     if (type == FRAME_MESSAGE && in->message.type == RAFT_APPENDED) /* the peer leads no more */
         bytes_clear(&r->entry_pieces);
+    if (type == FRAME_MESSAGE && in->message.type == RAFT_APPEND && in->count == 0)
+        r->heartbeat = in->message;
     s = node_lock(r->node);
     peer_note_received(s, r->hello.from, payload.size);
     if (type == FRAME_MESSAGE || type == FRAME_APPEND_OF_PIECES)
@@ -235,6 +299,7 @@ static int serve(struct receiver *r, const struct pending_connection *c)
     in = incoming_new();
     bytes_init(&r->forwarded, FRAME_QUEUE_MAX);
     bytes_init(&r->entry_pieces, BYTES_NO_LIMIT);
+    r->heartbeat = (struct raft_message){.from = 0};
     while (err == 0)
         err = receive_one(r, in, timeout_ms, idle_ms);
     if (err != ERR_CLOSED && err != ERR_TIMEOUT && err != ERR_REFUSED)

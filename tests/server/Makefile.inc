@@ -28,6 +28,9 @@ check_PROGRAMS += tests/server/test_deliver
 tests_server_test_deliver_LDADD = $(server_test_libs)
 check_PROGRAMS += tests/server/test_integrity
 tests_server_test_integrity_LDADD = $(server_test_libs)
+check_PROGRAMS += tests/server/test_long_entry
+tests_server_test_long_entry_LDADD = $(server_test_libs)
+tests_server_test_long_entry_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=entry_pieces_decode_append,--wrap=raft_long_write
 check_PROGRAMS += tests/server/test_member_directory
 tests_server_test_member_directory_LDADD = $(server_test_libs)
 check_PROGRAMS += tests/server/test_node
