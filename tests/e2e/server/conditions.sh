@@ -18,9 +18,9 @@ has() { # CODE
     [[ $said == *"[$1]"* ]]
 }
 
-has_none() { # but for the disk, which the test does not choose
+has_none() { # [BUT-CODE]; nor does the disk count, which the test does not choose
     ask_status
-    [ "$status" = 0 ] && ! grep -v disk_nearly_full <<<"$said" | grep -qE '^(warning|critical): '
+    [ "$status" = 0 ] && ! grep -v "disk_nearly_full${1:+\|$1}" <<<"$said" | grep -qE '^(warning|critical): '
 }
 
 # shows CODE EXTENDED-REGEX: that condition comes, with such a line.
@@ -139,7 +139,8 @@ shows no_space '^critical: .*keys can only be deleted; delete keys'
 matches "so status says, and exits with 3" '^3 nothing can be written: ' "$status ${said##*$'\n'}"
 matches "a refused put leads there" 'no space.*raftctl status' "$("$raftctl" put small x 2>&1)"
 answers DELETE 1 '/db/?prefix=k' 200 -L
-eventually "a deletion ends that" 20 has_none
+# Its old values push all earlier changes out of the history of so small a store.
+eventually "a deletion ends that" 20 has_none history_cut_for_
 
 stop 3
 start 3 -users users
