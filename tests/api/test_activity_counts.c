@@ -42,13 +42,13 @@ static struct load load_of(enum activity_tally by, const char *name)
 START_TEST(a_few_names_are_counted_exactly)
 {
     begin(1);
-    send_at(0, "10.0.0.1", "web", "orders/7", (struct load){1, 0, 1, 10, 20, 30});
-    send_at(0, "10.0.0.2", "web", "orders/8", (struct load){1, 1, 0, 100, 200, 300});
+    send_at(0, "10.0.0.1", "web", "orders/7", (struct load){1, 0, 1, 10, 20, 30, 1});
+    send_at(0, "10.0.0.2", "web", "orders/8", (struct load){1, 1, 0, 100, 200, 300, 0});
     send_at(25 * SECOND_US, "10.0.0.2", "", "", light);
     look_at(30 * SECOND_US);
 
     const struct load web = load_of(BY_USER, "web");
-    ck_assert_mem_eq(&web, (&(struct load){2, 1, 1, 110, 220, 330}), sizeof web);
+    ck_assert_mem_eq(&web, (&(struct load){2, 1, 1, 110, 220, 330, 1}), sizeof web);
     ck_assert_uint_eq(sums.without_user.requests, 1);
     ck_assert_uint_eq(load_of(BY_CLIENT, "10.0.0.2").requests, 2);
     ck_assert_uint_eq(sums.by[BY_FIRST_PREFIX].count, 1); /* the last request names no key */

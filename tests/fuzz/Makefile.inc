@@ -71,7 +71,7 @@ tests_fuzz_fuzz_etcd_LDADD = $(fuzz_runner) $(raftd_LDADD)
 # The server itself, with a map in memory: it needs a millisecond an input.
 FUZZ_TARGETS += tests/fuzz/fuzz_http
 tests_fuzz_fuzz_http_SOURCES = tests/fuzz/fuzz_http.c src/cmd/apis.c \
-	tests/api/fake_service.c tests/api/fake_history.c tests/api/fake_survey.c \
+	tests/api/fake_service.c tests/api/fake_auth.c tests/api/fake_history.c tests/api/fake_survey.c \
 	src/server/service/condition.c \
 	src/server/service/service_json.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_http_CPPFLAGS = $(AM_CPPFLAGS) -DVARIED_MAX=1
