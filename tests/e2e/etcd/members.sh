@@ -63,7 +63,7 @@ equals "defrag succeeds at each member" 4 "$(ETCDCTL_USER=app:$(token app) ctl 1
 check "alarm disarm succeeds" etcdctl --endpoints "https://localhost:$(port 2)" alarm disarm
 matches "member add names raftd's way" '-join.*raftctl members add' \
     "$(ctl 1 member add new --peer-urls http://localhost:1)"
-matches "and so does user add" 'file of -users' "$(ctl 1 user add name:password)"
+matches "user add of a name in the file says where that user is" 'file of -users' "$(ctl 1 user add app:password)"
 
 # ---- the lead ----
 
