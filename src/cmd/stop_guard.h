@@ -5,9 +5,10 @@
 #ifndef CMD_STOP_GUARD_H
 #define CMD_STOP_GUARD_H
 
-#include <pthread.h>
 #include <semaphore.h>
 #include <stdbool.h>
+
+#include "base/thread.h"
 
 struct stop_guard {
     bool has_thread; /* if none can be started, the stop is not guarded */
