@@ -277,6 +277,11 @@ leader_misses_one() {
     n=$(leader) && look "$n" /cluster && [[ $body == *'"active":false'* ]]
 }
 
+# begins_behind N INDEX: whether that member has compacted its log beyond the index.
+begins_behind() {
+    [ "$(number_of "$1" log_first)" -gt "$2" ] 2>/dev/null
+}
+
 # is_paused N: by SIGSTOP. It would not answer.
 is_paused() {
     local state=

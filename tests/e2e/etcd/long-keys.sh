@@ -30,10 +30,6 @@ stores_agree() {
     look "$(leader)" /cluster && [[ $body =~ (\"map_agrees\":true.*){3} ]]
 }
 
-begins_behind() {
-    [ "$(number_of "$1" log_first)" -gt "$2" ] 2>/dev/null
-}
-
 has_lines() { # FILE COUNT
     [ "$(wc -l <"$1")" -ge "$2" ]
 }

@@ -32,9 +32,6 @@ no_dumps() {
 size_of() {
     du -sk "$dir/node.$1" | cut -f1
 }
-begins_behind() {
-    [ "$(number_of "$1" log_first)" -gt "$2" ] 2>/dev/null
-}
 # receives N: whether a snapshot is being sent to it.
 receives() {
     [ -s "$dir/node.$1/incoming" ]

@@ -16,9 +16,6 @@ link_to() {
 caught_up() {
     [ "$(number_of 3 applied)" -ge "$1" ] 2>/dev/null
 }
-begins_behind() {
-    [ "$(number_of 1 log_first)" -gt "$1" ] 2>/dev/null
-}
 has_received() {
     [ "$(stat -c %s "$dir/node.3/incoming" 2>/dev/null || echo 0)" -ge "$1" ]
 }
@@ -44,7 +41,7 @@ eventually "all have a vote" 20 has_voters "$(port 1)" 3
 last=$(applied_of 1)
 kill9 3
 fill 3000
-eventually "the log does not reach back to what it has" 20 begins_behind $((last + 1))
+eventually "the log does not reach back to what it has" 20 begins_behind 1 $((last + 1))
 term=$(number_of 1 term)
 link_helpers=("${helpers[@]}")
 helpers=()

@@ -77,7 +77,11 @@ fi
 # ---- all at once ----
 
 kill_until_missed 3
+missed=$(number_of "$(leader)" log_last)
 equals "the log goes on without member 3" 600 "$(put_many 1 many 1 600)"
+eventually "member 1 has compacted what that misses" 20 begins_behind 1 $((missed + 1))
+written=$(acked)
+eventually "also on its disk, with the next writes" 20 more_acked_than $((written + 20))
 kill9 1
 kill9 2
 stop_writers
