@@ -4,7 +4,7 @@ check_LIBRARIES += tests/api/libsupport.a
 tests_api_libsupport_a_SOURCES = \
 	tests/api/client.c tests/api/client.h \
 	tests/api/fake_service.c tests/api/fake_service.h src/server/service/condition.c \
-	tests/api/fake_auth.c \
+	tests/api/fake_auth.c tests/api/no_page_faults.c \
 	tests/api/stored_users.c tests/api/stored_users.h \
 	tests/api/fake_history.c tests/api/fake_history.h \
 	tests/api/fake_survey.c tests/api/fake_survey.h \

@@ -8,9 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -22,16 +20,6 @@
 #define PATIENCE_S 60 /* for a busy machine, and a build with a sanitizer */
 
 #define NEVER_MS 600000
-
-/* In the place of libc's. After a major page fault the event loop leaves the Range of a key to a
- * pool, whose reads the fake service refuses. On a busy machine this program has such faults. */
-int getrusage(__rusage_who_t who, struct rusage *usage)
-{
-    const int result = (int)syscall(SYS_getrusage, who, usage);
-
-    usage->ru_majflt = 0;
-    return result;
-}
 
 const struct http_limits patient = {
     .stall_ms = NEVER_MS,
