@@ -18,7 +18,7 @@
 #include "wire/reader.h"
 #include "wire/txn.h"
 
-/* Where the key of a line is, in struct lines. */
+/* The place of the key of a line, in struct lines. */
 struct line_key {
     uint32_t at, size;
     uint64_t line;

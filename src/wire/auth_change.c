@@ -115,7 +115,7 @@ static enum auth_outcome check_subject(const struct auth_change *change)
     return AUTH_DONE;
 }
 
-/* Where several reasons hold, etcd names the first of these. The store finds out that an invalid
+/* If several reasons hold, etcd names the first of these. The store finds out that an invalid
  * role or permission was never granted. */
 enum auth_outcome auth_change_check(const struct auth_change *change)
 {

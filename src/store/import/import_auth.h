@@ -5,7 +5,7 @@
  *     authRoles  name -> protobuf: 1 name, each 2 a permission: 1 type, 2 key, 3 end
  *     authUsers  name -> protobuf: 1 name, 2 bcrypt hash, each 3 a role, 4 options: 1 no password
  *
- * What raftd cannot hold is left out and counted, since that gives nobody a right. */
+ * An item that raftd cannot hold is left out and counted, since that gives nobody a right. */
 #ifndef STORE_IMPORT_IMPORT_AUTH_H
 #define STORE_IMPORT_IMPORT_AUTH_H
 
