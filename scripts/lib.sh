@@ -80,7 +80,13 @@ quietly() {
     rm -f "$log"
 }
 
-# configure_tree DIRECTORY [CONFIGURE-OPTION...]: once.
+# lacks_fuse DIRECTORY: whether that tree was configured before libfuse3-dev was installed. It is
+# the only optional library: scripts/test installs it, and scripts/quickstart does not.
+lacks_fuse() {
+    grep -q '^FUSE_LIBS = *$' "$1/Makefile" && pkg-config --exists 'fuse3 >= 3.10'
+}
+
+# configure_tree DIRECTORY [CONFIGURE-OPTION...]: a tree that exists keeps its options.
 configure_tree() {
     local dir=$1
     shift
@@ -90,6 +96,8 @@ configure_tree() {
     if [ ! -e "$dir/Makefile" ]; then
         mkdir -p "$dir"
         (cd "$dir" && quietly "configure" "$top/configure" -q "$@") || exit 1
+    elif lacks_fuse "$dir"; then
+        (cd "$dir" && quietly "configure" ./config.status --recheck && quietly "configure" ./config.status) || exit 1
     fi
 }
 
