@@ -6,6 +6,7 @@
 #   scripts/crash-loop.sh [ROUNDS]     (50)
 rounds=${1:-50}
 SEED=${SEED:-$SRANDOM}
+export RAFTD_TEST_KEEP=${RAFTD_TEST_KEEP:-failed} RAFTD_TEST_DEADLINE=${RAFTD_TEST_DEADLINE:-$((rounds + 15))m}
 . "$(dirname "$0")/../tests/e2e/lib.sh"
 echo "# SEED=$SEED"
 begin "${RAFTD_CRASH_SLOT:-20}"
@@ -37,10 +38,7 @@ for round in $(seq "$rounds"); do
         wait_for $((20 * slow)) ready $n || not_ok "round $round: member $n is not ready"
     done
     every_acked_is_found $((RANDOM % 3 + 1)) || not_ok "round $round (killed: $victims)"
-    if [ $not_oks -ne 0 ]; then
-        RAFTD_TEST_KEEP=1
-        break
-    fi
+    [ $not_oks -eq 0 ] || break
     echo "round $round: killed $victims, $(acked) writes acknowledged so far, all found"
 done
 stop_writers

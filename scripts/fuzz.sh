@@ -51,7 +51,8 @@ fuzz_one() {
     rm -rf "$found" "$tree/seeds/$name"
     mkdir -p "$found" "$grown/$name"
     unpack "$corpus/$name" "$tree/seeds/$name"
-    "$tree/tests/fuzz/fuzz_$name" -timeout=300 -rss_limit_mb=2048 -reload=0 -artifact_prefix="$found/" \
+    RAFTD_TEST_DEADLINE=$((${2/corpus/0} + 900)) "$top/tests/timed.sh" \
+        "$tree/tests/fuzz/fuzz_$name" -timeout=300 -rss_limit_mb=2048 -reload=0 -artifact_prefix="$found/" \
         "${work[@]}" "$tree/seeds/$name" >"$log" 2>&1 || status=$?
     if [ $status -eq 0 ]; then
         say "ok $name: $(sed -n 's/^Done \([0-9]*\) runs in \([0-9]*\) .*/\1 inputs in \2 s/p' "$log")"

@@ -3,8 +3,9 @@
 # choices each time. Ends at the first fault, and prints how to repeat it: SEED=N makes the same
 # choices again.
 #
-#   scripts/power-hunt.sh cuts [ROUNDS]       power cuts of real members under load (500)
-#   scripts/power-hunt.sh journals [ROUNDS]   the same on ext4, xfs and btrfs; as root (50)
+#   scripts/power-hunt.sh cuts [ROUNDS]       power cuts of real members under load; as root (500)
+#   scripts/power-hunt.sh journals [ROUNDS]   the same on ext4, xfs and btrfs (50); only on a
+#                                             disposable machine: see tests/README
 #   scripts/power-hunt.sh states [STATES]     states that a power cut may leave (100000)
 #   scripts/power-hunt.sh faults [RUNS]       failing calls on the files of a member (all)
 #   scripts/power-hunt.sh flips [FLIPS]       flipped bits in the files of a member (20000)
@@ -12,7 +13,7 @@ set -eu
 . "$(dirname "$0")/lib.sh"
 what=${1:-}
 SEED=${SEED:-$(new_seed)}
-export SEED top_srcdir=$top top_builddir=$build
+export SEED top_srcdir=$top top_builddir=$build RAFTD_TEST_DEADLINE=${RAFTD_TEST_DEADLINE:-12h}
 
 # all_succeed: waits for the processes in `pids`, each with a log in $work; prints the logs if one
 # failed.
@@ -30,7 +31,7 @@ hunt_states() {
     while [ $seen -lt "$1" ]; do
         pids=()
         for test in tests/store/test_power tests/server/test_power_member tests/server/test_power_restore; do
-            RAFTD_CRASH_STATES=2000 SEED=$seed TMPDIR=$work "$build/$test" >"$work/${test##*/}.log" 2>&1 &
+            RAFTD_CRASH_STATES=2000 SEED=$seed "$top/tests/timed.sh" "$build/$test" >"$work/${test##*/}.log" 2>&1 &
             pids+=($!)
         done
         all_succeed || die "wrong with SEED=$seed"
@@ -55,19 +56,24 @@ hunt_faults() {
     grep -h '^# ' "$work"/*.log
 }
 
-# In memory: these are thousands of states, none of which has to outlast a real power cut.
-work=$(mktemp -d -p /dev/shm raftd-hunt.XXXXXX 2>/dev/null || mktemp -d)
+# hunt_cuts ROUNDS
+hunt_cuts() {
+    RAFTD_TEST_KEEP=${RAFTD_TEST_KEEP:-failed} POWER_ROUNDS=$1 "$top/tests/e2e/store/power-cut.sh"
+}
+
+work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 case $what in
-cuts) POWER_ROUNDS=${2:-500} "$top/tests/e2e/store/power-cut.sh" ;;
+cuts) hunt_cuts "${2:-500}" ;;
 journals)
     install_packages e2fsprogs xfsprogs btrfs-progs
-    POWER_FS="ext4 xfs btrfs" POWER_ROUNDS=${2:-50} "$top/tests/e2e/store/power-cut.sh"
+    POWER_FS="ext4 xfs btrfs" hunt_cuts "${2:-50}"
     ;;
 states) hunt_states "${2:-100000}" ;;
 faults) hunt_faults "${2:-all}" ;;
 flips)
-    TMPDIR=$work RAFTD_CRASH_STATES=1 RAFTD_FLIPS=${2:-20000} "$build/tests/server/test_power_member" 2>"$work/flips" ||
+    RAFTD_CRASH_STATES=1 RAFTD_FLIPS=${2:-20000} \
+        "$top/tests/timed.sh" "$build/tests/server/test_power_member" 2>"$work/flips" ||
         { grep -v ' has an invalid page; ' "$work/flips" && die "wrong with SEED=$SEED"; }
     ;;
 *) die "usage: $0 cuts|journals|states|faults|flips [HOW-MANY]" ;;

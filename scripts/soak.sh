@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs all tests that find more the longer they run, in turn, for as long as you like.
 #
-#   scripts/soak.sh HOURS [PART...]     all parts, or only those named
+#   scripts/soak.sh HOURS [PART...]     the default parts, or only those named
 #
 # A part is a function soak_NAME below. It runs for some minutes, with other random choices each
 # time, and fails if it found a fault; its output then says how to repeat it, and that command
@@ -10,11 +10,15 @@
 set -eu
 . "$(dirname "$0")/lib.sh"
 
-parts=(nemesis nemesis_busy nemesis_failpoints record sim power_cuts power_journals power_states io_faults flips flipped_members fuzz
+parts=(nemesis nemesis_busy nemesis_failpoints record sim power_cuts power_states io_faults flips flipped_members fuzz
     explore byzantine yields table)
-usage="usage: $0 HOURS [PART...]; parts: ${parts[*]}"
+# Loop devices on FUSE can hang the kernel, so this part runs only if it is named (tests/README).
+unsafe_parts=(power_journals)
+usage="usage: $0 HOURS [PART...]; parts: ${parts[*]}; for a disposable machine: ${unsafe_parts[*]}"
 hours=${1:?$usage}
 shift
+export RAFTD_TEST_DEADLINE=${RAFTD_TEST_DEADLINE:-2h}
+timed=$top/tests/timed.sh
 
 # Real members under four faults at a time (tests/nemesis).
 soak_nemesis() {
@@ -45,13 +49,13 @@ run_nemesis() {
 soak_record() {
     local first
     first=$(new_seed)
-    RAFTSIM_SEEDS=$first-$((first + 10000)) CK_DEFAULT_TIMEOUT=3600 "$build/tests/sim/test_replay" &&
+    RAFTSIM_SEEDS=$first-$((first + 10000)) CK_DEFAULT_TIMEOUT=3600 "$timed" "$build/tests/sim/test_replay" &&
         top_builddir=$build "$top/tests/e2e/cmd/record.sh"
 }
 
 # Random false messages from a byzantine peer (tests/server/test_byzantine_peer).
 soak_byzantine() {
-    RAFTD_BYZANTINE_SEED=$(new_seed) RAFTD_BYZANTINE_RUNS=500 CK_DEFAULT_TIMEOUT=3600 "$build/tests/server/test_byzantine_peer"
+    RAFTD_BYZANTINE_SEED=$(new_seed) RAFTD_BYZANTINE_RUNS=500 CK_DEFAULT_TIMEOUT=3600 "$timed" "$build/tests/server/test_byzantine_peer"
 }
 
 # Six minutes of new seeds in the simulator.
@@ -64,8 +68,8 @@ soak_power_cuts() {
     "$top/scripts/power-hunt.sh" cuts 100
 }
 
-soak_power_journals() { # loop devices are for root
-    [ "$(id -u)" != 0 ] || "$top/scripts/power-hunt.sh" journals 20
+soak_power_journals() {
+    "$top/scripts/power-hunt.sh" journals 20
 }
 
 soak_power_states() {
@@ -92,7 +96,7 @@ soak_fuzz() {
 
 # All states within three terms, and new runs of three members within them (tests/raft/explore.c).
 soak_explore() {
-    "$build/tests/raft/explore" --terms 3 --entries 1 --crashes 1 --runs 500000 --first-run "$(new_seed)"
+    "$timed" "$build/tests/raft/explore" --terms 3 --entries 1 --crashes 1 --runs 500000 --first-run "$(new_seed)"
 }
 
 # The tests of the thread sanitizer, with threads that give way at other places (tests/yield.h).
@@ -132,11 +136,11 @@ run_part() {
         say "$1 was ended: the time is over"
         return 0
     fi
-    wait $group
+    wait $group || [ $? = 77 ] # a skipped part has printed the reason
 }
 
 for part in "$@"; do
-    case " ${parts[*]} " in *" $part "*) ;; *) die "no such part: $part; $usage" ;; esac
+    case " ${parts[*]} ${unsafe_parts[*]} " in *" $part "*) ;; *) die "no such part: $part; $usage" ;; esac
 done
 [ $# -eq 0 ] || parts=("$@")
 build_tree "$build"

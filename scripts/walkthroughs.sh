@@ -24,7 +24,7 @@ for ((round = 1; round <= rounds; round++)); do
         in_random_order $((seed + round)))
     for test in $order; do
         began=$SECONDS status=0
-        top_srcdir=$top top_builddir=$build RAFTD_TEST_KEEP=1 bash "$top/tests/e2e/$test" >"$log" 2>&1 || status=$?
+        top_srcdir=$top top_builddir=$build RAFTD_TEST_KEEP=failed bash "$top/tests/e2e/$test" >"$log" 2>&1 || status=$?
         [ $status -ne 77 ] || die "$test was skipped: $(grep '^SKIPPED' "$log")"
         if [ $status -ne 0 ]; then
             cat "$log"
@@ -32,8 +32,7 @@ for ((round = 1; round <= rounds; round++)); do
             say "order of this round: "$order
             die "round $round of $rounds, seed $seed: $test failed (see above, and $log)"
         fi
-        say "round $round: $test: $(tail -n 2 "$log" | grep ' ok,'), $((SECONDS - began)) s"
-        rm -rf "$(sed -n 's/^kept: //p' "$log")"
+        say "round $round: $test: $(grep ' ok,' "$log" | tail -n 1), $((SECONDS - began)) s"
         ran=$((ran + 1))
     done
 done

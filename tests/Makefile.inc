@@ -62,7 +62,7 @@ tests_test_options_SOURCES = tests/test_options.c src/cmd/options.c src/cmd/opti
 	src/cmd/options_help.c src/cmd/options_table.c src/cmd/env_file.c
 tests_test_options_LDADD = libwire.a libraft.a libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
 
-dist_check_SCRIPTS += tests/seeds.sh
+dist_check_SCRIPTS += tests/isolation.sh tests/seeds.sh
 tests/seeds.log: tests/sim/raftsim$(EXEEXT)
 
 # Checks of the tree itself.

@@ -6,6 +6,14 @@
 
 #include "cases.h"
 
+/* The directory for temporary files; tests/timed.sh removes it. */
+static inline const char *scratch_directory(void)
+{
+    const char *directory = getenv("TMPDIR");
+
+    return directory != NULL ? directory : "/tmp";
+}
+
 static inline int run_suite(const char *name, const TTest *const *tests, size_t count)
 {
     Suite *suite = suite_create(name);

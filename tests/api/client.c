@@ -78,7 +78,7 @@ struct world *start_world_of(enum profile profile, unsigned threads, const struc
     w->node = fake_new();
     w->fake = fake_of(w->node);
     for (unsigned i = 0; err == ERR_IN_USE && i < PORTS; i++) {
-        options.port = w->port = (uint16_t)(FIRST_PORT + ((unsigned)getpid() * 7 + i) % PORTS);
+        options.port = w->port = (uint16_t)(FIRST_PORT + clock_random() % PORTS);
         err = apis_start(&options, w->node, &w->apis, &why);
     }
     ck_assert_msg(err == 0, "%s", why.text);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "../suite.h"
+#include "base/clock.h"
 
 /* A manager that listens at `name`, whose first byte is zero for the abstract namespace. */
 static int manager_new(const char *name, size_t size)
@@ -34,9 +35,10 @@ static void check_received(int manager, const char *expected)
 
 START_TEST(a_message_is_one_datagram_to_the_path)
 {
-    char directory[] = "/tmp/raftd-notify.XXXXXX", path[64];
+    char directory[100], path[108];
     int manager;
 
+    snprintf(directory, sizeof directory, "%s/notify.XXXXXX", scratch_directory());
     ck_assert_ptr_nonnull(mkdtemp(directory));
     snprintf(path, sizeof path, "%s/socket", directory);
     manager = manager_new(path, strlen(path) + 1);
@@ -53,7 +55,7 @@ END_TEST
 START_TEST(an_abstract_socket_ends_with_its_length)
 {
     char name[64] = "";
-    int size = snprintf(name + 1, sizeof name - 1, "raftd-test/%ld", (long)getpid());
+    int size = snprintf(name + 1, sizeof name - 1, "raftd-test/%u", (unsigned)clock_random());
     int manager = manager_new(name, (size_t)size + 1);
 
     name[0] = '@';

@@ -3,11 +3,12 @@
 #
 # A test sources it, calls `begin SLOT` (the first set of ports to try), starts members by number,
 # and states what must hold with `check`, `equals`, `matches` or `eventually`, which print one "ok"
-# or "not ok" line each. Its last line is `finish`. In any case a trap ends all processes that the
-# test started, and no others.
+# or "not ok" line each. Its last line is `finish`. A test that is started by hand restarts itself
+# through tests/timed.sh, which removes its processes, mounts and files however it ends.
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # variables are for the tests
 set -u
+[ -n "${TEST_SCRATCH:-}" ] || exec "$(dirname "${BASH_SOURCE[0]}")/../timed.sh" "$BASH" "$0" "$@"
 . "$(dirname "${BASH_SOURCE[0]}")/../../scripts/lib.sh"
 
 build=${top_builddir:-$build}
@@ -34,6 +35,7 @@ ask_seconds=$slow
 export RAFTD_ELECTION_TIMEOUT=1000
 
 oks=0 not_oks=0
+failure_mark=$TEST_SCRATCH/failed.$$ # a file, so that "not ok" in a subshell fails the test, too
 declare -A pids=()
 helpers=()
 exit_status=
@@ -42,8 +44,11 @@ begin() {
     [ -x "$raftd" ] || skip "$raftd is not built"
     command -v curl >/dev/null || skip "curl is not installed"
     command -v openssl >/dev/null || skip "openssl is not installed"
-    take_slot "$1"
-    dir=$(mktemp -d "${TMPDIR:-/tmp}/raftd-e2e.XXXXXX")
+    [ -x /usr/bin/python3 ] || skip "python3 is not installed"
+    exec {slot_lock}>/dev/null
+    wait_for "$patience" take_slot "$1" ||
+        abort "ports are free: other tests use all from $first_port_of_all on (RAFTD_TEST_PORTS moves them)"
+    dir=$(mktemp -d "$TEST_SCRATCH/e2e.XXXXXX") || abort "the test has a directory"
     export E2E_DIRECTORY=$dir # for is_own
     trap cleanup EXIT
     trap 'exit 1' INT TERM HUP
@@ -52,9 +57,8 @@ begin() {
 # use_memory: puts the test's directory into memory, if there is a file system for that: for tests
 # that need no durable disk, and would only wait for a slow one.
 use_memory() {
-    [ -w /dev/shm ] || return 0
     rmdir "$dir"
-    dir=$(mktemp -d /dev/shm/raftd-e2e.XXXXXX)
+    dir=$(mktemp -d "$TEST_MEMORY/e2e.XXXXXX") || abort "the test has a directory in memory"
     E2E_DIRECTORY=$dir
 }
 
@@ -66,24 +70,25 @@ without_tmp() {
         'for d in /tmp /var/tmp; do mount --rbind $d $d && mount -o remount,bind,ro $d; done; exec "$@"' sh "$@"
 }
 
-# take_slot N: the ports of that slot, or of the next one that no other test on this machine uses.
-# This process and the members that it starts hold the lock, so it outlasts a test that was killed
-# and left members behind.
+# take_slot N: sets `base` to the ports of that slot, or of the next one that no other test on this
+# machine uses. This process and the members that it starts hold the lock.
 take_slot() {
-    local slot=$(($1 % slots)) tries
-    for ((tries = 0; tries < slots; tries++)); do
-        base=$((first_port_of_all + slot * ports_per_slot))
-        exec {slot_lock}>"/tmp/raftd-e2e.ports.$(id -u).$base"
-        flock -n "$slot_lock" && return 0
-        exec {slot_lock}>&-
-        slot=$(((slot + 1) % slots))
+    local n candidates=()
+    for ((n = $1; n < $1 + slots; n++)); do
+        candidates+=($((first_port_of_all + n % slots * ports_per_slot)))
     done
-    skip "all ports from $first_port_of_all on are taken by other tests"
+    base=$("$top/tests/e2e/tools/lock_port.py" "${candidates[@]}" <&"$slot_lock")
 }
 
+# skip REASON: ends a test that this machine or this build cannot run.
 skip() {
     echo "SKIPPED: $*"
     exit 77
+}
+
+# skip_part WHAT: the test continues without that; scripts/test lists it.
+skip_part() {
+    echo "SKIPPED in part: $*"
 }
 
 # is_own PID: whether that is a child of this test, or a process that names its directory. The ids
@@ -108,15 +113,11 @@ cleanup() {
     local status=$? n
     kill_own "${pids[@]}" "${helpers[@]}"
     wait 2>/dev/null
+    [ ! -e "$failure_mark" ] || status=1
     if [ $status -ne 0 ]; then
         for n in "$dir"/node.*.log; do
             [ ! -e "$n" ] || { echo "--- $(basename "$n")" && tail -n 25 "$n"; }
         done
-    fi
-    if [ -n "${RAFTD_TEST_KEEP:-}" ]; then
-        echo "kept: $dir"
-    else
-        rm -rf "$dir"
     fi
     exit $status
 }
@@ -136,6 +137,41 @@ finish() {
     echo "$oks ok, $not_oks not ok, $SECONDS s"
     [ $not_oks -eq 0 ]
     exit
+}
+
+# ---- small disks ----
+
+may_mount() {
+    [ -n "$TEST_NAMESPACES" ]
+}
+
+need_mounts() {
+    may_mount || skip "it mounts file systems, which needs root and namespaces"
+}
+
+# small_disk DIRECTORY MIB: mounts a file system of that size there, until the test ends.
+small_disk() {
+    need_mounts
+    mkdir -p "$1"
+    mount -t tmpfs -o "size=$2m" raftd-small-disk "$1" || abort "a disk of $2 MiB is mounted on $1"
+}
+
+# fill_disk N [KIB]: another program fills the small disk of member N, except for KIB KiB. raftd
+# tolerates a file of this name.
+fill_disk() {
+    local disk=$dir/node.$1 source size free
+    read -r source size free < <(df -k --output=source,size,avail "$disk" | tail -n 1)
+    [ "$source" = raftd-small-disk ] || abort "$disk is a small disk, which may be filled"
+    if [ $# -eq 1 ]; then
+        head -c "${size}K" /dev/zero >>"$disk/lost+found" 2>/dev/null
+    else
+        fallocate -l $((free - $2))K "$disk/lost+found"
+    fi
+}
+
+# free_disk N: undoes fill_disk.
+free_disk() {
+    rm -f "$dir/node.$1/lost+found"
 }
 
 # ---- the released versions ----
@@ -182,6 +218,13 @@ ok() {
 not_ok() {
     not_oks=$((not_oks + 1))
     echo "not ok $((oks + not_oks)) - $1"
+    : >"$failure_mark"
+}
+
+# abort WHAT: a false statement after which the test cannot continue.
+abort() {
+    not_ok "$1"
+    exit 1
 }
 
 # check WHAT COMMAND...

@@ -10,6 +10,7 @@
 
 #include "../api/fake_service.h"
 #include "base/check.h"
+#include "base/clock.h"
 #include "cmd/apis.h"
 #include "fuzz.h"
 
@@ -37,7 +38,7 @@ static uint16_t start_server(enum profile profile)
     nodes[profile] = fake_new();
     fake_set(nodes[profile], view_of_text("key"), view_of_text("value"));
     for (unsigned i = 0; err == ERR_IN_USE && i < PORTS; i++) {
-        o.port = (uint16_t)(FIRST_PORT + ((unsigned)getpid() * 7 + i) % PORTS);
+        o.port = (uint16_t)(FIRST_PORT + clock_random() % PORTS);
         err = apis_start(&o, nodes[profile], &servers[profile], &why);
     }
     CHECK(err == 0);

@@ -11,7 +11,7 @@
 
 #include "base/check.h"
 
-static char scratch[64];
+static char scratch[256];
 
 static void scratch_remove(void)
 {
@@ -31,7 +31,9 @@ static const char *scratch_path(const char *name)
     static char path[sizeof scratch + 32];
 
     if (scratch[0] == '\0') {
-        snprintf(scratch, sizeof scratch, "%s/raftd-fuzz-XXXXXX", access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp");
+        const char *memory = getenv("TEST_MEMORY"); /* from tests/timed.sh */
+
+        snprintf(scratch, sizeof scratch, "%s/raftd-fuzz-XXXXXX", memory != NULL ? memory : "/tmp");
         CHECK(mkdtemp(scratch) != NULL);
         atexit(scratch_remove);
     }

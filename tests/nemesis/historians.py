@@ -293,6 +293,13 @@ class Reader(Historian):
                 and any(self.watch(member, first, last, seconds) for first in (floor, floor + 1)))
 
 
+class FinalReader(Reader):
+    """Checks each member after the faults have ended, when a slow answer must not count as missing history."""
+
+    def deadline(self):
+        return time.monotonic() + 30 * self.cluster.slow
+
+
 class Chronicler(Watcher):
     """Has all changes, and begins anew only when the floor has passed it."""
 

@@ -99,8 +99,10 @@ class Run:
                                 "-log-max-entries", str(options.log), "-threads", "48"]
         if options.history:
             self.cluster.options += ["-history-size", options.history]
-        has_space = shutil.disk_usage(self.directory).free > AMPLE_BYTES and not {"disk", "power"} & groups
-        self.only_compact = has_space and not options.history
+        self.only_compact = not options.history and not {"disk", "power"} & groups
+        if self.only_compact and shutil.disk_usage(self.directory).free <= AMPLE_BYTES:
+            print(f"SKIPPED in part: the check that only Compact trims the history needs {AMPLE_BYTES >> 30} GiB free")
+            self.only_compact = False
         changes = {"members"} if options.faults is None else {"members", "rejoin"} & set(options.faults)
         if options.seed % 2 and changes:
             changes.add("rejoin")
@@ -133,7 +135,7 @@ class Run:
         edited = historians.Edited()
         self.historians = [user(kind, edited) for kind in (historians.Editor, historians.Reader) * 2]
         self.chronicler = user(historians.Chronicler, historians.ALL)
-        self.last_editor, self.last_reader = user(historians.Editor, edited), user(historians.Reader, edited)
+        self.last_editor, self.last_reader = user(historians.Editor, edited), user(historians.FinalReader, edited)
         self.wardens = [user(rights.Warden) for _ in range(3 if self.has_secret else 0)]
         self.operator = Operator(self.cluster, options.seed, changes, self.note, self.trouble)
         self.excused = {}  # (member, status): until when it may end so
@@ -144,7 +146,8 @@ class Run:
         """The requested kinds of faults, by name or group; by default all that this build and machine allow."""
         asked = self.options.faults
         missing = set() if self.cluster.failpoints else {"failpoint"}
-        if not os.access("/dev/fuse", os.W_OK) or not os.path.exists(os.path.join(self.options.build, POWER_DISK)):
+        may_mount = os.environ.get("TEST_NAMESPACES") and os.access("/dev/fuse", os.W_OK)
+        if not may_mount or not os.path.exists(os.path.join(self.options.build, POWER_DISK)):
             missing.add("power")
         if self.cluster.sanitized:
             missing |= {"disk", "clock", "memory"}  # a sanitizer's runtime stands neither other libraries nor a limit
@@ -483,9 +486,7 @@ class Run:
                 member.disk.close(self.troubles or self.options.keep)
         self.links.close()
         self.events.close()
-        if self.troubles or self.options.keep:
-            print(f"kept: {self.directory}")
-        else:
+        if not self.troubles and not self.options.keep:
             shutil.rmtree(self.directory)
 
 
@@ -515,8 +516,18 @@ def parse():
     return options
 
 
+def isolate(options):
+    """Restarts a run that was started by hand through tests/timed.sh. Run.close decides which files are kept."""
+    if "TEST_SCRATCH" in os.environ:
+        return
+    timed = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "timed.sh")
+    defaults = {"RAFTD_TEST_KEEP": "1", "RAFTD_TEST_DEADLINE": f"{3 * options.seconds + 1800:.0f}s"}
+    os.execve(timed, [timed, sys.executable, *sys.argv], {**defaults, **os.environ})
+
+
 def main():
     options = parse()
+    isolate(options)
     repeat = " ".join([sys.argv[0], *sys.argv[1:]]) + ("" if "-seed" in sys.argv else f" -seed {options.seed}")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     if options.namespaces and not namespaces.enter():

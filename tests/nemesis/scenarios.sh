@@ -26,7 +26,7 @@ scenario() {
     shift
     output=$($python "$(dirname "$0")/nemesis.py" -build "$build" "$@" 2>&1) || status=$?
     if [ $status = 77 ]; then # -namespaces comes last
-        echo "$output: through connections instead"
+        echo "${output/SKIPPED/SKIPPED in part}: through connections instead"
         set -- "${@:1:$#-1}"
         status=0
         output=$($python "$(dirname "$0")/nemesis.py" -build "$build" "$@" 2>&1) || status=$?

@@ -4,10 +4,14 @@ import os
 import subprocess
 import sys
 import tempfile
+import time
+import types
 import unittest
 
 sys.dont_write_bytecode = True
 
+from clients import Answer  # noqa: E402
+import historians  # noqa: E402
 import jepsen  # noqa: E402
 import replay  # noqa: E402
 from replay import Changes, Compact, Edit, Floor, OnlyCompact, Read, Refusal, Undo  # noqa: E402
@@ -351,6 +355,17 @@ class Rights(unittest.TestCase):
         self.assertEqual(self.rules("put", 5.1, "refused"), [])
         self.assertEqual(self.rules("put", 5.1, "unknown"), [])
         self.assertEqual(self.rules("put", 5.1, "allowed", right="job"), [])
+
+
+class SlowMember(unittest.TestCase):
+    def test_the_final_reader_waits_as_long_as_a_request_may_take(self):
+        def answer_after_7_seconds(member, method, path, headers, body, until):
+            if until < time.monotonic() + 7:
+                raise TimeoutError
+            return Answer(410, {}, b'{"floor": 5}')
+        reader = historians.FinalReader(types.SimpleNamespace(slow=1), 1, 1, self.fail, historians.Edited())
+        reader.ask = answer_after_7_seconds
+        self.assertEqual(reader.ask_floor(None), 5)
 
 
 if __name__ == "__main__":

@@ -620,10 +620,11 @@ END_TEST
 
 static int load_bytes(struct view text, mode_t mode, struct secret *out, struct why *why)
 {
-    char path[] = "/tmp/raftd-secret-XXXXXX";
-    int fd = mkstemp(path);
-    int err;
+    char path[512];
+    int fd, err;
 
+    snprintf(path, sizeof path, "%s/raftd-secret-XXXXXX", scratch_directory());
+    fd = mkstemp(path);
     ck_assert_int_ge(fd, 0);
     ck_assert_int_eq(write(fd, text.data, text.size), (ssize_t)text.size);
     ck_assert_int_eq(fchmod(fd, mode), 0);

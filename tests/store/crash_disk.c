@@ -530,7 +530,11 @@ unsigned crash_disk_states(void)
 
 void crash_disk_in_memory(void)
 {
-    if (access("/dev/shm", W_OK) == 0)
+    const char *memory = getenv("TEST_MEMORY"); /* from tests/timed.sh */
+
+    if (memory != NULL)
+        setenv("TMPDIR", memory, 1);
+    else if (access("/dev/shm", W_OK) == 0)
         setenv("TMPDIR", "/dev/shm", 0);
 }
 

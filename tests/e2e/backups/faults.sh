@@ -1,9 +1,6 @@
 #!/usr/bin/env bash
 # A kill, a stop, a failing disk or a full one in the middle of a scheduled backup costs no old
 # backup, leaves no half one, and takes no space that the store needs.
-if [ -z "${HAS_OWN_MOUNTS:-}" ] && unshare -rm true 2>/dev/null; then
-    HAS_OWN_MOUNTS=own exec unshare -rm "$0" "$@"
-fi
 . "$(dirname "$0")/../lib.sh"
 begin 4
 . "$top/tests/e2e/backups/lib.sh"
@@ -100,9 +97,8 @@ stop 1
 
 # ---- real disks ----
 
-mkdir small shared
-if [ -z "${HAS_OWN_MOUNTS:-}" ] || ! mount -t tmpfs -o size=16M small small; then
-    echo "SKIPPED in part: no file system may be mounted"
+if ! may_mount; then
+    skip_part "full disks, which need root and namespaces"
     finish
 fi
 
@@ -113,6 +109,7 @@ fill_with_backups() {
     status_has 1 backup_fails
 }
 
+small_disk small 16
 folder=$dir/small/backups
 start_saving 1
 eventually "a disk of their own fills" 20 fill_with_backups
@@ -120,7 +117,7 @@ matches "the member says so" 'no space for a backup in' "$body"
 stop 1
 matches "and has removed none" '^1:[0-9]+ 2:[0-9]+$' "$(summary)"
 
-mount -t tmpfs -o size=64M shared shared
+small_disk shared 64
 rm -r node.1 && mkdir shared/data && ln -s shared/data node.1
 folder=$dir/shared/backups
 start_saving 1
@@ -131,5 +128,4 @@ check "a quarter of the disk is free, and twice the store" [ "$(df --output=avai
 equals "so the store can double" 3 "$(put_many 1 more 1 3 value)"
 check "and has its whole history" status_has 1 '"floor_time":null'
 stop 1
-umount small shared
 finish

@@ -32,7 +32,7 @@ fi
 client=${package%/*}/raftd-client_${package##*/raftd_}
 first=$package
 if ! has_release 0.3.0; then
-    echo "# the history of git has no release 0.3.0 here: no upgrade from it"
+    skip_part "the history of git has no release 0.3.0 here: no upgrade from it"
 else
     first=$dir/released.deb
     build_release 0.3.0
@@ -42,6 +42,8 @@ echo "# packages are there after $SECONDS s"
 if command -v lintian >/dev/null; then
     check "lintian finds no error" lintian --allow-root --fail-on error "$package"
     check "nor a warning in the client" lintian --allow-root --fail-on error,warning "$client"
+else
+    skip_part "lintian is not installed"
 fi
 equals "the server does not need libcurl" "" "$(dpkg-deb -f "$package" Depends | grep curl)"
 equals "the client needs nothing of the server" "" "$(dpkg-deb -f "$client" Depends | grep -E 'raftd|lmdb|civetweb')"

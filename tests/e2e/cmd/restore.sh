@@ -150,6 +150,6 @@ if [ "$(id -u)" = 0 ] && chown 4711:4712 "$dir/node.3"; then
     make_cluster restore 2
     matches "a directory that root has made comes with advice" 'belong to root.*chown -R' "$(cat "$dir/said")"
 else
-    echo "# not root: the owners of files are not tested"
+    skip_part "the owners of files, which need root"
 fi
 finish

@@ -146,17 +146,14 @@ refuses 74 'alpha/users and beta/users differ' add delta
 cp raftd-cluster/{alpha,beta}/users
 
 # A file cannot be renamed into another file system, so the run fails after it has replaced some.
-other=
-for place in /dev/shm /tmp; do
-    [[ ! -w $place || $(stat -c %d $place) == "$(stat -c %d .)" ]] || other=$place
-done
-if [ -n "$other" ]; then
-    other=$(mktemp -d $other/raftd-e2e.XXXXXX)
+other=$TEST_MEMORY/other
+if may_mount; then small_disk "$other" 1; else mkdir "$other"; fi
+if [ "$(stat -c %d "$other")" != "$(stat -c %d .)" ]; then
     mv raftd-cluster/beta "$other" && ln -s "$other/beta" raftd-cluster
     refuses 74 'beta/cert.pem: .*nothing is changed' renew
-    rm raftd-cluster/beta && mv "$other/beta" raftd-cluster && rmdir "$other"
+    rm raftd-cluster/beta && mv "$other/beta" raftd-cluster
 else
-    echo "# there is no second file system here: no rename fails"
+    skip_part "a failing rename, which needs a second file system"
 fi
 
 # ---- later runs, on files that an editor has saved ----

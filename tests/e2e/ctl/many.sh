@@ -33,6 +33,8 @@ TMPDIR=none gives 74 'temporary file in none' get -all
 if without_tmp true; then
     equals "a listing needs no /tmp" 'apple "1"' "$(without_tmp "$raftctl" get -prefix apple)"
     matches "nor does a pipe" 'would import 3 keys' "$(without_tmp "$raftctl" import - -dry-run < <(cat app.jsonl))"
+else
+    skip_part "a read-only /tmp, which needs namespaces"
 fi
 for verb in get del; do
     gives 64 'write -all' $verb -prefix ''

@@ -173,7 +173,7 @@ for line in 'sta|tus' '-servers localhost:1 members pro|mote' 'put a -if-a|bsent
     'ls -ca all.d|ump' 'history -prefix a -di|ff' 'restore all.d|ump' 'help impo|rt' 'und|o' \
     'top -sort by|tes' 'user rot|ate' 'user limit web -wr|ite-bytes' 'lock a -- sha256s|um'; do
     equals "bash completes $line" "${line/|/}" "$(completed 'bash --norc' ". '$top/scripts/completion/raftctl'" "${line%|*}")"
-    command -v zsh >/dev/null || { echo "# zsh is not installed" && continue; }
+    command -v zsh >/dev/null || { skip_part "zsh is not installed" && continue; }
     equals "so does zsh" "${line/|/}" \
         "$(completed 'zsh -f' "fpath=('$top/scripts/completion' \$fpath); autoload compinit; compinit -u" "${line%|*}")"
 done

@@ -115,7 +115,11 @@ matches "a directory in use stays" 'node.1.*status 1$' "$(said restore full node
 matches "as it was" 'sound.*status 0$' "$(said verify node.1)"
 matches "verify names its temporary directory" "temporary file in $dir/none: No such.*status 1\$" \
     "$(TMPDIR=$dir/none said verify full)"
-! without_tmp true || check "and needs no /tmp" without_tmp "$raftd" verify empty
+if without_tmp true; then
+    check "and needs no /tmp" without_tmp "$raftd" verify empty
+else
+    skip_part "a read-only /tmp, which needs namespaces"
+fi
 matches "a write that fails is named" 'cannot be written.*status 1$' "$(ulimit -f 3000 && said restore full refused)"
 check "and leaves nothing" test ! -e refused
 

@@ -49,7 +49,8 @@ postgresql:
   authentication:
     superuser: {username: postgres, password: $password}
     replication: {username: replicator, password: $password}
-  parameters: {unix_socket_directories: $dir/pg, shared_buffers: 16MB, fsync: "off", jit: "off"}
+  parameters: {unix_socket_directories: $dir/pg, shared_buffers: 16MB, fsync: "off", jit: "off",
+               dynamic_shared_memory_type: mmap}
 END
 }
 

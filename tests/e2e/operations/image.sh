@@ -5,8 +5,8 @@
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/lib.sh"
 need_tools buildah debootstrap
-[ "$(id -u)" = 0 ] || skip "it needs root, for debootstrap"
-TMPDIR=/var/tmp begin 6 # /dev/shm may allow neither devices nor programs
+need_mounts
+begin 6
 export BUILDAH_ISOLATION=chroot BUILDAH_FORMAT=docker
 
 buildah() {

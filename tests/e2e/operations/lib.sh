@@ -105,7 +105,7 @@ begin_containers() {
     begin 6
     cd "$dir" || exit 1
     umask 022
-    mount -t tmpfs run /run || skip "no /run of its own"
+    small_disk /run 4096
     { ip link set lo up && ip link add name hub up type bridge && ip address add 10.89.0.1/24 dev hub; } ||
         skip "no network of its own"
     $python "$operations/engine.py" names &

@@ -1,21 +1,18 @@
 # machines.sh -- the machines of raftd-operations(7), on which commands run as the manual and
-# raftctl init print them. Source it first: it starts the test again in namespaces of its own, with
-# which all processes, mounts and addresses end.
+# raftctl init print them. Source it first: it starts the test again in a network namespace of its
+# own.
 #
 # A machine is a scratch root and a network namespace. alpha, beta, gamma, delta and epsilon have
 # the addresses 192.0.2.1 to 192.0.2.5 and 2001:db8::1 to 2001:db8::5. The test itself is the
 # administrator's machine, 192.0.2.100. apt, dpkg, tar and the service's user are real; ssh and
 # systemctl are those of stand-ins/. A member's log is $dir/node.MACHINE.log.
 # shellcheck shell=bash
-if [ -z "${RAFTD_TEST_MACHINES:-}" ]; then
-    private=(unshare --mount --net --pid --mount-proc --kill-child)
-    if ! "${private[@]}" true 2>/dev/null; then
-        echo "SKIPPED: it needs root, for namespaces of its own"
-        exit 77
-    fi
-    RAFTD_TEST_MACHINES=/run/machines exec "${private[@]}" "$0" "$@"
-fi
 . "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
+if [ -z "${RAFTD_TEST_MACHINES:-}" ]; then
+    need_mounts
+    unshare --net true || skip "no network of its own"
+    RAFTD_TEST_MACHINES=/run/machines exec unshare --net "$BASH" "$0" "$@"
+fi
 
 machines=$RAFTD_TEST_MACHINES
 machine_names=(alpha beta gamma delta epsilon)
@@ -57,8 +54,8 @@ make_root() {
     local root=$machines/$1 changes=$machines/changes.$1
     mkdir -p "$root" "$changes/upper" "$changes/work" &&
         mount -t overlay machine "$root" -o "lowerdir=/,upperdir=$changes/upper,workdir=$changes/work" &&
-        mount -t proc proc "$root/proc" && mount -t tmpfs run "$root/run" && mount -t tmpfs dev "$root/dev" &&
-        mount -t tmpfs -o mode=700 home "$root/root" &&
+        mount -t proc proc "$root/proc" && mount -t tmpfs -o size=64m run "$root/run" &&
+        mount -t tmpfs -o size=1m dev "$root/dev" && mount -t tmpfs -o size=256m,mode=700 home "$root/root" &&
         mknod -m 666 "$root/dev/null" c 1 3 && mknod -m 666 "$root/dev/urandom" c 1 9 &&
         ln -s /proc/self/fd/0 "$root/dev/stdin" && ln -s /proc/self/fd "$root/dev/fd" &&
         touch "$dir/node.$1.log" "$root/run/journal" && mount --bind "$dir/node.$1.log" "$root/run/journal" &&
@@ -75,7 +72,7 @@ begin_machines() {
     done
     begin 6
     cd "$dir" || exit 1
-    mount -t tmpfs run /run || skip "no /run of its own"
+    small_disk /run 4096
     mkdir -p "$machines/bin"
     make_network || skip "no network of its own"
     ln -s "$stand_ins/ssh" "$machines/bin"

@@ -5,30 +5,8 @@
 . "$(dirname "$0")/../lib.sh"
 begin 13
 
-small_disk() {
-    mkdir "$dir/node.$1" && mount -t tmpfs -o size=48m tmpfs "$dir/node.$1" 2>/dev/null
-}
-unmount_all() {
-    local n
-    for n in "${!pids[@]}"; do kill -KILL "${pids[$n]}" 2>/dev/null; done
-    wait 2>/dev/null
-    for n in 1 2 3; do umount "$dir/node.$n" 2>/dev/null; done
-    cleanup
-}
-small_disk 1 || skip "full disks: no tmpfs can be mounted here (it takes root)"
-trap unmount_all EXIT
-small_disk 2
-small_disk 3
+for n in 1 2 3; do small_disk "$dir/node.$n" 48; done
 
-# fill N KIB: fills the disk of member N up to KIB KiB. raftd tolerates a file of that name.
-fill() {
-    local left
-    left=$(df -k --output=avail "$dir/node.$1" | tail -n 1)
-    fallocate -l $(((left - $2) * 1024)) "$dir/node.$1/lost+found"
-}
-empty() {
-    rm -f "$dir/node.$1/lost+found"
-}
 # put N KEY FILE: prints the status of the write, through the leader.
 put() {
     curl -s -L -m "$patience" -o /dev/null -w '%{http_code}' -X PUT --data-binary "@$3" "localhost:$(port "$1")/db/$2"
@@ -60,7 +38,7 @@ equals "all writes succeed" 0 "$(grep -vc '^$' <(sed 's/20[0-9]//g' "$dir/codes"
 
 # One disk: the leadership goes to a member with space, and stays there.
 first=$(leader)
-fill "$first" 3000
+fill_disk "$first" 3000
 eventually "a leader without disk space transfers its leadership" 15 has_stepped_down "$first"
 second=$(leader)
 matches "it logged the reason" "little space is left" "$(cat "$dir/node.$first.log")"
@@ -71,19 +49,19 @@ sleep 3
 equals "the member with disk space stays the leader" "$term" "$(term_of "$second")"
 
 # A second disk: the third member leads, and there is no quorum with space.
-fill "$second" 3000
+fill_disk "$second" 3000
 eventually "the next one hands over, too" 15 has_stepped_down "$second"
 eventually "two of three have no disk space: writes are refused" 15 refused 1
 
 # All disks, to the last byte.
 third=$(leader)
-fill "$third" 3000
+fill_disk "$third" 3000
 for n in 1 2 3; do
     eventually "writes are refused through member $n" 10 refused $n
     answers GET $n /db/key-1 200
 done
 for n in 1 2 3; do
-    cat /dev/zero >"$dir/node.$n/lost+found" 2>/dev/null
+    fill_disk $n
     equals "not one block is left at member $n" 0 "$(df -k --output=avail "$dir/node.$n" | tail -n 1 | tr -d ' ')"
 done
 lead=$(leader)
@@ -99,11 +77,11 @@ check "the value is whole" cmp -s "$dir/value" "$dir/body"
 for n in 1 2 3; do answers GET $n /livez 200; done
 
 # Space for one, and then for all.
-empty "$first"
-empty "$second"
+free_disk "$first"
+free_disk "$second"
 eventually "writes resume by themselves when a quorum has disk space" 15 taken 1 again
 eventually "and one of those leads that have some" 15 has_stepped_down "$third"
-empty "$third"
+free_disk "$third"
 eventually "all have the same" 20 same_everywhere
 for n in 1 2 3; do
     eventually "member $n is ready" 10 ready $n

@@ -78,21 +78,13 @@ done
 noise 262144 again >"$dir/value"
 stop 3
 
-unmount_disk() {
-    local status=$?
-    kill_own "${pids[@]}"
-    wait 2>/dev/null
-    umount "$dir/node.2"
-    return "$status"
-}
-
-if mkdir "$dir/node.2" && mount -t tmpfs -o size=40m tmpfs "$dir/node.2" 2>/dev/null; then
-    trap 'unmount_disk; cleanup' EXIT
+if may_mount; then
+    small_disk "$dir/node.2" 40
     start 2
     eventually "a member on a small disk is ready" 5 ready 2
     head -c 16000000 /dev/zero >"$dir/node.2/lost+found" # a name that raftd tolerates beside its own
     fill_and_check 2 disk
-    rm "$dir/node.2/lost+found"
+    free_disk 2
     eventually "writes resume by themselves when there is disk space" 10 writes_again 2 disk-again
     kill9 2
     start 2
@@ -116,7 +108,7 @@ if mkdir "$dir/node.2" && mount -t tmpfs -o size=40m tmpfs "$dir/node.2" 2>/dev/
     # Another program takes all that becomes free, also while the member is down.
     for ((i = 1; i <= 30; i++)); do
         [ $i -ne 20 ] || kill9 2
-        cat /dev/zero >>"$dir/node.2/lost+found" 2>/dev/null
+        fill_disk 2
         if [ $i -eq 20 ]; then
             start 2
             eventually "it starts on a disk without a free byte" 10 ready 2
@@ -133,7 +125,7 @@ if mkdir "$dir/node.2" && mount -t tmpfs -o size=40m tmpfs "$dir/node.2" 2>/dev/
     answers PUT 2 /db/key 201 -d value
     stop 2
     rm "$dir/node.2/ballast"
-    cat /dev/zero >"$dir/node.2/lost+found" 2>/dev/null
+    fill_disk 2
     truncate -s -200K "$dir/node.2/lost+found"
     start 2
     eventually "it starts without space for its ballast" 10 ready 2
@@ -141,10 +133,10 @@ if mkdir "$dir/node.2" && mount -t tmpfs -o size=40m tmpfs "$dir/node.2" 2>/dev/
     answers GET 2 /db/key 200
     look 2 /status
     matches "its status says why" "not even to delete keys" "$body"
-    rm "$dir/node.2/lost+found"
+    free_disk 2
     answers DELETE 2 /db/key 204
     stop 2
 else
-    echo "SKIPPED: a full disk, as no tmpfs can be mounted here (it takes root)"
+    skip_part "full disks, which need root and namespaces"
 fi
 finish

@@ -5,33 +5,9 @@
 begin 14
 use_memory
 
-small_disk() {
-    mkdir "$dir/node.$1" && mount -t tmpfs -o "size=$2" tmpfs "$dir/node.$1" 2>/dev/null
-}
-unmount_all() {
-    local status=$? n
-    kill_own "${pids[@]}"
-    wait 2>/dev/null
-    for n in 3 4; do umount "$dir/node.$n" 2>/dev/null; done
-    (exit "$status")
-    cleanup
-}
-small_disk 4 64m || skip "full disks: no tmpfs can be mounted here (it takes root)"
-trap unmount_all EXIT
-small_disk 3 128m
+small_disk "$dir/node.4" 64
+small_disk "$dir/node.3" 128
 mkdir "$dir/node.3/ballast" # so it has none: the undo below would fit into one
-
-# fill N: another program takes the last byte of that member's disk, in a file that raftd tolerates.
-fill() {
-    cat /dev/zero >>"$dir/node.$1/lost+found" 2>/dev/null
-}
-# fill_but N KIB: the same, but so much stays free.
-fill_but() {
-    fallocate -l $(($(df -k --output=avail "$dir/node.$1" | tail -n 1) - $2))K "$dir/node.$1/lost+found"
-}
-empty() {
-    rm "$dir/node.$1/lost+found"
-}
 
 # put_each N: sets each key on stdin to 256 KiB until one is refused; prints how many were taken.
 put_each() {
@@ -106,14 +82,14 @@ eventually "there is space again" 10 has_free_mib 4 24
 equals "more overwrites" 100 "$(overwrite 4 100)"
 answers GET 4 "/db/?prefix=same" 200 # a listing waits for their commit, which needs the disk
 # Two megabytes are within the disk's reserve: too little for a set, enough to drop the history.
-fill_but 4 2048
+fill_disk 4 2048
 answers PUT 4 /db/waits 201 -T "$dir/value"
-fill 4
+fill_disk 4
 matches "on a disk without a byte a write is taken or refused" '^(201|507)$' \
     "$(curl -s -m "$patience" -o /dev/null -w '%{http_code}' -T "$dir/value" "localhost:$(port 4)/db/last")"
 answers GET 4 /db/same 200
 check "the value is whole" cmp -s "$dir/value" "$dir/body"
-empty 4
+free_disk 4
 stop 4
 check "the directory is intact" "$raftd" verify "$dir/node.4"
 
@@ -138,13 +114,13 @@ eventually "the follower has other keys" 20 has_keys 3 100000
 kill -STOP "${pids[3]}"
 answers POST 1 "/undo?revision=$deletion" 200
 equals "the undo restores all keys" 50000 "$(number restored)"
-fill_but 3 3072 # without a byte the log may refuse the entry, and the store would never see it
+fill_disk 3 3072 # without a byte the log may refuse the entry, and the store would never see it
 kill -CONT "${pids[3]}"
 eventually "the follower has no space for it" 20 has_logged 3 "no space for the store"
 eventually "the leader names it" 20 tells_of_wait
 check "and keeps the history" [ "$(number_of 1 floor)" -lt "$deletion" ]
 equals "the follower has no part of the undo" 100000 "$(number_of 3 keys)"
-empty 3
+free_disk 3
 eventually "it gets the keys when there is space" 30 has_keys 3 150000
 eventually "and has skipped nothing" 30 agrees_with_leader 3
 eventually "it is ready" 10 ready 3

@@ -6,28 +6,8 @@ begin 16
 use_memory
 . "$(dirname "$0")/../ctl/lib.sh"
 
-unmount_all() {
-    local status=$? n
-    kill_own "${pids[@]}"
-    wait 2>/dev/null
-    for n in 1 2 3; do umount "$dir/node.$n" 2>/dev/null; done
-    (exit "$status")
-    cleanup
-}
-trap unmount_all EXIT
-for n in 1 2 3; do
-    mkdir "$dir/node.$n"
-    mount -t tmpfs -o size=128m tmpfs "$dir/node.$n" 2>/dev/null ||
-        skip "full disks: no tmpfs can be mounted here (it takes root)"
-done
+for n in 1 2 3; do small_disk "$dir/node.$n" 128; done
 
-# fill N: another program takes the last byte of that member's disk, in a file that raftd tolerates.
-fill() {
-    cat /dev/zero >>"$dir/node.$1/lost+found" 2>/dev/null
-}
-empty() {
-    rm "$dir/node.$1/lost+found"
-}
 # overwrite N KEY COUNT [CURL-OPTION...]: with 256 KiB; prints how many writes were taken.
 overwrite() {
     curl -s -L -m "$patience" -o /dev/null -w '%{http_code}\n' -X PUT --data-binary "@$dir/value" "${@:4}" \
@@ -56,7 +36,7 @@ floor=$(number_of "$first" floor)
 
 # ---- a follower ----
 
-fill "$follower"
+fill_disk "$follower"
 eventually "a full follower is no reserve" 10 says "can lose 0 more members; kv$follower waits for space" status
 eventually "the leader tells when the history will go" 10 \
     says "kv$follower is short of space, so the history will be shortened for it in [0-9]+ min" status
@@ -70,13 +50,13 @@ equals "writes of more than its ballast are taken" 64 "$(overwrite "$first" larg
 eventually "it waits" 20 says "critical: kv$follower: .*\[no_space\]" status
 answers GET "$follower" "/db/app/colour?stale" 404
 check "the floor has stayed" has_floor "$first" "$floor"
-empty "$follower"
+free_disk "$follower"
 eventually "it catches up by itself" 30 is_whole
 check "with the whole history" has_floor "$follower" "$floor"
 
 # ---- the leader ----
 
-fill "$first"
+fill_disk "$first"
 check "a write at a full leader is taken" ctl put other value
 eventually "another member leads" 10 is_led_by_another "$first"
 gives 0 'Done: 1 restored' undo "$mistake" -yes
@@ -84,9 +64,9 @@ check "the floor has stayed" has_floor "$(leader)" "$floor"
 
 # ---- a majority ----
 
-fill "$(leader)"
+fill_disk "$(leader)"
 eventually "the history gives way at once" 10 has_lost_history "$first"
-for n in 1 2 3; do rm -f "$dir/node.$n/lost+found"; done
+for n in 1 2 3; do free_disk $n; done
 eventually "all have room again" 30 is_whole
 eventually "status tells why the history is short" 10 \
     says 'reaches back [0-9]+ (s|min), not the 24 h of -history-time, for want of space.*\[history_cut_for_space\]' status

@@ -5,15 +5,14 @@
 #
 # POWER_ROUNDS=N cuts N times (20): more than half of them in a cluster of three, the others in one
 # of five. POWER_FS="ext4 xfs btrfs" uses these file systems on the disks, in turn: after a cut each
-# is mounted again, and replays its journal. That needs root and their mkfs. SEED=N chooses other
-# members and moments.
+# is mounted again, and replays its journal. That puts loop devices on FUSE, and is for a disposable
+# machine (tests/README). SEED=N chooses other members and moments.
 . "$(dirname "$0")/../lib.sh"
 read -ra file_systems <<<"${POWER_FS:-}"
-# In a mount namespace, so that no other process keeps them mounted.
-[ ${#file_systems[@]} -eq 0 ] || [ -n "${POWER_MOUNTS:-}" ] || POWER_MOUNTS=own exec unshare -m "$0"
+need_mounts
 [ -z "$sanitized" ] || skip "power cuts: done with the plain build"
 disk=$build/tests/e2e/tools/power_disk
-[ -x "$disk" ] || skip "power cuts: power_disk is not built (apt-get install libfuse3-dev, then configure again)"
+[ -x "$disk" ] || skip "power cuts: power_disk is not built (apt-get install libfuse3-dev)"
 [ -w /dev/fuse ] || skip "power cuts: this machine has no /dev/fuse that we may use"
 begin 23
 unset RAFTD_ELECTION_TIMEOUT
@@ -161,9 +160,11 @@ write_batch() {
         }' | curl -Z --parallel-max 16 -K - 2>/dev/null | sed -n 's/^20[0-9] //p' >>"$dir/acked"
 }
 
+# write_until_enough MEMBERS: the disks are in memory, so a round that hangs must not fill them. The
+# writer ends with the test, or after far more writes than the rounds need.
 write_until_enough() {
     local batch=0
-    while [ ! -e "$dir/enough" ]; do
+    while [ ! -e "$dir/enough" ] && runs $$ && ! more_acked_than $((rounds * 50000)); do
         batch=$((batch + 1))
         write_batch "$(printf '%06d' $batch)" "$1"
         sleep 0.02
@@ -315,5 +316,4 @@ if [ $not_oks -eq 0 ] && [ $((rounds - three)) -gt 0 ]; then
     rm -rf "$dir"/node.*
     cluster_with 5 $((rounds - three))
 fi
-[ $not_oks -eq 0 ] || RAFTD_TEST_KEEP=1
 finish

@@ -30,6 +30,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -41,6 +42,7 @@
 #define FLUSH_MAX_US 1500u /* the longest duration of a flush */
 #define DISK_BLOCKS  (UINT64_C(1) << 20)
 #define BLOCK        4096u
+#define MEMORY_MAX   (UINT64_C(2) << 30) /* bytes; beyond it the disk aborts, and its test fails */
 
 /* An unflushed write; or, without data, a new length. */
 struct piece {
@@ -820,6 +822,10 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: power_disk DIRECTORY [SEED]\n");
         return 64;
     }
+#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__) /* their shadow is larger */
+    if (setrlimit(RLIMIT_DATA, &(struct rlimit){MEMORY_MAX, MEMORY_MAX}) != 0)
+        perror("power_disk: setrlimit");
+#endif
     if (argc == 3)
         chance ^= strtoull(argv[2], NULL, 10);
     put_name(&disk.now, "", root);
