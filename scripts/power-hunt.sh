@@ -62,7 +62,7 @@ hunt_cuts() {
 }
 
 work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+trap 'jobs -pr | xargs -r kill; rm -rf "$work"' EXIT
 case $what in
 cuts) hunt_cuts "${2:-500}" ;;
 journals)

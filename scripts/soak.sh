@@ -136,7 +136,7 @@ run_part() {
         say "$1 was ended: the time is over"
         return 0
     fi
-    wait $group || [ $? = 77 ] # a skipped part has printed the reason
+    wait $group
 }
 
 for part in "$@"; do
@@ -150,14 +150,22 @@ build_tree "$build-failpoints" --enable-failpoints
 quietly "make nemesis" make -C "$build-failpoints" nemesis
 
 end=$((SECONDS + $(awk -v h="$hours" 'BEGIN { print int(h * 3600) }'))) # building takes what it takes
-rounds=0 wrong=0
-while [ $SECONDS -lt $end ]; do
-    for part in "${parts[@]}"; do
+rounds=0 wrong=0 skipped=()
+while [ $SECONDS -lt $end ] && [ ${#parts[@]} -gt 0 ]; do
+    for i in "${!parts[@]}"; do
         [ $SECONDS -lt $end ] || break
-        rounds=$((rounds + 1))
+        part=${parts[i]} status=0
         say "== $part, after $((SECONDS / 60)) minutes"
-        run_part "$part" || { wrong=$((wrong + 1)) && say "WRONG: $part"; }
+        run_part "$part" || status=$?
+        if [ $status = 77 ]; then
+            skipped+=("$part")
+            unset 'parts[i]'
+            continue
+        fi
+        rounds=$((rounds + 1))
+        [ $status = 0 ] || { wrong=$((wrong + 1)) && say "WRONG: $part"; }
     done
 done
+[ ${#skipped[@]} -eq 0 ] || say "SKIPPED: ${skipped[*]}"
 say "$rounds rounds, $wrong wrong"
-[ $wrong -eq 0 ]
+[ $wrong -eq 0 ] && [ $rounds -gt 0 ]

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/e2e/lib.sh"
 begin 0
 export top_builddir=$build INNER_LIB=$top/tests/e2e/lib.sh INNER_REPORT=$dir/report
-unset RAFTD_TEST_KEEP RAFTD_TEST_IN_MEMORY
+unset RAFTD_TEST_KEEP
 
 # start_inner COMMANDS: starts a test of these commands; `runner` is its timed.sh, which leads a
 # process group.
@@ -37,7 +37,7 @@ start_busy() {
         (exec -c -a "$TEST_MEMORY/child" sleep 900 &)
         mkdir -p "$TMPDIR/closed/below" && chmod 0 "$TMPDIR/closed"
         printf "%s\n" "$TEST_SCRATCH" "$TEST_MEMORY" >"$dir/report" && cp "$dir/report" "$INNER_REPORT"
-        wait_for 900 test -e "$INNER_REPORT.proceed"
+        for _ in {1..9000}; do [ -e "$INNER_REPORT.proceed" ] && break; sleep 0.1; done
         '"$1"
     wait_for "$patience" test -s "$INNER_REPORT" || abort "the inner test starts: $(<"$dir/inner.out")"
     matches "a running test has processes and files" 'cmdline.*raftd-test' "$(remains)"
@@ -60,7 +60,7 @@ nothing_remains() {
     [ -z "$(remains)" ]
 }
 
-leaves_nothing() { # WHAT STATUS
+leaves_nothing() { # WHAT STATUS [REGEX]
     ends_with "$@"
     eventually "$1: no process, mount or file is left" 5 nothing_remains
     remains
@@ -85,10 +85,10 @@ check_endings() { # WHAT
 
     start_busy finish
     kill -TERM "$runner"
-    leaves_nothing "$1, SIGTERM" 1
+    leaves_nothing "$1, SIGTERM" 143 '--- node.1.log'
 
     RAFTD_TEST_DEADLINE=0.5s start_inner 'sleep 900'
-    ends_with "$1, a test that hangs" 124 'not ok - .*deadline of 0.5s'
+    ends_with "$1, a test that hangs" 124 'not ok - .*deadline is 0.5s'
 }
 
 # ---- clean-up ----
@@ -100,7 +100,7 @@ ends_with "without namespaces, a test that mounts" 77 'SKIPPED: it mounts'
 if may_mount; then
     check_endings "with namespaces"
     small_disk "$dir/memory" 8192
-    TMPDIR=$dir/memory start_inner 'df -m --output=size "$TMPDIR" "$TEST_MEMORY" | tail -n 2 | xargs'
+    TMPDIR=$dir/memory TEST_MEMORY=$dir/memory start_inner 'df -m --output=size "$TMPDIR" "$TEST_MEMORY" | tail -n 2 | xargs'
     ends_with "scratch space in memory has a fixed size" 0 '> 2048 2048'
     start_inner 'begin 1; small_disk "$dir/node.1" no-size; finish'
     ends_with "a failed mount" 1 'not ok 1 - a disk'
@@ -118,6 +118,8 @@ done
 
 start_inner 'begin 1; trap "true; cleanup" EXIT; not_ok wrong; finish'
 ends_with "a false statement, and a trap that loses the status" 1
+start_inner 'begin 1; exit 0'
+ends_with "a test that never reaches its end" 1
 start_inner 'begin 1; (not_ok wrong); finish'
 ends_with "a false statement in a subshell" 1
 start_inner 'begin 1; not_ok wrong; skip "the rest"'

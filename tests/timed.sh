@@ -12,8 +12,9 @@
 set -u
 
 deadline=${RAFTD_TEST_DEADLINE:-15m}
-grace=10s # between SIGTERM and SIGKILL, in which an end-to-end test prints the logs of its members
+grace=10 # seconds between SIGTERM and SIGKILL, in which a test can print its logs
 memory_mib=2048
+memory_parent=${TEST_MEMORY:-/dev/shm} # a nested test stays within the space of the outer one
 keep=${RAFTD_TEST_KEEP:-}
 namespaces=(unshare --pid --mount --ipc --mount-proc --kill-child)
 
@@ -35,54 +36,75 @@ is_in_memory() {
 }
 
 memory_has_space() {
-    [ -w /dev/shm ] && [ "$(df -m --output=avail /dev/shm | tail -n 1)" -ge $memory_mib ]
+    [ -w "$memory_parent" ] && [ "$(df -m --output=avail "$memory_parent" | tail -n 1)" -ge $memory_mib ]
 }
 
-# Sets `scratch` and `memory`. Files that are to be kept cannot be on a private mount.
-make_directories() {
-    memory=
+# Sets `scratch` and `memory`. Files that are to be kept cannot be on a private mount. /var/tmp is
+# on disk even where /tmp is not.
+name_directories() {
+    local name=raftd-test.$SRANDOM
+    scratch=$(realpath -m "${TMPDIR:-/var/tmp}")/$name
+    memory=$scratch
     if [ -z "$keep" ] && memory_has_space; then
-        memory=$(mktemp -d -p /dev/shm raftd-test.XXXXXX) || return
+        memory=$memory_parent/$name
     fi
-    if [ -n "$memory" ] && [ -n "${RAFTD_TEST_IN_MEMORY:-}" ]; then
-        scratch=$memory
-    elif ! scratch=$(mktemp -d -p "$(realpath -m "${TMPDIR:-/tmp}")" raftd-test.XXXXXX); then
-        rm -df "$memory"
-        return 1
-    fi
-    memory=${memory:-$scratch}
-    chmod 755 "$scratch" "$memory" # some tests start programs as another user
+    [ -z "${RAFTD_TEST_IN_MEMORY:-}" ] || scratch=$memory
 }
 
-# kill_test GROUP: kills that process group, and all processes that have inherited the test's
-# environment: process 1 of its namespaces, or else the daemons that have left the group.
-kill_test() {
-    local round found
-    [ -z "$1" ] || kill -KILL -- "-$1"
-    for ((round = 0; round < 100; round++)); do
-        mapfile -t found < <(grep -lszxF "TEST_SCRATCH=$scratch" /proc/[0-9]*/environ | cut -d / -f 3)
-        [ ${#found[@]} -gt 0 ] || return 0
-        kill -KILL "${found[@]}"
-        sleep 0.1
-    done
-} 2>/dev/null
+# Some tests start programs as another user.
+make_directories() {
+    mkdir -m 755 "$scratch" || return
+    [ "$memory" = "$scratch" ] || mkdir -m 755 "$memory"
+}
+
+# signal_all SIGNAL VARIABLE: sends it to the processes in whose environment that variable names the
+# scratch directory. Fails if there are none.
+signal_all() {
+    local found
+    mapfile -t found < <(grep -lszxF "$2=$scratch" /proc/[0-9]*/environ | cut -d / -f 3)
+    [ ${#found[@]} -gt 0 ] || return 1
+    kill "-$1" "${found[@]}" 2>/dev/null || true
+}
+
+# signal_until_gone SIGNAL VARIABLE: the same repeatedly, for the grace period at most.
+signal_until_gone() {
+    local end=$((SECONDS + grace))
+    while signal_all "$@" && [ $SECONDS -le $end ]; do sleep 0.1; done
+}
 
 # be_cleaner SCRATCH MEMORY: reads the test's process group and then its exit status, or the end of
-# the input if timed.sh was killed. A trap would not run after kill -9; this process does, since it
-# has a session of its own.
+# the input if timed.sh was interrupted. A trap would not run after kill -9; this process does,
+# since it has a session of its own.
 be_cleaner() {
     local scratch=$1 memory=$2 group status
     read -r group
-    read -r status
-    kill_test "$group"
+    if ! read -r status; then
+        # Only timeout(1) has this variable, and it forwards the signal to the test.
+        signal_all TERM TEST_TIMER
+        signal_until_gone 0 TEST_TIMER
+    fi
+    [ -z "$group" ] || kill -KILL -- "-$group" 2>/dev/null
+    # This finds process 1 of the namespaces, or else the daemons that have left the group.
+    signal_until_gone KILL TEST_SCRATCH
     case $keep:$status in
     :* | failed: | failed:0 | failed:77)
         chmod -Rf u+rwX "$scratch" "$memory"
         rm -rf --one-file-system "$scratch" "$memory"
         ;;
-    *) rmdir "$scratch" 2>/dev/null || echo "kept: $scratch" ;;
+    *) rm -df "$scratch" 2>/dev/null || echo "kept: $scratch" ;;
     esac
     exit
+}
+
+# Returns when the cleaner has left this process group, so that no signal for the group reaches it.
+start_cleaner() {
+    local fields=()
+    exec {to_cleaner}> >(exec env -u TEST_SCRATCH setsid "$BASH" "$0" --cleaner "$scratch" "$memory")
+    cleaner=$!
+    until [ "${fields[4]:-}" = "$cleaner" ]; do
+        sleep 0.002
+        read -ra fields <"/proc/$cleaner/stat" || return
+    done
 }
 
 wait_for_cleaner() {
@@ -90,25 +112,30 @@ wait_for_cleaner() {
     wait "$cleaner"
 }
 
-run_test() {
-    local command=(timeout --verbose --kill-after "$grace" "$deadline" "$@") has_namespaces='' status=0
-    # These only compute, and leave the processors to tests whose members have timers.
-    [[ $1 != *tests/@(raft|sim)/* ]] || command=(nice "${command[@]}")
-    if [ "${RAFTD_TEST_NAMESPACES:-}" != no ] && "${namespaces[@]}" true 2>/dev/null; then
-        command=("${namespaces[@]}" "$BASH" "$0" --init "${command[@]}")
-        has_namespaces=yes
-    fi
+# end_by SIGNAL: a calling shell stops only if this one dies of the signal.
+end_by() {
+    trap - "$1"
+    wait_for_cleaner
+    kill "-$1" $$
+}
 
-    exec {to_cleaner}> >(exec env -u TEST_SCRATCH setsid "$BASH" "$0" --cleaner "$scratch" "$memory")
-    cleaner=$!
-    trap 'wait_for_cleaner; exit 1' INT TERM HUP
-    TEST_SCRATCH=$scratch TMPDIR=$scratch TEST_MEMORY=$memory TEST_NAMESPACES=$has_namespaces \
-        "${command[@]}" </dev/null {to_cleaner}>&- &
+run_test() {
+    local isolated=() niceness=0 status=0
+    # These only compute, and leave the processors to tests whose members have timers.
+    [[ $1 != *tests/@(raft|sim)/* ]] || niceness=10
+    if [ "${RAFTD_TEST_NAMESPACES:-}" != no ] && "${namespaces[@]}" true 2>/dev/null; then
+        isolated=("${namespaces[@]}" "$BASH" "$0" --init)
+    fi
+    unset RAFTD_TEST_{DEADLINE,IN_MEMORY,NAMESPACES} # raftd warns of unknown variables
+
+    TEST_SCRATCH=$scratch TMPDIR=$scratch TEST_MEMORY=$memory TEST_NAMESPACES=${isolated:+yes} \
+        "${isolated[@]}" env TEST_TIMER="$scratch" timeout --verbose --kill-after $grace "$deadline" \
+        env -u TEST_TIMER nice -n $niceness "$@" </dev/null {to_cleaner}>&- &
     echo $! >&"$to_cleaner"
     wait $! || status=$?
     echo $status >&"$to_cleaner"
 
-    [ $status != 124 ] || echo "not ok - the test ends within its deadline of $deadline (RAFTD_TEST_DEADLINE)"
+    [ $status != 124 ] || echo "not ok - the test timed out; its deadline is $deadline (RAFTD_TEST_DEADLINE)"
     if ! wait_for_cleaner; then
         echo "not ok - the scratch directory is removed"
         status=1
@@ -116,10 +143,22 @@ run_test() {
     return $status
 }
 
-case ${1:?usage: timed.sh TEST [ARGUMENT...]} in
+usage() {
+    echo "usage: [RAFTD_TEST_KEEP=1|failed] [RAFTD_TEST_DEADLINE=15m] $0 TEST [ARGUMENT...]" >&2
+    exit 64
+}
+
+case ${1:-} in
 --init) be_init "${@:2}" ;;
 --cleaner) be_cleaner "${@:2}" ;;
+'' | -*) usage ;;
 esac
-make_directories || exit 99 # automake's status for a hard error
+[[ $keep =~ ^(1|failed)?$ ]] || usage
+
+name_directories
+start_cleaner || exit 99 # automake's status for a hard error
+trap 'end_by INT' INT
+trap 'end_by TERM' TERM
+make_directories || exit 99
 TIMEFORMAT=$'\ntimed: %1R %1U %1S'
 time run_test "$@"

@@ -35,7 +35,8 @@ ask_seconds=$slow
 export RAFTD_ELECTION_TIMEOUT=1000
 
 oks=0 not_oks=0
-failure_mark=$TEST_SCRATCH/failed.$$ # a file, so that "not ok" in a subshell fails the test, too
+all_ok=$TEST_SCRATCH/all-ok.$$ # a file, so that "not ok" in a subshell can remove it
+finished=
 declare -A pids=()
 helpers=()
 exit_status=
@@ -50,6 +51,7 @@ begin() {
         abort "ports are free: other tests use all from $first_port_of_all on (RAFTD_TEST_PORTS moves them)"
     dir=$(mktemp -d "$TEST_SCRATCH/e2e.XXXXXX") || abort "the test has a directory"
     export E2E_DIRECTORY=$dir # for is_own
+    touch "$all_ok"
     trap cleanup EXIT
     trap 'exit 1' INT TERM HUP
 }
@@ -113,7 +115,8 @@ cleanup() {
     local status=$? n
     kill_own "${pids[@]}" "${helpers[@]}"
     wait 2>/dev/null
-    [ ! -e "$failure_mark" ] || status=1
+    [ $status -ne 0 ] || [ -n "$finished" ] || not_ok "the test reaches its end"
+    rm "$all_ok" 2>/dev/null || status=1
     if [ $status -ne 0 ]; then
         for n in "$dir"/node.*.log; do
             [ ! -e "$n" ] || { echo "--- $(basename "$n")" && tail -n 25 "$n"; }
@@ -135,6 +138,7 @@ finish() {
         not_ok "no sanitizer or assertion complained"
     fi
     echo "$oks ok, $not_oks not ok, $SECONDS s"
+    finished=yes
     [ $not_oks -eq 0 ]
     exit
 }
@@ -218,7 +222,7 @@ ok() {
 not_ok() {
     not_oks=$((not_oks + 1))
     echo "not ok $((oks + not_oks)) - $1"
-    : >"$failure_mark"
+    rm -f "$all_ok"
 }
 
 # abort WHAT: a false statement after which the test cannot continue.

@@ -154,6 +154,8 @@ class Run:
         if self.options.haste > 1:
             missing.add("clock")
         if asked is None:
+            if missing:
+                print(f"SKIPPED in part: faults that this build or machine lacks: {', '.join(sorted(missing))}")
             return [name for name, (group, _) in faults.KINDS.items() if group not in missing]
         chosen = [name for name, (group, _) in faults.KINDS.items() if name in asked or group in asked]
         known = {"members", "rejoin", *chosen, *(faults.KINDS[name][0] for name in chosen)}

@@ -2,7 +2,6 @@
 # Watches: each change once, in order, none left out, at any member; slow readers; and the ways in
 # which a stream ends. The clients that compare lines are in watch.py.
 . "$(dirname "$0")/../lib.sh"
-command -v python3 >/dev/null || skip "python3 is not installed"
 begin 4
 export CA=$dir/cert.pem
 clients=(timeout 300 python3 "$top/tests/e2e/api/watch.py")

@@ -125,7 +125,7 @@ EOF
 }
 
 for n in 1 2 3; do
-    make_root $n || skip "no scratch root"
+    make_root $n || abort "a scratch root is made"
     check "the package is installed on machine $n" install_on $n "$first"
     configure $n
 done

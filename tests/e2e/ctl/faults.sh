@@ -3,7 +3,6 @@
 # shellcheck disable=SC2016 # the commands expand their own variables
 # shellcheck disable=SC2119 # start_named needs no options
 . "$(dirname "$0")/../lib.sh"
-command -v python3 >/dev/null || skip "python3 is not installed"
 begin 31
 . "$top/tests/e2e/ctl/lib.sh"
 start_named

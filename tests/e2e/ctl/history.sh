@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # raftctl history, get -at, ls -at and undo.
 . "$(dirname "$0")/../lib.sh"
-command -v python3 >/dev/null || skip "python3 is not installed"
 begin 33
 . "$top/tests/e2e/ctl/lib.sh"
 exec </dev/null

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # GET /activity and raftctl top on three members with users. top.py has the clients.
 . "$(dirname "$0")/../lib.sh"
-command -v python3 >/dev/null || skip "python3 is not installed"
 begin 37
 use_memory
 . "$top/tests/e2e/ctl/lib.sh"

@@ -52,9 +52,10 @@ END
 # no archive, and its man-db reads no pages.
 make_root() {
     local root=$machines/$1 changes=$machines/changes.$1
-    mkdir -p "$root" "$changes/upper" "$changes/work" &&
-        mount -t overlay machine "$root" -o "lowerdir=/,upperdir=$changes/upper,workdir=$changes/work" &&
-        mount -t proc proc "$root/proc" && mount -t tmpfs -o size=64m run "$root/run" &&
+    mkdir -p "$root" "$changes/upper" "$changes/work" || return
+    mount -t overlay machine "$root" -o "lowerdir=/,upperdir=$changes/upper,workdir=$changes/work" ||
+        skip "this machine allows no overlay mount of /"
+    mount -t proc proc "$root/proc" && mount -t tmpfs -o size=64m run "$root/run" &&
         mount -t tmpfs -o size=1m dev "$root/dev" && mount -t tmpfs -o size=256m,mode=700 home "$root/root" &&
         mknod -m 666 "$root/dev/null" c 1 3 && mknod -m 666 "$root/dev/urandom" c 1 9 &&
         ln -s /proc/self/fd/0 "$root/dev/stdin" && ln -s /proc/self/fd "$root/dev/fd" &&
@@ -77,7 +78,7 @@ begin_machines() {
     make_network || skip "no network of its own"
     ln -s "$stand_ins/ssh" "$machines/bin"
     for n in "${!machine_names[@]}"; do
-        make_root "${machine_names[n]}" || skip "no scratch root"
+        make_root "${machine_names[n]}" || abort "a scratch root is made"
         connect_machine "${machine_names[n]}" $((n + 1)) || skip "no network of its own"
     done
 }

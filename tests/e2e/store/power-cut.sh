@@ -305,7 +305,10 @@ flushes_that_do_nothing() {
     fi
 }
 
-plug_in 1 || skip "power cuts: this machine mounts no file system of ours: $(tail -n 1 "$dir/disk.1.log")"
+if ! plug_in 1; then
+    refusal=$(grep -m 1 '^fuse' "$dir/disk.1.log") || abort "power_disk serves: $(tail -n 1 "$dir/disk.1.log")"
+    skip "power cuts: this machine allows no FUSE mount: $refusal"
+fi
 unplug_all
 echo "# SEED=$SEED"
 three=$(((rounds * 6 + 9) / 10))
