@@ -619,7 +619,8 @@ EXTRA_DIST += \
 	src/README src/STYLE src/api/README src/ctl/README src/etcd/README src/front/README src/raft/README \
 	src/server/README src/store/README \
 	.clang-format .clang-tidy .shellcheckrc .ci/run \
-	scripts/lib.sh scripts/members.sh scripts/quickstart scripts/test scripts/one-test.sh scripts/tests-of.sh \
+	scripts/lib.sh scripts/members.sh scripts/quickstart scripts/results.sh \
+	scripts/test scripts/one-test.sh scripts/tests-of.sh \
 	scripts/alerts/test.yml scripts/cppcheck.cfg scripts/eslint.json scripts/flake8.cfg scripts/fuzz.sh \
 	scripts/package.sh scripts/debian scripts/containers \
 	scripts/bench.sh scripts/cluster.sh scripts/crash-loop.sh scripts/check-comments.sh scripts/history-bench.sh scripts/http-bench.sh scripts/install-bench.sh scripts/lint.sh scripts/soak.sh \

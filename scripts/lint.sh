@@ -69,7 +69,7 @@ has() {
 # format.
 has_14() {
     has "$1" || return 1
-    "$1" --version | grep -q 'version 14\.' || { say "not asked: $1 is not version 14"; return 1; }
+    "$1" --version | grep -q 'version 14\.' || { say "SKIPPED in part: $1 is not version 14"; return 1; }
 }
 
 lint_format() {
@@ -77,15 +77,24 @@ lint_format() {
     printf '%s\n' "${sources[@]}" "${headers[@]}" | in_parallel 100 clang-format --dry-run --Werror
 }
 
-# clang_tidy CHECKS: with those of .clang-tidy, changed by CHECKS.
+# tidy_files CHECKS [FLAG...]: runs clang-tidy on the files that stdin names.
+tidy_files() {
+    in_parallel 4 sh -c 'clang-tidy --quiet "$@" -- '"$(printf '%q ' "${flags[@]}" "${@:2}")"' 2>/dev/null' \
+        clang-tidy --checks="$1"
+}
+
+# clang_tidy CHECKS: with those of .clang-tidy, changed by CHECKS. It also reports the compiler
+# warnings that configure.ac enables, so that "scripts/test ci" needs no build with clang.
 clang_tidy() {
-    local unreadable=
+    local unreadable='' warnings status=0
     has_14 clang-tidy || return 0
+    mapfile -t warnings < <(sed -n '/^m4_foreach_w(.flag/,/RAFTD_TRY_FLAG/p' configure.ac | grep -oE -- '-W[a-z0-9=-]+')
+    [ ${#warnings[@]} -gt 0 ] || die "the list of warnings in configure.ac is not found"
     # This file needs a header that only http-bench.sh -zookeeper installs.
     [ -e /usr/include/zookeeper/zookeeper.h ] || unreadable=tests/bench/zookeeper.c
-    printf '%s\n' "${sources[@]}" | grep -vxF "$unreadable" |
-        in_parallel 4 sh -c 'clang-tidy --quiet "$@" -- '"$(printf '%q ' "${flags[@]}")"' 2>/dev/null' \
-            clang-tidy --checks="$1"
+    printf '%s\n' "${own_sources[@]}" | tidy_files "$1" "${warnings[@]}" -Wconversion || status=1
+    named '^tests/.*\.c$' | grep -vxF "$unreadable" | tidy_files "$1" "${warnings[@]}" || status=1
+    return "$status"
 }
 
 lint_tidy() {
@@ -182,7 +191,7 @@ lint_subjects() {
     return "$status"
 }
 
-fast=(format flake8 eslint tsc tidy cppcheck analyzer shell man comments)
+fast=(comments man eslint flake8 tsc format cppcheck tidy analyzer shell) # the cheapest first
 [ $# -gt 0 ] || set -- "${fast[@]}" paths
 [ "$*" != fast ] || set -- "${fast[@]}"
 [ -z "$base" ] || set -- "${fast[@]}" subjects
@@ -190,6 +199,6 @@ for part; do
     say "lint: $part"
     "lint_$part" || bad=1
 done
-[ -z "$absent" ] || say "not installed, so not asked: $absent (apt-get install $packages_to_lint)"
+[ -z "$absent" ] || say "SKIPPED in part: not installed: $absent (apt-get install $packages_to_lint)"
 [ $bad -ne 0 ] || say "lint: no complaint"
 exit $bad

@@ -34,7 +34,7 @@ export TEST_PROGRAMS=${TEST_PROGRAMS:-$build/programs}
 build_tree "$build" --enable-werror
 if [[ $test == tests/e2e/* || $test == tests/nemesis/* ]]; then
     # shellcheck disable=SC2086 # a list of words
-    install_packages $packages_to_test_all
+    install_packages $packages_to_test_all $packages_to_test_package
     "$top/tests/unpack.sh" "$TEST_PROGRAMS"
     quietly "make e2e-tools in $build" make -C "$build" -j"$(nproc)" e2e-tools
 fi

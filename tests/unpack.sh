@@ -4,6 +4,7 @@
 # Debian lacks is named NAME=VERSION, and comes from conda-forge if micromamba is on PATH.
 #
 #   tests/unpack.sh DIRECTORY [PACKAGE...]     without names: all that the run "plain" uses
+#   tests/unpack.sh DIRECTORY ci               all that "scripts/test ci" and the sanitizers use
 #   tests/unpack.sh DIRECTORY soak             all that the run "soak" uses
 #
 # The tests look in TEST_PROGRAMS, or else in programs below their build directory.
@@ -15,9 +16,11 @@ mkdir -p "$1/unpacked"
 cd "$1/unpacked"
 shift
 # Debian 12 has promtool in the package prometheus.
-[ $# -gt 0 ] || set -- etcd-client etcd-server jq python3-grpcio python3-etcd3 python3-etcd3gw python3-etcd patroni postgresql \
-    prometheus "$(apt-cache show promtool >/dev/null 2>&1 && echo promtool || echo prometheus)" kubernetes-server=1.34 \
-    kubernetes-client=1.34 docker-compose=5 minio-server=2025 rclone=1
+for_ci=(etcd-client etcd-server jq python3-grpcio python3-etcd3 python3-etcd3gw prometheus
+    "$(apt-cache show promtool >/dev/null 2>&1 && echo promtool || echo prometheus)")
+[ $# -gt 0 ] || set -- "${for_ci[@]}" python3-etcd patroni postgresql kubernetes-server=1.34 kubernetes-client=1.34 \
+    docker-compose=5 minio-server=2025 rclone=1
+[ "$*" != ci ] || set -- "${for_ci[@]}"
 [ "$*" != soak ] || set -- etcd-client etcd-server jq python3-grpcio golang-go golang-etcd-server-dev vault=1.21
 
 # unpack PACKAGE: leaves an empty file with the name of each package that is complete.

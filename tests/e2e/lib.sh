@@ -21,6 +21,7 @@ slots=${RAFTD_TEST_SLOTS:-25}
 # hang reaches: `patience` seconds, or the seconds of an idle machine times `slow`. A build with
 # sanitizers is slower. It does fewer rounds (`short`), and so does RAFTD_TEST_SHORT=yes.
 short=${RAFTD_TEST_SHORT:-}
+unset RAFTD_TEST_SHORT # raftd warns of unknown variables
 sanitized=
 slow=6
 if grep -qE '__(asan|tsan)_init' "$raftd" 2>/dev/null; then
