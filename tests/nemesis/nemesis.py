@@ -533,7 +533,7 @@ def main():
     repeat = " ".join([sys.argv[0], *sys.argv[1:]]) + ("" if "-seed" in sys.argv else f" -seed {options.seed}")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     if options.namespaces and not namespaces.enter():
-        print("SKIPPED: this machine gives no network namespaces")
+        print("SKIPPED: -namespaces needs root, iproute2 and nftables")
         sys.exit(77)
     run = Run(options)
     threading.excepthook = run.thread_failed
