@@ -147,7 +147,8 @@ value_of='function value_of(key, i) { return key substr(filling, 1, i % 50 == 0 
     BEGIN { for (filling = "x"; length(filling) < 9000;) filling = filling filling }'
 
 # write_batch NAME MEMBERS: writes 200 keys through all members in turn; each acknowledged one is a
-# line of $dir/acked.
+# line of $dir/acked. max-time does not cover the transfers that curl has queued, so the batch has a
+# limit, too; stdbuf keeps the lines whole if it is reached.
 write_batch() {
     awk -v name="$1" -v members="$2" -v base="$base" "$value_of"'
         BEGIN {
@@ -157,7 +158,9 @@ write_batch() {
                 printf "url = \"http://localhost:%d/db/%s\"\nrequest = PUT\nlocation\nsilent\noutput = /dev/null\n", base + 1 + i % members, key
                 printf "max-time = 10\nwrite-out = \"%%{http_code} %s\\n\"\ndata-binary = \"%s\"\n", key, value_of(key, i)
             }
-        }' | curl -Z --parallel-max 16 -K - 2>/dev/null | sed -n 's/^20[0-9] //p' >>"$dir/acked"
+        }' | timeout --foreground 30 stdbuf -oL curl -Z --parallel-max 16 -K - 2>/dev/null |
+        sed -n 's/^20[0-9] //p' >>"$dir/acked"
+    [ "${PIPESTATUS[1]}" != 124 ] || echo "# batch $1: curl was stopped after 30 s"
 }
 
 # write_until_enough MEMBERS: the disks are in memory, so a round that hangs must not fill them. The
@@ -264,11 +267,12 @@ cluster_with() {
     start_on_disks "$members"
     write_until_enough "$members" &
     writer=$!
+    helpers=("$writer")
     for ((round = 1; round <= count && not_oks == 0; round++)); do
         one_round "$members" $round
     done
     touch "$dir/enough"
-    wait $writer
+    wait_for "$patience" is_gone $writer || abort "the writer ends"
     for ((n = 1; n <= members; n++)); do
         wait_for "$patience" ready $n || not_ok "$members members, $count rounds: member $n is ready again"
     done
