@@ -38,6 +38,8 @@ _Static_assert(JSON_BODY_MAX_BYTES <= SIGNED_BODY_MAX_BYTES, "each request about
 /* Of the steps that its lines make. The rest of an entry is for the condition on a prefix. */
 #define TXN_BYTES_MAX_MIB 63
 #define TXN_BYTES_MAX     ((size_t)TXN_BYTES_MAX_MIB << 20)
+/* Of its body, including white space. */
+#define TXN_BODY_MAX_BYTES (512u << 20)
 /* A longer body is read by a worker. */
 #define TXN_LOOP_BODY_MAX_BYTES 65536
 /* With more bytes a transaction is large: its body is not kept, and a member takes only so many of
@@ -46,6 +48,7 @@ _Static_assert(JSON_BODY_MAX_BYTES <= SIGNED_BODY_MAX_BYTES, "each request about
 #define TXN_LARGE_MAX       2u
 
 _Static_assert(2 * TXN_LINES_MAX < TXN_STEPS_MAX, "each line can be a comparison and a write, beside that of a prefix");
+_Static_assert(TXN_BODY_MAX_BYTES > JSON_ESCAPED_MAX * TXN_BYTES_MAX, "each byte of a transaction can be escaped");
 _Static_assert(TXN_BYTES_MAX + 3 * (size_t)RECORD_KEY_MAX < COMMAND_PART_MAX, "a transaction fits into an entry");
 
 /* ---- listings, watches and the history ---- */

@@ -356,7 +356,7 @@ static void write_whole_body(struct exchange *x)
 
 static void write_streamed_body(struct exchange *x)
 {
-    struct body_stream stream = {.x = x, .limit.bytes = UINT64_MAX};
+    struct body_stream stream = {.x = x, .limit.bytes = TXN_BODY_MAX_BYTES};
 
     write_lines(x, body_stream_reader(&stream), &stream);
 }

@@ -125,6 +125,8 @@ _Static_assert(COMMAND_COMPARES_TOLD % 64 == 0, "a result has a bit for each com
 /* Of a line of a backup, and of its first line. */
 #define JSON_LINE_MAX_BYTES        (256u << 20)
 #define JSON_LINE_HEADER_MAX_BYTES (1u << 20)
+/* Of consecutive empty lines, which count towards no other limit. */
+#define JSON_EMPTY_LINES_MAX_BYTES (1u << 20)
 /* Arrays and objects within each other, in a field that is ignored. */
 #define JSON_LINE_DEPTH_MAX 64
 

@@ -195,9 +195,13 @@ static void take_line(struct reader *r, size_t most, struct line *l)
     l->raw = reader_take(r, l->has_newline ? size + 1 : size);
 }
 
+_Static_assert(JSON_EMPTY_LINES_MAX_BYTES == 1048576, "the error of read_line names the limit");
+
 /* Parses the next line that is not empty. It may have `most` bytes before its newline. */
 static bool read_line(struct reader *r, size_t most, struct line *l)
 {
+    const uint64_t begin = r->offset;
+
     *l = (struct line){.r = r};
     for (r->line++; reader_has(r, 1); r->line++) {
         take_line(r, most, l);
@@ -205,6 +209,8 @@ static bool read_line(struct reader *r, size_t most, struct line *l)
             return false;
         if (l->trimmed.size > 0 || l->is_too_long)
             return parse(l);
+        if (r->offset - begin > JSON_EMPTY_LINES_MAX_BYTES)
+            return fail(l, "there is more than 1 MiB of consecutive empty lines");
         add_to_sums(l);
     }
     return false;

@@ -394,6 +394,26 @@ START_TEST(a_body_that_breaks_off_says_what_was_written)
 }
 END_TEST
 
+START_TEST(empty_lines_are_not_read_without_end)
+{
+    struct world *w = start_world(4, &http_limits_default);
+    const size_t most = 1 << 20;
+    char *lines = xmalloc(most + 1 + sizeof A);
+    struct client *c = connect_client(w);
+
+    memset(lines, '\n', most + 1);
+    memcpy(lines + most + 1, A, sizeof A);
+    ck_assert_int_eq(post(w, lines + 1)->status, 200);
+    ck_assert_int_eq(post(w, lines)->status, 400);
+    ck_assert_ptr_nonnull(strstr(send_request(w, "POST", "/txn", LINES, lines)->body, "empty lines"));
+    send_text(c, "POST /txn HTTP/1.1\r\nHost: x\r\nContent-Length: 536870913\r\n\r\n");
+    ck_assert_int_eq(receive(c, false)->status, 413);
+    close_client(c);
+    free(lines);
+    end_world(w);
+}
+END_TEST
+
 /* ---- the parser of lines ---- */
 
 static unsigned chance;
@@ -545,5 +565,5 @@ TEST_MAIN("bulk", lines_are_written_in_their_order, a_listing_can_be_written_els
           a_bad_line_is_named_and_those_before_it_are_written, an_endless_line_is_refused,
           a_line_longer_than_any_value_is_refused, a_failure_on_the_way_names_the_first_line_that_was_not_written,
           a_follower_redirects_before_the_body_is_read, bulk_writes_need_their_content_type,
-          a_body_that_breaks_off_says_what_was_written, json_lines_are_parsed_as_jansson_parses_them,
-          nesting_has_a_limit)
+          empty_lines_are_not_read_without_end, a_body_that_breaks_off_says_what_was_written,
+          json_lines_are_parsed_as_jansson_parses_them, nesting_has_a_limit)
