@@ -41,8 +41,10 @@ _Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < FRAME_QUEUE_
 #define ETCD_TXN_FREE_LOOKS 4u
 /* Txns around another one: as many as the default allows. Each takes some of the stack. */
 #define ETCD_TXN_DEPTH_MAX OPTIONS_TXN_OPS_DEFAULT
-/* Of a request in JSON; jansson needs some hundred bytes for each. */
-#define GATEWAY_VALUES_MAX 50000
+/* Of a request in JSON; jansson needs some hundred bytes for each. It may have so many, or so many
+ * for each item that -max-txn-ops allows: a comparison, and an operation in each branch. */
+#define GATEWAY_VALUES_LEAST   50000u
+#define GATEWAY_VALUES_AN_ITEM 20u
 /* Its arrays and objects within each other. */
 #define GATEWAY_DEPTH_MAX 400
 

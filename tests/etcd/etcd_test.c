@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "cmd/apis.h"
+#include "etcd/limits.h"
 #include "etcd/message/message_json.h"
 #include "etcd/message/messages.h"
 #include "etcd/methods.h"
@@ -510,7 +511,8 @@ void send_message(const char *format, ...)
     va_start(arguments, format);
     json = expand(format, arguments);
     va_end(arguments);
-    ck_assert_msg(message_from_json(stream.request, bytes_view(&json), &message, &why) == 0, "%s", why.text);
+    ck_assert_msg(message_from_json(stream.request, bytes_view(&json), GATEWAY_VALUES_LEAST, &message, &why) == 0, "%s",
+                  why.text);
     send_protobuf(bytes_view(&message));
     bytes_clear(&message);
     bytes_clear(&json);

@@ -214,6 +214,22 @@ START_TEST(the_option_raises_the_limit_of_a_list_but_not_the_depth)
 }
 END_TEST
 
+START_TEST(the_option_raises_the_limit_of_values_in_json)
+{
+    char *gets = list_of(20000, GET("a"));
+
+    start_member();
+    post("kv/txn", "{'failure':%s}", gets);
+    expect_error(INVALID_ARGUMENT, "the body must be one JSON object in UTF-8: it has too many values, or levels");
+    member->options.max_txn_ops = 20000;
+    restart_member();
+    post("kv/txn", "{'success':[%s], 'failure':%s}", GET("a"), gets);
+    ck_assert_uint_eq(json_array_size(field_at("responses")), 1);
+    free(gets);
+    stop_member();
+}
+END_TEST
+
 /* Each list is within its limit, but together they have 60 times 60 operations. */
 START_TEST(all_nested_txns_together_have_a_limit)
 {
@@ -292,6 +308,6 @@ TEST_MAIN("etcd txn", the_comparisons_choose_the_branch, each_target_of_a_compar
           a_comparison_has_the_key_on_its_left, a_comparison_must_hold_for_each_key_of_its_range,
           an_operation_sees_those_before_it, a_nested_txn_has_its_own_branches,
           writes_that_can_run_together_must_not_share_a_key, a_list_has_at_most_128_items_with_those_nested_in_it,
-          the_option_raises_the_limit_of_a_list_but_not_the_depth, all_nested_txns_together_have_a_limit,
-          both_branches_are_checked_before_one_runs, only_the_branch_that_runs_needs_its_leases,
-          a_malformed_message_inside_a_txn_is_refused)
+          the_option_raises_the_limit_of_values_in_json, the_option_raises_the_limit_of_a_list_but_not_the_depth,
+          all_nested_txns_together_have_a_limit, both_branches_are_checked_before_one_runs,
+          only_the_branch_that_runs_needs_its_leases, a_malformed_message_inside_a_txn_is_refused)

@@ -222,14 +222,14 @@ static int read_object(const struct pb_field *fields, json_t *object, struct byt
 
 /* Bounds the memory and the stack that jansson will need, before it sees the text. One of the three
  * characters stands before each value; those inside strings count, too. */
-static bool is_too_complex(struct view json)
+static bool is_too_complex(struct view json, size_t values_max)
 {
     size_t values = 0;
 
     for (size_t i = 0; i < json.size; i++)
         if (json.data[i] == ',' || json.data[i] == '{' || json.data[i] == '[')
             values++;
-    return values > GATEWAY_VALUES_MAX || text_json_depth(json) > GATEWAY_DEPTH_MAX;
+    return values > values_max || text_json_depth(json) > GATEWAY_DEPTH_MAX;
 }
 
 static int refuse_body(const char *reason, struct why *why)
@@ -238,11 +238,11 @@ static int refuse_body(const char *reason, struct why *why)
 }
 
 /* Appends the body in the form that jansson is to get. */
-static int prepare_body(struct view json, struct bytes *out, struct why *why)
+static int prepare_body(struct view json, size_t values_max, struct bytes *out, struct why *why)
 {
     text_skip(&json, TEXT_BYTE_ORDER_MARK);
     json = text_trim(json, BLANKS);
-    if (is_too_complex(json))
+    if (is_too_complex(json, values_max))
         return refuse_body("it has too many values, or levels", why);
     if (json.size == 0)
         bytes_append_text(out, "{}");
@@ -266,10 +266,11 @@ static int take_message(const struct pb_field *fields, struct view *json, struct
 }
 
 /* etcd ignores all after the first object. That would drop a second write without a word. */
-int message_from_json(const struct pb_field *fields, struct view json, struct bytes *out, struct why *why)
+int message_from_json(const struct pb_field *fields, struct view json, size_t values_max, struct bytes *out,
+                      struct why *why)
 {
     struct bytes prepared = {.limit = BYTES_NO_LIMIT};
-    int err = prepare_body(json, &prepared, why);
+    int err = prepare_body(json, values_max, &prepared, why);
     struct view rest = bytes_view(&prepared);
 
     if (err == 0)
@@ -280,11 +281,12 @@ int message_from_json(const struct pb_field *fields, struct view json, struct by
     return err;
 }
 
-int message_list_from_json(const struct pb_field *fields, struct view json, struct bytes *out, struct why *why)
+int message_list_from_json(const struct pb_field *fields, struct view json, size_t values_max, struct bytes *out,
+                           struct why *why)
 {
     static const struct pb_field item = {.number = 1, .type = PB_MESSAGE};
     struct bytes prepared = {.limit = BYTES_NO_LIMIT};
-    int err = prepare_body(json, &prepared, why);
+    int err = prepare_body(json, values_max, &prepared, why);
     struct view rest = bytes_view(&prepared);
 
     while (err == 0 && rest.size > 0) {

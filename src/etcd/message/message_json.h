@@ -16,10 +16,13 @@
 #define JSON_LINE_BEGIN "{\"result\":"
 #define JSON_LINE_END   "}\n"
 
-/* Appends the protobuf. An empty text is an empty message. ERR_MALFORMED, with *why. */
-int message_from_json(const struct pb_field *fields, struct view json, struct bytes *out, struct why *why);
+/* Appends the protobuf. An empty text is an empty message. ERR_MALFORMED, with *why; also for more
+ * than `values_max` JSON values. */
+int message_from_json(const struct pb_field *fields, struct view json, size_t values_max, struct bytes *out,
+                      struct why *why);
 /* The same for one or more objects in a row. Appends a list of their messages, for pb_take. */
-int message_list_from_json(const struct pb_field *fields, struct view json, struct bytes *out, struct why *why);
+int message_list_from_json(const struct pb_field *fields, struct view json, size_t values_max, struct bytes *out,
+                           struct why *why);
 /* Appends one object, without a line break. */
 void message_to_json(const struct pb_field *fields, struct view message, struct bytes *out);
 /* The same in steps, for parts that have whole fields, in the order of the table. *last_field is

@@ -259,10 +259,15 @@ static void refuse_partial_body(struct http_request *request, struct rpc *r)
         rpc_fail(r, GRPC_EXHAUSTED, "too many requests");
 }
 
+static size_t values_max(const struct rpc *r)
+{
+    return MAX(GATEWAY_VALUES_LEAST, GATEWAY_VALUES_AN_ITEM * r->api->options.max_txn_ops);
+}
+
 static int add_one_request(struct rpc *r, struct view json, struct why *why)
 {
     struct bytes message = {.limit = BYTES_NO_LIMIT};
-    const int err = message_from_json(r->method->request, json, &message, why);
+    const int err = message_from_json(r->method->request, json, values_max(r), &message, why);
 
     if (err == 0)
         rpc_add_request(r, bytes_view(&message));
@@ -273,7 +278,7 @@ static int add_one_request(struct rpc *r, struct view json, struct why *why)
 static int add_many_requests(struct rpc *r, struct view json, struct why *why)
 {
     struct bytes list = {.limit = BYTES_NO_LIMIT};
-    const int err = message_list_from_json(r->method->request, json, &list, why);
+    const int err = message_list_from_json(r->method->request, json, values_max(r), &list, why);
     struct view rest = bytes_view(&list), message;
 
     while (err == 0 && pb_take(&rest, &message))
