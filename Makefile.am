@@ -184,6 +184,7 @@ libstore_a_SOURCES = \
 	src/store/lmdb/env_split.c \
 	src/store/lmdb/env_write.c \
 	src/store/lmdb/guard.c src/store/lmdb/guard.h \
+	src/store/lmdb/library.c src/store/lmdb/library.h \
 	src/store/log/limits.h \
 	src/store/log/log_journal.c src/store/log/log_journal.h \
 	src/store/log/log_state.c src/store/log/log_state.h \

@@ -19,6 +19,7 @@
 #include "cmd/subcommand.h"
 #include "server/node.h"
 #include "store/lmdb/guard.h"
+#include "store/lmdb/library.h"
 
 /* The stores are memory-mapped: if their disk cannot be read, or their file was truncated, a read
  * raises a signal. guard.h then reports the file, and the process ends. */
@@ -118,6 +119,8 @@ int main(int argc, char **argv)
     occupy_standard_descriptors();
     /* A write beyond the limit then returns an error, which the stores treat as a full disk. */
     signal(SIGXFSZ, SIG_IGN);
+    if (library_check(&why) != 0)
+        return end_with(EXIT_FAILURE, why.text);
     /* "dev" is a likely name of a directory: it is the command unless it is a DATADIR. */
     if (argc > 1 && strcmp(argv[1], "dev") == 0 && access("dev/raftd", F_OK) != 0)
         return dev_main(argc - 1, argv + 1);

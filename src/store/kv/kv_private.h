@@ -51,7 +51,6 @@ struct kv_row_reader {
 };
 
 /* Appends them in a write transaction. All zero: it has not begun. */
-#define KV_PIECE_BYTES 4080u /* of the stream of old records; a page has room for that many */
 struct kv_row_writer {
     uint64_t rows, pieces; /* that it has added to the tables */
     /* The rows that are not in the tables yet, and the end of the stream with their old records. */

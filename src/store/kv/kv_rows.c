@@ -21,6 +21,7 @@
 #define NUMBER_SIZE   8u
 #define PLACE_SIZE    (2 * NUMBER_SIZE)
 #define CHECKSUM_SIZE 8u
+#define PIECE_PAGE    4096u /* a piece and the header of its page */
 
 /* New rows are held in memory, and go to the tables together. One by one, their pages would lie
  * between those of the keys. Since they are freed much later, the free pages would soon be single
@@ -177,6 +178,11 @@ static int find_row(const struct source *from, struct kv_row_reader *r, struct h
     return 0;
 }
 
+static size_t piece_size_in(const struct env_file *file)
+{
+    return PIECE_PAGE - file->page_header;
+}
+
 static int find_piece(const struct source *from, uint64_t number, struct view *out)
 {
     uint8_t buffer[NUMBER_SIZE];
@@ -193,15 +199,16 @@ static int find_piece(const struct source *from, uint64_t number, struct view *o
 static int read_old(const struct source *from, struct view key, struct history_old old, struct bytes *buffer,
                     struct record *out)
 {
+    const size_t piece_size = piece_size_in(from->reader != NULL ? from->reader->file : from->env->file);
     MDB_val stored;
 
     CHECK(old.revision != 0);
     bytes_reset(buffer);
     while (buffer->size < old.size) {
         const uint64_t at = old.at + buffer->size;
-        const size_t offset = at % KV_PIECE_BYTES, size = MIN(old.size - buffer->size, KV_PIECE_BYTES - offset);
+        const size_t offset = at % piece_size, size = MIN(old.size - buffer->size, piece_size - offset);
         struct view piece;
-        int err = find_piece(from, at / KV_PIECE_BYTES, &piece);
+        int err = find_piece(from, at / piece_size, &piece);
 
         if (err != 0)
             return err;
@@ -278,31 +285,33 @@ static int put_piece(struct kv_row_sink sink, uint64_t number, struct view piece
 static int extend_piece(struct kv_row_sink sink, uint64_t at, struct view more)
 {
     const struct source from = {.env = sink.env, .txn = sink.txn};
-    uint8_t whole[KV_PIECE_BYTES];
+    const size_t piece_size = piece_size_in(sink.env->file);
+    uint8_t whole[PIECE_PAGE];
     struct view begun;
-    int err = find_piece(&from, at / KV_PIECE_BYTES, &begun);
+    int err = find_piece(&from, at / piece_size, &begun);
 
     if (err != 0)
         return err;
-    if (begun.size != at % KV_PIECE_BYTES)
+    if (begun.size != at % piece_size)
         return ERR_CORRUPT;
     memcpy(mempcpy(whole, begun.data, begun.size), more.data, more.size);
-    return put_piece(sink, at / KV_PIECE_BYTES, view_of(whole, begun.size + more.size), 0);
+    return put_piece(sink, at / piece_size, view_of(whole, begun.size + more.size), 0);
 }
 
 static int put_held_stream(struct kv_row_sink sink)
 {
+    const size_t piece_size = piece_size_in(sink.env->file);
     struct view rest = bytes_view(&sink.writer->held_stream);
     int err = 0;
 
     while (err == 0 && rest.size > 0) {
         const uint64_t at = *sink.stream_end - rest.size;
-        const struct view part = view_of(rest.data, MIN(rest.size, KV_PIECE_BYTES - at % KV_PIECE_BYTES));
+        const struct view part = view_of(rest.data, MIN(rest.size, piece_size - at % piece_size));
 
-        if (at % KV_PIECE_BYTES != 0)
+        if (at % piece_size != 0)
             err = extend_piece(sink, at, part);
         else
-            err = put_piece(sink, at / KV_PIECE_BYTES, part, MDB_APPEND);
+            err = put_piece(sink, at / piece_size, part, MDB_APPEND);
         rest = view_of(rest.data + part.size, rest.size - part.size);
     }
     return err;
@@ -481,12 +490,12 @@ static int find_first_piece(struct kv_store *s, uint64_t *number)
     int err = find_in_store(s, (struct history_place){state->metadata.first, 0}, ROW_FROM, &row);
 
     if (err == ERR_NOT_FOUND) {
-        state->stream_end = roundup(state->stream_end, KV_PIECE_BYTES);
+        state->stream_end = roundup(state->stream_end, piece_size_in(s->env->file));
         row.old.at = state->stream_end;
     } else if (err != 0) {
         return err;
     }
-    *number = row.old.at / KV_PIECE_BYTES;
+    *number = row.old.at / piece_size_in(s->env->file);
     return 0;
 }
 

@@ -43,6 +43,11 @@ static int translate(int rc)
     case MDB_INVALID:
     case MDB_BAD_DBI:
     case MDB_INCOMPATIBLE:
+#if MDB_VERSION_MAJOR >= 1
+    case MDB_PROBLEM:        /* where 0.9 returns MDB_CORRUPTED */
+    case MDB_ENV_ENCRYPTION: /* raftd turns neither of these features on */
+    case MDB_BAD_CHECKSUM:
+#endif
         return ERR_CORRUPT;
     case MDB_VERSION_MISMATCH:
         return ERR_FORMAT;

@@ -91,6 +91,7 @@ struct env_file {
     int fd;                    /* LMDB's own */
     int sync_fd;               /* env_sync's: each descriptor gets a write error once; -1: none */
     struct guarded_file guard; /* finds it by its addresses */
+    uint64_t page_header;      /* bytes of a page that the layout of its values leaves to LMDB */
     atomic_ullong end;         /* the file has at least so many bytes */
     atomic_uint users;         /* the environment, readers and syncs; the last one closes it */
 };
@@ -141,9 +142,9 @@ struct env {
     struct env_reader readers[];
 };
 
-/* Opens or makes the environment (MDB_RDONLY: ERR_NOT_FOUND). ERR_FORMAT: another kind or a newer
- * format. ERR_NO_RESOURCES: address space. ERR_CORRUPT, ERR_NO_SPACE, ERR_PERMISSION, ERR_IO. *why
- * is filled. */
+/* Opens or makes the environment (MDB_RDONLY: ERR_NOT_FOUND). ERR_FORMAT: another kind, a newer
+ * format, or the other line of LMDB. ERR_NO_RESOURCES: address space. ERR_CORRUPT, ERR_NO_SPACE,
+ * ERR_PERMISSION, ERR_IO. *why is filled. */
 int env_open(const char *path, const struct env_options *options, struct env **out, struct why *why);
 void env_close(struct env *e); /* NULL is fine; no reader may be open */
 /* This thread reads pages of e between the two calls, so a signal there is caused by the file

@@ -17,11 +17,13 @@
 #include "store/lmdb/env.h"
 #include "store/lmdb/env_private.h"
 #include "store/lmdb/guard.h"
+#include "store/lmdb/library.h"
 #include "store/lmdb/limits.h"
 
-#define SLOT_BYTES      64u   /* of a reader in LMDB's lock file */
-#define LOCK_HEAD_BYTES 1024u /* more than precedes them */
-#define KIND_SIZE       8u    /* the record "format" has the kind, then the format */
+#define SLOT_BYTES      64u           /* of a reader in LMDB's lock file */
+#define LOCK_HEAD_BYTES 1024u         /* more than precedes them */
+#define KIND_SIZE       8u            /* the record "format" has the kind, then the format */
+#define PAGE_HEADER     "page.header" /* a record; without it, that of LMDB 0.9 is assumed */
 
 int env_remove(const char *path)
 {
@@ -59,6 +61,8 @@ static int why_open(struct why *why, const char *path, const struct env_options 
                        "cannot reserve %" PRIu64
                        " MiB of address space for %s, or there is no memory: raise \"ulimit -v\" and \"ulimit -d\"",
                        map_least_for(path, o) >> 20, path);
+    if (rc == MDB_INVALID && library_check_file(path, why) != 0)
+        return ERR_FORMAT;
     if (err == ERR_CORRUPT)
         return why_set(why, err, "%s is damaged: %s", path, mdb_strerror(rc));
     if (err == ERR_FORMAT)
@@ -158,6 +162,16 @@ static int put_format(MDB_txn *txn, const struct env_options *o, uint64_t format
     return env_put_meta(txn, "format", view_of(value, sizeof value));
 }
 
+static int put_page_header(MDB_txn *txn)
+{
+    uint8_t value[sizeof(uint64_t)];
+
+    if (library_page_header() == LMDB_0_9_PAGE_HEADER)
+        return 0;
+    codec_put_u64(value, library_page_header());
+    return env_put_meta(txn, PAGE_HEADER, view_of(value, sizeof value));
+}
+
 /* Returns LMDB's code. */
 static int write_tables(const char *path, const struct env_options *o)
 {
@@ -169,6 +183,8 @@ static int write_tables(const char *path, const struct env_options *o)
         rc = mdb_txn_begin(mdb, NULL, 0, &txn);
     if (rc == 0)
         rc = put_format(txn, o, o->format);
+    if (rc == 0)
+        rc = put_page_header(txn);
     if (rc == 0)
         rc = mdb_txn_commit(txn);
     else
@@ -263,6 +279,16 @@ static int check_format(struct env *e, struct env_file *f, MDB_txn *txn, struct 
     return 0;
 }
 
+static int read_page_header(struct env *e, struct env_file *f, MDB_txn *txn, struct why *why)
+{
+    uint64_t size = 0;
+
+    if (env_numbers_get(e, txn, PAGE_HEADER, &size, 1) != 0 || size > LMDB_1_0_PAGE_HEADER)
+        return why_set(why, ERR_CORRUPT, "%s is corrupt: its record " PAGE_HEADER " is invalid", e->path);
+    f->page_header = MAX(size, LMDB_0_9_PAGE_HEADER);
+    return 0;
+}
+
 static int open_tables(struct env *e, struct env_file *f, struct why *why)
 {
     const struct env_options *o = &e->options;
@@ -277,6 +303,8 @@ static int open_tables(struct env *e, struct env_file *f, struct why *why)
         CHECK(meta == META_DBI);
         err = check_format(e, f, txn, why);
     }
+    if (rc == 0 && err == 0)
+        err = read_page_header(e, f, txn, why);
     if (rc == 0 && err == 0)
         rc = open_handles(txn, o, e->format, 0);
     if (rc != 0 || err != 0)

@@ -36,6 +36,9 @@ int env_stay_ahead(struct env *e);
 /* env_spill.c */
 /* Before each change; returns LMDB's code. Views of the transaction's pages end with it. */
 int env_spill(struct env *e, MDB_txn *txn, size_t next_value_size);
+/* Spills all pages that no cursor is at, if more than `allowed` are dirty. `table` is the name of
+ * any table. Returns LMDB's code. */
+int env_spill_beyond(MDB_txn *txn, const char *table, uint64_t allowed);
 void env_spill_end(MDB_txn *txn); /* before the commit or abort */
 
 /* env_split.c: as the functions of LMDB, but with ENV_REPEAT where a repetition gets past

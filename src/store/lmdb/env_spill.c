@@ -7,11 +7,10 @@
  *
  * It spills before a put, if the size of the value would take it beyond the limit. So raftd asks
  * for a put of a very large value that LMDB refuses right afterwards, without harm to the
- * transaction: the key is the name of a table. */
+ * transaction: the key is the name of a table. library.c checks at startup that this works. */
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "base/check.h"
 #include "store/lmdb/env.h"
 #include "store/lmdb/env_private.h"
 #include "store/lmdb/limits.h"
@@ -19,27 +18,50 @@
 #define LMDB_DIRTY_MAX 131071u /* its MDB_IDL_UM_MAX */
 #define LMDB_ESTIMATE  2u      /* it expects a put to change twice the pages of the value */
 
-/* Spills all pages that no cursor is at, if more than `allowed` are dirty. Returns LMDB's code. */
-static int spill_beyond(struct env *e, MDB_txn *txn, uint64_t allowed)
+/* The key of a table in the unnamed database: LMDB 1.0 stores the name with its NUL, 0.9 without.
+ * Returns LMDB's code. */
+static int find_key_of_table(MDB_txn *txn, const char *table, MDB_val *key)
 {
-    MDB_val name = env_val(view_of_text(e->options.tables[0].name));
-    MDB_val too_large = {.mv_size = (LMDB_DIRTY_MAX - allowed) / LMDB_ESTIMATE * e->page_size};
-    const int rc = mdb_put(txn, META_DBI, &name, &too_large, MDB_RESERVE);
+    MDB_val record;
+    int rc = 0;
 
-    CHECK(rc != 0); /* else a commit would lose the table */
+    *key = env_val(view_of_text(table));
+    rc = mdb_get(txn, META_DBI, key, &record);
+    if (rc != MDB_NOTFOUND)
+        return rc;
+    key->mv_size++;
+    rc = mdb_get(txn, META_DBI, key, &record);
+    return rc == MDB_NOTFOUND ? MDB_CORRUPTED : rc;
+}
+
+int env_spill_beyond(MDB_txn *txn, const char *table, uint64_t allowed)
+{
+    MDB_val key, too_large;
+    MDB_stat st;
+    int rc = find_key_of_table(txn, table, &key);
+
+    if (rc == 0)
+        rc = mdb_stat(txn, META_DBI, &st);
+    if (rc != 0)
+        return rc;
+    too_large = (MDB_val){.mv_size = (LMDB_DIRTY_MAX - allowed) / LMDB_ESTIMATE * st.ms_psize};
+    rc = mdb_put(txn, META_DBI, &key, &too_large, MDB_RESERVE);
+    if (rc == 0)
+        return MDB_BAD_TXN; /* a commit would lose the table */
     return rc == MDB_INCOMPATIBLE ? 0 : rc;
 }
 
 int env_spill(struct env *e, MDB_txn *txn, size_t next_value_size)
 {
+    const char *table = e->options.tables[0].name;
     int rc = 0;
 
     if (e->writing.long_bytes >= ENV_LONG_BYTES_MAX) {
-        rc = spill_beyond(e, txn, 0);
+        rc = env_spill_beyond(txn, table, 0);
         e->writing.long_bytes = 0;
         e->writing.spilled_long = true;
     } else if (e->writing.changes % ENV_SPILL_LOOK_CHANGES == ENV_SPILL_LOOK_CHANGES - 1) {
-        rc = spill_beyond(e, txn, ENV_DIRTY_BYTES_MAX / e->page_size);
+        rc = env_spill_beyond(txn, table, ENV_DIRTY_BYTES_MAX / e->page_size);
     }
     if (next_value_size > e->page_size)
         e->writing.long_bytes += next_value_size;

@@ -1,6 +1,6 @@
 /* guard.h -- ends the process with a message when LMDB fails on a damaged file.
  *
- * LMDB 0.9 has no checksums and trusts the content of its pages: a flipped bit may cause an error
+ * LMDB checks no checksums and trusts the content of its pages: a flipped bit may cause an error
  * code, an assertion in LMDB, or a signal (SIGBUS also if a file was truncated or its disk cannot
  * read it). The process cannot go on then. A note tells the next start which file it was, and a
  * line on stderr tells the user what to do. */

@@ -4,7 +4,7 @@
 
 /* ---- an environment ---- */
 
-/* bytes of a key: LMDB takes no more */
+/* bytes of a key: LMDB 0.9 takes no more */
 #define ENV_KEY_MAX 511u
 /* of one environment */
 #define ENV_TABLES_MAX 16
