@@ -162,6 +162,7 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_read_txn.c \
 	src/store/kv/kv_recent.c src/store/kv/kv_recent.h \
 	src/store/kv/kv_record.c \
+	src/store/kv/kv_pages.c src/store/kv/kv_pages.h \
 	src/store/kv/kv_replay.c \
 	src/store/kv/kv_restore.c \
 	src/store/kv/kv_rows.c \

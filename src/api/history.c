@@ -26,7 +26,8 @@ struct history_answer {
     struct bytes *out;
     struct choice choice;
     struct service_changes_query query;
-    uint64_t limit; /* of lines */
+    struct bytes permissions; /* of a user who may not read all keys */
+    uint64_t limit;           /* of lines */
     bool is_summary;
 
     struct service_changes *changes;
@@ -272,6 +273,9 @@ static bool heed_rights(struct exchange *x, struct history_answer *h)
         return choice_is_allowed(x, RIGHT_READ, &h->choice);
     h->query.shows = user_may_read;
     h->query.context = &x->user;
+    bytes_init(&h->permissions, BYTES_NO_LIMIT);
+    users_list_ranges(&x->user, RIGHT_READ, &h->permissions);
+    h->query.shows_id = bytes_view(&h->permissions);
     return true;
 }
 
@@ -296,4 +300,5 @@ void api_history_get_prefix(struct exchange *x)
     if (take_parameters(x, &h) && choice_take_prefixes(x, &h.choice))
         send_prefixes(x, &h);
     choice_clear(&h.choice);
+    bytes_clear(&h.permissions);
 }

@@ -36,7 +36,8 @@ struct service_changes_query {
     /* Narrows them further; NULL: it does not. */
     bool (*shows)(void *context, struct view key);
     void *context;
-    uint64_t revision; /* only its changes; 0: those of all revisions */
+    struct view shows_id; /* equal only for queries whose `shows` chooses the same keys */
+    uint64_t revision;    /* only its changes; 0: those of all revisions */
     /* A search looks at SERVICE_SEARCH_ROWS, and leaves the rest to the next page. Other queries
      * ignore the next two lines. */
     bool is_search;

@@ -6,6 +6,7 @@
 #include <sys/queue.h>
 
 #include "base/check.h"
+#include "store/kv/kv_private.h"
 #include "store/kv/limits.h"
 
 struct item {
@@ -25,9 +26,21 @@ struct kv_bookmarks {
     size_t bytes;
 };
 
+struct kv_version kv_version_of(const struct kv_read_txn *t)
+{
+    return (struct kv_version){.file = t->file, .store_revision = t->state.metadata.store_revision};
+}
+
+/* Each file has the old records at other places, and an earlier state lacks some. */
+bool kv_version_has_same_rows(struct kv_version before, struct kv_version after)
+{
+    return after.file != 0 && after.file == before.file && after.store_revision >= before.store_revision;
+}
+
 static void free_item(struct item *item)
 {
     kv_past_close(item->bookmark.cursor);
+    kv_replay_close(item->bookmark.replay);
     bytes_clear(&item->bounds);
     free(item);
 }
@@ -56,7 +69,7 @@ static bool is_for(const struct item *item, struct key_span keys)
     return view_equal(item->keys.key, keys.key) && view_equal(item->keys.end, keys.end);
 }
 
-static void discard_count(struct kv_bookmarks *all, struct key_span keys, struct items *discarded)
+static void discard_replaced(struct kv_bookmarks *all, struct key_span keys, struct items *discarded)
 {
     for (struct item *item = TAILQ_FIRST(&all->items); item != NULL; item = TAILQ_NEXT(item, link)) {
         if (item->bookmark.cursor == NULL && is_for(item, keys)) {
@@ -75,10 +88,12 @@ void kv_bookmarks_add(struct kv_bookmarks *all, struct key_span keys, struct boo
     item->keys = key_span_copy(keys, &item->bounds);
     item->bookmark = b;
     item->bytes = sizeof *item + item->bounds.capacity + (b.cursor != NULL ? kv_past_bytes(b.cursor) : 0);
+    if (b.replay != NULL)
+        item->bytes += kv_replay_bytes(b.replay);
 
     pthread_mutex_lock(&all->lock);
     if (b.cursor == NULL)
-        discard_count(all, keys, &discarded);
+        discard_replaced(all, keys, &discarded);
     TAILQ_INSERT_TAIL(&all->items, item, link);
     all->count++;
     all->bytes += item->bytes;
@@ -125,6 +140,29 @@ bool kv_bookmarks_take(struct kv_bookmarks *all, struct key_span keys, raft_inde
     pthread_mutex_unlock(&all->lock);
     free_items(&discarded);
     return best != NULL;
+}
+
+void kv_bookmarks_add_named(struct kv_bookmarks *all, struct view name, struct bookmark b)
+{
+    kv_bookmarks_add(all, (struct key_span){.key = name}, b);
+}
+
+struct bookmark kv_bookmarks_take_named(struct kv_bookmarks *all, struct view name, struct kv_version version)
+{
+    struct items discarded = TAILQ_HEAD_INITIALIZER(discarded);
+    struct bookmark b = {.replay = NULL};
+    struct item *item = NULL;
+
+    pthread_mutex_lock(&all->lock);
+    discard_replaced(all, (struct key_span){.key = name}, &discarded);
+    pthread_mutex_unlock(&all->lock);
+    item = TAILQ_FIRST(&discarded);
+    if (item != NULL && kv_version_has_same_rows(item->bookmark.made_in, version)) {
+        b = item->bookmark;
+        item->bookmark.replay = NULL;
+    }
+    free_items(&discarded);
+    return b;
 }
 
 struct kv_bookmarks *kv_bookmarks_new(void)

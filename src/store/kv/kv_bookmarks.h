@@ -1,15 +1,17 @@
-/* kv_bookmarks.h -- what reads of ranges (kv_range.h) leave for later ones. Private to store/.
+/* kv_bookmarks.h -- what reads in pages leave for later ones. Private to store/.
  *
- * A bookmark says how many keys a range had at a revision, or which of them later rows have
- * changed, or both. That stays true, so nothing has to be told of a write; and it depends on
- * neither user nor filter. The oldest bookmarks give way to new ones. Any thread may call these
- * functions; their lock is a leaf. */
+ * The bookmark of a range (kv_range.h) says how many keys it had at a revision, or which of them
+ * later rows have changed, or both; it depends on neither user nor filter. That of the history
+ * (kv_pages.h) has a cursor, or the result of a search for a time. All of this stays true, so
+ * nothing has to be told of a write. The oldest bookmarks give way to new ones. Any thread may call
+ * these functions; their lock is a leaf. */
 #ifndef STORE_KV_KV_BOOKMARKS_H
 #define STORE_KV_KV_BOOKMARKS_H
 
 #include <stdbool.h>
 
 #include "store/kv/kv_count.h"
+#include "store/kv/kv_history.h"
 #include "store/kv/kv_past.h"
 #include "wire/metadata.h"
 
@@ -18,6 +20,9 @@ struct kv_version {
     unsigned file; /* changes when a snapshot replaces the store; 0: not known */
     raft_index store_revision;
 };
+struct kv_version kv_version_of(const struct kv_read_txn *t);
+/* Whether what a cursor has noted of the rows in one state holds in the other. */
+bool kv_version_has_same_rows(struct kv_version before, struct kv_version after);
 
 struct bookmark {
     struct key_count count;
@@ -26,6 +31,10 @@ struct bookmark {
     /* If the range is the rest of a list: the cursor at count.revision that is to read it. */
     struct kv_past *cursor;
     bool descends;
+
+    /* One of the history has only made_in, and one of these. */
+    struct kv_replay *replay; /* suspended */
+    struct time_search search;
 };
 
 struct kv_bookmarks;
@@ -38,5 +47,10 @@ void kv_bookmarks_add(struct kv_bookmarks *all, struct key_span keys, struct boo
  * the nearest to `revision`. If it has a cursor it is removed, and the caller owns the cursor. */
 bool kv_bookmarks_take(struct kv_bookmarks *all, struct key_span keys, raft_index revision, unsigned file,
                        const struct metadata *metadata, struct bookmark *out);
+
+/* For the history, in a list that has no bookmarks of ranges. It replaces one of that name. */
+void kv_bookmarks_add_named(struct kv_bookmarks *all, struct view name, struct bookmark b);
+/* Removes it, and the caller owns its cursor. All zero: there is none that holds in `version`. */
+struct bookmark kv_bookmarks_take_named(struct kv_bookmarks *all, struct view name, struct kv_version version);
 
 #endif

@@ -22,8 +22,17 @@
 
 /* The last revision that was made by that time; the store's revision if no change came later.
  * Revisions of a moment in which the clock was behind do not count by their own times.
- * ERR_NOT_FOUND: the time is before the history. */
+ * ERR_NOT_FOUND: the time is before the history. It leaves a bookmark (kv_pages.c). */
 int kv_history_revision_at(struct kv_read_txn *t, struct budget *budget, uint64_t time_ms, raft_index *out);
+
+/* The result of a search for one time among the revisions first..last. All zero: nothing. */
+struct time_search {
+    raft_index first, last;
+    raft_index found; /* 0: all were made later */
+};
+/* The same without a bookmark. It walks only over revisions that *known lacks, and updates it. */
+int kv_history_search_time(struct kv_read_txn *t, struct budget *budget, uint64_t time_ms, struct time_search *known,
+                           raft_index *out);
 
 struct history_age {
     uint64_t now_ms, most_ms;
@@ -81,6 +90,15 @@ int kv_replay_next(struct kv_replay *r, struct history_change *out);
  * or with newest_first its `end`. */
 bool kv_replay_rest(const struct kv_replay *r, struct history_place *rest);
 void kv_replay_close(struct kv_replay *r); /* NULL is fine */
+
+/* With newest_first, right after kv_replay_next has given a change: takes that change back. The
+ * cursor may then outlive its transaction and its query. */
+void kv_replay_suspend(struct kv_replay *r);
+size_t kv_replay_bytes(const struct kv_replay *r); /* the memory of a suspended one */
+/* Goes on in a transaction with the same rows, for a query with the same keys and filter. False:
+ * it holds changes that are outside the query, or no longer kept. */
+bool kv_replay_resume(struct kv_replay *r, struct kv_read_txn *t, struct budget *budget,
+                      const struct history_query *query);
 
 /* ---- undo (kv_undo.c) ---- */
 

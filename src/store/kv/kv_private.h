@@ -130,6 +130,7 @@ struct kv_store {
     atomic_ullong pending;         /* bytes that the open transaction may add to the file */
     struct kv_read_txn *read_txns; /* one for each reader of the environment */
     struct kv_bookmarks *bookmarks;
+    struct kv_bookmarks *history_bookmarks; /* apart, so that they displace none of a range */
 };
 
 static inline void kv_count_step(struct kv_store *s)

@@ -25,11 +25,6 @@ struct kv_range {
     uint64_t marked_given;
 };
 
-static struct kv_version version_of(const struct kv_read_txn *t)
-{
-    return (struct kv_version){.file = t->file, .store_revision = t->state.metadata.store_revision};
-}
-
 /* ---- the count ---- */
 
 /* Whether the rows from that count on are fewer than those after the range's revision, together
@@ -218,17 +213,11 @@ bool kv_range_can_move(const struct kv_range *r, const struct kv_read_txn *t)
     return metadata_can_show(&t->state.metadata, r->query.revision);
 }
 
-/* Each file has the old records at other places, and an earlier state lacks some. */
-static bool has_same_rows(struct kv_version before, struct kv_version after)
-{
-    return after.file != 0 && after.file == before.file && after.store_revision >= before.store_revision;
-}
-
 void kv_range_move(struct kv_range *r, struct kv_read_txn *t, struct budget *budget)
 {
-    const struct kv_version version = version_of(t);
+    const struct kv_version version = kv_version_of(t);
 
-    if (!has_same_rows(r->version, version))
+    if (!kv_version_has_same_rows(r->version, version))
         kv_past_forget(r->cursor);
     r->version = version;
     kv_past_move(r->cursor, kv_read_txn_tables(t, budget), version.store_revision);

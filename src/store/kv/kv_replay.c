@@ -32,6 +32,7 @@ struct kv_replay {
     /* The window: items[next .. count] are still to be given. */
     struct item **items;
     size_t next, count, count_max;
+    size_t key_bytes;
     /* The walk for their new records. */
     struct item **by_name; /* the same items, by revision and key; NULL: it has not begun */
     struct history_place walk_next;
@@ -112,6 +113,7 @@ static void clear_window(struct kv_replay *r)
     r->by_name = NULL;
     r->next = 0;
     r->count = 0;
+    r->key_bytes = 0;
 }
 
 static bool is_out_of_rows(const struct kv_replay *r)
@@ -165,6 +167,7 @@ static void add_item(struct kv_replay *r, const struct history_row *row)
     *item = (struct item){.place = row->place, .kind = row->kind, .old = row->old, .key_size = row->key.size};
     memcpy(item->key, row->key.data, row->key.size);
     r->items[r->count++] = item;
+    r->key_bytes += row->key.size;
 }
 
 /* ERR_NOT_FOUND: the query leaves the row out. */
@@ -190,11 +193,9 @@ static int check_row(struct kv_replay *r, struct history_row *row)
 
 static int fill_window(struct kv_replay *r)
 {
-    size_t key_bytes = 0;
-
     clear_window(r);
     r->items = xmalloc(r->count_max * sizeof(struct item *));
-    while (r->count < r->count_max && key_bytes < KV_REPLAY_KEY_BYTES && !is_out_of_rows(r)) {
+    while (r->count < r->count_max && r->key_bytes < KV_REPLAY_KEY_BYTES && !is_out_of_rows(r)) {
         struct history_row row;
         int err = take_row(r, &row);
 
@@ -209,7 +210,6 @@ static int fill_window(struct kv_replay *r)
         if (err != 0)
             return err;
         add_item(r, &row);
-        key_bytes += row.key.size;
         if (follows_one_key_back(r))
             jump_back_to(r, row.old.revision);
     }
@@ -343,20 +343,29 @@ bool kv_replay_rest(const struct kv_replay *r, struct history_place *rest)
     return !r->has_seen_all;
 }
 
-struct kv_replay *kv_replay_open(struct kv_read_txn *t, struct budget *budget, const struct history_query *query)
+static void set_query(struct kv_replay *r, struct kv_read_txn *t, struct budget *budget,
+                      const struct history_query *query)
 {
     const struct history_place first = {kv_read_txn_metadata(t)->first, 0};
-    struct kv_replay *r = xcalloc(1, sizeof *r);
-    struct record live;
 
-    CHECK(metadata_has_history(kv_read_txn_metadata(t)));
     r->tables = kv_read_txn_tables(t, budget);
     r->query = *query;
     if (history_place_compare(query->begin, first) < 0)
         r->query.begin = first;
-    r->count_max = KV_REPLAY_FIRST_ROWS;
+    r->rows_seen = 0;
+    r->has_seen_all = false;
     bytes_init(&r->value, BYTES_NO_LIMIT);
     bytes_init(&r->previous, BYTES_NO_LIMIT);
+}
+
+struct kv_replay *kv_replay_open(struct kv_read_txn *t, struct budget *budget, const struct history_query *query)
+{
+    struct kv_replay *r = xcalloc(1, sizeof *r);
+    struct record live;
+
+    CHECK(metadata_has_history(kv_read_txn_metadata(t)));
+    set_query(r, t, budget, query);
+    r->count_max = KV_REPLAY_FIRST_ROWS;
     /* This only saves work, so it does not matter why a key is not found. */
     if (key_span_is_single(query->keys) &&
         r->tables->find(r->tables->context, query->keys.key, KV_FIND_VERIFIED, &live) == 0)
@@ -372,4 +381,39 @@ void kv_replay_close(struct kv_replay *r)
     bytes_clear(&r->value);
     bytes_clear(&r->previous);
     free(r);
+}
+
+/* ---- between two pages ---- */
+
+#define ITEM_BYTES (sizeof(struct item) + 2 * sizeof(struct item *))
+
+_Static_assert(KV_REPLAY_KEY_BYTES + RECORD_KEY_MAX + KV_REPLAY_ROWS_MAX * ITEM_BYTES < (size_t)KV_BOOKMARKS_BYTES_MAX,
+               "the largest window fits into a bookmark");
+
+void kv_replay_suspend(struct kv_replay *r)
+{
+    CHECK(r->query.newest_first);
+    CHECK(r->next > 0);
+    r->next--;
+    r->tables = NULL;
+    r->items = xrealloc(r->items, r->count * sizeof(struct item *));
+    bytes_clear(&r->value);
+    bytes_clear(&r->previous);
+}
+
+size_t kv_replay_bytes(const struct kv_replay *r)
+{
+    return sizeof *r + r->count * ITEM_BYTES + r->key_bytes;
+}
+
+bool kv_replay_resume(struct kv_replay *r, struct kv_read_txn *t, struct budget *budget,
+                      const struct history_query *query)
+{
+    const struct history_place end = r->query.end;
+
+    set_query(r, t, budget, query);
+    r->query.end = end;
+    if (history_place_compare(r->items[r->next]->place, query->end) >= 0)
+        return false;
+    return history_place_compare(r->items[r->count - 1]->place, r->query.begin) >= 0;
 }

@@ -115,6 +115,7 @@ int kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct 
     err = open_env(s, path, readers, why);
     s->recent = kv_recent_new(s->state.applied.index);
     s->bookmarks = kv_bookmarks_new();
+    s->history_bookmarks = kv_bookmarks_new();
     if (err == 0)
         *out = s;
     else
@@ -131,6 +132,7 @@ void kv_store_close(struct kv_store *s)
     env_close(s->env);
     kv_recent_free(s->recent);
     kv_bookmarks_free(s->bookmarks);
+    kv_bookmarks_free(s->history_bookmarks);
     free(s->read_txns);
     free(s);
 }

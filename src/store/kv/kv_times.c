@@ -105,23 +105,49 @@ static int pass_clock_behind(const struct walk *w, uint64_t time_ms, struct neig
     }
 }
 
-int kv_history_revision_at(struct kv_read_txn *t, struct budget *budget, uint64_t time_ms, raft_index *out)
+/* A floor that has risen leaves the result as it is, until it passes the revision itself. */
+static bool still_holds(const struct walk *w, const struct time_search *known)
+{
+    return known->first <= w->first && (known->found == 0 || known->found >= w->first);
+}
+
+/* n.earlier is the newest revision, and was made after that time. *found as in time_search. */
+static int search_back(const struct walk *w, uint64_t time_ms, struct neighbours n, const struct time_search *known,
+                       raft_index *found)
+{
+    const raft_index known_last = still_holds(w, known) ? known->last : 0;
+    int err = 0;
+
+    while (err == 0 && n.earlier.revision > known_last && n.earlier.time_ms > time_ms)
+        err = step_back(w, &n);
+    if (err == 0 && n.earlier.revision > known_last)
+        err = pass_clock_behind(w, time_ms, &n);
+    else if (n.earlier.revision != 0)
+        n.earlier.revision = known->found;
+    if (err == 0)
+        *found = n.earlier.revision;
+    return err;
+}
+
+int kv_history_search_time(struct kv_read_txn *t, struct budget *budget, uint64_t time_ms, struct time_search *known,
+                           raft_index *out)
 {
     const struct metadata *metadata = kv_read_txn_metadata(t);
     const struct walk w = walk_of(t, budget);
-    const raft_index end = metadata->store_revision + 1;
-    struct neighbours n = {.earlier.revision = end};
+    struct neighbours n = {.earlier.revision = metadata->store_revision + 1};
     int err = step_back(&w, &n);
+    const bool has_later_change = n.earlier.time_ms > time_ms;
+    raft_index found = n.earlier.revision;
 
-    if (err == 0)
-        err = go_back_to(&w, time_ms, &n);
-    if (err == 0 && n.earlier.revision != 0 && n.later.revision != end)
-        err = pass_clock_behind(&w, time_ms, &n);
+    if (err == 0 && has_later_change)
+        err = search_back(&w, time_ms, n, known, &found);
     if (err != 0)
         return err;
-    if (n.earlier.revision == 0 && time_ms < metadata->floor_ms)
+    if (has_later_change)
+        *known = (struct time_search){.first = w.first, .last = metadata->store_revision, .found = found};
+    if (found == 0 && time_ms < metadata->floor_ms)
         return ERR_NOT_FOUND;
-    *out = n.later.revision == end ? metadata->store_revision : MAX(n.earlier.revision, metadata->floor);
+    *out = has_later_change ? MAX(found, metadata->floor) : metadata->store_revision;
     return 0;
 }
 

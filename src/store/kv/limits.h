@@ -97,7 +97,7 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
 
 /* Each list that is being read in pages needs two. */
 #define KV_BOOKMARKS_MAX 256u
-/* Of the cursors of all bookmarks. */
+/* Of the cursors of all bookmarks of ranges; those of the history may take as much again. */
 #define KV_BOOKMARKS_BYTES_MAX (3 * KV_PAST_SMALL_BYTES)
 /* Fewer keys are counted so fast that a bookmark would be in the way. */
 #define KV_BOOKMARK_KEYS_MIN 256u
