@@ -566,7 +566,7 @@ END_TEST
  * full, entries are applied once. */
 START_TEST(a_large_deletion_is_applied_once)
 {
-    for (unsigned calls = 4; calls < 10; calls++) {
+    for (unsigned calls = 1; calls < 10; calls++) {
         struct kv_store *s = open_map();
         struct kv_position position;
         raft_index applied = 0, before = 0;
@@ -581,7 +581,7 @@ START_TEST(a_large_deletion_is_applied_once)
         arm(calls, ENOSPC);
         err = kv_store_commit(s);
         (void)disarm();
-        if (err == ERR_NO_SPACE)
+        if (err != 0)
             applied = before;
         err = set_next(s, &applied);
         ck_assert(err == 0 || err == ERR_IO); /* permanent, if LMDB could not write its meta page */

@@ -10,6 +10,7 @@
 #include "spoil.h"
 #include "store/disk/dump_file.h"
 #include "store/lmdb/guard.h"
+#include "store/lmdb/library.h"
 #include "store_test.h"
 
 #define MAP_SIZE (1ull << 28)
@@ -546,7 +547,7 @@ END_TEST
 /* LMDB divides by it. That does not trap on every processor, so an error is right, too. */
 START_TEST(a_page_size_of_zero_is_reported)
 {
-    const off_t page_size_at = 40; /* in the first meta page */
+    const off_t page_size_at = (off_t)library_page_header() + 24; /* in the first meta page */
     struct why why = {""};
     int status = 0, fd;
     pid_t pid;

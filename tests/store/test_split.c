@@ -28,7 +28,10 @@ long sysconf(int name)
 
 static uint32_t page_size(void)
 {
-    return (uint32_t)MIN(kernel_page, 32768); /* LMDB has no larger ones */
+    int major = 0;
+
+    mdb_version(&major, NULL, NULL);
+    return (uint32_t)MIN(kernel_page, major == 0 ? 32768 : 65536); /* LMDB has no larger ones */
 }
 
 /* From 0.9.30 on, LMDB counts only in pages with so many rows that large pages are safe. */
@@ -99,8 +102,8 @@ static void plan_deletion(uint32_t number)
 
 /* ---- the search ---- */
 
-#define MIX_NUMBERS 2048u /* of one mix */
-#define SPACING     8u    /* of its first rows */
+#define MIX_NUMBERS MAX(2048u, page_size() / 16) /* of one mix */
+#define SPACING     8u                           /* of its first rows */
 
 /* Tiny rows beside heavy ones, which fill about one page: as rows in a leaf, or as the keys of a
  * branch page, each with a leaf of its own. */
@@ -405,8 +408,8 @@ static struct entry *entry_of(const struct row *r, struct placing where)
 
 static void apply_plan(struct placing where)
 {
-    static struct entry *entries[MIX_NUMBERS];
-    static struct command_result results[MIX_NUMBERS];
+    static struct entry *entries[PLAN_MAX];
+    static struct command_result results[PLAN_MAX];
     int err = 0;
 
     for (unsigned i = 0; i < planned; i++)
