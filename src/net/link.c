@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/checksum.h"
+#include "base/clock.h"
 #include "net/limits.h"
 #include "net/link_private.h"
 #include "net/secret.h"
@@ -45,6 +46,7 @@ void link_close(struct link *l)
     l->accepted = false;
     l->drained = false;
     l->authenticated = false;
+    l->progress = (struct link_progress){.report = NULL};
 }
 
 void link_free(struct link *l)
@@ -62,6 +64,11 @@ void link_free(struct link *l)
 void link_set_secret(struct link *l, const struct secret *secret)
 {
     l->secret = *secret;
+}
+
+void link_report_progress(struct link *l, struct link_progress progress)
+{
+    l->progress = progress;
 }
 
 bool link_is_open(const struct link *l)
@@ -162,6 +169,11 @@ static void reserve(struct link *l, size_t size)
     }
 }
 
+static bool tls_has_bytes(const struct link *l)
+{
+    return l->tls != NULL && tls_pending(l->tls) != 0;
+}
+
 /* Reads what has arrived, at least one byte. `size`: that of the frame at l->begin. */
 static int fill(struct link *l, size_t size, struct socket_wait w)
 {
@@ -176,8 +188,47 @@ static int fill(struct link *l, size_t size, struct socket_wait w)
     if (err != 0)
         return link_io_error(l, err);
     l->end += got;
-    l->drained = l->end < l->capacity && (l->tls == NULL || tls_pending(l->tls) == 0);
+    l->drained = l->end < l->capacity && !tls_has_bytes(l);
+    l->has_read = true;
     return 0;
+}
+
+/* Bytes also count if they cannot be read yet: those of an incomplete TLS record, and those behind
+ * a lost segment, whose retransmission waits in the queue of the slow link. */
+static void end_period(struct link *l)
+{
+    const uint32_t segments = socket_segments_received(l->fd);
+
+    if (l->has_read || segments != l->segments)
+        l->progress.report(l->progress.context);
+    l->segments = segments;
+    l->has_read = false;
+    l->progress_at = clock_now_ms() + l->progress.period_ms;
+}
+
+/* As fill, but it may return without a byte at the end of a period. */
+static int fill_and_report(struct link *l, size_t size, struct socket_wait w)
+{
+    int err;
+
+    if (l->progress.report == NULL || w.until_ms <= l->progress_at)
+        return fill(l, size, w);
+    if (clock_now_ms() >= l->progress_at)
+        end_period(l);
+    w.until_ms = l->progress_at;
+    err = fill(l, size, w);
+    return err == ERR_TIMEOUT ? 0 : err;
+}
+
+/* Waits for the first byte of a frame without reading it, which would wait for a whole TLS
+ * record. */
+static int await_first_byte(struct link *l, int timeout_ms)
+{
+    if (l->begin < l->end || tls_has_bytes(l))
+        return 0;
+    reserve(l, FRAME_HEADER_SIZE);
+    l->drained = false;
+    return socket_await(l->fd, POLLIN, link_wait(l, timeout_ms));
 }
 
 /* Whether the MAC or else the checksum of the complete frame at l->begin is right. */
@@ -208,11 +259,11 @@ int link_await_frame(struct link *l, uint32_t limit, struct socket_wait w, struc
     int err = 0;
 
     while (err == 0 && l->end - l->begin < FRAME_HEADER_SIZE)
-        err = fill(l, FRAME_HEADER_SIZE, w);
+        err = fill_and_report(l, FRAME_HEADER_SIZE, w);
     if (err == 0)
         err = frame_header_decode(l->data + l->begin, limit, h);
     while (err == 0 && l->end - l->begin < header_size(l, h->type) + h->size)
-        err = fill(l, header_size(l, h->type) + h->size, allow_for(w, h->size));
+        err = fill_and_report(l, header_size(l, h->type) + h->size, allow_for(w, h->size));
     return err;
 }
 
@@ -221,8 +272,9 @@ int link_receive(struct link *l, int timeout_ms, enum frame_type *type, struct v
     struct frame_header h = {0};
     int err = link_is_usable(l) ? 0 : ERR_CLOSED;
 
-    if (err == 0 && l->begin == l->end)
-        err = fill(l, FRAME_HEADER_SIZE, link_wait(l, timeout_ms));
+    if (err == 0)
+        err = await_first_byte(l, timeout_ms);
+    l->progress_at = clock_now_ms() + l->progress.period_ms;
     if (err == 0)
         err = link_await_frame(l, FRAME_PAYLOAD_MAX, link_wait(l, LINK_FRAME_TIMEOUT_MS), &h);
     if (err == 0)
@@ -340,9 +392,12 @@ int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int
     return finish_send(l, err, refusal);
 }
 
+/* A full socket accepts even a short frame only after much of its queue has left. */
 int link_send_rest(struct link *l, int timeout_ms, struct refusal *refusal)
 {
-    return finish_send(l, send_rest(l, link_wait(l, timeout_ms)), refusal);
+    const struct socket_wait w = allow_for(link_wait(l, timeout_ms), socket_queued_bytes(l->fd));
+
+    return finish_send(l, send_rest(l, w), refusal);
 }
 
 int link_send(struct link *l, enum frame_type type, struct iovec *parts, int count, int timeout_ms,

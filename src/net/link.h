@@ -35,8 +35,9 @@ const struct welcome *link_welcomed(const struct link *l);
 /* As of socket_round_trip_us; 0 also if the link is closed. */
 uint32_t link_round_trip_us(const struct link *l);
 /* Sends one frame with its payload in parts: at most LINK_PARTS_MAX, and FRAME_PAYLOAD_MAX bytes.
- * The time limit is timeout_ms plus the time for its size at LINK_RATE_MIN. ERR_REFUSED: the other
- * end has sent a refusal meanwhile (*refusal). Any error closes the link. */
+ * The time limit is timeout_ms plus the time at LINK_RATE_MIN for the frame and the bytes queued
+ * before it. ERR_REFUSED: the other end has sent a refusal meanwhile (*refusal). Any error closes
+ * the link. */
 int link_send(struct link *l, enum frame_type type, struct iovec *parts, int count, int timeout_ms,
               struct refusal *refusal);
 /* The same in two steps, of which the first does not wait. LINK_UNSENT: the socket did not accept
@@ -56,6 +57,15 @@ void link_refuse(struct link *l, const struct refusal *r, int timeout_ms); /* an
  * (< 0: no limit). The rest must come within LINK_FRAME_TIMEOUT_MS plus the time for its size at
  * LINK_RATE_MIN. ERR_CORRUPT, ERR_MALFORMED, ERR_CLOSED, ERR_TIMEOUT; all close the link. */
 int link_receive(struct link *l, int timeout_ms, enum frame_type *type, struct view *payload);
+
+/* While a frame is incomplete, link_receive calls `report` after each period in which bytes have
+ * arrived. The setting ends with the connection. */
+struct link_progress {
+    void (*report)(void *context);
+    void *context;
+    unsigned period_ms;
+};
+void link_report_progress(struct link *l, struct link_progress progress);
 
 /* Any thread. The present wait and all later calls end with ERR_CLOSED, until link_reset. */
 void link_interrupt(struct link *l);

@@ -28,6 +28,11 @@ struct link {
     bool accepted; /* this end has sent its welcome, so the other end may be sending messages */
     bool drained;  /* the last read left nothing in the socket: wait before the next one */
 
+    struct link_progress progress; /* all zero: it is not reported */
+    uint64_t progress_at;          /* the end of the present period */
+    uint32_t segments;             /* that had arrived at the end of the last period */
+    bool has_read;                 /* since then */
+
     struct welcome welcomed; /* the last one that this end has received */
     struct checksum_stream *checksum;
     struct secret secret;  /* for the next connection */

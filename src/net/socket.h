@@ -54,6 +54,10 @@ struct socket_peer {
 void socket_find_peer(int fd, struct socket_peer *out);
 /* The smoothed time from sending bytes to their acknowledgement, as TCP keeps it; 0: unknown. */
 uint32_t socket_round_trip_us(int fd);
+/* The number of TCP segments with data that have arrived, in order or not; 0: unknown. */
+uint32_t socket_segments_received(int fd);
+/* Bytes that were written and are not acknowledged yet; 0: unknown. */
+size_t socket_queued_bytes(int fd);
 /* Ends the output and reads on for a moment. Closing a socket with unread input sends a reset,
  * which can destroy data that the other end has not read yet. */
 void socket_drain(int fd, int wake);

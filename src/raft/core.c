@@ -316,6 +316,15 @@ void raft_receive(struct raft *r, raft_time now, const struct raft_message *m, s
     }
 }
 
+void raft_contact(struct raft *r, raft_time now, raft_id peer)
+{
+    INPUT(r, .verb = RAFT_DO_CONTACT, .now = now, .peer = peer);
+    if (r->role == RAFT_LEADER)
+        leader_contact(r, peer);
+    else
+        follower_contact(r, peer);
+}
+
 /* ---- the log and the commit index ---- */
 
 bool log_room_for_term(struct raft *r, raft_term term)

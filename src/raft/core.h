@@ -96,7 +96,7 @@ struct progress {
     uint64_t question;    /* the read round that checks a refusal below `match`; 0: none */
     bool forgot;          /* it has lost entries that it had acknowledged, and is not counted */
     raft_time since;      /* when replication to it began */
-    raft_time heard;      /* when it last answered; 0: not yet in this term */
+    raft_time heard;      /* its last response or contact; 0: no response in this term */
     bool full;            /* its disk has no space, by its last response */
     raft_time append_at;  /* when the next append is due: heartbeat, or retry of a probe */
     raft_time commit_at;  /* a commit index without entries waits until then */
@@ -152,7 +152,7 @@ struct raft {
     raft_id vote;
     raft_id leader;        /* 0: none known */
     raft_time election_at; /* when the election timeout ends */
-    raft_time heard;       /* when the leader last sent a message */
+    raft_time heard;       /* the leader's last message or contact */
     bool transfer;         /* a candidate because of TimeoutNow */
 
     /* The log. */
@@ -300,6 +300,7 @@ void leader_end(struct raft *r);
 void leader_tick(struct raft *r);
 raft_time leader_due(const struct raft *r);
 void leader_answered(struct raft *r, const struct raft_message *m);
+void leader_contact(struct raft *r, raft_id from);
 /* Raises the commit index; resigns if the leader was removed. */
 void leader_advance(struct raft *r);
 bool leader_takes_entries(const struct raft *r); /* this member leads, and is not handing over */
@@ -313,6 +314,7 @@ void follower_append(struct raft *r, const struct raft_message *m, struct raft_t
 void follower_timeout_now(struct raft *r, const struct raft_message *m);
 /* Tells a leader of an old term the current one. */
 void follower_refuse_term(struct raft *r, raft_id from);
+void follower_contact(struct raft *r, raft_id from);
 void follower_wrote(struct raft *r);
 /* Does the work of raft_offered. */
 bool follower_offered(struct raft *r, raft_id from, raft_term term, struct raft_pos pos);

@@ -75,6 +75,25 @@ void follower_wrote(struct raft *r)
         respond_ok(leader);
 }
 
+/* The leader needs responses for its quorum check. A refusal is repeated, because an
+ * acknowledgement would end the leader's search for the matching entry. */
+void follower_contact(struct raft *r, raft_id from)
+{
+    struct progress *p;
+
+    if (from == 0 || from != r->leader)
+        return;
+    r->heard = r->now;
+    timer_reset(r);
+    p = progress_slot(r, from);
+    if (r->now < p->ack.at + r->heartbeat_ms)
+        return;
+    if (r->refused == r->term)
+        p->ack.pending = true;
+    else
+        respond_ok(p);
+}
+
 /* ---- entries ---- */
 
 /* Checks what message_decode does not: no message of a peer may damage the log. */

@@ -73,6 +73,9 @@ void raft_repeat(struct raft *r, const struct raft_input *in)
     case RAFT_DO_LONG_WRITE:
         raft_long_write(r, in->more_ms);
         break;
+    case RAFT_DO_CONTACT:
+        raft_contact(r, in->now, in->peer);
+        break;
     case RAFT_DO_NOTHING:
     case RAFT_VERB_END:
         break;

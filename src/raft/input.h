@@ -32,7 +32,8 @@
     X(INSTALLED, "installed", HAS_NOW | HAS_POS | HAS_CONFIG | HAS_INDEX)                                              \
     X(COMPACT, "compact", HAS_INDEX | HAS_AMOUNT)                                                                      \
     X(LEAPED, "leaped", HAS_NOW | HAS_INDEX)                                                                           \
-    X(LONG_WRITE, "long-write", HAS_AMOUNT)
+    X(LONG_WRITE, "long-write", HAS_AMOUNT)                                                                            \
+    X(CONTACT, "contact", HAS_NOW | HAS_PEER)
 
 enum raft_has {
     HAS_NOW = 1,

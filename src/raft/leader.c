@@ -175,6 +175,15 @@ void leader_answered(struct raft *r, const struct raft_message *m)
     leader_advance(r);
 }
 
+/* Bytes have no term, so they count only from a peer that has responded in this one. */
+void leader_contact(struct raft *r, raft_id from)
+{
+    struct progress *p = progress_find(r, from);
+
+    if (p != NULL && p->heard != 0 && !p->forgot)
+        p->heard = r->now;
+}
+
 /* ---- time ---- */
 
 static uint64_t last_contact(const struct progress *p)

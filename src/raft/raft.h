@@ -193,6 +193,11 @@ bool raft_quorum_has_room(const struct raft *r);
  * and a leader that a quorum still hears loses no pre-vote. */
 void raft_link_lost(struct raft *r, raft_time now, raft_id peer);
 
+/* Bytes from `peer` are arriving, and its messages may be queued behind them. If it is the leader,
+ * this counts as a heartbeat; at the leader it counts for the quorum check. This affects liveness
+ * only: it acknowledges no new entry and confirms no read. */
+void raft_contact(struct raft *r, raft_time now, raft_id peer);
+
 /* The leader `from` of `term` offers a snapshot at `pos`. True: it is newer than our commit index,
  * so we want it, and the offer counts as a heartbeat. */
 bool raft_offered(struct raft *r, raft_time now, raft_id from, raft_term term, struct raft_pos pos);

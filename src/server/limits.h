@@ -36,8 +36,8 @@ _Static_assert(RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS <= RAFT_PEERS_MAX,
 #define RECEIVER_NO_FILES_PAUSE_MS 50
 /* Between two log lines: a server without the secret tries again and again. */
 #define RECEIVER_REFUSAL_LOG_MS 10000
-/* Of a heartbeat in an election timeout, while a long entry is decoded. */
-#define RECEIVER_REPEATS_A_TIMEOUT 6u
+/* Reports of contact in an election timeout, while a frame arrives or a long entry is decoded. */
+#define RECEIVER_CONTACTS_A_TIMEOUT 6u
 /* Nonces that were given out for requests about members (service_secret.c), and not used yet. */
 #define NODE_NONCES 64
 

@@ -48,7 +48,7 @@ struct receiver {
     struct node *node;
     raft_id peer;               /* the greeted member, until it connects again; 0: none */
     struct hello hello;         /* constant while there is one */
-    _Atomic raft_time heard_at; /* when its last frame came; 0: none yet */
+    _Atomic raft_time heard_at; /* when its last bytes came; 0: none yet */
     bool duplicate_logged;      /* a duplicate of this member */
     bool non_member;            /* it serves a non-member */
     /* Made with the node, since the thread may start when descriptors have run out. */
@@ -56,9 +56,8 @@ struct receiver {
     /* That one while it has a connection, else NULL. Another thread may only interrupt it, under
      * the lock. */
     struct link *link;
-    struct bytes forwarded;        /* parts that have come on that link; for its thread alone */
-    struct bytes entry_pieces;     /* likewise */
-    struct raft_message heartbeat; /* the last on this connection; all zero: none */
+    struct bytes forwarded;    /* parts that have come on that link; for its thread alone */
+    struct bytes entry_pieces; /* likewise */
     pthread_t thread;
 };
 

@@ -163,6 +163,22 @@ static int deliver_survey(struct shared *s, struct receiver *r, enum frame_type 
     return err;
 }
 
+static unsigned contact_period_ms(const struct receiver *r)
+{
+    return (unsigned)r->node->options.election_ms / RECEIVER_CONTACTS_A_TIMEOUT;
+}
+
+static void report_contact(void *receiver)
+{
+    struct receiver *r = receiver;
+    struct shared *s = node_lock(r->node);
+    const raft_time now = clock_now_ms();
+
+    atomic_store(&r->heard_at, now);
+    deliver_contact(s, now, r->hello.from);
+    node_unlock(r->node, &s);
+}
+
 /* The append of an entry that has come in pieces. */
 struct decoding {
     struct bytes *pieces;
@@ -188,33 +204,17 @@ static bool ends_within(struct decoding *d, raft_time ms)
     return TEMP_FAILURE_RETRY(sem_clockwait(&d->ended, CLOCK_MONOTONIC, &until)) == 0;
 }
 
-/* The core expects that a message may arrive twice. If it is refused, so is the append. */
-static void repeat_heartbeat(struct receiver *r)
-{
-    struct incoming *again = incoming_new();
-    struct refusal refusal;
-    struct shared *s = NULL;
-
-    again->message = r->heartbeat;
-    again->message.append.heads = again->heads;
-    s = node_lock(r->node);
-    (void)deliver_message(s, clock_now_ms(), &r->hello, again, &refusal);
-    node_unlock(r->node, &s);
-    incoming_free(again);
-}
-
 /* To decode a long entry may take more than an election timeout, and the leader's heartbeats wait
- * behind it. So another thread decodes, and this one repeats the last of them meanwhile. */
+ * behind it. So another thread decodes, and this one reports contact meanwhile. */
 static int decode_long_append(struct receiver *r, struct view append, struct incoming *in)
 {
     struct decoding d = {.pieces = &r->entry_pieces, .append = append, .in = in};
     pthread_t thread;
 
     sem_init(&d.ended, 0, 0);
-    if (r->heartbeat.type == RAFT_APPEND &&
-        thread_start(&thread, "decoder", NODE_STACK_BYTES, decode_pieces, &d) == 0) {
-        while (!ends_within(&d, r->node->options.election_ms / RECEIVER_REPEATS_A_TIMEOUT))
-            repeat_heartbeat(r);
+    if (thread_start(&thread, "decoder", NODE_STACK_BYTES, decode_pieces, &d) == 0) {
+        while (!ends_within(&d, contact_period_ms(r)))
+            report_contact(r);
         pthread_join(thread, NULL);
     } else {
         (void)decode_pieces(&d);
@@ -253,10 +253,10 @@ static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, 
         return err;
     if (type == FRAME_MESSAGE && in->message.type == RAFT_APPENDED) /* the peer leads no more */
         bytes_clear(&r->entry_pieces);
-    if (type == FRAME_MESSAGE && in->message.type == RAFT_APPEND && in->count == 0)
-        r->heartbeat = in->message;
     s = node_lock(r->node);
     peer_note_received(s, r->hello.from, payload.size);
+    if (deliver_is_bulk(type))
+        deliver_contact(s, clock_now_ms(), r->hello.from);
     if (type == FRAME_MESSAGE || type == FRAME_APPEND_OF_PIECES)
         err = deliver_message(s, clock_now_ms(), &r->hello, in, &refusal);
     else if (type == FRAME_CHUNK)
@@ -299,7 +299,7 @@ static int serve(struct receiver *r, const struct pending_connection *c)
     in = incoming_new();
     bytes_init(&r->forwarded, FRAME_QUEUE_MAX);
     bytes_init(&r->entry_pieces, BYTES_NO_LIMIT);
-    r->heartbeat = (struct raft_message){.from = 0};
+    link_report_progress(r->link, (struct link_progress){report_contact, r, contact_period_ms(r)});
     while (err == 0)
         err = receive_one(r, in, timeout_ms, idle_ms);
     if (err != ERR_CLOSED && err != ERR_TIMEOUT && err != ERR_REFUSED)

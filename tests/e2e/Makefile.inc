@@ -59,7 +59,7 @@ tests/e2e/store/power-cut.log: $(POWER_DISK)
 
 # A link of little bandwidth.
 EXTRA_PROGRAMS += tests/e2e/tools/slow_link
-tests/e2e/server/long-entry.log tests/e2e/server/secret.log \
+tests/e2e/server/long-entry.log tests/e2e/server/one-megabit.log tests/e2e/server/secret.log \
 	tests/e2e/server/slow-link.log tests/e2e/server/stopped-receiver.log: \
 	tests/e2e/tools/slow_link$(EXEEXT)
 

@@ -9,6 +9,7 @@
 
 #include "../suite.h"
 #include "base/codec.h"
+#include "net/link_private.h"
 #include "two_ends.h"
 
 #define LARGE  (3u << 20)
@@ -523,12 +524,97 @@ START_TEST(a_send_ends_if_the_other_end_does_not_read)
 }
 END_TEST
 
+static void *receive_late(void *link)
+{
+    usleep(100000);
+    while (receive(link, WAIT) == 0)
+        continue;
+    return NULL;
+}
+
+START_TEST(a_short_frame_waits_for_the_bytes_queued_before_it)
+{
+    static uint8_t data[256];
+    struct host h;
+    struct link *l = a_pair(&h);
+    struct refusal refusal;
+    pthread_t thread;
+    const int never = 0;
+    int err = 0;
+
+    ck_assert_int_eq(setsockopt(l->fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &never, sizeof never), 0);
+    while (err == 0)
+        err = link_send_now(l, FRAME_MESSAGE, &(struct iovec){data, sizeof data}, 1, &refusal);
+    ck_assert_int_eq(err, LINK_UNSENT);
+    pthread_create(&thread, NULL, receive_late, h.link);
+    ck_assert_int_eq(link_send_rest(l, 1, &refusal), 0);
+    link_close(l);
+    pthread_join(thread, NULL);
+    end_pair(&h, l);
+}
+END_TEST
+
+struct trickle {
+    int fd;
+    uint8_t bytes[256];
+    ssize_t size, sent;
+};
+
+static void send_next_byte(void *trickle)
+{
+    struct trickle *t = trickle;
+
+    if (t->sent < t->size)
+        loopback_send(t->fd, &t->bytes[t->sent++], 1);
+}
+
+/* Each byte is sent only after the report of the previous one. With TLS none can be read before
+ * the last. */
+START_TEST(each_byte_of_an_incomplete_frame_is_reported)
+{
+    struct host h;
+    struct link *l = a_pair(&h);
+    struct trickle t = {.fd = l->fd};
+    struct refusal refusal;
+
+    ck_assert_int_eq(send_text(l, "slow", &refusal), 0);
+    ck_assert_int_eq(socket_await(h.link->fd, POLLIN, socket_wait_for(WAIT, -1)), 0);
+    t.size = recv(h.link->fd, t.bytes, sizeof t.bytes, 0);
+    link_report_progress(h.link, (struct link_progress){send_next_byte, &t, 1});
+    send_next_byte(&t);
+    expect_text(h.link, "slow");
+    end_pair(&h, l);
+}
+END_TEST
+
+static void count_report(void *count)
+{
+    (*(unsigned *)count)++;
+}
+
 static void *interrupt_soon(void *arg)
 {
     usleep(50000);
     link_interrupt(arg);
     return NULL;
 }
+
+START_TEST(a_frame_that_has_stalled_is_not_reported_again)
+{
+    struct host h;
+    struct link *l = a_pair(&h);
+    unsigned reports = 0;
+    pthread_t thread;
+
+    link_report_progress(h.link, (struct link_progress){count_report, &reports, 1});
+    loopback_send_text(l->fd, "R");
+    pthread_create(&thread, NULL, interrupt_soon, h.link);
+    ck_assert_int_eq(receive(h.link, WAIT), ERR_CLOSED);
+    pthread_join(thread, NULL);
+    ck_assert_uint_le(reports, 2); /* of the segment, and of its read */
+    end_pair(&h, l);
+}
+END_TEST
 
 START_TEST(an_interrupt_ends_a_wait_and_all_later_ones)
 {
@@ -646,7 +732,10 @@ int main(void)
                                   a_send_fails_when_the_other_side_closed_or_refused,
                                   data_that_the_socket_does_not_accept_at_once_is_sent_later,
                                   an_interrupt_ends_a_wait_and_all_later_ones,
-                                  an_interrupt_ends_a_send};
+                                  an_interrupt_ends_a_send,
+                                  a_short_frame_waits_for_the_bytes_queued_before_it,
+                                  each_byte_of_an_incomplete_frame_is_reported,
+                                  a_frame_that_has_stalled_is_not_reported_again};
     int failed = run_suite("link", links, sizeof links / sizeof *links);
 
     signal(SIGPIPE, SIG_IGN); /* as main.c does */

@@ -533,6 +533,78 @@ START_TEST(leader_without_quorum_steps_down)
 }
 END_TEST
 
+START_TEST(contact_counts_for_the_quorum_check_but_confirms_nothing)
+{
+    struct raft *r = an_established_leader(.voters = 3, .term = 1);
+    const raft_index index = propose(r);
+    raft_index read_at = 0;
+    uint64_t ticket;
+
+    write_all(r);
+    wait_ms(ELECTION - 1);
+    ticket = raft_read(r, now);
+    raft_contact(r, now, 2);
+
+    ck_assert_uint_eq(raft_tick_due(r), now + ELECTION);
+    ck_assert_uint_lt(commit_of(r), index);
+    ck_assert_int_eq(raft_read_poll(r, ticket, &read_at), RAFT_READ_WAIT);
+    raft_free(r);
+}
+END_TEST
+
+START_TEST(contact_does_not_count_before_the_first_response)
+{
+    struct raft *r = a_leader(.voters = 3, .term = 1);
+    const raft_time due = raft_tick_due(r);
+
+    wait_ms(ELECTION - 1);
+    raft_contact(r, now, 2);
+    raft_contact(r, now, 9);
+
+    ck_assert_uint_eq(raft_tick_due(r), due);
+    raft_free(r);
+}
+END_TEST
+
+START_TEST(only_contact_with_the_leader_counts_as_a_heartbeat)
+{
+    struct raft *r = a_follower(.voters = 3, .term = 4, .log = "14");
+
+    receive(r, append(.from = 2, .term = 4, .prev = at(2, 4)));
+    (void)sent(r, 2);
+    wait_ms(2 * ELECTION);
+    raft_contact(r, now, 3);
+    ck_assert_uint_le(raft_tick_due(r), now);
+
+    raft_contact(r, now, 2);
+    ck_assert_uint_ge(raft_tick_due(r), now + ELECTION);
+    ck_assert(sent(r, 2).appended.ok);
+    raft_contact(r, now, 2);
+    ck_assert_uint_eq(raft_send_due(r, 2), RAFT_NEVER); /* one response in a heartbeat interval */
+    receive(r, vote(.from = 3, .term = 5, .pre = true, .last = at(2, 4)));
+    ck_assert(!sent(r, 3).voted.granted);
+    raft_free(r);
+}
+END_TEST
+
+START_TEST(contact_repeats_a_refusal)
+{
+    struct raft *r = a_follower(.voters = 3, .term = 4, .log = "14");
+    struct raft_message response;
+
+    receive(r, append(.from = 2, .term = 4, .prev = at(5, 4)));
+    (void)sent(r, 2);
+    wait_ms(HEARTBEAT);
+    raft_contact(r, now, 2);
+
+    response = sent(r, 2);
+    ck_assert_int_eq(response.type, RAFT_APPENDED);
+    ck_assert(!response.appended.ok);
+    ck_assert_uint_eq(response.appended.index, 2);
+    raft_free(r);
+}
+END_TEST
+
 /* Responses of learners do not count for the quorum check, a refusal by a voter does. */
 START_TEST(only_voters_count_for_the_quorum_check)
 {
@@ -718,4 +790,6 @@ RUN("election", prevote_raises_no_term, quorum_of_prevotes_makes_a_candidate, an
     lost_connection_of_the_leader_starts_an_election, voters_start_elections_in_turn_after_the_leader_ended,
     a_voter_that_refuses_a_shorter_log_starts_an_election, voters_that_refuse_a_shorter_log_start_elections_in_turn,
     an_election_is_soon_repeated_after_a_split_vote, a_log_that_has_leaped_is_newer_than_any_that_has_not,
-    lost_connection_of_a_follower_changes_nothing, append_after_a_lost_connection_resets_the_election_timeout)
+    lost_connection_of_a_follower_changes_nothing, append_after_a_lost_connection_resets_the_election_timeout,
+    contact_counts_for_the_quorum_check_but_confirms_nothing, contact_does_not_count_before_the_first_response,
+    only_contact_with_the_leader_counts_as_a_heartbeat, contact_repeats_a_refusal)

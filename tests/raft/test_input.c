@@ -140,6 +140,7 @@ START_TEST(the_tap_sees_each_input_once)
     raft_read(r, now);
     raft_transfer(r, now, 0);
     raft_set_full(r, true);
+    raft_contact(r, now, 2);
     raft_link_lost(r, now, 2);
     raft_offered(r, now, 2, 9, (struct raft_pos){1, 1});
     raft_next_write(r, now, &write);

@@ -103,6 +103,9 @@ check_PROGRAMS += tests/sim/test_replay
 tests_sim_test_replay_LDADD = $(SIM_BELOW) libwire.a libraft.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)
 check_PROGRAMS += tests/sim/test_scenario
 tests_sim_test_scenario_LDADD = $(sim_test_libs)
+check_PROGRAMS += tests/sim/test_slow_links
+tests_sim_test_slow_links_LDADD = $(sim_test_libs)
+tests_sim_test_slow_links_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=raft_contact
 check_PROGRAMS += tests/sim/test_story
 tests_sim_test_story_LDADD = $(sim_test_libs)
 

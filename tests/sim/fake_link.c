@@ -87,16 +87,22 @@ int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int
     if (err != 0)
         return err;
     net_transmit(w, l->conn, type, parts, count);
+    if (net_send_wait(w, l->conn) > 0)
+        return LINK_UNSENT;
     /* A full send buffer: the peer reads slowly. */
     return w->clog[l->from][l->conn->to] != 0 && sim_chance(w, 200) ? LINK_UNSENT : 0;
 }
 
-/* The thread waits up to its deadline. */
+/* The thread waits for the bandwidth, which exceeds LINK_RATE_MIN, or up to its deadline. */
 int link_send_rest(struct link *l, int timeout_ms, struct refusal *refusal)
 {
     struct world *w = sim_world();
 
     (void)refusal;
+    if (net_send_wait(w, l->conn) > 0) {
+        w->work_extra += net_send_wait(w, l->conn);
+        return 0;
+    }
     w->work_extra += sim_below(w, (uint64_t)timeout_ms * 1000);
     if (!sim_chance(w, 300))
         return 0;

@@ -133,7 +133,7 @@ void config_draw(struct sim_config *c, uint64_t seed)
     c->events = 5000;
     if (sim_chance(r, 80)) {
         c->large = (unsigned)sim_below(r, 200);
-        c->value_max = SIM_VALUE_MAX >> sim_below(r, 7);
+        c->value_max = SIM_VALUE_MAX >> sim_between(r, 3, 9);
     } else if (sim_chance(r, 10))
         c->events = 50000;
     c->whole_history = sim_chance(r, 100);
@@ -151,6 +151,8 @@ void config_draw(struct sim_config *c, uint64_t seed)
         c->leaps = sim_between(r, 1, 3);
     if (sim_chance(r, 100))
         c->repeats = sim_between(r, 1, 100);
+    if (c->large != 0 && sim_chance(r, 500))
+        c->bandwidth = sim_between(r, 125, 1000);
 }
 
 /* ---- one fault ---- */

@@ -1,14 +1,18 @@
 /* net.c -- the network between the machines: connections break; frames are lost, delayed,
- * duplicated and reordered. */
+ * duplicated and reordered, and wait for the bandwidth of their link. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "server/incoming.h"
+#include "server/limits.h"
 #include "sim.h"
+#include "wire/entry_pieces.h"
 #include "wire/message.h"
 
-#define HELD_MAX 8 /* a frame is lost after so many delays by a cut link */
+#define HELD_MAX          8 /* a frame is lost after so many delays by a cut link */
+#define SEND_BUFFER_BYTES (256u << 10)
 
 bool net_open(const struct world *w, unsigned from, unsigned to)
 {
@@ -48,6 +52,7 @@ static struct conn *conn_new(struct world *w)
     c->closed = false;
     c->broken_at = SIM_NEVER;
     c->refused_at = SIM_NEVER;
+    bytes_init(&c->entry_pieces, BYTES_NO_LIMIT);
     return c;
 }
 
@@ -55,6 +60,7 @@ void conn_unref(struct world *w, struct conn *c)
 {
     if (--c->refs > 0)
         return;
+    bytes_clear(&c->entry_pieces);
     c->next = w->conn_free;
     w->conn_free = c;
 }
@@ -149,15 +155,41 @@ static void packet_fill(struct packet *p, const struct iovec *parts, int count)
     }
 }
 
+static uint64_t transfer_time(const struct world *w, uint64_t bytes)
+{
+    return w->config.bandwidth == 0 ? 0 : 1000 * bytes / w->config.bandwidth;
+}
+
+/* When the link will have transferred the frames that were sent so far. */
+static uint64_t idle_at(const struct world *w, const struct conn *c)
+{
+    return w->config.bandwidth == 0 ? w->now : MAX(w->now, w->busy_until[c->from][c->to]);
+}
+
+uint64_t net_send_wait(const struct world *w, const struct conn *c)
+{
+    const uint64_t backlog = idle_at(w, c) - w->now;
+
+    return backlog - MIN(backlog, transfer_time(w, SEND_BUFFER_BYTES));
+}
+
 static void send_one(struct world *w, uint32_t packet)
 {
     struct packet *p = &w->packets[packet];
     struct conn *c = p->conn;
-    uint64_t at = w->now + frame_delay(w, c->from, c->to);
+    const uint64_t period = 1000 * w->config.election_ms / RECEIVER_CONTACTS_A_TIMEOUT;
+    const uint64_t duration = transfer_time(w, FRAME_HEADER_SIZE + p->size);
+    const uint64_t transferred = idle_at(w, c) + duration;
+    uint64_t at = transferred + frame_delay(w, c->from, c->to);
 
+    w->busy_until[c->from][c->to] = transferred;
     if (w->config.stream && at < c->last_arrival)
         at = c->last_arrival;
     c->last_arrival = at;
+    for (uint64_t part_at = at - duration + period; part_at < at; part_at += period) {
+        p->refs++;
+        sim_push(w, part_at - w->now, EVENT_BYTES, c->to, c->to_generation, packet);
+    }
     p->refs++;
     sim_push(w, at - w->now, EVENT_PACKET, c->to, c->to_generation, packet);
 }
@@ -240,8 +272,11 @@ static void deliver_one_message(struct world *w, struct machine *m, struct packe
     struct refusal refusal;
     struct view data = view_of(p->data, p->size);
     struct conn *c = p->conn;
-    int err = message_decode(data, w->incoming);
+    int err = p->type == FRAME_MESSAGE ? message_decode(data, w->incoming)
+                                       : entry_pieces_decode_append(&c->entry_pieces, data, w->incoming);
 
+    if (err == ERR_NOT_FOUND) /* the first pieces went with an earlier connection */
+        return;
     if (err != 0) {
         sim_fail(w, "wire", "m%u sent m%u a frame that does not decode: %s", c->from + 1, c->to + 1, err_text(err));
         return;
@@ -250,6 +285,8 @@ static void deliver_one_message(struct world *w, struct machine *m, struct packe
           w->incoming->message.type == RAFT_APPEND ? w->incoming->message.append.count : 0);
     if (w->incoming->message.term > m->formats.heard[c->from])
         m->formats.heard[c->from] = w->incoming->message.term;
+    if (w->incoming->message.type == RAFT_APPENDED) /* as receiver.c does */
+        bytes_clear(&c->entry_pieces);
     w->asks_again = check_repeats_vote(m, &w->incoming->message) ? w->incoming->message.from : 0;
     err = deliver_message(&m->shared, machine_ms(m), &c->hello, w->incoming, &refusal);
     incoming_clear(w->incoming);
@@ -341,8 +378,18 @@ static void deliver_space(struct world *w, struct machine *m, struct packet *p)
     retention_reported(&m->shared, machine_ms(m), p->conn->hello.from, &report);
 }
 
+static void deliver_piece(struct world *w, struct packet *p)
+{
+    int err = entry_pieces_add(&p->conn->entry_pieces, view_of(p->data, p->size));
+
+    if (err != 0)
+        undecodable(w, p->conn, err);
+}
+
 static void deliver(struct world *w, struct machine *m, struct packet *p)
 {
+    if (deliver_is_bulk(p->type))
+        deliver_contact(&m->shared, machine_ms(m), p->conn->hello.from);
     if (p->type == FRAME_CHUNK)
         deliver_chunk(w, m, p);
     else if (p->type == FRAME_CHUNK_TAKEN)
@@ -353,8 +400,24 @@ static void deliver(struct world *w, struct machine *m, struct packet *p)
         deliver_mismatch(w, m, p);
     else if (p->type == FRAME_SPACE)
         deliver_space(w, m, p);
+    else if (p->type == FRAME_ENTRY_PIECE)
+        deliver_piece(w, p);
     else
         deliver_one_message(w, m, p);
+}
+
+void net_arrive_in_part(struct world *w, uint32_t packet, unsigned generation)
+{
+    const struct conn *c = w->packets[packet].conn;
+    struct machine *m = &w->machines[c->to];
+    const bool is_read = !c->closed && m->up && !m->paused && m->generation == generation;
+
+    if (is_read && net_open(w, c->from, c->to)) {
+        w->current = m;
+        deliver_contact(&m->shared, machine_ms(m), c->hello.from);
+        machine_touched(m);
+    }
+    net_drop_packet(w, packet);
 }
 
 void net_arrive(struct world *w, uint32_t packet, unsigned generation)

@@ -36,6 +36,7 @@ static const struct field {
     FIELD(duplicate, 0, 1000),
     FIELD(straggle, 0, 1000),
     FIELD(stream, 1, 1),
+    FIELD(bandwidth, 0, 1000000000),
     FIELD(sync_min, 100, 1000000000),
     FIELD(sync_max, 2000, 1000000000),
     FIELD(slow_sync, 0, 1000),

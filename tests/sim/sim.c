@@ -202,7 +202,7 @@ void world_free(struct world *w)
     while (w->heap_count > 0) {
         struct sim_event e = heap_take(w);
 
-        if (e.type == EVENT_PACKET)
+        if (e.type == EVENT_PACKET || e.type == EVENT_BYTES)
             net_drop_packet(w, e.argument);
     }
     for (uint32_t i = 0; i < w->packet_count; i++)
@@ -236,6 +236,9 @@ static void handle(struct world *w, const struct sim_event *e)
         break;
     case EVENT_PACKET:
         net_arrive(w, e->argument, e->generation);
+        break;
+    case EVENT_BYTES:
+        net_arrive_in_part(w, e->argument, e->generation);
         break;
     case EVENT_LOST:
         if (m->generation == e->generation && m->up) {
@@ -435,6 +438,7 @@ void world_heal(struct world *w)
     trace(w, TRACE_HEAL, NULL, 0, 0, 0, 0);
     net_heal(w);
     w->config.loss = w->config.duplicate = w->config.straggle = 0;
+    w->config.bandwidth = 0;
     w->config.slow_sync = w->config.slow_wakeup = 0;
     w->config.sync_max = w->config.sync_max < 3000 ? w->config.sync_max : 3000;
     w->config.sync_min = w->config.sync_min < 1000 ? w->config.sync_min : 1000;

@@ -32,7 +32,7 @@
 #define SIM_KEYS_MAX     6
 #define SIM_USERS        3
 #define SIM_USER_ROWS    (2 * SIM_USERS)
-#define SIM_VALUE_MAX    (128u << 10)
+#define SIM_VALUE_MAX    (1u << 20)
 #define SIM_TASKS        (8 + RAFT_MEMBERS_MAX)
 #define SIM_DUMP         "dump" /* file names */
 #define SIM_INCOMING     "incoming"
@@ -99,6 +99,7 @@ struct sim_config {
     uint64_t loss, duplicate, straggle;
     /* 1: as TCP: frames of a connection stay in order, and a lost frame breaks it */
     uint64_t stream;
+    uint64_t bandwidth;          /* bytes per millisecond in each direction; 0: unlimited */
     uint64_t sync_min, sync_max; /* of a log write */
     uint64_t slow_sync;          /* per mille of log writes take up to a second */
     uint64_t wakeup_max;         /* from the moment a task is due until its thread has the lock */
@@ -380,6 +381,7 @@ struct conn {
     uint64_t refused_at; /* when a late refusal reaches the sender */
     struct refusal refusal;
     struct hello hello;
+    struct bytes entry_pieces; /* at the receiver */
     struct conn *next;
 };
 struct packet {
@@ -399,6 +401,7 @@ enum sim_event_type {
     EVENT_WORK,      /* a task does its work */
     EVENT_DONE,      /* a task has done its work */
     EVENT_PACKET,    /* a frame arrives */
+    EVENT_BYTES,     /* a part of a frame arrives */
     EVENT_LOST,      /* the link from machine `argument` is found closed */
     EVENT_CLIENT,    /* the next step of a client */
     EVENT_BATCH_DUE, /* the window of a write batch ends (request.h) */
@@ -674,6 +677,7 @@ struct world {
     /* network */
     bool cut[SIM_MACHINES][SIM_MACHINES];
     uint64_t clog[SIM_MACHINES][SIM_MACHINES];
+    uint64_t busy_until[SIM_MACHINES][SIM_MACHINES]; /* with the frames sent so far */
     struct packet *packets;
     uint32_t packet_count, packet_capacity, packet_free; /* free list: number + 1 */
     struct conn *conn_free;
@@ -754,6 +758,9 @@ void net_heal(struct world *w);
 int net_connect(struct world *w, unsigned from, const struct address *to, const struct hello *h, int timeout_ms,
                 struct conn **out, struct welcome *welcome, struct refusal *refusal);
 void net_transmit(struct world *w, struct conn *c, enum frame_type type, const struct iovec *parts, int count);
+/* The time until the send buffer has accepted all frames that were transmitted. */
+uint64_t net_send_wait(const struct world *w, const struct conn *c);
+void net_arrive_in_part(struct world *w, uint32_t packet, unsigned generation);
 void net_arrive(struct world *w, uint32_t packet, unsigned generation);
 void net_drop_packet(struct world *w, uint32_t packet);
 void conn_unref(struct world *w, struct conn *c);

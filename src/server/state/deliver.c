@@ -245,6 +245,22 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
     return 0;
 }
 
+void deliver_contact(struct shared *s, raft_time now, raft_id from)
+{
+    struct peer *p = peer_slot(s, from);
+
+    raft_contact(s->raft, now, from);
+    if (from == raft_leader(s->raft))
+        s->leader.heard_at = now;
+    if (p != NULL)
+        p->heard_at = now;
+}
+
+bool deliver_is_bulk(enum frame_type type)
+{
+    return type == FRAME_ENTRY_PIECE || type == FRAME_CHUNK || type == FRAME_FORWARD_PART || type == FRAME_FORWARD;
+}
+
 bool deliver_is_removed(const struct shared *s)
 {
     return s->lifecycle.removed && !raft_is_leader(s->raft);

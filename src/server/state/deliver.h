@@ -19,6 +19,12 @@ int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welco
 int deliver_message(struct shared *s, raft_time now, const struct hello *h, struct incoming *in,
                     struct refusal *refusal);
 
+/* A part of a frame, or a bulk frame, has arrived from server `from` (raft_contact). */
+void deliver_contact(struct shared *s, raft_time now, raft_id from);
+/* Whether a series of such frames can delay messages for long. Periodic frames do not count as
+ * contact: those of a leader that has stepped down would prevent an election. */
+bool deliver_is_bulk(enum frame_type type);
+
 /* Whether all reads here show what the leader had committed when this member first heard from it,
  * and it is at most READY_LAG_MAX committed entries behind since. A member whose store shows no
  * entry of the present term does not know yet what it lacks. */

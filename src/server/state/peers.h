@@ -38,7 +38,7 @@ struct peer {
     raft_time refused_since; /* for that reason; the sender alone */
     /* When the sender looks for something to send, even if not woken; 0: never; it alone. */
     raft_time look_at;
-    raft_time heard_at; /* when its last message came; 0: none yet; receivers */
+    raft_time heard_at; /* its last message or contact; 0: none yet; receivers */
     /* When this member last began to hand leadership to it; 0: never (successor.h). */
     raft_time asked_to_lead_at;
     /* The address was found by an option (join.c); cleared when it does not answer there. */

@@ -67,8 +67,6 @@ _Static_assert(COMMIT_BYTES / COMMIT_VALUE_COPIES + APPLY_BYTES_MAX + DECIDED_BY
 #define SEND_HEAD_BYTES_MAX 4096u
 /* A larger message is left to the sender's own thread. */
 #define SEND_NOW_BYTES_MAX (32u << 10)
-/* A message gets 1 ms more for each so many bytes; a slower link is given up. */
-#define SEND_BYTES_PER_MS 1024u
 /* After entries were sent, the sender looks again by itself after so long. They will soon be
  * committed, and the new commit index must follow them unless other entries carry it. */
 #define SENDER_LOOK_MS 2

@@ -356,9 +356,7 @@ static int send_now(struct sender_job *j)
 /* Sends what send_now, which returned `err`, has left. */
 static int send_rest(struct sender_job *j, int err)
 {
-    int timeout_ms = (int)(j->c.election_ms + j->bytes / SEND_BYTES_PER_MS);
-
-    return err == LINK_UNSENT ? link_send_rest(j->link, timeout_ms, &j->refusal) : err;
+    return err == LINK_UNSENT ? link_send_rest(j->link, (int)j->c.election_ms, &j->refusal) : err;
 }
 
 /* Opens the link unless it is open, and tells about this member. */
