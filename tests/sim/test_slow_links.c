@@ -195,4 +195,22 @@ START_TEST(the_mutant_that_ignores_contact_causes_elections)
 }
 END_TEST
 
-TEST_MAIN("slow links", large_requests_do_not_stop_a_bare_majority, the_mutant_that_ignores_contact_causes_elections)
+START_TEST(a_long_entry_is_committed_although_elections_interrupt_it)
+{
+    struct world *w = a_slow_world(1);
+    const uint64_t leaders = w->checker.leaders;
+    const raft_index index = propose_long_entry(w);
+    struct machine *follower = a_running_follower(w);
+
+    while (w->checker.committed < index) {
+        machine_pause(follower, SECOND);
+        world_run_for(w, 10 * SECOND);
+        require(w, w->now < PATIENCE, "the entry is never committed");
+    }
+    require(w, w->checker.leaders > leaders + 1, "no election interrupts it");
+    world_free(w);
+}
+END_TEST
+
+TEST_MAIN("slow links", a_long_entry_is_committed_although_elections_interrupt_it,
+          large_requests_do_not_stop_a_bare_majority, the_mutant_that_ignores_contact_causes_elections)

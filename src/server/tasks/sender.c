@@ -44,8 +44,14 @@ enum sender_step {
 struct long_entry {
     struct entry *entry; /* NULL: none is being sent */
     raft_term term;      /* in which this member sends it */
-    uint32_t sent;       /* bytes */
     bool heartbeat_owed;
+};
+
+/* The pieces that the peer has collected on the open link. They outlast a term, so that an entry
+ * arrives even if elections interrupt it again and again. */
+struct pieces_sent {
+    struct raft_pos entry;
+    uint32_t bytes;
 };
 
 struct sender_job {
@@ -66,6 +72,7 @@ struct sender_job {
     raft_index load_to; /* the last entry that may be read from disk */
     raft_term term;     /* in which the entries were requested */
     struct long_entry long_entry;
+    struct pieces_sent pieces;
     struct bytes outbox;
     size_t forwarded; /* bytes of that */
     struct chunk chunk;
@@ -164,6 +171,15 @@ static bool has_entry_for_pieces(const struct shared *s, const struct sender_job
     return j->count > 0 && j->entries[0]->size > SEND_WHOLE_ENTRY_MAX && s->changeover.format >= FORMAT_LEAPS;
 }
 
+static void begin_long_entry(struct sender_job *j, raft_term term)
+{
+    const struct raft_pos pos = entry_pos(j->entries[0]);
+
+    j->long_entry = (struct long_entry){.entry = entry_ref(j->entries[0]), .term = term};
+    if (j->pieces.entry.index != pos.index || j->pieces.entry.term != pos.term)
+        j->pieces = (struct pieces_sent){.entry = pos};
+}
+
 /* The next frame for the append *m of the long entry: a piece, a heartbeat, or at last *m. */
 static enum sender_step take_long_entry(struct shared *s, raft_time now, struct raft_message *m, struct sender_job *j)
 {
@@ -172,14 +188,16 @@ static enum sender_step take_long_entry(struct shared *s, raft_time now, struct 
     const bool is_heartbeat = l->heartbeat_owed;
 
     tail_return(j->entries, &j->count);
-    if (!is_heartbeat && l->sent < size) {
-        j->bytes = MIN(size - l->sent, SEND_BYTES_MAX);
-        entry_pieces_encode_offset(l->sent, &j->frame);
+    if (!is_heartbeat && j->pieces.bytes < size) {
+        j->bytes = MIN(size - j->pieces.bytes, SEND_BYTES_MAX);
+        entry_pieces_encode_offset(j->pieces.bytes, &j->frame);
         return SENDER_PIECE;
     }
     l->heartbeat_owed = false;
-    if (!is_heartbeat)
+    if (!is_heartbeat) {
         drop_long_entry(j);
+        j->pieces.bytes = 0;
+    }
     m->append.count = is_heartbeat ? 0 : 1;
     if (!raft_sending(s->raft, now, m, is_heartbeat ? 0 : size))
         return SENDER_NOTHING;
@@ -198,6 +216,8 @@ static enum sender_step take_message(struct shared *s, raft_time now, struct pee
     unsigned wanted;
 
     raft_next_message(s->raft, now, p->id, &m);
+    if (m.type == RAFT_APPENDED) /* it makes the peer discard its pieces */
+        j->pieces.bytes = 0;
     wanted = m.type == RAFT_APPEND ? m.append.count : 0;
     if (wanted > 0 && has_long_entry_for(j, &m))
         return take_long_entry(s, now, &m, j);
@@ -219,7 +239,7 @@ static enum sender_step take_message(struct shared *s, raft_time now, struct pee
         return SENDER_LOAD;
     }
     if (has_entry_for_pieces(s, j)) {
-        j->long_entry = (struct long_entry){.entry = entry_ref(j->entries[0]), .term = m.term};
+        begin_long_entry(j, m.term);
         return take_long_entry(s, now, &m, j);
     }
     if (wanted > 0)
@@ -318,6 +338,8 @@ static void sender_take(struct shared *s, raft_time now, void *job)
     j->began = now;
     if (p->stale_link || !raft_is_leader(s->raft))
         drop_long_entry(j);
+    if (!link_is_open(j->link))
+        j->pieces.bytes = 0;
     j->step = take_step(s, now, p, j);
     if (j->long_entry.entry != NULL) /* so that it is dropped if this member stops leading */
         p->look_at = now + j->c.election_ms;
@@ -371,6 +393,7 @@ static int open_link(struct sender_job *j)
     if (!link_is_open(j->link)) {
         if (j->forwarded > 0) /* the first pieces of the outbox went with the old link */
             bytes_clear(&j->outbox);
+        j->pieces.bytes = 0;
         err = link_open(j->link, &address, &j->hello, timeout_ms, &j->refusal);
     }
     if (err != 0)
@@ -425,12 +448,12 @@ static int send_forwarded(struct sender_job *j)
 static int send_piece(struct sender_job *j)
 {
     struct long_entry *l = &j->long_entry;
-    struct iovec parts[] = {{j->frame.data, j->frame.size}, {l->entry->bytes + l->sent, j->bytes}};
+    struct iovec parts[] = {{j->frame.data, j->frame.size}, {l->entry->bytes + j->pieces.bytes, j->bytes}};
     int err = link_is_open(j->link) ? 0 : open_link(j);
 
     if (err == 0)
         err = send_rest(j, link_send_now(j->link, FRAME_ENTRY_PIECE, parts, 2, &j->refusal));
-    l->sent += (uint32_t)j->bytes;
+    j->pieces.bytes += (uint32_t)j->bytes;
     l->heartbeat_owed = true;
     return err;
 }
