@@ -58,6 +58,7 @@ struct receiver {
     struct link *link;
     struct bytes forwarded;    /* parts that have come on that link; for its thread alone */
     struct bytes entry_pieces; /* likewise */
+    bool peer_has_led;         /* during this connection; likewise */
     pthread_t thread;
 };
 

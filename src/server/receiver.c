@@ -140,10 +140,17 @@ static bool is_forwarded(enum frame_type type)
     return type == FRAME_FORWARD_PART || type == FRAME_FORWARD;
 }
 
-/* Only members may forward. Requests that do not fit into the inbox time out. */
+/* A leader answers forwarded requests even if this member's configuration lacks it: this member
+ * may be new or behind, or the leader may have removed itself. */
+static bool may_forward(const struct shared *s, const struct receiver *r)
+{
+    return r->peer_has_led || membership_find(&s->membership, r->hello.from) != NULL;
+}
+
+/* Requests that do not fit into the inbox time out. */
 static int deliver_forwarded(struct shared *s, struct receiver *r, enum frame_type type)
 {
-    if (membership_find(&s->membership, r->hello.from) == NULL || r->forwarded.overflow)
+    if (!may_forward(s, r) || r->forwarded.overflow)
         return ERR_MALFORMED;
     if (type == FRAME_FORWARD && frame_queue(&s->inbox, &r->forwarded)) {
         atomic_store(&r->node->inbox_filled, true);
@@ -223,6 +230,15 @@ static int decode_long_append(struct receiver *r, struct view append, struct inc
     return d.err;
 }
 
+static void note_frame(struct shared *s, struct receiver *r, enum frame_type type, size_t size)
+{
+    peer_note_received(s, r->hello.from, size);
+    if (deliver_is_bulk(type))
+        deliver_contact(s, clock_now_ms(), r->hello.from);
+    if (raft_leader(s->raft) == r->hello.from)
+        r->peer_has_led = true;
+}
+
 /* Receives and delivers one frame. Large ones are decoded, and written, without the lock. */
 static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, int idle_ms)
 {
@@ -254,9 +270,7 @@ static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, 
     if (type == FRAME_MESSAGE && in->message.type == RAFT_APPENDED) /* the peer leads no more */
         bytes_clear(&r->entry_pieces);
     s = node_lock(r->node);
-    peer_note_received(s, r->hello.from, payload.size);
-    if (deliver_is_bulk(type))
-        deliver_contact(s, clock_now_ms(), r->hello.from);
+    note_frame(s, r, type, payload.size);
     if (type == FRAME_MESSAGE || type == FRAME_APPEND_OF_PIECES)
         err = deliver_message(s, clock_now_ms(), &r->hello, in, &refusal);
     else if (type == FRAME_CHUNK)
@@ -299,6 +313,7 @@ static int serve(struct receiver *r, const struct pending_connection *c)
     in = incoming_new();
     bytes_init(&r->forwarded, FRAME_QUEUE_MAX);
     bytes_init(&r->entry_pieces, BYTES_NO_LIMIT);
+    r->peer_has_led = false;
     link_report_progress(r->link, (struct link_progress){report_contact, r, contact_period_ms(r)});
     while (err == 0)
         err = receive_one(r, in, timeout_ms, idle_ms);

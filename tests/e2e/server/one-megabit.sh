@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Two members on encrypted links of 1 Mbit/s. A frame that needs several election timeouts causes no
-# election, in either direction.
+# election, in either direction. A member that waits for its first snapshot forwards writes.
 . "$(dirname "$0")/../lib.sh"
 begin 23
 use_memory
@@ -38,6 +38,9 @@ term=$(term_of 1)
 
 start 2 "${options[@]}" -join "localhost:$(port 1)"
 eventually "member 2 receives a snapshot" 10 grep -qs "snapshot transfer begins" "$dir/node.2.log"
+forward_put early <<<"before any configuration"
+equals "and answers a forwarded write meanwhile" 200 "$status"
+equals "without dropping the leader's connection" 0 "$(grep -c "connection dropped" "$dir/node.2.log")"
 eventually "both have a vote" 20 has_voters "$(port 1)" 2
 check "the snapshot has arrived" follower_has first
 
