@@ -88,6 +88,7 @@ libwire_a_SOURCES = \
 	src/wire/base64.c src/wire/base64.h \
 	src/wire/changes.c src/wire/changes.h src/wire/catch_up.h \
 	src/wire/command.c src/wire/command.h \
+	src/wire/cost.c src/wire/cost.h \
 	src/wire/content.c src/wire/content.h \
 	src/wire/dump.c src/wire/dump.h \
 	src/wire/entry.c src/wire/entry.h \
@@ -148,6 +149,7 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_bookmarks.c src/store/kv/kv_bookmarks.h \
 	src/store/kv/kv_changeover.c \
 	src/store/kv/kv_command.c src/store/kv/kv_command.h \
+	src/store/kv/kv_cost.c src/store/kv/kv_cost.h \
 	src/store/kv/kv_count.c src/store/kv/kv_count.h \
 	src/store/kv/kv_decide.c \
 	src/store/kv/kv_dump.c \

@@ -116,58 +116,12 @@ raft_index command_leap_of(const struct entry *e)
 
 /* ---- its space in the store ---- */
 
-uint64_t command_space_of_key(const struct record *r)
-{
-    const uint64_t tables = r->ttl_ms != 0 || r->lease != 0 ? 2 : 1;
-
-    /* A long key is many rows, whose pages may stay half empty. */
-    return tables * (r->key.size > OLD_KEY_MAX ? 2 * r->key.size : r->key.size);
-}
-
-static uint64_t extra_space_of_key(const struct record *r)
-{
-    return command_space_of_key(r) - r->key.size;
-}
-
-static uint64_t extra_space_of_steps(struct view steps)
-{
-    struct txn_step step;
-    uint64_t bytes = 0;
-
-    while (txn_take(&steps, &step)) {
-        if (step.kind == TXN_PUT)
-            bytes += extra_space_of_key(&(struct record){.key = step.key, .lease = step.lease, .ttl_ms = step.ttl_ms});
-    }
-    return bytes;
-}
-
-static uint64_t extra_space_of_records(struct view records)
-{
-    struct record r;
-    uint64_t bytes = 0;
-
-    while (command_part_take(&records, &r) == 0)
-        bytes += extra_space_of_key(&r);
-    return bytes;
-}
-
-static uint64_t extra_space_of(const struct command *c)
-{
-    if (c->op == COMMAND_SET || c->op == COMMAND_SET_TTL)
-        return extra_space_of_key(&(struct record){.key = c->key, .ttl_ms = c->ttl_ms});
-    if (c->op == COMMAND_TXN)
-        return extra_space_of_steps(c->value);
-    if (c->op == COMMAND_SET_MANY)
-        return extra_space_of_records(c->value);
-    return c->op == COMMAND_UNDO ? c->undo.bytes_max : 0;
-}
-
-void command_note_space(struct entry *e)
+void command_note_cost(struct entry *e)
 {
     struct command c;
 
     CHECK(command_decode(entry_payload(e), &c) == 0);
-    e->extra_space = extra_space_of(&c);
+    cost_count_records(&e->cost, &c, COST_PAGE_BYTES);
 }
 
 /* ---- the bytes of a command ---- */
@@ -336,7 +290,7 @@ struct entry *command_entry(const struct command *c)
     walk_command(&encoder, &copy);
     CHECK(room.data == entry_room(e));
     CHECK(room.size == size);
-    e->extra_space = extra_space_of(c);
+    cost_count_records(&e->cost, c, COST_PAGE_BYTES);
     entry_finish(e);
     return e;
 }

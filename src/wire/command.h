@@ -197,12 +197,8 @@ struct amendment {
 void command_amend(struct entry *e, struct amendment a);
 uint64_t command_time_of(const struct entry *e); /* in its envelope; 0: it has none */
 
-/* The bytes that a key needs in the store. With a time to live or a lease it is in the index of
- * leases, too. */
-uint64_t command_space_of_key(const struct record *r);
-/* Sets e->extra_space of a command: for its keys, or the bound of an undo. command_entry does it
- * itself. */
-void command_note_space(struct entry *e);
+/* Adds the records of a command to e->cost. command_entry does it itself. */
+void command_note_cost(struct entry *e);
 
 bool command_is_restore(const struct command *c);
 /* The op of an entry of type RAFT_COMMAND whose payload is not empty, without decoding the rest. */

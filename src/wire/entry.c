@@ -37,7 +37,7 @@ struct entry *entry_new(enum raft_entry_type type, uint32_t payload_size)
     atomic_init(&e->refs, 1);
     e->size = ENTRY_HEADER_SIZE + payload_size;
     e->payload_checksum = 0;
-    e->extra_space = 0;
+    e->cost = (struct cost){.logged = e->size};
     memset(e->bytes, 0, ENTRY_HEADER_SIZE);
     codec_put_u32(e->bytes + AT_SIZE, payload_size);
     e->bytes[AT_TYPE] = (uint8_t)type;

@@ -22,6 +22,7 @@
 
 #include "base/codec.h"
 #include "raft/raft.h"
+#include "wire/cost.h"
 
 #define ENTRY_HEADER_SIZE 32
 /* Decoders reject larger indexes and terms, so additions cannot overflow. */
@@ -31,9 +32,8 @@ struct entry {
     atomic_uint refs;
     uint32_t size;             /* of bytes: header and payload */
     uint64_t payload_checksum; /* only until entry_stamp */
-    /* Bytes that it may add to the store beyond its size (command_note_space). 0 in an entry that
-     * was read from the log. */
-    uint64_t extra_space;
+    /* Final before it is proposed. An entry that was read from the log has only `logged`. */
+    struct cost cost;
     uint8_t bytes[];
 };
 

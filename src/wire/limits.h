@@ -91,6 +91,8 @@ _Static_assert(MEMBERS_SIZE_MAX <= ENTRY_PAYLOAD_MAX, "a configuration fits into
 #define RECORD_TTL_MIN_MS 1000
 /* No server reaches such an index, term or revision, so a backup with one is refused. */
 #define RESTORED_POSITION_LIMIT (ENTRY_POSITION_LIMIT / 2)
+/* The page size for the cost of an entry, until the leader's store corrects it (cost.h). */
+#define COST_PAGE_BYTES 4096u
 
 /* ---- memory ---- */
 

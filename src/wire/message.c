@@ -119,7 +119,7 @@ static int decode_entry(struct view *rest, struct incoming *in)
         /* The log must not contain a command that the store cannot apply. */
         err = command_verify(entry_payload(e));
     if (err == 0 && entry_type(e) == RAFT_COMMAND)
-        command_note_space(e);
+        command_note_cost(e);
     in->heads[i] = (struct raft_head){.term = pos.term, .type = entry_type(e), .config = in->configs[i]};
     return err;
 }

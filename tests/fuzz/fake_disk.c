@@ -7,6 +7,7 @@
 #include "base/logger.h"
 #include "net/link.h"
 #include "store/disk/dump_file.h"
+#include "store/kv/kv_cost.h"
 
 struct fake_faults fake_faults;
 
@@ -261,8 +262,19 @@ struct kv_space kv_store_space(struct kv_store *s)
 {
     const uint64_t room = fake_faults.store == ERR_NO_SPACE ? 0 : UINT64_MAX;
 
-    return (struct kv_space){
-        .for_set = room, .on_disk = room, .beside_data = UINT64_MAX, .disk_left = room, .used = kv_store_used(s)};
+    return (struct kv_space){.for_set = room,
+                             .on_disk = room,
+                             .for_delete = UINT64_MAX,
+                             .beside_data = UINT64_MAX,
+                             .disk_left = room,
+                             .used = kv_store_used(s)};
+}
+
+void kv_cost_complete(struct kv_store *s, struct entry *e, uint64_t negligible)
+{
+    (void)s; /* it has no pages to copy */
+    (void)e;
+    (void)negligible;
 }
 
 struct kv_space kv_store_look_at_space(struct kv_store *s)

@@ -28,6 +28,11 @@ check_PROGRAMS += tests/server/test_deliver
 tests_server_test_deliver_LDADD = $(server_test_libs)
 check_PROGRAMS += tests/server/test_integrity
 tests_server_test_integrity_LDADD = $(server_test_libs)
+check_PROGRAMS += tests/server/test_liveness
+tests_server_test_liveness_SOURCES = tests/server/test_liveness.c \
+	tests/server/liveness_requests.c tests/server/liveness_requests.h
+tests_server_test_liveness_LDADD = $(server_test_libs)
+tests_server_test_liveness_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=audit_entry
 check_PROGRAMS += tests/server/test_long_entry
 tests_server_test_long_entry_LDADD = $(server_test_libs)
 tests_server_test_long_entry_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=entry_pieces_decode_append,--wrap=raft_long_write
@@ -65,3 +70,4 @@ check_PROGRAMS += tests/server/test_tail
 tests_server_test_tail_LDADD = $(server_test_libs)
 check_PROGRAMS += tests/server/test_tasks
 tests_server_test_tasks_LDADD = $(server_test_libs)
+tests_server_test_tasks_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kv_store_apply_for

@@ -70,4 +70,9 @@ void deliver_append_refusal(struct test_member *m, raft_id from, raft_index inde
 /* Proposes a set, and returns its index. */
 raft_index propose_set(struct test_member *m, const char *key, const char *value);
 
+static inline struct cost cost_of_set(uint64_t bytes)
+{
+    return (struct cost){.logged = bytes, .stored = bytes, .written = bytes};
+}
+
 #endif

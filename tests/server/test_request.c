@@ -455,11 +455,11 @@ START_TEST(a_batch_waits_for_most_of_the_expected_clients)
         join_batch(&r[count++]);
         if (m.s.requests.new_writes.list.first != NULL) {
             ck_assert_uint_eq(m.s.requests.waiting, WRITERS + count);
-            ck_assert_uint_eq(m.s.requests.batched_bytes, count * r[0].entry->size);
+            ck_assert_uint_eq(m.s.requests.new_writes.cost.logged, count * r[0].entry->size);
         }
     }
     ck_assert_uint_ge(count, WRITERS / 4);
-    ck_assert_uint_eq(m.s.requests.batched_bytes, 0);
+    ck_assert_uint_eq(m.s.requests.new_writes.cost.logged, 0);
     for (unsigned i = 0; i < count; i++)
         ck_assert_uint_eq(r[i].index, last + 1 + i); /* in the order in which they came */
     ck_assert_uint_eq(m.s.requests.waiting, WRITERS + count);
@@ -579,7 +579,7 @@ START_TEST(a_write_in_a_batch_may_be_abandoned)
     ck_assert_ptr_null(m.s.requests.new_writes.list.first);
     ck_assert_ptr_null(m.s.requests.new_writes.list.last);
     ck_assert_uint_eq(m.s.requests.new_writes.count, 0);
-    ck_assert_uint_eq(m.s.requests.batched_bytes, 0);
+    ck_assert_uint_eq(m.s.requests.new_writes.cost.logged, 0);
     ck_assert_uint_eq(m.s.requests.waiting, WRITERS);
     join_batch(&r[0]);
     requests_give_up(&m.s);
@@ -662,7 +662,7 @@ START_TEST(a_forgotten_write_goes_on)
     request_forget(&m.s, &r, m.now);
     ck_assert_uint_eq(status_of(&m).last, last + 1);
     ck_assert_uint_eq(m.s.requests.waiting, WRITERS);
-    ck_assert_uint_eq(m.s.requests.batched_bytes, 0);
+    ck_assert_uint_eq(m.s.requests.new_writes.cost.logged, 0);
     member_destroy(&m);
 }
 END_TEST

@@ -294,7 +294,7 @@ START_TEST(a_minority_waits_ten_minutes_and_then_gets_what_it_needs)
 
     pass_with_disk(MINUTE_MS, kept);
     ck_assert(says(CONDITION_MEMBER_SHORT_OF_SPACE, "shortened for it in 9 min"));
-    ck_assert_uint_gt(retention_room(&m.s), MIB);
+    ck_assert_uint_gt(retention_room(&m.s, 0), MIB);
     ck_assert(!retention_frees_space(&m.s, m.now));
     pass_with_disk(9 * MINUTE_MS - 2 * m.s.report_ms, kept);
     ck_assert_uint_eq(metadata()->kept.bytes, kept);
@@ -346,7 +346,7 @@ START_TEST(a_majority_that_is_short_does_not_wait_and_the_silent_do_not_count)
     ck_assert(!retention_frees_space(&m.s, m.now));
     report(3, 20 * KIB, 0);
     ck_assert_uint_eq(retention_capacity(&m.s).bytes, 20 * KIB);
-    ck_assert_uint_eq(retention_room(&m.s), 0);
+    ck_assert_uint_eq(retention_room(&m.s, 0), 0);
     end();
 }
 END_TEST
@@ -359,8 +359,8 @@ START_TEST(a_leader_that_alone_is_short_keeps_the_history_for_its_successor)
     report(3, PLENTY, PLENTY);
     note_disk(0);
     ck_assert_uint_eq(retain(100), 0);
-    ck_assert_uint_gt(retention_room(&m.s), MIB);
-    ck_assert(space_is_coming(&m.s, m.now, KIB));
+    ck_assert_uint_gt(retention_room(&m.s, 0), MIB);
+    ck_assert(space_is_coming(&m.s, m.now, cost_of_set(KIB)));
     report(3, 0, 0);
     ck_assert_uint_eq(retention_capacity(&m.s).bytes, 0);
     end();
@@ -374,7 +374,7 @@ START_TEST(a_new_leader_does_not_go_by_the_first_report_alone)
     set("key", VALUE);
     report(3, 0, 0);
     ck_assert_uint_eq(retain(100), 0);
-    ck_assert_uint_gt(retention_room(&m.s), MIB);
+    ck_assert_uint_gt(retention_room(&m.s, 0), MIB);
     end();
 }
 END_TEST
@@ -510,10 +510,10 @@ START_TEST(the_history_is_gone_before_a_member_is_full)
     ck_assert_uint_gt(retention_capacity(&m.s).bytes, SIZE);
     note_disk(MIB + MIB / 2); /* with less a full member stays so */
     ck_assert_uint_eq(retention_capacity(&m.s).bytes, 0);
-    ck_assert_uint_eq(retention_room(&m.s), 0);
+    ck_assert_uint_eq(retention_room(&m.s, 0), 0);
     space_note(&m.s, &(struct kv_space){.on_disk = PLENTY, .beside_data = KIB});
     ck_assert_uint_eq(retention_capacity(&m.s).bytes, KIB);
-    ck_assert_uint_gt(retention_room(&m.s), MIB); /* a deletion in a full store has its history */
+    ck_assert_uint_gt(retention_room(&m.s, 0), MIB); /* a deletion in a full store has its history */
     end();
 }
 END_TEST
@@ -565,15 +565,15 @@ START_TEST(a_write_displaces_the_history_only_if_that_helps)
     set("large", 4 * SIZE);
     set("large", 1);
     note_disk(10 * MIB);
-    ck_assert(!space_take_from_history(&m.s, 20 * MIB));
+    ck_assert(!space_take_from_history(&m.s, cost_of_set(20 * MIB)));
     note_space(MIB, 10 * MIB); /* -max-db-size is the reason */
-    ck_assert(!space_take_from_history(&m.s, 10 * MIB + SIZE));
+    ck_assert(!space_take_from_history(&m.s, cost_of_set(10 * MIB + SIZE)));
     ck_assert_uint_eq(retain(100), 0);
 
     note_disk(10 * MIB);
-    ck_assert(!space_is_coming(&m.s, m.now, 10 * MIB + SIZE));
-    ck_assert(space_take_from_history(&m.s, 10 * MIB + SIZE));
-    ck_assert(space_is_coming(&m.s, m.now, 10 * MIB + SIZE));
+    ck_assert(!space_is_coming(&m.s, m.now, cost_of_set(10 * MIB + SIZE)));
+    ck_assert(space_take_from_history(&m.s, cost_of_set(10 * MIB + SIZE)));
+    ck_assert(space_is_coming(&m.s, m.now, cost_of_set(10 * MIB + SIZE)));
     ck_assert_uint_eq(retain(100), 1);
     ck_assert_uint_eq(metadata()->kept.bytes, 0);
     ck_assert_uint_gt(retention_capacity(&m.s).bytes, 0); /* once only */
@@ -625,7 +625,7 @@ END_TEST
 static bool fits(uint64_t size, uint64_t room)
 {
     note_disk(room);
-    return space_has(&m.s, size);
+    return space_has(&m.s, cost_of_set(size));
 }
 
 /* With its index such a key takes four times its size. */
@@ -642,6 +642,21 @@ START_TEST(long_keys_on_their_way_count_with_their_size_in_the_store)
     ck_assert(fits(KIB, 2 * MIB));
     settle();
     ck_assert(fits(KIB, MIB));
+    end();
+}
+END_TEST
+
+START_TEST(a_large_entry_counts_after_it_has_left_the_tail)
+{
+    static uint8_t value[4 * MIB];
+
+    begin(0, 0);
+    propose((struct command){.op = COMMAND_SET, .key = view_of_text("k"), .value = view_of(value, sizeof value)}, 0);
+    ck_assert(run_task(&m, &writer_ops, 0, m.writer));
+    ck_assert_uint_eq(m.s.tail.bytes, 0);
+    ck_assert(!fits(4 * MIB, 6 * MIB));
+    settle();
+    ck_assert(fits(4 * MIB, 6 * MIB));
     end();
 }
 END_TEST
@@ -682,7 +697,8 @@ START_TEST(nothing_is_reported_or_proposed_before_the_changeover)
 }
 END_TEST
 
-TEST_MAIN("retention", entries_that_are_not_applied_yet_come_before_the_history, an_idle_cluster_logs_nothing,
+TEST_MAIN("retention", a_large_entry_counts_after_it_has_left_the_tail,
+          entries_that_are_not_applied_yet_come_before_the_history, an_idle_cluster_logs_nothing,
           what_is_too_old_is_dropped, the_last_change_is_dropped_too,
           the_history_stays_just_within_its_size_with_few_entries, a_revision_that_fits_is_not_dropped_in_advance,
           an_oversize_revision_outlasts_later_writes_but_not_want_of_space, an_oversize_revision_goes_after_an_hour,

@@ -474,16 +474,17 @@ END_TEST
 
 START_TEST(sets_wait_for_a_short_log_that_outruns_its_compaction)
 {
-    const struct kv_space measured = {.for_set = 1u << 20, .on_disk = 1u << 20, .disk_left = 20u << 20};
+    const struct kv_space measured = {
+        .for_set = 1u << 20, .on_disk = 1u << 20, .for_delete = 20u << 20, .disk_left = 20u << 20};
 
     lead_with_entries(&m, 10);
     m.s.log.max_bytes = 64u << 20;
     space_note_look(&m.s, &measured);
     m.s.log.bytes = 14u << 20; /* its share is 10 MB */
-    ck_assert(space_allows(&m.s, 1));
+    ck_assert(space_allows(&m.s, cost_of_set(1)));
     m.s.log.bytes = 16u << 20;
-    ck_assert(!space_allows(&m.s, 1));
-    ck_assert(space_allows(&m.s, 0));
+    ck_assert(!space_allows(&m.s, cost_of_set(1)));
+    ck_assert(space_allows(&m.s, (struct cost){.logged = 100}));
     member_destroy(&m);
 }
 END_TEST

@@ -564,6 +564,22 @@ START_TEST(the_decider_leads_by_a_megabyte_in_each_commit)
 }
 END_TEST
 
+static bool next_apply_finds_no_space;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
+__typeof__(kv_store_apply_for) __real_kv_store_apply_for, __wrap_kv_store_apply_for;
+
+int __wrap_kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
+                              struct command_result *results, uint64_t *hashes, struct changes **changes)
+{
+    if (!next_apply_finds_no_space)
+        return __real_kv_store_apply_for(s, entries, count, awaited, results, hashes, changes);
+    next_apply_finds_no_space = false;
+    roll_back_for_space(s, entry_pos(entries[0]));
+    return ERR_NO_SPACE;
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
 START_TEST(a_full_store_is_tried_again)
 {
     raft_index applied = 0;
@@ -571,6 +587,7 @@ START_TEST(a_full_store_is_tried_again)
     member_open_small(&m, 64u << 20, 1u << 20);
     make_leader(&m);
     applied = status_of(&m).applied;
+    next_apply_finds_no_space = true;
     ck_assert_uint_ne(propose_large('x', 2000000), 0);
     run_all(&m);
 
@@ -579,7 +596,7 @@ START_TEST(a_full_store_is_tried_again)
     ck_assert_uint_eq(status_of(&m).applied, applied);
     ck_assert_uint_gt(applier_ops.due(&m.s, 0), m.now);
 
-    m.kv_max = 16u << 20; /* with a larger limit it continues by itself */
+    /* The entry exceeds -max-db-size, which does not hold it back. */
     member_reopen(&m);
     make_leader(&m);
     ck_assert_uint_eq(status_of(&m).applied, status_of(&m).last);
@@ -620,6 +637,7 @@ START_TEST(a_removed_user_does_not_come_back_with_a_rollback)
     ck_assert_uint_eq(auth_mirror_status(m.s.auth).revision, AUTH_FIRST_REVISION + 2);
 
     m.s.store.wanted = 0; /* so that the next entry fails in place of the commit */
+    next_apply_finds_no_space = true;
     ck_assert_uint_ne(propose_large('x', 2000000), 0);
     ck_assert(write_round());
     ck_assert(apply_round());
@@ -658,7 +676,7 @@ START_TEST(a_small_store_has_space_for_all_accepted_writes)
                 snprintf(key, sizeof key, "k%u", count);
                 space = kv_store_space(m.kv);
                 space_note(&m.s, &space);
-                if (space_budget(&m.s).is_full || !space_has(&m.s, loads[i].size + strlen(key)))
+                if (space_budget(&m.s).is_full || !space_has(&m.s, cost_of_set(loads[i].size + strlen(key))))
                     refused++;
                 else if (propose_set(&m, key, value) != 0)
                     count++;

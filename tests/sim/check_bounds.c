@@ -30,9 +30,9 @@ static void check_requests(const struct machine *m)
 
     if (m->clients == 0 && q->waiting > 1)
         sim_fail(m->world, "memory", "m%u remembers %u requests, and nobody waits", m->slot + 1, q->waiting);
-    if (q->new_writes.list.first == NULL && (q->new_writes.count != 0 || q->batched_bytes != 0))
+    if (q->new_writes.list.first == NULL && (q->new_writes.count != 0 || q->new_writes.cost.logged != 0))
         sim_fail(m->world, "memory", "m%u counts %" PRIu64 " bytes of entries that it does not hold", m->slot + 1,
-                 q->batched_bytes);
+                 q->new_writes.cost.logged);
 }
 
 void check_bounds(const struct machine *m)

@@ -9,6 +9,7 @@
 #include "base/codec.h"
 #include "sim.h"
 #include "store/kv/kv_command.h"
+#include "store/kv/kv_cost.h"
 
 struct kv_read_txn {
     struct store_record records[SIM_KEYS_MAX];
@@ -401,8 +402,19 @@ struct kv_space kv_store_space(struct kv_store *s)
 {
     const uint64_t room = s->machine->disk_full ? 0 : UINT64_MAX;
 
-    return (struct kv_space){
-        .for_set = room, .on_disk = room, .beside_data = UINT64_MAX, .disk_left = room, .used = kv_store_used(s)};
+    return (struct kv_space){.for_set = room,
+                             .on_disk = room,
+                             .for_delete = UINT64_MAX,
+                             .beside_data = UINT64_MAX,
+                             .disk_left = room,
+                             .used = kv_store_used(s)};
+}
+
+void kv_cost_complete(struct kv_store *s, struct entry *e, uint64_t negligible)
+{
+    (void)s; /* it has no pages to copy */
+    (void)e;
+    (void)negligible;
 }
 
 struct kv_space kv_store_look_at_space(struct kv_store *s)

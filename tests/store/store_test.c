@@ -1,9 +1,11 @@
 #include "store_test.h"
 
 #include <ftw.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -104,6 +106,23 @@ struct entry *config_at(raft_index index, raft_term term, unsigned members)
     entry_finish(e);
     entry_stamp(e, (struct raft_pos){.index = index, .term = term});
     return e;
+}
+
+void roll_back_for_space(struct kv_store *s, struct raft_pos next)
+{
+    static const uint8_t large[8u << 20];
+    struct entry *e = set_at(next.index, next.term, "large", large, sizeof large);
+    struct command_result result;
+    struct rlimit before;
+    int err = 0;
+
+    signal(SIGXFSZ, SIG_IGN);
+    ck_assert_int_eq(getrlimit(RLIMIT_FSIZE, &before), 0);
+    ck_assert_int_eq(setrlimit(RLIMIT_FSIZE, &(struct rlimit){sizeof large, before.rlim_max}), 0);
+    err = apply_and_commit(s, &e, 1, &result);
+    ck_assert_int_eq(setrlimit(RLIMIT_FSIZE, &before), 0);
+    ck_assert_int_eq(err, ERR_NO_SPACE);
+    entry_unref(e);
 }
 
 int apply_and_commit(struct kv_store *s, struct entry *const *entries, unsigned count, struct command_result *results)

@@ -28,6 +28,8 @@ struct entry *config_at(raft_index index, raft_term term, unsigned members);
 void unref_all(struct entry **entries, unsigned count);
 /* Calls kv_store_apply, and kv_store_commit if it succeeds. */
 int apply_and_commit(struct kv_store *s, struct entry *const *entries, unsigned count, struct command_result *results);
+/* Has the open transaction fail for lack of space, with a large set as its next entry. */
+void roll_back_for_space(struct kv_store *s, struct raft_pos next);
 
 /* For a child that gets SIGKILL. Each assertion that holds writes its place to a file of check's,
  * and half a message there would end the test program; so this child writes none. */

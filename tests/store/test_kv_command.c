@@ -248,14 +248,8 @@ END_TEST
 
 START_TEST(a_changeover_that_is_rolled_back_can_be_repeated)
 {
-    static const char large[2u << 20];
-    struct entry *e = set_at(2, 1, "large", large, sizeof large);
-
-    kv_store_close(s);
-    ck_assert_int_eq(kv_store_open(temp_path("kv"), 1u << 20, 4, &s, NULL), 0);
     change_over();
-    ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, NULL, NULL), ERR_NO_SPACE);
-    entry_unref(e);
+    roll_back_for_space(s, (struct raft_pos){2, 1});
     ck_assert_uint_eq(position()->metadata.store_revision, 0);
     last = 0;
     change_over();

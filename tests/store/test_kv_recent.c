@@ -201,9 +201,6 @@ END_TEST
  * never see it undone. */
 START_TEST(a_value_that_was_read_stays_visible_after_a_rollback)
 {
-    static uint8_t large[900000];
-    struct command_result result;
-
     commit();
     kv_store_close(s);
     open_map("small", 1u << 20);
@@ -213,7 +210,7 @@ START_TEST(a_value_that_was_read_stays_visible_after_a_rollback)
     set("a", "3");
     set("b", "4");
 
-    ck_assert_int_eq(try_apply(set_at(5, 1, "large", large, sizeof large), &result), ERR_NO_SPACE);
+    roll_back_for_space(s, (struct raft_pos){5, 1});
 
     expect_in_view("b", ERR_NOT_FOUND);
     expect("a", "3", 3);

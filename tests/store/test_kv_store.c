@@ -481,34 +481,18 @@ START_TEST(a_full_store_still_accepts_deletes)
 {
     static uint8_t value[3000];
     struct command gone = {.op = COMMAND_DELETE, .key = view_of_text("key 5")};
-    struct command_result result;
-    struct entry *e;
     struct kv_stats stats;
-    bool had_space = true;
     char key[32];
-    int err = 0;
 
     kv_store_close(s);
     ck_assert_int_eq(kv_store_open(temp_path("small"), 2 << 20, READERS, &s, NULL), 0);
     ck_assert_uint_ge(kv_store_space(s).for_set, 100000);
     ck_assert_uint_lt(kv_store_space(s).for_set, 2 << 20);
-    for (unsigned i = 0; err == 0; i++) {
-        bool space = kv_store_space(s).for_set >= sizeof value;
-
-        ck_assert(had_space || !space);
-        had_space = space;
+    for (unsigned i = 0; kv_store_space(s).for_set > 0; i++) {
         snprintf(key, sizeof key, "key %u", i);
-        e = set_at(applied + 1, 1, key, value, sizeof value);
-        err = apply_and_commit(s, &e, 1, &result);
-        entry_unref(e);
-        applied += err == 0;
-        ck_assert_uint_lt(i, 1000);
-        ck_assert(err == 0 || !space); /* a set that was promised space must succeed */
+        apply(set_at(applied + 1, 1, key, value, sizeof value));
+        ck_assert_uint_lt(kv_store_used(s), 2 << 20);
     }
-    ck_assert_int_eq(err, ERR_NO_SPACE);
-    ck_assert_uint_eq(position().applied.index, applied);
-    expect_now(key, NULL, 0);
-    ck_assert_uint_eq(kv_store_space(s).for_set, 0);
 
     ck_assert_int_eq(do_command(gone).outcome, COMMAND_DELETED);
     for (unsigned i = 10; i < 300; i++) {
@@ -523,21 +507,16 @@ START_TEST(a_full_store_still_accepts_deletes)
 }
 END_TEST
 
-/* A committed entry that did not fit can be applied after a start with a higher limit. */
-START_TEST(a_higher_limit_lets_a_full_store_continue)
+/* Otherwise the member could not apply the deletes that follow it. */
+START_TEST(a_committed_entry_is_applied_beyond_the_limit)
 {
     static uint8_t value[700000];
-    struct command_result result;
-    struct entry *e;
 
     kv_store_close(s);
     ck_assert_int_eq(kv_store_open(temp_path("small"), 1 << 20, READERS, &s, NULL), 0);
     apply(set_at(1, 1, "a", value, sizeof value));
-    e = set_at(2, 1, "b", value, sizeof value);
-    ck_assert_int_eq(apply_and_commit(s, &e, 1, &result), ERR_NO_SPACE);
-    kv_store_close(s);
-    ck_assert_int_eq(kv_store_open(temp_path("small"), 4 << 20, READERS, &s, NULL), 0);
-    apply(e);
+    apply(set_at(2, 1, "b", value, sizeof value));
+    ck_assert_uint_gt(kv_store_used(s), 1 << 20);
     ck_assert_uint_eq(position().applied.index, 2);
 
     /* a limit below the present size: no more sets, but everything can be read */
@@ -709,7 +688,7 @@ static void add(TCase *t)
     tcase_add_test(t, sync_returns_the_durable_position);
     tcase_add_test(t, a_full_store_still_accepts_deletes);
     tcase_add_test(t, free_space_includes_uncommitted_entries);
-    tcase_add_test(t, a_higher_limit_lets_a_full_store_continue);
+    tcase_add_test(t, a_committed_entry_is_applied_beyond_the_limit);
     tcase_add_test(t, a_command_that_does_not_decode_stops_the_store);
     tcase_add_test(t, an_entry_out_of_order_ends_the_process);
     tcase_add_test(t, readers_during_writes_see_whole_batches);

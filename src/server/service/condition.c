@@ -8,6 +8,7 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_CERTIFICATE_INVALID] = {.code = "certificate_invalid", .is_critical = true},
     [CONDITION_STALLED] = {.code = "stalled", .is_critical = true},
     [CONDITION_NO_SPACE] = {.code = "no_space", .is_critical = true, .stops_writes = true},
+    [CONDITION_EXPIRY_DELAYED] = {.code = "expiry_delayed", .is_critical = true},
     [CONDITION_NO_THREADS] = {.code = "no_threads", .is_critical = true},
 
     [CONDITION_OTHER_CLUSTER] = {.code = "other_cluster"},

@@ -34,6 +34,10 @@ _Static_assert(SERVICE_IDENTITY_MS < SERVICE_DEADLINE_MS, "a server that stays s
 #define SERVICE_SURVEY_LOOK_MS      2     /* for the replies to a survey */
 #define SERVICE_SETTLE_LOOK_MS      5     /* whether the requests in progress have ended */
 
+/* A large write that waits for space pauses so many times as long as it takes to prepare a try. */
+#define SERVICE_ROOM_REST_FACTOR 4u
+#define SERVICE_ROOM_REST_MAX_US 500000u
+
 _Static_assert(SERVICE_DEADLINE_MS > SERVICE_ROOM_TRIES * SERVICE_ROOM_PAUSE_US / 1000,
                "a full member says so before the deadline");
 
@@ -41,11 +45,6 @@ _Static_assert(SERVICE_DEADLINE_MS > SERVICE_ROOM_TRIES * SERVICE_ROOM_PAUSE_US 
 
 /* A call has room for a key of so many bytes, and allocates for others. */
 #define SERVICE_SHORT_KEY_MAX 480u
-/* Space for each of the first keys of a transaction, which may split a page. */
-#define SERVICE_TXN_KEY_BYTES 4096u
-#define SERVICE_TXN_FEW_KEYS  128u
-/* For each further key, besides key and value: many keys share their pages. */
-#define SERVICE_TXN_RECORD_BYTES 64u
 /* The deadline of a transaction is 1 ms later for each so many bytes of its steps. */
 #define SERVICE_TXN_BYTES_A_MS 2048u
 /* While users, roles and limits take less than so many bytes, a full store takes more of them. */

@@ -11,6 +11,7 @@
 #include "server/service/limits.h"
 #include "server/service/service_private.h"
 #include "server/state/space.h"
+#include "store/kv/kv_cost.h"
 #include "store/kv/kv_store.h"
 
 void service_fill_stamp(const struct shared *s, struct service_stamp *out)
@@ -141,6 +142,14 @@ enum service_code service_await_entry(struct node *n, struct request *q, raft_ti
     return service_request_code(q);
 }
 
+struct entry *service_make_entry(struct node *n, const struct command *c)
+{
+    struct entry *e = envelopes_entry(&n->shared.envelopes, c);
+
+    kv_cost_complete(n->kv, e, n->shared.space.negligible);
+    return e;
+}
+
 struct shared *service_lock_with_space(struct node *n)
 {
     const struct kv_space measured = kv_store_space(n->kv); /* may ask the disk */
@@ -150,14 +159,13 @@ struct shared *service_lock_with_space(struct node *n)
     return s;
 }
 
-enum service_code service_propose(struct node *n, struct entry *e, uint64_t size, struct request *q,
-                                  struct service_stamp *stamp)
+enum service_code service_propose(struct node *n, struct entry *e, struct request *q, struct service_stamp *stamp)
 {
     struct shared *s = service_lock_with_space(n);
     enum service_code code = service_leads(s);
     raft_index index = 0;
 
-    if (code == SERVICE_OK && !space_allows(s, size))
+    if (code == SERVICE_OK && !space_allows(s, e->cost))
         code = SERVICE_NO_SPACE;
     if (code == SERVICE_OK) {
         index = shared_propose(s, clock_now_ms(), e, NULL);
@@ -186,26 +194,26 @@ bool service_try_again(struct node *n, enum service_code code, raft_time until)
 }
 
 /* Returns how many tries are left. */
-static unsigned look_for_room(struct shared *s, uint64_t size, unsigned tries)
+static unsigned look_for_room(struct shared *s, struct cost cost, unsigned tries)
 {
     /* The snapshotter is about to look at the disk, or a commit of the store may free pages. */
     const bool may_find_more = s->space.look_at == 0 || s->store.applied != s->store.published;
 
     CHECK(tries > 0);
-    if (space_is_coming(s, clock_now_ms(), size))
+    if (space_is_coming(s, clock_now_ms(), cost))
         return tries;
     if (may_find_more && tries > 1)
         return tries - 1;
-    if (space_take_from_history(s, size))
+    if (space_take_from_history(s, cost))
         return tries;
     return 0; /* the next try sees all the space that has come, and is the last */
 }
 
-void service_look_for_room(struct node *n, uint64_t size, unsigned *tries)
+void service_look_for_room(struct node *n, struct cost cost, unsigned *tries)
 {
     struct shared *s = service_lock_with_space(n);
 
-    *tries = look_for_room(s, size, *tries);
+    *tries = look_for_room(s, cost, *tries);
     node_unlock(n, &s);
 }
 
@@ -218,7 +226,7 @@ bool service_await_room(struct node *n, uint64_t size)
         if (tries == 0 || clock_now_ms() >= until)
             return false;
         nanosleep(&(struct timespec){.tv_nsec = SERVICE_ROOM_PAUSE_US * 1000L}, NULL);
-        service_look_for_room(n, size, &tries);
+        service_look_for_room(n, (struct cost){.stored = size, .written = size}, &tries);
     }
     return true;
 }

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "server/service/limits.h"
 #include "server/service/service_private.h"
+#include "store/kv/kv_cost.h"
 #include "store/kv/kv_store.h"
 
 struct batch {
@@ -111,11 +112,10 @@ static void await_first(struct service_bulk *b)
  * own entries, and then for others or for space. */
 static enum service_code propose(struct service_bulk *b, struct batch *batch, struct entry *e)
 {
-    const uint64_t size = e->size + e->extra_space;
     unsigned tries = SERVICE_ROOM_TRIES;
 
     for (;;) {
-        enum service_code code = service_propose(b->node, e, size, &batch->request, &b->stamp);
+        enum service_code code = service_propose(b->node, e, &batch->request, &b->stamp);
         bool may_pass = code == SERVICE_BUSY || (code == SERVICE_NO_SPACE && tries > 0);
 
         if (!may_pass || clock_now_ms() >= batch->until)
@@ -125,10 +125,12 @@ static enum service_code propose(struct service_bulk *b, struct batch *batch, st
         } else {
             nanosleep(&(struct timespec){.tv_nsec = SERVICE_BULK_PAUSE_MS * 1000000L}, NULL);
             if (code == SERVICE_NO_SPACE)
-                service_look_for_room(b->node, size, &tries);
+                service_look_for_room(b->node, e->cost, &tries);
         }
         if (b->code != SERVICE_OK)
             return b->code;
+        if (code == SERVICE_NO_SPACE)
+            kv_cost_complete(b->node->kv, e, 0);
     }
 }
 
@@ -177,9 +179,8 @@ static void send_batch(struct service_bulk *b)
         return;
     batch = &b->batches[(b->first + b->under_way) % BULK_BATCHES];
     *batch = (struct batch){.until = clock_now_ms() + b->deadline_ms, .last_line = b->last_line};
-    e = envelopes_entry(
-        &b->node->shared.envelopes,
-        &(struct command){.op = COMMAND_SET_MANY, .envelope.origin = b->origin, .value = put_in_order(b)});
+    e = service_make_entry(
+        b->node, &(struct command){.op = COMMAND_SET_MANY, .envelope.origin = b->origin, .value = put_in_order(b)});
     code = propose(b, batch, e);
     if (code == SERVICE_OK) {
         b->under_way++;

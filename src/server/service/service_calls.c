@@ -22,7 +22,6 @@
 #include "server/service/service_private.h"
 #include "server/state/space.h"
 #include "store/kv/kv_store.h"
-#include "wire/txn.h"
 
 #define LEADERLESS_PAUSE_US (1000u * SERVICE_LEADERLESS_PAUSE_MS)
 
@@ -58,8 +57,8 @@ struct service_call {
     unsigned room_tries; /* for service_look_for_room */
 
     struct entry *entry;            /* CALL_WRITE: until the call has ended */
-    uint64_t space;                 /* bytes that it needs in the store; 0: the reserve takes it */
-    uint64_t page_bytes;            /* of pages that it may copy and split besides */
+    uint64_t making_us;             /* that the last try took to make it again */
+    bool restricts_users;           /* so the reserve for deletes takes it */
     unsigned format;                /* of the store, which its entry needs */
     bool changes_users;             /* CALL_WRITE: a COMMAND_AUTH ... */
     enum auth_outcome auth_refusal; /* ... or no entry, for this reason */
@@ -68,6 +67,7 @@ struct service_call {
     enum service_consistency consistency;
     struct renewal renewal; /* CALL_RENEW */
     struct record renewed;  /* CALL_RENEW: the record whose entry it awaits; revision 0: it reads */
+    uint64_t renewed_bytes; /* CALL_RENEW: of its value; 0: the reserve for deletes takes it */
     raft_time wait_until;   /* CALL_GET: 0 unless it waits for a change ... */
     uint64_t wait_revision; /* ... of the key from this revision */
     bool is_lease;          /* `key` is that of a lease */
@@ -133,6 +133,7 @@ static void prepare(struct service_call *c, enum call_kind kind, enum service_co
     c->wait_until = 0;
     c->is_lease = false;
     c->changes_users = false;
+    c->making_us = 0;
     c->auth_refusal = AUTH_DONE;
     forget_key(c);
     c->request.renews = false;
@@ -150,43 +151,16 @@ static void copy_key(struct service_call *c, struct view key)
     c->key_size = key.size;
 }
 
-static uint64_t space_of_set(const struct service_write *w)
-{
-    return command_space_of_key(&(struct record){.key = w->key, .ttl_ms = w->ttl_ms}) + w->value.size;
-}
-
-static void add_space_of_steps(struct service_call *c, struct view steps)
-{
-    struct txn_step step;
-    unsigned puts = 0;
-
-    while (txn_take(&steps, &step)) {
-        const struct record put = {.key = step.key, .lease = step.lease, .ttl_ms = step.ttl_ms};
-
-        if (step.kind != TXN_PUT)
-            continue;
-        c->space += command_space_of_key(&put) + step.value.size;
-        if (puts++ < SERVICE_TXN_FEW_KEYS) {
-            c->space += SERVICE_TXN_KEY_BYTES;
-        } else {
-            c->space += SERVICE_TXN_RECORD_BYTES;
-            c->page_bytes += SERVICE_TXN_KEY_BYTES;
-        }
-    }
-}
-
 /* A long entry takes long to reach the disks of a majority. */
 static unsigned time_for_size_ms(const struct service_write *w)
 {
     return (unsigned)(w->steps.size / SERVICE_TXN_BYTES_A_MS);
 }
 
-static void prepare_write(struct node *n, struct service_call *c, const struct command *command, uint64_t space)
+static void prepare_write(struct node *n, struct service_call *c, const struct command *command)
 {
     prepare(c, CALL_WRITE, SERVICE_LINEARIZABLE);
-    c->entry = envelopes_entry(&n->shared.envelopes, command);
-    c->space = space;
-    c->page_bytes = 0;
+    c->entry = service_make_entry(n, command);
     c->format = command_format(c->entry);
 }
 
@@ -203,7 +177,8 @@ static void prepare_auth(struct node *n, struct service_call *c, const struct se
     }
     auth_change_encode(w->auth, &encoded);
     command.value = bytes_view(&encoded);
-    prepare_write(n, c, &command, auth_change_restricts(w->auth) ? 0 : encoded.size + SERVICE_TXN_KEY_BYTES);
+    prepare_write(n, c, &command);
+    c->restricts_users = auth_change_restricts(w->auth);
     c->changes_users = true;
     bytes_clear(&encoded);
 }
@@ -226,24 +201,23 @@ void service_call_write(struct node *n, struct service_call *c, const struct ser
     case SERVICE_SET:
         command.op = w->ttl_ms != 0 ? COMMAND_SET_TTL : COMMAND_SET;
         command.ttl_ms = w->ttl_ms;
-        prepare_write(n, c, &command, space_of_set(w));
+        prepare_write(n, c, &command);
         break;
     case SERVICE_DELETE:
         command.op = COMMAND_DELETE;
-        prepare_write(n, c, &command, 0);
+        prepare_write(n, c, &command);
         break;
     case SERVICE_TXN:
         CHECK(w->value.size == 0);
         command.op = COMMAND_TXN;
         command.value = w->steps;
-        prepare_write(n, c, &command, 0);
-        add_space_of_steps(c, w->steps);
+        prepare_write(n, c, &command);
         c->deadline_ms += time_for_size_ms(w);
         break;
     case SERVICE_COMPACT:
         command.op = COMMAND_COMPACT;
         command.floor = w->floor;
-        prepare_write(n, c, &command, 0);
+        prepare_write(n, c, &command);
         break;
     case SERVICE_AUTH:
         prepare_auth(n, c, w);
@@ -313,8 +287,10 @@ static void time_from_now(const struct service_call *c, enum time_use use)
 
 static enum service_code may_change_users(const struct shared *s, struct service_call *c)
 {
-    if (s->store.metadata.auth.totals.bytes < SERVICE_AUTH_FREE_BYTES)
-        c->space = 0;
+    if (c->restricts_users || s->store.metadata.auth.totals.bytes < SERVICE_AUTH_FREE_BYTES) {
+        c->entry->cost.stored = 0;
+        c->entry->cost.written = 0;
+    }
     /* Only a lone voter leads with a damaged store, and a change that met the damage would stop
      * it. */
     if (s->integrity.has_damaged_users)
@@ -352,9 +328,7 @@ static enum service_code begin_write(struct shared *s, struct service_call *c)
     code = changeover_state(s, c->format);
     if (code != SERVICE_OK)
         return code;
-    if (!space_allows(s, c->space))
-        return SERVICE_NO_SPACE;
-    if (c->page_bytes > 0 && !space_has_pages(s, c->space, c->page_bytes))
+    if (!space_allows(s, c->entry->cost))
         return SERVICE_NO_SPACE;
     request_begin_batched_write(s, &c->request, entry_ref(c->entry));
     return SERVICE_OK;
@@ -470,7 +444,7 @@ static bool begin_pause(const struct node *n, struct service_call *c)
     if (lacks_leader(c->code) || c->code == SERVICE_NOT_READY)
         pause_us = LEADERLESS_PAUSE_US;
     else if (c->code == SERVICE_NO_SPACE && c->room_tries > 0)
-        pause_us = SERVICE_ROOM_PAUSE_US;
+        pause_us = MAX(SERVICE_ROOM_PAUSE_US, MIN(SERVICE_ROOM_REST_FACTOR * c->making_us, SERVICE_ROOM_REST_MAX_US));
     else
         return false;
     c->phase = CALL_PAUSED;
@@ -483,12 +457,19 @@ static bool begin_pause(const struct node *n, struct service_call *c)
  * the envelope is to have the time of this try. */
 static void remake_entry(struct node *n, struct service_call *c)
 {
+    const uint64_t began_us = clock_now_us();
     struct entry *last = c->entry;
     struct command command;
 
     CHECK(command_decode(entry_payload(last), &command) == 0);
-    c->entry = envelopes_entry(&n->shared.envelopes, &command);
+    c->entry = service_make_entry(n, &command);
     entry_unref(last);
+    c->making_us = clock_now_us() - began_us;
+}
+
+static struct cost cost_of_renewal(const struct service_call *c)
+{
+    return (struct cost){.stored = c->renewed_bytes, .written = c->renewed_bytes};
 }
 
 static void try_again(struct node *n, struct service_call *c)
@@ -497,7 +478,7 @@ static void try_again(struct node *n, struct service_call *c)
 
     CHECK(c->phase == CALL_PAUSED);
     if (c->code == SERVICE_NO_SPACE)
-        service_look_for_room(n, c->space, &c->room_tries);
+        service_look_for_room(n, c->entry != NULL ? c->entry->cost : cost_of_renewal(c), &c->room_tries);
     if (c->kind == CALL_WRITE)
         remake_entry(n, c);
     service_calls_begin(n, &c, 1, &outdated);
@@ -699,7 +680,7 @@ static void renew(struct node *n, struct service_call *c, struct service_result 
 
         node_unlock_unchanged(n, &s);
         read_key(n, c, &value, r);
-        c->space = value.size > SERVICE_RENEWAL_FREE_BYTES ? value.size : 0;
+        c->renewed_bytes = value.size > SERVICE_RENEWAL_FREE_BYTES ? value.size : 0;
         r->found.value = view_of(NULL, 0);
         bytes_clear(&value);
         s = node_lock(n);
@@ -721,8 +702,9 @@ static void begin_renewal_entry(struct node *n, struct service_call *c)
     struct entry *e = envelopes_entry(&n->shared.envelopes, &command);
     struct shared *s = service_lock_with_space(n);
 
+    e->cost = cost_sum(e->cost, cost_of_renewal(c));
     c->code = countdowns_may_log_renewal(s, c->request.term) ? service_may_begin(s) : SERVICE_NO_QUORUM;
-    if (c->code == SERVICE_OK && !space_allows(s, c->space))
+    if (c->code == SERVICE_OK && !space_allows(s, e->cost))
         c->code = SERVICE_NO_SPACE;
     time_from_now(c, TIME_QUEUE);
     c->request.renews = false; /* it is a write like the others of its batch */

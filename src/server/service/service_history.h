@@ -77,6 +77,7 @@ struct service_undo {
 struct service_undo_plan {
     struct undo command;
     struct undo_plan effect;
+    uint64_t copied;   /* as in struct cost */
     struct bytes runs; /* of the command */
 };
 

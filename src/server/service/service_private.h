@@ -29,22 +29,23 @@ bool service_serves_keys(const struct shared *s);
 /* For a write that failed or was lost for want of a leader: pauses and returns true if it may be
  * tried again. False: `until` has passed, or this server does not serve. */
 bool service_try_again(struct node *n, enum service_code code, raft_time until);
+/* The entry of a command, with its envelope and its whole cost. */
+struct entry *service_make_entry(struct node *n, const struct command *c);
 /* As node_lock, with a new measure of the space (state/space.h). */
 struct shared *service_lock_with_space(struct node *n);
 /* For a write that found no space and tries again after a short pause, as long as *tries is not 0:
  * it is SERVICE_ROOM_TRIES at first. So it tries while log or history are being cut for want of
  * space, until the snapshotter has checked the disk, and once after that. The history gives way to
- * `size` bytes. */
-void service_look_for_room(struct node *n, uint64_t size, unsigned *tries);
+ * the write. */
+void service_look_for_room(struct node *n, struct cost cost, unsigned *tries);
 /* Waits in that way until the store has space for so many bytes. False: it has not. */
 bool service_await_room(struct node *n, uint64_t size);
 /* The code for an error of a read from the store. A damaged record (of `key`, if that is known)
  * quarantines the store. */
 enum service_code service_of_store(struct node *n, int err, struct view key, struct service_result *r);
 /* Proposes the entry without a batch, and begins to wait for it. OK: the reference is taken over;
- * BUSY: too many entries are unfinished. `size` is as for space_allows. */
-enum service_code service_propose(struct node *n, struct entry *e, uint64_t size, struct request *q,
-                                  struct service_stamp *stamp);
+ * BUSY: too many entries are unfinished. */
+enum service_code service_propose(struct node *n, struct entry *e, struct request *q, struct service_stamp *stamp);
 /* Waits without the lock for an entry that was proposed or is in a batch: OK, LOST, BUSY or
  * UNKNOWN. */
 enum service_code service_await_entry(struct node *n, struct request *q, raft_time until);

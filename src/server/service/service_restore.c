@@ -181,11 +181,14 @@ static enum service_code propose_and_await(struct node *n, struct entry *e, stru
                                            struct service_stamp *stamp)
 {
     const raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
-    enum service_code code = service_propose(n, e, e->size, q, stamp);
+    enum service_code code = service_propose(n, e, q, stamp);
+    unsigned tries = SERVICE_ROOM_TRIES;
 
-    while (code == SERVICE_BUSY && clock_now_ms() < until) {
+    while ((code == SERVICE_BUSY || (code == SERVICE_NO_SPACE && tries > 0)) && clock_now_ms() < until) {
         nanosleep(&(struct timespec){.tv_nsec = SERVICE_RESTORE_PAUSE_MS * 1000000L}, NULL);
-        code = service_propose(n, e, e->size, q, stamp);
+        if (code == SERVICE_NO_SPACE)
+            service_look_for_room(n, e->cost, &tries);
+        code = service_propose(n, e, q, stamp);
     }
     if (code != SERVICE_OK) {
         entry_unref(e);
@@ -203,7 +206,7 @@ static struct entry *make_entry(const struct upload *u, enum command_op op)
                               .records = u->count,
                               .value = bytes_view(&u->part)};
 
-    return envelopes_entry(&u->node->shared.envelopes, &c);
+    return service_make_entry(u->node, &c);
 }
 
 /* Writes such a command. */
@@ -243,7 +246,7 @@ static bool put_leap(struct upload *u, struct service_result *r)
     const struct command c = {.op = COMMAND_LEAP, .envelope.origin = u->origin, .leap = u->leap};
     struct request q = {0};
 
-    r->code = propose_and_await(u->node, envelopes_entry(&u->node->shared.envelopes, &c), &q, &r->stamp);
+    r->code = propose_and_await(u->node, service_make_entry(u->node, &c), &q, &r->stamp);
     if (r->code == SERVICE_UNKNOWN)
         r->code = SERVICE_NO_QUORUM; /* the keys stay as they are in any case */
     return r->code == SERVICE_OK;

@@ -2,7 +2,7 @@
  *
  * The entry names rows, and each member takes the old values from its history. So the size of the
  * entry does not tell what it adds to the store. The plan does, and the entry carries that as its
- * bound. Until it is applied, other writes count those bytes as taken (space_promise). */
+ * bound. Until it is applied, other writes count its cost as taken (space_promise). */
 #include <stdio.h>
 #include <sys/param.h>
 #include <time.h>
@@ -16,6 +16,7 @@
 #include "server/state/envelopes.h"
 #include "server/state/retention.h"
 #include "server/state/space.h"
+#include "store/kv/kv_cost.h"
 #include "store/kv/kv_history.h"
 
 /* ---- the plan ---- */
@@ -91,16 +92,37 @@ static bool open_for_prefix(struct long_read *l, struct node *n, const struct se
     return command->seen == 0 || long_read_has_changes_of(command->seen + 1, r);
 }
 
+struct visit {
+    struct kv_copies *copies;
+    undo_visitor *of_caller; /* may be NULL */
+    void *context;
+};
+
+static void count_and_visit(void *context, enum undo_action action, const struct undone_key *key)
+{
+    const struct visit *v = context;
+
+    if (action == UNDO_RESTORE)
+        kv_copies_add_put(v->copies, key->key);
+    else if (action == UNDO_DELETE)
+        kv_copies_add_delete(v->copies, key->key);
+    if (v->of_caller != NULL)
+        v->of_caller(v->context, action, key);
+}
+
 /* Before the changeover the entry has no plan, since members of release 0.3.0 have to apply it. */
 static bool find_rows(struct long_read *l, undo_visitor *visit, void *context, struct service_undo_plan *plan,
                       struct service_result *r)
 {
     struct bytes *runs = r->metadata.format >= FORMAT_LEAPS ? &plan->runs : NULL;
+    struct visit v = {.of_caller = visit, .context = context};
     int err = 0;
 
     if (plan->command.revision > r->store_revision) /* later entries have changed no key */
         return true;
-    err = kv_history_plan_undo(l->txn, l->budget, &plan->command, visit, context, runs, &plan->effect);
+    v.copies = kv_copies_new(l->txn);
+    err = kv_history_plan_undo(l->txn, l->budget, &plan->command, count_and_visit, &v, runs, &plan->effect);
+    plan->copied = kv_copies_finish(v.copies);
     if (!long_read_check(l, err, view_of(NULL, 0), r))
         return false;
     if (plan->runs.overflow) {
@@ -149,32 +171,41 @@ void service_undo_plan_clear(struct service_undo_plan *plan)
 
 /* ---- space ---- */
 
+/* If keys and values grow by so many bytes. */
+static struct cost cost_of(const struct service_undo_plan *plan, uint64_t growth)
+{
+    return (struct cost){.logged = ENTRY_HEADER_SIZE + plan->runs.size + plan->command.more_prefixes.size,
+                         .stored = growth,
+                         .written = MAX(plan->effect.written_bytes, growth),
+                         .copied = plan->copied};
+}
+
 /* The store has held these records before, so -max-db-size need only have room for them in full
  * pages. The disk must have it in any case. */
-static enum service_undo_room look_for_room(struct node *n, const struct undo_plan *effect, uint64_t *bound)
+static enum service_undo_room look_for_room(struct node *n, const struct service_undo_plan *plan, uint64_t *bound)
 {
+    const struct undo_plan *effect = &plan->effect;
     const uint64_t with_margin = effect->bytes + SERVICE_UNDO_MARGIN_BYTES;
     struct shared *s = service_lock_with_space(n);
-    const bool fits_on_disk = effect->written_bytes == 0 || space_has_pages(s, effect->written_bytes, 0);
     enum service_undo_room room = UNDO_LACKS_ROOM;
 
-    if (space_allows(s, effect->least_bytes) && fits_on_disk)
-        room = effect->bytes == 0 || space_has(s, effect->bytes) ? UNDO_FITS : UNDO_MAY_FILL;
-    *bound = space_has(s, with_margin) ? with_margin : effect->bytes;
+    if (space_allows(s, cost_of(plan, effect->least_bytes)))
+        room = space_has(s, cost_of(plan, effect->bytes)) ? UNDO_FITS : UNDO_MAY_FILL;
+    *bound = space_has(s, cost_of(plan, with_margin)) ? with_margin : effect->bytes;
     node_unlock(n, &s);
     return room;
 }
 
 /* The members may not have noticed yet what a deletion has freed. Unlike other writes an undo does
  * not have the history give way, since it needs that. */
-static enum service_undo_room await_room(struct node *n, const struct undo_plan *effect, uint64_t *bound)
+static enum service_undo_room await_room(struct node *n, const struct service_undo_plan *plan, uint64_t *bound)
 {
     const raft_time until = clock_now_ms() + SERVICE_UNDO_ROOM_MS;
-    enum service_undo_room room = look_for_room(n, effect, bound);
+    enum service_undo_room room = look_for_room(n, plan, bound);
 
     while (room == UNDO_LACKS_ROOM && clock_now_ms() < until) {
         pause_for_room();
-        room = look_for_room(n, effect, bound);
+        room = look_for_room(n, plan, bound);
     }
     return room;
 }
@@ -183,17 +214,18 @@ enum service_undo_room service_undo_room(struct node *n, const struct service_un
 {
     uint64_t bound = 0;
 
-    return await_room(n, &plan->effect, &bound);
+    return await_room(n, plan, &bound);
 }
 
 /* ---- the entry ---- */
 
-static void propose_and_await(struct node *n, const struct command *c, uint64_t size, struct service_result *r)
+static void propose_and_await(struct node *n, const struct command *c, struct cost cost, struct service_result *r)
 {
     struct entry *e = envelopes_entry(&n->shared.envelopes, c);
     struct request q = {0};
 
-    r->code = service_propose(n, e, size, &q, &r->stamp);
+    e->cost = cost;
+    r->code = service_propose(n, e, &q, &r->stamp);
     if (r->code != SERVICE_OK) {
         entry_unref(e);
         return;
@@ -213,8 +245,8 @@ void service_undo(struct node *n, const struct service_undo_plan *plan, const st
 {
     struct command c = {.op = COMMAND_UNDO, .undo = plan->command, .envelope.origin = *origin};
 
-    if (await_room(n, &plan->effect, &c.undo.bytes_max) != UNDO_LACKS_ROOM)
-        propose_and_await(n, &c, plan->effect.least_bytes, r);
+    if (await_room(n, plan, &c.undo.bytes_max) != UNDO_LACKS_ROOM)
+        propose_and_await(n, &c, cost_of(plan, plan->effect.least_bytes), r);
     else
         r->code = SERVICE_NO_SPACE;
 }

@@ -53,7 +53,7 @@ static void add_space(const struct shared *s, struct conditions *out)
 
     if (b.is_exhausted)
         conditions_raise(out, CONDITION_NO_SPACE,
-                         "no space on the disk or in the store; make room on the disk, or raise -max-db-size");
+                         "no space on the disk for the log or the store; make room on the disk");
     else if (b.lacks_ballast)
         conditions_raise(out, CONDITION_NO_SPACE,
                          "no space is left on the disk, not even to delete keys; make room on the disk");
@@ -68,6 +68,10 @@ static void add_space(const struct shared *s, struct conditions *out)
         conditions_raise(out, CONDITION_LITTLE_SPACE,
                          "little space is left %s, and no key can be set if that holds for a majority; %s", place,
                          remedy);
+    if (s->countdowns.lacks_space)
+        conditions_raise(out, CONDITION_EXPIRY_DELAYED,
+                         "expired keys cannot be deleted, because a disk has no space for that change; free disk "
+                         "space, or delete the keys in smaller groups");
 }
 
 static void add_old_copy(const struct shared *s, struct conditions *out)

@@ -75,7 +75,8 @@ struct countdowns {
     LIST_HEAD(renewal_list, renewal) renewals; /* that wait; they outlast a term */
 
     raft_index proposed; /* the expirer's last entry with deletions */
-    raft_time retry_at;  /* its next try after a proposal or a search has failed; 0: none has */
+    raft_time retry_at;  /* when it goes on with unfinished work; 0: it has none */
+    bool lacks_space;    /* it has put off a deletion that does not fit on the disk */
 };
 
 /* The term in which this member must keep countdowns: it leads, has applied all entries of earlier

@@ -145,7 +145,7 @@ static void keep_taken(struct shared *s, struct incoming *in, const struct raft_
             free(m);
         }
         in->entries[taken->skip + i] = NULL;
-        space_promise(s, index, e->extra_space);
+        space_promise(s, index, e->cost);
         leap_note_entry(s, e);
         tail_put(&s->tail, index, e);
     }

@@ -5,6 +5,8 @@
 
 #include "base/limits.h"
 #include "raft/limits.h"
+#include "store/disk/limits.h"
+#include "store/kv/limits.h"
 #include "wire/limits.h"
 
 /* ---- batches of writes and reads (request.c) ---- */
@@ -92,6 +94,12 @@ _Static_assert(ELAPSED_PERIOD_MS < COUNTDOWNS_SHORT_MS, "the counter is logged w
 #define SPACE_SETS_RESERVED 2u
 /* The history takes at most so many times its bytes in pages. */
 #define SPACE_PAGE_OVERHEAD 2u
+/* A follower reports neither its reserve nor its ballast. A leader relies on so much of each. */
+#define SPACE_PEER_RESERVE_BYTES (KV_DISK_RESERVE / 8)
+#define SPACE_PEER_BALLAST_BYTES (BALLAST_BYTES_MAX / 2)
+/* Of the space on the disks: up to this part, the pages that an entry copies count with their
+ * worst case, which is known without reading keys. */
+#define SPACE_NEGLIGIBLE_PART 32u
 
 _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is full");
 

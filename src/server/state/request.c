@@ -64,6 +64,8 @@ static void leave_batch(struct request_batch *g, struct request *r)
 {
     take_out(&g->list, r);
     g->count--;
+    if (g->count == 0)
+        g->cost = (struct cost){.logged = 0};
     r->look_at = 0;
 }
 
@@ -133,7 +135,6 @@ static void dequeue(struct shared *s, struct request *r)
     q->waiting--;
     if (r->entry == NULL)
         return;
-    q->batched_bytes -= r->entry->size + r->entry->extra_space;
     entry_unref(r->entry);
     r->entry = NULL;
 }
@@ -217,7 +218,7 @@ void request_begin_batched_write(struct shared *s, struct request *r, struct ent
 {
     join_batch(&s->requests, &s->requests.new_writes, r);
     r->entry = e;
-    s->requests.batched_bytes += e->size + e->extra_space;
+    r->batch->cost = cost_sum(r->batch->cost, e->cost);
 }
 
 static void propose(struct shared *s, raft_time now, struct request *r, raft_term term)
@@ -230,7 +231,6 @@ static void propose(struct shared *s, raft_time now, struct request *r, raft_ter
         return;
     }
     leave_batch(&s->requests.new_writes, r);
-    s->requests.batched_bytes -= e->size + e->extra_space;
     r->entry = NULL; /* the tail has it */
     s->requests.waiting--;
     s->requests.new_writes.under_way++;

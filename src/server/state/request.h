@@ -74,6 +74,7 @@ struct request_list {
 struct request_batch {
     struct request_list list;
     unsigned count;
+    struct cost cost;   /* of the writes that have joined it */
     uint64_t since;     /* us: when the first of them was seen; 0: not yet */
     unsigned under_way; /* sent and not finished */
     unsigned expected;  /* expected clients: recent average of how many wait at a time, in 16ths */
@@ -83,7 +84,6 @@ struct request_batch {
 struct requests {
     struct request_list writes[REQUEST_BUCKETS]; /* by index */
     struct request_batch new_writes, new_reads, new_renewals;
-    uint64_t batched_bytes;      /* that the entries of new writes need in the store */
     struct request_list reads;   /* in the order of their tickets */
     struct request *unconfirmed; /* the first read that no quorum has confirmed yet; those before it
                                 * know their index */

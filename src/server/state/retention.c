@@ -329,11 +329,14 @@ raft_time retention_wait_left(const struct shared *s, raft_time now, raft_id id)
 
 /* The bound is on the size of the history after the entry, so all entries in flight share one
  * growth. The leader answers for the entry, so it counts unless it alone is short. */
-uint64_t retention_room(const struct shared *s)
+uint64_t retention_room(const struct shared *s, uint64_t cost)
 {
     const struct retention *r = &s->retention;
-    const uint64_t growth =
+    const uint64_t reported =
         retention_is_short_alone(s) ? r->without_self.growth : MIN(r->own.growth, r->with_self.growth);
+    /* That growth takes half of the spare disk space. The entry itself may need more than the rest. */
+    const uint64_t excess = cost - MIN(cost, reported);
+    const uint64_t growth = reported - MIN(reported, excess);
 
     if (growth == 0)
         return 0; /* not even in place of what a floor in flight drops */

@@ -141,8 +141,8 @@ struct history_bound retention_size(const struct shared *s);
 bool retention_is_short_alone(const struct shared *s);
 /* How long member `id`, which is short, has yet to wait; 0: it does not wait. */
 raft_time retention_wait_left(const struct shared *s, raft_time now, raft_id id);
-/* For envelope.history_room of the next entry. */
-uint64_t retention_room(const struct shared *s);
+/* For envelope.history_room of the next entry, whose cost_per_file is `cost`. */
+uint64_t retention_room(const struct shared *s, uint64_t cost);
 /* The history begins to give way, for want of space. */
 void retention_begin_freeing(struct shared *s, raft_time now);
 /* The store has deleted rows below the floor, or returned their pages. */

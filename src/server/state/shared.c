@@ -52,11 +52,11 @@ raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, cons
     if (index == 0)
         return 0;
     retention_begin_term(s, now);
-    command_amend(e, (struct amendment){.history_room = retention_room(s),
+    command_amend(e, (struct amendment){.history_room = retention_room(s, cost_per_file(e->cost)),
                                         .elapsed_ms = elapsed_log(s, now, e),
                                         .time_ms = clocks_time(&s->clocks, now, command_time_of(e))});
     entry_stamp(e, (struct raft_pos){index, status.term});
-    space_promise(s, index, e->extra_space);
+    space_promise(s, index, e->cost);
     leap_note_entry(s, e);
     tail_put(&s->tail, index, e);
     s->counters.proposals++;

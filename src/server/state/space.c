@@ -1,10 +1,14 @@
 #include "server/state/space.h"
 
+#include <stdatomic.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/logger.h"
 #include "server/state/limits.h"
 #include "server/state/shared.h"
+
+static const struct cost no_cost;
 
 static uint64_t minus(uint64_t a, uint64_t b)
 {
@@ -14,15 +18,30 @@ static uint64_t minus(uint64_t a, uint64_t b)
 /* ---- the budget ---- */
 
 /* The log may have lost the entries of a promise. */
-static uint64_t still_promised(const struct shared *s, struct space_promise promise)
+static struct cost still_promised(const struct shared *s, struct space_promise promise)
 {
-    return MIN(promise.last, raft_last_index(s->raft)) > s->store.applied ? promise.bytes : 0;
+    return MIN(promise.last, raft_last_index(s->raft)) > s->store.applied ? promise.cost : no_cost;
+}
+
+/* All that the last measure does not show yet. */
+static struct cost in_flight(const struct shared *s)
+{
+    const uint64_t applied = minus(s->store.bytes, s->space.measured.used);
+    struct cost sum = cost_sum(s->requests.new_writes.cost, (struct cost){.stored = applied, .written = applied});
+
+    sum = cost_sum(sum, still_promised(s, s->space.promises.older));
+    return cost_sum(sum, still_promised(s, s->space.promises.newer));
+}
+
+/* A member with less space is full. */
+static uint64_t least_room(const struct space *space)
+{
+    return MAX(MIN(space->largest, space->measured.for_all_sets / SPACE_FULL_PART), SPACE_FULL_MIN_BYTES);
 }
 
 static void budget_member(const struct space *space, struct space_budget *b)
 {
-    const uint64_t wanted =
-        MAX(MIN(space->largest, space->measured.for_all_sets / SPACE_FULL_PART), SPACE_FULL_MIN_BYTES);
+    const uint64_t wanted = least_room(space);
 
     b->is_full = space->was_full;
     b->is_exhausted = space->retry_write_at != 0 || space->retry_apply_at != 0;
@@ -60,15 +79,12 @@ static bool log_outruns_compaction(const struct shared *s, const struct space_bu
 static void budget_writes(const struct shared *s, struct space_budget *b)
 {
     const struct space *space = &s->space;
-    const uint64_t promised = still_promised(s, space->promises.older) + still_promised(s, space->promises.newer);
-    const uint64_t applied_since = minus(s->store.bytes, space->measured.used);
 
     /* Reads wait for a deletion that was answered, so it must be sure to find space. */
     b->takes_deletes = !b->is_exhausted && !b->lacks_ballast;
     b->takes_sets = b->takes_deletes && !log_outruns_compaction(s, b);
     b->for_set = space->measured.for_set;
     b->on_disk = space->measured.on_disk;
-    b->in_flight = s->requests.batched_bytes + promised + applied_since;
     b->commits_early = space->apply_most != 0 || space->txn_is_large;
 }
 
@@ -80,7 +96,7 @@ static void budget_history(const struct shared *s, struct space_budget *b)
     const uint64_t spare = minus(b->on_disk, SPACE_SETS_RESERVED * s->space.largest + unapplied);
 
     b->history.capacity = MIN(spare, s->space.measured.beside_data);
-    b->history.growth = spare / SPACE_PAGE_OVERHEAD;
+    b->history.growth = minus(spare, minus(in_flight(s).written, unapplied)) / SPACE_PAGE_OVERHEAD;
 }
 
 /* Each part may read those before it. */
@@ -95,6 +111,61 @@ struct space_budget space_budget(const struct shared *s)
     return b;
 }
 
+/* ---- the disks of a majority ---- */
+
+/* As in struct kv_space. */
+struct disk_room {
+    uint64_t on_disk, for_delete;
+};
+
+static struct disk_room own_room(const struct shared *s)
+{
+    return (struct disk_room){s->space.measured.on_disk, s->space.measured.for_delete};
+}
+
+/* It follows from the growth that the follower reports (budget_history), which is 0 shortly before
+ * its disk is full. One that has never reported counts as having room. */
+static struct disk_room follower_room(const struct shared *s, const struct peer *p, const struct raft_progress *state)
+{
+    const uint64_t growth = p->space.counts_until != 0 ? p->space.theirs.growth : UINT64_MAX;
+    const uint64_t spare = MIN(growth, UINT64_MAX / 8) * SPACE_PAGE_OVERHEAD;
+    const uint64_t unreported = state->full ? 0 : least_room(&s->space) + SPACE_PEER_RESERVE_BYTES;
+
+    return (struct disk_room){spare + unreported, 2 * spare + SPACE_PEER_BALLAST_BYTES};
+}
+
+static int compare_most_room_first(const void *a, const void *b)
+{
+    const struct disk_room *x = a, *y = b;
+
+    return (x->on_disk < y->on_disk) - (x->on_disk > y->on_disk);
+}
+
+/* The least room among this leader and the followers that it needs for a majority. The disk of a
+ * member that does not answer is of no use. */
+static struct disk_room majority_room(const struct shared *s)
+{
+    const struct members *all = &s->membership.latest;
+    const raft_time now = s->requests.clock.now_us / 1000;
+    struct disk_room least = own_room(s), followers[RAFT_MEMBERS_MAX];
+    unsigned count = 0;
+
+    for (const struct member *m = all->list; m < all->list + all->count; m++) {
+        const struct peer *p = m->role == RAFT_VOTER ? peer_find(s, m->id) : NULL;
+        struct raft_progress state;
+
+        if (p != NULL && raft_progress(s->raft, now, m->id, &state) && state.active)
+            followers[count++] = follower_room(s, p, &state);
+    }
+    qsort(followers, count, sizeof *followers, compare_most_room_first);
+    count = MIN(count, member_voters(all) / 2);
+    for (unsigned i = 0; i < count; i++) {
+        least.on_disk = MIN(least.on_disk, followers[i].on_disk);
+        least.for_delete = MIN(least.for_delete, followers[i].for_delete);
+    }
+    return least;
+}
+
 /* ---- the facts ---- */
 
 void space_init(struct shared *s, uint64_t largest)
@@ -106,6 +177,16 @@ void space_note(struct shared *s, const struct kv_space *measured)
 {
     s->space.measured = *measured;
     s->retention.own = space_budget(s).history;
+    atomic_store_explicit(&s->space.negligible, majority_room(s).on_disk / SPACE_NEGLIGIBLE_PART, memory_order_relaxed);
+}
+
+/* A leader admits no more than fits. A follower has to stop its leader while it can still apply
+ * what it has logged. */
+static uint64_t room_after_backlog(const struct shared *s)
+{
+    const struct kv_space *m = &s->space.measured;
+
+    return raft_is_leader(s->raft) ? m->for_set : MIN(m->for_set, minus(m->on_disk, in_flight(s).written / 2));
 }
 
 void space_note_look(struct shared *s, const struct kv_space *measured)
@@ -113,9 +194,10 @@ void space_note_look(struct shared *s, const struct kv_space *measured)
     bool is_full = false;
 
     space_note(s, measured);
+    s->space.unmeasured = 0;
     /* Half of what the log has and could have: that holds while it grows, until the next look. */
     s->space.log_share = measured->disk_left / 2 + s->log.bytes / 2;
-    is_full = measured->for_set < space_budget(s).full_below;
+    is_full = room_after_backlog(s) < space_budget(s).full_below;
     if (is_full == s->space.was_full)
         return;
     s->space.was_full = is_full;
@@ -138,77 +220,76 @@ void space_changed(struct shared *s)
     raft_set_full(s->raft, space_budget(s).lacks_room);
 }
 
-void space_promise(struct shared *s, raft_index index, uint64_t bytes)
+void space_promise(struct shared *s, raft_index index, struct cost cost)
 {
     struct space_promises *p = &s->space.promises;
 
-    if (bytes == 0)
-        return;
-    if (still_promised(s, p->older) == 0)
+    if (still_promised(s, p->older).logged == 0)
         *p = (struct space_promises){.older = p->newer};
-    p->newer.bytes += bytes;
+    p->newer.cost = cost_sum(p->newer.cost, cost);
     p->newer.last = MAX(p->newer.last, index);
+    if (raft_is_leader(s->raft))
+        return;
+    s->space.unmeasured += cost_per_file(cost);
+    if (s->space.unmeasured > MAX(s->space.measured.on_disk / RETENTION_NEWS_PART, SPACE_PEER_RESERVE_BYTES))
+        s->space.look_at = 0; /* the leader must know before it admits much more */
 }
 
 /* ---- one write ---- */
 
-/* By how much `needed` exceeds `room`, together with the tail's entries that are not applied. */
-static uint64_t bytes_lacking(const struct shared *s, uint64_t needed, uint64_t room)
+/* The bytes that a disk lacks for a write, after those that are `ahead` of it. A delete may take
+ * half of what is left, so that there is always space for a smaller one. */
+static uint64_t disk_lacks(struct disk_room room, struct cost cost, struct cost ahead)
 {
-    /* As a rule the whole tail fits, and they need not be added up. */
-    if (needed + s->tail.bytes <= room)
-        return 0;
-    return minus(needed + tail_bytes_from(&s->tail, s->store.applied + 1), room);
+    if (cost.written > 0)
+        return 2 * minus(cost_per_file(cost_sum(cost, ahead)), room.on_disk);
+    return minus(2 * (cost.logged + cost.copied) + ahead.logged + ahead.written + ahead.copied, room.for_delete);
 }
 
-bool space_has(const struct shared *s, uint64_t size)
+static bool exceeds_limit(const struct space_budget *b, struct cost cost, struct cost ahead)
+{
+    return cost.stored > 0 && b->is_at_limit && cost.stored + ahead.stored > b->for_set;
+}
+
+static bool fits(const struct shared *s, struct cost cost, struct cost ahead)
 {
     const struct space_budget b = space_budget(s);
 
-    if (!b.takes_sets || !raft_quorum_has_room(s->raft))
+    if (!b.takes_deletes)
         return false;
-    return bytes_lacking(s, size + b.in_flight, b.for_set) == 0;
+    if (cost.stored > 0 && (!b.takes_sets || !raft_quorum_has_room(s->raft)))
+        return false;
+    return !exceeds_limit(&b, cost, ahead) && disk_lacks(majority_room(s), cost, ahead) == 0;
 }
 
-bool space_has_pages(const struct shared *s, uint64_t size, uint64_t page_bytes)
+bool space_has(const struct shared *s, struct cost cost)
 {
-    const struct space_budget b = space_budget(s);
-
-    return bytes_lacking(s, size + MIN(page_bytes, s->space.measured.used) + b.in_flight, b.on_disk) == 0;
+    return fits(s, cost, in_flight(s));
 }
 
-bool space_allows(struct shared *s, uint64_t size)
+bool space_allows(struct shared *s, struct cost cost)
 {
-    if (size == 0 ? space_budget(s).takes_deletes : space_has(s, size))
+    if (space_has(s, cost))
         return true;
     if (!s->space.was_full)
         s->space.look_at = 0;
     return false;
 }
 
-/* Whether the keys and values alone leave no space for the write within -max-db-size. */
-static bool exceeds_limit(const struct space_budget *b, uint64_t size)
-{
-    return b->is_at_limit && size > b->for_set;
-}
-
-bool space_is_coming(const struct shared *s, raft_time now, uint64_t size)
+bool space_is_coming(const struct shared *s, raft_time now, struct cost cost)
 {
     const struct space_budget b = space_budget(s);
 
-    if (now < s->space.compacting_until)
+    if (now < s->space.compacting_until || fits(s, cost, no_cost))
         return true;
     if (b.on_disk < b.full_below && retention_is_short_alone(s))
         return true; /* this leader hands over */
-    return !exceeds_limit(&b, size) && retention_frees_space(s, now);
+    return !exceeds_limit(&b, cost, no_cost) && retention_frees_space(s, now);
 }
 
-bool space_take_from_history(struct shared *s, uint64_t size)
+bool space_take_from_history(struct shared *s, struct cost cost)
 {
     const struct space_budget b = space_budget(s);
 
-    if (exceeds_limit(&b, size))
-        return false;
-    /* A write goes to the log and to the store. */
-    return retention_displace(s, 2 * bytes_lacking(s, size + b.in_flight, b.on_disk));
+    return !exceeds_limit(&b, cost, no_cost) && retention_displace(s, disk_lacks(own_room(s), cost, in_flight(s)));
 }

@@ -14,16 +14,17 @@
 
 #include "raft/raft.h"
 #include "store/kv/kv_store.h"
+#include "wire/cost.h"
 #include "wire/space_report.h"
 
 struct shared;
 
-/* Bytes that unapplied entries may add to the store beyond their size. Each of the two sums counts
+/* The cost of the entries that are in the log, and not applied yet. Each of the two sums counts
  * until its last entry is applied, and only the newer one grows. So an entry counts at most until
  * the next few are applied, too. Followers keep them as well, since each may lead next. */
 struct space_promises {
     struct space_promise {
-        uint64_t bytes;
+        struct cost cost;
         raft_index last;
     } older, newer;
 };
@@ -33,11 +34,14 @@ struct space {
     uint64_t largest;               /* bytes of the largest key and value that clients may send */
     struct kv_space measured;       /* most recently, by any thread */
     struct space_promises promises; /* the thread that adds an entry to the log */
+    /* Copies of fewer bytes are not worth a closer look (kv_cost.h). Read without the lock. */
+    _Atomic uint64_t negligible;
 
     /* The snapshotter, which looks at the disk every second. */
     raft_time look_at;          /* when it looks next */
     bool was_full;              /* at its last look */
     uint64_t log_share;         /* bytes of the disk for the log, as of that look */
+    uint64_t unmeasured;        /* the cost of the entries that a follower has got since */
     raft_time compacting_until; /* entries are being deleted for want of space: sets wait */
 
     /* The writer. After a write that found no space, the time of the next try; 0: none did. */
@@ -64,9 +68,8 @@ struct space_budget {
     /* Writes. */
     bool takes_deletes;
     bool takes_sets;    /* as far as they fit */
-    uint64_t for_set;   /* keys and values that fit, on the disk and within -max-db-size */
+    uint64_t for_set;   /* pages that fit, on the disk and within -max-db-size */
     uint64_t on_disk;   /* the same if there were no -max-db-size */
-    uint64_t in_flight; /* of either, what is on its way to the store, besides the tail's entries */
     bool commits_early; /* the store's open transaction must not grow any more */
 
     /* The log. */
@@ -94,22 +97,19 @@ void space_note_look(struct shared *s, const struct kv_space *measured);
 void space_note_freed(struct shared *s);
 /* Tells the core whether this member lacks room, after a change of the times of the next tries. */
 void space_changed(struct shared *s);
-/* The log has got entry `index`, with that extra_space (wire/entry.h). */
-void space_promise(struct shared *s, raft_index index, uint64_t bytes);
+/* The log has got entry `index`. */
+void space_promise(struct shared *s, raft_index index, struct cost cost);
 
-/* ---- one write of `size` bytes, after a space_note ---- */
+/* ---- one write, after a space_note ---- */
 
-/* Whether it may begin; 0: a delete. False means 507, and that the snapshotter looks at once. */
-bool space_allows(struct shared *s, uint64_t size);
-/* Whether it fits at a quorum, and here after all that is on its way to the store. */
-bool space_has(const struct shared *s, uint64_t size);
-/* Whether the disk also has `page_bytes` for the pages that a write of many keys may copy or split,
- * which are at most those of the whole store. -max-db-size does not count them: few stay. */
-bool space_has_pages(const struct shared *s, uint64_t size, uint64_t page_bytes);
-/* For one that was not allowed: whether the log is being compacted, the history is giving way, or
- * a member with room is about to lead, so that it should wait. */
-bool space_is_coming(const struct shared *s, raft_time now, uint64_t size);
+/* Whether it fits here and at a majority, after all that is on its way to the store. */
+bool space_has(const struct shared *s, struct cost cost);
+/* The same, for a write that is to begin. False means 507, and the snapshotter looks at once. */
+bool space_allows(struct shared *s, struct cost cost);
+/* For one that was not allowed: whether it should wait, because only entries in flight are in its
+ * way, the log is being compacted, the history gives way, or a member with room is about to lead. */
+bool space_is_coming(const struct shared *s, raft_time now, struct cost cost);
 /* The last resort for such a write: has the history dropped, if that makes space for it. */
-bool space_take_from_history(struct shared *s, uint64_t size);
+bool space_take_from_history(struct shared *s, struct cost cost);
 
 #endif

@@ -2,7 +2,9 @@
  * (state/countdowns.h), and proposes the deletion of those whose time is over. It also logs the
  * counter of elapsed time when no other command has done so for a period (state/elapsed.h).
  *
- * It works in pieces, with one entry in flight, so that writes of clients come between them. */
+ * It works in pieces, with one entry in flight, so that writes of clients come between them. A
+ * piece that does not fit on the disk is halved. A single lease that does not fit waits behind the
+ * others. */
 #include <sys/param.h>
 
 #include "base/check.h"
@@ -10,14 +12,21 @@
 #include "server/state/shared.h"
 #include "server/task.h"
 #include "server/tasks/limits.h"
+#include "store/kv/kv_cost.h"
 #include "store/kv/kv_store.h"
 #include "wire/command.h"
+#include "wire/txn.h"
 
 enum expirer_step {
     EXPIRER_RESET, /* a term has begun or ended */
     EXPIRER_LOG_TIME,
     EXPIRER_SEARCH,
     EXPIRER_DELETE
+};
+
+struct piece {
+    unsigned count;
+    size_t size; /* of its steps */
 };
 
 struct expirer_job {
@@ -30,8 +39,26 @@ struct expirer_job {
     struct bytes found; /* by this round, as records without values */
     int err;
     struct bytes steps; /* deletions that are not proposed yet */
+    unsigned most;      /* of them in the next piece */
+    struct piece piece; /* that the entry has */
+    uint64_t negligible;
+    struct kv_space space;
     struct entry *entry;
 };
+
+/* The first deletions, at most so many. */
+static struct piece piece_of(const struct bytes *steps, unsigned most)
+{
+    struct view rest = bytes_view(steps);
+    struct txn_step step;
+    unsigned count = 0;
+
+    while (count < most && txn_take(&rest, &step)) {
+        if (step.kind == TXN_DELETE)
+            count++;
+    }
+    return (struct piece){.count = count, .size = steps->size - rest.size};
+}
 
 static void expirer_init(void *job)
 {
@@ -40,6 +67,7 @@ static void expirer_init(void *job)
     bytes_init(&j->from, RECORD_KEY_MAX + 1);
     bytes_init(&j->found, BYTES_NO_LIMIT);
     bytes_init(&j->steps, COMMAND_PART_MAX);
+    j->most = EXPIRER_KEYS_MAX;
 }
 
 static void expirer_clear(void *job)
@@ -113,8 +141,9 @@ static void expirer_take(struct shared *s, raft_time now, void *job)
         j->search = s->countdowns.search_at;
         break;
     case EXPIRER_DELETE:
-        if (j->steps.size == 0) /* else the deletions of the last round are proposed again */
-            countdowns_expire(s, now, EXPIRER_KEYS_MAX, &j->steps);
+        if (j->steps.size == 0 || s->countdowns.lacks_space)
+            countdowns_expire(s, now, EXPIRER_KEYS_MAX - piece_of(&j->steps, EXPIRER_KEYS_MAX).count, &j->steps);
+        j->negligible = s->space.negligible;
         break;
     }
 }
@@ -158,10 +187,20 @@ static int search(struct expirer_job *j)
     return err;
 }
 
+static void make_deletions(struct expirer_job *j)
+{
+    struct command deletions = {.op = COMMAND_EXPIRE};
+
+    j->piece = piece_of(&j->steps, j->most);
+    deletions.value = view_of(j->steps.data, j->piece.size);
+    j->entry = envelopes_entry(j->c.envelopes, &deletions);
+    kv_cost_complete(j->c.kv, j->entry, j->negligible);
+    j->space = kv_store_space(j->c.kv);
+}
+
 static void expirer_work(void *job)
 {
     struct expirer_job *j = job;
-    const struct command deletions = {.op = COMMAND_EXPIRE, .value = bytes_view(&j->steps)};
 
     switch (j->step) {
     case EXPIRER_RESET:
@@ -176,7 +215,7 @@ static void expirer_work(void *job)
         break;
     case EXPIRER_DELETE:
         if (j->steps.size > 0)
-            j->entry = envelopes_entry(j->c.envelopes, &deletions);
+            make_deletions(j);
         break;
     }
 }
@@ -208,17 +247,53 @@ static void end_search(struct shared *s, raft_time now, struct expirer_job *j)
     c->retry_at = failed ? now + EXPIRER_RETRY_MS : 0;
 }
 
+/* Takes the piece from the front of the steps, and puts `last` at their end. */
+static void shift_steps(struct expirer_job *j, struct view last)
+{
+    struct bytes rest = {.limit = j->steps.limit};
+
+    bytes_append(&rest, j->steps.data + j->piece.size, j->steps.size - j->piece.size);
+    bytes_append(&rest, last.data, last.size);
+    bytes_clear(&j->steps);
+    j->steps = rest;
+}
+
+static void put_off_deletions(struct countdowns *c, raft_time now, struct expirer_job *j)
+{
+    entry_unref(j->entry);
+    j->entry = NULL;
+    if (j->piece.count > 1) {
+        j->most = j->piece.count / 2;
+        c->retry_at = now + 1;
+        return;
+    }
+    shift_steps(j, view_of(j->steps.data, j->piece.size));
+    c->lacks_space = true;
+    c->retry_at = now + EXPIRER_RETRY_MS;
+}
+
 static void propose_deletions(struct shared *s, raft_time now, struct expirer_job *j)
 {
     struct countdowns *c = &s->countdowns;
-    const raft_index index = propose(s, now, j);
+    raft_index index = 0;
 
+    space_note(s, &j->space);
+    if (!space_has(s, j->entry->cost)) {
+        put_off_deletions(c, now, j);
+        return;
+    }
+    index = propose(s, now, j);
     if (index == 0) {
         c->retry_at = now + EXPIRER_RETRY_MS;
         return;
     }
     c->proposed = index;
-    bytes_clear(&j->steps);
+    shift_steps(j, view_of(NULL, 0));
+    j->most = MIN(2 * j->most, EXPIRER_KEYS_MAX);
+    if (j->steps.size > 0)
+        c->retry_at = now + 1;
+    else
+        c->lacks_space = false;
 }
 
 static void expirer_done(struct shared *s, raft_time now, void *job)

@@ -147,14 +147,22 @@ bool ballast_release(struct ballast *b, uint64_t bytes)
     return has_freed;
 }
 
-enum ballast_level ballast_level(struct ballast *b)
+uint64_t ballast_left(struct ballast *b)
 {
-    uint64_t owed = 0;
+    uint64_t size = 0, owed = 0;
 
     if (b == NULL)
-        return BALLAST_AMPLE;
+        return 0;
+    size = b->size;
     owed = owed_to_root(b);
-    if (b->size >= owed + b->wanted / 2)
+    return size - MIN(size, owed);
+}
+
+enum ballast_level ballast_level(struct ballast *b)
+{
+    const uint64_t left = ballast_left(b);
+
+    if (b == NULL || left >= b->wanted / 2)
         return BALLAST_AMPLE;
-    return b->size >= owed + BALLAST_BYTES_MIN ? BALLAST_LOW : BALLAST_SPENT;
+    return left >= BALLAST_BYTES_MIN ? BALLAST_LOW : BALLAST_SPENT;
 }

@@ -33,7 +33,8 @@ enum ballast_level {
     BALLAST_LOW,   /* less than half */
     BALLAST_AMPLE
 };
-/* Counts only the bytes that this process would get back. May ask the file system. */
+/* Both count only the bytes that this process would get back, and may ask the file system. */
+uint64_t ballast_left(struct ballast *b);
 enum ballast_level ballast_level(struct ballast *b);
 
 #endif

@@ -92,9 +92,6 @@ struct kv_store {
     struct path note;        /* of the quarantine */
     atomic_bool quarantined; /* there is a note of that on the disk (kv_quarantine.c) */
     uint64_t max_size, reserve;
-    /* Keys and values after an undo that took them into the reserve or beyond it, while they are
-     * there; else 0. For the applier only. */
-    uint64_t used_after_undo;
     struct kv_state state; /* as of the last commit; for the applier only */
     struct {
         MDB_txn *txn; /* NULL: everything applied is committed */
@@ -102,7 +99,6 @@ struct kv_store {
         struct kv_state state; /* after the last entry applied */
         struct record found;   /* at the cursor, for a write of that key */
         uint64_t found_hash;   /* of that record; 0: the key is absent */
-        bool grows;            /* a set or a restore has added data */
         uint64_t bytes;        /* of the records that were set */
         uint64_t changes;      /* records that were set or deleted */
         struct kv_row_reader row_reader;

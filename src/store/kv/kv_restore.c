@@ -60,7 +60,6 @@ static int append_part(struct kv_store *s, const struct command *c, raft_index i
     int err = 0;
 
     kv_cursors_open(&staged, s->env, s->open.txn, kv_staging_table(r));
-    s->open.grows = true;
     while (err == 0 && rest.size > 0) {
         if (command_part_take(&rest, &record) != 0) {
             err = ERR_CORRUPT; /* as for any command that does not decode */

@@ -2,16 +2,16 @@
  *
  * Keys and values may take max_size bytes; the history is kept within the rest by the leader
  * (server/state/retention.h). The last sixteenth of it (KV_RESERVE_MIN .. KV_RESERVE_MAX
- * bytes) is a reserve, which kv_store_space does not offer for new sets, so that sets proposed
- * before the store filled up can still be applied. A quarter of the reserve is for deletes only,
- * and a store that already exceeds the limit gets a reserve on top. A nearly full disk is treated
- * likewise. Space decides only when an entry is applied, never how: a member whose limit is lower
- * than that of others stops with ERR_NO_SPACE at the entry that does not fit, and applies it after
- * a start with a higher limit. */
+ * bytes) is a reserve, which kv_store_space does not offer for new sets, since the cost of an entry
+ * is an estimate. A nearly full disk is treated likewise.
+ *
+ * The limit belongs to admission alone. The store applies each committed entry, also if that takes
+ * it beyond the limit: otherwise no later delete could be applied. */
 #include <stdatomic.h>
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "store/disk/limits.h"
 #include "store/kv/kv_private.h"
 #include "store/kv/limits.h"
 
@@ -171,6 +171,17 @@ static bool lacks_ballast(const struct kv_store *s)
     return ballast_level(s->env->ballast) == BALLAST_SPENT;
 }
 
+/* A small delete always fits while there is ballast (lacks_ballast). */
+static uint64_t space_for_delete(const struct kv_store *s, uint64_t disk_free)
+{
+    const uint64_t limit = atomic_load(&s->file_limit);
+    const uint64_t in_files = MIN(minus(limit, kv_store_used(s) + kv_store_history_used(s)), limit / 2);
+    const uint64_t ballast = disk_free < KV_DISK_NEAR_BYTES ? ballast_left(s->env->ballast) : 0;
+    const uint64_t on_disk = minus(disk_free + ballast, atomic_load(&s->pending));
+
+    return MAX(MIN(on_disk, in_files), BALLAST_BYTES_MIN);
+}
+
 /* A value is written to the log and to the store. A committed entry must be applied, or reads would
  * wait for it for ever, so the disk counts as full while some space is left. */
 struct kv_space kv_store_space(struct kv_store *s)
@@ -188,6 +199,7 @@ struct kv_space kv_store_space(struct kv_store *s)
     return (struct kv_space){
         .for_set = for_set,
         .on_disk = on_disk,
+        .for_delete = space_for_delete(s, disk_free),
         .for_all_sets = s->max_size - s->reserve,
         .sets = for_set / fixed,
         .beside_data = minus(s->max_size, taken),

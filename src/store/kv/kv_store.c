@@ -180,10 +180,7 @@ static int apply_command(struct kv_store *s, struct entry *e, struct changes *ch
         err = kv_change_tables(s, (unsigned)c.format);
     if (err != 0)
         return err;
-    err = kv_command_apply(&tables, e, &c, &s->open.state.metadata, changes, output, result);
-    if (err == 0 && c.op == COMMAND_UNDO && c.undo.planned != 0 && result->restored > 0)
-        s->used_after_undo = kv_usage_of(s->env, s->open.txn).data;
-    return err;
+    return kv_command_apply(&tables, e, &c, &s->open.state.metadata, changes, output, result);
 }
 
 static int apply_config(struct kv_store *s, struct entry *e, raft_index index)
@@ -285,19 +282,24 @@ static uint64_t all_committed(const struct kv_store *s)
     return s->committed + s->history_committed;
 }
 
-/* Whether sets have taken the last quarter of the reserve, which is for deletes (kv_space.c). No
- * leader knows how full the pages of an undo become, so one may exceed the limit. The sets that
- * were proposed behind it then get their reserve on top. */
-static bool has_grown_too_far(const struct kv_store *s, uint64_t used)
+/* After a transaction that found no space: returns the pages that it has written, and those that
+ * its predecessor has freed. Returns ERR_NO_SPACE, or a worse error. */
+static int reclaim_after_failure(struct kv_store *s)
 {
-    return s->open.grows && used + s->reserve / 4 > MAX(s->max_size, s->used_after_undo + s->reserve);
+    int err = 0;
+
+    env_trim_end(s->env);
+    err = commit_empty(s);
+    if (err != 0 && err != ERR_NO_SPACE)
+        return err;
+    kv_return_pages(s, all_committed(s));
+    return ERR_NO_SPACE;
 }
 
 int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
                        struct command_result *results, uint64_t *hashes, struct changes **changes)
 {
     struct changes *list = NULL;
-    struct kv_usage usage = {0, 0};
     int err = s->open.txn == NULL ? open_begin(s) : 0;
 
     CHECK(count > 0);
@@ -319,14 +321,9 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
             hashes[i] = kv_state_hash(&s->open.state);
     }
     if (err == 0) {
-        usage = kv_usage_of(s->env, s->open.txn); /* small records take far more than entries */
+        struct kv_usage usage = kv_usage_of(s->env, s->open.txn);
+
         usage.history += kv_rows_held_bytes(&s->open.row_writer);
-        if (has_grown_too_far(s, usage.data))
-            err = ERR_NO_SPACE;
-    }
-    if (err == 0) {
-        if (usage.data + s->reserve <= s->max_size)
-            s->used_after_undo = 0;
         kv_note_used(s, usage);
         kv_note_floor(s, s->open.state.metadata.floor);
         list->last = s->open.state.applied.index;
@@ -339,14 +336,7 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
     changes_unref(list);
     kv_note_pending(s);
     if (err == ERR_NO_SPACE) {
-        int worse = 0;
-
-        env_trim_end(s->env); /* with the pages that it has spilled */
-        worse = commit_empty(s);
-        if (worse != 0)
-            err = worse;
-        if (err == ERR_NO_SPACE)
-            kv_return_pages(s, all_committed(s)); /* it may have filled holes, too */
+        err = reclaim_after_failure(s);
         kv_update_free_space(s);
     }
     env_work_end(s->env);
@@ -386,6 +376,15 @@ bool kv_store_needs_trim(const struct kv_store *s)
     return s->needs_trim || s->returns_left > 0;
 }
 
+/* Whether the pages that the last commit has freed should not wait for the next entry. Its copies
+ * may have taken the space that this entry needs to be admitted. */
+static bool needs_freed_pages(struct kv_store *s, uint64_t used_before)
+{
+    if (all_committed(s) + KV_EMPTY_COMMIT_MIN < used_before || kv_file_ends(s))
+        return true;
+    return env_disk_free(s->env) < 2 * KV_DISK_RESERVE;
+}
+
 static int commit_and_return_pages(struct kv_store *s)
 {
     const uint64_t before = all_committed(s);
@@ -395,14 +394,12 @@ static int commit_and_return_pages(struct kv_store *s)
     plan_flush(s);
     err = commit(s);
     file_flush = (struct file_flush){.size = 0};
-    if (err == 0 && (all_committed(s) + KV_EMPTY_COMMIT_MIN < before || kv_file_ends(s)))
+    if (err == 0 && needs_freed_pages(s, before))
         (void)commit_empty(s); /* the commit is valid in any case */
-    if (err == ERR_NO_SPACE)
-        env_trim_end(s->env);
-    /* also after ERR_NO_SPACE: LMDB may next take free pages that are holes, not those that have
-     * blocks */
-    if (err == 0 || err == ERR_NO_SPACE)
+    if (err == 0)
         kv_return_pages(s, before);
+    else if (err == ERR_NO_SPACE)
+        err = reclaim_after_failure(s);
     env_work_end(s->env);
     kv_update_free_space(s);
     kv_note_pending(s); /* none: now the file shows it */

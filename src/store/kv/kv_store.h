@@ -32,7 +32,7 @@ struct dump_file;
 struct reader;
 
 /* Errors as for log_store_open; ERR_CORRUPT: the store is unusable, see kv_store_set_aside.
- * max_size is -max-db-size: beyond it writes end in ERR_NO_SPACE. `readers`: how many read
+ * max_size is -max-db-size: it limits only what kv_store_space offers. `readers`: how many read
  * transactions may be open at once. */
 int kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct kv_store **out, struct why *why);
 void kv_store_close(struct kv_store *s); /* NULL is fine; nothing may be open or uncommitted */
@@ -65,9 +65,8 @@ int kv_store_position(struct kv_store *s, struct kv_position *out);
  * waits for entry i: then nothing is read that only its answer needs (kv_command.h).
  *
  * Any error undoes everything uncommitted, earlier calls included; those entries must be applied
- * again. ERR_AGAIN: do so at once. ERR_NO_SPACE: when there is space. ERR_IO, ERR_CORRUPT (also if
- * a condition depends on a damaged record), and any other: the store cannot continue. Some pages
- * are reserved for deletes, which succeed when max_size already stops sets. */
+ * again. ERR_AGAIN: do so at once. ERR_NO_SPACE: when the disk has space. ERR_IO, ERR_CORRUPT (also if
+ * a condition depends on a damaged record), and any other: the store cannot continue. */
 int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
                        struct command_result *results, uint64_t *hashes, struct changes **changes);
 /* The same, as if clients waited for all entries. */
@@ -213,10 +212,11 @@ uint64_t kv_store_history_used(const struct kv_store *s);
 bool kv_store_has_client_data(struct kv_store *s); /* whether it has any key, lease or user */
 /* The bytes that the store can still take; server/state/space.h makes the budget of them. */
 struct kv_space {
-    /* Key and value of a set that fits, in the store and on the disk, without the reserve for
+    /* Bytes of pages that fit, in the store and twice on the disk, without the reserve for
      * deletes and entries in flight. */
     uint64_t for_set;
     uint64_t on_disk;      /* the same if there were no -max-db-size */
+    uint64_t for_delete;   /* for log and store together, with the reserve and the ballast */
     uint64_t for_all_sets; /* -max-db-size without that reserve */
     uint64_t sets;         /* how many fit in one entry, wherever their keys are, without values */
     uint64_t beside_data;  /* what -max-db-size leaves to the history */

@@ -83,15 +83,11 @@ static int write_record(struct kv_store *s, const struct key_change *change)
 static int write_change(void *context, const struct key_change *change)
 {
     struct kv_store *s = context;
-    int err = 0;
+    const int err = write_record(s, change);
 
-    if (change->kind == KEY_SET)
-        s->open.grows = true;
-    err = write_record(s, change);
     return err == 0 ? kv_rows_flush_if_many(s) : err;
 }
 
-/* A record grows once at most, by its start. So like a deletion this may take the whole reserve. */
 static int renew(void *context, const struct record *r)
 {
     return write_record(context, &(struct key_change){.kind = KEY_SET, .record = *r});

@@ -117,6 +117,12 @@ _Static_assert(KV_REPLAY_FIRST_ROWS <= KV_REPLAY_ROWS_MAX, "the windows of a rep
 #define KV_KEY_WORK  64u  /* the next key alone */
 #define KV_ROW_WORK  128u /* a row of the history */
 
+/* For the cost of one command, which the event loop may ask for: a million adjacent keys, or an
+ * eighth as many scattered ones. Further keys count with their worst case. */
+#define KV_COST_WORK_MAX (64u << 20)
+/* The disk's reserve covers the pages that a transaction copies for so many keys. */
+#define KV_COST_FEW_KEYS 4u
+
 /* In a catch-up batch, ranges that have no prefix of their own are compared with each key. So many
  * comparisons count as one row. */
 #define KV_COMPARISONS_A_ROW 8u

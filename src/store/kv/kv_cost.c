@@ -1,0 +1,374 @@
+/* kv_cost.c -- counts the places at which a command changes each table. A place costs a path from
+ * the root to a leaf, twice: a put may split its pages, and a delete may change their neighbours.
+ * Keys in one leaf are one place. So is a run of deleted keys, since LMDB reuses the pages that it
+ * has emptied in the same transaction. Keys that are not looked up count with their worst case. */
+#include "store/kv/kv_cost.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "store/kv/kv_private.h"
+#include "wire/old/old_lease.h"
+#include "wire/txn.h"
+
+#define EVERYWHERE        (UINT64_C(1) << 40) /* as a number of places: more than a table has pages */
+#define AFTER_LAST_LEAF   UINTPTR_MAX
+#define PAGE_NUMBER_BYTES 8u
+
+struct kv_copies {
+    struct kv_read_txn *txn;
+    struct kv_cursors cursors;
+    uint64_t work_left;
+
+    /* The last key. */
+    bool is_at_deleted; /* the cursor is at it, and the command deletes it */
+    uintptr_t leaf;     /* the last one that was counted */
+    bool has_index_place;
+    uint64_t lease; /* of that place */
+
+    struct {
+        uint64_t records, index, tails, leases;
+    } places;
+    bool has_puts;
+    uint64_t rewritten; /* bytes of values that the command keeps */
+    uint64_t freed;     /* bytes, whose pages go into LMDB's list of free pages */
+};
+
+static uint64_t page_size(const struct kv_copies *c)
+{
+    return c->txn->store->env->page_size;
+}
+
+static bool may_work(struct kv_copies *c, uint64_t work)
+{
+    c->work_left -= MIN(c->work_left, work);
+    return c->work_left > 0;
+}
+
+/* ---- one key ---- */
+
+static void add_tails(struct kv_copies *c, struct view key)
+{
+    if (key.size > OLD_KEY_MAX)
+        c->places.tails += 1 + 2 * key.size / page_size(c);
+}
+
+static void add_index_place(struct kv_copies *c, uint64_t lease)
+{
+    if (!c->has_index_place || lease != c->lease)
+        c->places.index++;
+    c->has_index_place = true;
+    c->lease = lease;
+}
+
+/* For the record at the cursor, which is replaced or deleted. */
+static void add_old_record(struct kv_copies *c)
+{
+    const struct key_cursor *at = &c->cursors.records;
+    struct record old = {.revision = 0};
+    uint64_t hash = 0;
+
+    c->freed += at->key.size + at->value.mv_size;
+    if (!env_holds(c->txn->reader, at->value.mv_data, at->value.mv_size))
+        return;
+    if (kv_record_head(at->key, &at->value, &old, &hash) == 0 && record_expires(&old))
+        add_index_place(c, old.lease);
+}
+
+/* For the result of a seek. A short key is a view of its leaf; that of a long key is not known. */
+static void add_leaf(struct kv_copies *c, int err)
+{
+    const struct view key = c->cursors.records.key;
+    const uintptr_t leaf = err == 0 ? (uintptr_t)key.data / page_size(c) : AFTER_LAST_LEAF;
+
+    if (leaf == c->leaf && (err != 0 || key.size <= OLD_KEY_MAX))
+        return;
+    c->leaf = leaf;
+    c->places.records++;
+    c->has_index_place = false;
+}
+
+/* 0 or ERR_NOT_FOUND as of key_cursor_seek. After any other error the worst case is counted. */
+static int seek(struct kv_copies *c, struct view key)
+{
+    const int err = may_work(c, KV_FIND_WORK) ? key_cursor_seek(&c->cursors.records, key) : ERR_TIMEOUT;
+
+    c->is_at_deleted = false;
+    if (err == 0 || err == ERR_NOT_FOUND)
+        return err;
+    c->places.records++;
+    c->places.index++;
+    c->has_index_place = false;
+    return err;
+}
+
+static int move_on(struct kv_copies *c, struct key_cursor *cursor)
+{
+    return may_work(c, KV_KEY_WORK) ? key_cursor_next(cursor) : ERR_TIMEOUT;
+}
+
+static void add_put(struct kv_copies *c, const struct txn_step *put)
+{
+    const struct key_cursor *at = &c->cursors.records;
+    const int err = seek(c, put->key);
+
+    c->has_puts = true;
+    add_tails(c, put->key);
+    if (err == 0 || err == ERR_NOT_FOUND)
+        add_leaf(c, err);
+    else if (put->keeps_value)
+        c->rewritten += OPTIONS_VALUE_SIZE_MAX;
+    if (err == 0 && view_equal(at->key, put->key)) {
+        add_old_record(c);
+        if (put->keeps_value && at->value.mv_size > page_size(c) / 4) /* it may have its own pages */
+            c->rewritten += at->value.mv_size + page_size(c);
+    }
+    if (put->lease != 0 || put->ttl_ms != 0)
+        add_index_place(c, put->lease);
+}
+
+void kv_copies_add_put(struct kv_copies *c, struct view key)
+{
+    add_put(c, &(struct txn_step){.key = key});
+}
+
+void kv_copies_add_delete(struct kv_copies *c, struct view key)
+{
+    struct key_cursor *at = &c->cursors.records;
+    const bool continues_run = c->is_at_deleted && move_on(c, at) == 0 && view_equal(at->key, key);
+
+    add_tails(c, key);
+    if (!continues_run) {
+        if (seek(c, key) != 0 || !view_equal(at->key, key))
+            return;
+        add_leaf(c, 0);
+    }
+    add_old_record(c);
+    c->is_at_deleted = true;
+}
+
+/* ---- steps that delete many keys ---- */
+
+/* The keys are adjacent, but their tails and their rows in the index of leases are not. */
+static void add_range(struct kv_copies *c, const struct txn_step *range)
+{
+    struct key_cursor *at = &c->cursors.records;
+    int err = seek(c, range->key);
+
+    c->places.records += 2;
+    c->has_index_place = false;
+    while (err == 0 && txn_range_has(range, at->key)) {
+        add_tails(c, at->key);
+        add_old_record(c);
+        err = move_on(c, at);
+    }
+    if (err == 0 || err == ERR_NOT_FOUND)
+        return;
+    c->places.index = EVERYWHERE;
+    c->places.tails = EVERYWHERE;
+    c->freed = kv_store_used(c->txn->store);
+}
+
+/* The rows in the index are adjacent, but the keys are not. */
+static void add_keys_of_lease(struct kv_copies *c, uint64_t lease)
+{
+    const uint64_t index_places = c->places.index + 2;
+    struct leased_key found = {.lease = lease};
+    int err = may_work(c, KV_FIND_WORK) ? kv_read_txn_seek_leased(c->txn, found, &found) : ERR_TIMEOUT;
+
+    while (err == 0 && found.lease == lease) {
+        kv_copies_add_delete(c, found.key);
+        err = may_work(c, KV_KEY_WORK) ? kv_read_txn_next_leased(c->txn, &found) : ERR_TIMEOUT;
+    }
+    c->places.index = index_places;
+    if (err == 0 || err == ERR_NOT_FOUND)
+        return;
+    c->places.records = EVERYWHERE;
+    c->places.tails = EVERYWHERE;
+    c->freed = kv_store_used(c->txn->store);
+}
+
+static void add_step(struct kv_copies *c, const struct txn_step *step)
+{
+    switch ((enum txn_kind)step->kind) {
+    case TXN_PUT:
+        if (!step->is_lease)
+            add_put(c, step);
+        break;
+    case TXN_DELETE:
+        if (step->is_lease && step->end.size == 0)
+            add_keys_of_lease(c, record_lease_id(step->key));
+        else if (!step->is_lease && step->end.size > 0)
+            add_range(c, step);
+        else if (!step->is_lease)
+            kv_copies_add_delete(c, step->key);
+        break;
+    case TXN_COMPARE:
+    case TXN_SKIP:
+    case TXN_READ:
+        return;
+    }
+    if (step->is_lease)
+        c->places.leases++;
+}
+
+/* ---- the sum ---- */
+
+struct kv_copies *kv_copies_new(struct kv_read_txn *t)
+{
+    struct kv_copies *c = xmalloc(sizeof *c);
+
+    *c = (struct kv_copies){.txn = t, .work_left = UINT64_MAX};
+    kv_cursors_open(&c->cursors, t->store->env, t->reader->txn, t->table);
+    return c;
+}
+
+/* No page is copied more than once, or split more than once by small records. */
+static uint64_t pages_of_places(const struct kv_copies *c, unsigned table, uint64_t places)
+{
+    const uint64_t of_each = c->has_puts ? 2 : 1;
+    MDB_stat st;
+
+    if (places == 0 || mdb_stat(c->txn->reader->txn, env_table(c->txn->store->env, table), &st) != 0)
+        return 0; /* the format lacks the table */
+    return MIN(2 * places, of_each * st.ms_leaf_pages) + MIN(places * st.ms_depth, of_each * st.ms_branch_pages);
+}
+
+uint64_t kv_copies_finish(struct kv_copies *c)
+{
+    const unsigned live = c->txn->table;
+    const uint64_t used = kv_store_used(c->txn->store);
+    const uint64_t pages = pages_of_places(c, live, c->places.records) +
+                           pages_of_places(c, TAILS + live, c->places.tails) +
+                           pages_of_places(c, LEASES + live, c->places.index) +
+                           pages_of_places(c, TAILS + LEASES + live, c->places.tails) +
+                           pages_of_places(c, LEASE_RECORDS + live, c->places.leases);
+    const uint64_t free_list = MIN(c->freed, used) / page_size(c) * PAGE_NUMBER_BYTES;
+    const uint64_t bytes = pages * page_size(c) + MIN(c->rewritten, used) + free_list;
+
+    kv_cursors_close(&c->cursors);
+    free(c);
+    return bytes;
+}
+
+/* ---- commands ---- */
+
+static bool changes_few_keys(struct view steps)
+{
+    struct txn_step step;
+    unsigned changes = 0;
+
+    while (changes <= KV_COST_FEW_KEYS && txn_take(&steps, &step)) {
+        if (step.keeps_value || (step.kind == TXN_DELETE && (step.is_lease || step.end.size > 0)))
+            return false;
+        if (step.kind == TXN_PUT || step.kind == TXN_DELETE)
+            changes++;
+    }
+    return changes <= KV_COST_FEW_KEYS;
+}
+
+typedef void command_counter(struct kv_copies *c, struct view value);
+
+static void count_steps(struct kv_copies *c, struct view steps)
+{
+    struct txn_step step;
+
+    while (txn_take(&steps, &step))
+        add_step(c, &step);
+}
+
+static void count_records(struct kv_copies *c, struct view records)
+{
+    struct record r;
+
+    while (command_part_take(&records, &r) == 0)
+        add_put(c, &(struct txn_step){.key = r.key, .lease = r.lease, .ttl_ms = r.ttl_ms});
+}
+
+/* The removal of a role rewrites all its users. */
+static void count_users(struct kv_copies *c, struct view change)
+{
+    (void)change;
+    c->rewritten = env_table_used(c->txn->store->env, c->txn->reader->txn, AUTH_RECORDS);
+}
+
+static void count_replaced_store(struct kv_copies *c, struct view nothing)
+{
+    (void)nothing;
+    c->freed = kv_store_used(c->txn->store);
+}
+
+static bool removes_role(struct view encoded)
+{
+    struct auth_change change;
+
+    return auth_change_decode(encoded, &change) == 0 && change.kind == AUTH_ROLE_REMOVE;
+}
+
+/* NULL: the reserve of the disk covers the copies. */
+static command_counter *counter_of(const struct command *c)
+{
+    switch (c->op) {
+    case COMMAND_TXN:
+    case COMMAND_EXPIRE:
+        return changes_few_keys(c->value) ? NULL : count_steps;
+    case COMMAND_SET_MANY:
+        return count_records;
+    case COMMAND_AUTH:
+        return removes_role(c->value) ? count_users : NULL;
+    case COMMAND_RESTORE_END:
+        return count_replaced_store;
+    case COMMAND_UNDO: /* its plan counts them */
+    case COMMAND_SET:
+    case COMMAND_SET_TTL:
+    case COMMAND_DELETE:
+    case COMMAND_RENEW:
+    case COMMAND_RENEW_LEASE:
+    case COMMAND_RESTORE_BEGIN:
+    case COMMAND_RESTORE_PART:
+    case COMMAND_RESTORE_ABANDON:
+    case COMMAND_FORMAT:
+    case COMMAND_FLOOR:
+    case COMMAND_COMPACT:
+    case COMMAND_ELAPSED:
+    case COMMAND_LEAP:
+        break;
+    }
+    return NULL;
+}
+
+static uint64_t copies_of(struct kv_store *s, command_counter *count, struct view value, uint64_t work)
+{
+    /* A read transaction lacks these pages. They are read first, so that no commit is missed. */
+    uint64_t bytes = atomic_load(&s->pending);
+    struct kv_read_txn *t = NULL;
+    struct kv_copies *c = NULL;
+
+    if (kv_read_txn_open(s, &t) != 0)
+        return 2 * kv_store_used(s);
+    env_work_begin(s->env);
+    c = kv_copies_new(t);
+    c->work_left = work;
+    count(c, value);
+    bytes += kv_copies_finish(c);
+    env_work_end(s->env);
+    kv_read_txn_close(t);
+    return bytes;
+}
+
+void kv_cost_complete(struct kv_store *s, struct entry *e, uint64_t negligible)
+{
+    command_counter *count = NULL;
+    struct command c;
+
+    CHECK(command_decode(entry_payload(e), &c) == 0);
+    if (s->env->page_size != COST_PAGE_BYTES)
+        cost_count_records(&e->cost, &c, s->env->page_size);
+    count = counter_of(&c);
+    if (count == NULL)
+        return;
+    e->cost.copied = copies_of(s, count, c.value, 0);
+    if (e->cost.copied > negligible)
+        e->cost.copied = copies_of(s, count, c.value, KV_COST_WORK_MAX);
+}

@@ -1,0 +1,132 @@
+/* cost.c -- counts records as LMDB stores them. A row never spans two pages, and a value that does
+ * not fit into half a page gets whole pages. So a value of 2100 bytes takes 4096. */
+#include "wire/cost.h"
+
+#include <sys/param.h>
+
+#include "wire/command.h"
+#include "wire/old/old_lease.h"
+#include "wire/txn.h"
+
+#define PAGE_HEAD    24u /* of LMDB 1.0; 0.9 has 16 */
+#define ROW_HEAD     10u
+#define NUMBER_BYTES 8u  /* of a page or a lease */
+#define VALUE_HEAD   16u /* revision and hash */
+#define LINK_BYTES   16u /* the value of a segment of a long key (store/kv/key_table.c) */
+/* A leaf has a row in a branch page, which may be half empty and has branch pages above it. */
+#define BRANCH_FACTOR 3u
+/* More than any disk has, but sums of it do not overflow. */
+#define COST_MAX (UINT64_C(1) << 48)
+
+struct row {
+    uint64_t key, value; /* sizes */
+};
+
+enum filling { PAGES_FULL = 1, PAGES_HALF_EMPTY = 2 };
+
+static uint64_t bytes_of_row(struct row row, uint64_t page_size, enum filling filling)
+{
+    const uint64_t usable = page_size - PAGE_HEAD, name = ROW_HEAD + row.key;
+    const bool overflows = name + row.value > usable / 2;
+    const uint64_t in_leaf = name + (overflows ? NUMBER_BYTES : row.value);
+    const uint64_t leaf = page_size + (filling == PAGES_FULL ? name : BRANCH_FACTOR * name);
+
+    return filling * leaf / (usable / in_leaf) + (overflows ? roundup(PAGE_HEAD + row.value, page_size) : 0);
+}
+
+/* A long key is a chain of rows. */
+static uint64_t bytes_of_key(struct row row, uint64_t page_size, enum filling filling)
+{
+    uint64_t bytes = 0;
+
+    for (; row.key > OLD_KEY_MAX; row.key -= OLD_KEY_MAX)
+        bytes += bytes_of_row((struct row){OLD_KEY_MAX, LINK_BYTES}, page_size, filling);
+    if (bytes > 0)
+        row.value += LINK_BYTES;
+    return bytes + bytes_of_row(row, page_size, filling);
+}
+
+static void count_record(struct cost *cost, const struct record *r, uint64_t page_size)
+{
+    const struct row plain = {r->key.size, VALUE_HEAD + r->value.size};
+    const struct row extended = {plain.key, plain.value + RECORD_EXTENSION_SIZE};
+    const struct row in_index = {r->key.size, NUMBER_BYTES};
+
+    /* A record that replaces another is extended, too, but does not add to the store. */
+    cost->stored += bytes_of_key(record_expires(r) ? extended : plain, page_size, PAGES_FULL);
+    cost->written += bytes_of_key(extended, page_size, PAGES_HALF_EMPTY);
+    if (!record_expires(r))
+        return;
+    cost->stored += bytes_of_key(in_index, page_size, PAGES_FULL);
+    cost->written += bytes_of_key(in_index, page_size, PAGES_HALF_EMPTY);
+}
+
+static void count_steps(struct cost *cost, struct view steps, uint64_t page_size)
+{
+    struct txn_step step;
+
+    while (txn_take(&steps, &step)) {
+        const struct record put = {.key = step.key, .value = step.value, .lease = step.lease, .ttl_ms = step.ttl_ms};
+
+        if (step.kind == TXN_PUT)
+            count_record(cost, &put, page_size);
+    }
+}
+
+static void count_part(struct cost *cost, struct view records, uint64_t page_size)
+{
+    struct record r;
+
+    while (command_part_take(&records, &r) == 0)
+        count_record(cost, &r, page_size);
+}
+
+void cost_count_records(struct cost *cost, const struct command *c, uint64_t page_size)
+{
+    cost->stored = 0;
+    cost->written = 0;
+    switch (c->op) {
+    case COMMAND_SET:
+    case COMMAND_SET_TTL:
+    case COMMAND_AUTH:
+        count_record(cost, &(struct record){.key = c->key, .value = c->value, .ttl_ms = c->ttl_ms}, page_size);
+        break;
+    case COMMAND_TXN:
+        count_steps(cost, c->value, page_size);
+        break;
+    case COMMAND_SET_MANY:
+    case COMMAND_RESTORE_PART:
+        count_part(cost, c->value, page_size);
+        break;
+    case COMMAND_UNDO:
+        cost->stored = MIN(c->undo.bytes_max, COST_MAX);
+        cost->written = cost->stored;
+        break;
+    case COMMAND_DELETE:
+    case COMMAND_EXPIRE:
+    case COMMAND_RESTORE_BEGIN:
+    case COMMAND_RESTORE_END:
+    case COMMAND_RESTORE_ABANDON:
+    case COMMAND_FORMAT:
+    case COMMAND_FLOOR:
+    case COMMAND_COMPACT:
+    case COMMAND_RENEW:
+    case COMMAND_RENEW_LEASE:
+    case COMMAND_ELAPSED:
+    case COMMAND_LEAP:
+        break; /* they add no record */
+    }
+}
+
+struct cost cost_sum(struct cost a, struct cost b)
+{
+    return (struct cost){.logged = a.logged + b.logged,
+                         .stored = a.stored + b.stored,
+                         .written = a.written + b.written,
+                         .copied = MAX(a.copied, b.copied)};
+}
+
+uint64_t cost_per_file(struct cost cost)
+{
+    return MAX(cost.logged, cost.written + cost.copied);
+}

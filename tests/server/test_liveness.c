@@ -1,0 +1,380 @@
+/* No request stops a cluster that is short of space: it is refused or applied, and afterwards reads
+ * and deletes succeed, also after a restart.
+ *
+ * A round starts real members, and sends one request (liveness_requests.h) with almost no space.
+ * After each refusal the members get a little more, so the request is admitted with the least space
+ * that admission allows. SEED chooses other sizes; ROUND runs only the round with that number. */
+#include <errno.h>
+#include <inttypes.h>
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#include "../store/store_test.h"
+#include "base/check.h"
+#include "base/clock.h"
+#include "liveness_requests.h"
+#include "server/state/shared.h"
+#include "store/disk/ballast.h"
+
+#define MIB        (UINT64_C(1) << 20)
+#define DISK_BYTES (2048 * MIB)
+/* The size of the disk while a member starts. It gives a ballast of 6 MiB, which hides few errors. */
+#define START_DISK_BYTES (96 * MIB)
+#define TRIES_MAX        40u
+#define ROUNDS_MAX       512u
+
+enum shortage { OF_QUOTA, OF_DISK, OF_FOLLOWER_DISK /* the third member is down */, SHORTAGES };
+static const char *const shortage_names[SHORTAGES] = {"quota", "disk", "follower's disk"};
+
+static struct round {
+    enum command_op op;
+    struct request_kind request;
+    enum shortage shortage;
+} rounds[ROUNDS_MAX], this;
+static unsigned seed = 1;
+static char context[300]; /* for the message of a failure */
+
+#define EXPECT(condition, what) ck_assert_msg(condition, "%s (code %d): %s", what, result.code, context)
+
+/* ---- the members ---- */
+
+static struct server *short_member(void)
+{
+    return &servers[this.shortage == OF_FOLLOWER_DISK ? 1 : 0];
+}
+
+static const char *disk_path(void)
+{
+    return temp_path(this.shortage == OF_FOLLOWER_DISK ? "s1" : "s0");
+}
+
+static void mount_disk(uint64_t size, unsigned long flags)
+{
+    char options[64];
+
+    snprintf(options, sizeof options, "size=%llu,mode=0700", (unsigned long long)size);
+    if (this.shortage != OF_QUOTA)
+        ck_assert_int_eq(mount("raftd-test", disk_path(), "tmpfs", flags, options), 0);
+}
+
+static struct server *new_member(unsigned i)
+{
+    struct server *s = new_server(i);
+
+    s->options.max_db_size = DISK_BYTES;
+    s->options.max_value_size = MIB;
+    s->options.log_max_size = 4 * MIB;
+    return s;
+}
+
+static void start_members(void)
+{
+    const uint64_t until = clock_now_ms() + TIMEOUT_MS;
+
+    begin_test();
+    ck_assert_int_eq(mkdir(disk_path(), 0700), 0);
+    mount_disk(START_DISK_BYTES, 0);
+    bootstrap(new_member(0));
+    set_until_accepted(&servers[0], "a", "");
+    if (this.shortage == OF_FOLLOWER_DISK) {
+        join(&servers[0], new_member(1));
+        join(&servers[0], new_member(2));
+        while (voters_of(&servers[0]) < 3 && clock_now_ms() < until)
+            sleep_ms(2);
+        close_server(&servers[2]);
+    }
+    for (char key[] = "A"; key[0] <= 'A' + (int)TRIES_MAX; key[0]++)
+        set_until_accepted(find_leader(), key, "to be deleted");
+    ballast_make(short_member()->node->ballast); /* as the main thread of raftd does */
+    mount_disk(DISK_BYTES, MS_REMOUNT);
+}
+
+/* Until then the leader counts on the disk of the stopped member. Its last report expires at once
+ * here, instead of a few seconds later. */
+static bool leader_knows_who_is_down(void)
+{
+    struct node *leader = find_leader()->node;
+    struct service_cluster cluster;
+    struct shared *s = NULL;
+
+    service_cluster(leader, &cluster);
+    if (cluster.count == 1)
+        return true;
+    s = node_lock(leader);
+    peer_slot(s, cluster.members[2].id)->space.counts_until = 0;
+    s->retention.led_since = 0;
+    retention_review_reports(s, clock_now_ms());
+    node_unlock(leader, &s);
+    return !cluster.members[2].active;
+}
+
+static void restart(struct server *s)
+{
+    struct why why = {""};
+
+    close_server(s);
+    ck_assert_int_eq(datadir_open(temp_path(s->name), "test", &s->datadir, &why), 0);
+    open_node(s);
+}
+
+static void stop_members(void)
+{
+    for (unsigned i = 0; i < 2 && servers[i].node != NULL; i++)
+        close_server(&servers[i]);
+    if (this.shortage != OF_QUOTA)
+        ck_assert_int_eq(umount(disk_path()), 0);
+    end_test();
+}
+
+/* ---- their space ---- */
+
+/* Whether the member has measured its disk, and its leader knows the result. */
+static bool space_is_known(struct server *member)
+{
+    struct node *leader = find_leader()->node;
+    struct shared *s = node_lock(member->node);
+    const uint64_t growth = s->retention.own.growth;
+    const raft_id id = s->self.id;
+    bool is_known = s->space.look_at != 0;
+
+    node_unlock(member->node, &s);
+    if (!is_known || leader == member->node)
+        return is_known;
+    s = node_lock(leader);
+    is_known = (uint64_t)llabs((long long)(peer_find(s, id)->space.theirs.growth - growth)) <= growth / 4;
+    node_unlock(leader, &s);
+    return is_known;
+}
+
+/* tmpfs refuses a size below its content, which may grow meanwhile. */
+static bool resize_disk(uint64_t free_bytes)
+{
+    struct statvfs fs;
+    char options[32];
+
+    ck_assert_int_eq(statvfs(disk_path(), &fs), 0);
+    snprintf(options, sizeof options, "size=%" PRIu64, (fs.f_blocks - fs.f_bfree) * fs.f_frsize + free_bytes);
+    return mount("raftd-test", disk_path(), "tmpfs", MS_REMOUNT, options) == 0;
+}
+
+static void leave_space(uint64_t bytes)
+{
+    const uint64_t until = clock_now_ms() + TIMEOUT_MS;
+    struct server *member = short_member();
+    struct shared *s = NULL;
+
+    if (this.shortage == OF_QUOTA) {
+        member->options.max_db_size = kv_store_used(member->node->kv) + bytes;
+        restart(member);
+        return;
+    }
+    while (!resize_disk(bytes))
+        ck_assert_uint_lt(clock_now_ms(), until);
+    s = node_lock(member->node);
+    s->space.look_at = 0;
+    node_unlock(member->node, &s);
+    while (!(leader_knows_who_is_down() && space_is_known(member)) && clock_now_ms() < until)
+        sleep_ms(1);
+}
+
+/* ---- a round ---- */
+
+/* The barrier waits until the store has committed all earlier writes. */
+static void expect_reads(void)
+{
+    const uint64_t until = clock_now_ms() + TIMEOUT_MS;
+    char value[32];
+
+    for (unsigned i = 0; i < 2 && servers[i].node != NULL; i++) {
+        do
+            service_scan_barrier(servers[i].node, SERVICE_LINEARIZABLE, TIMEOUT_MS, &result);
+        while (result.code != SERVICE_OK && clock_now_ms() < until);
+        EXPECT(result.code == SERVICE_OK, "a listing fails");
+        EXPECT(get(&servers[i], "absent", SERVICE_LINEARIZABLE, value, sizeof value) == SERVICE_NOT_FOUND,
+               "a read fails");
+    }
+}
+
+static void expect_reads_and_deletes(void)
+{
+    static char key[] = "A";
+
+    expect_reads();
+    service_write(find_leader()->node, &(struct service_write){.op = SERVICE_DELETE, .key = view_of_text(key)},
+                  TIMEOUT_MS, &result);
+    EXPECT(result.code == (has_applied(COMMAND_RESTORE_END) ? SERVICE_NOT_FOUND : SERVICE_OK), "a delete fails");
+    key[0]++;
+    expect_reads();
+}
+
+/* A short disk drops the history, so a request that needs it may be refused for good. */
+static bool has_lost_its_history(enum service_code code)
+{
+    return code == SERVICE_GONE || (this.op == COMMAND_UNDO && code == SERVICE_CONDITION_FAILED);
+}
+
+static void send_until_admitted(uint64_t space)
+{
+    const size_t described = strlen(context);
+
+    for (unsigned i = 0; i < TRIES_MAX && space < DISK_BYTES; i++) {
+        enum service_code code = SERVICE_OK;
+
+        snprintf(context + described, sizeof context - described, ", %" PRIu64 " bytes free", space);
+        leave_space(space);
+        code = this.request.send();
+        EXPECT(code == SERVICE_OK || code == SERVICE_NO_SPACE || has_lost_its_history(code),
+               "the request is neither refused nor applied");
+        expect_reads_and_deletes();
+        EXPECT(code != SERVICE_OK || has_applied(this.op), "the request has not logged its command");
+        if (code != SERVICE_NO_SPACE)
+            return;
+        space += MAX(space / 2, 2 * MIB);
+    }
+    EXPECT(false, "the request is refused with any space");
+}
+
+/* Other seeds also reach the limit of an entry, which takes too long for each run. */
+static uint64_t draw_bytes(void)
+{
+    if (seed != 1 && random_below(8) == 0)
+        return COMMAND_PART_MAX - COMMAND_KEY_MAX;
+    return (6 + random_below(10)) * MIB;
+}
+
+START_TEST(a_request_is_refused_or_applied)
+{
+    struct shape shape;
+    uint64_t space = 0;
+
+    this = rounds[_i];
+    random_seed((seed * ROUNDS_MAX + (unsigned)_i) * 2654435761u);
+    shape = draw_shape(draw_bytes());
+    space = random_below(2) * random_below(4 * MIB);
+    if (this.op == COMMAND_UNDO) /* it needs space for the history */
+        space += (8 + random_below(48)) * MIB;
+    snprintf(context, sizeof context, "SEED=%u ROUND=%d: %s, short of %s; %u keys of %u+%u bytes, stride %u%s", seed,
+             _i, this.request.name, shortage_names[this.shortage], shape.count, shape.key_size, shape.value_size,
+             shape.stride, shape.is_shuffled ? ", shuffled" : "");
+    start_members();
+    if (this.request.prepare != NULL)
+        this.request.prepare();
+    expect_reads();
+
+    send_until_admitted(space);
+
+    restart(short_member());
+    expect_reads_and_deletes();
+    stop_members();
+    printf("%s: %s\n", has_applied(this.op) ? "applied" : "refused", context);
+}
+END_TEST
+
+/* ---- admission is neither too lax nor too strict ---- */
+
+static void begin_case(const char *request, enum shortage shortage, struct shape shape)
+{
+    for (unsigned i = 0; rounds[i].request.name != NULL; i++)
+        if (strcmp(rounds[i].request.name, request) == 0)
+            this = rounds[i];
+    this.shortage = shortage;
+    use_shape(shape);
+    start_members();
+    if (this.request.prepare != NULL)
+        this.request.prepare();
+    expect_reads();
+}
+
+/* 8 MiB of values take 16 MiB of pages. */
+START_TEST(the_quota_counts_pages)
+{
+    begin_case("puts", OF_QUOTA, (struct shape){.count = 4000, .key_size = 16, .value_size = 2100});
+    leave_space(15 * MIB);
+    ck_assert_int_eq(this.request.send(), SERVICE_NO_SPACE);
+    leave_space(18 * MIB);
+    ck_assert_int_eq(this.request.send(), SERVICE_OK);
+    stop_members();
+}
+END_TEST
+
+/* The keys take several times as much as the ballast. */
+START_TEST(a_full_disk_admits_deletes_of_adjacent_keys)
+{
+    const char *const requests[] = {"deletes", "delete of a range with leases", "revocation of a lease"};
+
+    begin_case(requests[_i], OF_DISK, (struct shape){.count = 30000, .key_size = 16, .value_size = 900, .stride = 1});
+    leave_space(0);
+    ck_assert_int_eq(this.request.send(), SERVICE_OK);
+    expect_reads_and_deletes();
+    stop_members();
+}
+END_TEST
+
+START_TEST(a_lease_that_does_not_fit_delays_no_other_expiry)
+{
+    const struct service_write lock = {.op = SERVICE_SET, .key = view_of_text("lock"), .ttl_ms = RECORD_TTL_MIN_MS};
+    const uint64_t until = clock_now_ms() + TIMEOUT_MS;
+    struct conditions now;
+    char value[8];
+
+    begin_case("expiry of a lease", OF_DISK,
+               (struct shape){.count = 30000, .key_size = 16, .value_size = 900, .stride = 3});
+    leave_space(12 * MIB);
+    ck_assert_int_eq(this.request.send(), SERVICE_NO_SPACE);
+    service_write(servers[0].node, &lock, TIMEOUT_MS, &result);
+    ck_assert_int_eq(result.code, SERVICE_OK);
+    while (get(&servers[0], "lock", SERVICE_LINEARIZABLE, value, sizeof value) == SERVICE_OK && clock_now_ms() < until)
+        sleep_ms(10);
+    ck_assert_int_eq(result.code, SERVICE_NOT_FOUND);
+
+    leave_space(DISK_BYTES);
+    do {
+        sleep_ms(10);
+        service_conditions(servers[0].node, &now);
+        ck_assert_uint_lt(clock_now_ms(), until);
+    } while (condition_holds(&now, CONDITION_EXPIRY_DELAYED));
+    stop_members();
+}
+END_TEST
+
+static void add(TCase *t)
+{
+    const bool may_mount = unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0;
+    const char *only = getenv("ROUND");
+    int count = 0;
+
+    if (!may_mount)
+        fprintf(stderr, "SKIPPED: full disks need root, to mount a file system: %s\n", strerror(errno));
+    for (enum shortage shortage = 0; shortage < (may_mount ? SHORTAGES : OF_DISK); shortage++) {
+        for (enum command_op op = COMMAND_SET; op <= COMMAND_OP_LAST; op++) {
+            CHECK(request_kind_of(op, 0).name != NULL); /* each command needs a request */
+            for (unsigned n = 0; request_kind_of(op, n).name != NULL; n++)
+                rounds[count++] = (struct round){op, request_kind_of(op, n), shortage};
+        }
+    }
+    if (only != NULL)
+        count = MIN(count, (int)strtol(only, NULL, 10) + 1);
+    tcase_add_loop_test(t, a_request_is_refused_or_applied, only != NULL ? count - 1 : 0, count);
+    if (only != NULL)
+        return;
+    tcase_add_test(t, the_quota_counts_pages);
+    if (!may_mount)
+        return;
+    tcase_add_loop_test(t, a_full_disk_admits_deletes_of_adjacent_keys, 0, 3);
+    tcase_add_test(t, a_lease_that_does_not_fit_delays_no_other_expiry);
+}
+
+int main(void)
+{
+    const char *chosen = getenv("SEED");
+
+    if (chosen != NULL)
+        seed = (unsigned)strtoul(chosen, NULL, 10);
+    return run_tests("liveness", NULL, NULL, add);
+}
