@@ -301,6 +301,7 @@ libfront_a_SOURCES = \
 	src/front/http2.c src/front/http2.h \
 	src/front/http2_private.h \
 	src/front/loop.c src/front/loop.h \
+	src/front/memory.c src/front/memory.h \
 	src/front/pool.c src/front/pool.h \
 	src/front/relay.c src/front/relay.h \
 	src/front/reply.c src/front/reply.h \
@@ -353,6 +354,7 @@ libapi_a_SOURCES = \
 	src/api/dispatch.c \
 	src/api/etag.c src/api/etag.h \
 	src/api/exchange.c src/api/exchange.h \
+	src/api/exchange_memory.c \
 	src/api/handlers.h \
 	src/api/history.c \
 	src/api/info.c \
@@ -470,6 +472,7 @@ libetcd_a_SOURCES = \
 	src/etcd/rpc/rpc_deadline.c \
 	src/etcd/rpc/rpc_errors.c src/etcd/rpc/rpc_errors.h \
 	src/etcd/rpc/rpc_fail.c src/etcd/rpc/rpc_fail.h \
+	src/etcd/rpc/rpc_memory.c src/etcd/rpc/rpc_memory.h \
 	src/etcd/rpc/rpc_output.c src/etcd/rpc/rpc_output.h \
 	src/etcd/rpc/rpc_private.h \
 	src/etcd/rpc/rpc_reads.c src/etcd/rpc/rpc_reads.h \

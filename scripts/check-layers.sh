@@ -6,7 +6,7 @@ set -eu
 cd "${top_srcdir:-$(dirname "$0")/..}"
 
 # The headers of src/front for protocols.
-of_front='front/body.h front/http.h front/http2.h front/loop.h front/pool.h front/reply.h front/request.h front/stream.h'
+of_front='front/body.h front/http.h front/http2.h front/loop.h front/memory.h front/pool.h front/reply.h front/request.h front/stream.h'
 
 # layer: the headers it may include besides its own. Headers that are not named here are private to
 # their layer, except its limits.h: that goes with any of them. raftctl knows the limits of all.
@@ -31,7 +31,7 @@ ctl:    */limits.h base/* wire/base64.h wire/command.h wire/dump.h wire/key.h wi
 
 # header outside libc: the only files that may include it.
 outside='
-pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/thread.h src/store/disk/ballast.c src/store/lmdb/env* src/store/kv/auth_mirror.c src/store/kv/kv_bookmarks.c src/store/kv/kv_recent.c src/store/log/log_store.c src/front/http.h src/front/loop.h src/front/pool.h src/front/workers.c src/api_common/users.c src/api_common/accounts.c
+pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/thread.h src/store/disk/ballast.c src/store/lmdb/env* src/store/kv/auth_mirror.c src/store/kv/kv_bookmarks.c src/store/kv/kv_recent.c src/store/log/log_store.c src/front/http.h src/front/loop.h src/front/memory.h src/front/pool.h src/front/workers.c src/api_common/users.c src/api_common/accounts.c
 civetweb.h: src/front/workers.c
 nghttp2/nghttp2.h: src/front/http2.c
 jansson.h:  src/ctl/* src/api_common/answer.h src/api/* src/etcd/* src/cmd/main.c src/server/join/join.c src/server/service/service_json.h

@@ -1,5 +1,7 @@
 /* The way of a request to its handler: the route, the user, the parameters, and the thread. All of
  * that is decided in the event loop, so a request that is refused takes no worker. */
+#include <sys/param.h>
+
 #include "api/access.h"
 #include "api/api.h"
 #include "api/exchange.h"
@@ -99,6 +101,26 @@ static bool needs_worker(const struct exchange *x)
     return !http_request_reads(x->request) && http_body_is_pending(x->request);
 }
 
+/* The most that the handler keeps of a body; 0: little, or it serves one request at a time. */
+static uint64_t kept_body_max(const struct exchange *x)
+{
+    if (x->type == PLAIN_TXN)
+        return TXN_BYTES_MAX;
+    if (x->type == PLAIN_BULK)
+        return (uint64_t)BULK_BATCHES * BULK_BATCH_BYTES + x->api->options.max_value_size;
+    return x->type == PLAIN_SET ? x->api->options.max_value_size : 0;
+}
+
+static uint64_t memory_for_body(const struct exchange *x)
+{
+    const uint64_t length = x->head->fields.is_chunked ? UINT64_MAX : x->head->fields.content_length;
+    const uint64_t kept = MIN(length, kept_body_max(x));
+
+    if (kept <= MEMORY_SMALL_BYTES || !http_body_is_pending(x->request))
+        return 0;
+    return MEMORY_REQUEST_COPIES * kept;
+}
+
 static void handle(struct exchange *x)
 {
     if (x->type == PLAIN_MEMBERS) /* its time is that of other members */
@@ -121,7 +143,7 @@ static void handle_admitted(struct exchange *x)
     if (!check_parameters(x))
         return;
     if (needs_worker(x))
-        exchange_in_worker(x, handle_in_worker);
+        exchange_in_worker_with_memory(x, memory_for_body(x), handle_in_worker);
     else
         handle(x);
 }

@@ -95,6 +95,12 @@ void exchange_free(struct http_request *request);
 
 /* Names a step that may block. It runs at once if this is a worker. */
 void exchange_in_worker(struct exchange *x, exchange_step *step);
+/* The same with a claim on the memory budget, for which the request waits without a worker. If that
+ * takes too long, it gets 429. In a worker `bytes` must be 0. */
+void exchange_in_worker_with_memory(struct exchange *x, uint64_t bytes, exchange_step *step);
+/* Claims the memory of the value that was just read. False: it is not available at present. */
+bool exchange_claim_value(struct exchange *x);
+void exchange_refuse_for_memory(struct exchange *x);
 
 /* User and client, for the history. The views last as the exchange does. */
 struct origin exchange_origin(const struct exchange *x);

@@ -22,6 +22,10 @@ static void read_in_worker(struct exchange *x)
     }
     if (!access_still_holds(x))
         return;
+    if (!exchange_claim_value(x)) {
+        exchange_refuse_for_memory(x);
+        return;
+    }
     if (x->at.kind != MOMENT_PRESENT)
         past_add_header(x);
     x->after_call(x);
@@ -69,6 +73,8 @@ static void go_on_after_read(struct http_request *request)
         return;
     if (has_long_value && http_reply_memory_is_short(request))
         exchange_in_worker(x, read_in_worker);
+    else if (!exchange_claim_value(x))
+        exchange_in_worker_with_memory(x, x->scratch->value.size, read_in_worker);
     else
         x->after_call(x);
 }

@@ -42,10 +42,8 @@ _Static_assert(JSON_BODY_MAX_BYTES <= SIGNED_BODY_MAX_BYTES, "each request about
 #define TXN_BODY_MAX_BYTES (512u << 20)
 /* A longer body is read by a worker. */
 #define TXN_LOOP_BODY_MAX_BYTES 65536
-/* With more bytes a transaction is large: its body is not kept, and a member takes only so many of
- * these at a time, since each needs three times its size in memory. */
+/* A longer body is parsed as it arrives, and is not kept. */
 #define TXN_SMALL_MAX_BYTES (9u << 20)
-#define TXN_LARGE_MAX       2u
 
 _Static_assert(2 * TXN_LINES_MAX < TXN_STEPS_MAX, "each line can be a comparison and a write, beside that of a prefix");
 _Static_assert(TXN_BODY_MAX_BYTES > JSON_ESCAPED_MAX * TXN_BYTES_MAX, "each byte of a transaction can be escaped");

@@ -286,6 +286,13 @@ static void append_connections(struct bytes *out, struct api_context *api)
     metric_gauge(out, "raftd_watches", atomic_load(&api->watches.count), "Open streams of changes.");
     metric_counter(out, "raftd_http_connections_cut_total", atomic_load(&h->cut),
                    "Connections closed because they were too slow, or idle while descriptors were short.");
+    metric_gauge(out, "raftd_request_memory_bytes", atomic_load(&h->memory.used_bytes),
+                 "Memory reserved by large requests and replies.");
+    metric_gauge(out, "raftd_request_memory_limit_bytes", h->memory.limit_bytes, "Their budget: -max-request-memory.");
+    metric_gauge(out, "raftd_request_memory_waiting", atomic_load(&h->memory.waiting),
+                 "Requests that wait for memory.");
+    metric_counter(out, "raftd_request_memory_refusals_total", atomic_load(&h->memory.refused),
+                   "Requests refused for lack of memory.");
 }
 
 /* ---- the process ---- */

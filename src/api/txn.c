@@ -1,6 +1,5 @@
 /* POST /txn and DELETE /db/: changes of many keys at one revision, as one entry (wire/txn.h). */
 #include <inttypes.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 
 #include "api/access.h"
@@ -30,7 +29,6 @@ struct lines {
     struct bytes keys;    /* one after the other */
     struct bytes places;  /* a struct line_key for each line */
     unsigned count, count_with_ttl;
-    bool is_large; /* it is counted in api->large_txns */
 };
 
 static bool check_headers(struct exchange *x)
@@ -75,16 +73,7 @@ static void add_line(struct exchange *x, struct lines *lines, const struct pairs
         txn_append(&lines->changes, &(struct txn_step){.kind = TXN_DELETE, .key = r->key});
 }
 
-/* False: too many are large. */
-static bool count_if_large(struct exchange *x, struct lines *lines, size_t size)
-{
-    if (lines->is_large || size <= TXN_SMALL_MAX_BYTES)
-        return true;
-    lines->is_large = true;
-    return atomic_fetch_add(&x->api->large_txns, 1) < TXN_LARGE_MAX;
-}
-
-static bool check_limits(struct exchange *x, struct lines *lines)
+static bool check_limits(struct exchange *x, const struct lines *lines)
 {
     const size_t size = x->txn_conditions.size + lines->changes.size;
 
@@ -103,12 +92,6 @@ static bool check_limits(struct exchange *x, struct lines *lines)
                      "a transaction has at most %d MiB, with %u bytes and the key for each condition and each change: "
                      "POST /db/ writes more, but not at one revision",
                      TXN_BYTES_MAX_MIB, TXN_STEP_BYTES);
-        return false;
-    }
-    if (!count_if_large(x, lines, size)) {
-        x->scratch->result.code = SERVICE_BUSY;
-        service_stamp(x->api->node, &x->scratch->result.stamp);
-        refuse_result(x, OPERATION_WRITE);
         return false;
     }
     return true;
@@ -327,7 +310,6 @@ static void answer_txn(struct exchange *x)
 /* Frees the reader. */
 static void write_lines(struct exchange *x, struct reader *body, const struct body_stream *stream)
 {
-    struct api_context *api = x->api;
     struct lines lines = {
         .changes.limit = BYTES_NO_LIMIT, .keys.limit = BYTES_NO_LIMIT, .places.limit = BYTES_NO_LIMIT};
     const bool is_valid = read_lines(x, body, stream, &lines);
@@ -342,8 +324,6 @@ static void write_lines(struct exchange *x, struct reader *body, const struct bo
     if (is_valid)
         exchange_write(x, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&steps)}, answer_txn);
     bytes_clear(&steps);
-    if (lines.is_large)
-        atomic_fetch_sub(&api->large_txns, 1);
 }
 
 /* A client that sends all before it reads might miss an error that comes early. So a body is

@@ -43,8 +43,6 @@ struct api_context {
     struct counts *counts;
     struct throttle *throttle;
 
-    atomic_uint large_txns; /* that workers are reading or writing (api/txn.c) */
-
     /* One for each thread that runs handlers: first the event loop, then the workers. */
     unsigned scratch_count;
     struct scratch *scratches;

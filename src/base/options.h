@@ -24,7 +24,7 @@ struct options {
     bool learner;
     const char *name; /* NULL: the name in DATADIR, or a generated one */
     uint64_t heartbeat_ms, election_ms;
-    uint64_t max_value_size, max_txn_ops, max_db_size;
+    uint64_t max_value_size, max_txn_ops, max_request_memory, max_db_size;
     uint64_t history_ms, history_size;
     uint64_t log_max_entries, log_max_size;
     const char *record; /* NULL: no recording */

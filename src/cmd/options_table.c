@@ -81,6 +81,8 @@ static const struct option options[] = {
      OPTIONS_VALUE_SIZE_DEFAULT, .text = "largest value that a client may write", .default_text = "1.5 MiB"},
     {ALL, KIND_NUMBER, "max-txn-ops", AT(max_txn_ops), "N", 1, OPTIONS_TXN_OPS_MAX, OPTIONS_TXN_OPS_DEFAULT,
      .text = "most items in each list of a Txn of etcd's API"},
+    {ALL, KIND_SIZE, "max-request-memory", AT(max_request_memory), "BYTES", MIB, 1024 * GIB, MEMORY_BUDGET_BYTES,
+     .text = "memory for all large requests and replies together"},
     {ALL, KIND_SIZE, "max-db-size", AT(max_db_size), "BYTES", 16 * MIB, 16384 * GIB, 64 * GIB,
      .text = "largest size of the store on disk"},
     {ALL, KIND_LONG_TIME, "history-time", AT(history_ms), "TIME", MINUTE_MS, 3650 * DAY_MS, DAY_MS,

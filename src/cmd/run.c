@@ -256,6 +256,7 @@ static int serve_clients(struct run *r, struct why *why)
     };
 
     r->tls = NULL;
+    apis.limits.memory_bytes = o->max_request_memory;
     if (o->idle_timeout_ms != 0)
         apis.limits.keep_alive_ms = (unsigned)o->idle_timeout_ms;
     log_info("Initializing HTTP server");
@@ -439,6 +440,17 @@ static void report_state(struct run *r)
     sd_notify_send("STATUS=%s", state);
 }
 
+static void report_memory(struct run *r)
+{
+    const char *message =
+        "large requests keep being refused for lack of memory; send fewer at a time, or raise -max-request-memory";
+
+    if (!memory_refusals_persist(&r->apis->http->memory, clock_now_ms()))
+        message = "";
+    if (node_set_condition(r->node, CONDITION_REQUEST_MEMORY_EXHAUSTED, message))
+        log_warn("large requests are refused for lack of memory: to-do=\"raise -max-request-memory\"");
+}
+
 /* Waits for news of the node. NODE_NOTHING: a signal stops the member. */
 static enum node_news wait_for_end(struct run *r, struct why *why)
 {
@@ -451,6 +463,7 @@ static enum node_news wait_for_end(struct run *r, struct why *why)
 
         report_state(r);
         report_admission(r);
+        report_memory(r);
         log_limits_report(clock_now_ms());
         if (signal == SIGTERM || signal == SIGINT)
             break;

@@ -54,10 +54,16 @@ _Static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes th
 
 /* ---- memory of rpcs ---- */
 
-/* Bytes that all rpcs hold together. Beyond the first limit only those of a small size go on. */
-#define RPC_HELD_LARGE_BYTES (256u << 20)
-#define RPC_HELD_MAX_BYTES   (1024u << 20)
-#define RPC_SMALL_BYTES      16384
+/* Small rpcs and streams have no claim on the memory budget. If all rpcs together exceed it by the
+ * first amount, large input without a claim is refused; by the second, all input is. */
+#define RPC_EXCESS_INPUT_BYTES (128u << 20)
+#define RPC_EXCESS_MAX_BYTES   (768u << 20)
+/* A response is in memory as read from the store, and encoded. */
+#define RPC_RESPONSE_COPIES 2u
+/* The size of a read is not known in advance. It may yield so much before it has a claim. If that
+ * is too little, it claims so many times more, and begins again. */
+#define RPC_READ_FIRST_BYTES (1u << 20)
+#define RPC_READ_GROWTH      8u
 /* An rpc makes no more responses while so many bytes of earlier ones wait for its client. */
 #define RPC_UNSENT_MAX_BYTES 16384u
 /* Of output that a client may leave unread for ever. */
@@ -67,8 +73,8 @@ _Static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes th
 #define PIPELINE_STREAM_MAX_BYTES (8u << 20)
 #define PIPELINE_MEMBER_MAX_BYTES (64u << 20)
 
-_Static_assert(RPC_HELD_LARGE_BYTES < RPC_HELD_MAX_BYTES, "small rpcs go on when large ones are refused");
-_Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < RPC_HELD_LARGE_BYTES,
+_Static_assert(RPC_EXCESS_INPUT_BYTES < RPC_EXCESS_MAX_BYTES, "small rpcs go on when large ones are refused");
+_Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < RPC_EXCESS_INPUT_BYTES,
                "an idle member takes the largest request");
 _Static_assert(PIPELINE_STREAM_MAX_BYTES < PIPELINE_MEMBER_MAX_BYTES, "one stream leaves room for others");
 
@@ -108,6 +114,8 @@ _Static_assert(POOL_BACKUP_THREADS <= POOL_THREADS_MAX, "a pool has room for the
 
 /* Longer than the leader's own deadline, so that its more exact error has the time to arrive. */
 #define FORWARD_DEADLINE_MS (SERVICE_DEADLINE_MS + 2000)
+/* A forwarded request waits so long for memory at the leader. */
+#define FORWARD_MEMORY_WAIT_MS 1500
 /* Without an answer, until a read or renewal is sent again; then the pauses double. */
 #define FORWARD_FIRST_REPEAT_MS 500
 /* A write waits so long for a member that has lost the lead. */
@@ -115,6 +123,8 @@ _Static_assert(POOL_BACKUP_THREADS <= POOL_THREADS_MAX, "a pool has room for the
 /* Of the table of rpcs that wait for the leader. */
 #define FORWARD_BUCKETS 256
 
+_Static_assert(FORWARD_MEMORY_WAIT_MS + SERVICE_DEADLINE_MS < FORWARD_DEADLINE_MS,
+               "a request that has waited for memory is answered in time");
 _Static_assert(FORWARD_FIRST_REPEAT_MS < FORWARD_DEADLINE_MS, "a lost read is sent again before its deadline");
 _Static_assert(FORWARD_DEPOSED_MS < FORWARD_DEADLINE_MS, "a write learns of a new leader before its deadline");
 
@@ -139,7 +149,7 @@ _Static_assert(FORWARD_DEPOSED_MS < FORWARD_DEADLINE_MS, "a write learns of a ne
 #define WATCH_SHORT_TURN_BYTES RPC_UNSENT_MAX_BYTES
 #define WATCH_AMPLE_HELD_BYTES (8u << 20)
 
-_Static_assert(WATCH_AMPLE_HELD_BYTES < RPC_HELD_LARGE_BYTES, "turns get short before requests are refused");
+_Static_assert(WATCH_AMPLE_HELD_BYTES < RPC_EXCESS_INPUT_BYTES, "turns get short before requests are refused");
 
 /* ---- leases, locks and elections ---- */
 

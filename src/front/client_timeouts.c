@@ -83,8 +83,45 @@ static void tick_deferred(struct client *c)
 {
     const struct http_deferral *deferral = c->request->deferral;
 
+    if (c->request->is_gathering && sends_too_slowly(c, c->loop->http->limits.stall_ms)) {
+        http1_give_up(c, BODY_TIMED_OUT);
+        client_wake(c);
+    }
     if (deferral->tick != NULL && !deferral->tick(c->request))
         cut(c);
+}
+
+static bool sender_holds_up_memory(struct client *c)
+{
+    const struct http *h = c->loop->http;
+    struct memory_claim *claim = &c->request->claim;
+
+    if (memory_is_overdue(&h->memory, claim, h->limits.stall_ms + c->arrival.bytes / MEMORY_BYTES_A_MS,
+                          c->loop->now_ms))
+        return true;
+    return memory_is_contended(&h->memory, claim) && is_silent_for(c, h->limits.pressed_ms);
+}
+
+/* A worker may change the claim until its answer begins. The claim stands for the answer's size. */
+static bool reader_holds_up_memory(struct client *c)
+{
+    const struct http *h = c->loop->http;
+    struct http_request *r = c->request;
+
+    if (r == NULL || c->socket.output.size == 0 || atomic_load(&r->shared.status) == 0)
+        return false;
+    return memory_is_overdue(&h->memory, &r->claim, h->limits.stream_stall_ms + r->claim.bytes / MEMORY_BYTES_A_MS,
+                             c->loop->now_ms);
+}
+
+static void tick_relaying(struct client *c)
+{
+    const bool needs_body = !http_request_reads(c->request);
+
+    if (!relay_awaits_client(c->relay))
+        return;
+    if (sends_too_slowly(c, stall_ms(c->loop)) || (needs_body && sender_holds_up_memory(c)))
+        relay_give_up(c->relay);
 }
 
 static void tick_http2(struct client *c)
@@ -116,8 +153,7 @@ static void tick_by_state(struct client *c)
         tick_deferred(c);
         break;
     case CLIENT_RELAYING:
-        if (relay_awaits_client(c->relay) && sends_too_slowly(c, stall_ms(c->loop)))
-            relay_give_up(c->relay);
+        tick_relaying(c);
         break;
     case CLIENT_STREAMING:
     case CLIENT_LENT:
@@ -157,7 +193,7 @@ static void tick(struct client *c)
      * longer than stall_ms. So each tick tries to send. A stream has a small buffer (stream.c). */
     if (c->stream == NULL && c->socket.output.size > 0)
         client_wake(c);
-    if (c->state != CLIENT_LENT && has_stopped_reading(c))
+    if (c->state != CLIENT_LENT && (has_stopped_reading(c) || reader_holds_up_memory(c)))
         cut(c);
     else
         tick_by_state(c);

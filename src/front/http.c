@@ -26,6 +26,7 @@ const struct http_limits http_limits_default = {
     .leaderless_ms = HTTP_LEADERLESS_MS,
     .linger_ms = HTTP_LINGER_MS,
     .tick_ms = HTTP_TICK_MS,
+    .memory_bytes = MEMORY_BUDGET_BYTES,
 };
 
 /* ---- start ---- */
@@ -59,6 +60,7 @@ struct http *http_new(const struct http_options *o)
     h->tls = o->tls;
     h->speaks_tls = o->tls != NULL;
     pthread_mutex_init(&h->tls_lock, NULL);
+    memory_init(&h->memory, o->limits.memory_bytes);
     h->loop = loop_new(h, o->notifier);
     return h;
 }
@@ -178,6 +180,7 @@ void http_free(struct http *h)
     }
     free(h->threads);
     tls_context_free(h->tls);
+    memory_clear(&h->memory);
     pthread_mutex_destroy(&h->tls_lock);
     free(h);
 }

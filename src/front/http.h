@@ -20,20 +20,22 @@
 #include "base/err.h"
 #include "base/notifier.h"
 #include "front/limits.h"
+#include "front/memory.h"
 #include "net/tls.h"
 
 #define HTTP_DATE_SIZE 32
 
-/* The times after which a slow or silent client is cut off. */
+/* The times after which a slow or silent client is cut off, and the memory for clients. */
 struct http_limits {
     unsigned stall_ms;        /* without a byte in the middle of a request or answer */
-    unsigned pressed_ms;      /* replaces stall_ms while workers or descriptors are short */
+    unsigned pressed_ms;      /* replaces stall_ms while workers, descriptors or memory are short */
     unsigned stream_stall_ms; /* replaces stall_ms for an answer without end */
     unsigned keep_alive_ms;   /* between two requests */
     unsigned body_ms;         /* for a whole request, plus 1 ms for each HTTP_BYTES_A_MS */
     unsigned leaderless_ms;   /* a stream that needs a leader lasts so long without one */
     unsigned linger_ms;       /* without a byte after the last answer; in all, body_ms */
     unsigned tick_ms;         /* how often the event loop checks all these */
+    uint64_t memory_bytes;    /* the budget of memory.h; 0: no limit */
 };
 extern const struct http_limits http_limits_default;
 
@@ -97,6 +99,8 @@ struct http {
     _Atomic unsigned in_flight;       /* requests that http_drain waits for */
     _Atomic unsigned busy_workers;
     _Atomic uint64_t cut; /* connections that were closed for being slow or idle */
+
+    struct memory memory;
 
     pthread_mutex_t tls_lock; /* guards `tls` */
     struct tls_context *tls;

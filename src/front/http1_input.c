@@ -2,12 +2,13 @@
  *
  * That is when the whole body is there, so that a slow sender holds no worker. A long body, or one
  * that the client announces with "Expect: 100-continue", is left for a worker to receive piece by
- * piece (relay.c). */
+ * piece (relay.c), or for a deferred request to gather (body.h). */
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/check.h"
 #include "base/chunks.h"
+#include "front/body.h"
 #include "front/http1.h"
 #include "front/limits.h"
 #include "net/http_head.h"
@@ -101,8 +102,6 @@ static uint64_t gather_limit(const struct http_request *r)
     const uint64_t share = BODY_GATHERED_ALL_BYTES / atomic_load(&r->http->clients);
     const uint64_t wanted = r->protocol->body_max(r);
 
-    if (r->protocol->needs_whole_bodies)
-        return MIN(wanted, BODY_WHOLE_SHARES * share);
     return MIN(wanted, MIN(share, BODY_GATHERED_MAX_BYTES));
 }
 
@@ -136,20 +135,13 @@ static void take_body(struct client *c)
     r->body.received = view_of(r->input.data, MIN(r->input.size, length));
 }
 
-/* Takes what has come of the body. Returns whether the first step can run. */
-static bool gather_body(struct client *c)
+/* Takes what has come of the body. False: more is to be received. */
+static bool gather_body(struct client *c, uint64_t limit)
 {
     struct http_request *r = c->request;
-    uint64_t limit;
 
     if (r->head.fault.text != NULL)
         return true;
-    limit = gather_limit(r);
-    if (r->head.expects_continue && r->protocol->needs_whole_bodies) {
-        if (r->head.fields.content_length <= limit)
-            client_write(c, view_of_text(HTTP_CONTINUE));
-        r->head.expects_continue = false;
-    }
     take_body(c);
     if (r->body.is_whole || atomic_load(&r->shared.body_end) != BODY_NOT_ENDED)
         return true;
@@ -169,7 +161,7 @@ static enum http1_input examine_input(struct client *c)
         return HTTP1_PREFACE;
     if (c->arrival.awaits == ARRIVAL_HEAD)
         take_head(c);
-    if (c->arrival.awaits == ARRIVAL_BODY && gather_body(c))
+    if (c->arrival.awaits == ARRIVAL_BODY && gather_body(c, gather_limit(c->request)))
         return HTTP1_REQUEST;
     return HTTP1_NOTHING_YET;
 }
@@ -231,6 +223,38 @@ enum http1_input http1_receive(struct client *c)
     if (c->arrival.awaits == ARRIVAL_NOTHING && c->request->input.size == 0)
         request_release(c);
     return HTTP1_NOTHING_YET;
+}
+
+void http_body_ask(struct http_request *r)
+{
+    if (r->is_gathering)
+        return;
+    r->is_gathering = true;
+    if (r->head.expects_continue)
+        client_write(r->client, view_of_text(HTTP_CONTINUE));
+    r->head.expects_continue = false;
+    http_request_restart_timeouts(r);
+    http_request_wake(r);
+}
+
+bool http_body_gather(struct http_request *r, uint64_t limit)
+{
+    struct client *c = r->client;
+
+    if (!r->is_gathering)
+        return false;
+    while (!gather_body(c, limit)) {
+        const int received = receive_more(c);
+
+        r->body.received.data = r->input.data; /* the input may have moved */
+        if (received == 0)
+            return false;
+        if (received < 0)
+            http1_give_up(c, BODY_BROKEN);
+    }
+    r->is_gathering = false;
+    c->arrival.gathered = r->body.received.size;
+    return true;
 }
 
 void http1_await_next(struct client *c)

@@ -25,6 +25,7 @@ struct http2_stream {
     int32_t id;
     void *state;
     bool has_responded;
+    bool has_wide_window;
     size_t held_bytes; /* of the request's body: they count against the stream's window */
     LIST_ENTRY(http2_stream) link;
 };
@@ -125,11 +126,20 @@ static void release_input(struct http2_stream *s)
     s->held_bytes = 0;
 }
 
+void http2_widen_window(struct http2_stream *s)
+{
+    if (s->has_wide_window)
+        return;
+    s->has_wide_window = true;
+    (void)nghttp2_session_set_local_window_size(s->connection->session, NGHTTP2_FLAG_NONE, s->id, HTTP2_WINDOW_BYTES);
+    client_wake(s->connection->client);
+}
+
 /* nghttp2 itself tells the client only of half a window at a time. So the client always has room
  * for a quarter, and short requests cost nothing here. */
 void http2_ask_for_input(struct http2_stream *s)
 {
-    if (s->held_bytes < HTTP2_WINDOW_BYTES / 4)
+    if (s->held_bytes < (s->has_wide_window ? HTTP2_WINDOW_BYTES : HTTP2_FIRST_WINDOW_BYTES) / 4)
         return;
     release_input(s);
     client_wake(s->connection->client);
@@ -248,7 +258,7 @@ static nghttp2_session *session_new(struct http2 *h)
 bool http2_begin(struct client *c, struct view input)
 {
     const nghttp2_settings_entry settings[] = {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, HTTP2_STREAMS_MAX},
-                                               {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, HTTP2_WINDOW_BYTES}};
+                                               {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, HTTP2_FIRST_WINDOW_BYTES}};
     const int32_t whole_connection = 0; /* in the place of a stream's id */
     struct http2 *h = xcalloc(1, sizeof *h);
 

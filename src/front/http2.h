@@ -56,6 +56,8 @@ void http2_resume(struct http2_stream *s);
 /* The protocol has use for more than the data that it has got. While it does not say so, flow
  * control holds the client back. */
 void http2_ask_for_input(struct http2_stream *s);
+/* Lets the client send HTTP2_WINDOW_BYTES ahead. */
+void http2_widen_window(struct http2_stream *s);
 
 /* These two call `close` before they return. The first sends the fields as trailers, from within
  * `read`; or as the head of an answer without a body, if none has been sent. The second tells the

@@ -49,12 +49,10 @@ _Static_assert(HTTP_TICK_MS < HTTP_LINGER_MS && HTTP_TICK_MS < HTTP_PRESSED_MS, 
 
 /* Of the first read from a connection: most requests fit. */
 #define HTTP_FIRST_READ_BYTES 1000
-/* The event loop keeps so much of one body in memory, and about so much of all bodies together. */
+/* The event loop receives so much of one body before the first step, and about so much of all
+ * bodies together. */
 #define BODY_GATHERED_MAX_BYTES 65536
 #define BODY_GATHERED_ALL_BYTES (1U << 28)
-/* A body that is needed whole gets so many shares of that: few clients send large bodies at the
- * same time. */
-#define BODY_WHOLE_SHARES 16
 /* Read at a time, of a body in chunks. */
 #define BODY_PIECE_BYTES 65536
 /* Ended requests that are kept for reuse, unless their buffer is larger than this. */
@@ -81,14 +79,35 @@ _Static_assert(HTTP_FIRST_READ_BYTES <= REQUEST_SPARE_INPUT_BYTES, "a usual requ
 
 _Static_assert(REPLY_SMALL_BYTES < REPLY_THREAD_BUFFER_BYTES, "a small answer does not free the thread's buffer");
 
+/* ---- the memory budget (memory.h) ---- */
+
+/* The default of -max-request-memory. The largest transaction takes three quarters of it. */
+#define MEMORY_BUDGET_BYTES (256u << 20)
+/* A request or reply up to this size needs no claim. */
+#define MEMORY_SMALL_BYTES BODY_GATHERED_MAX_BYTES
+/* A request is in memory as received, as the steps of a transaction, and as a log entry. */
+#define MEMORY_REQUEST_COPIES 3u
+/* A claim waits so long, and is then refused. etcdctl gives up after 5 s. */
+#define MEMORY_WAIT_MS 3000
+/* While others wait, a client may hold a claim for HTTP_STALL_MS, or HTTP_STREAM_STALL_MS if it
+ * reads, and 1 ms more for each so many bytes that it has transferred. */
+#define MEMORY_BYTES_A_MS 1000
+/* Refusals are reported as a condition if they go on for so long, without such a gap. */
+#define MEMORY_REFUSALS_PERSIST_MS 10000
+#define MEMORY_REFUSALS_GAP_MS     60000
+
+_Static_assert(HTTP_PRESSED_MS + HTTP_TICK_MS < MEMORY_WAIT_MS, "a wait outlasts a sender that has stalled");
+
 /* ---- HTTP/2 ---- */
 
 /* Open at a time on one connection. */
 #define HTTP2_STREAMS_MAX 4096
 /* Programs cancel thousands of requests when they shut down. */
 #define HTTP2_RESETS_A_SECOND 10000
-/* A client may send so much of a request's body beyond what http2_ask_for_input has accepted. */
-#define HTTP2_WINDOW_BYTES (4 << 20)
+/* A client may send so much of a request's body beyond what http2_ask_for_input has accepted: at
+ * first, which is what a request costs while it waits for memory, and after http2_widen_window. */
+#define HTTP2_FIRST_WINDOW_BYTES (2 * MEMORY_SMALL_BYTES)
+#define HTTP2_WINDOW_BYTES       (4 << 20)
 /* In the head or the trailers of an answer. */
 #define HTTP2_FIELDS_MAX 4
 

@@ -68,6 +68,8 @@ static uint64_t due_us(const struct loop *l)
     /* A server without clients sleeps through its ticks. */
     if (!TAILQ_EMPTY(&l->clients->all) || acceptors_are_paused(l->acceptors))
         due = 1000 * l->next_tick_ms;
+    if (atomic_load(&l->http->memory.waiting) > 0)
+        due = MIN(due, 1000 * l->http->memory.due_ms);
     for (unsigned i = 0; i < l->part_count; i++) {
         if (l->parts[i].hooks->due_us != NULL) {
             uint64_t of_part = l->parts[i].hooks->due_us(l->parts[i].state);
@@ -159,6 +161,7 @@ static void turn(struct loop *l)
 {
     struct epoll_event events[LOOP_EVENTS_MAX];
 
+    memory_serve(&l->http->memory, l->now_ms);
     run_parts(l);
     clients_advance_woken(l->clients);
     acceptors_accept(l->acceptors);

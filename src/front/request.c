@@ -85,6 +85,12 @@ void http_request_resume(struct http_request *r, http_step *step)
     client_advance(c);
 }
 
+void http_request_restart_timeouts(struct http_request *r)
+{
+    r->client->socket.progress_ms = clock_now_ms();
+    r->client->arrival.began_ms = r->client->socket.progress_ms;
+}
+
 void http_request_wake(struct http_request *r)
 {
     client_wake(r->client);
@@ -180,6 +186,7 @@ void request_finish(struct client *c)
     r->is_open = false;
     stopwatch_switch(&r->stopwatch, TIME_SENDING, clock_now_us());
     r->protocol->ended(r);
+    memory_release(&r->http->memory, &r->claim);
 }
 
 /* ---- memory ---- */

@@ -43,9 +43,6 @@ struct http_protocol {
     bool (*claims)(struct view path);
     /* How many bytes of a body the event loop is to receive before `serve`, if memory allows. */
     uint64_t (*body_max)(const struct http_request *r);
-    /* The protocol has no step in a worker, which could receive the rest of a body. So the event
-     * loop spends more memory on its bodies, and answers "Expect: 100-continue" itself. */
-    bool needs_whole_bodies;
     /* The first step. It is also called for a malformed request, which it has to refuse. */
     http_step *serve;
     /* Answers in the event loop for a step that cannot reach a worker; NULL without such steps. */
@@ -124,6 +121,7 @@ struct http_request {
     struct request_head head;
     struct request_body body;
     struct request_reply reply;
+    struct memory_claim claim; /* it is released when the request has ended */
     /* Compilers read neighbouring flags with one wide load, which must not cover these. */
     _Alignas(8) struct request_shared shared;
 
@@ -133,6 +131,7 @@ struct http_request {
     const struct http_deferral *deferral; /* NULL: it is not deferred */
     http_step *worker_step;               /* NULL: it stays in the event loop */
     struct mg_connection *worker;         /* from the worker to the event loop; NULL: in the loop */
+    bool is_gathering;                    /* after http_body_ask, until the body has come */
     bool is_open;                         /* it is served, and has not ended */
     struct http_request *next_spare;
 };
@@ -163,6 +162,8 @@ void http_request_to_worker(struct http_request *r, http_step *step);
 void http_request_defer(struct http_request *r, const struct http_deferral *deferral);
 /* Runs the next step of a deferred request. The request may be freed when this returns. */
 void http_request_resume(struct http_request *r, http_step *step);
+/* The time so far does not count against the client, since the server has made it wait. */
+void http_request_restart_timeouts(struct http_request *r);
 /* Has `advance` called before the event loop waits again. */
 void http_request_wake(struct http_request *r);
 /* Whether the client has closed its side. It then cannot show that it has gone, except by a reset

@@ -16,6 +16,7 @@
 #include "etcd/rpc/offload.h"
 #include "etcd/rpc/rpc_errors.h"
 #include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_memory.h"
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/rpc_reads.h"
 #include "etcd/rpc/rpc_rights.h"
@@ -110,14 +111,12 @@ static void after_key_read(struct rpc *r)
 {
     if (!rpc_check_result(r))
         return;
-    if (!key_answers_request(r, &r->request.range)) {
+    if (!key_answers_request(r, &r->request.range) || !rpc_claim_response(r, r->fetched.size)) {
         /* The read of the key has served as the barrier. */
         bytes_clear(&r->fetched);
         rpc_offload(r, read_range);
         return;
     }
-    if (!rpc_has_room(r, r->fetched.size))
-        return;
     make_output_of_key(r);
     kv_response_to_range(r);
 }

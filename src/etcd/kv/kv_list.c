@@ -14,6 +14,7 @@
 #include "etcd/message/key_range.h"
 #include "etcd/rpc/offload.h"
 #include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_memory.h"
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/rpc_reads.h"
 #include "server/service/service_range.h"
@@ -194,10 +195,17 @@ static void finish(struct rpc *r, struct list *l)
 
     pb_encode(&r->answer, etcd_range_response, &end);
     release_range(l);
-    if (l->stage == LIST_FIRST_PART)
-        (void)rpc_has_room(r, r->answer.size);
-    else
+    if (l->stage != LIST_FIRST_PART)
         rpc_end_parts(r);
+}
+
+/* A list holds neither records nor a read transaction while it waits for memory. */
+static void start_over(struct rpc *r, struct list *l)
+{
+    release_range(l);
+    *l = (struct list){.stage = LIST_FIRST_PART};
+    bytes_clear(&r->answer);
+    rpc_begin_parts(r, 0);
 }
 
 static void continue_list(struct rpc *r)
@@ -210,13 +218,17 @@ static void continue_list(struct rpc *r)
     if (!(l->range == NULL ? open_range(r, l) : resume_range(r, l)))
         return;
     has_part = make_part(r, l);
+    if (has_part && !has_sent && !rpc_claim_response(r, r->answer.size)) {
+        start_over(r, l);
+        return;
+    }
     if (has_part && l->appended.has_ended) {
         finish(r, l);
         return;
     }
     if (!service_range_pause(l->range))
         rpc_fail(r, GRPC_EXHAUSTED, "too many requests");
-    else if (has_part && (has_sent || rpc_has_room(r, r->answer.size)))
+    else if (has_part)
         rpc_offload_when_sent(r, continue_list);
 }
 

@@ -19,6 +19,7 @@
 #include "etcd/rpc/offload.h"
 #include "etcd/rpc/rpc_errors.h"
 #include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_memory.h"
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/rpc_reads.h"
 #include "etcd/rpc/rpc_rights.h"
@@ -239,7 +240,7 @@ static void append_leased_keys(struct rpc *r)
     struct view output;
 
     CHECK(rpc_is_offloaded(r));
-    if (!rpc_read_leased(r, (uint64_t)r->request.lease.ID))
+    if (!rpc_read_leased(r, (uint64_t)r->request.lease.ID) || !rpc_claim_response(r, r->fetched.size))
         return;
     output = bytes_view(&r->fetched);
     while (txn_output_take(&output, &item) && item.kind == TXN_ITEM_RECORD) {

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "etcd/limits.h"
 #include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_memory.h"
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/rpc_private.h"
 #include "etcd/rpc/transport.h"
@@ -85,12 +86,17 @@ static void run_step(void *rpc)
         step(r);
     r->result = &r->api->scratch->result;
     bytes_clear(&r->fetched);
-    if (r->course.outgrows_pool)
+    if (r->course.outgrows_pool || r->course.wanted_bytes > 0)
         r->course.next = step;
     else
         rpc_send(r);
     stopwatch_set_for_thread(NULL);
     rpc_switch_time(r, TIME_QUEUE);
+}
+
+static void offload_next(struct rpc *r)
+{
+    rpc_offload(r, r->course.next);
 }
 
 static void move_to_next_pool(struct rpc *r)
@@ -125,6 +131,9 @@ static void take_back(void *rpc)
     }
     if (r->course.outgrows_pool) {
         move_to_next_pool(r);
+    } else if (r->course.wanted_bytes > 0) {
+        rpc_await_memory(r, r->course.wanted_bytes, offload_next);
+        r->course.wanted_bytes = 0;
     } else {
         if (r->course.pool != RPC_POOL_BACKUPS)
             r->course.pool = RPC_POOL_SHORT;
@@ -171,11 +180,6 @@ void rpc_offload_backup(struct rpc *r, rpc_step *step)
 {
     r->course.pool = RPC_POOL_BACKUPS;
     rpc_offload(r, step);
-}
-
-static void offload_next(struct rpc *r)
-{
-    rpc_offload(r, r->course.next);
 }
 
 void rpc_offload_when_sent(struct rpc *r, rpc_step *step)

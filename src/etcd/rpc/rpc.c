@@ -12,6 +12,7 @@
 #include "etcd/message/message_json.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_limits.h"
+#include "etcd/rpc/rpc_memory.h"
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/rpc_private.h"
 #include "etcd/rpc/rpc_rights.h"
@@ -170,6 +171,7 @@ void rpc_close(struct rpc *r)
     bytes_clear(&r->output.sending);
     json_writer_free(r->parts.writer);
     call_free(r->course.call);
+    memory_release(&r->api->http->memory, &r->course.claim);
     atomic_fetch_sub(&r->etcd->held_bytes, r->course.held_bytes);
     atomic_fetch_sub(&r->api->http->in_flight, 1);
     loop_free_later(r->api->loop, &r->garbage, r);
@@ -177,11 +179,19 @@ void rpc_close(struct rpc *r)
 
 /* ---- input ---- */
 
+void rpc_note_received(struct rpc *r, uint64_t bytes)
+{
+    if (bytes > r->input.received)
+        r->input.progress_ms = now_ms(r);
+    r->input.received = bytes;
+}
+
 void rpc_add_input(struct rpc *r, struct view frames)
 {
     if (rpc_has_ended(r) || (r->course.has_request && !rpc_takes_many_requests(r)))
         return;
     bytes_append(&r->input.frames, frames.data, frames.size);
+    rpc_note_received(r, r->input.received + frames.size);
 }
 
 /* Such a request is there at once, so none of its time is for receiving. */
@@ -298,16 +308,64 @@ void rpc_consume_output(struct rpc *r, size_t size)
     r->stats.bytes_out += size;
 }
 
-void rpc_count_bytes(struct rpc *r)
-{
-    const size_t before = r->course.held_bytes;
+/* ---- the wait for memory ---- */
 
-    r->course.held_bytes = sizeof *r + r->input.frames.capacity + r->request_bytes.size + r->fetched.size +
-                           r->output.queued.size + r->output.sending.size;
-    if (r->parts.writer != NULL)
-        r->course.held_bytes += r->parts.size;
-    /* If it holds less than before, the difference wraps round, and so does the sum. */
-    atomic_fetch_add(&r->etcd->held_bytes, r->course.held_bytes - before);
+static void release_claim(struct rpc *r)
+{
+    memory_release(&r->api->http->memory, &r->course.claim);
+}
+
+static const struct rpc_wait for_memory = {.cancel = release_claim};
+
+static void end_wait_for_memory(void *rpc, enum memory_verdict verdict)
+{
+    struct rpc *r = rpc;
+
+    rpc_end_wait(r, &for_memory);
+    rpc_switch_time(r, TIME_RECEIVING);
+    r->input.progress_ms = clock_now_ms();
+    if (verdict == MEMORY_REFUSED)
+        rpc_fail(r, GRPC_EXHAUSTED, "too many requests");
+    else if (r->course.with_memory != NULL)
+        r->course.with_memory(r);
+    rpc_advance(r);
+}
+
+void rpc_await_memory(struct rpc *r, uint64_t bytes, rpc_step *next)
+{
+    const uint64_t until_ms = clock_now_ms() + (rpc_has_client(r) ? MEMORY_WAIT_MS : FORWARD_MEMORY_WAIT_MS);
+
+    rpc_begin_wait(r, &for_memory);
+    rpc_switch_time(r, TIME_QUEUE);
+    r->course.with_memory = next;
+    memory_await(&r->api->http->memory, &r->course.claim,
+                 (struct memory_wait){.bytes = bytes, .until_ms = until_ms, .ended = end_wait_for_memory, .owner = r});
+}
+
+/* 0: it is not known yet, or will be refused. A stream of gRPC has only its flow control. */
+static size_t size_of_request(const struct rpc *r)
+{
+    size_t size;
+
+    if (r->input.announced > 0)
+        return r->input.announced;
+    if (rpc_takes_many_requests(r) || r->input.frames.size < FRAME_BYTES)
+        return 0;
+    size = grpc_frame_size(r->input.frames.data);
+    return size <= rpc_request_max(r->etcd) ? size : 0;
+}
+
+/* False: the rpc waits. */
+static bool claim_request(struct rpc *r)
+{
+    const size_t size = size_of_request(r);
+
+    if (size <= MEMORY_SMALL_BYTES || rpc_is_internal(r))
+        return true;
+    if (memory_try(&r->api->http->memory, &r->course.claim, MEMORY_REQUEST_COPIES * size))
+        return true;
+    rpc_await_memory(r, MEMORY_REQUEST_COPIES * size, NULL);
+    return false;
 }
 
 /* ---- from one request to the next ---- */
@@ -355,14 +413,17 @@ void rpc_rewrite(struct rpc *r, const void *request)
 static void await_refusal(struct rpc *r)
 {
     bytes_clear(&r->request_bytes);
-    bytes_clear(&r->input.frames);
-    r->input.taken = 0;
+    release_claim(r);
     rpc_switch_time(r, TIME_QUEUE);
     rpc_begin_wait(r, &rpc_limits_wait);
 }
 
 static void handle_taken(struct rpc *r)
 {
+    if (!rpc_takes_many_requests(r)) {
+        bytes_clear(&r->input.frames);
+        r->input.taken = 0;
+    }
     r->course.has_request = true;
     r->course.began_us = clock_now_us();
     stopwatch_switch(&r->stats.stopwatch, TIME_STORE, r->course.began_us);
@@ -425,6 +486,8 @@ static bool proceed(struct rpc *r)
         end(r);
         return false;
     }
+    if (!r->course.has_request && !claim_request(r))
+        return false;
     if (had_room && !handler_is_full(r)) {
         if (waits_for_limit(r))
             return false;
@@ -449,7 +512,7 @@ static void check_input(struct rpc *r)
     if (needs_user && !users_may(&r->caller.user, RIGHT_STATUS, NO_KEY) && !rpc_admits_stranger(r))
         rpc_refuse_stranger(r);
     else
-        (void)rpc_has_room(r, r->input.frames.size);
+        (void)rpc_may_keep_input(r);
 }
 
 void rpc_advance(struct rpc *r)
@@ -514,11 +577,33 @@ static bool reads_too_slowly(struct rpc *r)
 
 static bool sends_too_slowly(struct rpc *r)
 {
-    const uint64_t allowed_ms = r->api->http->limits.body_ms + r->input.frames.size / HTTP_BYTES_A_MS;
+    const uint64_t bytes = r->course.has_request ? r->input.frames.size : r->input.received;
+    const uint64_t allowed_ms = r->api->http->limits.body_ms + bytes / HTTP_BYTES_A_MS;
 
     if (!is_receiving(r) || has_backlog(r))
         r->input.since_ms = now_ms(r);
     return now_ms(r) >= r->input.since_ms + allowed_ms;
+}
+
+static bool sender_holds_up_memory(struct rpc *r)
+{
+    const struct http *h = r->api->http;
+    struct memory_claim *claim = &r->course.claim;
+
+    if (r->course.has_request)
+        return false;
+    if (memory_is_overdue(&h->memory, claim, h->limits.stall_ms + r->input.received / MEMORY_BYTES_A_MS, now_ms(r)))
+        return true;
+    return memory_is_contended(&h->memory, claim) && now_ms(r) >= r->input.progress_ms + h->limits.pressed_ms;
+}
+
+static bool reader_holds_up_memory(struct rpc *r)
+{
+    const struct http *h = r->api->http;
+    const uint64_t allowed_ms =
+        h->limits.stream_stall_ms + (r->input.received + r->stats.bytes_out) / MEMORY_BYTES_A_MS;
+
+    return rpc_has_output(r) && memory_is_overdue(&h->memory, &r->course.claim, allowed_ms, now_ms(r));
 }
 
 /* A stream or a wait for a lock has no end of its own that a stopping server could wait for. */
@@ -545,6 +630,8 @@ static void tick_running(struct rpc *r)
         rpc_fail(r, GRPC_UNAVAILABLE, "server stopped");
     else if (has_lost_leader(r))
         rpc_fail(r, GRPC_UNAVAILABLE, "no leader");
+    else if (sender_holds_up_memory(r))
+        rpc_fail(r, GRPC_EXHAUSTED, "too many requests");
     else if (r->course.state == RPC_WAITING && r->course.wait->tick != NULL)
         r->course.wait->tick(r);
     if (r->hooks != NULL && r->hooks->tick != NULL)
@@ -561,7 +648,7 @@ bool rpc_tick(struct rpc *r)
         r->course.wait->tick(r);
         return true;
     }
-    is_slow_reader = reads_too_slowly(r);
+    is_slow_reader = reads_too_slowly(r) || reader_holds_up_memory(r);
     is_slow_sender = sends_too_slowly(r);
     if (r->method != NULL && !rpc_has_ended(r))
         tick_running(r);

@@ -177,6 +177,10 @@ struct rpc_course {
     bool has_inquired;             /* before a refusal; it does so once */
     bool call_is_read, call_is_linearizable;
     bool has_current_users; /* a linearizable read has ended before users_version was taken */
+    struct memory_claim claim;
+    rpc_step *with_memory; /* after the wait for the claim */
+    size_t wanted_bytes;   /* the offloaded step is to run again, with such a claim; 0: no */
+    size_t read_bytes;     /* that rpc_read_steps has to claim for its output */
     struct job job;
     enum rpc_pool pool;   /* of the offloaded step, or of the next one */
     struct budget budget; /* for all reads of that step together */
@@ -195,11 +199,14 @@ struct rpc_course {
 /* The requests that have not reached the handler yet, each in a frame of gRPC. */
 struct rpc_input {
     struct bytes frames;
-    size_t taken;      /* bytes at their front that have reached it */
-    uint64_t since_ms; /* from when on the present request has been arriving */
-    size_t marked;     /* bytes after `taken` that had come at the last rpc_mark_input */
-    bool is_marked;    /* the present request had come whole by then */
-    bool has_ended;    /* the client sends no more */
+    size_t taken;         /* bytes at their front that have reached it */
+    uint64_t since_ms;    /* from when on the present request has been arriving */
+    uint64_t received;    /* bytes from the client so far */
+    uint64_t progress_ms; /* when the last of them came, or a wait ended */
+    size_t announced;     /* the size of the gateway's body, or its limit; 0: unknown */
+    size_t marked;        /* bytes after `taken` that had come at the last rpc_mark_input */
+    bool is_marked;       /* the present request had come whole by then */
+    bool has_ended;       /* the client sends no more */
 };
 
 /* The responses, as the transport sends them. Two buffers, so that the transport can send from one

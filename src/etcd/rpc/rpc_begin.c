@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "etcd/rpc/method_table.h"
 #include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_memory.h"
 #include "etcd/rpc/rpc_passwords.h"
 #include "etcd/rpc/rpc_private.h"
 #include "etcd/rpc/rpc_rights.h"
@@ -48,7 +49,7 @@ static bool needs_leader_at_once(const struct rpc *r)
 
 static void admit(struct rpc *r)
 {
-    r->course.is_admitted = rpc_has_room(r, r->input.frames.size);
+    r->course.is_admitted = rpc_may_keep_input(r);
 }
 
 static void admit_or_refuse(struct rpc *r)

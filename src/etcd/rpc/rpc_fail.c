@@ -4,8 +4,6 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "etcd/limits.h"
-#include "etcd/rpc/transport.h"
 #include "wire/protobuf.h"
 
 void rpc_fail_without_prefix(struct rpc *r, enum grpc_status status, const char *text)
@@ -64,23 +62,6 @@ bool rpc_decode(struct rpc *r, const struct pb_field *fields, struct view in, vo
     if (pb_decode(fields, in, message))
         return true;
     rpc_fail(r, GRPC_INTERNAL, "the request is not valid protobuf");
-    return false;
-}
-
-/* ---- memory ---- */
-
-bool rpc_memory_is_spent(const struct rpc *r)
-{
-    return atomic_load(&r->etcd->held_bytes) >= RPC_HELD_MAX_BYTES;
-}
-
-bool rpc_has_room(struct rpc *r, size_t bytes)
-{
-    const size_t limit = bytes > RPC_SMALL_BYTES ? RPC_HELD_LARGE_BYTES : RPC_HELD_MAX_BYTES;
-
-    if (atomic_load(&r->etcd->held_bytes) < limit)
-        return true;
-    rpc_fail(r, GRPC_EXHAUSTED, "too many requests");
     return false;
 }
 

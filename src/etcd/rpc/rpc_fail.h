@@ -1,5 +1,5 @@
-/* rpc_fail.h -- ends an rpc in error: for a reason that its handler has found, for want of memory,
- * or at its deadline. */
+/* rpc_fail.h -- ends an rpc in error: for a reason that its handler has found, or at its
+ * deadline. */
 #ifndef ETCD_RPC_RPC_FAIL_H
 #define ETCD_RPC_RPC_FAIL_H
 
@@ -17,10 +17,6 @@ int rpc_http_status(const struct rpc *r);
 
 /* Decodes a message that is nested in the request. */
 bool rpc_decode(struct rpc *r, const struct pb_field *fields, struct view in, void *message);
-/* Whether the memory of all rpcs together allows this one to hold so many bytes. */
-bool rpc_has_room(struct rpc *r, size_t bytes);
-/* Whether all rpcs together hold as much memory as they may. It does not fail the rpc. */
-bool rpc_memory_is_spent(const struct rpc *r);
 
 /* Whether the client's deadline has passed. The second returns false then, and fails the rpc. */
 bool rpc_is_overdue(const struct rpc *r);

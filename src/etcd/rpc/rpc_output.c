@@ -4,6 +4,7 @@
 #include "etcd/limits.h"
 #include "etcd/message/grpc_frame.h"
 #include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_memory.h"
 #include "etcd/rpc/rpc_stats.h"
 #include "etcd/rpc/transport.h"
 #include "wire/protobuf.h"

@@ -23,8 +23,8 @@ void rpc_end_wait(struct rpc *r, const struct rpc_wait *wait);
 /* Milliseconds until a request that has been forwarded must end. UINT64_MAX: it has not been. */
 uint64_t rpc_forwarded_time_left(const struct rpc *r);
 
-/* Brings the rpc's share of etcd.held_bytes up to date. */
-void rpc_count_bytes(struct rpc *r);
+/* Waits for a claim of so many bytes, or fails. `next` runs when it is granted; it may be NULL. */
+void rpc_await_memory(struct rpc *r, uint64_t bytes, rpc_step *next);
 /* The time from now on is for this use. */
 void rpc_switch_time(struct rpc *r, enum time_use use);
 

@@ -3,8 +3,10 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "etcd/limits.h"
 #include "etcd/rpc/rpc_errors.h"
 #include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_memory.h"
 
 static void begin_read(struct rpc *r)
 {
@@ -35,36 +37,51 @@ bool rpc_check_read(struct rpc *r)
     return rpc_check_result(r);
 }
 
-static bool end_read(struct rpc *r)
+/* False: the output needs a greater limit, which is now in r->course.read_bytes. */
+static bool read_within_claim(struct rpc *r)
 {
-    return rpc_check_read(r) && rpc_has_room(r, r->fetched.size);
+    const size_t limit = MAX(r->course.read_bytes, RPC_READ_FIRST_BYTES);
+    const struct budget before = r->course.budget;
+
+    bytes_clear(&r->fetched);
+    r->fetched.limit = limit;
+    service_read_steps(r->api->node, r->read_index, bytes_view(&r->txn_steps), &r->course.budget, &r->fetched,
+                       r->result);
+    r->fetched.limit = TXN_OUTPUT_MAX;
+    if (r->result->code != SERVICE_OK || !r->result->applied.output_too_long || limit == TXN_OUTPUT_MAX)
+        return true;
+    r->course.read_bytes = MIN(RPC_READ_GROWTH * limit, TXN_OUTPUT_MAX);
+    r->course.budget = before;
+    *r->result = (struct service_result){.code = SERVICE_OK};
+    return false;
 }
 
 bool rpc_read_steps(struct rpc *r)
 {
     begin_read(r);
-    service_read_steps(r->api->node, r->read_index, bytes_view(&r->txn_steps), &r->course.budget, &r->fetched,
-                       r->result);
-    return end_read(r);
+    while (rpc_claim_response(r, r->course.read_bytes))
+        if (read_within_claim(r))
+            return rpc_check_read(r) && rpc_claim_response(r, r->fetched.size);
+    return false;
 }
 
 bool rpc_read_leased(struct rpc *r, uint64_t lease)
 {
     begin_read(r);
     service_read_leased(r->api->node, r->read_index, lease, &r->course.budget, &r->fetched, r->result);
-    return end_read(r);
+    return rpc_check_read(r);
 }
 
 bool rpc_read_hash(struct rpc *r, uint64_t *hash)
 {
     begin_read(r);
     service_read_hash(r->api->node, r->read_index, &r->course.budget, hash, r->result);
-    return end_read(r);
+    return rpc_check_read(r);
 }
 
 bool rpc_read_keys_hash(struct rpc *r, struct service_keys_hash *keys)
 {
     begin_read(r);
     service_read_keys_hash(r->api->node, r->read_index, &r->course.budget, keys, r->result);
-    return end_read(r);
+    return rpc_check_read(r);
 }

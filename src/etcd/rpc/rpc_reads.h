@@ -10,8 +10,8 @@
 #include "server/service/service.h"
 
 /* These read the store as of r->read_index or later, and set the revision in r->header. False: the
- * rpc has failed, or the read is too long for this pool. The step then runs again from its start in
- * another, so it must change nothing before its read. */
+ * rpc has failed, or the read is too long for this pool, or has to wait for memory. The step then
+ * runs again from its start, so it must change nothing before its read. */
 bool rpc_read_steps(struct rpc *r);                  /* r->fetched: the output of r->txn_steps */
 bool rpc_read_leased(struct rpc *r, uint64_t lease); /* r->fetched: the keys that have the lease */
 bool rpc_read_hash(struct rpc *r, uint64_t *hash);

@@ -53,6 +53,12 @@ static inline bool rpc_has_client(const struct rpc *r)
     return r->caller.transport->encode != NULL;
 }
 
+/* Whether this member has made it on behalf of another rpc. */
+static inline bool rpc_is_internal(const struct rpc *r)
+{
+    return !rpc_has_client(r) && r->caller.member == 0;
+}
+
 /* ---- the beginning ---- */
 
 struct rpc *rpc_new(struct etcd *e, const struct rpc_transport *transport, void *connection);
@@ -74,6 +80,8 @@ void rpc_submit(struct rpc *r, const struct user *user, struct view request);
 size_t rpc_request_max(const struct etcd *e); /* bytes of one request in protobuf */
 /* Adds bytes of requests in the frames of gRPC. */
 void rpc_add_input(struct rpc *r, struct view frames);
+/* The client has sent so many bytes in all. rpc_add_input calls it itself. */
+void rpc_note_received(struct rpc *r, uint64_t bytes);
 /* Adds one request, without a frame. */
 void rpc_add_request(struct rpc *r, struct view request);
 

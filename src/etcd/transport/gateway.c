@@ -214,7 +214,7 @@ static void close_rpc(struct http_request *request)
     request->state = NULL;
 }
 
-static bool advance(struct http_request *request)
+static bool send_answer(struct http_request *request)
 {
     struct rpc *r = request->state;
     const struct view short_response = send_pieces(request, r);
@@ -249,14 +249,12 @@ static uint64_t body_max(const struct http_request *request)
     return 2 * rpc_request_max(request->context);
 }
 
-static void refuse_partial_body(struct http_request *request, struct rpc *r)
+static void check_body(const struct http_request *request, struct rpc *r)
 {
-    if (!http_body_is_pending(request))
-        rpc_fail(r, GRPC_INVALID, "the request is incomplete");
-    else if (http_body_exceeds(request, body_max(request)))
+    if (http_body_exceeds(request, body_max(request)))
         rpc_fail(r, GRPC_INVALID, "request is too large");
-    else /* the event loop has had no memory for it */
-        rpc_fail(r, GRPC_EXHAUSTED, "too many requests");
+    else if (!request->body.is_whole && !http_body_is_pending(request))
+        rpc_fail(r, GRPC_INVALID, "the request is incomplete");
 }
 
 static size_t values_max(const struct rpc *r)
@@ -301,6 +299,44 @@ static void convert_body(struct http_request *request, struct rpc *r)
         rpc_fail(r, GRPC_INVALID, why.text);
 }
 
+/* Converts the body if it is whole. Otherwise the rpc claims its memory, and then asks for it. */
+static void take_body(struct http_request *request, struct rpc *r)
+{
+    if (r->status != GRPC_OK) /* a client that is refused causes no parsing */
+        return;
+    if (request->body.is_whole) {
+        r->input.announced = request->body.received.size;
+        r->input.has_ended = true;
+        convert_body(request, r);
+    } else if (http_body_exceeds(request, MEMORY_SMALL_BYTES)) {
+        r->input.announced = request->head.fields.is_chunked ? body_max(request) : request->head.fields.content_length;
+    }
+}
+
+static bool awaits_body(const struct rpc *r)
+{
+    return rpc_is_idle(r) && !r->input.has_ended;
+}
+
+static void ask_for_input(struct rpc *r)
+{
+    if (awaits_body(r))
+        http_body_ask(r->caller.connection);
+}
+
+static bool advance(struct http_request *request)
+{
+    struct rpc *r = request->state;
+
+    if (awaits_body(r) && http_body_gather(request, MAX(r->input.announced, MEMORY_SMALL_BYTES))) {
+        check_body(request, r);
+        take_body(request, r);
+        rpc_advance(r);
+    }
+    rpc_note_received(r, http_request_received_bytes(request));
+    return send_answer(request);
+}
+
 static struct view credentials_of(const struct http_request *request)
 {
     static const enum http_header with_token[] = {HEADER_AUTHORIZATION, HEADER_METADATA_TOKEN,
@@ -323,7 +359,8 @@ static void begin(const struct http_request *request, struct rpc *r)
 
 static void start_rpc(struct http_request *request, struct view method_path)
 {
-    static const struct rpc_transport transport = {.encode = encode, .wake = wake, .has_json = true};
+    static const struct rpc_transport transport = {
+        .encode = encode, .wake = wake, .ask_for_input = ask_for_input, .has_json = true};
     static const struct http_deferral for_rpc = {.advance = advance, .tick = tick, .is_stream = true};
     static const struct http_deferral for_waiting = {
         .advance = advance, .tick = tick, .is_stream = true, .ends_with_input = true};
@@ -333,18 +370,15 @@ static void start_rpc(struct http_request *request, struct view method_path)
     request->state = r;
     rpc_set_client(r, http_request_address(request), http_request_ip(request));
     rpc_set_method(r, method_of_gateway_path(r->etcd->methods, method_path), method_path);
-    if (!request->body.is_whole)
-        refuse_partial_body(request, r);
+    check_body(request, r);
     begin(request, r);
-    if (r->status == GRPC_OK) /* a client that is refused causes no parsing */
-        convert_body(request, r);
+    take_body(request, r);
     if (rpc_needs_new_connection(r))
         request->reply.closes = true;
     may_wait_for_ever = r->method != NULL && r->method->may_wait_for_ever;
     if (may_wait_for_ever && http_request_is_half_closed(request))
         rpc_fail(r, GRPC_INVALID, "a call that waits needs a connection that is open both ways");
     http_request_defer(request, may_wait_for_ever ? &for_waiting : &for_rpc);
-    r->input.has_ended = true;
     rpc_advance(r);
 }
 
@@ -457,7 +491,6 @@ static void end_request(struct http_request *request)
 const struct http_protocol etcd_gateway_protocol = {
     .claims = claims,
     .body_max = body_max,
-    .needs_whole_bodies = true,
     .serve = serve,
     .answered = scratch_trim,
     .ended = end_request,
@@ -466,7 +499,6 @@ const struct http_protocol etcd_gateway_protocol = {
 const struct http_protocol etcd_health_protocol = {
     .claims = is_health_path,
     .body_max = body_max,
-    .needs_whole_bodies = true,
     .serve = serve,
     .answered = scratch_trim,
     .ended = end_request,

@@ -60,6 +60,11 @@ def until(condition):
     return result
 
 
+def own_megabytes(pid):
+    with open(f"/proc/{pid}/status") as lines:
+        return next(int(line.split()[1]) for line in lines if line.startswith("RssAnon:")) * 1024 // 1000000
+
+
 def connect(port):
     return http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT)
 

@@ -10,7 +10,7 @@ import socket
 import threading
 import zlib
 
-from cases import PIDS, TIMEOUT, case, connect, follower, leader, plain, run, same, status, until
+from cases import PIDS, TIMEOUT, case, connect, follower, leader, own_megabytes, plain, run, same, status, until
 from client import Failure, Gateway, Grpc, below, to_json
 
 MEMORY_MAX_MB = 128
@@ -28,11 +28,6 @@ def value_of(key):
 
 
 # ---- the members' memory ----
-
-def own_megabytes(pid):
-    with open(f"/proc/{pid}/status") as lines:
-        return next(int(line.split()[1]) for line in lines if line.startswith("RssAnon:")) * 1024 // 1000000
-
 
 @contextlib.contextmanager
 def little_memory(what):

@@ -1,0 +1,71 @@
+#include "etcd/rpc/rpc_memory.h"
+
+#include <sys/param.h>
+
+#include "etcd/limits.h"
+#include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/transport.h"
+#include "front/memory.h"
+
+bool rpc_claim_response(struct rpc *r, size_t size)
+{
+    const size_t bytes = MEMORY_REQUEST_COPIES * r->request_bytes.size + RPC_RESPONSE_COPIES * size;
+
+    if (size <= MEMORY_SMALL_BYTES || rpc_is_internal(r))
+        return true;
+    if (memory_try(&r->api->http->memory, &r->course.claim, bytes))
+        return true;
+    if (rpc_is_offloaded(r))
+        r->course.wanted_bytes = bytes;
+    return false;
+}
+
+/* The output of a write is not known in advance, so a claim can also grow here. */
+static uint64_t claim_needed(const struct rpc *r, size_t response_bytes)
+{
+    const bool is_large = MAX(r->request_bytes.size, response_bytes) > MEMORY_SMALL_BYTES;
+    const size_t held = r->input.announced + r->request_bytes.size + r->txn_steps.size + response_bytes;
+
+    if (!r->course.has_request)
+        return r->course.claim.bytes;
+    if (r->method->shape != RPC_UNARY || r->method->may_wait_for_ever || rpc_is_internal(r))
+        return 0;
+    if (rpc_has_ended(r) || r->parts.size > 0) /* it allocates little more */
+        return is_large ? held : 0;
+    return MAX(r->course.claim.bytes, is_large ? held : 0);
+}
+
+void rpc_count_bytes(struct rpc *r)
+{
+    const size_t before = r->course.held_bytes;
+    size_t response_bytes = r->fetched.size + r->answer.size + r->output.queued.size + r->output.sending.size;
+
+    if (r->parts.writer != NULL)
+        response_bytes += r->parts.size;
+    r->course.held_bytes = sizeof *r + r->input.frames.capacity + r->request_bytes.size + response_bytes;
+    /* If it holds less than before, the difference wraps round, and so does the sum. */
+    atomic_fetch_add(&r->etcd->held_bytes, r->course.held_bytes - before);
+    if (!r->course.claim.is_waiting)
+        memory_set(&r->api->http->memory, &r->course.claim, claim_needed(r, response_bytes));
+}
+
+static bool exceeds_budget_by(const struct rpc *r, size_t bytes)
+{
+    return atomic_load(&r->etcd->held_bytes) >= r->api->http->memory.limit_bytes + bytes;
+}
+
+bool rpc_memory_is_spent(const struct rpc *r)
+{
+    return exceeds_budget_by(r, RPC_EXCESS_MAX_BYTES);
+}
+
+bool rpc_may_keep_input(struct rpc *r)
+{
+    const bool lacks_claim = r->input.frames.size > MEMORY_SMALL_BYTES && r->course.claim.bytes == 0;
+
+    if (!exceeds_budget_by(r, lacks_claim ? RPC_EXCESS_INPUT_BYTES : RPC_EXCESS_MAX_BYTES))
+        return true;
+    memory_note_refusal(&r->api->http->memory, r->api->loop->now_ms);
+    rpc_fail(r, GRPC_EXHAUSTED, "too many requests");
+    return false;
+}

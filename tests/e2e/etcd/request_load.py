@@ -1,0 +1,80 @@
+"""The cases of request-load.sh."""
+import concurrent.futures
+import contextlib
+import os
+
+from cases import PIDS, case, connect, leader, own_megabytes, plain, run, same, until
+from client import Failure, Grpc, below, encode, puts, to_json
+
+PORT = leader()
+KEYS, VALUE = [b"t/%d" % i for i in range(90)], b"v" * 100000  # 8.6 MiB
+
+
+def lines(keys, value):
+    return b"".join(b'{"key":"%s","value":"%s"}\n' % (key, value) for key in keys)
+
+
+def post(path, body):
+    return plain(PORT, "POST", path, body).status
+
+
+def call(method, request):
+    try:
+        Grpc(PORT).raw("/etcdserverpb.KV/" + method, request)
+    except Failure as error:
+        same(error.args, (8, "etcdserver: too many requests"))
+        return 429
+    return 200
+
+
+def at_once(count, send, name, request):
+    peak = 0
+    with concurrent.futures.ThreadPoolExecutor(count) as threads:
+        futures = [threads.submit(send, name, request) for _ in range(count)]
+        while concurrent.futures.wait(futures, 0.005).not_done:
+            peak = max(peak, own_megabytes(PIDS[PORT]))
+    statuses = [future.result() for future in futures]
+    os.write(2, f"{name}: {peak} MB, {statuses.count(200)} of {count} served\n".encode())
+    same(set(statuses) - {429}, {200})
+    assert 0 < peak < 400, f"the member took {peak} MB"
+
+
+@case()
+def transactions_of_the_http_api():
+    at_once(48, post, "/txn", lines(KEYS, VALUE))
+
+
+@case()
+def transactions_by_grpc():
+    at_once(48, call, "Txn", encode("Txn", dict(success=puts(*KEYS, value=VALUE))))
+
+
+@case()
+def transactions_at_the_gateway():
+    at_once(48, post, "/v3/kv/txn", to_json(dict(success=puts(*KEYS, value=VALUE))))
+
+
+@case()
+def sorted_ranges():
+    for part in range(2):
+        same(post("/txn", lines([b"r/%d/%d" % (part, i) for i in range(6000)], VALUE[:10000])), 200)
+    at_once(8, call, "Range", encode("Range", dict(below(b"r/"), sort_target="MOD")))
+
+
+@case()
+def a_slow_reader_loses_its_memory():
+    """It needs the keys of sorted_ranges. The reader never stalls, but would take ten minutes."""
+    def another_is_served():
+        with contextlib.suppress(ConnectionResetError):
+            answer.read(500000)
+        return call("Range", encode("Range", request)) == 200
+
+    request = dict(below(b"r/"), sort_target="MOD")
+    with contextlib.closing(connect(PORT)) as connection:
+        connection.request("POST", "/v3/kv/range", to_json(request))
+        answer = connection.getresponse()
+        same((answer.status, another_is_served()), (200, False))
+        until(another_is_served)
+
+
+run()
