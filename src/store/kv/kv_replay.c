@@ -8,11 +8,14 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "base/checksum.h"
 #include "base/err.h"
 #include "base/mutants.h"
 #include "store/kv/kv_history.h"
 #include "store/kv/kv_tables.h"
 #include "store/kv/limits.h"
+
+#define SLOTS_AN_ITEM 4u /* in by_name, where most lookups find nothing */
 
 struct item {
     struct history_place place;
@@ -34,7 +37,8 @@ struct kv_replay {
     size_t next, count, count_max;
     size_t key_bytes;
     /* The walk for their new records. */
-    struct item **by_name; /* the same items, by revision and key; NULL: it has not begun */
+    struct item **by_name; /* a hash table of the items, by revision and key; NULL: not begun */
+    uint64_t seed;         /* a secret, so that clients cannot choose keys that collide */
     struct history_place walk_next;
 
     raft_index origin_of; /* the revision whose origin is known; 0: none */
@@ -219,53 +223,55 @@ static int fill_window(struct kv_replay *r)
 
 /* ---- new records ---- */
 
-struct name {
-    raft_index revision;
-    struct view key;
-};
-
-static int compare_name(const void *wanted, const void *element)
+static const struct item *newest_item(const struct kv_replay *r)
 {
-    const struct name *name = wanted;
-    const struct item *item = *(struct item *const *)element;
-
-    if (name->revision != item->place.revision)
-        return name->revision < item->place.revision ? -1 : 1;
-    return view_compare(name->key, key_of(item));
+    return r->items[r->query.newest_first ? 0 : r->count - 1];
 }
 
-static int compare_items(const void *a, const void *b)
+static const struct item *oldest_item(const struct kv_replay *r)
 {
-    const struct item *item = *(struct item *const *)a;
+    return r->items[r->query.newest_first ? r->count - 1 : 0];
+}
 
-    return compare_name(&(struct name){item->place.revision, key_of(item)}, b);
+static bool has_name(const struct item *item, raft_index revision, struct view key)
+{
+    return item->place.revision == revision && view_equal(key_of(item), key);
+}
+
+/* The slot of by_name that has the item, or the free one for it. */
+static struct item **slot_for(const struct kv_replay *r, raft_index revision, struct view key)
+{
+    const size_t slots = SLOTS_AN_ITEM * r->count;
+    size_t at = checksum(key.data, key.size, r->seed + revision) % slots;
+
+    while (r->by_name[at] != NULL && !has_name(r->by_name[at], revision, key))
+        at = (at + 1) % slots;
+    return &r->by_name[at];
 }
 
 /* A row of this key has this old record, which an item of the window may have set. */
 static void note_old(struct kv_replay *r, struct view key, struct history_old old)
 {
-    struct item **found = NULL;
+    struct item *found = NULL;
 
-    if (old.revision < r->by_name[0]->place.revision || old.revision > r->by_name[r->count - 1]->place.revision)
+    if (old.revision < oldest_item(r)->place.revision || old.revision > newest_item(r)->place.revision)
         return;
-    found = bsearch(&(struct name){old.revision, key}, r->by_name, r->count, sizeof(struct item *), compare_name);
+    found = *slot_for(r, old.revision, key);
     if (found != NULL)
-        (*found)->set = old;
+        found->set = old;
 }
 
 static void begin_walk(struct kv_replay *r)
 {
-    const struct item *newest = r->items[r->query.newest_first ? 0 : r->count - 1];
-    const struct item *oldest = r->items[r->query.newest_first ? r->count - 1 : 0];
     const bool has_gaps = r->query.wants != NULL || r->query.filter != NULL;
 
-    r->by_name = xmalloc(r->count * sizeof(struct item *));
-    memcpy(r->by_name, r->items, r->count * sizeof(struct item *));
-    qsort(r->by_name, r->count, sizeof(struct item *), compare_items);
+    r->by_name = xcalloc(SLOTS_AN_ITEM * r->count, sizeof(struct item *));
+    for (size_t i = 0; i < r->count; i++)
+        *slot_for(r, r->items[i]->place.revision, key_of(r->items[i])) = r->items[i];
     for (size_t i = 0; i < r->count; i++)
         note_old(r, key_of(r->items[i]), r->items[i]->old);
     /* Unless it has gaps, the window has all rows of its keys up to its end. */
-    r->walk_next = place_after(has_gaps ? oldest->place : newest->place);
+    r->walk_next = place_after(has_gaps ? oldest_item(r)->place : newest_item(r)->place);
 }
 
 static int walk_until_found(struct kv_replay *r, const struct item *item)
@@ -365,6 +371,7 @@ struct kv_replay *kv_replay_open(struct kv_read_txn *t, struct budget *budget, c
 
     CHECK(metadata_has_history(kv_read_txn_metadata(t)));
     set_query(r, t, budget, query);
+    r->seed = kv_read_txn_metadata(t)->hash_key.low;
     r->count_max = KV_REPLAY_FIRST_ROWS;
     /* This only saves work, so it does not matter why a key is not found. */
     if (key_span_is_single(query->keys) &&
@@ -385,7 +392,7 @@ void kv_replay_close(struct kv_replay *r)
 
 /* ---- between two pages ---- */
 
-#define ITEM_BYTES (sizeof(struct item) + 2 * sizeof(struct item *))
+#define ITEM_BYTES (sizeof(struct item) + (1 + SLOTS_AN_ITEM) * sizeof(struct item *))
 
 _Static_assert(KV_REPLAY_KEY_BYTES + RECORD_KEY_MAX + KV_REPLAY_ROWS_MAX * ITEM_BYTES < (size_t)KV_BOOKMARKS_BYTES_MAX,
                "the largest window fits into a bookmark");
