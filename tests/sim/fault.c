@@ -412,12 +412,30 @@ static void fault_move(struct world *w)
     stop_for(m, 0, time);
 }
 
+/* Whether two members remember different hashes for that index. */
+static bool hashes_differ_at(const struct world *w, raft_index index)
+{
+    const struct hash_at *other = NULL;
+
+    for (unsigned i = 0; i < w->machine_count; i++) {
+        const struct hash_at *own = &w->machines[i].shared.integrity.recent[index % INTEGRITY_RECENT];
+
+        if (!w->machines[i].up || index == 0 || own->index != index)
+            continue;
+        if (other != NULL && other->hash != own->hash)
+            return true;
+        other = own;
+    }
+    return false;
+}
+
 /* Two corrupt stores at the same time would leave no majority with a correct one. A quarantined
- * member counts as corrupt until it has a new snapshot. */
+ * member counts as corrupt until it has a new snapshot. So does one that later writes have
+ * repaired, while a lagging member is still compared with its earlier state. */
 static bool stores_are_intact(struct world *w)
 {
     for (unsigned i = 0; i < w->machine_count; i++)
-        if (!disk_store_is_intact(&w->machines[i].kv) ||
+        if (!disk_store_is_intact(&w->machines[i].kv) || hashes_differ_at(w, w->machines[i].kv.now.applied.index) ||
             (w->machines[i].up && w->machines[i].shared.integrity.quarantined))
             return false;
     return true;
