@@ -135,11 +135,14 @@ static int open_stores(struct node *n, struct why *why)
     return err == 0 ? kv_store_open(path, n->options.max_db_size, readers, &n->kv, why) : err;
 }
 
-static void open_ballast(struct node *n)
+static void set_up_disk_space(struct node *n)
 {
     n->ballast = ballast_open(datadir_path(n->datadir, DATADIR_BALLAST));
     log_store_use_ballast(n->log, n->ballast);
     kv_store_use_ballast(n->kv, n->ballast);
+    /* Large entries seldom fit into the pages of deleted ones. The usual overshoot between two
+     * compactions keeps its pages, since writing into holes is slower. */
+    log_store_limit_disk(n->log, n->options.log_max_size + n->options.log_max_size / 4);
 }
 
 /* A loopback address means the member itself to members on other machines. */
@@ -204,7 +207,7 @@ int node_open(const struct options *o, struct datadir *d, const struct secret *s
     if (err == 0)
         err = open_stores(n, why);
     if (err == 0)
-        open_ballast(n);
+        set_up_disk_space(n);
     if (err == 0)
         err = shared_recover(s, o, datadir_identity(d), clock_random(), n->log, n->kv, clock_now_ms(), why);
     if (err == 0 && !changeover_has_old_store(s)) /* else its release may get the directory back */

@@ -447,6 +447,45 @@ START_TEST(an_idle_log_returns_its_free_pages_when_the_disk_runs_short)
 }
 END_TEST
 
+/* Also if one entry exceeds the limit, and after a large snapshot. */
+START_TEST(few_large_entries_stay_within_the_size_of_the_log)
+{
+    const uint64_t limits[] = {8 * LARGE, LARGE / 2, 8 * LARGE};
+
+    for (unsigned i = 0; i < 3; i++) {
+        free_bytes(1ull << 40);
+        lead_with_entries(&m, 200);
+        m.s.log.max_bytes = limits[i];
+        m.s.snapshot.dump.id.size = i == 2 ? 1u << 30 : 0;
+        for (unsigned writes = 0; writes < 40; writes++) {
+            write_large(1);
+            m.s.log.compact_at = 0;
+            snapshotter_rounds();
+        }
+        run_all(&m);
+        ck_assert_uint_le((status_of(&m).last - status_of(&m).base.index) * LARGE, limits[i]);
+        ck_assert_uint_le(m.s.log.bytes, limits[i] + LARGE);
+        member_destroy(&m);
+    }
+}
+END_TEST
+
+START_TEST(a_log_far_beyond_its_size_returns_its_free_pages)
+{
+    free_bytes(1ull << 40);
+    lead_with_entries(&m, 10);
+    write_large(200);
+    m.s.log.max_bytes = 2u << 20;
+    log_store_limit_disk(m.log, m.s.log.max_bytes);
+    snapshotter_rounds();
+    for (unsigned writes = 0; log_store_disk_size(m.log) > 140 * LARGE; writes++) {
+        ck_assert_uint_lt(writes, 50);
+        write_large(1);
+    }
+    member_destroy(&m);
+}
+END_TEST
+
 /* The entries that the log has after 25 MB of writes in one pause between compactions. */
 static uint64_t entries_after_a_burst(uint64_t disk_free)
 {
@@ -496,5 +535,6 @@ TEST_MAIN("snapshotter", a_short_log_is_not_compacted, a_long_log_loses_its_firs
           a_failed_dump_stops_the_member, a_partial_snapshot_goes_once_the_log_has_caught_up,
           a_leader_without_space_hands_over, a_leader_stays_where_all_are_full,
           a_full_member_needs_more_space_to_recover, an_idle_log_returns_its_free_pages_when_the_disk_runs_short,
+          few_large_entries_stay_within_the_size_of_the_log, a_log_far_beyond_its_size_returns_its_free_pages,
           a_burst_of_writes_ends_the_pause_between_compactions_on_a_small_disk,
           fullness_has_bounds_for_any_size_of_values, sets_wait_for_a_short_log_that_outruns_its_compaction)

@@ -26,6 +26,7 @@ static struct world *a_world(unsigned voters)
         .sync_min = 200,
         .sync_max = 200,
         .instant = 1000,
+        .log_bytes = SIM_LOG_BYTES,
     };
     struct world *w = world_new(&config);
 

@@ -82,31 +82,50 @@ static bool space_comes(const struct shared *s)
 }
 
 /* Half of what the limits allow stays, for members that were away for a short time. The core keeps
- * RAFT_KEEP_TAIL entries before the target, too, which count where space is short and entries are
- * large. */
+ * RAFT_KEEP_TAIL entries before the target, too, which count towards the limit in bytes. */
 static raft_index compaction_target(const struct shared *s, raft_index last)
 {
     const struct space_budget b = space_budget(s);
     uint64_t keep = s->log.max_entries / 2;
 
-    if (b.entry_bytes > 0)
-        keep = MIN(keep, b.for_log / 2 / b.entry_bytes);
-    if (b.log_is_short)
-        keep -= MIN(keep, RAFT_KEEP_TAIL);
+    if (b.entry_bytes > 0) {
+        const uint64_t fitting = b.for_log / 2 / b.entry_bytes;
+
+        keep = MIN(keep, fitting - MIN(fitting, RAFT_KEEP_TAIL));
+    }
     return last > keep ? last - keep : 0;
 }
 
-/* How many entries may stay for slow peers: as many as take as long to send as a snapshot, or as
- * the disk has space for. */
-static uint64_t entries_for_peers(const struct shared *s)
+/* Whether a peer lacks more than so many entries, and can still get them from the log, maybe after
+ * its snapshot. */
+static bool peer_needs_more(const struct shared *s, raft_time now, uint64_t entries)
+{
+    const struct raft_status status = raft_status(s->raft);
+
+    for (const struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++) {
+        struct raft_progress state;
+
+        if (p->id == 0 || !raft_progress(s->raft, now, p->id, &state) || state.match + entries >= status.last)
+            continue;
+        if (MAX(state.match, s->snapshot.dump.id.pos.index) >= status.base.index)
+            return true;
+    }
+    return false;
+}
+
+/* How many entries may stay before the target. For a slow peer they are as many as take as long to
+ * send as a snapshot, if the disk has space for them. */
+static uint64_t entries_for_peers(const struct shared *s, raft_time now)
 {
     const struct space_budget b = space_budget(s);
+    uint64_t fitting = 0;
 
     if (b.entry_bytes == 0)
         return UINT64_MAX;
-    if (b.log_is_short)
-        return b.for_log / 2 / b.entry_bytes;
-    return MAX((s->snapshot.dump.id.size + s->log.max_bytes) / b.entry_bytes, RAFT_KEEP_TAIL);
+    fitting = b.for_log / 2 / b.entry_bytes;
+    if (b.log_is_short || !peer_needs_more(s, now, fitting))
+        return fitting;
+    return MAX((s->snapshot.dump.id.size + s->log.max_bytes) / b.entry_bytes, 1);
 }
 
 /* Deletes entries up to `target`, as far as the store was synced. */
@@ -116,7 +135,7 @@ static void compaction_end(struct shared *s, raft_time now, raft_index target, r
 
     /* The store on disk may be ahead of the core: a snapshot that was just installed is not
      * known to it yet. */
-    raft_compact(s->raft, MIN(MIN(target, store_synced), before.applied), entries_for_peers(s));
+    raft_compact(s->raft, MIN(MIN(target, store_synced), before.applied), entries_for_peers(s, now));
     after = raft_status(s->raft);
     if (after.base.index == before.base.index) {
         if (store_synced >= target) { /* nothing can be deleted, so sets need not wait for it */

@@ -143,7 +143,7 @@ void kv_return_pages(struct kv_store *s, uint64_t used_before)
     else if (trimmed == ENV_TRIM_IN_VAIN && s->returns_left > 0)
         s->returns_left--;
     if (ballast_level(s->env->ballast) != BALLAST_AMPLE)
-        env_trim_all(s->env, used);
+        env_trim_all(s->env, used, ENV_ANY_SIZE);
 }
 
 static bool txn_is_large(const struct kv_store *s)

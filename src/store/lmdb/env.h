@@ -231,10 +231,11 @@ enum env_trimmed {
  * MDB_NOMETASYNC pages freed by the last transaction are kept. Only for the writer, between
  * transactions. */
 enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t most);
-/* One call of env_trim may find only pages that are holes already. This repeats it, without a limit
- * on the file, until the disk needs no more or all free pages have been tried. It is brief too; the
- * next call goes on where it stopped. */
-void env_trim_all(struct env *e, uint64_t used);
+/* One call of env_trim may find only pages that are holes already. This repeats it until no more
+ * are needed or all free pages have been tried. It is brief too; the next call goes on where it
+ * stopped. */
+void env_trim_all(struct env *e, uint64_t used, uint64_t most);
+#define ENV_ANY_SIZE (UINT64_MAX - ENV_TRIM_SLACK_BYTES) /* as `most` */
 /* Gives back what a transaction that has failed wrote beyond the last page. No other may be open
  * for writing. */
 void env_trim_end(struct env *e);

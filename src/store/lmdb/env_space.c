@@ -26,7 +26,6 @@
 #include "store/lmdb/limits.h"
 
 #define FIRST_PAGE_AT 1 /* in a record of free pages, after their count */
-#define NO_SIZE_LIMIT (UINT64_MAX - ENV_TRIM_SLACK_BYTES)
 
 /* ---- the disk ---- */
 
@@ -276,13 +275,13 @@ enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t most)
     return env_disk_size(e) + ENV_TRIM_MIN_BYTES <= size ? ENV_TRIM_GAINED : ENV_TRIM_IN_VAIN;
 }
 
-void env_trim_all(struct env *e, uint64_t used)
+void env_trim_all(struct env *e, uint64_t used, uint64_t most)
 {
     const uint64_t until = clock_now_ms() + ENV_TRIM_MS;
     /* A pass that is under way has missed the pages that were freed since it began. */
     unsigned passes = e->trim_next == 0 ? 1 : 2;
 
-    while (env_trim(e, used, NO_SIZE_LIMIT) != ENV_TRIM_NEEDLESS) {
+    while (env_trim(e, used, most) != ENV_TRIM_NEEDLESS) {
         if (e->trim_next == 0)
             passes--;
         if (passes == 0 || clock_now_ms() >= until)

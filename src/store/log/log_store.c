@@ -251,6 +251,11 @@ void log_store_use_ballast(struct log_store *s, struct ballast *b)
     env_use_ballast(s->table.env, b);
 }
 
+void log_store_limit_disk(struct log_store *s, uint64_t bytes)
+{
+    s->table.disk_max = bytes;
+}
+
 int log_store_state(struct log_store *s, struct log_state *out)
 {
     *out = s->state;

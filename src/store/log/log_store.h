@@ -36,6 +36,8 @@ int log_store_open(const char *path, uint64_t max_size, struct log_store **out, 
 void log_store_close(struct log_store *s); /* NULL is fine */
 /* Before other threads use s. The ballast must live as long as s. */
 void log_store_use_ballast(struct log_store *s, struct ballast *b);
+/* Likewise. A file that takes much more than so many bytes returns its free pages to the disk. */
+void log_store_limit_disk(struct log_store *s, uint64_t bytes);
 
 /* Everything about a log but its entries. */
 struct log_state {

@@ -170,6 +170,7 @@ int log_table_open(struct log_table *t, const char *path, uint64_t max_size, str
     int err;
 
     options.map_size = max_size;
+    t->disk_max = ENV_ANY_SIZE;
     err = env_open(path, &options, &t->env, why);
     if (err != 0)
         return err;
@@ -261,7 +262,7 @@ static int change_tables(struct log_table *t, MDB_txn *txn, const struct log_wri
 
 void log_table_return_pages(struct log_table *t)
 {
-    env_trim_all(t->env, t->use.bytes + LOG_IDLE_KEPT_BYTES);
+    env_trim_all(t->env, t->use.bytes + LOG_IDLE_KEPT_BYTES, t->disk_max);
 }
 
 struct writing {
@@ -303,7 +304,7 @@ int log_table_write(struct log_table *t, const struct log_write *w, struct raft_
     if (err == 0)
         t->use = writing.use;
     if (err == 0 || err == ERR_NO_SPACE)
-        env_trim_all(t->env, t->use.bytes);
+        env_trim_all(t->env, t->use.bytes, t->disk_max);
     FAILPOINT("log-table-committed");
     return err;
 }

@@ -24,6 +24,7 @@ struct log_table {
         uint64_t base, entries, bytes;
     } use;
     unsigned format;
+    uint64_t disk_max; /* log_store_limit_disk */
 };
 
 /* Reads hard state, base and t->journal. Names the record that is wrong in *why. */
