@@ -266,6 +266,13 @@ static enum feed_result end_list(struct feed *f, struct watch *w, struct history
     return FEED_SKIPPED;
 }
 
+/* The cache is dropped whenever no socket takes more. To read a large entry after each such pause
+ * would take quadratic time, so the watch gets the rest from the history. */
+static bool has_lost_large_entry(const struct feed *f, const struct watch *w, raft_index index)
+{
+    return w->large_entry == index && w->hold == NULL && !feed_has_entry(f, index);
+}
+
 /* The change is at w->offset, and the one after it at `next_offset`. */
 static enum feed_result give_change(struct feed *f, struct watch *w, size_t next_offset, struct key_change *change)
 {
@@ -275,9 +282,13 @@ static enum feed_result give_change(struct feed *f, struct watch *w, size_t next
     if (w->wants_previous && change->lacks_previous && !BROKEN(WATCH_WITHOUT_PREVIOUS))
         return turn_to_store(f, w);
     if (change->value_at != 0) {
+        if (has_lost_large_entry(f, w, change->record.revision) && feed_await_batch(f, w))
+            return FEED_WAITING;
         e = feed_load_entry(f, w, change->record.revision);
         if (e == NULL)
             return turn_to_store(f, w);
+        if (e->size > f->limits.batch_bytes)
+            w->large_entry = change->record.revision;
         changes_find_value(change, e);
     }
     f->given.offset = w->offset;

@@ -46,6 +46,7 @@ struct watch {
     struct history_place next; /* and all before this place, which may lie within a revision */
     raft_index until;          /* no change after this entry, up to feed.index, is for it */
     raft_index open;           /* it has had some changes of this entry, but not all; 0: of none */
+    raft_index large_entry;    /* the last one it has read that exceeds a catch-up batch */
     raft_index list;           /* the first entry of the member's list that `offset` is in */
     size_t offset;             /* of the next change to look at, in that list or in its hold */
     struct prefix_item by_prefix;

@@ -66,14 +66,27 @@ static unsigned free_slot(struct feed *f)
     return slot;
 }
 
+/* FEED_ENTRIES: no slot has that entry. */
+static unsigned find_slot(const struct feed *f, raft_index index)
+{
+    for (unsigned slot = 0; slot < FEED_ENTRIES; slot++)
+        if (f->entries[slot] != NULL && entry_pos(f->entries[slot]).index == index)
+            return slot;
+    return FEED_ENTRIES;
+}
+
+bool feed_has_entry(const struct feed *f, raft_index index)
+{
+    return find_slot(f, index) < FEED_ENTRIES;
+}
+
 /* Returns the slot with that entry, or with NULL if the log does not have it. */
 static unsigned slot_of(struct feed *f, raft_index index)
 {
-    unsigned slot;
+    unsigned slot = find_slot(f, index);
 
-    for (slot = 0; slot < FEED_ENTRIES; slot++)
-        if (f->entries[slot] != NULL && entry_pos(f->entries[slot]).index == index)
-            return slot;
+    if (slot < FEED_ENTRIES)
+        return slot;
     slot = free_slot(f);
     f->entries[slot] = f->source.entry(f->source.context, index);
     return slot;

@@ -29,6 +29,7 @@ bool feed_load_changes(struct feed *f, raft_index index);
 /* A view of that entry, until the next call; NULL: the log does not have it. */
 struct entry *feed_load_entry(struct feed *f, const struct watch *w, raft_index index);
 void feed_drop_cache(struct feed *f);
+bool feed_has_entry(const struct feed *f, raft_index index); /* in its cache */
 
 /* The watch gets a hold of these, which may be that of other watches. It may end older holds. */
 void feed_hold(struct feed *f, struct watch *w, struct changes *list, struct entry *entry, struct history_place end);

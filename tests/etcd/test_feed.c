@@ -20,7 +20,8 @@ static struct entry *entries[ENTRIES_MAX];
 static struct changes *lists[ENTRIES_MAX];
 static raft_index last, forgotten;
 static struct feed feed;
-static unsigned batches;
+static unsigned batches, entry_reads;
+static bool log_is_on_disk; /* each read of an entry makes a copy */
 
 struct client {
     struct watch watch;
@@ -39,8 +40,18 @@ static struct changes *give_list(void *context, raft_index index, raft_index *ap
 
 static struct entry *give_entry(void *context, raft_index index)
 {
+    struct entry *copy = NULL;
+    struct view bytes;
+
     (void)context;
-    return index > forgotten ? entry_ref(entries[index]) : NULL;
+    entry_reads++;
+    if (index <= forgotten)
+        return NULL;
+    if (!log_is_on_disk)
+        return entry_ref(entries[index]);
+    bytes = view_of(entries[index]->bytes, entries[index]->size);
+    CHECK(entry_decode(&bytes, &copy) == 0);
+    return copy;
 }
 
 static struct feed_reach give_reach(void *context)
@@ -70,6 +81,8 @@ static void setup(void)
     last = 0;
     forgotten = 0;
     batches = 0;
+    entry_reads = 0;
+    log_is_on_disk = false;
     apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
     feed_init(&feed, (struct feed_source){NULL, give_list, give_entry, give_reach});
 }
@@ -235,6 +248,38 @@ START_TEST(a_watch_near_the_present_does_not_wait_for_one_that_is_far_behind)
 }
 END_TEST
 
+/* Its socket is full after each change. With _i == 1 the history loses the revision meanwhile. */
+START_TEST(a_slow_watch_does_not_read_a_large_entry_after_each_pause)
+{
+    enum { KEYS = 200 };
+    static struct client c;
+    struct key_change change;
+
+    log_is_on_disk = true;
+    feed.limits.batch_bytes = 50000;
+    begin(&c, 0, last);
+    set_keys("0/", KEYS, 4000);
+    (void)feed_advance(&feed);
+    while (c.step != FEED_REVISION) {
+        c.step = feed_next(&feed, &c.watch, &change);
+        CHECK(c.step != FEED_GONE && c.step != FEED_IDLE);
+        if (c.step == FEED_CHANGE)
+            ck_assert_uint_eq(change.number, c.changes++);
+        if (c.step == FEED_WAITING) {
+            if (_i == 1 && batches == 1)
+                raise_floor(last + 1);
+            fill(feed_order_batch(&feed));
+            feed_take_batch(&feed);
+        }
+        (void)feed_take_due(&feed);
+        CHECK(feed_take_due(&feed) == NULL);
+    }
+    ck_assert_uint_eq(c.changes, KEYS);
+    if (_i == 0)
+        ck_assert_uint_eq(entry_reads, 1);
+}
+END_TEST
+
 /* Ranges without a common prefix are all compared with each key. */
 START_TEST(many_ranges_end_a_batch_early_and_lose_nothing)
 {
@@ -397,6 +442,7 @@ static void add(TCase *t)
     tcase_add_test(t, quiet_watches_that_resume_share_two_walks);
     tcase_add_test(t, a_new_watch_that_is_far_behind_reads_the_store_although_memory_has_its_changes);
     tcase_add_test(t, a_watch_near_the_present_does_not_wait_for_one_that_is_far_behind);
+    tcase_add_loop_test(t, a_slow_watch_does_not_read_a_large_entry_after_each_pause, 0, 2);
     tcase_add_test(t, many_ranges_end_a_batch_early_and_lose_nothing);
     tcase_add_loop_test(t, stalled_watches_hold_little_together_and_lose_nothing, 0, 2);
     tcase_add_test(t, no_batch_is_ordered_in_the_place_of_one_that_is_not_yet_used);
