@@ -18,7 +18,7 @@ net:    base/* raft/raft.h wire/*
 store:  base/* raft/raft.h wire/*
 server/state:   base/* raft/raft.h wire/* net/secret.h store/kv/kv_store.h store/kv/auth_mirror.h server/service/service.h server/service/condition.h
 server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/kv_history.h store/disk/dump_file.h store/disk/file.h store/backup_folder.h server/task.h server/event.h server/state/*
-server/service: base/* raft/raft.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/kv_history.h store/kv/kv_catch_up.h store/kv/kv_range.h store/disk/dump_file.h store/backup_folder.h store/datadir.h server/node.h server/event.h server/state/* server/join/join.h
+server/service: base/* raft/raft.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/kv_history.h store/kv/kv_catch_up.h store/kv/kv_pages.h store/kv/kv_range.h store/disk/dump_file.h store/backup_folder.h store/datadir.h server/node.h server/event.h server/state/* server/join/join.h
 server/join:    base/* raft/raft.h wire/* net/* store/datadir.h server/node.h server/task.h server/state/shared.h server/service/service.h server/service/service_json.h
 server: base/* raft/raft.h raft/input.h wire/* net/* store/disk/ballast.h store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/disk/dump_file.h store/datadir.h server/state/* server/tasks/recorder.h server/service/service.h server/join/*
 front:  base/* net/certificate.h net/http_head.h net/socket.h net/tls.h
