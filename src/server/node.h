@@ -161,7 +161,8 @@ void node_unlock(struct node *n, struct shared **s);
 void node_unlock_unchanged(struct node *n, struct shared **s);
 /* Waits, without the lock, until r (begun under it) is finished or clock_now_ms is `until`; then r
  * is not queued, and its fields belong to the caller. It waits up to 5 minutes longer for a
- * committed entry while the applier makes progress, since a million keys take seconds. */
+ * committed entry while the applier makes progress, since a million keys take seconds, and
+ * for one that is in transit on a slow link. */
 void node_await(struct node *n, struct request *r, raft_time until);
 /* Has the applier commit soon, and waits without the lock until the store has published the applied
  * entry `index`. False: clock_now_ms has reached `until` first. */

@@ -226,7 +226,7 @@ void node_await(struct node *n, struct request *r, raft_time until)
     }
     while (!await_end(n, r, time_of(until))) {
         s = node_lock(n);
-        if (clock_now_ms() >= latest || !request_awaits_applier(s, r))
+        if (clock_now_ms() >= latest || !(request_awaits_applier(s, r) || request_is_in_transit(s, r, clock_now_ms())))
             request_abandon(s, r);
         node_unlock(n, &s);
         until = clock_now_ms() + STALL_LOOK_MS;

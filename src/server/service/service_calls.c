@@ -45,6 +45,7 @@ struct service_call {
     struct stopwatch *stopwatch; /* NULL: the call is not timed */
     enum call_kind kind;
     unsigned deadline_ms;
+    bool is_limited;          /* by its owner, so the deadline is not extended */
     uint64_t vouched_version; /* see service_auth_vouch_for_call */
 
     /* The tries. */
@@ -130,6 +131,7 @@ static void prepare(struct service_call *c, enum call_kind kind, enum service_co
     c->kind = kind;
     c->consistency = consistency;
     c->deadline_ms = SERVICE_DEADLINE_MS;
+    c->is_limited = false;
     c->wait_until = 0;
     c->is_lease = false;
     c->changes_users = false;
@@ -267,6 +269,7 @@ void service_call_wait(struct service_call *c, struct view key, uint64_t revisio
 void service_call_limit(struct service_call *c, uint64_t ms)
 {
     c->deadline_ms = (unsigned)MIN(c->deadline_ms, ms);
+    c->is_limited = ms != UINT64_MAX;
 }
 
 /* ---- where the time goes ---- */
@@ -508,6 +511,14 @@ static void end_pause(struct node *n, struct service_call *c)
         n->leaderless_until = clock_now_us() + LEADERLESS_PAUSE_US;
 }
 
+static void reach_deadline(struct shared *s, struct service_call *c)
+{
+    if (!c->is_limited && request_is_in_transit(s, &c->request, clock_now_ms()))
+        c->deadline_ms += STALL_LOOK_MS;
+    else
+        request_abandon(s, &c->request);
+}
+
 void service_call_look(struct node *n, struct service_call *c)
 {
     struct shared *s = NULL;
@@ -520,7 +531,7 @@ void service_call_look(struct node *n, struct service_call *c)
     if (c->phase == CALL_ASLEEP)
         request_wake(s, &c->request);
     else if (clock_now_ms() >= c->began + c->deadline_ms)
-        request_abandon(s, &c->request);
+        reach_deadline(s, c);
     c->phase = CALL_TRYING;
     node_unlock(n, &s); /* proposes a batch whose window is over */
 }

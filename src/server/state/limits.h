@@ -36,6 +36,10 @@ _Static_assert(BATCH_SPREAD_US < BATCH_WINDOW_MAX_US, "a batch window grows with
 #define REQUEST_WAIT_BUCKETS 8192u
 /* A larger list of changes wakes all waits: to look up more keys would hold the lock. */
 #define REQUEST_WAKE_BYTES_MAX (4u << 20)
+/* A write outlasts its deadline while it and those before it may be in transit at this rate, which
+ * is a little less than 1 Mbit/s shared by two followers. */
+#define REQUEST_SLOW_LINK_BYTES_A_MS 50u
+#define REQUEST_TRANSIT_MAX_MS       300000u
 
 /* ---- the end of the log, and lists of changes, in memory ---- */
 

@@ -199,6 +199,8 @@ static void await_entry(struct shared *s, struct request *r, raft_index index, r
 {
     r->index = index;
     r->term = term;
+    r->arrives_by = s->requests.clock.now_us / 1000 +
+                    MIN(space_in_flight(s).logged / REQUEST_SLOW_LINK_BYTES_A_MS, REQUEST_TRANSIT_MAX_MS);
     r->ticket = 0;
     request_times_note_proposed(s, r);
     append(&s->requests.writes[index % REQUEST_BUCKETS], r);
@@ -425,15 +427,27 @@ void requests_changed(struct shared *s, const struct changes *changes)
 
 /* ---- how requests end ---- */
 
-bool request_awaits_applier(const struct shared *s, const struct request *r)
+static bool is_proposed_write(const struct request *r)
 {
-    const bool is_proposed_write = r->queued && !r->is_local && !is_in_batch(r) && r->ticket == 0;
+    return r->queued && !r->is_local && !is_in_batch(r) && r->ticket == 0;
+}
 
-    if (!is_proposed_write || r->index > raft_status(s->raft).commit)
-        return false;
+static bool member_works(const struct shared *s)
+{
     if (s->lifecycle.phase != PHASE_SERVING || shared_is_ending(s))
         return false;
     return !stall_is_noticed(s) && !space_budget(s).is_exhausted && !integrity_is_quarantined(s);
+}
+
+bool request_awaits_applier(const struct shared *s, const struct request *r)
+{
+    return is_proposed_write(r) && r->index <= raft_commit_index(s->raft) && member_works(s);
+}
+
+/* A leader without a majority steps down. */
+bool request_is_in_transit(const struct shared *s, const struct request *r, raft_time now)
+{
+    return is_proposed_write(r) && now < r->arrives_by && raft_is_leader(s->raft) && member_works(s);
 }
 
 void request_abandon(struct shared *s, struct request *r)

@@ -35,11 +35,12 @@ enum request_state {
 struct request {
     /* Once it is not WAITING, the request belongs to its thread. */
     _Atomic enum request_state state;
-    bool notifies;       /* set before it begins: for requests_take, and wakes the notifier */
-    unsigned eventcount; /* of those in struct node */
-    raft_index index;    /* write: of its entry; read: served once the store shows this entry */
-    raft_term term;      /* write: of its entry; renewal: in which it began */
-    uint64_t ticket;     /* read */
+    bool notifies;        /* set before it begins: for requests_take, and wakes the notifier */
+    unsigned eventcount;  /* of those in struct node */
+    raft_index index;     /* write: of its entry; read: served once the store shows this entry */
+    raft_term term;       /* write: of its entry; renewal: in which it began */
+    raft_time arrives_by; /* write: its entry has reached a follower on the slowest link by then */
+    uint64_t ticket;      /* read */
     /* Read: of one key, so store.readable counts, not store.published. */
     bool of_key;
     bool is_local;               /* read: asks no leader, and so has no ticket */
@@ -121,6 +122,8 @@ void requests_note_answer(struct shared *s, raft_index index);
 /* Whether it is a write whose result is sure to come: its entry is committed, and nothing holds the
  * applier up but work. */
 bool request_awaits_applier(const struct shared *s, const struct request *r);
+/* Whether it is a write that a slow link may still be carrying, to a majority that answers. */
+bool request_is_in_transit(const struct shared *s, const struct request *r, raft_time now);
 /* Ends it with LOST or UNKNOWN (time-out). No effect if it is finished. */
 void request_abandon(struct shared *s, struct request *r);
 /* Ends it, whether it has begun or not. */

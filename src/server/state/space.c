@@ -23,8 +23,7 @@ static struct cost still_promised(const struct shared *s, struct space_promise p
     return MIN(promise.last, raft_last_index(s->raft)) > s->store.applied ? promise.cost : no_cost;
 }
 
-/* All that the last measure does not show yet. */
-static struct cost in_flight(const struct shared *s)
+struct cost space_in_flight(const struct shared *s)
 {
     const uint64_t applied = minus(s->store.bytes, s->space.measured.used);
     struct cost sum = cost_sum(s->requests.new_writes.cost, (struct cost){.stored = applied, .written = applied});
@@ -96,7 +95,7 @@ static void budget_history(const struct shared *s, struct space_budget *b)
     const uint64_t spare = minus(b->on_disk, SPACE_SETS_RESERVED * s->space.largest + unapplied);
 
     b->history.capacity = MIN(spare, s->space.measured.beside_data);
-    b->history.growth = minus(spare, minus(in_flight(s).written, unapplied)) / SPACE_PAGE_OVERHEAD;
+    b->history.growth = minus(spare, minus(space_in_flight(s).written, unapplied)) / SPACE_PAGE_OVERHEAD;
 }
 
 /* Each part may read those before it. */
@@ -186,7 +185,7 @@ static uint64_t room_after_backlog(const struct shared *s)
 {
     const struct kv_space *m = &s->space.measured;
 
-    return raft_is_leader(s->raft) ? m->for_set : MIN(m->for_set, minus(m->on_disk, in_flight(s).written / 2));
+    return raft_is_leader(s->raft) ? m->for_set : MIN(m->for_set, minus(m->on_disk, space_in_flight(s).written / 2));
 }
 
 void space_note_look(struct shared *s, const struct kv_space *measured)
@@ -264,7 +263,7 @@ static bool fits(const struct shared *s, struct cost cost, struct cost ahead)
 
 bool space_has(const struct shared *s, struct cost cost)
 {
-    return fits(s, cost, in_flight(s));
+    return fits(s, cost, space_in_flight(s));
 }
 
 bool space_allows(struct shared *s, struct cost cost)
@@ -291,5 +290,6 @@ bool space_take_from_history(struct shared *s, struct cost cost)
 {
     const struct space_budget b = space_budget(s);
 
-    return !exceeds_limit(&b, cost, no_cost) && retention_displace(s, disk_lacks(own_room(s), cost, in_flight(s)));
+    return !exceeds_limit(&b, cost, no_cost) &&
+           retention_displace(s, disk_lacks(own_room(s), cost, space_in_flight(s)));
 }

@@ -85,6 +85,8 @@ struct space_budget {
 
 /* It takes only arithmetic, and is as new as the last space_note. */
 struct space_budget space_budget(const struct shared *s);
+/* The writes that the last measure does not show yet. */
+struct cost space_in_flight(const struct shared *s);
 
 /* ---- the facts ---- */
 

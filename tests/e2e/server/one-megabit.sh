@@ -44,11 +44,12 @@ equals "without dropping the leader's connection" 0 "$(grep -c "connection dropp
 eventually "both have a vote" 20 has_voters "$(port 1)" 2
 check "the snapshot has arrived" follower_has first
 
-http PUT 1 /db/plain --data-binary @"$dir/value"
-matches "a large value is taken" '^(201|504)$' "$status" # a busy machine may miss its deadline
+noise 800000 >"$dir/value" # it takes longer than the timeout of a request
+answers PUT 1 /db/plain 201 --data-binary @"$dir/value"
 eventually "the follower has it" 10 follower_has plain
 equals "and the leader is the same" "$term" "$(term_of 1)"
 
+noise 280000 >"$dir/value"
 forward_put forwarded <"$dir/value"
 eventually "a large value is forwarded and replicated" 10 follower_has forwarded
 answers DELETE 1 /db/plain 204
