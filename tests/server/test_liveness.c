@@ -24,7 +24,7 @@
 
 #define MIB        (UINT64_C(1) << 20)
 #define DISK_BYTES (2048 * MIB)
-/* The size of the disk while a member starts. It gives a ballast of 6 MiB, which hides few errors. */
+/* The size of the disk while a member starts. Its ballast of 6 MiB hides few errors. */
 #define START_DISK_BYTES (96 * MIB)
 #define TRIES_MAX        40u
 #define ROUNDS_MAX       512u

@@ -513,7 +513,7 @@ START_TEST(the_history_is_gone_before_a_member_is_full)
     ck_assert_uint_eq(retention_room(&m.s, 0), 0);
     space_note(&m.s, &(struct kv_space){.on_disk = PLENTY, .beside_data = KIB});
     ck_assert_uint_eq(retention_capacity(&m.s).bytes, KIB);
-    ck_assert_uint_gt(retention_room(&m.s, 0), MIB); /* a deletion in a full store has its history */
+    ck_assert_uint_gt(retention_room(&m.s, 0), MIB); /* a delete in a full store has history */
     end();
 }
 END_TEST

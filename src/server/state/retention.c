@@ -334,7 +334,7 @@ uint64_t retention_room(const struct shared *s, uint64_t cost)
     const struct retention *r = &s->retention;
     const uint64_t reported =
         retention_is_short_alone(s) ? r->without_self.growth : MIN(r->own.growth, r->with_self.growth);
-    /* That growth takes half of the spare disk space. The entry itself may need more than the rest. */
+    /* That growth takes half of the spare disk space. The entry may need more than the rest. */
     const uint64_t excess = cost - MIN(cost, reported);
     const uint64_t growth = reported - MIN(reported, excess);
 

@@ -146,7 +146,7 @@ static struct disk_room majority_room(const struct shared *s)
 {
     const struct members *all = &s->membership.latest;
     const raft_time now = s->requests.clock.now_us / 1000;
-    struct disk_room least = own_room(s), followers[RAFT_MEMBERS_MAX];
+    struct disk_room least = own_room(s), followers[RAFT_MEMBERS_MAX] = {{0}};
     unsigned count = 0;
 
     for (const struct member *m = all->list; m < all->list + all->count; m++) {

@@ -12,7 +12,7 @@
 #include "wire/old/old_lease.h"
 #include "wire/txn.h"
 
-#define EVERYWHERE        (UINT64_C(1) << 40) /* as a number of places: more than a table has pages */
+#define EVERYWHERE        (UINT64_C(1) << 40) /* places: more than a table has pages */
 #define AFTER_LAST_LEAF   UINTPTR_MAX
 #define PAGE_NUMBER_BYTES 8u
 
@@ -121,7 +121,7 @@ static void add_put(struct kv_copies *c, const struct txn_step *put)
         c->rewritten += OPTIONS_VALUE_SIZE_MAX;
     if (err == 0 && view_equal(at->key, put->key)) {
         add_old_record(c);
-        if (put->keeps_value && at->value.mv_size > page_size(c) / 4) /* it may have its own pages */
+        if (put->keeps_value && at->value.mv_size > page_size(c) / 4) /* maybe in its own pages */
             c->rewritten += at->value.mv_size + page_size(c);
     }
     if (put->lease != 0 || put->ttl_ms != 0)

@@ -65,8 +65,8 @@ int kv_store_position(struct kv_store *s, struct kv_position *out);
  * waits for entry i: then nothing is read that only its answer needs (kv_command.h).
  *
  * Any error undoes everything uncommitted, earlier calls included; those entries must be applied
- * again. ERR_AGAIN: do so at once. ERR_NO_SPACE: when the disk has space. ERR_IO, ERR_CORRUPT (also if
- * a condition depends on a damaged record), and any other: the store cannot continue. */
+ * again. ERR_AGAIN: do so at once. ERR_NO_SPACE: when the disk has space. ERR_IO, ERR_CORRUPT (also
+ * if a condition depends on a damaged record), and any other: the store cannot continue. */
 int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
                        struct command_result *results, uint64_t *hashes, struct changes **changes);
 /* The same, as if clients waited for all entries. */
