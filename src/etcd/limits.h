@@ -63,7 +63,7 @@ _Static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes th
 /* The size of a read is not known in advance. It may yield so much before it has a claim. If that
  * is too little, it claims so many times more, and begins again. */
 #define RPC_READ_FIRST_BYTES (1u << 20)
-#define RPC_READ_GROWTH      8u
+#define RPC_READ_GROWTH      4u
 /* An rpc makes no more responses while so many bytes of earlier ones wait for its client. */
 #define RPC_UNSENT_MAX_BYTES 16384u
 /* Of output that a client may leave unread for ever. */

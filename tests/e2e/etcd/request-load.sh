@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# With the default of -max-request-memory, many large requests at once take less than 400 MB.
+# With the default of -max-request-memory, many large requests at once take less than 400 MB,
+# and slow uploads do not hold up ordinary requests.
 . "$(dirname "$0")/lib.sh"
 need_modules grpc
 [ -z "$sanitized" ] || skip "a sanitizer keeps freed memory"

@@ -2,9 +2,10 @@
 import concurrent.futures
 import contextlib
 import os
+import socket
 
 from cases import PIDS, case, connect, leader, own_megabytes, plain, run, same, until
-from client import Failure, Grpc, below, encode, puts, to_json
+from client import MIB, Failure, Grpc, below, encode, puts, to_json
 
 PORT = leader()
 KEYS, VALUE = [b"t/%d" % i for i in range(90)], b"v" * 100000  # 8.6 MiB
@@ -16,6 +17,24 @@ def lines(keys, value):
 
 def post(path, body):
     return plain(PORT, "POST", path, body).status
+
+
+@contextlib.contextmanager
+def upload(path, length=None):
+    """A connection whose body the member has asked for. Without a length it is chunked."""
+    with contextlib.closing(connect(PORT)) as connection:
+        connection.putrequest("POST", path)
+        connection.putheader(*(("Content-Length", length) if length else ("Transfer-Encoding", "chunked")))
+        connection.putheader("Expect", "100-continue")
+        connection.endheaders()
+        same(connection.sock.recv(100), b"HTTP/1.1 100 Continue\r\n\r\n")
+        yield connection
+
+
+def break_off(connection):
+    """A stalled upload gets 408 instead if another request has had to wait for its memory."""
+    connection.sock.shutdown(socket.SHUT_WR)
+    same(connection.getresponse().status, 400)
 
 
 def call(method, request):
@@ -42,6 +61,14 @@ def at_once(count, send, name, request):
 @case()
 def transactions_of_the_http_api():
     at_once(48, post, "/txn", lines(KEYS, VALUE))
+
+
+@case()
+def a_sorted_range_fits_beside_the_largest_transaction():
+    same(post("/txn", lines(KEYS, VALUE)), 200)
+    with upload("/txn", 63 * MIB) as largest:
+        same(call("Range", encode("Range", dict(below(b"t/"), sort_target="MOD"))), 200)
+        break_off(largest)
 
 
 @case()
