@@ -100,7 +100,8 @@ void exchange_in_worker(struct exchange *x, exchange_step *step);
 void exchange_in_worker_with_memory(struct exchange *x, uint64_t bytes, exchange_step *step);
 /* Claims the memory of the value that was just read. False: it is not available at present. */
 bool exchange_claim_value(struct exchange *x);
-void exchange_refuse_for_memory(struct exchange *x);
+/* The bytes of a body or value that a worker may hold without a claim. */
+uint64_t exchange_worker_allowance(const struct exchange *x);
 
 /* User and client, for the history. The views last as the exchange does. */
 struct origin exchange_origin(const struct exchange *x);

@@ -1,5 +1,7 @@
 /* The claims of the HTTP API on the memory budget (front/memory.h). The front releases a claim when
  * its request has ended. */
+#include <sys/param.h>
+
 #include "api/exchange.h"
 #include "api_common/limits.h"
 #include "base/clock.h"
@@ -61,8 +63,9 @@ bool exchange_claim_value(struct exchange *x)
     return memory_try(&x->api->http->memory, &x->request->claim, x->scratch->value.size);
 }
 
-void exchange_refuse_for_memory(struct exchange *x)
+uint64_t exchange_worker_allowance(const struct exchange *x)
 {
-    memory_note_refusal(&x->api->http->memory, clock_now_ms());
-    refuse(x->request);
+    const struct http *h = x->api->http;
+
+    return MAX(MEMORY_SMALL_BYTES, h->memory.limit_bytes / MEMORY_ALLOWANCE_DIVISOR / h->worker_count);
 }

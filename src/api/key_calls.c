@@ -22,10 +22,6 @@ static void read_in_worker(struct exchange *x)
     }
     if (!access_still_holds(x))
         return;
-    if (!exchange_claim_value(x)) {
-        exchange_refuse_for_memory(x);
-        return;
-    }
     if (x->at.kind != MOMENT_PRESENT)
         past_add_header(x);
     x->after_call(x);
@@ -61,6 +57,11 @@ static void on_ended(void *exchange)
     http_request_resume(x->request, x->on_resume);
 }
 
+static uint64_t memory_for_value(const struct exchange *x)
+{
+    return x->scratch->value.size > exchange_worker_allowance(x) ? x->scratch->value.size : 0;
+}
+
 /* A client that does not read would have the event loop keep its value in memory. If too many do,
  * a worker reads the key once more and sends it, and the queue for workers holds no values. */
 static void go_on_after_read(struct http_request *request)
@@ -73,10 +74,10 @@ static void go_on_after_read(struct http_request *request)
         return;
     if (has_long_value && http_reply_memory_is_short(request))
         exchange_in_worker(x, read_in_worker);
-    else if (!exchange_claim_value(x))
-        exchange_in_worker_with_memory(x, x->scratch->value.size, read_in_worker);
-    else
+    else if (exchange_claim_value(x))
         x->after_call(x);
+    else
+        exchange_in_worker_with_memory(x, memory_for_value(x), read_in_worker);
 }
 
 static void abandon(struct http_request *request)

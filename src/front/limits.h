@@ -85,6 +85,9 @@ _Static_assert(REPLY_SMALL_BYTES < REPLY_THREAD_BUFFER_BYTES, "a small answer do
 #define MEMORY_BUDGET_BYTES (256u << 20)
 /* A request or reply up to this size needs no claim. */
 #define MEMORY_SMALL_BYTES BODY_GATHERED_MAX_BYTES
+/* Without claims, all workers together may hold bodies and values of the budget divided by this.
+ * With the default options, that is enough for the longest value in each. */
+#define MEMORY_ALLOWANCE_DIVISOR 2u
 /* A request is in memory as received, as the steps of a transaction, and as a log entry. */
 #define MEMORY_REQUEST_COPIES 3u
 /* A claim waits so long, and is then refused. etcdctl gives up after 5 s. */

@@ -72,6 +72,16 @@ def a_sorted_range_fits_beside_the_largest_transaction():
 
 
 @case()
+def single_keys_do_not_wait_for_memory():
+    value = b"v" * (3 * MIB // 2)
+    with upload("/txn", 63 * MIB) as first, upload("/txn", 22 * MIB) as second:  # 255 of 256 MiB
+        same(post("/db/single", value), 200)
+        assert plain(PORT, "GET", "/db/single").body == value
+        break_off(second)
+        break_off(first)
+
+
+@case()
 def transactions_by_grpc():
     at_once(48, call, "Txn", encode("Txn", dict(success=puts(*KEYS, value=VALUE))))
 

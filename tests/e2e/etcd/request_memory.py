@@ -98,6 +98,13 @@ def requests_that_wait_are_served_when_memory_is_released():
 
 
 @case()
+def a_read_of_the_past_needs_no_claim():
+    revision = Grpc(PORT).put(key=b"past", value=VALUE).header.revision
+    with holder("/txn", b" "):
+        assert http("GET", f"/db/past?at={revision}")
+
+
+@case()
 def a_stalled_client_loses_its_memory():
     with holder("/v3/kv/put", b"") as answer:
         until(lambda: http("POST", "/txn", LINE))
