@@ -63,6 +63,10 @@ static int read_within_limit(const struct body_stream *stream, uint64_t offset, 
     err = http_body_read(stream->x->request, offset, out, size, got);
     if (err != 0)
         return err;
+    if (stream->claim != NULL && !stream->claim(stream->x, offset + *got)) {
+        *got = 0;
+        return ERR_NO_RESOURCES;
+    }
     return offset + *got > stream->limit.bytes ? ERR_TOO_LONG : 0;
 }
 
@@ -83,5 +87,8 @@ struct reader *body_stream_reader(struct body_stream *stream)
 
 void body_stream_refuse(const struct body_stream *stream)
 {
-    refuse(stream->x->request, stream->limit, stream->err);
+    if (stream->err == ERR_NO_RESOURCES)
+        exchange_refuse_for_memory(stream->x);
+    else
+        refuse(stream->x->request, stream->limit, stream->err);
 }

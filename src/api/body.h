@@ -27,7 +27,8 @@ bool body_receive_value(struct exchange *x);
 struct body_stream {
     struct exchange *x;
     struct body_limit limit;
-    int err; /* as of http_body_receive */
+    bool (*claim)(struct exchange *x, uint64_t received_bytes); /* after each piece, or NULL */
+    int err; /* as of http_body_receive; ERR_NO_RESOURCES: the claim was refused */
 };
 /* If the reader ends with ERR_CLOSED, the handler has to answer with body_stream_refuse. */
 struct reader *body_stream_reader(struct body_stream *stream);

@@ -116,6 +116,8 @@ static uint64_t memory_for_body(const struct exchange *x)
     const uint64_t length = x->head->fields.is_chunked ? UINT64_MAX : x->head->fields.content_length;
     const uint64_t kept = MIN(length, kept_body_max(x));
 
+    if (x->type == PLAIN_TXN && x->head->fields.is_chunked) /* its worker claims in steps */
+        return 0;
     if (kept <= exchange_worker_allowance(x) || !http_body_is_pending(x->request))
         return 0;
     return MEMORY_REQUEST_COPIES * kept;

@@ -102,6 +102,9 @@ void exchange_in_worker_with_memory(struct exchange *x, uint64_t bytes, exchange
 bool exchange_claim_value(struct exchange *x);
 /* The bytes of a body or value that a worker may hold without a claim. */
 uint64_t exchange_worker_allowance(const struct exchange *x);
+/* Raises the claim of a chunked transaction, in its worker, and may block. False: it is refused. */
+bool exchange_claim_txn(struct exchange *x, uint64_t received_bytes);
+void exchange_refuse_for_memory(struct exchange *x);
 
 /* User and client, for the history. The views last as the exchange does. */
 struct origin exchange_origin(const struct exchange *x);

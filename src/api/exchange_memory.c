@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "api/exchange.h"
+#include "api/limits.h"
 #include "api_common/limits.h"
 #include "base/clock.h"
 #include "front/limits.h"
@@ -68,4 +69,25 @@ uint64_t exchange_worker_allowance(const struct exchange *x)
     const struct http *h = x->api->http;
 
     return MAX(MEMORY_SMALL_BYTES, h->memory.limit_bytes / MEMORY_ALLOWANCE_DIVISOR / h->worker_count);
+}
+
+bool exchange_claim_txn(struct exchange *x, uint64_t received_bytes)
+{
+    const uint64_t kept = MIN(roundup(received_bytes, TXN_CLAIM_STEP_BYTES), TXN_BYTES_MAX);
+    const struct memory_wait wait = {.bytes = MEMORY_REQUEST_COPIES * kept,
+                                     .until_ms = clock_now_ms() + MEMORY_WAIT_MS};
+    enum time_use before;
+    bool is_granted;
+
+    if (received_bytes <= exchange_worker_allowance(x))
+        return true;
+    before = stopwatch_switch_thread(TIME_QUEUE);
+    is_granted = memory_raise(&x->api->http->memory, &x->request->claim, wait);
+    (void)stopwatch_switch_thread(before);
+    return is_granted;
+}
+
+void exchange_refuse_for_memory(struct exchange *x)
+{
+    refuse(x->request);
 }

@@ -44,6 +44,9 @@ _Static_assert(JSON_BODY_MAX_BYTES <= SIGNED_BODY_MAX_BYTES, "each request about
 #define TXN_LOOP_BODY_MAX_BYTES 65536
 /* A longer body is parsed as it arrives, and is not kept. */
 #define TXN_SMALL_MAX_BYTES (9u << 20)
+/* A chunked body claims memory for so many bytes at a time. Only the first claim can always wait
+ * (front/memory.h), so it covers all but the largest transactions. */
+#define TXN_CLAIM_STEP_BYTES TXN_SMALL_MAX_BYTES
 
 _Static_assert(2 * TXN_LINES_MAX < TXN_STEPS_MAX, "each line can be a comparison and a write, beside that of a prefix");
 _Static_assert(TXN_BODY_MAX_BYTES > JSON_ESCAPED_MAX * TXN_BYTES_MAX, "each byte of a transaction can be escaped");

@@ -338,6 +338,8 @@ static void write_streamed_body(struct exchange *x)
 {
     struct body_stream stream = {.x = x, .limit.bytes = TXN_BODY_MAX_BYTES};
 
+    if (x->head->fields.is_chunked)
+        stream.claim = exchange_claim_txn;
     write_lines(x, body_stream_reader(&stream), &stream);
 }
 

@@ -4,12 +4,19 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "front/limits.h"
 
 void memory_init(struct memory *m, uint64_t limit_bytes)
 {
+    pthread_condattr_t monotonic;
+
     *m = (struct memory){.limit_bytes = limit_bytes};
     pthread_mutex_init(&m->lock, NULL);
+    pthread_condattr_init(&monotonic);
+    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(&m->changed, &monotonic);
+    pthread_condattr_destroy(&monotonic);
     TAILQ_INIT(&m->queue);
 }
 
@@ -17,6 +24,7 @@ void memory_clear(struct memory *m)
 {
     CHECK(TAILQ_EMPTY(&m->queue));
     CHECK(atomic_load(&m->used_bytes) == 0);
+    pthread_cond_destroy(&m->changed);
     pthread_mutex_destroy(&m->lock);
 }
 
@@ -79,6 +87,27 @@ static void dequeue(struct memory *m, struct memory_claim *c)
     c->is_waiting = false;
     atomic_fetch_sub(&m->waiting, 1);
     m->due_ms = 0;
+    pthread_cond_broadcast(&m->changed);
+}
+
+static bool has_waiting_holder(const struct memory *m)
+{
+    for (const struct memory_claim *c = TAILQ_FIRST(&m->queue); c != NULL; c = TAILQ_NEXT(c, link))
+        if (c->bytes > 0)
+            return true;
+    return false;
+}
+
+static bool block_until_grown(struct memory *m, struct memory_claim *c)
+{
+    const struct timespec until = clock_timespec(c->wait.until_ms * 1000);
+    bool is_granted = grow(m, c, c->wait.bytes);
+
+    enqueue(m, c);
+    while (!is_granted && pthread_cond_timedwait(&m->changed, &m->lock, &until) == 0)
+        is_granted = grow(m, c, c->wait.bytes);
+    dequeue(m, c);
+    return is_granted;
 }
 
 /* ---- claims ---- */
@@ -94,6 +123,23 @@ bool memory_try(struct memory *m, struct memory_claim *c, uint64_t bytes)
     note_arrival(m, c);
     is_granted = grow(m, c, bytes);
     pthread_mutex_unlock(&m->lock);
+    return is_granted;
+}
+
+bool memory_raise(struct memory *m, struct memory_claim *c, struct memory_wait wait)
+{
+    bool is_granted = false;
+
+    CHECK(wait.ended == NULL);
+    if (memory_try(m, c, wait.bytes))
+        return true;
+    c->wait = wait;
+    pthread_mutex_lock(&m->lock);
+    if (c->bytes == 0 || !has_waiting_holder(m))
+        is_granted = block_until_grown(m, c);
+    pthread_mutex_unlock(&m->lock);
+    if (!is_granted)
+        memory_note_refusal(m, clock_now_ms());
     return is_granted;
 }
 
@@ -120,6 +166,7 @@ void memory_set(struct memory *m, struct memory_claim *c, uint64_t bytes)
     pthread_mutex_lock(&m->lock);
     atomic_store(&m->used_bytes, atomic_load(&m->used_bytes) - c->bytes + counted);
     m->overtaking_bytes -= c->overtaking_bytes - overtaking;
+    pthread_cond_broadcast(&m->changed);
     pthread_mutex_unlock(&m->lock);
     c->bytes = counted;
     c->overtaking_bytes = overtaking;
@@ -145,6 +192,8 @@ static void end_one_wait(struct memory *m, uint64_t now_ms)
     m->due_ms = UINT64_MAX;
     pthread_mutex_lock(&m->lock);
     for (c = TAILQ_FIRST(&m->queue); c != NULL; c = TAILQ_NEXT(c, link)) {
+        if (c->wait.ended == NULL)
+            continue;
         is_granted = grow(m, c, c->wait.bytes);
         if (is_granted || now_ms >= c->wait.until_ms) {
             dequeue(m, c);

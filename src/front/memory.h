@@ -5,6 +5,9 @@
  * request fits into any budget. Claims are granted in order of arrival, except that later ones may
  * overtake within the last quarter, which the first in the queue never needs.
  *
+ * The exception is a worker that learns the size as it reads. It keeps its claim while it waits for
+ * more, but only one may do so at a time, so no two wait for each other.
+ *
  * Only the event loop may call these functions, except where noted. */
 #ifndef FRONT_MEMORY_H
 #define FRONT_MEMORY_H
@@ -20,13 +23,13 @@ enum memory_verdict { MEMORY_GRANTED, MEMORY_REFUSED };
 struct memory_wait {
     uint64_t bytes;
     uint64_t until_ms;
-    void (*ended)(void *owner, enum memory_verdict verdict);
+    void (*ended)(void *owner, enum memory_verdict verdict); /* NULL: a worker waits */
     void *owner;
 };
 
 /* The share of one request. All zeros: it has none. */
 struct memory_claim {
-    uint64_t bytes;
+    _Atomic uint64_t bytes;    /* the event loop reads it while a worker raises it */
     uint64_t overtaking_bytes; /* the part that it took while an earlier claim waited */
     uint64_t arrival;          /* a sequence number, which it keeps if it has to wait again */
     uint64_t since_ms;         /* when memory_is_overdue first saw it; 0: not yet */
@@ -48,8 +51,9 @@ struct memory {
     uint64_t overtaking_bytes;
     uint64_t last_arrival;
     uint64_t first_refusal_ms, last_refusal_ms; /* of the latest series */
+    pthread_cond_t changed;                     /* wakes the workers in the queue */
 
-    uint64_t due_ms; /* of memory_serve; the event loop's alone */
+    _Atomic uint64_t due_ms; /* of memory_serve */
 };
 
 void memory_init(struct memory *m, uint64_t limit_bytes);
@@ -57,6 +61,8 @@ void memory_clear(struct memory *m);
 
 /* Raises the claim to at least `bytes`, if that needs no wait. Any thread that owns the claim. */
 bool memory_try(struct memory *m, struct memory_claim *c, uint64_t bytes);
+/* The same for a worker, which blocks until `until_ms` at most. False: it is refused. */
+bool memory_raise(struct memory *m, struct memory_claim *c, struct memory_wait wait);
 /* Releases the claim, and queues it. memory_serve calls wait.ended. */
 void memory_await(struct memory *m, struct memory_claim *c, struct memory_wait wait);
 /* Sets the claim to what is already allocated, even if that exceeds the budget. */

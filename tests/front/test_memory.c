@@ -1,5 +1,8 @@
 /* The memory budget on virtual time: the order of claims, their timeouts, and the refusals. */
+#include <sched.h>
+
 #include "../suite.h"
+#include "base/clock.h"
 #include "front/limits.h"
 #include "front/memory.h"
 
@@ -64,6 +67,32 @@ START_TEST(claims_that_grow_do_not_deadlock_and_keep_their_place)
 }
 END_TEST
 
+static void *raise_in_worker(void *claim)
+{
+    (void)memory_raise(&m, claim, (struct memory_wait){.bytes = 70, .until_ms = clock_now_ms() + 10000});
+    return NULL;
+}
+
+START_TEST(of_two_workers_that_need_the_memory_of_each_other_one_is_served)
+{
+    pthread_t worker;
+
+    begin();
+    ck_assert(memory_try(&m, &a, 50));
+    ck_assert(memory_try(&m, &b, 50));
+    ck_assert_int_eq(pthread_create(&worker, NULL, raise_in_worker, &a), 0);
+    while (m.waiting == 0 && m.refused == 0)
+        sched_yield();
+    raise_in_worker(&b);
+    ck_assert_uint_lt(clock_now_ms(), a.wait.until_ms);
+    ck_assert_uint_eq(m.refused, 1);
+    memory_release(&m, &b);
+    memory_serve(&m, 1);
+    pthread_join(worker, NULL);
+    ck_assert_uint_eq(a.bytes, 70);
+}
+END_TEST
+
 START_TEST(a_holder_is_overdue_only_until_the_wait_of_another_times_out)
 {
     begin();
@@ -96,4 +125,5 @@ END_TEST
 
 TEST_MAIN("memory", a_claim_beyond_the_budget_leaves_room_for_smaller_ones, later_claims_do_not_starve_one_that_waits,
           claims_that_grow_do_not_deadlock_and_keep_their_place,
+          of_two_workers_that_need_the_memory_of_each_other_one_is_served,
           a_holder_is_overdue_only_until_the_wait_of_another_times_out, only_refusals_that_go_on_are_reported)

@@ -19,6 +19,10 @@ def post(path, body):
     return plain(PORT, "POST", path, body).status
 
 
+def post_chunked(path, body):
+    return post(path, iter([body]))
+
+
 @contextlib.contextmanager
 def upload(path, length=None):
     """A connection whose body the member has asked for. Without a length it is chunked."""
@@ -61,6 +65,26 @@ def at_once(count, send, name, request):
 @case()
 def transactions_of_the_http_api():
     at_once(48, post, "/txn", lines(KEYS, VALUE))
+
+
+@case()
+def chunked_transactions():
+    at_once(48, post_chunked, "/txn", lines(KEYS, VALUE))
+
+
+@case()
+def chunked_transactions_that_outgrow_the_budget_do_not_all_fail():
+    at_once(12, post_chunked, "/txn", lines(KEYS, VALUE * 5))
+
+
+@case()
+def a_chunked_transaction_claims_memory_as_it_grows():
+    body = lines(KEYS, VALUE)
+    with upload("/txn") as first:
+        first.send(b"%x\r\n%s\r\n" % (len(body), body))
+        same(post_chunked("/txn", lines(KEYS[:30], VALUE)), 200)
+        first.send(b"0\r\n\r\n")
+        same(first.getresponse().status, 200)
 
 
 @case()
