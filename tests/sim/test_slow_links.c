@@ -2,7 +2,7 @@
  * of any size are refused or applied, and cause no election. Afterwards reads and deletes succeed,
  * also through a member that needs a snapshot, and after a restart during a transfer.
  *
- * SEEDS=N runs the seeds 1 to N. */
+ * SLOW_LINK_SEEDS=N runs the seeds 1 to N. */
 #include <inttypes.h>
 
 #include "../suite.h"
@@ -151,7 +151,7 @@ static void run_seed(uint64_t seed)
 
 START_TEST(large_requests_do_not_stop_a_bare_majority)
 {
-    const char *wanted = getenv("SEEDS");
+    const char *wanted = getenv("SLOW_LINK_SEEDS");
     const uint64_t seeds = wanted != NULL ? strtoull(wanted, NULL, 10) : SEEDS;
 
     for (uint64_t seed = 1; seed <= seeds; seed++)
