@@ -204,6 +204,20 @@ static enum service_code delete_some(void)
     return send_for_keys((struct txn_step){.kind = TXN_DELETE}, 'a', shape.stride);
 }
 
+/* It names all keys, but only some conditions hold. */
+static enum service_code delete_if(void)
+{
+    for (unsigned i = 0; i < shape.count && steps.size < COMMAND_PART_MAX / 2; i++) {
+        const struct view key = key_of(i, 'a');
+        const uint64_t version = i % shape.stride == 0 ? 1 : 2;
+
+        txn_append(&steps, &(struct txn_step){
+                               .kind = TXN_COMPARE, .key = key, .target = TXN_VERSION, .operand = version, .skip = 1});
+        txn_append(&steps, &(struct txn_step){.kind = TXN_DELETE, .key = key});
+    }
+    return send_steps() == SERVICE_CONDITION_FAILED ? SERVICE_OK : result.code;
+}
+
 /* The entry is as large as that of put_all, and changes nothing. */
 static enum service_code send_for_absent_key(struct txn_step step)
 {
@@ -494,7 +508,7 @@ static struct request_kind request_of_step(enum txn_kind kind, unsigned n)
 {
     switch (kind) {
     case TXN_COMPARE:
-        return NTH(n, {"comparisons", NULL, compare_absent});
+        return NTH(n, {"comparisons", NULL, compare_absent}, {"conditional deletes", with_keys, delete_if});
     case TXN_SKIP:
         return NTH(n, {"skips", NULL, skip_nothing});
     case TXN_PUT:

@@ -163,7 +163,7 @@ static bool resize_disk(uint64_t free_bytes)
     return mount("raftd-test", disk_path(), "tmpfs", MS_REMOUNT, options) == 0;
 }
 
-static void leave_space(uint64_t bytes)
+static void limit_space(uint64_t bytes)
 {
     const uint64_t until = clock_now_ms() + TIMEOUT_MS;
     struct server *member = short_member();
@@ -181,6 +181,20 @@ static void leave_space(uint64_t bytes)
     node_unlock(member->node, &s);
     while (!(leader_knows_who_is_down() && space_is_known(member)) && clock_now_ms() < until)
         sleep_ms(1);
+}
+
+/* On a nearly full disk the log returns its pages, which must not add to the space. */
+static void leave_space(uint64_t bytes)
+{
+    const uint64_t until = clock_now_ms() + TIMEOUT_MS;
+
+    while (this.shortage != OF_QUOTA && bytes < 16 * MIB &&
+           log_store_disk_size(short_member()->node->log) > 10 * MIB + bytes) {
+        EXPECT(clock_now_ms() < until, "the log does not shrink");
+        limit_space(bytes);
+        sleep_ms(5);
+    }
+    limit_space(bytes);
 }
 
 /* ---- a round ---- */
@@ -306,12 +320,24 @@ END_TEST
 /* The keys take several times as much as the ballast. */
 START_TEST(a_full_disk_admits_deletes_of_adjacent_keys)
 {
-    const char *const requests[] = {"deletes", "delete of a range with leases", "revocation of a lease"};
+    const char *const requests[] = {"delete of a range with leases", "revocation of a lease", "deletes"};
+    const unsigned key_size = _i < 3 ? 16 : 600;
 
-    begin_case(requests[_i], OF_DISK, (struct shape){.count = 30000, .key_size = 16, .value_size = 900, .stride = 1});
+    begin_case(requests[_i % 3], OF_DISK,
+               (struct shape){.count = 30000, .key_size = key_size, .value_size = 916 - key_size, .stride = 1});
     leave_space(0);
     ck_assert_int_eq(this.request.send(), SERVICE_OK);
     expect_reads_and_deletes();
+    stop_members();
+}
+END_TEST
+
+START_TEST(conditional_deletes_do_not_count_as_adjacent)
+{
+    begin_case("conditional deletes", OF_DISK,
+               (struct shape){.count = 20000, .key_size = 16, .value_size = 900, .stride = 3});
+    leave_space(0);
+    ck_assert_int_eq(this.request.send(), SERVICE_NO_SPACE);
     stop_members();
 }
 END_TEST
@@ -366,7 +392,8 @@ static void add(TCase *t)
     tcase_add_test(t, the_quota_counts_pages);
     if (!may_mount)
         return;
-    tcase_add_loop_test(t, a_full_disk_admits_deletes_of_adjacent_keys, 0, 3);
+    tcase_add_loop_test(t, a_full_disk_admits_deletes_of_adjacent_keys, 0, 5);
+    tcase_add_test(t, conditional_deletes_do_not_count_as_adjacent);
     tcase_add_test(t, a_lease_that_does_not_fit_delays_no_other_expiry);
 }
 

@@ -396,6 +396,11 @@ int key_cursor_next(struct key_cursor *c)
     return settle(c, err, &r);
 }
 
+uint64_t key_cursor_link(const struct key_cursor *c)
+{
+    return c->depth > 0 ? c->path->ids[c->depth - 1] : 0;
+}
+
 int key_cursor_seek_before(struct key_cursor *c, struct view end)
 {
     struct row r = {.key = end};

@@ -54,6 +54,8 @@ struct key_cursor {
 int key_cursor_find(struct key_cursor *c, struct view key);  /* as key_table_get */
 int key_cursor_seek(struct key_cursor *c, struct view from); /* to the least key that is not less */
 int key_cursor_next(struct key_cursor *c);                   /* it must be at a key */
+/* The id of the last link of its key; 0: the key is short. The tails are sorted by these ids. */
+uint64_t key_cursor_link(const struct key_cursor *c);
 
 /* The same two in the other direction: to the greatest key that is less than `end`, or of all if
  * that is empty. After ERR_CORRUPT they cannot go on. */

@@ -24,6 +24,7 @@ struct kv_copies {
     /* The last key. */
     bool is_at_deleted; /* the cursor is at it, and the command deletes it */
     uintptr_t leaf;     /* the last one that was counted */
+    uint64_t link;      /* of the last long key in this run of deletes; 0: none */
     bool has_index_place;
     uint64_t lease; /* of that place */
 
@@ -52,6 +53,19 @@ static void add_tails(struct kv_copies *c, struct view key)
 {
     if (key.size > OLD_KEY_MAX)
         c->places.tails += 1 + 2 * key.size / page_size(c);
+}
+
+/* For the key at the cursor. Long keys that were written one after another have adjacent tails. */
+static void add_deleted_tails(struct kv_copies *c)
+{
+    const struct key_cursor *at = &c->cursors.records;
+    const uint64_t link = key_cursor_link(at), distance = MAX(link, c->link) - MIN(link, c->link);
+
+    if (link == 0)
+        return;
+    if (c->link == 0 || distance > at->key.size / OLD_KEY_MAX)
+        add_tails(c, at->key);
+    c->link = link;
 }
 
 static void add_index_place(struct kv_copies *c, uint64_t lease)
@@ -95,10 +109,12 @@ static int seek(struct kv_copies *c, struct view key)
     const int err = may_work(c, KV_FIND_WORK) ? key_cursor_seek(&c->cursors.records, key) : ERR_TIMEOUT;
 
     c->is_at_deleted = false;
+    c->link = 0;
     if (err == 0 || err == ERR_NOT_FOUND)
         return err;
     c->places.records++;
     c->places.index++;
+    add_tails(c, key);
     c->has_index_place = false;
     return err;
 }
@@ -138,19 +154,19 @@ void kv_copies_add_delete(struct kv_copies *c, struct view key)
     struct key_cursor *at = &c->cursors.records;
     const bool continues_run = c->is_at_deleted && move_on(c, at) == 0 && view_equal(at->key, key);
 
-    add_tails(c, key);
     if (!continues_run) {
         if (seek(c, key) != 0 || !view_equal(at->key, key))
             return;
         add_leaf(c, 0);
     }
+    add_deleted_tails(c);
     add_old_record(c);
     c->is_at_deleted = true;
 }
 
 /* ---- steps that delete many keys ---- */
 
-/* The keys are adjacent, but their tails and their rows in the index of leases are not. */
+/* The keys are adjacent, but their tails and their rows in the index of leases may not be. */
 static void add_range(struct kv_copies *c, const struct txn_step *range)
 {
     struct key_cursor *at = &c->cursors.records;
@@ -159,7 +175,7 @@ static void add_range(struct kv_copies *c, const struct txn_step *range)
     c->places.records += 2;
     c->has_index_place = false;
     while (err == 0 && txn_range_has(range, at->key)) {
-        add_tails(c, at->key);
+        add_deleted_tails(c);
         add_old_record(c);
         err = move_on(c, at);
     }
@@ -206,6 +222,8 @@ static void add_step(struct kv_copies *c, const struct txn_step *step)
         break;
     case TXN_COMPARE:
     case TXN_SKIP:
+        c->is_at_deleted = false; /* the steps before it or after it may not run */
+        return;
     case TXN_READ:
         return;
     }
