@@ -233,7 +233,7 @@ static int decode_long_append(struct receiver *r, struct view append, struct inc
 static void note_frame(struct shared *s, struct receiver *r, enum frame_type type, size_t size)
 {
     peer_note_received(s, r->hello.from, size);
-    if (deliver_is_bulk(type))
+    if (deliver_is_bulk(type, size))
         deliver_contact(s, clock_now_ms(), r->hello.from);
     if (raft_leader(s->raft) == r->hello.from)
         r->peer_has_led = true;

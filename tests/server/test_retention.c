@@ -528,6 +528,9 @@ START_TEST(entries_that_are_not_applied_yet_come_before_the_history)
     before = retention_capacity(&m.s).bytes;
     propose_delete("large");
     note_disk(10 * MIB);
+    ck_assert_uint_eq(retention_capacity(&m.s).bytes, before - tail_bytes_from(&m.s.tail, m.s.store.applied + 1));
+    m.s.space.first_promised = 0; /* as after a restart, when only their average size is known */
+    note_disk(10 * MIB);
     ck_assert_uint_gt(space_budget(&m.s).entry_bytes, 0);
     ck_assert_uint_eq(retention_capacity(&m.s).bytes, before - space_budget(&m.s).entry_bytes);
     end();
@@ -655,6 +658,8 @@ START_TEST(a_large_entry_counts_after_it_has_left_the_tail)
     ck_assert(run_task(&m, &writer_ops, 0, m.writer));
     ck_assert_uint_eq(m.s.tail.bytes, 0);
     ck_assert(!fits(4 * MIB, 6 * MIB));
+    note_disk(2 * MIB); /* the disk may show its pages already; a small write keeps the history */
+    ck_assert_uint_gt(retention_room(&m.s, KIB), metadata()->kept.bytes + KIB);
     settle();
     ck_assert(fits(4 * MIB, 6 * MIB));
     end();

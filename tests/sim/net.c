@@ -388,7 +388,7 @@ static void deliver_piece(struct world *w, struct packet *p)
 
 static void deliver(struct world *w, struct machine *m, struct packet *p)
 {
-    if (deliver_is_bulk(p->type))
+    if (deliver_is_bulk(p->type, p->size))
         deliver_contact(&m->shared, machine_ms(m), p->conn->hello.from);
     if (p->type == FRAME_CHUNK)
         deliver_chunk(w, m, p);

@@ -256,9 +256,10 @@ void deliver_contact(struct shared *s, raft_time now, raft_id from)
         p->heard_at = now;
 }
 
-bool deliver_is_bulk(enum frame_type type)
+bool deliver_is_bulk(enum frame_type type, size_t size)
 {
-    return type == FRAME_ENTRY_PIECE || type == FRAME_CHUNK || type == FRAME_FORWARD_PART || type == FRAME_FORWARD;
+    return type == FRAME_ENTRY_PIECE || type == FRAME_CHUNK || type == FRAME_FORWARD_PART ||
+           (type == FRAME_FORWARD && size >= DELIVER_BULK_MIN_BYTES);
 }
 
 bool deliver_is_removed(const struct shared *s)

@@ -23,7 +23,7 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
 void deliver_contact(struct shared *s, raft_time now, raft_id from);
 /* Whether a series of such frames can delay messages for long. Periodic frames do not count as
  * contact: those of a leader that has stepped down would prevent an election. */
-bool deliver_is_bulk(enum frame_type type);
+bool deliver_is_bulk(enum frame_type type, size_t size);
 
 /* Whether all reads here show what the leader had committed when this member first heard from it,
  * and it is at most READY_LAG_MAX committed entries behind since. A member whose store shows no

@@ -98,6 +98,8 @@ _Static_assert(ELAPSED_PERIOD_MS < COUNTDOWNS_SHORT_MS, "the counter is logged w
 #define SPACE_SETS_RESERVED 2u
 /* The history takes at most so many times its bytes in pages. */
 #define SPACE_PAGE_OVERHEAD 2u
+/* Entries in flight leave so much to the history. A change that finds no room drops all of it. */
+#define SPACE_SMALL_CHANGES_BYTES (512u << 10)
 /* A follower reports neither its reserve nor its ballast. A leader relies on so much of each. */
 #define SPACE_PEER_RESERVE_BYTES (KV_DISK_RESERVE / 8)
 #define SPACE_PEER_BALLAST_BYTES (BALLAST_BYTES_MAX / 2)
@@ -175,6 +177,8 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
 #define STALL_LOOK_MS 500u
 /* A member that is more committed entries behind is not ready. */
 #define READY_LAG_MAX 1000
+/* A shorter forwarded message is no contact: it may be the refusal of a former leader. */
+#define DELIVER_BULK_MIN_BYTES 1024u
 /* Two processes with one identity for so long: one of them ends. */
 #define DUPLICATE_TIMEOUT_MS 3000
 /* Between two log lines about a term that is too far ahead. */

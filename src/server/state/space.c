@@ -87,15 +87,27 @@ static void budget_writes(const struct shared *s, struct space_budget *b)
     b->commits_early = space->apply_most != 0 || space->txn_is_large;
 }
 
+/* One large entry makes the average far too high. But the entries from before the start have no
+ * promise. */
+static uint64_t unapplied_bytes(const struct shared *s, const struct space_budget *b)
+{
+    const uint64_t by_average = minus(raft_last_index(s->raft), s->store.applied) * b->entry_bytes;
+    const bool are_promised = s->space.first_promised != 0 && s->space.first_promised <= s->store.applied + 1;
+
+    return are_promised ? MIN(by_average, space_in_flight(s).logged) : by_average;
+}
+
 /* The history may take as much as is spare beside it, so it shrinks step by step while a disk
  * fills. Its growth does not depend on -max-db-size: old records take the place of live ones. */
 static void budget_history(const struct shared *s, struct space_budget *b)
 {
-    const uint64_t unapplied = minus(raft_last_index(s->raft), s->store.applied) * b->entry_bytes;
+    const uint64_t unapplied = unapplied_bytes(s, b);
     const uint64_t spare = minus(b->on_disk, SPACE_SETS_RESERVED * s->space.largest + unapplied);
+    /* on_disk is half of the free space, and may show some of these pages already. */
+    const uint64_t coming = minus(space_in_flight(s).written / 2, unapplied);
 
     b->history.capacity = MIN(spare, s->space.measured.beside_data);
-    b->history.growth = minus(spare, minus(space_in_flight(s).written, unapplied)) / SPACE_PAGE_OVERHEAD;
+    b->history.growth = MAX(minus(spare, coming), MIN(spare, SPACE_SMALL_CHANGES_BYTES)) / SPACE_PAGE_OVERHEAD;
 }
 
 /* Each part may read those before it. */
@@ -223,6 +235,8 @@ void space_promise(struct shared *s, raft_index index, struct cost cost)
 {
     struct space_promises *p = &s->space.promises;
 
+    if (s->space.first_promised == 0)
+        s->space.first_promised = index;
     if (still_promised(s, p->older).logged == 0)
         *p = (struct space_promises){.older = p->newer};
     p->newer.cost = cost_sum(p->newer.cost, cost);

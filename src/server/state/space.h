@@ -34,6 +34,7 @@ struct space {
     uint64_t largest;               /* bytes of the largest key and value that clients may send */
     struct kv_space measured;       /* most recently, by any thread */
     struct space_promises promises; /* the thread that adds an entry to the log */
+    raft_index first_promised;      /* since the start; 0: none */
     /* Copies of fewer bytes are not worth a closer look (kv_cost.h). Read without the lock. */
     _Atomic uint64_t negligible;
 
