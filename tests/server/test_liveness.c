@@ -332,6 +332,15 @@ START_TEST(a_full_disk_admits_deletes_of_adjacent_keys)
 }
 END_TEST
 
+START_TEST(an_idle_log_drops_one_large_entry_among_small_ones)
+{
+    begin_case("deletes", OF_DISK, (struct shape){.count = 10280, .key_size = 16, .value_size = 969, .stride = 1});
+    leave_space(0);
+    ck_assert_uint_le(log_store_disk_size(servers[0].node->log), 10 * MIB);
+    stop_members();
+}
+END_TEST
+
 START_TEST(conditional_deletes_do_not_count_as_adjacent)
 {
     begin_case("conditional deletes", OF_DISK,
@@ -393,6 +402,7 @@ static void add(TCase *t)
     if (!may_mount)
         return;
     tcase_add_loop_test(t, a_full_disk_admits_deletes_of_adjacent_keys, 0, 5);
+    tcase_add_test(t, an_idle_log_drops_one_large_entry_among_small_ones);
     tcase_add_test(t, conditional_deletes_do_not_count_as_adjacent);
     tcase_add_test(t, a_lease_that_does_not_fit_delays_no_other_expiry);
 }

@@ -110,7 +110,7 @@ bool space_has(const struct shared *s, struct cost cost);
 /* The same, for a write that is to begin. False means 507, and the snapshotter looks at once. */
 bool space_allows(struct shared *s, struct cost cost);
 /* For one that was not allowed: whether it should wait, because only entries in flight are in its
- * way, the log is being compacted, the history gives way, or a member with room will lead. */
+ * way, the log or the history is being compacted, or a member with room will lead. */
 bool space_is_coming(const struct shared *s, raft_time now, struct cost cost);
 /* The last resort for such a write: has the history dropped, if that makes space for it. */
 bool space_take_from_history(struct shared *s, struct cost cost);

@@ -277,11 +277,14 @@ static raft_index deletable_until(const struct log_state *s, const struct log_wr
     return MIN(w->keep_from - 1, kept);
 }
 
+static bool entries_are_large(const struct log_store *s)
+{
+    return s->used / LOG_LARGE_ENTRY_BYTES > s->state.last - s->state.base.index;
+}
+
 static uint64_t deletions_at_least(const struct log_store *s)
 {
-    const bool entries_are_large = s->used / LOG_LARGE_ENTRY_BYTES > s->state.last - s->state.base.index;
-
-    return entries_are_large ? 1 : LOG_DELETED_MIN;
+    return entries_are_large(s) ? 1 : LOG_DELETED_MIN;
 }
 
 static uint64_t deletions_at_most(const struct log_write *w)
@@ -435,11 +438,15 @@ static int write_journal(struct log_store *s, const struct log_write *w, struct 
 
 static bool suits_journal(const struct log_store *s, const struct log_write *w, struct raft_pos base)
 {
+    const bool deletes = base.index != s->state.base.index;
     uint64_t bytes = 0;
 
     if (w->reset)
         return false;
-    if (w->frees_space && base.index != s->state.base.index)
+    if (deletes && w->frees_space)
+        return false;
+    /* note_use counts deferred deletions at the average size, so it would miss one large entry. */
+    if (deletes && !w->paced && entries_are_large(s))
         return false;
     for (raft_index i = w->first; i <= w->last; i++) {
         uint32_t size = w->entries[i - w->first]->size;
