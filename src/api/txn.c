@@ -345,7 +345,8 @@ static void write_streamed_body(struct exchange *x)
 
 static bool may_be_large(const struct exchange *x)
 {
-    if (x->head->fields.is_chunked && http_body_is_pending(x->request))
+    /* In a worker the body may have ended meanwhile, but its size is still unknown. */
+    if (x->head->fields.is_chunked && (http_body_is_pending(x->request) || http_request_is_in_worker(x->request)))
         return true;
     return http_body_exceeds(x->request, TXN_SMALL_MAX_BYTES);
 }
