@@ -207,7 +207,9 @@ kill_until_missed 3
 eventually "the others have a leader" 20 has_leader
 put 1 "$dir/2.ndjson" -L
 equals "with one member down it is done" 200 "$status"
+missed=$(number index)
 equals "small writes fill the log" 1200 "$(small 1200)"
+for n in 1 2; do eventually "member $n compacts it" 20 begins_behind $n "$missed"; done
 put 1 "$dir/3.ndjson" -L
 equals "and again" 200 "$status"
 curl -s -L -m "$patience" -o /dev/null -T "$dir/1.ndjson" -H "If-Match: \"$id\"" "http://localhost:$(port 1)/backup" &
