@@ -311,29 +311,38 @@ libfront_a_SOURCES = \
 	src/front/workers.c src/front/workers.h
 libfront_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 
+# ---- src/auth ----
+noinst_LIBRARIES += libauth.a
+libauth_a_SOURCES = \
+	src/auth/accounts.c src/auth/accounts.h \
+	src/auth/credentials.c src/auth/credentials.h \
+	src/auth/key_set.c src/auth/key_set.h \
+	src/auth/limits.h \
+	src/auth/passwords.c src/auth/passwords.h \
+	src/auth/throttle.c src/auth/throttle.h \
+	src/auth/users.c src/auth/users.h \
+	src/auth/users_explain.c \
+	src/auth/users_file.c src/auth/users_file.h
+libauth_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
+
 # ---- src/api_common ----
 noinst_LIBRARIES += libapi_common.a
 libapi_common_a_SOURCES = \
 	src/api_common/limits.h \
 	src/api_common/activity.c src/api_common/activity.h src/api_common/tally.c src/api_common/tally.h \
-	src/api_common/accounts.c src/api_common/accounts.h src/api_common/key_set.c src/api_common/key_set.h \
-	src/api_common/throttle.c src/api_common/throttle.h \
 	src/api_common/answer.c src/api_common/answer.h \
 	src/api_common/calls.c src/api_common/calls.h \
 	src/api_common/context.c src/api_common/context.h \
 	src/api_common/counts.c src/api_common/counts.h \
-	src/api_common/credentials.c src/api_common/credentials.h \
 	src/api_common/ended_request.c src/api_common/ended_request.h \
 	src/api_common/feed.c src/api_common/feed.h src/api_common/feed_private.h \
 	src/api_common/feed_memory.c \
 	src/api_common/feed_store.c \
-	src/api_common/inquiry.c src/api_common/inquiry.h src/api_common/passwords.c src/api_common/passwords.h \
+	src/api_common/inquiry.c src/api_common/inquiry.h \
 	src/api_common/request_begin.c src/api_common/request_begin.h \
 	src/api_common/request_end.c src/api_common/request_end.h \
 	src/api_common/screening.c src/api_common/screening.h \
 	src/api_common/slow_requests.c src/api_common/slow_requests.h \
-	src/api_common/users.c src/api_common/users.h src/api_common/users_explain.c \
-	src/api_common/users_file.c src/api_common/users_file.h \
 	src/api_common/watches.c src/api_common/watches.h
 libapi_common_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 
@@ -506,7 +515,7 @@ raftd_SOURCES = src/cmd/apis.c src/cmd/apis.h \
 	src/cmd/recover.c src/cmd/replay.c src/cmd/restore.c src/cmd/run.c src/cmd/run.h src/cmd/subcommand.c src/cmd/subcommand.h \
 	src/cmd/start_check.c src/cmd/stop_guard.c src/cmd/stop_guard.h src/cmd/verify.c src/cmd/dev.c
 raftd_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
-api_layers = libetcd.a libapi.a libapi_common.a libfront.a
+api_layers = libetcd.a libapi.a libapi_common.a libauth.a libfront.a
 raftd_LDADD = $(api_layers) libserver.a libstore.a libnet.a libwire.a libraft.a libbase.a \
 	$(CIVETWEB_LIBS) $(NGHTTP2_LIBS) $(CRYPT_LIBS) $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
 

@@ -7,6 +7,8 @@ cd "${top_srcdir:-$(dirname "$0")/..}"
 
 # The headers of src/front for protocols.
 of_front='front/body.h front/http.h front/http2.h front/loop.h front/memory.h front/pool.h front/reply.h front/request.h front/stream.h'
+# The headers of src/auth for the APIs.
+of_auth='auth/credentials.h auth/passwords.h auth/throttle.h auth/users.h'
 
 # layer: the headers it may include besides its own. Headers that are not named here are private to
 # their layer, except its limits.h: that goes with any of them. raftctl knows the limits of all.
@@ -22,27 +24,28 @@ server/service: base/* raft/raft.h wire/* net/* store/log/log_store.h store/kv/k
 server/join:    base/* raft/raft.h wire/* net/* store/datadir.h server/node.h server/task.h server/state/shared.h server/service/service.h server/service/service_json.h
 server: base/* raft/raft.h raft/input.h wire/* net/* store/disk/ballast.h store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/disk/dump_file.h store/datadir.h server/state/* server/tasks/recorder.h server/service/service.h server/join/*
 front:  base/* net/certificate.h net/http_head.h net/socket.h net/tls.h
-api_common: base/* wire/* net/certificate.h net/http_list.h server/service/service.h server/service/service_auth.h '"$of_front"'
-api:    base/* wire/* net/http_list.h server/service/service.h server/service/service_auth.h server/service/service_history.h server/service/service_json.h server/service/service_leases.h server/service/service_range.h server/service/service_survey.h api_common/* '"$of_front"'
-etcd:   base/* wire/* server/service/service.h server/service/service_auth.h server/service/service_range.h api_common/* '"$of_front"'
-cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h front/http.h api_common/context.h api_common/users.h api/api.h etcd/etcd.h server/node.h server/event.h server/replay.h server/service/service.h server/service/service_auth.h server/join/join.h
+auth:   base/* wire/* net/certificate.h front/loop.h front/pool.h
+api_common: base/* wire/* '"$of_auth"' net/certificate.h net/http_list.h server/service/service.h server/service/service_auth.h '"$of_front"'
+api:    base/* wire/* net/http_list.h server/service/service.h server/service/service_auth.h server/service/service_history.h server/service/service_json.h server/service/service_leases.h server/service/service_range.h server/service/service_survey.h api_common/* '"$of_auth $of_front"'
+etcd:   base/* wire/* server/service/service.h server/service/service_auth.h server/service/service_range.h api_common/* '"$of_auth $of_front"'
+cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h front/http.h api_common/context.h auth/users.h api/api.h etcd/etcd.h server/node.h server/event.h server/replay.h server/service/service.h server/service/service_auth.h server/join/join.h
 ctl:    */limits.h base/* wire/base64.h wire/command.h wire/dump.h wire/key.h wire/pairs.h wire/reader.h wire/record.h wire/members.h wire/right.h
 '
 
 # header outside libc: the only files that may include it.
 outside='
-pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/thread.h src/store/disk/ballast.c src/store/lmdb/env* src/store/kv/auth_mirror.c src/store/kv/kv_bookmarks.c src/store/kv/kv_recent.c src/store/log/log_store.c src/front/http.h src/front/loop.h src/front/memory.h src/front/pool.h src/front/workers.c src/api_common/users.c src/api_common/accounts.c
+pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/thread.h src/store/disk/ballast.c src/store/lmdb/env* src/store/kv/auth_mirror.c src/store/kv/kv_bookmarks.c src/store/kv/kv_recent.c src/store/log/log_store.c src/front/http.h src/front/loop.h src/front/memory.h src/front/pool.h src/front/workers.c src/auth/users.c src/auth/accounts.c
 civetweb.h: src/front/workers.c
 nghttp2/nghttp2.h: src/front/http2.c
 jansson.h:  src/ctl/* src/api_common/answer.h src/api/* src/etcd/* src/cmd/main.c src/server/join/join.c src/server/service/service_json.h
 curl/curl.h: src/ctl/*
 lmdb.h:     src/store/*
 xxhash.h:   src/base/checksum.c
-openssl/evp.h: src/etcd/admin/maintenance.c src/net/secret.c src/store/import/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/api_common/accounts.c src/api_common/credentials.c src/ctl/init/init_authority.c src/wire/content.c src/base/chain.c
-openssl/crypto.h: src/net/secret.c src/api_common/users_file.c src/api_common/passwords.c
+openssl/evp.h: src/etcd/admin/maintenance.c src/net/secret.c src/store/import/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/auth/accounts.c src/auth/credentials.c src/ctl/init/init_authority.c src/wire/content.c src/base/chain.c
+openssl/crypto.h: src/net/secret.c src/auth/users_file.c src/auth/passwords.c
 openssl/ssl.h: src/net/tls.c src/ctl/client/http.c
 openssl/err.h: src/base/chain.c src/net/tls.c src/net/certificate.c src/ctl/init/init_authority.c
-crypt.h:    src/api_common/passwords.c
+crypt.h:    src/auth/passwords.c
 netdb.h:    src/net/*
 '
 
@@ -56,9 +59,10 @@ net:        base wire
 store:      base raft wire
 server:     base raft wire net store
 front:      base net
-api_common: base wire net server front
-api:        base wire net server front api_common
-etcd:       base wire net server front api_common
+auth:       base wire net front
+api_common: base wire net server front auth
+api:        base wire net server front auth api_common
+etcd:       base wire net server front auth api_common
 '
 
 # The files of these libraries use each other's symbols in no circle.
@@ -143,7 +147,7 @@ check_outside() { # file line layer header
 # a function of libc, which any layer may call.
 list_definitions() {
     local file layer
-    for file in "$top_builddir"/lib{raft,base,wire,net,store,server,front,api_common,api,etcd}.a "$top_builddir"/src/cmd/raftd-*.o; do
+    for file in "$top_builddir"/lib{raft,base,wire,net,store,server,front,auth,api_common,api,etcd}.a "$top_builddir"/src/cmd/raftd-*.o; do
         layer=$(basename "$file" .a)
         [[ $layer == lib* ]] || layer=libcmd
         "${NM:-nm}" -P --defined-only --extern-only "$file" |

@@ -11,7 +11,7 @@
 
 #include "api/exchange.h"
 #include "api_common/request_begin.h"
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/bytes.h"
 
 /* ---- for dispatch.c ---- */

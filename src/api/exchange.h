@@ -16,7 +16,7 @@
 #include "api_common/answer.h"
 #include "api_common/calls.h"
 #include "api_common/context.h"
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/bytes.h"
 #include "front/request.h"
 #include "server/service/service.h"

@@ -16,7 +16,7 @@
 #include "api/handlers.h"
 #include "api/json_body.h"
 #include "api/refusal.h"
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/check.h"
 #include "base/timestamp.h"
 

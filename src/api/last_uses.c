@@ -11,7 +11,7 @@
 #include "api/activity_rows.h"
 #include "api/json_body.h"
 #include "api/limits.h"
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/checksum.h"
 #include "base/clock.h"
 #include "server/service/service_survey.h"

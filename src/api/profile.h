@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "api/exchange.h"
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/bytes.h"
 
 /* Sets x->key to x->rest, percent-decoded once as under /db/. False, and answered, if it is

@@ -5,7 +5,7 @@
  * grant, follow as "read_ranges" and "write_ranges":[{"key":KEY,"end":END},..], if there are
  * any. */
 #include "api/handlers.h"
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "wire/key.h"
 
 static json_t *json_of_key(struct view key)

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "api/routes.h"
-#include "api_common/throttle.h"
+#include "auth/throttle.h"
 #include "front/reply.h"
 
 static void refuse(struct http_request *request)

@@ -1,5 +1,5 @@
 /* user_limits.h -- holds the requests of the plain API to their user's limits
- * (api_common/throttle.h). Only the event loop's thread may call these functions. */
+ * (auth/throttle.h). Only the event loop's thread may call these functions. */
 #ifndef API_USER_LIMITS_H
 #define API_USER_LIMITS_H
 

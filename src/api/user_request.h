@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "api/exchange.h"
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/bytes.h"
 #include "wire/auth.h"
 

@@ -5,8 +5,8 @@
 
 #include "api_common/inquiry.h"
 #include "api_common/limits.h"
-#include "api_common/passwords.h"
-#include "api_common/users.h"
+#include "auth/passwords.h"
+#include "auth/users.h"
 #include "base/check.h"
 #include "server/service/service_auth.h"
 

@@ -10,8 +10,8 @@
 
 #include "api_common/calls.h"
 #include "api_common/counts.h"
-#include "api_common/throttle.h"
 #include "api_common/watches.h"
+#include "auth/throttle.h"
 #include "base/bytes.h"
 #include "front/http.h"
 #include "front/request.h"

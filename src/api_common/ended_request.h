@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/bytes.h"
 #include "base/stopwatch.h"
 #include "front/request.h"

@@ -6,7 +6,7 @@
 #include <sys/param.h>
 #include <sys/queue.h>
 
-#include "api_common/limits.h"
+#include "auth/limits.h"
 #include "base/address.h"
 #include "base/check.h"
 #include "base/clock.h"

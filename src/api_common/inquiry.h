@@ -19,8 +19,8 @@
 #include <stdbool.h>
 
 #include "api_common/calls.h"
-#include "api_common/passwords.h"
-#include "api_common/users.h"
+#include "auth/passwords.h"
+#include "auth/users.h"
 
 /* Adds itself to the event loop, which must not run yet. */
 struct inquiries *inquiries_new(struct calls *calls, struct passwords *passwords);

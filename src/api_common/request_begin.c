@@ -1,8 +1,8 @@
 #include "api_common/request_begin.h"
 
 #include "api_common/context.h"
-#include "api_common/credentials.h"
 #include "api_common/inquiry.h"
+#include "auth/credentials.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "server/service/service_auth.h"

@@ -13,8 +13,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "api_common/passwords.h"
-#include "api_common/users.h"
+#include "auth/passwords.h"
+#include "auth/users.h"
 #include "base/bytes.h"
 #include "net/certificate.h"
 

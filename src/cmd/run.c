@@ -6,7 +6,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/address.h"
 #include "base/check.h"
 #include "base/clock.h"

@@ -16,7 +16,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/logger.h"
 #include "base/text.h"
 #include "net/secret.h"

@@ -7,6 +7,7 @@
 
 #include "api/limits.h"
 #include "api_common/limits.h"
+#include "auth/limits.h"
 #include "base/limits.h"
 #include "front/limits.h"
 #include "raft/limits.h"

@@ -109,7 +109,7 @@ struct about {
     char version[32];      /* of raftd; "": not known */
     uint16_t store_format; /* the highest that it reads */
     bool tls;              /* its port for clients speaks TLS alone */
-    uint8_t users[32];     /* hash of whom it admits (api_common/users.h); all zero: all */
+    uint8_t users[32];     /* hash of whom it admits (auth/users.h); all zero: all */
 };
 void about_encode(const struct about *in, struct bytes *out);
 int about_decode(struct view in, struct about *out);

@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "api_common/users.h"
+#include "auth/users.h"
 
 extern struct auth_status stored_status; /* for the next change */
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "api_common/limits.h"
+#include "auth/limits.h"
 #include "client.h"
 #include "stored_users.h"
 #include "wire/base64.h"

@@ -2,8 +2,8 @@
 #include <stdio.h>
 
 #include "../suite.h"
-#include "api_common/limits.h"
-#include "api_common/throttle.h"
+#include "auth/limits.h"
+#include "auth/throttle.h"
 
 #define START_MS 5000u
 

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "../suite.h"
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/log_limit.h"
 #include "base/text.h"
 #include "client.h"

@@ -5,7 +5,7 @@
 
 #include "../store/store_test.h"
 #include "../suite.h"
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/text.h"
 #include "etcd_test.h"
 #include "server/service/service_auth.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/clock.h"
 #include "etcd/limits.h"
 #include "etcd/message/messages.h"

@@ -56,7 +56,7 @@ tests_fuzz_fuzz_pairs_LDADD = $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_recording
 tests_fuzz_fuzz_recording_LDADD = libraft.a $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_users
-tests_fuzz_fuzz_users_LDADD = libapi_common.a $(fuzz_libs)
+tests_fuzz_fuzz_users_LDADD = libauth.a $(fuzz_libs)
 
 # These are slow, and compile a runner of their own that varies fewer bytes of each input.
 FUZZ_TARGETS += tests/fuzz/fuzz_deliver

@@ -1,10 +1,10 @@
-/* The file of -users, and credentials (api_common/users.c). An invalid file changes nothing. With a
+/* The file of -users, and credentials (auth/users.c). An invalid file changes nothing. With a
  * valid one, the right to a range is never more than the rights to its keys.
  *
  * The input is the file, and also the value of an Authorization header. */
 #include <string.h>
 
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "fuzz.h"
 #include "scratch.h"
 

@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "api_common/limits.h"
+#include "auth/limits.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/text.h"

@@ -1,8 +1,8 @@
 /* A client of etcd trades a name and a password for a token, and sends that with each call. Every
- * member knows each token, and none keeps a session (api_common/users.h). */
+ * member knows each token, and none keeps a session (auth/users.h). */
 #include "etcd/admin/auth.h"
 
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "etcd/admin/auth_write.h"
 #include "etcd/rpc/rpc_errors.h"
 #include "etcd/rpc/rpc_fail.h"

@@ -1,5 +1,5 @@
 /* The calls of Auth about roles. */
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/check.h"
 #include "etcd/admin/auth.h"
 #include "etcd/admin/auth_write.h"

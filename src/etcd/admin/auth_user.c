@@ -1,7 +1,7 @@
 /* The calls of Auth about users. Those of the file of -users show here, but cannot be changed. */
-#include "api_common/limits.h"
-#include "api_common/passwords.h"
-#include "api_common/users.h"
+#include "auth/limits.h"
+#include "auth/passwords.h"
+#include "auth/users.h"
 #include "base/check.h"
 #include "etcd/admin/auth.h"
 #include "etcd/admin/auth_write.h"

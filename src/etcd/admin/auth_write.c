@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/check.h"
 #include "etcd/rpc/rpc_errors.h"
 #include "etcd/rpc/rpc_fail.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "etcd/rpc/offload.h"

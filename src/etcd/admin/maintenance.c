@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/check.h"
 #include "etcd/limits.h"
 #include "etcd/rpc/offload.h"

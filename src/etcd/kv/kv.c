@@ -4,7 +4,7 @@
  * the Range of one key is a get. A Range of many keys in their order is left to kv_list.c. */
 #include "etcd/kv/kv.h"
 
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/check.h"
 #include "etcd/kv/kv_check.h"
 #include "etcd/kv/kv_list.h"

@@ -12,7 +12,7 @@
 
 #include <sys/param.h>
 
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/check.h"
 #include "etcd/lease/lease_rights.h"
 #include "etcd/limits.h"

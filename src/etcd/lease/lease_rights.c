@@ -11,7 +11,7 @@
 
 #include <stdlib.h>
 
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/check.h"
 #include "etcd/rpc/offload.h"
 #include "etcd/rpc/rpc_errors.h"

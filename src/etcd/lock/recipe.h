@@ -9,7 +9,7 @@
 
 #include <stdbool.h>
 
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/bytes.h"
 #include "etcd/message/messages.h"
 #include "etcd/rpc/internal_request.h"

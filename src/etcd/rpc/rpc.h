@@ -23,7 +23,7 @@
 #include <sys/queue.h>
 
 #include "api_common/context.h"
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/address.h"
 #include "base/budget.h"
 #include "base/bytes.h"

@@ -1,6 +1,6 @@
 #include "etcd/rpc/rpc_limits.h"
 
-#include "api_common/throttle.h"
+#include "auth/throttle.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/transport.h"
 

@@ -1,4 +1,4 @@
-/* rpc_limits.h -- holds the requests of etcd's API to their user's limits (api_common/throttle.h).
+/* rpc_limits.h -- holds the requests of etcd's API to their user's limits (auth/throttle.h).
  * They count at the member that the client has asked. Only the event loop's thread may call these
  * functions. */
 #ifndef ETCD_RPC_RPC_LIMITS_H

@@ -1,7 +1,7 @@
 #include "etcd/rpc/rpc_passwords.h"
 
 #include "api_common/inquiry.h"
-#include "api_common/passwords.h"
+#include "auth/passwords.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_private.h"
 

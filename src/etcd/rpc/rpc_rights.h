@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/bytes.h"
 #include "etcd/rpc/rpc.h"
 

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api_common/users.h"
 #include "api_common/watches.h"
+#include "auth/users.h"
 #include "base/check.h"
 #include "base/search_tree.h"
 #include "etcd/limits.h"

@@ -20,7 +20,7 @@ struct large_revision;
 struct range_watch {
     struct watch in_feed; /* its `owner` is this struct; its `index` says how far it has come */
     struct watch_stream *stream;
-    struct meter *meter; /* of its user (api_common/throttle.h) */
+    struct meter *meter; /* of its user (auth/throttle.h) */
     TAILQ_ENTRY(range_watch) link;
     TAILQ_ENTRY(range_watch) queue_link; /* while is_queued */
     bool is_queued;

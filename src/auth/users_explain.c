@@ -1,8 +1,8 @@
 /* Why a client is refused, in words for it and for the log. */
 #include <sys/param.h>
 
-#include "api_common/limits.h"
-#include "api_common/users.h"
+#include "auth/limits.h"
+#include "auth/users.h"
 #include "wire/key.h"
 #include "wire/txn.h"
 

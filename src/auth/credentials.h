@@ -1,11 +1,11 @@
 /* credentials.h -- what a client sends to prove who it is: "Bearer TOKEN", "Basic ...", or a bare
  * token. */
-#ifndef API_COMMON_CREDENTIALS_H
-#define API_COMMON_CREDENTIALS_H
+#ifndef AUTH_CREDENTIALS_H
+#define AUTH_CREDENTIALS_H
 
 #include <stdint.h>
 
-#include "api_common/limits.h"
+#include "auth/limits.h"
 #include "base/bytes.h"
 
 /* It must not be copied, since it has views of itself, and of the text that was parsed. */

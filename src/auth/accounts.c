@@ -3,7 +3,7 @@
  * The token of a login is an HMAC that each member can make for itself. It is made when its user
  * changes, and then found as any other token is. So a login writes nothing, and a request costs no
  * HMAC. */
-#include "api_common/accounts.h"
+#include "auth/accounts.h"
 
 #include <openssl/evp.h>
 #include <openssl/hmac.h>

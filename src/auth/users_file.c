@@ -2,7 +2,7 @@
  * its rights and each of its hashes; a line without a hash counts as having one of zeros. No
  * message quotes the word in the place of a hash, since an operator may have put the token itself
  * there by mistake. */
-#include "api_common/users_file.h"
+#include "auth/users_file.h"
 
 #include <errno.h>
 #include <openssl/crypto.h>
@@ -13,7 +13,7 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
-#include "api_common/limits.h"
+#include "auth/limits.h"
 #include "base/check.h"
 #include "base/log_field.h"
 #include "base/logger.h"

@@ -6,12 +6,12 @@
  * each guess costs one.
  *
  * Only the event loop's thread may use these functions. */
-#ifndef API_COMMON_PASSWORDS_H
-#define API_COMMON_PASSWORDS_H
+#ifndef AUTH_PASSWORDS_H
+#define AUTH_PASSWORDS_H
 
 #include <stdbool.h>
 
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/bytes.h"
 #include "front/loop.h"
 

@@ -1,14 +1,14 @@
 /* users_file.h -- reads the file of -users (raftd-security(7)) into a sorted list of permissions.
  * It keeps no state; users.c makes accounts of the list. */
-#ifndef API_COMMON_USERS_FILE_H
-#define API_COMMON_USERS_FILE_H
+#ifndef AUTH_USERS_FILE_H
+#define AUTH_USERS_FILE_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include "api_common/accounts.h"
-#include "api_common/users.h"
+#include "auth/accounts.h"
+#include "auth/users.h"
 #include "base/bytes.h"
 #include "base/err.h"
 

@@ -1,4 +1,4 @@
-#include "api_common/key_set.h"
+#include "auth/key_set.h"
 
 #include <stdlib.h>
 

@@ -2,14 +2,14 @@
  * such table for the file and one for the store, and guards them.
  *
  * A change costs the size of its record, and the logarithm of the number of records. */
-#ifndef API_COMMON_ACCOUNTS_H
-#define API_COMMON_ACCOUNTS_H
+#ifndef AUTH_ACCOUNTS_H
+#define AUTH_ACCOUNTS_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include "api_common/key_set.h"
+#include "auth/key_set.h"
 #include "base/bytes.h"
 #include "wire/auth.h"
 #include "wire/auth_update.h"

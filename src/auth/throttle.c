@@ -1,4 +1,4 @@
-#include "api_common/throttle.h"
+#include "auth/throttle.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -7,7 +7,7 @@
 #include <sys/param.h>
 #include <sys/queue.h>
 
-#include "api_common/limits.h"
+#include "auth/limits.h"
 #include "base/check.h"
 #include "base/search_tree.h"
 
@@ -232,7 +232,7 @@ bool throttle_open_watch(struct throttle *t, struct throttled_user user, uint64_
     }
     m = meter_of(t, user, now_ms);
     if (user.limits.watches != 0 && m->watches >= user.limits.watches) {
-        *excess = (struct excess){LIMIT_WATCHES, user.limits.watches, ANSWER_RETRY_AFTER_S};
+        *excess = (struct excess){LIMIT_WATCHES, user.limits.watches, THROTTLE_WATCH_RETRY_S};
         return false;
     }
     m->watches++;

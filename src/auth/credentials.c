@@ -1,4 +1,4 @@
-#include "api_common/credentials.h"
+#include "auth/credentials.h"
 
 #include <openssl/evp.h>
 

@@ -1,14 +1,14 @@
-#include "api_common/users.h"
+#include "auth/users.h"
 
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-#include "api_common/accounts.h"
-#include "api_common/credentials.h"
-#include "api_common/limits.h"
-#include "api_common/users_file.h"
+#include "auth/accounts.h"
+#include "auth/credentials.h"
+#include "auth/limits.h"
+#include "auth/users_file.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "wire/txn.h"

@@ -1,6 +1,6 @@
 /* Jobs wait in a queue of the event loop, and the pool gets one only when it has a free thread. So
  * the many first requests of a client, which all have the same password, cost one bcrypt. */
-#include "api_common/passwords.h"
+#include "auth/passwords.h"
 
 #include <crypt.h>
 #include <openssl/crypto.h>
@@ -11,7 +11,7 @@
 #include <sys/queue.h>
 #include <unistd.h>
 
-#include "api_common/limits.h"
+#include "auth/limits.h"
 #include "base/address.h"
 #include "base/check.h"
 #include "base/codec.h"

@@ -1,7 +1,7 @@
 /* key_set.h -- the keys that a list of permissions lets one read, or write: sorted ranges, of which
  * no two overlap or adjoin. */
-#ifndef API_COMMON_KEY_SET_H
-#define API_COMMON_KEY_SET_H
+#ifndef AUTH_KEY_SET_H
+#define AUTH_KEY_SET_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -8,13 +8,13 @@
  * repeats without a pause would keep the event loop as busy as without a limit.
  *
  * Only the event loop uses it. Times are by clock_now_ms. */
-#ifndef API_COMMON_THROTTLE_H
-#define API_COMMON_THROTTLE_H
+#ifndef AUTH_THROTTLE_H
+#define AUTH_THROTTLE_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "api_common/users.h"
+#include "auth/users.h"
 #include "base/err.h"
 #include "wire/auth.h"
 

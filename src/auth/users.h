@@ -6,8 +6,8 @@
  *
  * Any thread may call these functions. They answer as of what this member has applied; inquiry.h
  * says how a request learns of a change that it has not. */
-#ifndef API_COMMON_USERS_H
-#define API_COMMON_USERS_H
+#ifndef AUTH_USERS_H
+#define AUTH_USERS_H
 
 #include <stdbool.h>
 #include <stdint.h>
