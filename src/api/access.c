@@ -50,14 +50,14 @@ static bool is_from_console(const struct exchange *x)
 /* A certificate does not help a client that sends a wrong token. */
 static bool certificate_would_do(const struct exchange *x)
 {
-    return users_have_certificates() && !x->user.has_token;
+    return users_have_certificates(x->api->users) && !x->user.has_token;
 }
 
 static const char *cause_of_challenge(const struct exchange *x)
 {
     if (x->user.fault != NULL || x->user.is_certified)
         return "bad_certificate";
-    if (!users_in_use())
+    if (!users_auth_enabled(x->api->users))
         return "needs_certificate";
     return certificate_would_do(x) ? "needs_token_or_certificate" : "needs_token";
 }
@@ -68,7 +68,7 @@ static void add_challenge(struct exchange *x)
 {
     const char *challenge = "Basic realm=\"raftd\", Bearer realm=\"raftd\"";
 
-    if (!users_in_use())
+    if (!users_auth_enabled(x->api->users))
         challenge = "Certificate realm=\"raftd\"";
     else if (is_from_console(x))
         challenge = "Bearer realm=\"raftd\"";
@@ -86,7 +86,7 @@ static bool refuse_certificate(struct exchange *x, const char *addition)
 {
     struct why why;
 
-    if (!users_explain_certificate(&x->user, &why))
+    if (!users_explain_certificate(x->api->users, &x->user, &why))
         return false;
     if (x->user.fault != NULL) /* only a new connection can bring another certificate */
         x->request->reply.closes = true;
@@ -119,7 +119,7 @@ static void ask_for_secret(struct exchange *x, const char *challenge)
 /* Clears *reason. */
 static void forbid(struct exchange *x, struct bytes *reason)
 {
-    if (users_may(&x->user, RIGHT_STATUS, NO_KEY)) {
+    if (users_may(x->api->users, &x->user, RIGHT_STATUS, NO_KEY)) {
         answer_error(x->request, 403, "forbidden", "%.*s", (int)reason->size, (const char *)reason->data);
         log_refusal(x, NULL);
     } else { /* the user has been removed */
@@ -132,7 +132,7 @@ void access_forbid(struct exchange *x, enum right right, struct view key)
 {
     struct bytes reason = {.limit = BYTES_NO_LIMIT};
 
-    users_explain(&x->user, right, key, &reason);
+    users_explain(x->api->users, &x->user, right, key, &reason);
     forbid(x, &reason);
 }
 
@@ -140,13 +140,13 @@ void access_forbid_unnamed(struct exchange *x, enum right right, const char *key
 {
     struct bytes reason = {.limit = BYTES_NO_LIMIT};
 
-    users_explain_unnamed(&x->user, right, keys, &reason);
+    users_explain_unnamed(x->api->users, &x->user, right, keys, &reason);
     forbid(x, &reason);
 }
 
 void access_note_right(struct exchange *x, enum right right)
 {
-    x->authority = right == RIGHT_ADMIN && users_are_checked() ? AUTHORITY_ADMIN : AUTHORITY_NONE;
+    x->authority = right == RIGHT_ADMIN && users_need_credentials(x->api->users) ? AUTHORITY_ADMIN : AUTHORITY_NONE;
 }
 
 /* ---- inquiries ---- */
@@ -179,7 +179,7 @@ static void on_inquiry_ended(void *exchange, enum password_outcome outcome, cons
     struct exchange *x = exchange;
 
     if (outcome == PASSWORD_DONE)
-        (void)users_find(view_of_text(token), &x->user);
+        (void)users_find(x->api->users, view_of_text(token), &x->user);
     http_request_resume(x->request, outcome == PASSWORD_BUSY ? refuse_password_for_now : begin_again);
 }
 
@@ -221,8 +221,8 @@ void access_catch_up(struct exchange *x)
 static bool has_right(const struct exchange *x, struct asked_right asked)
 {
     if (asked.is_prefix)
-        return users_may(&x->user, asked.right, asked.key);
-    return users_may_key(&x->user, asked.right, asked.key);
+        return users_may(x->api->users, &x->user, asked.right, asked.key);
+    return users_may_key(x->api->users, &x->user, asked.right, asked.key);
 }
 
 /* Checks have come on since the request began, and a worker cannot check its password. */
@@ -230,7 +230,8 @@ static bool has_unchecked_password(const struct exchange *x)
 {
     struct credentials credentials;
 
-    if (!x->began_unchecked || !users_have_passwords() || users_may(&x->user, RIGHT_STATUS, NO_KEY))
+    if (!x->began_unchecked || !users_have_passwords(x->api->users) ||
+        users_may(x->api->users, &x->user, RIGHT_STATUS, NO_KEY))
         return false;
     credentials_parse(x->head->fields.headers[HEADER_AUTHORIZATION], &credentials);
     return credentials.name.size > 0;
@@ -272,7 +273,7 @@ bool access_may_key(struct exchange *x, enum right right, struct view key)
 
 bool access_still_holds(struct exchange *x)
 {
-    if (x->users_version == users_version() || x->action->access == FOR_ANYBODY)
+    if (x->users_version == users_version(x->api->users) || x->action->access == FOR_ANYBODY)
         return true;
     return may(x, x->asked);
 }
@@ -353,9 +354,9 @@ void access_log_authority(const struct exchange *x)
 
 static bool may_read_all_keys(const struct exchange *x)
 {
-    if (!users_in_use() && !service_auth_is_known(x->api->node))
+    if (!users_auth_enabled(x->api->users) && !service_auth_is_known(x->api->node))
         return false;
-    return users_may(&x->user, RIGHT_READ, ALL_KEYS);
+    return users_may(x->api->users, &x->user, RIGHT_READ, ALL_KEYS);
 }
 
 void access_fit_hash(const struct exchange *x, struct service_status *status)

@@ -208,7 +208,7 @@ static void complete_and_send(void *replier)
     if (leads_with_published_store(r->api->node))
         add_leases_and_locks(r->reply, r->api->node);
     add_slow(r->reply, r->slow);
-    last_uses_add_to_reply(r->reply);
+    last_uses_add_to_reply(r->api->users, r->reply);
     text = json_dumps(r->reply, JSON_COMPACT);
     if (text != NULL)
         service_survey_reply(r->api->node, view_of_text(text));

@@ -102,7 +102,8 @@ static bool wants_lines(const struct exchange *x)
 
 static enum backup_scope scope_of(const struct exchange *x)
 {
-    return !wants_lines(x) && users_may(&x->user, RIGHT_ADMIN, NO_KEY) ? BACKUP_WITH_USERS : BACKUP_OF_KEYS;
+    return !wants_lines(x) && users_may(x->api->users, &x->user, RIGHT_ADMIN, NO_KEY) ? BACKUP_WITH_USERS
+                                                                                      : BACKUP_OF_KEYS;
 }
 
 static void send_backup(struct exchange *x, struct service_backup *b, enum backup_scope scope)

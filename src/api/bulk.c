@@ -31,7 +31,7 @@
 static bool submit_lines(struct exchange *x, struct reader *in, struct service_bulk *bulk, struct record *pair)
 {
     while (pairs_read_bulk(in, (size_t)x->api->options.max_value_size, pair)) {
-        if (!users_may_key(&x->user, RIGHT_WRITE, pair->key))
+        if (!users_may_key(x->api->users, &x->user, RIGHT_WRITE, pair->key))
             return false;
         if (!service_bulk_set(bulk, pair, in->line))
             break;

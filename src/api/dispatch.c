@@ -170,8 +170,8 @@ static void meet_stranger(struct exchange *x)
 
 static void admit(struct exchange *x, struct new_request request)
 {
-    x->users_version = users_version();
-    x->began_unchecked = !users_in_use();
+    x->users_version = users_version(x->api->users);
+    x->began_unchecked = !users_auth_enabled(x->api->users);
     x->asked = (struct asked_right){.right = RIGHT_STATUS};
     switch (request_begin(x->api, &request, &x->user)) {
     case ADMITTED:

@@ -258,9 +258,11 @@ void api_history_get_key(struct exchange *x)
     send_changes(&h);
 }
 
-static bool user_may_read(void *user, struct view key)
+static bool user_may_read(void *exchange, struct view key)
 {
-    return users_may_key(user, RIGHT_READ, key);
+    const struct exchange *x = exchange;
+
+    return users_may_key(x->api->users, &x->user, RIGHT_READ, key);
 }
 
 /* A user cannot know beforehand which keys a revision or a search has, so it gets those that it may
@@ -269,12 +271,12 @@ static bool heed_rights(struct exchange *x, struct history_answer *h)
 {
     const bool finds_keys = h->query.revision != 0 || h->query.is_search;
 
-    if (!finds_keys || !h->choice.has_all_keys || users_may(&x->user, RIGHT_READ, ALL_KEYS))
+    if (!finds_keys || !h->choice.has_all_keys || users_may(x->api->users, &x->user, RIGHT_READ, ALL_KEYS))
         return choice_is_allowed(x, RIGHT_READ, &h->choice);
     h->query.shows = user_may_read;
-    h->query.context = &x->user;
+    h->query.context = x;
     bytes_init(&h->permissions, BYTES_NO_LIMIT);
-    users_list_ranges(&x->user, RIGHT_READ, &h->permissions);
+    users_list_ranges(x->api->users, &x->user, RIGHT_READ, &h->permissions);
     h->query.shows_id = bytes_view(&h->permissions);
     return true;
 }

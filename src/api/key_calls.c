@@ -44,7 +44,7 @@ static void go_on_after_write(struct http_request *request)
     const enum service_code code = x->scratch->result.code;
     const bool is_lost = code == SERVICE_LOST || code == SERVICE_NO_QUORUM; /* a renewal's */
 
-    if (is_lost && x->users_version != users_version())
+    if (is_lost && x->users_version != users_version(x->api->users))
         x->begin_again(x);
     else
         x->after_call(x);
@@ -163,7 +163,7 @@ static bool check_right(struct http_request *request)
 {
     struct exchange *x = request->state;
 
-    if (!users_may_key(&x->user, RIGHT_READ, x->key)) {
+    if (!users_may_key(x->api->users, &x->user, RIGHT_READ, x->key)) {
         call_abandon(x->call);
         http_request_resume(request, forbid_wait);
     }

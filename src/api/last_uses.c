@@ -55,12 +55,12 @@ static int latest_first(const void *a, const void *b)
     return (x->time_s < y->time_s) - (x->time_s > y->time_s);
 }
 
-void last_uses_add_to_reply(json_t *reply)
+void last_uses_add_to_reply(struct users *users, json_t *reply)
 {
     struct bytes collected = {.limit = BYTES_NO_LIMIT};
     json_t *ages = json_object();
 
-    users_visit(collect, &collected);
+    users_visit(users, collect, &collected);
     const int64_t now_s = (int64_t)(clock_wall_ns() / 1000000000);
     struct use *uses = (void *)collected.data;
     const size_t count = collected.size / sizeof *uses;

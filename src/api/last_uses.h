@@ -5,12 +5,13 @@
 
 #include <jansson.h>
 
+#include "auth/users.h"
 #include "base/bytes.h"
 
 struct node;
 
 /* Adds those of this member to its reply. */
-void last_uses_add_to_reply(json_t *reply);
+void last_uses_add_to_reply(struct users *users, json_t *reply);
 
 struct last_uses {
     json_t *ages;    /* for last_uses_of */

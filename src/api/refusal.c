@@ -111,7 +111,7 @@ static bool redirect(struct exchange *x, struct draft *d)
         return false;
     d->status = 307;
     d->retry = FINAL;
-    if (users_in_use() && !x->user.is_certified)
+    if (users_auth_enabled(x->api->users) && !x->user.is_certified)
         bytes_append_text(&d->text, TOKEN_HINT);
     return true;
 }

@@ -88,9 +88,9 @@ static void note_key(void *request, enum undo_action action, const struct undone
     struct undo_request *u = request;
 
     if (u->checks_each_key && !u->is_forbidden)
-        u->is_forbidden = !users_may_key(&u->x->user, RIGHT_WRITE, k->key);
+        u->is_forbidden = !users_may_key(u->x->api->users, &u->x->user, RIGHT_WRITE, k->key);
     if (u->checks_each_key && !u->has_unreadable_key)
-        u->has_unreadable_key = !users_may_key(&u->x->user, RIGHT_READ, k->key);
+        u->has_unreadable_key = !users_may_key(u->x->api->users, &u->x->user, RIGHT_READ, k->key);
     name_key(&u->named[action], k->key);
     if (action == UNDO_RESTORE || action == UNDO_DELETE)
         note_values(u, k);
@@ -152,8 +152,8 @@ static bool make_plan(struct undo_request *u)
     struct exchange *x = u->x;
 
     forget_plan(u);
-    u->checks_each_key =
-        !users_may(&x->user, RIGHT_WRITE, u->undo.prefix) || !users_may(&x->user, RIGHT_READ, u->undo.prefix);
+    u->checks_each_key = !users_may(x->api->users, &x->user, RIGHT_WRITE, u->undo.prefix) ||
+                         !users_may(x->api->users, &x->user, RIGHT_READ, u->undo.prefix);
     service_undo_plan(x->api->node, &u->undo, note_key, u, &u->plan, &x->scratch->result);
     if (!result_is_ok(x, OPERATION_WRITE))
         return false;

@@ -20,14 +20,14 @@ static json_t *json_of_key(struct view key)
     return text;
 }
 
-static void add_ranges(json_t *object, const struct user *u, enum right right, const char *name_of_others)
+static void add_ranges(json_t *object, const struct exchange *x, enum right right, const char *name_of_others)
 {
     struct bytes list = {.limit = BYTES_NO_LIMIT};
     json_t *prefixes = json_array(), *others = json_array();
     struct auth_permission range;
     struct view prefix;
 
-    users_list_ranges(u, right, &list);
+    users_list_ranges(x->api->users, &x->user, right, &list);
     for (struct view rest = bytes_view(&list); auth_permissions_take(&rest, &range);) {
         if (auth_permission_is_prefix(&range, &prefix))
             json_array_append_new(prefixes, json_of_key(prefix));
@@ -46,9 +46,9 @@ void api_user_get(struct exchange *x)
 {
     const struct user *u = &x->user;
     json_t *name = u->name[0] != '\0' ? json_string(u->name) : NULL;
-    json_t *object = json_pack("{s:o?, s:b}", "name", name, "admin", users_may(u, RIGHT_ADMIN, NO_KEY));
+    json_t *object = json_pack("{s:o?, s:b}", "name", name, "admin", users_may(x->api->users, u, RIGHT_ADMIN, NO_KEY));
 
-    add_ranges(object, u, RIGHT_READ, "read_ranges");
-    add_ranges(object, u, RIGHT_WRITE, "write_ranges");
+    add_ranges(object, x, RIGHT_READ, "read_ranges");
+    add_ranges(object, x, RIGHT_WRITE, "write_ranges");
     answer_json(x->request, 200, object, NULL);
 }

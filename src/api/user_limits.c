@@ -31,7 +31,7 @@ static bool may_write(const struct exchange *x)
 static bool take(struct exchange *x)
 {
     struct throttle *t = x->api->throttle;
-    const struct throttled_user user = throttled_user_of(&x->user);
+    const struct throttled_user user = throttled_user_of(x->api->users, &x->user);
     const uint64_t now_ms = x->api->loop->now_ms;
 
     if (may_write(x)) {
@@ -67,6 +67,6 @@ void user_limits_settle(struct exchange *x)
     const uint64_t received = http_request_received_bytes(x->request);
 
     if (x->is_within_limits && may_write(x) && received > x->throttled_bytes)
-        throttle_add_written(x->api->throttle, throttled_user_of(&x->user), received - x->throttled_bytes,
-                             x->api->loop->now_ms);
+        throttle_add_written(x->api->throttle, throttled_user_of(x->api->users, &x->user),
+                             received - x->throttled_bytes, x->api->loop->now_ms);
 }

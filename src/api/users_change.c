@@ -66,7 +66,7 @@ static void refuse_outcome(struct exchange *x, const struct user_request *r, enu
 
 static bool is_not_of_file(struct exchange *x, const struct user_request *r)
 {
-    if (users_source_of(view_of_text(r->name)) != USER_OF_FILE)
+    if (users_source_of(x->api->users, view_of_text(r->name)) != USER_OF_FILE)
         return true;
     answer_add_cause(x->request, "user_of_file");
     refuse_conflict(x, "%s is a user of the file of -users: change its line there, at every member", r->shown.text);
@@ -76,7 +76,7 @@ static bool is_not_of_file(struct exchange *x, const struct user_request *r)
 /* For a change that takes the right admin from the user. */
 static bool spares_sender(struct exchange *x, const struct user_request *r)
 {
-    if (r->force || !users_in_use() || strcmp(users_proven_name(&x->user), r->name) != 0)
+    if (r->force || !users_auth_enabled(x->api->users) || strcmp(users_proven_name(&x->user), r->name) != 0)
         return true;
     refuse_lockout(x, "let another administrator do it");
     return false;
@@ -84,14 +84,14 @@ static bool spares_sender(struct exchange *x, const struct user_request *r)
 
 /* ---- the change and its answer ---- */
 
-static struct auth_change change_of(const struct user_request *r, enum auth_change_kind kind)
+static struct auth_change change_of(const struct exchange *x, const struct user_request *r, enum auth_change_kind kind)
 {
     return (struct auth_change){.kind = kind,
                                 .name = view_of_text(r->name),
                                 .roles = bytes_view(&r->roles),
                                 .permissions = bytes_view(&r->permissions),
                                 .limits = r->limits,
-                                .outside = users_outside()};
+                                .outside = users_outside(x->api->users)};
 }
 
 static bool commit(struct exchange *x, const struct user_request *r, struct auth_change change)
@@ -99,7 +99,7 @@ static bool commit(struct exchange *x, const struct user_request *r, struct auth
     const struct service_write write = {.op = SERVICE_AUTH, .auth = &change, .origin = exchange_origin(x)};
     const uint64_t now_ms = clock_now_ms();
 
-    if (users_leaves_only_hidden_administrators(&change)) {
+    if (users_leaves_only_hidden_administrators(x->api->users, &change)) {
         refuse_outcome(x, r, AUTH_LAST_ADMINISTRATOR);
         return false;
     }
@@ -111,13 +111,13 @@ static bool commit(struct exchange *x, const struct user_request *r, struct auth
     return false;
 }
 
-static json_t *answer_of(const struct user_request *r)
+static json_t *answer_of(const struct exchange *x, const struct user_request *r)
 {
     json_t *answer = json_object();
 
     if (r->name[0] != '\0')
         json_object_set_new(answer, "name", json_string(name_text_of(view_of_text(r->name)).text));
-    json_object_set_new(answer, "checked", json_boolean(users_in_use()));
+    json_object_set_new(answer, "checked", json_boolean(users_auth_enabled(x->api->users)));
     if (r->roles.size + r->permissions.size > 0)
         json_object_set_new(answer, "rights", rights_text_list(bytes_view(&r->roles), bytes_view(&r->permissions)));
     return answer;
@@ -130,8 +130,8 @@ static void send_answer(struct exchange *x, json_t *answer)
 
 static void commit_and_answer(struct exchange *x, const struct user_request *r, enum auth_change_kind kind)
 {
-    if (commit(x, r, change_of(r, kind)))
-        send_answer(x, answer_of(r));
+    if (commit(x, r, change_of(x, r, kind)))
+        send_answer(x, answer_of(x, r));
 }
 
 /* *out has views of the scratch. */
@@ -143,7 +143,7 @@ static bool find_stored(struct exchange *x, const struct user_request *r, struct
 /* The log gets the hash alone. */
 static void commit_with_token(struct exchange *x, const struct user_request *r, enum auth_change_kind kind)
 {
-    struct auth_change change = change_of(r, kind);
+    struct auth_change change = change_of(x, r, kind);
     uint64_t random[TOKEN_WORDS];
     char token[2 * sizeof random + 1];
     uint8_t hash[USERS_HASH_SIZE];
@@ -156,7 +156,7 @@ static void commit_with_token(struct exchange *x, const struct user_request *r, 
     change.token = view_of(hash, sizeof hash);
     if (!commit(x, r, change))
         return;
-    json_t *answer = answer_of(r);
+    json_t *answer = answer_of(x, r);
     json_object_set_new(answer, "token", json_string(token));
     json_add_number(answer, "tokens", find_stored(x, r, &user) && user.new_token.size > 0 ? 2 : 1);
     send_answer(x, answer);
@@ -185,9 +185,9 @@ static void revoke_rights(struct exchange *x, const struct user_request *r)
         return;
     if (takes_admin && !spares_sender(x, r))
         return;
-    if (!commit(x, r, change_of(r, AUTH_USER_REVOKE)))
+    if (!commit(x, r, change_of(x, r, AUTH_USER_REVOKE)))
         return;
-    json_t *answer = answer_of(r);
+    json_t *answer = answer_of(x, r);
     revocation_name_rest(x->api->node, r, &notice);
     if (notice.size > 0)
         json_object_set_new(answer, "notice", json_stringn((const char *)notice.data, notice.size));
@@ -200,7 +200,7 @@ static bool ends_token_of_sender(struct exchange *x, const struct user_request *
 {
     struct auth_record user;
 
-    if (!users_in_use() || !find_stored(x, r, &user) || user.new_token.size == 0)
+    if (!users_auth_enabled(x->api->users) || !find_stored(x, r, &user) || user.new_token.size == 0)
         return false;
     return view_equal(r->finish ? user.token : user.new_token, view_of(x->user.token, sizeof x->user.token));
 }
@@ -234,9 +234,9 @@ static void ignore_facts(void *context, const struct user_facts *facts)
 /* The store takes limits for any name, but one that nobody has is probably misspelt. */
 static void limit(struct exchange *x, const struct user_request *r)
 {
-    const bool any_certificate_counts = users_have_certificates() && !users_in_use();
+    const bool any_certificate_counts = users_have_certificates(x->api->users) && !users_auth_enabled(x->api->users);
 
-    if (any_certificate_counts || users_visit_one(view_of_text(r->name), ignore_facts, NULL))
+    if (any_certificate_counts || users_visit_one(x->api->users, view_of_text(r->name), ignore_facts, NULL))
         commit_and_answer(x, r, AUTH_SET_LIMITS);
     else
         refuse_unknown_user(x, r);
@@ -246,7 +246,8 @@ static void limit(struct exchange *x, const struct user_request *r)
 static void remove_user(struct exchange *x, const struct user_request *r)
 {
     struct auth_record user;
-    const bool is_hidden = users_source_of(view_of_text(r->name)) == USER_OF_FILE && find_stored(x, r, &user);
+    const bool is_hidden =
+        users_source_of(x->api->users, view_of_text(r->name)) == USER_OF_FILE && find_stored(x, r, &user);
 
     if (is_hidden || (is_not_of_file(x, r) && spares_sender(x, r)))
         commit_and_answer(x, r, AUTH_USER_REMOVE);
@@ -265,12 +266,13 @@ static bool may_switch_on(struct exchange *x, const struct user_request *r)
     const struct view credentials = x->head->fields.headers[HEADER_AUTHORIZATION];
     uint64_t administrators = 0;
 
-    users_visit(count_administrator, &administrators);
+    users_visit(x->api->users, count_administrator, &administrators);
     if (administrators == 0) {
         refuse_conflict(x, "%s", auth_outcome_text(AUTH_NO_ADMINISTRATOR));
         return false;
     }
-    if (r->force || users_in_use() || users_would_administer(credentials, http_request_certificate(x->request)))
+    if (r->force || users_auth_enabled(x->api->users) ||
+        users_would_administer(x->api->users, credentials, http_request_certificate(x->request)))
         return true;
     refuse_lockout(x, "send it with the token or the certificate of a user that has the right admin");
     return false;
@@ -278,19 +280,19 @@ static bool may_switch_on(struct exchange *x, const struct user_request *r)
 
 static bool may_switch_off(struct exchange *x)
 {
-    if (!users_have_file())
+    if (!users_have_file(x->api->users))
         return true;
     refuse_conflict(x, "the file of -users keeps checks on: first restart the members without that option");
     return false;
 }
 
-static const char *outlook_of(const struct user_request *r)
+static const char *outlook_of(const struct exchange *x, const struct user_request *r)
 {
-    if (r->on && users_in_use())
+    if (r->on && users_auth_enabled(x->api->users))
         return "Clients are checked already, and will be so with or without a file of users.";
     if (r->on)
         return "Every client will need the token, password or certificate of a user, at once.";
-    if (!users_in_use())
+    if (!users_auth_enabled(x->api->users))
         return "Nobody is checked as it is.";
     return "Every client that gets in may read and change everything then. The users are kept.";
 }
@@ -303,8 +305,8 @@ static void switch_checks(struct exchange *x, const struct user_request *r)
         commit_and_answer(x, r, r->on ? AUTH_SWITCH_ON : AUTH_SWITCH_OFF);
         return;
     }
-    json_t *answer = answer_of(r);
-    json_object_set_new(answer, "message", json_string(outlook_of(r)));
+    json_t *answer = answer_of(x, r);
+    json_object_set_new(answer, "message", json_string(outlook_of(x, r)));
     send_answer(x, answer);
 }
 

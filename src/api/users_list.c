@@ -138,7 +138,7 @@ static void append_users(struct exchange *x, const struct last_uses *uses, struc
 {
     struct copied_user *first = NULL, **end = &first;
 
-    users_visit(append_copy, (void *)&end);
+    users_visit(x->api->users, append_copy, (void *)&end);
     while (first != NULL) {
         struct copied_user *user = first;
 
@@ -175,8 +175,9 @@ static void answer_list(struct exchange *x)
     struct bytes *out = &x->scratch->text;
 
     bytes_reset(out);
-    bytes_printf(out, "{\"checked\":%s,\"switch\":%s,\"file\":%s,\"unheard\":", truth(users_in_use()),
-                 truth(service_auth_status(x->api->node).is_on), truth(users_have_file()));
+    bytes_printf(out,
+                 "{\"checked\":%s,\"switch\":%s,\"file\":%s,\"unheard\":", truth(users_auth_enabled(x->api->users)),
+                 truth(service_auth_status(x->api->node).is_on), truth(users_have_file(x->api->users)));
     append_value(out, json_incref(uses.unheard));
     bytes_append_text(out, ",\"roles\":{");
     append_roles(x, out);

@@ -10,12 +10,14 @@
 #include "base/check.h"
 #include "server/service/service_auth.h"
 
-struct api_context *api_context_new(const struct api_options *o, struct node *node, struct http *http)
+struct api_context *api_context_new(const struct api_options *o, struct node *node, struct users *users,
+                                    struct http *http)
 {
     struct api_context *api = xcalloc(1, sizeof *api);
 
     api->options = *o;
     api->node = node;
+    api->users = users;
     api->http = http;
     api->started_s = time(NULL);
     api->scratch_count = 1 + http->worker_count;
@@ -31,9 +33,9 @@ struct api_context *api_context_new(const struct api_options *o, struct node *no
     api->loop = http->loop;
     api->scratch = &api->scratches[0];
     calls_init(&api->calls, node, api->loop, &api->scratch->result);
-    api->passwords = passwords_new(api->loop);
-    api->inquiries = inquiries_new(&api->calls, api->passwords);
-    service_auth_follow(node, users_follow_store, NULL);
+    api->passwords = passwords_new(api->loop, users);
+    api->inquiries = inquiries_new(&api->calls, users, api->passwords);
+    service_auth_follow(node, users_follow_store, users);
     watches_init(&api->watches, node, api->loop);
     api->counts = counts_new(o->slow_request_ms);
     api->throttle = throttle_new();

@@ -30,6 +30,7 @@ struct api_context {
     /* These never change, so any thread may read them. */
     struct api_options options;
     struct node *node;
+    struct users *users;
     struct http *http;
     int64_t started_s; /* by the wall clock */
 
@@ -59,7 +60,8 @@ struct scratch {
 
 /* Adds the calls and the watches to the event loop of `http`, which must not run yet. Until
  * api_context_free the table of users follows the store of `node`. */
-struct api_context *api_context_new(const struct api_options *o, struct node *node, struct http *http);
+struct api_context *api_context_new(const struct api_options *o, struct node *node, struct users *users,
+                                    struct http *http);
 void api_context_free(struct api_context *api); /* after http_stop; NULL is fine */
 
 /* That of the thread which runs the present step of the request. */

@@ -31,6 +31,7 @@ struct inquiry {
 
 struct inquiries {
     struct calls *calls;
+    struct users *users;
     struct passwords *passwords;
     /* A round serves only those that have come before it began. */
     struct inquiry_list for_next_round, in_round, caught_up;
@@ -72,21 +73,21 @@ static void end_inquiry(void *inquiry, enum password_outcome outcome, const char
     free_inquiry(q);
 }
 
-static bool has_token_of_name(const struct login *login)
+static bool has_token_of_name(struct users *users, const struct login *login)
 {
     struct user user;
 
     if (login->password.size == 0 || strlen((const char *)login->password.data) < login->password.size)
         return false;
-    return users_find(login->password, &user) && view_equal(login->name, view_of_text(user.name));
+    return users_find(users, login->password, &user) && view_equal(login->name, view_of_text(user.name));
 }
 
 static void go_on(struct inquiry *q)
 {
     put_in(NULL, q);
-    if (q->has_login && users_in_use() && has_token_of_name(&q->login))
+    if (q->has_login && users_auth_enabled(q->all->users) && has_token_of_name(q->all->users, &q->login))
         end_inquiry(q, PASSWORD_DONE, (const char *)q->login.password.data);
-    else if (q->has_login && users_have_passwords())
+    else if (q->has_login && users_have_passwords(q->all->users))
         q->job = password_check(q->all->passwords, &q->login, end_inquiry, q);
     else
         end_inquiry(q, PASSWORD_WRONG, "");
@@ -191,12 +192,13 @@ static void stop(void *inquiries)
         call_abandon(all->round);
 }
 
-struct inquiries *inquiries_new(struct calls *calls, struct passwords *passwords)
+struct inquiries *inquiries_new(struct calls *calls, struct users *users, struct passwords *passwords)
 {
     static const struct loop_part part = {.turn = turn, .due_us = due_us, .stop = stop};
     struct inquiries *all = xcalloc(1, sizeof *all);
 
     all->calls = calls;
+    all->users = users;
     all->passwords = passwords;
     TAILQ_INIT(&all->for_next_round);
     TAILQ_INIT(&all->in_round);

@@ -23,7 +23,7 @@
 #include "auth/users.h"
 
 /* Adds itself to the event loop, which must not run yet. */
-struct inquiries *inquiries_new(struct calls *calls, struct passwords *passwords);
+struct inquiries *inquiries_new(struct calls *calls, struct users *users, struct passwords *passwords);
 void inquiries_free(struct inquiries *all); /* after http_stop, before calls_free_spares */
 
 /* Whether a leader may know of changes that this member lacks. */

@@ -26,9 +26,10 @@ static bool recall_password(struct api_context *api, const struct new_request *r
     struct user_password right;
     struct login login;
 
-    if (!users_have_passwords() || !find_login(request, &parsed, &login))
+    if (!users_have_passwords(api->users) || !find_login(request, &parsed, &login))
         return false;
-    return passwords_recall(api->passwords, &login, &right) && users_find(view_of_text(right.login_token), user);
+    return passwords_recall(api->passwords, &login, &right) &&
+           users_find(api->users, view_of_text(right.login_token), user);
 }
 
 /* Returns whether the user has any right. This member's own users decide that, also for a user
@@ -36,9 +37,10 @@ static bool recall_password(struct api_context *api, const struct new_request *r
 static bool find_user(struct api_context *api, const struct new_request *request, struct user *user)
 {
     if (is_of_client(request))
-        return users_identify(request->credentials, request->certificate, user) || recall_password(api, request, user);
+        return users_identify(api->users, request->credentials, request->certificate, user) ||
+               recall_password(api, request, user);
     *user = *request->on_behalf_of;
-    return users_note_use(user);
+    return users_note_use(api->users, user);
 }
 
 static enum admission admit_by_server(const struct api_context *api, const struct new_request *request)
@@ -59,14 +61,16 @@ static enum admission refuse_stranger(const struct api_context *api, enum access
 {
     const bool has_proof = user->has_token || user->is_certified;
 
-    if (has_proof && users_in_use() && access != FOR_ADMIN_OR_SERVER && !service_auth_is_known(api->node))
+    if (has_proof && users_auth_enabled(api->users) && access != FOR_ADMIN_OR_SERVER &&
+        !service_auth_is_known(api->node))
         return REFUSED_UNKNOWN_USERS;
     return REFUSED_STRANGER;
 }
 
-static enum admission admit_by_user(const struct new_request *request, const struct user *user)
+static enum admission admit_by_user(const struct api_context *api, const struct new_request *request,
+                                    const struct user *user)
 {
-    if (access_needs_admin(request->access) && !users_may(user, RIGHT_ADMIN, NO_KEY))
+    if (access_needs_admin(request->access) && !users_may(api->users, user, RIGHT_ADMIN, NO_KEY))
         return REFUSED_NO_ADMIN;
     return ADMITTED;
 }
@@ -84,19 +88,19 @@ enum admission request_begin(struct api_context *api, const struct new_request *
     if (!is_known)
         return refuse_stranger(api, request->access, user);
     /* Others reach keys only through the service, which serves none then. */
-    if (request->access == FOR_ADMIN && !users_in_use() && !service_auth_is_known(api->node))
+    if (request->access == FOR_ADMIN && !users_auth_enabled(api->users) && !service_auth_is_known(api->node))
         return REFUSED_UNKNOWN_USERS;
-    return admit_by_user(request, user);
+    return admit_by_user(api, request, user);
 }
 
 /* Whether some change of the store would let in a client with such proofs. */
-static bool may_become_user(const struct user *user)
+static bool may_become_user(const struct api_context *api, const struct user *user)
 {
     if (user->fault != NULL)
         return false;
     if (user->has_token || user->is_certified)
         return true;
-    return !users_have_file() && !users_have_certificates(); /* the switch may be off */
+    return !users_have_file(api->users) && !users_have_certificates(api->users); /* the switch may be off */
 }
 
 struct inquiry *request_inquire(struct api_context *api, const struct new_request *request, const struct user *user,
@@ -104,10 +108,10 @@ struct inquiry *request_inquire(struct api_context *api, const struct new_reques
 {
     struct credentials parsed;
     struct login login;
-    const bool has_login = find_login(request, &parsed, &login) && !users_may(user, RIGHT_STATUS, NO_KEY);
-    const bool may_have_password = has_login && users_have_passwords() && users_in_use();
+    const bool has_login = find_login(request, &parsed, &login) && !users_may(api->users, user, RIGHT_STATUS, NO_KEY);
+    const bool may_have_password = has_login && users_have_passwords(api->users) && users_auth_enabled(api->users);
 
-    if (!may_have_password && !(may_become_user(user) && inquiries_may_learn(api->inquiries)))
+    if (!may_have_password && !(may_become_user(api, user) && inquiries_may_learn(api->inquiries)))
         return NULL;
     return inquiry_begin(api->inquiries, has_login ? &login : NULL, ended, owner);
 }

@@ -50,6 +50,7 @@ struct kept_bucket {
 
 struct passwords {
     struct loop *loop;
+    struct users *users;
     struct pool pool;
     TAILQ_HEAD(password_jobs, password_job) waiting, ended;
     uint64_t round; /* of the job that has begun last */
@@ -101,9 +102,10 @@ static void keep(struct passwords *all, const uint8_t digest[USERS_HASH_SIZE])
 }
 
 /* False: no password can be right. */
-static bool find_expected(const struct login *login, struct user_password *out, uint8_t digest[USERS_HASH_SIZE])
+static bool find_expected(struct passwords *all, const struct login *login, struct user_password *out,
+                          uint8_t digest[USERS_HASH_SIZE])
 {
-    if (!password_is_valid(login->password) || !users_password_of(login->name, out))
+    if (!password_is_valid(login->password) || !users_password_of(all->users, login->name, out))
         return false;
     make_digest(login, out, digest);
     return strncmp(out->hash, BCRYPT, strlen(BCRYPT)) == 0;
@@ -113,7 +115,7 @@ bool passwords_recall(struct passwords *all, const struct login *login, struct u
 {
     uint8_t digest[USERS_HASH_SIZE];
 
-    return find_expected(login, out, digest) && is_kept(all, digest);
+    return find_expected(all, login, out, digest) && is_kept(all, digest);
 }
 
 /* ---- in the pool ---- */
@@ -317,7 +319,7 @@ struct password_job *password_check(struct passwords *all, const struct login *l
 {
     struct password_job *job = new_job(all, login->password, login->ip, ended, owner);
 
-    if (!find_expected(login, &job->expected, job->digest)) {
+    if (!find_expected(all, login, &job->expected, job->digest)) {
         job->expected = (struct user_password){.hash = ""};
         return enqueue(job);
     }
@@ -371,13 +373,14 @@ static void stop(void *passwords)
     pool_stop(&all->pool);
 }
 
-struct passwords *passwords_new(struct loop *loop)
+struct passwords *passwords_new(struct loop *loop, struct users *users)
 {
     static const struct loop_part part = {.turn = turn, .due_us = due_us, .tick = tick, .stop = stop};
     const long threads = MAX(1, MIN(sysconf(_SC_NPROCESSORS_ONLN) / 2, PASSWORD_THREADS_MAX));
     struct passwords *all = xcalloc(1, sizeof *all);
 
     all->loop = loop;
+    all->users = users;
     pool_init(&all->pool, "passwords", (unsigned)threads, loop->notifier);
     TAILQ_INIT(&all->waiting);
     TAILQ_INIT(&all->ended);

@@ -31,7 +31,7 @@ enum password_outcome {
 typedef void password_ended(void *owner, enum password_outcome outcome, const char *text);
 
 /* Adds itself to the event loop, which must not run yet. */
-struct passwords *passwords_new(struct loop *loop);
+struct passwords *passwords_new(struct loop *loop, struct users *users);
 void passwords_free(struct passwords *all); /* after http_stop */
 
 /* At most PASSWORD_MAX_BYTES, none of which is 0. Any thread. */

@@ -34,9 +34,9 @@ struct throttled_user {
     struct auth_limits limits;
 };
 
-static inline struct throttled_user throttled_user_of(const struct user *u)
+static inline struct throttled_user throttled_user_of(struct users *users, const struct user *u)
 {
-    return (struct throttled_user){users_proven_name(u), users_limits(u)};
+    return (struct throttled_user){users_proven_name(u), users_limits(users, u)};
 }
 
 struct throttle;

@@ -17,30 +17,50 @@
 
 _Static_assert(sizeof(struct user_password){0}.login_token == ACCOUNT_LOGIN_TOKEN_SIZE, "a login's token has room");
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct accounts of_file, of_store; /* guarded by `lock` */
-static struct why doubt;                  /* likewise */
+struct users {
+    pthread_mutex_t lock;
+    struct accounts of_file, of_store; /* guarded by `lock` */
+    struct why doubt;                  /* likewise */
 
-/* Written with the lock, and read without it, so that a server without users takes none for a
- * request. */
-static _Atomic bool has_file, takes_certificates, is_on, is_unknown, has_passwords, has_limits;
-static _Atomic uint64_t version;
+    /* Written with the lock, and read without it, so that a server without users takes no lock for
+     * a request. */
+    _Atomic bool has_file, takes_certificates, is_on, has_passwords, has_limits;
+    _Atomic uint64_t version;
+};
+
+struct users *users_new(void)
+{
+    struct users *users = xcalloc(1, sizeof *users);
+
+    CHECK(pthread_mutex_init(&users->lock, NULL) == 0);
+    return users;
+}
+
+void users_free(struct users *users)
+{
+    if (users == NULL)
+        return;
+    accounts_clear(&users->of_file);
+    accounts_clear(&users->of_store);
+    pthread_mutex_destroy(&users->lock);
+    free(users);
+}
 
 /* ---- the sources ---- */
 
 /* Clears *meaning. */
-static void hash_meaning(struct bytes *meaning, uint8_t hash[USERS_HASH_SIZE])
+static void hash_meaning(struct users *users, struct bytes *meaning, uint8_t hash[USERS_HASH_SIZE])
 {
-    if (takes_certificates)
+    if (users->takes_certificates)
         bytes_append_text(meaning, "certificates");
     accounts_hash_token(bytes_view(meaning), hash);
     bytes_clear(meaning);
 }
 
-void users_take_certificates(uint8_t hash[USERS_HASH_SIZE])
+void users_take_certificates(struct users *users, uint8_t hash[USERS_HASH_SIZE])
 {
-    takes_certificates = true;
-    hash_meaning(&(struct bytes){.limit = BYTES_NO_LIMIT}, hash);
+    users->takes_certificates = true;
+    hash_meaning(users, &(struct bytes){.limit = BYTES_NO_LIMIT}, hash);
 }
 
 /* With the lock. Afterwards *fresh has the old table, so that it can be freed without. */
@@ -53,173 +73,150 @@ static void replace(struct accounts *table, struct accounts *fresh)
     *fresh = old;
 }
 
-int users_load(const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why)
+int users_load(struct users *users, const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why)
 {
     struct bytes meaning = {.limit = BYTES_NO_LIMIT};
     struct accounts fresh = {.by_name = NULL};
     struct permissions read;
-    int err = users_file_read(path, takes_certificates ? TOKENS_OPTIONAL : TOKENS_NEEDED, &read, why);
+    int err = users_file_read(path, users->takes_certificates ? TOKENS_OPTIONAL : TOKENS_NEEDED, &read, why);
 
     if (err != 0)
         return err;
     users_file_encode(&read, &meaning);
-    hash_meaning(&meaning, hash);
+    hash_meaning(users, &meaning, hash);
     users_file_fill(&read, &fresh);
-    pthread_mutex_lock(&lock);
-    replace(&of_file, &fresh);
-    doubt = read.doubt;
-    has_file = true;
-    pthread_mutex_unlock(&lock);
+    pthread_mutex_lock(&users->lock);
+    replace(&users->of_file, &fresh);
+    users->doubt = read.doubt;
+    users->has_file = true;
+    pthread_mutex_unlock(&users->lock);
     accounts_clear(&fresh);
     users_file_clear(&read);
     return 0;
 }
 
-struct why users_doubt(void)
+struct why users_doubt(struct users *users)
 {
     struct why copy;
 
-    pthread_mutex_lock(&lock);
-    copy = doubt;
-    pthread_mutex_unlock(&lock);
+    pthread_mutex_lock(&users->lock);
+    copy = users->doubt;
+    pthread_mutex_unlock(&users->lock);
     return copy;
 }
 
 /* A member that has lost its store keeps the users that it had: they are the best that it knows. */
 void users_follow_store(void *context, const struct auth_update *update)
 {
+    struct users *users = context;
     struct accounts fresh = {.by_name = NULL};
 
-    (void)context;
-    if (!update->status.is_known) {
-        is_unknown = true;
+    if (!update->status.is_known)
         return;
-    }
     if (update->is_whole)
         accounts_update(&fresh, update);
-    pthread_mutex_lock(&lock);
+    pthread_mutex_lock(&users->lock);
     if (update->is_whole)
-        replace(&of_store, &fresh);
+        replace(&users->of_store, &fresh);
     else
-        accounts_update(&of_store, update);
-    is_on = update->status.is_on;
-    has_passwords = of_store.password_count > 0;
-    has_limits = of_store.limits_count > 0;
-    is_unknown = false;
-    version = auth_version(update->status.revision, update->status.is_on); /* last of all */
-    pthread_mutex_unlock(&lock);
+        accounts_update(&users->of_store, update);
+    users->is_on = update->status.is_on;
+    users->has_passwords = users->of_store.password_count > 0;
+    users->has_limits = users->of_store.limits_count > 0;
+    users->version = auth_version(update->status.revision, update->status.is_on); /* last of all */
+    pthread_mutex_unlock(&users->lock);
     accounts_clear(&fresh);
 }
 
-void users_forget(void)
+bool users_auth_enabled(struct users *users)
 {
-    pthread_mutex_lock(&lock);
-    accounts_clear(&of_file);
-    accounts_clear(&of_store);
-    doubt = (struct why){""};
-    has_file = false;
-    takes_certificates = false;
-    is_on = false;
-    is_unknown = false;
-    has_passwords = false;
-    has_limits = false;
-    pthread_mutex_unlock(&lock);
+    return users->has_file || users->is_on;
 }
 
-bool users_in_use(void)
+bool users_need_credentials(struct users *users)
 {
-    return has_file || is_on;
+    return users_auth_enabled(users) || users->takes_certificates;
 }
 
-bool users_are_checked(void)
+bool users_have_passwords(struct users *users)
 {
-    return users_in_use() || takes_certificates;
+    return users->has_passwords;
 }
 
-bool users_are_known(void)
+bool users_have_file(struct users *users)
 {
-    return !is_unknown;
+    return users->has_file;
 }
 
-bool users_have_passwords(void)
+bool users_have_certificates(struct users *users)
 {
-    return has_passwords;
+    return users->takes_certificates;
 }
 
-bool users_have_file(void)
+struct auth_outside users_outside(struct users *users)
 {
-    return has_file;
-}
+    struct auth_outside outside = {.has_file = users->has_file, .takes_certificates = users->takes_certificates};
 
-bool users_have_certificates(void)
-{
-    return takes_certificates;
-}
-
-struct auth_outside users_outside(void)
-{
-    struct auth_outside outside = {.has_file = has_file, .takes_certificates = takes_certificates};
-
-    pthread_mutex_lock(&lock);
-    outside.has_administrator = of_file.admin_count > 0;
-    pthread_mutex_unlock(&lock);
+    pthread_mutex_lock(&users->lock);
+    outside.has_administrator = users->of_file.admin_count > 0;
+    pthread_mutex_unlock(&users->lock);
     return outside;
 }
 
-uint64_t users_version(void)
+uint64_t users_version(struct users *users)
 {
-    return version;
+    return users->version;
 }
 
 /* ---- accounts, with the lock. NULL: there is none ---- */
 
-static struct account *account_of_name(struct view name)
+static struct account *account_of_name(struct users *users, struct view name)
 {
-    struct account *a = accounts_find(&of_file, AUTH_USER, name);
+    struct account *a = accounts_find(&users->of_file, AUTH_USER, name);
 
-    return a != NULL ? a : accounts_find(&of_store, AUTH_USER, name);
+    return a != NULL ? a : accounts_find(&users->of_store, AUTH_USER, name);
 }
 
-static struct account *account_of_token(const uint8_t hash[USERS_HASH_SIZE])
+static struct account *account_of_token(struct users *users, const uint8_t hash[USERS_HASH_SIZE])
 {
-    struct account *a = accounts_of_token(&of_file, hash);
+    struct account *a = accounts_of_token(&users->of_file, hash);
 
     if (a != NULL)
         return a;
-    a = accounts_of_token(&of_store, hash);
-    if (a != NULL && accounts_find(&of_file, AUTH_USER, a->record.name) != NULL)
+    a = accounts_of_token(&users->of_store, hash);
+    if (a != NULL && accounts_find(&users->of_file, AUTH_USER, a->record.name) != NULL)
         return NULL; /* the file wins the name */
     return a;
 }
 
-static struct account *account_of(const struct user *u)
+static struct account *account_of(struct users *users, const struct user *u)
 {
     if (u->is_certified && !u->has_token)
-        return account_of_name(view_of_text(u->name));
-    return account_of_token(u->token);
+        return account_of_name(users, view_of_text(u->name));
+    return account_of_token(users, u->token);
 }
 
 /* ---- the last administrator ---- */
 
-static bool can_administer(const struct account *a)
+static bool can_administer(struct users *users, const struct account *a)
 {
-    return a->is_admin && (a->token_count > 0 || a->record.password.size > 0 || takes_certificates);
+    return a->is_admin && (a->token_count > 0 || a->record.password.size > 0 || users->takes_certificates);
 }
 
 /* Whether the store has other administrators than `leaving`, and the file hides them all. */
-static bool others_are_hidden(const struct account *leaving)
+static bool others_are_hidden(struct users *users, const struct account *leaving)
 {
     struct bytes array = {.limit = BYTES_NO_LIMIT};
     const struct account *const *accounts = NULL;
     size_t others = 0, hidden = 0;
 
-    accounts_list(&of_store, &array);
+    accounts_list(&users->of_store, &array);
     accounts = (const void *)array.data;
     for (size_t i = 0; i < array.size / sizeof(struct account *); i++) {
-        if (accounts[i] == leaving || !can_administer(accounts[i]))
+        if (accounts[i] == leaving || !can_administer(users, accounts[i]))
             continue;
         others++;
-        hidden += account_of_name(accounts[i]->record.name) != accounts[i];
+        hidden += account_of_name(users, accounts[i]->record.name) != accounts[i];
     }
     bytes_clear(&array);
     return others > 0 && hidden == others;
@@ -232,17 +229,17 @@ static bool takes_right_admin(const struct auth_change *change)
     return change->kind == AUTH_USER_REMOVE;
 }
 
-bool users_leaves_only_hidden_administrators(const struct auth_change *change)
+bool users_leaves_only_hidden_administrators(struct users *users, const struct auth_change *change)
 {
     const struct account *a = NULL;
     bool is_last = false;
 
-    if (!has_file || !takes_right_admin(change))
+    if (!users->has_file || !takes_right_admin(change))
         return false;
-    pthread_mutex_lock(&lock);
-    a = account_of_name(change->name);
-    is_last = of_file.admin_count == 0 && a != NULL && can_administer(a) && others_are_hidden(a);
-    pthread_mutex_unlock(&lock);
+    pthread_mutex_lock(&users->lock);
+    a = account_of_name(users, change->name);
+    is_last = users->of_file.admin_count == 0 && a != NULL && can_administer(users, a) && others_are_hidden(users, a);
+    pthread_mutex_unlock(&users->lock);
     return is_last;
 }
 
@@ -263,19 +260,20 @@ static bool has_form_of_token(struct view secret)
 
 /* A user may be forwarded to the leader, and a password is easily guessed from a hash without salt.
  * A token of another form than raftd's is one of the file, and so is known without an inquiry. */
-static bool may_be_password(const struct credentials *credentials, const uint8_t hash[USERS_HASH_SIZE])
+static bool may_be_password(struct users *users, const struct credentials *credentials,
+                            const uint8_t hash[USERS_HASH_SIZE])
 {
     bool is_token = false;
 
-    if (!has_passwords || credentials->name.size == 0 || has_form_of_token(credentials->secret))
+    if (!users->has_passwords || credentials->name.size == 0 || has_form_of_token(credentials->secret))
         return false;
-    pthread_mutex_lock(&lock);
-    is_token = account_of_token(hash) != NULL;
-    pthread_mutex_unlock(&lock);
+    pthread_mutex_lock(&users->lock);
+    is_token = account_of_token(users, hash) != NULL;
+    pthread_mutex_unlock(&users->lock);
     return !is_token;
 }
 
-static struct user user_of_credentials(struct view text)
+static struct user user_of_credentials(struct users *users, struct view text)
 {
     struct user u = {.has_token = text.size > 0};
     struct credentials credentials;
@@ -283,7 +281,7 @@ static struct user user_of_credentials(struct view text)
     credentials_parse(text, &credentials);
     if (credentials.secret.size > 0) /* even if the file has the hash of the empty token */
         accounts_hash_token(credentials.secret, u.token);
-    if (may_be_password(&credentials, u.token))
+    if (may_be_password(users, &credentials, u.token))
         memset(u.token, 0xff, sizeof u.token); /* a wrong token: it wins over a certificate */
     return u;
 }
@@ -296,65 +294,66 @@ static struct user user_of_certificate(const struct certificate *certificate)
     return u;
 }
 
-static bool may_without_users(const struct user *u)
+static bool may_without_users(struct users *users, const struct user *u)
 {
-    return !takes_certificates || u->is_certified;
+    return !users->takes_certificates || u->is_certified;
 }
 
-bool users_note_use(struct user *u)
+bool users_note_use(struct users *users, struct user *u)
 {
     struct account *a = NULL;
 
-    if (!users_in_use())
-        return may_without_users(u);
+    if (!users_auth_enabled(users))
+        return may_without_users(users, u);
     if (u->is_certified && u->has_token) { /* it was identified before tokens counted */
         u->is_certified = false;
         u->name[0] = '\0';
     }
-    pthread_mutex_lock(&lock);
-    a = account_of(u);
+    pthread_mutex_lock(&users->lock);
+    a = account_of(users, u);
     if (a != NULL) {
         a->last_use_s = time(NULL);
         CHECK(text_copy(u->name, sizeof u->name, a->record.name) == 0);
     }
-    pthread_mutex_unlock(&lock);
+    pthread_mutex_unlock(&users->lock);
     return a != NULL;
 }
 
-bool users_find(struct view credentials, struct user *out)
+bool users_find(struct users *users, struct view credentials, struct user *out)
 {
-    *out = user_of_credentials(credentials);
-    return users_note_use(out);
+    *out = user_of_credentials(users, credentials);
+    return users_note_use(users, out);
 }
 
 /* A token is kept even while none counts: the switch may be on before the request is served. */
-bool users_identify(struct view credentials, const struct certificate *certificate, struct user *out)
+bool users_identify(struct users *users, struct view credentials, const struct certificate *certificate,
+                    struct user *out)
 {
     const bool has_token = credentials.size > 0;
 
-    if (certificate == NULL || (has_token && users_in_use()))
-        return users_find(credentials, out);
+    if (certificate == NULL || (has_token && users_auth_enabled(users)))
+        return users_find(users, credentials, out);
     *out = user_of_certificate(certificate);
     out->has_token = has_token;
     if (out->is_certified) {
-        const struct user by_token = user_of_credentials(credentials);
+        const struct user by_token = user_of_credentials(users, credentials);
 
         memcpy(out->token, by_token.token, sizeof out->token);
     }
-    return users_note_use(out);
+    return users_note_use(users, out);
 }
 
-bool users_would_administer(struct view credentials, const struct certificate *certificate)
+bool users_would_administer(struct users *users, struct view credentials, const struct certificate *certificate)
 {
-    const struct user u = certificate == NULL || credentials.size > 0 ? user_of_credentials(credentials)
+    const struct user u = certificate == NULL || credentials.size > 0 ? user_of_credentials(users, credentials)
                                                                       : user_of_certificate(certificate);
     const struct account *a = NULL;
     bool is_admin = false;
 
-    pthread_mutex_lock(&lock);
-    a = account_of(&u);
+    pthread_mutex_lock(&users->lock);
+    a = account_of(users, &u);
     is_admin = a != NULL && a->is_admin;
-    pthread_mutex_unlock(&lock);
+    pthread_mutex_unlock(&users->lock);
     return is_admin;
 }
 
@@ -375,23 +374,23 @@ struct shown_name users_log_name(const struct user *u)
     return certificate_show_name(name[0] != '\0' ? name : "-");
 }
 
-bool users_password_of(struct view name, struct user_password *out)
+bool users_password_of(struct users *users, struct view name, struct user_password *out)
 {
     const struct account *a = NULL;
     bool has_password = false;
 
-    pthread_mutex_lock(&lock);
-    a = account_of_name(name);
-    if (a != NULL && accounts_login_token(&of_store, a, out->login_token))
+    pthread_mutex_lock(&users->lock);
+    a = account_of_name(users, name);
+    if (a != NULL && accounts_login_token(&users->of_store, a, out->login_token))
         has_password = text_copy(out->hash, sizeof out->hash, a->record.password) == 0;
-    pthread_mutex_unlock(&lock);
+    pthread_mutex_unlock(&users->lock);
     return has_password;
 }
 
 /* ---- what a user may do ---- */
 
 /* With the lock. */
-static bool account_may(const struct account *a, enum right right, struct key_extent keys)
+static bool account_may(struct users *users, const struct account *a, enum right right, struct key_extent keys)
 {
     if (a == NULL)
         return false;
@@ -399,103 +398,103 @@ static bool account_may(const struct account *a, enum right right, struct key_ex
         return true;
     if (right == RIGHT_ADMIN)
         return false;
-    return accounts_may(&of_store, a, right, keys); /* the file has no role but root */
+    return accounts_may(&users->of_store, a, right, keys); /* the file has no role but root */
 }
 
-static bool may(const struct user *u, enum right right, struct key_extent keys)
+static bool may(struct users *users, const struct user *u, enum right right, struct key_extent keys)
 {
     bool has_right = false;
 
-    if (!users_in_use())
-        return may_without_users(u);
-    pthread_mutex_lock(&lock);
-    has_right = account_may(account_of(u), right, keys);
-    pthread_mutex_unlock(&lock);
+    if (!users_auth_enabled(users))
+        return may_without_users(users, u);
+    pthread_mutex_lock(&users->lock);
+    has_right = account_may(users, account_of(users, u), right, keys);
+    pthread_mutex_unlock(&users->lock);
     return has_right;
 }
 
-bool users_may_range(const struct user *u, enum right right, struct view begin, struct view end)
+bool users_may_range(struct users *users, const struct user *u, enum right right, struct view begin, struct view end)
 {
     const bool has_end = end.size > 0 && !view_equal(end, TXN_END_OF_KEYS);
     const struct key_extent keys = {begin.size > 0 ? begin : FIRST_KEY, {end, has_end ? BOUND_BEFORE : BOUND_NONE}};
 
-    return may(u, right, keys);
+    return may(users, u, right, keys);
 }
 
-bool users_may_key(const struct user *u, enum right right, struct view key)
+bool users_may_key(struct users *users, const struct user *u, enum right right, struct view key)
 {
     if (key.size == 0)
-        return users_may(u, right, ALL_KEYS);
-    return may(u, right, (struct key_extent){key, {key, BOUND_AFTER}});
+        return users_may(users, u, right, ALL_KEYS);
+    return may(users, u, right, (struct key_extent){key, {key, BOUND_AFTER}});
 }
 
-bool users_may(const struct user *u, enum right right, struct view prefix)
+bool users_may(struct users *users, const struct user *u, enum right right, struct view prefix)
 {
     uint8_t end[COMMAND_KEY_MAX];
 
     if (prefix.size > sizeof end) /* the right to a shorter prefix includes it */
         prefix.size = sizeof end;
-    return users_may_range(u, right, prefix, txn_prefix_end(prefix, end));
+    return users_may_range(users, u, right, prefix, txn_prefix_end(prefix, end));
 }
 
-void users_list_ranges(const struct user *u, enum right right, struct bytes *list)
+void users_list_ranges(struct users *users, const struct user *u, enum right right, struct bytes *list)
 {
     const enum auth_access access = right == RIGHT_READ ? AUTH_READ : AUTH_WRITE;
     const struct account *a = NULL;
 
-    if (users_may(u, RIGHT_ADMIN, NO_KEY)) {
+    if (users_may(users, u, RIGHT_ADMIN, NO_KEY)) {
         auth_permissions_append(list, &(struct auth_permission){access, FIRST_KEY, TXN_END_OF_KEYS});
         return;
     }
-    if (!users_in_use())
+    if (!users_auth_enabled(users))
         return;
-    pthread_mutex_lock(&lock);
-    a = account_of(u);
+    pthread_mutex_lock(&users->lock);
+    a = account_of(users, u);
     if (a != NULL)
-        accounts_list_ranges(&of_store, a, right, list);
-    pthread_mutex_unlock(&lock);
+        accounts_list_ranges(&users->of_store, a, right, list);
+    pthread_mutex_unlock(&users->lock);
 }
 
 /* With the lock. */
-static struct auth_limits limits_of(struct view name)
+static struct auth_limits limits_of(struct users *users, struct view name)
 {
-    const struct account *a = accounts_find(&of_store, AUTH_LIMITS, name);
+    const struct account *a = accounts_find(&users->of_store, AUTH_LIMITS, name);
 
     return a != NULL ? a->record.limits : (struct auth_limits){.requests = 0};
 }
 
-struct auth_limits users_limits(const struct user *u)
+struct auth_limits users_limits(struct users *users, const struct user *u)
 {
     struct auth_limits limits = {.requests = 0};
 
-    if (!has_limits)
+    if (!users->has_limits)
         return limits;
-    pthread_mutex_lock(&lock);
-    limits = limits_of(view_of_text(users_proven_name(u)));
-    pthread_mutex_unlock(&lock);
+    pthread_mutex_lock(&users->lock);
+    limits = limits_of(users, view_of_text(users_proven_name(u)));
+    pthread_mutex_unlock(&users->lock);
     return limits;
 }
 
 /* ---- for administrators ---- */
 
 /* With the lock. */
-static enum user_source source_of(struct view name)
+static enum user_source source_of(struct users *users, struct view name)
 {
-    if (accounts_find(&of_file, AUTH_USER, name) != NULL)
+    if (accounts_find(&users->of_file, AUTH_USER, name) != NULL)
         return USER_OF_FILE;
-    return accounts_find(&of_store, AUTH_USER, name) != NULL ? USER_OF_STORE : USER_OF_NOWHERE;
+    return accounts_find(&users->of_store, AUTH_USER, name) != NULL ? USER_OF_STORE : USER_OF_NOWHERE;
 }
 
 /* With the lock. */
-static bool visit_name(struct view name, users_visitor *visit, void *context)
+static bool visit_name(struct users *users, struct view name, users_visitor *visit, void *context)
 {
-    const struct account *a = account_of_name(name);
-    struct user_facts facts = {.name = name, .source = source_of(name), .limits = limits_of(name)};
+    const struct account *a = account_of_name(users, name);
+    struct user_facts facts = {.name = name, .source = source_of(users, name), .limits = limits_of(users, name)};
 
-    if (a == NULL && accounts_find(&of_store, AUTH_LIMITS, name) == NULL)
+    if (a == NULL && accounts_find(&users->of_store, AUTH_LIMITS, name) == NULL)
         return false;
     if (a != NULL) {
-        facts.hides_stored = facts.source == USER_OF_FILE && accounts_find(&of_store, AUTH_USER, name) != NULL;
+        facts.hides_stored = facts.source == USER_OF_FILE && accounts_find(&users->of_store, AUTH_USER, name) != NULL;
         facts.roles = a->record.roles;
         facts.permissions = a->record.permissions;
         facts.token_count = a->token_count;
@@ -506,13 +505,13 @@ static bool visit_name(struct view name, users_visitor *visit, void *context)
     return true;
 }
 
-bool users_visit_one(struct view name, users_visitor *visit, void *context)
+bool users_visit_one(struct users *users, struct view name, users_visitor *visit, void *context)
 {
     bool is_there = false;
 
-    pthread_mutex_lock(&lock);
-    is_there = visit_name(name, visit, context);
-    pthread_mutex_unlock(&lock);
+    pthread_mutex_lock(&users->lock);
+    is_there = visit_name(users, name, visit, context);
+    pthread_mutex_unlock(&users->lock);
     return is_there;
 }
 
@@ -524,14 +523,14 @@ static int compare_names(const void *a, const void *b)
 }
 
 /* With the lock. Appends the names of all accounts as a sorted list, each once. */
-static void list_names(struct bytes *names)
+static void list_names(struct users *users, struct bytes *names)
 {
     struct bytes array = {.limit = BYTES_NO_LIMIT};
     const struct account *const *accounts = NULL;
     size_t count = 0;
 
-    accounts_list(&of_file, &array);
-    accounts_list(&of_store, &array);
+    accounts_list(&users->of_file, &array);
+    accounts_list(&users->of_store, &array);
     accounts = (const void *)array.data;
     count = array.size / sizeof(struct account *);
     if (count > 0)
@@ -546,24 +545,24 @@ static void list_names(struct bytes *names)
 }
 
 /* Requests get the lock between two names, since a visit of very many takes long. */
-void users_visit(users_visitor *visit, void *context)
+void users_visit(struct users *users, users_visitor *visit, void *context)
 {
     struct bytes names = {.limit = BYTES_NO_LIMIT};
 
-    pthread_mutex_lock(&lock);
-    list_names(&names);
-    pthread_mutex_unlock(&lock);
+    pthread_mutex_lock(&users->lock);
+    list_names(users, &names);
+    pthread_mutex_unlock(&users->lock);
     for (struct view rest = bytes_view(&names); rest.size > 0;)
-        (void)users_visit_one(text_cut(&rest, '\0'), visit, context);
+        (void)users_visit_one(users, text_cut(&rest, '\0'), visit, context);
     bytes_clear(&names);
 }
 
-enum user_source users_source_of(struct view name)
+enum user_source users_source_of(struct users *users, struct view name)
 {
     enum user_source source;
 
-    pthread_mutex_lock(&lock);
-    source = source_of(name);
-    pthread_mutex_unlock(&lock);
+    pthread_mutex_lock(&users->lock);
+    source = source_of(users, name);
+    pthread_mutex_unlock(&users->lock);
     return source;
 }

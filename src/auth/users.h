@@ -34,50 +34,53 @@ struct user {
     const char *fault;                /* of a refused certificate, unless a token counts */
 };
 
+/* An empty table, which admits every client. */
+struct users *users_new(void);
+void users_free(struct users *users); /* NULL is fine */
+
 /* ---- the sources ---- */
 
 /* From now on certificates name users. Call it before users_load. Both set `hash`, by which members
  * see whether their options admit the same clients. */
-void users_take_certificates(uint8_t hash[USERS_HASH_SIZE]);
+void users_take_certificates(struct users *users, uint8_t hash[USERS_HASH_SIZE]);
 /* Replaces the users of the file, unless it is invalid. `hash` ignores comments, blanks and
  * order. */
-int users_load(const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why);
+int users_load(struct users *users, const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why);
 /* FILE:LINE, cause and remedy for a right in the file that is hardly what was meant; "": none. */
-struct why users_doubt(void);
-/* For service_auth_follow; it needs no context. */
+struct why users_doubt(struct users *users);
+/* For service_auth_follow; its context is the table. */
 auth_follower users_follow_store;
-/* Takes all users and certificates back, for tests that share a process. */
-void users_forget(void);
 
-/* These change at any time, but for the last two. */
-bool users_in_use(void);            /* by the file or the switch, so tokens count */
-bool users_are_checked(void);       /* by tokens, by certificates, or by both */
-bool users_are_known(void);         /* false: the store's are not, nor is its switch */
-bool users_have_passwords(void);    /* some user has one */
-bool users_have_file(void);         /* users_load has succeeded */
-bool users_have_certificates(void); /* users_take_certificates was called */
+/* Whether the users file or the store enables authentication, so that tokens are checked. */
+bool users_auth_enabled(struct users *users);
+/* Whether a client needs credentials of any kind: a token, a password or a certificate. */
+bool users_need_credentials(struct users *users);
+bool users_have_passwords(struct users *users);    /* some user has one */
+bool users_have_file(struct users *users);         /* users_load has succeeded */
+bool users_have_certificates(struct users *users); /* users_take_certificates was called */
 /* For each change that this member proposes. */
-struct auth_outside users_outside(void);
+struct auth_outside users_outside(struct users *users);
 /* Whether the change takes the last administrator away, apart from users that the file hides. The
  * store would count those. */
-bool users_leaves_only_hidden_administrators(const struct auth_change *change);
+bool users_leaves_only_hidden_administrators(struct users *users, const struct auth_change *change);
 /* Rises with each change that the store makes. A decision that was made before may be outdated. */
-uint64_t users_version(void);
+uint64_t users_version(struct users *users);
 
 /* ---- who a client is ---- */
 
 void users_hash_token(struct view token, uint8_t hash[USERS_HASH_SIZE]);
 /* `credentials`: "Bearer TOKEN", "Basic ..." or a bare token. False: *out is without any right. */
-bool users_find(struct view credentials, struct user *out);
+bool users_find(struct users *users, struct view credentials, struct user *out);
 /* The same for a client that may have sent credentials, and may have shown a certificate (NULL: it
  * has not). Where tokens count, credentials win, also if they are wrong. */
-bool users_identify(struct view credentials, const struct certificate *certificate, struct user *out);
+bool users_identify(struct users *users, struct view credentials, const struct certificate *certificate,
+                    struct user *out);
 /* A request of the user begins. Gives it the name that its token has here, and notes the use.
  * False: it has no right at all. */
-bool users_note_use(struct user *u);
+bool users_note_use(struct users *users, struct user *u);
 /* Whether such a client would be an administrator if the switch were on, as far as tokens and
  * certificates tell. */
-bool users_would_administer(struct view credentials, const struct certificate *certificate);
+bool users_would_administer(struct users *users, struct view credentials, const struct certificate *certificate);
 /* "" for NULL, an unknown user, and a refused certificate, in which anybody can have any name. */
 const char *users_proven_name(const struct user *u);
 /* That name as log lines have it, and "-" for none. */
@@ -90,30 +93,31 @@ struct user_password {
     char login_token[2 * USERS_HASH_SIZE + 1]; /* for a client that knows the password */
 };
 /* False: no user has that name, or it has no password. */
-bool users_password_of(struct view name, struct user_password *out);
+bool users_password_of(struct users *users, struct view name, struct user_password *out);
 
 /* ---- what a user may do. RIGHT_WRITE does not include RIGHT_READ ---- */
 
 /* Whether the user has the right to all keys with that prefix. RIGHT_STATUS and RIGHT_ADMIN do not
  * depend on it. */
-bool users_may(const struct user *u, enum right right, struct view prefix);
+bool users_may(struct users *users, const struct user *u, enum right right, struct view prefix);
 /* The same for one key. An empty one, which no key is, stands for all. */
-bool users_may_key(const struct user *u, enum right right, struct view key);
+bool users_may_key(struct users *users, const struct user *u, enum right right, struct view key);
 /* The same for the keys begin..end. An `end` that is empty, or one byte 0, is no bound. */
-bool users_may_range(const struct user *u, enum right right, struct view begin, struct view end);
+bool users_may_range(struct users *users, const struct user *u, enum right right, struct view begin, struct view end);
 /* Appends the ranges that the user may read, or write, itself or by its roles: a sorted list for
  * auth_permissions_take. */
-void users_list_ranges(const struct user *u, enum right right, struct bytes *list);
+void users_list_ranges(struct users *users, const struct user *u, enum right right, struct bytes *list);
 /* Those of its name; all 0 if it has none. It takes no lock while no name has limits. */
-struct auth_limits users_limits(const struct user *u);
+struct auth_limits users_limits(struct users *users, const struct user *u);
 
 /* For a client without any right. False: it needs a token, and certificates have no part in that.
  * Else *why has the cause and the next step, in at most 230 bytes of ASCII without quotes. */
-bool users_explain_certificate(const struct user *u, struct why *why);
+bool users_explain_certificate(struct users *users, const struct user *u, struct why *why);
 /* Appends the reason for a refusal: web may not write "orders/7", only "session/" */
-void users_explain(const struct user *u, enum right right, struct view key, struct bytes *out);
+void users_explain(struct users *users, const struct user *u, enum right right, struct view key, struct bytes *out);
 /* The same with the words `keys` in the place of a key. */
-void users_explain_unnamed(const struct user *u, enum right right, const char *keys, struct bytes *out);
+void users_explain_unnamed(struct users *users, const struct user *u, enum right right, const char *keys,
+                           struct bytes *out);
 
 /* ---- for administrators ---- */
 
@@ -138,9 +142,9 @@ struct user_facts {
 /* It runs under a lock, so it must call no function of this file. The views end with the call. */
 typedef void users_visitor(void *context, const struct user_facts *facts);
 /* Visits all names in ascending order. */
-void users_visit(users_visitor *visit, void *context);
+void users_visit(struct users *users, users_visitor *visit, void *context);
 /* Visits that name. False: it is neither a user, nor has it limits. */
-bool users_visit_one(struct view name, users_visitor *visit, void *context);
-enum user_source users_source_of(struct view name);
+bool users_visit_one(struct users *users, struct view name, users_visitor *visit, void *context);
+enum user_source users_source_of(struct users *users, struct view name);
 
 #endif

@@ -35,7 +35,7 @@ static void append_range(struct bytes *out, const char *before, const struct aut
         append_key(out, " and before", range->end);
 }
 
-static void append_missing_right(struct bytes *out, const struct user *u, enum right right)
+static void append_missing_right(struct users *users, struct bytes *out, const struct user *u, enum right right)
 {
     struct bytes list = {.limit = BYTES_NO_LIMIT};
     struct auth_permission range;
@@ -43,7 +43,7 @@ static void append_missing_right(struct bytes *out, const struct user *u, enum r
 
     if (right != RIGHT_READ && right != RIGHT_WRITE)
         return;
-    users_list_ranges(u, right, &list);
+    users_list_ranges(users, u, right, &list);
     rest = bytes_view(&list);
     for (unsigned shown = 0; shown < USERS_RANGES_SHOWN_MAX && auth_permissions_take(&rest, &range); shown++)
         append_range(out, shown == 0 ? ", only" : ",", &range);
@@ -52,7 +52,7 @@ static void append_missing_right(struct bytes *out, const struct user *u, enum r
     bytes_clear(&list);
 }
 
-bool users_explain_certificate(const struct user *u, struct why *why)
+bool users_explain_certificate(struct users *users, const struct user *u, struct why *why)
 {
     const struct shown_name name = certificate_show_name(u->name);
     const bool has_name = u->name[0] != '\0';
@@ -60,7 +60,7 @@ bool users_explain_certificate(const struct user *u, struct why *why)
     if (u->fault != NULL)
         why_set(why, 0, "the client certificate %s%s%s%s", has_name ? "of " : "", name.text, has_name ? " " : "",
                 u->fault);
-    else if (u->is_certified && has_name && !users_have_file())
+    else if (u->is_certified && has_name && !users_have_file(users))
         why_set(why, 0, "the client certificate is valid, but its name %s is no user: add it with raftctl user add",
                 name.text);
     else if (u->is_certified && has_name)
@@ -70,8 +70,8 @@ bool users_explain_certificate(const struct user *u, struct why *why)
                 name.text);
     else if (u->is_certified)
         why_set(why, 0, "the client certificate has no common name: make one whose CN is %s",
-                users_have_file() ? "a name in -users" : "the name of a user");
-    else if (!users_in_use())
+                users_have_file(users) ? "a name in -users" : "the name of a user");
+    else if (!users_auth_enabled(users))
         why_set(why, 0,
                 "this needs a client certificate from an authority of -tls-client-ca: give the client one, "
                 "with its key (--cert and --key)");
@@ -80,7 +80,7 @@ bool users_explain_certificate(const struct user *u, struct why *why)
     return true;
 }
 
-void users_explain(const struct user *u, enum right right, struct view key, struct bytes *out)
+void users_explain(struct users *users, const struct user *u, enum right right, struct view key, struct bytes *out)
 {
     if (right == RIGHT_ADMIN) {
         bytes_printf(out, "%s may not do this: it needs the right admin", users_log_name(u).text);
@@ -88,11 +88,12 @@ void users_explain(const struct user *u, enum right right, struct view key, stru
     }
     bytes_printf(out, "%s may not ", users_log_name(u).text);
     append_keys(out, right_name(right), key);
-    append_missing_right(out, u, right);
+    append_missing_right(users, out, u, right);
 }
 
-void users_explain_unnamed(const struct user *u, enum right right, const char *keys, struct bytes *out)
+void users_explain_unnamed(struct users *users, const struct user *u, enum right right, const char *keys,
+                           struct bytes *out)
 {
     bytes_printf(out, "%s may not %s %s", users_log_name(u).text, right_name(right), keys);
-    append_missing_right(out, u, right);
+    append_missing_right(users, out, u, right);
 }

@@ -58,7 +58,7 @@ int apis_start(const struct apis_options *o, struct node *node, struct apis **ou
     int err;
 
     a->http = http_new(&http);
-    a->context = api_context_new(&o->api, node, a->http);
+    a->context = api_context_new(&o->api, node, o->users, a->http);
     a->etcd = etcd_new(a->context);
     a->replier = activity_replier_new(a->context);
     err = listen_for_clients(a, o, why);

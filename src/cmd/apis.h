@@ -24,6 +24,7 @@ struct apis_options {
     unsigned workers;
     struct http_limits limits;
     struct tls_context *tls; /* it is taken over, also if the start fails; NULL: plain HTTP */
+    struct users *users;     /* it must outlast the APIs */
     struct api_options api;
 };
 

@@ -39,6 +39,7 @@ struct run {
     struct tls_facts tls_facts;
     int64_t reload_tls_at_s; /* since 1970: a new certificate begins then; 0: none waits */
     struct file_watch secret_file, tls_files, users_file;
+    struct users *users;
     struct why users_refusal; /* it outlasts a node, as the users do; "": there is none */
     bool has_reported_admission;
     bool had_users; /* when it did */
@@ -193,7 +194,7 @@ static int load_secret(struct run *r, struct why *why)
 static int load_users(struct run *r, struct why *why)
 {
     file_watch_note_read(&r->users_file);
-    return users_load(r->options->users, r->options->users_hash, why);
+    return users_load(r->users, r->options->users, r->options->users_hash, why);
 }
 
 /* After a reload of the files of `option`, which has failed if *why has a text. */
@@ -210,7 +211,7 @@ static void report_reload(struct run *r, enum condition refused, const char *opt
 static void report_users(struct run *r)
 {
     report_reload(r, CONDITION_USERS_FILE_REFUSED, "-users", &r->users_refusal);
-    node_set_condition(r->node, CONDITION_DOUBTFUL_RIGHT, users_doubt().text);
+    node_set_condition(r->node, CONDITION_DOUBTFUL_RIGHT, users_doubt(r->users).text);
 }
 
 static const char *client_bind_of(const struct options *o)
@@ -222,15 +223,15 @@ static const char *client_bind_of(const struct options *o)
 static void report_admission(struct run *r)
 {
     const struct options *o = r->options;
-    const bool has_users = users_in_use();
+    const bool has_users = users_auth_enabled(r->users);
 
     if (r->has_reported_admission && r->had_users == has_users)
         return;
-    if (!users_are_checked() && !service_auth_is_known(r->node))
+    if (!users_need_credentials(r->users) && !service_auth_is_known(r->node))
         return;
     r->has_reported_admission = true;
     r->had_users = has_users;
-    start_check_admission(o);
+    start_check_admission(r->users, o);
     if (has_users && o->tls_cert == NULL && !address_is_loopback(client_bind_of(o)))
         log_warn("tokens cross the network unencrypted: to-do=\"set -tls-cert, or put a proxy with TLS in front\"");
 }
@@ -248,6 +249,7 @@ static int serve_clients(struct run *r, struct why *why)
         .workers = (unsigned)o->threads,
         .limits = http_limits_default,
         .tls = r->tls,
+        .users = r->users,
         .api.max_value_size = o->max_value_size,
         .api.max_txn_ops = (unsigned)o->max_txn_ops,
         .api.local_only = o->bind == NULL && o->client_bind == NULL && address_is_loopback(o->host),
@@ -632,11 +634,13 @@ bool run_server(struct options *o, struct why *why)
     /* First, since the error of some file would not tell how many descriptors are needed. */
     if (http_clients_max((unsigned)o->threads, &(unsigned){0}, why) != 0)
         return false;
+    r.users = users_new();
     if (o->tls_client_ca != NULL)
-        users_take_certificates(o->users_hash);
+        users_take_certificates(r.users, o->users_hash);
     if (o->users != NULL && load_users(&r, why) != 0)
-        return false;
+        ending = NODE_FAILED;
     while (ending == NODE_INVITED || ending == NODE_OLD_COPY) /* it starts anew, to join */
         ending = run_member(&r, why);
+    users_free(r.users);
     return ending != NODE_FAILED;
 }

@@ -2,6 +2,7 @@
 #ifndef CMD_RUN_H
 #define CMD_RUN_H
 
+#include "auth/users.h"
 #include "cmd/options.h"
 #include "net/tls.h"
 #include "store/datadir.h"
@@ -19,7 +20,7 @@ int start_check_identity(const struct options *o, const struct identity *i, stru
  * clients may come through a proxy, or by another name. */
 void start_check_certificate(const struct options *o, const struct tls_context *tls);
 /* Says so if clients are not kept out, although the operator may believe that they are. */
-void start_check_admission(const struct options *o);
+void start_check_admission(struct users *users, const struct options *o);
 /* ERR_INVALID if -backup-dir lies within DATADIR. */
 int start_check_backup_dir(const struct options *o, struct why *why);
 

@@ -198,11 +198,11 @@ void start_check_certificate(const struct options *o, const struct tls_context *
              o->tls_cert, o->host);
 }
 
-void start_check_admission(const struct options *o)
+void start_check_admission(struct users *users, const struct options *o)
 {
     static const char *const of_etcd[] = {"ETCD_CLIENT_CERT_AUTH", "ETCD_TRUSTED_CA_FILE"};
 
-    if (users_are_checked())
+    if (users_need_credentials(users))
         return;
     for (size_t i = 0; i < sizeof of_etcd / sizeof of_etcd[0]; i++) {
         const char *value = getenv(of_etcd[i]);
@@ -265,6 +265,19 @@ static void print_plan(const struct options *o, const struct identity *i)
         printf("%s: a start makes a new cluster, with this server as its only member\n", o->datadir);
 }
 
+static void check_users(const struct options *o, struct verify *v)
+{
+    struct users *users = users_new();
+    uint8_t hash[USERS_HASH_SIZE];
+    struct why why = {""};
+
+    if (o->tls_client_ca != NULL)
+        users_take_certificates(users, hash);
+    if (o->users != NULL && users_load(users, o->users, hash, &why) != 0)
+        verify_fault(v, "%s", why.text);
+    users_free(users);
+}
+
 int start_check(const struct options *o)
 {
     struct datadir *d = NULL;
@@ -275,10 +288,7 @@ int start_check(const struct options *o)
 
     if (o->secret != NULL && secret_load(o->secret, &secret, &why) != 0)
         verify_fault(&v, "%s", why.text);
-    if (o->tls_client_ca != NULL)
-        users_take_certificates((uint8_t[USERS_HASH_SIZE]){0});
-    if (o->users != NULL && users_load(o->users, (uint8_t[USERS_HASH_SIZE]){0}, &why) != 0)
-        verify_fault(&v, "%s", why.text);
+    check_users(o, &v);
     check_tls(o, &v);
     if (o->record != NULL)
         check_record(o->record, o->datadir, &v);

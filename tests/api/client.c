@@ -14,6 +14,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "stored_users.h"
 
 #define FIRST_PORT 21500
 #define PORTS      490
@@ -57,6 +58,7 @@ struct apis_options world_options(unsigned threads, const struct http_limits *li
     return (struct apis_options){.bind = "localhost",
                                  .workers = threads,
                                  .limits = *limits,
+                                 .users = test_users(),
                                  .api = {.max_value_size = MAX_VALUE,
                                          .max_txn_ops = OPTIONS_TXN_OPS_DEFAULT,
                                          .watch_progress_ms = API_WATCH_PROGRESS_MS}};

@@ -9,6 +9,20 @@
 #define WORD_MAX 64
 
 struct auth_status stored_status;
+static struct users *users;
+
+struct users *test_users(void)
+{
+    if (users == NULL)
+        users = users_new();
+    return users;
+}
+
+void free_test_users(void)
+{
+    users_free(users);
+    users = NULL;
+}
 
 static void follow(const struct record *record, bool is_whole)
 {
@@ -17,13 +31,13 @@ static void follow(const struct record *record, bool is_whole)
     if (record != NULL)
         auth_update_add(&records, record);
     users_follow_store(
-        NULL, &(struct auth_update){.status = stored_status, .is_whole = is_whole, .records = bytes_view(&records)});
+        test_users(),
+        &(struct auth_update){.status = stored_status, .is_whole = is_whole, .records = bytes_view(&records)});
     bytes_clear(&records);
 }
 
 void stored_begin(void)
 {
-    users_forget();
     stored_status = (struct auth_status){
         .is_known = true, .is_on = true, .revision = 1, .has_login_key = true, .login_key = {1, 2, 3}};
     follow(NULL, true);

@@ -8,7 +8,11 @@
 
 extern struct auth_status stored_status; /* for the next change */
 
-void stored_begin(void); /* no users of any source, and the switch is on */
+/* The table of the present test and of its server. It is created on first use. */
+struct users *test_users(void);
+void free_test_users(void); /* not while a server runs */
+
+void stored_begin(void); /* the store has no users, and authentication is enabled */
 void stored_put(const struct auth_record *record);
 void stored_remove(enum auth_kind kind, const char *name);
 void stored_switch(bool is_on);

@@ -14,6 +14,12 @@
 #define FILE_LINE(name_and_rights)                                                                                     \
     name_and_rights " sha256:ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb\n"
 
+static void begin(void)
+{
+    free_test_users();
+    stored_begin();
+}
+
 static void load(const char *text)
 {
     const int fd = memfd_create("users", 0);
@@ -23,7 +29,7 @@ static void load(const char *text)
 
     ck_assert(write(fd, text, strlen(text)) == (ssize_t)strlen(text));
     snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
-    ck_assert_msg(users_load(path, hash, &why) == 0, "%s", why.text);
+    ck_assert_msg(users_load(test_users(), path, hash, &why) == 0, "%s", why.text);
     close(fd);
 }
 
@@ -31,7 +37,7 @@ static bool is_known(const char *token)
 {
     struct user u;
 
-    return users_find(view_of_text(token), &u);
+    return users_find(test_users(), view_of_text(token), &u);
 }
 
 static struct user user_with(const char *rights)
@@ -39,50 +45,56 @@ static struct user user_with(const char *rights)
     struct user u;
 
     stored_put_user("web", rights);
-    ck_assert(users_find(V("web"), &u));
+    ck_assert(users_find(test_users(), V("web"), &u));
     return u;
 }
 
 START_TEST(write_does_not_include_read)
 {
-    stored_begin();
+    begin();
     const struct user u = user_with("r:a..b w:b..c rw:c..d");
 
-    ck_assert(users_may(&u, RIGHT_READ, V("a")) && !users_may(&u, RIGHT_WRITE, V("a")));
-    ck_assert(!users_may(&u, RIGHT_READ, V("b")) && users_may(&u, RIGHT_WRITE, V("b")));
-    ck_assert(users_may(&u, RIGHT_READ, V("c")) && users_may(&u, RIGHT_WRITE, V("c")));
-    ck_assert(users_may_range(&u, RIGHT_WRITE, V("b"), V("d")) && !users_may_range(&u, RIGHT_READ, V("a"), V("d")));
-    ck_assert(!users_may(&u, RIGHT_ADMIN, NO_KEY));
+    ck_assert(users_may(test_users(), &u, RIGHT_READ, V("a")) && !users_may(test_users(), &u, RIGHT_WRITE, V("a")));
+    ck_assert(!users_may(test_users(), &u, RIGHT_READ, V("b")) && users_may(test_users(), &u, RIGHT_WRITE, V("b")));
+    ck_assert(users_may(test_users(), &u, RIGHT_READ, V("c")) && users_may(test_users(), &u, RIGHT_WRITE, V("c")));
+    ck_assert(users_may_range(test_users(), &u, RIGHT_WRITE, V("b"), V("d")) &&
+              !users_may_range(test_users(), &u, RIGHT_READ, V("a"), V("d")));
+    ck_assert(!users_may(test_users(), &u, RIGHT_ADMIN, NO_KEY));
 }
 END_TEST
 
 START_TEST(the_right_to_a_key_is_none_to_its_prefix)
 {
-    stored_begin();
+    begin();
     const struct user u = user_with("r:~ r:k r:m..m5");
 
-    ck_assert(users_may_key(&u, RIGHT_READ, V("k")) && users_may_range(&u, RIGHT_READ, V("k"), V("k\0")));
-    ck_assert(!users_may(&u, RIGHT_READ, V("k")) && !users_may_key(&u, RIGHT_READ, V("k\0")));
-    ck_assert(users_may_key(&u, RIGHT_READ, V("m")) && !users_may(&u, RIGHT_READ, V("m")));
-    ck_assert(users_may(&u, RIGHT_READ, V("m4")) && !users_may_key(&u, RIGHT_READ, V("m5")));
-    ck_assert(!users_may_key(&u, RIGHT_READ, ALL_KEYS) && !users_may(&u, RIGHT_READ, ALL_KEYS));
+    ck_assert(users_may_key(test_users(), &u, RIGHT_READ, V("k")) &&
+              users_may_range(test_users(), &u, RIGHT_READ, V("k"), V("k\0")));
+    ck_assert(!users_may(test_users(), &u, RIGHT_READ, V("k")) &&
+              !users_may_key(test_users(), &u, RIGHT_READ, V("k\0")));
+    ck_assert(users_may_key(test_users(), &u, RIGHT_READ, V("m")) && !users_may(test_users(), &u, RIGHT_READ, V("m")));
+    ck_assert(users_may(test_users(), &u, RIGHT_READ, V("m4")) &&
+              !users_may_key(test_users(), &u, RIGHT_READ, V("m5")));
+    ck_assert(!users_may_key(test_users(), &u, RIGHT_READ, ALL_KEYS) &&
+              !users_may(test_users(), &u, RIGHT_READ, ALL_KEYS));
 }
 END_TEST
 
 START_TEST(roles_add_up_and_change_at_once)
 {
-    stored_begin();
+    begin();
     stored_put_role("even", "r:b..c r:d..e");
     stored_put_role("odd", "r:a~..b r:c..d");
     const struct user u = user_with("r:a r:e.. @even @odd");
 
-    ck_assert(users_may_range(&u, RIGHT_READ, V("a"), V("\0")));
+    ck_assert(users_may_range(test_users(), &u, RIGHT_READ, V("a"), V("\0")));
     stored_put_role("odd", "r:a~~..b r:c..d");
-    ck_assert(!users_may_range(&u, RIGHT_READ, V("a"), V("b")) && users_may_range(&u, RIGHT_READ, V("b"), V("z")));
+    ck_assert(!users_may_range(test_users(), &u, RIGHT_READ, V("a"), V("b")) &&
+              users_may_range(test_users(), &u, RIGHT_READ, V("b"), V("z")));
     (void)user_with("@root");
-    ck_assert(users_may(&u, RIGHT_ADMIN, NO_KEY) && users_may(&u, RIGHT_WRITE, ALL_KEYS));
+    ck_assert(users_may(test_users(), &u, RIGHT_ADMIN, NO_KEY) && users_may(test_users(), &u, RIGHT_WRITE, ALL_KEYS));
     stored_remove(AUTH_USER, "web");
-    ck_assert(!users_may(&u, RIGHT_STATUS, NO_KEY));
+    ck_assert(!users_may(test_users(), &u, RIGHT_STATUS, NO_KEY));
 }
 END_TEST
 
@@ -128,7 +140,7 @@ START_TEST(a_range_is_allowed_if_each_of_its_keys_is)
 {
     unsigned seed = 1, allowed = 0;
 
-    stored_begin();
+    begin();
     for (unsigned round = 0; round < 1000; round++) {
         bool covered[BOUNDS] = {false};
         char one[200], two[200];
@@ -147,7 +159,7 @@ START_TEST(a_range_is_allowed_if_each_of_its_keys_is)
 
                 expected = expected && covered[end - 1];
                 allowed += expected;
-                if (users_may_range(&u, RIGHT_READ, bound(begin, first), bound(end, last)) != expected)
+                if (users_may_range(test_users(), &u, RIGHT_READ, bound(begin, first), bound(end, last)) != expected)
                     ck_abort_msg("%s and %s: bounds %zu to %zu", one, two, begin, end);
             }
         }
@@ -160,11 +172,11 @@ START_TEST(a_refusal_names_the_ranges_that_are_allowed)
 {
     struct bytes reason = {.limit = BYTES_NO_LIMIT};
 
-    stored_begin();
+    begin();
     stored_put_role("role", "r:a/..a0 r:m..p");
     const struct user u = user_with("rw:a/..a0 r:k w:s r:x.. @role");
 
-    users_explain(&u, RIGHT_READ, V("q"), &reason);
+    users_explain(test_users(), &u, RIGHT_READ, V("q"), &reason);
     bytes_append_char(&reason, '\0');
     ck_assert_str_eq((const char *)reason.data, "web may not read \"q\", only \"a/\", the key \"k\", the keys from "
                                                 "\"m\" and before \"p\", the keys from \"x\"");
@@ -176,7 +188,7 @@ static struct user_password login_of(const char *name)
 {
     struct user_password login;
 
-    ck_assert(users_password_of(view_of_text(name), &login));
+    ck_assert(users_password_of(test_users(), view_of_text(name), &login));
     ck_assert(is_known(login.login_token));
     return login;
 }
@@ -185,7 +197,7 @@ START_TEST(a_login_ends_with_its_password_its_user_or_the_switch)
 {
     struct user_password login;
 
-    stored_begin();
+    begin();
     stored_put_user_with_password("web", "", HASH);
     login = login_of("web");
     stored_put_user_with_password("job", "", HASH);
@@ -213,19 +225,20 @@ START_TEST(the_file_makes_clients_checked_and_wins_a_name)
     struct user_password login;
     struct user u;
 
-    stored_begin();
+    begin();
     stored_put_user_with_password("web", "@root", HASH);
     stored_put_user_with_password("job", "", HASH);
     stored_switch(false);
-    ck_assert(!users_are_checked() && is_known("anybody"));
-    ck_assert(users_would_administer(V("Bearer web"), NULL) && !users_would_administer(V("Bearer job"), NULL));
+    ck_assert(!users_need_credentials(test_users()) && is_known("anybody"));
+    ck_assert(users_would_administer(test_users(), V("Bearer web"), NULL) &&
+              !users_would_administer(test_users(), V("Bearer job"), NULL));
 
     load(FILE_LINE("other read"));
     login = login_of("web");
-    ck_assert(!is_known("anybody") && is_known("web") && !users_outside().has_administrator);
+    ck_assert(!is_known("anybody") && is_known("web") && !users_outside(test_users()).has_administrator);
     load(FILE_LINE("web read"));
-    ck_assert(!is_known("web") && !is_known(login.login_token) && !users_password_of(V("web"), &login));
-    ck_assert(users_find(V("a"), &u) && !users_may(&u, RIGHT_ADMIN, NO_KEY));
+    ck_assert(!is_known("web") && !is_known(login.login_token) && !users_password_of(test_users(), V("web"), &login));
+    ck_assert(users_find(test_users(), V("a"), &u) && !users_may(test_users(), &u, RIGHT_ADMIN, NO_KEY));
     (void)login_of("job");
 }
 END_TEST
@@ -235,16 +248,17 @@ START_TEST(a_certificate_names_a_user_of_the_store)
     uint8_t hash[USERS_HASH_SIZE];
     struct user u;
 
-    stored_begin();
-    users_take_certificates(hash);
+    begin();
+    users_take_certificates(test_users(), hash);
     stored_put_user("web", "r:a..b");
-    ck_assert(users_identify(V(""), &(struct certificate){.name = "web"}, &u));
-    ck_assert(users_may(&u, RIGHT_READ, V("a")) && !users_may(&u, RIGHT_WRITE, V("a")));
-    ck_assert(!users_identify(V(""), &(struct certificate){.name = "job"}, &u));
-    ck_assert(!users_identify(V(""), &(struct certificate){.name = "web", .fault = "has expired"}, &u));
+    ck_assert(users_identify(test_users(), V(""), &(struct certificate){.name = "web"}, &u));
+    ck_assert(users_may(test_users(), &u, RIGHT_READ, V("a")) && !users_may(test_users(), &u, RIGHT_WRITE, V("a")));
+    ck_assert(!users_identify(test_users(), V(""), &(struct certificate){.name = "job"}, &u));
+    ck_assert(!users_identify(test_users(), V(""), &(struct certificate){.name = "web", .fault = "has expired"}, &u));
     stored_switch(false);
-    ck_assert(users_identify(V(""), &(struct certificate){.name = "job"}, &u) && users_may(&u, RIGHT_ADMIN, NO_KEY));
-    ck_assert(!users_identify(V("web"), NULL, &u));
+    ck_assert(users_identify(test_users(), V(""), &(struct certificate){.name = "job"}, &u) &&
+              users_may(test_users(), &u, RIGHT_ADMIN, NO_KEY));
+    ck_assert(!users_identify(test_users(), V("web"), NULL, &u));
 }
 END_TEST
 
@@ -253,17 +267,18 @@ START_TEST(a_token_from_before_the_switch_wins_over_its_certificate)
     uint8_t hash[USERS_HASH_SIZE];
     struct user known, unknown;
 
-    stored_begin();
-    users_take_certificates(hash);
+    begin();
+    users_take_certificates(test_users(), hash);
     stored_put_user("ops", "@root");
     stored_put_user("web", "r:a..b");
     stored_switch(false);
-    ck_assert(users_identify(V("web"), &(struct certificate){.name = "ops"}, &known));
-    ck_assert(users_identify(V("wrong"), &(struct certificate){.name = "ops"}, &unknown));
+    ck_assert(users_identify(test_users(), V("web"), &(struct certificate){.name = "ops"}, &known));
+    ck_assert(users_identify(test_users(), V("wrong"), &(struct certificate){.name = "ops"}, &unknown));
     ck_assert_str_eq(known.name, "ops");
     stored_switch(true);
-    ck_assert(users_may(&known, RIGHT_READ, V("a")) && !users_may(&known, RIGHT_ADMIN, NO_KEY));
-    ck_assert(users_note_use(&known) && !users_note_use(&unknown));
+    ck_assert(users_may(test_users(), &known, RIGHT_READ, V("a")) &&
+              !users_may(test_users(), &known, RIGHT_ADMIN, NO_KEY));
+    ck_assert(users_note_use(test_users(), &known) && !users_note_use(test_users(), &unknown));
     ck_assert_str_eq(known.name, "web");
     ck_assert_str_eq(unknown.name, "");
 }
@@ -275,16 +290,17 @@ START_TEST(a_user_has_no_hash_of_a_password)
     uint8_t hash[USERS_HASH_SIZE];
     struct user u;
 
-    stored_begin();
+    begin();
     stored_put_user_with_password("web", "r:a..b", "$2b$hash");
     stored_switch(false);
     /* web:secret */
-    ck_assert(users_identify(V("Basic d2ViOnNlY3JldA=="), NULL, &u) && u.has_token);
+    ck_assert(users_identify(test_users(), V("Basic d2ViOnNlY3JldA=="), NULL, &u) && u.has_token);
     users_hash_token(V("secret"), hash);
     ck_assert_mem_ne(u.token, hash, sizeof hash);
 
     /* A token that this member does not know yet: a name, and 64 times the digit 0. */
-    ck_assert(users_identify(V("Basic YTow"
+    ck_assert(users_identify(test_users(),
+                             V("Basic YTow"
                                "MDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAw"
                                "MDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAw"),
                              NULL, &u));
@@ -305,7 +321,7 @@ START_TEST(the_list_has_each_name_once_with_its_last_use)
     struct bytes text = {.limit = BYTES_NO_LIMIT};
     struct user u;
 
-    stored_begin();
+    begin();
     load(FILE_LINE("ops admin"));
     stored_put_role("role", "");
     stored_put_user("ops", "");
@@ -313,12 +329,12 @@ START_TEST(the_list_has_each_name_once_with_its_last_use)
     stored_put_user("idle", "");
     stored_put(&(struct auth_record){.kind = AUTH_LIMITS, .name = V("gone"), .limits.requests = 1});
     stored_put(&(struct auth_record){.kind = AUTH_LIMITS, .name = V("ops"), .limits.requests = 7});
-    ck_assert(is_known("web") && users_find(V("a"), &u));
-    ck_assert_uint_eq(users_limits(&u).requests, 7);
+    ck_assert(is_known("web") && users_find(test_users(), V("a"), &u));
+    ck_assert_uint_eq(users_limits(test_users(), &u).requests, 7);
     load(FILE_LINE("ops admin"));
     stored_put_user("web", "@role");
 
-    users_visit(describe, &text);
+    users_visit(test_users(), describe, &text);
     bytes_append_char(&text, '\0');
     ck_assert_str_eq((const char *)text.data, "gone:0,limited idle:2 ops:1,hides,roles,limited,used web:2,roles,used ");
     bytes_clear(&text);
@@ -330,13 +346,13 @@ START_TEST(many_users_come_one_by_one)
 {
     char name[20];
 
-    stored_begin();
+    begin();
     for (unsigned i = 0; i < 50000; i++) {
         snprintf(name, sizeof name, "user%u", i);
         stored_put_user(name, "r:a");
     }
     ck_assert(is_known("user0") && is_known("user49999") && !is_known("user50000"));
-    users_forget();
+    free_test_users();
 }
 END_TEST
 

@@ -8,6 +8,7 @@
 #include "api_common/context.h"
 #include "api_common/request_begin.h"
 #include "fake_service.h"
+#include "stored_users.h"
 
 /* The tokens are "a" and "w". */
 #define ROOT "root admin sha256:ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb\n"
@@ -28,17 +29,18 @@ static void load(const char *users)
 
     ck_assert(write(fd, users, strlen(users)) == (ssize_t)strlen(users));
     snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
-    ck_assert_msg(users_load(path, hash, &why) == 0, "%s", why.text);
+    ck_assert_msg(users_load(test_users(), path, hash, &why) == 0, "%s", why.text);
     close(fd);
 }
 
 static void start(void)
 {
-    users_forget();
+    free_test_users();
     atomic_store(&http.stage, HTTP_SERVING);
     if (api.node != NULL)
         fake_free(api.node);
     api.node = fake_new();
+    api.users = test_users();
 }
 
 static enum admission begin_with(const char *token, enum access access)
@@ -61,7 +63,7 @@ START_TEST(a_handler_is_reached_by_the_clients_that_its_access_names)
     ck_assert_int_eq(begin_with("w", FOR_ADMIN), REFUSED_NO_ADMIN);
     ck_assert_int_eq(begin_with("w", FOR_ADMIN_OR_SERVER), REFUSED_NO_ADMIN);
     ck_assert_int_eq(begin_with("a", FOR_ADMIN), ADMITTED);
-    users_forget();
+    free_test_users();
 }
 END_TEST
 
@@ -83,7 +85,7 @@ START_TEST(the_first_reason_counts_and_a_refused_request_has_its_user)
     ck_assert_int_eq(request_begin(&api, &request, &user), REFUSED_NO_LEADER);
     request.needs_leader = false;
     ck_assert_int_eq(request_begin(&api, &request, &user), REFUSED_NO_ADMIN);
-    users_forget();
+    free_test_users();
 }
 END_TEST
 
@@ -103,7 +105,7 @@ START_TEST(a_request_on_behalf_of_a_user_outlasts_a_stop_but_not_its_user)
     ck_assert_str_eq(user.name, "web");
     load(ROOT);
     ck_assert_int_eq(request_begin(&api, &request, &user), REFUSED_STRANGER);
-    users_forget();
+    free_test_users();
 }
 END_TEST
 

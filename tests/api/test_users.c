@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "client.h"
 #include "fake_history.h"
+#include "stored_users.h"
 
 /* The hashes of the tokens "a", "m", "r", "w" and "". */
 #define A     " sha256:ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb"
@@ -31,7 +32,7 @@ static int load(struct view text)
 
     ck_assert(write(fd, text.data, text.size) == (ssize_t)text.size);
     snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
-    err = users_load(path, hash, &why);
+    err = users_load(test_users(), path, hash, &why);
     close(fd);
     return err;
 }
@@ -40,9 +41,9 @@ START_TEST(without_a_file_all_is_allowed)
 {
     struct user u;
 
-    ck_assert(users_find(V("Bearer x"), &u));
-    ck_assert(users_may(&u, RIGHT_ADMIN, NO_KEY));
-    ck_assert(users_may_range(&u, RIGHT_WRITE, NO_KEY, NO_KEY));
+    ck_assert(users_find(test_users(), V("Bearer x"), &u));
+    ck_assert(users_may(test_users(), &u, RIGHT_ADMIN, NO_KEY));
+    ck_assert(users_may_range(test_users(), &u, RIGHT_WRITE, NO_KEY, NO_KEY));
 }
 END_TEST
 
@@ -76,7 +77,7 @@ START_TEST(an_invalid_file_changes_nothing)
     }
     ck_assert_int_eq(load(V("w\0e\0b\0")), ERR_INVALID);
     ck_assert_ptr_nonnull(strstr(why.text, "UTF-16"));
-    ck_assert(users_find(V("m"), &u));
+    ck_assert(users_find(test_users(), V("m"), &u));
 }
 END_TEST
 
@@ -113,14 +114,16 @@ START_TEST(a_user_has_the_present_rights_of_its_token)
 
     ck_assert_int_eq(load(V("web write" W R EMPTY)), 0);
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
-        ck_assert_msg(!users_find(view_of_text(bad[i]), &u) && !users_may(&u, RIGHT_STATUS, NO_KEY), "%s", bad[i]);
+        ck_assert_msg(!users_find(test_users(), view_of_text(bad[i]), &u) &&
+                          !users_may(test_users(), &u, RIGHT_STATUS, NO_KEY),
+                      "%s", bad[i]);
     for (size_t i = 0; i < sizeof good / sizeof good[0]; i++)
-        ck_assert_msg(users_find(view_of_text(good[i]), &u) && strcmp(u.name, "web") == 0, "%s", good[i]);
-    ck_assert(users_may(&u, RIGHT_WRITE, V("k")) && !users_may(&u, RIGHT_ADMIN, NO_KEY));
+        ck_assert_msg(users_find(test_users(), view_of_text(good[i]), &u) && strcmp(u.name, "web") == 0, "%s", good[i]);
+    ck_assert(users_may(test_users(), &u, RIGHT_WRITE, V("k")) && !users_may(test_users(), &u, RIGHT_ADMIN, NO_KEY));
     ck_assert_int_eq(load(V("web read" W)), 0);
-    ck_assert(users_may(&u, RIGHT_READ, V("k")) && !users_may(&u, RIGHT_WRITE, V("k")));
+    ck_assert(users_may(test_users(), &u, RIGHT_READ, V("k")) && !users_may(test_users(), &u, RIGHT_WRITE, V("k")));
     ck_assert_int_eq(load(V("web read" R)), 0);
-    ck_assert(!users_may(&u, RIGHT_STATUS, NO_KEY));
+    ck_assert(!users_may(test_users(), &u, RIGHT_STATUS, NO_KEY));
 }
 END_TEST
 
@@ -129,16 +132,16 @@ START_TEST(rights_add_up_over_a_range)
     struct user u;
 
     ck_assert_int_eq(load(V("web write:c,read:b,read:bb,read:e,read:%ff" W)), 0);
-    ck_assert(users_find(V("w"), &u));
-    ck_assert(users_may_range(&u, RIGHT_READ, V("b"), V("d")));
-    ck_assert(users_may_range(&u, RIGHT_WRITE, V("c1"), V("c2")));
-    ck_assert(users_may_range(&u, RIGHT_READ, V("\xff"), V("")));
-    ck_assert(!users_may_range(&u, RIGHT_WRITE, V("b"), V("d")));
-    ck_assert(!users_may_range(&u, RIGHT_READ, V("b"), V("d\0")));
-    ck_assert(!users_may_range(&u, RIGHT_READ, V("b"), V("f")));
-    ck_assert(!users_may_range(&u, RIGHT_READ, V("a"), V("c")));
-    ck_assert(!users_may_range(&u, RIGHT_READ, V("e"), V("")));
-    ck_assert(!users_may_range(&u, RIGHT_READ, V("e"), V("\0")));
+    ck_assert(users_find(test_users(), V("w"), &u));
+    ck_assert(users_may_range(test_users(), &u, RIGHT_READ, V("b"), V("d")));
+    ck_assert(users_may_range(test_users(), &u, RIGHT_WRITE, V("c1"), V("c2")));
+    ck_assert(users_may_range(test_users(), &u, RIGHT_READ, V("\xff"), V("")));
+    ck_assert(!users_may_range(test_users(), &u, RIGHT_WRITE, V("b"), V("d")));
+    ck_assert(!users_may_range(test_users(), &u, RIGHT_READ, V("b"), V("d\0")));
+    ck_assert(!users_may_range(test_users(), &u, RIGHT_READ, V("b"), V("f")));
+    ck_assert(!users_may_range(test_users(), &u, RIGHT_READ, V("a"), V("c")));
+    ck_assert(!users_may_range(test_users(), &u, RIGHT_READ, V("e"), V("")));
+    ck_assert(!users_may_range(test_users(), &u, RIGHT_READ, V("e"), V("\0")));
 }
 END_TEST
 
@@ -155,13 +158,13 @@ START_TEST(a_prefix_may_be_as_long_as_a_key)
     snprintf(file, sizeof file, "web write:%04096d" W, 1);
     ck_assert_int_eq(load(view_of_text(file)), 0);
     ck_assert_mem_ne(first, hash, sizeof first);
-    ck_assert(users_find(V("w"), &u));
+    ck_assert(users_find(test_users(), V("w"), &u));
     snprintf(key, sizeof key, "%04096d", 1);
-    ck_assert(users_may(&u, RIGHT_WRITE, view_of_text(key)));
+    ck_assert(users_may(test_users(), &u, RIGHT_WRITE, view_of_text(key)));
     snprintf(key, sizeof key, "%04096d", 2);
-    ck_assert(!users_may(&u, RIGHT_WRITE, view_of_text(key)));
+    ck_assert(!users_may(test_users(), &u, RIGHT_WRITE, view_of_text(key)));
 
-    users_explain(&u, RIGHT_WRITE, view_of_text(key), &reason);
+    users_explain(test_users(), &u, RIGHT_WRITE, view_of_text(key), &reason);
     bytes_append_char(&reason, '\0');
     ck_assert(!reason.overflow);
     ck_assert_ptr_nonnull(strstr((const char *)reason.data, "000\"..., only \"000"));
@@ -178,20 +181,22 @@ static bool identifies(const char *credentials, const char *name, const char *fa
     struct certificate c = {.fault = fault};
 
     snprintf(c.name, sizeof c.name, "%s", name);
-    return users_identify(view_of_text(credentials), &c, u);
+    return users_identify(test_users(), view_of_text(credentials), &c, u);
 }
 
 START_TEST(without_a_file_a_valid_certificate_has_all_rights)
 {
     struct user u;
 
-    users_forget();
-    users_take_certificates(hash);
-    ck_assert(identifies("", "", NULL, &u) && users_may(&u, RIGHT_ADMIN, NO_KEY));
-    ck_assert(identifies("Bearer x", "web", NULL, &u) && users_may_range(&u, RIGHT_WRITE, NO_KEY, NO_KEY));
-    ck_assert(!identifies("", "web", "has expired", &u) && !users_may_range(&u, RIGHT_READ, V("a"), V("b")));
+    free_test_users();
+    users_take_certificates(test_users(), hash);
+    ck_assert(identifies("", "", NULL, &u) && users_may(test_users(), &u, RIGHT_ADMIN, NO_KEY));
+    ck_assert(identifies("Bearer x", "web", NULL, &u) &&
+              users_may_range(test_users(), &u, RIGHT_WRITE, NO_KEY, NO_KEY));
+    ck_assert(!identifies("", "web", "has expired", &u) &&
+              !users_may_range(test_users(), &u, RIGHT_READ, V("a"), V("b")));
     ck_assert_str_eq(users_log_name(&u).text, "-");
-    ck_assert(!users_identify(V("Bearer x"), NULL, &u));
+    ck_assert(!users_identify(test_users(), V("Bearer x"), NULL, &u));
 }
 END_TEST
 
@@ -199,19 +204,19 @@ START_TEST(a_common_name_has_the_present_rights_of_its_line)
 {
     struct user u;
 
-    users_take_certificates(hash);
+    users_take_certificates(test_users(), hash);
     ck_assert_int_eq(load(V("a%20b write:a # no token\nsystem:b read:b,read:c\nweb write:w" W R "\nz admin")), 0);
-    ck_assert(identifies("", "a b", NULL, &u) && users_may(&u, RIGHT_WRITE, V("a")));
-    ck_assert(!users_may(&u, RIGHT_READ, V("b"))); /* the next line has no token either */
-    ck_assert(identifies("", "system:b", NULL, &u) && users_may_range(&u, RIGHT_READ, V("b"), V("d")));
+    ck_assert(identifies("", "a b", NULL, &u) && users_may(test_users(), &u, RIGHT_WRITE, V("a")));
+    ck_assert(!users_may(test_users(), &u, RIGHT_READ, V("b"))); /* the next line has no token either */
+    ck_assert(identifies("", "system:b", NULL, &u) && users_may_range(test_users(), &u, RIGHT_READ, V("b"), V("d")));
     ck_assert(!identifies("", "Web", NULL, &u) && !identifies("", "we", NULL, &u) && !identifies("", "", NULL, &u));
     ck_assert(!identifies("", "z", "has expired", &u));
-    ck_assert(!users_identify(V(""), NULL, &u));
-    ck_assert(identifies("", "web", NULL, &u) && users_may(&u, RIGHT_WRITE, V("w")));
+    ck_assert(!users_identify(test_users(), V(""), NULL, &u));
+    ck_assert(identifies("", "web", NULL, &u) && users_may(test_users(), &u, RIGHT_WRITE, V("w")));
     ck_assert_int_eq(load(V("web read")), 0);
-    ck_assert(users_may(&u, RIGHT_READ, V("k")) && !users_may(&u, RIGHT_WRITE, V("w")));
+    ck_assert(users_may(test_users(), &u, RIGHT_READ, V("k")) && !users_may(test_users(), &u, RIGHT_WRITE, V("w")));
     ck_assert_int_eq(load(V("other admin")), 0);
-    ck_assert(!users_may(&u, RIGHT_STATUS, NO_KEY));
+    ck_assert(!users_may(test_users(), &u, RIGHT_STATUS, NO_KEY));
 }
 END_TEST
 
@@ -219,12 +224,12 @@ START_TEST(a_token_wins_over_a_certificate)
 {
     struct user u;
 
-    users_take_certificates(hash);
+    users_take_certificates(test_users(), hash);
     ck_assert_int_eq(load(V("root admin\nreader read" R)), 0);
-    ck_assert(identifies("Bearer r", "root", NULL, &u) && !users_may(&u, RIGHT_WRITE, V("k")));
+    ck_assert(identifies("Bearer r", "root", NULL, &u) && !users_may(test_users(), &u, RIGHT_WRITE, V("k")));
     ck_assert(identifies("Bearer r", "root", "has expired", &u));
-    ck_assert(!identifies("Bearer x", "root", NULL, &u) && !users_may(&u, RIGHT_STATUS, NO_KEY));
-    ck_assert(!identifies("Bearer ", "root", NULL, &u) && !users_may(&u, RIGHT_STATUS, NO_KEY));
+    ck_assert(!identifies("Bearer x", "root", NULL, &u) && !users_may(test_users(), &u, RIGHT_STATUS, NO_KEY));
+    ck_assert(!identifies("Bearer ", "root", NULL, &u) && !users_may(test_users(), &u, RIGHT_STATUS, NO_KEY));
 }
 END_TEST
 
@@ -243,12 +248,12 @@ START_TEST(only_certificates_make_a_line_without_a_token_valid)
     uint8_t without[USERS_HASH_SIZE];
     char file[300];
 
-    users_forget();
+    free_test_users();
     ck_assert_int_eq(load(V("web read")), ERR_INVALID);
     ck_assert_ptr_nonnull(strstr(why.text, "-tls-client-ca"));
     ck_assert_int_eq(load(V(USERS)), 0);
     memcpy(without, hash, sizeof without);
-    users_take_certificates(hash);
+    users_take_certificates(test_users(), hash);
     ck_assert_int_eq(load(V(USERS)), 0);
     ck_assert_mem_ne(without, hash, sizeof without);
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {

@@ -60,6 +60,15 @@ static struct {
 
 /* ---- the member ---- */
 
+static struct users *users;
+
+struct users *member_users(void)
+{
+    if (users == NULL)
+        users = users_new();
+    return users;
+}
+
 /* After a linearizable read the member leads, and has applied all of its log. */
 static void await_member(void)
 {
@@ -74,6 +83,7 @@ static void start_http(void)
     struct apis_options options = {.bind = "127.0.0.1",
                                    .port = ntohs(address.sin_port),
                                    .workers = 1,
+                                   .users = member_users(),
                                    .limits = http_limits_default,
                                    .api = {.max_value_size = VALUE_MAX,
                                            .max_txn_ops = (unsigned)member->options.max_txn_ops,
@@ -170,6 +180,8 @@ void stop_member(void)
     answer = NULL;
     bytes_clear(&filler);
     end_test();
+    users_free(users);
+    users = NULL;
 }
 
 void quarantine_store(void)

@@ -57,6 +57,8 @@ void allow_leaderless_ms(unsigned ms);
 /* Starts it again with its data and member->options. It then has no changes in memory. */
 void restart_member(void);
 void stop_member(void);
+/* Its user table, which lasts from the first use until stop_member. */
+struct users *member_users(void);
 /* Marks the store as damaged. The only voter of a cluster goes on reading it. */
 void quarantine_store(void);
 

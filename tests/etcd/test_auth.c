@@ -68,14 +68,13 @@ static void load_file_with(const char *name, const char *rights)
     text_hex(hex, hash, sizeof hash);
     fprintf(file, "%s %s sha256:%s\n", name, rights, hex);
     ck_assert_int_eq(fclose(file), 0);
-    ck_assert_msg(users_load(temp_path("users"), hash, &why) == 0, "%s", why.text);
+    ck_assert_msg(users_load(member_users(), temp_path("users"), hash, &why) == 0, "%s", why.text);
 }
 
 static void stop(void)
 {
     stop_member();
     use_token(NULL);
-    users_forget();
 }
 
 START_TEST(the_status_has_the_switch_and_counts_the_changes)

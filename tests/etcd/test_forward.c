@@ -183,12 +183,11 @@ START_TEST(a_request_is_not_tried_again_for_a_client_that_is_shut_out)
     open_stream("/etcdserverpb.Lease/LeaseRevoke");
     send_message("{'ID':7}");
     id = take_request().id;
-    users_follow_store(NULL, &checks_on);
+    users_follow_store(member_users(), &checks_on);
     answer_error(id, NOT_LEADER, "etcdserver: not leader");
     receive_message();
     expect_error(INVALID_ARGUMENT, "user name is empty");
     stop();
-    users_forget();
 }
 END_TEST
 
@@ -332,7 +331,6 @@ START_TEST(the_watches_of_a_stranger_cost_the_leader_no_round)
     }
     ck_assert_uint_eq(linearizable_barriers, 0);
     stop();
-    users_forget();
 }
 END_TEST
 

@@ -38,7 +38,7 @@ static void load_users(const char *rights_of_web)
     write_user(file, "job", "write:w/job/");
     write_user(file, "web", rights_of_web);
     ck_assert_int_eq(fclose(file), 0);
-    ck_assert_msg(users_load(temp_path("users"), hash, &why) == 0, "%s", why.text);
+    ck_assert_msg(users_load(member_users(), temp_path("users"), hash, &why) == 0, "%s", why.text);
 }
 
 static void start_as(const char *user)

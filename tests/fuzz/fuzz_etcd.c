@@ -81,6 +81,7 @@ static const struct method_paths {
 
 static struct datadir *datadir;
 static struct node *node;
+static struct users *users;
 static struct apis *apis;
 static struct sockaddr_in address;
 static struct bytes received = {.limit = SIZE_MAX / 2};
@@ -109,6 +110,7 @@ static int remove_one(const char *path, UNUSED const struct stat *st, UNUSED int
 static void stop_member(void)
 {
     apis_stop(apis);
+    users_free(users);
     node_close(node);
     datadir_close(datadir);
     CHECK(nftw(scratch, remove_one, 4, FTW_DEPTH | FTW_PHYS) == 0);
@@ -142,6 +144,8 @@ static void start_member(void)
         node_open(&o, datadir, &(struct secret){.count = 0}, &node, &why) != 0)
         DIE("%s", why.text);
     node_await_own_leadership(node, PATIENCE_MS);
+    users = users_new();
+    h.users = users;
     CHECK(apis_start(&h, node, &apis, &why) == 0);
     /* OpenSSL registers its cleanup, which then runs after the threads have ended. */
     CHECK(OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CONFIG, NULL) == 1);

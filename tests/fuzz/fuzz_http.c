@@ -26,6 +26,7 @@ static uint16_t start_server(enum profile profile)
     static const struct http_limits limits = {
         .stall_ms = 2000, .keep_alive_ms = 2000, .body_ms = 2000, .linger_ms = 10, .pressed_ms = 100, .tick_ms = 20};
     struct apis_options o = {.bind = "localhost",
+                             .users = users_new(),
                              .profile = profile,
                              .workers = 2,
                              .limits = limits,

@@ -11,6 +11,8 @@
 /* Its token is "t". */
 #define FIRST "first write:b sha256:e3b98a4da31a127d4bde6e43033f66ba274cab0eb7eb1c70ec41402bf6273dd8"
 
+static struct users *users;
+
 static bool load(struct view text)
 {
     FILE *file = fopen(scratch_path("users"), "we");
@@ -21,7 +23,7 @@ static bool load(struct view text)
     CHECK(file != NULL);
     CHECK(text.size == 0 || fwrite(text.data, text.size, 1, file) == 1);
     CHECK(fclose(file) == 0);
-    err = users_load(scratch_path("users"), hash, &why);
+    err = users_load(users, scratch_path("users"), hash, &why);
     CHECK((err == 0) == (why.text[0] == '\0'));
     return err == 0;
 }
@@ -36,8 +38,8 @@ static void check_ranges(const struct user *u, enum right right)
         bool all = true;
 
         for (size_t end = begin + 1; end < count; end++) {
-            all = all && users_may(u, right, view_of_text(keys[end - 1]));
-            CHECK(all || !users_may_range(u, right, view_of_text(keys[begin]), view_of_text(keys[end])));
+            all = all && users_may(users, u, right, view_of_text(keys[end - 1]));
+            CHECK(all || !users_may_range(users, u, right, view_of_text(keys[begin]), view_of_text(keys[end])));
         }
     }
 }
@@ -48,19 +50,21 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct user u;
     bool found;
 
+    users_free(users);
+    users = users_new();
     CHECK(load(view_of_text(FIRST)));
-    found = users_find(view_of(data, size), &u);
-    CHECK(found == users_may(&u, RIGHT_WRITE, view_of_text("b")));
-    CHECK(users_find(view_of_text("t"), &u));
+    found = users_find(users, view_of(data, size), &u);
+    CHECK(found == users_may(users, &u, RIGHT_WRITE, view_of_text("b")));
+    CHECK(users_find(users, view_of_text("t"), &u));
     if (!load(view_of(data, size))) {
-        CHECK(users_may(&u, RIGHT_WRITE, view_of_text("b")));
-        CHECK(!users_may(&u, RIGHT_READ, view_of_text("a")));
+        CHECK(users_may(users, &u, RIGHT_WRITE, view_of_text("b")));
+        CHECK(!users_may(users, &u, RIGHT_READ, view_of_text("a")));
         return 0;
     }
-    CHECK(!users_may(&u, RIGHT_ADMIN, view_of_text("b")) || memmem(data, size, "admin", 5) != NULL);
+    CHECK(!users_may(users, &u, RIGHT_ADMIN, view_of_text("b")) || memmem(data, size, "admin", 5) != NULL);
     check_ranges(&u, RIGHT_READ);
     check_ranges(&u, RIGHT_WRITE);
-    users_explain(&u, RIGHT_READ, view_of_text("k"), &reason);
+    users_explain(users, &u, RIGHT_READ, view_of_text("k"), &reason);
     CHECK(memchr(reason.data, '\n', reason.size) == NULL);
     bytes_clear(&reason);
     return 0;

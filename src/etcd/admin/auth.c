@@ -21,7 +21,7 @@ static void after_login(struct rpc *r)
         rpc_refuse_for_now(r);
         return;
     }
-    if (!users_in_use()) {
+    if (!users_auth_enabled(r->api->users)) {
         rpc_fail(r, GRPC_PRECONDITION, "authentication is not enabled");
         return;
     }
@@ -53,9 +53,9 @@ void auth_handle_enable(struct rpc *r)
 
     if (!rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY))
         return;
-    if (users_source_of(root) != USER_OF_FILE)
+    if (users_source_of(r->api->users, root) != USER_OF_FILE)
         auth_write(r, (struct auth_change){.kind = AUTH_ENABLE});
-    else if (auth_user_has_role(root, root))
+    else if (auth_user_has_role(r, root, root))
         auth_write(r, (struct auth_change){.kind = AUTH_SWITCH_ON});
     else
         auth_fail(r, AUTH_ROOT_LACKS_ROLE);
@@ -65,7 +65,7 @@ void auth_handle_disable(struct rpc *r)
 {
     if (!rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY))
         return;
-    if (users_have_file())
+    if (users_have_file(r->api->users))
         rpc_fail(r, GRPC_PRECONDITION,
                  "clients are checked as long as there is a file of -users: restart all members without that option "
                  "first");
@@ -80,8 +80,8 @@ static void answer_status(struct rpc *r)
     const uint64_t revision = service_auth_status(r->api->node).revision;
 
     if (rpc_check_result(r))
-        rpc_answer(r,
-                   &(struct etcd_auth_status_response){.enabled = users_in_use(), .authRevision = (int64_t)revision});
+        rpc_answer(r, &(struct etcd_auth_status_response){.enabled = users_auth_enabled(r->api->users),
+                                                          .authRevision = (int64_t)revision});
 }
 
 void auth_handle_status(struct rpc *r)

@@ -21,7 +21,7 @@ void auth_handle_user_revoke_role(struct rpc *r);
 void auth_handle_user_get(struct rpc *r);
 void auth_handle_user_list(struct rpc *r);
 /* Whether that user, of the file or the store, has the role. */
-bool auth_user_has_role(struct view name, struct view role);
+bool auth_user_has_role(const struct rpc *r, struct view name, struct view role);
 
 void auth_handle_role_add(struct rpc *r);
 void auth_handle_role_delete(struct rpc *r);

@@ -91,7 +91,7 @@ static void after_get_barrier(struct rpc *r)
 
 void auth_handle_role_get(struct rpc *r)
 {
-    const bool is_own = auth_user_has_role(view_of_text(users_proven_name(&r->caller.user)), r->request.role.role);
+    const bool is_own = auth_user_has_role(r, view_of_text(users_proven_name(&r->caller.user)), r->request.role.role);
 
     if (rpc_may(r, is_own ? RIGHT_STATUS : RIGHT_ADMIN, NO_KEY, NO_KEY))
         rpc_barrier(r, SERVICE_LINEARIZABLE, after_get_barrier);

@@ -20,7 +20,7 @@ static bool may_change(struct rpc *r, struct view name)
 {
     if (!rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY))
         return false;
-    if (users_source_of(name) != USER_OF_FILE)
+    if (users_source_of(r->api->users, name) != USER_OF_FILE)
         return true;
     rpc_fail(r, GRPC_PRECONDITION, "this user is in the file of -users: change it there, at every member");
     return false;
@@ -150,17 +150,17 @@ static void copy_roles(void *user_roles, const struct user_facts *facts)
 }
 
 /* The caller clears the list. */
-static struct user_roles roles_of(struct view name)
+static struct user_roles roles_of(const struct rpc *r, struct view name)
 {
     struct user_roles roles = {.list.limit = BYTES_NO_LIMIT};
 
-    (void)users_visit_one(name, copy_roles, &roles);
+    (void)users_visit_one(r->api->users, name, copy_roles, &roles);
     return roles;
 }
 
-bool auth_user_has_role(struct view name, struct view role)
+bool auth_user_has_role(const struct rpc *r, struct view name, struct view role)
 {
-    struct user_roles roles = roles_of(name);
+    struct user_roles roles = roles_of(r, name);
     const bool has_role = auth_names_have(bytes_view(&roles.list), role);
 
     bytes_clear(&roles.list);
@@ -182,7 +182,7 @@ static void after_get_barrier(struct rpc *r)
 
     if (!rpc_check_result(r))
         return;
-    roles = roles_of(r->request.named.name);
+    roles = roles_of(r, r->request.named.name);
     if (roles.is_user)
         answer_roles(r, bytes_view(&roles.list));
     else
@@ -210,7 +210,7 @@ static void list_users(struct rpc *r)
 {
     CHECK(rpc_is_offloaded(r));
     rpc_answer(r, NULL);
-    users_visit(append_user, &r->answer);
+    users_visit(r->api->users, append_user, &r->answer);
 }
 
 static void after_list_barrier(struct rpc *r)

@@ -257,7 +257,7 @@ static bool compact_takes_effect(const struct rpc *r)
 {
     if (r->request.at.revision <= 0)
         return false;
-    return users_may(&r->caller.user, RIGHT_WRITE, ALL_KEYS);
+    return users_may(r->api->users, &r->caller.user, RIGHT_WRITE, ALL_KEYS);
 }
 
 static void after_compact_barrier(struct rpc *r)

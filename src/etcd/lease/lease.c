@@ -132,9 +132,9 @@ static void after_revoke(struct rpc *r)
 
 /* A revocation deletes keys, so only a user who may write all keys may revoke the lease of another.
  * Unless clients are checked, each has this right. */
-static bool may_revoke_any_lease(const struct user *user)
+static bool may_revoke_any_lease(const struct rpc *r)
 {
-    return users_may(user, RIGHT_WRITE, ALL_KEYS);
+    return users_may(r->api->users, &r->caller.user, RIGHT_WRITE, ALL_KEYS);
 }
 
 /* The transaction: if the lease has a record, and if that names this owner, then delete it. The
@@ -161,7 +161,7 @@ static void build_revoke_txn(struct rpc *r, uint64_t id, const char *owner)
 
     CHECK(id != NO_ID);
     txn_append(&r->txn_steps, &if_exists);
-    if (!may_revoke_any_lease(&r->caller.user))
+    if (!may_revoke_any_lease(r))
         txn_append(&r->txn_steps, &if_owner);
     txn_append(&r->txn_steps, &erase);
 }
@@ -197,7 +197,7 @@ void lease_handle_revoke(struct rpc *r)
         return;
     }
     /* A stale read will do: a member that has applied the switch has the grants before it. */
-    if (may_revoke_any_lease(&r->caller.user))
+    if (may_revoke_any_lease(r))
         revoke_lease_of(r, r->caller.user.name);
     else
         rpc_get_lease(r, id, SERVICE_STALE, after_owner_read);
@@ -244,7 +244,7 @@ static void append_leased_keys(struct rpc *r)
         return;
     output = bytes_view(&r->fetched);
     while (txn_output_take(&output, &item) && item.kind == TXN_ITEM_RECORD) {
-        if (!users_may_key(&r->caller.user, RIGHT_READ, item.record.key)) {
+        if (!users_may_key(r->api->users, &r->caller.user, RIGHT_READ, item.record.key)) {
             bytes_clear(&r->answer);
             rpc_continue_in_loop(r, rpc_deny);
             return;

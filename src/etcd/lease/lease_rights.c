@@ -27,7 +27,7 @@
 /* Unless clients are checked, each has this right. */
 static bool may_use_any_lease(const struct rpc *r)
 {
-    return users_may(&r->caller.user, RIGHT_WRITE, ALL_KEYS);
+    return users_may(r->api->users, &r->caller.user, RIGHT_WRITE, ALL_KEYS);
 }
 
 /* The value of a lease's record is the name of its owner. */
@@ -54,7 +54,7 @@ static bool read_keys(struct rpc *r, uint64_t id, bool is_ownerless, bool *may_w
     output = bytes_view(&r->fetched);
     *may_write = is_ownerless;
     while (txn_output_take(&output, &item) && item.kind == TXN_ITEM_RECORD) {
-        *may_write = users_may_key(&r->caller.user, RIGHT_WRITE, item.record.key);
+        *may_write = users_may_key(r->api->users, &r->caller.user, RIGHT_WRITE, item.record.key);
         if (!*may_write)
             break;
     }

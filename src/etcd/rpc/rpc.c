@@ -375,7 +375,7 @@ void rpc_handle(struct rpc *r)
     CHECK(loop_is_this_thread(r->api->loop));
     CHECK(r->course.state == RPC_IDLE);
     bytes_reset(&r->txn_steps);
-    r->course.users_version = users_version();
+    r->course.users_version = users_version(r->api->users);
     r->method->handle(r);
 }
 
@@ -390,7 +390,7 @@ void rpc_handle_again(struct rpc *r)
 {
     bytes_reset(&r->fetched);
     bytes_reset(&r->answer);
-    if (users_note_use(&r->caller.user) || r->method->needs_no_token)
+    if (users_note_use(r->api->users, &r->caller.user) || r->method->needs_no_token)
         rpc_handle(r);
     else
         rpc_refuse_stranger(r);
@@ -509,7 +509,7 @@ static void check_input(struct rpc *r)
 {
     const bool needs_user = r->course.is_admitted && !r->method->needs_no_token;
 
-    if (needs_user && !users_may(&r->caller.user, RIGHT_STATUS, NO_KEY) && !rpc_admits_stranger(r))
+    if (needs_user && !users_may(r->api->users, &r->caller.user, RIGHT_STATUS, NO_KEY) && !rpc_admits_stranger(r))
         rpc_refuse_stranger(r);
     else
         (void)rpc_may_keep_input(r);

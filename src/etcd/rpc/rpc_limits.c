@@ -19,9 +19,9 @@ bool rpc_limits_admit(struct rpc *r)
     if (is_exempt(r))
         return true;
     if (r->method->kind == REQUEST_KIND_WRITE)
-        return throttle_take_write(t, throttled_user_of(&r->caller.user), r->request_bytes.size, now_ms,
+        return throttle_take_write(t, throttled_user_of(r->api->users, &r->caller.user), r->request_bytes.size, now_ms,
                                    &r->stats.excess);
-    return throttle_take_request(t, throttled_user_of(&r->caller.user), now_ms, &r->stats.excess);
+    return throttle_take_request(t, throttled_user_of(r->api->users, &r->caller.user), now_ms, &r->stats.excess);
 }
 
 static void refuse(struct rpc *r)
@@ -37,5 +37,6 @@ bool rpc_limits_admit_next(struct rpc *r)
 
     if (is_exempt(r))
         return true;
-    return throttle_take_request(r->api->throttle, throttled_user_of(&r->caller.user), r->api->loop->now_ms, &excess);
+    return throttle_take_request(r->api->throttle, throttled_user_of(r->api->users, &r->caller.user),
+                                 r->api->loop->now_ms, &excess);
 }

@@ -40,7 +40,7 @@ void rpc_refuse_stranger(struct rpc *r)
 {
     struct why why;
 
-    if (users_explain_certificate(&r->caller.user, &why)) {
+    if (users_explain_certificate(r->api->users, &r->caller.user, &why)) {
         refuse_certificate(r, &why);
         return;
     }
@@ -53,7 +53,7 @@ void rpc_refuse_stranger(struct rpc *r)
 
 void rpc_refuse(struct rpc *r)
 {
-    if (users_may(&r->caller.user, RIGHT_STATUS, NO_KEY)) /* every known user has this right */
+    if (users_may(r->api->users, &r->caller.user, RIGHT_STATUS, NO_KEY)) /* every known user has this right */
         rpc_deny(r);
     else
         rpc_refuse_stranger(r);
@@ -79,7 +79,7 @@ bool rpc_admits_stranger(const struct rpc *r)
 
     if (!r->method->refuses_in_responses || !refuses_as_etcd(r))
         return false;
-    return !users_explain_certificate(&r->caller.user, &why);
+    return !users_explain_certificate(r->api->users, &r->caller.user, &why);
 }
 
 /* These are errors as Go prints them. */
@@ -89,7 +89,7 @@ const char *rpc_refusal_reason(const struct rpc *r)
 
     if (!refuses_as_etcd(r))
         return "etcdserver: " DENIED;
-    if (users_may(user, RIGHT_STATUS, NO_KEY) || user->is_certified)
+    if (users_may(r->api->users, user, RIGHT_STATUS, NO_KEY) || user->is_certified)
         return "rpc error: code = PermissionDenied desc = etcdserver: " DENIED;
     if (user->has_token)
         return "rpc error: code = Unauthenticated desc = etcdserver: " INVALID_TOKEN;

@@ -32,7 +32,7 @@ static bool has_outdated_rights(const struct rpc *r)
 {
     const enum service_code code = r->result->code;
 
-    if (r->course.users_version == users_version() || r->course.has_current_users)
+    if (r->course.users_version == users_version(r->api->users) || r->course.has_current_users)
         return false;
     if (r->course.call_is_read)
         return code == SERVICE_OK || code == SERVICE_NOT_FOUND;

@@ -138,7 +138,8 @@ static bool take_from_limit(struct watch_stream *s, struct view key, struct mete
     char reason[RPC_ERROR_SIZE + sizeof(struct why)];
     struct excess excess;
 
-    if (throttle_open_watch(r->api->throttle, throttled_user_of(&r->caller.user), r->api->loop->now_ms, meter, &excess))
+    if (throttle_open_watch(r->api->throttle, throttled_user_of(r->api->users, &r->caller.user), r->api->loop->now_ms,
+                            meter, &excess))
         return true;
     snprintf(reason, sizeof reason, "rpc error: code = ResourceExhausted desc = etcdserver: %s",
              excess_explain(&excess).text);
@@ -286,7 +287,7 @@ static void after_linearizable_barrier(struct rpc *r)
  * A stranger gets no watch, and has had its inquiry. Its requests must not cost the leader more. */
 static void await_present(struct rpc *r)
 {
-    if (!users_may(&r->caller.user, RIGHT_STATUS, NO_KEY)) {
+    if (!users_may(r->api->users, &r->caller.user, RIGHT_STATUS, NO_KEY)) {
         rpc_barrier(r, SERVICE_STALE, after_barrier);
         return;
     }
