@@ -288,25 +288,40 @@ static const struct account *take_role(const struct accounts *all, struct view *
     return role;
 }
 
-/* Rights add up: one role may go on where another has ended. So the user and its roles take turns,
- * until none of them gets further. */
+static const struct key_set *keys_of(const struct account *a, enum right right)
+{
+    return right == RIGHT_READ ? &a->readable : &a->writable;
+}
+
+static bool roles_cover_together(const struct accounts *all, const struct account *user, enum right right,
+                                 struct key_extent keys)
+{
+    struct bytes extents = {.limit = BYTES_NO_LIMIT};
+    struct view roles = user->record.roles;
+    bool is_covered = false;
+
+    for (const struct account *a = user; a != NULL; a = take_role(all, &roles))
+        key_set_collect(keys_of(a, right), keys, &extents);
+    is_covered = key_extents_cover(&extents, keys);
+    bytes_clear(&extents);
+    return is_covered;
+}
+
+/* Permissions add up: one role may continue where another ends. One pass over the roles decides
+ * nearly every request, and allocates nothing. */
 bool accounts_may(const struct accounts *all, const struct account *user, enum right right, struct key_extent keys)
 {
     const struct key_bound begin = {keys.begin, BOUND_BEFORE};
-    struct key_bound reach = begin, before;
+    struct key_bound reach = begin;
+    struct view roles = user->record.roles;
 
-    do {
-        struct view roles = user->record.roles;
-
-        before = reach;
-        for (const struct account *a = user; a != NULL; a = take_role(all, &roles)) {
-            reach = key_set_reach(right == RIGHT_READ ? &a->readable : &a->writable, reach);
-            /* A range without keys needs the right to its beginning. */
-            if (key_bound_compare(reach, keys.end) >= 0 && key_bound_compare(reach, begin) > 0)
-                return true;
-        }
-    } while (key_bound_compare(reach, before) > 0);
-    return false;
+    for (const struct account *a = user; a != NULL; a = take_role(all, &roles)) {
+        reach = key_set_reach(keys_of(a, right), reach);
+        /* An empty range needs the permission for its beginning. */
+        if (key_bound_compare(reach, keys.end) >= 0 && key_bound_compare(reach, begin) > 0)
+            return true;
+    }
+    return key_bound_compare(reach, begin) > 0 && roles_cover_together(all, user, right, keys);
 }
 
 static void append_ranges(struct view permissions, enum right right, struct bytes *array)

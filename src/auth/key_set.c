@@ -86,7 +86,8 @@ void key_set_clear(struct key_set *set)
     *set = (struct key_set){.count = 0};
 }
 
-struct key_bound key_set_reach(const struct key_set *set, struct key_bound from)
+/* The number of extents that begin at `from` or earlier. */
+static size_t count_begun(const struct key_set *set, struct key_bound from)
 {
     size_t begin = 0;
     size_t end = set->count;
@@ -99,7 +100,44 @@ struct key_bound key_set_reach(const struct key_set *set, struct key_bound from)
         else
             begin = middle + 1;
     }
-    if (begin == 0 || key_bound_compare(set->extents[begin - 1].end, from) <= 0)
+    return begin;
+}
+
+struct key_bound key_set_reach(const struct key_set *set, struct key_bound from)
+{
+    const size_t begun = count_begun(set, from);
+
+    if (begun == 0 || key_bound_compare(set->extents[begun - 1].end, from) <= 0)
         return from;
-    return set->extents[begin - 1].end;
+    return set->extents[begun - 1].end;
+}
+
+void key_set_collect(const struct key_set *set, struct key_extent keys, struct bytes *extents)
+{
+    const size_t begun = count_begun(set, (struct key_bound){keys.begin, BOUND_BEFORE});
+    const size_t end = count_begun(set, keys.end);
+
+    for (size_t i = begun > 0 ? begun - 1 : 0; i < end; i++)
+        bytes_append(extents, &set->extents[i], sizeof set->extents[i]);
+}
+
+static int compare_beginnings(const void *a, const void *b)
+{
+    const struct key_extent *x = a, *y = b;
+
+    return view_compare(x->begin, y->begin);
+}
+
+bool key_extents_cover(struct bytes *extents, struct key_extent keys)
+{
+    struct key_extent *sorted = (void *)extents->data;
+    const size_t count = extents->size / sizeof *sorted;
+    struct key_bound reach = {keys.begin, BOUND_BEFORE};
+
+    if (count > 0)
+        qsort(sorted, count, sizeof *sorted, compare_beginnings);
+    for (size_t i = 0; i < count && !begins_after(&sorted[i], reach); i++)
+        if (key_bound_compare(sorted[i].end, reach) > 0)
+            reach = sorted[i].end;
+    return key_bound_compare(reach, keys.end) >= 0;
 }

@@ -39,4 +39,9 @@ void key_set_clear(struct key_set *set);
 /* The first key from `from` on that the set lacks. */
 struct key_bound key_set_reach(const struct key_set *set, struct key_bound from);
 
+/* For the union of several sets. Appends to an array the extents that may overlap `keys`. */
+void key_set_collect(const struct key_set *set, struct key_extent keys, struct bytes *extents);
+/* Sorts such an array, and returns whether its extents together contain all of `keys`. */
+bool key_extents_cover(struct bytes *extents, struct key_extent keys);
+
 #endif

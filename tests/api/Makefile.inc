@@ -34,6 +34,7 @@ tests_api_test_loop_calls_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_profiles
 tests_api_test_profiles_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_accounts
+tests_api_test_accounts_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=key_set_reach
 tests_api_test_accounts_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_inquiry
 tests_api_test_inquiry_LDADD = $(api_test_libs)

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "../suite.h"
+#include "auth/key_set.h"
 #include "stored_users.h"
 
 #define V(text) view_of(text, sizeof(text) - 1)
@@ -356,9 +357,50 @@ START_TEST(many_users_come_one_by_one)
 }
 END_TEST
 
-TEST_MAIN("accounts", write_does_not_include_read, the_right_to_a_key_is_none_to_its_prefix,
-          roles_add_up_and_change_at_once, a_range_is_allowed_if_each_of_its_keys_is,
-          a_refusal_names_the_ranges_that_are_allowed, a_login_ends_with_its_password_its_user_or_the_switch,
-          the_file_makes_clients_checked_and_wins_a_name, a_certificate_names_a_user_of_the_store,
-          a_token_from_before_the_switch_wins_over_its_certificate, a_user_has_no_hash_of_a_password,
-          the_list_has_each_name_once_with_its_last_use, many_users_come_one_by_one)
+static unsigned long searches;
+
+/* Linked with --wrap, to count the work of a check. */
+struct key_bound real_key_set_reach(const struct key_set *set, struct key_bound from) __asm__("__real_key_set_reach");
+struct key_bound counted_key_set_reach(const struct key_set *set,
+                                       struct key_bound from) __asm__("__wrap_key_set_reach");
+
+struct key_bound counted_key_set_reach(const struct key_set *set, struct key_bound from)
+{
+    searches++;
+    return real_key_set_reach(set, from);
+}
+
+/* The worst order: the range of each role ends where that of the previous role begins. */
+START_TEST(a_range_check_searches_each_role_once)
+{
+    enum { ROLES = 2000 };
+    struct bytes roles = {.limit = BYTES_NO_LIMIT};
+
+    begin();
+    for (unsigned i = 0; i < ROLES; i++) {
+        char name[16], range[32];
+
+        snprintf(name, sizeof name, "%04u", i);
+        snprintf(range, sizeof range, "r:%04u..%04u", ROLES - i - 1, ROLES - i);
+        stored_put_role(name, range);
+        bytes_printf(&roles, "@%s ", name);
+    }
+    bytes_append_char(&roles, '\0');
+    const struct user u = user_with((const char *)roles.data);
+
+    searches = 0;
+    ck_assert(users_may_range(test_users(), &u, RIGHT_READ, V("0000"), V("2000")));
+    ck_assert_uint_eq(searches, 1 + ROLES);
+    ck_assert(!users_may_range(test_users(), &u, RIGHT_READ, V("0000"), V("2001")));
+    stored_remove(AUTH_ROLE, "1000");
+    ck_assert(!users_may_range(test_users(), &u, RIGHT_READ, V("0000"), V("2000")));
+    bytes_clear(&roles);
+}
+END_TEST
+
+TEST_MAIN("accounts", a_range_check_searches_each_role_once, write_does_not_include_read,
+          the_right_to_a_key_is_none_to_its_prefix, roles_add_up_and_change_at_once,
+          a_range_is_allowed_if_each_of_its_keys_is, a_refusal_names_the_ranges_that_are_allowed,
+          a_login_ends_with_its_password_its_user_or_the_switch, the_file_makes_clients_checked_and_wins_a_name,
+          a_certificate_names_a_user_of_the_store, a_token_from_before_the_switch_wins_over_its_certificate,
+          a_user_has_no_hash_of_a_password, the_list_has_each_name_once_with_its_last_use, many_users_come_one_by_one)
