@@ -316,6 +316,7 @@ noinst_LIBRARIES += libauth.a
 libauth_a_SOURCES = \
 	src/auth/accounts.c src/auth/accounts.h \
 	src/auth/credentials.c src/auth/credentials.h \
+	src/auth/inquiry.c src/auth/inquiry.h \
 	src/auth/key_set.c src/auth/key_set.h \
 	src/auth/limits.h \
 	src/auth/passwords.c src/auth/passwords.h \
@@ -338,7 +339,7 @@ libapi_common_a_SOURCES = \
 	src/api_common/feed.c src/api_common/feed.h src/api_common/feed_private.h \
 	src/api_common/feed_memory.c \
 	src/api_common/feed_store.c \
-	src/api_common/inquiry.c src/api_common/inquiry.h \
+	src/api_common/inquiry_barrier.c src/api_common/inquiry_barrier.h \
 	src/api_common/request_begin.c src/api_common/request_begin.h \
 	src/api_common/request_end.c src/api_common/request_end.h \
 	src/api_common/screening.c src/api_common/screening.h \

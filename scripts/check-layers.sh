@@ -8,7 +8,7 @@ cd "${top_srcdir:-$(dirname "$0")/..}"
 # The headers of src/front for protocols.
 of_front='front/body.h front/http.h front/http2.h front/loop.h front/memory.h front/pool.h front/reply.h front/request.h front/stream.h'
 # The headers of src/auth for the APIs.
-of_auth='auth/credentials.h auth/passwords.h auth/throttle.h auth/users.h'
+of_auth='auth/credentials.h auth/inquiry.h auth/passwords.h auth/throttle.h auth/users.h'
 
 # layer: the headers it may include besides its own. Headers that are not named here are private to
 # their layer, except its limits.h: that goes with any of them. raftctl knows the limits of all.

@@ -2,7 +2,7 @@
  * or 403. Unless clients are checked, all is allowed.
  *
  * A function that returns false has answered the request, and logged the refusal. Or, in the event
- * loop, it has the request begin again, after an inquiry (api_common/inquiry.h). So a handler
+ * loop, it has the request begin again, after an inquiry (auth/inquiry.h). So a handler
  * checks rights before it does anything else. */
 #ifndef API_ACCESS_H
 #define API_ACCESS_H

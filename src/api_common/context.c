@@ -3,8 +3,9 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "api_common/inquiry.h"
+#include "api_common/inquiry_barrier.h"
 #include "api_common/limits.h"
+#include "auth/inquiry.h"
 #include "auth/passwords.h"
 #include "auth/users.h"
 #include "base/check.h"
@@ -34,7 +35,8 @@ struct api_context *api_context_new(const struct api_options *o, struct node *no
     api->scratch = &api->scratches[0];
     calls_init(&api->calls, node, api->loop, &api->scratch->result);
     api->passwords = passwords_new(api->loop, users);
-    api->inquiries = inquiries_new(&api->calls, users, api->passwords);
+    api->inquiry_barrier = inquiry_barrier_new(api);
+    api->inquiries = inquiries_new(api->loop, users, api->passwords, inquiry_barrier_begin, api->inquiry_barrier);
     service_auth_follow(node, users_follow_store, users);
     watches_init(&api->watches, node, api->loop);
     api->counts = counts_new(o->slow_request_ms);
@@ -54,6 +56,7 @@ void api_context_free(struct api_context *api)
     counts_free(api->counts);
     service_auth_follow(api->node, NULL, NULL);
     inquiries_free(api->inquiries);
+    inquiry_barrier_free(api->inquiry_barrier);
     passwords_free(api->passwords);
     calls_free_spares(&api->calls);
     free(api->scratches);

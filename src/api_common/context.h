@@ -40,6 +40,7 @@ struct api_context {
     struct calls calls;
     struct passwords *passwords;
     struct inquiries *inquiries;
+    struct inquiry_barrier *inquiry_barrier;
     struct watches watches;
     struct counts *counts;
     struct throttle *throttle;

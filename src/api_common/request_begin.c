@@ -1,8 +1,8 @@
 #include "api_common/request_begin.h"
 
 #include "api_common/context.h"
-#include "api_common/inquiry.h"
 #include "auth/credentials.h"
+#include "auth/inquiry.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "server/service/service_auth.h"
@@ -111,7 +111,7 @@ struct inquiry *request_inquire(struct api_context *api, const struct new_reques
     const bool has_login = find_login(request, &parsed, &login) && !users_may(api->users, user, RIGHT_STATUS, NO_KEY);
     const bool may_have_password = has_login && users_have_passwords(api->users) && users_auth_enabled(api->users);
 
-    if (!may_have_password && !(may_become_user(api, user) && inquiries_may_learn(api->inquiries)))
+    if (!may_have_password && !(may_become_user(api, user) && service_auth_may_lag(api->node)))
         return NULL;
     return inquiry_begin(api->inquiries, has_login ? &login : NULL, ended, owner);
 }

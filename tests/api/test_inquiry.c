@@ -1,5 +1,5 @@
 /* Requests at a member that lags behind a change of users, and requests with passwords
- * (api_common/inquiry.h, passwords.h). */
+ * (auth/inquiry.h, passwords.h). */
 #include <crypt.h>
 #include <stdatomic.h>
 #include <stdio.h>

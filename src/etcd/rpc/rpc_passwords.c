@@ -1,6 +1,6 @@
 #include "etcd/rpc/rpc_passwords.h"
 
-#include "api_common/inquiry.h"
+#include "auth/inquiry.h"
 #include "auth/passwords.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_private.h"

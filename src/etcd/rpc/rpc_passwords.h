@@ -1,4 +1,4 @@
-/* rpc_passwords.h -- the waits of an rpc for an inquiry and for bcrypt (api_common/inquiry.h,
+/* rpc_passwords.h -- the waits of an rpc for an inquiry and for bcrypt (auth/inquiry.h,
  * passwords.h). If too many passwords wait, these fail the rpc. Only the event loop's thread may
  * call them. */
 #ifndef ETCD_RPC_RPC_PASSWORDS_H

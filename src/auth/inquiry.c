@@ -1,4 +1,4 @@
-#include "api_common/inquiry.h"
+#include "auth/inquiry.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +10,6 @@
 #include "base/address.h"
 #include "base/check.h"
 #include "base/clock.h"
-#include "server/service/service_auth.h"
 
 TAILQ_HEAD(inquiry_list, inquiry);
 
@@ -30,16 +29,15 @@ struct inquiry {
 };
 
 struct inquiries {
-    struct calls *calls;
+    struct loop *loop;
     struct users *users;
     struct passwords *passwords;
     /* A round serves only those that have come before it began. */
     struct inquiry_list for_next_round, in_round, caught_up;
     uint64_t next_round_us; /* at the earliest */
-    struct call *round;
-    /* A call needs these two. A barrier reads no value. */
-    struct bytes value;
-    struct stopwatch stopwatch;
+    bool is_in_round;
+    inquiry_round *round;
+    void *context; /* for `round` */
 };
 
 static void put_in(struct inquiry_list *list, struct inquiry *q)
@@ -95,36 +93,24 @@ static void go_on(struct inquiry *q)
 
 /* ---- rounds ---- */
 
-bool inquiries_may_learn(const struct inquiries *all)
+void inquiries_end_round(struct inquiries *all)
 {
-    return service_auth_may_lag(all->calls->node);
-}
-
-/* Its result does not matter: this member has learnt all that it can. */
-static void end_round(void *inquiries)
-{
-    struct inquiries *all = inquiries;
-
+    all->is_in_round = false;
     move_all(&all->in_round, &all->caught_up);
 }
 
 static uint64_t round_due_us(const struct inquiries *all)
 {
-    return all->round->is_open || TAILQ_EMPTY(&all->for_next_round) ? LOOP_NEVER : all->next_round_us;
+    return all->is_in_round || TAILQ_EMPTY(&all->for_next_round) ? LOOP_NEVER : all->next_round_us;
 }
 
 static void begin_round(struct inquiries *all, uint64_t now_us)
 {
     move_all(&all->for_next_round, &all->in_round);
-    if (!inquiries_may_learn(all)) {
-        end_round(all);
-        return;
-    }
-    all->next_round_us = now_us + INQUIRY_PAUSE_US;
-    stopwatch_start(&all->stopwatch, TIME_QUEUE, now_us);
-    service_call_barrier(all->round->service, SERVICE_LINEARIZABLE);
-    service_call_limit(all->round->service, INQUIRY_WAIT_MS);
-    call_begin(all->round);
+    all->is_in_round = true;
+    all->round(all->context);
+    if (all->is_in_round) /* a round that has ended at once has cost the leader nothing */
+        all->next_round_us = now_us + INQUIRY_PAUSE_US;
 }
 
 /* ---- for the owner ---- */
@@ -141,7 +127,7 @@ struct inquiry *inquiry_begin(struct inquiries *all, const struct login *login, 
     const size_t size = login != NULL ? login->name.size + login->password.size + 1 : 0;
     struct inquiry *q = xcalloc(1, sizeof *q + size);
 
-    CHECK(loop_is_this_thread(all->calls->loop));
+    CHECK(loop_is_this_thread(all->loop));
     q->all = all;
     q->ended = ended;
     q->owner = owner;
@@ -184,32 +170,25 @@ static uint64_t due_us(const void *inquiries)
     return TAILQ_EMPTY(&all->caught_up) ? round_due_us(all) : LOOP_AT_ONCE;
 }
 
-static void stop(void *inquiries)
+struct inquiries *inquiries_new(struct loop *loop, struct users *users, struct passwords *passwords,
+                                inquiry_round *round, void *context)
 {
-    struct inquiries *all = inquiries;
-
-    if (all->round->is_open)
-        call_abandon(all->round);
-}
-
-struct inquiries *inquiries_new(struct calls *calls, struct users *users, struct passwords *passwords)
-{
-    static const struct loop_part part = {.turn = turn, .due_us = due_us, .stop = stop};
+    static const struct loop_part part = {.turn = turn, .due_us = due_us};
     struct inquiries *all = xcalloc(1, sizeof *all);
 
-    all->calls = calls;
+    all->loop = loop;
     all->users = users;
     all->passwords = passwords;
     TAILQ_INIT(&all->for_next_round);
     TAILQ_INIT(&all->in_round);
     TAILQ_INIT(&all->caught_up);
-    all->round = call_new(calls, end_round, all, &all->value, &all->stopwatch);
-    loop_add_part(calls->loop, &part, all);
+    all->round = round;
+    all->context = context;
+    loop_add_part(loop, &part, all);
     return all;
 }
 
 void inquiries_free(struct inquiries *all)
 {
-    call_free(all->round);
     free(all);
 }

@@ -13,21 +13,24 @@
  * it has.
  *
  * Only the event loop's thread may use these functions. */
-#ifndef API_COMMON_INQUIRY_H
-#define API_COMMON_INQUIRY_H
+#ifndef AUTH_INQUIRY_H
+#define AUTH_INQUIRY_H
 
 #include <stdbool.h>
 
-#include "api_common/calls.h"
 #include "auth/passwords.h"
 #include "auth/users.h"
+#include "front/loop.h"
+
+/* Begins a round: a linearizable read of nothing. It must lead to inquiries_end_round, at once or
+ * in a later turn, whether or not the leader answers. */
+typedef void inquiry_round(void *context);
 
 /* Adds itself to the event loop, which must not run yet. */
-struct inquiries *inquiries_new(struct calls *calls, struct users *users, struct passwords *passwords);
-void inquiries_free(struct inquiries *all); /* after http_stop, before calls_free_spares */
-
-/* Whether a leader may know of changes that this member lacks. */
-bool inquiries_may_learn(const struct inquiries *all);
+struct inquiries *inquiries_new(struct loop *loop, struct users *users, struct passwords *passwords,
+                                inquiry_round *round, void *context);
+void inquiries_free(struct inquiries *all); /* after http_stop */
+void inquiries_end_round(struct inquiries *all);
 
 /* Calls `ended` in a later turn. Without a login (NULL) the outcome is PASSWORD_WRONG. With one,
  * which is copied, it is that of password_check; but a token of that name is a right password, too,

@@ -1,0 +1,15 @@
+/* inquiry_barrier.h -- performs the rounds of inquiries (auth/inquiry.h) as calls of the service. */
+#ifndef API_COMMON_INQUIRY_BARRIER_H
+#define API_COMMON_INQUIRY_BARRIER_H
+
+#include "auth/inquiry.h"
+
+struct api_context;
+/* Adds itself to the event loop, which must not run yet. */
+struct inquiry_barrier *inquiry_barrier_new(struct api_context *api);
+void inquiry_barrier_free(struct inquiry_barrier *b); /* before calls_free_spares */
+
+/* Its context is the barrier. */
+inquiry_round inquiry_barrier_begin;
+
+#endif
