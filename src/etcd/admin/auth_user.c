@@ -3,6 +3,8 @@
 #include "auth/passwords.h"
 #include "auth/users.h"
 #include "base/check.h"
+#include "base/log_limit.h"
+#include "base/text.h"
 #include "etcd/admin/auth.h"
 #include "etcd/admin/auth_write.h"
 #include "etcd/rpc/offload.h"
@@ -50,11 +52,25 @@ static void hash_password(struct rpc *r, struct view password, struct view hash_
         rpc_hash_password(r, password, next);
 }
 
+/* etcd accepts such a user, so programs may rely on it. */
+static void warn_of_empty_password(struct view name)
+{
+    char text[AUTH_NAME_MAX + 1];
+
+    if (text_copy(text, sizeof text, name) == 0)
+        log_limited(LOG_LEVEL_WARN, "empty passwords",
+                    "UserAdd with an empty password lets anybody log in: user=%s "
+                    "to-do=\"set a password with etcdctl user passwd\"",
+                    users_show_name(text).text);
+}
+
 /* r->fetched has the hash, or is empty for a user without a password. */
 static void add_with_hash(struct rpc *r)
 {
     const struct etcd_user_add_request *q = &r->request.user_add;
 
+    if (r->fetched.size > 0 && q->password.size == 0)
+        warn_of_empty_password(q->name);
     rpc_rewrite(r, &(struct etcd_user_add_request){
                        .name = q->name, .options = q->options, .hashedPassword = bytes_view(&r->fetched)});
 }
@@ -85,6 +101,7 @@ static void change_with_hash(struct rpc *r)
                                                    .hashedPassword = bytes_view(&r->fetched)});
 }
 
+/* An empty password, as from an unset variable, removes the old one. etcd 3.5 does the same. */
 void auth_handle_user_change_password(struct rpc *r)
 {
     const struct etcd_password_request *q = &r->request.password;
@@ -94,6 +111,8 @@ void auth_handle_user_change_password(struct rpc *r)
     if (has_hash(r))
         auth_write(
             r, (struct auth_change){.kind = AUTH_USER_SET_PASSWORD, .name = q->name, .password = q->hashedPassword});
+    else if (q->password.size == 0 && q->hashedPassword.size == 0)
+        auth_write(r, (struct auth_change){.kind = AUTH_USER_SET_PASSWORD, .name = q->name});
     else
         hash_password(r, q->password, q->hashedPassword, change_with_hash);
 }
