@@ -222,10 +222,12 @@ static bool others_are_hidden(struct users *users, const struct account *leaving
     return others > 0 && hidden == others;
 }
 
-static bool takes_right_admin(const struct auth_change *change)
+static bool ends_administration(struct users *users, const struct account *a, const struct auth_change *change)
 {
     if (change->kind == AUTH_USER_REVOKE)
         return auth_names_have(change->roles, view_of_text(AUTH_ROOT));
+    if (change->kind == AUTH_USER_SET_PASSWORD)
+        return change->password.size == 0 && a->token_count == 0 && !users->takes_certificates;
     return change->kind == AUTH_USER_REMOVE;
 }
 
@@ -234,11 +236,12 @@ bool users_leaves_only_hidden_administrators(struct users *users, const struct a
     const struct account *a = NULL;
     bool is_last = false;
 
-    if (!users->has_file || !takes_right_admin(change))
+    if (!users->has_file)
         return false;
     pthread_mutex_lock(&users->lock);
     a = account_of_name(users, change->name);
-    is_last = users->of_file.admin_count == 0 && a != NULL && can_administer(users, a) && others_are_hidden(users, a);
+    if (users->of_file.admin_count == 0 && a != NULL && can_administer(users, a))
+        is_last = ends_administration(users, a, change) && others_are_hidden(users, a);
     pthread_mutex_unlock(&users->lock);
     return is_last;
 }
@@ -250,30 +253,7 @@ void users_hash_token(struct view token, uint8_t hash[USERS_HASH_SIZE])
     accounts_hash_token(token, hash);
 }
 
-static bool has_form_of_token(struct view secret)
-{
-    for (size_t i = 0; i < secret.size; i++)
-        if (text_hex_value(secret.data[i]) < 0)
-            return false;
-    return secret.size == ACCOUNT_LOGIN_TOKEN_SIZE - 1;
-}
-
-/* A user may be forwarded to the leader, and a password is easily guessed from a hash without salt.
- * A token of another form than raftd's is one of the file, and so is known without an inquiry. */
-static bool may_be_password(struct users *users, const struct credentials *credentials,
-                            const uint8_t hash[USERS_HASH_SIZE])
-{
-    bool is_token = false;
-
-    if (!users->has_passwords || credentials->name.size == 0 || has_form_of_token(credentials->secret))
-        return false;
-    pthread_mutex_lock(&users->lock);
-    is_token = account_of_token(users, hash) != NULL;
-    pthread_mutex_unlock(&users->lock);
-    return !is_token;
-}
-
-static struct user user_of_credentials(struct users *users, struct view text)
+static struct user user_of_credentials(struct view text)
 {
     struct user u = {.has_token = text.size > 0};
     struct credentials credentials;
@@ -281,8 +261,7 @@ static struct user user_of_credentials(struct users *users, struct view text)
     credentials_parse(text, &credentials);
     if (credentials.secret.size > 0) /* even if the file has the hash of the empty token */
         accounts_hash_token(credentials.secret, u.token);
-    if (may_be_password(users, &credentials, u.token))
-        memset(u.token, 0xff, sizeof u.token); /* a wrong token: it wins over a certificate */
+    u.may_have_password = credentials.name.size > 0;
     return u;
 }
 
@@ -321,7 +300,7 @@ bool users_note_use(struct users *users, struct user *u)
 
 bool users_find(struct users *users, struct view credentials, struct user *out)
 {
-    *out = user_of_credentials(users, credentials);
+    *out = user_of_credentials(credentials);
     return users_note_use(users, out);
 }
 
@@ -336,16 +315,17 @@ bool users_identify(struct users *users, struct view credentials, const struct c
     *out = user_of_certificate(certificate);
     out->has_token = has_token;
     if (out->is_certified) {
-        const struct user by_token = user_of_credentials(users, credentials);
+        const struct user by_token = user_of_credentials(credentials);
 
         memcpy(out->token, by_token.token, sizeof out->token);
+        out->may_have_password = by_token.may_have_password;
     }
     return users_note_use(users, out);
 }
 
 bool users_would_administer(struct users *users, struct view credentials, const struct certificate *certificate)
 {
-    const struct user u = certificate == NULL || credentials.size > 0 ? user_of_credentials(users, credentials)
+    const struct user u = certificate == NULL || credentials.size > 0 ? user_of_credentials(credentials)
                                                                       : user_of_certificate(certificate);
     const struct account *a = NULL;
     bool is_admin = false;
@@ -355,6 +335,22 @@ bool users_would_administer(struct users *users, struct view credentials, const 
     is_admin = a != NULL && a->is_admin;
     pthread_mutex_unlock(&users->lock);
     return is_admin;
+}
+
+/* A password is easily guessed from a hash without salt. Its form does not tell it from a token,
+ * and this member may not know yet that any user has one. */
+void users_append_token_hash(struct users *users, const struct user *u, struct bytes *out)
+{
+    uint8_t hash[USERS_HASH_SIZE];
+
+    memcpy(hash, u->token, sizeof hash);
+    if (u->may_have_password) {
+        pthread_mutex_lock(&users->lock);
+        if (account_of_token(users, hash) == NULL)
+            memset(hash, 0xff, sizeof hash); /* a wrong token: it wins over a certificate */
+        pthread_mutex_unlock(&users->lock);
+    }
+    bytes_append(out, hash, sizeof hash);
 }
 
 const char *users_proven_name(const struct user *u)

@@ -30,6 +30,7 @@ struct user {
     uint8_t token[USERS_HASH_SIZE];   /* its hash; all zero: none */
     char name[CERTIFICATE_NAME_SIZE]; /* of a known token, or in the certificate; else "" */
     bool has_token;                   /* its client has sent one, known or not */
+    bool may_have_password;           /* `token` is of Basic, and must not leave this member */
     bool is_certified;                /* it is known by a valid certificate, not by a token */
     const char *fault;                /* of a refused certificate, unless a token counts */
 };
@@ -81,6 +82,8 @@ bool users_note_use(struct users *users, struct user *u);
 /* Whether such a client would be an administrator if the switch were on, as far as tokens and
  * certificates tell. */
 bool users_would_administer(struct users *users, struct view credentials, const struct certificate *certificate);
+/* For a forwarded request: appends the hash of the user's token, but never that of a password. */
+void users_append_token_hash(struct users *users, const struct user *u, struct bytes *out);
 /* "" for NULL, an unknown user, and a refused certificate, in which anybody can have any name. */
 const char *users_proven_name(const struct user *u);
 /* That name as log lines have it, and "-" for none. */

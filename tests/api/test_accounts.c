@@ -286,27 +286,29 @@ START_TEST(a_token_from_before_the_switch_wins_over_its_certificate)
 END_TEST
 
 /* A user is forwarded to the leader, and links without -secret are not encrypted. */
-START_TEST(a_user_has_no_hash_of_a_password)
+static bool forwards_hash_of(const char *secret, const char *credentials)
 {
+    struct bytes sent = {.limit = BYTES_NO_LIMIT};
     uint8_t hash[USERS_HASH_SIZE];
     struct user u;
 
+    ck_assert(users_identify(test_users(), view_of_text(credentials), NULL, &u) && u.has_token);
+    users_append_token_hash(test_users(), &u, &sent);
+    users_hash_token(view_of_text(secret), hash);
+    const bool is_sent = view_equal(bytes_view(&sent), view_of(hash, sizeof hash));
+
+    bytes_clear(&sent);
+    return is_sent;
+}
+
+START_TEST(only_the_hash_of_a_token_is_forwarded)
+{
     begin();
     stored_put_user_with_password("web", "r:a..b", "$2b$hash");
     stored_switch(false);
-    /* web:secret */
-    ck_assert(users_identify(test_users(), V("Basic d2ViOnNlY3JldA=="), NULL, &u) && u.has_token);
-    users_hash_token(V("secret"), hash);
-    ck_assert_mem_ne(u.token, hash, sizeof hash);
-
-    /* A token that this member does not know yet: a name, and 64 times the digit 0. */
-    ck_assert(users_identify(test_users(),
-                             V("Basic YTow"
-                               "MDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAw"
-                               "MDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAw"),
-                             NULL, &u));
-    users_hash_token(V("0000000000000000000000000000000000000000000000000000000000000000"), hash);
-    ck_assert_mem_eq(u.token, hash, sizeof hash);
+    ck_assert(!forwards_hash_of("secret", "Basic d2ViOnNlY3JldA==")); /* web:secret */
+    ck_assert(forwards_hash_of("web", "Basic d2ViOndlYg=="));         /* web:web */
+    ck_assert(forwards_hash_of("new", "Bearer new"));                 /* the leader may know it */
 }
 END_TEST
 
@@ -403,4 +405,5 @@ TEST_MAIN("accounts", a_range_check_searches_each_role_once, write_does_not_incl
           a_range_is_allowed_if_each_of_its_keys_is, a_refusal_names_the_ranges_that_are_allowed,
           a_login_ends_with_its_password_its_user_or_the_switch, the_file_makes_clients_checked_and_wins_a_name,
           a_certificate_names_a_user_of_the_store, a_token_from_before_the_switch_wins_over_its_certificate,
-          a_user_has_no_hash_of_a_password, the_list_has_each_name_once_with_its_last_use, many_users_come_one_by_one)
+          only_the_hash_of_a_token_is_forwarded, the_list_has_each_name_once_with_its_last_use,
+          many_users_come_one_by_one)

@@ -10,6 +10,7 @@
 #include "etcd/message/messages.h"
 #include "etcd/rpc/rpc.h"
 #include "etcd_test.h"
+#include "wire/base64.h"
 #include "wire/protobuf.h"
 
 #define KEEP_ALIVE "/etcdserverpb.Lease/LeaseKeepAlive"
@@ -108,6 +109,35 @@ START_TEST(the_leader_gets_only_the_hash_of_a_password)
         }
         receive_message();
         expect_error(FAILED_PRECONDITION, "no");
+    }
+    stop();
+}
+END_TEST
+
+/* This member has not heard of any password yet, and one of the two has the form of a token. */
+START_TEST(the_leader_gets_no_hash_of_a_login_password)
+{
+    static const char *const logins[] = {"a:secret",
+                                         "a:0000000000000000000000000000000000000000000000000000000000000000"};
+
+    start_follower();
+    for (size_t i = 0; i < sizeof logins / sizeof logins[0]; i++) {
+        struct bytes basic = {.limit = BYTES_NO_LIMIT};
+        uint8_t hash[USERS_HASH_SIZE];
+
+        bytes_append_text(&basic, "Basic ");
+        base64_encode(&basic, view_of_text(logins[i]));
+        bytes_append_char(&basic, '\0');
+        use_token((const char *)basic.data);
+        open_stream(TXN);
+        send_message(A_WRITE);
+        const struct etcd_envelope request = take_request();
+
+        users_hash_token(view_of_text(logins[i] + strlen("a:")), hash);
+        ck_assert_uint_eq(request.user.size, sizeof hash);
+        ck_assert_mem_ne(request.user.data, hash, sizeof hash);
+        use_token(NULL);
+        bytes_clear(&basic);
     }
     stop();
 }
@@ -400,7 +430,7 @@ START_TEST(a_renewal_that_fails_ends_its_stream_after_the_earlier_answers)
 }
 END_TEST
 
-TEST_MAIN("etcd forward", the_leader_gets_only_the_hash_of_a_password,
+TEST_MAIN("etcd forward", the_leader_gets_only_the_hash_of_a_password, the_leader_gets_no_hash_of_a_login_password,
           the_client_gets_the_answer_or_the_error_of_the_leader,
           a_renewal_is_repeated_and_the_answer_to_the_first_try_counts, a_write_is_sent_again_if_it_was_refused,
           a_request_is_not_tried_again_for_a_client_that_is_shut_out,

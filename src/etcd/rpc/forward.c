@@ -59,11 +59,11 @@ static bool send_message(struct rpc *r, uint64_t member, const struct etcd_envel
 /* A user travels as the hash of its token, followed by its name. The leader looks the rights up in
  * its own table of users. One that is known by its certificate has zeros for the hash, unless it
  * has sent a token that does not count at the follower. A client with neither has no bytes here. */
-static void encode_user(const struct user *user, struct bytes *out)
+static void encode_user(struct users *users, const struct user *user, struct bytes *out)
 {
     if (!user->has_token && !user->is_certified)
         return;
-    bytes_append(out, user->token, sizeof user->token);
+    users_append_token_hash(users, user, out);
     bytes_append_text(out, user->name);
 }
 
@@ -153,7 +153,7 @@ static bool send_request(struct rpc *r)
     struct etcd_envelope request;
     bool is_sent;
 
-    encode_user(&r->caller.user, &user);
+    encode_user(r->api->users, &r->caller.user, &user);
     request = (struct etcd_envelope){
         .id = (int64_t)f->id,
         .from = r->header.member_id, /* this member's id, from the wait that has led here */
