@@ -319,6 +319,7 @@ libauth_a_SOURCES = \
 	src/auth/inquiry.c src/auth/inquiry.h \
 	src/auth/key_set.c src/auth/key_set.h \
 	src/auth/limits.h \
+	src/auth/login_cache.c src/auth/login_cache.h \
 	src/auth/passwords.c src/auth/passwords.h \
 	src/auth/throttle.c src/auth/throttle.h \
 	src/auth/users.c src/auth/users.h \
@@ -633,8 +634,8 @@ uninstall-hook:
 	-rmdir '$(DESTDIR)$(profiledir)'
 
 EXTRA_DIST += \
-	src/README src/STYLE src/api/README src/ctl/README src/etcd/README src/front/README src/raft/README \
-	src/server/README src/store/README \
+	src/README src/STYLE src/api/README src/auth/README src/ctl/README src/etcd/README src/front/README \
+	src/raft/README src/server/README src/store/README \
 	.clang-format .clang-tidy .shellcheckrc .ci/run \
 	scripts/lib.sh scripts/members.sh scripts/quickstart scripts/results.sh \
 	scripts/test scripts/one-test.sh scripts/tests-of.sh \

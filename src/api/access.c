@@ -171,7 +171,7 @@ static void begin_again(struct http_request *request)
 
 static void refuse_password_for_now(struct http_request *request)
 {
-    answer_error(request, 503, "busy", "too many passwords wait to be checked: try again, or use a token");
+    answer_error(request, 503, "busy", "too many logins are waiting or have failed: retry later, or use a token");
 }
 
 static void on_inquiry_ended(void *exchange, enum password_outcome outcome, const char *token)

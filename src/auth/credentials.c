@@ -1,6 +1,7 @@
 #include "auth/credentials.h"
 
 #include <openssl/evp.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 
@@ -12,9 +13,7 @@ void credentials_parse(struct view text, struct credentials *out)
     out->secret = text;
     if (text_skip(&out->secret, "Bearer ") || !text_skip(&out->secret, "Basic "))
         return;
-    if (out->secret.size >= sizeof out->decoded)
-        return;
-    size = EVP_DecodeBlock(out->decoded, out->secret.data, (int)out->secret.size);
+    size = EVP_DecodeBlock(out->decoded, out->secret.data, (int)MIN(out->secret.size, USERS_BASIC_MAX_BYTES));
     if (size <= 0)
         return;
     /* OpenSSL decodes the padding of base64 to zero bytes, so "NAME:SECRET" ends at the first. */

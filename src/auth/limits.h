@@ -15,7 +15,7 @@
 /* Bytes of the name of a user with a token, with a NUL. The hash of the file depends on it, and
  * members compare that. */
 #define USER_NAME_SIZE 64
-/* Of the base64 of "NAME:TOKEN", with a NUL. */
+/* The base64 of "NAME:SECRET" is read up to this length; bcrypt would ignore the rest. */
 #define USERS_BASIC_MAX_BYTES 384
 /* Bytes of a key in an explanation, so that its end is not cut off. */
 #define USERS_KEY_SHOWN_MAX 100u
@@ -28,23 +28,39 @@ _Static_assert(AUTH_NAME_MAX < CERTIFICATE_NAME_SIZE, "so has the name of a user
 
 /* ---- passwords ---- */
 
-/* bcrypt takes no more bytes. */
+/* bcrypt ignores further bytes. A longer password cannot be set, but etcd 3.4 has accepted it. */
 #define PASSWORD_MAX_BYTES 72
-/* It makes 2 to the power of so many rounds, as in etcd: about 60 ms. */
+/* A larger Authenticate request fails at once. */
+#define LOGIN_REQUEST_MAX_BYTES 8192
+/* bcrypt makes 2 to the power of so many rounds, as in etcd: about 60 ms. */
 #define PASSWORD_COST 10
 /* It gets half of the processors, but no more than these. */
 #define PASSWORD_THREADS_MAX 4
-/* Passwords that wait for a thread, of all clients and of one address, and for how long. Others are
- * refused as busy. */
-#define PASSWORDS_WAITING_MAX       1024
-#define PASSWORDS_WAITING_OF_IP_MAX 256
-#define PASSWORD_WAIT_MS            5000
-/* Right passwords that are remembered: so many buckets, each of so many. */
-#define PASSWORDS_KEPT_BUCKETS 4096u
-#define PASSWORDS_KEPT_WAYS    4u
+/* Waiting passwords, in total and from one address. Further ones are refused as busy, but never the
+ * first of an address. */
+#define PASSWORDS_WAITING_MAX       8192
+#define PASSWORDS_WAITING_OF_IP_MAX 1024
+/* The longest wait for a thread, which checks about 2000 passwords in that time. */
+#define PASSWORD_WAIT_MS 120000
+/* The longest wait of a throttled login. */
+#define PASSWORD_THROTTLED_MS 10000
 
-_Static_assert((AUTH_NAME_MAX + 1 + PASSWORD_MAX_BYTES + 2) / 3 * 4 < USERS_BASIC_MAX_BYTES,
+_Static_assert((AUTH_NAME_MAX + 1 + PASSWORD_MAX_BYTES + 2) / 3 * 4 <= USERS_BASIC_MAX_BYTES,
                "Basic has room for any name and password");
+_Static_assert(USERS_BASIC_MAX_BYTES % 4 == 0, "longer credentials are cut between two groups of base64");
+
+/* ---- the login cache ---- */
+
+/* Remembered passwords: so many rows, each with so many entries. */
+#define LOGIN_CACHE_ROWS 2048u
+#define LOGIN_CACHE_WAYS 8u
+/* A bucket holds so many failures, and loses one in each interval. */
+#define LOGIN_FAILURES_BURST 10u
+#define LOGIN_FAILURE_MS     1000u
+/* Buckets for pairs of name and address, those that one address can reach, and those for names. */
+#define LOGIN_ADDRESS_BUCKETS    32768u
+#define LOGIN_BUCKETS_OF_ADDRESS 64u
+#define LOGIN_NAME_BUCKETS       4096u
 
 /* ---- inquiries: a member catches up before it refuses ---- */
 

@@ -1,5 +1,8 @@
-/* Jobs wait in a queue of the event loop, and the pool gets one only when it has a free thread. So
- * the many first requests of a client, which all have the same password, cost one bcrypt. */
+/* Jobs wait in the event loop, and the pool gets one only when it has a free thread. The cache is
+ * asked again at that moment, so all clients that log in together as one user cost one bcrypt.
+ *
+ *     throttled --> queued --> running --> ended
+ */
 #include "auth/passwords.h"
 
 #include <crypt.h>
@@ -14,47 +17,56 @@
 #include "auth/limits.h"
 #include "base/address.h"
 #include "base/check.h"
-#include "base/codec.h"
+#include "base/log_limit.h"
+#include "base/search_tree.h"
 #include "base/text.h"
 #include "front/pool.h"
 
 #define BCRYPT      "$2" /* begins the hashes of all its variants */
 #define BCRYPT_MADE "$2b$"
 
-enum job_place { JOB_WAITS, JOB_RUNS, JOB_HAS_ENDED };
+enum job_place { JOB_THROTTLED, JOB_QUEUED, JOB_RUNNING, JOB_ENDED };
+
+TAILQ_HEAD(password_jobs, password_job);
+
+/* A client address. It exists while it has jobs. */
+struct source {
+    char ip[ADDRESS_IP_MAX]; /* first, so that a string can stand for a source in a search */
+    unsigned job_count;
+    struct password_jobs queue;
+    TAILQ_ENTRY(source) turn; /* while its queue has jobs */
+};
 
 struct password_job {
     struct passwords *all;
+    struct source *source;
     password_ended *ended; /* NULL: it was abandoned while it ran */
     void *owner;
     enum job_place place;
     TAILQ_ENTRY(password_job) link; /* unless it runs */
+    uint64_t until_ms;              /* the end of its present wait */
     struct job in_pool;
-    uint64_t until_ms;
-    uint64_t round; /* in which it is to run; an address has one job in each */
-    char ip[ADDRESS_IP_MAX];
 
     /* While it runs, its thread owns these. */
     bool makes_hash;
+    char name[AUTH_NAME_MAX + 1];
     char password[PASSWORD_MAX_BYTES + 1];
-    struct user_password expected;   /* of a check; all zero: no password is right */
-    uint8_t digest[USERS_HASH_SIZE]; /* of a check, by which it is remembered */
-    char hash[CRYPT_OUTPUT_SIZE];    /* that bcrypt has made */
+    struct user_password expected; /* of a check; all zero: no password is correct */
+    struct login_key key;          /* of a check */
+    char hash[CRYPT_OUTPUT_SIZE];  /* that bcrypt has made */
     enum password_outcome outcome;
-};
-
-struct kept_bucket {
-    uint8_t digests[PASSWORDS_KEPT_WAYS][USERS_HASH_SIZE];
-    unsigned count; /* that it has ever taken */
 };
 
 struct passwords {
     struct loop *loop;
     struct users *users;
+    struct login_cache *cache;
     struct pool pool;
-    TAILQ_HEAD(password_jobs, password_job) waiting, ended;
-    uint64_t round; /* of the job that has begun last */
-    struct kept_bucket kept[PASSWORDS_KEPT_BUCKETS];
+    unsigned job_count;
+    void *sources; /* of tsearch */
+    /* So a flood delays the job of another address by one job for each address of the flood. */
+    TAILQ_HEAD(turns, source) turns;
+    struct password_jobs throttled, ended;
 };
 
 bool password_is_valid(struct view password)
@@ -64,58 +76,43 @@ bool password_is_valid(struct view password)
     return password.size == 0 || memchr(password.data, '\0', password.size) == NULL;
 }
 
-/* ---- right passwords that are remembered ---- */
+/* ---- the cache ---- */
 
-/* It covers the hash, which has a salt. So it counts for one user, and until its password
- * changes. */
-static void make_digest(const struct login *login, const struct user_password *expected, uint8_t out[USERS_HASH_SIZE])
+static struct view significant_part(struct view password)
 {
-    char text[sizeof expected->hash + ADDRESS_IP_MAX + PASSWORD_MAX_BYTES + 2];
-
-    snprintf(text, sizeof text, "%s %s %.*s", expected->hash, login->ip, (int)login->password.size,
-             login->password.size > 0 ? (const char *)login->password.data : "");
-    users_hash_token(view_of_text(text), out);
-    OPENSSL_cleanse(text, sizeof text);
+    return view_of(password.data, MIN(password.size, PASSWORD_MAX_BYTES));
 }
 
-static struct kept_bucket *bucket_of(struct passwords *all, const uint8_t digest[USERS_HASH_SIZE])
+static struct user_password expected_of(struct passwords *all, struct view name)
 {
-    return &all->kept[codec_get_u64(digest) % PASSWORDS_KEPT_BUCKETS];
+    struct user_password expected;
+
+    if (!users_password_of(all->users, name, &expected) || strncmp(expected.hash, BCRYPT, strlen(BCRYPT)) != 0)
+        return (struct user_password){.hash = ""};
+    return expected;
 }
 
-static bool is_kept(struct passwords *all, const uint8_t digest[USERS_HASH_SIZE])
+static enum login_verdict ask_cache(struct passwords *all, struct login login, struct user_password *expected,
+                                    struct login_key *key)
 {
-    const struct kept_bucket *bucket = bucket_of(all, digest);
-
-    for (unsigned i = 0; i < MIN(bucket->count, PASSWORDS_KEPT_WAYS); i++)
-        if (CRYPTO_memcmp(bucket->digests[i], digest, USERS_HASH_SIZE) == 0)
-            return true;
-    return false;
-}
-
-static void keep(struct passwords *all, const uint8_t digest[USERS_HASH_SIZE])
-{
-    struct kept_bucket *bucket = bucket_of(all, digest);
-
-    if (!is_kept(all, digest))
-        memcpy(bucket->digests[bucket->count++ % PASSWORDS_KEPT_WAYS], digest, USERS_HASH_SIZE);
-}
-
-/* False: no password can be right. */
-static bool find_expected(struct passwords *all, const struct login *login, struct user_password *out,
-                          uint8_t digest[USERS_HASH_SIZE])
-{
-    if (!password_is_valid(login->password) || !users_password_of(all->users, login->name, out))
-        return false;
-    make_digest(login, out, digest);
-    return strncmp(out->hash, BCRYPT, strlen(BCRYPT)) == 0;
+    login.password = significant_part(login.password);
+    *expected = expected_of(all, login.name);
+    *key = login_key_of(&login, expected->hash);
+    return login_cache_ask(all->cache, key, all->loop->now_ms);
 }
 
 bool passwords_recall(struct passwords *all, const struct login *login, struct user_password *out)
 {
-    uint8_t digest[USERS_HASH_SIZE];
+    struct login_key key;
 
-    return find_expected(all, login, out, digest) && is_kept(all, digest);
+    return ask_cache(all, *login, out, &key) == LOGIN_CORRECT;
+}
+
+static enum login_verdict ask_cache_for(struct password_job *job)
+{
+    const struct login login = {view_of_text(job->name), view_of_text(job->password), job->source->ip};
+
+    return ask_cache(job->all, login, &job->expected, &job->key);
 }
 
 /* ---- in the pool ---- */
@@ -161,51 +158,213 @@ static void work(void *password_job)
         job->outcome = is_right(job) ? PASSWORD_DONE : PASSWORD_WRONG;
 }
 
-/* ---- the end of a job ---- */
+/* ---- jobs and their sources ---- */
+
+static int compare_sources(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+static struct source *source_of(struct passwords *all, const char *ip)
+{
+    struct source *const *found = tfind(ip, &all->sources, compare_sources);
+    struct source *source = NULL;
+
+    if (found != NULL)
+        return *found;
+    source = xcalloc(1, sizeof *source);
+    CHECK(text_copy(source->ip, sizeof source->ip, view_of_text(ip)) == 0);
+    TAILQ_INIT(&source->queue);
+    CHECK(tsearch(source, &all->sources, compare_sources) != NULL);
+    return source;
+}
+
+static struct password_job *new_job(struct passwords *all, const char *ip, password_ended *ended, void *owner)
+{
+    struct password_job *job = xmalloc(sizeof *job);
+
+    CHECK(loop_is_this_thread(all->loop));
+    *job = (struct password_job){.all = all, .source = source_of(all, ip), .ended = ended, .owner = owner};
+    job->source->job_count++;
+    all->job_count++;
+    return job;
+}
 
 static void free_job(struct password_job *job)
 {
+    job->all->job_count--;
+    if (--job->source->job_count == 0) {
+        CHECK(tdelete(job->source, &job->all->sources, compare_sources) != NULL);
+        free(job->source);
+    }
     OPENSSL_cleanse(job, sizeof *job);
     free(job);
 }
 
-/* Its owner is told later, since it may abandon other jobs then. */
-static void end_job(struct password_job *job)
+/* For a new job, which the counts include. */
+static bool may_wait(const struct password_job *job)
 {
-    job->place = JOB_HAS_ENDED;
+    const unsigned of_source = job->source->job_count;
+
+    return of_source == 1 || (of_source <= PASSWORDS_WAITING_OF_IP_MAX && job->all->job_count <= PASSWORDS_WAITING_MAX);
+}
+
+/* ---- from one place to the next ---- */
+
+static void leave_place(struct password_job *job)
+{
+    switch (job->place) {
+    case JOB_THROTTLED:
+        TAILQ_REMOVE(&job->all->throttled, job, link);
+        break;
+    case JOB_QUEUED:
+        TAILQ_REMOVE(&job->source->queue, job, link);
+        if (TAILQ_EMPTY(&job->source->queue))
+            TAILQ_REMOVE(&job->all->turns, job->source, turn);
+        break;
+    case JOB_RUNNING:
+        break;
+    case JOB_ENDED:
+        TAILQ_REMOVE(&job->all->ended, job, link);
+        break;
+    }
+}
+
+/* Its owner is told later, since it may abandon other jobs then. */
+static void end_job(struct password_job *job, enum password_outcome outcome)
+{
+    job->outcome = outcome;
+    job->place = JOB_ENDED;
     TAILQ_INSERT_TAIL(&job->all->ended, job, link);
 }
 
-static void end_wait(struct password_job *job, enum password_outcome outcome)
+/* A name that is no user is not logged: it may be a password in the wrong field. */
+static void throttle(struct password_job *job)
 {
-    TAILQ_REMOVE(&job->all->waiting, job, link);
-    job->outcome = outcome;
-    end_job(job);
+    log_limited(LOG_LEVEL_WARN, "throttled logins", "login throttled after repeated failures: user=%s address=%s",
+                users_show_name(job->expected.hash[0] != '\0' ? job->name : "-").text, job->source->ip);
+    job->place = JOB_THROTTLED;
+    job->until_ms = job->all->loop->now_ms + PASSWORD_THROTTLED_MS;
+    TAILQ_INSERT_TAIL(&job->all->throttled, job, link);
 }
 
-static void end_waits_with_digest(struct passwords *all, const uint8_t digest[USERS_HASH_SIZE])
+static void enqueue(struct password_job *job)
 {
-    struct password_job *next = NULL;
+    if (TAILQ_EMPTY(&job->source->queue))
+        TAILQ_INSERT_TAIL(&job->all->turns, job->source, turn);
+    job->place = JOB_QUEUED;
+    job->until_ms = job->all->loop->now_ms + PASSWORD_WAIT_MS;
+    TAILQ_INSERT_TAIL(&job->source->queue, job, link);
+}
 
-    for (struct password_job *job = TAILQ_FIRST(&all->waiting); job != NULL; job = next) {
-        next = TAILQ_NEXT(job, link);
-        if (job->expected.hash[0] != '\0' && CRYPTO_memcmp(job->digest, digest, USERS_HASH_SIZE) == 0)
-            end_wait(job, PASSWORD_DONE);
+static void follow_verdict(struct password_job *job, enum login_verdict verdict)
+{
+    switch (verdict) {
+    case LOGIN_CORRECT:
+        end_job(job, PASSWORD_DONE);
+        break;
+    case LOGIN_UNVERIFIED:
+        enqueue(job);
+        break;
+    case LOGIN_THROTTLED:
+        throttle(job);
+        break;
     }
+}
+
+/* The password was set again while bcrypt ran, so the token of this check would be refused. */
+static bool is_outdated(const struct password_job *job)
+{
+    return strcmp(job->expected.login_token, expected_of(job->all, view_of_text(job->name)).login_token) != 0;
 }
 
 static void take_back(void *password_job)
 {
     struct password_job *job = password_job;
 
-    if (!job->makes_hash && job->outcome == PASSWORD_DONE) {
-        keep(job->all, job->digest);
-        end_waits_with_digest(job->all, job->digest);
-    }
-    if (job->ended != NULL)
-        end_job(job);
-    else
+    if (!job->makes_hash && job->outcome == PASSWORD_DONE)
+        login_cache_confirm(job->all->cache, &job->key);
+    if (job->ended == NULL)
         free_job(job);
+    else if (!job->makes_hash && is_outdated(job))
+        enqueue(job);
+    else
+        end_job(job, job->outcome);
+}
+
+/* A queued job has passed the throttle, and does not return there. */
+static void begin_next_job(struct passwords *all)
+{
+    struct source *source = TAILQ_FIRST(&all->turns);
+    struct password_job *job = TAILQ_FIRST(&source->queue);
+
+    if (!job->makes_hash && ask_cache_for(job) == LOGIN_CORRECT) {
+        leave_place(job);
+        end_job(job, PASSWORD_DONE);
+        return;
+    }
+    TAILQ_REMOVE(&all->turns, source, turn);
+    TAILQ_INSERT_TAIL(&all->turns, source, turn);
+    leave_place(job);
+    job->place = JOB_RUNNING;
+    job->in_pool = (struct job){.owner = job, .work = work, .done = take_back};
+    pool_add(&all->pool, &job->in_pool);
+}
+
+static bool can_begin_job(const struct passwords *all)
+{
+    return all->pool.pending < all->pool.threads_max && !TAILQ_EMPTY(&all->turns);
+}
+
+/* ---- for the owner ---- */
+
+/* False: no user can have such a name or password. */
+static bool copy_login(struct password_job *job, const struct login *login)
+{
+    return text_copy(job->name, sizeof job->name, login->name) == 0 &&
+           text_copy(job->password, sizeof job->password, significant_part(login->password)) == 0;
+}
+
+struct password_job *password_check(struct passwords *all, const struct login *login, password_ended *ended,
+                                    void *owner)
+{
+    struct password_job *job = new_job(all, login->ip, ended, owner);
+    enum login_verdict verdict;
+
+    if (!copy_login(job, login)) {
+        end_job(job, PASSWORD_WRONG);
+        return job;
+    }
+    verdict = ask_cache_for(job);
+    if (verdict == LOGIN_CORRECT || may_wait(job))
+        follow_verdict(job, verdict);
+    else
+        end_job(job, PASSWORD_BUSY);
+    return job;
+}
+
+struct password_job *password_hash(struct passwords *all, struct view password, const char *ip, password_ended *ended,
+                                   void *owner)
+{
+    struct password_job *job = new_job(all, ip, ended, owner);
+
+    CHECK(text_copy(job->password, sizeof job->password, password) == 0);
+    job->makes_hash = true;
+    if (may_wait(job))
+        enqueue(job);
+    else
+        end_job(job, PASSWORD_BUSY);
+    return job;
+}
+
+void password_abandon(struct password_job *job)
+{
+    if (job->place == JOB_RUNNING) {
+        job->ended = NULL;
+        return;
+    }
+    leave_place(job);
+    free_job(job);
 }
 
 static const char *text_of(const struct password_job *job)
@@ -226,120 +385,6 @@ static void tell_owners(struct passwords *all)
     }
 }
 
-void password_abandon(struct password_job *job)
-{
-    if (job->place == JOB_RUNS) {
-        job->ended = NULL;
-        return;
-    }
-    TAILQ_REMOVE(job->place == JOB_WAITS ? &job->all->waiting : &job->all->ended, job, link);
-    free_job(job);
-}
-
-/* ---- the queue ---- */
-
-/* So a flood delays the job of another address by one job for each address of the flood. */
-static uint64_t next_round_of(const struct passwords *all, const char *ip)
-{
-    uint64_t last = all->round;
-
-    for (const struct password_job *job = TAILQ_FIRST(&all->waiting); job != NULL; job = TAILQ_NEXT(job, link))
-        if (strcmp(job->ip, ip) == 0)
-            last = MAX(last, job->round);
-    return last + 1;
-}
-
-/* The first of the earliest round. */
-static struct password_job *next_job(const struct passwords *all)
-{
-    struct password_job *next = TAILQ_FIRST(&all->waiting);
-
-    for (struct password_job *job = next; job != NULL; job = TAILQ_NEXT(job, link))
-        if (job->round < next->round)
-            next = job;
-    return next;
-}
-
-static void feed_pool(struct passwords *all)
-{
-    while (all->pool.pending < all->pool.threads_max && !TAILQ_EMPTY(&all->waiting)) {
-        struct password_job *job = next_job(all);
-
-        TAILQ_REMOVE(&all->waiting, job, link);
-        all->round = job->round;
-        job->place = JOB_RUNS;
-        job->in_pool = (struct job){.owner = job, .work = work, .done = take_back};
-        pool_add(&all->pool, &job->in_pool);
-    }
-}
-
-static bool has_room_for(const struct passwords *all, const char *ip)
-{
-    unsigned count = 0, of_ip = 0;
-
-    for (const struct password_job *job = TAILQ_FIRST(&all->waiting); job != NULL; job = TAILQ_NEXT(job, link)) {
-        count++;
-        of_ip += strcmp(job->ip, ip) == 0;
-    }
-    return count < PASSWORDS_WAITING_MAX && of_ip < PASSWORDS_WAITING_OF_IP_MAX;
-}
-
-static struct password_job *new_job(struct passwords *all, struct view password, const char *ip, password_ended *ended,
-                                    void *owner)
-{
-    struct password_job *job = xmalloc(sizeof *job);
-
-    CHECK(loop_is_this_thread(all->loop));
-    *job = (struct password_job){.all = all,
-                                 .ended = ended,
-                                 .owner = owner,
-                                 .until_ms = all->loop->now_ms + PASSWORD_WAIT_MS,
-                                 .outcome = PASSWORD_BUSY};
-    snprintf(job->ip, sizeof job->ip, "%s", ip);
-    if (password_is_valid(password) && password.size > 0)
-        memcpy(job->password, password.data, password.size);
-    return job;
-}
-
-static struct password_job *enqueue(struct password_job *job)
-{
-    if (!has_room_for(job->all, job->ip)) {
-        end_job(job);
-        return job;
-    }
-    job->place = JOB_WAITS;
-    job->round = next_round_of(job->all, job->ip);
-    TAILQ_INSERT_TAIL(&job->all->waiting, job, link);
-    feed_pool(job->all);
-    return job;
-}
-
-struct password_job *password_check(struct passwords *all, const struct login *login, password_ended *ended,
-                                    void *owner)
-{
-    struct password_job *job = new_job(all, login->password, login->ip, ended, owner);
-
-    if (!find_expected(all, login, &job->expected, job->digest)) {
-        job->expected = (struct user_password){.hash = ""};
-        return enqueue(job);
-    }
-    if (!is_kept(all, job->digest))
-        return enqueue(job);
-    job->outcome = PASSWORD_DONE;
-    end_job(job);
-    return job;
-}
-
-struct password_job *password_hash(struct passwords *all, struct view password, const char *ip, password_ended *ended,
-                                   void *owner)
-{
-    struct password_job *job = new_job(all, password, ip, ended, owner);
-
-    CHECK(password_is_valid(password));
-    job->makes_hash = true;
-    return enqueue(job);
-}
-
 /* ---- as a part of the event loop ---- */
 
 static void turn(void *passwords)
@@ -347,7 +392,8 @@ static void turn(void *passwords)
     struct passwords *all = passwords;
 
     pool_serve(&all->pool);
-    feed_pool(all);
+    while (can_begin_job(all))
+        begin_next_job(all);
     tell_owners(all);
 }
 
@@ -355,15 +401,43 @@ static uint64_t due_us(const void *passwords)
 {
     const struct passwords *all = passwords;
 
-    return TAILQ_EMPTY(&all->ended) ? LOOP_NEVER : LOOP_AT_ONCE;
+    return TAILQ_EMPTY(&all->ended) && !can_begin_job(all) ? LOOP_NEVER : LOOP_AT_ONCE;
+}
+
+static void release_throttled(struct passwords *all)
+{
+    struct password_job *next = NULL;
+
+    for (struct password_job *job = TAILQ_FIRST(&all->throttled); job != NULL; job = next) {
+        next = TAILQ_NEXT(job, link);
+        if (login_cache_is_throttled(all->cache, &job->key, all->loop->now_ms))
+            continue;
+        leave_place(job);
+        follow_verdict(job, ask_cache_for(job));
+    }
+}
+
+static void end_overdue(struct password_jobs *jobs, uint64_t now_ms)
+{
+    while (!TAILQ_EMPTY(jobs) && TAILQ_FIRST(jobs)->until_ms <= now_ms) {
+        struct password_job *job = TAILQ_FIRST(jobs);
+
+        leave_place(job);
+        end_job(job, PASSWORD_BUSY);
+    }
 }
 
 static void tick(void *passwords)
 {
     struct passwords *all = passwords;
+    struct source *next = NULL;
 
-    while (!TAILQ_EMPTY(&all->waiting) && TAILQ_FIRST(&all->waiting)->until_ms <= all->loop->now_ms)
-        end_wait(TAILQ_FIRST(&all->waiting), PASSWORD_BUSY);
+    release_throttled(all);
+    end_overdue(&all->throttled, all->loop->now_ms);
+    for (struct source *source = TAILQ_FIRST(&all->turns); source != NULL; source = next) {
+        next = TAILQ_NEXT(source, turn);
+        end_overdue(&source->queue, all->loop->now_ms);
+    }
 }
 
 static void stop(void *passwords)
@@ -382,7 +456,9 @@ struct passwords *passwords_new(struct loop *loop, struct users *users)
     all->loop = loop;
     all->users = users;
     pool_init(&all->pool, "passwords", (unsigned)threads, loop->notifier);
-    TAILQ_INIT(&all->waiting);
+    all->cache = login_cache_new();
+    TAILQ_INIT(&all->turns);
+    TAILQ_INIT(&all->throttled);
     TAILQ_INIT(&all->ended);
     loop_add_part(loop, &part, all);
     return all;
@@ -390,7 +466,7 @@ struct passwords *passwords_new(struct loop *loop, struct users *users)
 
 void passwords_free(struct passwords *all)
 {
-    CHECK(TAILQ_EMPTY(&all->waiting)); /* their owners have abandoned them */
-    CHECK(TAILQ_EMPTY(&all->ended));
+    CHECK(all->job_count == 0); /* their owners have abandoned them */
+    login_cache_free(all->cache);
     free(all);
 }

@@ -1,9 +1,8 @@
 /* passwords.h -- hashes and checks passwords with bcrypt, for both APIs.
  *
  * That takes some 60 ms, so it is done in a pool, behind a bounded queue in which addresses take
- * turns. A name without a password costs the same time. A right password is remembered for the
- * address that has sent it, so that Basic needs no bcrypt for each request; from any other address
- * each guess costs one.
+ * turns. A name without a password costs the same time. login_cache.h spares most logins that work,
+ * and makes a client wait after too many failures.
  *
  * Only the event loop's thread may use these functions. */
 #ifndef AUTH_PASSWORDS_H
@@ -11,20 +10,15 @@
 
 #include <stdbool.h>
 
+#include "auth/login_cache.h"
 #include "auth/users.h"
 #include "base/bytes.h"
 #include "front/loop.h"
 
-/* The claim of a client. */
-struct login {
-    struct view name, password;
-    const char *ip;
-};
-
 enum password_outcome {
     PASSWORD_DONE,
     PASSWORD_WRONG, /* or its name has none */
-    PASSWORD_BUSY   /* too many wait */
+    PASSWORD_BUSY   /* too many wait, or it has waited too long */
 };
 /* `text` is the token of the login, or the hash that was asked for; "" unless it is done. The job
  * is gone. */
@@ -36,7 +30,7 @@ void passwords_free(struct passwords *all); /* after http_stop */
 
 /* At most PASSWORD_MAX_BYTES, none of which is 0. Any thread. */
 bool password_is_valid(struct view password);
-/* Whether the password is remembered as the right one. If so, *out has the token of the login. */
+/* Whether the cache accepts the password. If so, *out has the token of the login. */
 bool passwords_recall(struct passwords *all, const struct login *login, struct user_password *out);
 
 /* Both copy their arguments, and call `ended` in a later turn. The second takes a valid

@@ -258,7 +258,7 @@ char *crypt_rn(const char *phrase, const char *setting, void *data, int size)
 
 static const char *basic(const char *name_and_password)
 {
-    static char line[200];
+    static char line[2000];
     struct bytes encoded = {.limit = BYTES_NO_LIMIT};
 
     base64_encode(&encoded, view_of_text(name_and_password));
@@ -404,6 +404,78 @@ START_TEST(a_flood_from_two_addresses_lets_a_third_log_in)
 }
 END_TEST
 
+static struct client *send_read_from(unsigned host, const char *name_and_password)
+{
+    struct client *c = connect_client_from(w, host);
+
+    send_format(c, "GET /db/k HTTP/1.1\r\nHost: x\r\n%s\r\n", basic(name_and_password));
+    return c;
+}
+
+START_TEST(clients_at_many_addresses_share_one_bcrypt)
+{
+    struct client *clients[200];
+    const unsigned count = sizeof clients / sizeof clients[0];
+
+    start_with_password();
+    bcrypt_hangs = true;
+    for (unsigned i = 0; i < count; i++)
+        clients[i] = send_read_from(2 + i, "web:pass:word");
+    bcrypt_hangs = false;
+    for (unsigned i = 0; i < count; i++)
+        ck_assert_int_eq(receive_and_close(clients[i]), 200);
+    ck_assert_uint_le(bcrypts, PASSWORD_THREADS_MAX);
+    end_world(w);
+}
+END_TEST
+
+/* The time is a lower bound, which a slow machine cannot break. */
+START_TEST(a_cached_password_waits_after_failures_from_its_address)
+{
+    const uint64_t began_ms = now_ms();
+
+    start_with_password();
+    ck_assert_int_eq(receive_and_close(send_read("web:pass:word")), 200);
+    for (unsigned i = 0; i < 11; i++) {
+        char wrong[16];
+
+        snprintf(wrong, sizeof wrong, "web:%u", i);
+        ck_assert_int_eq(receive_and_close(send_read(wrong)), 401);
+    }
+    ck_assert_int_eq(receive_and_close(send_read("web:pass:word")), 200);
+    ck_assert_uint_ge(now_ms() - began_ms, 2000);
+    end_world(w);
+}
+END_TEST
+
+START_TEST(a_login_survives_that_its_password_is_set_again)
+{
+    start_with_password();
+    bcrypt_hangs = true;
+    struct client *c = send_read("web:pass:word");
+
+    while (bcrypts == 0)
+        wait_ms(1);
+    stored_put_user_with_password("web", "rw:~..", HASH_OF("pass:word"));
+    bcrypt_hangs = false;
+    ck_assert_int_eq(receive_and_close(c), 200);
+    end_world(w);
+}
+END_TEST
+
+START_TEST(basic_takes_a_password_of_any_length)
+{
+    char hash[100], login[1100];
+
+    start();
+    snprintf(hash, sizeof hash, HASH_OF("%0*d"), PASSWORD_MAX_BYTES, 0);
+    stored_put_user_with_password("web", "rw:~..", hash);
+    snprintf(login, sizeof login, "web:%0*d", 500, 1);
+    ck_assert_int_eq(receive_and_close(send_read(login)), 200);
+    end_world(w);
+}
+END_TEST
+
 START_TEST(a_server_stops_while_passwords_wait)
 {
     struct client *clients[10];
@@ -427,4 +499,6 @@ TEST_MAIN("inquiry", a_read_is_decided_after_its_barrier, scheduled_backups_are_
           a_member_that_does_not_know_its_users_calls_no_token_wrong, a_condition_needs_the_right_to_read,
           a_right_password_costs_one_bcrypt_and_each_wrong_one_another, a_new_password_counts_at_a_member_that_lags,
           a_body_may_come_while_its_password_is_checked, the_queue_is_bounded_and_holds_up_nobody_else,
-          a_flood_from_two_addresses_lets_a_third_log_in, a_server_stops_while_passwords_wait)
+          a_flood_from_two_addresses_lets_a_third_log_in, clients_at_many_addresses_share_one_bcrypt,
+          a_cached_password_waits_after_failures_from_its_address, a_login_survives_that_its_password_is_set_again,
+          basic_takes_a_password_of_any_length, a_server_stops_while_passwords_wait)

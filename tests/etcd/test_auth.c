@@ -150,6 +150,45 @@ START_TEST(a_user_without_a_password_gets_none_and_cannot_log_in)
 }
 END_TEST
 
+START_TEST(an_empty_new_password_locks_the_account)
+{
+    start_with_users();
+    use_token(root.text);
+    change("auth/user/changepw", "{'name':'web'}");
+    post("auth/authenticate", "{'name':'web'}");
+    expect_error(INVALID_ARGUMENT, LOGIN_FAILED);
+    post("auth/authenticate", "{'name':'web', 'password':'web'}");
+    expect_error(INVALID_ARGUMENT, LOGIN_FAILED);
+    change("auth/user/changepw", "{'name':'web', 'password':'web'}");
+    web = log_in("web");
+
+    /* The last administrator keeps its password. */
+    post("auth/user/changepw", "{'name':'root'}");
+    ck_assert_int_eq(number_at("code"), FAILED_PRECONDITION);
+    post("auth/authenticate", "{'name':'root'}");
+    expect_error(INVALID_ARGUMENT, LOGIN_FAILED);
+    root = log_in("root");
+    stop();
+}
+END_TEST
+
+/* etcd 3.4 accepts a longer password, and stores the hash of its first 72 bytes. */
+START_TEST(a_login_ignores_the_bytes_that_bcrypt_ignores)
+{
+    start_with_users();
+    use_token(root.text);
+    post("auth/user/changepw", "{'name':'web', 'password':'%s'}", letters(72));
+    expect("{}");
+    post("auth/authenticate", "{'name':'web', 'password':'%s and more'}", letters(72));
+    ck_assert_ptr_nonnull(field_at("token"));
+    post("auth/authenticate", "{'name':'web', 'password':'%s and more'}", letters(71));
+    expect_error(INVALID_ARGUMENT, LOGIN_FAILED);
+    post("auth/authenticate", "{'name':'root', 'password':'root\\u0000'}");
+    ck_assert_ptr_null(field_at("token"));
+    stop();
+}
+END_TEST
+
 START_TEST(a_login_ignores_the_token_that_has_ended)
 {
     start_with_users();
@@ -350,7 +389,8 @@ END_TEST
 
 TEST_MAIN("etcd auth", the_status_has_the_switch_and_counts_the_changes,
           a_permission_needs_a_type_and_a_range_with_a_key, a_name_or_a_password_that_cannot_be_kept_is_refused,
-          a_user_without_a_password_gets_none_and_cannot_log_in, a_login_ignores_the_token_that_has_ended,
+          a_user_without_a_password_gets_none_and_cannot_log_in, an_empty_new_password_locks_the_account,
+          a_login_ignores_the_bytes_that_bcrypt_ignores, a_login_ignores_the_token_that_has_ended,
           write_does_not_include_read_in_any_part_of_a_txn, maintenance_is_for_root_but_for_the_status_and_the_alarms,
           a_user_of_the_file_shows_and_cannot_be_changed, the_root_of_auth_enable_may_be_of_the_file,
           a_lease_without_an_owner_is_for_those_who_may_write_its_keys,

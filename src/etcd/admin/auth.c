@@ -2,6 +2,7 @@
  * member knows each token, and none keeps a session (auth/users.h). */
 #include "etcd/admin/auth.h"
 
+#include "auth/limits.h"
 #include "auth/users.h"
 #include "etcd/admin/auth_write.h"
 #include "etcd/rpc/rpc_errors.h"
@@ -13,6 +14,12 @@
 #include "server/service/service_auth.h"
 
 /* ---- Authenticate ---- */
+
+static void fail_login(struct rpc *r)
+{
+    rpc_log_refusal(r);
+    rpc_fail(r, GRPC_INVALID, "authentication failed, invalid user ID or password");
+}
 
 /* Clients go on without a token after "not enabled", and give up after "failed". */
 static void after_login(struct rpc *r)
@@ -26,16 +33,19 @@ static void after_login(struct rpc *r)
         return;
     }
     if (r->fetched.size == 0) {
-        rpc_log_refusal(r);
-        rpc_fail(r, GRPC_INVALID, "authentication failed, invalid user ID or password");
+        fail_login(r);
         return;
     }
     rpc_answer(r, &(struct etcd_authenticate_response){.token = bytes_view(&r->fetched)});
 }
 
+/* A login may wait for long, and must not hold a part of the memory budget meanwhile. */
 static void log_in(struct rpc *r)
 {
-    rpc_log_in(r, r->request.login.name, r->request.login.password, after_login);
+    if (r->request_bytes.size > LOGIN_REQUEST_MAX_BYTES)
+        fail_login(r);
+    else
+        rpc_log_in(r, r->request.login.name, r->request.login.password, after_login);
 }
 
 /* The barrier only fills in the header of the response, so its failure does not matter. */
