@@ -409,6 +409,77 @@ START_TEST(a_waiter_and_an_observer_need_their_rights_as_long_as_they_wait)
 }
 END_TEST
 
+#define LOG_IN_AGAIN "the credentials of this stream are no longer valid: log in and watch again"
+
+static void start_with_root(void)
+{
+    start_member();
+    post("auth/user/add", "{'name':'root', 'password':'pw'}");
+    post("auth/user/grant", "{'user':'root', 'role':'root'}");
+    expect("{}");
+}
+
+static void enable_and_log_in(void)
+{
+    static char token[2 * USERS_HASH_SIZE + 1];
+
+    post("auth/enable", "{}");
+    expect("{}");
+    post("auth/authenticate", "{'name':'root', 'password':'pw'}");
+    snprintf(token, sizeof token, "%s", json_string_value(field_at("token")));
+    use_token(token);
+}
+
+START_TEST(a_watch_stream_ends_for_a_new_login_when_its_credentials_become_invalid)
+{
+    start_with_root();
+    open_stream("/etcdserverpb.Watch/Watch");
+    send_message("{'create_request':{'key':<a>}}");
+    expect_message("{'created':true}");
+    enable_and_log_in();
+    put("a", "");
+    receive_message();
+    expect_error(UNAVAILABLE, LOG_IN_AGAIN);
+    close_stream();
+
+    /* A client may keep its stream between two watches. */
+    open_stream("/etcdserverpb.Watch/Watch");
+    send_message("{'create_request':{'key':<a>}}");
+    expect_message("{'created':true}");
+    send_message("{'cancel_request':{}}");
+    expect_message("{'canceled':true}");
+    post("auth/user/changepw", "{'name':'root', 'password':'pw'}");
+    send_message("{'create_request':{'key':<a>}}");
+    receive_message();
+    expect_error(UNAVAILABLE, LOG_IN_AGAIN);
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_waiter_that_has_to_log_in_keeps_its_place)
+{
+    long created = 0;
+
+    start_with_root();
+    put("n/first", "");
+    post("lease/grant", "{'ID':7, 'TTL':600}");
+    open_stream("/v3lockpb.Lock/Lock");
+    send_message("{'name':<n>, 'lease':7}");
+    await_watches(2);
+    post("kv/range", "{'key':<n/7>}");
+    created = number_at("kvs.0.create_revision");
+    enable_and_log_in();
+    erase("n/first");
+    receive_message();
+    expect_error(INVALID_ARGUMENT, "user name is empty");
+    post("lock/lock", "{'name':<n>, 'lease':7}");
+    expect("{'key':<n/7>}");
+    post("kv/range", "{'key':<n/7>}");
+    ck_assert_int_eq(number_at("kvs.0.create_revision"), created);
+    stop_member();
+}
+END_TEST
+
 START_TEST(only_an_admin_changes_members_or_the_leader)
 {
     static const char *const paths[] = {"cluster/member/remove", "cluster/member/promote",
@@ -438,4 +509,5 @@ TEST_MAIN("etcd rights", the_password_of_a_user_is_its_token, only_the_list_of_m
           a_watch_needs_the_right_to_read_as_long_as_it_lasts,
           a_lock_needs_the_right_to_write_its_keys_and_to_use_its_lease,
           a_waiter_and_an_observer_need_their_rights_as_long_as_they_wait, only_an_admin_changes_members_or_the_leader,
-          a_backup_needs_the_right_to_read_all_keys)
+          a_watch_stream_ends_for_a_new_login_when_its_credentials_become_invalid,
+          a_waiter_that_has_to_log_in_keeps_its_place, a_backup_needs_the_right_to_read_all_keys)

@@ -1,6 +1,7 @@
 #include "etcd/lock/recipe.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/check.h"
 #include "etcd/kv/kv_check.h"
@@ -83,17 +84,19 @@ void recipe_then(struct bytes *txn, const char *op, const void *request)
 
 /* etcd passes every error of its inner requests on with the status 2. raftd keeps the statuses on
  * which clients try again or log in, and that of a missing right. */
-static enum grpc_status status_for_client(enum grpc_status inner)
+static enum grpc_status status_for_client(const struct internal_request_outcome *inner)
 {
-    if (inner == GRPC_INVALID || inner == GRPC_NOT_FOUND)
+    if (strcmp(inner->error, "etcdserver: " ETCD_NO_TOKEN) == 0)
+        return inner->status;
+    if (inner->status == GRPC_INVALID || inner->status == GRPC_NOT_FOUND)
         return GRPC_UNKNOWN;
-    return inner;
+    return inner->status;
 }
 
 bool recipe_check_outcome(struct rpc *r, const struct internal_request_outcome *outcome)
 {
     if (outcome->status != GRPC_OK) {
-        rpc_fail_without_prefix(r, status_for_client(outcome->status), outcome->error);
+        rpc_fail_without_prefix(r, status_for_client(outcome), outcome->error);
         return false;
     }
     r->header = outcome->header;

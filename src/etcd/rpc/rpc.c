@@ -509,6 +509,8 @@ static void check_input(struct rpc *r)
 {
     const bool needs_user = r->course.is_admitted && !r->method->needs_no_token;
 
+    if (rpc_end_for_login(r))
+        return;
     if (needs_user && !users_may(r->api->users, &r->caller.user, RIGHT_STATUS, NO_KEY) && !rpc_admits_stranger(r))
         rpc_refuse_stranger(r);
     else

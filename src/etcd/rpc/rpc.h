@@ -190,6 +190,7 @@ struct rpc_course {
     size_t held_bytes;    /* its share of etcd.held_bytes */
     bool is_admitted;     /* by request_begin */
     bool has_request;     /* a request has reached the handler */
+    bool is_resumable;    /* a stream that has had a watch: see rpc_end_for_login */
     bool writes;          /* the request changes the store, so it must not be sent twice */
     /* The transport has let go of the rpc. The alignment keeps the flag out of the wide loads by
      * which compilers read the flags above. */

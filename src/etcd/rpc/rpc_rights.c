@@ -5,10 +5,9 @@
 #include "etcd/rpc/rpc_fail.h"
 #include "server/service/service_auth.h"
 
-/* etcd's clients compare the whole text, and log in again after the last two. */
+/* etcd's clients compare the whole text, and log in again after the second. */
 #define DENIED        "permission denied"
 #define INVALID_TOKEN "invalid auth token"
-#define NO_TOKEN      "user name is empty"
 
 void rpc_log_refusal(const struct rpc *r)
 {
@@ -48,12 +47,12 @@ void rpc_refuse_stranger(struct rpc *r)
     if (r->caller.user.has_token)
         rpc_fail(r, GRPC_UNAUTHENTICATED, INVALID_TOKEN);
     else
-        rpc_fail(r, GRPC_INVALID, NO_TOKEN);
+        rpc_fail(r, GRPC_INVALID, ETCD_NO_TOKEN);
 }
 
 void rpc_refuse(struct rpc *r)
 {
-    if (users_may(r->api->users, &r->caller.user, RIGHT_STATUS, NO_KEY)) /* every known user has this right */
+    if (users_may(r->api->users, &r->caller.user, RIGHT_STATUS, NO_KEY)) /* any known user */
         rpc_deny(r);
     else
         rpc_refuse_stranger(r);
@@ -93,5 +92,17 @@ const char *rpc_refusal_reason(const struct rpc *r)
         return "rpc error: code = PermissionDenied desc = etcdserver: " DENIED;
     if (user->has_token)
         return "rpc error: code = Unauthenticated desc = etcdserver: " INVALID_TOKEN;
-    return "rpc error: code = InvalidArgument desc = etcdserver: " NO_TOKEN;
+    return "rpc error: code = InvalidArgument desc = etcdserver: " ETCD_NO_TOKEN;
+}
+
+bool rpc_end_for_login(struct rpc *r)
+{
+    const struct user *user = &r->caller.user;
+
+    if (!r->course.is_resumable || users_may(r->api->users, user, RIGHT_STATUS, NO_KEY))
+        return false;
+    if (!refuses_as_etcd(r) && users_source_of(r->api->users, view_of_text(user->name)) != USER_OF_STORE)
+        return false;
+    rpc_fail(r, GRPC_UNAVAILABLE, "the credentials of this stream are no longer valid: log in and watch again");
+    return true;
 }

@@ -9,6 +9,9 @@
 #include "base/bytes.h"
 #include "etcd/rpc/rpc.h"
 
+/* With GRPC_INVALID. Clients compare the whole text, and then log in. */
+#define ETCD_NO_TOKEN "user name is empty"
+
 /* Whether the user has the right to the key, or to the range if `range_end` is not empty; an
  * empty key alone stands for all. If not, the rpc fails, or waits for an inquiry and then runs its
  * handler again. That also happens if users change during one of its reads. So a handler checks
@@ -34,5 +37,9 @@ bool rpc_needs_new_connection(const struct rpc *r);
 bool rpc_admits_stranger(const struct rpc *r);
 /* The text for that response, also for a user that lacks a right. */
 const char *rpc_refusal_reason(const struct rpc *r);
+/* Fails a resumable stream with GRPC_UNAVAILABLE if its credentials have become invalid, and
+ * returns whether it did. Clients then log in again and resume their watches, whereas they give up
+ * a cancelled watch. A revoked client gets no watch on its next stream, so it retries only once. */
+bool rpc_end_for_login(struct rpc *r);
 
 #endif

@@ -170,6 +170,8 @@ static void create(struct watch_stream *s, const struct etcd_watch_create *q)
     const char *fault = NULL;
 
     if (!watch_stream_may_read(s, &range)) {
+        if (rpc_end_for_login(r))
+            return;
         rpc_log_refusal(r);
         refuse(s, q->key, OUTCOME_REFUSED, rpc_refusal_reason(r));
         return;
@@ -183,6 +185,7 @@ static void create(struct watch_stream *s, const struct etcd_watch_create *q)
         return;
     w = watch_stream_add(s, q, &range, start_index(r, q->start_revision), watch_events_serve);
     w->meter = meter;
+    r->course.is_resumable = true;
     watch_stream_respond(s, (uint64_t)r->header.revision,
                          &(struct etcd_watch_response){.watch_id = w->id, .created = true});
     if (q->start_revision != 0 && !feed_admits(watch_stream_feed(s), w->in_feed.index))

@@ -215,7 +215,8 @@ bool watch_events_send(struct range_watch *w)
     if (is_denied(w)) {
         const struct view reason = view_of_text(rpc_refusal_reason(w->stream->rpc));
 
-        watch_events_cancel(w, (struct etcd_watch_response){.cancel_reason = reason});
+        if (!rpc_end_for_login(w->stream->rpc))
+            watch_events_cancel(w, (struct etcd_watch_response){.cancel_reason = reason});
         return false;
     }
     if (!gets_turn(w))

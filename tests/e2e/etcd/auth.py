@@ -60,8 +60,7 @@ def an_open_watch_ends_with_its_permission_or_its_token(client):
     root().user_grant(user=name, role=name)
     with client(follower(), token=token).watch(**below(prefix)) as watch:
         root().user_password(name=name, password="confidential-5")
-        same(next(watch).body, dict(
-            canceled=True, cancel_reason="rpc error: code = Unauthenticated desc = etcdserver: invalid auth token"))
+        fails(14, "the credentials of this stream are no longer valid: log in and watch again", next, watch)
     for port in PORTS:
         fails(16, "invalid auth token", client(port, token=token).get, prefix)
 
