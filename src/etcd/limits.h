@@ -159,6 +159,11 @@ _Static_assert(WATCH_AMPLE_HELD_BYTES < RPC_EXCESS_INPUT_BYTES, "turns get short
 #define LEASE_TTL_MAX_S ((int64_t)(RECORD_TTL_MAX_MS / 1000))
 /* Of a candidate that brings no lease, as in etcd. */
 #define LOCK_OWN_LEASE_S 60
+/* So many keys of a lease are checked one by one. For more, the user's ranges are listed first, and
+ * one key is read in each. */
+#define LEASE_SINGLE_KEYS_MAX 8
+/* The work of that check in the event loop (base/budget.h): 32 keys. A longer one is offloaded. */
+#define LEASE_LOOP_WORK_MAX (16u << 10)
 /* After its beginning no further try is made. */
 #define INTERNAL_REQUEST_PATIENCE_MS 10000
 /* The same for deleting a candidate's key: one that stays keeps all others out for as long as its

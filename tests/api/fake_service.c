@@ -622,6 +622,13 @@ void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct 
     r->code = SERVICE_BUSY;
 }
 
+void service_walk_leased(struct node *n, uint64_t index, const struct service_lease_walk *walk, struct budget *budget,
+                         struct service_result *r)
+{
+    (void)n, (void)index, (void)walk, (void)budget;
+    r->code = SERVICE_BUSY;
+}
+
 void service_read_hash(struct node *n, uint64_t index, struct budget *budget, uint64_t *hash, struct service_result *r)
 {
     (void)n, (void)index, (void)budget;

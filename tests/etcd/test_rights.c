@@ -35,7 +35,7 @@ static void load_users(const char *rights_of_web)
     write_user(file, "writer", "write");
     write_user(file, "reader", "read");
     write_user(file, "monitor", "-");
-    write_user(file, "job", "write:w/job/");
+    write_user(file, "job", "write:w/job/,write:job/");
     write_user(file, "web", rights_of_web);
     ck_assert_int_eq(fclose(file), 0);
     ck_assert_msg(users_load(member_users(), temp_path("users"), hash, &why) == 0, "%s", why.text);
@@ -265,7 +265,7 @@ static void *write_other_key(void *unused)
     return unused;
 }
 
-START_TEST(the_renewal_of_a_writer_keeps_the_lease_while_the_applier_is_busy)
+static void renew_while_the_applier_is_busy(const char *user)
 {
     pthread_t writer;
 
@@ -274,13 +274,110 @@ START_TEST(the_renewal_of_a_writer_keeps_the_lease_while_the_applier_is_busy)
     hold_applier(true);
     ck_assert_int_eq(pthread_create(&writer, NULL, write_other_key, NULL), 0);
     await_state(an_entry_awaits_the_applier);
-    use_token("job");
+    use_token(user);
     open_stream("/etcdserverpb.Lease/LeaseKeepAlive");
     send_message("{'ID':2}");
     await_state(a_renewal_keeps_its_lease);
     hold_applier(false);
     ck_assert_int_eq(pthread_join(writer, NULL), 0);
     expect_message("{'ID':2, 'TTL':600}");
+    stop_member();
+}
+
+START_TEST(the_renewal_of_a_writer_keeps_the_lease_while_the_applier_is_busy)
+{
+    renew_while_the_applier_is_busy("job");
+}
+END_TEST
+
+START_TEST(the_renewal_of_the_owner_keeps_the_lease_while_the_applier_is_busy)
+{
+    renew_while_the_applier_is_busy("web");
+}
+END_TEST
+
+static bool may_renew(int id)
+{
+    bool is_renewed = false;
+
+    await_state(all_is_published);
+    open_stream("/etcdserverpb.Lease/LeaseKeepAlive");
+    send_message("{'ID':%d}", id);
+    receive_message();
+    is_renewed = number_at("TTL") > 0;
+    if (!is_renewed)
+        expect_error(PERMISSION_DENIED, DENIED);
+    close_stream();
+    return is_renewed;
+}
+
+START_TEST(an_owner_needs_permission_for_all_keys_to_renew_or_revoke)
+{
+    start_with_leases_of_web();
+    load_users("write:w/job/");
+    ck_assert(may_renew(2));
+    ck_assert(!may_renew(3));
+    post("lease/revoke", "{'ID':3}");
+    expect_error(PERMISSION_DENIED, DENIED);
+
+    load_users("read");
+    ck_assert(may_renew(1));
+    ck_assert(!may_renew(2));
+    post("lease/revoke", "{'ID':2}");
+    expect_error(PERMISSION_DENIED, DENIED);
+    post("lease/revoke", "{'ID':1}");
+    expect("{}");
+    post("kv/range", "{'key':<w/>, 'range_end':<w0>, 'count_only':true}");
+    expect("{'count':3}");
+    stop_member();
+}
+END_TEST
+
+START_TEST(another_user_cannot_lock_the_owner_out_by_attaching_a_key)
+{
+    start_with_leases_of_web();
+    use_token("job");
+    post("kv/put", "{'key':<job/a>, 'lease':2}");
+    expect_error(PERMISSION_DENIED, DENIED);
+    post("kv/txn", "{'success':[{'request_put':{'key':<job/a>}}, {'request_put':{'key':<w/job/c>, 'lease':2}}]}");
+    ck_assert_ptr_nonnull(field_at("succeeded"));
+    use_token("web");
+    ck_assert(may_renew(2));
+
+    load_users("-"); /* the owner is locked out already */
+    use_token("job");
+    post("kv/put", "{'key':<job/a>, 'lease':2}");
+    expect("{}");
+    stop_member();
+}
+END_TEST
+
+#define RANGES 40 /* more than the event loop checks */
+
+static void permit_ranges_except(int missing)
+{
+    char rights[RANGES * sizeof ",write:w/00/"] = "read";
+
+    for (int i = 0; i < RANGES; i++)
+        if (i != missing)
+            snprintf(rights + strlen(rights), sizeof rights - strlen(rights), ",write:w/%02d/", i);
+    load_users(rights);
+}
+
+START_TEST(skipping_permitted_ranges_misses_no_key_of_a_lease)
+{
+    start_as("web");
+    post("lease/grant", "{'ID':1, 'TTL':600}");
+    for (int i = 0; i < 2 * RANGES; i++)
+        post("kv/put", "{'key':<w/%02d/%d>, 'lease':1}", i / 2, i);
+    for (int missing = 0; missing <= RANGES; missing++) {
+        permit_ranges_except(missing);
+        ck_assert_int_eq(may_renew(1), missing == RANGES);
+    }
+    use_token("writer");
+    post("kv/put", "{'key':<w/200>, 'lease':1}"); /* the very end of a range */
+    use_token("web");
+    ck_assert(!may_renew(1));
     stop_member();
 }
 END_TEST
@@ -460,7 +557,7 @@ START_TEST(a_waiter_that_has_to_log_in_keeps_its_place)
 {
     long created = 0;
 
-    start_with_root();
+    start_member();
     put("n/first", "");
     post("lease/grant", "{'ID':7, 'TTL':600}");
     open_stream("/v3lockpb.Lock/Lock");
@@ -468,7 +565,8 @@ START_TEST(a_waiter_that_has_to_log_in_keeps_its_place)
     await_watches(2);
     post("kv/range", "{'key':<n/7>}");
     created = number_at("kvs.0.create_revision");
-    enable_and_log_in();
+    load_users("-");
+    use_token("writer");
     erase("n/first");
     receive_message();
     expect_error(INVALID_ARGUMENT, "user name is empty");
@@ -504,6 +602,9 @@ TEST_MAIN("etcd rights", the_password_of_a_user_is_its_token, only_the_list_of_m
           a_lease_is_revoked_by_its_owner_or_by_a_writer_of_all_keys,
           a_lease_is_renewed_and_listed_by_its_owner_and_by_writers_of_its_keys,
           the_renewal_of_a_writer_keeps_the_lease_while_the_applier_is_busy,
+          the_renewal_of_the_owner_keeps_the_lease_while_the_applier_is_busy,
+          an_owner_needs_permission_for_all_keys_to_renew_or_revoke,
+          another_user_cannot_lock_the_owner_out_by_attaching_a_key, skipping_permitted_ranges_misses_no_key_of_a_lease,
           a_key_is_attached_only_to_a_lease_that_its_user_may_renew,
           the_keys_of_a_lease_are_told_to_a_user_who_may_read_them_all,
           a_watch_needs_the_right_to_read_as_long_as_it_lasts,

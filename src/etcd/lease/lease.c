@@ -177,6 +177,11 @@ static void revoke_ownerless(struct rpc *r)
     revoke_lease_of(r, "");
 }
 
+static void revoke_own(struct rpc *r)
+{
+    revoke_lease_of(r, r->caller.user.name);
+}
+
 static void after_owner_read(struct rpc *r)
 {
     if (!rpc_check_result(r))
@@ -184,7 +189,7 @@ static void after_owner_read(struct rpc *r)
     if (lease_rights_is_ownerless(r, &r->result->found))
         lease_rights_require_for_revocation(r, (uint64_t)r->request.lease.ID, revoke_ownerless);
     else
-        revoke_lease_of(r, r->caller.user.name);
+        lease_rights_require_for_revocation(r, (uint64_t)r->request.lease.ID, revoke_own);
 }
 
 void lease_handle_revoke(struct rpc *r)
@@ -198,7 +203,7 @@ void lease_handle_revoke(struct rpc *r)
     }
     /* A stale read will do: a member that has applied the switch has the grants before it. */
     if (may_revoke_any_lease(r))
-        revoke_lease_of(r, r->caller.user.name);
+        revoke_own(r);
     else
         rpc_get_lease(r, id, SERVICE_STALE, after_owner_read);
 }
@@ -323,17 +328,13 @@ static bool append_leases(struct rpc *r, struct view records)
 
 static void list_leases(struct rpc *r)
 {
-    struct bytes records;
-
     CHECK(rpc_is_offloaded(r));
     if (!rpc_read_steps(r))
         return;
-    records = bytes_move(&r->fetched); /* the keys of a lease are read into the same buffer */
-    if (append_leases(r, bytes_view(&records)))
+    if (append_leases(r, bytes_view(&r->fetched)))
         rpc_answer(r, NULL); /* adds the header */
     else
         bytes_clear(&r->answer);
-    bytes_clear(&records);
 }
 
 /* After the barrier this member's store has every lease that was granted before the request came.

@@ -1,10 +1,9 @@
-/* The check of one lease takes up to three reads, of which the owner needs only the first:
+/* The check of one lease takes up to four reads. The first two can only allow:
  *
- *     1. its record, stale           asks no other member, so a renewal still takes one round
- *     2. its record, linearizable    this member may not have had the grant before
- *     3. its keys, offloaded         there may be any number of them
- *
- * A renewal tries the keys that are published between the first two.
+ *     1. its record, stale           enough for an owner who attaches a key
+ *     2. its published keys          for a renewal, or the owner's revocation; waits for nothing
+ *     3. its record, linearizable    this member may not have had the grant before
+ *     4. its current keys            offloaded, since the store may have to commit first
  *
  * Read the functions from the end upwards. */
 #include "etcd/lease/lease_rights.h"
@@ -13,14 +12,16 @@
 
 #include "auth/users.h"
 #include "base/check.h"
+#include "base/text.h"
+#include "etcd/limits.h"
 #include "etcd/rpc/offload.h"
 #include "etcd/rpc/rpc_errors.h"
 #include "etcd/rpc/rpc_reads.h"
 #include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/rpc_waits.h"
 #include "server/service/service_auth.h"
+#include "wire/auth.h"
 #include "wire/txn.h"
-#include "wire/txn_output.h"
 
 #define NO_LEASE 0
 
@@ -41,24 +42,91 @@ bool lease_rights_is_ownerless(const struct rpc *r, const struct record *lease)
     return record_exists(lease) && lease->value.size == 0 && service_auth_status(r->api->node).is_on;
 }
 
+/* Only its keys can give a user access to the lease of another. */
+static bool needs_key(const struct rpc *r, const struct record *lease)
+{
+    return !owns(r, lease) && !lease_rights_is_ownerless(r, lease);
+}
+
 /* ---- by the keys of the lease ---- */
 
-/* Sets *may_write to whether the user may write each key. A lease with an owner must have one. */
-static bool read_keys(struct rpc *r, uint64_t id, bool is_ownerless, bool *may_write)
-{
-    struct txn_item item;
-    struct view output;
+struct key_check {
+    struct users *users;
+    const struct user *user;
+    size_t visited;
+    bool is_denied;
+    struct bytes ranges; /* after LEASE_SINGLE_KEYS_MAX keys: those that the user may write */
+    struct view rest;    /* of `ranges`, which ascend as the keys do */
+};
 
-    if (!rpc_read_leased(r, id))
-        return false;
-    output = bytes_view(&r->fetched);
-    *may_write = is_ownerless;
-    while (txn_output_take(&output, &item) && item.kind == TXN_ITEM_RECORD) {
-        *may_write = users_may_key(r->api->users, &r->caller.user, RIGHT_WRITE, item.record.key);
-        if (!*may_write)
-            break;
+static bool ends_after(const struct auth_permission *range, struct view key)
+{
+    if (range->end.size == 0)
+        return view_compare(range->key, key) >= 0;
+    return view_equal(range->end, TXN_END_OF_KEYS) || view_compare(range->end, key) > 0;
+}
+
+/* Drops the ranges that end before the key. False: no range has it. */
+static bool find_range(struct view *ranges, struct view key, struct auth_permission *range)
+{
+    for (struct view rest = *ranges; auth_permissions_take(&rest, range); *ranges = rest)
+        if (ends_after(range, key))
+            return view_compare(range->key, key) <= 0;
+    return false;
+}
+
+static bool visit_key(void *context, struct view key, struct view *skip_to)
+{
+    struct key_check *c = context;
+    struct auth_permission range;
+
+    if (++c->visited <= LEASE_SINGLE_KEYS_MAX) {
+        c->is_denied = !users_may_key(c->users, c->user, RIGHT_WRITE, key);
+        return !c->is_denied;
     }
-    return true;
+    if (c->ranges.size == 0) {
+        users_list_ranges(c->users, c->user, RIGHT_WRITE, &c->ranges);
+        c->rest = bytes_view(&c->ranges);
+    }
+    c->is_denied = !find_range(&c->rest, key, &range);
+    if (c->is_denied)
+        return false;
+    *skip_to = range.end;
+    return !view_equal(range.end, TXN_END_OF_KEYS);
+}
+
+enum lease_keys { KEYS_NONE, KEYS_WRITABLE, KEYS_DENIED };
+
+/* As of r->read_index or later. Valid only if r->result is OK afterwards. */
+static enum lease_keys read_keys(struct rpc *r, uint64_t id, const struct user *user, struct budget *budget)
+{
+    struct key_check c = {.users = r->api->users, .user = user, .ranges.limit = BYTES_NO_LIMIT};
+    const struct service_lease_walk walk = {.lease = id, .visit = visit_key, .context = &c};
+
+    service_walk_leased(r->api->node, r->read_index, &walk, budget, r->result);
+    bytes_clear(&c.ranges);
+    if (c.is_denied)
+        return KEYS_DENIED;
+    return c.visited > 0 ? KEYS_WRITABLE : KEYS_NONE;
+}
+
+/* For the lease of r->lease_check; valid as the result of read_keys is. */
+static bool keys_allow(struct rpc *r, struct budget *budget)
+{
+    const enum lease_keys keys = read_keys(r, r->lease_check.id, &r->caller.user, budget);
+
+    return keys == KEYS_WRITABLE || (keys == KEYS_NONE && !r->lease_check.needs_key);
+}
+
+/* A store from before the last change of users may lack a key whose permission that has revoked. */
+static bool published_keys_allow(struct rpc *r, struct budget *budget)
+{
+    const struct auth_metadata *auth = &r->result->metadata.auth;
+
+    r->read_index = 0; /* no entry has to be published first */
+    if (!keys_allow(r, budget) || r->result->code != SERVICE_OK)
+        return false;
+    return auth_version(auth->revision, auth->is_on) >= r->course.users_version;
 }
 
 bool lease_rights_read(struct rpc *r, const struct record *lease, bool *may_use)
@@ -68,7 +136,38 @@ bool lease_rights_read(struct rpc *r, const struct record *lease, bool *may_use)
         *may_use = true;
         return true;
     }
-    return read_keys(r, record_lease_id(lease->key), lease_rights_is_ownerless(r, lease), may_use);
+    r->lease_check.id = record_lease_id(lease->key);
+    r->lease_check.needs_key = needs_key(r, lease);
+    *may_use = keys_allow(r, rpc_budget(r));
+    return rpc_check_read(r);
+}
+
+static bool may_write_new_keys(const struct rpc *r, const struct user *user)
+{
+    struct view steps = bytes_view(&r->txn_steps);
+    struct txn_step step;
+
+    while (txn_take(&steps, &step)) {
+        const bool attaches = step.kind == TXN_PUT && step.lease == r->lease_check.id;
+
+        if (attaches && !users_may_key(r->api->users, user, RIGHT_WRITE, step.key))
+            return false;
+    }
+    return true;
+}
+
+/* Whether the owner can renew its lease now, but could not after r->txn_steps. Valid as the result
+ * of read_keys is. */
+static bool locks_owner_out(struct rpc *r)
+{
+    const struct view name = bytes_view(&r->lease_check.owner);
+    struct user owner = {.is_certified = true}; /* so that it is looked up by name */
+
+    if (name.size == 0 || text_copy(owner.name, sizeof owner.name, name) != 0)
+        return false;
+    if (may_write_new_keys(r, &owner))
+        return false;
+    return read_keys(r, r->lease_check.id, &owner, rpc_budget(r)) != KEYS_DENIED;
 }
 
 /* ---- the leases of a request, one after the other ---- */
@@ -115,25 +214,30 @@ static void allow(struct rpc *r)
 
 static void check_keys(struct rpc *r)
 {
-    bool may_write = false;
+    bool is_allowed = keys_allow(r, rpc_budget(r));
 
-    if (!read_keys(r, r->lease_check.id, r->lease_check.is_ownerless, &may_write))
-        return;
-    rpc_continue_in_loop(r, may_write ? allow : rpc_deny);
+    if (is_allowed && r->result->code == SERVICE_OK)
+        is_allowed = !locks_owner_out(r);
+    if (rpc_check_read(r))
+        rpc_continue_in_loop(r, is_allowed ? allow : rpc_refuse);
 }
 
 static void after_linearizable_read(struct rpc *r)
 {
     const struct record *lease = &r->result->found;
+    const bool attaches = r->txn_steps.size > 0;
 
     if (!rpc_check_result(r))
         return;
-    r->lease_check.is_ownerless = lease_rights_is_ownerless(r, lease);
     /* The request itself finds that a lease is missing, and answers as etcd does. */
-    if (!record_exists(lease) || owns(r, lease))
+    if (!record_exists(lease) || (attaches && owns(r, lease))) {
         allow(r);
-    else
-        rpc_offload(r, check_keys); /* the read has served as the barrier */
+        return;
+    }
+    r->lease_check.needs_key = needs_key(r, lease);
+    bytes_reset(&r->lease_check.owner);
+    bytes_append(&r->lease_check.owner, lease->value.data, lease->value.size);
+    rpc_offload(r, check_keys); /* the read has served as the barrier */
 }
 
 static void read_linearizably(struct rpc *r)
@@ -141,27 +245,42 @@ static void read_linearizably(struct rpc *r)
     rpc_get_lease(r, r->lease_check.id, SERVICE_LINEARIZABLE, after_linearizable_read);
 }
 
-/* It can only allow: a refusal needs the present. */
+static void check_published_keys_in_pool(struct rpc *r)
+{
+    const bool is_allowed = published_keys_allow(r, rpc_budget(r));
+
+    if (rpc_check_read(r))
+        rpc_continue_in_loop(r, is_allowed ? allow : read_linearizably);
+}
+
 static void check_published_keys(struct rpc *r)
 {
-    bool may_write = false;
+    struct budget budget = budget_unlimited();
 
-    if (!read_keys(r, r->lease_check.id, r->lease_check.is_ownerless, &may_write))
-        return;
-    rpc_continue_in_loop(r, may_write ? allow : read_linearizably);
+    budget.work_max = LEASE_LOOP_WORK_MAX;
+    r->lease_check.needs_key = needs_key(r, &r->result->found);
+    if (published_keys_allow(r, &budget))
+        allow(r);
+    else if (budget_is_exceeded(&budget))
+        rpc_offload(r, check_published_keys_in_pool);
+    else
+        read_linearizably(r);
 }
 
 static void after_stale_read_for_renewal(struct rpc *r)
 {
+    if (rpc_check_result(r))
+        check_published_keys(r);
+}
+
+static void after_stale_read_for_revocation(struct rpc *r)
+{
     if (!rpc_check_result(r))
         return;
-    if (owns(r, &r->result->found)) {
-        allow(r);
-        return;
-    }
-    r->lease_check.is_ownerless = lease_rights_is_ownerless(r, &r->result->found);
-    r->read_index = 0; /* no entry has to be published first */
-    rpc_offload(r, check_published_keys);
+    if (owns(r, &r->result->found))
+        check_published_keys(r);
+    else
+        read_linearizably(r);
 }
 
 static void after_stale_read(struct rpc *r)
@@ -193,7 +312,7 @@ void lease_rights_require_for_renewal(struct rpc *r, uint64_t id, rpc_step *next
 
 void lease_rights_require_for_revocation(struct rpc *r, uint64_t id, rpc_step *next)
 {
-    require(r, id, after_stale_read, next);
+    require(r, id, after_stale_read_for_revocation, next);
 }
 
 void lease_rights_require_for_steps(struct rpc *r, rpc_step *next)

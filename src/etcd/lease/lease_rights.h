@@ -4,6 +4,9 @@
  * users who may write all of those. A lease without an owner follows etcd's rule: those who may
  * write all of its keys may also revoke it, and so every user may while it has none.
  *
+ * To renew or revoke a lease, its owner too needs write permission for all of its keys. So a user
+ * who may not revoke it may not attach a key that would lock the owner out.
+ *
  * The right is checked before the use, not in the same entry. */
 #ifndef ETCD_LEASE_LEASE_RIGHTS_H
 #define ETCD_LEASE_LEASE_RIGHTS_H
@@ -25,13 +28,12 @@ bool lease_rights_is_ownerless(const struct rpc *r, const struct record *lease);
  * the store has published, for which it need not wait however busy the applier is. A key that got
  * the lease a moment ago may then not count. */
 void lease_rights_require_for_renewal(struct rpc *r, uint64_t id, rpc_step *next);
-/* For a lease that lease_rights_is_ownerless has accepted. */
+/* For the owner the published keys suffice here, too. The caller must still check who owns it. */
 void lease_rights_require_for_revocation(struct rpc *r, uint64_t id, rpc_step *next);
 /* For each lease that a PUT in r->txn_steps names, in whichever branch. */
 void lease_rights_require_for_steps(struct rpc *r, rpc_step *next);
 
-/* In an offloaded step: sets *may_use for the record of a lease, which must not be a view of
- * r->fetched. False: as for rpc_read_leased. */
+/* In an offloaded step: sets *may_use for the record of a lease. False: as for rpc_check_read. */
 bool lease_rights_read(struct rpc *r, const struct record *lease, bool *may_use);
 
 #endif

@@ -79,6 +79,7 @@ struct rpc *rpc_new(struct etcd *e, const struct rpc_transport *transport, void 
     r->result = &r->api->scratch->result;
     bytes_init(&r->request_bytes, BYTES_NO_LIMIT);
     bytes_init(&r->txn_steps, BYTES_NO_LIMIT);
+    bytes_init(&r->lease_check.owner, BYTES_NO_LIMIT);
     bytes_init(&r->lease_check.others, BYTES_NO_LIMIT);
     bytes_init(&r->fetched, TXN_OUTPUT_MAX);
     bytes_init(&r->answer, BYTES_NO_LIMIT);
@@ -164,6 +165,7 @@ void rpc_close(struct rpc *r)
     bytes_clear(&r->stats.unknown_path);
     bytes_clear(&r->request_bytes);
     bytes_clear(&r->txn_steps);
+    bytes_clear(&r->lease_check.owner);
     bytes_clear(&r->lease_check.others);
     bytes_clear(&r->fetched);
     bytes_clear(&r->answer);

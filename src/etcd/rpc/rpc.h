@@ -244,7 +244,8 @@ struct rpc_forwarding {
 /* The check of the user's right to a lease. lease_rights.c owns it. */
 struct rpc_lease_check {
     uint64_t id;         /* of the lease that is being checked */
-    bool is_ownerless;   /* that lease, as of the last read of its record */
+    bool needs_key;      /* that lease is another user's, as of the last read of its record */
+    struct bytes owner;  /* likewise */
     struct bytes others; /* the ids of those that are still to be, as uint64_t and descending */
     rpc_step *next;      /* when all leases of the request have passed */
 };

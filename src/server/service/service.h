@@ -200,7 +200,7 @@ void service_call_look(struct node *n, struct service_call *c);
  * waits for a leader or for space. */
 void service_call_abandon(struct node *n, struct service_call *c);
 
-/* These four wait until the store has published the applied entry `index`, and then read it in one
+/* These five wait until the store has published the applied entry `index`, and then read it in one
  * read transaction. They set code, text, store_revision and floor of *r; TOO_LONG: the budget
  * allows no more, or the wait has lasted until SERVICE_DEADLINE_MS after the request. The first two
  * also set r->applied, and append to *output (wire/txn_output.h). */
@@ -210,6 +210,16 @@ void service_read_steps(struct node *n, uint64_t index, struct view steps, struc
                         struct service_result *r);
 /* Reads the keys that have this lease (not 0), as one range without values. */
 void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct budget *budget, struct bytes *output,
+                         struct service_result *r);
+/* Visits those keys in ascending order, without reading their records, until `visit` returns false.
+ * It may set *skip_to, and the keys before that are then left out. Also sets r->metadata. With
+ * index 0 it never waits, so the event loop may call it with a small budget. */
+struct service_lease_walk {
+    uint64_t lease;
+    bool (*visit)(void *context, struct view key, struct view *skip_to);
+    void *context;
+};
+void service_walk_leased(struct node *n, uint64_t index, const struct service_lease_walk *walk, struct budget *budget,
                          struct service_result *r);
 /* Reads the sum of the hashes of all records. */
 void service_read_hash(struct node *n, uint64_t index, struct budget *budget, uint64_t *hash, struct service_result *r);

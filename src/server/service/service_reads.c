@@ -10,6 +10,7 @@
 #include "store/kv/kv_catch_up.h"
 #include "store/kv/kv_range.h"
 #include "store/kv/kv_store.h"
+#include "store/kv/limits.h"
 #include "store/log/log_store.h"
 #include "wire/content.h"
 #include "wire/txn.h"
@@ -74,6 +75,36 @@ void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct 
 
     if (long_read_open(&l, n, (struct read_need){.index = index}, budget, r))
         end_read(&l, kv_read_txn_leased(l.txn, lease, budget, output, &r->applied), r);
+}
+
+static int walk_leased(struct kv_read_txn *t, const struct service_lease_walk *walk, struct budget *budget)
+{
+    struct leased_key found;
+    int err = kv_read_txn_seek_leased(t, (struct leased_key){.lease = walk->lease}, &found);
+
+    while (err == 0 && found.lease == walk->lease) {
+        struct view skip_to = found.key;
+
+        if (!budget_spend(budget, KV_FIND_WORK))
+            return ERR_TIMEOUT;
+        if (!walk->visit(walk->context, found.key, &skip_to))
+            return 0;
+        skip_to.size = MIN(skip_to.size, RECORD_KEY_MAX);
+        if (view_compare(skip_to, found.key) > 0)
+            err = kv_read_txn_seek_leased(t, (struct leased_key){walk->lease, skip_to}, &found);
+        else
+            err = kv_read_txn_next_leased(t, &found);
+    }
+    return err == ERR_NOT_FOUND ? 0 : err;
+}
+
+void service_walk_leased(struct node *n, uint64_t index, const struct service_lease_walk *walk, struct budget *budget,
+                         struct service_result *r)
+{
+    struct long_read l;
+
+    if (long_read_open(&l, n, (struct read_need){.index = index}, budget, r))
+        end_read(&l, walk_leased(l.txn, walk, budget), r);
 }
 
 void service_read_hash(struct node *n, uint64_t index, struct budget *budget, uint64_t *hash, struct service_result *r)

@@ -66,6 +66,42 @@ def an_open_watch_ends_with_its_permission_or_its_token(client):
 
 
 @case()
+def an_owner_that_loses_its_permission_neither_renews_nor_revokes():
+    for port in PORTS:
+        prefix = fresh()
+        name, token = new_user(prefix)
+        owner = Grpc(port, token=token)
+        lease = owner.grant(TTL=1000).ID
+        with owner.stream("keepalive") as renewals:
+            same(renewals.ask(ID=lease).TTL, 1000)
+            owner.set(prefix, lease=lease)
+            root().user_revoke(name=name, role=name)
+            fails(7, "permission denied", renewals.ask, ID=lease)
+        fails(7, "permission denied", owner.revoke, ID=lease)
+        root().user_grant(user=name, role=name)
+        same(owner.keepalive(ID=lease).TTL, 1000)
+        owner.revoke(ID=lease)
+
+
+@case()
+def permissions_of_every_shape_cover_the_keys_of_a_large_lease():
+    prefix = fresh()
+    name, token = new_user(prefix + b"a")
+    owner, admin = Grpc(follower(), token=token), root()
+    shapes = [dict(key=prefix + b"b"), dict(key=prefix + b"a5", range_end=prefix + b"a7"),
+              dict(key=prefix + b"c", range_end=b"\0")]
+    for shape in shapes:
+        admin.role_grant(name=name, perm=dict(shape, permType="WRITE"))
+    lease = owner.grant(TTL=1000).ID
+    for key in [b"a%d" % i for i in range(20)] + [b"b", b"c", b"d"]:
+        owner.set(prefix + key, lease=lease)
+    same(owner.keepalive(ID=lease).TTL, 1000)
+    admin.set(prefix + b"b\0", lease=lease)
+    admin.role_grant(name=name, perm=dict(key=prefix + b"b\0", permType="READ"))
+    fails(7, "permission denied", owner.keepalive, ID=lease)
+
+
+@case()
 def a_refused_watch_leaves_its_stream_open():
     with Grpc(follower(), token="unknown").stream("watch") as stream:
         for _ in range(2):
