@@ -37,6 +37,10 @@ A run with an odd seed, or in which members rejoin, has a secret and checks its 
 revokes their rights, tokens or the users themselves. No request that begins after an acknowledged revocation
 succeeds, at any member and by either API, apart from stale reads.
 
+In these runs logins.py also sets a password again and rotates a token, while their users hold locks and follow
+watches. A client with valid credentials loses neither. With the fault "auth", which a quarter of the seeds have by
+default, it also calls AuthDisable and AuthEnable; rights.py does not run then.
+
 test_checkers.py shows that the checkers reject doctored histories. -jepsen DIRECTORY writes the
 histories of the single keys for Porcupine (jepsen.py).
 
@@ -64,6 +68,7 @@ from gateway import GatewayClient  # noqa: E402
 import historians  # noqa: E402
 import jepsen  # noqa: E402
 from links import Links  # noqa: E402
+import logins  # noqa: E402
 from members import Cluster, PowerDisk  # noqa: E402
 import namespaces  # noqa: E402
 from operators import Operator  # noqa: E402
@@ -106,7 +111,8 @@ class Run:
         changes = {"members"} if options.faults is None else {"members", "rejoin"} & set(options.faults)
         if options.seed % 2 and changes:
             changes.add("rejoin")
-        self.has_secret = bool(options.seed % 2) or "rejoin" in changes
+        toggles = options.seed % 4 == 2 if options.faults is None else "auth" in options.faults
+        self.has_secret = bool(options.seed % 2) or "rejoin" in changes or toggles
         if self.has_secret:
             secret = os.path.join(self.directory, "secret")
             with open(os.open(secret, os.O_WRONLY | os.O_CREAT, 0o600), "w") as f:
@@ -136,7 +142,11 @@ class Run:
         self.historians = [user(kind, edited) for kind in (historians.Editor, historians.Reader) * 2]
         self.chronicler = user(historians.Chronicler, historians.ALL)
         self.last_editor, self.last_reader = user(historians.Editor, edited), user(historians.FinalReader, edited)
-        self.wardens = [user(rights.Warden) for _ in range(3 if self.has_secret else 0)]
+        self.wardens = [user(rights.Warden) for _ in range(3 if self.has_secret and not toggles else 0)]
+        self.administrator = user(logins.Administrator, toggles)
+        accounts = (self.administrator.by_password, self.administrator.by_token)
+        self.holders = [user(logins.Holder, account) for account in accounts]
+        self.followers = [user(logins.Follower, account) for account in accounts]
         self.operator = Operator(self.cluster, options.seed, changes, self.note, self.trouble)
         self.excused = {}  # (member, status): until when it may end so
         self.applied = {}  # member: the conditions that it has
@@ -158,7 +168,7 @@ class Run:
                 print(f"SKIPPED in part: faults that this build or machine lacks: {', '.join(sorted(missing))}")
             return [name for name, (group, _) in faults.KINDS.items() if group not in missing]
         chosen = [name for name, (group, _) in faults.KINDS.items() if name in asked or group in asked]
-        known = {"members", "rejoin", *chosen, *(faults.KINDS[name][0] for name in chosen)}
+        known = {"auth", "members", "rejoin", *chosen, *(faults.KINDS[name][0] for name in chosen)}
         impossible = set(asked) - known | {faults.KINDS[name][0] for name in chosen} & missing
         if impossible:
             shutil.rmtree(self.directory)
@@ -387,6 +397,31 @@ class Run:
         check = rights.Check([record for client in self.wardens for record in list(client.history)])
         return not self.wardens or (check.allowed > 0 and any(a.outcome == "refused" for a in check.late))
 
+    def start_logins(self):
+        """False: the run cannot begin. The users come first, so no member has authentication without them."""
+        if self.until("users cannot be added", self.administrator.prepare) is None:
+            return False
+        if self.until("authentication cannot be enabled", lambda: rights.switch_on(self.cluster)) is None:
+            return False
+        for client in (self.administrator, *self.holders, *self.followers):
+            client.start()
+        return True
+
+    def check_logins(self):
+        """After the faults each holder still has its lock, and each follower sees the last write."""
+        self.until("credentials do not change", self.administrator.has_done_all)
+        for holder in self.holders:
+            before = holder.revision
+            self.until(f"{holder.account.name} cannot write", lambda: holder.revision > before)
+        self.stop(self.holders)
+        self.until("a user's watch lacks the last write",
+                   lambda: all(f.revision >= h.revision for f, h in zip(self.followers, self.holders)))
+        self.stop([self.administrator, *self.followers])
+        check = logins.Check([record for client in self.holders + self.followers for record in client.history])
+        for rule, text in check.wrong[:10]:
+            self.trouble(f"{rule}: {text}")
+        return f"{sum(self.administrator.done.values())} changes, {check.summary()}"
+
     def read_all(self):
         """Reads all keys from every member at the end."""
         reader = Client(self.cluster, IDS - 2, self.options.seed, self.trouble)
@@ -442,7 +477,7 @@ class Run:
         if self.until("the cluster does not form", lambda: all(m.ready() for m in self.cluster.inside())) is None:
             return ""
         self.cluster.formed = True
-        if self.has_secret and self.until("checks do not come on", lambda: rights.switch_on(self.cluster)) is None:
+        if self.has_secret and not self.start_logins():
             return ""
         self.clients = [(GatewayClient if i % 3 == 1 else Client)(self.cluster, i + 1, self.options.seed, self.trouble)
                         for i in range(self.options.clients)]
@@ -458,6 +493,7 @@ class Run:
         first = self.heal()
         self.until("no right is used and revoked", self.has_used_rights)
         self.stop(self.wardens)
+        logged_in = self.check_logins() if self.has_secret else "not checked"
         for writer in self.writers + self.historians:  # their keys expire while the other clients go on
             writer.stopping.set()
         self.until("no transaction succeeds", lambda: self.inspector.mark(ttl=1))
@@ -478,7 +514,7 @@ class Run:
         acknowledged += sum(len(c.once) for c in workers)
         terms = max(self.cluster.leaders_of_terms(), default=0)
         return (f"{self.happened} faults, {self.operator.done} changes of members, {acknowledged} writes acknowledged, "
-                f"{terms} terms, first write {first or 0:.1f} s after healing; {result}")
+                f"{terms} terms, first write {first or 0:.1f} s after healing; {result}; logins: {logged_in}")
 
     def close(self):
         self.operator.finish()
@@ -500,7 +536,7 @@ def parse():
     p.add_argument("-lanes", type=int, default=3, help="faults at a time")
     p.add_argument("-faults", type=lambda text: text.split(","),
                    help="groups: process, link, disk, clock, power, descriptors, memory, failpoint, lead, "
-                        "members, rejoin; or single kinds (faults.py)")
+                        "members, rejoin, auth; or single kinds (faults.py)")
     p.add_argument("-clients", type=int, default=8, help="of single keys")
     p.add_argument("-election", type=int, default=300, help="election timeout in milliseconds")
     p.add_argument("-log", type=int, default=2000,

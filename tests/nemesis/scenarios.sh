@@ -45,6 +45,8 @@ if grep -qE '__(asan|tsan)_init' "$build/raftd"; then
 else
     scenario "processes end, links break, minutes pass" -seed 1 -seconds 9 -faults process,link -haste 10
     scenario "five members, links of every shape" -seed 2 -seconds 9 -faults link -members 5 -namespaces
+    scenario "authentication is enabled while processes end and links break" -seed 4 -seconds 9 \
+        -faults auth,process,link
     scenario "disks fail and processes end" -seed 3 -seconds 9 -faults disk,process
     scenario "clocks go wrong, descriptors and memory run out, links break" -seed 123 -seconds 9 \
         -faults clock,descriptors,memory,link

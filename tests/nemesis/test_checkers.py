@@ -13,6 +13,7 @@ sys.dont_write_bytecode = True
 from clients import Answer  # noqa: E402
 import historians  # noqa: E402
 import jepsen  # noqa: E402
+import logins  # noqa: E402
 import replay  # noqa: E402
 from replay import Changes, Compact, Edit, Floor, OnlyCompact, Read, Refusal, Undo  # noqa: E402
 import rights  # noqa: E402
@@ -355,6 +356,23 @@ class Rights(unittest.TestCase):
         self.assertEqual(self.rules("put", 5.1, "refused"), [])
         self.assertEqual(self.rules("put", 5.1, "unknown"), [])
         self.assertEqual(self.rules("put", 5.1, "allowed", right="job"), [])
+
+
+class Logins(unittest.TestCase):
+    def rules(self, *history):
+        return [rule for rule, _ in logins.Check(history).wrong]
+
+    def test_a_refusal_is_wrong_while_the_secret_is_valid(self):
+        self.assertEqual(self.rules(logins.Refused("t", 1, "failed", 5), logins.Written("t", 6)), ["refused"])
+        self.assertEqual(self.rules(logins.Refused("t", 1, "failed", 5), logins.Written("t", 4)), [])
+        self.assertEqual(self.rules(logins.Refused(logins.PASSWORD, 1, "failed", 5)), ["refused"])
+
+    def test_a_lost_lock_is_wrong(self):
+        self.assertEqual(self.rules(logins.Lost("web", "its lock is gone")), ["lost"])
+
+    def test_only_a_compaction_excuses_missing_events(self):
+        for versions, rules in ((1, 2), []), ((1, None, 5, 6), []), ((1, 3), ["events"]), ((1, 1), ["events"]):
+            self.assertEqual(self.rules(*(logins.Event("web", version) for version in versions)), rules)
 
 
 class SlowMember(unittest.TestCase):
