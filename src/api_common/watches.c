@@ -25,7 +25,9 @@ void watches_remove(struct watches *all, struct watch *w)
 
 bool watches_are_cut_off(const struct watches *all)
 {
-    return all->loop->now_ms >= all->followed_ms + all->loop->http->limits.leaderless_ms;
+    const uint64_t since_ms = all->leaderless_since_ms;
+
+    return since_ms != 0 && all->loop->now_ms >= since_ms + all->loop->http->limits.leaderless_ms;
 }
 
 /* ---- catch-up batches ---- */
@@ -137,12 +139,15 @@ static uint64_t due_us(const void *watches)
     return LOOP_NEVER;
 }
 
+/* Time in which the process was paused does not count: afterwards it soon hears from its leader. */
 static void tick(void *watches)
 {
     struct watches *all = watches;
 
     if (all->feed.count == 0 || service_follows(all->node))
-        all->followed_ms = all->loop->now_ms;
+        all->leaderless_since_ms = 0;
+    else if (all->leaderless_since_ms == 0)
+        all->leaderless_since_ms = all->loop->now_ms;
 }
 
 static void stop(void *watches)

@@ -20,10 +20,10 @@ struct watches {
     struct node *node;
     struct loop *loop;
     struct feed feed;
-    unsigned fed_at;      /* the notifier's count when the feed was last up to date */
-    uint64_t followed_ms; /* when this member last had a leader, or had no watches */
-    bool has_held_much;   /* the feed has, since the heap was last trimmed */
-    atomic_uint count;    /* feed.count, for any thread */
+    unsigned fed_at;              /* the notifier's count when the feed was last up to date */
+    uint64_t leaderless_since_ms; /* as ticks have seen it; 0: it has a leader */
+    bool has_held_much;           /* the feed has, since the heap was last trimmed */
+    atomic_uint count;            /* feed.count, for any thread */
 
     struct pool pool;
     struct job job;               /* reads `catch-up batch` */
