@@ -41,6 +41,7 @@ struct api_context {
     struct passwords *passwords;
     struct inquiries *inquiries;
     struct inquiry_barrier *inquiry_barrier;
+    bool has_missed_leader; /* in the last round of inquiries */
     struct watches watches;
     struct counts *counts;
     struct throttle *throttle;

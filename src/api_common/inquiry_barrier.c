@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "server/service/service_auth.h"
+#include "wire/metadata.h"
 
 struct inquiry_barrier {
     struct api_context *api;
@@ -16,20 +17,32 @@ struct inquiry_barrier {
     struct stopwatch stopwatch;
 };
 
-/* The result does not matter: this member has learnt all that it can. */
 static void end_round(void *barrier)
 {
-    const struct inquiry_barrier *b = barrier;
+    struct api_context *api = ((const struct inquiry_barrier *)barrier)->api;
 
-    inquiries_end_round(b->api->inquiries);
+    api->has_missed_leader = api->calls.result->code != SERVICE_OK;
+    inquiries_end_round(api->inquiries);
+}
+
+bool inquiry_barrier_must_confirm(const struct api_context *api)
+{
+    return service_auth_status(api->node).revision > AUTH_FIRST_REVISION;
+}
+
+/* A leader confirms its leadership, too: it may have been replaced without noticing. */
+static bool is_worth_a_call(const struct api_context *api)
+{
+    return service_auth_may_lag(api->node) || (inquiry_barrier_must_confirm(api) && service_follows(api->node));
 }
 
 void inquiry_barrier_begin(void *context)
 {
     struct inquiry_barrier *b = context;
 
-    if (!service_auth_may_lag(b->api->node)) {
-        end_round(b);
+    if (!is_worth_a_call(b->api)) {
+        b->api->has_missed_leader = inquiry_barrier_must_confirm(b->api);
+        inquiries_end_round(b->api->inquiries);
         return;
     }
     stopwatch_start(&b->stopwatch, TIME_QUEUE, clock_now_us());

@@ -9,6 +9,10 @@ struct api_context;
 struct inquiry_barrier *inquiry_barrier_new(struct api_context *api);
 void inquiry_barrier_free(struct inquiry_barrier *b); /* before calls_free_spares */
 
+/* Whether credentials count as wrong only after a successful round. That holds once the store has
+ * had users: a token or password may have been replaced. A users file needs no leader. */
+bool inquiry_barrier_must_confirm(const struct api_context *api);
+
 /* Its context is the barrier. */
 inquiry_round inquiry_barrier_begin;
 

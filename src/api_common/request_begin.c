@@ -1,6 +1,7 @@
 #include "api_common/request_begin.h"
 
 #include "api_common/context.h"
+#include "api_common/inquiry_barrier.h"
 #include "auth/credentials.h"
 #include "auth/inquiry.h"
 #include "base/check.h"
@@ -55,14 +56,23 @@ static enum admission admit_by_server(const struct api_context *api, const struc
     return ADMITTED;
 }
 
-/* Clients give up on a token that is called wrong, but ask another member if this one is not ready.
- * A server that joins must still be asked for the secret. */
+bool request_may_reject_credentials(const struct api_context *api)
+{
+    if (api->has_missed_leader && inquiry_barrier_must_confirm(api))
+        return false;
+    return service_auth_is_known(api->node);
+}
+
+static bool has_credentials(const struct user *user)
+{
+    return user->has_token || user->is_certified;
+}
+
+/* A server that joins must still be asked for the secret. */
 static enum admission refuse_stranger(const struct api_context *api, enum access access, const struct user *user)
 {
-    const bool has_proof = user->has_token || user->is_certified;
-
-    if (has_proof && users_auth_enabled(api->users) && access != FOR_ADMIN_OR_SERVER &&
-        !service_auth_is_known(api->node))
+    if (has_credentials(user) && users_auth_enabled(api->users) && access != FOR_ADMIN_OR_SERVER &&
+        !request_may_reject_credentials(api))
         return REFUSED_UNKNOWN_USERS;
     return REFUSED_STRANGER;
 }
@@ -98,7 +108,7 @@ static bool may_become_user(const struct api_context *api, const struct user *us
 {
     if (user->fault != NULL)
         return false;
-    if (user->has_token || user->is_certified)
+    if (has_credentials(user))
         return true;
     return !users_have_file(api->users) && !users_have_certificates(api->users); /* the switch may be off */
 }
@@ -108,10 +118,12 @@ struct inquiry *request_inquire(struct api_context *api, const struct new_reques
 {
     struct credentials parsed;
     struct login login;
-    const bool has_login = find_login(request, &parsed, &login) && !users_may(api->users, user, RIGHT_STATUS, NO_KEY);
+    const bool is_stranger = !users_may(api->users, user, RIGHT_STATUS, NO_KEY);
+    const bool must_confirm = is_stranger && has_credentials(user) && inquiry_barrier_must_confirm(api);
+    const bool has_login = find_login(request, &parsed, &login) && is_stranger;
     const bool may_have_password = has_login && users_have_passwords(api->users) && users_auth_enabled(api->users);
 
-    if (!may_have_password && !(may_become_user(api, user) && service_auth_may_lag(api->node)))
+    if (!must_confirm && !may_have_password && !(may_become_user(api, user) && service_auth_may_lag(api->node)))
         return NULL;
     return inquiry_begin(api->inquiries, has_login ? &login : NULL, ended, owner);
 }

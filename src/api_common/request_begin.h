@@ -55,7 +55,7 @@ enum admission {
     REFUSED_NO_LEADER,
     REFUSED_STRANGER, /* no proof names a user with any right */
     REFUSED_NO_ADMIN,
-    REFUSED_UNKNOWN_USERS /* only the users of the store could tell, which this member lacks */
+    REFUSED_UNKNOWN_USERS /* this member lacks the current users of the store */
 };
 
 struct api_context;
@@ -65,5 +65,8 @@ enum admission request_begin(struct api_context *api, const struct new_request *
  * its password if it has one. NULL: none could change that. */
 struct inquiry *request_inquire(struct api_context *api, const struct new_request *request, const struct user *user,
                                 password_ended *ended, void *owner);
+/* After an inquiry: whether this member's users are current enough to call credentials wrong.
+ * Clients give up on that answer, but ask another member if this one is unavailable. */
+bool request_may_reject_credentials(const struct api_context *api);
 
 #endif

@@ -63,10 +63,8 @@ static void free_inquiry(struct inquiry *q)
 
 /* ---- after the round ---- */
 
-static void end_inquiry(void *inquiry, enum password_outcome outcome, const char *token)
+static void end_inquiry(struct inquiry *q, enum password_outcome outcome, const char *token)
 {
-    struct inquiry *q = inquiry;
-
     q->ended(q->owner, outcome, token);
     free_inquiry(q);
 }
@@ -75,18 +73,31 @@ static bool has_token_of_name(struct users *users, const struct login *login)
 {
     struct user user;
 
+    if (!users_auth_enabled(users))
+        return false;
     if (login->password.size == 0 || strlen((const char *)login->password.data) < login->password.size)
         return false;
     return users_find(users, login->password, &user) && view_equal(login->name, view_of_text(user.name));
 }
 
+/* The member may have learnt of the token while bcrypt ran. */
+static void end_check(void *inquiry, enum password_outcome outcome, const char *token)
+{
+    struct inquiry *q = inquiry;
+
+    if (outcome != PASSWORD_DONE && has_token_of_name(q->all->users, &q->login))
+        end_inquiry(q, PASSWORD_DONE, (const char *)q->login.password.data);
+    else
+        end_inquiry(q, outcome, token);
+}
+
 static void go_on(struct inquiry *q)
 {
     put_in(NULL, q);
-    if (q->has_login && users_auth_enabled(q->all->users) && has_token_of_name(q->all->users, &q->login))
+    if (q->has_login && has_token_of_name(q->all->users, &q->login))
         end_inquiry(q, PASSWORD_DONE, (const char *)q->login.password.data);
     else if (q->has_login && users_have_passwords(q->all->users))
-        q->job = password_check(q->all->passwords, &q->login, end_inquiry, q);
+        q->job = password_check(q->all->passwords, &q->login, end_check, q);
     else
         end_inquiry(q, PASSWORD_WRONG, "");
 }

@@ -10,7 +10,7 @@
  *
  * All inquiries that wait share one round to the leader, and rounds keep a distance. So wrong
  * tokens cost the leader little, however many there are. Without a leader a member decides by what
- * it has.
+ * it has, but sends a client with unknown credentials to another member.
  *
  * Only the event loop's thread may use these functions. */
 #ifndef AUTH_INQUIRY_H

@@ -32,8 +32,7 @@ void service_auth_vouch_for_call(struct service_call *c, uint64_t version)
 
 struct auth_status service_auth_status(struct node *n)
 {
-    (void)n;
-    return (struct auth_status){.is_known = true, .revision = 1};
+    return (struct auth_status){.is_known = true, .revision = fake_of(n)->has_had_users ? 2 : 1};
 }
 
 bool service_auth_get(struct node *n, enum auth_kind kind, struct view name, struct bytes *buffer,

@@ -206,6 +206,32 @@ START_TEST(a_member_that_does_not_know_its_users_calls_no_token_wrong)
 }
 END_TEST
 
+static void expect_of_unknown_token(int status, int status_of_login)
+{
+    ck_assert_int_eq(status_of("GET", "/status", WEB, NULL), status);
+    ck_assert_int_eq(status_of("POST", "/v3/kv/put", WEB, "{\"key\":\"aw==\"}"), status);
+    ck_assert_int_eq(status_of("POST", "/v3/auth/authenticate", NULL, "{\"name\":\"web\"}"), status_of_login);
+}
+
+/* The token may come from a rotation that this member has missed. */
+START_TEST(a_member_that_is_cut_off_calls_no_token_wrong)
+{
+    start();
+    stored_put_user("job", "");
+    w->fake->no_leader = true;
+    expect_of_unknown_token(401, 400);
+    w->fake->has_had_users = true;
+    expect_of_unknown_token(503, 503);
+    ck_assert_int_eq(status_of("GET", "/status", NULL, NULL), 401);
+    ck_assert_int_eq(status_of("GET", "/status", "Authorization: job\r\n", NULL), 200);
+    w->fake->no_leader = false;
+    expect_of_unknown_token(401, 400);
+    w->fake->answer = SERVICE_NO_QUORUM; /* it only believes that it leads */
+    expect_of_unknown_token(503, 503);
+    end_world(w);
+}
+END_TEST
+
 START_TEST(a_condition_needs_the_right_to_read)
 {
     start();
@@ -496,9 +522,10 @@ END_TEST
 TEST_MAIN("inquiry", a_read_is_decided_after_its_barrier, scheduled_backups_are_given_out_after_a_barrier,
           a_member_catches_up_before_it_refuses, wrong_tokens_share_few_rounds,
           a_member_that_does_not_know_its_users_has_no_administrator,
-          a_member_that_does_not_know_its_users_calls_no_token_wrong, a_condition_needs_the_right_to_read,
-          a_right_password_costs_one_bcrypt_and_each_wrong_one_another, a_new_password_counts_at_a_member_that_lags,
-          a_body_may_come_while_its_password_is_checked, the_queue_is_bounded_and_holds_up_nobody_else,
-          a_flood_from_two_addresses_lets_a_third_log_in, clients_at_many_addresses_share_one_bcrypt,
-          a_cached_password_waits_after_failures_from_its_address, a_login_survives_that_its_password_is_set_again,
-          basic_takes_a_password_of_any_length, a_server_stops_while_passwords_wait)
+          a_member_that_does_not_know_its_users_calls_no_token_wrong, a_member_that_is_cut_off_calls_no_token_wrong,
+          a_condition_needs_the_right_to_read, a_right_password_costs_one_bcrypt_and_each_wrong_one_another,
+          a_new_password_counts_at_a_member_that_lags, a_body_may_come_while_its_password_is_checked,
+          the_queue_is_bounded_and_holds_up_nobody_else, a_flood_from_two_addresses_lets_a_third_log_in,
+          clients_at_many_addresses_share_one_bcrypt, a_cached_password_waits_after_failures_from_its_address,
+          a_login_survives_that_its_password_is_set_again, basic_takes_a_password_of_any_length,
+          a_server_stops_while_passwords_wait)

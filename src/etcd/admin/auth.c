@@ -21,10 +21,17 @@ static void fail_login(struct rpc *r)
     rpc_fail(r, GRPC_INVALID, "authentication failed, invalid user ID or password");
 }
 
+static bool may_refuse_login(const struct rpc *r)
+{
+    if (users_auth_enabled(r->api->users))
+        return request_may_reject_credentials(r->api);
+    return service_auth_is_known(r->api->node);
+}
+
 /* Clients go on without a token after "not enabled", and give up after "failed". */
 static void after_login(struct rpc *r)
 {
-    if (r->fetched.size == 0 && !service_auth_is_known(r->api->node)) {
+    if (r->fetched.size == 0 && !may_refuse_login(r)) {
         rpc_refuse_for_now(r);
         return;
     }
