@@ -132,6 +132,8 @@ bool exchange_decode_key(struct exchange *x, const char *name, struct view raw, 
  * meanwhile. exchange_write sets the origin of the write. */
 void exchange_get(struct exchange *x, enum service_consistency consistency, exchange_step *next);
 void exchange_write(struct exchange *x, const struct service_write *w, exchange_step *next);
+/* Reads x->key for the member's own use: it checks no permission, and stays in the event loop. */
+void exchange_peek(struct exchange *x, http_step *next);
 
 /* Only in the event loop. Reads x->key as soon as it has another revision, or else after `ms`. The
  * user must still have the right to read it then. */

@@ -119,6 +119,12 @@ void exchange_get(struct exchange *x, enum service_consistency consistency, exch
     await_call(x);
 }
 
+void exchange_peek(struct exchange *x, http_step *next)
+{
+    service_call_get(prepare_call(x, next), x->key, SERVICE_LINEARIZABLE);
+    await_call(x);
+}
+
 void exchange_write(struct exchange *x, const struct service_write *w, exchange_step *next)
 {
     struct service_write write = *w;

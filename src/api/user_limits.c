@@ -2,9 +2,15 @@
 
 #include <stdio.h>
 
+#include "api/etag.h"
+#include "api/handlers.h"
+#include "api/query.h"
+#include "api/refusal.h"
 #include "api/routes.h"
 #include "auth/throttle.h"
+#include "base/text.h"
 #include "front/reply.h"
+#include "wire/record.h"
 
 static void refuse(struct http_request *request)
 {
@@ -23,8 +29,74 @@ static bool refuse_at_tick(struct http_request *request)
     return true;
 }
 
+static void await_refusal(struct exchange *x)
+{
+    static const struct http_deferral until_tick = {.tick = refuse_at_tick};
+
+    (void)stopwatch_switch_thread(TIME_QUEUE);
+    http_request_defer(x->request, &until_tick);
+}
+
+/* ---- releases ---- */
+
+/* Whether the request deletes one key, and is permitted to. Sets x->key. */
+static bool may_be_release(struct exchange *x)
+{
+    size_t size = 0;
+
+    if (x->action->handle != api_kv_write || x->action->type != PLAIN_DELETE)
+        return false;
+    if (text_percent_decode(x->rest, x->key_bytes, x->key_room, &size) != 0 || size == 0)
+        return false;
+    x->key = view_of(x->key_bytes, size);
+    if (exchange_has_condition(x) && !users_may_key(x->api->users, &x->user, RIGHT_READ, x->key))
+        return false;
+    return users_may_key(x->api->users, &x->user, RIGHT_WRITE, x->key);
+}
+
+static bool is_release(const struct exchange *x, const struct service_result *read)
+{
+    if (read->code != SERVICE_OK || !record_expires(&read->found))
+        return false;
+    return etag_conditions_hold(http_request_header(x->request, HEADER_IF_MATCH),
+                                http_request_header(x->request, HEADER_IF_NONE_MATCH), read->revision);
+}
+
+static void admit_if_release(struct http_request *request)
+{
+    struct exchange *x = request->state;
+    const struct service_result *read = &x->scratch->result;
+
+    if (read->code != SERVICE_OK && read->code != SERVICE_NOT_FOUND) {
+        x->excess.kind = LIMIT_NONE;
+        refuse_result(x, OPERATION_READ);
+        return;
+    }
+    if (!is_release(x, read)) {
+        await_refusal(x);
+        return;
+    }
+    throttle_add_release(x->api->throttle, throttled_user_of(x->api->users, &x->user), x->throttled_bytes,
+                         x->api->loop->now_ms);
+    x->excess.kind = LIMIT_NONE;
+    x->is_within_limits = true;
+    x->begin_again(x);
+}
+
+/* ---- all requests ---- */
+
+/* raftctl sends one right after a large write, before it offers the undo. */
+static bool is_undo_dry_run(const struct exchange *x)
+{
+    bool is_dry_run = false;
+
+    return x->action->type == PLAIN_UNDO && query_flag(x->head->query, "dry-run", &is_dry_run) == 0 && is_dry_run;
+}
+
 static bool may_write(const struct exchange *x)
 {
+    if (is_undo_dry_run(x))
+        return false;
     return x->port->request_types[x->action->type]->kind == REQUEST_KIND_WRITE;
 }
 
@@ -47,8 +119,6 @@ static bool take(struct exchange *x)
 
 bool user_limits_admit(struct exchange *x)
 {
-    static const struct http_deferral until_tick = {.tick = refuse_at_tick};
-
     if (x->action->access == FOR_ANYBODY)
         return true;
     if (x->action->type == PLAIN_RENEW) /* its client would lose a lock that it holds */
@@ -57,8 +127,10 @@ bool user_limits_admit(struct exchange *x)
         x->is_within_limits = take(x);
     if (x->is_within_limits)
         return true;
-    (void)stopwatch_switch_thread(TIME_QUEUE);
-    http_request_defer(x->request, &until_tick);
+    if (may_be_release(x))
+        exchange_peek(x, admit_if_release);
+    else
+        await_refusal(x);
     return false;
 }
 

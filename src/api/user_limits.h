@@ -7,7 +7,8 @@
 
 #include "api/exchange.h"
 
-/* Before the handler. False: the request is deferred, and gets 429 at the next tick. */
+/* Before the handler. False: the request is deferred. It gets 429 at the next tick, or begins
+ * again if it turns out to be a release. */
 bool user_limits_admit(struct exchange *x);
 /* When the request has ended. */
 void user_limits_settle(struct exchange *x);

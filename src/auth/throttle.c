@@ -213,6 +213,14 @@ bool throttle_take_write(struct throttle *t, struct throttled_user user, uint64_
     return true;
 }
 
+void throttle_add_release(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms)
+{
+    struct meter *m = meter_of(t, user, now_ms);
+
+    fill(&m->requests, 1);
+    fill(&m->write_bytes, bytes);
+}
+
 void throttle_add_written(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms)
 {
     if (user.limits.write_bytes != 0)

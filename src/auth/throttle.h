@@ -7,6 +7,10 @@
  * An API answers a refused request at the event loop's next tick. Answered at once, a client that
  * repeats without a pause would keep the event loop as busy as without a limit.
  *
+ * A release passes even beyond a limit, or other users would wait for a lock that nobody needs. A
+ * request is a release if a read shows that it will delete one expiring key, or one lease. The
+ * expiry would cost a log entry too, so releases give a user no additional writes.
+ *
  * Only the event loop uses it. Times are by clock_now_ms. */
 #ifndef AUTH_THROTTLE_H
 #define AUTH_THROTTLE_H
@@ -57,6 +61,8 @@ bool throttle_open_watch(struct throttle *t, struct throttled_user user, uint64_
 
 /* ---- afterwards ---- */
 
+/* Counts a release that throttle_take_write has refused, and that passes nevertheless. */
+void throttle_add_release(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms);
 /* For the part of a body that has come after throttle_take_write. */
 void throttle_add_written(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms);
 void throttle_close_watch(struct meter *meter); /* NULL is fine */

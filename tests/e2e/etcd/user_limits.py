@@ -138,6 +138,72 @@ def renewals_are_never_refused():
     same(failure(renewer.set, b"debt")[0], 8)
 
 
+def exhaust(name):
+    """Puts the user beyond both rate limits at every member."""
+    limit(name, "-requests", "1", "-write-bytes", "1")
+    for port in PORTS:
+        Grpc(port, token=token(name)).set(b"own/debt", b"x" * 10000)
+
+
+def delete_if(key, **comparison):
+    return {"compare": [{"key": key, **comparison}], "success": [{"request_delete_range": {"key": key}}]}
+
+
+@case(Grpc, Gateway)
+def releases_are_never_refused(client):
+    name = "holder-" + client.__name__
+    admin, holder = Grpc(leader(), token=token("admin")), client(leader(), token=token(name))
+    releases = [lambda c, kv: c.unlock(key=kv.key),
+                lambda c, kv: c.resign(leader={"key": kv.key, "rev": kv.create_revision}),
+                lambda c, kv: c.revoke(ID=kv.lease),
+                lambda c, kv: c.delete(key=kv.key),
+                lambda c, kv: c.txn(**delete_if(kv.key, target=0, version=1)),
+                lambda c, kv: c.txn(**delete_if(kv.key, target=1, create_revision=kv.create_revision)),
+                lambda c, kv: c.txn(**delete_if(kv.key, target=2, mod_revision=kv.mod_revision)),
+                lambda c, kv: c.txn(**delete_if(kv.key, target=3, value=b"me")),
+                lambda c, kv: c.txn(**delete_if(kv.key, target=4, lease=kv.lease))]
+    held = [(port, release, holder.campaign(name=fresh(), lease=holder.grant(TTL=1000).ID, value=b"me").leader.key)
+            for port in (leader(), follower()) for release in releases]
+    exhaust(name)
+    for port, release, key in held:
+        release(client(port, token=token(name)), admin.get(key))
+        assert not admin.range(key=key).kvs, key
+
+
+@case()
+def the_http_api_releases_a_key_with_a_ttl_and_previews_an_undo():
+    user = bearer("holder-plain")
+    etag = plain(leader(), "PUT", "/db/held?ttl=1000", b"x", user).getheader("ETag")
+    exhaust("holder-plain")
+    same(plain(leader(), "DELETE", "/db/held", None, {**user, "If-Match": '"1"'}).status, 429)
+    same(plain(leader(), "DELETE", "/db/own/debt", None, user).status, 429)
+    same([plain(port, "DELETE", "/db/held", None, {**user, "If-Match": etag}).status
+          for port in (follower(), leader(), leader())], [307, 204, 429])
+    undo = "/undo?revision=" + etag.strip('"')
+    until(lambda: plain(leader(), "POST", undo + "&dry-run", None, user).status != 429)
+    same(plain(leader(), "POST", undo + "&dry-run=0", None, user).status, 429)
+
+
+@case()
+def a_request_that_releases_nothing_or_does_more_stays_limited():
+    admin, deleter = Grpc(leader(), token=token("admin")), Grpc(follower(), token=token("deleter"))
+    lease, foreign_lease, key = deleter.grant(TTL=1000).ID, admin.grant(TTL=1000).ID, b"own/lock"
+    deleter.set(key, lease=lease)
+    admin.set(b"foreign", lease=foreign_lease)
+    exhaust("deleter")
+    release, put = delete_if(key, target=0, version=1), [{"request_put": {"key": b"own/new"}}]
+    for method, request in [
+            ("delete", {"key": b"own/debt"}), ("unlock", {"key": b"own/none"}), ("unlock", {"key": b"foreign"}),
+            ("unlock", {}), ("delete", {"key": key, "range_end": b"own0"}),
+            ("revoke", {"ID": foreign_lease}), ("revoke", {"ID": 1}), ("revoke", {}),
+            ("resign", {"leader": {"key": key, "rev": 1}}), ("txn", delete_if(key, target=0, version=2)),
+            ("txn", delete_if(key, target=0, version=1, result=3)), ("txn", {**release, "failure": put}),
+            ("txn", {**release, "success": release["success"] + put})]:
+        same((request, failure(deleter.call, method, request)[0]), (request, 8))
+    same(plain(leader(), "DELETE", "/db/foreign", None, bearer("deleter")).status, 429)
+    deleter.revoke(ID=lease)
+
+
 @case(Grpc, Gateway)
 def a_watch_beyond_the_limit_is_refused_until_another_ends(client):
     name, port, key = "watcher-" + client.__name__, follower(), fresh()

@@ -6,9 +6,10 @@ begin 12
 use_memory
 
 add_user admin admin
-for name in {reader,writer,watcher}-{Grpc,Gateway,plain} bulk renewer streamer; do
+for name in {reader,writer,watcher,holder}-{Grpc,Gateway,plain} bulk renewer streamer; do
     add_user "$name" write
 done
+add_user deleter write:own/
 form_cluster http -users "$dir/users"
 token admin >"$dir/admin.token"
 ADMIN_TOKEN_FILE=$dir/admin.token RAFTCTL=$(dirname "$raftd")/raftctl run_cases user_limits.py
