@@ -25,6 +25,10 @@
 #define CLIENT_ROUND_PAUSE_US 100000
 /* Between two questions whether a member is ready, or has raised its floor. */
 #define CLIENT_POLL_PAUSE_US 100000
+/* After a token was refused, a token file that is being replaced gets this long to be complete. */
+#define CLIENT_TOKEN_FILE_WAIT_MS 10000
+/* A longer Retry-After is cut to this, so that raftctl notices when the rate limit is raised. */
+#define CLIENT_RETRY_AFTER_MAX_S 60
 
 _Static_assert(RAFT_MEMBERS_MAX <= CLIENT_SERVERS_MAX, "all members of a cluster can be named");
 

@@ -444,6 +444,7 @@ static void parse_values(const struct subcommand *s, const struct typed *typed, 
     const bool asks_server = (s->traits & ASKS_NO_SERVER) == 0 && !option_is_given(typed, OPTION_FROM);
 
     *client = (struct client_options){
+        .token_file = typed->values[OPTION_TOKEN_FILE],
         .ca_file = typed->values[OPTION_CA],
         .cert_file = typed->values[OPTION_CERT],
         .key_file = typed->values[OPTION_KEY],

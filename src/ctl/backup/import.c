@@ -94,6 +94,7 @@ static void send_file(struct client *client, const struct spool *file, uint64_t 
         const struct request r = {
             .http = {.method = "POST", .path = "/db/", .body = part.text, .body_type = "application/x-ndjson"},
             .is_repeatable_write = true,
+            .is_part = true,
             .answer_ms = IMPORT_PART_ANSWER_MS,
         };
 

@@ -2,6 +2,7 @@
 #include "ctl/client/client.h"
 
 #include <err.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -39,9 +40,53 @@ uint64_t client_probe_ms(const struct client *c)
     return MIN(share_ms, CLIENT_ANSWER_MS);
 }
 
+/* ---- refusals that a retry can overcome; neither has applied the request ---- */
+
+/* Whether the token was refused, and the token file has supplied a different one. */
+static bool replace_refused_token(struct client *c, uint64_t deadline_ms)
+{
+    const uint64_t give_up_ms = clock_now_ms() + CLIENT_TOKEN_FILE_WAIT_MS;
+
+    if (c->answer.status != HTTP_UNAUTHORIZED || c->options.token[0] == '\0')
+        return false;
+    for (;;) {
+        const enum token_change change = token_reread(c->options.token_file, c->options.token);
+
+        if (change != TOKEN_MISSING)
+            return change == TOKEN_CHANGED;
+        if (clock_now_ms() >= MIN(deadline_ms, give_up_ms))
+            break;
+        usleep(CLIENT_POLL_PAUSE_US);
+    }
+    why_set(&c->answer.why, 0, "the token was refused, and -token-file no longer has one: write a valid token to %s",
+            c->options.token_file);
+    return false;
+}
+
+static bool is_rate_limited(const struct http_answer *answer)
+{
+    return answer->status == HTTP_TOO_MANY_REQUESTS && strcmp(answer->code, "limited") == 0;
+}
+
+static unsigned retry_pause_s(const struct http_answer *answer)
+{
+    return answer->retry_after_s == 0 ? 1 : (unsigned)MIN(answer->retry_after_s, CLIENT_RETRY_AFTER_MAX_S);
+}
+
+static void await_rate_limit(struct client *c)
+{
+    if (!c->has_reported_rate_limit) {
+        if (isatty(STDERR_FILENO)) /* overwrite the progress line */
+            fputc('\r', stderr);
+        warnx("waiting for this user's rate limit (%s); raftctl user limit raises it", c->answer.cause);
+        c->has_reported_rate_limit = true;
+    }
+    sleep(retry_pause_s(&c->answer));
+}
+
 /* ---- one member ---- */
 
-void client_ask_member(struct client *c, struct member_address member, const struct http_request *r)
+static void ask_once(struct client *c, struct member_address member, const struct http_request *r)
 {
     /* These two go to a server that is not yet known to be raftd, so they have no token. */
     bool is_probe = strcmp(r->path, PROBE_PATH) == 0 || strcmp(r->path, CLIENT_READY_PATH) == 0;
@@ -65,13 +110,26 @@ void client_ask_member(struct client *c, struct member_address member, const str
         answer->why = advice_for(answer, context);
 }
 
+void client_ask_member(struct client *c, struct member_address member, const struct http_request *r)
+{
+    const uint64_t deadline_ms = clock_now_ms() + c->options.timeout_ms;
+
+    do {
+        ask_once(c, member, r);
+        if (is_rate_limited(&c->answer) && clock_now_ms() + 1000 * c->answer.retry_after_s < deadline_ms)
+            sleep(retry_pause_s(&c->answer));
+        else if (!replace_refused_token(c, deadline_ms))
+            return;
+    } while (clock_now_ms() < deadline_ms);
+}
+
 /* Whether the member shows a sign of life. If not, c->answer says why the request is not sent. */
 static bool probe(struct client *c, struct member_address member, uint64_t request_limit_ms)
 {
     const struct http_request livez = {.path = PROBE_PATH, .limit_ms = MIN(request_limit_ms, client_probe_ms(c))};
     struct http_answer *answer = &c->answer;
 
-    client_ask_member(c, member, &livez);
+    ask_once(c, member, &livez);
     if (answer->status == HTTP_OK)
         return true;
     /* A port with TLS answers plain HTTP with 400, and a port with a profile lacks the path. */
@@ -118,7 +176,7 @@ static void attempt(struct client *c, struct member_address member, const struct
     http.limit_ms = limit_of_attempt_ms(r, deadline_ms);
     if (!probe(c, member, http.limit_ms))
         return;
-    client_ask_member(c, member, &http);
+    ask_once(c, member, &http);
     if (ignores_past(r, &c->answer))
         http_fail(&c->answer, CONTACT_UNFIT, "%s keeps no history: upgrade all members to raftd 0.3.0 or later",
                   member.address);
@@ -134,6 +192,24 @@ static void attempt_via_server(struct client *c, const struct request *r, uint64
         return;
     const struct http_answer redirect = c->answer; /* the next attempt overwrites c->answer */
     attempt(c, (struct member_address){.address = redirect.leader, .tls = redirect.leader_speaks_tls}, r, deadline_ms);
+}
+
+static uint64_t deadline_of(const struct client *c, const struct request *r)
+{
+    return r->deadline_ms != 0 ? r->deadline_ms : clock_now_ms() + c->options.timeout_ms;
+}
+
+/* Retries with a new token, and a part also after a rate limit. Both restart -timeout. */
+static void attempt_until_admitted(struct client *c, const struct request *r, uint64_t *deadline_ms)
+{
+    for (;;) {
+        attempt_via_server(c, r, *deadline_ms);
+        if (r->is_part && is_rate_limited(&c->answer))
+            await_rate_limit(c);
+        else if (!replace_refused_token(c, *deadline_ms))
+            return;
+        *deadline_ms = deadline_of(c, r);
+    }
 }
 
 static bool is_unmet(const struct request *r, const struct http_answer *answer)
@@ -162,14 +238,14 @@ static bool explains_more(const struct http_answer *a, const struct http_answer 
 
 enum outcome client_ask(struct client *c, const struct request *r)
 {
-    uint64_t deadline_ms = r->deadline_ms != 0 ? r->deadline_ms : clock_now_ms() + c->options.timeout_ms;
+    uint64_t deadline_ms = deadline_of(c, r);
     const struct http_answer *answer = &c->answer;
     struct http_answer best = {.contact = CONTACT_NOT_SENT, .why = {"the time is over"}};
     unsigned unfit_in_a_row = 0;
     bool is_in_doubt = false;
 
     for (unsigned failures = 0; clock_now_ms() < deadline_ms; failures++) {
-        attempt_via_server(c, r, deadline_ms);
+        attempt_until_admitted(c, r, &deadline_ms);
         unfit_in_a_row = answer->contact == CONTACT_UNFIT ? unfit_in_a_row + 1 : 0;
         if (http_is_success(answer) || answer->status == HTTP_NOT_MODIFIED)
             return OUTCOME_DONE;

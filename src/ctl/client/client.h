@@ -22,6 +22,7 @@ struct client_options {
     const char *ca_file;              /* NULL: the system's authorities are trusted */
     const char *cert_file, *key_file; /* NULL: no certificate is shown; the key is with it */
     char token[TOKEN_SIZE];           /* "": there is none */
+    const char *token_file;           /* it is read again when a member refuses the token */
     uint64_t timeout_ms;
     bool suggests_stale; /* the message for a read without a majority names -stale */
 };
@@ -29,6 +30,7 @@ struct client_options {
 struct client {
     struct client_options options;
     unsigned current; /* the server that is asked next; it stays the same while it answers */
+    bool has_reported_rate_limit;
     /* The result of the last request, until the next one. */
     struct http_answer answer;
     struct bytes body;
@@ -39,6 +41,7 @@ struct request {
     bool at_most_once;        /* it is not sent again if it may have been applied */
     bool is_repeatable_write; /* it is sent again even then, since that has the same result */
     bool reads_past;          /* it has "at", so an answer without Raftd-At is unfit */
+    bool is_part;             /* of a larger job: it waits for a rate limit, despite -timeout */
     uint64_t answer_ms;       /* an attempt gets at least so long, despite the deadline */
     uint64_t deadline_ms;     /* of clock_now_ms, for all attempts; 0: -timeout from now */
 };
@@ -69,7 +72,8 @@ struct member_address {
     const char *address; /* HOST:PORT */
     bool tls;
 };
-/* Asks one member, once. It need not be one of the servers. */
+/* Asks one member, which need not be one of the servers. It retries only with a new token, or
+ * after a rate limit that ends within -timeout. */
 void client_ask_member(struct client *c, struct member_address member, const struct http_request *r);
 /* How long a member may take for a request that it answers at once. */
 uint64_t client_probe_ms(const struct client *c);

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/text.h"
@@ -15,6 +16,7 @@
 #include "ctl/limits.h"
 
 #define USER_NAME_SIGNS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.@"
+#define WORD_SIZE       (TOKEN_SIZE + 1) /* so that a longer word does not pass for a token */
 
 static bool is_token(const char *word)
 {
@@ -27,26 +29,52 @@ static bool is_utf16(const char *word)
     return strncmp(word, "\xff\xfe", 2) == 0 || strncmp(word, "\xfe\xff", 2) == 0;
 }
 
-void token_read(const char *path, char token[TOKEN_SIZE])
+/* False: errno says why. */
+static bool read_first_word(const char *path, char word[WORD_SIZE])
 {
-    char word[TOKEN_SIZE + 1] = ""; /* one more, so that a longer word does not pass for a token */
-    bool path_is_token = strspn(path, "0123456789abcdef") == TOKEN_DIGITS;
     FILE *file = fopen(path, "r");
 
-    if (file == NULL && path_is_token) /* a token must not get into a log */
-        err(EXIT_USAGE, "-token-file takes a file, not the token");
     if (file == NULL)
-        err(EXIT_LOCAL_ERROR, "-token-file %s", path);
+        return false;
     /* The first fscanf skips the mark if an editor has written one. */
-    bool has_word = fscanf(file, TEXT_BYTE_ORDER_MARK) != EOF && fscanf(file, "%65s", word) == 1;
-    if (ferror(file))
-        err(EXIT_LOCAL_ERROR, "-token-file %s", path);
+    if (fscanf(file, TEXT_BYTE_ORDER_MARK) == EOF || fscanf(file, "%65s", word) != 1)
+        word[0] = '\0';
+    const int failure = ferror(file) ? errno : 0;
     fclose(file);
+    errno = failure;
+    return failure == 0;
+}
+
+void token_read(const char *path, char token[TOKEN_SIZE])
+{
+    char word[WORD_SIZE] = "";
+    const bool path_is_token = strspn(path, "0123456789abcdef") == TOKEN_DIGITS;
+    const bool is_read = read_first_word(path, word);
+
+    if (!is_read && path_is_token) /* a token must not get into a log */
+        err(EXIT_USAGE, "-token-file takes a file, not the token");
+    if (!is_read)
+        err(EXIT_LOCAL_ERROR, "-token-file %s", path);
     if (is_utf16(word))
         errx(EXIT_USAGE, "-token-file %s is UTF-16: save it as UTF-8, or make it with raftctl token -out", path);
-    if (!has_word || !is_token(word))
+    if (!is_token(word))
         errx(EXIT_USAGE, "-token-file %s does not begin with a token of %d hexadecimal digits", path, TOKEN_DIGITS);
     memcpy(token, word, TOKEN_SIZE);
+}
+
+enum token_change token_reread(const char *path, char token[TOKEN_SIZE])
+{
+    char word[WORD_SIZE] = "";
+    struct stat file;
+
+    if (stat(path, &file) == 0 && !S_ISREG(file.st_mode)) /* reading a pipe again could block */
+        return TOKEN_UNCHANGED;
+    if (!read_first_word(path, word) || !is_token(word))
+        return TOKEN_MISSING;
+    if (strcmp(word, token) == 0)
+        return TOKEN_UNCHANGED;
+    memcpy(token, word, TOKEN_SIZE);
+    return TOKEN_CHANGED;
 }
 
 /* An existing file stays, because it may have the only copy of a token that is in use. */

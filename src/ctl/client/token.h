@@ -20,6 +20,15 @@ bool token_is_user_name(const char *name);
 /* Reads the first word of a file. Ends the process with EXIT_LOCAL_ERROR if the file cannot be
  * read, and with EXIT_USAGE if the word is no token. */
 void token_read(const char *path, char token[TOKEN_SIZE]);
+
+enum token_change {
+    TOKEN_CHANGED,
+    TOKEN_UNCHANGED, /* or the file is not a regular file, and so cannot be read twice */
+    TOKEN_MISSING    /* the file is unreadable or has no token, as while it is being replaced */
+};
+/* Replaces `token` if the file now has a different one. */
+enum token_change token_reread(const char *path, char token[TOKEN_SIZE]);
+
 /* The file of -out: the first makes it, for its owner alone, and the second writes and closes it.
  * Both end the process if they fail. */
 int token_file_create(const char *path);

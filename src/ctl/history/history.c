@@ -86,7 +86,7 @@ static void print_as_json(const json_t *rows)
 /* Returns whether there may be older changes. A page of a search may be short, or empty. */
 static bool print_page(struct history *h, struct client *client, uint64_t rows)
 {
-    struct request r = {.at_most_once = false};
+    struct request r = {.is_part = h->before[0] != '\0'};
 
     set_path(h, rows, &r.http);
     client_ask_or_exit(client, &r);

@@ -161,7 +161,7 @@ static void acquire(struct lock *lock)
 /* ---- holding it ---- */
 
 /* The condition keeps the request from touching the key of a later holder. */
-static bool ask_as_holder(struct lock *lock, const char *method, uint64_t deadline_ms)
+static enum outcome ask_as_holder(struct lock *lock, const char *method, uint64_t deadline_ms)
 {
     uint64_t attempt_ms = tenths_ms(lock, ATTEMPT_TENTHS);
     struct request r = {
@@ -171,14 +171,14 @@ static bool ask_as_holder(struct lock *lock, const char *method, uint64_t deadli
 
     http_set_path(&r.http, "/db/%s", lock->key);
     http_set_if_match(&r.http, lock->etag);
-    return ask(lock, &r) == OUTCOME_DONE;
+    return ask(lock, &r);
 }
 
 static bool renew(struct lock *lock, uint64_t deadline_ms)
 {
     uint64_t sent_ms = clock_now_ms();
 
-    if (!ask_as_holder(lock, "PATCH", deadline_ms))
+    if (ask_as_holder(lock, "PATCH", deadline_ms) != OUTCOME_DONE)
         return false;
     lock->renewed_ms = sent_ms;
     return true;
@@ -246,14 +246,16 @@ static int supervise(struct lock *lock, struct family *family, const struct lock
     return EXIT_SIGNAL_BASE + WTERMSIG(status);
 }
 
+/* A failure does not change the exit status: scripts rely on getting the job's. */
 static void release(struct lock *lock)
 {
     const struct client *client = lock->client;
     uint64_t patience_ms = MIN(client->options.timeout_ms, tenths_ms(lock, EXPIRES_AT));
+    const enum outcome outcome = ask_as_holder(lock, "DELETE", clock_now_ms() + patience_ms);
 
-    if (ask_as_holder(lock, "DELETE", clock_now_ms() + patience_ms))
+    if (outcome == OUTCOME_DONE)
         return;
-    if (http_is_client_error(&client->answer)) /* the key is gone, or belongs to another holder */
+    if (outcome == OUTCOME_UNMET) /* the key is gone, or belongs to another holder */
         return;
     warnx("%s stays until it expires: %s", lock->key, client->answer.why.text);
 }

@@ -93,7 +93,7 @@ static void list_past(struct ctl *ctl, const struct operand *prefix)
     size_t count = 0;
 
     do {
-        struct request list = {.reads_past = true};
+        struct request list = {.reads_past = true, .is_part = count > 0};
 
         http_set_path(&list.http, "/db/?prefix=%s&stale=%d&at=%s&limit=%d&after=%s", prefix->encoded, ctl->args.stale,
                       at.text, PAST_PAGE_KEYS, after.encoded);

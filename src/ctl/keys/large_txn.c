@@ -206,6 +206,7 @@ void large_txn_send(const struct large_txn *t, struct ctl *ctl, const struct ope
         struct request r = {
             .http = {.method = "POST", .body = part_at(t, number), .body_type = "application/x-ndjson"},
             .at_most_once = true,
+            .is_part = count_parts(t) > 1,
             .answer_ms = LARGE_TXN_ANSWER_MS,
         };
 

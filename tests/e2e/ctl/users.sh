@@ -199,6 +199,56 @@ gives 2 'no second token' user rotate -finish web
 type_example user-remove
 gives 2 'valid token' -token-file newer.token get app/a
 
+# ---- running commands survive a rotation ----
+
+ctl user add job write -out job.token
+cp job.token half.token
+mkfifo pipe.token
+timeout "$patience" cp job.token pipe.token &
+in_background piped -token-file pipe.token watch job/
+piped=$job
+in_background watched -token-file half.token watch job/
+watcher=$job
+in_background holder -token-file job.token lock job -ttl $((2 * slow)) -- sh -c 'echo held; until [ -e go ]; do sleep 0.1; done'
+holder=$job
+eventually "the lock is taken" 20 grep -q held holder
+in_background waiter -token-file job.token lock job -timeout "$patience" -- true
+ctl put job/1 x
+for name in piped watched; do eventually "the watch has begun" 20 grep -q job/1 $name; done
+ctl user rotate job -out job.new 2>/dev/null
+cp job.new job.token
+head -c 30 job.new >half.token
+gives 0 '^$' user rotate -finish job
+ctl put job/2 x
+sleep 1 # the watch finds half a token
+cp job.new half.token
+ends "a pipe is not read again" 2 "$piped"
+ctl put job/3 x
+eventually "the other watch resumes" 20 grep -q job/3 watched
+equals "with each event once" "job/1 job/2 job/3" "$(cut -d ' ' -f 2 watched | xargs)"
+sleep $((2 * slow / 5)) # a renewal is due
+touch go
+ends "the job under the lock completes" 0 "$holder"
+ends "and so does the job that waited" 0
+equals "neither reports a failure" "" "$(cat holder.log waiter.log)"
+
+# ---- rate limits stop neither an import nor a release ----
+
+head -c 500000 /dev/zero | tr '\0' x >large
+for n in {1..10}; do echo "{\"key\":\"imported/$n\",\"value\":\"$(<large)\"}"; done >large.jsonl
+ctl user limit job -write-bytes 512K
+gives 0 'Imported 10 keys' -token-file job.token -timeout 5 -servers "$(at "$(followers | head -n 1)")" import large.jsonl
+ctl user limit job -write-bytes 0 -requests 1
+gives 0 '("ready":true.*){3}' -token-file job.token status -json
+ctl user limit job -requests 0
+ctl user add small write -out small.token
+ctl user limit small -write-bytes 1K
+gives 0 '^$' -token-file small.token lock job -ttl 1h -- raftctl -token-file small.token put result <large
+gives 1 '' get lock/job
+gives 7 'lock/last stays until it expires: .*valid token' -token-file job.token lock last -ttl 1h -- \
+    sh -c 'raftctl user remove job; exit 7'
+ends "a watch ends if its file has no newer token" 2 "$watcher"
+
 # ---- the last administrator ----
 
 for command in 'remove ops' 'revoke ops admin'; do
