@@ -67,7 +67,7 @@ static bool send_pairs(struct exchange *x, struct service_backup *b, struct byte
     uint64_t count = 0;
     bool is_connected = true;
 
-    pairs_append_header(piece, format, info->cluster, info->index, info->term);
+    pairs_append_header(piece, format, info->cluster, info->index, info->term, info->auth);
     while (is_connected && service_backup_next(b, &pair)) {
         pairs_append_backup(piece, format, &pair);
         count++;

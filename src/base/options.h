@@ -35,6 +35,7 @@ struct options {
     uint8_t users_hash[32];                  /* of that file as last read, and of tls_client_ca */
     const char *tls_cert, *tls_key, *tls_ca; /* paths; NULL: none, in tls_cert, the system's */
     const char *tls_client_ca;               /* a path; NULL: no certificates of clients */
+    bool ignore_backup_auth;
     uint64_t threads, idle_timeout_ms;
     uint64_t slow_request_ms; /* 0: none is logged */
     bool verbose, debug, trace;

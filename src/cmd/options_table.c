@@ -107,6 +107,8 @@ static const struct option options[] = {
      .text = "size of the recording, which keeps the latest inputs"},
     {ALL, KIND_TEXT, "secret", AT(secret), "FILE", .text = "reject members that do not share the secret in this file"},
     {ALL, KIND_TEXT, "users", AT(users), "FILE", .text = "admit only the clients in this file, with their rights"},
+    {ALL, KIND_FLAG, "ignore-backup-auth", AT(ignore_backup_auth),
+     .text = "run a restored cluster without the authentication of its backup"},
     {ALL, KIND_NUMBER, "threads", AT(threads), "N", 2, 4096, 64, .text = "requests that may have to wait, at a time"},
     {ALL, KIND_TIME, "idle-timeout", AT(idle_timeout_ms), "MS", 1000, 86400000, HTTP_KEEP_ALIVE_MS,
      .text = "close client connections without a request for so long"},

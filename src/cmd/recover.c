@@ -298,6 +298,8 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
     if (auth_metadata_is_used(&r->position.metadata.auth))
         printf("It has the users that this member knew: a right that was revoked later holds again. Clients with a "
                "password log in anew.\n");
+    if (!r->position.metadata.auth.is_on)
+        printf("Authentication is disabled in its store: keep -users and -tls-client-ca if it had them.\n");
     printf("Start it as before. Of the others none belongs to this cluster: give them an empty DATADIR and -join.\n");
     return 0;
 }

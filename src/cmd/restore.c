@@ -42,6 +42,7 @@ struct order {
     const char *path; /* of DATADIR */
     const char *name; /* of the member; NULL: any */
     raft_index above;
+    bool ignores_auth;
 };
 
 struct restoration {
@@ -62,6 +63,9 @@ static void make_identity(struct restoration *r, struct raft_pos last)
     r->identity.cluster = clock_random_id();
     r->identity.id = clock_random_id();
     r->identity.is_restored = true;
+    /* A switch that is on is restored with the store, and needs no option. */
+    if (!r->order->ignores_auth && !r->backup->header.metadata.auth.is_on)
+        r->identity.backup_auth = dump_auth_mode(&r->backup->header);
     if (name != NULL)
         snprintf(r->identity.name, sizeof r->identity.name, "%s", name);
     else
@@ -171,14 +175,35 @@ static void settle_owner(const struct restoration *r)
         fprintf(stderr, "raftd: %s\n", why.text);
 }
 
-static void print_users(const struct reader *backup)
+static void print_users(const struct restoration *r)
 {
+    const struct reader *backup = r->backup;
     const struct auth_metadata *auth = &backup->header.metadata.auth;
 
     if (auth_metadata_is_used(auth))
         printf("Taken over: %s.\n", auth_summarise(&backup->census, auth->is_on).text);
+    else if (auth_mode_needs_credentials(r->identity.backup_auth))
+        printf("The backup has no users.\n");
     else
         printf("The backup has no users, so everybody is let in unless raftd has -users or -tls-client-ca.\n");
+}
+
+static void print_next_step(const struct restoration *r)
+{
+    const enum auth_mode mode = r->identity.backup_auth;
+    char option[64] = "";
+
+    if (mode == AUTH_MODE_UNKNOWN)
+        printf("Warning: the file does not record whether its cluster required authentication. Without -users\n"
+               "or -tls-client-ca every client may do everything; -ignore-backup-auth confirms that.\n");
+    if (auth_mode_needs_credentials(mode)) {
+        printf("The original cluster required authentication, so each member starts only with %s,\n"
+               "or with -ignore-backup-auth to drop the requirement.\n",
+               auth_mode_option(mode));
+        snprintf(option, sizeof option, "%s%s FILE ", mode == AUTH_MODE_CERTIFICATES ? "-tls-cert FILE " : "",
+                 auth_mode_option(mode));
+    }
+    printf("Start it: raftd %s%s; the others join it with an empty DATADIR and -join.\n", option, r->order->path);
 }
 
 /* `etcd` is NULL for a backup. */
@@ -197,8 +222,8 @@ static void print_result(const struct restoration *r, const struct import_facts 
     if (etcd != NULL)
         etcd_file_print_notes(etcd);
     else
-        print_users(r->backup);
-    printf("Start it: raftd %s; the others join it with an empty DATADIR and -join.\n", r->order->path);
+        print_users(r);
+    print_next_step(r);
 }
 
 static int restore_from(FILE *file, const char *from, const struct order *order)
@@ -237,7 +262,9 @@ int restore_main(int argc, char **argv)
                  "empty, from a backup (GET /backup) or a snapshot of etcd (etcdctl snapshot save)\n"
                  "in FILE, or - for standard input.",
         .options = {{"name", "NAME", "name of the member (generated)", NULL, &order.name},
-                    {"above", "REVISION", NEW_CLUSTER_ABOVE_HELP, NULL, &above}},
+                    {"above", "REVISION", NEW_CLUSTER_ABOVE_HELP, NULL, &above},
+                    {"ignore-backup-auth", NULL, "let it start without -users or -tls-client-ca", &order.ignores_auth,
+                     NULL}},
         .operands = {"FILE", "DATADIR"},
     };
     int status = subcommand_parse(&command, argc, argv, arguments);

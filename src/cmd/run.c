@@ -236,6 +236,28 @@ static void report_admission(struct run *r)
         log_warn("tokens cross the network unencrypted: to-do=\"set -tls-cert, or put a proxy with TLS in front\"");
 }
 
+/* The mode of a restored backup applies until the operator drops it, or the store enables
+ * authentication for all members. An unknown mode is a warning while every client is admitted. */
+static void follow_backup_auth(struct run *r)
+{
+    const char *message = "restored from a backup that does not record whether authentication was required, and every "
+                          "client may do everything; set -users or -tls-client-ca, run \"raftctl user checks on\", or "
+                          "start this member once with -ignore-backup-auth";
+    const enum auth_mode mode = datadir_identity(r->datadir)->backup_auth;
+    struct why why = {""};
+
+    if (mode == AUTH_MODE_NONE)
+        return;
+    const bool is_dropped = r->options->ignore_backup_auth || service_auth_status(r->node).is_on;
+    if (is_dropped && node_set_backup_auth(r->node, AUTH_MODE_NONE, &why) != 0)
+        log_limited(LOG_LEVEL_WARN, "failed writes of the identity", "the identity cannot be saved: error=\"%s\"",
+                    why.text);
+    if (is_dropped || auth_mode_of_options(r->options) != AUTH_MODE_NONE)
+        message = "";
+    if (node_set_condition(r->node, CONDITION_RESTORED_WITHOUT_AUTH, message))
+        log_warn("%s", message);
+}
+
 static int serve_clients(struct run *r, struct why *why)
 {
     const struct options *o = r->options;
@@ -303,6 +325,7 @@ static int open_member(struct run *r, struct why *why)
     report_users(r);
     /* A client may write as soon as the port is open. */
     node_await_own_leadership(r->node, START_LEAD_MS);
+    follow_backup_auth(r);
     err = serve_clients(r, why);
     if (err != 0)
         return err;
@@ -316,10 +339,12 @@ static int open_member(struct run *r, struct why *why)
 
 static int join_cluster(struct run *r, struct why *why)
 {
-    struct joined joined = {0, 0};
+    struct joined joined = {.cluster = 0};
     int err = 0;
 
     err = join_run(&r->join, &joined, why);
+    if (err == 0 && !r->options->ignore_backup_auth)
+        err = node_set_backup_auth(r->node, joined.backup_auth, why);
     if (err == 0)
         err = node_joined(r->node, joined.cluster, joined.index, why);
     if (err == 0)
@@ -465,6 +490,7 @@ static enum node_news wait_for_end(struct run *r, struct why *why)
 
         report_state(r);
         report_admission(r);
+        follow_backup_auth(r);
         report_memory(r);
         log_limits_report(clock_now_ms());
         if (signal == SIGTERM || signal == SIGINT)
@@ -617,6 +643,7 @@ bool run_server(struct options *o, struct why *why)
         .learner = o->learner,
         .waits = o->profile == PROFILE_RAFTEXAMPLE,
         .rejoins = o->rejoin,
+        .options = o,
         .timeout_ms = o->join_timeout_ms,
         .forming = o->forming,
         .bootstraps = !o->joins && o->id == 1 && o->cluster_size > 1,

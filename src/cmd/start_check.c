@@ -176,6 +176,8 @@ int start_check_identity(const struct options *o, const struct identity *i, stru
             "%s is an older copy, in which member %s has forgotten writes and votes: empty it, run \"raftctl "
             "members replace %s %s\", and start again; or start with -rejoin",
             o->datadir, i->name, i->name, o->client);
+    if (i->joined != 0 && !i->removed)
+        return auth_mode_check(i->backup_auth, o, why);
     if (!i->removed || o->joins_anew)
         return 0;
     if (o->rejoin)

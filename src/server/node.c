@@ -446,6 +446,19 @@ int node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *
     return 0;
 }
 
+int node_set_backup_auth(struct node *n, enum auth_mode mode, struct why *why)
+{
+    struct identity identity = *datadir_identity(n->datadir);
+    struct shared *s = node_lock(n);
+
+    s->self.backup_auth = mode;
+    node_unlock(n, &s);
+    if (identity.backup_auth == mode)
+        return 0;
+    identity.backup_auth = mode;
+    return datadir_save(n->datadir, &identity, why);
+}
+
 struct secret node_secret(struct node *n)
 {
     struct shared *s = node_lock(n);

@@ -135,6 +135,8 @@ int node_bootstrap(const struct options *o, struct datadir *d, struct why *why);
 /* Cluster `cluster` accepted this server with configuration entry `index`: saves that, then
  * connects to its members. */
 int node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *why);
+/* Saves identity.backup_auth, which servers that join through this one inherit. */
+int node_set_backup_auth(struct node *n, enum auth_mode mode, struct why *why);
 
 /* New connections use this secret; existing ones stay. Only for a node that was opened with a
  * secret. */

@@ -183,6 +183,7 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->self.cluster = self->cluster;
     s->self.joined = self->joined;
     s->self.is_restored = self->is_restored;
+    s->self.backup_auth = self->backup_auth;
     s->seeds = (struct seeds){.list = o->join, .seek_at = RAFT_NEVER};
     s->leader.heard_at = now;
     s->log.max_entries = o->log_max_entries;

@@ -119,6 +119,7 @@ int backup_folder_prepare(const struct backup_folder *f, struct why *why)
 
 struct content {
     struct metadata metadata;
+    enum auth_mode auth;
     uint64_t keys;
     uint64_t hash; /* of records and configuration */
 };
@@ -141,7 +142,8 @@ static int read_content(const char *path, const atomic_bool *cancel, struct cont
     else if (err == 0 && r->err != 0)
         err = why_set(why, ERR_IO, "%s is damaged: %s", path, r->fault.text);
     if (err == 0)
-        *out = (struct content){.metadata = r->header.metadata, .keys = r->keys, .hash = r->hash};
+        *out = (struct content){
+            .metadata = r->header.metadata, .auth = dump_auth_mode(&r->header), .keys = r->keys, .hash = r->hash};
     reader_free(r);
     dump_file_free(file);
     return err;
@@ -157,7 +159,8 @@ static bool is_same(const struct content *backup, const struct kv_position *stor
     return backup->hash + content_metadata_hash(&store->metadata) == store->hash;
 }
 
-bool backup_folder_is_current(const struct backup_folder *f, const struct backup_name *name, struct kv_store *kv)
+bool backup_folder_is_current(const struct backup_folder *f, const struct backup_name *name, struct kv_store *kv,
+                              enum auth_mode auth)
 {
     struct kv_position store;
     struct content backup;
@@ -165,6 +168,8 @@ bool backup_folder_is_current(const struct backup_folder *f, const struct backup
     if (kv_store_position(kv, &store) != 0 || store.metadata.store_revision != name->revision)
         return false;
     if (read_content(backup_folder_path(f->path, name).text, f->cancel, &backup, NULL) != 0)
+        return false;
+    if (!store.metadata.auth.is_on && auth_mode_needs_credentials(auth) && backup.auth != auth)
         return false;
     return is_same(&backup, &store);
 }
@@ -216,7 +221,7 @@ static int write_draft(const struct backup_folder *f, const struct backup_order 
     if (err != 0)
         return err;
     dump_file_set_reserve(draft, reserve);
-    err = kv_store_backup(order->kv, f->cluster, BACKUP_WITH_USERS, draft, f->cancel, &id);
+    err = kv_store_backup(order->kv, f->cluster, BACKUP_WITH_USERS, order->auth, draft, f->cancel, &id);
     if (err == 0)
         err = dump_file_sync(draft);
     if (err == ERR_NO_SPACE)

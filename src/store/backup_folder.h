@@ -15,6 +15,7 @@
 
 #include "base/err.h"
 #include "store/disk/file.h"
+#include "wire/auth.h"
 #include "wire/backup_name.h"
 
 struct kv_store;
@@ -38,13 +39,16 @@ struct backup_folder {
 int backup_folder_prepare(const struct backup_folder *f, struct why *why);
 /* In the order of their serial numbers. */
 int backup_folder_list_own(const struct backup_folder *f, struct backup_files *out, struct why *why);
-/* Whether that file is whole, and has what the store has now. */
-bool backup_folder_is_current(const struct backup_folder *f, const struct backup_name *name, struct kv_store *kv);
+/* Whether that file is whole, and has what the store has now, and requires the credentials that the
+ * options do (`auth`). */
+bool backup_folder_is_current(const struct backup_folder *f, const struct backup_name *name, struct kv_store *kv,
+                              enum auth_mode auth);
 
 struct backup_order {
     struct kv_store *kv;
     const char *datadir;
-    uint64_t to_grow; /* bytes by which log and history may grow, by the options */
+    enum auth_mode auth; /* by the options */
+    uint64_t to_grow;    /* bytes by which log and history may grow, by the options */
     uint64_t serial;
     uint64_t wall_ms;
 };

@@ -22,6 +22,7 @@
 
 #include "base/err.h"
 #include "raft/raft.h"
+#include "wire/auth.h"
 #include "wire/members.h"
 
 #define DATADIR_FORMAT 1
@@ -37,6 +38,8 @@ struct identity {
     /* with `removed`, which earlier releases heed: DATADIR lacks what the member acknowledged */
     bool is_old_copy;
     bool is_restored; /* raftd restore has founded the cluster with this member */
+    /* Of the backup from which the cluster was restored; AUTH_MODE_NONE once it is dropped. */
+    enum auth_mode backup_auth;
 };
 
 struct datadir;

@@ -22,11 +22,15 @@
  * the next open finishes that. Lines that a release does not know follow those that it does. */
 static size_t print_fields(char text[DATADIR_IDENTITY_MAX], const struct identity *i, bool wipe)
 {
+    char auth[32] = "";
+
+    if (i->backup_auth != AUTH_MODE_NONE)
+        snprintf(auth, sizeof auth, "backup-auth=%s\n", auth_mode_name(i->backup_auth));
     return (size_t)snprintf(text, DATADIR_IDENTITY_MAX,
                             "format=%d\ncluster=%" PRIu64 "\nid=%" PRIu64 "\nname=%s\njoined=%" PRIu64
-                            "\nremoved=%d\nwipe=%d\n%s%s",
+                            "\nremoved=%d\nwipe=%d\n%s%s%s",
                             DATADIR_FORMAT, i->cluster, i->id, i->name, i->joined, i->removed, wipe,
-                            i->is_old_copy ? "old-copy=1\n" : "", i->is_restored ? "restored=1\n" : "");
+                            i->is_old_copy ? "old-copy=1\n" : "", i->is_restored ? "restored=1\n" : "", auth);
 }
 
 static char *print_checksum(char line[CHECKSUM_LINE + 1], const char *text, size_t size)
@@ -47,6 +51,7 @@ static bool parse_fields(struct datadir *d, const char *text, size_t size)
 {
     struct identity *i = &d->identity;
     const char *name = after(text, "\nname=");
+    const char *auth = after(text, "\nbackup-auth=");
     char expected[DATADIR_IDENTITY_MAX] = "";
     size_t printed;
 
@@ -57,6 +62,7 @@ static bool parse_fields(struct datadir *d, const char *text, size_t size)
     i->removed = *after(text, "\nremoved=") == '1';
     i->is_old_copy = *after(text, "\nold-copy=") == '1';
     i->is_restored = *after(text, "\nrestored=") == '1';
+    i->backup_auth = *auth != '\0' ? auth_mode_of_name(view_of(auth, strcspn(auth, "\n"))) : AUTH_MODE_NONE;
     d->wipe = *after(text, "\nwipe=") == '1';
     printed = print_fields(expected, i, d->wipe);
     if (strncmp(text, expected, printed) != 0)

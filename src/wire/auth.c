@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "base/options.h"
 #include "base/text.h"
 #include "wire/content.h"
 
@@ -17,6 +18,56 @@ bool auth_name_is_valid(struct view name)
 bool auth_is_root(struct view name)
 {
     return view_equal(name, view_of_text(AUTH_ROOT));
+}
+
+/* ---- modes ---- */
+
+enum auth_mode auth_mode_of_options(const struct options *o)
+{
+    if (o->users != NULL)
+        return AUTH_MODE_USERS;
+    return o->tls_client_ca != NULL ? AUTH_MODE_CERTIFICATES : AUTH_MODE_NONE;
+}
+
+bool auth_mode_needs_credentials(enum auth_mode mode)
+{
+    return mode == AUTH_MODE_CERTIFICATES || mode == AUTH_MODE_USERS;
+}
+
+const char *auth_mode_name(enum auth_mode mode)
+{
+    static const char *const names[] = {[AUTH_MODE_NONE] = "none",
+                                        [AUTH_MODE_CERTIFICATES] = "certificates",
+                                        [AUTH_MODE_USERS] = "users",
+                                        [AUTH_MODE_UNKNOWN] = "unknown"};
+
+    return names[mode];
+}
+
+enum auth_mode auth_mode_of_name(struct view name)
+{
+    for (enum auth_mode mode = AUTH_MODE_NONE; mode < AUTH_MODE_UNKNOWN; mode++)
+        if (view_equal(name, view_of_text(auth_mode_name(mode))))
+            return mode;
+    return AUTH_MODE_UNKNOWN;
+}
+
+const char *auth_mode_option(enum auth_mode mode)
+{
+    CHECK(auth_mode_needs_credentials(mode));
+    return mode == AUTH_MODE_USERS ? "-users" : "-tls-client-ca";
+}
+
+/* Certificates alone do not replace users: each certificate would have all permissions. */
+int auth_mode_check(enum auth_mode of_backup, const struct options *o, struct why *why)
+{
+    if (!auth_mode_needs_credentials(of_backup) || auth_mode_of_options(o) >= of_backup || o->ignore_backup_auth)
+        return 0;
+    return why_set(
+        why, ERR_REFUSED,
+        "the cluster was restored from a backup that requires authentication: start this server with %s FILE, "
+        "or with -ignore-backup-auth to drop the requirement",
+        auth_mode_option(of_backup));
 }
 
 /* ---- permissions ---- */

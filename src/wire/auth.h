@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/codec.h"
+#include "base/err.h"
 #include "wire/limits.h"
 #include "wire/metadata.h"
 #include "wire/record.h"
@@ -21,6 +22,27 @@
 /* 1 .. AUTH_NAME_MAX bytes, none of which is 0. So it is a C string, but need not be UTF-8. */
 bool auth_name_is_valid(struct view name);
 bool auth_is_root(struct view name);
+
+/* ---- the credentials that a cluster requires. They depend on options, which are not in the store,
+ * so a backup records them, and the members of a restored cluster compare their own ---- */
+
+/* The numbers are part of the format of backups (dump_set_auth_mode). */
+enum auth_mode {
+    AUTH_MODE_NONE = 0,
+    AUTH_MODE_CERTIFICATES = 1, /* -tls-client-ca alone */
+    AUTH_MODE_USERS = 2,        /* -users, or the store's switch */
+    AUTH_MODE_UNKNOWN           /* the backup does not record it */
+};
+struct options;
+enum auth_mode auth_mode_of_options(const struct options *o);
+bool auth_mode_needs_credentials(enum auth_mode mode);
+const char *auth_mode_name(enum auth_mode mode);
+enum auth_mode auth_mode_of_name(struct view name);
+/* The option that provides a mode which needs credentials. */
+const char *auth_mode_option(enum auth_mode mode);
+/* Whether a server with these options may be a member of a cluster that was restored from a backup
+ * with that mode. ERR_REFUSED. */
+int auth_mode_check(enum auth_mode of_backup, const struct options *o, struct why *why);
 
 /* ---- permissions ---- */
 

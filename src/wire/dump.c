@@ -25,6 +25,20 @@
 #define OF_LEASE      0x8000u /* in the key size of format 4 */
 #define SEED          0
 
+void dump_set_auth_mode(struct dump_header *h, enum auth_mode mode)
+{
+    h->metadata.changed_ms = mode == AUTH_MODE_UNKNOWN ? 0 : (uint64_t)mode + 1;
+}
+
+enum auth_mode dump_auth_mode(const struct dump_header *h)
+{
+    const uint64_t code = h->metadata.changed_ms;
+
+    if (h->metadata.auth.is_on)
+        return AUTH_MODE_USERS;
+    return code == 0 || code > AUTH_MODE_UNKNOWN ? AUTH_MODE_UNKNOWN : (enum auth_mode)(code - 1);
+}
+
 /* ---- one function for each structure, for both directions ---- */
 
 struct prefix {

@@ -29,6 +29,7 @@
 #ifndef WIRE_DUMP_H
 #define WIRE_DUMP_H
 
+#include "wire/auth.h"
 #include "wire/history.h"
 #include "wire/members.h"
 #include "wire/metadata.h"
@@ -57,6 +58,12 @@ struct dump_header {
     struct metadata metadata; /* without `dropped` */
     struct members members;
 };
+
+/* A backup has no history, and so no use for metadata.changed_ms. That field holds the mode of its
+ * cluster, so that releases which know no modes still read the file. Their own backups, and all
+ * snapshots, have a time or 0 there, which is AUTH_MODE_UNKNOWN unless the switch is on. */
+void dump_set_auth_mode(struct dump_header *h, enum auth_mode mode);
+enum auth_mode dump_auth_mode(const struct dump_header *h);
 
 /* A member writes the formats 2 and 3 only as snapshots of an old store: the majority for the
  * changeover may need a member that lags behind the log. */

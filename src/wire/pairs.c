@@ -113,10 +113,14 @@ void pairs_append_backup(struct bytes *out, enum pairs_format format, const stru
     pairs_append_value(out, &(struct pairs_value){.value = r->value}, SIZE_MAX);
 }
 
-void pairs_append_header(struct bytes *out, enum pairs_format format, uint64_t cluster, uint64_t index, uint64_t term)
+void pairs_append_header(struct bytes *out, enum pairs_format format, uint64_t cluster, uint64_t index, uint64_t term,
+                         enum auth_mode auth)
 {
-    bytes_printf(out, "{\"raftd_backup\":%d,\"cluster\":%" PRIu64 ",\"index\":%" PRIu64 ",\"term\":%" PRIu64 "}\n",
+    bytes_printf(out, "{\"raftd_backup\":%d,\"cluster\":%" PRIu64 ",\"index\":%" PRIu64 ",\"term\":%" PRIu64,
                  (int)format, cluster, index, term);
+    if (auth != AUTH_MODE_UNKNOWN)
+        bytes_printf(out, ",\"auth\":\"%s\"", auth_mode_name(auth));
+    bytes_append_text(out, "}\n");
 }
 
 void pairs_append_trailer(struct bytes *out, uint64_t count, uint64_t checksum)

@@ -6,6 +6,8 @@
  *     {"lease_id":N,"etag":N,"ttl":N,"value":"USER"}      a lease, in a backup after all pairs
  *     {"count":N,"xxh3":"16 hex digits"}                  the trailer: XXH3 of all lines before it
  *
+ * The header ends with "auth", the name of the cluster's auth_mode, if that is known.
+ *
  * Before its value a pair has "ttl", its time to live in seconds, if it has one. In a listing a key
  * with a lease has "lease_ttl" instead, which a write takes as "ttl". In a backup a pair may also
  * have "created", "version" and "lease" (record.h). In a backup of format 1 a lease is a pair
@@ -48,7 +50,8 @@ void pairs_append_head(struct bytes *out, const struct record *r);
 /* May follow the head, with the full time of the key's lease; 0 appends nothing. */
 void pairs_append_lease_ttl(struct bytes *out, uint64_t ttl_ms);
 bool pairs_append_value(struct bytes *out, struct pairs_value *v, size_t most);
-void pairs_append_header(struct bytes *out, enum pairs_format format, uint64_t cluster, uint64_t index, uint64_t term);
+void pairs_append_header(struct bytes *out, enum pairs_format format, uint64_t cluster, uint64_t index, uint64_t term,
+                         enum auth_mode auth);
 void pairs_append_trailer(struct bytes *out, uint64_t count, uint64_t checksum);
 
 /* ---- reading (reader.h): ERR_MALFORMED, ERR_TOO_LONG ---- */

@@ -33,13 +33,14 @@ enum {
     CLUSTER,
     INDEX,
     TERM,
+    AUTH,
     OWN_FIELDS
 };
 enum { KVS = OWN_FIELDS, REVISION, FLAGS, FIELDS };
-static const char *const field_names[FIELDS] = {"key",       "etag",   "value",   "value_base64",    "ttl",
-                                                "lease_ttl", "delete", "created", "version",         "lease",
-                                                "lease_id",  "count",  "xxh3",    "raftd_backup",    "cluster",
-                                                "index",     "term",   "kvs",     "create_revision", "flags"};
+static const char *const field_names[FIELDS] = {
+    "key",     "etag",  "value",    "value_base64",    "ttl",  "lease_ttl",    "delete",  "created",
+    "version", "lease", "lease_id", "count",           "xxh3", "raftd_backup", "cluster", "index",
+    "term",    "auth",  "kvs",      "create_revision", "flags"};
 
 struct line {
     struct reader *r;
@@ -323,6 +324,8 @@ bool pairs_read_header(struct reader *r)
     add_to_sums(&l);
     r->in_lines = true;
     r->has_old_leases = format == PAIRS_FORMAT_OLD;
+    if (has(&l, AUTH))
+        dump_set_auth_mode(&r->header, auth_mode_of_name(l.fields[AUTH].text));
     return take_number(&l, CLUSTER, &r->header.cluster) && take_number(&l, INDEX, &r->header.position.index) &&
            take_number(&l, TERM, &r->header.position.term);
 }

@@ -172,7 +172,7 @@ START_TEST(lines_carry_any_bytes)
         struct view k = view_of(key, 1 + size % sizeof key);
 
         bytes_reset(&out);
-        pairs_append_header(&out, PAIRS_FORMAT, 1, 2, 3);
+        pairs_append_header(&out, PAIRS_FORMAT, 1, 2, 3, AUTH_MODE_UNKNOWN);
         pairs_append(&out, &(struct record){.key = k, .value = v, .revision = 9});
         bytes_append_text(&out, "{\"count\":1}\n");
         o = read_lines(bytes_view(&out), 1000);
@@ -253,7 +253,7 @@ static void expect_line_of_lease(enum pairs_format format)
         bytes_append_text(&expected, "%07%00%00%00%00%00%00%00\"");
     }
     bytes_append_text(&expected, ",\"etag\":3,\"ttl\":5,\"value\":\"ann\"}\n");
-    pairs_append_header(&lines, format, 1, 9, 2);
+    pairs_append_header(&lines, format, 1, 9, 2, AUTH_MODE_UNKNOWN);
     pairs_append_backup(&lines, format, &lease);
     ck_assert(view_equal(bytes_view(&lines), bytes_view(&expected)));
 

@@ -24,7 +24,7 @@ static void check_pair(const struct pairs_item *item)
     struct bytes out;
 
     bytes_init(&out, 1 << 24);
-    pairs_append_header(&out, PAIRS_FORMAT, 1, INT64_MAX, 3);
+    pairs_append_header(&out, PAIRS_FORMAT, 1, INT64_MAX, 3, AUTH_MODE_USERS);
     pairs_append_backup(&out, PAIRS_FORMAT, &item->pair);
     r = reader_of_view(bytes_view(&out));
     CHECK(reader_begin_backup(r) && reader_next(r, &again.pair));

@@ -78,7 +78,7 @@ END_TEST
 START_TEST(a_server_joins_through_any_member)
 {
     struct join_request request = {.id = 103, .name = "s2", .timeout_ms = TIMEOUT_MS, .profile = PROFILE_BALSA};
-    struct joined joined = {0, 0};
+    struct joined joined = {.cluster = 0};
     char targets[2 * ADDRESS_MAX];
     struct why why = {""};
 
@@ -189,7 +189,7 @@ START_TEST(a_join_ends)
 {
     struct join_request request = {
         .targets = "127.0.0.1:1", .id = 9, .name = "n", .client = "a:1", .peer = "a:2", .timeout_ms = 250};
-    struct joined joined = {0, 0};
+    struct joined joined = {.cluster = 0};
     struct why why = {""};
 
     begin_test();
@@ -211,7 +211,7 @@ START_TEST(an_attempt_that_is_cut_short_does_not_hide_an_earlier_error)
     char targets[64];
     struct join_request request = {
         .targets = targets, .id = 9, .name = "n", .client = "a:1", .peer = "a:2", .timeout_ms = 300};
-    struct joined joined = {0, 0};
+    struct joined joined = {.cluster = 0};
     struct why why = {""};
 
     begin_test();

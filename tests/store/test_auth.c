@@ -570,7 +570,7 @@ static void back_up(enum backup_scope scope)
 
     ck_assert_int_eq(kv_store_commit(s), 0);
     ck_assert_int_eq(dump_file_create_nameless(f), 0);
-    ck_assert_int_eq(kv_store_backup(s, CLUSTER, scope, f, NULL, &id), 0);
+    ck_assert_int_eq(kv_store_backup(s, CLUSTER, scope, AUTH_MODE_NONE, f, NULL, &id), 0);
     bytes_reset(&buffer);
     ck_assert_int_eq(dump_file_read(f, 0, bytes_reserve(&buffer, id.size), id.size), 0);
     buffer.size = id.size;

@@ -257,14 +257,15 @@ START_TEST(a_backup_equals_the_snapshot)
 
     ck_assert_int_eq(dump_file_create_nameless(f), 0);
     ck_assert(!path_exists(temp_path("scratch")));
-    ck_assert_int_eq(kv_store_backup(from, CLUSTER, BACKUP_WITH_USERS, f, &cancel, &other), 0);
+    ck_assert_int_eq(kv_store_backup(from, CLUSTER, BACKUP_WITH_USERS, AUTH_MODE_NONE, f, &cancel, &other), 0);
     ck_assert(dump_id_equal(&id, &other));
     ck_assert_int_eq(dump_file_open(g, NULL), 0);
     ck_assert_int_eq(dump_file_read(f, 0, a, id.size), 0);
     ck_assert_int_eq(dump_file_read(g, 0, b, id.size), 0);
     ck_assert_mem_eq(a, b, id.size);
     atomic_store(&cancel, true);
-    ck_assert_int_eq(kv_store_backup(from, CLUSTER, BACKUP_WITH_USERS, f, &cancel, &other), ERR_STOPPED);
+    ck_assert_int_eq(kv_store_backup(from, CLUSTER, BACKUP_WITH_USERS, AUTH_MODE_NONE, f, &cancel, &other),
+                     ERR_STOPPED);
     dump_file_free(f);
     dump_file_free(g);
     free(a);

@@ -311,7 +311,7 @@ START_TEST(a_backup_excludes_a_restore_in_progress)
 
     ck_assert_int_eq(part(begin(), 0), COMMAND_STAGED);
     ck_assert_int_eq(dump_file_create_nameless(f), 0);
-    ck_assert_int_eq(kv_store_backup(s, 5, BACKUP_WITH_USERS, f, &cancel, &id), 0);
+    ck_assert_int_eq(kv_store_backup(s, 5, BACKUP_WITH_USERS, AUTH_MODE_NONE, f, &cancel, &id), 0);
     ck_assert_msg(restore_file(other, f, &as, &why) == 0, "%s", why.text);
     ck_assert_uint_eq(keys_of(other), 2);
     ck_assert_uint_eq(position_of(other).restoring, 0);

@@ -32,6 +32,13 @@ static const char *json_text(json_t *root, const char *name)
     return text != NULL ? text : "";
 }
 
+static enum auth_mode backup_auth_of(json_t *answer)
+{
+    const enum auth_mode mode = auth_mode_of_name(view_of_text(json_text(answer, "backup_auth")));
+
+    return auth_mode_needs_credentials(mode) ? mode : AUTH_MODE_NONE;
+}
+
 /* The text of an answer: the "fault" or "message" of its JSON, or else all of its body. */
 static const char *message_of(json_t *answer, const char *body)
 {
@@ -85,15 +92,16 @@ static json_t *request_to_join(const struct join_request *j)
 }
 
 /* The cluster of a release before the predecessor would add this server, which could never link to
- * its members. A server that does not say who it is gets the request all the same. */
-static int check_release(struct address to, raft_time until, struct why *why)
+ * its members. A restored one would add it whatever its authentication is. A server that does not
+ * say who it is gets the request all the same. */
+static int check_cluster(const struct join_request *j, struct address to, raft_time until, struct why *why)
 {
     struct join_self member;
     char at[ADDRESS_MAX];
 
     join_identify(to, MIN(clock_now_ms() + JOIN_ASK_MS, until), NULL, &member, NULL);
     if (member.id == 0 || member.protocol >= PROTOCOL_VERSION_MIN)
-        return 0;
+        return auth_mode_check(member.backup_auth, j->options, why);
     return why_set(why, ERR_REFUSED,
                    "%s runs a release before 0.3.0, whose cluster this version cannot join: upgrade its members first",
                    address_format(&to, at, sizeof at));
@@ -107,9 +115,9 @@ static int attempt(const struct join_request *j, struct address to, raft_time un
     int status = 0;
     json_auto_t *answer = call(&c, request_to_join(j), &status, why);
 
-    *out = (struct joined){json_number(answer, "cluster"), json_number(answer, "index")};
-    if (out->cluster != 0 && out->index != 0)
-        return 0;
+    *out = (struct joined){json_number(answer, "cluster"), json_number(answer, "index"), backup_auth_of(answer)};
+    if (out->cluster != 0 && out->index != 0) /* check_cluster may have had no answer */
+        return auth_mode_check(out->backup_auth, j->options, why);
     if (status < 0)
         return status;
     if (json_is_true(json_object_get(answer, "waits")))
@@ -172,7 +180,7 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
         address_format(&target, at, sizeof at);
         log_at(told.text[0] != '\0' ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO, "Attempting to join leader: %s attempt=%u", at,
                tries);
-        err = check_release(target, until, why);
+        err = check_cluster(j, target, until, why);
         if (err == 0)
             err = attempt(j, target, MIN(clock_now_ms() + JOIN_ATTEMPT_MS, until), out, why);
         if (err == 0 || err == ERR_REFUSED)
@@ -209,6 +217,7 @@ void join_identify(struct address to, raft_time until, const char *forming, stru
 
     *out = (struct join_self){.cluster = json_number(answer, "cluster"), .id = json_number(answer, "id"), .at = c.to};
     out->protocol = json_number(answer, "protocol");
+    out->backup_auth = backup_auth_of(answer);
     out->refuses = json_is_false(json_object_get(answer, "pristine"));
     if (member_name_valid(name))
         snprintf(out->name, sizeof out->name, "%s", name);
@@ -259,8 +268,9 @@ raft_id join_invite(const struct secret *secret, struct address to, const char *
             why_set(why, 0, "the server at %s is %s, not %s", address_format(&self.at, at, sizeof at), self.name, name);
         return 0;
     }
-    request = json_pack("{s:I, s:s, s:b, s:I}", "cluster", (json_int_t)i->cluster, "leader", i->leader, "learner",
-                        (int)i->learner, "replaces", (json_int_t)i->replaces);
+    request =
+        json_pack("{s:I, s:s, s:b, s:I, s:s}", "cluster", (json_int_t)i->cluster, "leader", i->leader, "learner",
+                  (int)i->learner, "replaces", (json_int_t)i->replaces, "backup_auth", auth_mode_name(i->backup_auth));
     CHECK(request != NULL);
     answer = call(&(struct http_call){"POST", "/cluster/invitation", to, secret, until}, request, &status, why);
     return json_number(answer, "id");

@@ -10,6 +10,8 @@
 
 /* In each request `secret` is the cluster's, for servers that demand it. */
 struct join_request {
+    /* Of this server, for auth_mode_check. */
+    const struct options *options;
     struct secret secret;
     const char *targets; /* HOST:PORT[,...]: ports for clients or members, of any members */
     raft_id id;
@@ -37,6 +39,7 @@ int join_await_member(const struct join_request *j, uint64_t cluster);
 struct joined {
     uint64_t cluster;
     raft_index index;
+    enum auth_mode backup_auth; /* for struct identity */
 };
 /* Asks the targets in turn to add this server, with backoff and a log line for each attempt, until
  * a leader has committed it. ERR_INVALID: the targets are malformed; ERR_REFUSED: the cluster has
@@ -54,6 +57,7 @@ struct join_self {
     struct address at; /* that answered */
     bool free;         /* in no cluster, and has the -cluster `forming` (NULL: any); or *why */
     bool refuses;      /* it says that it would take no invitation; earlier versions do not say */
+    enum auth_mode backup_auth;
 };
 void join_identify(struct address to, raft_time until, const char *forming, struct join_self *out, struct why *why);
 

@@ -29,6 +29,7 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_STORE_NEARLY_FULL] = {.code = "store_nearly_full"},
     [CONDITION_DISK_NEARLY_FULL] = {.code = "disk_nearly_full"},
     [CONDITION_OPEN_PEER_PORT] = {.code = "open_peer_port"},
+    [CONDITION_RESTORED_WITHOUT_AUTH] = {.code = "restored_without_auth"},
     [CONDITION_BACKUP_FAILS] = {.code = "backup_fails",
                                 .public_message = "scheduled backups fail; an administrator is told why"},
     [CONDITION_BACKUP_OVERDUE] = {.code = "backup_overdue"},

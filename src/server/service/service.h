@@ -281,6 +281,7 @@ struct service_backup_info {
     uint64_t cluster, index, term; /* index and term of the last entry in it */
     uint64_t size;                 /* of the dump, in bytes */
     bool cluster_has_users;        /* or roles or limits, or its switch is on */
+    enum auth_mode auth;
 };
 /* Returns when the file is written, which may take longer than the deadline: that is for the read
  * barrier only. Linearizable: the backup has every write that was acknowledged before the call.
@@ -419,7 +420,8 @@ struct service_invitation {
     uint64_t cluster;
     char leader[ADDRESS_MAX];
     bool learner;
-    uint64_t replaces; /* the member that this one replaces; 0: none */
+    uint64_t replaces;          /* the member that this one replaces; 0: none */
+    enum auth_mode backup_auth; /* of the leader (struct identity) */
 };
 uint64_t service_invited(struct node *n, const struct service_invitation *i, struct service_result *r);
 
@@ -474,6 +476,7 @@ struct service_status {
     uint64_t store_quota;          /* the store_used at which sets are refused */
     /* The history, which store_used does not count. The floor is 0 while there is none, its time
      * if the history reaches back to the beginning of the cluster. */
+    enum auth_mode backup_auth; /* as in struct identity */
     uint64_t history_floor, history_floor_ms, history_bytes;
     uint64_t uptime_ms;
     uint64_t requests_waiting;

@@ -63,6 +63,21 @@ static void hand_out(struct service_backup *b, struct service_backup **out, cons
         service_backup_close(b);
 }
 
+/* Of an open file. If its header is corrupt, reading the backup fails later. */
+static struct service_backup_info info_of(struct dump_file *file, uint64_t cluster, struct dump_id id)
+{
+    struct service_backup_info info = {
+        .cluster = cluster, .index = id.pos.index, .term = id.pos.term, .size = id.size, .auth = AUTH_MODE_UNKNOWN};
+    struct reader *r = dump_file_reader(file);
+
+    if (dump_read_header(r)) {
+        info.cluster_has_users = auth_metadata_is_used(&r->header.metadata.auth);
+        info.auth = dump_auth_mode(&r->header);
+    }
+    reader_free(r);
+    return info;
+}
+
 static void write_file(struct service_backup *b, enum backup_scope scope, struct service_result *r)
 {
     struct node *n = b->node;
@@ -73,14 +88,12 @@ static void write_file(struct service_backup *b, enum backup_scope scope, struct
 
     service_stamp(n, &now);
     if (err == 0)
-        err = kv_store_backup(n->kv, now.cluster, scope, b->file, &n->leaving, &id);
+        err = kv_store_backup(n->kv, now.cluster, scope, auth_mode_of_options(&n->options), b->file, &n->leaving, &id);
     if (err == 0)
         err = kv_store_stats(n->kv, &stats);
-    b->info = (struct service_backup_info){.cluster = now.cluster,
-                                           .index = id.pos.index,
-                                           .term = id.pos.term,
-                                           .size = id.size,
-                                           .cluster_has_users = stats.has_users};
+    if (err == 0)
+        b->info = info_of(b->file, now.cluster, id);
+    b->info.cluster_has_users = stats.has_users; /* even if the file has only the keys */
     r->stamp.index = id.pos.index;
     if (err == ERR_CORRUPT || err == ERR_NO_RESOURCES || err == 0)
         r->code = service_of_store(n, err, view_of(NULL, 0), r);
@@ -120,15 +133,6 @@ void service_scheduled_list(struct node *n, struct service_scheduled *out, struc
     out->of_other_clusters = found.count - out->files.count;
 }
 
-static bool has_users(struct dump_file *file)
-{
-    struct reader *r = dump_file_reader(file);
-    const bool has = dump_read_header(r) && auth_metadata_is_used(&r->header.metadata.auth);
-
-    reader_free(r);
-    return has;
-}
-
 static void open_scheduled(struct service_backup *b, const char *path, struct service_result *r)
 {
     struct dump_id id = {.size = 0};
@@ -145,11 +149,7 @@ static void open_scheduled(struct service_backup *b, const char *path, struct se
         snprintf(r->text, sizeof r->text, "the backup cannot be read: %s", err_text(err));
         return;
     }
-    b->info = (struct service_backup_info){.cluster = r->stamp.cluster,
-                                           .index = id.pos.index,
-                                           .term = id.pos.term,
-                                           .size = id.size,
-                                           .cluster_has_users = has_users(b->file)};
+    b->info = info_of(b->file, r->stamp.cluster, id);
     r->stamp.index = id.pos.index;
 }
 

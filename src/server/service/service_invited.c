@@ -39,9 +39,11 @@ uint64_t service_invited(struct node *n, const struct service_invitation *i, str
     struct shared *s = node_lock(n);
     const raft_id id = s->self.id;
     const bool names_leader = i->leader[0] != '\0' && member_address_valid(i->leader);
+    struct why why = {""};
+    const bool lacks_auth = auth_mode_check(i->backup_auth, &n->options, &why) != 0;
     bool stopped = false, pristine = false;
 
-    if (names_leader)
+    if (names_leader && !lacks_auth)
         stopped = stop_writes_if_sole(n, s, i->cluster);
     *r = (struct service_result){.code = SERVICE_OK};
     node_unlock(n, &s);
@@ -50,6 +52,8 @@ uint64_t service_invited(struct node *n, const struct service_invitation *i, str
     if (pristine && s->lifecycle.phase == PHASE_INVITED) { /* it may be stopping by now */
         n->invitation = *i;
         log_info("invited to join: cluster=%llu leader=%s", (unsigned long long)i->cluster, i->leader);
+    } else if (lacks_auth) {
+        r->code = reconfig_refuse(r, SERVICE_CONFLICT, "%s", why.text);
     } else {
         r->code = reconfig_refuse(
             r, SERVICE_CONFLICT,

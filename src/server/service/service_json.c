@@ -114,6 +114,9 @@ bool service_json_join(const json_t *object, struct service_reconfig *out, struc
 
 bool service_json_invitation(const json_t *object, struct service_invitation *out, struct why *why)
 {
+    const json_t *auth = json_object_get(object, "backup_auth");
+
+    out->backup_auth = auth_mode_of_name(view_of(json_string_value(auth), json_string_length(auth)));
     out->learner = json_is_true(json_object_get(object, "learner"));
     if (!take_id(object, "cluster", &out->cluster, why) || !take_address(object, "leader", 0, out->leader, why) ||
         !take_id(object, "replaces", &out->replaces, why))
@@ -139,9 +142,16 @@ bool service_json_leader(const json_t *object, char out[MEMBER_NAME_MAX], struct
     return true;
 }
 
+/* The value of "backup_auth" for a server that joins; NULL: nothing is required of it. */
+static const char *backup_auth_of(const struct service_status *status)
+{
+    return auth_mode_needs_credentials(status->backup_auth) ? auth_mode_name(status->backup_auth) : NULL;
+}
+
 json_t *service_json_reconfig(struct node *n, struct service_reconfig *c, struct service_result *r)
 {
     const struct service_outlook *o = &r->outlook;
+    struct service_status status;
 
     service_reconfigure(n, c, SERVICE_DEADLINE_MS, r);
     if (r->code == SERVICE_OK && c->dry_run)
@@ -154,8 +164,9 @@ json_t *service_json_reconfig(struct node *n, struct service_reconfig *c, struct
     }
     if (r->code != SERVICE_OK || (c->kind != RECONFIG_ADD && c->kind != RECONFIG_VACATE))
         return NULL;
-    return json_pack("{s:I, s:I, s:s, s:I}", "cluster", (json_int_t)c->cluster, "id", (json_int_t)c->id, "name",
-                     c->name, "index", (json_int_t)r->stamp.index);
+    service_status(n, &status);
+    return json_pack("{s:I, s:I, s:s, s:I, s:s*}", "cluster", (json_int_t)c->cluster, "id", (json_int_t)c->id, "name",
+                     c->name, "index", (json_int_t)r->stamp.index, "backup_auth", backup_auth_of(&status));
 }
 
 json_t *service_json_invited(struct node *n, const struct service_invitation *i, struct service_result *r)
@@ -185,7 +196,8 @@ json_t *service_json_identity(struct node *n, struct service_stamp *stamp)
 
     service_status(n, &status);
     service_stamp(n, stamp);
-    return json_pack("{s:I, s:I, s:s, s:s*, s:s?, s:i, s:b}", "cluster", (json_int_t)status.cluster, "id",
+    return json_pack("{s:I, s:I, s:s, s:s*, s:s?, s:i, s:b, s:s*}", "cluster", (json_int_t)status.cluster, "id",
                      (json_int_t)status.id, "name", stamp->node, "peer", status.peer, "forming", status.forming,
-                     "protocol", PROTOCOL_VERSION_MAX, "pristine", (int)is_pristine(n, &status));
+                     "protocol", PROTOCOL_VERSION_MAX, "pristine", (int)is_pristine(n, &status), "backup_auth",
+                     backup_auth_of(&status));
 }

@@ -261,6 +261,7 @@ static enum service_code invite(struct attempt *a, struct service_reconfig *c, s
     enum service_code code = plan(a->s, &a->reconfig);
     struct why why = {""};
 
+    i.backup_auth = a->s->self.backup_auth;
     i.replaces = old != NULL ? old->id : 0;
     memcpy(i.leader, a->s->self.profile == PROFILE_RAFTD ? a->s->self.client : a->s->self.peer, sizeof i.leader);
     if (code == SERVICE_OK)

@@ -57,6 +57,7 @@ void service_status(struct node *n, struct service_status *out)
     out->full = space_budget(s).lacks_room;
     out->history_floor = s->store.metadata.floor;
     out->history_floor_ms = s->store.metadata.floor_ms;
+    out->backup_auth = s->self.backup_auth;
     out->history_bytes = s->store.metadata.kept.bytes;
     out->records_scrubbed = s->integrity.scrubbed;
     out->scrub_passes = s->integrity.passes;

@@ -35,6 +35,7 @@
 #include "server/state/surveys.h"
 #include "server/state/tail.h"
 #include "store/kv/kv_store.h"
+#include "wire/auth.h"
 #include "wire/frame.h"
 
 enum phase {
@@ -63,7 +64,8 @@ struct shared {
         uint64_t cluster;                            /* 0: member of none yet */
         /* The configuration entry that made it a member. */
         raft_index joined;
-        bool is_restored; /* as in its identity */
+        bool is_restored;           /* as in its identity */
+        enum auth_mode backup_auth; /* likewise */
     } self;
 
     struct {

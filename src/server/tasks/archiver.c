@@ -131,6 +131,7 @@ static int add_backup(struct archiver_job *j)
     const struct backup_order order = {
         .kv = j->c.kv,
         .datadir = o->datadir,
+        .auth = auth_mode_of_options(o),
         .to_grow = o->log_max_size + o->history_size,
         .serial = j->last_serial + 1,
         .wall_ms = j->wall_ms,
@@ -159,7 +160,8 @@ static int write_if_changed(struct archiver_job *j)
         err = list(j);
     if (err != 0)
         return err;
-    if (j->own.count == 0 || !backup_folder_is_current(&j->folder, newest_of(j), j->c.kv))
+    if (j->own.count == 0 ||
+        !backup_folder_is_current(&j->folder, newest_of(j), j->c.kv, auth_mode_of_options(j->c.options)))
         err = add_backup(j);
     if (err != 0)
         return err;

@@ -105,7 +105,7 @@ static struct metadata metadata_of_backup(struct metadata m, enum dump_kind kind
 
 /* Closes the read transaction as soon as the last record is encoded. */
 static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file, const atomic_bool *cancel,
-                   enum dump_kind kind, struct dump_id *out)
+                   enum dump_kind kind, enum auth_mode auth, struct dump_id *out)
 {
     struct bytes piece = {.limit = DUMP_FILE_PIECE + 2 * ENTRY_PAYLOAD_MAX};
     struct kv_read_txn *t = NULL;
@@ -126,6 +126,8 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
     h->position = p.applied;
     h->config_index = p.config_index;
     h->metadata = kind == DUMP_OF_SNAPSHOT ? p.metadata : metadata_of_backup(p.metadata, kind);
+    if (kind != DUMP_OF_SNAPSHOT)
+        dump_set_auth_mode(h, p.metadata.auth.is_on ? AUTH_MODE_USERS : auth);
     h->members = p.members;
     h->restoring = kind == DUMP_OF_SNAPSHOT ? t->state.restoring.begin : 0;
     d.encoder = dump_encode_header(h, &piece);
@@ -159,10 +161,11 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
     return err;
 }
 
-int kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scope, struct dump_file *file,
-                    const atomic_bool *cancel, struct dump_id *out)
+int kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scope, enum auth_mode auth,
+                    struct dump_file *file, const atomic_bool *cancel, struct dump_id *out)
 {
-    return dump_to(s, cluster, file, cancel, scope == BACKUP_WITH_USERS ? DUMP_OF_KEYS_AND_USERS : DUMP_OF_KEYS, out);
+    return dump_to(s, cluster, file, cancel, scope == BACKUP_WITH_USERS ? DUMP_OF_KEYS_AND_USERS : DUMP_OF_KEYS, auth,
+                   out);
 }
 
 int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const char *path, const atomic_bool *cancel,
@@ -173,7 +176,7 @@ int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const
     int err = dump_file_create(file);
 
     if (err == 0)
-        err = dump_to(s, cluster, file, cancel, DUMP_OF_SNAPSHOT, &id);
+        err = dump_to(s, cluster, file, cancel, DUMP_OF_SNAPSHOT, AUTH_MODE_UNKNOWN, &id);
     if (err == 0)
         err = dump_file_publish(file, path);
     dump_file_free(file);

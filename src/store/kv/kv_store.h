@@ -134,9 +134,10 @@ bool kv_store_is_replaced(struct kv_store *s);
 int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const char *path, const atomic_bool *cancel,
                   struct dump_id *out);
 /* Writes a backup, which is a snapshot without a restore in progress, to `file`, which must be
- * empty and open for writing; the caller keeps it. It is not synced. */
-int kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scope, struct dump_file *file,
-                    const atomic_bool *cancel, struct dump_id *out);
+ * empty and open for writing; the caller keeps it. It is not synced. `auth` is the mode by this
+ * member's options. */
+int kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scope, enum auth_mode auth,
+                    struct dump_file *file, const atomic_bool *cancel, struct dump_id *out);
 /* Replaces the whole store by a snapshot, atomically: open read transactions keep their state, a
  * crash leaves the old store or the new one, and on return the new one is durable. The snapshot is
  * loaded into a shadow environment (env.h), which is swapped in once all of it was verified, so

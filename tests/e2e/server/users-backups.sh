@@ -25,6 +25,25 @@ run() { # N [OPTION...]
     eventually "member $1 is ready" 10 ready "$1"
 }
 
+does_not_start() { # N MESSAGE [OPTION...]
+    : >"node.$1.log"
+    start "$1" "${@:3}"
+    wait_for $((5 * slow)) ended "$1" || abort "member $1 refuses to start"
+    matches "member $1 fails, and says why" "^1 .*$2" "$exit_status $(tail -n 1 "node.$1.log")"
+}
+
+warns() { # N
+    look "$1" /status && [[ $body == *restored_without_auth* ]]
+}
+
+# restores FILE [OPTION...]: as member 1, after all members have been stopped and emptied.
+restores() {
+    local n
+    for n in "${!pids[@]}"; do stop "$n"; done
+    rm -rf node.?
+    said=$("$raftd" restore "${@:2}" "$1" node.1) || abort "$1 is restored"
+}
+
 run 1 -record recording
 gives 0 '' user add ann admin -out ann.token
 as ann
@@ -82,10 +101,97 @@ matches "restore takes the users" 'Taken over: 3 users, 0 roles, limits for 1 na
 run 2
 admits 2 200 401
 stop 2
-matches "and says if there are none" 'no users, so everybody is let in' "$("$raftd" restore keys.dump node.3)"
+for file in keys.dump all.lines; do
+    rm -rf node.3
+    matches "and says that $file has none" 'no users.*Start it: raftd -users FILE' "$("$raftd" restore $file node.3)"
+    does_not_start 3 'with -users FILE, or with -ignore-backup-auth'
+done
 matches "recover keeps them" 'users +as of auth revision 6; checks are on.*users that this member knew' \
     "$("$raftd" recover -force-new-cluster node.1)"
 matches "in a sound directory" 'sound.*it has 3 users' "$("$raftd" verify node.1)"
 run 1
 admits 1 403 401
+
+# ---- authentication by options survives a restore ----
+umask 077
+openssl rand -hex 32 >secret
+echo "ann admin sha256:$(printf %s "$(<ann.token)" | sha256sum | cut -c -64)" >users
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost -keyout key -out cert 2>/dev/null
+with_users=(-secret secret -users users)
+with_ca=(-tls-cert cert -tls-key key -tls-client-ca cert)
+
+# Whether the last scheduled backup, which becomes `scheduled`, is another than at the last call.
+scheduled=
+is_backed_up() {
+    local before=$scheduled
+    scheduled=$(compgen -G 'scheduled/*.dump' | sort -t n -k 2n | tail -n 1)
+    [ "$scheduled" != "$before" ]
+}
+
+restores keys.dump -ignore-backup-auth
+run 1 -backup-dir scheduled -backup-every 1s
+gives 0 '' backup open.dump
+eventually "there is a scheduled backup of the open cluster" 10 is_backed_up
+stop 1
+is_backed_up
+run 1 "${with_users[@]}" -backup-dir scheduled -backup-every 1s
+gives 0 '' backup file.dump
+eventually "and one with the new options" 10 is_backed_up
+answers GET 1 "/backups/${scheduled#*/}" 200 -H "$(bearer ann)" -H 'Accept: application/x-ndjson'
+cp body scheduled.lines
+for file in "$scheduled" scheduled.lines file.dump; do
+    restores "$file"
+    does_not_start 1 '-users FILE'
+done
+does_not_start 1 '-users FILE' "${with_ca[@]}"
+matches "-check says so, too" '-users FILE' "$("$raftd" -check -p "$(port 1)" -peer-port "$(peer_port 1)" node.1 2>&1)"
+run 1 "${with_users[@]}"
+answers GET 1 /db/app/k 401
+gives 0 old get app/k
+
+does_not_start 2 '-users FILE' -secret secret -join "$(at 1)"
+run 3 -secret secret
+answers POST 1 /cluster/members 409 -H "$(bearer ann)" -d "{\"client\":\"$(at 3)\"}"
+matches "an invited server needs the option, too" '-users FILE' "$body"
+answers GET 1 /cluster/members 200 -H "$(bearer ann)"
+equals "neither was added" 1 "$(grep -o '"name"' body | wc -l)"
+run 2 "${with_users[@]}" -join "$(at 1)" -learner
+stop 2
+does_not_start 2 '-users FILE' -secret secret
+check "member 2 is recovered" "$raftd" recover -force-new-cluster node.2
+does_not_start 2 '-users FILE'
+run 2 -ignore-backup-auth
+stop 2
+run 2
+answers GET 2 /db/app/k 200
+
+gives 0 '' user checks on -yes
+stop 1
+run 1
+answers GET 1 /db/app/k 401
+
+certified() { # PATH FILE
+    curl -sf -m "$patience" --cacert cert --cert cert --key key -o "$2" "https://localhost:$(port 1)$1"
+}
+restores open.dump
+run 1
+equals "the backup of an open cluster causes no warning" "" "$(grep Warning <<<"$said"; warns 1 && echo "$body")"
+stop 1
+start 1 "${with_ca[@]}"
+eventually "a client with a certificate takes a backup" 10 certified /backup ca.dump
+restores ca.dump
+does_not_start 1 '-tls-client-ca FILE'
+start 1 "${with_ca[@]}"
+eventually "and reads from the restored cluster" 10 certified /db/app/k value
+
+printf '{"raftd_backup":1}\n{"count":0}\n' >older.lines
+restores older.lines
+matches "restore warns of an older backup" 'Warning: .*authentication' "$said"
+run 1
+gives 0 restored_without_auth status
+stop 1
+run 1 -ignore-backup-auth
+stop 1
+run 1
+equals "until the operator confirms it" "" "$(warns 1 && echo "$body")"
 finish
