@@ -183,27 +183,56 @@ static json_t *item_of(const struct backup_file *file)
     return item;
 }
 
+/* Scheduled backups are served without a leader, too, but none that is newer than the users by
+ * which this member decides. Those of the users file do not depend on the log. The caller checks
+ * the permission afterwards, since the member may have caught up meanwhile. */
+static bool is_withheld(const struct exchange *x, const struct backup_name *name)
+{
+    if (users_source_of(x->api->users, view_of_text(users_proven_name(&x->user))) == USER_OF_FILE)
+        return false;
+    return service_scheduled_is_ahead(x->api->node, name);
+}
+
 void api_backup_list(struct exchange *x)
 {
     struct service_result *result = &x->scratch->result;
     struct service_scheduled found;
     struct service_moment before;
+    bool is_complete = true;
 
     if (!past_take_moment(x, "before", &before))
         return;
     service_scheduled_list(x->api->node, &found, result);
     if (!result_is_ok(x, OPERATION_READ))
         return;
-    json_t *list = json_array();
-    for (size_t i = found.files.count; i-- > 0;)
-        if (is_before(&found.files.all[i].name, before))
-            json_array_append_new(list, item_of(&found.files.all[i]));
+    access_catch_up(x);
+    json_auto_t *list = json_array();
+    for (size_t i = found.files.count; i-- > 0;) {
+        const struct backup_file *file = &found.files.all[i];
+
+        if (is_withheld(x, &file->name))
+            is_complete = false;
+        else if (is_before(&file->name, before))
+            json_array_append_new(list, item_of(file));
+    }
     free(found.files.all);
+    if (!access_still_holds(x))
+        return;
     answer_json(x->request, 200,
-                json_pack("{s:I, s:s, s:b, s:I, s:o}", "cluster", (json_int_t)result->stamp.cluster, "member",
+                json_pack("{s:I, s:s, s:b, s:I, s:O, s:b}", "cluster", (json_int_t)result->stamp.cluster, "member",
                           result->stamp.node, "scheduled", found.has_folder, "of_other_clusters",
-                          (json_int_t)found.of_other_clusters, "backups", list),
+                          (json_int_t)found.of_other_clusters, "backups", list, "incomplete", !is_complete),
                 &result->stamp);
+}
+
+static void send_scheduled(struct exchange *x, const struct backup_name *name, struct service_backup *b)
+{
+    if (is_withheld(x, name))
+        answer_error(x->request, 503, "no_quorum",
+                     "this member is behind that backup, so it cannot check your permission: ask another member, or "
+                     "copy the file from -backup-dir");
+    else if (access_still_holds(x))
+        send_backup(x, b, wants_lines(x) ? BACKUP_OF_KEYS : BACKUP_WITH_USERS);
 }
 
 void api_backup_get_scheduled(struct exchange *x)
@@ -222,7 +251,7 @@ void api_backup_get_scheduled(struct exchange *x)
     if (result->code == SERVICE_NOT_FOUND)
         answer_error(x->request, 404, "no_such_backup", "this member has no such backup: GET /backups lists them");
     else if (result_is_ok(x, OPERATION_READ))
-        send_backup(x, b, wants_lines(x) ? BACKUP_OF_KEYS : BACKUP_WITH_USERS);
+        send_scheduled(x, &name, b);
     service_backup_close(b);
 }
 

@@ -705,6 +705,13 @@ void service_scheduled_list(struct node *n, struct service_scheduled *out, struc
     pthread_mutex_unlock(&n->lock);
 }
 
+bool service_scheduled_is_ahead(struct node *n, const struct backup_name *name)
+{
+    (void)n;
+    (void)name;
+    return false;
+}
+
 void service_scheduled_open(struct node *n, const struct backup_name *name, struct service_backup **out,
                             struct service_result *r)
 {

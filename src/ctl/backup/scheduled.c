@@ -33,6 +33,9 @@ static void take_answer(struct search *s, const json_t *answer, struct member_ad
     const json_t *backups = json_object_get(answer, "backups");
     const uint64_t revision = s->ctl->args.revision;
 
+    if (field_is_true(answer, "incomplete"))
+        warnx("%s is behind the newest backups in its -backup-dir, and does not list them",
+              field_text(answer, "member"));
     json_object_set_new(s->answered, field_text(answer, "member"), json_true());
     s->is_scheduled = s->is_scheduled || field_is_true(answer, "scheduled");
     s->of_other_clusters = MAX(s->of_other_clusters, field_number(answer, "of_other_clusters"));

@@ -308,6 +308,9 @@ struct service_scheduled {
     uint64_t of_other_clusters;
 };
 void service_scheduled_list(struct node *n, struct service_scheduled *out, struct service_result *r);
+/* Whether that backup requires credentials, and has entries that this member has not applied.
+ * Another member has then written it to a shared directory, and users may have changed before. */
+bool service_scheduled_is_ahead(struct node *n, const struct backup_name *name);
 /* As service_backup_open, for one of those. NOT_FOUND: there is none of that name. */
 void service_scheduled_open(struct node *n, const struct backup_name *name, struct service_backup **out,
                             struct service_result *r);

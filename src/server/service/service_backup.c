@@ -133,6 +133,25 @@ void service_scheduled_list(struct node *n, struct service_scheduled *out, struc
     out->of_other_clusters = found.count - out->files.count;
 }
 
+/* The name alone is not enough: a change of users has no revision. */
+bool service_scheduled_is_ahead(struct node *n, const struct backup_name *name)
+{
+    struct shared *s = node_lock(n);
+    const raft_index applied = raft_applied_index(s->raft), revision = s->store.metadata.store_revision;
+    struct dump_id id = {.size = 0};
+    bool is_ahead = name->revision > applied; /* if the file cannot be read */
+
+    node_unlock_unchanged(n, &s);
+    if (name->revision < revision)
+        return false;
+    const struct path path = backup_folder_path(n->options.backup_dir, name);
+    struct dump_file *file = dump_file_new(path.text);
+    if (dump_file_open(file, &id) == 0)
+        is_ahead = id.pos.index > applied && info_of(file, name->cluster, id).auth != AUTH_MODE_NONE;
+    dump_file_free(file);
+    return is_ahead;
+}
+
 static void open_scheduled(struct service_backup *b, const char *path, struct service_result *r)
 {
     struct dump_id id = {.size = 0};

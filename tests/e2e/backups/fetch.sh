@@ -96,4 +96,56 @@ for path in /backups "/backups/$name"; do
     answers GET 2 "$path" 401
 done
 RAFTCTL_TOKEN_FILE=$dir/reader.token gives 2 admin backup -list
+
+# ---- a shared directory, and a member without a leader that has missed a change of users ----
+
+stop 2
+rm -r node.? backups
+unset RAFTCTL_TOKEN_FILE
+RAFTCTL_SERVERS=$(at 1)
+start_saving 1
+start_saving 2 -join "$(at 1)" -learner
+gives 0 '' user add ann admin -out ann.token
+gives 0 '' user add bob admin -out bob.token
+as_bob=(-H "Authorization: Bearer $(<bob.token)")
+export RAFTCTL_TOKEN_FILE=$dir/ann.token
+
+# misses ARGUMENT...: member 2 misses this command of raftctl, and then runs alone. Member 1 has
+# made the backup `older` before it, and `newer` after it.
+misses() {
+    round=$((${round:-0} + 1))
+    ctl put "key/$round" value
+    eventually "member 1 has a backup" 10 has_any "-k$round-kv1"
+    eventually "and so has member 2" 10 has_any "-k$round-kv2"
+    older=$(files -kv1 | tail -n 1)
+    stop 2
+    gives 0 '' "$@"
+    eventually "member 1 has another backup" 10 has_newer
+    stop 1
+    start 2 -backup-dir "$folder"
+    eventually "member 2 listens" 10 look 2 /livez
+}
+
+has_newer() {
+    newer=$(files -kv1 | tail -n 1)
+    [ "$newer" != "$older" ]
+}
+
+withholds() { # CURL-OPTION...
+    answers GET 2 "/backups/$newer" 503 "$@"
+    answers GET 2 "/backups/$older" 200 "$@"
+    answers GET 2 /backups 200 "$@"
+    matches "it lists the older backup" "$older.*\"incomplete\":true" "$body"
+    equals "but not the newer one" "" "$(grep -oF "$newer" body)"
+}
+
+misses user checks on -yes
+withholds
+stop 2
+start_saving 1
+start_saving 2
+answers GET 2 "/backups/$newer" 200 "${as_bob[@]}"
+misses user revoke bob admin
+withholds "${as_bob[@]}"
+gives 0 'kv2 is behind the newest backups' -servers "$(at 2)" backup -list
 finish
