@@ -107,6 +107,18 @@ static int check_cluster(const struct join_request *j, struct address to, raft_t
                    address_format(&to, at, sizeof at));
 }
 
+/* A member does not tell an unauthenticated server whether it has a secret. */
+static int refuse_secret(const struct join_request *j, struct address by, struct why *why)
+{
+    char at[ADDRESS_MAX];
+
+    return why_set(
+        why, ERR_REFUSED,
+        "%s answers 401 because a server that joins needs the members' -secret, and this one has %s; if the members "
+        "have none, stop them all, and start them and this server with the same -secret",
+        address_format(&by, at, sizeof at), j->secret.count == 0 ? "none" : "one that they do not accept");
+}
+
 /* ERR_NOT_FOUND: the leader has no place for this server yet. */
 static int attempt(const struct join_request *j, struct address to, raft_time until, struct joined *out,
                    struct why *why)
@@ -124,6 +136,8 @@ static int attempt(const struct join_request *j, struct address to, raft_time un
         return why_set(why, ERR_NOT_FOUND, "%s", json_text(answer, "message"));
     if (status == 404 && j->waits)
         return ERR_NOT_FOUND;
+    if (status == 401 && j->profile == PROFILE_RAFTD) /* that answer is written for clients */
+        return refuse_secret(j, c.to, why);
     /* Any other 4xx is final, except 429 and a proxy's 408. */
     if (status / 100 == 4 && status != 429 && status != 408)
         return ERR_REFUSED;
@@ -291,7 +305,12 @@ void join_reconfigure(const struct secret *secret, const struct service_reconfig
         json_decref(call(&h, c->kind == RECONFIG_REMOVE ? NULL : json_incref(update), &status, &why));
     if (status / 100 == 2)
         return;
-    if (status == 409)
+    if (status == 401)
+        why_set(&why, 0,
+                "nothing was changed, because authentication is enabled and the members share no -secret: "
+                "repeat the request at the leader, %s",
+                r->stamp.leader);
+    if (status == 409 || status == 401)
         r->code = SERVICE_CONFLICT;
     else if (status == 503)
         r->code = SERVICE_NO_LEADER;

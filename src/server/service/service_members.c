@@ -15,6 +15,7 @@
 #include "server/event.h"
 #include "server/join/join.h"
 #include "server/service/limits.h"
+#include "server/service/service_auth.h"
 #include "server/service/service_private.h"
 #include "server/state/deliver.h"
 #include "server/state/peers.h"
@@ -82,10 +83,21 @@ struct attempt {
     struct shared *s;
     struct reconfig reconfig;
     struct secret secret;
+    bool lacks_secret; /* members require credentials of a server, and no server can have any */
     raft_time until;
     raft_index index; /* of the entry that made it, or of the configuration in force */
     bool elsewhere;   /* it takes this member's vote, so another one leads now and has to make it */
 };
+
+/* In other profiles servers use the peer port, where only the options count (peer_http.c). */
+static bool lacks_secret(struct node *n)
+{
+    if (node_secret(n).count > 0)
+        return false;
+    if (auth_mode_of_options(&n->options) != AUTH_MODE_NONE)
+        return true;
+    return n->options.profile == PROFILE_RAFTD && service_auth_status(n).is_on;
+}
 
 /* Waits until the configuration in force is committed and applied here. */
 static enum service_code await_configuration(struct attempt *a)
@@ -331,6 +343,10 @@ static enum service_code add_by_address(struct attempt *a, struct service_reconf
     a->s = node_lock(a->n);
     if (self.id != 0 && complete_from(c, membership_find(&a->s->membership, self.id)))
         return reconfigure(a);
+    if (a->lacks_secret)
+        return reconfig_refuse(a->reconfig.r, SERVICE_CONFLICT,
+                               "no server can join, because authentication is enabled and the members have no -secret: "
+                               "stop all members, and start them and the new server with the same -secret");
     replaced = members_by_name_or_id(&a->s->membership.latest, c->replaces); /* the lock was free */
     if (awaits_restart(c, replaced, &self))
         return vacate(a, c, replaced);
@@ -392,6 +408,7 @@ void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned de
     a->until = clock_now_ms() + deadline_ms;
     a->n = n;
     service_await_own_term(n, a->until);
+    a->lacks_secret = lacks_secret(n);
     a->s = node_lock(n);
     a->secret = a->s->self.secret;
     *r = (struct service_result){.code = SERVICE_OK};

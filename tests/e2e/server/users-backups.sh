@@ -56,6 +56,13 @@ kill9 1
 run 1 -record recording
 admits 1 200 401
 
+# ---- without -secret no server can join ----
+does_not_start 4 'this one has none; if the members have none, stop them all' -join "$(at 1)"
+run 5
+gives 2 'no server can join.*the same -secret' members add "$(at 5)"
+check "the server was not invited" ready 5
+stop 5
+
 # ---- backups ----
 gives 0 '^$' backup all.dump
 gives 0 'all.lines has the keys alone' backup -lines all.lines
@@ -169,6 +176,17 @@ gives 0 '' user checks on -yes
 stop 1
 run 1
 answers GET 1 /db/app/k 401
+
+# A leader that is removed hands over first, and cannot authenticate to its successor.
+restores open.dump -name one
+run 1
+run 2 -join "$(at 1)"
+eventually "both have a vote" 10 has_voters "$(port 1)" 2
+gives 0 '' user add eve admin -out eve.token
+as eve
+gives 0 '' user checks on -yes
+answers DELETE 1 /cluster/members/one 409 -H "$(bearer eve)"
+matches "the answer has the next step" 'no -secret: repeat the request at the leader' "$body"
 
 certified() { # PATH FILE
     curl -sf -m "$patience" --cacert cert --cert cert --key key -o "$2" "https://localhost:$(port 1)$1"
