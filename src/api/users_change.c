@@ -286,8 +286,20 @@ static bool may_switch_off(struct exchange *x)
     return false;
 }
 
+static void find_inactive(void *is_found, const struct user_facts *facts)
+{
+    if (facts->is_inactive)
+        *(bool *)is_found = true;
+}
+
 static const char *outlook_of(const struct exchange *x, const struct user_request *r)
 {
+    bool has_inactive = false;
+
+    users_visit(x->api->users, find_inactive, &has_inactive);
+    if (r->on && has_inactive)
+        return "Every client will need credentials, and the users imported from etcd can log in with their old "
+               "passwords.";
     if (r->on && users_auth_enabled(x->api->users))
         return "Clients are checked already, and will be so with or without a file of users.";
     if (r->on)

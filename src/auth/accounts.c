@@ -34,6 +34,12 @@ void accounts_hash_token(struct view token, uint8_t hash[AUTH_TOKEN_HASH_SIZE])
     CHECK(EVP_Digest(token.data, token.size, hash, NULL, sha256, NULL) == 1);
 }
 
+/* Only an import gives a user the first generation. */
+bool accounts_is_inactive(const struct accounts *all, const struct account *user)
+{
+    return user->record.generation == AUTH_FIRST_REVISION && !all->status.is_on && all->status.switched_off == 0;
+}
+
 /* The two numbers end it with a new password or a new user of the name, and when the switch goes
  * off. */
 bool accounts_login_token(const struct accounts *all, const struct account *user, char token[ACCOUNT_LOGIN_TOKEN_SIZE])
@@ -42,7 +48,7 @@ bool accounts_login_token(const struct accounts *all, const struct account *user
     const struct view name = user->record.name;
     uint8_t message[2 * 8 + AUTH_NAME_MAX], mac[EVP_MAX_MD_SIZE];
 
-    if (user->record.password.size == 0 || !status->has_login_key)
+    if (user->record.password.size == 0 || !status->has_login_key || accounts_is_inactive(all, user))
         return false;
     CHECK(name.size <= AUTH_NAME_MAX);
     codec_put_u64(message, user->record.generation);
@@ -222,8 +228,10 @@ static void visit_to_renew_login(const void *node, VISIT visit, void *all)
         renew_login(all, *(struct account *const *)node);
 }
 
-static bool ends_logins(const struct auth_status *old, const struct auth_status *next)
+static bool changes_logins(const struct auth_status *old, const struct auth_status *next)
 {
+    if (old->is_on != next->is_on) /* it activates imported users */
+        return true;
     if (old->switched_off != next->switched_off || old->has_login_key != next->has_login_key)
         return true;
     return memcmp(old->login_key, next->login_key, sizeof old->login_key) != 0;
@@ -231,7 +239,7 @@ static bool ends_logins(const struct auth_status *old, const struct auth_status 
 
 void accounts_update(struct accounts *all, const struct auth_update *update)
 {
-    const bool has_other_logins = ends_logins(&all->status, &update->status);
+    const bool has_other_logins = changes_logins(&all->status, &update->status);
     struct view rest = update->records;
     struct auth_item item;
 

@@ -61,7 +61,11 @@ struct account *accounts_of_token(const struct accounts *all, const uint8_t hash
 void accounts_list(const struct accounts *all, struct bytes *array);
 
 void accounts_hash_token(struct view token, uint8_t hash[AUTH_TOKEN_HASH_SIZE]);
-/* False: the user has no password, or the cluster no key for logins. */
+/* Whether a user of the store came from an etcd with authentication disabled, where it may have
+ * been forgotten. Its password and its name in a certificate are not accepted until the switch is
+ * first turned on, or it gets a new password. A token is, since only raftd can have issued it. */
+bool accounts_is_inactive(const struct accounts *all, const struct account *user);
+/* False: the user has no password or is inactive, or the cluster has no key for logins. */
 bool accounts_login_token(const struct accounts *all, const struct account *user, char token[ACCOUNT_LOGIN_TOKEN_SIZE]);
 
 /* Whether the user has RIGHT_READ or RIGHT_WRITE to all those keys, itself or by its roles. */

@@ -189,11 +189,20 @@ static struct account *account_of_token(struct users *users, const uint8_t hash[
     return a;
 }
 
-static struct account *account_of(struct users *users, const struct user *u)
+static struct account *account_even_if_inactive(struct users *users, const struct user *u)
 {
     if (u->is_certified && !u->has_token)
         return account_of_name(users, view_of_text(u->name));
     return account_of_token(users, u->token);
+}
+
+static struct account *account_of(struct users *users, const struct user *u)
+{
+    struct account *a = account_even_if_inactive(users, u);
+
+    if (a != NULL && u->is_certified && !u->has_token && accounts_is_inactive(&users->of_store, a))
+        return NULL;
+    return a;
 }
 
 /* ---- the last administrator ---- */
@@ -203,7 +212,8 @@ static bool can_administer(struct users *users, const struct account *a)
     return a->is_admin && (a->token_count > 0 || a->record.password.size > 0 || users->takes_certificates);
 }
 
-/* Whether the store has other administrators than `leaving`, and the file hides them all. */
+/* Whether the store has other administrators than `leaving`, and all are shadowed by the file, or
+ * inactive. */
 static bool others_are_hidden(struct users *users, const struct account *leaving)
 {
     struct bytes array = {.limit = BYTES_NO_LIMIT};
@@ -216,7 +226,8 @@ static bool others_are_hidden(struct users *users, const struct account *leaving
         if (accounts[i] == leaving || !can_administer(users, accounts[i]))
             continue;
         others++;
-        hidden += account_of_name(users, accounts[i]->record.name) != accounts[i];
+        const bool is_locked_out = accounts_is_inactive(&users->of_store, accounts[i]) && accounts[i]->token_count == 0;
+        hidden += is_locked_out || account_of_name(users, accounts[i]->record.name) != accounts[i];
     }
     bytes_clear(&array);
     return others > 0 && hidden == others;
@@ -331,7 +342,7 @@ bool users_would_administer(struct users *users, struct view credentials, const 
     bool is_admin = false;
 
     pthread_mutex_lock(&users->lock);
-    a = account_of(users, &u);
+    a = account_even_if_inactive(users, &u);
     is_admin = a != NULL && a->is_admin;
     pthread_mutex_unlock(&users->lock);
     return is_admin;
@@ -491,6 +502,7 @@ static bool visit_name(struct users *users, struct view name, users_visitor *vis
         return false;
     if (a != NULL) {
         facts.hides_stored = facts.source == USER_OF_FILE && accounts_find(&users->of_store, AUTH_USER, name) != NULL;
+        facts.is_inactive = accounts_is_inactive(&users->of_store, a);
         facts.roles = a->record.roles;
         facts.permissions = a->record.permissions;
         facts.token_count = a->token_count;

@@ -139,6 +139,7 @@ struct user_facts {
     struct view roles, permissions;
     unsigned token_count; /* of the store: 2 during a rotation */
     bool has_password;
+    bool is_inactive; /* accounts_is_inactive */
     struct auth_limits limits;
     int64_t last_use_s; /* at this member, since 1970; 0: not since its start */
 };

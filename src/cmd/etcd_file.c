@@ -177,6 +177,9 @@ static void print_users(const struct import_auth_facts *auth)
         printf("Taken over: %s.\n", auth_summarise(&auth->taken, auth->metadata.is_on).text);
     if (auth->metadata.is_on)
         printf("Clients log in with the passwords that they had at etcd.\n");
+    else if (auth->taken.users > 0)
+        printf("Authentication was disabled at etcd, so these users cannot log in, even with -users.\n"
+               "\"raftctl user checks on\" activates all of them, and \"etcdctl user passwd\" one.\n");
     if (auth->without_password > 0)
         printf("Users without a password: %" PRIu64 ". For their certificates raftd needs -tls-client-ca.\n",
                auth->without_password);

@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "auth/users.h"
@@ -14,6 +15,7 @@
 #include "base/log_limit.h"
 #include "base/logger.h"
 #include "base/sd_notify.h"
+#include "base/text.h"
 #include "cmd/apis.h"
 #include "cmd/file_watch.h"
 #include "cmd/limits.h"
@@ -43,6 +45,8 @@ struct run {
     struct why users_refusal; /* it outlasts a node, as the users do; "": there is none */
     bool has_reported_admission;
     bool had_users; /* when it did */
+    bool has_reported_administrators;
+    raft_index log_last_at_start;
     struct datadir *datadir;
     struct node *node;
     struct apis *apis;
@@ -217,6 +221,39 @@ static void report_users(struct run *r)
 static const char *client_bind_of(const struct options *o)
 {
     return o->client_bind != NULL ? o->client_bind : o->listen;
+}
+
+static void log_administrator(void *inactive_count, const struct user_facts *facts)
+{
+    char name[AUTH_NAME_MAX + 1];
+
+    *(unsigned *)inactive_count += facts->is_inactive;
+    if (facts->source != USER_OF_STORE || !auth_names_have(facts->roles, view_of_text(AUTH_ROOT)))
+        return;
+    CHECK(text_copy(name, sizeof name, facts->name) == 0);
+    log_info("administrator in the store: name=%s password=%s tokens=%u active=%s", certificate_show_name(name).text,
+             facts->has_password ? "yes" : "no", facts->token_count, facts->is_inactive ? "no" : "yes");
+}
+
+/* Once, when the member has applied the log that it had at its start. */
+static void report_administrators(struct run *r)
+{
+    struct service_status status;
+    unsigned inactive_count = 0;
+
+    if (r->has_reported_administrators || !service_auth_is_known(r->node))
+        return;
+    service_status(r->node, &status);
+    if (r->log_last_at_start == 0)
+        r->log_last_at_start = status.log_last;
+    if (status.applied < MIN(r->log_last_at_start, status.log_last))
+        return;
+    r->has_reported_administrators = true;
+    users_visit(r->users, log_administrator, &inactive_count);
+    if (inactive_count > 0 && users_auth_enabled(r->users))
+        log_warn("users from an etcd with authentication disabled cannot log in: count=%u to-do=\"remove those that "
+                 "are not needed, then run raftctl user checks on\"",
+                 inactive_count);
 }
 
 /* At the start, and whenever the switch for users has moved. */
@@ -491,6 +528,7 @@ static enum node_news wait_for_end(struct run *r, struct why *why)
         report_state(r);
         report_admission(r);
         follow_backup_auth(r);
+        report_administrators(r);
         report_memory(r);
         log_limits_report(clock_now_ms());
         if (signal == SIGTERM || signal == SIGINT)

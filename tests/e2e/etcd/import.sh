@@ -175,7 +175,7 @@ check "they are deleted or replaced" data mend 9
         at 9 role grant-permission app --prefix readwrite app/ && at 9 role grant-permission app read config &&
         at 9 role grant-permission app --from-key write z && at 9 user add certified --no-password &&
         at 9 role add "$(printf 'r%.0s' {0..200})" && at 9 user grant-role other "$(printf 'r%.0s' {0..200})" &&
-        at 9 auth enable
+        at 9 snapshot save disabled && at 9 auth enable
 } >/dev/null 2>&1
 save mended --user root:secret
 matches "then the snapshot is taken, with notes" \
@@ -194,6 +194,30 @@ equals "root may do everything" v "$(at 4 --user root:secret get zz --print-valu
 at 4 --user root:secret snapshot save again >save.out 2>&1
 matches "and root's snapshot has the users" 'it has 3 users, 2 roles; checks are on' "$(said verify again)"
 stop 4
+
+# ---- the users of an etcd that never enabled authentication ----
+matches "restore says that they are inactive" '3 users.*cannot log in.*user checks on' "$(said restore disabled node.6)"
+umask 077
+echo "boss admin sha256:$(printf token | sha256sum | cut -c -64)" >users
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=root -keyout key -out cert 2>/dev/null
+gets() { # STATUS PATH [CURL-OPTION...]
+    [ "$(curl -sk -m "$patience" -o body -w '%{http_code}' "${@:3}" "https://localhost:$(port 6)$2")" = "$1" ]
+}
+start 6 -users users
+eventually "member 6 is ready" 10 ready 6
+eventually "it logs the administrator" 2 grep -q 'administrator in the store: name=root .*active=no' node.6.log
+matches "who cannot log in" 'authentication failed' "$(at 6 --user root:secret get config 2>&1)"
+check "a password is set" at 6 --user boss:token user passwd other --interactive=false <<<secret
+equals "which activates that user" OK "$(at 6 --user other:secret put app/k v 2>&1)"
+stop 6
+start 6 -users users -tls-cert cert -tls-key key -tls-client-ca cert
+eventually "member 6 is ready" 10 gets 200 /readyz
+check "root's password is still refused" gets 401 /db/app/k -u root:secret
+check "and so is its certificate" gets 401 /db/app/k --cert cert --key key
+check "the operator enables authentication" gets 200 /users/checks -u boss:token -d '{"on":true}'
+check "then the password is accepted" gets 200 /db/app/k -u root:secret
+check "and the certificate" gets 200 /db/app/k --cert cert --key key
+stop 6
 kill_own "${helpers[-1]}"
 wait "${helpers[-1]}" 2>/dev/null
 rm -r etcd excess mended
