@@ -14,13 +14,14 @@ struct node;
 void last_uses_add_to_reply(struct users *users, json_t *reply);
 
 struct last_uses {
-    json_t *ages;    /* for last_uses_of */
-    json_t *unheard; /* the names of the members whose part is missing */
+    json_t *ages, *old_token_ages; /* for last_uses_of */
+    /* The names of the members whose part of each is missing. */
+    json_t *unheard, *old_token_unheard;
 };
 /* Surveys all members, and so blocks. */
 struct last_uses last_uses_gather(struct node *node);
 /* A new reference to the milliseconds since then, or to null. */
-json_t *last_uses_of(const struct last_uses *uses, struct view name);
+json_t *last_uses_of(const json_t *ages, struct view name);
 void last_uses_clear(struct last_uses *uses);
 
 #endif

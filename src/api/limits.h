@@ -75,8 +75,12 @@ _Static_assert(UNDO_IN_TEXT_MAX <= UNDO_NAMED_MAX, "the sentence names the first
 /* Users whose last use a member tells in a survey, the latest first, and the bytes of each. */
 #define LAST_USES_MAX  10000
 #define LAST_USE_BYTES 40
+/* Rotations for which it reports the old token's last use. In further ones, every use counts as a
+ * use of the old token. */
+#define OLD_TOKEN_USES_MAX 2000
 
-_Static_assert(LAST_USES_MAX *LAST_USE_BYTES < SURVEY_REPLY_MAX_BYTES / 2, "a reply keeps room for the activity");
+_Static_assert((LAST_USES_MAX + OLD_TOKEN_USES_MAX) * LAST_USE_BYTES < SURVEY_REPLY_MAX_BYTES / 2,
+               "a reply keeps room for the activity");
 
 /* ---- /activity and the console ---- */
 

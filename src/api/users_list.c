@@ -141,8 +141,11 @@ static void append_users(struct exchange *x, const struct last_uses *uses, struc
     users_visit(x->api->users, append_copy, (void *)&end);
     while (first != NULL) {
         struct copied_user *user = first;
+        json_t *row = row_of(&user->facts, last_uses_of(uses->ages, user->facts.name));
 
-        append_row(out, row_of(&user->facts, last_uses_of(uses, user->facts.name)));
+        if (user->facts.is_rotating)
+            json_object_set_new(row, "old_token_last_use_ms", last_uses_of(uses->old_token_ages, user->facts.name));
+        append_row(out, row);
         if (user->facts.hides_stored)
             append_row(out, row_of_hidden(x, &user->facts));
         first = user->next;
@@ -183,7 +186,9 @@ static void answer_list(struct exchange *x)
     append_roles(x, out);
     bytes_append_text(out, "},\"users\":[");
     append_users(x, &uses, out);
-    bytes_append_text(out, "]}\n");
+    bytes_append_text(out, "],\"old_token_unheard\":");
+    append_value(out, json_incref(uses.old_token_unheard));
+    bytes_append_text(out, "}\n");
     last_uses_clear(&uses);
     answer_send(x->request, &(struct answer){.status = 200, .type = TYPE_JSON, .body = bytes_view(out)});
 }

@@ -16,6 +16,8 @@
 #include "base/search_tree.h"
 #include "base/text.h"
 
+#define ROTATION_TOKENS 2
+
 /* ---- tokens ---- */
 
 static EVP_MD *sha256; /* EVP_sha256 would have OpenSSL search its providers for each hash */
@@ -103,6 +105,15 @@ struct account *accounts_of_token(const struct accounts *all, const uint8_t hash
     return found != NULL ? (*found)->account : NULL;
 }
 
+void accounts_note_token_use(struct account *user, const uint8_t hash[AUTH_TOKEN_HASH_SIZE], int64_t time_s)
+{
+    if (user->token_count > ROTATION_TOKENS) /* a user of the file, which has no rotations */
+        return;
+    for (unsigned i = 0; i < user->token_count; i++)
+        if (memcmp(user->tokens[i].hash, hash, AUTH_TOKEN_HASH_SIZE) == 0)
+            user->tokens[i].last_use_s = time_s;
+}
+
 /* ---- one account ---- */
 
 /* Copies the bytes to *room, which moves on. */
@@ -135,6 +146,13 @@ static struct account *new_account(const struct auth_record *r, struct view toke
     for (size_t i = 0; i < a->token_count; i++)
         memcpy(a->tokens[i].hash, tokens.data + i * AUTH_TOKEN_HASH_SIZE, AUTH_TOKEN_HASH_SIZE);
     return a;
+}
+
+static void inherit_uses(struct account *heir, const struct account *old)
+{
+    heir->last_use_s = old->last_use_s;
+    for (unsigned i = 0; i < old->token_count; i++)
+        accounts_note_token_use(heir, old->tokens[i].hash, old->tokens[i].last_use_s);
 }
 
 static void free_account(void *account)
@@ -196,7 +214,7 @@ void accounts_put(struct accounts *all, const struct auth_record *record, struct
     struct account *fresh = new_account(record, tokens);
 
     if (old != NULL)
-        fresh->last_use_s = old->last_use_s;
+        inherit_uses(fresh, old);
     remove_account(all, old);
     add_account(all, fresh);
 }
@@ -263,7 +281,7 @@ static void visit_to_inherit(const void *node, VISIT visit, void *all)
         return;
     heir = accounts_find(all, old->record.kind, old->record.name);
     if (heir != NULL)
-        heir->last_use_s = old->last_use_s;
+        inherit_uses(heir, old);
 }
 
 void accounts_inherit(struct accounts *all, const struct accounts *old)

@@ -19,6 +19,7 @@
 struct account_token {
     uint8_t hash[AUTH_TOKEN_HASH_SIZE];
     struct account *account; /* NULL: the token does not count */
+    int64_t last_use_s;
 };
 
 /* A user, a role, or the limits of a name. */
@@ -61,6 +62,8 @@ struct account *accounts_of_token(const struct accounts *all, const uint8_t hash
 void accounts_list(const struct accounts *all, struct bytes *array);
 
 void accounts_hash_token(struct view token, uint8_t hash[AUTH_TOKEN_HASH_SIZE]);
+/* Records a use of the token with this hash, if the user has it. */
+void accounts_note_token_use(struct account *user, const uint8_t hash[AUTH_TOKEN_HASH_SIZE], int64_t time_s);
 /* Whether a user of the store came from an etcd with authentication disabled, where it may have
  * been forgotten. Its password and its name in a certificate are not accepted until the switch is
  * first turned on, or it gets a new password. A token is, since only raftd can have issued it. */

@@ -303,6 +303,7 @@ bool users_note_use(struct users *users, struct user *u)
     a = account_of(users, u);
     if (a != NULL) {
         a->last_use_s = time(NULL);
+        accounts_note_token_use(a, u->token, a->last_use_s);
         CHECK(text_copy(u->name, sizeof u->name, a->record.name) == 0);
     }
     pthread_mutex_unlock(&users->lock);
@@ -415,7 +416,10 @@ static bool may(struct users *users, const struct user *u, enum right right, str
     if (!users_auth_enabled(users))
         return may_without_users(users, u);
     pthread_mutex_lock(&users->lock);
-    has_right = account_may(users, account_of(users, u), right, keys);
+    struct account *a = account_of(users, u);
+    if (a != NULL) /* an open watch sends no requests, but is checked at each tick */
+        accounts_note_token_use(a, u->token, time(NULL));
+    has_right = account_may(users, a, right, keys);
     pthread_mutex_unlock(&users->lock);
     return has_right;
 }
@@ -508,6 +512,8 @@ static bool visit_name(struct users *users, struct view name, users_visitor *vis
         facts.token_count = a->token_count;
         facts.has_password = a->record.password.size > 0;
         facts.last_use_s = a->last_use_s;
+        facts.is_rotating = facts.source == USER_OF_STORE && a->token_count > 1;
+        facts.old_token_use_s = facts.is_rotating ? a->tokens[0].last_use_s : 0;
     }
     visit(context, &facts);
     return true;

@@ -141,7 +141,9 @@ struct user_facts {
     bool has_password;
     bool is_inactive; /* accounts_is_inactive */
     struct auth_limits limits;
-    int64_t last_use_s; /* at this member, since 1970; 0: not since its start */
+    int64_t last_use_s;      /* at this member, since 1970; 0: not since its start */
+    bool is_rotating;        /* it is a user of the store with an old and a new token */
+    int64_t old_token_use_s; /* during a rotation: as last_use_s, but open watches count too */
 };
 /* It runs under a lock, so it must call no function of this file. The views end with the call. */
 typedef void users_visitor(void *context, const struct user_facts *facts);

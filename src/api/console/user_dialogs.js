@@ -11,7 +11,7 @@ import {postToLeader} from './writes.js';
  * A row of /users. Names and prefixes are percent-encoded.
  * @typedef {{name: string, source: string, hidden: boolean, rights: string[], roles: string[], tokens: number,
  *   password: boolean, limits: {requests: number, write_bytes: number, watches: number},
- *   last_use_ms: number | null}} User
+ *   last_use_ms: number | null, old_token_last_use_ms?: number | null}} User
  * @typedef {(user: User, changed: () => unknown) => void} UserDialog It calls `changed` after a change.
  * @typedef {import('./dialog.js').Dialog} Dialog
  */

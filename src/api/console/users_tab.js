@@ -11,7 +11,7 @@ import {age, count, list, number, size} from './words.js';
  * @typedef {import('./dom.js').Child} Child
  * @typedef {import('./user_dialogs.js').User} User
  * @typedef {{checked: boolean, switch: boolean, file: boolean, users: User[], roles: Record<string, string[]>,
- *   unheard: string[]}} Users
+ *   unheard: string[], old_token_unheard?: string[]}} Users
  */
 
 const POLL_MS = 5000, ROWS_MAX = 200, RIGHTS_MAX = 20;
@@ -30,6 +30,12 @@ const rightsOf = (all, {rights, roles}) => rights.length + roles.length === 0 ? 
 /** @param {User} user */
 const proofOf = ({tokens, password}) =>
   [tokens === 1 && 'token', tokens > 1 && `${tokens} tokens`, password && 'password'].filter(Boolean).join(', ');
+
+/** @type {(all: Users, user: User) => Child} */
+function oldTokenOf({old_token_unheard: unheard = []}, {old_token_last_use_ms: ms}) {
+  return ms !== undefined && el('div', 'soft', ms === null ? 'old token not seen' : `old token used ${age(ms)} ago`,
+    unheard.length > 0 && `; unknown at ${list(unheard)}`);
+}
 
 /** @param {User} user */
 function limitsOf({limits: {requests, write_bytes: bytes, watches}}) {
@@ -56,7 +62,7 @@ function actionsOf(user, changed) {
 const userTable = (all, users, changed) => table([
   ['Name', user => el('b', '', el('bdi', '', nameOf(user.name)))],
   ['Source', user => el('span', 'word', user.source, ' ', user.hidden && badge('warn', 'hidden'))],
-  ['Proof', user => el('span', 'word', proofOf(user) || '–')],
+  ['Proof', user => el('div', '', el('span', 'word', proofOf(user) || '–'), oldTokenOf(all, user))],
   ['Rights', user => rightsOf(all, user)],
   ['Limits', user => el('div', 'word', limitsOf(user))],
   ['Last use', ({last_use_ms: ms}) => ms === null ? el('span', 'soft', 'not seen') : `${age(ms)} ago`, 'number'],

@@ -155,6 +155,40 @@ static void warn_of_silent_members(const json_t *answer)
         warnx("LAST USE lacks the requests at %s, which has not told them", text_at(names, i));
 }
 
+/* On standard error, so that the table keeps its columns for scripts. */
+static void report_rotation(const json_t *user, const json_t *answer)
+{
+    const json_t *age_ms = json_object_get(user, "old_token_last_use_ms");
+    const json_t *unheard = json_object_get(answer, "old_token_unheard");
+    struct bytes text = {.limit = BYTES_NO_LIMIT};
+
+    if (age_ms == NULL)
+        bytes_append_text(&text, "may be in use: the member that answered runs 0.4.0, which does not report it");
+    else if (json_is_integer(age_ms))
+        bytes_printf(&text, "was last used %s ago", output_time((uint64_t)json_integer_value(age_ms) / 1000).text);
+    else
+        bytes_append_text(&text, "has not been seen since the members started");
+    for (size_t i = 0; i < json_array_size(unheard); i++)
+        add_item(&text, i == 0 ? "; it may be in use at members that did not report it: " : ", ", text_at(unheard, i));
+    warnx("the old token of %s %.*s", field_text(user, "name"), (int)text.size, (const char *)text.data);
+    bytes_clear(&text);
+}
+
+static void report_tokens(const json_t *answer)
+{
+    const json_t *users = json_object_get(answer, "users");
+
+    for (size_t i = 0; i < json_array_size(users); i++) {
+        const json_t *user = json_array_get(users, i);
+
+        if (field_is_true(user, "hidden"))
+            warnx("the users file shadows %s and disables its token and password: remove that line, or the user",
+                  field_text(user, "name"));
+        else if (strcmp(field_text(user, "source"), "store") == 0 && field_number(user, "tokens") > 1)
+            report_rotation(user, answer);
+    }
+}
+
 int run_user_list(struct ctl *ctl)
 {
     const struct request get = {.http.path = ctl->args.stale ? "/users?stale" : "/users"};
@@ -168,6 +202,8 @@ int run_user_list(struct ctl *ctl)
     }
     json_auto_t *answer = fields_parse(&ctl->client.body);
     print_table(answer);
+    output_flush();
+    report_tokens(answer);
     warn_of_silent_members(answer);
     user_warn_if_unchecked(&ctl->args, answer);
     return EXIT_DONE;

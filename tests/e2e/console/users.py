@@ -74,7 +74,7 @@ def changes(web):
 
     act("Rotate", "web")
     newer = take_token()
-    shows(TABLE, "2 tokens")
+    shows(TABLE, r"2 tokens\s+old token used .* ago")
     assert [status_of(token, "/status") for token in (web, newer)] == [200, 200]
     visit(members.urls["b"] + "/ui#/users")
     shows(TABLE, r"<img src=x>\\xe2\\x80\\xae\\x0a.*password.*role <i>r\s+read:\[a,c\).*ops.*web")

@@ -199,6 +199,23 @@ gives 2 'no second token' user rotate -finish web
 type_example user-remove
 gives 2 'valid token' -token-file newer.token get app/a
 
+# ---- the list says whether the old token is in use ----
+
+ctl user add app read -out app.1
+ctl user rotate app -out app.2 2>/dev/null
+gives 0 '^1$' -servers "$(at 3)" -token-file app.2 get app/a
+gives 0 'old token of app has not been seen since the members started$' user list
+ctl user rotate -finish app
+ctl user rotate app -out app.3 2>/dev/null
+gives 0 'old token of app was last used [0-9ms]+ ago$' user list
+in_background idle -servers "$(at 3)" -token-file app.2 watch none/
+eventually "an idle watch keeps it in use" 20 says '"last_use_ms":([3-9]|[0-9]{2,})000,"old_token_last_use_ms":0' user list -json
+stop 3
+gives 0 'old token of app .*did not report it: kv3' user list
+start 3 -name kv3
+eventually "the member is back" 20 is_whole
+ctl user remove app
+
 # ---- running commands survive a rotation ----
 
 ctl user add job write -out job.token
