@@ -10,6 +10,7 @@
 #include "auth/limits.h"
 #include "auth/users_file.h"
 #include "base/check.h"
+#include "base/logger.h"
 #include "base/text.h"
 #include "wire/txn.h"
 
@@ -73,6 +74,26 @@ static void replace(struct accounts *table, struct accounts *fresh)
     *fresh = old;
 }
 
+static void collect_shadowed(void *names, const struct user_facts *facts)
+{
+    if (facts->hides_stored) {
+        bytes_append(names, facts->name.data, facts->name.size);
+        bytes_append_char(names, '\0');
+    }
+}
+
+static void warn_of_shadowed(struct users *users)
+{
+    struct bytes names = {.limit = BYTES_NO_LIMIT};
+
+    users_visit(users, collect_shadowed, &names);
+    for (struct view rest = bytes_view(&names); rest.size > 0;)
+        log_warn("the users file shadows a user of the store: its token and password are disabled until the line is "
+                 "removed: user=%s",
+                 users_show_name((const char *)text_cut(&rest, '\0').data).text);
+    bytes_clear(&names);
+}
+
 int users_load(struct users *users, const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why)
 {
     struct bytes meaning = {.limit = BYTES_NO_LIMIT};
@@ -92,6 +113,7 @@ int users_load(struct users *users, const char *path, uint8_t hash[USERS_HASH_SI
     pthread_mutex_unlock(&users->lock);
     accounts_clear(&fresh);
     users_file_clear(&read);
+    warn_of_shadowed(users);
     return 0;
 }
 

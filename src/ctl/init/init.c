@@ -544,12 +544,13 @@ static void admit(struct setup *s, const struct machine *m, const struct new_use
 
 int run_init_client(struct ctl *ctl)
 {
-    const struct new_user user = {.name = ctl->args.operands[0], .rights = ctl->args.operands[1]};
+    const struct new_user user = {.name = ctl->args.operands[0],
+                                  .rights = ctl->args.operand_count > 1 ? ctl->args.operands[1] : NULL};
 
     init_users_check(&user);
     struct setup *s = setup_load(&ctl->args);
 
-    for (unsigned i = 0; i < s->machines.count; i++)
+    for (unsigned i = 0; user.rights != NULL && i < s->machines.count; i++)
         admit(s, &s->machines.all[i], &user);
     draft_add_folder(s->draft, user.name);
     add_client_files(s, user.name);
@@ -557,7 +558,16 @@ int run_init_client(struct ctl *ctl)
               "Wrote %s/%s: give that folder to the client.\n"
               "It has the authority in " LAYOUT_AUTHORITY ", and both certificate and key in " LAYOUT_CERTIFICATE ".",
               s->dir, user.name);
-    steps_copy(&s->steps, &s->machines, LAYOUT_USERS);
+    if (user.rights == NULL) {
+        steps_say(&s->steps, "The users file is unchanged. Unless the user exists, run raftctl user add %s RIGHTS.",
+                  user.name);
+    } else {
+        steps_say(&s->steps,
+                  "If raftctl user list shows %s in the store, the new line in each file " LAYOUT_USERS " disables\n"
+                  "that user's token and password. Then delete the line: the certificate works without it.",
+                  user.name);
+        steps_copy(&s->steps, &s->machines, LAYOUT_USERS);
+    }
     return setup_finish(s, &ctl->args);
 }
 

@@ -41,6 +41,8 @@ void init_users_check(const struct new_user *u)
              USER_NAME_MAX);
     if (layout_reserves(u->name))
         errx(EXIT_USAGE, "raftctl init has its own use for the name %s: choose another", u->name);
+    if (u->rights == NULL)
+        return;
     if (!are_rights(u->rights))
         errx(EXIT_USAGE, "rights are -, read, write, admin, read:PREFIX and write:PREFIX, with commas between them; "
                          "in a prefix write %%20 for a blank, %%2C for a comma and %%25 for %%");

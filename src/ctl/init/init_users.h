@@ -7,7 +7,7 @@
 /* A client that its certificate names. */
 struct new_user {
     const char *name;
-    const char *rights;
+    const char *rights; /* NULL: it is a user of the store, and gets no line in the users file */
 };
 
 enum user_presence { USER_ABSENT, USER_PRESENT, USER_HAS_OTHER_LINE };

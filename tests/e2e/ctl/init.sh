@@ -236,6 +236,15 @@ type_local add "localhost:$(port 4)"
 eventually "a fourth has the key" 20 says '^v$' -servers "localhost:$(port 4)" get k
 gives 0 'read their new file users' init client -dir local reader read
 eventually "and admits a new client" 20 says '^v$' -servers "localhost:$(port 4)" -cert local/reader/cert.pem get k
+ctl user add stored read -out stored.token
+gives 0 'users file is unchanged' init client -dir local stored
+equals "a user of the store gets no line" "" "$(grep -l stored local/*/users)"
+gives 0 '^v$' -cert local/stored/cert.pem get k
+gives 0 '^v$' -token-file stored.token get k
+rm -r local/stored
+gives 0 "disables.that user's token" init client -dir local stored read
+eventually "the list warns of a shadowed user" 20 says 'shadows stored and disables its token' user list
+eventually "and so does the log" 20 grep -q 'shadows a user of the store.*user="\?stored' local/*/log
 
 # ---- the founder of a cluster that has grown loses its data ----
 
