@@ -311,14 +311,12 @@ static bool may_renew(int id)
     return is_renewed;
 }
 
-START_TEST(an_owner_needs_permission_for_all_keys_to_renew_or_revoke)
+START_TEST(an_owner_of_the_file_needs_one_writable_key_to_renew_or_revoke)
 {
     start_with_leases_of_web();
     load_users("write:w/job/");
     ck_assert(may_renew(2));
-    ck_assert(!may_renew(3));
-    post("lease/revoke", "{'ID':3}");
-    expect_error(PERMISSION_DENIED, DENIED);
+    ck_assert(may_renew(3));
 
     load_users("read");
     ck_assert(may_renew(1));
@@ -333,20 +331,15 @@ START_TEST(an_owner_needs_permission_for_all_keys_to_renew_or_revoke)
 }
 END_TEST
 
-START_TEST(another_user_cannot_lock_the_owner_out_by_attaching_a_key)
+START_TEST(an_owner_of_the_file_keeps_a_lease_with_keys_of_others)
 {
     start_with_leases_of_web();
     use_token("job");
     post("kv/put", "{'key':<job/a>, 'lease':2}");
-    expect_error(PERMISSION_DENIED, DENIED);
-    post("kv/txn", "{'success':[{'request_put':{'key':<job/a>}}, {'request_put':{'key':<w/job/c>, 'lease':2}}]}");
-    ck_assert_ptr_nonnull(field_at("succeeded"));
+    expect("{}");
     use_token("web");
     ck_assert(may_renew(2));
-
-    load_users("-"); /* the owner is locked out already */
-    use_token("job");
-    post("kv/put", "{'key':<job/a>, 'lease':2}");
+    post("lease/revoke", "{'ID':2}");
     expect("{}");
     stop_member();
 }
@@ -366,10 +359,11 @@ static void permit_ranges_except(int missing)
 
 START_TEST(skipping_permitted_ranges_misses_no_key_of_a_lease)
 {
-    start_as("web");
+    start_as("writer");
     post("lease/grant", "{'ID':1, 'TTL':600}");
     for (int i = 0; i < 2 * RANGES; i++)
         post("kv/put", "{'key':<w/%02d/%d>, 'lease':1}", i / 2, i);
+    use_token("web");
     for (int missing = 0; missing <= RANGES; missing++) {
         permit_ranges_except(missing);
         ck_assert_int_eq(may_renew(1), missing == RANGES);
@@ -603,8 +597,8 @@ TEST_MAIN("etcd rights", the_password_of_a_user_is_its_token, only_the_list_of_m
           a_lease_is_renewed_and_listed_by_its_owner_and_by_writers_of_its_keys,
           the_renewal_of_a_writer_keeps_the_lease_while_the_applier_is_busy,
           the_renewal_of_the_owner_keeps_the_lease_while_the_applier_is_busy,
-          an_owner_needs_permission_for_all_keys_to_renew_or_revoke,
-          another_user_cannot_lock_the_owner_out_by_attaching_a_key, skipping_permitted_ranges_misses_no_key_of_a_lease,
+          an_owner_of_the_file_needs_one_writable_key_to_renew_or_revoke,
+          an_owner_of_the_file_keeps_a_lease_with_keys_of_others, skipping_permitted_ranges_misses_no_key_of_a_lease,
           a_key_is_attached_only_to_a_lease_that_its_user_may_renew,
           the_keys_of_a_lease_are_told_to_a_user_who_may_read_them_all,
           a_watch_needs_the_right_to_read_as_long_as_it_lasts,

@@ -42,10 +42,16 @@ bool lease_rights_is_ownerless(const struct rpc *r, const struct record *lease)
     return record_exists(lease) && lease->value.size == 0 && service_auth_status(r->api->node).is_on;
 }
 
-/* Only its keys can give a user access to the lease of another. */
-static bool needs_key(const struct rpc *r, const struct record *lease)
+static bool is_of_file(const struct rpc *r, const char *name)
 {
-    return !owns(r, lease) && !lease_rights_is_ownerless(r, lease);
+    return users_source_of(r->api->users, view_of_text(name)) == USER_OF_FILE;
+}
+
+/* Only its keys can give a user access to the lease of another. */
+static void note_ownership(struct rpc *r, const struct record *lease)
+{
+    r->lease_check.is_own = owns(r, lease);
+    r->lease_check.needs_key = !r->lease_check.is_own && !lease_rights_is_ownerless(r, lease);
 }
 
 /* ---- by the keys of the lease ---- */
@@ -110,9 +116,31 @@ static enum lease_keys read_keys(struct rpc *r, uint64_t id, const struct user *
     return c.visited > 0 ? KEYS_WRITABLE : KEYS_NONE;
 }
 
+static bool find_writable_key(void *context, struct view key, struct view *skip_to)
+{
+    struct key_check *c = context;
+
+    (void)skip_to;
+    c->is_denied = !users_may_key(c->users, c->user, RIGHT_WRITE, key);
+    return c->is_denied;
+}
+
+/* Since 0.2.0 a user of the file keeps its lease when an administrator attaches other keys to it.
+ * So it loses the lease only when it may write none of the keys. Valid as read_keys is. */
+static bool keys_allow_owner_of_file(struct rpc *r, struct budget *budget)
+{
+    struct key_check c = {.users = r->api->users, .user = &r->caller.user};
+    const struct service_lease_walk walk = {.lease = r->lease_check.id, .visit = find_writable_key, .context = &c};
+
+    service_walk_leased(r->api->node, r->read_index, &walk, budget, r->result);
+    return !c.is_denied;
+}
+
 /* For the lease of r->lease_check; valid as the result of read_keys is. */
 static bool keys_allow(struct rpc *r, struct budget *budget)
 {
+    if (r->lease_check.is_own && is_of_file(r, r->caller.user.name))
+        return keys_allow_owner_of_file(r, budget);
     const enum lease_keys keys = read_keys(r, r->lease_check.id, &r->caller.user, budget);
 
     return keys == KEYS_WRITABLE || (keys == KEYS_NONE && !r->lease_check.needs_key);
@@ -137,7 +165,7 @@ bool lease_rights_read(struct rpc *r, const struct record *lease, bool *may_use)
         return true;
     }
     r->lease_check.id = record_lease_id(lease->key);
-    r->lease_check.needs_key = needs_key(r, lease);
+    note_ownership(r, lease);
     *may_use = keys_allow(r, rpc_budget(r));
     return rpc_check_read(r);
 }
@@ -165,7 +193,7 @@ static bool locks_owner_out(struct rpc *r)
 
     if (name.size == 0 || text_copy(owner.name, sizeof owner.name, name) != 0)
         return false;
-    if (may_write_new_keys(r, &owner))
+    if (is_of_file(r, owner.name) || may_write_new_keys(r, &owner))
         return false;
     return read_keys(r, r->lease_check.id, &owner, rpc_budget(r)) != KEYS_DENIED;
 }
@@ -234,7 +262,7 @@ static void after_linearizable_read(struct rpc *r)
         allow(r);
         return;
     }
-    r->lease_check.needs_key = needs_key(r, lease);
+    note_ownership(r, lease);
     bytes_reset(&r->lease_check.owner);
     bytes_append(&r->lease_check.owner, lease->value.data, lease->value.size);
     rpc_offload(r, check_keys); /* the read has served as the barrier */
@@ -258,7 +286,7 @@ static void check_published_keys(struct rpc *r)
     struct budget budget = budget_unlimited();
 
     budget.work_max = LEASE_LOOP_WORK_MAX;
-    r->lease_check.needs_key = needs_key(r, &r->result->found);
+    note_ownership(r, &r->result->found);
     if (published_keys_allow(r, &budget))
         allow(r);
     else if (budget_is_exceeded(&budget))

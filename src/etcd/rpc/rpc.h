@@ -245,6 +245,7 @@ struct rpc_forwarding {
 struct rpc_lease_check {
     uint64_t id;         /* of the lease that is being checked */
     bool needs_key;      /* that lease is another user's, as of the last read of its record */
+    bool is_own;         /* likewise */
     struct bytes owner;  /* likewise */
     struct bytes others; /* the ids of those that are still to be, as uint64_t and descending */
     rpc_step *next;      /* when all leases of the request have passed */

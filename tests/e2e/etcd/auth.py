@@ -84,6 +84,21 @@ def an_owner_that_loses_its_permission_neither_renews_nor_revokes():
 
 
 @case()
+def another_user_cannot_lock_the_owner_out_by_attaching_a_key():
+    prefix = fresh()
+    name, token = new_user(prefix + b"a")
+    owner, other = Grpc(follower(), token=token), Grpc(follower(), token=new_user(prefix)[1])
+    lease = owner.grant(TTL=1000).ID
+    owner.set(prefix + b"a", lease=lease)
+    fails(7, "permission denied", other.put, key=prefix + b"b", lease=lease)
+    other.txn(success=[dict(request_put=dict(key=prefix + b"b")),
+                       dict(request_put=dict(key=prefix + b"a2", lease=lease))])
+    same(owner.keepalive(ID=lease).TTL, 1000)
+    root().user_revoke(name=name, role=name)  # now it is locked out anyway
+    other.set(prefix + b"b", lease=lease)
+
+
+@case()
 def permissions_of_every_shape_cover_the_keys_of_a_large_lease():
     prefix = fresh()
     name, token = new_user(prefix + b"a")
