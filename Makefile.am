@@ -490,6 +490,7 @@ libetcd_a_SOURCES = \
 	src/etcd/rpc/rpc_stats.c src/etcd/rpc/rpc_stats.h \
 	src/etcd/rpc/rpc_may.c src/etcd/rpc/rpc_passwords.c src/etcd/rpc/rpc_passwords.h \
 	src/etcd/rpc/rpc_limits.c src/etcd/rpc/rpc_limits.h \
+	src/etcd/rpc/rpc_release.c src/etcd/rpc/rpc_release.h \
 	src/etcd/rpc/rpc_rights.c src/etcd/rpc/rpc_rights.h \
 	src/etcd/rpc/rpc_waits.c src/etcd/rpc/rpc_waits.h \
 	src/etcd/rpc/transport.h \

@@ -10,42 +10,8 @@
 #include "etcd/lock/lock.h"
 #include "etcd/message/messages.h"
 #include "etcd/rpc/pipeline.h"
-#include "etcd/rpc/rpc_limits.h"
+#include "etcd/rpc/rpc_release.h"
 #include "etcd/watch/watch.h"
-
-/* ---- the methods that can release a lock, even beyond a rate limit ---- */
-
-static void handle_delete_range(struct rpc *r)
-{
-    if (rpc_limits_admit_release(r))
-        kv_handle_delete_range(r);
-}
-
-static void handle_txn(struct rpc *r)
-{
-    if (rpc_limits_admit_release(r))
-        kv_handle_txn(r);
-}
-
-static void handle_revoke(struct rpc *r)
-{
-    if (rpc_limits_admit_release(r))
-        lease_handle_revoke(r);
-}
-
-static void handle_unlock(struct rpc *r)
-{
-    if (rpc_limits_admit_release(r))
-        lock_handle_unlock(r);
-}
-
-static void handle_resign(struct rpc *r)
-{
-    if (rpc_limits_admit_release(r))
-        election_handle_resign(r);
-}
-
-/* ---- the table ---- */
 
 /* A method without a `shape` has one request and one response. */
 static const struct rpc_method methods[] = {
@@ -65,13 +31,15 @@ static const struct rpc_method methods[] = {
      .gateway_path = "kv/deleterange",
      .request = etcd_delete_request,
      .response = etcd_delete_response,
-     .handle = handle_delete_range,
+     .handle = kv_handle_delete_range,
+     .handle_beyond_limit = rpc_release_admit,
      .kind = REQUEST_KIND_WRITE},
     {.grpc_path = "/etcdserverpb.KV/Txn",
      .gateway_path = "kv/txn",
      .request = etcd_txn_request,
      .response = etcd_txn_response,
-     .handle = handle_txn,
+     .handle = kv_handle_txn,
+     .handle_beyond_limit = rpc_release_admit,
      .kind = REQUEST_KIND_WRITE},
     {.grpc_path = "/etcdserverpb.KV/Compact",
      .gateway_path = "kv/compaction",
@@ -100,7 +68,8 @@ static const struct rpc_method methods[] = {
      .gateway_path = "lease/revoke",
      .request = etcd_lease_request,
      .response = etcd_empty,
-     .handle = handle_revoke,
+     .handle = lease_handle_revoke,
+     .handle_beyond_limit = rpc_release_admit,
      .kind = REQUEST_KIND_WRITE},
     {.grpc_path = "/etcdserverpb.Lease/LeaseKeepAlive",
      .gateway_path = "lease/keepalive",
@@ -132,7 +101,8 @@ static const struct rpc_method methods[] = {
      .gateway_path = "lock/unlock",
      .request = etcd_unlock_request,
      .response = etcd_empty,
-     .handle = handle_unlock,
+     .handle = lock_handle_unlock,
+     .handle_beyond_limit = rpc_release_admit,
      .kind = REQUEST_KIND_WRITE,
      .is_local = true},
 
@@ -155,7 +125,8 @@ static const struct rpc_method methods[] = {
      .gateway_path = "election/resign",
      .request = etcd_proclaim_request,
      .response = etcd_empty,
-     .handle = handle_resign,
+     .handle = election_handle_resign,
+     .handle_beyond_limit = rpc_release_admit,
      .kind = REQUEST_KIND_WRITE,
      .is_local = true},
     {.grpc_path = "/v3electionpb.Election/Leader",

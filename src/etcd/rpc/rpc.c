@@ -378,7 +378,10 @@ void rpc_handle(struct rpc *r)
     CHECK(r->course.state == RPC_IDLE);
     bytes_reset(&r->txn_steps);
     r->course.users_version = users_version(r->api->users);
-    r->method->handle(r);
+    if (r->stats.excess.kind != LIMIT_NONE)
+        r->method->handle_beyond_limit(r);
+    else
+        r->method->handle(r);
 }
 
 bool rpc_can_handle_again(const struct rpc *r)

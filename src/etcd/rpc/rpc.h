@@ -79,7 +79,9 @@ struct rpc_method {
     const struct pb_field *request, *response;
     rpc_step *handle;
     enum rpc_shape shape;
-    enum request_kind kind;    /* /metrics has REQUEST_KIND_WAIT if it may_wait_for_ever */
+    enum request_kind kind; /* /metrics has REQUEST_KIND_WAIT if it may_wait_for_ever */
+    /* Gets a small write that exceeds a rate limit, instead of `handle`; NULL: it is refused. */
+    rpc_step *handle_beyond_limit;
     bool needs_no_token;       /* even if clients are checked */
     bool is_renewal;           /* no limit of its user holds, or it would lose its locks */
     bool is_local;             /* each member answers it itself: a forwarded one is refused */

@@ -13,10 +13,6 @@
 bool rpc_limits_admit(struct rpc *r);
 extern const struct rpc_wait rpc_limits_wait;
 
-/* rpc_limits_admit also admits a request beyond a limit if it may be a release. Its handler has to
- * begin with this check. False: the rpc waits for a read, and then fails or is handled again. */
-bool rpc_limits_admit_release(struct rpc *r);
-
 /* For the next request of a stream. False: it has to wait for a later tick. An error would end all
  * watches of the stream, and clients do not create those again. */
 bool rpc_limits_admit_next(struct rpc *r);
