@@ -80,6 +80,8 @@ static json_t *row_of(const struct user_facts *facts, json_t *last_use)
     json_object_set_new(row, "roles", names_of_roles(facts->roles));
     json_add_number(row, "tokens", facts->token_count);
     json_object_set_new(row, "password", json_boolean(facts->has_password));
+    if (facts->is_inactive)
+        json_object_set_new(row, "inactive", json_true());
     json_object_set_new(row, "limits", limits_of(&facts->limits));
     json_object_set_new(row, "last_use_ms", last_use);
     return row;

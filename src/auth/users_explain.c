@@ -60,6 +60,9 @@ bool users_explain_certificate(struct users *users, const struct user *u, struct
     if (u->fault != NULL)
         why_set(why, 0, "the client certificate %s%s%s%s", has_name ? "of " : "", name.text, has_name ? " " : "",
                 u->fault);
+    else if (u->is_certified && users_source_of(users, view_of_text(u->name)) == USER_OF_STORE)
+        why_set(why, 0, "the user %s was imported from etcd and is inactive: activate it with raftctl user checks on",
+                name.text);
     else if (u->is_certified && has_name && !users_have_file(users))
         why_set(why, 0, "the client certificate is valid, but its name %s is no user: add it with raftctl user add",
                 name.text);

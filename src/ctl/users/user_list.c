@@ -47,6 +47,8 @@ static void add_source(struct bytes *cells, const json_t *user)
     add_item(cells, "", field_text(user, "source"));
     if (field_is_true(user, "hidden"))
         add_item(cells, ", ", "hidden");
+    if (field_is_true(user, "inactive"))
+        add_item(cells, ", ", "inactive");
 }
 
 static void add_proof(struct bytes *cells, const json_t *user)

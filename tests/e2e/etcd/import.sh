@@ -214,6 +214,9 @@ start 6 -users users -tls-cert cert -tls-key key -tls-client-ca cert
 eventually "member 6 is ready" 10 gets 200 /readyz
 check "root's password is still refused" gets 401 /db/app/k -u root:secret
 check "and so is its certificate" gets 401 /db/app/k --cert cert --key key
+matches "with the cause" 'is inactive' "$(cat body)"
+check "the users are listed" gets 200 /users -u boss:token
+matches "root as inactive" '"name":"root"[^}]*"inactive":true' "$(cat body)"
 check "the operator enables authentication" gets 200 /users/checks -u boss:token -d '{"on":true}'
 check "then the password is accepted" gets 200 /db/app/k -u root:secret
 check "and the certificate" gets 200 /db/app/k --cert cert --key key
