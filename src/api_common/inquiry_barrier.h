@@ -1,4 +1,4 @@
-/* inquiry_barrier.h -- performs the rounds of inquiries (auth/inquiry.h) as calls of the service. */
+/* inquiry_barrier.h -- makes the rounds of inquiries (auth/inquiry.h) as calls of the service. */
 #ifndef API_COMMON_INQUIRY_BARRIER_H
 #define API_COMMON_INQUIRY_BARRIER_H
 

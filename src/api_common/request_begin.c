@@ -110,7 +110,8 @@ static bool may_become_user(const struct api_context *api, const struct user *us
         return false;
     if (has_credentials(user))
         return true;
-    return !users_have_file(api->users) && !users_have_certificates(api->users); /* the switch may be off */
+    /* the switch may be off */
+    return !users_have_file(api->users) && !users_have_certificates(api->users);
 }
 
 struct inquiry *request_inquire(struct api_context *api, const struct new_request *request, const struct user *user,

@@ -22,7 +22,7 @@
 #include "auth/users.h"
 #include "base/bytes.h"
 
-/* What a client has sent, and from where. */
+/* A client's credentials and address. */
 struct login {
     struct view name, password;
     const char *ip;

@@ -25,9 +25,10 @@ struct fake {
     struct service_invitation invitation;                           /* the last one */
     struct fake_call expected;                                      /* sets only change.peer */
     enum profile leader_profile;
-    _Atomic bool may_lag, knows_no_users, has_had_users; /* for service_auth.h */
-    void (*_Atomic during_call)(void);                   /* NULL: nothing happens then */
-    bool txn_fails;                                      /* the first comparison of a transaction does not hold */
+    _Atomic bool may_lag, knows_no_users; /* for service_auth.h */
+    _Atomic bool has_had_users;           /* likewise */
+    void (*_Atomic during_call)(void);    /* NULL: nothing happens then */
+    bool txn_fails;                       /* the first comparison of a transaction does not hold */
     unsigned writes;
     _Atomic unsigned calls; /* service_calls, which do not block */
     unsigned backups_open, uploads_open;

@@ -207,7 +207,8 @@ START_TEST(a_common_name_has_the_present_rights_of_its_line)
     users_take_certificates(test_users(), hash);
     ck_assert_int_eq(load(V("a%20b write:a # no token\nsystem:b read:b,read:c\nweb write:w" W R "\nz admin")), 0);
     ck_assert(identifies("", "a b", NULL, &u) && users_may(test_users(), &u, RIGHT_WRITE, V("a")));
-    ck_assert(!users_may(test_users(), &u, RIGHT_READ, V("b"))); /* the next line has no token either */
+    /* the next line has no token either */
+    ck_assert(!users_may(test_users(), &u, RIGHT_READ, V("b")));
     ck_assert(identifies("", "system:b", NULL, &u) && users_may_range(test_users(), &u, RIGHT_READ, V("b"), V("d")));
     ck_assert(!identifies("", "Web", NULL, &u) && !identifies("", "we", NULL, &u) && !identifies("", "", NULL, &u));
     ck_assert(!identifies("", "z", "has expired", &u));

@@ -150,8 +150,11 @@ static bool is_release(const struct rpc *r, const struct record *found)
     return record_expires(found) && comparison_holds(&release.condition, found);
 }
 
+/* A flood of limited requests must hold no memory while it waits. */
 static void refuse(struct rpc *r)
 {
+    r->stats.is_decoded = false;
+    bytes_clear(&r->request_bytes);
     bytes_clear(&r->fetched);
     rpc_switch_time(r, TIME_QUEUE);
     rpc_begin_wait(r, &rpc_limits_wait);
