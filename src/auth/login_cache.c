@@ -16,6 +16,7 @@
 struct cached_login {
     uint8_t digest[USERS_HASH_SIZE];
     bool is_correct; /* false: it has been counted as a failure */
+    bool is_wrong;   /* bcrypt has said so */
 };
 
 struct row {
@@ -24,14 +25,18 @@ struct row {
 };
 
 struct login_cache {
+    uint64_t seed;
     struct row rows[LOGIN_CACHE_ROWS];
     /* When each bucket will be empty: first those of addresses, then those of names. */
     uint64_t empty_at_ms[LOGIN_ADDRESS_BUCKETS + LOGIN_NAME_BUCKETS];
 };
 
-struct login_cache *login_cache_new(void)
+struct login_cache *login_cache_new(uint64_t seed)
 {
-    return xcalloc(1, sizeof(struct login_cache));
+    struct login_cache *cache = xcalloc(1, sizeof *cache);
+
+    cache->seed = seed;
+    return cache;
 }
 
 void login_cache_free(struct login_cache *cache)
@@ -52,10 +57,10 @@ static void extend(uint8_t digest[USERS_HASH_SIZE], struct view part)
     OPENSSL_cleanse(both, sizeof both);
 }
 
-struct login_key login_key_of(const struct login *login, const char *hash)
+struct login_key login_key_of(const struct login_cache *cache, const struct login *login, const char *hash)
 {
     const uint64_t of_name = checksum(login->name.data, login->name.size, 0);
-    const uint64_t of_pair = checksum(login->ip, strlen(login->ip), of_name % LOGIN_BUCKETS_OF_ADDRESS);
+    const uint64_t of_pair = checksum(login->ip, strlen(login->ip), cache->seed + of_name % LOGIN_BUCKETS_OF_ADDRESS);
     struct login_key key = {.at_address.bucket = (unsigned)(of_pair % LOGIN_ADDRESS_BUCKETS),
                             .anywhere.bucket = LOGIN_ADDRESS_BUCKETS + (unsigned)(of_name % LOGIN_NAME_BUCKETS)};
 
@@ -95,6 +100,7 @@ static struct cached_login *add_entry(struct login_cache *cache, const struct lo
     entry = &row->entries[row->next++ % LOGIN_CACHE_WAYS];
     memcpy(entry->digest, slot->digest, USERS_HASH_SIZE);
     entry->is_correct = false;
+    entry->is_wrong = false;
     return entry;
 }
 
@@ -113,6 +119,8 @@ static enum login_verdict ask(struct login_cache *cache, const struct login_slot
     if (is_full(cache, slot, now_ms))
         return LOGIN_THROTTLED;
     entry = find_entry(cache, slot);
+    if (entry != NULL && entry->is_wrong)
+        return LOGIN_WRONG;
     if (entry != NULL)
         return entry->is_correct ? LOGIN_CORRECT : LOGIN_UNVERIFIED;
     (void)add_entry(cache, slot);
@@ -154,4 +162,12 @@ void login_cache_confirm(struct login_cache *cache, const struct login_key *key)
 {
     confirm(cache, &key->at_address);
     confirm(cache, &key->anywhere);
+}
+
+void login_cache_reject(struct login_cache *cache, const struct login_key *key)
+{
+    struct cached_login *entry = find_entry(cache, &key->at_address);
+
+    if (entry != NULL)
+        entry->is_wrong = true;
 }

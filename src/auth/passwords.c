@@ -17,6 +17,7 @@
 #include "auth/limits.h"
 #include "base/address.h"
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/log_limit.h"
 #include "base/search_tree.h"
 #include "base/text.h"
@@ -97,7 +98,7 @@ static enum login_verdict ask_cache(struct passwords *all, struct login login, s
 {
     login.password = significant_part(login.password);
     *expected = expected_of(all, login.name);
-    *key = login_key_of(&login, expected->hash);
+    *key = login_key_of(all->cache, &login, expected->hash);
     return login_cache_ask(all->cache, key, all->loop->now_ms);
 }
 
@@ -257,11 +258,19 @@ static void enqueue(struct password_job *job)
     TAILQ_INSERT_TAIL(&job->source->queue, job, link);
 }
 
+static bool is_final(enum login_verdict verdict)
+{
+    return verdict == LOGIN_CORRECT || verdict == LOGIN_WRONG;
+}
+
 static void follow_verdict(struct password_job *job, enum login_verdict verdict)
 {
     switch (verdict) {
     case LOGIN_CORRECT:
         end_job(job, PASSWORD_DONE);
+        break;
+    case LOGIN_WRONG:
+        end_job(job, PASSWORD_WRONG);
         break;
     case LOGIN_UNVERIFIED:
         enqueue(job);
@@ -284,6 +293,8 @@ static void take_back(void *password_job)
 
     if (!job->makes_hash && job->outcome == PASSWORD_DONE)
         login_cache_confirm(job->all->cache, &job->key);
+    if (job->outcome == PASSWORD_WRONG)
+        login_cache_reject(job->all->cache, &job->key);
     if (job->ended == NULL)
         free_job(job);
     else if (!job->makes_hash && is_outdated(job))
@@ -297,10 +308,11 @@ static void begin_next_job(struct passwords *all)
 {
     struct source *source = TAILQ_FIRST(&all->turns);
     struct password_job *job = TAILQ_FIRST(&source->queue);
+    const enum login_verdict verdict = job->makes_hash ? LOGIN_UNVERIFIED : ask_cache_for(job);
 
-    if (!job->makes_hash && ask_cache_for(job) == LOGIN_CORRECT) {
+    if (is_final(verdict)) {
         leave_place(job);
-        end_job(job, PASSWORD_DONE);
+        follow_verdict(job, verdict);
         return;
     }
     TAILQ_REMOVE(&all->turns, source, turn);
@@ -336,7 +348,7 @@ struct password_job *password_check(struct passwords *all, const struct login *l
         return job;
     }
     verdict = ask_cache_for(job);
-    if (verdict == LOGIN_CORRECT || may_wait(job))
+    if (is_final(verdict) || may_wait(job))
         follow_verdict(job, verdict);
     else
         end_job(job, PASSWORD_BUSY);
@@ -456,7 +468,7 @@ struct passwords *passwords_new(struct loop *loop, struct users *users)
     all->loop = loop;
     all->users = users;
     pool_init(&all->pool, "passwords", (unsigned)threads, loop->notifier);
-    all->cache = login_cache_new();
+    all->cache = login_cache_new(clock_random());
     TAILQ_INIT(&all->turns);
     TAILQ_INIT(&all->throttled);
     TAILQ_INIT(&all->ended);

@@ -329,6 +329,9 @@ START_TEST(a_right_password_costs_one_bcrypt_and_each_wrong_one_another)
     ck_assert_int_eq(status_of("GET", "/db/k", basic("nobody:pass:word"), NULL), 401);
     ck_assert_int_eq(status_of("GET", "/db/k", basic("job:"), NULL), 401);
     ck_assert_uint_eq(bcrypts, 4);
+    ck_assert_int_eq(status_of("GET", "/db/k", basic("web:pass"), NULL), 401);
+    ck_assert_int_eq(status_of("GET", "/db/k", basic("nobody:pass:word"), NULL), 401);
+    ck_assert_uint_eq(bcrypts, 4); /* a repetition costs none */
 
     stored_put_user_with_password("web", "rw:~..", HASH_OF("new"));
     ck_assert_int_eq(status_of("GET", "/db/k", basic("web:pass:word"), NULL), 401);
@@ -414,8 +417,11 @@ START_TEST(a_flood_from_two_addresses_lets_a_third_log_in)
 
     start_with_password();
     for (unsigned i = 0; i < count; i++) {
+        char guess[32];
+
+        snprintf(guess, sizeof guess, "user%u:guess", i);
         flood[i] = connect_client_from(w, 2 + i % 2);
-        send_format(flood[i], "GET /db/k HTTP/1.1\r\nHost: x\r\n%s\r\n", basic("web:guess"));
+        send_format(flood[i], "GET /db/k HTTP/1.1\r\nHost: x\r\n%s\r\n", basic(guess));
     }
     /* It needs no bcrypt, and shows that the earlier requests have reached the queue. */
     ck_assert_int_eq(status_of("POST", "/v3/auth/authenticate", NULL, login_by_token), 200);

@@ -13,7 +13,7 @@ static uint64_t now_ms;
 
 static struct login_key key_of(const char *name, const char *password, const char *ip)
 {
-    return login_key_of(&(struct login){view_of_text(name), view_of_text(password), ip}, "$2b$hash");
+    return login_key_of(cache, &(struct login){view_of_text(name), view_of_text(password), ip}, "$2b$hash");
 }
 
 static enum login_verdict ask(const char *name, const char *password, const char *ip)
@@ -53,7 +53,7 @@ static unsigned count_guesses(const char *name, const char *ip)
 static void begin(void)
 {
     login_cache_free(cache);
-    cache = login_cache_new();
+    cache = login_cache_new(1);
     now_ms = 1;
     log_in("web", HERE);
 }
@@ -127,6 +127,18 @@ START_TEST(a_flood_of_names_erases_neither_failures_nor_passwords)
 }
 END_TEST
 
-TEST_MAIN("login cache", guesses_count_although_bcrypt_never_sees_them, guesses_lock_out_no_other_address_or_name,
-          guesses_from_many_addresses_each_need_bcrypt, an_outdated_password_counts_once,
-          correct_passwords_do_not_count, a_flood_of_names_erases_neither_failures_nor_passwords)
+START_TEST(the_bucket_of_an_address_depends_on_the_seed)
+{
+    begin();
+    const unsigned bucket = key_of("web", "", HERE).at_address.bucket;
+
+    login_cache_free(cache);
+    cache = login_cache_new(2);
+    ck_assert_uint_ne(key_of("web", "", HERE).at_address.bucket, bucket);
+}
+END_TEST
+
+TEST_MAIN("login cache", the_bucket_of_an_address_depends_on_the_seed, guesses_count_although_bcrypt_never_sees_them,
+          guesses_lock_out_no_other_address_or_name, guesses_from_many_addresses_each_need_bcrypt,
+          an_outdated_password_counts_once, correct_passwords_do_not_count,
+          a_flood_of_names_erases_neither_failures_nor_passwords)
