@@ -62,6 +62,14 @@ static bool is_release(const struct exchange *x, const struct service_result *re
                                 http_request_header(x->request, HEADER_IF_NONE_MATCH), read->revision);
 }
 
+static bool take_release(struct exchange *x, uint64_t revision)
+{
+    const struct throttled_release release = {x->key, revision, x->throttled_bytes};
+
+    return throttle_take_release(x->api->throttle, throttled_user_of(x->api->users, &x->user), release,
+                                 x->api->loop->now_ms);
+}
+
 static void admit_if_release(struct http_request *request)
 {
     struct exchange *x = request->state;
@@ -72,12 +80,10 @@ static void admit_if_release(struct http_request *request)
         refuse_result(x, OPERATION_READ);
         return;
     }
-    if (!is_release(x, read)) {
+    if (!is_release(x, read) || !take_release(x, read->revision)) {
         await_refusal(x);
         return;
     }
-    throttle_add_release(x->api->throttle, throttled_user_of(x->api->users, &x->user), x->throttled_bytes,
-                         x->api->loop->now_ms);
     x->excess.kind = LIMIT_NONE;
     x->is_within_limits = true;
     x->begin_again(x);

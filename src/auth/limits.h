@@ -75,6 +75,11 @@ _Static_assert(USERS_BASIC_MAX_BYTES % 4 == 0, "longer credentials are cut betwe
 /* Meters without watches and with empty buckets are freed when there are so many more than twice
  * those that the last sweep has left. */
 #define THROTTLE_IDLE_METERS 256u
+/* Beyond a limit, the same release passes so often in this time, which allows for retries. */
+#define THROTTLE_RELEASE_TRIES 4u
+#define THROTTLE_RELEASE_MS    1000
+/* Releases that are remembered for that purpose. */
+#define THROTTLE_RECENT_RELEASES 1024u
 /* Retry-After for a refused watch: nobody knows when another watch will end. */
 #define THROTTLE_WATCH_RETRY_S 1
 

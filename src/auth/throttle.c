@@ -9,6 +9,7 @@
 
 #include "auth/limits.h"
 #include "base/check.h"
+#include "base/checksum.h"
 #include "base/search_tree.h"
 
 /* ---- refusals ---- */
@@ -84,7 +85,14 @@ struct meter {
     char name_bytes[];
 };
 
+struct recent_release {
+    uint64_t id;
+    uint64_t until_ms;
+    unsigned tries;
+};
+
 struct throttle {
+    struct recent_release releases[THROTTLE_RECENT_RELEASES];
     LIST_HEAD(meter_list, meter) meters;
     void *by_name; /* the same meters, as a tree of tsearch */
     unsigned count;
@@ -213,12 +221,21 @@ bool throttle_take_write(struct throttle *t, struct throttled_user user, uint64_
     return true;
 }
 
-void throttle_add_release(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms)
+bool throttle_take_release(struct throttle *t, struct throttled_user user, struct throttled_release release,
+                           uint64_t now_ms)
 {
+    const uint64_t id = checksum(release.key.data, release.key.size, release.revision);
+    struct recent_release *recent = &t->releases[id % THROTTLE_RECENT_RELEASES];
     struct meter *m = meter_of(t, user, now_ms);
 
+    if (recent->id != id || now_ms >= recent->until_ms)
+        *recent = (struct recent_release){.id = id, .until_ms = now_ms + THROTTLE_RELEASE_MS};
+    if (recent->tries == THROTTLE_RELEASE_TRIES)
+        return false;
+    recent->tries++;
     fill(&m->requests, 1);
-    fill(&m->write_bytes, bytes);
+    fill(&m->write_bytes, release.bytes);
+    return true;
 }
 
 void throttle_add_written(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms)

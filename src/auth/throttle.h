@@ -9,7 +9,7 @@
  *
  * A release passes even beyond a limit, or other users would wait for a lock that nobody needs. A
  * request is a release if a read shows that it will delete one expiring key, or one lease. The
- * expiry would cost a log entry too, so releases give a user no additional writes.
+ * expiry would cost a log entry too, so releases give a user few additional writes.
  *
  * Only the event loop uses it. Times are by clock_now_ms. */
 #ifndef AUTH_THROTTLE_H
@@ -61,8 +61,15 @@ bool throttle_open_watch(struct throttle *t, struct throttled_user user, uint64_
 
 /* ---- afterwards ---- */
 
-/* Counts a release that throttle_take_write has refused, and that passes nevertheless. */
-void throttle_add_release(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms);
+struct throttled_release {
+    struct view key;   /* empty for a lease */
+    uint64_t revision; /* of the key; or the id of the lease */
+    uint64_t bytes;    /* of the request */
+};
+/* Counts a release that throttle_take_write has refused. False: it stays refused, since several
+ * copies of it have just passed. They all read the key before the first deletes it. */
+bool throttle_take_release(struct throttle *t, struct throttled_user user, struct throttled_release release,
+                           uint64_t now_ms);
 /* For the part of a body that has come after throttle_take_write. */
 void throttle_add_written(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms);
 void throttle_close_watch(struct meter *meter); /* NULL is fine */

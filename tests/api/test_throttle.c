@@ -125,7 +125,25 @@ START_TEST(idle_meters_are_freed_but_none_with_a_watch_or_a_full_bucket)
 }
 END_TEST
 
-TEST_MAIN("throttle", a_flood_gets_the_rate_and_a_pause_saves_up_one_second,
+START_TEST(copies_of_one_release_do_not_escape_the_limit)
+{
+    const struct throttled_user web = {"web", {.requests = 1}};
+    struct throttled_release release = {.key = view_of_text("lock"), .revision = 5};
+    struct throttle *t = throttle_new();
+    unsigned passed = 0;
+
+    for (unsigned i = 0; i < 100; i++)
+        passed += throttle_take_release(t, web, release, START_MS);
+    ck_assert_uint_eq(passed, THROTTLE_RELEASE_TRIES);
+    ck_assert(throttle_take_release(t, web, release, START_MS + THROTTLE_RELEASE_MS));
+    while (++release.revision < 10000)
+        ck_assert(throttle_take_release(t, web, release, START_MS + THROTTLE_RELEASE_MS));
+    throttle_free(t);
+}
+END_TEST
+
+TEST_MAIN("throttle", copies_of_one_release_do_not_escape_the_limit,
+          a_flood_gets_the_rate_and_a_pause_saves_up_one_second,
           users_do_not_share_a_limit_and_one_without_has_no_meter,
           a_write_above_the_limit_passes_and_later_writes_wait_as_long_as_they_are_told,
           a_higher_limit_ends_a_long_wait, watches_from_before_the_limit_count,

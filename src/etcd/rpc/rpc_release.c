@@ -138,16 +138,26 @@ static bool may_revoke(const struct rpc *r, const struct record *lease)
     return users_may(r->api->users, &r->caller.user, RIGHT_WRITE, ALL_KEYS);
 }
 
-static bool is_release(const struct rpc *r, const struct record *found)
+static bool is_release(const struct rpc *r, const struct release *release, const struct record *found)
+{
+    if (!record_exists(found))
+        return false;
+    if (release->lease != 0)
+        return may_revoke(r, found);
+    return record_expires(found) && comparison_holds(&release->condition, found);
+}
+
+static bool take_release(struct rpc *r, const struct record *found)
 {
     struct release release;
 
     CHECK(parse_release(r, &release));
-    if (!record_exists(found))
+    if (!is_release(r, &release, found))
         return false;
-    if (release.lease != 0)
-        return may_revoke(r, found);
-    return record_expires(found) && comparison_holds(&release.condition, found);
+    const struct throttled_release counted = {release.key, release.lease != 0 ? release.lease : found->revision,
+                                              r->request_bytes.size};
+    return throttle_take_release(r->api->throttle, throttled_user_of(r->api->users, &r->caller.user), counted,
+                                 r->api->loop->now_ms);
 }
 
 /* A flood of limited requests must hold no memory while it waits. */
@@ -164,16 +174,13 @@ static void admit_if_release(struct rpc *r)
 {
     const bool has_read = r->result->code == SERVICE_OK || r->result->code == SERVICE_NOT_FOUND;
 
-    if (has_read && !is_release(r, &r->result->found)) {
+    if (has_read && !take_release(r, &r->result->found)) {
         refuse(r);
         return;
     }
     r->stats.excess.kind = LIMIT_NONE;
-    if (!rpc_check_result(r))
-        return;
-    throttle_add_release(r->api->throttle, throttled_user_of(r->api->users, &r->caller.user), r->request_bytes.size,
-                         r->api->loop->now_ms);
-    rpc_handle_again(r);
+    if (rpc_check_result(r))
+        rpc_handle_again(r);
 }
 
 /* The read is linearizable, because a follower may not have applied the lock yet. */
