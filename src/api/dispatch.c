@@ -195,7 +195,8 @@ static void admit(struct exchange *x, struct new_request request)
     case REFUSED_UNKNOWN_USERS:
         if (!access_inquire(x))
             answer_error(x->request, 503, "not_ready",
-                         "this member does not know the cluster's users until it has caught up: ask another member");
+                         "this member cannot check credentials until it has caught up with a leader: "
+                         "ask another member");
         break;
     case REFUSED_OVERDUE:
     case REFUSED_NO_LEADER:

@@ -278,7 +278,7 @@ static void report_admission(struct run *r)
 static void follow_backup_auth(struct run *r)
 {
     const char *message = "restored from a backup that does not record whether authentication was required, and every "
-                          "client may do everything; set -users or -tls-client-ca, run \"raftctl user checks on\", or "
+                          "client may do everything; enable authentication (see raftd-security(7)), or "
                           "start this member once with -ignore-backup-auth";
     const enum auth_mode mode = datadir_identity(r->datadir)->backup_auth;
     struct why why = {""};
