@@ -87,10 +87,13 @@ static void warn_of_shadowed(struct users *users)
     struct bytes names = {.limit = BYTES_NO_LIMIT};
 
     users_visit(users, collect_shadowed, &names);
-    for (struct view rest = bytes_view(&names); rest.size > 0;)
+    for (struct view rest = bytes_view(&names); rest.size > 0;) {
+        const char *name = (const char *)text_cut(&rest, '\0').data;
+
         log_warn("the users file shadows a user of the store: its token and password are disabled until the line is "
                  "removed: user=%s",
-                 users_show_name((const char *)text_cut(&rest, '\0').data).text);
+                 users_show_name(name).text);
+    }
     bytes_clear(&names);
 }
 
