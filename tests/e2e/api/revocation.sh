@@ -131,7 +131,9 @@ reads_stale() {
 }
 start_member 2
 eventually "member 2 has the right as it was" 10 reads_stale
-equals "but checks its clients" 401 "$(as nobody GET 2 '/db/app/k?stale')"
+equals "but leaves an unknown token to a leader" 503 "$(as nobody GET 2 '/db/app/k?stale')"
+equals "and refuses a client without credentials" 401 \
+    "$(curl -s -o /dev/null -w '%{http_code}' "localhost:$(port 2)/db/app/k?stale")"
 # Each of these waits for a leader, and is sent again until one comes in time.
 until_decided() { # FILE PATH CURL-OPTION...
     for _ in $(seq 20); do

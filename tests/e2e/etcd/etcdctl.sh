@@ -82,7 +82,11 @@ try_commands() {
     matches "snapshot save" 'Snapshot saved' "$(ETCDCTL_ENDPOINTS=${ETCDCTL_ENDPOINTS##*,} ctl snapshot save saved)"
     check "raftd verify takes that file" "$raftd" verify saved
     check "raftd restore, too" "$raftd" restore saved node.4
-    start 4
+    if [ -n "${ETCDCTL_USER-}" ]; then
+        matches "the snapshot records that credentials were required" ignore-backup-auth \
+            "$(timeout "$patience" "$raftd" -p "$(port 4)" node.4 2>&1)"
+    fi
+    start 4 ${ETCDCTL_USER:+-ignore-backup-auth}
     eventually "the restored member is ready" 10 ready 4
     check "and has the keys" test_value 4 /a/1 uno
 }
