@@ -38,6 +38,7 @@ unsigned long long logger_dropped(void); /* lines that the buffer had no room fo
 bool logger_enabled(enum log_level level);
 void logger_write(enum log_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+/* The arguments are evaluated only if the level is enabled, so they must have no side effects. */
 #define log_at(level, ...)                                                                                             \
     do {                                                                                                               \
         if (logger_enabled(level))                                                                                     \

@@ -192,9 +192,11 @@ static const struct subcommand subcommands[] = {
      .run = run_restore_part,
      .least_operands = 1,
      .most_operands = 1,
-     .own_options = TAKES_PREFIX | TAKES_ALL | TAKES_DIFF | TAKES_YES | TAKES_DRY_RUN | TAKES_IN_PARTS,
+     .own_options = TAKES_PREFIX | TAKES_ALL | TAKES_MISSING | TAKES_DIFF | TAKES_YES | TAKES_DRY_RUN | TAKES_IN_PARTS |
+                    TAKES_FORCE,
      .traits = NEEDS_PREFIX,
-     .usage = "{-prefix PREFIX | -all} {FILE | -} [-diff] [-yes | -dry-run] [-in-parts]",
+     .usage = "{-prefix PREFIX | -all} {FILE | -} [-missing] [-diff] [-yes | -dry-run]\n"
+              "                       [-in-parts] [-force]",
      .summary = "Brings keys back from a backup, after a preview.",
      .example = "raftctl restore -prefix app/ monday.dump"},
     {.name = "restore",

@@ -95,6 +95,18 @@ void pairs_append_deletion(struct bytes *out, const struct record *r)
     bytes_append_text(out, ",\"delete\":true}\n");
 }
 
+void pairs_append_forced(struct bytes *out, const struct record *r)
+{
+    append_key(out, r->key);
+    pairs_append_value(out, &(struct pairs_value){.value = r->value}, SIZE_MAX);
+}
+
+void pairs_append_forced_deletion(struct bytes *out, struct view key)
+{
+    append_key(out, key);
+    bytes_append_text(out, ",\"delete\":true}\n");
+}
+
 void pairs_append_backup(struct bytes *out, enum pairs_format format, const struct record *r)
 {
     uint8_t buffer[OLD_LEASE_KEY_SIZE];

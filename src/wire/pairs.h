@@ -38,6 +38,9 @@ void pairs_append_backup(struct bytes *out, enum pairs_format format, const stru
  * makes one that sets the key. */
 void pairs_append_check(struct bytes *out, const struct record *r);
 void pairs_append_deletion(struct bytes *out, const struct record *r);
+/* The same changes without a condition. */
+void pairs_append_forced(struct bytes *out, const struct record *r);
+void pairs_append_forced_deletion(struct bytes *out, struct view key);
 /* pairs_append in pieces. The head is key, etag and ttl. Each call of pairs_append_value then
  * appends about `most` bytes of the value from `sent` on, and the last one, which returns true,
  * ends the line. */

@@ -373,22 +373,33 @@ static const char *parse_from(const struct typed *typed)
     return typed->values[OPTION_FROM];
 }
 
-/* The next command has the same environment, so its variables need not be repeated. */
-static struct bytes quote_connection(const struct typed *typed)
+/* options_read stores the environment's own pointer, unless an option overrides the variable. */
+static bool is_from_environment(const struct typed *typed, enum option_id id)
+{
+    return option_is_given(typed, id) && typed->values[id] == getenv(ctl_options[id].variable);
+}
+
+/* RAFTCTL_SERVERS is repeated, because it may have been set for this command only. The other
+ * variables cannot select another cluster. */
+static char *quote_invocation(const struct typed *typed)
 {
     static const enum option_id ids[] = {OPTION_SERVERS, OPTION_TOKEN_FILE, OPTION_CA, OPTION_CERT, OPTION_KEY};
     struct bytes words = {.limit = BYTES_NO_LIMIT};
 
-    for (size_t i = 0; i < sizeof ids / sizeof ids[0]; i++) {
-        const struct ctl_option *option = &ctl_options[ids[i]];
-        const char *value = typed->values[ids[i]], *inherited = getenv(option->variable);
-
-        if (value == NULL || (inherited != NULL && strcmp(value, inherited) == 0))
-            continue;
-        bytes_printf(&words, " -%s ", option->name);
-        shell_quote(&words, value);
+    if (is_from_environment(typed, OPTION_SERVERS)) {
+        bytes_printf(&words, "%s=", ctl_options[OPTION_SERVERS].variable);
+        shell_quote(&words, typed->values[OPTION_SERVERS]);
+        bytes_append_char(&words, ' ');
     }
-    return words;
+    bytes_append_text(&words, "raftctl");
+    for (size_t i = 0; i < sizeof ids / sizeof ids[0]; i++) {
+        if (!option_is_given(typed, ids[i]) || is_from_environment(typed, ids[i]))
+            continue;
+        bytes_printf(&words, " -%s ", ctl_options[ids[i]].name);
+        shell_quote(&words, typed->values[ids[i]]);
+    }
+    bytes_append_char(&words, '\0');
+    return (char *)words.data;
 }
 
 /* An empty value may be a variable that was not set, and must not mean all. */
@@ -478,6 +489,7 @@ static void parse_values(const struct subcommand *s, const struct typed *typed, 
     args->prefix = typed->values[OPTION_PREFIX];
     args->from = parse_from(typed);
     args->prune = option_is_given(typed, OPTION_PRUNE);
+    args->missing = option_is_given(typed, OPTION_MISSING);
     args->in_parts = option_is_given(typed, OPTION_IN_PARTS);
     args->sort = typed->values[OPTION_SORT];
     args->once = option_is_given(typed, OPTION_ONCE);
@@ -526,7 +538,7 @@ const struct subcommand *command_line_parse(int argc, char **argv, const struct 
     const struct subcommand *form = choose_form(table, named, &typed, args);
     keep_meaning_of_to(form, &typed);
     check_options(table, form, &typed);
-    args->connection = quote_connection(&typed);
+    args->invocation = quote_invocation(&typed);
     check_prefix_count(form, args);
     if (!option_is_given(&typed, OPTION_SERVERS))
         typed.values[OPTION_SERVERS] = DEFAULT_SERVERS;
@@ -541,7 +553,8 @@ void arguments_clear(struct arguments *args)
 {
     free(args->operands);
     args->operands = NULL;
-    bytes_clear(&args->connection);
+    free(args->invocation);
+    args->invocation = NULL;
     free(args->prefixes);
     args->prefixes = NULL;
 }

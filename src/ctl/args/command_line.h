@@ -40,10 +40,10 @@ struct arguments {
     struct when before_moment; /* in its place with BEFORE_IS_WHEN; "": not given */
     uint64_t limit, revision;  /* 0: not given */
     const char *from;          /* NULL: not given */
-    bool prune, in_parts;
-    /* The options of the command line that say how to reach the cluster, for a shell, each after a
-     * space. */
-    struct bytes connection;
+    bool prune, missing, in_parts;
+    /* The start of every command that is printed for pasting: "raftctl" with the settings that
+     * select this cluster, quoted for a shell. Owned. */
+    char *invocation;
     struct when at, to; /* "": not given */
 
     bool finish, cancel;

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/io/shell.h"
 
 struct operand operand_parse(const char *text)
 {
@@ -61,6 +62,16 @@ void operand_add_parameter(struct http_request *r, const char *name, const char 
     text_percent_encode(&encoded, view_of_text(text));
     http_add_to_path(r, "&%s=%.*s", name, (int)encoded.size, (const char *)encoded.data);
     bytes_clear(&encoded);
+}
+
+void operand_quote_prefix(struct bytes *out, const struct operand *prefix)
+{
+    if (prefix->decoded_size == 0) {
+        bytes_append_text(out, "-all");
+        return;
+    }
+    bytes_append_text(out, "-prefix ");
+    shell_quote(out, prefix->encoded);
 }
 
 void operand_clear(struct operand *operand)

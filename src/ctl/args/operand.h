@@ -25,6 +25,8 @@ struct operand operand_parse_prefix(const struct arguments *args);
 void operand_add_prefixes(const struct arguments *args, struct http_request *r);
 /* Adds the parameter NAME=TEXT, unless the text is NULL or empty. */
 void operand_add_parameter(struct http_request *r, const char *name, const char *text);
+/* Appends "-prefix PREFIX", quoted for a shell, or "-all". */
+void operand_quote_prefix(struct bytes *out, const struct operand *prefix);
 void operand_clear(struct operand *operand);
 
 #endif

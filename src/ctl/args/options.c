@@ -30,6 +30,7 @@ const struct ctl_option ctl_options[OPTION_COUNT] = {
                       .keeps_abbreviations = true},
     [OPTION_FROM] = {"from", "FILE", "read this backup, and ask no server", .own = TAKES_FROM},
     [OPTION_PRUNE] = {"prune", NULL, "also delete the keys that have no file", .own = TAKES_PRUNE},
+    [OPTION_MISSING] = {"missing", NULL, "restore only the keys that do not exist", .own = TAKES_MISSING},
     [OPTION_IN_PARTS] = {"in-parts", NULL, "at several revisions, if it is too much for one", .own = TAKES_IN_PARTS},
     [OPTION_TTL] = {"ttl", "TIME", "the time to live of the key, or of certificates", .own = TAKES_TTL,
                     .keeps_abbreviations = true},

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "ctl/args/confirm.h"
 #include "ctl/args/operand.h"
@@ -13,9 +14,27 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/io/progress.h"
+#include "ctl/io/shell.h"
 #include "ctl/io/spool.h"
 #include "ctl/keys/difference.h"
 #include "ctl/limits.h"
+
+/* For another, empty cluster, which was probably created for this restore. */
+static void explain_users(const struct backup_file *file, const char *path)
+{
+    struct bytes word = {.limit = BYTES_NO_LIMIT};
+
+    if (!file->has_users)
+        return;
+    shell_quote(&word, strcmp(path, "-") == 0 ? "FILE" : path);
+    output_flush();
+    warnx("this cluster is empty, and the backup's users and permissions will not be restored. To restore them too, "
+          "stop all members, empty their data directories, and run this on one machine instead:\n"
+          "  raftd restore -name NAME %.*s DATADIR\n"
+          "Then start the members: see \"A new cluster from a backup\" in raftd-operations(7).",
+          (int)word.size, word.data);
+    bytes_clear(&word);
+}
 
 /* ---- the whole store ---- */
 
@@ -26,12 +45,18 @@ struct content {
     bool has_users; /* of a backup */
 };
 
+static struct content content_of_status(const struct client *client)
+{
+    json_auto_t *status = fields_parse(&client->body);
+
+    return (struct content){.cluster = (uint64_t)field_number(status, "cluster"),
+                            .keys = (uint64_t)field_number(status, "keys")};
+}
+
 static struct content ask_for_present(struct client *client)
 {
     client_ask_or_exit(client, &(struct request){.http.path = "/status"});
-    json_auto_t *status = fields_parse(&client->body);
-    const struct content present = {.cluster = (uint64_t)field_number(status, "cluster"),
-                                    .keys = (uint64_t)field_number(status, "keys")};
+    const struct content present = content_of_status(client);
 
     if (present.cluster == 0)
         errx(EXIT_NOT_APPLIED, "%s is in no cluster yet", client->options.servers[client->current]);
@@ -83,6 +108,11 @@ int run_restore(struct ctl *ctl)
     const struct content backup = {.cluster = file.cluster, .keys = file.keys, .has_users = file.has_users};
     const struct content present = ask_for_present(&ctl->client);
     print_plan(&ctl->args, backup, present);
+    output_flush();
+    if (backup.keys == 0)
+        warnx("the backup is empty: it has no keys. If a reinstalled cluster made it, choose an older backup");
+    if (present.keys == 0 && present.cluster != backup.cluster)
+        explain_users(&file, ctl->args.operands[0]);
     confirm_or_exit(&ctl->args, "Restore");
     send_backup(&ctl->client, &file.spool, present.cluster);
     backup_file_close(&file);
@@ -100,22 +130,20 @@ static bool next_key(void *file, struct record *out)
     return backup_file_next(file, out);
 }
 
-/* A user may have the right to the keys, but not to /status. */
-static bool is_of_other_cluster(struct client *client, const struct backup_file *file)
+/* A user may have permission for the keys, but not for /status: the cluster is then 0. */
+static struct content try_for_present(struct client *client)
 {
     const enum outcome outcome = client_ask(client, &(struct request){.http.path = "/status"});
 
     if (outcome == OUTCOME_NOT_APPLIED)
         client_exit(client, outcome);
-    if (outcome != OUTCOME_DONE || file->cluster == 0)
-        return false;
-    json_auto_t *status = fields_parse(&client->body);
-    return (uint64_t)field_number(status, "cluster") != file->cluster;
+    return outcome == OUTCOME_DONE ? content_of_status(client) : (struct content){.cluster = 0};
 }
 
-static void describe_backup(struct client *client, const struct backup_file *file, const struct operand *prefix)
+static void describe_backup(struct ctl *ctl, const struct backup_file *file, const struct operand *prefix)
 {
-    const bool is_foreign = is_of_other_cluster(client, file);
+    const struct content present = try_for_present(&ctl->client);
+    const bool is_foreign = present.cluster != 0 && file->cluster != 0 && present.cluster != file->cluster;
 
     printf("The backup has %s", output_keys(file->keys_of_prefix).text);
     if (prefix->decoded_size > 0)
@@ -125,6 +153,15 @@ static void describe_backup(struct client *client, const struct backup_file *fil
     puts(".");
     if (is_foreign)
         printf("It is of another cluster, %" PRIu64 ".\n", file->cluster);
+    if (is_foreign && present.keys == 0)
+        explain_users(file, ctl->args.operands[0]);
+}
+
+static enum txn_conditions choose_conditions(const struct arguments *args)
+{
+    if (args->force)
+        return TXN_FORCED;
+    return args->missing ? TXN_CONDITIONAL : TXN_FORCEABLE;
 }
 
 int run_restore_part(struct ctl *ctl)
@@ -137,13 +174,15 @@ int run_restore_part(struct ctl *ctl)
         errx(EXIT_UNMET, "nothing was changed: %s has no such keys; raftctl ls -from FILE shows those that it has",
              file.spool.name);
     if (!ctl->args.json)
-        describe_backup(&ctl->client, &file, &prefix);
+        describe_backup(ctl, &file, &prefix);
     difference_apply(ctl, &(struct wanted_keys){.prefix = &prefix,
                                                 .source = file.spool.name,
                                                 .question = "Restore",
                                                 .next = next_key,
                                                 .context = &file,
-                                                .prunes = true});
+                                                .conditions = choose_conditions(&ctl->args),
+                                                .only_missing = ctl->args.missing,
+                                                .prunes = !ctl->args.missing});
     backup_file_close(&file);
     operand_clear(&prefix);
     return EXIT_DONE;

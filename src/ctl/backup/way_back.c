@@ -9,31 +9,14 @@
 #include "base/text.h"
 #include "ctl/io/shell.h"
 
-/* The name has the revision or the time, so that it replaces no other backup. */
-static void append_file(struct bytes *out, const char *before)
+/* The file name has the revision or the time, so that it replaces no other backup. */
+static void end_command(struct bytes *out, const char *before)
 {
     bytes_append_text(out, " before-");
     for (const char *c = before; *c != '\0'; c++)
         if (isalnum((unsigned char)*c))
             bytes_append_char(out, *c);
-    bytes_append_text(out, ".dump");
-}
-
-static void end_command(struct bytes *out, const struct arguments *args, const char *before)
-{
-    append_file(out, before);
-    bytes_append(out, args->connection.data, args->connection.size);
-    bytes_append_char(out, '\n');
-}
-
-static void append_restore(struct bytes *out, const struct operand *prefix)
-{
-    if (prefix->decoded_size == 0) {
-        bytes_append_text(out, "  raftctl restore -all");
-        return;
-    }
-    bytes_append_text(out, "  raftctl restore -prefix ");
-    shell_quote(out, prefix->encoded);
+    bytes_append_text(out, ".dump\n");
 }
 
 static void print_commands(const struct arguments *args, const char *before, const struct operand *prefixes,
@@ -41,17 +24,18 @@ static void print_commands(const struct arguments *args, const char *before, con
 {
     struct bytes text = {.limit = BYTES_NO_LIMIT};
 
-    bytes_append_text(&text, "A scheduled backup may have these keys. To fetch it, and to bring them back:\n"
-                             "  raftctl backup -before ");
+    bytes_append_text(&text, "A scheduled backup may have these keys. To fetch it, and to bring them back:\n");
+    bytes_printf(&text, "  %s backup -before ", args->invocation);
     shell_quote(&text, before);
-    end_command(&text, args, before);
+    end_command(&text, before);
     for (size_t i = 0; i < count; i++) {
-        append_restore(&text, &prefixes[i]);
-        end_command(&text, args, before);
+        bytes_printf(&text, "  %s restore ", args->invocation);
+        operand_quote_prefix(&text, &prefixes[i]);
+        end_command(&text, before);
     }
     if (count == 0) {
-        bytes_append_text(&text, "  raftctl restore -prefix PREFIX");
-        end_command(&text, args, before);
+        bytes_printf(&text, "  %s restore -prefix PREFIX", args->invocation);
+        end_command(&text, before);
         bytes_append_text(&text, "Put in the PREFIX of the keys, which is not known any more. With -all -dry-run in "
                                  "its place, restore shows all keys that differ.\n");
     }

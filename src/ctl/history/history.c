@@ -127,17 +127,20 @@ static bool is_before_floor(const struct when *since, const json_t *history)
 }
 
 /* Else the user takes a change that the history has lost for one that has not happened. */
-static void warn_if_cut(struct client *client, const struct when *since)
+static void warn_if_cut(struct ctl *ctl, const struct when *since)
 {
+    struct client *client = &ctl->client;
+
     if (client_ask(client, &(struct request){.http.path = "/status"}) != OUTCOME_DONE)
         return;
     json_auto_t *status = fields_parse(&client->body);
     const json_t *history = json_object_get(status, "history");
 
     if (field_has_text(history, "floor_time") && is_before_floor(since, history))
-        warnx("the history begins with revision %ld of %s. For keys from before that, raftctl undo -prefix PREFIX -to "
+        warnx("the history begins with revision %ld of %s. For keys from before that, %s undo -prefix PREFIX -to "
               "WHEN names the way through a backup",
-              field_number(history, "floor"), when_with_zone(field_text(history, "floor_time")).text);
+              field_number(history, "floor"), when_with_zone(field_text(history, "floor_time")).text,
+              ctl->args.invocation);
 }
 
 int run_history(struct ctl *ctl)
@@ -158,7 +161,7 @@ int run_history(struct ctl *ctl)
     if (h.row_count == 0)
         warn_of_no_changes(&h);
     if (!has_more && args->revision == 0 && (h.row_count == 0 || args->since.text[0] != '\0'))
-        warn_if_cut(&ctl->client, &args->since);
+        warn_if_cut(ctl, &args->since);
     if (has_more && args->json)
         printf("{\"next\":\"%s\"}\n", h.before);
     else if (has_more)

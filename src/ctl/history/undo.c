@@ -125,13 +125,13 @@ static void print_plan(struct client *client, const struct undoing *u, const jso
         puts("The store may then be full, and refuse writes until keys are deleted or -max-db-size is raised.");
 }
 
-static void print_result(struct client *client, const json_t *result)
+static void print_result(struct ctl *ctl, const json_t *result)
 {
     char done[sizeof "Done:  restored,  deleted,  skipped." + 3 * sizeof "-9223372036854775808"];
 
     snprintf(done, sizeof done, "Done: %ld restored, %ld deleted, %ld skipped.", field_number(result, restored.count),
              field_number(result, deleted.count), field_number(result, skipped.count));
-    undo_offer(client, done, field_number(result, "revision"), NULL);
+    undo_offer(ctl, done, field_number(result, "revision"), NULL);
 }
 
 static _Noreturn void exit_after_conflict(const struct ctl *ctl, const struct undoing *u)
@@ -148,13 +148,13 @@ static _Noreturn void exit_after_conflict(const struct ctl *ctl, const struct un
     if (u->revision != 0 && !reaches_before)
         errx(EXIT_UNMET,
              "nothing was changed, because keys have changed since revision %" PRIu64 ", with which the history "
-             "begins. raftctl history -revision %" PRIu64 " -diff shows the values before it, to be written again",
-             u->revision, u->revision);
+             "begins. %s history -revision %" PRIu64 " -diff shows the values before it, to be written again",
+             u->revision, ctl->args.invocation, u->revision);
     if (u->revision != 0)
         errx(EXIT_UNMET,
              "nothing was changed, because keys have changed since revision %" PRIu64 ". raftctl history KEY shows "
-             "how; raftctl undo -prefix PREFIX -to %" PRIu64 " takes later changes back, too",
-             u->revision, u->revision - 1);
+             "how; %s undo -prefix PREFIX -to %" PRIu64 " takes later changes back, too",
+             u->revision, ctl->args.invocation, u->revision - 1);
     errx(EXIT_UNMET, "nothing was changed, because keys have changed since the dry run: try again, or with -force");
 }
 
@@ -328,7 +328,7 @@ static int run_undo(struct ctl *ctl, struct undoing *u)
         return EXIT_DONE;
     /* With -force another client may have done it meanwhile, and "revision" is then that one's. */
     if (changes_keys(result))
-        print_result(&ctl->client, result);
+        print_result(ctl, result);
     else
         puts("Nothing was left to undo.");
     return EXIT_DONE;

@@ -6,41 +6,44 @@
 #include "ctl/io/output.h"
 #include "ctl/limits.h"
 
-static void print_keys_option(const struct operand *prefix)
+static void print_command(const struct arguments *args, const char *subcommand, const struct operand *prefix)
 {
-    if (prefix->decoded_size > 0)
-        printf("-prefix %s", prefix->encoded);
-    else
-        fputs("-all", stdout);
+    struct bytes command = {.limit = BYTES_NO_LIMIT};
+
+    bytes_printf(&command, "%s %s ", args->invocation, subcommand);
+    operand_quote_prefix(&command, prefix);
+    output_write(&command);
+    bytes_clear(&command);
 }
 
-static void offer_plan(const json_t *plan, const char *done, long revision, const struct operand *prefix)
+static void offer_plan(const struct ctl *ctl, const char *done, long revision, const struct operand *prefix)
 {
+    json_auto_t *plan = fields_parse(&ctl->client.body);
     const long skipped = field_number(plan, "skipped");
 
     if (field_number(plan, "restored") + field_number(plan, "deleted") > 0) {
         if (skipped > 0)
             printf("An undo will skip %s with a time to live or a lease.\n", output_keys((uint64_t)skipped).text);
-        printf("%s To take this back: raftctl undo %ld\n", done, revision);
+        printf("%s To take this back: %s undo %ld\n", done, ctl->args.invocation, revision);
         return;
     }
     printf("%s No undo brings back a key with a time to live or a lease.\n", done);
     if (prefix == NULL)
         return;
-    fputs("To see what they were: raftctl get ", stdout);
-    print_keys_option(prefix);
+    fputs("To see what they were: ", stdout);
+    print_command(&ctl->args, "get", prefix);
     printf(" -at %ld\n", revision - 1);
 }
 
-static void explain_refusal(const struct client *client, const char *done, long revision, const struct operand *prefix)
+static void explain_refusal(const struct ctl *ctl, const char *done, long revision, const struct operand *prefix)
 {
-    json_auto_t *refusal = fields_parse(&client->body);
-    const long status = client->answer.status;
+    json_auto_t *refusal = fields_parse(&ctl->client.body);
+    const long status = ctl->client.answer.status;
 
     fputs(done, stdout);
     if (status == HTTP_CONFLICT && prefix != NULL && field_exists(refusal, "to")) {
-        fputs(" Some have been written again. To take both back: raftctl undo ", stdout);
-        print_keys_option(prefix);
+        fputs(" Some have been written again. To take both back: ", stdout);
+        print_command(&ctl->args, "undo", prefix);
         printf(" -to %ld", revision - 1);
     } else if (status == HTTP_GONE) {
         fputs(" This cannot be undone, since the history has no room for it.", stdout);
@@ -50,17 +53,15 @@ static void explain_refusal(const struct client *client, const char *done, long 
     putchar('\n');
 }
 
-void undo_offer(struct client *client, const char *done, long revision, const struct operand *prefix)
+void undo_offer(struct ctl *ctl, const char *done, long revision, const struct operand *prefix)
 {
     struct request r = {.http.method = "POST", .answer_ms = UNDO_OFFER_MS};
 
     http_set_path(&r.http, "/undo?revision=%ld&dry-run", revision);
-    const enum outcome outcome = client_ask(client, &r);
+    const enum outcome outcome = client_ask(&ctl->client, &r);
     http_request_clear(&r.http);
-    if (outcome != OUTCOME_DONE) {
-        explain_refusal(client, done, revision, prefix);
-        return;
-    }
-    json_auto_t *plan = fields_parse(&client->body);
-    offer_plan(plan, done, revision, prefix);
+    if (outcome != OUTCOME_DONE)
+        explain_refusal(ctl, done, revision, prefix);
+    else
+        offer_plan(ctl, done, revision, prefix);
 }

@@ -4,11 +4,11 @@
 #define CTL_HISTORY_UNDO_OFFER_H
 
 #include "ctl/args/operand.h"
-#include "ctl/client/client.h"
+#include "ctl/ctl.h"
 
 /* Prints the sentence `done` about the change of that revision, and after it the command, or why
  * there is none. The change is done, so no answer is an error. `prefix` is that of all its keys,
  * and may be NULL. */
-void undo_offer(struct client *client, const char *done, long revision, const struct operand *prefix);
+void undo_offer(struct ctl *ctl, const char *done, long revision, const struct operand *prefix);
 
 #endif

@@ -5,6 +5,7 @@
 #include <err.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "ctl/args/confirm.h"
@@ -21,6 +22,10 @@ struct difference {
     struct large_txn txn;
     uint64_t seen;   /* the greatest revision of a present key */
     uint64_t shared; /* keys that both sides have */
+
+    /* With the prefix "app": whether a key is below app/, and the first name such as app-dev/. */
+    bool has_directory;
+    struct bytes sibling; /* encoded */
 };
 
 static const struct record absent = {.revision = 0};
@@ -33,7 +38,10 @@ static void compare_wanted_key(struct difference *d, const struct record *wanted
         preview_skip(&d->preview, wanted->key, PREVIEW_HAS_TIME);
     } else if (record_exists(present) && view_equal(wanted->value, present->value)) {
         preview_count(&d->preview, FATE_UNCHANGED);
-        large_txn_check(&d->txn, &next);
+        if (!d->wanted->only_missing)
+            large_txn_check(&d->txn, &next);
+    } else if (record_exists(present) && d->wanted->only_missing) {
+        preview_skip(&d->preview, wanted->key, "it exists, with another value");
     } else {
         preview_set(&d->preview, &next, present);
         large_txn_set(&d->txn, &next);
@@ -48,7 +56,7 @@ static void compare_other_key(struct difference *d, const struct record *present
     if (record_expires(present))
         obstacle = PREVIEW_HAS_TIME;
     if (!wanted->prunes) {
-        if (obstacle == NULL)
+        if (obstacle == NULL && !wanted->only_missing)
             preview_count(&d->preview, FATE_KEPT);
     } else if (obstacle != NULL) {
         preview_skip(&d->preview, present->key, obstacle);
@@ -56,6 +64,28 @@ static void compare_other_key(struct difference *d, const struct record *present
         preview_delete(&d->preview, present);
         large_txn_delete(&d->txn, present);
     }
+}
+
+static void note_directory(struct difference *d, struct view key)
+{
+    const size_t size = d->wanted->prefix->decoded_size;
+
+    if (size == 0 || key.size <= size || key.data[size - 1] == '/')
+        return;
+    const uint8_t *slash = memchr(key.data + size, '/', key.size - size);
+    if (slash == key.data + size)
+        d->has_directory = true;
+    else if (d->sibling.size == 0)
+        key_encode(&d->sibling, slash != NULL ? view_of(key.data, (size_t)(slash + 1 - key.data)) : key);
+}
+
+static void warn_of_sibling(const struct difference *d)
+{
+    const char *prefix = d->wanted->prefix->encoded;
+
+    if (d->has_directory && d->sibling.size > 0)
+        warnx("the prefix %s also includes %.*s; to exclude such keys, use the prefix %s/", prefix,
+              (int)d->sibling.size, d->sibling.data, prefix);
 }
 
 /* Negative: the next key is only wanted; positive: only present. NULL: that side has ended. */
@@ -77,6 +107,7 @@ static void compare_all(struct difference *d, struct listing *listing)
     while (has_wanted || has_present) {
         const int order = compare_sides(has_wanted ? &wanted : NULL, has_present ? &present : NULL);
 
+        note_directory(d, order > 0 ? present.key : wanted.key);
         if (order > 0)
             compare_other_key(d, &present);
         else
@@ -119,16 +150,18 @@ static void check_parts(const struct arguments *args, size_t parts)
 
 void difference_apply(struct ctl *ctl, const struct wanted_keys *wanted)
 {
-    struct difference d = {.wanted = wanted};
+    struct difference d = {.wanted = wanted, .sibling.limit = BYTES_NO_LIMIT};
     struct listing listing;
 
     listing_open(&listing, ctl, wanted->prefix);
     preview_init(&d.preview, &ctl->args);
-    large_txn_open(&d.txn);
+    large_txn_open(&d.txn, wanted->conditions);
     compare_all(&d, &listing);
     listing_close(&listing);
     preview_end(&d.preview);
     output_flush();
+    warn_of_sibling(&d);
+    bytes_clear(&d.sibling);
 
     const size_t parts = large_txn_finish(&d.txn);
     if (parts > 0) {

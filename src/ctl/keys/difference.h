@@ -9,6 +9,7 @@
 
 #include "ctl/args/operand.h"
 #include "ctl/ctl.h"
+#include "ctl/keys/large_txn.h"
 #include "wire/record.h"
 
 struct wanted_keys {
@@ -20,7 +21,9 @@ struct wanted_keys {
     bool (*next)(void *context, struct record *out);
     void *context;
 
-    bool prunes; /* the other keys of the prefix are deleted */
+    enum txn_conditions conditions;
+    bool only_missing; /* existing keys are neither written nor checked */
+    bool prunes;       /* the other keys of the prefix are deleted */
     /* Why the source cannot have this key, which is then not deleted; NULL: it can. The function
      * may be NULL, too. */
     const char *(*cannot_have)(void *context, struct view key);

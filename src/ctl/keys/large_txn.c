@@ -88,9 +88,10 @@ static struct bytes *add_change(struct large_txn *t, const struct record *r)
     return lines_add(&t->changes, size);
 }
 
-void large_txn_open(struct large_txn *t)
+void large_txn_open(struct large_txn *t, enum txn_conditions conditions)
 {
-    *t = (struct large_txn){.part_ends.limit = BYTES_NO_LIMIT, .key_of_longest.limit = BYTES_NO_LIMIT};
+    *t = (struct large_txn){
+        .conditions = conditions, .part_ends.limit = BYTES_NO_LIMIT, .key_of_longest.limit = BYTES_NO_LIMIT};
     lines_open(&t->changes);
     lines_open(&t->checks);
 }
@@ -102,19 +103,25 @@ void large_txn_set(struct large_txn *t, const struct record *r)
         bytes_reset(&t->key_of_longest);
         key_encode(&t->key_of_longest, r->key);
     }
-    pairs_append(add_change(t, r), r);
+    if (t->conditions == TXN_FORCED)
+        pairs_append_forced(add_change(t, r), r);
+    else
+        pairs_append(add_change(t, r), r);
 }
 
 void large_txn_delete(struct large_txn *t, const struct record *r)
 {
     const struct record deleted = {.key = r->key, .revision = r->revision};
 
-    pairs_append_deletion(add_change(t, &deleted), &deleted);
+    if (t->conditions == TXN_FORCED)
+        pairs_append_forced_deletion(add_change(t, &deleted), r->key);
+    else
+        pairs_append_deletion(add_change(t, &deleted), &deleted);
 }
 
 void large_txn_check(struct large_txn *t, const struct record *r)
 {
-    if (fits(t->checks.size))
+    if (t->conditions != TXN_FORCED && fits(t->checks.size))
         pairs_append_check(lines_add(&t->checks, (struct txn_size){1, TXN_STEP_BYTES + r->key.size}), r);
 }
 
@@ -144,7 +151,7 @@ void large_txn_close(struct large_txn *t)
 /* ---- sending ---- */
 
 /* A 412 has a line for each of the first keys whose condition failed, and a 409 none. */
-static _Noreturn void exit_after_conflict(const struct client *client, const char *effect)
+static _Noreturn void exit_after_conflict(const struct large_txn *t, const struct client *client, const char *effect)
 {
     json_t *lines = client->answer.status == HTTP_PRECONDITION_FAILED ? fields_parse_lines(&client->body) : NULL;
     struct bytes keys = {.limit = BYTES_NO_LIMIT};
@@ -157,7 +164,9 @@ static _Noreturn void exit_after_conflict(const struct client *client, const cha
         bytes_append_text(&keys, json_array_size(lines) > UNDO_PRINTED_KEYS_MAX ? ", ...)" : ")");
     bytes_append_char(&keys, '\0');
     json_decref(lines);
-    errx(EXIT_UNMET, "%s, because keys have changed since the preview%s: try again", effect, keys.data);
+    errx(EXIT_UNMET, "%s, because keys have changed since the preview%s: try again%s", effect, keys.data,
+         t->conditions == TXN_FORCEABLE ? ", or add -force to overwrite them, or -missing to restore only deleted keys"
+                                        : "");
 }
 
 static _Noreturn void exit_in_part(const struct large_txn *t, size_t number, const struct client *client,
@@ -167,7 +176,7 @@ static _Noreturn void exit_in_part(const struct large_txn *t, size_t number, con
     const char *effect = number == 0 ? "nothing was changed" : "the other parts were not written";
 
     if (outcome == OUTCOME_UNMET || strcmp(answer->code, "changed") == 0)
-        exit_after_conflict(client, effect);
+        exit_after_conflict(t, client, effect);
     if (outcome == OUTCOME_UNKNOWN)
         errx(EXIT_UNKNOWN, "the outcome is unknown: %s; the same command again shows what is left to do",
              answer->why.text);
@@ -195,7 +204,7 @@ static void print_done(const struct large_txn *t, size_t number, struct ctl *ctl
         snprintf(done, sizeof done, "Part %zu of %zu is done, at revision %ld.", number + 1, count_parts(t), revision);
     else
         snprintf(done, sizeof done, "Done, at revision %ld.", revision);
-    undo_offer(&ctl->client, done, revision, NULL);
+    undo_offer(ctl, done, revision, NULL);
     output_flush();
 }
 
@@ -213,7 +222,7 @@ void large_txn_send(const struct large_txn *t, struct ctl *ctl, const struct ope
         if (r.http.body.size > TXN_SMALL_MAX_BYTES)
             r.http.progress = &progress;
         http_set_path(&r.http, "/txn");
-        if (number == 0 && prefix != NULL)
+        if (number == 0 && prefix != NULL && t->conditions != TXN_FORCED)
             http_add_to_path(&r.http, "?prefix=%s&seen=%" PRIu64, prefix->encoded, seen);
         const enum outcome outcome = client_ask(&ctl->client, &r);
         http_request_clear(&r.http);

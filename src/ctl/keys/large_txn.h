@@ -25,7 +25,14 @@ struct txn_lines {
     struct txn_size size; /* of the last part */
 };
 
+enum txn_conditions {
+    TXN_CONDITIONAL,
+    TXN_FORCEABLE, /* the same, and a conflict suggests -force and -missing */
+    TXN_FORCED     /* no condition is sent */
+};
+
 struct large_txn {
+    enum txn_conditions conditions;
     struct txn_lines changes, checks;
     struct bytes part_ends; /* a uint64_t for each part: its end in `changes` */
     /* For the message if a member refuses a value. */
@@ -33,7 +40,7 @@ struct large_txn {
     size_t longest;
 };
 
-void large_txn_open(struct large_txn *t);
+void large_txn_open(struct large_txn *t, enum txn_conditions conditions);
 void large_txn_set(struct large_txn *t, const struct record *r);
 void large_txn_delete(struct large_txn *t, const struct record *r);
 /* A condition without a change. These are sent only if one part has room for everything. */

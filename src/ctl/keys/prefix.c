@@ -1,4 +1,5 @@
 /* get and del for all keys of a prefix. */
+#include <err.h>
 #include <stdint.h>
 #include <stdio.h>
 
@@ -65,6 +66,27 @@ static json_t *send_deletion(struct ctl *ctl, struct request *r)
     return fields_parse(&ctl->client.body);
 }
 
+/* The prefix "app" includes app-dev/. `count` is the number of all its keys. */
+static void warn_of_siblings(struct client *client, const struct operand *prefix, uint64_t count)
+{
+    if (prefix->decoded_size == 0 || prefix->decoded[prefix->decoded_size - 1] == '/')
+        return;
+    struct request dry_run = deletion_of(prefix);
+
+    http_add_to_path(&dry_run.http, "/&dry-run");
+    const enum outcome outcome = client_ask(client, &dry_run);
+    http_request_clear(&dry_run.http);
+    if (outcome != OUTCOME_DONE)
+        return;
+    json_auto_t *plan = fields_parse(&client->body);
+    const uint64_t below = (uint64_t)field_number(plan, "deleted");
+
+    output_flush();
+    if (below > 0 && below < count)
+        warnx("this includes %s outside %s/; to exclude such keys, use the prefix %s/", output_keys(count - below).text,
+              prefix->encoded, prefix->encoded);
+}
+
 static void show_dry_run(struct ctl *ctl, const struct operand *prefix)
 {
     struct request dry_run = deletion_of(prefix);
@@ -80,14 +102,15 @@ static void show_dry_run(struct ctl *ctl, const struct operand *prefix)
         printf("This will delete %s with the prefix %s\n", output_keys(count).text, prefix->encoded);
     else
         printf("This will delete all that the cluster has: %s\n", output_keys(count).text);
+    warn_of_siblings(&ctl->client, prefix, count);
 }
 
-static void print_deleted(struct client *client, uint64_t count, long revision, const struct operand *prefix)
+static void print_deleted(struct ctl *ctl, uint64_t count, long revision, const struct operand *prefix)
 {
     char done[sizeof "Deleted ." + sizeof output_keys(count).text];
 
     snprintf(done, sizeof done, "Deleted %s.", output_keys(count).text);
-    undo_offer(client, done, revision, prefix);
+    undo_offer(ctl, done, revision, prefix);
 }
 
 int run_del_prefix(struct ctl *ctl)
@@ -104,7 +127,7 @@ int run_del_prefix(struct ctl *ctl)
     if (count == 0) /* another client was faster, and "revision" is that one's */
         listing_exit_without_keys(&prefix);
     if (!ctl->args.json)
-        print_deleted(&ctl->client, count, field_number(result, "revision"), &prefix);
+        print_deleted(ctl, count, field_number(result, "revision"), &prefix);
     operand_clear(&prefix);
     return EXIT_DONE;
 }

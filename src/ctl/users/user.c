@@ -14,11 +14,8 @@
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
+#include "ctl/io/shell.h"
 #include "ctl/io/visible.h"
-
-/* For "%.*s" in a command that the user is to type next. */
-#define CONNECTION(args)                                                                                               \
-    (int)(args)->connection.size, (args)->connection.size > 0 ? (char *)(args)->connection.data : ""
 
 /* ---- the request ---- */
 
@@ -66,8 +63,8 @@ void user_warn_if_unchecked(const struct arguments *args, const json_t *answer)
     output_flush();
     if (!field_is_true(answer, "checked"))
         warnx("nobody is checked, so rights have no effect. To switch checks on, with an administrator's token in "
-              "FILE: raftctl%.*s user checks on -token-file FILE",
-              CONNECTION(args));
+              "FILE: %s user checks on -token-file FILE",
+              args->invocation);
 }
 
 /* Prints what every answer can have, and returns that answer. */
@@ -139,6 +136,17 @@ int run_user_add(struct ctl *ctl)
     return EXIT_DONE;
 }
 
+static void offer_finish(const struct arguments *args, const char *name)
+{
+    struct bytes word = {.limit = BYTES_NO_LIMIT};
+
+    if (name[0] == '-')
+        bytes_append_text(&word, "-- ");
+    shell_quote(&word, name);
+    warnx("the old token lasts until: %s user rotate -finish %.*s", args->invocation, (int)word.size, word.data);
+    bytes_clear(&word);
+}
+
 int run_user_rotate(struct ctl *ctl)
 {
     if (ctl->args.finish + ctl->args.cancel + (ctl->args.out != NULL) > 1)
@@ -152,8 +160,7 @@ int run_user_rotate(struct ctl *ctl)
     }
     json_auto_t *answer = make_token_or_exit(ctl, body);
     if (field_number(answer, "tokens") > 1)
-        warnx("the old token lasts until: raftctl%.*s user rotate -finish %s", CONNECTION(&ctl->args),
-              field_text(answer, "name"));
+        offer_finish(&ctl->args, field_text(answer, "name"));
     return EXIT_DONE;
 }
 

@@ -45,7 +45,7 @@ gives 0 'changed other$' history -since $((latest - 1))
 
 for when in "$evening" "$revision"; do
     gives 2 'raftctl backup -before .*raftctl restore -prefix app/' undo -prefix app/ -to "$when"
-    mapfile -t commands < <(sed -n 's/^  raftctl/raftctl/p' <<<"$said")
+    mapfile -t commands < <(sed -n 's/^  //p' <<<"$said")
     equals "it names two commands" 2 ${#commands[@]}
     matches "the first fetches the backup" 'saved the backup of .* 3 keys' "$(eval "${commands[0]}")"
     matches "the second shows the keys, and asks" 'app/colour.*app/size.*\[y/N\]' "$(on_terminal y "${commands[1]}")"

@@ -38,7 +38,7 @@ gives 3 'create app/db/main.conf "host = a\\nport = 1\\n".*create 11 keys.*give 
 check "no name reaches the terminal as it is" test "${said//$'\e'/}" = "$said"
 gives 0 'create 11 keys' apply -prefix app/ site -dry-run
 equals "without a terminal and without -yes nothing is written" "" "$(ctl ls)"
-gives 0 'Done, at revision [0-9]+\. To take this back: raftctl undo [0-9]+$' apply -prefix app/ site -yes
+gives 0 'Done, at revision [0-9]+\. To take this back: RAFTCTL_SERVERS=[^ ]+ raftctl undo [0-9]+$' apply -prefix app/ site -yes
 equals "all keys have one revision" "$(newest)" "$(ctl ls -json | grep -oE '"etag":[0-9]+' | cut -d : -f 2 | sort -u)"
 equals "a name is not decoded" x "$(ctl get app/100%2541)"
 equals ".git is skipped at any depth" app/.gitignore "$(ctl ls | grep -F .git)"

@@ -43,7 +43,8 @@ for verb in get del; do
 done
 gives 3 'delete 3 keys with the prefix app/.*-yes' del -prefix app/
 gives 0 '^This will delete all that the cluster has: 4 keys$' del -all -dry-run -yes
-gives 0 'Deleted 3 keys. To take this back: raftctl undo [0-9]+$' -servers "$follower" del -prefix app/ -yes
+gives 0 "Deleted 3 keys. To take this back: raftctl -servers $follower undo [0-9]+$" \
+    -servers "$follower" del -prefix app/ -yes
 deletion=${said##* }
 gives 0 '^apple$' ls
 gives 1 'no key begins' del -prefix app/ -yes
@@ -136,7 +137,7 @@ gives 0 "begins with revision $replaced" -servers "$follower" compact "$replaced
 gives 2 'only in backups' -servers "$follower" get secret -at "$written"
 gives 0 "^\\{\"floor\":$replaced\\}$" -servers "$follower" compact "$written" -json
 gives 2 future compact 999999999 -yes
-gives 1 "the history begins. raftctl history -revision $replaced -diff shows" undo "$replaced" -yes
+gives 1 "the history begins. [^ ]+ raftctl history -revision $replaced -diff shows" undo "$replaced" -yes
 gives 0 '-old.*\+new' history -revision "$replaced" -diff
 
 # ---- members ----

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # A part of a backup: raftctl restore -prefix, get and ls with -from, and the commands that an undo
 # below the floor names.
+# shellcheck disable=SC2088 # a tilde in a key must stay
 . "$(dirname "$0")/../lib.sh"
 begin 32
 . "$top/tests/e2e/ctl/lib.sh"
@@ -85,7 +86,7 @@ gives 64 'the prefix is empty' restore -prefix '' old.dump -yes
 check "these change nothing" cmp damaged <(ctl get -all)
 
 for file in "${backups[@]}" -; do
-    gives 0 'To take this back: raftctl undo [0-9]+$' restore -prefix app/ "$file" -yes < <(cat old.dump)
+    gives 0 'To take this back: RAFTCTL_SERVERS=[^ ]+ raftctl undo [0-9]+$' restore -prefix app/ "$file" -yes < <(cat old.dump)
     check "the keys are as they were" cmp wanted <(ctl get -prefix app/ | grep -v ^app/lock)
     equals "other keys keep their values" later/later/me "$(ctl get ap)/$(ctl get app0)/$(ctl get app/lock)"
     equals "and an equal one its revision" "$same" "$(ctl get app/same -json)"
@@ -93,6 +94,74 @@ for file in "${backups[@]}" -; do
     check "the undo takes it back" cmp damaged <(ctl get -all)
 done
 gives 0 'change 4 and delete 1' restore -all old.dump -dry-run
+
+# ---- a prefix that is being written ----
+
+for key in hot/{lost,same,clock} hot-dev/x; do ctl put "$key" old; done
+ctl backup hot.dump
+ctl del hot/lost
+ctl put hot/clock 0
+ctl put hot/extra 0
+
+# restore_while_written VALUE OPTION...: writes keys between the preview and the confirmation.
+restore_while_written() {
+    : >screen
+    # shellcheck disable=SC2094 # the answer waits for the question
+    {
+        wait_for $((20 * slow)) grep -q 'y/N' screen
+        for key in clock extra; do ctl put hot/$key "$1"; done
+        ctl put hot/same old
+        echo y
+    } | timeout $((30 * slow)) script -qec "$raftctl restore -prefix hot/ hot.dump ${*:2}" /dev/null >screen
+}
+
+restore_while_written 1
+matches "a conflict names both options" 'nothing was changed.*-force.*-missing' "$(<screen)"
+restore_while_written 2 -missing
+equals "-missing restores the deleted key only" "hot/clock 2 hot/extra 2 hot/lost old hot/same old" \
+    "$(ctl get -prefix hot/ | xargs)"
+restore_while_written 3 -force
+equals "-force overwrites and deletes" "hot/clock old hot/lost old hot/same old" "$(ctl get -prefix hot/ | xargs)"
+ctl del hot/clock
+restore_while_written 4 -missing
+equals "-missing does not overwrite a key that was just created" 4 "$(ctl get hot/clock)"
+
+gives 0 'the prefix hot also includes hot-dev/; .* use the prefix hot/' restore -prefix hot hot.dump -dry-run
+gives 0 'includes 1 key outside hot/; .* use the prefix hot/' del -prefix hot -dry-run
+for prefix in hot/ hot-dev ho; do
+    equals "the prefix $prefix gets no warning" "" \
+        "$({ ctl restore -prefix $prefix hot.dump -dry-run && ctl del -prefix $prefix -dry-run; } 2>&1 >/dev/null)"
+done
+
+# ---- a second, empty cluster ----
+
+start 2
+eventually "a second cluster is ready" 10 ready 2
+ctl backup empty.dump -servers "$(at 2)"
+gives 0 'the backup is empty' restore empty.dump -dry-run
+ctl user add -- -web >/dev/null 2>&1
+ctl backup 'with users.dump'
+gives 0 "raftd restore -name NAME 'with users.dump' DATADIR" restore 'with users.dump' -dry-run -servers "$(at 2)"
+gives 0 "raftd restore -name NAME 'with users.dump' DATADIR" restore -all 'with users.dump' -dry-run -servers "$(at 2)"
+
+# paste_offer ARGUMENT...: runs the command at the end of `said`.
+paste_offer() {
+    PATH=$build:$PATH bash -c "${said##*: } $*"
+}
+
+ctl put '~/a' 1 -servers "$(at 2)"
+gives 0 Deleted del -all -yes -servers "$(at 2)"
+check "the offered undo runs" paste_offer -yes
+equals "in the cluster of -servers" 1 "$(ctl get '~/a' -servers "$(at 2)")"
+RAFTCTL_SERVERS=$(at 2) gives 0 Deleted del -all -yes
+check "the offered undo runs" paste_offer -yes
+equals "in the cluster of a variable for one command" 1 "$(ctl get '~/a' -servers "$(at 2)")"
+ctl put '~/a' 2 -ttl 1h -servers "$(at 2)"
+gives 0 'what they were' del -prefix '~/' -yes -servers "$(at 2)"
+equals "an offered prefix is quoted" '~/a "2"' "$(paste_offer)"
+gives 0 'lasts until' user rotate -- -web
+check "an offered name may begin with a dash" paste_offer
+stop 2
 
 # ---- an undo below the floor ----
 
@@ -102,11 +171,11 @@ for value in 1 2; do ctl put other $value; done
 ctl compact "$(ctl history -limit 1 2>/dev/null | awk 'NR == 2 { print $1 }')" -yes >/dev/null
 file=before-$deletion.dump
 gives 2 "
-  raftctl backup -before $deletion $file -servers 127.0.0.1:$(port 1)
-  raftctl restore -prefix app/ $file -servers 127.0.0.1:$(port 1)\$" \
+  raftctl -servers 127.0.0.1:$(port 1) backup -before $deletion $file
+  raftctl -servers 127.0.0.1:$(port 1) restore -prefix app/ $file\$" \
     undo -prefix app/ -to $((deletion - 1)) -servers "127.0.0.1:$(port 1)"
 gives 2 "backup -before $deletion $file
-  raftctl restore -prefix PREFIX $file
+  RAFTCTL_SERVERS=$(at 1) raftctl restore -prefix PREFIX $file
 " undo "$deletion"
 gives 2 "restore -prefix '~%24%28x%29%27' " undo -prefix "~\$(x)'" -to 2
 

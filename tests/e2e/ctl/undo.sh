@@ -82,7 +82,7 @@ Taking the changes of web to all keys back to revision $then will
   restore 2 keys: web/a, web/b
   leave 1 key that another user has changed since: web/c$" undo -by web -to "$then" -diff -dry-run
 web gives 2 'may not write' undo -by web -to "$then" -yes
-gives 0 'Done: 2 restored, 0 deleted, 0 skipped. To take this back: raftctl undo ([0-9]+)$' undo -by web -to "$then" -yes
+gives 0 'Done: 2 restored, 0 deleted, 0 skipped. To take this back: RAFTCTL_SERVERS=[^ ]+ raftctl undo ([0-9]+)$' undo -by web -to "$then" -yes
 undone=${BASH_REMATCH[1]}
 gives 0 $'^secret "new"\nweb/a "port 80.nworkers 4.n"\nweb/b "old"\nweb/c "mended"$' get -all
 check "the log names the user" grep -q "changes undone: user=alice .* revision=$undone .* by=\"web\"" node.1.log
@@ -117,13 +117,13 @@ equals "only those keys are back" "500 0" "$(ctl ls /registry/ | grep -c shop) $
 # ---- what del offers ----
 
 put locks/a me -ttl 1h
-gives 0 'Deleted 1 key. No undo brings back a key with a time.*: raftctl (get -prefix locks/ -at [0-9]+)$' \
+gives 0 'Deleted 1 key. No undo brings back a key with a time.*: [^ ]+ raftctl (get -prefix locks/ -at [0-9]+)$' \
     del -prefix locks/ -yes
 # shellcheck disable=SC2086 # a list of words
 gives 0 '^locks/a "me"$' ${BASH_REMATCH[1]}
 put locks/a me -ttl 1h
 put locks/b me
-gives 0 $'will skip 1 key with a time.*\nDeleted 2 keys. To take this back: raftctl undo [0-9]+$' del -prefix locks/ -yes
+gives 0 $'will skip 1 key with a time.*\nDeleted 2 keys. To take this back: RAFTCTL_SERVERS=[^ ]+ raftctl undo [0-9]+$' del -prefix locks/ -yes
 gives 0 'Done: 1 restored, 0 deleted, 1 skipped' undo "${said##* }" -yes
 
 # ---- a search is bounded ----
@@ -154,7 +154,7 @@ start_named -max-db-size 16M
 for size_and_count in '4000 2200' '900 10000'; do
     read -r size count <<<"$size_and_count"
     fill k/ "$count" "$(printf "%${size}s" | tr ' ' x)"
-    gives 0 "Deleted $count keys. To take this back: raftctl undo [0-9]+$" del -prefix k/ -yes
+    gives 0 "Deleted $count keys. To take this back: RAFTCTL_SERVERS=[^ ]+ raftctl undo [0-9]+$" del -prefix k/ -yes
     gives 0 "Done: $count restored" undo "${said##* }" -yes
     gives 0 '' put k/more v
     equals "all keys are there" $((count + 1)) "$(ctl ls | wc -l)"
