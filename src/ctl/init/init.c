@@ -49,6 +49,7 @@ enum { COMMON_AUTHORITY, COMMON_SECRET, COMMON_USERS, COMMON_FILES };
 static const char *const common_names[COMMON_FILES] = {LAYOUT_AUTHORITY, LAYOUT_SECRET, LAYOUT_USERS};
 struct common {
     struct bytes files[COMMON_FILES];
+    struct bytes added_options; /* by the operator, to LAYOUT_OPTIONS */
 };
 
 /* ---- what the user has typed or saved ---- */
@@ -300,13 +301,20 @@ static void certify_machine(const struct setup *s, const struct machine *m, stru
 static void add_machine_files(struct setup *s, const struct machines *added, struct common *common)
 {
     for (const struct machine *m = added->all; m < added->all + added->count; m++) {
-        layout_write_options(m, &s->machines, add_file(s, m->folder, LAYOUT_OPTIONS));
+        struct bytes *options = add_file(s, m->folder, LAYOUT_OPTIONS);
+
+        layout_write_options(m, &s->machines, options);
+        if (common->added_options.size > 0) {
+            bytes_append_text(options, "# Copied from the other members. These lines override those above.\n");
+            bytes_append(options, common->added_options.data, common->added_options.size);
+        }
         certify_machine(s, m, add_file(s, m->folder, LAYOUT_CERTIFICATE));
         for (int i = 0; i < COMMON_FILES; i++)
             bytes_append(add_file(s, m->folder, common_names[i]), common->files[i].data, common->files[i].size);
     }
     for (int i = 0; i < COMMON_FILES; i++)
         bytes_clear(&common->files[i]);
+    bytes_clear(&common->added_options);
 }
 
 static struct path absolute(const char *path)
@@ -346,7 +354,7 @@ static void add_top_files(struct setup *s)
 /* The members' secret has the form of a token. */
 static struct common new_common(const struct setup *s, const struct token *admin)
 {
-    struct common common;
+    struct common common = {.added_options = {.limit = BYTES_NO_LIMIT}};
 
     for (int i = 0; i < COMMON_FILES; i++)
         bytes_init(&common.files[i], BYTES_NO_LIMIT);
@@ -402,6 +410,19 @@ static struct bytes read_common_file(const struct setup *s, const char *name)
     return content;
 }
 
+static struct bytes read_added_options(const struct setup *s, const struct machines *present)
+{
+    struct bytes buffers[RAFT_MEMBERS_MAX], added = {.limit = BYTES_NO_LIMIT};
+    struct view files[RAFT_MEMBERS_MAX] = {{0}};
+
+    for (unsigned i = 0; i < present->count; i++)
+        files[i] = read_text(s, path_of(present->all[i].folder, LAYOUT_OPTIONS).text, &buffers[i]);
+    layout_inherit_options(present, files, &added);
+    for (unsigned i = 0; i < present->count; i++)
+        bytes_clear(&buffers[i]);
+    return added;
+}
+
 /* After the loss of its data a member founds a cluster if no other one of its list has any. So the
  * list must name the new members, too. */
 static void update_options(struct setup *s, const struct machine *m)
@@ -439,6 +460,7 @@ int run_init_add(struct ctl *ctl)
     *present = s->machines;
     const struct machines added = take_machines(s, &ctl->args);
 
+    common.added_options = read_added_options(s, present);
     update_lists(s, present);
     for (unsigned i = 0; i < added.count; i++)
         draft_add_folder(s->draft, added.all[i].folder);
@@ -447,8 +469,11 @@ int run_init_add(struct ctl *ctl)
               "Wrote a folder for each new member into %s, and the new list into the options of\n"
               "the others: with the old one, a member that loses its data could found a second cluster.",
               s->dir);
-    if (!machines_are_local(present))
-        steps_copy(&s->steps, present, LAYOUT_OPTIONS);
+    if (!machines_are_local(present)) {
+        steps_update_cluster(&s->steps, present, &s->machines);
+        steps_say(&s->steps, "If you have set options on those machines, such as RAFTD_HISTORY_TIME, add them to\n"
+                             "the " LAYOUT_OPTIONS " of each new member now.");
+    }
     free(present);
     steps_start(&s->steps, &added);
     return setup_finish(s, &ctl->args);
@@ -485,8 +510,8 @@ static void remove_machine(struct setup *s, struct view word)
         errx(EXIT_USAGE, "no machine would be left: add another one first, or delete %s", s->dir);
     if (draft_finds(s->draft, m.folder))
         draft_retire_folder(s->draft, m.folder);
-    steps_say(&s->steps, "If the cluster still has that member, run raftctl members remove %s; disable its service.",
-              m.name);
+    steps_say(&s->steps, "If the cluster still has that member, remove it, and then disable its service:");
+    steps_suggest(&s->steps, "members remove %s", m.name);
 }
 
 int run_init_remove(struct ctl *ctl)
@@ -514,7 +539,7 @@ int run_init_remove(struct ctl *ctl)
     update_lists(s, &s->machines);
     steps_say(&s->steps, "Where a client runs with a copy of its folder, give it the new file " LAYOUT_SERVERS ".");
     if (!machines_are_local(&s->machines))
-        steps_copy(&s->steps, &s->machines, LAYOUT_OPTIONS);
+        steps_update_cluster(&s->steps, &s->machines, &s->machines);
     steps_show_cluster(&s->steps, &s->machines);
     return setup_finish(s, &ctl->args);
 }
@@ -559,8 +584,8 @@ int run_init_client(struct ctl *ctl)
               "It has the authority in " LAYOUT_AUTHORITY ", and both certificate and key in " LAYOUT_CERTIFICATE ".",
               s->dir, user.name);
     if (user.rights == NULL) {
-        steps_say(&s->steps, "The users file is unchanged. Unless the user exists, run raftctl user add %s RIGHTS.",
-                  user.name);
+        steps_say(&s->steps, "The users file is unchanged. Unless the user exists, add it:");
+        steps_suggest(&s->steps, "user add %s RIGHTS", user.name);
     } else {
         steps_say(&s->steps,
                   "If raftctl user list shows %s in the store, the new line in each file " LAYOUT_USERS " disables\n"

@@ -1,5 +1,6 @@
 #include "ctl/init/init_layout.h"
 
+#include <err.h>
 #include <stddef.h>
 #include <string.h>
 
@@ -7,7 +8,6 @@
 #include "ctl/init/init_draft.h"
 #include "ctl/io/shell.h"
 
-#define CLUSTER_IS "RAFTD_CLUSTER="
 /* The package and the image make it, and the service may write to it. */
 #define BACKUPS_ON_MACHINE "/var/backups/raftd"
 
@@ -25,7 +25,7 @@ bool layout_reserves(const char *name)
 
 static void write_cluster(const struct machines *cluster, struct bytes *out)
 {
-    bytes_append_text(out, CLUSTER_IS);
+    bytes_append_text(out, LAYOUT_CLUSTER_IS);
     layout_write_servers(cluster, out);
 }
 
@@ -59,7 +59,7 @@ bool layout_update_options(struct view old, const struct machines *cluster, stru
         const struct view line = text_cut(&old, '\n');
         struct view rest = line;
 
-        if (text_skip(&rest, CLUSTER_IS)) {
+        if (text_skip(&rest, LAYOUT_CLUSTER_IS)) {
             write_cluster(cluster, out);
             has_list = true;
         } else {
@@ -68,6 +68,115 @@ bool layout_update_options(struct view old, const struct machines *cluster, stru
     }
     return has_list;
 }
+
+/* ---- options that the operator has added ---- */
+
+#define SPACES " \t\r\n"
+
+struct setting {
+    struct view name, value; /* as written; the name is empty at the end of the file */
+};
+
+/* A value continues on the next line within leading quotes, or after a backslash. */
+static struct view take_value(struct view *rest)
+{
+    struct view value = view_of(rest->data, 0);
+    bool may_quote = true;
+    uint8_t quote = 0;
+
+    while (value.size < rest->size) {
+        const uint8_t c = rest->data[value.size++];
+
+        if (c == '\\' && quote != '\'' && value.size < rest->size)
+            value.size++;
+        else if (quote != 0)
+            quote = c == quote ? 0 : quote;
+        else if (c == '\n')
+            break;
+        else if (may_quote && (c == '"' || c == '\''))
+            quote = c;
+        else if (c != ' ' && c != '\t')
+            may_quote = false;
+    }
+    *rest = view_of(rest->data + value.size, rest->size - value.size);
+    return text_trim(value, SPACES);
+}
+
+static struct setting take_setting(struct view *rest)
+{
+    while (rest->size > 0) {
+        struct view from_line = *rest;
+        const struct view line = text_trim(text_cut(rest, '\n'), SPACES);
+
+        if (line.size == 0 || strchr("#;=", line.data[0]) != NULL || memchr(line.data, '=', line.size) == NULL)
+            continue;
+        const struct view name = text_trim(text_cut(&from_line, '='), SPACES);
+
+        *rest = from_line;
+        return (struct setting){.name = name, .value = take_value(rest)};
+    }
+    return (struct setting){.name = {.size = 0}};
+}
+
+/* The last line with a name takes effect. */
+static bool is_in_effect(struct setting wanted, struct view file)
+{
+    bool is_equal = false;
+
+    for (struct setting s = take_setting(&file); s.name.size > 0; s = take_setting(&file))
+        if (view_equal(s.name, wanted.name))
+            is_equal = view_equal(s.value, wanted.value);
+    return is_equal;
+}
+
+static bool is_listed(struct view name, const char *names)
+{
+    for (struct view rest = view_of_text(names); rest.size > 0;)
+        if (view_equal(name, text_cut(&rest, ' ')))
+            return true;
+    return false;
+}
+
+static bool is_inherited(struct setting s, const struct machines *present, const struct view *files)
+{
+    if (is_listed(s.name, "RAFTD_JOIN RAFTD_LEARNER RAFTD_IGNORE_BACKUP_AUTH"))
+        return false;
+    /* An address suits another machine only if several have it already. */
+    if (present->count == 1 && is_listed(s.name, "RAFTD_BIND RAFTD_METRICS RAFTD_PEER_PORT"))
+        return false;
+    if (machines_are_local(present) && is_listed(s.name, "RAFTD_DATADIR RAFTD_ADMIN RAFTD_RECORD"))
+        return false;
+    for (unsigned i = 0; i < present->count; i++)
+        if (!is_in_effect(s, files[i]))
+            return false;
+    return true;
+}
+
+void layout_inherit_options(const struct machines *present, const struct view *files, struct bytes *out)
+{
+    for (unsigned i = 0; i < present->count; i++) {
+        struct bytes original = {.limit = BYTES_NO_LIMIT};
+        struct view rest = files[i];
+
+        layout_write_options(&present->all[i], present, &original);
+        for (struct setting s = take_setting(&rest); s.name.size > 0; s = take_setting(&rest)) {
+            if (is_listed(s.name, "RAFTD_NAME RAFTD_HOST RAFTD_PORT RAFTD_CLUSTER"))
+                continue;
+            if (!is_in_effect(s, files[i]) || is_in_effect(s, bytes_view(&original)))
+                continue;
+            if (!is_inherited(s, present, files))
+                warnx("%.*s in %s/" LAYOUT_OPTIONS " is specific to that member, and is not copied: add it by hand "
+                      "if a new member needs it",
+                      (int)s.name.size, (const char *)s.name.data, present->all[i].folder);
+            else if (i == 0)
+                bytes_printf(out, "%.*s=%.*s\n", (int)s.name.size, (const char *)s.name.data, (int)s.value.size,
+                             (const char *)s.value.data);
+        }
+        bytes_clear(&original);
+    }
+}
+
+/* ---- the files of clients ---- */
 
 void layout_write_servers(const struct machines *cluster, struct bytes *out)
 {

@@ -29,6 +29,8 @@
 #define LAYOUT_ENV   "env"
 #define LAYOUT_TOKEN "token" /* the administrator's alone */
 
+#define LAYOUT_CLUSTER_IS "RAFTD_CLUSTER=" /* begins the list of members in LAYOUT_OPTIONS */
+
 /* Whether the top has a use of its own for this name. */
 bool layout_reserves(const char *name);
 
@@ -38,5 +40,8 @@ void layout_write_servers(const struct machines *cluster, struct bytes *out);
 void layout_write_env(const char *absolute_folder, struct bytes *out);
 /* Appends the options `old`, with `cluster` as their list of members. False: they have no list. */
 bool layout_update_options(struct view old, const struct machines *cluster, struct bytes *out);
+/* `files` has the options of each member `present`. Appends the settings that were added to or
+ * changed in all of them, for a new member, and warns of the others. */
+void layout_inherit_options(const struct machines *present, const struct view *files, struct bytes *out);
 
 #endif

@@ -133,14 +133,32 @@ static void append_server(struct bytes *out, const struct address *a)
     shell_quote(out, is_plain ? a->host : address_format(a, address, sizeof address));
 }
 
+static void append_admin_env(const struct steps *s, struct bytes *command)
+{
+    bytes_append_text(command, ". ");
+    shell_quote(command, path_of(s->dir, LAYOUT_ADMIN "/" LAYOUT_ENV).text);
+}
+
+void steps_suggest(struct steps *s, const char *format, ...)
+{
+    char words[ADDRESS_MAX];
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(words, sizeof words, format, arguments);
+    va_end(arguments);
+    bytes_append_text(&s->text, "  (");
+    append_admin_env(s, &s->text);
+    bytes_printf(&s->text, " && raftctl %s)\n", words);
+}
+
 /* Until the members have found each other, status would report an outage. */
 void steps_show_cluster(struct steps *s, const struct machines *list)
 {
     struct bytes command = {.limit = BYTES_NO_LIMIT};
 
     steps_say(s, "Set up this shell for raftctl, etcdctl and raftcurl, and wait for the members:");
-    bytes_append_text(&command, ". ");
-    shell_quote(&command, path_of(s->dir, LAYOUT_ADMIN "/" LAYOUT_ENV).text);
+    append_admin_env(s, &command);
     add_command(s, &command);
     bytes_append_text(&command, "raftctl ready -timeout 1m");
     for (unsigned i = 0; i < list->count; i++)
@@ -170,6 +188,19 @@ void steps_copy(struct steps *s, const struct machines *list, const char *file)
     send_files(s, list, file, "tar -C " LAYOUT_ON_MACHINE " -xm");
 }
 
+/* No character of an address is special between these quotes, or to sed. Without the redirection
+ * ssh would consume the commands that are pasted after it. */
+void steps_update_cluster(struct steps *s, const struct machines *list, const struct machines *cluster)
+{
+    struct bytes command = begin_loop(list);
+
+    steps_say(s, "Update the list in " LAYOUT_OPTIONS " on the machines, whose members need no restart:");
+    bytes_append_text(&command, "ssh root@$h sed -i" GOES_ON "\"'/^" LAYOUT_CLUSTER_IS "/s|=.*|=");
+    machines_format(cluster, &command);
+    bytes_append_text(&command, "|'\"" GOES_ON LAYOUT_ON_MACHINE "/" LAYOUT_OPTIONS " </dev/null; done");
+    add_command(s, &command);
+}
+
 /* ---- printing ---- */
 
 static struct timestamp end_of_certificates(const struct steps *s)
@@ -180,10 +211,19 @@ static struct timestamp end_of_certificates(const struct steps *s)
 void steps_print_text(const struct steps *s)
 {
     const struct timestamp end = end_of_certificates(s);
+    struct bytes renewal = {.limit = BYTES_NO_LIMIT};
 
     output_write(&s->text);
-    if (s->end != 0)
-        printf("\nThe new certificates end on %.10s: before that, run raftctl init renew.\n", end.text);
+    if (s->end == 0)
+        return;
+    bytes_printf(&renewal, "\nThe new certificates expire on %.10s. Before that, run: raftctl init renew", end.text);
+    if (strcmp(s->dir, LAYOUT_DEFAULT_DIR) != 0) {
+        bytes_append_text(&renewal, " -dir ");
+        shell_quote(&renewal, s->dir);
+    }
+    bytes_append_char(&renewal, '\n');
+    output_write(&renewal);
+    bytes_clear(&renewal);
 }
 
 void steps_print_json(const struct steps *s)

@@ -180,7 +180,7 @@ rm -r raftd-cluster/gamma
 echo RAFTD_REJOIN=1 >>raftd-cluster/alpha/raftd.env
 expected=$(sed s/gamma/delta/ raftd-cluster/alpha/raftd.env)
 sed -i /^RAFTD_CLUSTER/d raftd-cluster/beta/raftd.env
-gives 0 'beta/raftd.env has no line.*for h in alpha beta; do.* -c raftd.env .*for h in delta; do' init add delta
+gives 0 'beta/raftd.env has no line.*for h in alpha beta; do ssh .*sed -i.*for h in delta; do' init add delta
 equals "another member gets the new list, and keeps its other options" "$expected" "$(<raftd-cluster/alpha/raftd.env)"
 equals "a machine without a folder has left" https://alpha:4001,https://beta:4001,https://delta:4001 \
     "$(<raftd-cluster/web/servers)"
@@ -203,7 +203,7 @@ refuses 64 'has the port 4001' remove beta:4002
 refuses 64 'no machine would be left' remove alpha beta,delta
 gives 0 Wrote init add gamma epsilon
 rm -r raftd-cluster/epsilon
-gives 0 'members remove gamma.*for h in alpha beta delta; do.* -c raftd.env .*ready -timeout 1m alpha beta delta' \
+gives 0 'members remove gamma.*for h in alpha beta delta; do ssh .*sed -i.*ready -timeout 1m alpha beta delta' \
     init remove Gamma epsilon gamma:4001
 equals "removed machines are in no list, whether they had a folder or not" \
     https://alpha:4001,https://beta:4001,https://delta:4001 \
@@ -214,6 +214,25 @@ gives 0 '"expires":null' init remove gamma -json
 
 iconv -t UTF-16 users >raftd-cluster/beta/users
 refuses 74 'save it as UTF-8' client late read
+
+# ---- added options, in a directory whose name needs quotes ----
+
+odd="Anne's \$cluster 2"
+ctl init -dir "$odd" alpha beta >/dev/null
+added=$'RAFTD_HISTORY_TIME=30d\nRAFTD_BACKUP_DIR=/mnt/anne\'s\nNOTE="a\n# b"\nMORE=a\\\nb'
+for host in alpha beta; do
+    printf '%s\n' "# A='comment" RAFTD_HISTORY_TIME=7d "$added" RAFTD_LEARNER=1 RAFTD_MAX_DB_SIZE=8G >>"$odd/$host/raftd.env"
+done
+echo RAFTD_MAX_DB_SIZE=9G >>"$odd/beta/raftd.env"
+gives 0 'RAFTD_LEARNER in alpha.*RAFTD_MAX_DB_SIZE in beta/raftd.env .* not copied' init add -dir "$odd" gamma
+ctl init add -dir "$odd" delta >init.out 2>/dev/null
+for host in gamma delta; do
+    equals "$host inherits the options that all members share" "$added" "$(sed '1,/^# Copied/d' "$odd/$host/raftd.env")"
+done
+matches "the printed renewal is for that directory" "kept in Anne's" "$(sh -c "$(sed -n 's/.*Before that, run: //p' init.out)")"
+removal=$(ctl init remove -dir "$odd" gamma delta | grep 'members remove delta')
+equals "and the printed removal for that cluster" "https://alpha:4001,https://beta:4001 members remove delta" \
+    "$(sh -c 'raftctl() { echo "$RAFTCTL_SERVERS $*"; };'"$removal")"
 
 # ---- members on this machine ----
 

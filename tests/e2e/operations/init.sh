@@ -87,8 +87,11 @@ matches "and not beyond" 'web may not write' "$(as_web put config/a x 2>&1)"
 
 # ---- one more machine ----
 
+ssh root@alpha 'echo RAFTD_BACKUP_KEEP=48 >>/etc/raftd/raftd.env'
 type_example add
 type_its_output
+check "a line that was added on a machine is kept" ssh root@alpha 'grep -qx RAFTD_BACKUP_KEEP=48 /etc/raftd/raftd.env'
+matches "and so are the file's owner and mode" 'raftd.env root raftd 640' "$(files_of alpha)"
 eventually "four voters are ready" 30 has_ready_voters 4
 check "the others have it in their list" ssh root@alpha 'grep -q ^RAFTD_CLUSTER=.*delta /etc/raftd/raftd.env'
 matches "the administrator's shell knows it" 'https://delta:4001$' "$RAFTCTL_SERVERS"
@@ -151,4 +154,6 @@ done
 raftctl init add -dir "$folder" '[2001:db8::5]:4005' >init.out
 type_printed init.out
 eventually "four voters are ready" 30 has_ready_voters 4
+equals "the others have the new list" "RAFTD_CLUSTER=$(<"$folder/servers")" \
+    "$(ssh root@alpha 'grep ^RAFTD_CLUSTER= /etc/raftd/raftd.env')"
 finish_machines
