@@ -7,6 +7,7 @@
 #include "ctl/cluster/status_table.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/io/shell.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
 
@@ -185,15 +186,16 @@ static void append_silences(struct bytes *verdict, struct client *client, const 
         bytes_printf(verdict, "; %s", answer->reason.text);
 }
 
-static void append_advice(struct bytes *verdict, const json_t *missing)
+static void append_advice(struct bytes *verdict, const char *invocation, const json_t *missing)
 {
     const char *name = field_text(missing, "name");
 
-    if (field_has_text(missing, "client"))
-        bytes_printf(verdict, "; start %s, or if its data are lost: raftctl members replace %s %s", name, name,
-                     field_text(missing, "client"));
-    else
+    if (field_has_text(missing, "client")) {
+        bytes_printf(verdict, "; start %s, or if its data are lost: %s members replace %s ", name, invocation, name);
+        shell_quote(verdict, field_text(missing, "client"));
+    } else {
         bytes_printf(verdict, "; start %s with an empty DATADIR, and -cluster or -join", name);
+    }
 }
 
 /* The reason for which that member leads but sets no key; NULL: there is none. */
@@ -250,9 +252,8 @@ static bool judge(struct bytes *verdict, struct client *client, const struct sur
     }
     bytes_printf(verdict, "can lose %d more member%s", votes.can_lose, votes.can_lose == 1 ? "" : "s");
     if (votes.full != NULL)
-        bytes_printf(verdict, "; %s waits for space, and is no reserve", field_text(votes.full, "name"));
-    if (votes.missing != NULL)
-        append_advice(verdict, votes.missing);
+        bytes_printf(verdict, "; %s waits for space, and does not count towards fault tolerance",
+                     field_text(votes.full, "name"));
     return true;
 }
 
@@ -268,6 +269,9 @@ int run_status(struct ctl *ctl)
     const struct votes votes = count_votes(&survey);
     bytes_init(&verdict, BYTES_NO_LIMIT);
     bool is_writable = judge(&verdict, &ctl->client, &survey, votes);
+    /* JSON must be UTF-8, which the paths in the invocation need not be. */
+    if (is_writable && votes.missing != NULL)
+        append_advice(&verdict, ctl->args.json ? "raftctl" : ctl->args.invocation, votes.missing);
     if (ctl->args.json) {
         json_auto_t *all = json_pack("{s:b, s:i, s:s%, s:O}", "writable", is_writable, "can_lose", votes.can_lose,
                                      "message", verdict.data, verdict.size, "members", survey_members(&survey));
