@@ -177,8 +177,15 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     snprintf(s->self.client, sizeof s->self.client, "%s", o->client);
     snprintf(s->self.peer, sizeof s->self.peer, "%s", o->peer);
     s->self.profile = o->profile;
-    s->self.about =
-        (struct about){.version = PACKAGE_VERSION, .store_format = KV_STORE_FORMAT, .tls = o->tls_cert != NULL};
+    s->self.about = (struct about){
+        .version = PACKAGE_VERSION,
+        .store_format = KV_STORE_FORMAT,
+        .tls = o->tls_cert != NULL,
+        .has_options = true,
+        .options = {[ABOUT_HISTORY_MS] = o->history_ms,
+                    [ABOUT_HISTORY_SIZE] = o->history_size,
+                    [ABOUT_MAX_DB_SIZE] = o->max_db_size},
+    };
     memcpy(s->self.about.users, o->users_hash, sizeof s->self.about.users);
     s->self.cluster = self->cluster;
     s->self.joined = self->joined;

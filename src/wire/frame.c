@@ -119,6 +119,10 @@ static void walk_about(struct codec *c, struct about *a)
     codec_bool(c, &a->tls);
     for (size_t i = 0; i < sizeof a->users; i++)
         codec_u8(c, &a->users[i]);
+    if (c->decoding)
+        a->has_options = c->in.size >= sizeof a->options;
+    for (size_t i = 0; a->has_options && i < ABOUT_OPTIONS; i++)
+        codec_u64(c, &a->options[i]);
     c->in.size = 0; /* fields of later versions */
 }
 CODEC_DEFINE(about, walk_about)

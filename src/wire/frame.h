@@ -103,6 +103,9 @@ struct welcome {
 void welcome_encode(const struct welcome *in, struct bytes *out);
 int welcome_decode(struct view in, struct welcome *out);
 
+/* The retention and quota options, which should be equal on all members. */
+enum about_option { ABOUT_HISTORY_MS, ABOUT_HISTORY_SIZE, ABOUT_MAX_DB_SIZE, ABOUT_OPTIONS };
+
 /* A member tells others this about itself. Later versions may add fields at its end, so the decoder
  * ignores what follows. */
 struct about {
@@ -110,6 +113,8 @@ struct about {
     uint16_t store_format; /* the highest that it reads */
     bool tls;              /* its port for clients speaks TLS alone */
     uint8_t users[32];     /* hash of whom it admits (auth/users.h); all zero: all */
+    bool has_options;      /* 0.4.0 does not send them */
+    uint64_t options[ABOUT_OPTIONS];
 };
 void about_encode(const struct about *in, struct bytes *out);
 int about_decode(struct view in, struct about *out);

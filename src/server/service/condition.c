@@ -35,6 +35,7 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_BACKUP_OVERDUE] = {.code = "backup_overdue"},
     [CONDITION_BACKUP_COMMAND_FAILS] = {.code = "backup_command_fails",
                                         .public_message = "-backup-command fails; an administrator is told why"},
+    [CONDITION_OPTIONS_DIFFER] = {.code = "options_differ"},
     [CONDITION_USERS_DIFFER] = {.code = "users_differ"},
     [CONDITION_USERS_FILE_REFUSED] = {.code = "users_file_refused",
                                       .public_message = "the file of -users was refused, and would stop the next "

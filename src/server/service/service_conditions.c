@@ -12,7 +12,7 @@
 #include "server/state/history_conditions.h"
 #include "store/kv/kv_store.h"
 
-static void add_forecasts(struct node *n, struct conditions *out)
+static void add_forecasts(struct node *n, const char *quota_remedy, struct conditions *out)
 {
     struct service_status s;
 
@@ -20,9 +20,8 @@ static void add_forecasts(struct node *n, struct conditions *out)
         return;
     service_status(n, &s);
     if (s.store_max != 0 && 100 * s.store_used > STORE_WARNING_PERCENT * s.store_max)
-        conditions_raise(out, CONDITION_STORE_NEARLY_FULL,
-                         "the store is %" PRIu64 "%% full; delete keys, or raise -max-db-size",
-                         100 * s.store_used / s.store_max);
+        conditions_raise(out, CONDITION_STORE_NEARLY_FULL, "the store is %" PRIu64 "%% full; %s",
+                         100 * s.store_used / s.store_max, quota_remedy);
     if (s.disk_free < MIN(s.disk_size / 100 * DISK_WARNING_PERCENT, DISK_WARNING_BYTES))
         conditions_raise(out, CONDITION_DISK_NEARLY_FULL,
                          "the disk of DATADIR has only %" PRIu64 " MiB free; make room on it", s.disk_free >> 20);
@@ -66,12 +65,13 @@ static void add_comparisons(struct node *n, struct conditions *out)
 void service_conditions(struct node *n, struct conditions *out)
 {
     struct shared *s = service_lock_with_space(n);
+    const char *quota_remedy = conditions_quota_remedy(s);
 
     conditions_now(s, out);
     backup_schedule_add_condition(s, clock_now_ms(), out);
     history_conditions_add(s, clock_now_ms(), s->envelopes.wall_ms(s->envelopes.clock), out);
     node_unlock(n, &s);
-    add_forecasts(n, out);
+    add_forecasts(n, quota_remedy, out);
     add_open_peer_port(n, out);
     add_comparisons(n, out);
 }

@@ -44,12 +44,49 @@ bool conditions_clear(struct conditions *all, enum condition c)
 
 /* ---- those that follow from the state ---- */
 
-static void add_space(const struct shared *s, struct conditions *out)
+/* NULL: `m` is this member, or its options are unknown. */
+static const uint64_t *options_of(const struct shared *s, const struct member *m)
 {
-    const bool lacks_quorum = raft_leader(s->raft) == s->self.id && !raft_quorum_has_room(s->raft);
+    const struct peer *p = peer_find(s, m->id);
+
+    return p != NULL && p->about.has_options ? p->about.options : NULL;
+}
+
+const char *conditions_quota_remedy(const struct shared *s)
+{
+    const struct members *all = &s->membership.latest;
+
+    for (const struct member *m = all->list; m < all->list + all->count; m++) {
+        const uint64_t *theirs = options_of(s, m);
+
+        if (theirs != NULL && theirs[ABOUT_MAX_DB_SIZE] > s->self.about.options[ABOUT_MAX_DB_SIZE])
+            return "raise this member's -max-db-size, which is lower than another's";
+    }
+    return "delete keys, or raise -max-db-size";
+}
+
+/* A full leader hands over if it can, so only its lack of space is that of the cluster. */
+static void add_follower_space(const struct shared *s, struct conditions *out)
+{
+    const struct space_budget b = space_budget(s);
+    const bool is_disk_full = b.is_exhausted || b.lacks_ballast;
+    const bool is_quota = b.is_at_limit && !is_disk_full;
+    const bool has_none = is_disk_full || b.for_set == 0;
+
+    if (has_none || b.is_full)
+        conditions_raise(
+            out, has_none ? CONDITION_NO_SPACE : CONDITION_LITTLE_SPACE,
+            "%s space is left %s of this member; %s (the cluster accepts writes while a majority has space)",
+            has_none ? "no" : "little", is_quota ? "within the -max-db-size" : "on the disk",
+            is_quota ? conditions_quota_remedy(s) : "free space on that disk");
+}
+
+static void add_leader_space(const struct shared *s, struct conditions *out)
+{
+    const bool lacks_quorum = !raft_quorum_has_room(s->raft);
     const struct space_budget b = space_budget(s);
     const char *place = b.is_at_limit ? "within -max-db-size" : "on the disk";
-    const char *remedy = b.is_at_limit ? "delete keys, or raise -max-db-size" : "delete keys, or make room on the disk";
+    const char *remedy = b.is_at_limit ? conditions_quota_remedy(s) : "delete keys, or make room on the disk";
 
     if (b.is_exhausted)
         conditions_raise(out, CONDITION_NO_SPACE,
@@ -72,6 +109,60 @@ static void add_space(const struct shared *s, struct conditions *out)
         conditions_raise(out, CONDITION_EXPIRY_DELAYED,
                          "expired keys cannot be deleted, because a disk has no space for that change; free disk "
                          "space, or delete the keys in smaller groups");
+}
+
+/* Appends a value as the option accepts it, in the largest unit that keeps it exact. */
+static void append_value(struct bytes *out, enum about_option option, uint64_t value)
+{
+    static const struct unit {
+        uint64_t size;
+        const char *suffix;
+    } times[] = {{86400000, "d"}, {3600000, "h"}, {60000, "m"}, {1000, "s"}, {1, "ms"}},
+      sizes[] = {{1 << 30, "G"}, {1 << 20, "M"}, {1 << 10, "K"}, {1, ""}};
+    const struct unit *unit = option == ABOUT_HISTORY_MS ? times : sizes;
+
+    while (value % unit->size != 0)
+        unit++;
+    bytes_printf(out, "%llu%s", (unsigned long long)(value / unit->size), unit->suffix);
+}
+
+static void append_differences(struct bytes *out, const uint64_t *theirs, const struct about *own)
+{
+    static const char *const names[ABOUT_OPTIONS] = {
+        [ABOUT_HISTORY_MS] = "-history-time",
+        [ABOUT_HISTORY_SIZE] = "-history-size",
+        [ABOUT_MAX_DB_SIZE] = "-max-db-size",
+    };
+
+    for (enum about_option i = 0; i < ABOUT_OPTIONS; i++) {
+        if (theirs[i] == own->options[i])
+            continue;
+        bytes_printf(out, "%s%s ", out->size > 0 ? ", " : "", names[i]);
+        append_value(out, i, theirs[i]);
+        bytes_append_text(out, " (this leader: ");
+        append_value(out, i, own->options[i]);
+        bytes_append_char(out, ')');
+    }
+}
+
+/* Only a leader hears from all members. Of several that differ, one is named. */
+static void add_differing_options(const struct shared *s, struct conditions *out)
+{
+    const struct members *all = &s->membership.latest;
+
+    for (const struct member *m = all->list; m < all->list + all->count; m++) {
+        const uint64_t *theirs = options_of(s, m);
+        struct bytes list = {.limit = BYTES_NO_LIMIT};
+
+        if (theirs != NULL)
+            append_differences(&list, theirs, &s->self.about);
+        if (list.size > 0)
+            conditions_raise(out, CONDITION_OPTIONS_DIFFER,
+                             "%s has %.*s; give all members the same values, because each leader applies its own "
+                             "retention and quota to the whole cluster",
+                             m->name, (int)list.size, (const char *)list.data);
+        bytes_clear(&list);
+    }
 }
 
 static void add_old_copy(const struct shared *s, struct conditions *out)
@@ -127,7 +218,12 @@ void conditions_now(const struct shared *s, struct conditions *out)
                          integrity_public_reason(s).text);
     if (stall_is_noticed(s))
         conditions_raise(out, CONDITION_STALLED, "%s; check the disk", s->stall.reason);
-    add_space(s, out);
+    if (raft_is_leader(s->raft)) {
+        add_leader_space(s, out);
+        add_differing_options(s, out);
+    } else {
+        add_follower_space(s, out);
+    }
     add_old_copy(s, out);
     if (s->space.measured.keeps_free_pages)
         conditions_raise(out, CONDITION_NO_HOLES,

@@ -125,6 +125,10 @@ fills_until() { # CODE
     has "$1"
 }
 
+advises_higher_quota() {
+    has options_differ && [[ $status == 0 && $said == *"raise this member's -max-db-size"* && $said != *"delete keys"* ]]
+}
+
 refuses_a_byte() {
     put_one
     http PUT 1 /db/small -L -d x
@@ -134,6 +138,15 @@ refuses_a_byte() {
 for _ in {1..60}; do put_one; done
 eventually "a store of more than 80% is reported" 20 fills_until store_nearly_full
 equals "while it can be written" 0 "$status"
+
+stop 3
+start 3 -history-time 30d -history-size 4M -max-db-size 1G
+shows options_differ '^warning: .* has -history-time (30d .this leader: 1d|1d .this leader: 30d)., -max-db-size (1G|16M) '
+eventually "members with a lower quota are told to raise it, not to delete keys" 10 advises_higher_quota
+stop 3
+start 3
+eventually "equal options end that" 20 has_none 'store_nearly_full\|history_cut_for_\|_space'
+
 eventually "at last all writes are refused" 30 refuses_a_byte
 shows no_space '^critical: .*keys can only be deleted; delete keys'
 matches "so status says, and exits with 3" '^3 nothing can be written: ' "$status ${said##*$'\n'}"

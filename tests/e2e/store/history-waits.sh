@@ -41,6 +41,8 @@ eventually "a full follower is no reserve" 10 says "can lose 0 more members; kv$
 eventually "the leader tells when the history will go" 10 \
     says "kv$follower is short of space, so the history will be shortened for it in [0-9]+ min" status
 eventually "it is not ready" 10 says "no space on the disk: it waits" status
+gives 0 "kv$follower: [a-z]+ space is left on the disk of this member; free space on that disk" status
+equals "nobody is advised to delete keys" "" "$(ctl status | grep delete)"
 answers GET "$follower" /readyz 503
 answers GET "$follower" /db/app/colour 404 # a linearizable read, while it keeps up
 answers DELETE "$first" "/cluster/members/kv$other" 409
