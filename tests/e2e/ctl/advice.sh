@@ -12,7 +12,7 @@ lose_disk() {
 
 # advises N: whether status has a command for that member, which is then in `advice`.
 advises() {
-    [[ $(ctl status) =~ lost:\ raftctl\ (members\ replace\ [^ ]+\ $(at "$1"))$ ]] && advice=${BASH_REMATCH[1]}
+    [[ $(ctl status) =~ lost:\ RAFTCTL_SERVERS=[^\ ]+\ raftctl\ (members\ replace\ [^ ]+\ $(at "$1"))$ ]] && advice=${BASH_REMATCH[1]}
 }
 
 # follows: an election may come in between, after which an operator types it again, and may learn
