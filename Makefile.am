@@ -558,6 +558,7 @@ raftctl_SOURCES = \
 	src/ctl/files/apply.c \
 	src/ctl/files/export.c \
 	src/ctl/files/folder.c src/ctl/files/folder.h \
+	src/ctl/files/gitignore.c src/ctl/files/gitignore.h \
 	src/ctl/history/compact.c \
 	src/ctl/history/history.c \
 	src/ctl/history/history_table.c src/ctl/history/history_table.h \

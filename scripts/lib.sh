@@ -10,7 +10,7 @@ build=${RAFTD_BUILD:-$top/build}
 # README, DEPENDENCIES, says what each of these Debian packages is for.
 packages_to_build="gcc libc6-dev make autoconf automake pkg-config libcivetweb-dev liblmdb-dev libxxhash-dev libssl-dev libjansson-dev libcurl4-openssl-dev libnghttp2-dev libcrypt-dev check"
 packages_to_run="curl"
-packages_to_test="mandoc openssl ca-certificates python3 libfuse3-dev zsh"
+packages_to_test="mandoc openssl ca-certificates python3 libfuse3-dev zsh git"
 packages_to_test_package="debhelper lintian"
 packages_to_test_all="chromium-driver haproxy iproute2 nftables systemd"
 packages_to_lint="clang libclang-rt-dev clang-format clang-tidy cppcheck shellcheck mandoc flake8 eslint node-typescript"

@@ -38,7 +38,7 @@ static const struct subcommand subcommands[] = {
      .example = "raftctl metrics kv2:4001 | grep ^raftd_has_leader"},
     {.name = "top",
      .run = run_top,
-     .own_options = TAKES_SORT | TAKES_LIMIT | TAKES_ONCE,
+     .own_options = TAKES_TOP_OPTIONS | TAKES_LIMIT,
      .usage = "[-sort ORDER] [-limit N] [-once]",
      .summary = "Shows who loads the cluster, and what is slow or waits.",
      .example = "raftctl top -sort bytes -once"},
@@ -117,10 +117,11 @@ static const struct subcommand subcommands[] = {
      .run = run_apply,
      .least_operands = 1,
      .most_operands = 1,
-     .own_options =
-         TAKES_PREFIX | TAKES_ALL | TAKES_PRUNE | TAKES_DIFF | TAKES_YES | TAKES_DRY_RUN | TAKES_IN_PARTS | TAKES_FORCE,
+     .own_options = TAKES_PREFIX | TAKES_ALL | TAKES_APPLY_OPTIONS | TAKES_DIFF | TAKES_SHOW_SECRETS | TAKES_YES |
+                    TAKES_DRY_RUN | TAKES_IN_PARTS | TAKES_FORCE,
      .traits = NEEDS_PREFIX,
-     .usage = "{-prefix PREFIX | -all} DIR [-prune] [-diff] [-yes | -dry-run] [-in-parts] [-force]",
+     .usage = "{-prefix PREFIX | -all} DIR [-gitignore] [-exclude GLOB]... [-prune] [-diff]\n"
+              "                       [-show-secrets] [-yes | -dry-run | -check] [-in-parts] [-force]",
      .summary = "Makes keys equal to the files of a folder, after a preview.",
      .example = "raftctl apply -prefix app/ config -prune"},
     {.name = "history",
@@ -136,15 +137,16 @@ static const struct subcommand subcommands[] = {
      .run = run_undo_revision,
      .least_operands = 1,
      .most_operands = 1,
-     .own_options = TAKES_DIFF | TAKES_YES | TAKES_DRY_RUN,
-     .usage = "REVISION [-diff] [-yes | -dry-run]",
+     .own_options = TAKES_DIFF | TAKES_SHOW_SECRETS | TAKES_YES | TAKES_DRY_RUN,
+     .usage = "REVISION [-diff] [-show-secrets] [-yes | -dry-run]",
      .summary = "Takes changes back, after a preview.",
      .example = "raftctl undo 4711"},
     {.name = "undo",
      .run = run_undo_prefix,
-     .own_options = TAKES_PREFIX | TAKES_MORE_PREFIXES | TAKES_ALL | TAKES_BY | TAKES_TO | TAKES_DIFF | TAKES_YES |
-                    TAKES_DRY_RUN | TAKES_FORCE,
-     .usage = "[-prefix PREFIX... | -all] [-by USER] -to WHEN [-diff] [-yes | -dry-run] [-force]",
+     .own_options = TAKES_PREFIX | TAKES_MORE_PREFIXES | TAKES_ALL | TAKES_BY | TAKES_TO | TAKES_DIFF |
+                    TAKES_SHOW_SECRETS | TAKES_YES | TAKES_DRY_RUN | TAKES_FORCE,
+     .usage = "[-prefix PREFIX... | -all] [-by USER] -to WHEN [-diff] [-show-secrets]\n"
+              "                       [-yes | -dry-run] [-force]",
      .summary = "Makes many keys as they were, after a preview.",
      .example = "raftctl undo -prefix app/ -to 10m"},
     {.name = "compact",
@@ -192,11 +194,11 @@ static const struct subcommand subcommands[] = {
      .run = run_restore_part,
      .least_operands = 1,
      .most_operands = 1,
-     .own_options = TAKES_PREFIX | TAKES_ALL | TAKES_MISSING | TAKES_DIFF | TAKES_YES | TAKES_DRY_RUN | TAKES_IN_PARTS |
-                    TAKES_FORCE,
+     .own_options = TAKES_PREFIX | TAKES_ALL | TAKES_MISSING | TAKES_DIFF | TAKES_SHOW_SECRETS | TAKES_YES |
+                    TAKES_DRY_RUN | TAKES_IN_PARTS | TAKES_FORCE,
      .traits = NEEDS_PREFIX,
      .usage = "{-prefix PREFIX | -all} {FILE | -} [-missing] [-diff] [-yes | -dry-run]\n"
-              "                       [-in-parts] [-force]",
+              "                       [-show-secrets] [-in-parts] [-force]",
      .summary = "Brings keys back from a backup, after a preview.",
      .example = "raftctl restore -prefix app/ monday.dump"},
     {.name = "restore",

@@ -13,6 +13,7 @@ check-e2e: e2e-tools
 	$(MAKE) $(AM_MAKEFLAGS) -j$(E2E_JOBS) check-some SOME="$$(echo $(E2E_TESTS))"
 e2e-tools: all tests/e2e/tools/attack$(EXEEXT) tests/e2e/tools/iofault.so$(EXEEXT) tests/e2e/tools/slow_link$(EXEEXT) \
 	tests/e2e/tools/wrong_clock.so$(EXEEXT) \
+	tests/e2e/tools/ignore_case.so$(EXEEXT) \
 	tests/e2e/tools/bad_key.so$(EXEEXT) tests/e2e/tools/spoil_map$(EXEEXT) $(POWER_DISK) $(nemesis_programs)
 .PHONY: check-e2e e2e-tools
 
@@ -47,6 +48,12 @@ tests_e2e_tools_bad_key_so_CFLAGS = $(AM_CFLAGS) -fPIC
 tests_e2e_tools_bad_key_so_LDFLAGS = -shared
 tests_e2e_tools_bad_key_so_LDADD = -ldl
 tests/e2e/cmd/failed-entry.log tests/e2e/operations/disaster.log: tests/e2e/tools/bad_key.so$(EXEEXT)
+
+EXTRA_PROGRAMS += tests/e2e/tools/ignore_case.so
+tests_e2e_tools_ignore_case_so_SOURCES = tests/e2e/tools/ignore_case.c
+tests_e2e_tools_ignore_case_so_CFLAGS = $(AM_CFLAGS) -fPIC
+tests_e2e_tools_ignore_case_so_LDFLAGS = -shared
+tests/e2e/ctl/files.log: tests/e2e/tools/ignore_case.so$(EXEEXT)
 
 # Disks of which the power can be cut.
 if FUSE

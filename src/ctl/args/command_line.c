@@ -207,7 +207,7 @@ static void add_words_after_dashes(struct typed *typed)
         typed->words[typed->word_count++] = *word;
 }
 
-/* The arguments take over the arrays of typed->words and typed->prefixes. */
+/* The arguments take over the arrays of `typed`. */
 static void take_operands(const struct subcommand *named, struct typed *typed, struct arguments *args)
 {
     const int skipped = words_in_name(named);
@@ -217,6 +217,8 @@ static void take_operands(const struct subcommand *named, struct typed *typed, s
     args->prefixes = typed->prefixes;
     args->prefix_count = typed->prefix_count;
     typed->prefixes = NULL;
+    args->excludes = typed->excludes;
+    typed->excludes = NULL;
     memmove(args->operands, args->operands + skipped, (size_t)args->operand_count * sizeof *args->operands);
     args->operands[args->operand_count] = NULL;
     if (runs_command(named) && typed->after_dashes[0] != NULL)
@@ -449,6 +451,28 @@ static void replace_servers(const struct arguments *args, struct client_options 
             errx(EXIT_USAGE, "%s takes HOST:PORT, not \"%s\"", args->name, args->operands[i]);
 }
 
+static void parse_flags(const struct typed *typed, struct arguments *args)
+{
+    args->prune = option_is_given(typed, OPTION_PRUNE);
+    args->missing = option_is_given(typed, OPTION_MISSING);
+    args->in_parts = option_is_given(typed, OPTION_IN_PARTS);
+    args->once = option_is_given(typed, OPTION_ONCE);
+    args->finish = option_is_given(typed, OPTION_FINISH);
+    args->cancel = option_is_given(typed, OPTION_CANCEL);
+    args->json = option_is_given(typed, OPTION_JSON);
+    args->stale = option_is_given(typed, OPTION_STALE);
+    args->if_absent = option_is_given(typed, OPTION_IF_ABSENT);
+    args->yes = option_is_given(typed, OPTION_YES);
+    args->force = option_is_given(typed, OPTION_FORCE);
+    args->all = option_is_given(typed, OPTION_ALL);
+    args->dry_run = option_is_given(typed, OPTION_DRY_RUN);
+    args->lines = option_is_given(typed, OPTION_LINES);
+    args->diff = option_is_given(typed, OPTION_DIFF);
+    args->gitignore = option_is_given(typed, OPTION_GITIGNORE);
+    args->check = option_is_given(typed, OPTION_CHECK);
+    args->show_secrets = option_is_given(typed, OPTION_SHOW_SECRETS);
+}
+
 static void parse_values(const struct subcommand *s, const struct typed *typed, struct arguments *args,
                          struct client_options *client)
 {
@@ -488,28 +512,13 @@ static void parse_values(const struct subcommand *s, const struct typed *typed, 
         args->before = parse_before(typed);
     args->prefix = typed->values[OPTION_PREFIX];
     args->from = parse_from(typed);
-    args->prune = option_is_given(typed, OPTION_PRUNE);
-    args->missing = option_is_given(typed, OPTION_MISSING);
-    args->in_parts = option_is_given(typed, OPTION_IN_PARTS);
     args->sort = typed->values[OPTION_SORT];
-    args->once = option_is_given(typed, OPTION_ONCE);
     args->out = typed->values[OPTION_OUT];
     args->dir = typed->values[OPTION_DIR];
     args->alias = typed->values[OPTION_ALIAS];
-    args->finish = option_is_given(typed, OPTION_FINISH);
-    args->cancel = option_is_given(typed, OPTION_CANCEL);
     args->requests = parse_count(typed, OPTION_REQUESTS);
     args->write_bytes = parse_size(typed, OPTION_WRITE_BYTES);
     args->watches = parse_count(typed, OPTION_WATCHES);
-    args->json = option_is_given(typed, OPTION_JSON);
-    args->stale = option_is_given(typed, OPTION_STALE);
-    args->if_absent = option_is_given(typed, OPTION_IF_ABSENT);
-    args->yes = option_is_given(typed, OPTION_YES);
-    args->force = option_is_given(typed, OPTION_FORCE);
-    args->all = option_is_given(typed, OPTION_ALL);
-    args->dry_run = option_is_given(typed, OPTION_DRY_RUN);
-    args->lines = option_is_given(typed, OPTION_LINES);
-    args->diff = option_is_given(typed, OPTION_DIFF);
 }
 
 const struct subcommand *command_line_parse(int argc, char **argv, const struct subcommand *table,
@@ -545,6 +554,7 @@ const struct subcommand *command_line_parse(int argc, char **argv, const struct 
     if (!option_is_given(&typed, OPTION_TIMEOUT))
         typed.values[OPTION_TIMEOUT] = DEFAULT_TIMEOUT;
     args->name = form->name;
+    parse_flags(&typed, args);
     parse_values(form, &typed, args, client);
     return form;
 }
@@ -557,4 +567,6 @@ void arguments_clear(struct arguments *args)
     args->invocation = NULL;
     free(args->prefixes);
     args->prefixes = NULL;
+    free(args->excludes);
+    args->excludes = NULL;
 }

@@ -40,7 +40,8 @@ struct arguments {
     struct when before_moment; /* in its place with BEFORE_IS_WHEN; "": not given */
     uint64_t limit, revision;  /* 0: not given */
     const char *from;          /* NULL: not given */
-    bool prune, missing, in_parts;
+    const char **excludes;     /* each -exclude; NULL ends them */
+    bool prune, missing, in_parts, gitignore, check, show_secrets;
     /* The start of every command that is printed for pasting: "raftctl" with the settings that
      * select this cluster, quoted for a shell. Owned. */
     char *invocation;

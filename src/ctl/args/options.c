@@ -29,7 +29,10 @@ const struct ctl_option ctl_options[OPTION_COUNT] = {
     [OPTION_STALE] = {"stale", NULL, "what one member has, even without a majority", .own = TAKES_STALE,
                       .keeps_abbreviations = true},
     [OPTION_FROM] = {"from", "FILE", "read this backup, and ask no server", .own = TAKES_FROM},
-    [OPTION_PRUNE] = {"prune", NULL, "also delete the keys that have no file", .own = TAKES_PRUNE},
+    [OPTION_GITIGNORE] = {"gitignore", NULL, "skip the files that git ignores", .own = TAKES_APPLY_OPTIONS},
+    [OPTION_EXCLUDE] = {"exclude", "GLOB", "skip matching files and directories; repeatable",
+                        .own = TAKES_APPLY_OPTIONS},
+    [OPTION_PRUNE] = {"prune", NULL, "also delete the keys that have no file", .own = TAKES_APPLY_OPTIONS},
     [OPTION_MISSING] = {"missing", NULL, "restore only the keys that do not exist", .own = TAKES_MISSING},
     [OPTION_IN_PARTS] = {"in-parts", NULL, "at several revisions, if it is too much for one", .own = TAKES_IN_PARTS},
     [OPTION_TTL] = {"ttl", "TIME", "the time to live of the key, or of certificates", .own = TAKES_TTL,
@@ -47,11 +50,13 @@ const struct ctl_option ctl_options[OPTION_COUNT] = {
                      .own = TAKES_SEARCH},
     [OPTION_BY] = {"by", "USER", "only what this user has changed", .own = TAKES_BY},
     [OPTION_DIFF] = {"diff", NULL, "show the lines that were removed and added", .own = TAKES_DIFF},
+    [OPTION_SHOW_SECRETS] = {"show-secrets", NULL, "do not mask passwords and tokens in the preview",
+                             .own = TAKES_SHOW_SECRETS},
     [OPTION_LIMIT] = {"limit", "N", "how many rows to print", .own = TAKES_LIMIT},
     [OPTION_BEFORE] = {"before", "N", "only changes or backups before that", .own = TAKES_BEFORE,
                        .keeps_abbreviations = true},
-    [OPTION_SORT] = {"sort", "ORDER", "by requests, bytes or time", .own = TAKES_SORT},
-    [OPTION_ONCE] = {"once", NULL, "print once, even on a terminal", .own = TAKES_ONCE},
+    [OPTION_SORT] = {"sort", "ORDER", "by requests, bytes or time", .own = TAKES_TOP_OPTIONS},
+    [OPTION_ONCE] = {"once", NULL, "print once, even on a terminal", .own = TAKES_TOP_OPTIONS},
     [OPTION_OUT] = {"out", "FILE", "write the token to this new file", .own = TAKES_OUT},
     [OPTION_LINES] = {"lines", NULL, "as lines of JSON, which other tools can read", .own = TAKES_LINES},
     [OPTION_LIST] = {"list", NULL, "list the scheduled backups", .own = TAKES_LIST},
@@ -64,6 +69,7 @@ const struct ctl_option ctl_options[OPTION_COUNT] = {
     [OPTION_WATCHES] = {"watches", "N", "open watches", .own = TAKES_USER_LIMITS},
     [OPTION_YES] = {"yes", NULL, "do not ask", .own = TAKES_YES, .keeps_abbreviations = true},
     [OPTION_DRY_RUN] = {"dry-run", NULL, "only show what would be done", .own = TAKES_DRY_RUN},
+    [OPTION_CHECK] = {"check", NULL, "change nothing, and exit with 1 if keys differ", .own = TAKES_APPLY_OPTIONS},
     [OPTION_FORCE] = {"force", NULL, "do it even if a safety check fails", .own = TAKES_FORCE,
                       .keeps_abbreviations = true},
 };
@@ -143,6 +149,8 @@ static enum option_fault read_option(char ***rest, struct typed *typed)
         return FAULT_LACKS_VALUE;
     if (id == OPTION_PREFIX)
         typed->prefixes[typed->prefix_count++] = typed->values[id];
+    if (id == OPTION_EXCLUDE)
+        typed->excludes[typed->exclude_count++] = typed->values[id];
     return FAULT_NONE;
 }
 
@@ -158,6 +166,7 @@ void options_read(int argc, char **argv, struct typed *typed)
 
     *typed = (struct typed){.words = xcalloc((size_t)argc + 1, sizeof *typed->words), .after_dashes = argv + argc};
     typed->prefixes = xcalloc((size_t)argc + 1, sizeof *typed->prefixes);
+    typed->excludes = xcalloc((size_t)argc + 1, sizeof *typed->excludes);
     read_environment(typed);
     while (*rest != NULL) {
         char *word = *rest;

@@ -24,6 +24,8 @@ enum option_id {
     OPTION_TO,
     OPTION_STALE,
     OPTION_FROM,
+    OPTION_GITIGNORE,
+    OPTION_EXCLUDE,
     OPTION_PRUNE,
     OPTION_MISSING,
     OPTION_IN_PARTS,
@@ -37,6 +39,7 @@ enum option_id {
     OPTION_KIND,
     OPTION_BY,
     OPTION_DIFF,
+    OPTION_SHOW_SECRETS,
     OPTION_LIMIT,
     OPTION_BEFORE,
     OPTION_SORT,
@@ -53,6 +56,7 @@ enum option_id {
     OPTION_WATCHES,
     OPTION_YES,
     OPTION_DRY_RUN,
+    OPTION_CHECK,
     OPTION_FORCE,
     OPTION_COUNT,
     OPTION_NONE = OPTION_COUNT
@@ -80,8 +84,8 @@ enum own_option {
     TAKES_SEARCH = 1 << 17,
     TAKES_BY = 1 << 18,
     TAKES_MORE_PREFIXES = 1 << 19, /* with TAKES_PREFIX: that option may come several times */
-    TAKES_SORT = 1 << 20,
-    TAKES_ONCE = 1 << 21,
+    TAKES_TOP_OPTIONS = 1 << 20,
+    TAKES_SHOW_SECRETS = 1 << 21,
     TAKES_ROTATION_END = 1 << 22,
     TAKES_USER_LIMITS = 1 << 23,
     TAKES_DIR = 1 << 24,
@@ -89,7 +93,7 @@ enum own_option {
     TAKES_MISSING = 1 << 26,
     TAKES_LIST = 1 << 27,
     TAKES_FROM = 1 << 28,
-    TAKES_PRUNE = 1 << 29,
+    TAKES_APPLY_OPTIONS = 1 << 29,
     TAKES_IN_PARTS = 1 << 30,
 };
 
@@ -113,6 +117,8 @@ struct typed {
     const char *values[OPTION_COUNT];
     const char **prefixes; /* the value of each -prefix; free this array */
     int prefix_count;
+    const char **excludes; /* likewise of each -exclude */
+    int exclude_count;
     char **words; /* those that are no options, which NULL ends; free this array */
     int word_count;
     char **after_dashes; /* the words after "--", which NULL ends */

@@ -1,19 +1,140 @@
 /* The subcommand apply: the files of a folder are the wanted keys. */
 #include <err.h>
+#include <fnmatch.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
+#include "base/check.h"
+#include "base/text.h"
 #include "ctl/ctl.h"
 #include "ctl/files/folder.h"
+#include "ctl/files/gitignore.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/keys/difference.h"
 #include "ctl/limits.h"
 
 struct files {
+    const struct arguments *args;
+    struct gitignore *git; /* NULL without -gitignore */
+    bool has_excluded;
     struct operand prefix;
     struct folder folder;
     size_t next;             /* of its entries */
     struct bytes key, value; /* of the file that was read last */
 };
+
+/* ---- excluded names ---- */
+
+static char *string_new(struct view text)
+{
+    return memcpy(xcalloc(text.size + 1, 1), text.data, text.size);
+}
+
+/* As in .gitignore, a slash at the end requires a directory, and any other anchors the pattern. */
+static bool glob_matches(const char *glob, struct view name, mode_t type)
+{
+    struct view rest = view_of_text(glob);
+
+    if (rest.data[rest.size - 1] == '/') {
+        if (!S_ISDIR(type))
+            return false;
+        rest.size--;
+    }
+    const bool is_anchored = memchr(rest.data, '/', rest.size) != NULL;
+    if (!text_skip(&rest, "./"))
+        (void)text_skip(&rest, "/");
+
+    char *pattern = string_new(rest), *path = string_new(name);
+    const bool matches = fnmatch(pattern, is_anchored ? path : basename(path), FNM_PATHNAME) == 0;
+    free(path);
+    free(pattern);
+    return matches;
+}
+
+/* NULL ends `globs`. */
+static bool any_glob_matches(const char *const *globs, struct view name, mode_t type)
+{
+    for (; *globs != NULL; globs++)
+        if (glob_matches(*globs, name, type))
+            return true;
+    return false;
+}
+
+/* These would silently exclude less than the user expects. */
+static void check_globs(const char *const *globs)
+{
+    for (; *globs != NULL; globs++) {
+        if (**globs == '\0')
+            errx(EXIT_USAGE, "-exclude takes GLOB, but that is empty");
+        if (strstr(*globs, "**") != NULL)
+            errx(EXIT_USAGE, "-exclude does not support **: a pattern without a slash matches at any depth");
+    }
+}
+
+/* NULL: it is not. The caller has checked the directories above it. */
+static const char *why_it_is_excluded(struct files *files, struct view name, mode_t type)
+{
+    if (any_glob_matches(files->args->excludes, name, type))
+        return "it matches -exclude";
+    if (files->git != NULL && gitignore_matches(files->git, name))
+        return "git ignores it";
+    return NULL;
+}
+
+static bool excludes_entry(void *context, struct view name, mode_t type)
+{
+    struct files *files = context;
+
+    if (why_it_is_excluded(files, name, type) == NULL)
+        return false;
+    files->has_excluded = true;
+    return true;
+}
+
+/* ---- checks before any file is read ---- */
+
+/* Kubernetes makes each file a link into ..data, which is a link to the current version. */
+static void refuse_kubernetes_volume(struct folder *folder)
+{
+    for (size_t i = 0; i < folder->count; i++) {
+        const struct folder_entry *entry = &folder->entries[i];
+
+        if (!entry->is_file && strcmp(basename(entry->name), "..data") == 0)
+            errx(EXIT_REFUSED,
+                 "nothing was changed: a mounted ConfigMap or Secret consists of symbolic links. Apply the directory "
+                 "%s instead",
+                 folder_show(folder, view_of_text(entry->name)));
+    }
+}
+
+/* Also with -gitignore: git silently accepts a .gitignore that it cannot parse. */
+static void warn_of_local_file(struct folder *folder)
+{
+    static const char *const local[] = {".env", ".env.local", "*~", ".*.sw[op]", "#*#", ".DS_Store", NULL};
+
+    for (size_t i = 0; i < folder->count; i++) {
+        const struct view name = view_of_text(folder->entries[i].name);
+
+        if (any_glob_matches(local, name, S_IFREG)) {
+            warnx("%s is included, but looks like a local file: skip it with -exclude, or with -gitignore and a rule "
+                  "in .gitignore",
+                  folder_show(folder, name));
+            return;
+        }
+    }
+}
+
+static bool has_only_placeholders(const struct folder *folder)
+{
+    static const char *const placeholders[] = {".gitkeep",  ".keep", ".placeholder", ".gitignore", ".gitattributes",
+                                               ".DS_Store", NULL};
+
+    for (size_t i = 0; i < folder->count; i++)
+        if (!any_glob_matches(placeholders, view_of_text(folder->entries[i].name), S_IFREG))
+            return false;
+    return true;
+}
 
 /* A link is not skipped, since -prune would then delete its key. */
 static void check_entries(struct files *files)
@@ -25,13 +146,16 @@ static void check_entries(struct files *files)
         const char *fault = folder_name_fault(name);
 
         if (!folder->entries[i].is_file)
-            fault = "it is a symbolic link or a special file: remove it, or put a copy in its place";
+            fault = "it is a symbolic link or a special file: replace it with a copy, or skip it with -exclude";
         if (files->prefix.decoded_size + name.size > COMMAND_KEY_MAX)
             fault = "its key would be too long";
         if (fault != NULL)
             errx(EXIT_REFUSED, "nothing was changed: %s: %s", folder_show(folder, name), fault);
+        folder_check_size(folder, name, folder->entries[i].size);
     }
 }
+
+/* ---- the wanted keys ---- */
 
 static bool next_file(void *context, struct record *out)
 {
@@ -48,25 +172,36 @@ static bool next_file(void *context, struct record *out)
     return true;
 }
 
-/* An export has left such a key out, so the lack of its file means nothing. */
+/* Export or an exclusion leaves such a key out, so the lack of its file means nothing. */
 static const char *why_it_has_no_file(void *context, struct view key)
 {
-    const size_t skipped = ((const struct files *)context)->prefix.decoded_size;
+    struct files *files = context;
+    const struct view name = view_of(key.data + files->prefix.decoded_size, key.size - files->prefix.decoded_size);
+    const char *reason = folder_name_fault(name);
 
-    return folder_name_fault(view_of(key.data + skipped, key.size - skipped));
+    for (size_t size = 1; size < name.size && reason == NULL; size++)
+        if (name.data[size] == '/')
+            reason = why_it_is_excluded(files, view_of(name.data, size), S_IFDIR);
+    return reason != NULL ? reason : why_it_is_excluded(files, name, S_IFREG);
 }
 
 int run_apply(struct ctl *ctl)
 {
     const struct arguments *args = &ctl->args;
     struct files files = {
-        .prefix = folder_parse_prefix(args), .key.limit = BYTES_NO_LIMIT, .value.limit = BYTES_NO_LIMIT};
+        .args = args, .prefix = folder_parse_prefix(args), .key.limit = BYTES_NO_LIMIT, .value.limit = BYTES_NO_LIMIT};
 
-    folder_open(&files.folder, args->operands[0]);
+    check_globs(args->excludes);
+    if (args->gitignore)
+        files.git = gitignore_open(args->operands[0]);
+    folder_open(&files.folder, args->operands[0], (struct folder_filter){excludes_entry, &files});
+    refuse_kubernetes_volume(&files.folder);
     check_entries(&files);
     if (files.folder.count == 0 && !args->force)
-        errx(EXIT_REFUSED, "nothing was changed: %s has no files%s", files.folder.path,
+        errx(EXIT_REFUSED, "nothing was changed: %s has no files%s%s", files.folder.path,
+             files.has_excluded ? " that are not excluded" : "",
              args->prune ? ", so -prune would delete all keys of the prefix. Check the folder, or add -force" : "");
+    warn_of_local_file(&files.folder);
     difference_apply(ctl, &(struct wanted_keys){.prefix = &files.prefix,
                                                 .source = files.folder.path,
                                                 .question = "Apply",
@@ -74,7 +209,10 @@ int run_apply(struct ctl *ctl)
                                                 .context = &files,
                                                 .prunes = args->prune,
                                                 .cannot_have = why_it_has_no_file,
-                                                .must_share_a_key = true});
+                                                .must_share_a_key = true,
+                                                .has_only_placeholders = has_only_placeholders(&files.folder)});
+    if (files.git != NULL)
+        gitignore_close(files.git);
     bytes_clear(&files.key);
     bytes_clear(&files.value);
     folder_close(&files.folder);

@@ -23,6 +23,7 @@ struct exporting {
     struct bytes shown; /* for `show` */
     uint64_t keys;      /* that become files */
     uint64_t with_time, without_name;
+    uint64_t colliding;   /* keys whose path the file system takes for another */
     uint64_t replaced;    /* files that had another content */
     uint64_t other_files; /* that the folder has besides */
 };
@@ -139,13 +140,21 @@ static void write_files(struct exporting *e)
 
     listing_rewind(&e->listing);
     for (uint64_t done = 1; next_exported(e, &r); done++) {
-        if (folder_write(&e->folder, name_of(e, &r), r.value) && ++e->replaced <= PREVIEW_KEYS_MAX) {
+        const struct view alias = folder_find_alias(&e->folder, name_of(e, &r));
+
+        if (alias.size > 0 && ++e->colliding <= PREVIEW_KEYS_MAX) {
+            progress_end(&progress);
+            warnx("%s is skipped: on this file system %s collides with a name in another case or spelling",
+                  show(e, r.key), folder_show(&e->folder, alias));
+        }
+        if (alias.size == 0 && folder_write(&e->folder, name_of(e, &r), r.value) && ++e->replaced <= PREVIEW_KEYS_MAX) {
             progress_end(&progress);
             warnx("%s had another content, and is replaced", folder_show(&e->folder, name_of(e, &r)));
         }
         progress_note(&progress, (struct progress_count){done, e->keys});
     }
     progress_end(&progress);
+    e->keys -= e->colliding;
 }
 
 /* They may be those of deleted keys, which an apply would bring back. */
@@ -169,7 +178,7 @@ static void name_other_files(struct exporting *e)
 
 static void print_result(const struct arguments *args, const struct exporting *e)
 {
-    const uint64_t skipped = e->with_time + e->without_name;
+    const uint64_t skipped = e->with_time + e->without_name + e->colliding;
 
     if (args->json) {
         printf("{\"keys\":%" PRIu64 ",\"skipped\":%" PRIu64 ",\"other_files\":%" PRIu64 "}\n", e->keys, skipped,
@@ -204,11 +213,17 @@ int run_export(struct ctl *ctl)
 
     if (mkdir(args->operands[0], S_IRWXU) != 0 && errno != EEXIST)
         err(EXIT_LOCAL_ERROR, "%s", args->operands[0]);
-    folder_open(&e.folder, args->operands[0]);
+    folder_open(&e.folder, args->operands[0], (struct folder_filter){0});
     check_folder(&e);
     write_files(&e);
     name_other_files(&e);
     print_result(args, &e);
+    output_flush();
+    if (e.colliding > 0 && !args->force)
+        errx(EXIT_REFUSED,
+             "the export lacks %s because names collide: use a case-sensitive file system, rename the keys or files, "
+             "or accept this with -force",
+             output_keys(e.colliding).text);
 
     folder_close(&e.folder);
     listing_close(&e.listing);

@@ -8,10 +8,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "base/check.h"
@@ -20,8 +22,10 @@
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
 
-#define OPEN_FOLDER (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-#define PERMISSIONS (S_IRWXU | S_IRWXG | S_IRWXO)
+#define OPEN_FOLDER   (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+#define PERMISSIONS   (S_IRWXU | S_IRWXG | S_IRWXO)
+#define DRAFT_PREFIX  ".raftctl-draft." /* of a temporary file; a number follows */
+#define ACL_ATTRIBUTE "system.posix_acl_access"
 
 /* ---- names ---- */
 
@@ -95,7 +99,7 @@ static _Noreturn void fail(struct folder *f, struct view name)
 
 /* ---- the list of its entries ---- */
 
-static void add_entry(struct folder *f, struct view name, bool is_file)
+static void add_entry(struct folder *f, struct view name, const struct stat *about)
 {
     char *copy = memcpy(xcalloc(name.size + 1, 1), name.data, name.size);
 
@@ -103,7 +107,8 @@ static void add_entry(struct folder *f, struct view name, bool is_file)
         f->capacity = 2 * f->capacity + 1;
         f->entries = xrealloc(f->entries, f->capacity * sizeof *f->entries);
     }
-    f->entries[f->count++] = (struct folder_entry){.name = copy, .is_file = is_file};
+    f->entries[f->count++] =
+        (struct folder_entry){.name = copy, .is_file = S_ISREG(about->st_mode), .size = (uint64_t)about->st_size};
 }
 
 /* NULL: there is no other. */
@@ -123,6 +128,13 @@ static const char *next_part(struct folder *f, DIR *dir, struct view name)
     }
 }
 
+static bool is_draft(const char *part)
+{
+    const size_t length = strlen(DRAFT_PREFIX);
+
+    return strncmp(part, DRAFT_PREFIX, length) == 0 && text_consists_of(part + length, "0123456789");
+}
+
 /* Takes over `fd`, which is that of the folder *name, or -1 after an error. */
 static void list(struct folder *f, int fd, struct bytes *name, unsigned depth)
 {
@@ -134,19 +146,24 @@ static void list(struct folder *f, int fd, struct bytes *name, unsigned depth)
         fail(f, bytes_view(name));
     if (depth > FOLDER_DEPTH_MAX)
         errx(EXIT_REFUSED, "%s has more than %d folders within each other", f->path, FOLDER_DEPTH_MAX);
-    while ((part = next_part(f, dir, bytes_view(name))) != NULL) {
+    while ((part = next_part(f, dir, view_of(name->data, own_size))) != NULL) {
         struct stat about;
 
+        name->size = own_size;
         bytes_append_text(name, part);
         if (fstatat(dirfd(dir), part, &about, AT_SYMLINK_NOFOLLOW) != 0)
             fail(f, bytes_view(name));
+        if (f->filter.excludes != NULL && f->filter.excludes(f->filter.context, bytes_view(name), about.st_mode))
+            continue;
         if (S_ISDIR(about.st_mode)) {
             bytes_append_char(name, '/');
             list(f, openat(dirfd(dir), part, OPEN_FOLDER), name, depth + 1);
+        } else if (is_draft(part)) {
+            warnx("%s is skipped: it is a temporary file of an unfinished export, and can be deleted",
+                  folder_show(f, bytes_view(name)));
         } else {
-            add_entry(f, bytes_view(name), S_ISREG(about.st_mode));
+            add_entry(f, bytes_view(name), &about);
         }
-        name->size = own_size;
     }
     closedir(dir);
 }
@@ -158,11 +175,12 @@ static int compare_entries(const void *first, const void *second)
     return strcmp(a->name, b->name);
 }
 
-void folder_open(struct folder *f, const char *path)
+void folder_open(struct folder *f, const char *path, struct folder_filter filter)
 {
     struct bytes name = {.limit = BYTES_NO_LIMIT};
 
-    *f = (struct folder){.path = path, .shown.limit = BYTES_NO_LIMIT};
+    *f = (struct folder){
+        .path = path, .filter = filter, .shown.limit = BYTES_NO_LIMIT, .last_written.limit = BYTES_NO_LIMIT};
     f->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (f->fd < 0)
         err(EXIT_LOCAL_ERROR, "%s", path);
@@ -178,6 +196,7 @@ void folder_close(struct folder *f)
         free(f->entries[i].name);
     free(f->entries);
     bytes_clear(&f->shown);
+    bytes_clear(&f->last_written);
     close(f->fd);
 }
 
@@ -246,6 +265,67 @@ struct view folder_find_obstacle(struct folder *f, struct view name)
     return is_taken ? name : none;
 }
 
+/* ---- names that the file system treats as equal ---- */
+
+/* A beginning that ends with a slash equals every entry below that directory. */
+static int compare_beginning(const void *key, const void *item)
+{
+    const struct view *beginning = key;
+    const struct view name = view_of_text(((const struct folder_entry *)item)->name);
+
+    if (beginning->data[beginning->size - 1] == '/' && view_starts_with(name, *beginning))
+        return 0;
+    return view_compare(*beginning, name);
+}
+
+/* This avoids reading a directory again for each of its files. */
+static bool is_known_spelling(const struct folder *f, struct view beginning)
+{
+    if (beginning.data[beginning.size - 1] == '/' && view_starts_with(bytes_view(&f->last_written), beginning))
+        return true;
+    return f->count > 0 && bsearch(&beginning, f->entries, f->count, sizeof *f->entries, compare_beginning) != NULL;
+}
+
+static bool is_in_directory(struct folder *f, const struct place *p)
+{
+    const int fd = openat(p->fd, ".", OPEN_FOLDER);
+    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    const char *part = NULL;
+    bool is_found = false;
+
+    if (dir == NULL)
+        fail(f, p->reached);
+    while (!is_found && (part = next_part(f, dir, p->reached)) != NULL)
+        is_found = strcmp(part, p->part) == 0;
+    closedir(dir);
+    return is_found;
+}
+
+/* Only the file system knows its rules for case, Unicode normalisation and trailing dots. */
+static bool is_alias(struct folder *f, struct view name)
+{
+    const struct place p = find_place(f, name, ARE_AN_ERROR);
+    struct stat about;
+
+    if (p.fd < 0)
+        return false;
+    const bool result = fstatat(p.fd, p.part, &about, AT_SYMLINK_NOFOLLOW) == 0 && !is_in_directory(f, &p);
+    close(p.fd);
+    return result;
+}
+
+struct view folder_find_alias(struct folder *f, struct view name)
+{
+    for (struct view rest = name; rest.size > 0;) {
+        const struct view part = text_cut(&rest, '/');
+        const struct view reached = view_of(name.data, (size_t)(part.data - name.data) + part.size);
+
+        if (!is_known_spelling(f, view_of(name.data, name.size - rest.size)) && is_alias(f, reached))
+            return reached;
+    }
+    return view_of(NULL, 0);
+}
+
 /* ---- reading and writing ---- */
 
 /* It stops when *value has more than `most` bytes. False: see errno. */
@@ -275,7 +355,12 @@ void folder_read(struct folder *f, struct view name, struct bytes *value)
     if (!read_file(&p, OPTIONS_VALUE_SIZE_MAX, value))
         fail(f, name);
     close(p.fd);
-    if (value->size > OPTIONS_VALUE_SIZE_MAX)
+    folder_check_size(f, name, value->size);
+}
+
+void folder_check_size(struct folder *f, struct view name, uint64_t size)
+{
+    if (size > OPTIONS_VALUE_SIZE_MAX)
         errx(EXIT_REFUSED, "nothing was changed: %s has more than %u MiB, which no value can have",
              folder_show(f, name), OPTIONS_VALUE_SIZE_MAX >> 20);
 }
@@ -301,27 +386,69 @@ static bool write_all(int fd, struct view value)
     return true;
 }
 
-/* A value may be a secret, so a new file is for its owner alone. */
-static mode_t mode_of(const struct place *p)
+/* Only root can give a file away, but other users may still be able to keep its group. */
+static void copy_owner(struct folder *f, const struct place *p, const struct stat *old, int fd)
 {
+    struct stat draft;
+
+    if (fstat(fd, &draft) == 0 && draft.st_uid == old->st_uid && draft.st_gid == old->st_gid)
+        return;
+    if (fchown(fd, old->st_uid, old->st_gid) == 0)
+        return;
+    const bool keeps_group = fchown(fd, (uid_t)-1, old->st_gid) == 0;
+    warnx("%s cannot keep its %s: restore it as root with chown %lu:%lu", folder_show(f, p->reached),
+          keeps_group ? "owner" : "ownership", (unsigned long)old->st_uid, (unsigned long)old->st_gid);
+}
+
+static void copy_acl(struct folder *f, const struct place *p, int fd)
+{
+    static char acl[XATTR_SIZE_MAX];
+    const int old = openat(p->fd, p->part, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+
+    if (old < 0)
+        return;
+    const ssize_t size = fgetxattr(old, ACL_ATTRIBUTE, acl, sizeof acl);
+    close(old);
+    if (size > 0 && fsetxattr(fd, ACL_ATTRIBUTE, acl, (size_t)size, 0) != 0)
+        warnx("%s cannot keep its ACL: restore it with setfacl", folder_show(f, p->reached));
+}
+
+/* A value may be a secret, so a new file is for its owner alone. */
+static void copy_permissions(struct folder *f, const struct place *p, int fd)
+{
+    mode_t mode = S_IRUSR | S_IWUSR;
     struct stat old;
 
-    if (fstatat(p->fd, p->part, &old, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(old.st_mode))
-        return old.st_mode & PERMISSIONS;
-    return S_IRUSR | S_IWUSR;
+    if (fstatat(p->fd, p->part, &old, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(old.st_mode)) {
+        copy_owner(f, p, &old, fd);
+        copy_acl(f, p, fd);
+        mode = old.st_mode & PERMISSIONS;
+    }
+    (void)fchmod(fd, mode); /* some file systems have no modes */
+}
+
+/* In a container, an export that was killed has often had the same process id. -1: see errno. */
+static int create_draft(const struct place *p, char *name, size_t size)
+{
+    for (long number = getpid();; number++) {
+        snprintf(name, size, DRAFT_PREFIX "%ld", number);
+        const int fd = openat(p->fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+
+        if (fd >= 0 || errno != EEXIST)
+            return fd;
+    }
 }
 
 /* A draft takes the place of the file. Writing into that could leave half a value for apply, and
  * would reach its other names outside the folder. False: see errno. */
-static bool replace_file(const struct place *p, struct view value)
+static bool replace_file(struct folder *f, const struct place *p, struct view value)
 {
     char draft[NAME_MAX + 1];
+    const int fd = create_draft(p, draft, sizeof draft);
 
-    snprintf(draft, sizeof draft, ".raftctl-draft.%ld", (long)getpid());
-    const int fd = openat(p->fd, draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
     if (fd < 0)
         return false;
-    (void)fchmod(fd, mode_of(p)); /* some file systems have no modes */
+    copy_permissions(f, p, fd);
     const bool is_written = write_all(fd, value);
     if (close(fd) == 0 && is_written && renameat(p->fd, draft, p->fd, p->part) == 0)
         return true;
@@ -329,6 +456,18 @@ static bool replace_file(const struct place *p, struct view value)
     unlinkat(p->fd, draft, 0);
     errno = cause;
     return false;
+}
+
+/* A signal such as SIGINT waits until the draft is renamed or removed. */
+static void replace_uninterrupted(struct folder *f, const struct place *p, struct view value)
+{
+    sigset_t all, before;
+
+    sigfillset(&all);
+    sigprocmask(SIG_BLOCK, &all, &before);
+    if (!replace_file(f, p, value))
+        fail(f, p->reached);
+    sigprocmask(SIG_SETMASK, &before, NULL);
 }
 
 bool folder_write(struct folder *f, struct view name, struct view value)
@@ -340,8 +479,10 @@ bool folder_write(struct folder *f, struct view name, struct view value)
         fail_on_the_way(f, &p);
     const bool existed = fstatat(p.fd, p.part, &old, AT_SYMLINK_NOFOLLOW) == 0;
     const bool differs = !has_value(&p, value);
-    if (differs && !replace_file(&p, value))
-        fail(f, name);
+    if (differs)
+        replace_uninterrupted(f, &p, value);
     close(p.fd);
+    bytes_reset(&f->last_written);
+    bytes_append(&f->last_written, name.data, name.size);
     return existed && differs;
 }

@@ -10,6 +10,7 @@
 #include "ctl/io/diff.h"
 #include "ctl/io/output.h"
 #include "ctl/io/visible.h"
+#include "ctl/keys/preview.h"
 #include "ctl/limits.h"
 #include "wire/base64.h"
 
@@ -127,13 +128,17 @@ static void print_change(const struct history_table *table, const json_t *change
         print_diff(change);
 }
 
-void history_table_print_planned(const json_t *change)
+void history_table_print_planned(const struct arguments *args, const json_t *change)
 {
     const struct history_table table = {.rows = HISTORY_OF_KEYS, .with_diffs = true};
     const bool deletes = field_is_true(change, "deleted");
 
     fputs(deletes ? "delete " : "restore ", stdout);
     visible_print_text(field_text(change, "key"));
+    if (preview_masks(args, field_view(change, "key"))) {
+        puts(": " PREVIEW_MASKED);
+        return;
+    }
     if (!deletes)
         print_value(&table, change);
     putchar('\n');

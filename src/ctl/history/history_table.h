@@ -6,6 +6,8 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "ctl/args/command_line.h"
+
 enum history_rows {
     HISTORY_OF_KEY,   /* changes of one key, with "previous" */
     HISTORY_OF_KEYS,  /* the same of many keys, so each row names its key */
@@ -22,6 +24,6 @@ struct history_table {
 /* Prints an array of rows, and before the first of all the headings. */
 void history_table_print(struct history_table *table, const json_t *rows);
 /* Prints a change that is yet to be made, from the "diff" of an undo's dry run. */
-void history_table_print_planned(const json_t *change);
+void history_table_print_planned(const struct arguments *args, const json_t *change);
 
 #endif

@@ -94,14 +94,14 @@ static void print_heading(const struct arguments *args, long to)
     printf(" back to revision %ld will\n", to);
 }
 
-static void print_diffs(const json_t *plan)
+static void print_diffs(const struct arguments *args, const json_t *plan)
 {
     const json_t *changes = json_object_get(plan, "diff");
     const long shown = (long)json_array_size(changes);
     const long rest = field_number(plan, restored.count) + field_number(plan, deleted.count) - shown;
 
     for (size_t i = 0; i < json_array_size(changes); i++)
-        history_table_print_planned(json_array_get(changes, i));
+        history_table_print_planned(args, json_array_get(changes, i));
     if (rest > 0)
         printf("The differences of %ld more %s are not shown: a longer prefix has them.\n", rest,
                output_keys_word(rest));
@@ -110,7 +110,7 @@ static void print_diffs(const json_t *plan)
 static void print_plan(struct client *client, const struct undoing *u, const json_t *plan)
 {
     if (u->args->diff)
-        print_diffs(plan);
+        print_diffs(u->args, plan);
     if (u->revision != 0) {
         print_revision(client, u->revision);
         printf("The undo of revision %" PRIu64 " will\n", u->revision);

@@ -208,20 +208,24 @@ static void print_difference_of_ends(struct diff_texts texts)
 
 static bool has_crlf(struct view text)
 {
-    return memmem(text.data, text.size, "\r\n", 2) != NULL;
+    return text.size > 0 && memmem(text.data, text.size, "\r\n", 2) != NULL;
 }
 
-/* Editors and git on Windows add these unasked, and the mark cannot be seen. */
-static void print_marks_of_windows(struct diff_texts texts)
+static bool has_byte_order_mark(struct view text)
 {
-    const struct view mark = view_of_text(TEXT_BYTE_ORDER_MARK);
-    const bool has_mark = view_starts_with(texts.after, mark);
+    return view_starts_with(text, view_of_text(TEXT_BYTE_ORDER_MARK)) ||
+           view_starts_with(text, view_of_text("\xff\xfe")) || view_starts_with(text, view_of_text("\xfe\xff"));
+}
 
-    if (texts.before.size == 0 || texts.after.size == 0)
+void diff_print_encoding(struct diff_texts texts)
+{
+    const bool has_mark = has_byte_order_mark(texts.after);
+
+    if (texts.after.size == 0)
         return;
-    if (view_starts_with(texts.before, mark) != has_mark)
+    if (has_byte_order_mark(texts.before) != has_mark)
         printf(INDENT "\\ a byte-order mark at the beginning was %s\n", has_mark ? "added" : "removed");
-    if (has_crlf(texts.after) && !has_crlf(texts.before))
+    if (has_crlf(texts.after) && !has_crlf(texts.before) && text_is_utf8(texts.after))
         puts(INDENT "\\ line ends of Windows (CR LF) were added");
 }
 
@@ -238,7 +242,7 @@ void diff_print(struct diff_texts texts)
         mark_all_but_equal_ends(&s);
     print_lines(&s);
     print_difference_of_ends(texts);
-    print_marks_of_windows(texts);
+    diff_print_encoding(texts);
     free(s.furthest);
     free(s.after.items);
     free(s.before.items);

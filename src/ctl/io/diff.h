@@ -10,5 +10,8 @@ struct diff_texts {
 
 /* Each line is indented, and is safe on a terminal (visible.h). */
 void diff_print(struct diff_texts texts);
+/* Only its notes on a byte-order mark (UTF-8 or UTF-16) and on CR LF, which editors and git on
+ * Windows add silently. The values may be binary. */
+void diff_print_encoding(struct diff_texts texts);
 
 #endif

@@ -17,6 +17,7 @@
 #include "ctl/limits.h"
 
 struct difference {
+    const struct arguments *args;
     const struct wanted_keys *wanted;
     struct preview preview;
     struct large_txn txn;
@@ -44,7 +45,8 @@ static void compare_wanted_key(struct difference *d, const struct record *wanted
         preview_skip(&d->preview, wanted->key, "it exists, with another value");
     } else {
         preview_set(&d->preview, &next, present);
-        large_txn_set(&d->txn, &next);
+        if (!d->args->check)
+            large_txn_set(&d->txn, &next);
     }
 }
 
@@ -62,7 +64,8 @@ static void compare_other_key(struct difference *d, const struct record *present
         preview_skip(&d->preview, present->key, obstacle);
     } else {
         preview_delete(&d->preview, present);
-        large_txn_delete(&d->txn, present);
+        if (!d->args->check)
+            large_txn_delete(&d->txn, present);
     }
 }
 
@@ -98,6 +101,19 @@ static int compare_sides(const struct record *wanted, const struct record *prese
     return view_compare(wanted->key, present->key);
 }
 
+/* Runs after each key, so that a source that is far too large does not fill TMPDIR. */
+static void check_size(const struct difference *d)
+{
+    if (large_txn_needs_parts(&d->txn) && !d->args->in_parts) {
+        output_flush();
+        large_txn_report_longest(&d->txn);
+        errx(EXIT_REFUSED,
+             "nothing was changed: one revision takes %d MiB and %d keys, and this needs 2 or more. Use a longer "
+             "prefix, or add -in-parts",
+             TXN_BYTES_MAX_MIB, TXN_LINES_MAX);
+    }
+}
+
 static void compare_all(struct difference *d, struct listing *listing)
 {
     struct record wanted, present;
@@ -112,6 +128,7 @@ static void compare_all(struct difference *d, struct listing *listing)
             compare_other_key(d, &present);
         else
             compare_wanted_key(d, &wanted, order == 0 ? &present : &absent);
+        check_size(d);
         if (order == 0)
             d->shared++;
         if (order <= 0)
@@ -127,6 +144,11 @@ static void refuse_unrelated_source(const struct difference *d)
 {
     const uint64_t deleted = d->preview.counts[FATE_DELETED];
 
+    if (d->wanted->has_only_placeholders && deleted > 0)
+        errx(EXIT_REFUSED,
+             "nothing was changed: %s has only placeholder files such as .gitkeep, so -prune would delete %s. Check "
+             "the directory, or add -force",
+             d->wanted->source, output_keys(deleted).text);
     if (!d->wanted->must_share_a_key || d->shared > 0 || deleted == 0)
         return;
     errx(EXIT_REFUSED,
@@ -135,22 +157,9 @@ static void refuse_unrelated_source(const struct difference *d)
          d->wanted->source, output_keys(deleted).text);
 }
 
-static void check_parts(const struct arguments *args, size_t parts)
-{
-    if (parts == 1)
-        return;
-    if (!args->in_parts)
-        errx(EXIT_REFUSED,
-             "nothing was changed: one revision takes %d MiB and %d keys, and this needs %zu. Take a longer prefix, or "
-             "add -in-parts",
-             TXN_BYTES_MAX_MIB, TXN_LINES_MAX, parts);
-    if (!args->json)
-        printf("This takes %zu revisions, and clients will see the states between them.\n", parts);
-}
-
 void difference_apply(struct ctl *ctl, const struct wanted_keys *wanted)
 {
-    struct difference d = {.wanted = wanted, .sibling.limit = BYTES_NO_LIMIT};
+    struct difference d = {.args = &ctl->args, .wanted = wanted, .sibling.limit = BYTES_NO_LIMIT};
     struct listing listing;
 
     listing_open(&listing, ctl, wanted->prefix);
@@ -162,12 +171,16 @@ void difference_apply(struct ctl *ctl, const struct wanted_keys *wanted)
     output_flush();
     warn_of_sibling(&d);
     bytes_clear(&d.sibling);
+    if (ctl->args.check && preview_changes(&d.preview) > 0)
+        errx(EXIT_UNMET, "the cluster differs from %s in %s; -check changes nothing", wanted->source,
+             output_keys(preview_changes(&d.preview)).text);
 
     const size_t parts = large_txn_finish(&d.txn);
     if (parts > 0) {
         if (!ctl->args.force)
             refuse_unrelated_source(&d);
-        check_parts(&ctl->args, parts);
+        if (parts > 1 && !ctl->args.json)
+            printf("This takes %zu revisions, and clients will see the states between them.\n", parts);
         confirm_or_exit(&ctl->args, "%s", wanted->question);
         /* A key that is written after the listing has a greater revision than all of those. */
         large_txn_send(&d.txn, ctl, wanted->prunes ? wanted->prefix : NULL, MAX(d.seen, 1));

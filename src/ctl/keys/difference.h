@@ -30,10 +30,11 @@ struct wanted_keys {
     /* If it prunes and has none of the present keys, it may be the wrong source, and needs
      * -force. */
     bool must_share_a_key;
+    bool has_only_placeholders; /* such as .gitkeep, so any deletion needs -force */
 };
 
-/* Heeds -diff, -json, -yes, -dry-run, -force and -in-parts. It returns if the keys are as wanted,
- * and else ends the process. */
+/* Heeds -diff, -json, -yes, -dry-run, -check, -force and -in-parts. It returns if the keys are as
+ * wanted, and else ends the process. */
 void difference_apply(struct ctl *ctl, const struct wanted_keys *wanted);
 
 #endif

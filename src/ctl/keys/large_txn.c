@@ -125,6 +125,18 @@ void large_txn_check(struct large_txn *t, const struct record *r)
         pairs_append_check(lines_add(&t->checks, (struct txn_size){1, TXN_STEP_BYTES + r->key.size}), r);
 }
 
+bool large_txn_needs_parts(const struct large_txn *t)
+{
+    return count_parts(t) > 0;
+}
+
+void large_txn_report_longest(const struct large_txn *t)
+{
+    if (t->longest > 0)
+        warnx("the longest value is that of %.*s, with %zu bytes", (int)t->key_of_longest.size, t->key_of_longest.data,
+              t->longest);
+}
+
 size_t large_txn_finish(struct large_txn *t)
 {
     if (t->changes.size.lines == 0)
@@ -180,9 +192,8 @@ static _Noreturn void exit_in_part(const struct large_txn *t, size_t number, con
     if (outcome == OUTCOME_UNKNOWN)
         errx(EXIT_UNKNOWN, "the outcome is unknown: %s; the same command again shows what is left to do",
              answer->why.text);
-    if (strcmp(answer->code, "too_large") == 0 && t->longest > 0)
-        warnx("the longest value is that of %.*s, with %zu bytes", (int)t->key_of_longest.size, t->key_of_longest.data,
-              t->longest);
+    if (strcmp(answer->code, "too_large") == 0)
+        large_txn_report_longest(t);
     if (answer->status == HTTP_BAD_REQUEST) /* the lines are valid */
         warnx("a leader of release 0.3.0 cannot do this: raftctl status shows the version of each member");
     if (number > 0)

@@ -5,6 +5,7 @@
 #ifndef CTL_KEYS_LARGE_TXN_H
 #define CTL_KEYS_LARGE_TXN_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -45,6 +46,10 @@ void large_txn_set(struct large_txn *t, const struct record *r);
 void large_txn_delete(struct large_txn *t, const struct record *r);
 /* A condition without a change. These are sent only if one part has room for everything. */
 void large_txn_check(struct large_txn *t, const struct record *r);
+/* Whether the changes so far exceed one transaction. */
+bool large_txn_needs_parts(const struct large_txn *t);
+/* Names the longest value on standard error, if there is one. */
+void large_txn_report_longest(const struct large_txn *t);
 /* After the last key. Returns the number of parts; 0: there is no change. */
 size_t large_txn_finish(struct large_txn *t);
 /* Prints the revision of each part, and ends the process if one fails. Unless `prefix` is NULL, the

@@ -20,6 +20,29 @@ static const struct {
     [FATE_UNCHANGED] = {NULL, "unchanged"}, [FATE_KEPT] = {NULL, "kept"},
 };
 
+static bool contains_in_any_case(struct view text, const char *word)
+{
+    for (size_t i = 0; i < text.size; i++) {
+        struct view rest = view_of(text.data + i, text.size - i);
+
+        if (text_skip(&rest, word))
+            return true;
+    }
+    return false;
+}
+
+bool preview_masks(const struct arguments *args, struct view key)
+{
+    static const char *const sensitive[] = {"password", "passwd", "secret", "token", ".env"};
+
+    if (args->show_secrets)
+        return false;
+    for (size_t i = 0; i < sizeof sensitive / sizeof sensitive[0]; i++)
+        if (contains_in_any_case(key, sensitive[i]))
+            return true;
+    return false;
+}
+
 void preview_init(struct preview *p, const struct arguments *args)
 {
     *p = (struct preview){.args = args, .key.limit = BYTES_NO_LIMIT};
@@ -70,44 +93,35 @@ static bool shows_lines(const struct preview *p, struct diff_texts values)
     return text_is_utf8(values.before) && text_is_utf8(values.after);
 }
 
-static void end_line_with_change(const struct preview *p, struct diff_texts values)
+static void show_change(struct preview *p, enum fate fate, struct view key, struct diff_texts values)
 {
-    if (!shows_lines(p, values)) {
+    if (!begin_line(p, fate, key))
+        return;
+    if (preview_masks(p->args, key)) {
+        puts(": " PREVIEW_MASKED);
+    } else if (fate != FATE_CHANGED && !p->args->diff) {
+        putchar(' ');
+        visible_print_quoted(fate == FATE_DELETED ? values.before : values.after, HISTORY_VALUE_CHARACTERS_MAX);
+        putchar('\n');
+    } else if (shows_lines(p, values)) {
+        putchar('\n');
+        diff_print(values);
+        return;
+    } else {
         printf(": from %zu to %zu bytes\n", values.before.size, values.after.size);
-        return;
     }
-    putchar('\n');
-    diff_print(values);
-}
-
-/* For a key that comes or goes, so that one of the values is empty. */
-static void end_line_with_value(const struct preview *p, struct diff_texts values)
-{
-    if (p->args->diff) {
-        end_line_with_change(p, values);
-        return;
-    }
-    putchar(' ');
-    visible_print_quoted(values.before.size > 0 ? values.before : values.after, HISTORY_VALUE_CHARACTERS_MAX);
-    putchar('\n');
+    diff_print_encoding(values);
 }
 
 void preview_set(struct preview *p, const struct record *next, const struct record *present)
 {
-    const struct diff_texts values = {.before = present->value, .after = next->value};
-
-    if (!begin_line(p, record_exists(present) ? FATE_CHANGED : FATE_CREATED, next->key))
-        return;
-    if (record_exists(present))
-        end_line_with_change(p, values);
-    else
-        end_line_with_value(p, values);
+    show_change(p, record_exists(present) ? FATE_CHANGED : FATE_CREATED, next->key,
+                (struct diff_texts){.before = present->value, .after = next->value});
 }
 
 void preview_delete(struct preview *p, const struct record *present)
 {
-    if (begin_line(p, FATE_DELETED, present->key))
-        end_line_with_value(p, (struct diff_texts){.before = present->value});
+    show_change(p, FATE_DELETED, present->key, (struct diff_texts){.before = present->value});
 }
 
 void preview_skip(struct preview *p, struct view key, const char *reason)
@@ -117,6 +131,11 @@ void preview_skip(struct preview *p, struct view key, const char *reason)
 }
 
 /* ---- the sums ---- */
+
+uint64_t preview_changes(const struct preview *p)
+{
+    return p->counts[FATE_CREATED] + p->counts[FATE_CHANGED] + p->counts[FATE_DELETED];
+}
 
 static void print_json(const struct preview *p)
 {
@@ -137,7 +156,7 @@ static void print_text(const struct preview *p)
     for (enum fate fate = 0; fate < FATE_UNCHANGED; fate++)
         if (!are_all_named(p, fate))
             printf("  %s %" PRIu64 " more, which -diff shows\n", words[fate].verb, counts[fate] - PREVIEW_KEYS_MAX);
-    if (counts[FATE_CREATED] + counts[FATE_CHANGED] + counts[FATE_DELETED] == 0)
+    if (preview_changes(p) == 0)
         printf("Nothing to change: ");
     else
         printf("This will create %s, change %" PRIu64 " and delete %" PRIu64 ": ",

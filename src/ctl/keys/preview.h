@@ -3,6 +3,7 @@
 #ifndef CTL_KEYS_PREVIEW_H
 #define CTL_KEYS_PREVIEW_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"
@@ -10,6 +11,7 @@
 #include "wire/record.h"
 
 #define PREVIEW_HAS_TIME "it has a time to live or a lease"
+#define PREVIEW_MASKED   "the value is masked; -show-secrets prints it"
 
 enum fate {
     FATE_CREATED,
@@ -28,12 +30,16 @@ struct preview {
     struct bytes key;                   /* encoded */
 };
 
+/* Whether a preview must hide the value of this key, which may be percent-encoded. */
+bool preview_masks(const struct arguments *args, struct view key);
+
 void preview_init(struct preview *p, const struct arguments *args);
 /* `present` is all zero if the key is new. */
 void preview_set(struct preview *p, const struct record *next, const struct record *present);
 void preview_delete(struct preview *p, const struct record *present);
 void preview_skip(struct preview *p, struct view key, const char *reason);
 void preview_count(struct preview *p, enum fate fate);
+uint64_t preview_changes(const struct preview *p); /* keys created, changed or deleted */
 void preview_end(const struct preview *p);
 void preview_clear(struct preview *p);
 

@@ -126,7 +126,7 @@ rm site/pipe
 head -c 1572865 /dev/zero >site/long
 gives 2 'the longest value is that of app/long.*-max-value-size' apply -prefix app/ site -yes
 truncate -s 10G site/long
-gives 2 'site/long has more than 32 MiB' apply -prefix app/ site -yes
+gives 2 '^[^"]*site/long has more than 32 MiB[^"]*$' apply -prefix fresh/ site -yes # before any preview
 rm site/long
 check "none of these has changed a key" cmp original <(pairs app/)
 gives 0 'delete 10:.*Done' apply -prefix app/ bare -prune -yes -force
@@ -159,4 +159,164 @@ equals "no link is followed" "outside both both/a-between" "$(find outside both 
 gives 1 'no key begins with none/' export -prefix none/ none
 gives 0 'Exported 11 keys' export -prefix app/ past -at "$before"
 check "-at exports the past" cmp past/db/main.conf <(printf 'host = a\nport = 1\n')
+
+# ---- -exclude and -gitignore ----
+
+# created ARGUMENT...: the keys that this apply would create.
+created() {
+    ctl apply "$@" -dry-run -json | sed -E 's/.*"created_keys":\[([^]]*)\].*/\1/; s/"//g'
+}
+
+mkdir -p globs/{sub,tmp}
+touch globs/{README,a.bak,sub/{README,b.bak,tmp},tmp/x}
+ln -s nowhere globs/tmp/link
+equals "patterns match at any depth, at the top, or only directories" g/sub/README,g/sub/tmp \
+    "$(created -prefix g/ globs -exclude '*.bak' -exclude /README -exclude tmp/)"
+equals "a pattern with a slash matches the path" g/README,g/a.bak,g/sub/README \
+    "$(created -prefix g/ globs -exclude './sub/*.bak' -exclude tmp)"
+ctl put g/tmp/theirs 1
+gives 0 'skip g/tmp/theirs: it matches -exclude.*delete 0' apply -prefix g/ globs -exclude tmp/ -prune -yes
+gives 2 'no files that are not excluded' apply -prefix g/ globs -exclude '*' -prune -yes
+gives 64 'that is empty' apply -prefix g/ globs -exclude ''
+gives 64 'does not support \*\*' apply -prefix g/ globs -exclude '**/x'
+
+unset "${!GIT_@}"
+export HOME=$dir XDG_CONFIG_HOME=$dir GIT_CONFIG_NOSYSTEM=1 GIT_CEILING_DIRECTORIES=$dir
+mkdir -p repo/conf/{cache,out,nested}
+git init -q repo
+git init -q repo/conf/nested
+printf '%s\r\n' .env '*~' cache/ out/ link '*.log' '!keep.log' >repo/.gitignore
+touch repo/conf/{.env,port,port~,':!a',keep.log,cache/x,out/{tracked,other},nested/{.env,x}} repo/conf/$'a\nb.log'
+git -C repo add -f conf/out/tracked
+gives 0 'conf/.env is included.*-gitignore.*create r/.env' apply -prefix r/ repo/conf -dry-run
+ln -s cache repo/conf/link
+wanted=r/%3A%21a,r/keep.log,r/nested/x,r/out/tracked,r/port
+equals "-gitignore follows git's rules" $wanted "$(created -prefix r/ repo/conf -gitignore)"
+equals "also in a hook" $wanted "$(GIT_DIR=$dir/repo/.git created -prefix r/ repo/conf -gitignore)"
+gives 0 Done apply -prefix r/ repo/conf -gitignore -yes
+for key in .env absent/cache/x link/x old; do ctl put r/$key 1; done
+gives 0 'skip r/.env: git ignores it.*delete r/old.*delete 1: 5 unchanged, 3 skipped' \
+    apply -prefix r/ repo/conf -gitignore -prune -yes
+printf '.env\rlink\r' >repo/.gitignore # git does not understand these line ends
+gives 0 'conf/.env is included' apply -prefix r/ repo/conf -gitignore -exclude link -dry-run
+gives 74 'needs git and a work tree' apply -prefix r/ other -gitignore -yes
+matches "without git nothing is applied" 'git: No such file.*nothing was changed.*74$' \
+    "$(env PATH="$dir/none" "$raftctl" apply -prefix r/ repo/conf -gitignore -yes 2>&1 || echo $?)"
+
+# ---- secrets ----
+
+# masks ARGUMENT...: that preview prints the secrets only on request.
+masks() {
+    gives 0 'masked; -show-secrets' "$@" -dry-run
+    equals "no secret is printed" "" "$(grep hunter <<<"$said")"
+    gives 0 hunter "$@" -dry-run -show-secrets
+}
+
+mkdir -p vault/secrets
+for name in .env prod.env DB_PASSWORD htpasswd apiToken secrets/db; do echo hunter2 >vault/$name; done
+masks apply -prefix v/ vault
+masks apply -prefix v/ vault -diff
+gives 0 'masked.*Done' apply -prefix v/ vault -yes
+ctl backup vault.dump >/dev/null
+ctl put v/token hunter3
+ctl put v/.env hunter4
+masks apply -prefix v/ vault -prune
+masks restore -prefix v/ vault.dump -diff
+masks undo "$(newest)" -diff
+masks undo -prefix v/ -to "$before" -diff
+
+# ---- -check ----
+
+gives 1 'change v/.env.*differs from vault in 1 key' apply -prefix v/ vault -check -yes
+equals "-check writes nothing, even with -yes" hunter4 "$(ctl get v/.env)"
+ctl put v/.env <vault/.env
+gives 0 'Nothing to change' apply -prefix v/ vault -check
+gives 1 '"deleted_keys":\["v/token"\]' apply -prefix v/ vault -check -prune -json
+
+# ---- placeholders, ConfigMaps and encodings ----
+
+mkdir -p kept/sub
+touch kept/{.gitkeep,sub/.keep}
+gives 0 Done apply -prefix k/ kept -prune -yes
+ctl put k/port 1
+gives 2 'only placeholder files.*delete 1 key' apply -prefix k/ kept -prune -yes
+gives 0 'delete 1:.*Done' apply -prefix k/ kept -prune -yes -force
+
+mkdir -p map/..2026_01_01
+echo 1 >map/..2026_01_01/port
+ln -s ..2026_01_01 map/..data
+ln -s ..data/port map/port
+gives 2 'ConfigMap.*Apply the directory map/\.\.data instead' apply -prefix m/ map -yes
+equals "that directory has the keys" m/port "$(created -prefix m/ map/..data)"
+
+mkdir marked
+printf '\xef\xbb\xbf1' | tee marked/port >marked/token
+printf '\xff\xfe1\0' >marked/utf-16
+gives 0 '(create m/.*byte-order mark.*){3}' apply -prefix m/ marked -dry-run
+gives 0 '(create m/.*byte-order mark.*){3}' apply -prefix m/ marked -dry-run -diff
+
+# ---- export: permissions, temporary files and case ----
+
+ctl put own/port 2
+mkdir owned
+echo 1 >owned/port
+if chown 65534:65533 owned/port 2>/dev/null; then
+    chmod 644 owned/port
+    gives 0 replaced export -prefix own/ owned
+    equals "a replaced file keeps its owner" "65534:65533 644" "$(stat -c '%u:%g %a' owned/port)"
+    echo 1 >owned/port
+    matches "without the privilege it warns, and keeps the group" 'cannot keep its owner:.*chown 65534:65533.* 0:65533$' \
+        "$(setpriv --groups 65533 --inh-caps -chown --bounding-set -chown "$raftctl" export -prefix own/ owned 2>&1 &&
+            stat -c ' %u:%g' owned/port)"
+else
+    skip_part "only root can change a file's owner"
+fi
+echo 1 >owned/port
+acl=0200000001000600ffffffff020004000100000004000000ffffffff10000400ffffffff20000000ffffffff # user 1 may read
+if python3 -c "import os; os.setxattr('owned/port', 'system.posix_acl_access', bytes.fromhex('$acl'))"; then
+    gives 0 replaced export -prefix own/ owned
+    equals "it keeps its ACL" $acl \
+        "$(python3 -c "import os; print(os.getxattr('owned/port', 'system.posix_acl_access').hex())")"
+else
+    skip_part "the file system has no ACLs"
+fi
+
+# The kernel signals the first change of a file in the directory, while the temporary file exists.
+mkdir interrupted
+python3 - "$raftctl" export -prefix own/ interrupted <<'END'
+import fcntl, os, signal, sys
+directory = os.open('interrupted', os.O_RDONLY)
+os.set_inheritable(directory, True)
+fcntl.fcntl(directory, fcntl.F_SETSIG, signal.SIGTERM)
+try:
+    fcntl.fcntl(directory, fcntl.F_NOTIFY, fcntl.DN_MODIFY)
+except OSError:
+    sys.exit(77)
+os.execv(sys.argv[1], sys.argv[1:])
+END
+ended=$?
+if [ $ended = 77 ]; then
+    skip_part "the kernel has no F_NOTIFY"
+else
+    equals "SIGTERM leaves no temporary file" "143 port" "$ended $(ls -A interrupted)"
+fi
+echo 1 >owned/port
+(echo half >owned/.raftctl-draft.$BASHPID && exec "$raftctl" export -prefix own/ owned)
+equals "one that SIGKILL left does not block an export with the same process id" 0 $?
+gives 0 'raftctl-draft.[0-9]+ is skipped.*Nothing to change: 1 unchanged' apply -prefix own/ owned -yes
+
+ignoring_case() {
+    LD_PRELOAD=$build/tests/e2e/tools/ignore_case.so ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 \
+        "$raftctl" "$@" 2>&1
+    echo "status $?"
+}
+
+for key in DB/a DB/b Port db/c port z; do ctl put case/$key $key; done
+gives 0 '^Exported 6 keys\.$' export -prefix case/ sensitive
+for round in first second; do
+    matches "the $round export names the collisions" 'case/db/c is skipped.*case/port is skipped.*lacks 2 keys.*status 2' \
+        "$(ignoring_case export -prefix case/ folded)"
+    equals "and merges nothing" DB/aDB/bPortz "$(cat folded/{DB/*,Port,z})"
+done
+matches "-force accepts them" 'Exported 4 keys, and skipped 2.*status 0' "$(ignoring_case export -prefix case/ folded -force)"
 finish

@@ -22,6 +22,11 @@ gives 0 'Done, at revision' apply -prefix a/ files -yes
 equals "63 MiB are one revision" 1 "$(revisions a/)"
 printf x >>files/72
 gives 2 'one revision takes 63 MiB.*needs 2.*-in-parts' apply -prefix b/ files -yes
+echo last >files/last
+gives 2 'the longest value is that of b/72.*-in-parts' apply -prefix b/ files -diff -dry-run
+check "it stops copying at the limit" test "${said/b\/last/}" = "$said"
+rm files/last
+gives 1 'differs from files in 63 keys' apply -prefix b/ files -check
 gives 0 'Part 1 of 2 is done.*raftctl undo.*Part 2 of 2 is done.*raftctl undo' apply -prefix b/ files -prune -yes -in-parts
 equals "a byte more takes two" 2 "$(revisions b/)"
 gives 0 'Exported 63 keys' export -prefix b/ copy

@@ -1,0 +1,151 @@
+/* One git check-ignore answers all queries. With the index it would scan that for each path, and
+ * fail within a submodule. So it runs without, and git ls-files lists the tracked files. */
+#include "ctl/files/gitignore.h"
+
+#include <err.h>
+#include <search.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "ctl/io/exit_status.h"
+
+enum git_command { GIT_LS_FILES, GIT_CHECK_IGNORE };
+enum answer_field { FIELD_SOURCE, FIELD_LINE, FIELD_PATTERN, FIELD_PATH, FIELDS };
+
+struct gitignore {
+    const char *directory;
+    void *tracked; /* a tsearch tree of the tracked files and their directories */
+    pid_t git;
+    FILE *socket; /* git's standard input and output */
+    char *field;  /* the last one that was read */
+    size_t field_capacity;
+    struct bytes query;
+};
+
+static _Noreturn void fail(const struct gitignore *g)
+{
+    errx(EXIT_LOCAL_ERROR,
+         "nothing was changed: git failed in %s. -gitignore needs git and a work tree; without them, use -exclude",
+         g->directory);
+}
+
+static _Noreturn void exec_git(const char *directory, enum git_command command)
+{
+    /* A hook inherits these. With GIT_DIR alone, git takes the directory for the top of the work
+     * tree, and misses the rules above it. */
+    if (getenv("GIT_WORK_TREE") == NULL) {
+        unsetenv("GIT_DIR");
+        unsetenv("GIT_INDEX_FILE");
+    }
+    setenv("GIT_FLUSH", "1", 1);
+    if (command == GIT_LS_FILES)
+        execlp("git", "git", "-C", directory, "ls-files", "-z", "--recurse-submodules", (char *)NULL);
+    else
+        execlp("git", "git", "-C", directory, "check-ignore", "-z", "--stdin", "--no-index", "--verbose",
+               "--non-matching", (char *)NULL);
+    warn("git");
+    _exit(EXIT_NO_COMMAND);
+}
+
+static void start_git(struct gitignore *g, enum git_command command)
+{
+    int ends[2];
+
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+        err(EXIT_LOCAL_ERROR, "cannot start git");
+    signal(SIGCHLD, SIG_DFL); /* if it is ignored, the exit status is lost */
+    g->git = fork();
+    if (g->git < 0)
+        err(EXIT_LOCAL_ERROR, "cannot start git");
+    if (g->git == 0) {
+        if (dup2(ends[1], STDIN_FILENO) < 0 || dup2(ends[1], STDOUT_FILENO) < 0)
+            _exit(EXIT_NO_COMMAND);
+        exec_git(g->directory, command);
+    }
+    close(ends[1]);
+    g->socket = fdopen(ends[0], "r");
+    CHECK(g->socket != NULL);
+}
+
+/* True: its exit status is 0. */
+static bool finish_git(struct gitignore *g)
+{
+    int status = 0;
+
+    (void)fclose(g->socket);
+    return waitpid(g->git, &status, 0) == g->git && status == 0;
+}
+
+static bool read_field(struct gitignore *g)
+{
+    return getdelim(&g->field, &g->field_capacity, '\0', g->socket) > 0;
+}
+
+static int compare_names(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+/* Adds its directories, too, by truncating `name`. */
+static void add_tracked(struct gitignore *g, char *name)
+{
+    while (tfind(name, &g->tracked, compare_names) == NULL) {
+        const size_t size = strlen(name) + 1;
+        char *slash = strrchr(name, '/');
+
+        CHECK(tsearch(memcpy(xcalloc(size, 1), name, size), &g->tracked, compare_names) != NULL);
+        if (slash != NULL)
+            *slash = '\0';
+    }
+}
+
+struct gitignore *gitignore_open(const char *directory)
+{
+    struct gitignore *g = xcalloc(1, sizeof *g);
+
+    *g = (struct gitignore){.directory = directory, .query.limit = BYTES_NO_LIMIT};
+    start_git(g, GIT_LS_FILES);
+    while (read_field(g))
+        add_tracked(g, g->field);
+    if (!finish_git(g))
+        fail(g);
+    start_git(g, GIT_CHECK_IGNORE);
+    return g;
+}
+
+bool gitignore_matches(struct gitignore *g, struct view name)
+{
+    static const char start[] = "./"; /* git would interpret a leading colon */
+    bool is_ignored = false;
+
+    bytes_reset(&g->query);
+    bytes_append_text(&g->query, start);
+    bytes_append(&g->query, name.data, name.size);
+    bytes_append_char(&g->query, '\0');
+    if (tfind(g->query.data + strlen(start), &g->tracked, compare_names) != NULL)
+        return false;
+    if (send(fileno(g->socket), g->query.data, g->query.size, MSG_NOSIGNAL) != (ssize_t)g->query.size)
+        fail(g);
+    for (enum answer_field field = FIELD_SOURCE; field < FIELDS; field++) {
+        if (!read_field(g))
+            fail(g);
+        if (field == FIELD_PATTERN)
+            is_ignored = g->field[0] != '\0' && g->field[0] != '!';
+    }
+    return is_ignored;
+}
+
+void gitignore_close(struct gitignore *g)
+{
+    (void)finish_git(g); /* its status is 1 if nothing was ignored */
+    tdestroy(g->tracked, free);
+    bytes_clear(&g->query);
+    free(g->field);
+    free(g);
+}
