@@ -89,6 +89,7 @@ struct service_range *listing_open(struct exchange *x, const struct listing_quer
         service_range_close(range);
         return NULL;
     }
+    http_reply_number(x->request, "Raftd-Max-Value-Size", x->api->options.max_value_size);
     if (x->at.kind != MOMENT_PRESENT)
         past_add_header(x);
     return result_is_ok(x, OPERATION_READ) ? range : NULL;
