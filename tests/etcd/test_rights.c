@@ -311,7 +311,7 @@ static bool may_renew(int id)
     return is_renewed;
 }
 
-START_TEST(an_owner_of_the_file_needs_one_writable_key_to_renew_or_revoke)
+START_TEST(an_owner_of_the_file_needs_a_write_permission_to_renew_or_revoke)
 {
     start_with_leases_of_web();
     load_users("write:w/job/");
@@ -340,6 +340,14 @@ START_TEST(an_owner_of_the_file_keeps_a_lease_with_keys_of_others)
     use_token("web");
     ck_assert(may_renew(2));
     post("lease/revoke", "{'ID':2}");
+    expect("{}");
+
+    use_token("writer");
+    post("kv/put", "{'key':<only/foreign>, 'lease':1}");
+    expect("{}");
+    use_token("web");
+    ck_assert(may_renew(1));
+    post("lease/revoke", "{'ID':1}");
     expect("{}");
     stop_member();
 }
@@ -597,7 +605,7 @@ TEST_MAIN("etcd rights", the_password_of_a_user_is_its_token, only_the_list_of_m
           a_lease_is_renewed_and_listed_by_its_owner_and_by_writers_of_its_keys,
           the_renewal_of_a_writer_keeps_the_lease_while_the_applier_is_busy,
           the_renewal_of_the_owner_keeps_the_lease_while_the_applier_is_busy,
-          an_owner_of_the_file_needs_one_writable_key_to_renew_or_revoke,
+          an_owner_of_the_file_needs_a_write_permission_to_renew_or_revoke,
           an_owner_of_the_file_keeps_a_lease_with_keys_of_others, skipping_permitted_ranges_misses_no_key_of_a_lease,
           a_key_is_attached_only_to_a_lease_that_its_user_may_renew,
           the_keys_of_a_lease_are_told_to_a_user_who_may_read_them_all,

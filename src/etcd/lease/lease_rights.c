@@ -116,34 +116,28 @@ static enum lease_keys read_keys(struct rpc *r, uint64_t id, const struct user *
     return c.visited > 0 ? KEYS_WRITABLE : KEYS_NONE;
 }
 
-static bool find_writable_key(void *context, struct view key, struct view *skip_to)
+/* Since 0.2.0 an owner from the users file keeps its lease, whichever keys an administrator
+ * attaches to it. So it loses the lease only together with its last write permission. */
+static bool is_writing_owner_of_file(const struct rpc *r)
 {
-    struct key_check *c = context;
+    struct bytes ranges = {.limit = BYTES_NO_LIMIT};
 
-    (void)skip_to;
-    c->is_denied = !users_may_key(c->users, c->user, RIGHT_WRITE, key);
-    return c->is_denied;
-}
-
-/* Since 0.2.0 a user of the file keeps its lease when an administrator attaches other keys to it.
- * So it loses the lease only when it may write none of the keys. Valid as read_keys is. */
-static bool keys_allow_owner_of_file(struct rpc *r, struct budget *budget)
-{
-    struct key_check c = {.users = r->api->users, .user = &r->caller.user};
-    const struct service_lease_walk walk = {.lease = r->lease_check.id, .visit = find_writable_key, .context = &c};
-
-    service_walk_leased(r->api->node, r->read_index, &walk, budget, r->result);
-    return !c.is_denied;
+    if (!r->lease_check.is_own || !is_of_file(r, r->caller.user.name))
+        return false;
+    users_list_ranges(r->api->users, &r->caller.user, RIGHT_WRITE, &ranges);
+    const bool may_write = ranges.size > 0;
+    bytes_clear(&ranges);
+    return may_write;
 }
 
 /* For the lease of r->lease_check; valid as the result of read_keys is. */
 static bool keys_allow(struct rpc *r, struct budget *budget)
 {
-    if (r->lease_check.is_own && is_of_file(r, r->caller.user.name))
-        return keys_allow_owner_of_file(r, budget);
     const enum lease_keys keys = read_keys(r, r->lease_check.id, &r->caller.user, budget);
 
-    return keys == KEYS_WRITABLE || (keys == KEYS_NONE && !r->lease_check.needs_key);
+    if (keys == KEYS_DENIED)
+        return is_writing_owner_of_file(r);
+    return keys == KEYS_WRITABLE || !r->lease_check.needs_key;
 }
 
 /* A store from before the last change of users may lack a key whose permission that has revoked. */

@@ -6,7 +6,7 @@
  *
  * To renew or revoke a lease, its owner too needs write permission for all of its keys. So a user
  * who may not revoke it may not attach a key that would lock the owner out. For an owner from the
- * users file, one writable key is enough.
+ * users file, any write permission is enough.
  *
  * The right is checked before the use, not in the same entry. */
 #ifndef ETCD_LEASE_LEASE_RIGHTS_H
