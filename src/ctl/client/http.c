@@ -210,6 +210,7 @@ static void read_answer(const struct transfer *t, const char *address, struct ht
     };
     (void)text_u64(header(t->curl, "Raftd-At"), INT64_MAX, &answer->at);
     (void)text_u64(header(t->curl, "Raftd-Written"), INT64_MAX, &answer->lines_written);
+    (void)text_u64(header(t->curl, "Raftd-Max-Value-Size"), INT64_MAX, &answer->max_value_size);
     (void)text_u64(header(t->curl, "Retry-After"), INT32_MAX, &answer->retry_after_s);
     answer->leaves_out_users = strcmp(header(t->curl, "Raftd-Users"), "left-out") == 0;
     why_set(&answer->reason, 0, "%s", header(t->curl, "Raftd-Reason"));

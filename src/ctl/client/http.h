@@ -84,6 +84,7 @@ struct http_answer {
     uint64_t at;               /* Raftd-At: the revision of a read of the past */
     uint64_t lines_written;    /* Raftd-Written, of a bulk write */
     uint64_t retry_after_s;    /* Retry-After */
+    uint64_t max_value_size;   /* Raftd-Max-Value-Size, of a listing */
     bool leaves_out_users;     /* Raftd-Users, of a backup */
     bool has_broken_off;       /* a stream has ended before its last byte */
     char code[HTTP_CODE_MAX];  /* of an error, such as "no_leader" */

@@ -21,8 +21,9 @@ struct difference {
     const struct wanted_keys *wanted;
     struct preview preview;
     struct large_txn txn;
-    uint64_t seen;   /* the greatest revision of a present key */
-    uint64_t shared; /* keys that both sides have */
+    uint64_t max_value_size; /* 0: unknown, as with release 0.4.0 */
+    uint64_t seen;           /* the greatest revision of a present key */
+    uint64_t shared;         /* keys that both sides have */
 
     /* With the prefix "app": whether a key is below app/, and the first name such as app-dev/. */
     bool has_directory;
@@ -104,6 +105,14 @@ static int compare_sides(const struct record *wanted, const struct record *prese
 /* Runs after each key, so that a source that is far too large does not fill TMPDIR. */
 static void check_size(const struct difference *d)
 {
+    if (d->max_value_size != 0 && d->txn.longest > d->max_value_size) {
+        output_flush();
+        large_txn_report_longest(&d->txn);
+        errx(EXIT_REFUSED,
+             "nothing was changed: a value may have at most %" PRIu64 " bytes. Leave that key out, or raise "
+             "-max-value-size on all members",
+             d->max_value_size);
+    }
     if (large_txn_needs_parts(&d->txn) && !d->args->in_parts) {
         output_flush();
         large_txn_report_longest(&d->txn);
@@ -163,6 +172,7 @@ void difference_apply(struct ctl *ctl, const struct wanted_keys *wanted)
     struct listing listing;
 
     listing_open(&listing, ctl, wanted->prefix);
+    d.max_value_size = ctl->client.answer.max_value_size;
     preview_init(&d.preview, &ctl->args);
     large_txn_open(&d.txn, wanted->conditions);
     compare_all(&d, &listing);

@@ -125,6 +125,9 @@ gives 2 'site/pipe: .*special file' apply -prefix app/ site -yes
 rm site/pipe
 head -c 1572865 /dev/zero >site/long
 gives 2 'the longest value is that of app/long.*-max-value-size' apply -prefix app/ site -yes
+gives 2 'app/long, with 1572865 bytes.*at most 1572864 bytes' apply -prefix app/ site -dry-run
+truncate -s 1572864 site/long
+gives 0 'create app/long' apply -prefix app/ site -dry-run
 truncate -s 10G site/long
 gives 2 '^[^"]*site/long has more than 32 MiB[^"]*$' apply -prefix fresh/ site -yes # before any preview
 rm site/long
