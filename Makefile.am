@@ -124,6 +124,7 @@ noinst_LIBRARIES += libstore.a
 libstore_a_SOURCES = \
 	src/store/limits.h \
 	src/store/backup_folder.c src/store/backup_folder.h \
+	src/store/backup_retention.c src/store/backup_retention.h \
 	src/store/datadir.c src/store/datadir.h \
 	src/store/datadir_copy.c \
 	src/store/datadir_identity.c \
@@ -221,6 +222,7 @@ libserver_a_SOURCES = \
 	src/server/tasks/audit.c src/server/tasks/audit.h \
 	src/server/tasks/archiver.c src/server/state/backup_schedule.c src/server/state/backup_schedule.h \
 	src/server/tasks/backup_command.c src/server/tasks/backup_command.h \
+	src/server/tasks/backup_queue.c src/server/tasks/backup_queue.h \
 	src/server/tasks/scrubber.c \
 	src/server/state/limits.h \
 	src/server/state/reconfig.c src/server/state/reconfig.h \

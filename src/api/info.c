@@ -36,12 +36,15 @@ static json_t *history_of(const struct service_status *s)
 
 static json_t *backups_of(const struct service_backups *b)
 {
-    json_t *backups = NULL, *newest = NULL;
+    json_t *backups = NULL, *newest = NULL, *oldest = NULL;
 
     if (b->every_ms == 0)
         return json_null();
     newest = b->count > 0 ? json_pack("{s:s, s:I, s:I}", "time", timestamp_of(b->time_ms).text, "revision",
                                       (json_int_t)b->revision, "age_ms", (json_int_t)b->age_ms)
+                          : json_null();
+    oldest = b->count > 0 ? json_pack("{s:s, s:I}", "time", timestamp_of(b->oldest_time_ms).text, "revision",
+                                      (json_int_t)b->oldest_revision)
                           : json_null();
     backups = json_object();
     json_add_number(backups, "every_ms", b->every_ms);
@@ -50,6 +53,7 @@ static json_t *backups_of(const struct service_backups *b)
     json_add_number(backups, "checked_ms", b->checked_ms);
     json_add_number(backups, "failures", b->failures);
     json_add_number(backups, "command_failures", b->command_failures);
+    json_object_set_new(backups, "oldest", oldest);
     return backups;
 }
 

@@ -30,7 +30,8 @@ struct options {
     const char *record; /* NULL: no recording */
     uint64_t record_size;
     const char *backup_dir, *backup_command; /* NULL: no backups by schedule, no command */
-    uint64_t backup_every_ms, backup_keep;
+    uint64_t backup_every_ms, backup_keep, backup_keep_daily, backup_keep_weekly;
+    bool has_set_res_options;                /* RES_OPTIONS is raftd's own, not the operator's */
     const char *secret, *users;              /* paths of the files; NULL: none */
     uint8_t users_hash[32];                  /* of that file as last read, and of tls_client_ca */
     const char *tls_cert, *tls_key, *tls_ca; /* paths; NULL: none, in tls_cert, the system's */

@@ -26,7 +26,10 @@
 /* Without -backup-every and -backup-keep. */
 #define BACKUP_EVERY_MS 3600000
 #define BACKUP_KEEP     24
-/* The most for -backup-keep: each backup and GET /backups list the whole folder. */
+/* Without -backup-keep and their own options: a loss may be noticed only after a holiday. */
+#define BACKUP_KEEP_DAILY  7
+#define BACKUP_KEEP_WEEKLY 4
+/* The most for each of the three: each backup and GET /backups list the whole folder. */
 #define BACKUP_KEEP_MAX 10000
 /* Between two snapshots of raftexample, and kept after one. */
 #define RAFTEXAMPLE_SNAPSHOT_ENTRIES 10000

@@ -23,7 +23,7 @@
 
 /* The stores are memory-mapped: if their disk cannot be read, or their file was truncated, a read
  * raises a signal. guard.h then reports the file, and the process ends. */
-static void prepare_process(void)
+static void prepare_process(struct options *o)
 {
     struct rlimit files;
     static const int ours[] = {SIGTERM, SIGINT, SIGHUP, NODE_SIGNAL, SIGPIPE};
@@ -40,6 +40,7 @@ static void prepare_process(void)
     json_set_alloc_funcs(xmalloc, free);
     /* getaddrinfo cannot be interrupted, and a stop waits for it. So a name server that does not
      * answer gets 1 s. */
+    o->has_set_res_options = getenv("RES_OPTIONS") == NULL;
     (void)setenv("RES_OPTIONS", "timeout:1 attempts:1", 0);
     /* Each arena keeps the most that it ever held. The applier and the decider allocate the same
      * things in turn, so even a second one costs several megabytes. */
@@ -144,13 +145,14 @@ int main(int argc, char **argv)
     }
     if (start_check_backup_dir(&options, &why) != 0)
         return end_with(SUBCOMMAND_USAGE, why.text);
-    prepare_process();
+    prepare_process(&options);
     logger_configure(options.log_level, options.log_format, options.name);
     if (!options.check && logger_start() != 0)
         return end_with(EXIT_FAILURE, "no thread can be started: see ulimit -u");
     announce(&options);
     if (options.check)
         return start_check(&options);
+    start_check_backups(&options);
     succeeded = run_server(&options, &why);
     logger_stop();
     if (!succeeded && why.text[0] != '\0')

@@ -12,6 +12,7 @@
 #include "base/profile.h"
 #include "cmd/limits.h"
 #include "cmd/options.h"
+#include "cmd/options_table.h"
 #include "raft/raft.h"
 #include "wire/members.h"
 
@@ -218,14 +219,20 @@ static int take_metrics(struct options *o, struct why *why)
 /* An operator who gives one of the others believes that there are backups. */
 static int take_backups(struct options *o, struct why *why)
 {
-    const bool expects_backups = o->backup_every_ms != 0 || o->backup_keep != 0 || o->backup_command != NULL;
+    const bool has_retention =
+        o->backup_keep != 0 || o->backup_keep_daily != OPTION_UNSET || o->backup_keep_weekly != OPTION_UNSET;
+    const bool expects_backups = o->backup_every_ms != 0 || has_retention || o->backup_command != NULL;
 
     if (expects_backups && o->backup_dir == NULL)
         return why_set(why, ERR_INVALID,
-                       "-backup-every, -backup-keep and -backup-command need -backup-dir: without it no backup is "
-                       "written");
+                       "-backup-every, -backup-command and the -backup-keep options need -backup-dir: without it "
+                       "no backup is written");
     if (o->backup_every_ms == 0)
         o->backup_every_ms = BACKUP_EVERY_MS;
+    if (o->backup_keep_daily == OPTION_UNSET)
+        o->backup_keep_daily = o->backup_keep == 0 ? BACKUP_KEEP_DAILY : 0;
+    if (o->backup_keep_weekly == OPTION_UNSET)
+        o->backup_keep_weekly = o->backup_keep == 0 ? BACKUP_KEEP_WEEKLY : 0;
     if (o->backup_keep == 0)
         o->backup_keep = BACKUP_KEEP;
     return 0;

@@ -15,6 +15,9 @@
 /* In KIND_TIME a number alone is in milliseconds. KIND_LONG_TIME needs a unit. */
 enum option_kind { KIND_TEXT, KIND_NUMBER, KIND_SIZE, KIND_TIME, KIND_LONG_TIME, KIND_FLAG };
 
+/* The default of a number for which 0 is a value, until the options are completed. */
+#define OPTION_UNSET UINT64_MAX
+
 struct option {
     unsigned profiles; /* a bit for each that has the option */
     enum option_kind kind;

@@ -224,6 +224,11 @@ static void print_result(const struct restoration *r, const struct import_facts 
     else
         print_users(r);
     print_next_step(r);
+    if ((etcd != NULL ? etcd->keys : r->backup->keys) == 0)
+        fprintf(stderr,
+                "raftd: warning: the backup is empty: it has no keys. If you expected some, empty %s and restore "
+                "an earlier backup; raftd verify FILE counts the keys\n",
+                r->order->path);
 }
 
 static int restore_from(FILE *file, const char *from, const struct order *order)

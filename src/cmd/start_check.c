@@ -22,6 +22,7 @@
 #include "net/secret.h"
 #include "net/socket.h"
 #include "net/tls.h"
+#include "store/backup_folder.h"
 #include "store/datadir.h"
 #include "store/disk/file.h"
 #include "store/verify.h"
@@ -227,6 +228,63 @@ int start_check_backup_dir(const struct options *o, struct why *why)
                    o->backup_dir, o->datadir);
 }
 
+static bool is_program(const char *path)
+{
+    struct stat st;
+
+    return stat(path, &st) == 0 && S_ISREG(st.st_mode) && faccessat(AT_FDCWD, path, X_OK, AT_EACCESS) == 0;
+}
+
+/* Searches as posix_spawnp does. */
+static bool finds_program(const char *name)
+{
+    const char *rest = getenv("PATH");
+
+    if (strchr(name, '/') != NULL)
+        return is_program(name);
+    if (rest == NULL)
+        rest = "/bin:/usr/bin";
+    for (;;) {
+        const int length = (int)strcspn(rest, ":");
+        struct path path;
+
+        snprintf(path.text, sizeof path.text, "%.*s%s%s", length, rest, length > 0 ? "/" : "", name);
+        if (is_program(path.text))
+            return true;
+        if (rest[length] == '\0')
+            return false;
+        rest += length + 1;
+    }
+}
+
+static void check_backups(const struct options *o, struct verify *v)
+{
+    struct why why = {""};
+
+    if (o->backup_dir == NULL)
+        return;
+    if (backup_folder_check_path(o->backup_dir, &why) != 0)
+        verify_fault(v, "%s", why.text);
+    else if (o->backup_dir[strcspn(o->backup_dir, ":/")] == ':')
+        log_warn("-backup-dir looks like a remote location, but is a local directory: "
+                 "to-do=\"upload with -backup-command\"");
+    if (o->backup_command != NULL && !finds_program(o->backup_command))
+        verify_fault(v,
+                     "-backup-command %.200s is missing or not executable: give a program or script, without arguments",
+                     o->backup_command);
+}
+
+static void log_backup_error(void *context, const char *text)
+{
+    (void)context;
+    log_warn("backups are misconfigured: error=\"%s\"", text);
+}
+
+void start_check_backups(const struct options *o)
+{
+    check_backups(o, &(struct verify){.on_fault = log_backup_error});
+}
+
 /* ---- the check ---- */
 
 static void check_tls(const struct options *o, struct verify *v)
@@ -296,6 +354,7 @@ int start_check(const struct options *o)
         check_record(o->record, o->datadir, &v);
     if (o->backup_dir != NULL)
         warn_of_backup_dir(o->backup_dir);
+    check_backups(o, &v);
     err = datadir_look(o->datadir, &d, &why);
     if (err == 0)
         err = start_check_identity(o, datadir_identity(d), &why);

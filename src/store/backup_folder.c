@@ -25,6 +25,16 @@
 
 /* ---- names and lists ---- */
 
+int backup_folder_check_path(const char *folder, struct why *why)
+{
+    const char *after_scheme = folder + strcspn(folder, ":/");
+    struct stat st;
+
+    if (strncmp(after_scheme, "://", strlen("://")) != 0 || stat(folder, &st) == 0)
+        return 0;
+    return why_set(why, ERR_INVALID, "-backup-dir is a URL: give a local directory, and upload with -backup-command");
+}
+
 struct path backup_folder_path(const char *folder, const struct backup_name *name)
 {
     return path_add(path_add(folder, "/").text, backup_name_format(name).text);
@@ -60,21 +70,6 @@ static int compare_names(const void *a, const void *b)
     return strcmp(backup_name_format(&one->name).text, backup_name_format(&other->name).text);
 }
 
-static int compare_serials(const void *a, const void *b)
-{
-    const struct backup_file *one = a, *other = b;
-
-    if (one->name.serial == other->name.serial)
-        return compare_names(a, b);
-    return one->name.serial < other->name.serial ? -1 : 1;
-}
-
-static void sort(struct backup_files *files, int (*compare)(const void *a, const void *b))
-{
-    if (files->count > 0) /* qsort must not be given NULL */
-        qsort(files->all, files->count, sizeof files->all[0], compare);
-}
-
 int backup_folder_list(const char *folder, struct backup_files *out, struct why *why)
 {
     struct bytes files = {.limit = BYTES_NO_LIMIT};
@@ -88,7 +83,8 @@ int backup_folder_list(const char *folder, struct backup_files *out, struct why 
         closedir(dir);
     }
     *out = (struct backup_files){.all = (void *)files.data, .count = files.size / sizeof out->all[0]};
-    sort(out, compare_names);
+    if (out->count > 0) /* qsort must not be given NULL */
+        qsort(out->all, out->count, sizeof out->all[0], compare_names);
     return 0;
 }
 
@@ -103,15 +99,17 @@ int backup_folder_list_own(const struct backup_folder *f, struct backup_files *o
         if (out->all[i].name.cluster == f->cluster && strcmp(out->all[i].name.member, f->member) == 0)
             out->all[own++] = out->all[i];
     out->count = own;
-    sort(out, compare_serials);
+    backup_retention_sort(out);
     return 0;
 }
 
 int backup_folder_prepare(const struct backup_folder *f, struct why *why)
 {
     const struct path draft = hidden_path(f, "draft");
-    const int err = dir_make_with_parents(f->path, why);
+    int err = backup_folder_check_path(f->path, why);
 
+    if (err == 0)
+        err = dir_make_with_parents(f->path, why);
     return err == 0 ? file_explain(why, file_remove(draft.text), "write to", f->path) : err;
 }
 
@@ -147,6 +145,17 @@ static int read_content(const char *path, const atomic_bool *cancel, struct cont
     reader_free(r);
     dump_file_free(file);
     return err;
+}
+
+bool backup_folder_has_data(const struct backup_folder *f, const struct backup_name *name)
+{
+    struct content backup;
+
+    if (name->keys > 0)
+        return true;
+    if (read_content(backup_folder_path(f->path, name).text, f->cancel, &backup, NULL) != 0)
+        return false;
+    return auth_metadata_is_used(&backup.metadata.auth);
 }
 
 /* Leases, renewals and members change the hash without a revision, and users have their own. */
@@ -273,47 +282,100 @@ int backup_folder_add(const struct backup_folder *f, const struct backup_order *
 
 /* ---- removing ---- */
 
-static bool counts(const struct backup_file *file, const struct backup_name *newest)
+static int remove_expired(const struct backup_folder *f, const enum backup_rank *ranks, struct backup_files *own,
+                          struct why *why)
 {
-    return newest->keys > 0 || file->name.keys == 0;
-}
-
-static uint64_t surplus_of(const struct backup_files *own, uint64_t keep)
-{
-    uint64_t count = 0;
-
-    for (size_t i = 0; i < own->count; i++)
-        count += counts(&own->all[i], &own->all[own->count - 1].name);
-    return count > keep ? count - keep : 0;
-}
-
-int backup_folder_prune(const struct backup_folder *f, struct backup_pruning how, struct backup_files *own,
-                        struct why *why)
-{
-    uint64_t surplus = surplus_of(own, how.keep);
     size_t left = 0;
     int first_err = 0;
 
-    CHECK(how.keep > 0);
     for (size_t i = 0; i < own->count; i++) {
-        const struct backup_file file = own->all[i];
-        const bool is_surplus = surplus > 0 && counts(&file, &own->all[own->count - 1].name);
-        const struct path path = backup_folder_path(f->path, &file.name);
-        bool stays = !is_surplus || file.name.serial == how.in_use;
-
-        surplus -= is_surplus;
-        if (!stays) {
+        if (ranks[i] == BACKUP_EXPIRED) {
+            const struct path path = backup_folder_path(f->path, &own->all[i].name);
             const int err = file_remove(path.text);
 
-            stays = err != 0;
+            if (err == 0)
+                continue;
             if (first_err == 0)
                 first_err = file_explain(why, err, "remove", path.text);
         }
-        if (stays)
-            own->all[left++] = file;
+        own->all[left++] = own->all[i];
     }
     own->count = left;
     return first_err;
+}
+
+int backup_folder_prune(const struct backup_folder *f, const struct backup_retention *rules, struct backup_files *own,
+                        struct why *why)
+{
+    enum backup_rank *ranks = backup_retention_rank(own, rules);
+    const int err = remove_expired(f, ranks, own, why);
+
+    free(ranks);
+    return err;
+}
+
+/* Reads the files before `end`, the newest first, and pins the valid ones up to the first that has
+ * keys. False: there is no such file. */
+static bool pin_newest_valid(const struct backup_folder *f, const struct backup_files *own, size_t end,
+                             enum backup_rank *ranks)
+{
+    for (size_t i = end; i-- > 0;) {
+        struct content content = {.keys = 0};
+
+        if (read_content(backup_folder_path(f->path, &own->all[i].name).text, f->cancel, &content, NULL) != 0)
+            continue;
+        ranks[i] = BACKUP_PINNED;
+        if (content.keys > 0)
+            return true;
+    }
+    return false;
+}
+
+/* The bytes that must be freed for that backup; UINT64_MAX: unknown. The size is measured, since
+ * the store may have grown or shrunk by any amount since the last backup. */
+static uint64_t shortfall_of(const struct backup_folder *f, const struct backup_order *order)
+{
+    struct dump_file *counter = dump_file_new_counter();
+    struct dump_id id = {.size = 0};
+    const int err = kv_store_backup(order->kv, f->cluster, BACKUP_WITH_USERS, order->auth, counter, f->cancel, &id);
+    const uint64_t needed = id.size + reserve_for(f, order), available = dir_free(f->path);
+
+    dump_file_free(counter);
+    if (err != 0)
+        return UINT64_MAX;
+    /* Under a quota, or on a disk that reports no size, the shortfall is anything up to the size.
+     * Half of it lets one backup make room for a slightly larger one. */
+    return available < needed ? needed - available : id.size / 2;
+}
+
+/* Lets files expire until they add up to `bytes`. False: all together are too small. */
+static bool expire_bytes(const struct backup_files *own, uint64_t bytes, enum backup_rank *ranks)
+{
+    uint64_t freed = 0;
+
+    for (enum backup_rank rank = BACKUP_EXPIRED; rank < BACKUP_PINNED; rank++) {
+        for (size_t i = 0; i < own->count && freed < bytes; i++) {
+            if (ranks[i] == rank) {
+                ranks[i] = BACKUP_EXPIRED;
+                freed += own->all[i].size;
+            }
+        }
+    }
+    return freed >= bytes;
+}
+
+size_t backup_folder_make_room(const struct backup_folder *f, const struct backup_order *order,
+                               const struct backup_retention *rules, struct backup_files *own)
+{
+    const size_t count = own->count, end = backup_retention_end(own, rules->revision);
+    enum backup_rank *ranks = backup_retention_rank(own, rules);
+
+    if (end < count) /* those above the store's revision do not replace these */
+        (void)pin_newest_valid(f, own, end, ranks);
+    if (pin_newest_valid(f, own, count, ranks) && expire_bytes(own, shortfall_of(f, order), ranks))
+        (void)remove_expired(f, ranks, own, NULL); /* the caller reports the lack of space */
+    free(ranks);
+    return count - own->count;
 }
 
 /* ---- the note for -backup-command ---- */

@@ -3,7 +3,7 @@
  *     DIR/                           mode 0700, made with its parents; its files have 0600
  *         raftd-TIME-...dump         a backup that was checked (wire/backup_name.h)
  *         .raftd-CLUSTER-NAME.draft  one that is being written or checked
- *         .raftd-CLUSTER-NAME.sent   the serial number of the last that -backup-command has taken
+ *         .raftd-CLUSTER-NAME.sent   the serial number up to which -backup-command is done
  *
  * Other members, clusters and programs may share the folder. A member changes only the files that
  * have its cluster's id and its name. A cluster that was restored, recovered or formed anew has
@@ -14,6 +14,7 @@
 #include <stdatomic.h>
 
 #include "base/err.h"
+#include "store/backup_retention.h"
 #include "store/disk/file.h"
 #include "wire/auth.h"
 #include "wire/backup_name.h"
@@ -22,6 +23,8 @@ struct kv_store;
 
 /* ---- anybody's backups ---- */
 
+/* ERR_INVALID for a URL, unless a directory of that name exists: 0.4.0 created one. */
+int backup_folder_check_path(const char *folder, struct why *why);
 /* Regular files, in the order of their names; none if there is no such folder. */
 int backup_folder_list(const char *folder, struct backup_files *out, struct why *why);
 struct path backup_folder_path(const char *folder, const struct backup_name *name);
@@ -37,8 +40,10 @@ struct backup_folder {
 
 /* Makes the folder if needed, and removes a draft that a crash has left. */
 int backup_folder_prepare(const struct backup_folder *f, struct why *why);
-/* In the order of their serial numbers. */
+/* In the order of backup_retention_sort. */
 int backup_folder_list_own(const struct backup_folder *f, struct backup_files *out, struct why *why);
+/* Whether that backup has keys or users. */
+bool backup_folder_has_data(const struct backup_folder *f, const struct backup_name *name);
 /* Whether that file is whole, and has what the store has now, and requires the credentials that the
  * options do (`auth`). */
 bool backup_folder_is_current(const struct backup_folder *f, const struct backup_name *name, struct kv_store *kv,
@@ -58,14 +63,14 @@ struct backup_order {
 int backup_folder_add(const struct backup_folder *f, const struct backup_order *order, struct backup_name *out,
                       struct why *why);
 
-struct backup_pruning {
-    uint64_t keep;   /* at least 1 */
-    uint64_t in_use; /* the serial number of one that stays in any case; 0: none */
-};
-/* Removes the oldest of *own, from the folder and from the list. While the newest has no keys, all
- * that have keys stay and do not count: an emptied store does not displace what it had before. */
-int backup_folder_prune(const struct backup_folder *f, struct backup_pruning how, struct backup_files *own,
+/* These two remove files from the directory and from *own. This one removes the expired. */
+int backup_folder_prune(const struct backup_folder *f, const struct backup_retention *rules, struct backup_files *own,
                         struct why *why);
+/* After ERR_NO_SPACE: removes as many as that backup needs, by rank and then by age, or none if
+ * that cannot free enough. The newest valid backup stays, and so does the newest valid one with
+ * keys. Returns how many were removed. */
+size_t backup_folder_make_room(const struct backup_folder *f, const struct backup_order *order,
+                               const struct backup_retention *rules, struct backup_files *own);
 
 /* 0: none, or the note is lost; then files are sent again. */
 uint64_t backup_folder_sent(const struct backup_folder *f);

@@ -2,8 +2,8 @@
  *
  *     raftd-20261227T101300Z-cCLUSTER-nSERIAL-rREVISION-kKEYS-MEMBER.dump
  *
- * Cluster and member say whose it is. The serial numbers order a member's backups, since a clock
- * may jump, and revisions go back if all members return to older copies of their disks. */
+ * Cluster and member say whose it is. The serial numbers count a member's backups, and begin
+ * again if its directory is lost. */
 #ifndef WIRE_BACKUP_NAME_H
 #define WIRE_BACKUP_NAME_H
 

@@ -32,6 +32,7 @@ tests/e2e/etcd/slow.log tests/e2e/store/hung-disk.log tests/e2e/store/hung-store
 	tests/e2e/tools/iofault.so$(EXEEXT)
 tests/e2e/backups/faults.log tests/e2e/backups/hung-folder.log: tests/e2e/tools/iofault.so$(EXEEXT)
 tests/e2e/backups/command.log tests/e2e/backups/schedule.log: tests/nemesis/clock.so$(EXEEXT)
+tests/e2e/backups/faults.log tests/e2e/backups/long-weekend.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/backups/schedule.log: tests/e2e/tools/spoil_map$(EXEEXT)
 
 # A wall clock that is wrong; likewise.

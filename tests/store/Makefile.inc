@@ -9,6 +9,8 @@ tests_store_libsupport_a_SOURCES = \
 store_test_libs = tests/store/libsupport.a libstore.a libwire.a libbase.a \
 	$(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)
 
+check_PROGRAMS += tests/store/test_backup_retention
+tests_store_test_backup_retention_LDADD = $(store_test_libs)
 check_PROGRAMS += tests/store/test_crash
 tests_store_test_crash_LDADD = $(store_test_libs)
 check_PROGRAMS += tests/store/test_datadir

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "ctl/args/when.h"
 #include "ctl/client/fields.h"
 #include "ctl/io/output.h"
 #include "ctl/io/visible.h"
@@ -131,6 +132,7 @@ static void print_backups(const json_t *status)
 {
     const json_t *backups = json_object_get(status, "backups");
     const json_t *newest = json_object_get(backups, "newest");
+    const json_t *oldest = json_object_get(backups, "oldest");
     const long failures = field_number(backups, "failures") + field_number(backups, "command_failures");
 
     if (!json_is_object(backups))
@@ -140,6 +142,8 @@ static void print_backups(const json_t *status)
         printf(", the newest from %s ago", age_of(newest, "age_ms").text);
     if (field_number(newest, "age_ms") > field_number(backups, "checked_ms"))
         printf("; nothing had changed %s ago", age_of(backups, "checked_ms").text);
+    if (json_is_object(oldest))
+        printf("; the oldest from %s", when_in_local_time(field_text(oldest, "time")).text);
     if (failures > 0)
         printf("; %ld failure%s since its start", failures, failures == 1 ? "" : "s");
     putchar('\n');

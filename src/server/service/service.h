@@ -462,7 +462,8 @@ unsigned service_peers(struct node *n, struct service_peer out[RAFT_MEMBERS_MAX]
 struct service_backups {
     uint64_t every_ms; /* 0: it makes none, and the rest means nothing */
     uint64_t count;
-    uint64_t time_ms, revision, age_ms; /* of the newest, if there is one */
+    uint64_t time_ms, revision, age_ms;       /* of the newest, if there is one */
+    uint64_t oldest_time_ms, oldest_revision; /* of the oldest with keys, or else the newest */
     /* Since that was made, or was found to be current; without one, since the start. */
     uint64_t checked_ms;
     uint64_t failures, command_failures; /* since the start */

@@ -71,6 +71,8 @@ struct service_backups backup_schedule_status(const struct backup_schedule *b, r
         .time_ms = b->newest_time_ms,
         .revision = b->newest_revision,
         .age_ms = age_ms(b->made, now),
+        .oldest_time_ms = b->oldest_time_ms,
+        .oldest_revision = b->oldest_revision,
         .checked_ms = age_ms(b->checked, now),
         .failures = b->writing.failures,
         .command_failures = b->sending.failures,

@@ -35,6 +35,7 @@ struct backup_schedule {
 
     uint64_t count; /* of this member's files */
     uint64_t newest_time_ms, newest_revision;
+    uint64_t oldest_time_ms, oldest_revision;
     struct backup_age made;    /* of the newest */
     struct backup_age checked; /* since it was made, or found to be current; else since the start */
 };

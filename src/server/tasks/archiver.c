@@ -1,9 +1,9 @@
 /* archiver.c -- the task that makes backups by schedule (state/backup_schedule.h), removes the
- * oldest, and hands each to -backup-command.
+ * expired, and hands each to -backup-command.
  *
  * The folder is its only memory across a start, and is listed anew for each step: an operator or
- * the command may remove files. The command runs beside the steps, for one file after the other,
- * the oldest first. */
+ * the command may remove files. The command runs beside the steps, for one file after the other
+ * (backup_queue.h). */
 #include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>
@@ -14,8 +14,10 @@
 #include "server/state/shared.h"
 #include "server/task.h"
 #include "server/tasks/backup_command.h"
+#include "server/tasks/backup_queue.h"
 #include "server/tasks/limits.h"
 #include "store/backup_folder.h"
+#include "store/kv/kv_store.h"
 
 enum archiver_step {
     ARCHIVER_WAIT,   /* for a cluster, or for the end of an obstacle */
@@ -28,10 +30,13 @@ struct archiver_job {
     struct task_context c;
     struct backup_folder folder;
     bool has_resumed;
-    uint64_t sent;        /* the serial number of the last file that the command has taken */
     uint64_t last_serial; /* the highest that was seen */
+    struct backup_retention retention;
+    raft_time may_make_room_at;
+    struct backup_queue queue;
+    bool has_new_file; /* which the queue does not know yet */
     struct backup_command command;
-    struct backup_name sending; /* while the command runs */
+    struct backup_upload *sending; /* in the queue; NULL: the last step found none */
 
     enum archiver_step step;
     raft_time began;
@@ -39,7 +44,6 @@ struct archiver_job {
     struct backup_files own; /* as of the last step that could list them */
     bool has_written;
     bool is_current; /* the newest has what the store had at `began` */
-    bool has_sent;
     int err;
     struct why why;
 };
@@ -50,6 +54,9 @@ static void archiver_init(void *job)
     const struct options *o = j->c.options;
 
     j->folder = (struct backup_folder){.path = o->backup_dir, .cancel = j->c.cancel};
+    j->retention = (struct backup_retention){
+        .recent = o->backup_keep, .days = o->backup_keep_daily, .weeks = o->backup_keep_weekly, .revision = UINT64_MAX};
+    j->command.drops_res_options = o->has_set_res_options;
     j->command.program = o->backup_command;
     j->command.limit_ms = MAX(o->backup_every_ms, BACKUP_COMMAND_LIMIT_MIN_MS);
 }
@@ -59,6 +66,7 @@ static void archiver_clear(void *job)
     struct archiver_job *j = job;
 
     backup_command_stop(&j->command);
+    free(j->queue.all);
     free(j->own.all);
 }
 
@@ -97,7 +105,20 @@ static void archiver_take(struct shared *s, raft_time now, void *job)
 /* NULL: there is none. */
 static const struct backup_name *newest_of(const struct archiver_job *j)
 {
-    return j->own.count > 0 ? &j->own.all[j->own.count - 1].name : NULL;
+    const size_t end = backup_retention_end(&j->own, j->retention.revision);
+
+    if (j->own.count == 0)
+        return NULL;
+    return &j->own.all[(end > 0 ? end : j->own.count) - 1].name;
+}
+
+/* The oldest with keys, or else the newest. */
+static const struct backup_name *oldest_of(const struct archiver_job *j)
+{
+    for (size_t i = 0; i < j->own.count; i++)
+        if (j->own.all[i].name.keys > 0)
+            return &j->own.all[i].name;
+    return newest_of(j);
 }
 
 static int list(struct archiver_job *j)
@@ -109,8 +130,8 @@ static int list(struct archiver_job *j)
         return err;
     free(j->own.all);
     j->own = own;
-    if (own.count > 0)
-        j->last_serial = MAX(j->last_serial, own.all[own.count - 1].name.serial);
+    for (size_t i = 0; i < own.count; i++)
+        j->last_serial = MAX(j->last_serial, own.all[i].name.serial);
     return 0;
 }
 
@@ -120,9 +141,26 @@ static int resume(struct archiver_job *j)
 
     if (err != 0)
         return err;
-    j->sent = backup_folder_sent(&j->folder);
-    j->last_serial = j->sent;
+    j->queue.sent = backup_folder_sent(&j->folder);
+    j->last_serial = j->queue.sent;
     return list(j);
+}
+
+/* Once in an interval: if snapshots of the file system keep the space, or another program takes it,
+ * the retries must not use up the backups. */
+static bool make_room(struct archiver_job *j, const struct backup_order *order)
+{
+    size_t removed = 0;
+
+    if (j->began < j->may_make_room_at)
+        return false;
+    removed = backup_folder_make_room(&j->folder, order, &j->retention, &j->own);
+    if (removed == 0)
+        return false;
+    j->may_make_room_at = j->began + j->c.options->backup_every_ms;
+    log_warn("backups removed early, since the disk of -backup-dir is full: removed=%zu left=%zu", removed,
+             j->own.count);
+    return true;
 }
 
 static int add_backup(struct archiver_job *j)
@@ -137,12 +175,16 @@ static int add_backup(struct archiver_job *j)
         .wall_ms = j->wall_ms,
     };
     struct backup_name name;
-    const int err = backup_folder_add(&j->folder, &order, &name, &j->why);
+    int err = backup_folder_add(&j->folder, &order, &name, &j->why);
 
+    if (err == ERR_NO_SPACE && make_room(j, &order))
+        err = backup_folder_add(&j->folder, &order, &name, &j->why);
     if (err != 0)
         return err;
     j->last_serial = name.serial;
+    j->retention.revision = name.revision;
     j->has_written = true;
+    j->has_new_file = true;
     log_info("backup written: revision=%" PRIu64 " keys=%" PRIu64 " file=%s", name.revision, name.keys,
              backup_name_format(&name).text);
     return list(j);
@@ -150,50 +192,55 @@ static int add_backup(struct archiver_job *j)
 
 static int write_if_changed(struct archiver_job *j)
 {
-    const struct backup_pruning pruning = {
-        .keep = j->c.options->backup_keep,
-        .in_use = j->command.pid != 0 ? j->sending.serial : 0,
-    };
+    struct kv_position store;
     int err = backup_folder_prepare(&j->folder, &j->why);
 
     if (err == 0)
         err = list(j);
     if (err != 0)
         return err;
-    if (j->own.count == 0 ||
+    if (kv_store_position(j->c.kv, &store) == 0) /* else add_backup reports the error */
+        j->retention.revision = store.metadata.store_revision;
+    j->retention.in_use = j->command.pid != 0 ? j->sending->name.serial : 0;
+    if (newest_of(j) == NULL ||
         !backup_folder_is_current(&j->folder, newest_of(j), j->c.kv, auth_mode_of_options(j->c.options)))
         err = add_backup(j);
     if (err != 0)
         return err;
     j->is_current = true;
-    return backup_folder_prune(&j->folder, pruning, &j->own, &j->why);
+    return backup_folder_prune(&j->folder, &j->retention, &j->own, &j->why);
 }
 
 /* 0: all are sent. ERR_AGAIN: the command runs. */
 static int start_command(struct archiver_job *j)
 {
     int err = list(j);
-    size_t next = 0;
 
-    while (next < j->own.count && j->own.all[next].name.serial <= j->sent)
-        next++;
-    if (err != 0 || next == j->own.count)
+    j->sending = NULL;
+    if (err != 0)
         return err;
-    j->sending = j->own.all[next].name;
-    err = backup_command_start(&j->command, backup_folder_path(j->folder.path, &j->sending).text, &j->why);
+    backup_queue_update(&j->queue, &j->folder, &j->own);
+    j->has_new_file = false;
+    j->sending = backup_queue_next(&j->queue);
+    if (j->sending == NULL)
+        return 0;
+    err = backup_command_start(&j->command, backup_folder_path(j->folder.path, &j->sending->name).text, &j->why);
     return err == 0 ? ERR_AGAIN : err;
 }
 
-static int look_at_command(struct archiver_job *j)
+static int run_command(struct archiver_job *j)
 {
-    const int err = backup_command_look(&j->command, &j->why);
+    const int err = j->command.pid != 0 ? backup_command_look(&j->command, &j->why) : start_command(j);
 
-    if (err != 0)
+    if (err == ERR_AGAIN || j->sending == NULL)
         return err;
-    j->sent = j->sending.serial;
-    j->has_sent = true;
-    log_info("-backup-command has taken a backup: file=%s", backup_name_format(&j->sending).text);
-    if (backup_folder_note_sent(&j->folder, j->sent, &j->why) != 0)
+    if (err != 0) {
+        backup_queue_failed(&j->queue, j->sending);
+        return err;
+    }
+    backup_queue_succeeded(&j->queue, j->sending);
+    log_info("-backup-command has taken a backup: file=%s", backup_name_format(&j->sending->name).text);
+    if (backup_folder_note_sent(&j->folder, j->queue.sent, &j->why) != 0)
         log_warn("-backup-command will get that backup again after a restart: error=\"%s\"", j->why.text);
     return 0;
 }
@@ -205,7 +252,6 @@ static void archiver_work(void *job)
     j->wall_ms = clock_wall_ns() / 1000000;
     j->has_written = false;
     j->is_current = false;
-    j->has_sent = false;
     switch (j->step) {
     case ARCHIVER_WAIT:
         break;
@@ -216,7 +262,7 @@ static void archiver_work(void *job)
         j->err = write_if_changed(j);
         break;
     case ARCHIVER_SEND:
-        j->err = j->command.pid != 0 ? look_at_command(j) : start_command(j);
+        j->err = run_command(j);
         break;
     }
 }
@@ -225,18 +271,19 @@ static void archiver_work(void *job)
 
 static void note_files(struct backup_schedule *b, const struct archiver_job *j)
 {
-    const struct backup_name *newest = newest_of(j);
+    const struct backup_name *newest = newest_of(j), *oldest = oldest_of(j);
 
     b->count = j->own.count;
     b->newest_time_ms = newest != NULL ? newest->time_ms : 0;
     b->newest_revision = newest != NULL ? newest->revision : 0;
+    b->oldest_time_ms = oldest != NULL ? oldest->time_ms : 0;
+    b->oldest_revision = oldest != NULL ? oldest->revision : 0;
 }
 
-/* A command that has failed keeps its pause. */
 static void wake_command(struct backup_schedule *b, raft_time now, const struct archiver_job *j)
 {
-    if (j->command.program != NULL && b->sending.next_at == RAFT_NEVER)
-        b->sending.next_at = now;
+    if (j->command.program != NULL)
+        b->sending.next_at = MIN(b->sending.next_at, now);
 }
 
 static const char *remedy_for(int err)
@@ -296,7 +343,14 @@ static void archiver_wrote(struct shared *s, raft_time now, const struct archive
         note_failure(s, now, j);
 }
 
-static void archiver_sent(struct shared *s, raft_time now, const struct archiver_job *j)
+static bool has_untried_file(struct archiver_job *j)
+{
+    const struct backup_upload *next = backup_queue_next(&j->queue);
+
+    return j->has_new_file || (next != NULL && next->failure == 0);
+}
+
+static void archiver_sent(struct shared *s, raft_time now, struct archiver_job *j)
 {
     struct backup_attempts *sending = &s->backups.sending;
 
@@ -304,14 +358,18 @@ static void archiver_sent(struct shared *s, raft_time now, const struct archiver
         sending->next_at = now + BACKUP_COMMAND_LOOK_MS;
     } else if (j->err != 0) {
         backup_schedule_failed(&s->backups, now, sending);
+        if (j->sending != NULL && has_untried_file(j))
+            sending->next_at = now;
         conditions_raise(&s->conditions, CONDITION_BACKUP_COMMAND_FAILS,
                          "-backup-command %.320s; correct that, and it gets the backups that it has missed",
                          j->why.text);
-        log_warn("-backup-command has failed: error=\"%s\"", j->why.text);
+        log_warn("-backup-command has failed: error=\"%s\" file=%s", j->why.text,
+                 j->sending != NULL ? backup_name_format(&j->sending->name).text : "-");
     } else {
-        sending->next_at = j->has_sent ? now : RAFT_NEVER;
+        sending->next_at = j->sending != NULL ? now : RAFT_NEVER;
         sending->pause_ms = 0;
-        conditions_clear(&s->conditions, CONDITION_BACKUP_COMMAND_FAILS);
+        if (!backup_queue_has_failure(&j->queue))
+            conditions_clear(&s->conditions, CONDITION_BACKUP_COMMAND_FAILS);
     }
 }
 

@@ -15,10 +15,39 @@
 #include "base/check.h"
 #include "base/clock.h"
 
+/* Free the array, but not its strings. */
+static char **environment_for(const struct backup_command *c)
+{
+    size_t count = 0, kept = 0;
+    char **variables = NULL;
+
+    while (environ[count] != NULL)
+        count++;
+    variables = xcalloc(count + 1, sizeof *variables);
+    for (size_t i = 0; i < count; i++)
+        if (!c->drops_res_options || strncmp(environ[i], "RES_OPTIONS=", strlen("RES_OPTIONS=")) != 0)
+            variables[kept++] = environ[i];
+    return variables;
+}
+
+/* When one end of a pipe is closed, the kernel signals the owner of the other (O_ASYNC). raftd
+ * holds both, so its exit kills the group, whichever is closed first. PR_SET_PDEATHSIG would kill a
+ * script, but not the upload that it runs. Group 0 disarms the pipe. */
+static void set_lifeline(const int ends[2], pid_t group)
+{
+    for (int i = 0; i < 2; i++) {
+        (void)fcntl(ends[i], F_SETOWN, -group);
+        (void)fcntl(ends[i], F_SETSIG, SIGKILL);
+        (void)fcntl(ends[i], F_SETFL, O_ASYNC);
+    }
+}
+
 /* Returns an errno. The threads of raftd block all signals, and it ignores one: a program would
  * inherit both. */
-static int spawn(pid_t *pid, char *const words[], int output)
+static int spawn(const struct backup_command *c, char *file, int output, pid_t *pid)
 {
+    char *words[] = {xstrdup(c->program), file, NULL};
+    char **variables = environment_for(c);
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attributes;
     sigset_t none, all;
@@ -35,9 +64,11 @@ static int spawn(pid_t *pid, char *const words[], int output)
     CHECK(posix_spawn_file_actions_adddup2(&files, output, STDERR_FILENO) == 0);
     CHECK(posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0) == 0);
     CHECK(posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1) == 0);
-    error = posix_spawnp(pid, words[0], &files, &attributes, words, environ);
+    error = posix_spawnp(pid, words[0], &files, &attributes, words, variables);
     posix_spawn_file_actions_destroy(&files);
     posix_spawnattr_destroy(&attributes);
+    free(variables);
+    free(words[0]);
     return error;
 }
 
@@ -54,12 +85,19 @@ static int explain_start(const struct backup_command *c, int error, struct why *
     return why_set(why, err_from_errno(error), "%.100s cannot be started: %s%s", c->program, strerror(error), hint);
 }
 
+static void forget(struct backup_command *c)
+{
+    set_lifeline(c->lifeline, 0);
+    close(c->lifeline[0]);
+    close(c->lifeline[1]);
+    close(c->output);
+    c->pid = 0;
+}
+
 int backup_command_start(struct backup_command *c, const char *file, struct why *why)
 {
     char path[PATH_MAX]; /* absolute, so that it cannot pass for an option */
-    char *words[] = {NULL, path, NULL};
     int ends[2] = {-1, -1};
-    pid_t pid = 0;
     int error = 0;
 
     CHECK(c->pid == 0);
@@ -67,17 +105,20 @@ int backup_command_start(struct backup_command *c, const char *file, struct why 
         return why_set(why, err_from_errno(errno), "%s cannot be found: %s", file, strerror(errno));
     if (pipe2(ends, O_CLOEXEC) != 0)
         return explain_start(c, errno, why);
-    (void)fcntl(ends[0], F_SETFL, O_NONBLOCK);
-    words[0] = xstrdup(c->program);
-    error = spawn(&pid, words, ends[1]);
-    free(words[0]);
+    *c = (struct backup_command){.program = c->program,
+                                 .limit_ms = c->limit_ms,
+                                 .drops_res_options = c->drops_res_options,
+                                 .started_ms = clock_now_ms(),
+                                 .lifeline = {-1, -1},
+                                 .output = ends[0]};
+    (void)fcntl(c->output, F_SETFL, O_NONBLOCK);
+    error = pipe2(c->lifeline, O_CLOEXEC) == 0 ? spawn(c, path, ends[1], &c->pid) : errno;
     close(ends[1]);
     if (error != 0) {
-        close(ends[0]);
+        forget(c);
         return explain_start(c, error, why);
     }
-    *c = (struct backup_command){
-        .program = c->program, .limit_ms = c->limit_ms, .pid = pid, .started_ms = clock_now_ms(), .output = ends[0]};
+    set_lifeline(c->lifeline, c->pid);
     return 0;
 }
 
@@ -122,12 +163,6 @@ static int explain_end(const struct backup_command *c, int status, struct why *w
     else
         snprintf(how, sizeof how, "ended by signal %d", WTERMSIG(status));
     return why_set(why, ERR_REFUSED, "%.80s %s%s%s", c->program, how, c->line[0] != '\0' ? ": " : "", c->line);
-}
-
-static void forget(struct backup_command *c)
-{
-    close(c->output);
-    c->pid = 0;
 }
 
 int backup_command_look(struct backup_command *c, struct why *why)

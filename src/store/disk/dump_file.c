@@ -22,6 +22,7 @@
 #include "wire/reader.h"
 
 struct dump_file {
+    bool only_counts;
     char *path;
     int fd;        /* -1: closed */
     uint64_t size; /* as it was opened, or written so far */
@@ -44,6 +45,14 @@ void dump_file_close(struct dump_file *f)
         close(f->fd);
     f->fd = -1;
     f->size = 0;
+}
+
+struct dump_file *dump_file_new_counter(void)
+{
+    struct dump_file *f = dump_file_new("");
+
+    f->only_counts = true;
+    return f;
 }
 
 void dump_file_free(struct dump_file *f)
@@ -184,7 +193,7 @@ static bool leaves_reserve(const struct dump_file *f, size_t size)
 {
     struct statvfs fs;
 
-    if (fstatvfs(f->fd, &fs) != 0)
+    if (fstatvfs(f->fd, &fs) != 0 || fs.f_blocks == 0)
         return true; /* the write will tell */
     return (uint64_t)fs.f_bavail * fs.f_frsize >= size + f->reserve;
 }
@@ -207,9 +216,14 @@ int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)
 
 int dump_file_append(struct dump_file *f, struct bytes *bytes, const atomic_bool *cancel)
 {
-    const bool cancelled = cancel != NULL && atomic_load(cancel);
-    const int err = cancelled ? ERR_STOPPED : dump_file_write(f, f->size, bytes_view(bytes));
+    int err = 0;
 
+    if (cancel != NULL && atomic_load(cancel))
+        err = ERR_STOPPED;
+    else if (f->only_counts)
+        f->size += bytes->size;
+    else
+        err = dump_file_write(f, f->size, bytes_view(bytes));
     bytes_reset(bytes);
     return err;
 }

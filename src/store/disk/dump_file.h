@@ -15,8 +15,10 @@
 struct dump_file;
 
 struct dump_file *dump_file_new(const char *path); /* opens nothing yet */
-void dump_file_free(struct dump_file *f);          /* closes; NULL is fine */
-void dump_file_close(struct dump_file *f);         /* harmless if it is not open */
+/* Has no file: dump_file_append only adds to its size. */
+struct dump_file *dump_file_new_counter(void);
+void dump_file_free(struct dump_file *f);  /* closes; NULL is fine */
+void dump_file_close(struct dump_file *f); /* harmless if it is not open */
 
 /* Opens the file for reading. *id (may be NULL) comes from header and trailer; the records are not
  * checked. ERR_NOT_FOUND, ERR_CORRUPT, ERR_FORMAT, ERR_IO. */

@@ -62,7 +62,9 @@ uint64_t dir_free(const char *path)
 {
     struct statvfs fs;
 
-    return statvfs(path, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : UINT64_MAX;
+    if (statvfs(path, &fs) != 0 || fs.f_blocks == 0) /* ramfs and some of FUSE report no size */
+        return UINT64_MAX;
+    return (uint64_t)fs.f_bavail * fs.f_frsize;
 }
 
 int dir_sync(const char *path)

@@ -13,7 +13,10 @@ cat >"$command" <<'END'
 case $(<mode) in
 fail) echo "first line"; printf 'no \033[1m"route"\n\n' >&2; exit 3 ;;
 hang) sleep 100000 & echo $! >child; wait ;;
+gzip) gzip "$1"; exit 4 ;;
+-n*) [[ $1 != *$(<mode)* ]] || exit 5 ;;
 esac
+echo "${RES_OPTIONS-none}" >resolver
 ls /proc/self/fd >descriptors
 grep -E '^Sig(Blk|Ign)' /proc/self/status >signals
 echo "$#:${1%%/raftd-2*}" >arguments
@@ -35,8 +38,12 @@ has_taken() { # SERIAL...
 }
 
 echo work >mode
+unset RES_OPTIONS
 start_sending 7</dev/null
-eventually "the command gets the first backup, which is whole" 10 has_taken 1
+eventually "a new cluster has a backup" 10 has 1:0
+put 1 first
+eventually "the command gets only the first with data, which is whole" 10 has_taken 2
+equals "without raftd's RES_OPTIONS" none "$(<resolver)"
 equals "as its only argument, with an absolute path" "1:$dir/$folder" "$(<arguments)"
 check "no shell has read that" [ ! -e shell ]
 equals "it has no descriptor of the member; 3 is the list's" "0 1 2 3" "$(xargs <descriptors)"
@@ -48,13 +55,27 @@ eventually "a failure is a condition, with the last line of the output" 10 statu
     '"backup_command_fails"[^}]*up load ended with status 3: no \?\[1m\\"route\\"; correct that'
 check "and is counted" [ "$(metric_of 1 raftd_backup_command_failures_total)" -ge 1 ]
 put 1 b
-eventually "backups go on" 10 has "1:0 2:1 3:2"
+eventually "backups go on" 10 has "1:0 2:1 3:2 4:3"
 kill9 1
 echo work >mode
-start_sending
-eventually "after a restart it gets those that it has missed, and no other" 10 has_taken 1 2 3
-eventually "which is noted" 10 grep -qx 3 "./$folder"/.*.sent
+RES_OPTIONS=ndots:2 start_sending
+eventually "after a restart it gets those that it has missed, and no other" 10 has_taken 2 3 4
+eventually "which is noted" 10 grep -qx 4 "./$folder"/.*.sent
 check "and all is well" status_has 1 '"conditions":\[\]'
+equals "the operator's RES_OPTIONS is passed on" ndots:2 "$(<resolver)"
+
+# ---- one file that fails ----
+
+echo -n5- >mode
+put 1 a again
+eventually "one file fails" 10 status_has 1 'ended with status 5'
+gives 0 '' del -all -yes
+eventually "a newer one is uploaded, though the store was emptied" 10 has_taken 2 3 4 6
+check "the failure is still reported" status_has 1 backup_command_fails
+check "and a restart would retry the file" grep -qx 4 "./$folder"/.*.sent
+echo work >mode
+eventually "it is retried" 10 has_taken 2 3 4 6 5
+eventually "which ends the condition" 10 status_has 1 '"conditions":\[\]'
 stop 1
 
 # ---- a command that hangs ----
@@ -70,10 +91,16 @@ put 1 c
 eventually "the command hangs" 10 [ -s child ]
 helpers+=("$(<child)")
 put 1 d
-eventually "backups go on, and its file stays" 10 has "4:3 5:4"
+eventually "backups go on, and its file stays" 10 has "7:1 8:2"
 stop 1
 equals "the member stops" 0 "$exit_status"
 eventually "and has ended the command's child" 10 is_gone "${helpers[-1]}"
+
+start_hanging
+eventually "it hangs after the restart" 10 [ -s child ]
+helpers+=("$(<child)")
+kill9 1
+eventually "kill -9 of the member ends the child, too" 10 is_gone "${helpers[-1]}"
 
 start_hanging
 eventually "it hangs again" 10 [ -s child ]
@@ -83,7 +110,18 @@ echo '20 0' >clock
 eventually "it is killed after a minute" 10 grep -q 'up load was killed after 60 s' node.1.log
 echo '1 0' >clock
 eventually "with its child" 10 is_gone "${helpers[-1]}"
-eventually "and the next run gets the newest" 10 grep -q -- -n5- taken
+eventually "and the next run gets the newest" 10 grep -q -- -n8- taken
+stop 1
+
+# ---- a command that removes its file, and fails ----
+
+rm "./$folder"/*.dump
+echo gzip >mode
+with_clock start_sending -backup-every 1h
+eventually "the command fails" 10 status_has 1 'ended with status 4'
+echo '10 0' >clock
+eventually "the retry finds no file" 10 status_has 1 '"every_ms":3600000,"count":0,'
+check "and the condition stays" status_has 1 backup_command_fails
 stop 1
 
 # ---- a command that cannot be started ----
@@ -101,5 +139,15 @@ cannot_start 'rclone copy' '.*takes no arguments'
 cannot_start ./windows '.*CR of Windows'
 cannot_start ./headless '.*begins with #!'
 cannot_start ./mode 'Permission denied'
+check "the start warns" grep -q 'misconfigured.*no-such-program is missing' node.1.log
+
+check_with() { # PROGRAM
+    "$raftd" -check -p "$(port 1)" -peer-port "$(peer_port 1)" -backup-dir b -backup-command "$1" node.1 2>&1
+}
+for program in no-such-program 'rclone copy' ./mode "$dir"; do
+    matches "-check rejects $program" 'missing or not executable.*1$' "$(check_with "$program"; echo $?)"
+done
+check "-check accepts a path" check_with "$command"
+check "and a name in PATH" check_with true
 check "no shell has run" [ ! -e shell ]
 finish

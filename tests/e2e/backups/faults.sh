@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# A kill, a stop, a failing disk or a full one in the middle of a scheduled backup costs no old
-# backup, leaves no half one, and takes no space that the store needs.
+# A kill, a stop, a failing disk or a full one in the middle of a scheduled backup never costs the
+# newest valid backup, leaves no half one, and takes no space that the store needs.
 . "$(dirname "$0")/../lib.sh"
 begin 4
 . "$top/tests/e2e/backups/lib.sh"
@@ -102,30 +102,63 @@ if ! may_mount; then
     finish
 fi
 
-# fill_with_backups: changes a key until a backup fails.
+# fill_with_backups: changes a key until backups are removed for lack of space.
 fill_with_backups() {
     put 1 counter "$SRANDOM"
     pause 0.3
-    status_has 1 backup_fails
+    grep -q 'backups removed early' node.1.log
 }
 
-small_disk small 16
-folder=$dir/small/backups
-start_saving 1
-eventually "a disk of their own fills" 20 fill_with_backups
-matches "the member says so" 'no space for a backup in' "$body"
-stop 1
-matches "and has removed none" '^1:[0-9]+ 2:[0-9]+$' "$(summary)"
+# back_up SERIAL: changes a key, and waits for that backup.
+back_up() {
+    put 1 counter "$SRANDOM"
+    eventually "backup $1 is written" 10 has_any "-n$1-*"
+}
 
+has_serials() { # SERIAL...
+    pause 0.05
+    [ "$(summary | sed 's/:[0-9]*//g')" = "$*" ]
+}
+
+small_disk small 18
+folder=$dir/small/backups
+echo "1 $((86400 - EPOCHSECONDS % 86400))" >clock # so that the day does not change
+with_clock start_saving 1
+eventually "a disk for three backups has one" 10 has_serials 1
+for n in 2 3 4; do back_up $n; done
+check "an older one makes room, but not the first of the day" has_serials 1 3 4
+check "which is no failure" status_has 1 '"failures":0,'
+
+head -c 7M /dev/zero >small/other
+put 1 counter "$SRANDOM"
+eventually "another program takes too much of the disk" 10 status_has 1 'backup_fails[^}]*no space for a backup in'
+check "none is removed in vain" has_serials 1 3 4
+printf damage | dd of="$folder/$(files '-n4-*')" bs=1 seek=2000000 conv=notrunc status=none
+truncate -s 3M small/other
+eventually "with room for two, the newest valid one stays" 10 has_serials 3 5
+stop 1
+
+mkdir sizeless
+mount -t ramfs raftd-sizeless sizeless || abort "a file system without a size is mounted"
+folder=$dir/sizeless/backups
+rm -r node.1 && mkdir sizeless/data && ln -s sizeless/data node.1
+start_saving 1
+put 1 key
+eventually "a file system that reports no size takes writes and backups" 10 has_any '-k1-*'
+stop 1
+umount sizeless
+
+: >node.1.log
 small_disk shared 64
 rm -r node.1 && mkdir shared/data && ln -s shared/data node.1
 folder=$dir/shared/backups
 start_saving 1
 equals "a store on the disk of its backups has 3 MB" 3 "$(put_many 1 large 1 3 value)"
-eventually "they stop" 30 fill_with_backups
-matches "for the sake of the store" 'no space for a backup in .*, beside the [0-9]+ MiB that DATADIR needs' "$body"
+eventually "old ones make room before the disk is full" 30 fill_with_backups
 check "a quarter of the disk is free, and twice the store" [ "$(df --output=avail -m shared | tail -n 1)" -ge 22 ]
 equals "so the store can double" 3 "$(put_many 1 more 1 3 value)"
 check "and has its whole history" status_has 1 '"floor_time":null'
+equals "when it grows further" 8 "$(put_many 1 most 1 8 value)"
+eventually "backups stop for its sake" 20 status_has 1 'no space for a backup in .*, beside the [0-9]+ MiB that DATADIR needs'
 stop 1
 finish

@@ -17,10 +17,20 @@ done
 refused 'need -backup-dir' -backup-command true
 refused 'need -backup-dir' -backup-every 1h
 refused 'need -backup-dir' -backup-keep 24
+refused 'need -backup-dir' -backup-keep-daily 0
+refused 'need -backup-dir' -backup-keep-weekly 4
 refused 'with its unit' -backup-dir b -backup-every 3600
 refused 'from 1 to 10000' -backup-dir b -backup-keep 0
 check "a folder whose name only begins so is taken" "$raftd" -check -p "$(port 1)" -peer-port "$(peer_port 1)" -backup-dir data-backups data
 check "and -check has not made it" [ ! -e data-backups ]
+
+matches "-check rejects a URL" 'is a URL.*-backup-command.*1$' "$("$raftd" -check -p "$(port 1)" -peer-port "$(peer_port 1)" -backup-dir s3://b/c data 2>&1; echo $?)"
+start 1 -backup-dir s3://b/c -backup-every 1s
+eventually "a member reports it" 10 status_has 1 'backup_fails[^}]*is a URL'
+check "and creates no directory" [ ! -e s3: ]
+mkdir -p s3:/b/c
+eventually "but uses one that 0.4.0 has created" 10 status_has 1 '"count":1,'
+stop 1
 
 start 1 -backup-dir defaults
 eventually "by default there is one each hour" 10 status_has 1 '"every_ms":3600000,"count":1,'
@@ -61,7 +71,7 @@ gives 0 '' del -all -yes
 eventually "a backup without keys displaces none" 10 has "4:3 5:3 6:3 7:0"
 put 1 d && eventually "the next with keys does" 10 has "6:3 7:0 8:1"
 eventually "the status has the newest" 10 status_has 1 \
-    '"backups":\{"every_ms":1000,"count":3,"newest":\{"time":"20[^"]*","revision":[0-9]+,"age_ms":[0-9]+\},"checked_ms":[0-9]+,"failures":0,"command_failures":0\}'
+    '"backups":\{"every_ms":1000,"count":3,"newest":\{"time":"20[^"]*","revision":[0-9]+,"age_ms":[0-9]+\},"checked_ms":[0-9]+,"failures":0,"command_failures":0,"oldest":\{"time":"20[^"]*","revision":[0-9]+\}\}'
 equals "and the metrics" "3 1 0" "$(for m in s _interval_seconds _failures_total; do metric_of 1 raftd_backup$m; done | xargs)"
 
 gives 0 '' user add web-shop read
@@ -109,6 +119,30 @@ displaces_today() {
 eventually "backups go on when the clock is set back by a day" 10 is_yesterday
 eventually "and displace those with later times" 10 displaces_today
 stop 1
+
+# ---- old files that are copied back ----
+
+mv "$folder" aside
+start_saving 1 -backup-keep 2
+eventually "serial numbers begin again in a new directory" 10 has 1:4
+put 1 h && eventually "and go on" 10 has "1:4 2:5"
+stop 1
+cp aside/*.dump "$folder"
+start_saving 1 -backup-keep 1
+eventually "old files with higher numbers do not displace the newest" 10 has 2:5
+stop 1
+
+for option in -backup-keep-daily -backup-keep-weekly; do
+    redate '20 days ago'
+    old=$(files | tail -n 1)
+    start_saving 1 -backup-keep 1 $option 2
+    put 1 h $option
+    check "it checks again" has_checked_again 1
+    check "and again" has_checked_again 1
+    check "$option keeps an older one" [ -e "$folder/$old" ]
+    stop 1
+    rm "$folder/$old"
+done
 
 # ---- a cluster that has formed anew, under the same name ----
 

@@ -20,7 +20,7 @@ configure() { # SECRET
 
 bucket_has_all() {
     pause 0.5
-    [ "$(rclone --config rclone.conf lsf s3:backups/raftd 2>/dev/null)" = "$(files | sort)" ]
+    [ "$(rclone --config rclone.conf lsf s3:backups/raftd 2>/dev/null)" = "$(files '-k[1-9]-*' | sort)" ]
 }
 
 minio server --quiet --address "$endpoint" objects >node.minio.log 2>&1 </dev/null &
@@ -35,14 +35,16 @@ chmod 755 upload
 
 RAFTD_BACKUP_COMMAND=$dir/upload start_saving 1
 eventually "there is a backup" 10 has 1:0
+put 1 size large
+eventually "and one with a key" 10 has "1:0 2:1"
 eventually "it arrives in the bucket" 20 bucket_has_all
 
 configure wrong-secret
 put 1 colour blue
 eventually "with a wrong key the status has rclone's words" 20 status_has 1 'backup_command_fails.*status 1: .*Forbidden'
-eventually "the backup is there" 10 has "1:0 2:1"
+eventually "the backup is there" 10 has "1:0 2:1 3:2"
 put 1 shape round
-eventually "backups go on" 10 has "1:0 2:1 3:2"
+eventually "backups go on" 10 has "1:0 2:1 3:2 4:3"
 configure "$MINIO_ROOT_PASSWORD"
 eventually "with the right one the bucket gets those that it has missed" 20 bucket_has_all
 eventually "and the condition ends" 10 status_has 1 '"conditions":\[\]'

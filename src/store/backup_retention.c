@@ -1,0 +1,101 @@
+#include "store/backup_retention.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+
+#define DAY_MS UINT64_C(86400000)
+
+static int compare_ages(const void *a, const void *b)
+{
+    const struct backup_file *one = a, *other = b;
+
+    if (one->name.revision != other->name.revision)
+        return one->name.revision < other->name.revision ? -1 : 1;
+    if (one->name.serial != other->name.serial) /* users and leases change without a revision */
+        return one->name.serial < other->name.serial ? -1 : 1;
+    return (one->name.time_ms > other->name.time_ms) - (one->name.time_ms < other->name.time_ms);
+}
+
+void backup_retention_sort(struct backup_files *files)
+{
+    if (files->count > 0) /* qsort must not be given NULL */
+        qsort(files->all, files->count, sizeof files->all[0], compare_ages);
+}
+
+size_t backup_retention_end(const struct backup_files *files, uint64_t revision)
+{
+    size_t end = files->count;
+
+    while (end > 0 && files->all[end - 1].name.revision > revision)
+        end--;
+    return end;
+}
+
+static uint64_t day_of(const struct backup_file *file)
+{
+    return file->name.time_ms / DAY_MS;
+}
+
+/* Weeks begin on Monday, and 1970 began on a Thursday. */
+static uint64_t week_of(const struct backup_file *file)
+{
+    return (day_of(file) + 3) / 7;
+}
+
+static void keep_recent(const struct backup_files *files, uint64_t count, enum backup_rank *ranks)
+{
+    const bool is_emptied = files->count > 0 && files->all[files->count - 1].name.keys == 0;
+
+    for (size_t i = files->count; i-- > 0;) {
+        if (is_emptied && files->all[i].name.keys > 0) {
+            ranks[i] = BACKUP_RECENT;
+        } else if (count > 0) {
+            ranks[i] = BACKUP_RECENT;
+            count--;
+        }
+    }
+}
+
+/* The last periods are those of the newest data, not those with the latest dates. So a wrong date
+ * takes one slot, however often it recurs, and expires like any other. */
+static void keep_first_of_periods(const struct backup_files *files, uint64_t (*period_of)(const struct backup_file *),
+                                  uint64_t count, enum backup_rank *ranks)
+{
+    size_t *firsts = xcalloc(files->count + 1, sizeof *firsts);
+    size_t used = 0;
+
+    for (size_t i = files->count; i-- > 0;) {
+        size_t slot = 0;
+
+        if (files->all[i].name.keys == 0)
+            continue;
+        while (slot < used && period_of(&files->all[firsts[slot]]) != period_of(&files->all[i]))
+            slot++;
+        if (slot == count)
+            continue;
+        firsts[slot] = i;
+        if (slot == used)
+            used++;
+    }
+    for (size_t slot = 0; slot < used; slot++)
+        ranks[firsts[slot]] = BACKUP_LONG_TERM;
+    free(firsts);
+}
+
+enum backup_rank *backup_retention_rank(const struct backup_files *files, const struct backup_retention *rules)
+{
+    const struct backup_files counted = {.all = files->all, .count = backup_retention_end(files, rules->revision)};
+    enum backup_rank *ranks = xcalloc(files->count + 1, sizeof *ranks);
+
+    CHECK(rules->recent > 0);
+    keep_recent(&counted, rules->recent, ranks);
+    keep_first_of_periods(&counted, day_of, rules->days, ranks);
+    keep_first_of_periods(&counted, week_of, rules->weeks, ranks);
+    for (size_t i = counted.count; i < files->count; i++)
+        ranks[i] = BACKUP_RECENT;
+    for (size_t i = 0; i < files->count; i++)
+        if (files->all[i].name.serial == rules->in_use)
+            ranks[i] = BACKUP_PINNED;
+    return ranks;
+}

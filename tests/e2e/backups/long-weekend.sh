@@ -1,0 +1,119 @@
+#!/usr/bin/env bash
+# A prefix is deleted on Friday, three days pass, and all machines are lost and reinstalled. The
+# commands of raftd-operations(7) bring keys and users back from the uploaded files.
+#
+# Retention has its defaults. The members' clocks jump by three hours after each backup. ssh,
+# systemctl and rclone are stand-ins; operations/s3.sh has the real rclone.
+. "$(dirname "$0")/../lib.sh"
+. "$top/tests/e2e/operations/lib.sh"
+begin 7
+. "$top/tests/e2e/backups/lib.sh"
+export TZ=UTC BUCKET=$dir/bucket
+PATH=$dir/bin:$build:$PATH
+declare -A machines=([alpha]=1 [beta]=2 [gamma]=3)
+
+mkdir bin bucket
+cat >bin/rclone <<'END'
+#!/bin/bash
+[ "$1" != --config ] || shift 2
+set -- "${@/#s3:backups\/raftd/$BUCKET}"
+if [ "$1" = lsf ]; then exec ls "$2"; fi
+cp "$2" "$BUCKET/.$$" || exit
+if [ "$1" = copy ]; then exec mv "$BUCKET/.$$" "$3/${2##*/}"; fi
+exec mv "$BUCKET/.$$" "$3"
+END
+save_example upload
+chmod +x bin/rclone upload
+noise 32 | base64 >secret
+chmod 600 secret
+
+ssh() { # root@HOST COMMAND...
+    local machine=${1#root@} command=${*:2}
+    eval "${command//\/var\/lib\/raftd/$dir/node.${machines[$machine]}}"
+}
+
+systemctl() { # start|stop raftd
+    if [ "$1" = stop ]; then
+        stop "${machines[$machine]}"
+    else
+        with_clock start "${machines[$machine]}" -name "$machine" -cluster "$RAFTCTL_SERVERS" -secret secret \
+            -backup-dir "$folder/$machine" -backup-every 1s -backup-command "$dir/upload"
+    fi
+}
+
+install_machines() {
+    local machine
+    for machine in alpha beta gamma; do systemctl start raftd; done
+    eventually "three members form a cluster" 20 is_whole
+}
+
+friday=$(date -d '2026-01-09 09:00' +%s)
+set_clocks() { # HOURS-SINCE-FRIDAY-MORNING
+    echo "1 $((friday + $1 * 3600 - EPOCHSECONDS))" >clock.new && mv clock.new clock
+}
+
+all_have_uploaded() { # KEYS
+    local machine
+    pause 0.05
+    for machine in alpha beta gamma; do compgen -G "bucket/*-k$1-$machine.dump" >/dev/null || return; done
+}
+
+# ---- Friday ----
+
+set_clocks 0
+install_machines
+gives 0 '' user add ann admin -out ann.token
+export RAFTCTL_TOKEN_FILE=$dir/ann.token
+gives 0 '' user add web read:app/ -out web.token
+gives 0 '' user checks on -yes
+mkdir app && printf blue >app/colour && printf large >app/size
+gives 0 '' apply -prefix app/ app -yes
+eventually "the morning's backups are uploaded" 20 all_have_uploaded 2
+set_clocks 8
+is_evening() {
+    ctl put orders/0 "$SRANDOM" && pause 0.2 && has_any 'T17*-k3-*'
+}
+eventually "it is evening" 20 is_evening
+gives 0 '' put orders/1 new
+gives 0 '' put orders/2 new
+gives 0 '' del -prefix app/ -yes
+
+# ---- the weekend ----
+
+for ((step = 1; step <= 26; step++)); do
+    set_clocks $((8 + 3 * step))
+    ctl put "orders/$((step + 2))" new
+    wait_for "$patience" all_have_uploaded $((step + 3)) || abort "backup $step of the weekend is uploaded"
+done
+gives 0 "backups: alpha has 2[5-9], [^:]*the oldest from $(date -d "@$friday" +%F) 09:" status
+gives 0 ' 2 keys, ' backup -before "@$((friday + 7 * 3600))" local.dump
+equals "the members still have Friday's keys" blue "$(ctl get app/colour -from local.dump)"
+
+# ---- Monday ----
+
+for n in 1 2 3; do kill9 $n; done
+rm -r node.[123] "$folder" local.dump app
+set_clocks 87
+unset RAFTCTL_TOKEN_FILE
+install_machines
+for n in 1 2 3; do check "member $n has backed up the empty cluster" has_checked_again $n; done
+check "and has had time to upload" has_checked_again 3
+equals "the bucket has nothing of it" "" "$(find bucket -name "*-c$(number_of 1 cluster)-*")"
+empty=$folder/alpha/$(files alpha | tail -n 1)
+matches "raftd restore warns of such a backup" 'warning: the backup is empty' "$(raftd restore "$empty" empty 2>&1)"
+cp "$empty" bucket # as 0.4.0 did
+
+export RAFTCTL_TOKEN_FILE=$dir/ann.token
+type_example download
+type_example new-cluster
+matches "the newest keys and the users are restored" '29 keys .*Taken over: 2 users' "$typed"
+equals "without a warning" "" "$(grep -i 'warning' <<<"$typed")"
+gives 1 '' get app/colour
+open_terminal
+type_example download-earlier
+equals "the weekend's keys stay" 29 "$(ctl ls orders/ | wc -l)"
+RAFTCTL_TOKEN_FILE=$dir/web.token
+equals "a user reads the prefix with the old token" blue,large "$(ctl get app/colour),$(ctl get app/size)"
+answers GET 1 '/db/orders/1?stale' 403 -H "Authorization: Bearer $(<web.token)"
+answers GET 1 '/db/app/colour?stale' 401
+finish
