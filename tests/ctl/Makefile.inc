@@ -1,7 +1,7 @@
 # Unit tests of src/ctl. All that needs a server is in tests/e2e/ctl.
 
 check_PROGRAMS += tests/ctl/test_advice
-tests_ctl_test_advice_SOURCES = tests/ctl/test_advice.c src/ctl/client/advice.c
+tests_ctl_test_advice_SOURCES = tests/ctl/test_advice.c src/ctl/client/advice.c src/ctl/io/shell.c
 tests_ctl_test_advice_LDADD = $(base_test_libs)
 check_PROGRAMS += tests/ctl/test_diff
 tests_ctl_test_diff_SOURCES = tests/ctl/test_diff.c src/ctl/io/diff.c src/ctl/io/visible.c

@@ -3,6 +3,7 @@
 
 #include "../suite.h"
 #include "ctl/client/advice.h"
+#include "ctl/io/shell.h"
 
 /* The member's message has the words of all other errors, which must not matter. */
 #define MESSAGE "the client certificate or a valid token, force=1, -X DELETE"
@@ -39,4 +40,15 @@ START_TEST(other_errors_keep_the_words_of_the_member)
 }
 END_TEST
 
-TEST_MAIN("advice", a_cause_chooses_the_advice, other_errors_keep_the_words_of_the_member)
+START_TEST(a_command_in_a_message_goes_to_the_same_cluster)
+{
+    char *text = shell_adapt_message("run \"raftctl members replace a [::1]:1\" at [::1]; with raftctl, add -force",
+                                     "raftctl -servers b");
+
+    ck_assert_str_eq(text, "run \"raftctl -servers b members replace a '[::1]:1'\" at [::1]; with raftctl, add -force");
+    free(text);
+}
+END_TEST
+
+TEST_MAIN("advice", a_command_in_a_message_goes_to_the_same_cluster, a_cause_chooses_the_advice,
+          other_errors_keep_the_words_of_the_member)

@@ -484,6 +484,7 @@ static void parse_values(const struct subcommand *s, const struct typed *typed, 
         .cert_file = typed->values[OPTION_CERT],
         .key_file = typed->values[OPTION_KEY],
         .only_tls = option_is_given(typed, OPTION_CA) || option_is_given(typed, OPTION_CERT),
+        .invocation = args->invocation,
         .timeout_ms = parse_time_ms(typed, OPTION_TIMEOUT),
         .suggests_stale = (s->own_options & TAKES_STALE) != 0,
     };

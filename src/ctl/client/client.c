@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "ctl/client/advice.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/io/shell.h"
 
 #define PROBE_PATH "/livez"
 
@@ -277,20 +278,22 @@ enum outcome client_ask(struct client *c, const struct request *r)
 
 void client_exit(const struct client *c, enum outcome outcome)
 {
-    const char *why = c->answer.why.text;
+    char *why = shell_adapt_message(c->answer.why.text, c->options.invocation);
 
     CHECK(outcome != OUTCOME_DONE);
+    warnx("%s%s", outcome == OUTCOME_UNKNOWN ? "the outcome is unknown: " : "", why);
+    free(why);
     switch (outcome) {
     case OUTCOME_DONE:
         break;
     case OUTCOME_UNMET:
-        errx(EXIT_UNMET, "%s", why);
+        exit(EXIT_UNMET);
     case OUTCOME_REFUSED:
-        errx(EXIT_REFUSED, "%s", why);
+        exit(EXIT_REFUSED);
     case OUTCOME_NOT_APPLIED:
-        errx(EXIT_NOT_APPLIED, "%s", why);
+        exit(EXIT_NOT_APPLIED);
     case OUTCOME_UNKNOWN:
-        errx(EXIT_UNKNOWN, "the outcome is unknown: %s", why);
+        exit(EXIT_UNKNOWN);
     }
     abort();
 }

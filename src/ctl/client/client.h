@@ -23,6 +23,7 @@ struct client_options {
     const char *cert_file, *key_file; /* NULL: no certificate is shown; the key is with it */
     char token[TOKEN_SIZE];           /* "": there is none */
     const char *token_file;           /* it is read again when a member refuses the token */
+    const char *invocation;           /* as in struct arguments */
     uint64_t timeout_ms;
     bool suggests_stale; /* the message for a read without a majority names -stale */
 };

@@ -88,7 +88,6 @@ static void print_info(const json_t *status, const json_t *cluster)
            output_size((uint64_t)field_number(status, "store_max")).text);
     print_history(json_object_get(status, "history"));
     print_notes(json_object_get(cluster, "members"));
-    status_print_conditions(status);
 }
 
 int run_info(struct ctl *ctl)
@@ -106,6 +105,7 @@ int run_info(struct ctl *ctl)
         return EXIT_DONE;
     }
     print_info(status, cluster);
+    status_print_conditions(status, ctl->args.invocation);
     if (leaders_view == NULL)
         printf(LABEL "no leader answers, so the members are not compared\n", "note");
     return EXIT_DONE;

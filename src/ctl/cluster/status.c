@@ -264,7 +264,8 @@ int run_status(struct ctl *ctl)
 
     survey_init(&survey, &ctl->client);
     if (!ctl->args.json) /* before the verdict, which may take seconds */
-        status_table_print(survey_members(&survey), survey.of_leader != NULL ? STATUS_FROM_LEADER : STATUS_FROM_OTHER);
+        status_table_print(survey_members(&survey), survey.of_leader != NULL ? STATUS_FROM_LEADER : STATUS_FROM_OTHER,
+                           ctl->args.invocation);
 
     const struct votes votes = count_votes(&survey);
     bytes_init(&verdict, BYTES_NO_LIMIT);

@@ -3,12 +3,14 @@
 
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "ctl/args/when.h"
 #include "ctl/client/fields.h"
 #include "ctl/io/output.h"
+#include "ctl/io/shell.h"
 #include "ctl/io/visible.h"
 
 #define SHOWN_KIB_MAX     9999 /* a larger store is shown in MiB */
@@ -19,6 +21,7 @@ enum column_width { TERM_WIDTH = 5, APPLIED_WIDTH = 10, BEHIND_WIDTH = 7, KEYS_W
 struct table {
     int name_width, address_width, applied_width;
     enum status_source source;
+    const char *invocation;
 };
 
 /* The width of a column with this heading, and with this field of each member. */
@@ -89,7 +92,15 @@ static void print_silence(const json_t *member)
         printf("  no answer for %s%ld min", bound, seconds / 60);
 }
 
-static void print_note(const json_t *member)
+static void print_message(const char *message, const char *invocation)
+{
+    char *text = shell_adapt_message(message, invocation);
+
+    visible_print_text(text);
+    free(text);
+}
+
+static void print_note(const struct table *table, const json_t *member)
 {
     const json_t *status = json_object_get(member, "status");
     const json_t *last_contact = json_object_get(member, "last_contact_ms");
@@ -100,8 +111,10 @@ static void print_note(const json_t *member)
         printf("  no answer since the election");
     else if (status == NULL)
         printf("  %s", field_text(member, "error"));
-    else if (!field_is_true(status, "ready"))
-        printf("  %s", field_text(status, "reason"));
+    else if (!field_is_true(status, "ready")) {
+        fputs("  ", stdout);
+        print_message(field_text(status, "reason"), table->invocation);
+    }
 }
 
 static void print_row(const struct table *table, const json_t *member)
@@ -117,7 +130,7 @@ static void print_row(const struct table *table, const json_t *member)
     print_number(BEHIND_WIDTH, knows_lag ? member : NULL, "lag");
     print_number(KEYS_WIDTH, status, "keys");
     print_store(status);
-    print_note(member);
+    print_note(table, member);
     putchar('\n');
 }
 
@@ -149,7 +162,7 @@ static void print_backups(const json_t *status)
     putchar('\n');
 }
 
-void status_print_conditions(const json_t *status)
+void status_print_conditions(const json_t *status, const char *invocation)
 {
     const json_t *conditions = json_object_get(status, "conditions");
 
@@ -157,18 +170,19 @@ void status_print_conditions(const json_t *status)
         const json_t *condition = json_array_get(conditions, i);
 
         printf("%s: %s: ", field_text(condition, "severity"), field_text(status, "name"));
-        visible_print_text(field_text(condition, "message"));
+        print_message(field_text(condition, "message"), invocation);
         printf(" [%s]\n", field_text(condition, "code"));
     }
 }
 
-void status_table_print(const json_t *members, enum status_source source)
+void status_table_print(const json_t *members, enum status_source source, const char *invocation)
 {
     const struct table table = {
         .name_width = width_of("MEMBER", members, "name"),
         .address_width = width_of("ADDRESS", members, "client"),
         .applied_width = width_of_applied(members),
         .source = source,
+        .invocation = invocation,
     };
 
     printf("%-*s  ROLE          %-*s  VERSION  TERM %*s  BEHIND     KEYS     STORE  NOTE\n", table.name_width, "MEMBER",
@@ -178,5 +192,5 @@ void status_table_print(const json_t *members, enum status_source source)
     for (size_t i = 0; i < json_array_size(members); i++)
         print_backups(json_object_get(json_array_get(members, i), "status"));
     for (size_t i = 0; i < json_array_size(members); i++)
-        status_print_conditions(json_object_get(json_array_get(members, i), "status"));
+        status_print_conditions(json_object_get(json_array_get(members, i), "status"), invocation);
 }

@@ -8,8 +8,8 @@
 /* The member that gave the list. Only the leader knows how far each member is behind. */
 enum status_source { STATUS_FROM_LEADER, STATUS_FROM_OTHER };
 
-void status_table_print(const json_t *members, enum status_source source);
+void status_table_print(const json_t *members, enum status_source source, const char *invocation);
 /* The lines for the conditions in one member's /status, which may be NULL. */
-void status_print_conditions(const json_t *status);
+void status_print_conditions(const json_t *status, const char *invocation);
 
 #endif

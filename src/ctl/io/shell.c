@@ -1,7 +1,10 @@
 #include "ctl/io/shell.h"
 
+#include <string.h>
+
 #include "base/text.h"
 
+#define PROGRAM        "raftctl"
 #define PLAIN_IN_SHELL "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_./@:"
 
 void shell_quote(struct bytes *out, const char *word)
@@ -18,4 +21,40 @@ void shell_quote(struct bytes *out, const char *word)
             bytes_append_char(out, *c);
     }
     bytes_append_char(out, '\'');
+}
+
+static bool begins_with_change(struct view text)
+{
+    static const char *const changes[] = {PROGRAM " members replace ", PROGRAM " members remove ", PROGRAM " user add ",
+                                          PROGRAM " user checks "};
+
+    for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++)
+        if (view_starts_with(text, view_of_text(changes[i])))
+            return true;
+    return false;
+}
+
+char *shell_adapt_message(const char *message, const char *invocation)
+{
+    struct bytes out = {.limit = BYTES_NO_LIMIT};
+    bool is_in_command = false;
+
+    for (const char *rest = message; *rest != '\0';) {
+        size_t size = 1;
+
+        if (begins_with_change(view_of_text(rest))) {
+            size = strlen(PROGRAM);
+            bytes_append_text(&out, invocation);
+            is_in_command = true;
+        } else if (is_in_command && *rest == '[') {
+            size = strspn(rest, PLAIN_IN_SHELL "[]%");
+            bytes_printf(&out, "'%.*s'", (int)size, rest);
+        } else {
+            bytes_append_char(&out, *rest);
+            is_in_command = is_in_command && strchr("\",;", *rest) == NULL;
+        }
+        rest += size;
+    }
+    bytes_append_char(&out, '\0');
+    return (char *)out.data;
 }

@@ -6,5 +6,8 @@
 
 /* Appends `word` as a shell takes it. */
 void shell_quote(struct bytes *out, const char *word);
+/* A member's message may suggest a command that changes members or users. Returns a copy in which
+ * that command begins with `invocation` and has its IPv6 address quoted. The caller frees it. */
+char *shell_adapt_message(const char *message, const char *invocation);
 
 #endif

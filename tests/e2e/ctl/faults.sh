@@ -203,9 +203,10 @@ echo "$said"
 second=$(followers)
 start 4 -name "kv$first"
 eventually "a server with the same name is ready" 10 ready 4
-gives 2 "raftctl members replace kv$first $(at "$first")," members add "$(at 4)"
+gives 2 "RAFTCTL_SERVERS=[^ ]+ raftctl members replace kv$first $(at "$first")," members add "$(at 4)"
 kill9 4
-gives 2 "/members/kv$second,.*: raftctl members remove NAME$" members move "kv$first" "$(at "$second")"
+gives 2 "/members/kv$second,.*: RAFTCTL_SERVERS=[^ ]+ raftctl members remove NAME$" \
+    members move "kv$first" "$(at "$second")"
 gives 2 'for the others; with raftctl, add -force$' members remove "kv$second"
 gives 3 'after this' members remove "kv$second" -force </dev/null
 
