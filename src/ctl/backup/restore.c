@@ -159,9 +159,9 @@ static void describe_backup(struct ctl *ctl, const struct backup_file *file, con
 
 static enum txn_conditions choose_conditions(const struct arguments *args)
 {
-    if (args->force)
-        return TXN_FORCED;
-    return args->missing ? TXN_CONDITIONAL : TXN_FORCEABLE;
+    if (args->missing) /* it never overwrites, even with -force */
+        return TXN_CONDITIONAL;
+    return args->force ? TXN_FORCED : TXN_FORCEABLE;
 }
 
 int run_restore_part(struct ctl *ctl)

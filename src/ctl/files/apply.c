@@ -61,10 +61,39 @@ static bool any_glob_matches(const char *const *globs, struct view name, mode_t 
     return false;
 }
 
-/* These would silently exclude less than the user expects. */
-static void check_globs(const char *const *globs)
+static bool exists_in(const char *directory, struct view name)
 {
-    for (; *globs != NULL; globs++) {
+    struct bytes path = {.limit = BYTES_NO_LIMIT};
+    struct stat about;
+
+    bytes_printf(&path, "%s/%.*s", directory, (int)name.size, name.data);
+    bytes_append_char(&path, '\0');
+    const bool exists = lstat((const char *)path.data, &about) == 0;
+    bytes_clear(&path);
+    return exists;
+}
+
+/* A shell completes "config/x", but within the directory config that file is "x". */
+static void refuse_completed_path(const struct arguments *args, const char *glob)
+{
+    struct view directory = view_of_text(args->operands[0]), rest = view_of_text(glob);
+
+    (void)text_skip(&directory, "./");
+    (void)text_skip(&rest, "./");
+    while (directory.size > 0 && directory.data[directory.size - 1] == '/')
+        directory.size--;
+    if (!view_starts_with(rest, directory) || rest.size <= directory.size + 1 || rest.data[directory.size] != '/')
+        return;
+    if (!exists_in(args->operands[0], directory))
+        errx(EXIT_USAGE, "-exclude is relative to the directory: did you mean the pattern %s?",
+             rest.data + directory.size);
+}
+
+/* These would silently exclude less than the user expects. */
+static void check_globs(const struct arguments *args)
+{
+    for (const char *const *globs = args->excludes; *globs != NULL; globs++) {
+        refuse_completed_path(args, *globs);
         if (**globs == '\0')
             errx(EXIT_USAGE, "-exclude takes GLOB, but that is empty");
         if (strstr(*globs, "**") != NULL)
@@ -77,9 +106,10 @@ static const char *why_it_is_excluded(struct files *files, struct view name, mod
 {
     if (any_glob_matches(files->args->excludes, name, type))
         return "it matches -exclude";
-    if (files->git != NULL && gitignore_matches(files->git, name))
-        return "git ignores it";
-    return NULL;
+    /* git would take a missing directory for a file. Its answer for a file within covers it. */
+    if (files->git == NULL || (S_ISDIR(type) && !exists_in(files->args->operands[0], name)))
+        return NULL;
+    return gitignore_matches(files->git, name) ? "git ignores it" : NULL;
 }
 
 static bool excludes_entry(void *context, struct view name, mode_t type)
@@ -191,7 +221,7 @@ int run_apply(struct ctl *ctl)
     struct files files = {
         .args = args, .prefix = folder_parse_prefix(args), .key.limit = BYTES_NO_LIMIT, .value.limit = BYTES_NO_LIMIT};
 
-    check_globs(args->excludes);
+    check_globs(args);
     if (args->gitignore)
         files.git = gitignore_open(args->operands[0]);
     folder_open(&files.folder, args->operands[0], (struct folder_filter){excludes_entry, &files});

@@ -405,6 +405,7 @@ static void copy_acl(struct folder *f, const struct place *p, int fd)
     static char acl[XATTR_SIZE_MAX];
     const int old = openat(p->fd, p->part, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 
+    (void)fremovexattr(fd, ACL_ATTRIBUTE); /* inherited from the directory */
     if (old < 0)
         return;
     const ssize_t size = fgetxattr(old, ACL_ATTRIBUTE, acl, sizeof acl);

@@ -152,9 +152,9 @@ static _Noreturn void exit_after_conflict(const struct ctl *ctl, const struct un
              u->revision, ctl->args.invocation, u->revision);
     if (u->revision != 0)
         errx(EXIT_UNMET,
-             "nothing was changed, because keys have changed since revision %" PRIu64 ". raftctl history KEY shows "
+             "nothing was changed, because keys have changed since revision %" PRIu64 ". %s history KEY shows "
              "how; %s undo -prefix PREFIX -to %" PRIu64 " takes later changes back, too",
-             u->revision, ctl->args.invocation, u->revision - 1);
+             u->revision, ctl->args.invocation, ctl->args.invocation, u->revision - 1);
     errx(EXIT_UNMET, "nothing was changed, because keys have changed since the dry run: try again, or with -force");
 }
 

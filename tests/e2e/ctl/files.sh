@@ -200,6 +200,10 @@ gives 0 Done apply -prefix r/ repo/conf -gitignore -yes
 for key in .env absent/cache/x link/x old; do ctl put r/$key 1; done
 gives 0 'skip r/.env: git ignores it.*delete r/old.*delete 1: 5 unchanged, 3 skipped' \
     apply -prefix r/ repo/conf -gitignore -prune -yes
+printf '%s\n' '*' '!*/' '!port' >repo/.gitignore
+ctl put r/removed/port 1
+gives 1 'delete r/removed/port' apply -prefix r/ repo/conf -gitignore -prune -check
+gives 64 'relative to the directory: .* pattern /port' apply -prefix r/ repo/conf/ -exclude ./repo/conf/port -dry-run
 printf '.env\rlink\r' >repo/.gitignore # git does not understand these line ends
 gives 0 'conf/.env is included' apply -prefix r/ repo/conf -gitignore -exclude link -dry-run
 gives 74 'needs git and a work tree' apply -prefix r/ other -gitignore -yes
@@ -280,6 +284,12 @@ if python3 -c "import os; os.setxattr('owned/port', 'system.posix_acl_access', b
     gives 0 replaced export -prefix own/ owned
     equals "it keeps its ACL" $acl \
         "$(python3 -c "import os; print(os.getxattr('owned/port', 'system.posix_acl_access').hex())")"
+    echo 1 >owned/port
+    python3 -c "import os; os.removexattr('owned/port', 'system.posix_acl_access')
+os.setxattr('owned', 'system.posix_acl_default', bytes.fromhex('$acl'))"
+    gives 0 replaced export -prefix own/ owned
+    equals "and does not gain the directory's default ACL" False \
+        "$(python3 -c "import os; print('system.posix_acl_access' in os.listxattr('owned/port'))")"
 else
     skip_part "the file system has no ACLs"
 fi

@@ -123,7 +123,7 @@ equals "-missing restores the deleted key only" "hot/clock 2 hot/extra 2 hot/los
 restore_while_written 3 -force
 equals "-force overwrites and deletes" "hot/clock old hot/lost old hot/same old" "$(ctl get -prefix hot/ | xargs)"
 ctl del hot/clock
-restore_while_written 4 -missing
+restore_while_written 4 -missing -force
 equals "-missing does not overwrite a key that was just created" 4 "$(ctl get hot/clock)"
 
 gives 0 'the prefix hot also includes hot-dev/; .* use the prefix hot/' restore -prefix hot hot.dump -dry-run
@@ -145,6 +145,7 @@ gives 0 "raftd restore -name NAME 'with users.dump' DATADIR" restore 'with users
 gives 0 "raftd restore -name NAME 'with users.dump' DATADIR" restore -all 'with users.dump' -dry-run -servers "$(at 2)"
 
 # paste_offer ARGUMENT...: runs the command at the end of `said`.
+# shellcheck disable=SC2120 # check passes arguments
 paste_offer() {
     PATH=$build:$PATH bash -c "${said##*: } $*"
 }
