@@ -257,15 +257,17 @@ static struct backup_name name_of(const struct backup_folder *f, const struct ba
     return name;
 }
 
-int backup_folder_add(const struct backup_folder *f, const struct backup_order *order, struct backup_name *out,
+int backup_folder_add(const struct backup_folder *f, struct backup_order *order, struct backup_name *out,
                       struct why *why)
 {
     const struct path path = hidden_path(f, "draft");
     struct dump_file *draft = dump_file_new(path.text);
     struct content content = {.keys = 0};
     struct backup_name name = {.serial = 0};
+    struct stat st;
     int err = write_draft(f, order, draft, why);
 
+    order->written = stat(path.text, &st) == 0 ? (uint64_t)st.st_size : 0;
     if (err == 0)
         err = read_content(path.text, f->cancel, &content, why);
     if (err == 0) {
@@ -343,9 +345,11 @@ static uint64_t shortfall_of(const struct backup_folder *f, const struct backup_
     dump_file_free(counter);
     if (err != 0)
         return UINT64_MAX;
-    /* Under a quota, or on a disk that reports no size, the shortfall is anything up to the size.
-     * Half of it lets one backup make room for a slightly larger one. */
-    return available < needed ? needed - available : id.size / 2;
+    if (available < needed)
+        return needed - available;
+    /* A quota, or a disk that reports no size. A network file system may have accepted more bytes
+     * than it could store, so at most half of the backup is taken to fit. */
+    return id.size - MIN(order->written, id.size / 2);
 }
 
 /* Lets files expire until they add up to `bytes`. False: all together are too small. */

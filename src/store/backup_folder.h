@@ -56,11 +56,12 @@ struct backup_order {
     uint64_t to_grow;    /* bytes by which log and history may grow, by the options */
     uint64_t serial;
     uint64_t wall_ms;
+    uint64_t written; /* set by backup_folder_add: the bytes written, also if it fails */
 };
 /* Writes a draft, reads it back from the disk as raftd verify would, and only then gives it its
  * name. On the disk of DATADIR it leaves the space that log and store may need (ERR_NO_SPACE).
  * ERR_CORRUPT: the store is damaged. An error leaves no draft. */
-int backup_folder_add(const struct backup_folder *f, const struct backup_order *order, struct backup_name *out,
+int backup_folder_add(const struct backup_folder *f, struct backup_order *order, struct backup_name *out,
                       struct why *why);
 
 /* These two remove files from the directory and from *own. This one removes the expired. */

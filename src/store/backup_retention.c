@@ -57,10 +57,28 @@ static void keep_recent(const struct backup_files *files, uint64_t count, enum b
     }
 }
 
+/* An idle store writes no backup, so a period's first may already contain the mistake that ended
+ * the idle time. Keeps the backup that was current until then. Its successor stays even if it is
+ * empty, since only the pair shows that the gap is not one of expired files. */
+static void keep_idle_state(const struct backup_files *files, size_t first, const struct backup_retention *rules,
+                            enum backup_rank *ranks)
+{
+    size_t next = first;
+
+    while (next > 0 && files->all[next - 1].name.keys == 0)
+        next--;
+    if (next == 0)
+        return;
+    const struct backup_name *before = &files->all[next - 1].name, *after = &files->all[next].name;
+
+    if (after->serial == before->serial + 1 && after->time_ms > before->time_ms + 2 * rules->every_ms)
+        ranks[next - 1] = ranks[next] = BACKUP_LONG_TERM;
+}
+
 /* The last periods are those of the newest data, not those with the latest dates. So a wrong date
  * takes one slot, however often it recurs, and expires like any other. */
 static void keep_first_of_periods(const struct backup_files *files, uint64_t (*period_of)(const struct backup_file *),
-                                  uint64_t count, enum backup_rank *ranks)
+                                  uint64_t count, const struct backup_retention *rules, enum backup_rank *ranks)
 {
     size_t *firsts = xcalloc(files->count + 1, sizeof *firsts);
     size_t used = 0;
@@ -78,8 +96,10 @@ static void keep_first_of_periods(const struct backup_files *files, uint64_t (*p
         if (slot == used)
             used++;
     }
-    for (size_t slot = 0; slot < used; slot++)
+    for (size_t slot = 0; slot < used; slot++) {
         ranks[firsts[slot]] = BACKUP_LONG_TERM;
+        keep_idle_state(files, firsts[slot], rules, ranks);
+    }
     free(firsts);
 }
 
@@ -90,8 +110,8 @@ enum backup_rank *backup_retention_rank(const struct backup_files *files, const 
 
     CHECK(rules->recent > 0);
     keep_recent(&counted, rules->recent, ranks);
-    keep_first_of_periods(&counted, day_of, rules->days, ranks);
-    keep_first_of_periods(&counted, week_of, rules->weeks, ranks);
+    keep_first_of_periods(&counted, day_of, rules->days, rules, ranks);
+    keep_first_of_periods(&counted, week_of, rules->weeks, rules, ranks);
     for (size_t i = counted.count; i < files->count; i++)
         ranks[i] = BACKUP_RECENT;
     for (size_t i = 0; i < files->count; i++)

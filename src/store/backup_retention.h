@@ -10,6 +10,7 @@
 struct backup_retention {
     uint64_t recent;      /* how many of the newest are kept; at least 1 */
     uint64_t days, weeks; /* in UTC; only those that have a backup with keys count */
+    uint64_t every_ms;    /* -backup-every */
     /* Of the store. Backups above it exist if all members have returned to older copies of their
      * disks. They have changes that the cluster has lost, so they are kept, and do not count. */
     uint64_t revision;
@@ -20,7 +21,7 @@ struct backup_retention {
 enum backup_rank {
     BACKUP_EXPIRED,
     BACKUP_RECENT,
-    BACKUP_LONG_TERM, /* the first of a day or week */
+    BACKUP_LONG_TERM, /* the first of a day or week, or the idle state before it */
     BACKUP_PINNED     /* never removed */
 };
 

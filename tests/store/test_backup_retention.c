@@ -16,7 +16,7 @@ static uint64_t serial;
 static void begin(void)
 {
     files = (struct backup_files){.all = all};
-    rules = (struct backup_retention){.recent = 24, .days = 7, .weeks = 4};
+    rules = (struct backup_retention){.recent = 24, .days = 7, .weeks = 4, .every_ms = HOUR};
     serial = 0;
 }
 
@@ -62,6 +62,20 @@ START_TEST(keeps_hours_days_and_weeks)
     for (unsigned day = 42; day < 70; day += 7)
         ck_assert(has(MONDAY + day * DAY));
     ck_assert_uint_eq(files.count, 24 + 6 + 3);
+}
+END_TEST
+
+START_TEST(the_state_of_an_idle_cluster_outlasts_a_deletion)
+{
+    for (uint64_t keys_left = 0; keys_left < 2; keys_left++) {
+        begin();
+        add_hourly(MONDAY, MONDAY + 2 * HOUR);
+        add((struct backup_name){.time_ms = MONDAY + 4 * DAY, .keys = keys_left});
+        add_hourly(MONDAY + 4 * DAY + HOUR, MONDAY + 11 * DAY);
+        ck_assert(has(MONDAY + HOUR));
+        add_hourly(MONDAY + 11 * DAY, MONDAY + 12 * DAY);
+        ck_assert(!has(MONDAY + HOUR));
+    }
 }
 END_TEST
 
@@ -125,6 +139,6 @@ START_TEST(backups_above_the_store_stay_and_do_not_count)
 }
 END_TEST
 
-TEST_MAIN("backup_retention", keeps_hours_days_and_weeks, a_wrong_date_takes_one_slot_and_expires,
-          empty_backups_displace_none_with_keys, old_files_with_high_serials_expire_first,
-          backups_above_the_store_stay_and_do_not_count)
+TEST_MAIN("backup_retention", keeps_hours_days_and_weeks, the_state_of_an_idle_cluster_outlasts_a_deletion,
+          a_wrong_date_takes_one_slot_and_expires, empty_backups_displace_none_with_keys,
+          old_files_with_high_serials_expire_first, backups_above_the_store_stay_and_do_not_count)

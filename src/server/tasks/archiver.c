@@ -54,8 +54,11 @@ static void archiver_init(void *job)
     const struct options *o = j->c.options;
 
     j->folder = (struct backup_folder){.path = o->backup_dir, .cancel = j->c.cancel};
-    j->retention = (struct backup_retention){
-        .recent = o->backup_keep, .days = o->backup_keep_daily, .weeks = o->backup_keep_weekly, .revision = UINT64_MAX};
+    j->retention = (struct backup_retention){.recent = o->backup_keep,
+                                             .days = o->backup_keep_daily,
+                                             .weeks = o->backup_keep_weekly,
+                                             .every_ms = o->backup_every_ms,
+                                             .revision = UINT64_MAX};
     j->command.drops_res_options = o->has_set_res_options;
     j->command.program = o->backup_command;
     j->command.limit_ms = MAX(o->backup_every_ms, BACKUP_COMMAND_LIMIT_MIN_MS);
@@ -166,7 +169,7 @@ static bool make_room(struct archiver_job *j, const struct backup_order *order)
 static int add_backup(struct archiver_job *j)
 {
     const struct options *o = j->c.options;
-    const struct backup_order order = {
+    struct backup_order order = {
         .kv = j->c.kv,
         .datadir = o->datadir,
         .auth = auth_mode_of_options(o),
@@ -190,6 +193,18 @@ static int add_backup(struct archiver_job *j)
     return list(j);
 }
 
+static bool needs_backup(const struct archiver_job *j)
+{
+    const struct backup_name *newest = newest_of(j);
+
+    if (newest == NULL)
+        return true;
+    /* An old directory was copied back, and its note would pass this backup off as uploaded. */
+    if (j->command.program != NULL && newest->serial < j->queue.sent)
+        return true;
+    return !backup_folder_is_current(&j->folder, newest, j->c.kv, auth_mode_of_options(j->c.options));
+}
+
 static int write_if_changed(struct archiver_job *j)
 {
     struct kv_position store;
@@ -202,8 +217,7 @@ static int write_if_changed(struct archiver_job *j)
     if (kv_store_position(j->c.kv, &store) == 0) /* else add_backup reports the error */
         j->retention.revision = store.metadata.store_revision;
     j->retention.in_use = j->command.pid != 0 ? j->sending->name.serial : 0;
-    if (newest_of(j) == NULL ||
-        !backup_folder_is_current(&j->folder, newest_of(j), j->c.kv, auth_mode_of_options(j->c.options)))
+    if (needs_backup(j))
         err = add_backup(j);
     if (err != 0)
         return err;

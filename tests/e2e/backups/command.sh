@@ -124,6 +124,18 @@ eventually "the retry finds no file" 10 status_has 1 '"every_ms":3600000,"count"
 check "and the condition stays" status_has 1 backup_command_fails
 stop 1
 
+# ---- a note that is copied back from an older directory ----
+
+echo fail >mode
+start_sending
+eventually "an upload is pending" 10 status_has 1 'ended with status 3'
+stop 1
+echo 50 | tee "./$folder"/.*.sent >/dev/null
+echo work >mode
+start_sending
+eventually "its data are uploaded despite a note with a higher number" 10 grep -q -- -n51- taken
+stop 1
+
 # ---- a command that cannot be started ----
 
 cannot_start() { # PROGRAM EXTENDED-REGEX
