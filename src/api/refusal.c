@@ -18,7 +18,7 @@
 
 #define NO_RECONFIG_TEXT                                                                                               \
     PREFIX "no leader, and only a majority of the voters can change the members: start those that are down; if a "     \
-           "majority is gone for good, see A LOST MAJORITY in raftd-operations(7)"
+           "majority is gone for good, see RECOVERING FROM QUORUM LOSS in raftd-operations(7)"
 
 enum retry { FINAL, MAY_RETRY };
 

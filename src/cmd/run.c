@@ -79,7 +79,7 @@ static int replace_old_copy(struct run *r, struct why *why)
     if (err != 0)
         return why_set(why, err,
                        "%s is an older copy, and is kept because no other member of its cluster answers: start them, "
-                       "or see raftd-operations(7), A LOST MAJORITY",
+                       "or see raftd-operations(7), RECOVERING FROM QUORUM LOSS",
                        r->options->datadir);
     return initialise_member(r, 0, why);
 }

@@ -48,7 +48,7 @@ bool json_line_u64(const struct json_line_field *field, uint64_t *out);
 
 #define JSON_LINE_ETCD                                                                                                 \
     "it is a snapshot of etcd, which only a new cluster takes: raftd restore FILE DATADIR makes one "                  \
-    "(raftd-etcd(7), MOVING FROM ETCD)"
+    "(raftd-etcd(7), MIGRATING FROM ETCD)"
 
 /* The error if the whole document has another format; NULL: no known one. `text`: the line and what
  * was read after it. */

@@ -359,7 +359,8 @@ START_TEST(refusals_about_members)
     }
     /* As if one of two members were down: a removal cannot help. */
     w->fake->answer = SERVICE_NO_LEADER;
-    ck_assert_ptr_nonnull(strstr(send_request(w, "DELETE", "/cluster/members/x", NULL, NULL)->body, "A LOST MAJORITY"));
+    ck_assert_ptr_nonnull(
+        strstr(send_request(w, "DELETE", "/cluster/members/x", NULL, NULL)->body, "RECOVERING FROM QUORUM LOSS"));
     ck_assert_str_eq(field(send_request(w, "DELETE", "/cluster/members/x", NULL, NULL), "Raftd-Reason"),
                      "2 of 2 voters can be reached");
     ck_assert_ptr_nonnull(strstr(send_request(w, "PUT", "/db/k", "Accept: application/json\r\n", "v")->body,

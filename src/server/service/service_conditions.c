@@ -51,7 +51,7 @@ static void add_comparisons(struct node *n, struct conditions *out)
         if (m->store == SERVICE_STORE_DIFFERS)
             conditions_raise(out, CONDITION_STORES_DIFFER,
                              "the store of %s differs from this leader's; unless that ends soon, see "
-                             "raftd-operations(7), DAMAGED AND DIVERGED STORES",
+                             "raftd-operations(7), DATA CORRUPTION",
                              m->name);
         if (m->users_compared && !m->users_agree)
             conditions_raise(out, CONDITION_USERS_DIFFER,

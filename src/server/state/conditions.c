@@ -214,7 +214,7 @@ void conditions_now(const struct shared *s, struct conditions *out)
     if (s->integrity.quarantined)
         conditions_raise(out, CONDITION_STORE_QUARANTINED,
                          "the store is quarantined: %s; unless a leader replaces it soon, see raftd-operations(7), "
-                         "DAMAGED AND DIVERGED STORES",
+                         "DATA CORRUPTION",
                          integrity_public_reason(s).text);
     if (stall_is_noticed(s))
         conditions_raise(out, CONDITION_STALLED, "%s; check the disk", s->stall.reason);

@@ -262,7 +262,7 @@ static void judge(struct shared *s, struct peer *p)
         log_difference(
             p, "verdict=\"none: no majority has either hash\" to-do=\"GET /backup?stale of each, which finds damage; "
                "then write the keys again that differ, or remove the member that is wrong: raftd-operations(7), "
-               "DAMAGED AND DIVERGED STORES\"");
+               "DATA CORRUPTION\"");
     }
 }
 

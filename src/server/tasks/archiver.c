@@ -305,7 +305,7 @@ static const char *remedy_for(int err)
     if (err == ERR_NO_SPACE)
         return "make room there, or give -backup-dir a larger disk of its own";
     if (err == ERR_CORRUPT)
-        return "see raftd-operations(7), DAMAGED AND DIVERGED STORES";
+        return "see raftd-operations(7), DATA CORRUPTION";
     return "check -backup-dir and its disk";
 }
 
