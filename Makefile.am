@@ -1,4 +1,4 @@
-# One Makefile for everything; a library per layer, whose symbols scripts/check-layers.sh checks (src/README).
+# One Makefile for everything; a library per layer, whose symbols scripts/check/layers.sh checks (src/README).
 # Sections are in the order of the layers: raft knows nothing, base knows libc, and so on up to raftd itself.
 
 # A layer:   libbase_a_SOURCES = ..., libbase_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
@@ -643,10 +643,10 @@ EXTRA_DIST += \
 	.clang-format .clang-tidy .shellcheckrc .ci/run \
 	scripts/lib.sh scripts/members.sh scripts/quickstart scripts/results.sh \
 	scripts/test scripts/one-test.sh scripts/tests-of.sh \
-	scripts/alerts/test.yml scripts/cppcheck.cfg scripts/eslint.json scripts/flake8.cfg scripts/fuzz.sh \
+	scripts/alerts/test.yml scripts/check/cppcheck.cfg scripts/check/eslint.json scripts/check/flake8.cfg scripts/fuzz.sh \
 	scripts/package.sh scripts/debian scripts/containers \
-	scripts/bench.sh scripts/cluster.sh scripts/crash-loop.sh scripts/check-comments.sh scripts/history-bench.sh scripts/http-bench.sh scripts/install-bench.sh scripts/lint.sh scripts/soak.sh \
-	scripts/power-hunt.sh scripts/scale-bench.sh scripts/start-bench.sh scripts/users-bench.sh scripts/valgrind.sh scripts/walkthroughs.sh
+	scripts/bench/etcd.sh scripts/cluster.sh scripts/crash-loop.sh scripts/check/comments.sh scripts/bench/history.sh scripts/bench/http.sh scripts/bench/install.sh scripts/lint.sh scripts/soak.sh \
+	scripts/power-hunt.sh scripts/bench/scale.sh scripts/bench/start.sh scripts/bench/users.sh scripts/valgrind.sh scripts/walkthroughs.sh
 
 # For editors. clangd finds it in build/. A new source file changes the Makefile.
 noinst_DATA = compile_commands.json

@@ -90,7 +90,7 @@ clang_tidy() {
     has_14 clang-tidy || return 0
     mapfile -t warnings < <(sed -n '/^m4_foreach_w(.flag/,/RAFTD_TRY_FLAG/p' configure.ac | grep -oE -- '-W[a-z0-9=-]+')
     [ ${#warnings[@]} -gt 0 ] || die "the list of warnings in configure.ac is not found"
-    # This file needs a header that only http-bench.sh -zookeeper installs.
+    # This file needs a header that only bench/http.sh -zookeeper installs.
     [ -e /usr/include/zookeeper/zookeeper.h ] || unreadable=tests/bench/zookeeper.c
     printf '%s\n' "${own_sources[@]}" | tidy_files "$1" "${warnings[@]}" -Wconversion || status=1
     named '^tests/.*\.c$' | grep -vxF "$unreadable" | tidy_files "$1" "${warnings[@]}" || status=1
@@ -118,7 +118,7 @@ lint_analyzer() {
 lint_cppcheck() {
     has cppcheck || return 0
     [ ${#own_sources[@]} -gt 0 ] || return 0
-    cppcheck --quiet --library=scripts/cppcheck.cfg --std=c11 --language=c --enable=warning,performance,portability \
+    cppcheck --quiet --library=scripts/check/cppcheck.cfg --std=c11 --language=c --enable=warning,performance,portability \
         --inline-suppr --error-exitcode=1 --suppress=missingIncludeSystem \
         --suppress=normalCheckLevelMaxBranches -Isrc -Itests -D_GNU_SOURCE -j "$(nproc)" "${own_sources[@]}"
 }
@@ -137,7 +137,7 @@ debian_tool() {
 lint_flake8() {
     has flake8 || return 0
     [ ${#pythons[@]} -gt 0 ] || return 0
-    debian_tool flake8 --config scripts/flake8.cfg "${pythons[@]}"
+    debian_tool flake8 --config scripts/check/flake8.cfg "${pythons[@]}"
 }
 
 # on_javascript TOOL [ARGUMENT...]: runs it with the names of all JavaScript files, which import
@@ -152,7 +152,7 @@ on_javascript() {
 # The default format of reports needs packages that eslint only recommends.
 lint_eslint() {
     has eslint || return 0
-    on_javascript eslint --no-eslintrc --config "$top/scripts/eslint.json" \
+    on_javascript eslint --no-eslintrc --config "$top/scripts/check/eslint.json" \
         --report-unused-disable-directives --format unix
 }
 
@@ -165,13 +165,13 @@ lint_tsc() {
 lint_man() {
     has mandoc || return 0
     [ -n "$(named '^man/')" ] || return 0
-    scripts/check-man.sh
+    scripts/check/man.sh
 }
 
 lint_comments() {
     local texts
     mapfile -t texts < <(named '^(README|src/|tests/|scripts/|man/)' | grep -vE '\.(txt|pyc|cfg)$')
-    [ ${#texts[@]} -eq 0 ] || scripts/check-comments.sh "${texts[@]}"
+    [ ${#texts[@]} -eq 0 ] || scripts/check/comments.sh "${texts[@]}"
 }
 
 # A subject begins with a folder, or a file at the top, that the commit changes (src/STYLE).

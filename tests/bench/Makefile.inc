@@ -1,4 +1,4 @@
-# Programs for scripts/bench.sh and its like (tests/bench/README).
+# Programs for scripts/bench/etcd.sh and its like (tests/bench/README).
 
 EXTRA_DIST += tests/bench/README tests/bench/paced.py
 EXTRA_PROGRAMS += tests/bench/bare
@@ -17,7 +17,7 @@ check_DATA += tests/bench/etcd_load$(EXEEXT)
 tests_bench_etcd_load_SOURCES = tests/bench/etcd_load.c tests/bench/grpc_client.c tests/bench/grpc_client.h \
 	tests/bench/report.c tests/bench/report.h
 tests_bench_etcd_load_LDADD = libetcd.a libwire.a libbase.a $(NGHTTP2_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)
-# Its library is there once scripts/http-bench.sh -zookeeper has installed it; configure does not
+# Its library is there once scripts/bench/http.sh -zookeeper has installed it; configure does not
 # ask for it.
 EXTRA_PROGRAMS += tests/bench/zookeeper
 tests_bench_zookeeper_SOURCES = tests/bench/zookeeper.c tests/bench/report.c tests/bench/report.h

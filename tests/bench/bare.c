@@ -1,4 +1,4 @@
-/* bare.c -- civetweb alone with an empty handler: the baseline of scripts/http-bench.sh.
+/* bare.c -- civetweb alone with an empty handler: the baseline of scripts/bench/http.sh.
  *
  * usage: bare PORT THREADS; ends with SIGTERM or SIGINT. It reads each body, as any server must,
  * and answers 200. */

@@ -1,5 +1,5 @@
 /* bare_write.c -- the least that one replicated write costs on this machine: the baseline of
- * scripts/bench.sh for one Put at a time.
+ * scripts/bench/etcd.sh for one Put at a time.
  *
  * A client sends some bytes to a leader, which passes them on to one follower. Both write a block
  * with a flush, as the log's journal does, and then the leader answers. Each is one thread, and

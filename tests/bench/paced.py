@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Clients that keep a pace, for scripts/scale-bench.sh. Each prints "ready" when it begins.
+"""Clients that keep a pace, for scripts/bench/scale.sh. Each prints "ready" when it begins.
 
 paced.py watch PORT SECONDS COUNT   opens so many watches and changes their key twice a second;
                                     prints the median of the ms from the PUT until this process

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # kill -9 of the leader, again and again, under load: the others do not wait for their election
 # timeout, no acknowledged write is lost, and the killed member returns without deposing the new
-# leader. scripts/scale-bench.sh failover measures how long it takes.
+# leader. scripts/bench/scale.sh failover measures how long it takes.
 . "$(dirname "$0")/../lib.sh"
 begin 2
 rounds=20

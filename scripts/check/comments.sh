@@ -2,9 +2,9 @@
 # Checks comments and documents: a comment ends before column 101, and no sentence begins with Who,
 # Whoever or What, unless it is a question. Prints each place that is wrong. Run by scripts/lint.sh.
 #
-#   scripts/check-comments.sh [FOLDER|FILE...]      all of src, tests, scripts and man without names
+#   scripts/check/comments.sh [FOLDER|FILE...]      all of src, tests, scripts and man without names
 set -eu
-cd "${top_srcdir:-$(dirname "$0")/..}"
+cd "${top_srcdir:-$(dirname "$0")/../..}"
 
 [ $# -gt 0 ] || set -- README src tests scripts man
 mapfile -t files < <(find "$@" -type f ! -path 'tests/fuzz/corpus/*' ! -name '*.txt' ! -name '*.pyc' ! -name '*.cfg' | sort)

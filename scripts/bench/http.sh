@@ -5,12 +5,12 @@
 # from Debian's packages. Each round measures all in turn; the table has medians. tests/bench/README
 # has the method and the results.
 #
-#   scripts/http-bench.sh [-zookeeper] [-rounds N] [-seconds N] [-connections "N ..."] [-json FILE]
+#   scripts/bench/http.sh [-zookeeper] [-rounds N] [-seconds N] [-connections "N ..."] [-json FILE]
 #
 # -rounds (1), -seconds of each measurement (10), -connections ("1 8 64 256"): requests at a time,
 # each on a connection of its own, -json: the medians as JSON, too.
 set -eu
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../lib.sh"
 
 usage() {
     sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0"

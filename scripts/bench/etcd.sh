@@ -3,13 +3,13 @@
 # keys, large objects, and lists beside writes. Each round measures both in turn; the table has
 # medians. tests/bench/README has the method and the results.
 #
-#   scripts/bench.sh [-rounds N] [-seconds N] [-etcd PROGRAM] [-raftd PROGRAM] [STORE...]
+#   scripts/bench/etcd.sh [-rounds N] [-seconds N] [-etcd PROGRAM] [-raftd PROGRAM] [STORE...]
 #
 # -rounds (3), -seconds of each measurement (4). -etcd: by default the newest that Debian has,
 # which is unpacked in the build directory. -raftd: by default the one of this tree. The stores are
 # small (10 000 keys of 256 bytes), objects (30 000 of 4000) and million (of 256); by default all.
 set -eu
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../lib.sh"
 
 usage() {
     sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0"

@@ -2,7 +2,7 @@
 # Compares the faults of tests/CATALOGUE with the tests: it must be complete, and each
 # test that it names must exist and be run. Run by make check.
 set -eu
-cd "${top_srcdir:-$(dirname "$0")/..}"
+cd "${top_srcdir:-$(dirname "$0")/../..}"
 
 lines="A1-13 B1-12 C1-12 D1-10 E1-8 F1-10 G1-16 H1-12"
 layers='raft|sim|wire|store|net|server|http|front|api|etcd|e2e|nemesis|fuzz'

@@ -2,9 +2,9 @@
 # Measures a start with many keys and a log of maximum length: the time from exec to the first
 # answered read, and memory.
 #
-#   scripts/start-bench.sh [KEYS...]     (1000000 10000000)
+#   scripts/bench/start.sh [KEYS...]     (1000000 10000000)
 set -eu
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../lib.sh"
 
 port=${RAFTD_BENCH_PORT:-4141}
 log_seconds=${RAFTD_BENCH_LOG_SECONDS:-15} # of writes before, to fill the log

@@ -3,7 +3,7 @@
 # member has the metrics which they name.
 set -eu
 PATH=$PATH:${TEST_PROGRAMS:-${top_builddir:-$PWD/build}/programs}/usr/bin
-cd "${top_srcdir:-$(dirname "$0")/..}/scripts/alerts"
+cd "${top_srcdir:-$(dirname "$0")/../..}/scripts/alerts"
 
 sed -n 's/.*- alert: //p' raftd.rules.yml | while read -r alert; do
     grep -q "alertname: $alert\$" test.yml || { echo "test.yml does not test $alert" && exit 1; }

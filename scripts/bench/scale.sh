@@ -4,12 +4,12 @@
 # writes after kill -9 of the leader. Load generator, members and disks share the machine. Each
 # round measures all in turn, in clusters of its own; the table has medians.
 #
-#   scripts/scale-bench.sh [-rounds N] [-seconds N] [-keys N] [-json FILE] [WHAT...]
+#   scripts/bench/scale.sh [-rounds N] [-seconds N] [-keys N] [-json FILE] [WHAT...]
 #
 # WHAT: values members idle keys bulk far failover ttl watches (all). -rounds (1), -seconds of each
 # measurement (5), -keys in the large store (10000000), -json: the medians as JSON, too.
 set -eu
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../lib.sh"
 
 usage() {
     sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0"

@@ -2,15 +2,15 @@
 # Compares tests/RUNS with the tree: each test has one line there, each line names a test, and every
 # test runs in "plain" or in "soak". Run by make check.
 set -eu
-cd "${top_srcdir:-$(dirname "$0")/..}"
+cd "${top_srcdir:-$(dirname "$0")/../..}"
 
 runs="quick plain asan tsan memcheck helgrind soak"
 
-# tests_in_tree: programs without their ".c", and scripts. check-comments.sh is a part of lint.
+# tests_in_tree: programs without their ".c", and scripts. check/comments.sh is a part of lint.
 tests_in_tree() {
     find tests -name 'test_*.c' -o -name 'fuzz_*.c' | sed 's/\.c$//'
     find tests -name '*.sh' -not -name lib.sh -not -name machines.sh -not -name timed.sh -not -name unpack.sh
-    find scripts -name 'check-*.sh' -not -name check-comments.sh
+    find scripts/check -name '*.sh' -not -name comments.sh
 }
 
 bad=0

@@ -3,9 +3,9 @@
 # p99 of one user beside another who floods beyond its limit. Each round measures both sides in
 # turn; the table has medians. tests/bench/README has the results.
 #
-#   scripts/users-bench.sh [-rounds N] [-seconds N]        by default 7 rounds of 2 seconds
+#   scripts/bench/users.sh [-rounds N] [-seconds N]        by default 7 rounds of 2 seconds
 set -eu
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../lib.sh"
 
 usage() {
     sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0"

@@ -3,11 +3,11 @@
 # with three of a raftd that keeps none (release 0.2.0): rates and own memory. Then, of this tree
 # alone: a page of 500 keys in the past, and a watch that catches up beside writers.
 #
-#   scripts/history-bench.sh OLD-RAFTD [ROUNDS [SECONDS]]     (6 rounds, 3 s each measurement)
+#   scripts/bench/history.sh OLD-RAFTD [ROUNDS [SECONDS]]     (6 rounds, 3 s each measurement)
 set -eu
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../lib.sh"
 
-[ -x "${1:-}" ] || die "usage: history-bench.sh OLD-RAFTD [ROUNDS [SECONDS]]"
+[ -x "${1:-}" ] || die "usage: bench/history.sh OLD-RAFTD [ROUNDS [SECONDS]]"
 rounds=${2:-6} seconds=${3:-3}
 keys=10000
 all=$(mktemp -d "${RAFTD_BENCH_DIR:-${TMPDIR:-/tmp}}/raftd-history.XXXXXX")

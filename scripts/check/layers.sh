@@ -3,7 +3,7 @@
 # when make check runs it, which library may use the symbols of which. Prints each forbidden
 # #include and symbol, and ends with status 1 if there is one.
 set -eu
-cd "${top_srcdir:-$(dirname "$0")/..}"
+cd "${top_srcdir:-$(dirname "$0")/../..}"
 
 # The headers of src/front for protocols.
 of_front='front/body.h front/http.h front/http2.h front/loop.h front/memory.h front/pool.h front/reply.h front/request.h front/stream.h'
@@ -127,7 +127,7 @@ check_own() { # file line layer header
     set -f
     # shellcheck disable=SC2086 # words are patterns
     matches "$4" $row || { [[ $4 == */limits.h ]] && any_in_layer "$folder" $row; } ||
-        refuse "$1:$2: $3 must not include \"$4\" (scripts/check-layers.sh has the table)"
+        refuse "$1:$2: $3 must not include \"$4\" (scripts/check/layers.sh has the table)"
     set +f
 }
 
@@ -188,7 +188,7 @@ for file in src/*.[ch] src/*/*.[ch] src/*/*/*.[ch]; do
     find_layer "${file#src/}"
     layer=$folder
     if ! find_row "$edges" "$layer"; then
-        refuse "$file: no such layer as $layer (scripts/check-layers.sh has the table)"
+        refuse "$file: no such layer as $layer (scripts/check/layers.sh has the table)"
         continue
     fi
     while IFS=: read -r line text; do

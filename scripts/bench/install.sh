@@ -4,9 +4,9 @@
 # each phase of the transfer; its duration; and the highest use of disk and memory. Load generator,
 # members and disks share the machine, so only the ratios are meaningful.
 #
-#   scripts/install-bench.sh [MEGABYTES [ROUNDS]]     of the store (1024), of transfers (3)
+#   scripts/bench/install.sh [MEGABYTES [ROUNDS]]     of the store (1024), of transfers (3)
 set -eu
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../lib.sh"
 
 megabytes=${1:-1024}
 rounds=${2:-3}

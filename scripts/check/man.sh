@@ -2,7 +2,7 @@
 # Checks the man pages: mandoc -Tlint has no warning, and no text is rendered as something else.
 # Run by make check.
 set -eu
-cd "${top_srcdir:-$(dirname "$0")/..}"
+cd "${top_srcdir:-$(dirname "$0")/../..}"
 
 if ! command -v mandoc >/dev/null; then
     echo "SKIPPED: mandoc is not installed (apt-get install mandoc)"

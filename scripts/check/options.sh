@@ -3,7 +3,7 @@
 # those documented in man/raftd.8, both ways; and those of the other profiles with
 # man/raftd-profiles.7. Run by make check, from the build tree.
 set -eu
-source=${top_srcdir:-$(dirname "$0")/..}
+source=${top_srcdir:-$(dirname "$0")/../..}
 build=${top_builddir:-.}
 raftd=$(find "$build" -maxdepth 2 -name raftd -type f -perm -u+x | head -n 1)
 
