@@ -354,54 +354,54 @@ libapi_common_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 noinst_LIBRARIES += libapi.a
 libapi_a_SOURCES = \
 	src/api/limits.h \
-	src/api/access.c src/api/access.h \
-	src/api/user_limits.c src/api/user_limits.h \
-	src/api/activity.c src/api/activity_reply.c \
-	src/api/activity_rows.c src/api/activity_rows.h src/api/activity_watches.c src/api/activity_watches.h \
+	src/api/exchange/access.c src/api/exchange/access.h \
+	src/api/exchange/user_limits.c src/api/exchange/user_limits.h \
+	src/api/monitoring/activity.c src/api/monitoring/activity_reply.c \
+	src/api/monitoring/activity_rows.c src/api/monitoring/activity_rows.h src/api/monitoring/activity_watches.c src/api/monitoring/activity_watches.h \
 	src/api/api.h \
-	src/api/backup.c \
-	src/api/body.c src/api/body.h \
-	src/api/bulk.c src/api/bulk.h \
-	src/api/plain_types.c src/api/plain_types.h \
-	src/api/cluster.c \
+	src/api/admin/backup.c \
+	src/api/exchange/body.c src/api/exchange/body.h \
+	src/api/kv/bulk.c src/api/kv/bulk.h \
+	src/api/exchange/plain_types.c src/api/exchange/plain_types.h \
+	src/api/admin/cluster.c \
 	src/api/dispatch.c \
-	src/api/etag.c src/api/etag.h \
-	src/api/exchange.c src/api/exchange.h \
-	src/api/exchange_memory.c \
+	src/api/exchange/etag.c src/api/exchange/etag.h \
+	src/api/exchange/exchange.c src/api/exchange/exchange.h \
+	src/api/exchange/exchange_memory.c \
 	src/api/handlers.h \
-	src/api/history.c \
-	src/api/info.c \
-	src/api/json_body.c src/api/json_body.h \
-	src/api/key_calls.c \
-	src/api/kv.c \
-	src/api/last_uses.c src/api/last_uses.h \
-	src/api/listing.c src/api/listing.h \
-	src/api/members.c \
-	src/api/metrics.c \
-	src/api/metrics_requests.c src/api/metrics_requests.h \
-	src/api/metrics_text.c src/api/metrics_text.h \
+	src/api/history/history.c \
+	src/api/admin/info.c \
+	src/api/exchange/json_body.c src/api/exchange/json_body.h \
+	src/api/exchange/key_calls.c \
+	src/api/kv/kv.c \
+	src/api/users/last_uses.c src/api/users/last_uses.h \
+	src/api/kv/listing.c src/api/kv/listing.h \
+	src/api/admin/members.c \
+	src/api/monitoring/metrics.c \
+	src/api/monitoring/metrics_requests.c src/api/monitoring/metrics_requests.h \
+	src/api/monitoring/metrics_text.c src/api/monitoring/metrics_text.h \
 	src/api/page.c src/api/page.h \
-	src/api/choice.c src/api/choice.h \
-	src/api/past.c src/api/past.h \
-	src/api/pieces.c src/api/pieces.h \
-	src/api/profile.c src/api/profile.h \
-	src/api/profile_balsa.c \
-	src/api/profile_raftexample.c \
-	src/api/profile_shaj13.c \
-	src/api/query.c src/api/query.h \
-	src/api/refusal.c src/api/refusal.h \
-	src/api/revocation.c src/api/revocation.h \
-	src/api/rights_text.c src/api/rights_text.h \
+	src/api/history/filter_query.c src/api/history/filter_query.h \
+	src/api/history/past.c src/api/history/past.h \
+	src/api/exchange/pieces.c src/api/exchange/pieces.h \
+	src/api/profiles/profile.c src/api/profiles/profile.h \
+	src/api/profiles/profile_balsa.c \
+	src/api/profiles/profile_raftexample.c \
+	src/api/profiles/profile_shaj13.c \
+	src/api/exchange/query.c src/api/exchange/query.h \
+	src/api/exchange/refusal.c src/api/exchange/refusal.h \
+	src/api/users/revoke_message.c src/api/users/revoke_message.h \
+	src/api/users/rights_text.c src/api/users/rights_text.h \
 	src/api/routes.c src/api/routes.h \
-	src/api/time_left.c \
-	src/api/txn.c \
-	src/api/undo.c \
-	src/api/user.c \
-	src/api/user_request.c src/api/user_request.h \
-	src/api/users_change.c \
-	src/api/users_list.c \
-	src/api/watch.c \
-	src/api/watch_lines.c src/api/watch_lines.h
+	src/api/kv/ttl.c \
+	src/api/kv/txn.c \
+	src/api/history/undo.c \
+	src/api/users/user.c \
+	src/api/users/user_request.c src/api/users/user_request.h \
+	src/api/users/users_change.c \
+	src/api/users/users_list.c \
+	src/api/kv/watch.c \
+	src/api/kv/watch_lines.c src/api/kv/watch_lines.h
 libapi_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 
 console_files = \
@@ -513,7 +513,7 @@ raftd_SOURCES = src/cmd/apis.c src/cmd/apis.h \
 	src/cmd/etcd_file.c src/cmd/etcd_file.h \
 	src/cmd/tls_facts.c src/cmd/tls_facts.h \
 	src/cmd/file_watch.c src/cmd/file_watch.h \
-	src/cmd/left_out.c src/cmd/left_out.h \
+	src/cmd/skipped_entries.c src/cmd/skipped_entries.h \
 	src/cmd/main.c src/cmd/options.c src/cmd/options.h src/cmd/options_complete.c \
 	src/cmd/options_help.c src/cmd/options_table.c src/cmd/options_table.h src/cmd/subcommand_guess.c \
 	src/cmd/new_cluster.c src/cmd/new_cluster.h \
@@ -533,7 +533,7 @@ raftctl_SOURCES = \
 	src/ctl/args/command_line.c src/ctl/args/command_line.h \
 	src/ctl/args/confirm.c src/ctl/args/confirm.h \
 	src/ctl/args/help.c src/ctl/args/help.h \
-	src/ctl/args/meant.c src/ctl/args/meant.h \
+	src/ctl/args/suggest.c src/ctl/args/suggest.h \
 	src/ctl/args/operand.c src/ctl/args/operand.h \
 	src/ctl/args/options.c src/ctl/args/options.h \
 	src/ctl/args/subcommand.h \
@@ -546,7 +546,7 @@ raftctl_SOURCES = \
 	src/ctl/backup/scheduled.c src/ctl/backup/scheduled.h \
 	src/ctl/backup/import.c \
 	src/ctl/backup/restore.c \
-	src/ctl/backup/way_back.c src/ctl/backup/way_back.h \
+	src/ctl/backup/restore_hint.c src/ctl/backup/restore_hint.h \
 	src/ctl/client/advice.c src/ctl/client/advice.h \
 	src/ctl/client/client.c src/ctl/client/client.h \
 	src/ctl/client/fields.c src/ctl/client/fields.h \
@@ -581,7 +581,7 @@ raftctl_SOURCES = \
 	src/ctl/io/shell.c src/ctl/io/shell.h \
 	src/ctl/io/spool.c src/ctl/io/spool.h \
 	src/ctl/io/visible.c src/ctl/io/visible.h \
-	src/ctl/jobs/family.c src/ctl/jobs/family.h \
+	src/ctl/jobs/process_tree.c src/ctl/jobs/process_tree.h \
 	src/ctl/jobs/job.c src/ctl/jobs/job.h \
 	src/ctl/jobs/lock.c \
 	src/ctl/jobs/lock_guard.c src/ctl/jobs/lock_guard.h \

@@ -97,11 +97,11 @@ matches() {
     return 1
 }
 
-# Sets `folder` to the layer of a path below src/. The folders of store, etcd and ctl are no layers
-# of their own.
+# Sets `folder` to the layer of a path below src/. Only the subdirectories of server are separate
+# layers.
 find_layer() {
     case $1 in
-    wire/* | store/* | etcd/* | ctl/*) folder=${1%%/*} ;;
+    wire/* | store/* | api/* | etcd/* | ctl/*) folder=${1%%/*} ;;
     *) folder=${1%/*} ;;
     esac
 }

@@ -3,7 +3,7 @@
 #ifndef API_API_H
 #define API_API_H
 
-#include "api/plain_types.h"
+#include "api/exchange/plain_types.h"
 #include "api_common/context.h"
 #include "base/profile.h"
 #include "front/request.h"

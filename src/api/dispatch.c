@@ -2,15 +2,15 @@
  * that is decided in the event loop, so a request that is refused takes no worker. */
 #include <sys/param.h>
 
-#include "api/access.h"
 #include "api/api.h"
-#include "api/exchange.h"
+#include "api/exchange/access.h"
+#include "api/exchange/exchange.h"
+#include "api/exchange/query.h"
+#include "api/exchange/refusal.h"
+#include "api/exchange/user_limits.h"
 #include "api/limits.h"
 #include "api/page.h"
-#include "api/query.h"
-#include "api/refusal.h"
 #include "api/routes.h"
-#include "api/user_limits.h"
 #include "api_common/request_begin.h"
 #include "api_common/request_end.h"
 #include "api_common/screening.h"

@@ -4,10 +4,10 @@
 
 #include <stdbool.h>
 
-#include "api/exchange.h"
+#include "api/exchange/exchange.h"
 
 exchange_step api_kv_get, api_kv_write;
-exchange_step api_time_left_get;
+exchange_step api_ttl_get;
 exchange_step api_listing_get;
 exchange_step api_watch_get;
 bool watch_is_asked_for(const struct exchange *x);

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "api/exchange.h"
+#include "api/exchange/exchange.h"
 #include "api/routes.h"
 #include "base/bytes.h"
 

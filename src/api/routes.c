@@ -94,7 +94,7 @@ static const struct route raftd_list[] = {
          .applies = watch_is_asked_for},
         {ON_READ, api_listing_get, FOR_USER, .place = IN_WORKER, .type = PLAIN_LIST, .parameters = LISTING}}},
     {"/ttl/", PATH_AND_REST, ALLOW_READ, .actions = {
-        {ON_READ, api_time_left_get, FOR_USER, .place = IN_WORKER, .type = PLAIN_GET, .parameters = NONE}}},
+        {ON_READ, api_ttl_get, FOR_USER, .place = IN_WORKER, .type = PLAIN_GET, .parameters = NONE}}},
     {"/txn", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
         {ON_POST, api_txn_post, FOR_USER, .place = IN_LOOP, .type = PLAIN_TXN, .parameters = "prefix, seen"}}},
     {"/history/", PATH_AND_REST, ALLOW_READ, .page = PAGE_READS, .actions = {

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "api/exchange.h"
+#include "api/exchange/exchange.h"
 #include "api/limits.h"
 #include "api_common/request_begin.h"
 #include "front/request.h"
@@ -29,7 +29,7 @@ enum place {
 struct action {
     unsigned methods;
     exchange_step *handle;
-    enum access access; /* with FOR_ANYBODY x->user is not set */
+    enum audience access; /* with FOR_ANYBODY x->user is not set */
     enum place place;
     enum plain_type type;
     /* The parameters that it takes, with commas between. Any other is refused, because a client

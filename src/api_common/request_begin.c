@@ -69,7 +69,7 @@ static bool has_credentials(const struct user *user)
 }
 
 /* A server that joins must still be asked for the secret. */
-static enum admission refuse_stranger(const struct api_context *api, enum access access, const struct user *user)
+static enum admission refuse_stranger(const struct api_context *api, enum audience access, const struct user *user)
 {
     if (has_credentials(user) && users_auth_enabled(api->users) && access != FOR_ADMIN_OR_SERVER &&
         !request_may_reject_credentials(api))

@@ -19,14 +19,14 @@
 #include "net/certificate.h"
 
 /* The clients that may reach a handler if clients are checked. */
-enum access {
+enum audience {
     FOR_ADMIN,
     FOR_ADMIN_OR_SERVER, /* the plain API lets a stranger in that proves the members' -secret */
     FOR_USER,            /* the handler checks the rights to keys */
     FOR_ANYBODY
 };
 
-static inline bool access_needs_admin(enum access access)
+static inline bool access_needs_admin(enum audience access)
 {
     return access == FOR_ADMIN || access == FOR_ADMIN_OR_SERVER;
 }
@@ -42,7 +42,7 @@ struct new_request {
      * request that begins again. */
     const struct user *on_behalf_of;
 
-    enum access access;   /* of its handler */
+    enum audience access; /* of its handler */
     uint64_t deadline_us; /* by clock_now_us; 0: the client has named none */
     bool needs_leader;    /* the client wants no service from a member without a leader */
 };

@@ -16,10 +16,10 @@ bool new_cluster_parse_above(const char *text, raft_index *above)
         *above = 0;
         return true;
     }
-    if (text_u64(text, MARKS_ABOVE_MAX, above) == 0)
+    if (text_u64(text, METADATA_INDEX_ABOVE_MAX, above) == 0)
         return true;
     fprintf(stderr, "raftd: -above takes a revision, in digits and at most %" PRIu64 ", not \"%.100s\"\n",
-            MARKS_ABOVE_MAX, text);
+            METADATA_INDEX_ABOVE_MAX, text);
     return false;
 }
 

@@ -12,9 +12,9 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/text.h"
-#include "cmd/left_out.h"
 #include "cmd/limits.h"
 #include "cmd/new_cluster.h"
+#include "cmd/skipped_entries.h"
 #include "cmd/subcommand.h"
 #include "store/datadir.h"
 #include "store/disk/file.h"
@@ -278,7 +278,7 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
     if (err == 0)
         err = datadir_keep_copy(r->datadir, &has_store, copy, sizeof copy, why);
     if (err == 0 && r->before != 0)
-        err = left_out_save(r->log, r->before, r->state.last, copy, why);
+        err = skipped_entries_save(r->log, r->before, r->state.last, copy, why);
     if (err != 0)
         return err;
     identity.cluster = clock_random_id();

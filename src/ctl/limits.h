@@ -70,7 +70,7 @@ _Static_assert(SERVICE_DEADLINE_MS + NODE_APPLIER_WAIT_MAX_MS < UNDO_ANSWER_MS,
 /* Characters of a user's name. */
 #define USER_NAME_MAX (USER_NAME_SIZE - 1)
 /* For "did you mean": fewer letters begin too many names, and are one slip away from too many. */
-#define MEANT_LETTERS_MIN 3
+#define SUGGEST_LETTERS_MIN 3
 /* Of a pipe that is kept in memory: raftctl may share the limit of a container with a member. */
 #define SPOOL_MEMORY_MAX_MIB 256
 /* Of a request about a member. */

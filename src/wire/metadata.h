@@ -21,8 +21,8 @@
 /* The index after which a cluster goes on that takes the place of another, whose data end at
  * `last`: that one may have given out later revisions, which clients use as fencing tokens. */
 raft_index metadata_index_above(raft_index last, uint64_t wall_ms);
-/* Of `last`: half of the numbers that every parser of JSON keeps exact. */
-#define MARKS_ABOVE_MAX (UINT64_C(1) << 52)
+/* The largest `last`: half of the range that every JSON parser represents exactly. */
+#define METADATA_INDEX_ABOVE_MAX (UINT64_C(1) << 52)
 
 /* A secret of the cluster, for the HMAC of a hash (content.h). All zero: none. */
 struct hash_key {

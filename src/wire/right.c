@@ -61,7 +61,7 @@ static const char not_separated[] = "write a comma between rights, as in read:a/
 
 /* Any byte may be part of a key, so one that is percent-encoded raises no doubt. */
 static const struct {
-    const char *metadata[MARKS_MAX];
+    const char *marks[MARKS_MAX];
     struct right_doubt doubt;
 } doubts[] = {
     {{"*"},
@@ -73,10 +73,10 @@ static const struct {
     {{"\u00a0"}, {"a no-break space ends no word", "write a plain blank after the rights, or %C2%A0"}},
 };
 
-static bool has_mark(struct view prefix, const char *const metadata[MARKS_MAX])
+static bool has_mark(struct view prefix, const char *const marks[MARKS_MAX])
 {
-    for (size_t i = 0; i < MARKS_MAX && metadata[i] != NULL; i++)
-        if (memmem(prefix.data, prefix.size, metadata[i], strlen(metadata[i])) != NULL)
+    for (size_t i = 0; i < MARKS_MAX && marks[i] != NULL; i++)
+        if (memmem(prefix.data, prefix.size, marks[i], strlen(marks[i])) != NULL)
             return true;
     return false;
 }
@@ -102,7 +102,7 @@ static const struct right_doubt *doubt_about(struct view prefix)
     if (prefix.size == 0)
         return NULL;
     for (size_t i = 0; i < sizeof doubts / sizeof doubts[0]; i++)
-        if (has_mark(prefix, doubts[i].metadata))
+        if (has_mark(prefix, doubts[i].marks))
             return &doubts[i].doubt;
     return has_another_right(prefix) ? &another_right : NULL;
 }

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "api/activity_rows.h"
-#include "api/activity_watches.h"
 #include "api/limits.h"
+#include "api/monitoring/activity_rows.h"
+#include "api/monitoring/activity_watches.h"
 #include "client.h"
 #include "fake_survey.h"
 #include "wire/txn.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "api/metrics_requests.h"
+#include "api/monitoring/metrics_requests.h"
 #include "base/clock.h"
 
 #define SLOW_MS    100

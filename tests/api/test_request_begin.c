@@ -43,7 +43,7 @@ static void start(void)
     api.users = test_users();
 }
 
-static enum admission begin_with(const char *token, enum access access)
+static enum admission begin_with(const char *token, enum audience access)
 {
     return request_begin(&api, &(struct new_request){.credentials = view_of_text(token), .access = access}, &user);
 }

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/etag.h"
-#include "api/exchange.h"
-#include "api/query.h"
-#include "api/rights_text.h"
+#include "api/exchange/etag.h"
+#include "api/exchange/exchange.h"
+#include "api/exchange/query.h"
+#include "api/users/rights_text.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "fuzz.h"

@@ -1,7 +1,7 @@
 /* A power cut at any moment while a follower runs: it receives entries, checkpoints and compacts
  * its log, receives chunks of snapshots and installs them, and some transfers are replaced by newer
  * ones. Each state of its directory that the power cut could leave must start, by the same calls as
- * the server's start, with all that the member had acknowledged [TESTING 4c1, A5, A6, A8, D6].
+ * the server's start, with all that the member had acknowledged [CATALOGUE A5, A6, A8, D6].
  *
  * The leader's log follows from the index alone: entry i sets or deletes one of KEYS keys.
  * RAFTD_CRASH_STATES=N checks N states, RAFTD_FLIPS=N flips N bits, SEED=N chooses others. */
@@ -472,7 +472,7 @@ static void look_at_nothing(void)
 }
 
 /* The member must have all that it had acknowledged, with correct content, or report damage
- * [TESTING A12]. */
+ * [CATALOGUE A12]. */
 START_TEST(flipped_bits_are_reported_or_harmless)
 {
     static const char *const files[] = {"log/journal", "log/journal", "log/data.mdb", "kv/data.mdb", "raftd"};

@@ -1,5 +1,5 @@
 /* A power cut during raftd restore: each state that it could leave either is the whole new cluster,
- * or never starts as one. After success was reported it is the whole cluster [TESTING 4c1, A11].
+ * or never starts as one. After success was reported it is the whole cluster [CATALOGUE A11].
  * RAFTD_CRASH_STATES=N checks N states, SEED=N others. */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* client_txn.c -- transactions: comparisons, the writes that follow if all hold, and sometimes
- * others if not. A delete by prefix is a transaction of one step (api/txn.c). */
+ * others if not. A delete by prefix is a transaction of one step (api/kv/txn.c). */
 #include "sim.h"
 #include "wire/txn.h"
 

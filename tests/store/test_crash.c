@@ -1,5 +1,5 @@
 /* kill -9 at random moments: everything acknowledged survives, a write in flight is there
- * completely or not at all, and the next process can continue [TESTING A5, A8, A9]. */
+ * completely or not at all, and the next process can continue [CATALOGUE A5, A8, A9]. */
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>

@@ -127,7 +127,7 @@ START_TEST(a_second_owner_is_refused_with_the_name_of_the_first)
 }
 END_TEST
 
-/* TESTING G7: LMDB would admit a second process. */
+/* CATALOGUE G7: LMDB would admit a second process. */
 START_TEST(a_second_process_is_refused)
 {
     struct datadir *d = open_dir("d");

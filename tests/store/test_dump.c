@@ -205,7 +205,7 @@ START_TEST(readers_keep_their_state_during_a_load)
 }
 END_TEST
 
-/* TESTING D8: position and data are always consistent. */
+/* CATALOGUE D8: position and data are always consistent. */
 START_TEST(a_damaged_snapshot_leaves_the_old_store)
 {
     struct dump_id id = dump();
@@ -224,7 +224,7 @@ START_TEST(a_damaged_snapshot_leaves_the_old_store)
     }
     ck_assert_int_eq(ftruncate(fd, (off_t)id.size - 1), 0);
     ck_assert_int_eq(load(), ERR_CORRUPT);
-    ck_assert_int_eq(ftruncate(fd, 0), 0); /* TESTING D7 */
+    ck_assert_int_eq(ftruncate(fd, 0), 0); /* CATALOGUE D7 */
     ck_assert_int_eq(load(), ERR_CORRUPT);
     close(fd);
     ck_assert_int_eq(kv_store_load(to, CLUSTER, temp_path("nothing"), &cancel), ERR_NOT_FOUND);

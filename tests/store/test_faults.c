@@ -1,6 +1,6 @@
 /* Each system call that changes a file fails once, in each possible way. The caller gets an error,
  * nothing acknowledged is lost, an error after which the state of the disk is unknown is permanent,
- * and the next process can start [TESTING 4c2, A7, C9, G6].
+ * and the next process can start [CATALOGUE A7, C9, G6].
  *
  * This program replaces libc's write, fdatasync, fsync and rename, and the pwrite and writev below
  * those of raftd. */

@@ -1,4 +1,4 @@
-/* The hashes of the store and of its records: damage on the disk is noticed [TESTING A12, D8]. */
+/* The hashes of the store and of its records: damage on the disk is noticed [CATALOGUE A12, D8]. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -308,7 +308,7 @@ static int dump(struct kv_store *store, struct dump_id *id)
     return kv_store_dump(store, 7, temp_path("dump.new"), temp_path("dump"), &cancel, id);
 }
 
-/* TESTING D8. */
+/* CATALOGUE D8. */
 START_TEST(an_installed_store_has_the_same_hash_as_its_source)
 {
     struct kv_store *other = open_at("other");
@@ -514,7 +514,7 @@ END_TEST
 
 /* sanitizers report the signal themselves */
 #if !defined __SANITIZE_ADDRESS__ && !defined __SANITIZE_THREAD__
-/* [TESTING G10] The file is truncated while the store is open: reading it causes SIGBUS, and the
+/* [CATALOGUE G10] The file is truncated while the store is open: reading it causes SIGBUS, and the
  * process ends with a message. */
 START_TEST(a_truncated_file_ends_the_process_with_a_message)
 {

@@ -485,7 +485,7 @@ START_TEST(random_histories_equal_a_model)
 }
 END_TEST
 
-/* TESTING A12: LMDB has no checksums; that of the entry shows a flipped bit. */
+/* CATALOGUE A12: LMDB has no checksums; that of the entry shows a flipped bit. */
 START_TEST(a_flipped_bit_is_found)
 {
     struct entry *e = set_at(1, 1, "key", "a value that is easily found", 28);

@@ -1,5 +1,5 @@
 /* A power cut at any moment, with a disk that keeps any part of the unflushed data: every possible
- * state of the files can be opened and has everything that was acknowledged [TESTING 4c1, A8].
+ * state of the files can be opened and has everything that was acknowledged [CATALOGUE A8].
  *
  * The operations of the log, the store, and the loading of a snapshot are recorded.
  * tests/server/test_power_member.c does the same for a whole member. RAFTD_CRASH_STATES=N sets the

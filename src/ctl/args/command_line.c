@@ -11,8 +11,8 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "ctl/args/help.h"
-#include "ctl/args/meant.h"
 #include "ctl/args/options.h"
+#include "ctl/args/suggest.h"
 #include "ctl/args/tls_files.h"
 #include "ctl/client/token.h"
 #include "ctl/io/exit_status.h"
@@ -65,7 +65,7 @@ static _Noreturn void exit_with_usage(const struct subcommand *table, const char
 
 static _Noreturn void refuse_name(const struct subcommand *table, char *const *words)
 {
-    const char *meant = meant_subcommand(table, words[0], words[1]);
+    const char *meant = suggest_subcommand(table, words[0], words[1]);
 
     if (meant != NULL)
         warnx("unknown subcommand \"%s\": did you mean %s?", words[0], meant);
@@ -141,7 +141,7 @@ static void describe_unknown_option(const struct subcommand *named, const char *
 
     for (const struct subcommand *s = named; s != NULL && is_named(s, named->name); s++)
         own_options |= s->own_options;
-    const enum option_id meant = meant_option(name, own_options);
+    const enum option_id meant = suggest_option(name, own_options);
     if (meant != OPTION_NONE)
         warnx("unrecognized option %.*s: did you mean -%s?", shown, word, ctl_options[meant].name);
     else
@@ -262,7 +262,7 @@ static const struct subcommand *choose_form(const struct subcommand *table, cons
             return s;
 
     /* The first operand may be the second word of a name. */
-    const char *meant = meant_subcommand(table, named->name, args->operands[0]);
+    const char *meant = suggest_subcommand(table, named->name, args->operands[0]);
     if (words_in_name(named) == 1 && meant != NULL && !is_named(named, meant)) {
         warnx("unknown subcommand \"%s %s\": did you mean %s?", named->name, args->operands[0], meant);
         exit_with_usage(table, meant);
@@ -280,7 +280,7 @@ static void check_options(const struct subcommand *table, const struct subcomman
 
         if (!option_is_given(typed, id) || is_own || is_common)
             continue;
-        const enum option_id meant = meant_in_place_of(id, s->own_options);
+        const enum option_id meant = suggest_replacement(id, s->own_options);
         if (meant != OPTION_NONE)
             warnx("%s does not take -%s: did you mean -%s?", s->name, ctl_options[id].name, ctl_options[meant].name);
         else if (id == OPTION_PREFIX && strcmp(s->name, "undo") == 0)

@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "ctl/args/confirm.h"
 #include "ctl/args/operand.h"
-#include "ctl/backup/way_back.h"
+#include "ctl/backup/restore_hint.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
 #include "ctl/history/history_table.h"
@@ -222,7 +222,7 @@ static void print_way_back(const struct arguments *args)
         warnx("a backup does not tell users apart: the commands below take back the changes of all");
     for (size_t i = 0; i < count; i++)
         prefixes[i] = operand_parse(args->all ? "" : args->prefixes[i]);
-    way_back_print_for_prefixes(args, prefixes, count);
+    restore_hint_print_for_prefixes(args, prefixes, count);
     for (size_t i = 0; i < count; i++)
         operand_clear(&prefixes[i]);
     free(prefixes);
@@ -232,7 +232,7 @@ static _Noreturn void exit_below_floor(const struct ctl *ctl, const struct undoi
 {
     warnx("%s", ctl->client.answer.why.text);
     if (u->revision != 0)
-        way_back_print_for_revision(&ctl->args, u->revision);
+        restore_hint_print_for_revision(&ctl->args, u->revision);
     else
         print_way_back(&ctl->args);
     exit(EXIT_REFUSED);

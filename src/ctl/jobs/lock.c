@@ -14,9 +14,9 @@
 #include "ctl/args/operand.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
-#include "ctl/jobs/family.h"
 #include "ctl/jobs/job.h"
 #include "ctl/jobs/lock_guard.h"
+#include "ctl/jobs/process_tree.h"
 #include "ctl/limits.h"
 
 #define KEY_PREFIX "lock/"
@@ -192,14 +192,14 @@ static bool renew_before_start(struct lock *lock)
     return clock_now_ms() <= time_of(lock, LATEST_START_AT);
 }
 
-static void tell_job_of_loss(const struct lock *lock, struct family *family)
+static void tell_job_of_loss(const struct lock *lock, struct process_tree *family)
 {
-    family_signal(family, SIGTERM);
+    process_tree_signal(family, SIGTERM);
     warnx("%s is lost: %s", lock->key, lock->client->answer.why.text);
 }
 
 /* Renews the lock, and tells the guard when to kill the job. False: the lock is lost. */
-static bool keep(struct lock *lock, struct family *family, const struct lock_guard *guard)
+static bool keep(struct lock *lock, struct process_tree *family, const struct lock_guard *guard)
 {
     if (renew(lock, time_of(lock, GIVE_UP_AT))) {
         if (!lock_guard_set(guard, time_of(lock, KILL_AT)))
@@ -213,7 +213,7 @@ static bool keep(struct lock *lock, struct family *family, const struct lock_gua
 }
 
 /* Waits until `until_ms` or for one signal. SIGCHLD ends the wait; any other is for the job. */
-static void pass_on_signal(struct family *family, uint64_t until_ms)
+static void pass_on_signal(struct process_tree *family, uint64_t until_ms)
 {
     uint64_t now_ms = clock_now_ms();
     uint64_t wait_ms = until_ms > now_ms ? until_ms - now_ms : 0;
@@ -223,11 +223,11 @@ static void pass_on_signal(struct family *family, uint64_t until_ms)
     sigfillset(&all);
     int caught = sigtimedwait(&all, NULL, &limit);
     if (caught > 0 && caught != SIGCHLD)
-        family_signal(family, caught);
+        process_tree_signal(family, caught);
 }
 
 /* Keeps the lock and passes signals on until the job has ended. Returns the job's exit status. */
-static int supervise(struct lock *lock, struct family *family, const struct lock_guard *guard)
+static int supervise(struct lock *lock, struct process_tree *family, const struct lock_guard *guard)
 {
     bool is_held = true;
     int status = 0;
@@ -272,7 +272,7 @@ static void block_signals(void)
 int run_lock(struct ctl *ctl)
 {
     struct lock lock;
-    struct family family;
+    struct process_tree family;
     struct lock_guard guard;
 
     lock_init(&lock, ctl);
@@ -286,10 +286,10 @@ int run_lock(struct ctl *ctl)
         return EXIT_NO_COMMAND;
     }
     lock_guard_open(&guard, job, time_of(&lock, KILL_AT));
-    family_init(&family, job);
+    process_tree_init(&family, job);
     int status = supervise(&lock, &family, &guard);
-    bool has_ended = family_kill(&family); /* the job's children must not outlast the lock */
-    family_clear(&family);
+    bool has_ended = process_tree_kill(&family); /* the job's children must not outlast the lock */
+    process_tree_clear(&family);
     lock_guard_close(&guard);
     if (has_ended)
         release(&lock);

@@ -11,15 +11,15 @@
 
 #include "base/clock.h"
 #include "ctl/io/exit_status.h"
-#include "ctl/jobs/family.h"
+#include "ctl/jobs/process_tree.h"
 
 static void kill_family_of(pid_t job)
 {
-    struct family family;
+    struct process_tree family;
 
-    family_init(&family, job);
-    family_kill(&family);
-    family_clear(&family);
+    process_tree_init(&family, job);
+    process_tree_kill(&family);
+    process_tree_clear(&family);
 }
 
 /* The guard takes a session and a name of its own, so that a signal for raftctl's process group, or

@@ -14,8 +14,8 @@
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
-#include "ctl/jobs/family.h"
 #include "ctl/jobs/job.h"
+#include "ctl/jobs/process_tree.h"
 #include "ctl/limits.h"
 
 struct watch {
@@ -58,13 +58,13 @@ static sigset_t signals_to_await(void)
 
 static void end_family_of(pid_t job, int signal)
 {
-    struct family family;
+    struct process_tree family;
 
-    family_init(&family, job);
-    family_signal(&family, signal);
-    if (!family_await_end(&family, WATCH_GRACE_MS))
-        family_kill(&family);
-    family_clear(&family);
+    process_tree_init(&family, job);
+    process_tree_signal(&family, signal);
+    if (!process_tree_await_end(&family, WATCH_GRACE_MS))
+        process_tree_kill(&family);
+    process_tree_clear(&family);
 }
 
 /* The signals are blocked. One that ends the job is raised again, to end raftctl afterwards. */

@@ -2,9 +2,9 @@
 
 #include "server/node.h"
 #include "server/service/service_private.h"
+#include "store/kv/auth_mirror.h"
 
 static _Thread_local uint64_t vouched_version = SERVICE_OF_NO_CLIENT;
-#include "store/kv/auth_mirror.h"
 
 struct auth_status service_auth_status(struct node *n)
 {

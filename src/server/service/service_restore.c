@@ -101,7 +101,7 @@ static bool receive(struct upload *u, struct reader *in, struct service_result *
     e = dump_encode_header(&header, &u->part);
     if (err == 0 && reader_begin_backup(in) && in->header.restoring != 0)
         reader_fail(in, ERR_FORMAT, DUMP_NO_BACKUP);
-    if (in->err == 0 && in->header.position.index > MAX(MARKS_ABOVE_MAX, r->stamp.index))
+    if (in->err == 0 && in->header.position.index > MAX(METADATA_INDEX_ABOVE_MAX, r->stamp.index))
         reader_fail(in, ERR_FORMAT, "its index is above 2^52, which leaves too few revisions after it");
     while (err == 0 && next_record(in, &record)) {
         count_record(u, &record);

@@ -57,11 +57,11 @@ struct undoing {
     /* The walk in hand. */
     struct kv_walk walk;
     raft_index to;                 /* it takes keys back to this revision */
-    struct kv_inquiry deleted;     /* marks keys that were deleted when they must not change */
-    struct kv_inquiry existed;     /* marks keys that were there at `to` */
-    struct kv_inquiry listed;      /* marks keys that the entry lists */
-    struct kv_inquiry last_turn;   /* note_turn */
-    struct kv_inquiry taken_over;  /* marks keys that another user has changed after the plan */
+    struct kv_lookup deleted;      /* marks keys that were deleted when they must not change */
+    struct kv_lookup existed;      /* marks keys that were there at `to` */
+    struct kv_lookup listed;       /* marks keys that the entry lists */
+    struct kv_lookup last_turn;    /* note_turn */
+    struct kv_lookup taken_over;   /* marks keys that another user has changed after the plan */
     struct kv_walk before_row;     /* the row in hand is its next one */
     struct history_place place;    /* of that row */
     struct bytes key, then_buffer; /* its key, and its old record */
@@ -135,12 +135,12 @@ static void note_turn(const void *u, const struct kv_walk *w, const struct histo
 }
 
 /* These two are for the key of the row in hand. */
-static int ask(struct undoing *u, struct kv_inquiry *q, struct key_note *out)
+static int ask(struct undoing *u, struct kv_lookup *q, struct key_note *out)
 {
-    return kv_inquiry_ask(q, &u->before_row, u->place, bytes_view(&u->key), out);
+    return kv_lookup_ask(q, &u->before_row, u->place, bytes_view(&u->key), out);
 }
 
-static int is_marked(struct undoing *u, struct kv_inquiry *q, bool *out)
+static int is_marked(struct undoing *u, struct kv_lookup *q, bool *out)
 {
     struct key_note note;
     const int err = ask(u, q, &note);
@@ -381,25 +381,25 @@ static struct kv_walk listed_walk(const struct undoing *u)
     return w;
 }
 
-static void begin_inquiries(struct undoing *u)
+static void begin_lookups(struct undoing *u)
 {
     const raft_index checked = MAX(unchanged_since(u->undo), u->undo->planned);
     const struct key_notes notes = {.seed = u->metadata.hash_key.low};
 
-    u->deleted = (struct kv_inquiry){walk_after(u, checked), note_deletion, u, .notes = notes};
-    u->existed = (struct kv_inquiry){walk_after(u, u->to), note_existence, u, .notes = notes};
-    u->listed = (struct kv_inquiry){listed_walk(u), note_any, u, .notes = notes};
-    u->last_turn = (struct kv_inquiry){walk_after(u, u->to), note_turn, u, .notes = notes};
-    u->taken_over = (struct kv_inquiry){walk_after(u, u->undo->planned), note_other, u, .notes = notes};
+    u->deleted = (struct kv_lookup){walk_after(u, checked), note_deletion, u, .notes = notes};
+    u->existed = (struct kv_lookup){walk_after(u, u->to), note_existence, u, .notes = notes};
+    u->listed = (struct kv_lookup){listed_walk(u), note_any, u, .notes = notes};
+    u->last_turn = (struct kv_lookup){walk_after(u, u->to), note_turn, u, .notes = notes};
+    u->taken_over = (struct kv_lookup){walk_after(u, u->undo->planned), note_other, u, .notes = notes};
 }
 
-static void end_inquiries(struct undoing *u)
+static void end_lookups(struct undoing *u)
 {
-    kv_inquiry_clear(&u->deleted);
-    kv_inquiry_clear(&u->existed);
-    kv_inquiry_clear(&u->listed);
-    kv_inquiry_clear(&u->last_turn);
-    kv_inquiry_clear(&u->taken_over);
+    kv_lookup_clear(&u->deleted);
+    kv_lookup_clear(&u->existed);
+    kv_lookup_clear(&u->listed);
+    kv_lookup_clear(&u->last_turn);
+    kv_lookup_clear(&u->taken_over);
 }
 
 /* It follows the rows, not the order of keys. So its work grows with the changes, however many keys
@@ -412,7 +412,7 @@ static int undo_rows(struct undoing *u, struct kv_walk walk, raft_index to)
     if (walk.kind == WALK_OF_KEYS && is_of_one_user(u->undo))
         u->walk.kind = WALK_OF_USER;
     u->to = to;
-    begin_inquiries(u);
+    begin_lookups(u);
     while (err == 0) {
         struct history_row row;
 
@@ -421,7 +421,7 @@ static int undo_rows(struct undoing *u, struct kv_walk walk, raft_index to)
         if (err == 0)
             err = look_at_row(u, &row);
     }
-    end_inquiries(u);
+    end_lookups(u);
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 

@@ -51,13 +51,13 @@ int kv_walk_take(struct kv_walk *w, struct history_row *out)
     return err;
 }
 
-/* ---- inquiries ---- */
+/* ---- lookups ---- */
 
 static const struct history_place end_of_all = {UINT64_MAX, 0};
 
 /* Moves the evidence on to the first row that says anything. ERR_NOT_FOUND: none does, which is the
  * usual case. */
-static int pass_silent_rows(struct kv_inquiry *q)
+static int pass_silent_rows(struct kv_lookup *q)
 {
     for (;;) {
         struct kv_walk w = q->evidence;
@@ -74,7 +74,7 @@ static int pass_silent_rows(struct kv_inquiry *q)
     }
 }
 
-static int open_window(struct kv_inquiry *q, struct kv_walk w)
+static int open_window(struct kv_lookup *q, struct kv_walk w)
 {
     while (q->notes.count < KV_INQUIRY_KEYS_MAX) {
         struct history_row row;
@@ -88,7 +88,7 @@ static int open_window(struct kv_inquiry *q, struct kv_walk w)
     return 0;
 }
 
-static int read_evidence(struct kv_inquiry *q)
+static int read_evidence(struct kv_lookup *q)
 {
     struct kv_walk w = q->evidence;
     struct history_row row;
@@ -103,7 +103,7 @@ static int read_evidence(struct kv_inquiry *q)
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-static int fill_window(struct kv_inquiry *q, const struct kv_walk *from)
+static int fill_window(struct kv_lookup *q, const struct kv_walk *from)
 {
     int err = pass_silent_rows(q);
 
@@ -116,8 +116,8 @@ static int fill_window(struct kv_inquiry *q, const struct kv_walk *from)
     return err == 0 ? read_evidence(q) : err;
 }
 
-int kv_inquiry_ask(struct kv_inquiry *q, const struct kv_walk *from, struct history_place place, struct view key,
-                   struct key_note *out)
+int kv_lookup_ask(struct kv_lookup *q, const struct kv_walk *from, struct history_place place, struct view key,
+                  struct key_note *out)
 {
     const int err = history_place_compare(place, q->window_end) < 0 ? 0 : fill_window(q, from);
     const struct key_note *note = NULL;
@@ -129,7 +129,7 @@ int kv_inquiry_ask(struct kv_inquiry *q, const struct kv_walk *from, struct hist
     return 0;
 }
 
-void kv_inquiry_clear(struct kv_inquiry *q)
+void kv_lookup_clear(struct kv_lookup *q)
 {
     key_notes_clear(&q->notes);
 }

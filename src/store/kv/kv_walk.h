@@ -38,7 +38,7 @@ int kv_walk_take(struct kv_walk *w, struct history_row *out);
 /* A question about each key of a walk. The keys may be too many for memory. So it has notes only
  * for a window of them, and reads the evidence once for each window. Until it is asked it costs
  * nothing. */
-struct kv_inquiry {
+struct kv_lookup {
     struct kv_walk evidence;
     /* Changes the note of the row's key, for each row of the evidence. */
     void (*note)(const void *context, const struct kv_walk *w, const struct history_row *row, struct key_note *note);
@@ -50,8 +50,8 @@ struct kv_inquiry {
 
 /* The note for the next row of *from, which has that place and key. Later calls must be for the
  * same row or later ones. It ends the validity of rows. */
-int kv_inquiry_ask(struct kv_inquiry *q, const struct kv_walk *from, struct history_place place, struct view key,
-                   struct key_note *out);
-void kv_inquiry_clear(struct kv_inquiry *q);
+int kv_lookup_ask(struct kv_lookup *q, const struct kv_walk *from, struct history_place place, struct view key,
+                  struct key_note *out);
+void kv_lookup_clear(struct kv_lookup *q);
 
 #endif

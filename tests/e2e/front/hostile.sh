@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Twelve attacks by hostile clients on the ports for clients and for members. Each gets the right
 # answer, the members keep contact, the leader stays, and clients are served as soon as the attack
-# is over (TESTING 4f, H2 to H11). The election timeout is long, so that a busy machine causes no
+# is over (CATALOGUE H2 to H11). The election timeout is long, so that a busy machine causes no
 # leader change either.
 . "$(dirname "$0")/../lib.sh"
 begin 25

@@ -98,7 +98,7 @@ start "$sender" "${limits[@]}"
 eventually "the killed sender is back" 30 ready "$sender"
 eventually "and has caught up" 30 caught_up "$sender" "$last"
 
-# A receiver that is paused during the transfer (TESTING D9).
+# A receiver that is paused during the transfer (CATALOGUE D9).
 kill_until_missed 4
 equals "more writes" 3000 "$(put_many 1 stopped 1 3000)"
 start 4 "${limits[@]}"

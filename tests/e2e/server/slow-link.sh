@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A member behind a slow link that needs a snapshot, under load (TESTING D5): it gets one, though it
+# A member behind a slow link that needs a snapshot, under load (CATALOGUE D5): it gets one, though it
 # is killed during the transfer, and catches up; the leader stays.
 . "$(dirname "$0")/../lib.sh"
 begin 21

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A member that is paused (SIGSTOP) while it receives a snapshot holds no resources of the sender
-# (TESTING D9, rqlite#2642): clients and the other members do not notice, the sender can stop in an
+# (CATALOGUE D9, rqlite#2642): clients and the other members do not notice, the sender can stop in an
 # orderly way, and the member catches up when it continues.
 . "$(dirname "$0")/../lib.sh"
 begin 22

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Disks that fill up, of one member after the other: a leader without disk space transfers its
 # leadership to a member that has some, reads and deletes go on everywhere, and writes resume by
-# themselves (TESTING G5). Each member has a small file system of its own, which needs root.
+# themselves (CATALOGUE G5). Each member has a small file system of its own, which needs root.
 . "$(dirname "$0")/../lib.sh"
 begin 13
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A disk whose writes and syncs hang (TESTING B5, hashicorp/raft#503): a leader with such a disk
+# A disk whose writes and syncs hang (CATALOGUE B5, hashicorp/raft#503): a leader with such a disk
 # steps down, a follower with one disturbs nobody, and both continue when the disk does.
 # tests/raft/test_election.c checks after how many election timeouts it steps down.
 . "$(dirname "$0")/../lib.sh"

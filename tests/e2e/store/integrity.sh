@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A disk that returns other bytes than were written (TESTING A12), and stores that differ: the fault
+# A disk that returns other bytes than were written (CATALOGUE A12), and stores that differ: the fault
 # is found and reported, wrong data is not served, and a snapshot of the leader repairs it; at a
 # follower and at the leader. The hashes are equal after each failover (C11) and after each
 # installed snapshot (D8).

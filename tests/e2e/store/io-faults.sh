@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Each call on a member's files fails, in each way, during a script of 200 operations: the member
 # continues, or ends with status 1 and one clear line. After a restart it has all that it had
-# acknowledged (TESTING 4c2, A7, C9, G6).
+# acknowledged (CATALOGUE A7, C9, G6).
 #
 # These are some thousands of combinations, so a run tries a sample: IOFAULT_RUNS=N tries N (30),
 # and SEED=N chooses others; IOFAULT_RUNS=all tries all, and with IOFAULT_PART=2/4 the second

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Power cuts of one member, several, or all under load, on simulated disks that lose what was not
-# flushed: every acknowledged write is found afterwards (TESTING 4c3, A3, A5). A member whose
+# flushed: every acknowledged write is found afterwards (CATALOGUE A3, A5). A member whose
 # flushes do nothing must be detected.
 #
 # POWER_ROUNDS=N cuts N times (20): more than half of them in a cluster of three, the others in one

@@ -1,0 +1,372 @@
+#include "api/exchange/access.h"
+
+#include <stdio.h>
+
+#include "api/exchange/body.h"
+#include "api/exchange/query.h"
+#include "api/limits.h"
+#include "api/routes.h"
+#include "auth/credentials.h"
+#include "auth/inquiry.h"
+#include "auth/limits.h"
+#include "base/clock.h"
+#include "base/log_limit.h"
+#include "base/logger.h"
+#include "base/text.h"
+#include "front/body.h"
+#include "front/reply.h"
+#include "server/service/service_auth.h"
+
+#define A_TOKEN "a valid token in \"Authorization: Bearer TOKEN\" (curl -L drops it: use --location-trusted)"
+
+/* Writes the line, unless `limit` leaves it out; NULL: there is none. `reason` may be NULL. */
+static void log_request(const struct exchange *x, struct log_limit *limit, const char *event, const char *reason)
+{
+    char field[sizeof(struct why) + sizeof " reason=\"\""] = "";
+
+    if (limit != NULL && !log_limit_admits(limit, clock_now_ms(), 0))
+        return;
+    if (reason != NULL)
+        snprintf(field, sizeof field, " reason=\"%s\"", reason);
+    log_info("%s: user=%s address=%s status=%d%s method=%s path=%.*s", event, users_log_name(&x->user).text,
+             http_request_address(x->request), http_reply_status(x->request), field, method_names[x->head->method],
+             (int)x->head->path.size, (const char *)x->head->path.data);
+}
+
+static void log_refusal(const struct exchange *x, const char *reason)
+{
+    static struct log_limit limit = {.level = LOG_LEVEL_INFO, .subject = "refused requests"};
+
+    log_request(x, &limit, "request refused", reason);
+}
+
+/* ---- refusals ---- */
+
+static bool is_from_console(const struct exchange *x)
+{
+    return view_equal(x->head->fields.headers[HEADER_REQUESTED_WITH], view_of_text("raftd-console"));
+}
+
+/* A certificate does not help a client that sends a wrong token. */
+static bool certificate_would_do(const struct exchange *x)
+{
+    return users_have_certificates(x->api->users) && !x->user.has_token;
+}
+
+static const char *cause_of_challenge(const struct exchange *x)
+{
+    if (x->user.fault != NULL || x->user.is_certified)
+        return "bad_certificate";
+    if (!users_auth_enabled(x->api->users))
+        return "needs_certificate";
+    return certificate_would_do(x) ? "needs_token_or_certificate" : "needs_token";
+}
+
+/* A 401 needs a challenge, and HTTP has none for certificates. Basic makes a browser ask for a
+ * password: in vain where none counts, and on top of the console's own form. */
+static void add_challenge(struct exchange *x)
+{
+    const char *challenge = "Basic realm=\"raftd\", Bearer realm=\"raftd\"";
+
+    if (!users_auth_enabled(x->api->users))
+        challenge = "Certificate realm=\"raftd\"";
+    else if (is_from_console(x))
+        challenge = "Bearer realm=\"raftd\"";
+    http_reply_header(x->request, "WWW-Authenticate", challenge);
+    answer_add_cause(x->request, cause_of_challenge(x));
+}
+
+static const char *alternative_to_token(const struct exchange *x)
+{
+    return certificate_would_do(x) ? "a client certificate, or " : "";
+}
+
+/* False: certificates are not the reason, and nothing has been answered. */
+static bool refuse_certificate(struct exchange *x, const char *addition)
+{
+    struct why why;
+
+    if (!users_explain_certificate(x->api->users, &x->user, &why))
+        return false;
+    if (x->user.fault != NULL) /* only a new connection can bring another certificate */
+        x->request->reply.closes = true;
+    answer_error(x->request, 401, "unauthorized", "%s%s", why.text, addition);
+    log_refusal(x, why.text);
+    return true;
+}
+
+void access_ask_for_credentials(struct exchange *x)
+{
+    add_challenge(x);
+    if (refuse_certificate(x, ""))
+        return;
+    answer_error(x->request, 401, "unauthorized", "this needs %s" A_TOKEN, alternative_to_token(x));
+    log_refusal(x, NULL);
+}
+
+/* `challenge`: a header line, without its end, that asks a server for a MAC. */
+static void ask_for_secret(struct exchange *x, const char *challenge)
+{
+    add_challenge(x);
+    http_reply_line(x->request, challenge);
+    if (refuse_certificate(x, "; a server that joins needs only the members' -secret"))
+        return;
+    answer_error(x->request, 401, "unauthorized", "a server that joins needs the members' -secret, a client %s" A_TOKEN,
+                 alternative_to_token(x));
+    log_refusal(x, NULL);
+}
+
+/* Clears *reason. */
+static void forbid(struct exchange *x, struct bytes *reason)
+{
+    if (users_may(x->api->users, &x->user, RIGHT_STATUS, NO_KEY)) {
+        answer_error(x->request, 403, "forbidden", "%.*s", (int)reason->size, (const char *)reason->data);
+        log_refusal(x, NULL);
+    } else { /* the user has been removed */
+        access_ask_for_credentials(x);
+    }
+    bytes_clear(reason);
+}
+
+void access_forbid(struct exchange *x, enum right right, struct view key)
+{
+    struct bytes reason = {.limit = BYTES_NO_LIMIT};
+
+    users_explain(x->api->users, &x->user, right, key, &reason);
+    forbid(x, &reason);
+}
+
+void access_forbid_unnamed(struct exchange *x, enum right right, const char *keys)
+{
+    struct bytes reason = {.limit = BYTES_NO_LIMIT};
+
+    users_explain_unnamed(x->api->users, &x->user, right, keys, &reason);
+    forbid(x, &reason);
+}
+
+void access_note_right(struct exchange *x, enum right right)
+{
+    x->authority = right == RIGHT_ADMIN && users_need_credentials(x->api->users) ? AUTHORITY_ADMIN : AUTHORITY_NONE;
+}
+
+/* ---- inquiries ---- */
+
+/* A route for anybody looks at no proof, so its requests are counted and logged without a user. */
+struct new_request access_describe(const struct exchange *x)
+{
+    if (x->action->access == FOR_ANYBODY)
+        return (struct new_request){.access = FOR_ANYBODY};
+    return (struct new_request){.credentials = x->head->fields.headers[HEADER_AUTHORIZATION],
+                                .certificate = http_request_certificate(x->request),
+                                .ip = http_request_ip(x->request),
+                                .access = x->action->access};
+}
+
+static void begin_again(struct http_request *request)
+{
+    struct exchange *x = request->state;
+
+    x->begin_again(x);
+}
+
+static void refuse_password_for_now(struct http_request *request)
+{
+    answer_error(request, 503, "busy", "too many logins are waiting or have failed: retry later, or use a token");
+}
+
+static void on_inquiry_ended(void *exchange, enum password_outcome outcome, const char *token)
+{
+    struct exchange *x = exchange;
+
+    if (outcome == PASSWORD_DONE)
+        (void)users_find(x->api->users, view_of_text(token), &x->user);
+    http_request_resume(x->request, outcome == PASSWORD_BUSY ? refuse_password_for_now : begin_again);
+}
+
+static void abandon_inquiry(struct http_request *request)
+{
+    struct exchange *x = request->state;
+
+    inquiry_abandon(x->inquiry);
+}
+
+bool access_inquire(struct exchange *x)
+{
+    static const struct http_deferral for_inquiry = {.abandon = abandon_inquiry};
+    const struct new_request request = access_describe(x);
+
+    if (x->has_inquired)
+        return false;
+    x->inquiry = request_inquire(x->api, &request, &x->user, on_inquiry_ended, x);
+    if (x->inquiry == NULL)
+        return false;
+    x->has_inquired = true;
+    stopwatch_switch(&x->request->stopwatch, TIME_QUEUE, clock_now_us());
+    http_request_defer(x->request, &for_inquiry);
+    return true;
+}
+
+/* Strangers do not get here, so these rounds need no pause. */
+void access_catch_up(struct exchange *x)
+{
+    struct service_result ignored; /* the handler may still need its own */
+
+    if (!x->has_inquired && service_auth_may_lag(x->api->node))
+        service_scan_barrier(x->api->node, SERVICE_LINEARIZABLE, INQUIRY_WAIT_MS, &ignored);
+    x->has_inquired = true;
+}
+
+/* ---- rights ---- */
+
+static bool has_right(const struct exchange *x, struct asked_right asked)
+{
+    if (asked.is_prefix)
+        return users_may(x->api->users, &x->user, asked.right, asked.key);
+    return users_may_key(x->api->users, &x->user, asked.right, asked.key);
+}
+
+/* Checks have come on since the request began, and a worker cannot check its password. */
+static bool has_unchecked_password(const struct exchange *x)
+{
+    struct credentials credentials;
+
+    if (!x->began_unchecked || !users_have_passwords(x->api->users) ||
+        users_may(x->api->users, &x->user, RIGHT_STATUS, NO_KEY))
+        return false;
+    credentials_parse(x->head->fields.headers[HEADER_AUTHORIZATION], &credentials);
+    return credentials.name.size > 0;
+}
+
+static bool grant(struct exchange *x, struct asked_right asked)
+{
+    x->asked = asked;
+    access_note_right(x, asked.right);
+    return true;
+}
+
+static bool may(struct exchange *x, struct asked_right asked)
+{
+    if (has_right(x, asked))
+        return grant(x, asked);
+    if (http_request_is_in_worker(x->request))
+        access_catch_up(x);
+    else if (access_inquire(x))
+        return false;
+    if (has_right(x, asked))
+        return grant(x, asked);
+    if (has_unchecked_password(x))
+        answer_error(x->request, 503, "busy", "checks of users have just been switched on: try again");
+    else
+        access_forbid(x, asked.right, asked.key);
+    return false;
+}
+
+bool access_may(struct exchange *x, enum right right, struct view prefix)
+{
+    return may(x, (struct asked_right){.right = right, .key = prefix, .is_prefix = true});
+}
+
+bool access_may_key(struct exchange *x, enum right right, struct view key)
+{
+    return may(x, (struct asked_right){.right = right, .key = key, .is_prefix = false});
+}
+
+bool access_still_holds(struct exchange *x)
+{
+    if (x->users_version == users_version(x->api->users) || x->action->access == FOR_ANYBODY)
+        return true;
+    return may(x, x->asked);
+}
+
+/* ---- servers ---- */
+
+/* A server proves that it has -secret by a MAC of the request, with its body. */
+static bool find_mac(const struct exchange *x, struct view *mac)
+{
+    *mac = x->head->fields.headers[HEADER_AUTHORIZATION];
+    return text_skip(mac, "Raftd ");
+}
+
+bool access_has_mac(const struct exchange *x)
+{
+    struct view mac;
+
+    return find_mac(x, &mac);
+}
+
+bool access_awaits_body(const struct exchange *x)
+{
+    return access_has_mac(x) && http_body_is_pending(x->request);
+}
+
+bool access_has_secret(struct exchange *x)
+{
+    const struct view method = view_of_text(method_names[x->head->method]);
+    const struct view path_and_query = view_of_text((const char *)x->head->path.data);
+    char challenge[SERVICE_CHALLENGE_MAX] = "";
+    struct view mac;
+
+    if (find_mac(x, &mac) && !body_receive(x, (struct body_limit){.bytes = SIGNED_BODY_MAX_BYTES}))
+        return false;
+    if (service_knows_secret(x->api->node, method, path_and_query, x->request->body.received, mac, challenge)) {
+        x->authority = AUTHORITY_SECRET;
+        return true;
+    }
+    ask_for_secret(x, challenge);
+    return false;
+}
+
+/* ---- administrators ---- */
+
+/* The method says nothing, since a GET changes the members in the profile balsa. */
+static bool may_have_changed_something(const struct exchange *x)
+{
+    const int status = http_reply_status(x->request);
+    bool is_dry_run = false;
+
+    if (x->action->parameters != NULL) /* other routes ignore what they do not know */
+        (void)query_flag(x->head->query, "dry-run", &is_dry_run);
+    if (is_dry_run)
+        return false;
+    return status / 100 == 2 || status == 504; /* the outcome of the latter is unknown */
+}
+
+void access_log_authority(const struct exchange *x)
+{
+    static struct log_limit without_change = {.level = LOG_LEVEL_INFO, .subject = "administrative requests"};
+    struct log_limit *limit = NULL;
+
+    if (x->authority != AUTHORITY_NONE && !may_have_changed_something(x))
+        limit = &without_change;
+    if (x->action->type == PLAIN_ACTIVITY) /* it changes nothing, and comes every two seconds */
+        return;
+    switch (x->authority) {
+    case AUTHORITY_NONE:
+        break;
+    case AUTHORITY_ADMIN:
+        log_request(x, limit, "request of an administrator", NULL);
+        break;
+    case AUTHORITY_SECRET:
+        log_request(x, limit, "request of a server", NULL);
+        break;
+    }
+}
+
+static bool may_read_all_keys(const struct exchange *x)
+{
+    if (!users_auth_enabled(x->api->users) && !service_auth_is_known(x->api->node))
+        return false;
+    return users_may(x->api->users, &x->user, RIGHT_READ, ALL_KEYS);
+}
+
+void access_fit_hash(const struct exchange *x, struct service_status *status)
+{
+    struct content_hash hash = {.kind = CONTENT_OF_STORE, .at = status->store_hash_index, .value = status->store_hash};
+
+    /* The port of -metrics gives out no key, even where the other ports admit every client. */
+    if (x->action->access != FOR_ANYBODY && may_read_all_keys(x))
+        return;
+    if (!service_hide_hash(x->api->node, &hash))
+        status->store_hash_index = 0;
+    status->store_hash = hash.value;
+}

@@ -1,0 +1,16 @@
+/* user_limits.h -- holds the requests of the plain API to their user's limits
+ * (auth/throttle.h). Only the event loop's thread may call these functions. */
+#ifndef API_EXCHANGE_USER_LIMITS_H
+#define API_EXCHANGE_USER_LIMITS_H
+
+#include <stdbool.h>
+
+#include "api/exchange/exchange.h"
+
+/* Before the handler. False: the request is deferred. It gets 429 at the next tick, or begins
+ * again if it turns out to be a release. */
+bool user_limits_admit(struct exchange *x);
+/* When the request has ended. */
+void user_limits_settle(struct exchange *x);
+
+#endif

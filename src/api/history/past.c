@@ -1,0 +1,36 @@
+#include "api/history/past.h"
+
+#include "api/exchange/query.h"
+#include "base/text.h"
+#include "front/reply.h"
+
+bool past_take_moment(struct exchange *x, const char *name, struct service_moment *out)
+{
+    struct view value;
+    struct why why;
+
+    if (!text_query(x->head->query, name, &value)) {
+        *out = (struct service_moment){.kind = MOMENT_PRESENT};
+        return true;
+    }
+    if (query_moment(value, out, &why) == 0)
+        return true;
+    answer_invalid(x->request, "%s takes a revision or a time: %s", name, why.text);
+    return false;
+}
+
+bool past_take_revision(struct exchange *x, const char *name, uint64_t *out)
+{
+    if (query_number(x->head->query, name, INT64_MAX, out) == 0)
+        return true;
+    answer_invalid(x->request, "%s takes a revision from 1, in digits without quotes", name);
+    return false;
+}
+
+void past_add_header(struct exchange *x)
+{
+    const struct service_result *result = &x->scratch->result;
+
+    if (result->code == SERVICE_OK || result->code == SERVICE_NOT_FOUND)
+        http_reply_number(x->request, "Raftd-At", result->at);
+}

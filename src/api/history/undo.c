@@ -1,0 +1,337 @@
+/* POST /undo: puts the keys of a revision or of prefixes back as they were, at one new revision.
+ *
+ * The leader first works out a plan. That shows the keys, whose rights are checked here, and is the
+ * answer to a dry run. If other writes have outdated it when its entry is applied, the entry
+ * changes nothing, and the request begins again with a new plan. */
+#include <inttypes.h>
+
+#include "api/exchange/access.h"
+#include "api/exchange/body.h"
+#include "api/exchange/query.h"
+#include "api/exchange/refusal.h"
+#include "api/handlers.h"
+#include "api/history/filter_query.h"
+#include "api/history/past.h"
+#include "api/limits.h"
+#include "server/service/service_history.h"
+#include "wire/key.h"
+#include "wire/pairs.h"
+
+/* The first keys of one action, as the items of a JSON array. */
+struct named_keys {
+    struct bytes items;
+    unsigned count;
+    size_t size_in_text; /* of the first UNDO_IN_TEXT_MAX items */
+};
+
+struct undo_request {
+    struct exchange *x;
+    struct filter_query choice;
+    struct service_undo undo;
+    uint64_t diff_keys_max; /* 0: no values are asked for */
+
+    /* Of the present plan. */
+    struct service_undo_plan plan;
+    struct named_keys named[UNDO_ACTIONS];
+    struct bytes diff; /* the items of a JSON array */
+    uint64_t diff_keys;
+    bool may_fill;
+    bool checks_each_key; /* the user's rights do not cover all that it may have */
+    bool is_forbidden;
+    bool has_unreadable_key;
+};
+
+/* ---- the plan ---- */
+
+/* Ends the object that is open. */
+static void append_value(struct bytes *out, struct view value)
+{
+    pairs_append_value(out, &(struct pairs_value){.value = value}, SIZE_MAX);
+    out->size--; /* the line goes on */
+}
+
+/* As the line that the history will have of the change. */
+static void note_values(struct undo_request *u, const struct undone_key *k)
+{
+    struct bytes *out = &u->diff;
+
+    if (u->diff_keys == u->diff_keys_max || out->size >= UNDO_DIFF_MAX_BYTES)
+        return;
+    bytes_append_text(out, u->diff_keys == 0 ? "{\"key\":\"" : ",{\"key\":\"");
+    u->diff_keys++;
+    key_encode(out, k->key);
+    bytes_append_char(out, '"');
+    if (record_exists(&k->now)) {
+        bytes_printf(out, ",\"previous\":{\"etag\":%" PRIu64, k->now.revision);
+        append_value(out, k->now.value);
+    }
+    if (record_exists(&k->then))
+        append_value(out, k->then.value);
+    else
+        bytes_append_text(out, ",\"deleted\":true}");
+}
+
+static void name_key(struct named_keys *named, struct view key)
+{
+    if (named->count == UNDO_NAMED_MAX)
+        return;
+    bytes_append_text(&named->items, named->count == 0 ? "\"" : ",\"");
+    key_encode(&named->items, key);
+    bytes_append_char(&named->items, '"');
+    named->count++;
+    if (named->count <= UNDO_IN_TEXT_MAX)
+        named->size_in_text = named->items.size;
+}
+
+static void note_key(void *request, enum undo_action action, const struct undone_key *k)
+{
+    struct undo_request *u = request;
+
+    if (u->checks_each_key && !u->is_forbidden)
+        u->is_forbidden = !users_may_key(u->x->api->users, &u->x->user, RIGHT_WRITE, k->key);
+    if (u->checks_each_key && !u->has_unreadable_key)
+        u->has_unreadable_key = !users_may_key(u->x->api->users, &u->x->user, RIGHT_READ, k->key);
+    name_key(&u->named[action], k->key);
+    if (action == UNDO_RESTORE || action == UNDO_DELETE)
+        note_values(u, k);
+}
+
+static void forget_plan(struct undo_request *u)
+{
+    service_undo_plan_clear(&u->plan);
+    bytes_clear(&u->diff);
+    bytes_init(&u->diff, BYTES_NO_LIMIT);
+    u->diff_keys = 0;
+    for (size_t i = 0; i < sizeof u->named / sizeof u->named[0]; i++) {
+        bytes_clear(&u->named[i].items);
+        u->named[i] = (struct named_keys){.items.limit = BYTES_NO_LIMIT};
+    }
+}
+
+/* Names the first keys in the text, too, as that is all that curl shows by default. */
+static void refuse_changed(struct undo_request *u)
+{
+    const struct named_keys *named = &u->named[UNDO_CHANGED];
+    const uint64_t changed = u->plan.effect.keys[UNDO_CHANGED];
+    const uint64_t since = u->undo.scope == UNDO_PREFIX ? u->undo.seen : u->undo.revision;
+    struct bytes text = {.limit = BYTES_NO_LIMIT}, fields = {.limit = BYTES_NO_LIMIT};
+    /* The floor's own changes are kept, but not the state of all keys before them. */
+    const bool reaches_before = u->undo.scope == UNDO_REVISION && since > u->x->scratch->result.metadata.floor;
+
+    bytes_printf(&text, "raftd: nothing was undone, as %" PRIu64 " %s changed since revision %" PRIu64 ": ", changed,
+                 changed == 1 ? "key has" : "keys have", since);
+    bytes_append(&text, named->items.data, named->size_in_text);
+    bytes_append_text(&text, changed > UNDO_IN_TEXT_MAX ? " and more; " : "; ");
+    if (u->undo.scope == UNDO_PREFIX)
+        bytes_append_text(&text, "look at a new dry run, or leave out seen");
+    else if (reaches_before)
+        bytes_printf(&text, "POST /undo?prefix=P&to=%" PRIu64 " undoes the later changes, too", since - 1);
+    else
+        bytes_printf(
+            &text, "the history begins there, and GET /history/?revision=%" PRIu64 "&previous has the values before it",
+            since);
+    bytes_append_char(&text, '\0');
+    bytes_printf(&fields, ",\"changed\":%" PRIu64 ",\"changed_keys\":[", changed);
+    bytes_append(&fields, named->items.data, named->items.size);
+    bytes_append_char(&fields, ']');
+    if (reaches_before)
+        bytes_printf(&fields, ",\"to\":%" PRIu64, since - 1);
+    answer_error_as(u->x->request, &(struct error_answer){.status = 409,
+                                                          .code = "changed",
+                                                          .text = (const char *)text.data,
+                                                          .fields = bytes_view(&fields),
+                                                          .stamp = &u->x->scratch->result.stamp});
+    bytes_clear(&text);
+    bytes_clear(&fields);
+}
+
+/* False: the request is answered. A user without the right to one of the keys learns nothing about
+ * any of them. */
+static bool make_plan(struct undo_request *u)
+{
+    struct exchange *x = u->x;
+
+    forget_plan(u);
+    u->checks_each_key = !users_may(x->api->users, &x->user, RIGHT_WRITE, u->undo.prefix) ||
+                         !users_may(x->api->users, &x->user, RIGHT_READ, u->undo.prefix);
+    service_undo_plan(x->api->node, &u->undo, note_key, u, &u->plan, &x->scratch->result);
+    if (!result_is_ok(x, OPERATION_WRITE))
+        return false;
+    if (u->is_forbidden) {
+        access_forbid_unnamed(x, RIGHT_WRITE, "every key that this would undo");
+        return false;
+    }
+    if (u->has_unreadable_key) {
+        access_forbid_unnamed(x, RIGHT_READ, "every key that the answer would name");
+        return false;
+    }
+    if (u->plan.effect.keys[UNDO_CHANGED] > 0) {
+        refuse_changed(u);
+        return false;
+    }
+    return true;
+}
+
+/* ---- the answer ---- */
+
+static void append_keys(struct bytes *out, const char *name, const struct named_keys *named)
+{
+    bytes_printf(out, ",\"%s\":[", name);
+    bytes_append(out, named->items.data, named->items.size);
+    bytes_append_char(out, ']');
+}
+
+static void answer_undo(struct undo_request *u, const struct undo_plan *effect)
+{
+    const struct service_result *result = &u->x->scratch->result;
+    struct bytes *out = &u->x->scratch->text;
+
+    bytes_reset(out);
+    bytes_printf(out, "{\"revision\":%" PRIu64, result->store_revision);
+    if (u->undo.scope == UNDO_PREFIX) {
+        past_add_header(u->x);
+        bytes_printf(out, ",\"to\":%" PRIu64, result->at);
+    }
+    bytes_printf(out, ",\"restored\":%" PRIu64 ",\"deleted\":%" PRIu64 ",\"skipped\":%" PRIu64,
+                 effect->keys[UNDO_RESTORE], effect->keys[UNDO_DELETE], effect->keys[UNDO_SKIP]);
+    if (u->undo.is_dry_run) {
+        append_keys(out, "restored_keys", &u->named[UNDO_RESTORE]);
+        append_keys(out, "deleted_keys", &u->named[UNDO_DELETE]);
+    }
+    append_keys(out, "skipped_keys", &u->named[UNDO_SKIP]);
+    if (u->undo.user.size > 0) {
+        bytes_printf(out, ",\"left\":%" PRIu64, effect->keys[UNDO_LEAVE]);
+        append_keys(out, "left_keys", &u->named[UNDO_LEAVE]);
+    }
+    if (u->may_fill)
+        bytes_append_text(out, ",\"may_fill\":true");
+    if (u->diff_keys_max > 0) {
+        bytes_append_text(out, ",\"diff\":[");
+        bytes_append(out, u->diff.data, u->diff.size);
+        bytes_append_char(out, ']');
+    }
+    bytes_append_text(out, "}\n");
+    answer_send(u->x->request,
+                &(struct answer){.status = 200, .type = TYPE_JSON, .body = bytes_view(out), .stamp = &result->stamp});
+}
+
+/* False: the plan was outdated, and the request is not answered. */
+static bool follow_plan(struct undo_request *u)
+{
+    struct service_result *result = &u->x->scratch->result;
+    const struct origin origin = exchange_origin(u->x);
+    struct undo_plan effect = u->plan.effect;
+    const bool changes_keys = effect.keys[UNDO_RESTORE] > 0 || effect.keys[UNDO_DELETE] > 0;
+
+    if (changes_keys && u->undo.is_dry_run) {
+        const enum service_undo_room room = service_undo_room(u->x->api->node, &u->plan);
+
+        u->may_fill = room == UNDO_MAY_FILL;
+        if (room == UNDO_LACKS_ROOM)
+            result->code = SERVICE_NO_SPACE;
+    } else if (changes_keys) {
+        service_undo(u->x->api->node, &u->plan, &origin, result);
+        if (result->code == SERVICE_CONDITION_FAILED)
+            return false;
+        effect.keys[UNDO_RESTORE] = result->applied.restored;
+        effect.keys[UNDO_DELETE] = result->applied.deleted;
+        effect.keys[UNDO_SKIP] = result->applied.skipped;
+    }
+    if (result_is_ok(u->x, OPERATION_WRITE))
+        answer_undo(u, &effect);
+    return true;
+}
+
+static void run(struct undo_request *u)
+{
+    for (unsigned plans = 0; plans < UNDO_PLANS_MAX; plans++)
+        if (!make_plan(u) || follow_plan(u))
+            return;
+    answer_error(u->x->request, 429, "busy",
+                 "other clients change these keys faster than the undo is planned, nothing was changed: try again");
+}
+
+/* ---- the request ---- */
+
+static bool take_revision(struct exchange *x, struct service_undo *undo)
+{
+    static const char *const of_prefix[] = {"prefix", "to", "all", "by", "seen"};
+
+    for (size_t i = 0; i < sizeof of_prefix / sizeof of_prefix[0]; i++) {
+        if (query_has(x->head->query, of_prefix[i])) {
+            answer_invalid(x->request, "revision takes no %s: undo either revision=N, or prefix=P&to=AT", of_prefix[i]);
+            return false;
+        }
+    }
+    undo->scope = UNDO_REVISION;
+    return past_take_revision(x, "revision", &undo->revision);
+}
+
+static bool take_prefixes(struct exchange *x, struct filter_query *choice, struct service_undo *undo)
+{
+    bool all = false;
+
+    if (!filter_query_take_prefixes(x, choice) || !exchange_flag(x, "all", &all) ||
+        !filter_query_take_user(x, "by", choice))
+        return false;
+    if (!past_take_moment(x, "to", &undo->to) || !past_take_revision(x, "seen", &undo->seen))
+        return false;
+    if (undo->to.kind == MOMENT_PRESENT) {
+        answer_invalid(x->request, "say what to undo: ?revision=N, or ?prefix=P&to=AT with a revision or a time");
+        return false;
+    }
+    if (choice->has_all_keys && !all) {
+        answer_invalid(x->request, "name the keys: prefix=P for those that begin with P, or all");
+        return false;
+    }
+    undo->scope = UNDO_PREFIX;
+    undo->prefix = choice->rows.prefix;
+    undo->more_prefixes = choice->rows.more_prefixes;
+    undo->user = choice->rows.user;
+    return filter_query_is_allowed(x, RIGHT_WRITE, choice) && filter_query_is_allowed(x, RIGHT_READ, choice);
+}
+
+static bool take_diff(struct exchange *x, struct undo_request *u)
+{
+    bool has_diff = false;
+
+    if (!exchange_flag(x, "diff", &has_diff))
+        return false;
+    if (has_diff && !u->undo.is_dry_run) {
+        answer_invalid(x->request, "diff is for a dry run: add dry-run");
+        return false;
+    }
+    if (!has_diff && query_has(x->head->query, "limit")) {
+        answer_invalid(x->request, "limit is for diff: an undo changes all of its keys, or none");
+        return false;
+    }
+    u->diff_keys_max = has_diff ? UNDO_DIFF_KEYS_DEFAULT : 0;
+    return exchange_limit(x, &u->diff_keys_max);
+}
+
+static bool take_request(struct exchange *x, struct undo_request *u)
+{
+    if (body_is_announced(x)) { /* "curl -d dry-run" must not undo */
+        answer_invalid(x->request, "POST /undo takes no body: parameters follow the ?");
+        return false;
+    }
+    if (exchange_has_condition(x)) {
+        answer_invalid(x->request, "If-Match and If-None-Match are for one key: an undo of a prefix takes seen=N");
+        return false;
+    }
+    if (!exchange_flag(x, "dry-run", &u->undo.is_dry_run) || !take_diff(x, u))
+        return false;
+    if (query_has(x->head->query, "revision"))
+        return take_revision(x, &u->undo);
+    return take_prefixes(x, &u->choice, &u->undo);
+}
+
+void api_undo_post(struct exchange *x)
+{
+    struct undo_request u = {.x = x};
+
+    if (take_request(x, &u))
+        run(&u);
+    forget_plan(&u);
+    filter_query_clear(&u.choice);
+}

@@ -1,0 +1,108 @@
+/* POST /db/ with Content-Type: application/x-ndjson: writes many keys, given as lines like those of
+ * a listing (pairs.h).
+ *
+ * - The lines are written in order and in batches. Each batch is atomic, the request is not. Every
+ *   answer but a redirection has Raftd-Written: the number of lines, from the first, that are
+ *   written. An error names the next line, from which the client can continue.
+ * - "etag" and unknown fields are ignored. If a key is repeated, its last value counts. Empty lines
+ *   count as lines.
+ * - 413 refers to a single value. The body may have any length: it is not kept.
+ * - Content-Type is required: a body without it was probably meant for a key that is missing in the
+ *   path. */
+#include "api/kv/bulk.h"
+
+#include <jansson.h>
+#include <string.h>
+
+#include "api/exchange/access.h"
+#include "api/exchange/body.h"
+#include "api/exchange/refusal.h"
+#include "api/handlers.h"
+#include "front/reply.h"
+#include "net/http_list.h"
+#include "server/service/limits.h"
+#include "wire/pairs.h"
+#include "wire/reader.h"
+
+#define COMMAND "curl -L -H 'Content-Type: application/x-ndjson' --data-binary @FILE .../db/"
+
+/* Hands the lines to the service, up to the first that is invalid or cannot be written. False: that
+ * is *pair, which the user may not write. */
+static bool submit_lines(struct exchange *x, struct reader *in, struct service_bulk *bulk, struct record *pair)
+{
+    while (pairs_read_bulk(in, (size_t)x->api->options.max_value_size, pair)) {
+        if (!users_may_key(x->api->users, &x->user, RIGHT_WRITE, pair->key))
+            return false;
+        if (!service_bulk_set(bulk, pair, in->line))
+            break;
+    }
+    return true;
+}
+
+/* The lines before an invalid one are written nevertheless. */
+static void write_lines(struct exchange *x, struct service_bulk *bulk)
+{
+    struct service_result *result = &x->scratch->result;
+    struct body_stream body = {.x = x, .limit.bytes = UINT64_MAX};
+    struct reader *in = body_stream_reader(&body);
+    struct record last_pair;
+    const bool is_allowed = submit_lines(x, in, bulk, &last_pair);
+    uint64_t written = 0;
+
+    service_bulk_close(bulk, &written, result);
+    http_reply_number(x->request, "Raftd-Written", written);
+    if (in->err == ERR_CLOSED) {
+        body_stream_refuse(&body);
+    } else if (result->code != SERVICE_OK) {
+        refuse_from_line(x, written + 1);
+    } else if (!is_allowed) {
+        access_forbid(x, RIGHT_WRITE, last_pair.key);
+    } else if (in->err == ERR_TOO_LONG) {
+        refuse_value_of_line(x, in->line);
+    } else if (in->err != 0) {
+        answer_invalid(x->request, "%s%s", in->fault.text, written > 0 ? "; the lines before it were written" : "");
+    } else {
+        answer_json(x->request, 200,
+                    json_pack("{s:I, s:I}", "written", (json_int_t)in->count, "index", (json_int_t)result->stamp.index),
+                    &result->stamp);
+    }
+    reader_free(in);
+}
+
+static bool is_type_of_lines(struct view content_type)
+{
+    static const char *const types[] = {TYPE_NDJSON, "application/ndjson", "application/jsonl",
+                                        "application/x-jsonlines", "application/jsonlines"};
+
+    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++)
+        if (http_list_has(content_type, types[i]))
+            return true;
+    return false;
+}
+
+void api_bulk_write(struct exchange *x)
+{
+    struct service_bulk *bulk = NULL;
+
+    if (x->head->method != METHOD_POST || !is_type_of_lines(x->head->fields.headers[HEADER_CONTENT_TYPE])) {
+        answer_invalid(x->request, "there is no key after /db/. Lines of JSON with a key each are written by " COMMAND);
+        return;
+    }
+    service_bulk_open(x->api->node, exchange_origin(x), SERVICE_DEADLINE_MS, &bulk, &x->scratch->result);
+    if (result_is_ok(x, OPERATION_WRITE))
+        write_lines(x, bulk);
+}
+
+static bool ends_with(struct view name, const char *ending)
+{
+    size_t size = strlen(ending);
+
+    return name.size > size && memcmp(name.data + name.size - size, ending, size) == 0;
+}
+
+const char *bulk_hint(struct view path)
+{
+    if (!ends_with(path, ".jsonl") && !ends_with(path, ".ndjson"))
+        return "";
+    return ". curl -T FILE .../db/ writes a file as one key, with its name. This writes a key for each line: " COMMAND;
+}

@@ -1,0 +1,246 @@
+#include "api/kv/watch_lines.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/exchange/exchange.h"
+#include "api/limits.h"
+#include "api_common/feed.h"
+#include "api_common/watches.h"
+#include "base/check.h"
+#include "base/clock.h"
+#include "wire/changes.h"
+#include "wire/pairs.h"
+
+struct watcher {
+    struct watch watch;
+    struct api_context *api;
+    struct stream *stream;
+    struct user user;
+    struct meter *meter;
+    char ip[ADDRESS_IP_MAX];
+    uint64_t progress_ms; /* when the revision is sent even without a change */
+    bool is_to_end;       /* at the next revision: the server stops, or has no leader */
+    bool has_ended;       /* the present piece is the last */
+    bool is_broken;       /* it has ended where no stream may: within a line or a revision */
+    /* How much of a value it has sent; 0: it is between lines. The feed keeps the value. */
+    struct pairs_value line;
+    uint8_t prefix[];
+};
+
+void watch_lines_append_revision(struct bytes *out, uint64_t index)
+{
+    bytes_printf(out, "{\"revision\":%" PRIu64 "}\n", index);
+}
+
+static struct feed *feed_of(const struct watcher *w)
+{
+    return &w->api->watches.feed;
+}
+
+static bool is_allowed(const struct watcher *w)
+{
+    return users_may(w->api->users, &w->user, RIGHT_READ, w->watch.keys.prefix);
+}
+
+static bool progress_is_due(const struct watcher *w)
+{
+    return w->is_to_end || w->api->loop->now_ms >= w->progress_ms;
+}
+
+static void postpone_progress(struct watcher *w)
+{
+    w->progress_ms = w->api->loop->now_ms + w->api->options.watch_progress_ms;
+}
+
+/* ---- lines ---- */
+
+static bool is_within_line(const struct watcher *w)
+{
+    return w->line.sent > 0;
+}
+
+static void append_value(struct watcher *w, const struct key_change *change, struct bytes *out)
+{
+    w->line.value = change->record.value;
+    if (pairs_append_value(out, &w->line, WATCH_PIECE_BYTES))
+        w->line = (struct pairs_value){.sent = 0};
+    else
+        feed_put_back(feed_of(w), &w->watch);
+}
+
+static void append_change(struct watcher *w, const struct key_change *change, struct bytes *out)
+{
+    if (!is_within_line(w))
+        pairs_append_head(out, &change->record);
+    switch (change->kind) {
+    case KEY_SET:
+        append_value(w, change, out);
+        break;
+    case KEY_DELETED:
+        bytes_append_text(out, ",\"deleted\":true}\n");
+        break;
+    case KEY_EXPIRED:
+        bytes_append_text(out, ",\"deleted\":true,\"expired\":true}\n");
+        break;
+    }
+}
+
+static void append_revision(struct watcher *w, struct bytes *out)
+{
+    watch_lines_append_revision(out, w->watch.index);
+    postpone_progress(w);
+    w->has_ended = w->is_to_end;
+}
+
+static void append_gone(struct watcher *w, struct bytes *out)
+{
+    const struct metadata metadata = feed_reach(feed_of(w)).metadata;
+
+    w->has_ended = true;
+    w->is_broken = is_within_line(w);
+    bytes_printf(out, "{\"gone\":true,\"floor\":%" PRIu64 "}\n", metadata.floor);
+}
+
+static void note_waiting(struct watcher *w, struct bytes *out)
+{
+    if (w->watch.open == 0) {
+        if (progress_is_due(w))
+            append_revision(w, out);
+    } else if (watches_are_cut_off(&w->api->watches)) {
+        /* The rest of the revision may never come. */
+        w->has_ended = true;
+        w->is_broken = true;
+    }
+}
+
+/* Appends the line for the next result of the feed, if it has one. */
+static enum feed_result append_next(struct watcher *w, struct bytes *out)
+{
+    struct key_change change;
+    const enum feed_result result = feed_next(feed_of(w), &w->watch, &change);
+
+    switch (result) {
+    case FEED_CHANGE:
+        append_change(w, &change, out);
+        break;
+    case FEED_REVISION:
+        append_revision(w, out);
+        break;
+    case FEED_SKIPPED:
+    case FEED_IDLE:
+        if (w->watch.open == 0 && progress_is_due(w))
+            append_revision(w, out);
+        break;
+    case FEED_WAITING:
+        note_waiting(w, out);
+        break;
+    case FEED_GONE:
+        append_gone(w, out);
+        break;
+    }
+    return result;
+}
+
+/* ---- pieces ---- */
+
+/* Returns whether the feed has more for the watch at once. */
+static bool make_piece(struct watcher *w, uint64_t until_us, struct bytes *out)
+{
+    const bool may_read = is_allowed(w);
+
+    /* A line that does not fit fills the piece, so no other follows it. */
+    while (out->size < WATCH_PIECE_BYTES && !w->has_ended) {
+        enum feed_result result;
+
+        if (!may_read && !is_within_line(w)) {
+            w->has_ended = true;
+            break;
+        }
+        result = append_next(w, out);
+        if (result == FEED_IDLE || result == FEED_WAITING)
+            return false;
+        if (result != FEED_CHANGE && clock_now_us() >= until_us)
+            break;
+    }
+    return true;
+}
+
+static void serve(struct watch *watch, uint64_t until_us)
+{
+    struct watcher *w = watch->owner;
+    struct bytes *piece = &w->api->scratch->text;
+    bool has_more;
+
+    if (!stream_is_ready(w->stream))
+        return;
+    bytes_reset(piece);
+    has_more = make_piece(w, until_us, piece);
+    if (w->is_broken)
+        stream_abort(w->stream);
+    else if (w->has_ended)
+        stream_send_last(w->stream, bytes_view(piece));
+    else if (piece->size > 0 || has_more) /* an empty piece has `drained` called again */
+        stream_send(w->stream, bytes_view(piece));
+}
+
+/* ---- the stream ---- */
+
+static struct watch_client client_of(const struct watch *watch)
+{
+    const struct watcher *w = watch->owner;
+
+    return (struct watch_client){.api = "plain", .ip = w->ip, .user = w->user.name};
+}
+
+static void *begin(struct http_request *request, struct stream *stream)
+{
+    struct exchange *x = request->state;
+    struct watcher *w = xcalloc(1, sizeof *w + x->key.size);
+
+    memcpy(w->prefix, x->key.data, x->key.size);
+    w->watch.owner = w;
+    w->watch.serve = serve;
+    w->watch.client = client_of;
+    w->watch.keys = (struct watched_keys){view_of(w->prefix, x->key.size), KEY_SPAN_ALL};
+    w->watch.index = x->watch_since;
+    w->api = x->api;
+    w->stream = stream;
+    w->user = x->user;
+    w->meter = x->watch_meter;
+    x->watch_meter = NULL;
+    snprintf(w->ip, sizeof w->ip, "%s", http_request_ip(request));
+    postpone_progress(w);
+    watches_add(&w->api->watches, &w->watch);
+    return w;
+}
+
+static void drained(void *watcher)
+{
+    struct watcher *w = watcher;
+
+    feed_make_due(feed_of(w), &w->watch);
+}
+
+static void tick(void *watcher)
+{
+    struct watcher *w = watcher;
+    const bool server_stops = atomic_load(&w->api->http->stage) != HTTP_SERVING;
+
+    w->is_to_end = server_stops || watches_are_cut_off(&w->api->watches);
+    if (progress_is_due(w) || !is_allowed(w))
+        feed_make_due(feed_of(w), &w->watch);
+}
+
+static void end(void *watcher)
+{
+    struct watcher *w = watcher;
+
+    watches_remove(&w->api->watches, &w->watch);
+    throttle_close_watch(w->meter);
+    free(w);
+}
+
+const struct stream_protocol watch_lines_protocol = {.begin = begin, .drained = drained, .tick = tick, .end = end};

@@ -1,0 +1,32 @@
+/* metrics_text.h -- writes metrics in the text exposition format 0.0.4 of Prometheus.
+ *
+ * Nothing is escaped, so names, labels and descriptions must not have a client's text. */
+#ifndef API_MONITORING_METRICS_TEXT_H
+#define API_MONITORING_METRICS_TEXT_H
+
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/histogram.h"
+
+#define METRIC_LABELS_SIZE 200
+
+struct metric_labels {
+    char text[METRIC_LABELS_SIZE];
+};
+struct metric_labels metric_labels(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+/* The lines before all samples of a name. */
+void metric_family(struct bytes *out, const char *name, const char *type, const char *help);
+/* `labels`: such as a="1",b="2", or "". */
+void metric_sample(struct bytes *out, const char *name, const char *labels, uint64_t value);
+void metric_histogram(struct bytes *out, const char *name, const char *labels, const struct histogram *h,
+                      const struct histogram_scale *scale);
+
+/* A family without labels. */
+void metric_gauge(struct bytes *out, const char *name, uint64_t value, const char *help);
+void metric_counter(struct bytes *out, const char *name, uint64_t value, const char *help);
+void metric_durations(struct bytes *out, const char *name, const struct histogram *h,
+                      const struct histogram_scale *scale, const char *help);
+
+#endif

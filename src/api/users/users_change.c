@@ -1,0 +1,380 @@
+/* POST /users/VERB: a change of one user, or of the switch.
+ *
+ * The store decides all that must hold even if two changes race, such as that an administrator is
+ * left. This file refuses what the store cannot know: a user of the file, and a change that would
+ * lock its own sender out. */
+#include <string.h>
+
+#include "api/exchange/access.h"
+#include "api/exchange/json_body.h"
+#include "api/exchange/refusal.h"
+#include "api/handlers.h"
+#include "api/limits.h"
+#include "api/users/revoke_message.h"
+#include "api/users/rights_text.h"
+#include "api/users/user_request.h"
+#include "base/clock.h"
+#include "base/text.h"
+#include "server/service/service_auth.h"
+
+#define TOKEN_WORDS 4 /* of 64 random bits */
+
+/* A function here that returns false has answered the request. */
+typedef void verb(struct exchange *x, const struct user_request *r);
+
+/* ---- refusals ---- */
+
+#define refuse_conflict(x, ...) answer_error((x)->request, 409, "conflict", __VA_ARGS__)
+
+static void refuse_unknown_user(struct exchange *x, const struct user_request *r)
+{
+    answer_error(x->request, 404, "no_such_user", "no such user: %s", r->shown.text);
+}
+
+static void refuse_lockout(struct exchange *x, const char *remedy)
+{
+    answer_add_cause(x->request, "would_lock_out");
+    refuse_conflict(x, "this would lock you out: %s", remedy);
+}
+
+static void refuse_revocation(struct exchange *x, const struct user_request *r)
+{
+    struct bytes text = {.limit = BYTES_NO_LIMIT};
+
+    if (revoke_message_failure(x->api->node, r, &text))
+        answer_add_cause(x->request, "right_of_role");
+    refuse_conflict(x, "%.*s", (int)text.size, (const char *)text.data);
+    bytes_clear(&text);
+}
+
+static void refuse_outcome(struct exchange *x, const struct user_request *r, enum auth_outcome outcome)
+{
+    if (outcome == AUTH_USER_NOT_FOUND) {
+        refuse_unknown_user(x, r);
+        return;
+    }
+    if (outcome == AUTH_PERMISSION_NOT_GRANTED || outcome == AUTH_ROLE_NOT_GRANTED) {
+        refuse_revocation(x, r);
+        return;
+    }
+    if (outcome == AUTH_USER_EXISTS)
+        answer_add_cause(x->request, "user_exists");
+    if (outcome == AUTH_ROTATING)
+        answer_add_cause(x->request, "rotating");
+    refuse_conflict(x, "%s", auth_outcome_text(outcome));
+}
+
+static bool is_not_of_file(struct exchange *x, const struct user_request *r)
+{
+    if (users_source_of(x->api->users, view_of_text(r->name)) != USER_OF_FILE)
+        return true;
+    answer_add_cause(x->request, "user_of_file");
+    refuse_conflict(x, "%s is a user of the file of -users: change its line there, at every member", r->shown.text);
+    return false;
+}
+
+/* For a change that takes the right admin from the user. */
+static bool spares_sender(struct exchange *x, const struct user_request *r)
+{
+    if (r->force || !users_auth_enabled(x->api->users) || strcmp(users_proven_name(&x->user), r->name) != 0)
+        return true;
+    refuse_lockout(x, "let another administrator do it");
+    return false;
+}
+
+/* ---- the change and its answer ---- */
+
+static struct auth_change change_of(const struct exchange *x, const struct user_request *r, enum auth_change_kind kind)
+{
+    return (struct auth_change){.kind = kind,
+                                .name = view_of_text(r->name),
+                                .roles = bytes_view(&r->roles),
+                                .permissions = bytes_view(&r->permissions),
+                                .limits = r->limits,
+                                .outside = users_outside(x->api->users)};
+}
+
+static bool commit(struct exchange *x, const struct user_request *r, struct auth_change change)
+{
+    const struct service_write write = {.op = SERVICE_AUTH, .auth = &change, .origin = exchange_origin(x)};
+    const uint64_t now_ms = clock_now_ms();
+
+    if (users_leaves_only_hidden_administrators(x->api->users, &change)) {
+        refuse_outcome(x, r, AUTH_LAST_ADMINISTRATOR);
+        return false;
+    }
+    service_write(x->api->node, &write, r->deadline_ms > now_ms ? (unsigned)(r->deadline_ms - now_ms) : 1,
+                  &x->scratch->result);
+    if (x->scratch->result.code != SERVICE_CONFLICT)
+        return result_is_ok(x, OPERATION_WRITE);
+    refuse_outcome(x, r, x->scratch->result.applied.auth);
+    return false;
+}
+
+static json_t *answer_of(const struct exchange *x, const struct user_request *r)
+{
+    json_t *answer = json_object();
+
+    if (r->name[0] != '\0')
+        json_object_set_new(answer, "name", json_string(name_text_of(view_of_text(r->name)).text));
+    json_object_set_new(answer, "checked", json_boolean(users_auth_enabled(x->api->users)));
+    if (r->roles.size + r->permissions.size > 0)
+        json_object_set_new(answer, "rights", rights_text_list(bytes_view(&r->roles), bytes_view(&r->permissions)));
+    return answer;
+}
+
+static void send_answer(struct exchange *x, json_t *answer)
+{
+    answer_json(x->request, 200, answer, &x->scratch->result.stamp);
+}
+
+static void commit_and_answer(struct exchange *x, const struct user_request *r, enum auth_change_kind kind)
+{
+    if (commit(x, r, change_of(x, r, kind)))
+        send_answer(x, answer_of(x, r));
+}
+
+/* *out has views of the scratch. */
+static bool find_stored(struct exchange *x, const struct user_request *r, struct auth_record *out)
+{
+    return service_auth_get(x->api->node, AUTH_USER, view_of_text(r->name), &x->scratch->value, out);
+}
+
+/* The log gets the hash alone. */
+static void commit_with_token(struct exchange *x, const struct user_request *r, enum auth_change_kind kind)
+{
+    struct auth_change change = change_of(x, r, kind);
+    uint64_t random[TOKEN_WORDS];
+    char token[2 * sizeof random + 1];
+    uint8_t hash[USERS_HASH_SIZE];
+    struct auth_record user;
+
+    for (unsigned i = 0; i < TOKEN_WORDS; i++)
+        random[i] = clock_random();
+    text_hex(token, (const uint8_t *)random, sizeof random);
+    users_hash_token(view_of_text(token), hash);
+    change.token = view_of(hash, sizeof hash);
+    if (!commit(x, r, change))
+        return;
+    json_t *answer = answer_of(x, r);
+    json_object_set_new(answer, "token", json_string(token));
+    json_add_number(answer, "tokens", find_stored(x, r, &user) && user.new_token.size > 0 ? 2 : 1);
+    send_answer(x, answer);
+}
+
+/* ---- the verbs ---- */
+
+static void add(struct exchange *x, const struct user_request *r)
+{
+    if (is_not_of_file(x, r))
+        commit_with_token(x, r, AUTH_USER_ADD);
+}
+
+static void grant(struct exchange *x, const struct user_request *r)
+{
+    if (is_not_of_file(x, r))
+        commit_and_answer(x, r, AUTH_USER_GRANT);
+}
+
+static void revoke_rights(struct exchange *x, const struct user_request *r)
+{
+    const bool takes_admin = r->roles.size > 0;
+    struct bytes notice = {.limit = BYTES_NO_LIMIT};
+
+    if (!is_not_of_file(x, r))
+        return;
+    if (takes_admin && !spares_sender(x, r))
+        return;
+    if (!commit(x, r, change_of(x, r, AUTH_USER_REVOKE)))
+        return;
+    json_t *answer = answer_of(x, r);
+    revoke_message_remaining(x->api->node, r, &notice);
+    if (notice.size > 0)
+        json_object_set_new(answer, "notice", json_stringn((const char *)notice.data, notice.size));
+    bytes_clear(&notice);
+    send_answer(x, answer);
+}
+
+/* Whether the request has come with the one of two tokens that it would end. */
+static bool ends_token_of_sender(struct exchange *x, const struct user_request *r)
+{
+    struct auth_record user;
+
+    if (!users_auth_enabled(x->api->users) || !find_stored(x, r, &user) || user.new_token.size == 0)
+        return false;
+    return view_equal(r->finish ? user.token : user.new_token, view_of(x->user.token, sizeof x->user.token));
+}
+
+static void end_rotation(struct exchange *x, const struct user_request *r, enum auth_change_kind kind)
+{
+    if (!r->force && ends_token_of_sender(x, r))
+        refuse_lockout(x, r->finish ? "send it with the new token" : "send it with the old token");
+    else
+        commit_and_answer(x, r, kind);
+}
+
+static void rotate(struct exchange *x, const struct user_request *r)
+{
+    if (!is_not_of_file(x, r))
+        return;
+    if (r->finish)
+        end_rotation(x, r, AUTH_USER_ROTATE_FINISH);
+    else if (r->cancel)
+        end_rotation(x, r, AUTH_USER_ROTATE_CANCEL);
+    else
+        commit_with_token(x, r, AUTH_USER_ROTATE);
+}
+
+static void ignore_facts(void *context, const struct user_facts *facts)
+{
+    (void)context;
+    (void)facts;
+}
+
+/* The store takes limits for any name, but one that nobody has is probably misspelt. */
+static void limit(struct exchange *x, const struct user_request *r)
+{
+    const bool any_certificate_counts = users_have_certificates(x->api->users) && !users_auth_enabled(x->api->users);
+
+    if (any_certificate_counts || users_visit_one(x->api->users, view_of_text(r->name), ignore_facts, NULL))
+        commit_and_answer(x, r, AUTH_SET_LIMITS);
+    else
+        refuse_unknown_user(x, r);
+}
+
+/* A user of the store that the file hides can go, whoever has its name. */
+static void remove_user(struct exchange *x, const struct user_request *r)
+{
+    struct auth_record user;
+    const bool is_hidden =
+        users_source_of(x->api->users, view_of_text(r->name)) == USER_OF_FILE && find_stored(x, r, &user);
+
+    if (is_hidden || (is_not_of_file(x, r) && spares_sender(x, r)))
+        commit_and_answer(x, r, AUTH_USER_REMOVE);
+}
+
+/* ---- the switch ---- */
+
+static void count_administrator(void *count, const struct user_facts *facts)
+{
+    if (auth_names_have(facts->roles, view_of_text(AUTH_ROOT)))
+        ++*(uint64_t *)count;
+}
+
+static bool may_switch_on(struct exchange *x, const struct user_request *r)
+{
+    const struct view credentials = x->head->fields.headers[HEADER_AUTHORIZATION];
+    uint64_t administrators = 0;
+
+    users_visit(x->api->users, count_administrator, &administrators);
+    if (administrators == 0) {
+        refuse_conflict(x, "%s", auth_outcome_text(AUTH_NO_ADMINISTRATOR));
+        return false;
+    }
+    if (r->force || users_auth_enabled(x->api->users) ||
+        users_would_administer(x->api->users, credentials, http_request_certificate(x->request)))
+        return true;
+    refuse_lockout(x, "send it with the token or the certificate of a user that has the right admin");
+    return false;
+}
+
+static bool may_switch_off(struct exchange *x)
+{
+    if (!users_have_file(x->api->users))
+        return true;
+    refuse_conflict(x, "the file of -users keeps checks on: first restart the members without that option");
+    return false;
+}
+
+static void find_inactive(void *is_found, const struct user_facts *facts)
+{
+    if (facts->is_inactive)
+        *(bool *)is_found = true;
+}
+
+static const char *outlook_of(const struct exchange *x, const struct user_request *r)
+{
+    bool has_inactive = false;
+
+    users_visit(x->api->users, find_inactive, &has_inactive);
+    if (r->on && has_inactive)
+        return "Every client will need credentials, and the users imported from etcd can log in with their old "
+               "passwords.";
+    if (r->on && users_auth_enabled(x->api->users))
+        return "Clients are checked already, and will be so with or without a file of users.";
+    if (r->on)
+        return "Every client will need the token, password or certificate of a user, at once.";
+    if (!users_auth_enabled(x->api->users))
+        return "Nobody is checked as it is.";
+    return "Every client that gets in may read and change everything then. The users are kept.";
+}
+
+static void switch_checks(struct exchange *x, const struct user_request *r)
+{
+    if (!(r->on ? may_switch_on(x, r) : may_switch_off(x)))
+        return;
+    if (!r->dry_run) {
+        commit_and_answer(x, r, r->on ? AUTH_SWITCH_ON : AUTH_SWITCH_OFF);
+        return;
+    }
+    json_t *answer = answer_of(x, r);
+    json_object_set_new(answer, "message", json_string(outlook_of(x, r)));
+    send_answer(x, answer);
+}
+
+/* ---- the handlers ---- */
+
+/* The verbs go by this member's users, so it must have all changes that were answered before. */
+static bool catch_up(struct exchange *x)
+{
+    struct service_result *result = &x->scratch->result;
+
+    service_scan_barrier(x->api->node, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, result);
+    if (result->code == SERVICE_UNKNOWN) /* nothing has been proposed */
+        result->code = SERVICE_NO_QUORUM;
+    return result_is_ok(x, OPERATION_WRITE) && access_still_holds(x);
+}
+
+static void handle(struct exchange *x, enum user_fields fields, verb *run)
+{
+    struct user_request r;
+
+    if (user_request_take(x, fields, &r) && catch_up(x))
+        run(x, &r);
+    user_request_clear(&r);
+}
+
+void api_users_add(struct exchange *x)
+{
+    handle(x, FIELDS_OF_ADDITION, add);
+}
+
+void api_users_grant(struct exchange *x)
+{
+    handle(x, FIELDS_OF_RIGHTS, grant);
+}
+
+void api_users_revoke(struct exchange *x)
+{
+    handle(x, FIELDS_OF_RIGHTS, revoke_rights);
+}
+
+void api_users_rotate(struct exchange *x)
+{
+    handle(x, FIELDS_OF_ROTATION, rotate);
+}
+
+void api_users_limit(struct exchange *x)
+{
+    handle(x, FIELDS_OF_LIMITS, limit);
+}
+
+void api_users_remove(struct exchange *x)
+{
+    handle(x, FIELDS_OF_REMOVAL, remove_user);
+}
+
+void api_users_checks(struct exchange *x)
+{
+    handle(x, FIELDS_OF_SWITCH, switch_checks);
+}

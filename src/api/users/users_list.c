@@ -1,0 +1,209 @@
+/* GET /users: the users of both sources, and the roles that they name. */
+#include <stdlib.h>
+
+#include "api/exchange/access.h"
+#include "api/exchange/json_body.h"
+#include "api/exchange/refusal.h"
+#include "api/handlers.h"
+#include "api/limits.h"
+#include "api/users/last_uses.h"
+#include "api/users/rights_text.h"
+#include "base/check.h"
+#include "server/service/service_auth.h"
+
+/* ---- a copy of the table, whose lock is not to be held while JSON is made ---- */
+
+struct copied_user {
+    struct copied_user *next;
+    struct user_facts facts;
+    uint8_t bytes[]; /* of its views */
+};
+
+static struct view copy_view(uint8_t **room, struct view v)
+{
+    const struct view copy = view_of(*room, v.size);
+
+    if (v.size > 0)
+        memcpy(*room, v.data, v.size);
+    *room += v.size;
+    return copy;
+}
+
+static void append_copy(void *end_of_list, const struct user_facts *facts)
+{
+    struct copied_user ***end = end_of_list;
+    struct copied_user *copy = xmalloc(sizeof *copy + facts->name.size + facts->roles.size + facts->permissions.size);
+    uint8_t *room = copy->bytes;
+
+    copy->next = NULL;
+    copy->facts = *facts;
+    copy->facts.name = copy_view(&room, facts->name);
+    copy->facts.roles = copy_view(&room, facts->roles);
+    copy->facts.permissions = copy_view(&room, facts->permissions);
+    **end = copy;
+    *end = &copy->next;
+}
+
+/* ---- rows ---- */
+
+/* The role root is the right admin. */
+static json_t *names_of_roles(struct view roles)
+{
+    json_t *names = json_array();
+    struct view role;
+
+    while (auth_names_take(&roles, &role))
+        if (!auth_is_root(role))
+            json_array_append_new(names, json_string(name_text_of(role).text));
+    return names;
+}
+
+static json_t *limits_of(const struct auth_limits *limits)
+{
+    json_t *object = json_object();
+
+    json_add_number(object, "requests", limits->requests);
+    json_add_number(object, "write_bytes", limits->write_bytes);
+    json_add_number(object, "watches", limits->watches);
+    return object;
+}
+
+/* Takes the reference to `last_use`. */
+static json_t *row_of(const struct user_facts *facts, json_t *last_use)
+{
+    static const char *const sources[] = {
+        [USER_OF_NOWHERE] = "none", [USER_OF_FILE] = "file", [USER_OF_STORE] = "store"};
+    json_t *row = json_pack("{s:s, s:s, s:b}", "name", name_text_of(facts->name).text, "source", sources[facts->source],
+                            "hidden", false);
+
+    json_object_set_new(row, "rights", rights_text_list(facts->roles, facts->permissions));
+    json_object_set_new(row, "roles", names_of_roles(facts->roles));
+    json_add_number(row, "tokens", facts->token_count);
+    json_object_set_new(row, "password", json_boolean(facts->has_password));
+    if (facts->is_inactive)
+        json_object_set_new(row, "inactive", json_true());
+    json_object_set_new(row, "limits", limits_of(&facts->limits));
+    json_object_set_new(row, "last_use_ms", last_use);
+    return row;
+}
+
+/* Of the user of the store that this one of the file hides. NULL: it has just been removed. */
+static json_t *row_of_hidden(struct exchange *x, const struct user_facts *hiding)
+{
+    struct user_facts facts = {.name = hiding->name, .source = USER_OF_STORE, .limits = hiding->limits};
+    struct auth_record user;
+
+    if (!service_auth_get(x->api->node, AUTH_USER, hiding->name, &x->scratch->value, &user))
+        return NULL;
+    facts.roles = user.roles;
+    facts.permissions = user.permissions;
+    facts.token_count = (unsigned)(user.token.size > 0) + (unsigned)(user.new_token.size > 0);
+    facts.has_password = user.password.size > 0;
+    json_t *row = row_of(&facts, json_null());
+    json_object_set_new(row, "hidden", json_true());
+    return row;
+}
+
+/* ---- the answer: it becomes text row by row, which takes a tenth of the memory ---- */
+
+static int append_text(const char *text, size_t size, void *out)
+{
+    bytes_append(out, text, size);
+    return 0;
+}
+
+/* Takes the reference. */
+static void append_value(struct bytes *out, json_t *value)
+{
+    json_dump_callback(value, append_text, out, JSON_COMPACT | JSON_ENCODE_ANY);
+    json_decref(value);
+}
+
+/* Before an item of an array or object. */
+static void separate(struct bytes *out)
+{
+    const uint8_t last = out->data[out->size - 1];
+
+    if (last != '[' && last != '{')
+        bytes_append_char(out, ',');
+}
+
+static void append_row(struct bytes *out, json_t *row)
+{
+    if (row == NULL)
+        return;
+    separate(out);
+    append_value(out, row);
+}
+
+static void append_users(struct exchange *x, const struct last_uses *uses, struct bytes *out)
+{
+    struct copied_user *first = NULL, **end = &first;
+
+    users_visit(x->api->users, append_copy, (void *)&end);
+    while (first != NULL) {
+        struct copied_user *user = first;
+        json_t *row = row_of(&user->facts, last_uses_of(uses->ages, user->facts.name));
+
+        if (user->facts.is_rotating)
+            json_object_set_new(row, "old_token_last_use_ms", last_uses_of(uses->old_token_ages, user->facts.name));
+        append_row(out, row);
+        if (user->facts.hides_stored)
+            append_row(out, row_of_hidden(x, &user->facts));
+        first = user->next;
+        free(user);
+    }
+}
+
+static void append_roles(struct exchange *x, struct bytes *out)
+{
+    struct bytes records = {.limit = BYTES_NO_LIMIT};
+    struct auth_item role;
+
+    service_auth_list(x->api->node, AUTH_ROLE, &records);
+    for (struct view rest = bytes_view(&records); auth_update_take(&rest, &role);) {
+        separate(out);
+        bytes_printf(out, "\"%s\":", name_text_of(role.record.name).text);
+        append_value(out, rights_text_list(role.record.roles, role.record.permissions));
+    }
+    bytes_clear(&records);
+}
+
+static const char *truth(bool value)
+{
+    return value ? "true" : "false";
+}
+
+static void answer_list(struct exchange *x)
+{
+    struct last_uses uses = last_uses_gather(x->api->node);
+    struct bytes *out = &x->scratch->text;
+
+    bytes_reset(out);
+    bytes_printf(out,
+                 "{\"checked\":%s,\"switch\":%s,\"file\":%s,\"unheard\":", truth(users_auth_enabled(x->api->users)),
+                 truth(service_auth_status(x->api->node).is_on), truth(users_have_file(x->api->users)));
+    append_value(out, json_incref(uses.unheard));
+    bytes_append_text(out, ",\"roles\":{");
+    append_roles(x, out);
+    bytes_append_text(out, "},\"users\":[");
+    append_users(x, &uses, out);
+    bytes_append_text(out, "],\"old_token_unheard\":");
+    append_value(out, json_incref(uses.old_token_unheard));
+    bytes_append_text(out, "}\n");
+    last_uses_clear(&uses);
+    answer_send(x->request, &(struct answer){.status = 200, .type = TYPE_JSON, .body = bytes_view(out)});
+}
+
+void api_users_list(struct exchange *x)
+{
+    enum service_consistency consistency;
+
+    if (!exchange_consistency(x, &consistency))
+        return;
+    service_scan_barrier(x->api->node, consistency, SERVICE_DEADLINE_MS, &x->scratch->result);
+    if (!result_is_ok(x, OPERATION_READ))
+        return;
+    if (access_still_holds(x))
+        answer_list(x);
+}
