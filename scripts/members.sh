@@ -1,6 +1,6 @@
 # members.sh -- a cluster of members that keep running when the script ends: node.N, node.N.log,
-# node.N.pid in one directory. Sourced after lib.sh by quickstart, cluster.sh and bench/etcd.sh, which
-# set home, first_port and raftd.
+# node.N.pid in one directory. Sourced after lib.sh by quickstart, cluster.sh and bench/etcd.sh,
+# which set home, first_port and raftd.
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # set by who sources it
 

@@ -1,6 +1,6 @@
 /* A full disk: writes end in ERR_NO_SPACE and change nothing, reads continue, and writes continue
- * in the same environment once there is space [CATALOGUE A7, G5]. Needs root, for a small file system
- * in a mount namespace of its own. */
+ * in the same environment once there is space [CATALOGUE A7, G5]. Needs root, for a small file
+ * system in a mount namespace of its own. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>

@@ -1,5 +1,5 @@
-/* revoke_message.h -- the sentences about a revocation that has failed, or has left the user some of
- * those keys. Both are due to other rights of the user, its own or those of its roles. */
+/* revoke_message.h -- the sentences about a revocation that has failed, or has left the user some
+ * of those keys. Both are due to other rights of the user, its own or those of its roles. */
 #ifndef API_USERS_REVOKE_MESSAGE_H
 #define API_USERS_REVOKE_MESSAGE_H
 

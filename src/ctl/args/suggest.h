@@ -1,5 +1,5 @@
-/* suggest.h -- the name that the user probably meant: by a slip of the fingers, or from the habit of
- * etcdctl, consul or the shell. raftctl only suggests it, since a guess must not change keys. */
+/* suggest.h -- the name that the user probably meant: by a slip of the fingers, or from the habit
+ * of etcdctl, consul or the shell. raftctl only suggests it, since a guess must not change keys. */
 #ifndef CTL_ARGS_SUGGEST_H
 #define CTL_ARGS_SUGGEST_H
 

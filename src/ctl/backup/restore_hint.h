@@ -1,5 +1,5 @@
-/* restore_hint.h -- the commands that bring keys back from a backup, for an undo that the history does
- * not reach. */
+/* restore_hint.h -- the commands that bring keys back from a backup, for an undo that the history
+ * does not reach. */
 #ifndef CTL_BACKUP_RESTORE_HINT_H
 #define CTL_BACKUP_RESTORE_HINT_H
 

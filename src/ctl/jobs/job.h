@@ -1,5 +1,5 @@
-/* job.h -- a job: the process that runs the user's command, for watch and lock. process_tree.h ends it,
- * together with the processes that it has started. */
+/* job.h -- a job: the process that runs the user's command, for watch and lock. process_tree.h ends
+ * it, together with the processes that it has started. */
 #ifndef CTL_JOBS_JOB_H
 #define CTL_JOBS_JOB_H
 

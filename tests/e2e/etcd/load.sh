@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The loads of scripts/bench/etcd.sh, small and on one member. Their generator checks each answer, so
-# this also tests lists at one revision beside updates, and watches with previous values.
+# The loads of scripts/bench/etcd.sh, small and on one member. Their generator checks each answer,
+# so this also tests lists at one revision beside updates, and watches with previous values.
 . "$(dirname "$0")/lib.sh"
 begin 34
 use_memory

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# A member behind a slow link that needs a snapshot, under load (CATALOGUE D5): it gets one, though it
-# is killed during the transfer, and catches up; the leader stays.
+# A member behind a slow link that needs a snapshot, under load (CATALOGUE D5): it gets one, though
+# it is killed during the transfer, and catches up; the leader stays.
 . "$(dirname "$0")/../lib.sh"
 begin 21
 [ -x "$build/tests/e2e/tools/slow_link" ] || skip "tests/e2e/tools/slow_link is not built: make check-e2e does it"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A member that is paused (SIGSTOP) while it receives a snapshot holds no resources of the sender
-# (CATALOGUE D9, rqlite#2642): clients and the other members do not notice, the sender can stop in an
-# orderly way, and the member catches up when it continues.
+# (CATALOGUE D9, rqlite#2642): clients and the other members do not notice, the sender can stop in
+# an orderly way, and the member catches up when it continues.
 . "$(dirname "$0")/../lib.sh"
 begin 22
 [ -x "$build/tests/e2e/tools/slow_link" ] || skip "tests/e2e/tools/slow_link is not built: make check-e2e does it"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# A disk that returns other bytes than were written (CATALOGUE A12), and stores that differ: the fault
-# is found and reported, wrong data is not served, and a snapshot of the leader repairs it; at a
-# follower and at the leader. The hashes are equal after each failover (C11) and after each
+# A disk that returns other bytes than were written (CATALOGUE A12), and stores that differ: the
+# fault is found and reported, wrong data is not served, and a snapshot of the leader repairs it; at
+# a follower and at the leader. The hashes are equal after each failover (C11) and after each
 # installed snapshot (D8).
 . "$(dirname "$0")/../lib.sh"
 begin 15

@@ -1,0 +1,28 @@
+noinst_LIBRARIES += libnet.a
+libnet_a_SOURCES = \
+	src/net/accept_queue.c \
+	src/net/accept_queue.h \
+	src/net/certificate.c \
+	src/net/certificate.h \
+	src/net/http_call.c \
+	src/net/http_call.h \
+	src/net/http_head.c \
+	src/net/http_head.h \
+	src/net/http_list.c \
+	src/net/http_list.h \
+	src/net/http_message.c \
+	src/net/http_message.h \
+	src/net/limits.h \
+	src/net/link.c \
+	src/net/link.h \
+	src/net/link_handshake.c \
+	src/net/link_private.h \
+	src/net/secret.c \
+	src/net/secret.h \
+	src/net/socket.c \
+	src/net/socket.h \
+	src/net/tls.c \
+	src/net/tls.h \
+	src/net/validity.c \
+	src/net/validity.h
+libnet_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
