@@ -25,6 +25,8 @@
 #define CLIENT_ROUND_PAUSE_US 100000
 /* Between two questions whether a member is ready, or has raised its floor. */
 #define CLIENT_POLL_PAUSE_US 100000
+/* The largest -cert file that raftctl reads itself. libcurl is given the path of a larger file. */
+#define CLIENT_CERT_FILE_MAX_BYTES (1 << 20)
 /* After a token was refused, a token file that is being replaced gets this long to be complete. */
 #define CLIENT_TOKEN_FILE_WAIT_MS 10000
 /* A longer Retry-After is cut to this, so that raftctl notices when the rate limit is raised. */

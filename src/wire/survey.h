@@ -16,7 +16,7 @@ enum survey_outcome {
 /* Of FRAME_SURVEY and FRAME_SURVEY_REPLY. */
 struct survey_frame {
     uint64_t number;   /* not 0; greater with each survey of the member that asks */
-    struct view reply; /* the rest of the frame: JSON (api/monitoring/activity_reply.c); empty in a question */
+    struct view reply; /* JSON (api/monitoring/activity_reply.c); empty in a question */
 };
 void survey_frame_encode(const struct survey_frame *in, struct bytes *out);
 int survey_frame_decode(struct view in, struct survey_frame *out); /* ERR_MALFORMED */

@@ -47,17 +47,22 @@ static void check_undamaged(const char *option, const char *path)
 static void check_pair(const char *cert_file, const char *key_file)
 {
     static char no_password[] = ""; /* OpenSSL would ask at the terminal */
-    FILE *certificates = open_regular("-cert", cert_file);
-    FILE *keys = open_regular("-key", key_file != NULL ? key_file : cert_file);
-    X509 *certificate = PEM_read_X509(certificates, NULL, NULL, no_password);
-    EVP_PKEY *key = PEM_read_PrivateKey(keys, NULL, NULL, no_password);
+    FILE *file = open_regular("-cert", cert_file);
+    X509 *certificate = PEM_read_X509(file, NULL, NULL, no_password);
+
+    /* A file that contains both is opened only once, because a renewal may replace it. */
+    if (key_file != NULL && strcmp(key_file, cert_file) != 0) {
+        fclose(file);
+        file = open_regular("-key", key_file);
+    }
+    rewind(file);
+    EVP_PKEY *key = PEM_read_PrivateKey(file, NULL, NULL, no_password);
     const bool has_certificate = certificate != NULL, has_key = key != NULL;
     const bool matches = has_certificate && has_key && X509_check_private_key(certificate, key) == 1;
 
     X509_free(certificate);
     EVP_PKEY_free(key);
-    fclose(certificates);
-    fclose(keys);
+    fclose(file);
     if (!has_certificate || !has_key)
         check_undamaged("-cert", cert_file);
     if (!has_key && key_file != NULL)

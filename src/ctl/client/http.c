@@ -10,12 +10,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 
 #include "base/chain.h"
 #include "base/check.h"
 #include "base/pem.h"
 #include "base/text.h"
 #include "ctl/client/fields.h"
+#include "ctl/limits.h"
 
 /* A request while libcurl works on it. */
 struct transfer {
@@ -269,6 +271,38 @@ static bool curl_has_our_openssl(void)
     return library != NULL && view_starts_with(view_of_text(library), view_of_text(ours));
 }
 
+/* Given a path, libcurl opens the file once for the certificate and again for the key, and these do
+ * not match if a renewal replaces the file in between. Returns false if it cannot be read. */
+static bool set_certificate_and_key(CURL *curl, const char *path)
+{
+    FILE *file = fopen(path, "re");
+    struct stat st;
+    bool is_set = false;
+
+    if (file == NULL)
+        return false;
+    if (fstat(fileno(file), &st) == 0 && st.st_size > 0 && st.st_size <= CLIENT_CERT_FILE_MAX_BYTES) {
+        struct curl_blob pem = {.data = xcalloc(1, (size_t)st.st_size), .flags = CURL_BLOB_COPY};
+
+        pem.len = fread(pem.data, 1, (size_t)st.st_size, file);
+        is_set = curl_easy_setopt(curl, CURLOPT_SSLCERT_BLOB, &pem) == CURLE_OK;
+        free(pem.data);
+    }
+    fclose(file);
+    return is_set;
+}
+
+static void set_certificate(CURL *curl, const struct http_server *server)
+{
+    const bool is_one_file = server->key_file == NULL || strcmp(server->key_file, server->cert_file) == 0;
+
+    curl_easy_setopt(curl, CURLOPT_KEYPASSWD, ""); /* OpenSSL would ask at the terminal */
+    if (is_one_file && curl_has_our_openssl() && set_certificate_and_key(curl, server->cert_file))
+        return;
+    curl_easy_setopt(curl, CURLOPT_SSLCERT, server->cert_file);
+    curl_easy_setopt(curl, CURLOPT_SSLKEY, server->key_file);
+}
+
 static void set_server(CURL *curl, const struct http_server *server, const char *path)
 {
     struct bytes url = {.limit = BYTES_NO_LIMIT};
@@ -288,11 +322,8 @@ static void set_server(CURL *curl, const struct http_server *server, const char 
         curl_easy_setopt(curl, CURLOPT_CAINFO, server->ca_file);
         curl_easy_setopt(curl, CURLOPT_CAPATH, NULL); /* the system's authorities */
     }
-    if (server->cert_file != NULL) {
-        curl_easy_setopt(curl, CURLOPT_SSLCERT, server->cert_file);
-        curl_easy_setopt(curl, CURLOPT_SSLKEY, server->key_file);
-        curl_easy_setopt(curl, CURLOPT_KEYPASSWD, ""); /* OpenSSL would ask at the terminal */
-    }
+    if (server->cert_file != NULL)
+        set_certificate(curl, server);
 }
 
 static void set_limit(CURL *curl, const struct http_request *r)

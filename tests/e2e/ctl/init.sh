@@ -255,6 +255,25 @@ type_local add "localhost:$(port 4)"
 eventually "a fourth has the key" 20 says '^v$' -servers "localhost:$(port 4)" get k
 gives 0 'read their new file users' init client -dir local reader read
 eventually "and admits a new client" 20 says '^v$' -servers "localhost:$(port 4)" -cert local/reader/cert.pem get k
+
+cp local/reader/cert.pem old.pem
+ctl init renew -dir local reader >/dev/null
+cp local/reader/cert.pem new.pem
+python3 -c '
+import os
+while not os.path.exists("swapped"):
+    for name in "old.pem", "new.pem":
+        os.link(name, "next.pem")
+        os.rename("next.pem", "local/reader/cert.pem")' &
+helpers+=($!)
+equals "raftctl works while renewals replace its certificate and key" v "$(
+    for _ in {1..20}; do
+        ctl -servers "localhost:$(port 4)" -cert local/reader/cert.pem get -stale k 2>&1 | grep .
+    done | sort -u
+)"
+touch swapped
+wait "${helpers[-1]}"
+
 ctl user add stored read -out stored.token
 gives 0 'users file is unchanged' init client -dir local stored
 equals "a user of the store gets no line" "" "$(grep -l stored local/*/users)"

@@ -108,9 +108,12 @@ processes() {
 }
 
 # It needs no leader, so only a member that is away, or a refused certificate, can fail it.
+# curl uses a copy of the administrator's file: it opens that file once for the certificate and once
+# for the key, and fails without sending a request if init renew replaces the file in between.
 keep_asking() {
+    cp "$RAFTCTL_CERT" asker.pem
     while [ ! -e enough ]; do
-        raftcurl -sS -m "$patience" -w '%{http_code}\n' -o /dev/null "https://$1:4001/status"
+        RAFTCTL_CERT=$PWD/asker.pem raftcurl -sS -m "$patience" -w '%{http_code}\n' -o /dev/null "https://$1:4001/status"
         set -- "${@:2}" "$1"
         pause 0.1
     done >>acked.asked 2>&1
