@@ -42,6 +42,9 @@ int run_user_add(struct ctl *ctl);      /* user.c */
 int run_user_change(struct ctl *ctl);   /* user.c */
 int run_user_rotate(struct ctl *ctl);   /* user.c */
 int run_user_limit(struct ctl *ctl);    /* user.c */
+int run_auth_enable(struct ctl *ctl);   /* user.c */
+int run_auth_disable(struct ctl *ctl);  /* user.c */
+int run_auth_status(struct ctl *ctl);   /* user.c */
 int run_user_checks(struct ctl *ctl);   /* user.c */
 int run_backup(struct ctl *ctl);        /* backup.c */
 int run_backup_list(struct ctl *ctl);   /* scheduled.c */

@@ -1,6 +1,7 @@
 /* The meaning of the command line: the choice of the subcommand, and the values of options. */
 #include "ctl/args/command_line.h"
 
+#include <ctype.h>
 #include <err.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -137,11 +138,8 @@ static void describe_unknown_option(const struct subcommand *named, const char *
 {
     const struct view name = option_name_in(word);
     const int shown = (int)strcspn(word, "="); /* the value may be a password */
-    unsigned own_options = 0;
+    const enum option_id meant = suggest_option(name, named);
 
-    for (const struct subcommand *s = named; s != NULL && is_named(s, named->name); s++)
-        own_options |= s->own_options;
-    const enum option_id meant = suggest_option(name, own_options);
     if (meant != OPTION_NONE)
         warnx("unrecognized option %.*s: did you mean -%s?", shown, word, ctl_options[meant].name);
     else
@@ -161,7 +159,7 @@ static void refuse_needless_prefix(const struct subcommand *table, const struct 
         return;
     if (!option_is_given(typed, OPTION_PREFIX) && !lacks_value_of_prefix(typed))
         return;
-    warnx("the operand of %s is always a prefix: leave -prefix out", named->name);
+    warnx("the operand of %s is always a prefix: omit -prefix", named->name);
     exit_with_usage(table, named->name);
 }
 
@@ -230,35 +228,64 @@ static void keep_meaning_of_to(const struct subcommand *s, struct typed *typed)
 {
     const char *value = typed->values[OPTION_TO];
 
-    if (value == NULL || (s->own_options & TAKES_TO) != 0 || access(value, F_OK) != 0)
+    if (value == NULL || subcommand_takes(s, OPTION_TO) || access(value, F_OK) != 0)
         return;
     typed->values[OPTION_TOKEN_FILE] = value;
     typed->values[OPTION_TO] = NULL;
 }
 
-static bool fits(const struct subcommand *s, const struct typed *typed, const struct arguments *args)
+/* The name of a required operand in the usage: its nth word that begins with a capital and does not
+ * follow an option. If there is none, the operand is a keyword. */
+static struct view operand_name(const struct subcommand *s, int n)
+{
+    bool follows_option = false;
+
+    for (struct view rest = view_of_text(s->usage); rest.size > 0;) {
+        struct view word = text_cut(&rest, ' ');
+
+        (void)text_skip(&word, "{");
+        if (word.size > 0 && isupper(word.data[0]) && !follows_option && n-- == 0)
+            return text_cut(&word, '.');
+        follows_option = view_starts_with(word, view_of_text("-")) && word.data[word.size - 1] != '}';
+    }
+    return view_of_text("argument");
+}
+
+static int check_form(const struct subcommand *s, const struct typed *typed, const struct arguments *args,
+                      struct why *why)
 {
     const bool begins_empty = args->operand_count > 0 && args->operands[0][0] == '\0';
     const bool has_prefix = option_is_given(typed, OPTION_PREFIX) || option_is_given(typed, OPTION_ALL);
 
-    if (args->operand_count < s->least_operands || args->operand_count > s->most_operands)
-        return false;
-    if (begins_empty && (s->traits & ALLOWS_EMPTY_OPERAND) == 0)
-        return false;
+    if (args->operand_count < s->least_operands) {
+        const struct view name = operand_name(s, args->operand_count);
+
+        return why_set(why, ERR_INVALID, "missing %.*s", (int)name.size, (const char *)name.data);
+    }
     if (args->command == NULL && (s->traits & NEEDS_COMMAND) != 0)
-        return false;
+        return why_set(why, ERR_INVALID, "missing -- COMMAND");
+    if (args->operand_count > s->most_operands)
+        return why_set(why, ERR_INVALID, "too many arguments");
+    if (begins_empty && (s->traits & ALLOWS_EMPTY_OPERAND) == 0)
+        return why_set(why, ERR_INVALID, "the first argument is empty");
     if (!has_prefix && (s->traits & NEEDS_PREFIX) != 0)
-        return false;
-    if ((s->own_options & TAKES_LIST) != 0 && !option_is_given(typed, OPTION_LIST))
-        return false;
-    return !(option_is_given(typed, OPTION_IF_ETAG) && option_is_given(typed, OPTION_IF_ABSENT));
+        return why_set(why, ERR_INVALID, "missing -prefix or -all");
+    if (subcommand_takes(s, OPTION_LIST) && !option_is_given(typed, OPTION_LIST))
+        return why_set(why, ERR_INVALID, "missing -list");
+    if (option_is_given(typed, OPTION_IF_ETAG) && option_is_given(typed, OPTION_IF_ABSENT))
+        return why_set(why, ERR_INVALID, "-if-etag and -if-absent cannot be combined");
+    return 0;
 }
 
 static const struct subcommand *choose_form(const struct subcommand *table, const struct subcommand *named,
                                             const struct typed *typed, const struct arguments *args)
 {
-    for (const struct subcommand *s = named; is_named(s, named->name); s++)
-        if (fits(s, typed, args))
+    struct why why, ignored; /* only the error for the first form is reported */
+
+    if (check_form(named, typed, args, &why) == 0)
+        return named;
+    for (const struct subcommand *s = named + 1; is_named(s, named->name); s++)
+        if (check_form(s, typed, args, &ignored) == 0)
             return s;
 
     /* The first operand may be the second word of a name. */
@@ -267,24 +294,24 @@ static const struct subcommand *choose_form(const struct subcommand *table, cons
         warnx("unknown subcommand \"%s %s\": did you mean %s?", named->name, args->operands[0], meant);
         exit_with_usage(table, meant);
     }
-    warnx("\"%s\" with these arguments is none of the following", named->name);
+    warnx("%s: %s", named->name, why.text);
     exit_with_usage(table, named->name);
 }
 
 static void check_options(const struct subcommand *table, const struct subcommand *s, const struct typed *typed)
 {
     for (enum option_id id = 0; id < OPTION_COUNT; id++) {
-        const bool is_own = (s->own_options & ctl_options[id].own) != 0;
         /* After a subcommand -version may be a value, or be meant as -verbose. */
-        const bool is_common = ctl_options[id].own == 0 && id != OPTION_VERSION;
+        const bool is_accepted = subcommand_takes(s, id) && id != OPTION_VERSION;
 
-        if (!option_is_given(typed, id) || is_own || is_common)
+        if (!option_is_given(typed, id) || is_accepted)
             continue;
-        const enum option_id meant = suggest_replacement(id, s->own_options);
+        const enum option_id meant = suggest_replacement(id, s);
         if (meant != OPTION_NONE)
             warnx("%s does not take -%s: did you mean -%s?", s->name, ctl_options[id].name, ctl_options[meant].name);
         else if (id == OPTION_PREFIX && strcmp(s->name, "undo") == 0)
-            warnx("undo does not take -prefix beside a revision; each of several prefixes needs its own -prefix");
+            warnx(
+                "undo does not take -prefix together with a revision; each of several prefixes needs its own -prefix");
         else
             warnx("%s does not take -%s with these arguments", s->name, ctl_options[id].name);
         exit_with_usage(table, s->name);
@@ -294,8 +321,8 @@ static void check_options(const struct subcommand *table, const struct subcomman
 /* Scripts may rely on it that the last value of an option counts. */
 static void check_prefix_count(const struct subcommand *s, const struct arguments *args)
 {
-    if (args->prefix_count > 1 && (s->own_options & TAKES_MORE_PREFIXES) == 0)
-        warnx("%s takes one -prefix, so only the last counts", s->name);
+    if (args->prefix_count > 1 && (s->traits & REPEATS_PREFIX) == 0)
+        warnx("%s takes one -prefix, so only the last is used", s->name);
 }
 
 /* ---- the values of options ---- */
@@ -362,7 +389,7 @@ static const char *parse_before(const struct typed *typed)
     if (text == NULL)
         return NULL;
     if (!text_consists_of(text, "0123456789.") || strlen(text) >= ARGUMENT_BEFORE_SIZE)
-        errx(EXIT_USAGE, "-before takes a revision, or what history has printed for it, not \"%s\"", text);
+        errx(EXIT_USAGE, "-before takes a revision, or a position that raftctl history printed, not \"%s\"", text);
     return text;
 }
 
@@ -371,7 +398,7 @@ static const char *parse_from(const struct typed *typed)
     if (!option_is_given(typed, OPTION_FROM))
         return NULL;
     if (option_is_given(typed, OPTION_AT) || option_is_given(typed, OPTION_STALE))
-        errx(EXIT_USAGE, "a backup has the keys of one moment: -from takes neither -at nor -stale");
+        errx(EXIT_USAGE, "a backup contains one revision: -from cannot be combined with -at or -stale");
     return typed->values[OPTION_FROM];
 }
 
@@ -408,7 +435,7 @@ static char *quote_invocation(const struct typed *typed)
 static const char *parse_word(const struct typed *typed, enum option_id id)
 {
     if (option_is_given(typed, id) && typed->values[id][0] == '\0')
-        errx(EXIT_USAGE, "-%s takes %s, but that is empty", ctl_options[id].name, ctl_options[id].value);
+        errx(EXIT_USAGE, "-%s takes %s, but the value is empty", ctl_options[id].name, ctl_options[id].value);
     return typed->values[id];
 }
 
@@ -486,7 +513,7 @@ static void parse_values(const struct subcommand *s, const struct typed *typed, 
         .only_tls = option_is_given(typed, OPTION_CA) || option_is_given(typed, OPTION_CERT),
         .invocation = args->invocation,
         .timeout_ms = parse_time_ms(typed, OPTION_TIMEOUT),
-        .suggests_stale = (s->own_options & TAKES_STALE) != 0,
+        .suggests_stale = subcommand_takes(s, OPTION_STALE),
     };
     if (option_is_given(typed, OPTION_TTL))
         args->ttl_ms = parse_time_ms(typed, OPTION_TTL);

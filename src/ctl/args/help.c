@@ -9,10 +9,10 @@
 #define NAME_WIDTH   16
 #define OPTION_WIDTH 26
 
-#define OUTLINE     "usage: raftctl SUBCOMMAND [OPERAND...] [OPTION...]\n"
-#define ABOUT_WHEN  "WHEN is a revision (4711), a time ago (10m) or a time (14:30, \"2026-12-26 14:30:05\")\n"
-#define ABOUT_RIGHT "RIGHT is read:PREFIX, write:PREFIX (which includes read), read, write or admin\n"
-#define ABOUT_TIME  "TIME has the units w, d, h, m, s and ms, as in 30s or 1h30m\n"
+#define OUTLINE          "usage: raftctl SUBCOMMAND [OPERAND...] [OPTION...]\n"
+#define ABOUT_WHEN       "WHEN is a revision (4711), a time ago (10m) or a time (14:30, \"2026-12-26 14:30:05\")\n"
+#define ABOUT_PERMISSION "PERMISSION is read:PREFIX, write:PREFIX (includes read), read, write or admin\n"
+#define ABOUT_TIME       "TIME accepts the units w, d, h, m, s and ms, as in 30s or 1h30m\n"
 
 void help_print_outline(FILE *out)
 {
@@ -38,13 +38,13 @@ void help_print_usage(FILE *out, const struct subcommand *table, const char *nam
         label = "      ";
     }
     if (name != NULL) {
-        fprintf(out, "raftctl help %s says more.\n", name);
+        fprintf(out, "Run raftctl help %s for details.\n", name);
         return;
     }
-    fputs("each with [-servers HOST:PORT,...] [-token-file FILE] [-ca FILE] [-cert FILE [-key FILE]]\n", out);
+    fputs("options:  [-servers HOST:PORT,...] [-token-file FILE] [-ca FILE] [-cert FILE [-key FILE]]\n", out);
     fputs("          [-timeout TIME] [-json]\n", out);
     fputs(ABOUT_WHEN, out);
-    fputs("raftctl help says what each does, and raftctl help SUBCOMMAND has an example.\n", out);
+    fputs("Run raftctl help for descriptions, or raftctl help SUBCOMMAND for an example.\n", out);
 }
 
 static void print_option(const struct ctl_option *o)
@@ -59,45 +59,49 @@ static void print_option(const struct ctl_option *o)
 
 void help_print_overview(const struct subcommand *table)
 {
-    puts("raftctl uses and administers a raftd cluster.\n");
-    puts(OUTLINE);
-    puts("Subcommands:");
-    for (const struct subcommand *s = table; s->name != NULL; s++)
+    puts("raftctl is the command-line client for raftd.\n");
+    fputs(OUTLINE, stdout);
+    for (const struct subcommand *s = table; s->name != NULL; s++) {
+        if (s->group != NULL)
+            printf("\n%s:\n", s->group);
         if (s == table || strcmp(s->name, s[-1].name) != 0)
             printf("  %-*s %s\n", NAME_WIDTH, s->name, s->summary);
-    puts("\nOptions of all subcommands, and the variables that stand for them:");
-    for (enum option_id id = 0; id < OPTION_COUNT; id++)
-        if (ctl_options[id].own == 0)
-            print_option(&ctl_options[id]);
-    puts("\nraftctl help SUBCOMMAND has its options and an example; man raftctl has all.");
+    }
+    puts("\nGlobal options, with their environment variables:");
+    for (enum option_id id = 0; option_is_global(id); id++)
+        print_option(&ctl_options[id]);
+    puts("\nRun raftctl help SUBCOMMAND for its options and an example, or see man raftctl.");
 }
 
 void help_print_subcommand(const struct subcommand *table, const char *name)
 {
-    unsigned own_options = 0;
-    bool takes_rights = false;
+    bool has_options = false, takes_when = false;
+    bool takes_permissions = false;
 
     for (const struct subcommand *s = table; s->name != NULL; s++) {
         if (!subcommand_belongs_to(s, name))
             continue;
         print_form(stdout, "usage:", s);
         printf("  %s\n  Example: %s\n\n", s->summary, s->example);
-        own_options |= s->own_options;
-        if (s->usage != NULL && strstr(s->usage, "RIGHT") != NULL)
-            takes_rights = true;
+        if (!option_is_global(s->options[0]))
+            has_options = true;
+        if (s->usage != NULL && strstr(s->usage, "WHEN") != NULL)
+            takes_when = true;
+        if (s->usage != NULL && strstr(s->usage, "PERMISSION") != NULL)
+            takes_permissions = true;
     }
-    if (own_options != 0) {
+    if (has_options) {
         puts("Options:");
         for (enum option_id id = 0; id < OPTION_COUNT; id++)
-            if ((ctl_options[id].own & own_options) != 0)
+            if (!option_is_global(id) && subcommand_any_takes(table, name, id))
                 print_option(&ctl_options[id]);
         putchar('\n');
     }
-    if ((own_options & (TAKES_AT | TAKES_SEARCH | TAKES_TO)) != 0)
+    if (takes_when)
         fputs(ABOUT_WHEN, stdout);
-    if ((own_options & TAKES_TTL) != 0)
+    if (subcommand_any_takes(table, name, OPTION_TTL))
         fputs(ABOUT_TIME, stdout);
-    if (takes_rights)
-        fputs(ABOUT_RIGHT, stdout);
-    puts("raftctl help lists the options of all subcommands; man raftctl has the details.");
+    if (takes_permissions)
+        fputs(ABOUT_PERMISSION, stdout);
+    puts("Run raftctl help for the global options, or see man raftctl for details.");
 }

@@ -42,12 +42,12 @@ struct operand operand_parse_prefix(const struct arguments *args)
 void operand_add_prefixes(const struct arguments *args, struct http_request *r)
 {
     if (args->prefix_count > (int)HISTORY_PREFIXES_MAX)
-        errx(EXIT_USAGE, "%s takes at most %u prefixes: name shorter ones", args->name, HISTORY_PREFIXES_MAX);
+        errx(EXIT_USAGE, "%s takes at most %u prefixes: use fewer, shorter prefixes", args->name, HISTORY_PREFIXES_MAX);
     for (int i = 0; i < args->prefix_count; i++) {
         struct operand prefix = operand_parse(args->prefixes[i]);
 
         if (prefix.decoded_size == 0 && args->prefix_count > 1)
-            errx(EXIT_USAGE, "one of the prefixes is empty, and would stand for all keys");
+            errx(EXIT_USAGE, "one of the prefixes is empty, and would match all keys");
         http_add_to_path(r, "&prefix=%s", prefix.encoded);
         operand_clear(&prefix);
     }

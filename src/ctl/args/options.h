@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 
-/* In the order of the help. */
+/* In the order of the help. The global options, which every subcommand takes, come first. */
 enum option_id {
     OPTION_SERVERS,
     OPTION_TOKEN_FILE,
@@ -62,46 +62,15 @@ enum option_id {
     OPTION_NONE = OPTION_COUNT
 };
 
-/* The options that only some subcommands take. */
-enum own_option {
-    TAKES_PREFIX = 1 << 0,
-    TAKES_ALL = 1 << 1,
-    TAKES_AT = 1 << 2,
-    TAKES_TO = 1 << 3,
-    TAKES_STALE = 1 << 4,
-    TAKES_TTL = 1 << 5,
-    TAKES_IF_ETAG = 1 << 6,
-    TAKES_IF_ABSENT = 1 << 7,
-    TAKES_REVISION = 1 << 8,
-    TAKES_DIFF = 1 << 9,
-    TAKES_LIMIT = 1 << 10,
-    TAKES_BEFORE = 1 << 11,
-    TAKES_OUT = 1 << 12,
-    TAKES_YES = 1 << 13,
-    TAKES_FORCE = 1 << 14,
-    TAKES_DRY_RUN = 1 << 15,
-    TAKES_LINES = 1 << 16,
-    TAKES_SEARCH = 1 << 17,
-    TAKES_BY = 1 << 18,
-    TAKES_MORE_PREFIXES = 1 << 19, /* with TAKES_PREFIX: that option may come several times */
-    TAKES_TOP_OPTIONS = 1 << 20,
-    TAKES_SHOW_SECRETS = 1 << 21,
-    TAKES_ROTATION_END = 1 << 22,
-    TAKES_USER_LIMITS = 1 << 23,
-    TAKES_DIR = 1 << 24,
-    TAKES_ALIAS = 1 << 25,
-    TAKES_MISSING = 1 << 26,
-    TAKES_LIST = 1 << 27,
-    TAKES_FROM = 1 << 28,
-    TAKES_APPLY_OPTIONS = 1 << 29,
-    TAKES_IN_PARTS = 1 << 30,
-};
+static inline bool option_is_global(enum option_id id)
+{
+    return id <= OPTION_VERSION;
+}
 
 struct ctl_option {
     const char *name;
     const char *value;    /* its name in the help; NULL: the option takes none */
     const char *text;     /* for the help */
-    unsigned own;         /* its enum own_option; 0: every subcommand takes it */
     const char *variable; /* of the environment, which stands for it; NULL: there is none */
     /* An earlier release had it, so no later option may make one of its abbreviations ambiguous. */
     bool keeps_abbreviations;

@@ -5,7 +5,10 @@
 #include <stdbool.h>
 #include <string.h>
 
-#define SUBCOMMAND_NAME_SIZE 64 /* more than any name has */
+#include "ctl/args/options.h"
+
+#define SUBCOMMAND_NAME_SIZE   64 /* more than any name has */
+#define SUBCOMMAND_OPTIONS_MAX 16 /* the compiler reports a longer list */
 
 struct ctl;
 
@@ -18,20 +21,23 @@ enum trait {
     READS_INPUT = 1 << 4,          /* in place of its last operand, the value, if that is missing */
     NEEDS_PREFIX = 1 << 5,         /* -prefix or -all */
     NAMES_SERVERS = 1 << 6,        /* its operands, if it has any, take the place of -servers */
-    BEFORE_IS_WHEN = 1 << 7        /* -before takes what -at does */
+    BEFORE_IS_WHEN = 1 << 7,       /* -before takes what -at does */
+    REPEATS_PREFIX = 1 << 8        /* -prefix may be given several times */
 };
 
 /* A row without a name ends the table. Rows with the same name are neighbours, and differ in their
  * number of operands. */
 struct subcommand {
-    const char *name; /* one word, or two: "members add" */
+    const char *group; /* the heading in the help; set only in the first row of a group */
+    const char *name;  /* one word, or two: "members add" */
     int (*run)(struct ctl *ctl);
     int least_operands, most_operands;
-    unsigned own_options; /* of enum own_option */
-    unsigned traits;      /* of enum trait */
-    const char *usage;    /* follows the name; NULL: nothing does */
-    const char *summary;  /* a sentence of at most 60 characters */
-    const char *example;  /* a line for the shell; tests/e2e/ctl/help.sh runs it */
+    /* In addition to the global options. Unused elements are 0, which is a global option. */
+    enum option_id options[SUBCOMMAND_OPTIONS_MAX];
+    unsigned traits;     /* of enum trait */
+    const char *usage;   /* follows the name; NULL: nothing does */
+    const char *summary; /* a sentence of at most 60 characters */
+    const char *example; /* a line for the shell; tests/e2e/ctl/help.sh runs it */
 };
 
 /* Whether `name` is the name of the row, or the first word of that. */
@@ -40,6 +46,23 @@ static inline bool subcommand_belongs_to(const struct subcommand *s, const char 
     const size_t length = strlen(name);
 
     return strncmp(s->name, name, length) == 0 && (s->name[length] == '\0' || s->name[length] == ' ');
+}
+
+static inline bool subcommand_takes(const struct subcommand *s, enum option_id id)
+{
+    for (size_t i = 0; i < SUBCOMMAND_OPTIONS_MAX; i++)
+        if (s->options[i] == id)
+            return true;
+    return option_is_global(id);
+}
+
+/* Whether any row from `s` on that belongs to `name` takes the option. */
+static inline bool subcommand_any_takes(const struct subcommand *s, const char *name, enum option_id id)
+{
+    for (; s->name != NULL; s++)
+        if (subcommand_belongs_to(s, name) && subcommand_takes(s, id))
+            return true;
+    return false;
 }
 
 #endif

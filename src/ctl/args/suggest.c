@@ -30,10 +30,11 @@ static const struct {
     {"user passwd", "user rotate"},
     {"user grant-role", "user grant"},
     {"user revoke-role", "user revoke"},
-    {"user enable", "user checks"},
-    {"user disable", "user checks"},
+    {"user enable", "auth enable"},
+    {"user disable", "auth disable"},
     {"role", "user grant"},
-    {"auth", "user checks"},
+    {"auth on", "auth enable"},
+    {"auth off", "auth disable"},
     {"set", "put"},
     {"write", "put"},
     {"cat", "get"},
@@ -141,7 +142,7 @@ const char *suggest_subcommand(const struct subcommand *table, const char *first
     return two_words != NULL ? two_words : one_word;
 }
 
-enum option_id suggest_option(struct view name, unsigned own_options)
+enum option_id suggest_option(struct view name, const struct subcommand *s)
 {
     enum option_id meant = OPTION_NONE;
 
@@ -153,7 +154,7 @@ enum option_id suggest_option(struct view name, unsigned own_options)
     for (enum option_id id = 0; id < OPTION_COUNT; id++) {
         if (!resembles(name, ctl_options[id].name))
             continue;
-        if (ctl_options[id].own == 0 || (ctl_options[id].own & own_options) != 0)
+        if (option_is_global(id) || (s != NULL && subcommand_any_takes(s, s->name, id)))
             return id;
         if (meant == OPTION_NONE)
             meant = id;
@@ -161,7 +162,7 @@ enum option_id suggest_option(struct view name, unsigned own_options)
     return meant;
 }
 
-enum option_id suggest_replacement(enum option_id typed, unsigned own_options)
+enum option_id suggest_replacement(enum option_id typed, const struct subcommand *s)
 {
     static const struct {
         enum option_id typed, meant;
@@ -171,11 +172,8 @@ enum option_id suggest_replacement(enum option_id typed, unsigned own_options)
         {OPTION_USER, OPTION_BY},     {OPTION_USER, OPTION_TOKEN_FILE}, /* etcdctl's --user */
     };
 
-    for (size_t i = 0; i < COUNT_OF(pairs); i++) {
-        const unsigned own = ctl_options[pairs[i].meant].own;
-
-        if (pairs[i].typed == typed && (own == 0 || (own & own_options) != 0))
+    for (size_t i = 0; i < COUNT_OF(pairs); i++)
+        if (pairs[i].typed == typed && subcommand_takes(s, pairs[i].meant))
             return pairs[i].meant;
-    }
     return OPTION_NONE;
 }

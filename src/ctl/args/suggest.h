@@ -9,10 +9,10 @@
 
 /* `second` is the word after `first`, or NULL. Returns a name of the table, or NULL. */
 const char *suggest_subcommand(const struct subcommand *table, const char *first, const char *second);
-/* Options of `own_options`, and those that all subcommands take, come first. OPTION_NONE: none is
- * like it. */
-enum option_id suggest_option(struct view name, unsigned own_options);
+/* Prefers the options that the subcommand takes; `s` is NULL if that is unknown. Returns
+ * OPTION_NONE if no option is similar. */
+enum option_id suggest_option(struct view name, const struct subcommand *s);
 /* The same for an option that only other subcommands take. */
-enum option_id suggest_replacement(enum option_id typed, unsigned own_options);
+enum option_id suggest_replacement(enum option_id typed, const struct subcommand *s);
 
 #endif

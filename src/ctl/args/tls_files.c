@@ -68,20 +68,21 @@ static void check_pair(const char *cert_file, const char *key_file)
     if (!has_key && key_file != NULL)
         check_undamaged("-key", key_file);
     if (!has_certificate)
-        errx(EXIT_LOCAL_ERROR, "-cert %s has no certificate in PEM: openssl x509 converts others", cert_file);
+        errx(EXIT_LOCAL_ERROR, "-cert %s contains no PEM certificate: convert it with openssl x509", cert_file);
     if (!has_key && key_file == NULL)
-        errx(EXIT_LOCAL_ERROR, "-cert %s has no key without a password: name the file of the key with -key", cert_file);
+        errx(EXIT_LOCAL_ERROR, "-cert %s contains no unencrypted private key: specify the key file with -key",
+             cert_file);
     if (!has_key)
-        errx(EXIT_LOCAL_ERROR, "-key %s has no key in PEM and without a password: openssl pkey converts others",
-             key_file);
+        errx(EXIT_LOCAL_ERROR, "-key %s contains no unencrypted PEM key: convert it with openssl pkey", key_file);
     if (!matches)
-        errx(EXIT_LOCAL_ERROR, "the key is not that of the first certificate in -cert %s: check -key", cert_file);
+        errx(EXIT_LOCAL_ERROR, "the private key does not match the first certificate in -cert %s: check -key",
+             cert_file);
 }
 
 void tls_files_check(const struct client_options *o)
 {
     if (o->key_file != NULL && o->cert_file == NULL)
-        errx(EXIT_USAGE, "-key is the private key of the certificate in -cert, which is missing");
+        errx(EXIT_USAGE, "-key requires -cert");
     if (o->ca_file != NULL)
         (void)check_readable("-ca", o->ca_file);
     if (o->cert_file != NULL)

@@ -149,7 +149,7 @@ static int refuse(struct why *why)
 {
     return why_set(why, ERR_INVALID,
                    "takes a revision (4711), a time ago (10m, 1h30m) or a time (14:30, \"14:30 UTC\", "
-                   "\"2026-12-26 14:30:05\", 2026-12-26T13:30:05Z, @SECONDS, what date prints here)");
+                   "\"2026-12-26 14:30:05\", 2026-12-26T13:30:05Z, @SECONDS, the output of date)");
 }
 
 static int parse_reading(const char *text, uint64_t *wall_ms, struct why *why)
@@ -170,7 +170,7 @@ static int parse_reading(const char *text, uint64_t *wall_ms, struct why *why)
         return ERR_INVALID;
     /* It is probably meant as yesterday, and a member would take it for the present. */
     if (*wall_ms > now_ms())
-        return why_set(why, ERR_INVALID, "takes a time with its date, or one that has passed today");
+        return why_set(why, ERR_INVALID, "takes a time with its date, or a time earlier today");
     return 0;
 }
 
@@ -217,7 +217,7 @@ static struct tm shown_time_of(uint64_t wall_ms)
     struct tm shown = {0};
 
     if (!has_warned && !zone_is_found()) {
-        warnx("TZ names no zone that is installed, so times are shown in UTC");
+        warnx("the time zone in TZ is not installed, so times are shown in UTC");
         has_warned = true;
     }
     if (has_warned) {
@@ -268,5 +268,5 @@ void when_warn_if_to_come(const struct when *when)
     uint64_t wall_ms = 0;
 
     if (time_of(when->text, &wall_ms) && wall_ms > now_ms())
-        warnx("%s is still to come, so it means the present", when_with_zone(when->text).text);
+        warnx("%s is in the future, so the current time is used", when_with_zone(when->text).text);
 }

@@ -152,20 +152,21 @@ static int local_moment_of(struct view word, uint64_t reading_ms, uint64_t *wall
 
     if (!zone_is_found())
         return why_set(why, ERR_INVALID,
-                       "needs the local zone, but TZ names none that is installed; correct TZ, as in "
+                       "needs the local time zone, but the zone in TZ is not installed; correct TZ, as in "
                        "TZ=Europe/Berlin, or install tzdata. Without it, it takes a time with UTC or an offset");
     const bool has_first = find_local_moment(word, reading_ms, (int64_t)reading_ms - day_ms, &first_ms);
     const bool has_second = find_local_moment(word, reading_ms, (int64_t)reading_ms + day_ms, &second_ms);
 
     if (!has_first && !has_second && word.size > 0)
-        return why_set(why, ERR_INVALID,
-                       "cannot tell which zone %.*s is, since this machine had another at that time; set TZ. It also "
-                       "takes UTC, or an offset like +05:30",
-                       (int)word.size, (const char *)word.data);
+        return why_set(
+            why, ERR_INVALID,
+            "cannot tell which zone %.*s is, because it was not the local zone at that time; set TZ. It also "
+            "takes UTC, or an offset like +05:30",
+            (int)word.size, (const char *)word.data);
     if (!has_first && !has_second)
-        return why_set(why, ERR_INVALID, "takes a local time that the clocks have not skipped");
+        return why_set(why, ERR_INVALID, "takes a local time that is not skipped by a daylight saving change");
     if (has_first && has_second && first_ms != second_ms)
-        return why_set(why, ERR_INVALID, "takes %s or %s for a local time that the clocks showed twice",
+        return why_set(why, ERR_INVALID, "takes %s or %s for a local time that a daylight saving change repeats",
                        timestamp_of(first_ms).text, timestamp_of(second_ms).text);
     *wall_ms = has_first ? first_ms : second_ms;
     return 0;

@@ -1,5 +1,6 @@
-/* The subcommands that change a user, or switch the checks. Each is one request to /users/VERB; the
- * member judges names and rights, so that curl and the console get the same answers. */
+/* The subcommands that change a user, or enable or disable authentication. Each is one request to
+ * /users/VERB; the member judges names and rights, so that curl and the console get the same
+ * answers. */
 #include "ctl/users/user.h"
 
 #include <err.h>
@@ -32,17 +33,23 @@ static json_t *body_of_operands(const struct arguments *args)
     json_object_set_new(body, "rights", rights);
     for (int i = 1; i < args->operand_count; i++)
         if (json_array_append_new(rights, json_string(args->operands[i])) != 0)
-            errx(EXIT_USAGE, "a right is not UTF-8: write other bytes as %%XX");
+            errx(EXIT_USAGE, "a permission is not valid UTF-8: write other bytes as %%XX");
     return body;
 }
 
-/* `query` begins with "?". The verb is the second word of the subcommand. */
+/* The last part of the request's path. */
+static const char *verb_of(const char *subcommand)
+{
+    return view_starts_with(view_of_text(subcommand), view_of_text("auth ")) ? "checks" : strchr(subcommand, ' ') + 1;
+}
+
+/* `query` begins with "?". */
 static enum outcome post(struct ctl *ctl, const json_t *body, const char *query)
 {
     char *text = json_dumps(body, JSON_COMPACT);
     struct request request = {.http = {.method = "POST", .body = view_of_text(text)}, .at_most_once = true};
 
-    http_set_path(&request.http, "/users/%s%sforce=%d", strchr(ctl->args.name, ' ') + 1, query, ctl->args.force);
+    http_set_path(&request.http, "/users/%s%sforce=%d", verb_of(ctl->args.name), query, ctl->args.force);
     const enum outcome outcome = user_ask(&ctl->client, &request);
     http_request_clear(&request.http);
     free(text);
@@ -54,7 +61,8 @@ enum outcome user_ask(struct client *client, const struct request *request)
     const enum outcome outcome = client_ask(client, request);
 
     if (strcmp(client->answer.code, "no_such_path") == 0)
-        why_set(&client->answer.why, 0, "this member keeps no users: upgrade all members to raftd 0.4.0 or later");
+        why_set(&client->answer.why, 0,
+                "this member does not support stored users: upgrade all members to raftd 0.4.0 or later");
     return outcome;
 }
 
@@ -62,8 +70,8 @@ void user_warn_if_unchecked(const struct arguments *args, const json_t *answer)
 {
     output_flush();
     if (!field_is_true(answer, "checked"))
-        warnx("nobody is checked, so rights have no effect. To switch checks on, with an administrator's token in "
-              "FILE: %s user checks on -token-file FILE",
+        warnx("authentication is disabled, so permissions have no effect. To enable it, with an administrator's token "
+              "in FILE: %s auth enable -token-file FILE",
               args->invocation);
 }
 
@@ -116,7 +124,7 @@ static json_t *make_token_or_exit(struct ctl *ctl, const json_t *body)
     if (outcome != OUTCOME_DONE && ctl->args.out != NULL)
         (void)remove(ctl->args.out);
     if (outcome == OUTCOME_UNKNOWN)
-        warnx("no token has arrived: if user list shows the change, take it back (user remove, or rotate -cancel)");
+        warnx("no token was received: if user list shows the change, revert it (user remove, or rotate -cancel)");
     if (outcome != OUTCOME_DONE)
         client_exit(&ctl->client, outcome);
     json_t *answer = report(ctl);
@@ -128,7 +136,7 @@ int run_user_add(struct ctl *ctl)
 {
     /* The word may be a right, or etcdctl's NAME:PASSWORD, which must not get into a log. */
     if (strchr(ctl->args.operands[0], ':') != NULL)
-        errx(EXIT_USAGE, "user add takes a name and then rights, and no password; write %%3A for a colon in a name");
+        errx(EXIT_USAGE, "user add takes a name and permissions, but no password; write %%3A for a colon in a name");
     json_auto_t *body = body_of_operands(&ctl->args);
     json_auto_t *answer = make_token_or_exit(ctl, body);
 
@@ -143,7 +151,8 @@ static void offer_finish(const struct arguments *args, const char *name)
     if (name[0] == '-')
         bytes_append_text(&word, "-- ");
     shell_quote(&word, name);
-    warnx("the old token lasts until: %s user rotate -finish %.*s", args->invocation, (int)word.size, word.data);
+    warnx("the old token is valid until you run: %s user rotate -finish %.*s", args->invocation, (int)word.size,
+          word.data);
     bytes_clear(&word);
 }
 
@@ -185,7 +194,8 @@ int run_user_limit(struct ctl *ctl)
     const struct arguments *args = &ctl->args;
 
     if (!args->requests.is_given && !args->write_bytes.is_given && !args->watches.is_given)
-        errx(EXIT_USAGE, "give -requests, -write-bytes or -watches; 0 takes a limit away, and user list shows them");
+        errx(EXIT_USAGE,
+             "give -requests, -write-bytes or -watches; 0 removes a limit, and user list shows the current limits");
     json_auto_t *body = body_of_operands(args);
     add_limit(body, "requests", args->requests);
     add_limit(body, "write_bytes", args->write_bytes);
@@ -195,7 +205,7 @@ int run_user_limit(struct ctl *ctl)
     return EXIT_DONE;
 }
 
-/* ---- the switch ---- */
+/* ---- enabling and disabling authentication ---- */
 
 static void show_dry_run(struct ctl *ctl, const json_t *body)
 {
@@ -212,16 +222,47 @@ static void show_dry_run(struct ctl *ctl, const json_t *body)
     putchar('\n');
 }
 
+static int set_auth(struct ctl *ctl, json_t *enabled)
+{
+    json_auto_t *body = json_pack("{s:o}", "on", enabled);
+
+    show_dry_run(ctl, body);
+    confirm_or_exit(&ctl->args, "%s authentication", json_is_true(enabled) ? "Enable" : "Disable");
+    json_decref(change_or_exit(ctl, body));
+    return EXIT_DONE;
+}
+
+int run_auth_enable(struct ctl *ctl)
+{
+    return set_auth(ctl, json_true());
+}
+
+int run_auth_disable(struct ctl *ctl)
+{
+    return set_auth(ctl, json_false());
+}
+
 int run_user_checks(struct ctl *ctl)
 {
-    const char *position = ctl->args.operands[0];
-    const bool is_on = strcmp(position, "on") == 0;
+    if (strcmp(ctl->args.operands[0], "on") == 0)
+        return run_auth_enable(ctl);
+    if (strcmp(ctl->args.operands[0], "off") == 0)
+        return run_auth_disable(ctl);
+    errx(EXIT_USAGE, "user checks takes on or off; raftctl auth status shows the current setting");
+}
 
-    if (!is_on && strcmp(position, "off") != 0)
-        errx(EXIT_USAGE, "user checks takes on or off; raftctl user list shows which they are");
-    json_auto_t *body = json_pack("{s:b}", "on", is_on);
-    show_dry_run(ctl, body);
-    confirm_or_exit(&ctl->args, "Switch checks %s", position);
-    json_decref(change_or_exit(ctl, body));
+int run_auth_status(struct ctl *ctl)
+{
+    const struct request get = {.http.path = ctl->args.stale ? "/users?stale" : "/users"};
+    const enum outcome outcome = user_ask(&ctl->client, &get);
+
+    if (outcome != OUTCOME_DONE)
+        client_exit(&ctl->client, outcome);
+    json_auto_t *answer = fields_parse(&ctl->client.body);
+    const bool is_enabled = field_is_true(answer, "checked"), has_file = field_is_true(answer, "file");
+    if (ctl->args.json)
+        printf("{\"enabled\":%s,\"users_file\":%s}\n", is_enabled ? "true" : "false", has_file ? "true" : "false");
+    else
+        printf("Authentication is %s%s.\n", is_enabled ? "enabled" : "disabled", has_file ? " by a users file" : "");
     return EXIT_DONE;
 }

@@ -60,7 +60,7 @@ TZ=CET-1 gives 0 '02:00:00 CET .* 1 key, ' backup -before '2026-01-01 02:30' x.d
 gives 1 'no such backup: raftctl backup -list shows' backup -before 2025-12-31 x.dump
 check "the file stays as it was" cmp x.dump one.dump
 gives 64 'takes a revision' backup -before lately x.dump
-gives 64 'none of the following' backup
+gives 64 'missing FILE' backup
 gives 64 'does not take -list' backup -list x.dump
 
 # ---- damage, and a member that is down ----

@@ -113,8 +113,8 @@ gives 2 'bare has no files, so -prune would delete all' apply -prefix app/ bare 
 gives 2 'other has none of the present keys' apply -prefix app/ other -prune -yes
 gives 64 'did you mean -prefix app/\?' apply -prefix app site -prune -yes
 gives 64 'the prefix is empty' apply -prefix '' site -prune -yes
-gives 64 'none of the following' apply site -yes
-gives 64 'none of the following' apply -prefix app/ '' -prune -yes
+gives 64 'missing -prefix or -all' apply site -yes
+gives 64 'argument is empty' apply -prefix app/ '' -prune -yes
 for target in "$dir/original" "$dir/other" db; do
     ln -s "$target" site/link
     gives 2 'site/link: it is a symbolic link' apply -prefix app/ site -yes
@@ -180,7 +180,7 @@ equals "a pattern with a slash matches the path" g/README,g/a.bak,g/sub/README \
 ctl put g/tmp/theirs 1
 gives 0 'skip g/tmp/theirs: it matches -exclude.*delete 0' apply -prefix g/ globs -exclude tmp/ -prune -yes
 gives 2 'no files that are not excluded' apply -prefix g/ globs -exclude '*' -prune -yes
-gives 64 'that is empty' apply -prefix g/ globs -exclude ''
+gives 64 'the value is empty' apply -prefix g/ globs -exclude ''
 gives 64 'does not support \*\*' apply -prefix g/ globs -exclude '**/x'
 
 unset "${!GIT_@}"

@@ -11,8 +11,8 @@ exec </dev/null
 version=$("$raftd" -version | sed -n '1s/raftd //p')
 for word in -version --version version; do gives 0 "^raftctl $version" $word; done
 gives 64 'put does not take -version' put a b -version
-RAFTCTL_SERVERS=:: RAFTCTL_TOKEN_FILE=none gives 0 '^raftctl uses.*  members list  .*-servers HOST:PORT' help
-names=$(sed -n '/^Subcommands/,/^$/p' <<<"$said" | sed -nE 's/^  ([a-z]+( [a-z]+)?) +[A-Z].*\.$/\1/p')
+RAFTCTL_SERVERS=:: RAFTCTL_TOKEN_FILE=none gives 0 '^raftctl is.*Membership:.*  members list  .*-servers HOST:PORT' help
+names=$(sed -nE 's/^  ([a-z]+( [a-z]+)?) +[A-Z].*\.$/\1/p' <<<"$said")
 equals "help has a sentence for each subcommand of the usage" \
     "$(ctl -help | grep -oE 'raftctl [a-z]+( [a-z]+)?' | grep -v 'raftctl help' | cut -c 9- | uniq)" "$names"
 while read -r name; do
@@ -22,7 +22,7 @@ while read -r name; do
     equals "so does $name -help" "$said" "$(ctl $name -help)"
     ctl help "${name%% *}" | sed -n 's/^  Example: //p' >>examples
 done <<<"$names"
-gives 0 '-ttl TIME +the time to live.*TIME has the units' help put
+gives 0 '-ttl TIME +the TTL.*TIME accepts the units' help put
 equals "the help fits a terminal" "" "$(ctl help | grep -E '.{81}')"
 
 while IFS='|' read -r typed meant; do
@@ -43,7 +43,8 @@ users|user
 user remvoe web|user remove
 user delete web|user remove
 user passwd web|user rotate
-auth enable|user checks
+auth on|auth enable
+auth disabel|auth disable
 user limit web -write_bytes 1M|-write-bytes
 snapshot restore a|restore
 get a -stael|-stale
@@ -54,8 +55,8 @@ del -recurse a|-prefix
 get app/ --prefix|get -prefix app/
 get a --rev 5|-at
 END
-gives 64 'watch is always a prefix: leave -prefix out' watch app/ --prefix
-gives 64 'ls is always a prefix: leave -prefix out' ls --prefix app/
+gives 64 'watch is always a prefix: omit -prefix' watch app/ --prefix
+gives 64 'ls is always a prefix: omit -prefix' ls --prefix app/
 gives 64 '^raftctl: unknown subcommand "frobnicate"'$'\nusage:.*raftctl help' frobnicate
 gives 64 'unrecognized option --password:' status --password=secret
 touch 5
@@ -64,7 +65,20 @@ for kept in -c -ti -to; do # abbreviations of release 0.2.0
 done
 gives 64 'token does not take -revision' token a -re 5 # and one of 0.3.0
 gives 64 'get does not take -to' get a -to 10m
-gives 64 '"members remove" with these' members -- remove
+while IFS='|' read -r typed error; do
+    # shellcheck disable=SC2086 # a list of words
+    gives 64 "^raftctl: $error"$'\nusage:' $typed
+done <<'END'
+members -- remove|members remove: missing NAME
+put|put: missing KEY
+put a b c|put: too many arguments
+export -all|export: missing DIR
+restore|restore: missing FILE
+members replace kv1|members replace: missing HOST:PORT
+user grant web|user grant: missing PERMISSION
+user checks|user checks: missing argument
+lock a true|lock: missing -- COMMAND
+END
 
 # ---- the examples ----
 
@@ -79,7 +93,7 @@ prepare() {
     *' members move '*) eventually "the removed member ends" 20 ended 5 && stop_third ;;
     *' members demote '*) start 3 -name kv3 && eventually "the member is back" 20 is_whole ;;
     *' members lead '*) eventually "the learner has its vote" 20 is_whole ;;
-    *' user checks '*) ctl user add ops admin -out ops.token 2>/dev/null ;;
+    *' auth enable '*) ctl user add ops admin -out ops.token 2>/dev/null ;;
     esac
 }
 

@@ -48,7 +48,7 @@ done
 equals "from a pipe" blue "$(ctl get app/color -from - < <(cat old.dump))"
 gives 1 'no such key in old.dump' get app/col -from old.dump
 gives 1 'no key in old.dump begins with b' get -prefix b -from old.dump
-gives 64 'neither -at nor -stale' ls -from old.dump -at 5
+gives 64 'cannot be combined with -at or -stale' ls -from old.dump -at 5
 gives 74 'none.dump: No such file' ls -from none.dump
 head -c -1 old.dump >cut.dump
 gives 2 '^raftctl: [^'$'\n'']*cut.dump, at byte [^'$'\n'']*$' get ap -from cut.dump
@@ -160,7 +160,7 @@ equals "in the cluster of a variable for one command" 1 "$(ctl get '~/a' -server
 ctl put '~/a' 2 -ttl 1h -servers "$(at 2)"
 gives 0 'what they were' del -prefix '~/' -yes -servers "$(at 2)"
 equals "an offered prefix is quoted" '~/a "2"' "$(paste_offer)"
-gives 0 'lasts until' user rotate -- -web
+gives 0 'is valid until you run' user rotate -- -web
 check "an offered name may begin with a dash" paste_offer
 stop 2
 

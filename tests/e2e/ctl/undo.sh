@@ -59,7 +59,7 @@ web finds 'changed web/c,created web/b,created web/a' -user alice
 web gives 2 'may not read' history -prefix web/ -prefix secret
 gives 2 'kind takes created, changed, deleted or expired' history -kind put
 gives 2 'since is later than until' history -since "$middle" -until "$then"
-gives 64 '-user takes USER, but that is empty' history -user ''
+gives 64 '-user takes USER, but the value is empty' history -user ''
 gives 64 'did you mean -user' history -by web
 gives 64 'did you mean -by' undo -user web -to 1h
 gives 64 'did you mean -token-file' get secret --user root:password
@@ -70,7 +70,7 @@ gives 0 'created web/a$' history -b "$then" -prefix web/a
 gives 0 'Nothing to undo.*no key begins with /web/, neither now nor then' undo -prefix /web/ -to "$then"
 gives 64 'needs its own -prefix' undo -prefix web/ secret -to "$then"
 gives 64 'how far' undo -by web
-gives 64 'that is empty' undo -by '' -to "$then"
+gives 64 'the value is empty' undo -by '' -to "$then"
 gives 1 'none of these keys differs by a change of that user' undo -by nobody -to "$then"
 gives 0 "^restore web/a
      port 80

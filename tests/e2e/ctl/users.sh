@@ -46,11 +46,11 @@ openssl rand -hex 32 >secret
 export RAFTD_SECRET=secret
 start_named
 
-# ---- while nobody is checked ----
+# ---- while authentication is disabled ----
 
 type_example user-add
 matches "the token is printed, and the command that switches checks on" \
-    $'^[0-9a-f]{64}\nraftctl: nobody is checked.*raftctl user checks on -token-file FILE$' "$typed"
+    $'^[0-9a-f]{64}\nraftctl: authentication is disabled.*raftctl auth enable -token-file FILE$' "$typed"
 head -n 1 <<<"$typed" >old.token
 gives 2 'exists already.*user grant' user add web read -out second.token
 check "a refused user leaves no file" [ ! -e second.token ]
@@ -61,7 +61,7 @@ matches "standard output has the token alone" '^[0-9a-f]{64}$' "$(ctl user add b
 gives 2 'no administrator.*add' user checks on -yes
 gives 2 'no administrator' user checks on -yes -force
 ctl user add first admin -out first.token 2>/dev/null
-gives 2 'would lock you out.*-token-file' user checks on -yes
+gives 2 'would lock you out.*-token-file' auth enable -yes
 gives 2 'would lock you out' user checks on -yes -token-file old.token
 gives 3 'Every client will need.*give -yes' user checks on -token-file first.token
 gives 0 'Every client will need' user checks on -token-file first.token -dry-run
@@ -69,7 +69,8 @@ gives 0 '^$' put app/a 1
 
 # ---- the manual's way ----
 
-type_example checks-on 's/checks on/& -yes/'
+type_example checks-on 's/auth enable/& -yes/'
+gives 0 '^Authentication is enabled\.$' auth status
 for n in 1 2 3; do
     RAFTCTL_TOKEN_FILE='' gives 2 'needs a valid token' -servers "$(at $n)" get app/a
     gives 0 '^1$' -servers "$(at $n)" -token-file old.token get app/a
@@ -119,7 +120,7 @@ gives 2 'is no wildcard' user grant web 'read:config/*'
 gives 2 'read: is no right' user grant web read:
 gives 2 'keys/ is no right.*%20' user grant web 'read:my keys/'
 gives 2 'only a role has single keys' user grant web 'read:[a]'
-gives 64 'and no password' user add write:app/
+gives 64 'but no password' user add write:app/
 gives 2 'no such user' user grant wbe read
 gives 2 'web does not have read:b/' user revoke web write:app/ read:b/
 gives 2 'does not have read:app/x/ as such, but write:app/: revoke that' user revoke web read:app/x/
@@ -303,6 +304,7 @@ done
 gives 0 '^$' user limit rescue -watches 9
 matches "its limits can be set" ' 9 watches admin$' "$(row rescue)"
 gives 2 'file of -users' user checks off -yes
+gives 0 '^\{"enabled":true,"users_file":true\}$' auth status -json
 echo "bare read:b/ sha256:$(printf %064d 0)" >>rescue.users
 eventually "the file hides a user of the store" 20 says 'bare +file .*read:b/.*bare +store, hidden' user list
 eventually "which can be removed" 20 ctl user remove bare
@@ -312,8 +314,9 @@ restart_each
 gives 2 'valid token' -token-file rescue.token user list
 equals "limits outlast a user of the file" 'rescue none - - 9 watches -' "$(row rescue)"
 gives 0 '^$' user limit rescue -watches 0
-gives 0 'may read and change everything' user checks off -yes
-RAFTCTL_TOKEN_FILE='' gives 0 'ops +store.*nobody is checked' user list
+gives 0 'may read and change everything' auth disable -yes
+RAFTCTL_TOKEN_FILE='' gives 0 '^Authentication is disabled\.$' auth
+RAFTCTL_TOKEN_FILE='' gives 0 'ops +store.*authentication is disabled' user list
 
 for n in 1 2 3; do
     check "member $n has logged who removed web" grep -qE 'user removed: .*user="?ops.* name="web"' "node.$n.log"
@@ -332,7 +335,7 @@ RAFTCTL_SERVERS=$(at 4)
 export RAFTCTL_TOKEN_FILE='' RAFTCTL_CA=ca.pem RAFTCTL_CERT=jane.pem
 gives 0 '' ready
 gives 0 '' user limit joe -watches 1
-gives 0 'nobody is checked.*raftctl -cert joe.pem user checks on' user add jane admin -cert joe.pem
+gives 0 'authentication is disabled.*raftctl -cert joe.pem auth enable' user add jane admin -cert joe.pem
 gives 2 'would lock you out' user checks on -yes -cert joe.pem
 gives 0 'Every client will need' user checks on -yes
 gives 2 'joe' ls -cert joe.pem

@@ -127,13 +127,13 @@ RAFTCTL_CERT=both.pem gives 0 '' put c 1
 RAFTCTL_CERT=app.crt RAFTCTL_KEY=app.key gives 0 '"can_lose":1' status -json
 gives 0 'user=root' history odd -cert both.pem
 check "with no control character" test "${said//$'\e'/}" = "$said"
-gives 64 '-cert, which is missing' ls -key app.key
-gives 74 'name the file of the key with -key' ls -cert app.crt
-gives 74 'no certificate in PEM' ls -cert app.key -key app.crt
-gives 74 'not that of the first certificate' ls -cert app.crt -key root.key
+gives 64 '-key requires -cert' ls -key app.key
+gives 74 'specify the key file with -key' ls -cert app.crt
+gives 74 'no PEM certificate' ls -cert app.key -key app.crt
+gives 74 'does not match the first certificate' ls -cert app.crt -key root.key
 gives 74 '-key none: No such file' ls -cert app.crt -key none
 openssl pkey -in app.key -aes128 -passout pass:word -out locked.key
-gives 74 'without a password' ls -cert app.crt -key locked.key
+gives 74 'no unencrypted PEM key' ls -cert app.crt -key locked.key
 
 # ---- a join needs only the secret; -admin ----
 
