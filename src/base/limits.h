@@ -1,16 +1,16 @@
-/* limits.h -- limits and tunings of src/base, and the bounds of options that several folders
- * need. */
+/* limits.h -- limits and tuning of src/base, and option bounds that several directories need. */
 #ifndef BASE_LIMITS_H
 #define BASE_LIMITS_H
 
 /* ---- options and addresses ---- */
 
-/* Bytes of a value without -max-value-size: 1.5 MiB, as in etcd. Kubernetes stores objects up to
- * that size. */
+/* Default -max-value-size, in bytes: 1.5 MiB, as in etcd. Kubernetes stores objects up to that
+ * size. */
 #define OPTIONS_VALUE_SIZE_DEFAULT (3u << 19)
-/* Bytes: the most for -max-value-size. */
+/* Maximum -max-value-size, in bytes. */
 #define OPTIONS_VALUE_SIZE_MAX (32u << 20)
-/* For -max-txn-ops: etcd's default, and the most that programs are known to ask for. */
+/* Default and maximum -max-txn-ops: etcd's default, and the most that programs are known to
+ * need. */
 #define OPTIONS_TXN_OPS_DEFAULT 128u
 #define OPTIONS_TXN_OPS_MAX     100000u
 /* Bytes of a member's address, with the NUL: "https://", a DNS name of 255, colon, port. */
@@ -22,31 +22,33 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT <= OPTIONS_VALUE_SIZE_MAX, "the defaul
 
 /* ---- the log on stderr ---- */
 
-/* Bytes of one message before escaping; a longer one is cut. */
+/* Bytes of one message before escaping. A longer message is truncated. */
 #define LOG_MESSAGE_SIZE 1024
-/* Bytes between the quotes of a field with a client's text. */
+/* Bytes between the quotes of a field that contains a client's string. */
 #define LOG_FIELD_MAX 200
 /* Bytes of one line. */
 #define LOG_LINE_BYTES (16 * 1024)
-/* Bytes of the lines that wait for the output; further lines are dropped. */
+/* Bytes of queued lines. Further lines are dropped. */
 #define LOG_QUEUE_BYTES (64 * 1024)
 
 _Static_assert(2 * LOG_FIELD_MAX < LOG_MESSAGE_SIZE, "two fields leave room in a message");
 _Static_assert(6 * LOG_MESSAGE_SIZE < LOG_LINE_BYTES, "a message with each byte escaped fits into a line");
 _Static_assert(LOG_LINE_BYTES <= LOG_QUEUE_BYTES, "the longest line fits into the empty queue");
 
-/* Lines of one kind that clients can cause in a period: one refused client wrote 400 a second. */
+/* Lines of one kind that clients can cause per period. One rejected client caused 400 per
+ * second. */
 #define LOG_LIMIT_LINES     20
 #define LOG_LIMIT_PERIOD_MS 5000
 
-#define LOGGER_POLL_MS       100         /* between two polls of a blocked output */
-#define LOGGER_FINAL_WAIT_MS 500         /* for it at the end, or without the thread */
-#define LOGGER_STACK_BYTES   (64 * 1024) /* of the logger's thread */
+#define LOGGER_POLL_MS       100         /* poll interval while the output is blocked */
+#define LOGGER_FINAL_WAIT_MS 500         /* output timeout at exit, or without the thread */
+#define LOGGER_STACK_BYTES   (64 * 1024) /* stack size of the logger thread */
 
 /* ---- threads that cannot be started ---- */
 
-#define THREAD_RETRY_MS 100 /* after a start that failed, before the kernel is asked again */
-/* The failure counts so long: longer than a caller that needs a thread takes to try again. */
+#define THREAD_RETRY_MS 100 /* retry delay after a thread fails to start */
+/* Time for which a failure is reported. It exceeds the retry delay of callers that need a
+ * thread. */
 #define THREAD_FAILING_MS 2000
 
 _Static_assert(THREAD_RETRY_MS < THREAD_FAILING_MS, "a lasting shortage shows without a gap");
@@ -54,32 +56,31 @@ _Static_assert(THREAD_RETRY_MS < THREAD_FAILING_MS, "a lasting shortage shows wi
 /* ---- systemd ---- */
 
 #define SD_NOTIFY_MESSAGE_SIZE 512 /* bytes, with the NUL */
-#define SD_NOTIFY_SEND_MS      500 /* for a manager that does not read its socket */
+#define SD_NOTIFY_SEND_MS      500 /* send timeout, for a manager that does not read its socket */
 
 _Static_assert(SD_NOTIFY_SEND_MS < 1000, "it is given as tv_usec");
 
-/* ---- input from outside ---- */
+/* ---- external input ---- */
 
-#define CHUNKS_SIZE_DIGITS_MAX 13    /* of the size of a chunk of HTTP: below 2^52 */
+#define CHUNKS_SIZE_DIGITS_MAX 13    /* digits of an HTTP chunk size: below 2^52 */
 #define CHUNKS_EXTRA_MAX       16384 /* bytes of all extensions and trailers of a body */
 
-/* Signatures that one search for a certificate's chain checks; the paths after them are not
- * tried. */
+/* Signatures verified in one search for a certificate chain. Further paths are not tried. */
 #define CHAIN_SIGNATURES_MAX 32
-/* A larger file is not searched for the line of its damage. */
+/* Largest PEM file that is searched for the corrupt line. */
 #define PEM_SEARCHED_BYTES_MAX (16 << 20)
 
 /* ---- buffers, tables and budgets ---- */
 
 /* Bytes of a buffer's first allocation. */
 #define BYTES_CAPACITY_MIN 64
-/* Fewer bytes are not worth the system call that returns their pages. */
+/* Fewest bytes that are worth a system call to release their pages. */
 #define BYTES_DISCARDED_MIN (256u << 10)
-/* Of the hash table of prefixes. */
+/* Buckets in the prefix hash table. */
 #define PREFIX_TABLE_BUCKETS 4096u
 /* Upper bounds of the buckets of one histogram. */
 #define HISTOGRAM_BOUNDS_MAX 16
-/* Work of a long read, in bytes, between two looks at the clock and at the flag that cancels it. */
+/* Work of a long read, in bytes, between checks of the clock and the cancellation flag. */
 #define BUDGET_WORK_PER_LOOK (256u << 10)
 
 #endif

@@ -1,4 +1,4 @@
-/* limits.h -- limits and tunings of etcd's API, for all folders below this one. */
+/* limits.h -- limits and tuning of the etcd API, for all subdirectories. */
 #ifndef ETCD_LIMITS_H
 #define ETCD_LIMITS_H
 
@@ -11,11 +11,11 @@
 
 /* ---- the size of a request ---- */
 
-/* The most that etcd takes by default. */
+/* Largest request that etcd accepts by default. */
 #define ETCD_REQUEST_BYTES (1536u << 10)
-/* Beyond that, for a Txn that compares, puts and reads the longest key. */
+/* Additional bytes for a Txn that compares, puts and reads the longest key. */
 #define ETCD_REQUEST_KEYS_BYTES (16u << 10)
-/* Beyond a value that is larger than etcd's request. */
+/* Margin added to a value size limit that exceeds etcd's request limit. */
 #define ETCD_REQUEST_MARGIN_BYTES (512u << 10)
 
 _Static_assert(ETCD_REQUEST_BYTES <= OPTIONS_VALUE_SIZE_DEFAULT,
@@ -26,26 +26,26 @@ _Static_assert(ETCD_REQUEST_KEYS_BYTES <= ETCD_REQUEST_MARGIN_BYTES,
 _Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < FRAME_QUEUE_MAX,
                "the largest request can be forwarded");
 
-/* With a greater -max-txn-ops a request grows in proportion, up to the largest value. */
+/* Request bytes per item: the limit grows with -max-txn-ops, up to the largest value. */
 #define ETCD_REQUEST_BYTES_AN_ITEM (ETCD_REQUEST_BYTES / OPTIONS_TXN_OPS_DEFAULT)
-/* As in etcd, -max-txn-ops limits the items in each list of a Txn, and a nested Txn has what the
- * longest list leaves. The whole request may make so many steps, or so many for each such item. */
+/* Steps allowed in a whole request: a minimum, or a number per item of -max-txn-ops. As in etcd,
+ * that option limits each list of a Txn, and a nested Txn gets what the longest list leaves. */
 #define ETCD_TXN_STEPS_LEAST   2048u
 #define ETCD_TXN_STEPS_AN_ITEM 6u
-/* The steps of a Txn that writes whose work depends on the store, not on the request: they compare
- * or read a range, read the past, or copy a value. Other writes wait for them, so a greater
- * -max-txn-ops allows no more. Deletions are not counted, since a key goes only once. */
+/* Costly steps in a Txn that writes. Their work depends on the store, not on the request: they
+ * compare or read a range, read a past revision, or copy a value. Other writes wait for them, so
+ * -max-txn-ops does not raise this limit. Deletions do not count, since a key is deleted only
+ * once. */
 #define ETCD_TXN_COSTLY_MAX ETCD_TXN_STEPS_LEAST
-/* Each comparison or read of a key checks its whole value. After so many of one key they count as
- * such steps. */
+/* Comparisons or reads of one key before they count as costly. Each verifies the whole value. */
 #define ETCD_TXN_FREE_LOOKS 4u
-/* Txns around another one: as many as the default allows. Each takes some of the stack. */
+/* Nesting depth of Txns: as deep as the default allows. Each level uses stack space. */
 #define ETCD_TXN_DEPTH_MAX OPTIONS_TXN_OPS_DEFAULT
-/* Of a request in JSON; jansson needs some hundred bytes for each. It may have so many, or so many
- * for each item that -max-txn-ops allows: a comparison, and an operation in each branch. */
+/* JSON values in a request; jansson needs a few hundred bytes for each. The limit is a minimum, or
+ * a number per item of -max-txn-ops, which covers a comparison and an operation in each branch. */
 #define GATEWAY_VALUES_LEAST   50000u
 #define GATEWAY_VALUES_AN_ITEM 20u
-/* Its arrays and objects within each other. */
+/* Nesting depth of arrays and objects in a JSON request. */
 #define GATEWAY_DEPTH_MAX 400
 
 _Static_assert(ETCD_TXN_STEPS_LEAST <= TXN_OLD_STEPS_MAX, "by default a plan needs no changeover");
@@ -54,22 +54,23 @@ _Static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes th
 
 /* ---- memory of rpcs ---- */
 
-/* Small rpcs and streams have no claim on the memory budget. If all rpcs together exceed it by the
- * first amount, large input without a claim is refused; by the second, all input is. */
+/* Amounts by which all rpcs together may exceed the memory budget, on which small rpcs and streams
+ * make no claim. Beyond the first, large input without a claim is rejected; beyond the second, all
+ * input is rejected. */
 #define RPC_EXCESS_INPUT_BYTES (128u << 20)
 #define RPC_EXCESS_MAX_BYTES   (768u << 20)
-/* A response is in memory as read from the store, and encoded. */
+/* Copies of a response in memory: as read from the store, and encoded. */
 #define RPC_RESPONSE_COPIES 2u
-/* The size of a read is not known in advance. It may yield so much before it has a claim. If that
- * is too little, it claims so many times more, and begins again. */
+/* Bytes that a read may return without a claim, since its size is not known in advance. If they do
+ * not suffice, the read multiplies its claim by the growth factor and restarts. */
 #define RPC_READ_FIRST_BYTES (1u << 20)
 #define RPC_READ_GROWTH      4u
-/* An rpc makes no more responses while so many bytes of earlier ones wait for its client. */
+/* Unsent bytes at which an rpc stops producing responses. */
 #define RPC_UNSENT_MAX_BYTES 16384u
-/* Of output that a client may leave unread for ever. */
+/* Output that a client may leave unread indefinitely. */
 #define RPC_UNREAD_BYTES (256u << 10)
-/* Of the renewals that are under way, for one stream and for all. The first limit allows some
- * thousands. */
+/* Memory for renewals in flight, per stream and per member. The stream limit allows a few
+ * thousand. */
 #define PIPELINE_STREAM_MAX_BYTES (8u << 20)
 #define PIPELINE_MEMBER_MAX_BYTES (64u << 20)
 
@@ -80,31 +81,34 @@ _Static_assert(PIPELINE_STREAM_MAX_BYTES < PIPELINE_MEMBER_MAX_BYTES, "one strea
 
 /* ---- long responses ---- */
 
-/* A larger answer would hold the event loop up, so an offloaded step makes it. */
+/* Largest response built in the event loop. A larger response would block it, and is offloaded. */
 #define RPC_LOOP_ANSWER_MAX_BYTES 65536u
-/* Of any message of protobuf. */
+/* Maximum size of any protobuf message. */
 #define RPC_RESPONSE_MAX_BYTES INT32_MAX
-/* A part of a list ends with the record that reaches this size. Its buffer has some more. */
+/* Size of a part of a list, which ends with the record that reaches it, and of the part's
+ * buffer. */
 #define LIST_PART_BYTES (256u << 10)
 #define LIST_PART_ROOM  (LIST_PART_BYTES + (16u << 10))
-/* A longer response in protobuf is converted to JSON in parts of this size. */
+/* Largest protobuf response that is converted to JSON whole, and the part size for larger
+ * responses. */
 #define GATEWAY_WHOLE_MAX_BYTES (4u << 20)
 #define GATEWAY_PART_BYTES      (256u << 10)
-/* Of a backup, in one response. */
+/* Backup bytes per response. */
 #define BACKUP_BLOB_BYTES (256u << 10)
 
-/* ---- pools of threads (offload.c) ---- */
+/* ---- thread pools (offload.c) ---- */
 
-/* A read that outgrows its pool begins again in the next, so short reads pass long ones. */
+/* Threads per read pool. A read that outgrows its pool restarts in the next pool, so that short
+ * reads overtake long reads. */
 #define POOL_SHORT_THREADS  3
 #define POOL_MEDIUM_THREADS 2
 #define POOL_LONG_THREADS   2
 /* The work of one read, in bytes (base/budget.h): about 4000 small keys, and about 250 000. */
 #define POOL_SHORT_WORK_MAX  (2u << 20)
 #define POOL_MEDIUM_WORK_MAX (128u << 20)
-/* For the calls about members. */
+/* Threads for membership calls. */
 #define POOL_MEMBERS_THREADS 2
-/* One more than the service makes backups at a time, which refuses others at once. */
+/* Backup threads: one per concurrent backup, and one that rejects further backups immediately. */
 #define POOL_BACKUP_THREADS (SERVICE_BACKUPS_MAX + 1)
 
 _Static_assert(POOL_SHORT_WORK_MAX < POOL_MEDIUM_WORK_MAX, "a read that begins again gets further");
@@ -112,15 +116,16 @@ _Static_assert(POOL_BACKUP_THREADS <= POOL_THREADS_MAX, "a pool has room for the
 
 /* ---- forwarding to the leader ---- */
 
-/* Longer than the leader's own deadline, so that its more exact error has the time to arrive. */
+/* Deadline of a forwarded request. It exceeds the leader's own deadline, so that the leader's more
+ * precise error can arrive. */
 #define FORWARD_DEADLINE_MS (SERVICE_DEADLINE_MS + 2000)
-/* A forwarded request waits so long for memory at the leader. */
+/* Time for which a forwarded request waits for memory on the leader. */
 #define FORWARD_MEMORY_WAIT_MS 1500
-/* Without an answer, until a read or renewal is sent again; then the pauses double. */
+/* Time without a response until a read or renewal is first retried. The delay then doubles. */
 #define FORWARD_FIRST_REPEAT_MS 500
-/* A write waits so long for a member that has lost the lead. */
+/* Time for which a write waits for a deposed leader. */
 #define FORWARD_DEPOSED_MS 1000
-/* Of the table of rpcs that wait for the leader. */
+/* Buckets in the table of rpcs that wait for the leader. */
 #define FORWARD_BUCKETS 256
 
 _Static_assert(FORWARD_MEMORY_WAIT_MS + SERVICE_DEADLINE_MS < FORWARD_DEADLINE_MS,
@@ -130,21 +135,21 @@ _Static_assert(FORWARD_DEPOSED_MS < FORWARD_DEADLINE_MS, "a write learns of a ne
 
 /* ---- watches ---- */
 
-/* Of both APIs on this member. */
+/* Watches per member, for both APIs together. */
 #define WATCHES_MAX 1000000
-/* As in etcd, and in protobuf at the gateway, too. */
+/* Size of a watch fragment, as in etcd. The gateway also measures it in protobuf. */
 #define WATCH_FRAGMENT_BYTES ETCD_REQUEST_BYTES
-/* Of one response, without its head. */
+/* Event bytes in one response, excluding its header. */
 #define WATCH_EVENTS_BYTES_MAX (RPC_RESPONSE_MAX_BYTES - 1024u)
-/* Of the events of unfinished revisions, for all watches together. */
+/* Memory for the events of unfinished revisions, for all watches together. */
 #define WATCH_PARTIAL_BYTES_MAX (8u << 20)
 
-/* A turn lets other clients in after so many revisions, or runs of other keys. Within a revision it
- * also ends after so many changes. */
+/* Work after which a turn yields to other clients: revisions or runs of unwatched keys, and changes
+ * within one revision. */
 #define WATCH_TURN_STEPS_MAX   64u
 #define WATCH_TURN_CHANGES_MAX 4096u
-/* A client that reads nothing keeps the output of two turns. So turns are long only while all rpcs
- * together hold less than WATCH_AMPLE_HELD_BYTES. */
+/* Output per turn. A client that reads nothing holds the output of two turns, so turns are long
+ * only while all rpcs together hold less than WATCH_AMPLE_HELD_BYTES. */
 #define WATCH_LONG_TURN_BYTES  (1u << 20)
 #define WATCH_SHORT_TURN_BYTES RPC_UNSENT_MAX_BYTES
 #define WATCH_AMPLE_HELD_BYTES (8u << 20)
@@ -153,23 +158,24 @@ _Static_assert(WATCH_AMPLE_HELD_BYTES < RPC_EXCESS_INPUT_BYTES, "turns get short
 
 /* ---- leases, locks and elections ---- */
 
-/* As in etcd, which grants this much to a client that asks for less. */
+/* Shortest lease TTL. As in etcd, a client that asks for less is granted this TTL. */
 #define LEASE_TTL_MIN_S 2
-/* As for any key. */
+/* Longest lease TTL, the same as for any key. */
 #define LEASE_TTL_MAX_S ((int64_t)(RECORD_TTL_MAX_MS / 1000))
-/* Of a candidate that brings no lease, as in etcd. */
+/* Lease TTL for a candidate that supplies no lease, as in etcd. */
 #define LOCK_OWN_LEASE_S 60
-/* So many keys of a lease are checked one by one. For more, the user's ranges are listed first, and
- * one key is read in each. */
+/* Keys of a lease whose permissions are checked individually. With more keys, the user's ranges are
+ * listed first, and one key is read in each. */
 #define LEASE_SINGLE_KEYS_MAX 8
-/* The work of that check in the event loop (base/budget.h): 32 keys. A longer one is offloaded. */
+/* Work limit of that check in the event loop (base/budget.h): 32 keys. A longer check is
+ * offloaded. */
 #define LEASE_LOOP_WORK_MAX (16u << 10)
-/* After its beginning no further try is made. */
+/* Time from the start of an internal request after which it is no longer retried. */
 #define INTERNAL_REQUEST_PATIENCE_MS 10000
-/* The same for deleting a candidate's key: one that stays keeps all others out for as long as its
- * lease is renewed. */
+/* Retry period for deleting a candidate's key. A leftover key blocks all other candidates for as
+ * long as its lease is renewed. */
 #define LOCK_WITHDRAWAL_PATIENCE_MS 60000
-/* In one turn of the event loop; then other clients have their turn. */
+/* Internal requests per turn of the event loop, before it serves other clients. */
 #define TURN_INTERNAL_REQUESTS_MAX 256
 
 _Static_assert(1000 * LEASE_TTL_MIN_S >= RECORD_TTL_MIN_MS, "a lease has a valid time to live");

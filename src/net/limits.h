@@ -1,4 +1,4 @@
-/* limits.h -- limits and tunings of sockets, TLS, HTTP and the links between members. */
+/* limits.h -- limits and tuning of sockets, TLS, HTTP and the links between members. */
 #ifndef NET_LIMITS_H
 #define NET_LIMITS_H
 
@@ -9,59 +9,59 @@
 
 /* ---- TCP ---- */
 
-/* The kernel closes a connection whose other end has acknowledged nothing for so long. */
+/* Time without an acknowledgement after which the kernel closes a connection. */
 #define SOCKET_UNACKED_MS 2000
-/* A silent connection is probed after so long, at this period, and so often. */
+/* TCP keepalive: idle time before the first probe, probe interval, and number of probes. */
 #define SOCKET_KEEPALIVE_IDLE_S   10
 #define SOCKET_KEEPALIVE_PERIOD_S 2
 #define SOCKET_KEEPALIVE_PROBES   3
-/* Time and bytes for reading on before a close. */
+/* Time and byte limits for draining input before a close. */
 #define SOCKET_DRAIN_MS    500
 #define SOCKET_DRAIN_BYTES (1u << 20)
 
 /* ---- TLS and secrets ---- */
 
-#define TLS_READ_AHEAD_BYTES  65536      /* between members: large frames have several records */
-#define TLS_RECORDS_PER_KEY   (1u << 24) /* AES-GCM protects no more [RFC 8446, 5.5] */
+#define TLS_READ_AHEAD_BYTES  65536      /* read-ahead on links: large frames span records */
+#define TLS_RECORDS_PER_KEY   (1u << 24) /* records that AES-GCM can protect [RFC 8446, 5.5] */
 #define CERTIFICATE_NAME_SIZE 256        /* bytes of a common name in UTF-8, with a NUL */
 
 _Static_assert(CERTIFICATE_NAME_SIZE - 1 <= ORIGIN_TEXT_MAX, "the history has the whole name of a certified user");
 
-#define SECRET_KEYS_MAX       4    /* in a file, to change the secret while a cluster serves */
+#define SECRET_KEYS_MAX       4    /* secrets per file, for rotation without downtime */
 #define SECRET_TEXT_MIN       16   /* characters; a shorter secret can be guessed */
 #define SECRET_TEXT_MAX       256  /* characters */
-#define SECRET_FILE_MAX_BYTES 4096 /* a file of this size is refused */
+#define SECRET_FILE_MAX_BYTES 4096 /* file size at which the file is rejected */
 
 _Static_assert((SECRET_TEXT_MAX + 2) * SECRET_KEYS_MAX < SECRET_FILE_MAX_BYTES, "a file holds the longest secrets");
 
 /* ---- links between members ---- */
 
-#define ACCEPT_QUEUE_MAX        256  /* connections without a greeting; then the oldest is closed */
-#define ACCEPT_QUEUE_TIMEOUT_MS 3000 /* until the greeting must be complete */
+#define ACCEPT_QUEUE_MAX        256  /* connections awaiting a greeting; more close the oldest */
+#define ACCEPT_QUEUE_TIMEOUT_MS 3000 /* timeout for the complete greeting */
 
 _Static_assert(RAFT_PEERS_MAX <= ACCEPT_QUEUE_MAX, "all peers can connect at once");
 
-#define LINK_FRAME_TIMEOUT_MS 10000 /* for the rest of a frame, besides the time for its size */
-#define LINK_RATE_MIN         32    /* bytes a millisecond: a slower connection counts as dead */
-#define LINK_BUFFER_BYTES     65536 /* at least, for receiving at the end that has accepted */
-#define LINK_PARTS_MAX        600   /* of the payload of one frame */
+#define LINK_FRAME_TIMEOUT_MS 10000 /* timeout for the rest of a frame, plus time for its size */
+#define LINK_RATE_MIN         32    /* bytes per millisecond; a slower connection counts as dead */
+#define LINK_BUFFER_BYTES     65536 /* minimum receive buffer at the accepting end */
+#define LINK_PARTS_MAX        600   /* parts in the payload of one frame */
 
 _Static_assert(1 + RAFT_APPEND_MAX <= LINK_PARTS_MAX, "an append has a part for its fields and one for each entry");
 
 /* ---- HTTP ---- */
 
-/* Room for two keys of which each byte is percent-encoded, and 16 KiB for the rest. */
+/* Maximum size of a request head: two fully percent-encoded keys, plus 16 KiB for the rest. */
 #define HTTP_HEAD_MAX_BYTES (2 * 3 * COMMAND_KEY_MAX + (16 << 10))
-/* Of a head that is parsed strictly. */
+/* Header lines in a head that is parsed strictly. */
 #define HTTP_HEADER_LINES_MAX 64
-/* Bytes; this leaves room for sums. */
+/* Largest Content-Length, in bytes. It is low enough that sums do not overflow. */
 #define HTTP_CONTENT_LENGTH_MAX ((UINT64_C(1) << 53) - 1)
 
-/* Bytes of a request at the port for members, with its head. */
+/* Bytes of a request on the peer port, including its head. */
 #define HTTP_REQUEST_MAX 4096
-/* Bytes of the body of another member's answer. */
+/* Bytes of the body of another member's response. */
 #define HTTP_ANSWER_BODY_MAX 65536
-/* Bytes of such an answer as it comes, with interim responses and the sizes of chunks. */
+/* Bytes of such a response on the wire, including interim responses and chunk sizes. */
 #define HTTP_ANSWER_RAW_MAX (4 * HTTP_HEAD_MAX_BYTES + 4 * HTTP_ANSWER_BODY_MAX)
 /* Redirects that one call follows. */
 #define HTTP_REDIRECTS_MAX 5

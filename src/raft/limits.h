@@ -1,4 +1,4 @@
-/* limits.h -- limits and tunings of the core. */
+/* limits.h -- limits and tuning of the Raft core. */
 #ifndef RAFT_LIMITS_H
 #define RAFT_LIMITS_H
 
@@ -11,16 +11,16 @@
 
 /* ---- the log ---- */
 
-/* A leader takes so many entries past its commit index, a follower past its durable index; then
- * they refuse more. */
+/* Entries that a leader accepts past its commit index, and a follower past its durable index.
+ * Further entries are rejected. */
 #define RAFT_UNFINISHED_MAX 8192
-/* A leap (raft_leaped) passes at least so many indexes. */
+/* Fewest indexes that a revision bump (raft_leaped) skips. */
 #define RAFT_LEAP_MIN ((uint64_t)4 * RAFT_UNFINISHED_MAX)
 /* Runs of entries of the same term. */
 #define RAFT_TERM_RUNS_MAX 1024
-/* No log gets so long, and no sum of a lower index and a count overflows. */
+/* Highest index. No log reaches it, and adding a count to a lower index cannot overflow. */
 #define RAFT_INDEX_MAX (UINT64_MAX / 2)
-/* A message whose term is further ahead is ignored. */
+/* Largest term increase. A message whose term is further ahead is ignored. */
 #define RAFT_TERM_JUMP_MAX ((uint64_t)1 << 32)
 
 _Static_assert(RAFT_UNFINISHED_MAX < RAFT_LEAP_MIN / 2, "voters tell by its length that a log has leaped");
@@ -32,38 +32,38 @@ _Static_assert(RAFT_UNFINISHED_MAX < RAFT_LEAP_MIN / 2, "voters tell by its leng
 /* Appends in flight to one peer, and the bytes of their entries; one message may exceed these. */
 #define RAFT_WINDOW_MESSAGES_MAX 64
 #define RAFT_WINDOW_BYTES_MAX    (4U << 20)
-/* A commit index without entries is delayed so long, for entries to join it. Together with the
- * sender's look after the same time, that gains a lone writer about a tenth. */
+/* Delay of a commit index without entries, so that entries can join it. Together with the sender's
+ * poll after the same time, this gains about a tenth for a single writer. */
 #define RAFT_COMMIT_DELAY_MS 2
 
-/* Between appends to a voter that a quorum does not need. */
+/* Interval between appends to a voter that the quorum does not need. */
 #define THRIFTY_MS 5
 
-/* ---- compaction: entries that stay although the store has them (store.c) ---- */
+/* ---- compaction: entries that are kept although the store contains them (store.c) ---- */
 
-#define RAFT_KEEP_TAIL       32    /* a peer that is slightly behind needs no snapshot */
-#define RAFT_KEEP_BEHIND_MAX 65536 /* for a slow peer that answers */
+#define RAFT_KEEP_TAIL       32    /* entries kept so that a slight lag needs no snapshot */
+#define RAFT_KEEP_BEHIND_MAX 65536 /* entries kept for a slow peer that responds */
 
 _Static_assert(RAFT_KEEP_TAIL <= RAFT_KEEP_BEHIND_MAX, "a slow peer is kept no less than any other");
 
 /* ---- times, in election timeouts ---- */
 
-#define RAFT_HANG_TIMEOUTS     3   /* after so many, a disk write counts as hung */
-#define RAFT_REMOVED_TIMEOUTS  4   /* a removed member gets appends for so long */
-#define RAFT_SNAPSHOT_TIMEOUTS 100 /* entries stay so long for a silent receiver of a snapshot */
+#define RAFT_HANG_TIMEOUTS     3   /* time until a disk write counts as hung */
+#define RAFT_REMOVED_TIMEOUTS  4   /* time for which a removed member still gets appends */
+#define RAFT_SNAPSHOT_TIMEOUTS 100 /* time that entries are kept for a silent snapshot receiver */
 
-/* After the leader's process has ended, voters stand in turn, so that they do not split the votes.
- * Each turn lasts election_ms / RAFT_TURN_PART. */
+/* Turns per election timeout. After the leader's process has exited, voters campaign in turn, so
+ * that they do not split the vote. */
 #define RAFT_TURN_PART 20
 
 /* ---- the core's state ---- */
 
-/* Batches of confirmed reads with different indexes. With one index for all, a reader under load
- * would wait for one that rises with every later round. */
+/* Batches of confirmed reads with different indexes. With a single index for all reads, a reader
+ * under load would wait for an index that rises with every later round. */
 #define RAFT_READY_MAX 16
-/* Events that wait for the caller; a further one drops the oldest. */
+/* Events queued for the caller. A further event drops the oldest. */
 #define RAFT_EVENTS_MAX 64
-/* Numbers of the whole state (input.h); state.c asserts that they suffice. */
+/* Numbers that encode the whole state (input.h). state.c asserts that they suffice. */
 #define RAFT_STATE_MAX 8192
 
 #endif

@@ -1,4 +1,4 @@
-/* limits.h -- limits and tunings of a node's threads and stores. Each folder below has its own. */
+/* limits.h -- limits and tuning of a node's threads and stores. Subdirectories have their own. */
 #ifndef SERVER_LIMITS_H
 #define SERVER_LIMITS_H
 
@@ -13,14 +13,14 @@
 
 /* ---- threads ---- */
 
-/* The bits of a set of tasks (task.c); node.c asserts that they suffice. */
+/* Maximum tasks: the bits in a task set (task.c). node.c asserts that they suffice. */
 #define NODE_TASKS_MAX 32
 /* Receivers that may serve non-members at a time. */
 #define NODE_NON_MEMBERS 4
-/* One for each other member, those for non-members, and two more: for a member that connects again
- * before its old connection has ended, and for the thread that accepts connections. */
+/* Receiver threads: one per other member, those for non-members, and two more. These two serve a
+ * member that reconnects before its old connection has closed, and accept connections. */
 #define NODE_RECEIVERS (RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS + 2)
-/* Of each task and receiver. */
+/* Stack size of each task and receiver. */
 #define NODE_STACK_BYTES (192u << 10)
 
 _Static_assert(RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS <= RAFT_PEERS_MAX,
@@ -28,32 +28,33 @@ _Static_assert(RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS <= RAFT_PEERS_MAX,
 
 /* ---- links from other members ---- */
 
-/* A link without a frame for so long is closed; its sender opens it again when needed. */
+/* Idle timeout of a link. The link is closed, and its sender reopens it when needed. */
 #define RECEIVER_IDLE_MS 60000
-/* The same for non-members: their links hold threads, too. */
+/* Idle timeout of a link from a non-member, which also occupies a thread. */
 #define RECEIVER_NON_MEMBER_IDLE_MS 5000
-/* Before another accept, when descriptors have run out. */
+/* Pause before the next accept when file descriptors have run out. */
 #define RECEIVER_NO_FILES_PAUSE_MS 50
-/* Between two log lines: a server without the secret tries again and again. */
+/* Minimum interval between log lines on refusals: a server without the secret keeps retrying. */
 #define RECEIVER_REFUSAL_LOG_MS 10000
-/* Reports of contact in an election timeout, while a frame arrives or a long entry is decoded. */
+/* Contacts reported per election timeout while a frame arrives or a long entry is decoded. */
 #define RECEIVER_CONTACTS_A_TIMEOUT 6u
-/* Nonces that were given out for requests about members (service_secret.c), and not used yet. */
+/* Unused nonces that are remembered for membership requests (service_secret.c). */
 #define NODE_NONCES 64
 
 /* ---- log and store ---- */
 
 #ifndef LOG_MAX_SIZE /* valgrind has less address space */
-/* Bytes of address space; the disk is the limit. The thread sanitizer has no room for more. */
+/* Address space for the log, in bytes; the disk is the real limit. The thread sanitizer allows no
+ * more. */
 #define LOG_MAX_SIZE ((uint64_t)256 << 30)
 #endif
-/* Readers of the store, beside the workers. */
+/* Store readers in addition to the workers. */
 #define NODE_EXTRA_READERS 80
 /* Ranges that keep a read transaction between two steps (service_range.h). */
 #define NODE_PAUSED_RANGES 256
-/* Between two reports of a member to its leader. */
+/* Interval between a member's reports to its leader. */
 #define NODE_REPORT_MS 2000
-/* Between two steps of the scrubber. */
+/* Interval between scrubber steps. */
 #define NODE_SCRUB_MS 500
 
 _Static_assert(BULK_BATCH_BYTES > JOURNAL_RECORD_MAX, "full batches of a bulk write bypass the journal");
@@ -63,16 +64,16 @@ _Static_assert(SERVICE_RENEWAL_FREE_BYTES < KV_RESERVE_MIN, "the store's reserve
 
 /* ---- waiting ---- */
 
-#define NODE_APPLIER_WAIT_MAX_MS 300000u /* beyond the deadline of a write that is committed */
-#define NODE_DRAIN_LOOK_MS       5       /* between two looks at the steps of a stop */
-#define NODE_LEAD_LOOK_MS        1       /* between two looks whether a lone member leads */
+#define NODE_APPLIER_WAIT_MAX_MS 300000u /* extra wait for a committed write, past its deadline */
+#define NODE_DRAIN_LOOK_MS       5       /* poll interval during a shutdown */
+#define NODE_LEAD_LOOK_MS        1       /* poll interval until a single member is leader */
 
 _Static_assert(BATCH_WINDOW_MAX_US / 1000 < SERVICE_DEADLINE_MS, "a write outlasts the longest batch window");
 _Static_assert(RETENTION_FREEING_MS < SERVICE_DEADLINE_MS, "a write can wait for the space of the history");
 
 /* ---- log lines ---- */
 
-#define EVENT_SERVERS_MAX 760 /* bytes of a list of members; a longer one is cut */
+#define EVENT_SERVERS_MAX 760 /* bytes of a member list; a longer list is truncated */
 
 _Static_assert(EVENT_SERVERS_MAX < LOG_MESSAGE_SIZE, "the list leaves room in its message");
 

@@ -1,24 +1,25 @@
-/* limits.h -- limits of the work on a whole data directory. Each folder below has its own. */
+/* limits.h -- limits of operations on a whole data directory. Subdirectories have their own. */
 #ifndef STORE_LIMITS_H
 #define STORE_LIMITS_H
 
 /* ---- the data directory ---- */
 
-#define DATADIR_DEPTH_MAX    3           /* levels of folders, as in recover-TIME/log/journal */
-#define DATADIR_COPY_BYTES   (64u << 10) /* of a file, copied at once */
-#define DATADIR_IDENTITY_MAX 4096u       /* bytes of the file of the identity */
+#define DATADIR_DEPTH_MAX    3           /* directory levels, as in recover-TIME/log/journal */
+#define DATADIR_COPY_BYTES   (64u << 10) /* bytes of a file copied at a time */
+#define DATADIR_IDENTITY_MAX 4096u       /* bytes of the identity file */
 
 /* ---- scheduled backups on the disk of DATADIR ---- */
 
-/* They leave space for so many copies of the store: a snapshot comes as a file, and is loaded
- * beside the old store. The history shrinks, too, unless as much as it takes is free. */
+/* Copies of the store for which backups leave space: a snapshot arrives as a file, and is loaded
+ * next to the old store. The history is also trimmed unless as much space as it uses is free. */
 #define BACKUP_STORE_COPIES 2u
-/* And for log and history to reach their options, up to this part of the disk. */
+/* Largest fraction (1/N) of the disk that backups leave for the log and the history to grow to
+ * their configured sizes. */
 #define BACKUP_GROWTH_DISK_PART 4u
 
 /* ---- raftd verify ---- */
 
-#define VERIFY_READERS    2u   /* of an environment */
-#define VERIFY_FAULTS_MAX 100u /* listed for one file: more would tell an operator nothing */
+#define VERIFY_READERS    2u   /* readers per environment */
+#define VERIFY_FAULTS_MAX 100u /* faults listed per file; more would not help an operator */
 
 #endif

@@ -1,4 +1,4 @@
-/* limits.h -- limits and tunings of joining, and of the search for members that moved. */
+/* limits.h -- limits and tuning of joining, and of the search for members that have moved. */
 #ifndef SERVER_JOIN_LIMITS_H
 #define SERVER_JOIN_LIMITS_H
 
@@ -6,28 +6,28 @@
 
 /* ---- joining ---- */
 
-/* Longer than a request's deadline, so that its answer arrives. */
+/* Timeout of a join attempt. It exceeds a request's deadline, so that the response arrives. */
 #define JOIN_ATTEMPT_MS (SERVICE_DEADLINE_MS + 1000)
-/* The pause after a failed attempt, at first and at most. */
+/* First and maximum backoff after a failed attempt. */
 #define JOIN_BACKOFF_FIRST_MS 100
 #define JOIN_BACKOFF_MAX_MS   2000
-/* At most, where an operator who adds this server waits for it. */
+/* Maximum backoff when an operator who is adding this server is waiting for it. */
 #define JOIN_BACKOFF_WAITING_MS 500
-/* Between two looks whether to stop, during a pause. */
+/* Poll interval for a shutdown during the backoff. */
 #define JOIN_BACKOFF_STEP_MS 20
 
 _Static_assert(JOIN_BACKOFF_FIRST_MS <= JOIN_BACKOFF_WAITING_MS && JOIN_BACKOFF_WAITING_MS <= JOIN_BACKOFF_MAX_MS,
                "pauses grow, and are shorter for an operator");
 
-/* ---- asking servers who they are ---- */
+/* ---- querying the identity of servers ---- */
 
-#define JOIN_ASK_MS       1000 /* for one answer */
-#define JOIN_ASK_PAUSE_MS 100  /* between two rounds, before the start */
-#define SEEK_AFTER_MS     2000 /* without a leader: the known addresses are tried first */
-#define SEEK_MS           500  /* between two questions of the seeker */
+#define JOIN_ASK_MS       1000 /* timeout of one query */
+#define JOIN_ASK_PAUSE_MS 100  /* pause between rounds of queries at startup */
+#define SEEK_AFTER_MS     2000 /* leaderless time before a search; known addresses come first */
+#define SEEK_MS           500  /* interval between the seeker's queries */
 
-/* ---- HTTP at the port for members ---- */
+/* ---- HTTP on the peer port ---- */
 
-#define PEER_HTTP_BRACKETS_MAX 16 /* in a body: jansson recurses, and a receiver's stack is small */
+#define PEER_HTTP_BRACKETS_MAX 16 /* brackets per body: jansson recurses on a small stack */
 
 #endif

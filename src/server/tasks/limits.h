@@ -1,5 +1,4 @@
-/* limits.h -- limits and tunings of the tasks: how much each does at once, and when it does it
- * again. */
+/* limits.h -- limits and tuning of the tasks: their batch sizes and intervals. */
 #ifndef SERVER_TASKS_LIMITS_H
 #define SERVER_TASKS_LIMITS_H
 
@@ -11,41 +10,44 @@
 
 /* ---- writer and checkpointer ---- */
 
-/* Of the entries of one write. A flush of 64 MB took so long that the disk counted as hung. */
+/* Maximum entry bytes per write. Flushing 64 MB took so long that the disk counted as hung. */
 #define WRITER_BYTES_MAX (4u << 20)
-/* The write of a longer entry counts as hung 1 ms later for each so many bytes beyond that. */
+/* Bytes beyond that maximum for which a large entry's write gets 1 ms more before it counts as
+ * hung. */
 #define WRITER_BYTES_A_MS (16u << 10)
-/* After a write that has deleted few compacted entries, until the writer deletes the others. */
+/* Idle time after which the writer deletes the compacted entries that its last write left. */
 #define WRITER_IDLE_MS 20
-/* After a write to the log that found no space; and after a checkpoint or a commit. */
+/* Retry delays when the disk is full: for a log write, and for a checkpoint or commit. */
 #define WRITER_NO_SPACE_RETRY_MS 250
 #define NO_SPACE_RETRY_MS        1000
 
 /* ---- applier and decider ---- */
 
-/* Of one batch of entries. Its bytes are in memory twice: with the values that they replace. */
+/* Maximum size of a batch of entries. It takes twice its bytes in memory, because the replaced
+ * values are held too. */
 #define APPLY_ENTRIES_MAX 1024u
 #define APPLY_BYTES_MAX   (1u << 20)
-/* Between two batches of a member for which no client waits. Without the pause, large updates are a
- * twelfth fewer and their p99 is a fifth longer. */
+/* Pause between batches on a member for which no client is waiting. Without it, the throughput of
+ * large updates drops by a twelfth and their p99 latency rises by a fifth. */
 #define APPLY_FOLLOWER_MS 10
-/* Entries, and their bytes, by which the decider may lead: listings wait for the applier. */
+/* Maximum lead of the decider over the applier, in entries and bytes. Listings wait for the
+ * applier. */
 #define DECIDED_MAX       2048u
 #define DECIDED_BYTES_MAX (1u << 20)
 
-/* The store's transaction is committed when nothing has come for so long, or at this age. A commit
- * that can wait saves most of the disk's work where the same keys change again and again. */
+/* Idle time, and age, at which the store's transaction is committed. Delaying the commit saves most
+ * of the disk I/O when the same keys change repeatedly. */
 #define COMMIT_IDLE_MS 20
 #define COMMIT_MS      500
-/* Or when its changed pages may take so much memory, or its history. A store of ten thousand small
- * values fits: then COMMIT_MS ends a transaction. */
+/* Estimated memory of dirty pages, and of history, at which the transaction is also committed. A
+ * store of ten thousand small values fits, so that COMMIT_MS ends its transactions. */
 #define COMMIT_BYTES         (8u << 20)
 #define COMMIT_HISTORY_BYTES (6u << 20)
-/* Of a value until the commit: in its page, in kv_recent, and in lists of changes or entries. */
+/* Copies of a value until the commit: in its page, in kv_recent, and in change lists or entries. */
 #define COMMIT_VALUE_COPIES 3u
-/* Of changed pages, which each entry is taken to cause besides. */
+/* Additional dirty page bytes assumed for each entry. */
 #define COMMIT_PAGE_BYTES 4096u
-/* Between two commits that only delete rows below the floor. */
+/* Pause between commits that only delete rows below the compact revision. */
 #define COMMIT_TRIM_PAUSE_MS 10
 
 _Static_assert(COMMIT_IDLE_MS < COMMIT_MS, "an idle applier commits before a busy one");
@@ -59,20 +61,22 @@ _Static_assert(COMMIT_BYTES / COMMIT_VALUE_COPIES + APPLY_BYTES_MAX + DECIDED_BY
 
 /* ---- senders ---- */
 
-/* Of the entries of one append, unless one is larger, and of a piece of forwarded messages. */
+/* Maximum entry bytes per append, unless a single entry is larger. Also the size of a piece of
+ * forwarded messages. */
 #define SEND_BYTES_MAX (256u << 10)
-/* A longer entry goes in pieces of that size. Values of the default size stay below it. */
+/* Largest entry that is sent whole; a larger entry is sent in pieces of SEND_BYTES_MAX. Values
+ * within the default size limit stay below it. */
 #define SEND_WHOLE_ENTRY_MAX (2u << 20)
-/* Of a frame, without its entries or the bytes of a chunk. */
+/* Maximum size of a frame, excluding its entries or chunk data. */
 #define SEND_HEAD_BYTES_MAX 4096u
-/* A larger message is left to the sender's own thread. */
+/* Largest message that is sent inline. Larger messages are left to the sender's own thread. */
 #define SEND_NOW_BYTES_MAX (32u << 10)
-/* After entries were sent, the sender looks again by itself after so long. They will soon be
- * committed, and the new commit index must follow them unless other entries carry it. */
+/* Delay after sending entries until the sender polls again. The entries will soon be committed, and
+ * the new commit index must follow them unless other entries carry it. */
 #define SENDER_LOOK_MS 2
-/* Between two hellos of a member that moved, until all know its address. */
+/* Interval between the hellos of a member that has moved, until all members know its address. */
 #define SENDER_GREET_MS 500
-/* Between two looks at the round trip of the link; each is a system call. */
+/* Interval between samples of the link's round-trip time. Each sample is a system call. */
 #define SENDER_ROUND_TRIP_MS 1000
 
 _Static_assert(SEND_HEAD_BYTES_MAX + SEND_BYTES_MAX + ENTRY_PAYLOAD_MAX <= FRAME_PAYLOAD_MAX,
@@ -86,88 +90,91 @@ _Static_assert(SENDER_LOOK_MS <= RAFT_COMMIT_DELAY_MS, "no commit has to wake th
 
 /* ---- snapshotter ---- */
 
-/* Between two compactions: each syncs the store. */
+/* Minimum interval between log compactions, each of which syncs the store. */
 #define COMPACT_MS 250u
-/* The same while space is short: a fast client fills it quickly. */
+/* The same interval while space is low, because a fast client fills the disk quickly. */
 #define COMPACT_SHORT_MS 10u
-/* Sets wait so long for the space that a compaction frees. */
+/* Time for which writes wait for the space that a compaction frees. */
 #define COMPACT_SPACE_MS 1000u
-/* They do not wait for fewer bytes: the writer leaves a few entries undeleted. */
+/* Fewest bytes about to be freed for which writes wait: the writer leaves a few entries
+ * undeleted. */
 #define COMPACT_LEAVING_MIN (1u << 20)
-/* Compaction waits so long for the transfer of a new snapshot. */
+/* Time for which compaction waits for the transfer of a new snapshot. */
 #define COMPACT_PIN_MS 1000u
 
 _Static_assert(COMPACT_SHORT_MS <= COMPACT_MS, "want of space does not slow compaction down");
 _Static_assert(COMPACT_MS < COMPACT_SPACE_MS, "sets wait through the pause between two compactions");
 
-#define SNAPSHOTTER_FILE_LOOK_MS  1000u /* between two checks whether the file is needed */
-#define SNAPSHOTTER_RETRY_MS      1000u /* after the file could not be written */
-#define SNAPSHOTTER_SPACE_LOOK_MS 1000u /* between two checks of the free space */
+#define SNAPSHOTTER_FILE_LOOK_MS  1000u /* interval of checks that the file is still needed */
+#define SNAPSHOTTER_RETRY_MS      1000u /* retry delay if the file cannot be written */
+#define SNAPSHOTTER_SPACE_LOOK_MS 1000u /* interval of free space checks */
 
 /* ---- timer and housekeeping ---- */
 
-/* Without a message from any member, before that is logged. */
+/* Time without a message from any member after which the silence is logged. */
 #define TIMER_SILENCE_MS 5000
-/* Before a leader tries a reconfiguration of its own again. */
+/* Delay before a leader retries a reconfiguration that it started itself. */
 #define HOUSEKEEPING_RETRY_MS 50
-/* Between two attempts to hand over: a failed one stops clients for an election timeout. */
+/* Interval between leadership transfer attempts. A failed attempt blocks clients for an election
+ * timeout. */
 #define HOUSEKEEPING_HAND_OVER_MS 1000
-/* Between two proposals of COMMAND_RESTORE_ABANDON; a repeated one has no effect. */
+/* Interval between proposals of COMMAND_RESTORE_ABANDON, which is idempotent. */
 #define HOUSEKEEPING_ABANDON_MS 1000
-/* A deletion of a range is logged from two keys on, and any other from so many. */
+/* Fewest keys for which a deletion is logged. For a range deletion, two keys suffice. */
 #define AUDIT_MANY_KEYS 100
-/* Roles and permissions that the line about a user names. */
+/* Roles and permissions listed in the log line about a user. */
 #define AUDIT_RIGHTS_SHOWN 8u
 
 /* ---- expirer ---- */
 
-#define EXPIRER_KEYS_MAX 1024u /* of one transaction, and of one step of a search */
-#define EXPIRER_RETRY_MS 100   /* after a search or a proposal has failed */
+#define EXPIRER_KEYS_MAX 1024u /* keys per transaction, and per search step */
+#define EXPIRER_RETRY_MS 100   /* retry delay for a failed search or proposal */
 
 _Static_assert(EXPIRER_KEYS_MAX <= TXN_STEPS_MAX, "a transaction has a step for each key that expires");
 _Static_assert(RECORD_KEY_MAX < COMMAND_PART_MAX / EXPIRER_KEYS_MAX, "an entry holds the keys that expire together");
 
 /* ---- retainer ---- */
 
-#define RETAINER_PAUSE_MS      20u      /* at least, between two looks */
-#define RETAINER_AGE_LOOKS     60u      /* at the age of the history, within -history-time */
-#define RETAINER_AGE_LOOK_MS   60000u   /* at most, between two of these */
-#define RETAINER_SLACK_PART    16u      /* of a size is dropped in advance, so entries are rare */
-#define RETAINER_OVERSIZE_MS   3600000u /* for a revision that alone exceeds -history-size */
-#define RETAINER_STEADY_MS     600000u  /* without a step, before the clock makes changes old */
-#define RETAINER_TOP_WRITER_MS 5000u    /* between two looks at who fills the history */
-#define RETAINER_SPACE_LOG_MS  60000u   /* between two log lines about a want of space */
+#define RETAINER_PAUSE_MS      20u      /* minimum interval between polls */
+#define RETAINER_AGE_LOOKS     60u      /* checks of the history's age per -history-time */
+#define RETAINER_AGE_LOOK_MS   60000u   /* maximum interval between these checks */
+#define RETAINER_SLACK_PART    16u      /* 1/N of a size is trimmed early, so entries are rare */
+#define RETAINER_OVERSIZE_MS   3600000u /* retention of a revision larger than -history-size */
+#define RETAINER_STEADY_MS     600000u  /* time without a clock step before trimming by age */
+#define RETAINER_TOP_WRITER_MS 5000u    /* interval of searches for the heaviest writer */
+#define RETAINER_SPACE_LOG_MS  60000u   /* interval of log lines about low space */
 
 /* ---- scrubber ---- */
 
-/* Of one step, whose last value may exceed the bytes. Ten million keys take some three hours, at no
- * noticeable load. */
+/* Size of one scrubber step, whose last value may exceed the byte limit. Ten million keys take
+ * about three hours, with no noticeable load. */
 #define SCRUB_RECORDS 512u
 #define SCRUB_BYTES   (1u << 20)
-/* The pause after a whole pass is so many times that after a step. */
+/* Pause after a full pass, as a multiple of the pause after a step. */
 #define SCRUB_PASS_FACTOR 120u
 
 /* ---- archiver ---- */
 
-/* Between two looks whether the member can make a backup that is due. */
+/* Poll interval until the member is able to make a backup that is due. */
 #define ARCHIVER_WAIT_MS 250u
-/* Between two looks at -backup-command. */
+/* Poll interval while -backup-command runs. */
 #define BACKUP_COMMAND_LOOK_MS 50u
-/* It is killed after -backup-every, but not before this time. */
+/* Minimum timeout of the command, which is otherwise killed after -backup-every. */
 #define BACKUP_COMMAND_LIMIT_MIN_MS 60000u
-/* A stop waits so long for its end, after it was killed. */
+/* Time for which a shutdown waits for the killed command to exit. */
 #define BACKUP_COMMAND_STOP_MS 200u
-/* Of its output: read at each look, which empties a pipe, and kept for a message. */
+/* Limits on the command's output: the amount read per poll, which empties a pipe, and the bytes
+ * kept for a message. */
 #define BACKUP_COMMAND_PIECE_BYTES 4096u
 #define BACKUP_COMMAND_PIECES_MAX  16u
 #define BACKUP_COMMAND_LINE_SIZE   200u
 
 /* ---- recorder ---- */
 
-#define RECORDER_BLOCKS          2u         /* one is filled while the other is written */
-#define RECORDER_FLUSH_MS        250        /* a kill may lose the inputs of so long */
-#define RECORDER_WRITE_OUT_BYTES (1u << 20) /* after so many, the file is written out */
-#define RECORDER_RETRY_MS        10000      /* after an error of the file */
-#define RECORDER_ABORT_WAIT_MS   1000u      /* in an abort, for the block that is being written */
+#define RECORDER_BLOCKS          2u         /* buffers: one is filled while the other is written */
+#define RECORDER_FLUSH_MS        250        /* flush interval; a kill may lose newer inputs */
+#define RECORDER_WRITE_OUT_BYTES (1u << 20) /* bytes after which the file is written out */
+#define RECORDER_RETRY_MS        10000      /* retry delay after a file error */
+#define RECORDER_ABORT_WAIT_MS   1000u      /* wait in an abort for the block being written */
 
 #endif

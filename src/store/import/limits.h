@@ -1,4 +1,4 @@
-/* limits.h -- limits and tunings of the import of etcd's snapshots. */
+/* limits.h -- limits and tuning of the import of etcd snapshots. */
 #ifndef STORE_IMPORT_LIMITS_H
 #define STORE_IMPORT_LIMITS_H
 
@@ -6,14 +6,14 @@
 
 /* ---- reading the file ---- */
 
-#define IMPORT_PIECE_BYTES (256u << 10) /* read at once for the checksum */
-#define BBOLT_DEPTH_MAX    40u          /* levels of a tree; a branch has two children at least */
+#define IMPORT_PIECE_BYTES (256u << 10) /* bytes read at a time for the checksum */
+#define BBOLT_DEPTH_MAX    40u          /* tree levels; a branch has at least two children */
 
 /* ---- sorting ---- */
 
 #define SORTER_PAIR_MAX    (8u << 10)  /* bytes of a key and its value */
-#define SORTER_PIECE_BYTES (12u << 10) /* of a run, written or read at once */
-#define SORTER_MERGED_MAX  64u         /* runs at once */
+#define SORTER_PIECE_BYTES (12u << 10) /* bytes of a run written or read at a time */
+#define SORTER_MERGED_MAX  64u         /* runs merged at a time */
 
 _Static_assert(RECORD_KEY_MAX < SORTER_PAIR_MAX, "the longest key can be sorted");
 

@@ -1,7 +1,7 @@
-/* limits.h -- limits and tunings of the store of keys and of its history.
+/* limits.h -- limits and tuning of the key-value store and its history.
  *
- * The figures by which an entry names its bounds belong to the format, and stand with their
- * code. */
+ * The numbers with which an entry encodes its bounds are part of the format, and are defined with
+ * their code. */
 #ifndef STORE_KV_LIMITS_H
 #define STORE_KV_LIMITS_H
 
@@ -11,50 +11,52 @@
 
 /* ---- size and readers ---- */
 
-/* Bytes: a lower limit for the store is raised to this. */
+/* Minimum size limit of the store, in bytes. A lower limit is raised to it. */
 #define KV_SIZE_MIN (1u << 20)
-/* A sixteenth of the limit, within these bytes, is a reserve that sets do not get. */
+/* Bounds, in bytes, of the reserve that writes cannot use: a sixteenth of the size limit. */
 #define KV_RESERVE_MIN (512u << 10)
 #define KV_RESERVE_MAX (64u << 20)
-/* The address space is so many times the limit, and so many bytes more. A long value needs adjacent
- * pages and LMDB moves none, so a half empty store could refuse a committed entry. */
+/* Address space of the store: a multiple of the size limit, plus a number of bytes. A long value
+ * needs adjacent pages and LMDB never moves pages, so a half-empty store could otherwise reject a
+ * committed entry. */
 #define KV_ADDRESS_FACTOR 16u
 #define KV_ADDRESS_MORE   ((uint64_t)256 << 30)
-/* For raftd itself: positions, statistics, tasks. */
+/* Readers for raftd itself: positions, statistics and tasks. */
 #define KV_OWN_READERS 7u
 /* Bytes of the reason for a quarantine. */
 #define KV_REASON_MAX 200
 
 _Static_assert(KV_RESERVE_MIN < KV_SIZE_MIN, "the smallest store has space beside its reserve");
 
-/* ---- space on the disk ---- */
+/* ---- disk space ---- */
 
-/* Of a set, besides the pages of its value: a path of the tree, split. */
+/* The pages that a write needs in addition to those of its value: a tree path, with splits. */
 #define KV_SET_PAGES 8u
 /* Bytes for entries in flight, for deletes, and for extending files ahead. */
 #define KV_DISK_RESERVE (4u << 20)
-/* With less free space every set checks it again; otherwise it is checked so often. */
+/* Free space below which every write checks the disk, and the check interval above it. */
 #define KV_DISK_NEAR_BYTES (256u << 20)
 #define KV_DISK_LOOK_MS    100u
-/* Of the space left: a larger transaction is committed early. */
+/* Fraction (1/N) of the remaining space above which a transaction is committed early. */
 #define KV_EARLY_PART 16u
 
 _Static_assert(KV_DISK_RESERVE < KV_DISK_NEAR_BYTES, "every set checks the disk before the reserve is reached");
 
-/* Of the pages in use: more free ones are always returned. Under overwrites of mixed sizes the file
- * would creep up. */
+/* Free pages, as 1/N of the pages in use, above which pages are always released. Otherwise
+ * overwrites of mixed sizes would slowly grow the file. */
 #define KV_FREE_PART 2u
-/* A commit must free so much for further ones to follow, of which so many may return nothing. */
+/* Bytes that a commit must free to trigger further commits that release pages, and the number of
+ * these commits that may release nothing. */
 #define KV_RETURN_MIN_BYTES (64u << 10)
 #define KV_RETURN_TRIES     10u
 
 /* ---- commits ---- */
 
-/* A transaction that frees so many bytes is followed by an empty one. */
+/* Freed bytes at which a transaction is followed by an empty transaction. */
 #define KV_EMPTY_COMMIT_MIN (16u << 20)
 /* Bytes of a long flush that count as progress: even a slow disk writes them in a few seconds. */
 #define KV_LONG_FLUSH_PIECE (16u << 20)
-/* A dump rests after each step, so many times as long as that took, but no longer than this. */
+/* Sleep after each step of a dump, as a multiple of the step's duration, and the longest sleep. */
 #define KV_DUMP_REST_FACTOR 2u
 #define KV_DUMP_REST_MS     200u
 
@@ -62,48 +64,48 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
 
 /* ---- changes that are not published yet ---- */
 
-/* Of the open transaction, and all that is decided meanwhile. */
+/* Memory for the changes of the open transaction and all changes decided in the meantime. */
 #define KV_RECENT_BYTES_MAX (6u << 20)
-/* Of one entry: more would keep readers from the lock. */
+/* Keys per entry. More would keep readers waiting for the lock. */
 #define KV_RECENT_ENTRY_KEYS_MAX 1024u
-/* As many as small items fit. */
+/* Hash buckets: as many as the small items that fit. */
 #define KV_RECENT_BUCKETS 16384u
-/* Previous records take the first part of a list of changes at most, so that the rest is left for
- * the changes themselves. */
+/* Leading part of a change list that previous records may use, so that the rest remains for the
+ * changes themselves. */
 #ifndef KV_PREVIOUS_BYTES_MAX /* the simulator's values are small */
 #define KV_PREVIOUS_BYTES_MAX (CHANGES_BYTES_MAX / 4)
 #endif
 
 /* ---- writing the history ---- */
 
-/* Of new rows in memory, which go to the tables together (kv_rows.c says why). */
+/* Memory for new rows, which are written to the tables together (see kv_rows.c). */
 #define KV_ROWS_HELD_BYTES_MAX (1u << 20)
-/* A commit deletes so many rows and pieces below the floor, and twice what its transaction has
- * added. That takes some 10 ms. */
+/* Rows and pieces below the compact revision that a commit deletes, in addition to twice the number
+ * that its transaction added. This takes about 10 ms. */
 #define KV_TRIM_ROWS   16384u
 #define KV_TRIM_PIECES 2048u
-/* An undo looks for the other rows of so many keys at a time. Their notes take 8 MB, and it has
- * three such tables at most. */
+/* Keys whose other rows an undo looks up at a time. Their notes take 8 MB, and an undo has at most
+ * three such tables. */
 #define KV_INQUIRY_KEYS_MAX (384u << 10)
 
-/* ---- reading the past ---- */
+/* ---- reading past revisions ---- */
 
 /* Memory for former keys. The first walk takes little, since most readers want only a page. */
 #define KV_PAST_FIRST_WALK_BYTES (512u << 10)
 #define KV_PAST_LATER_WALK_BYTES (16u << 20)
-/* A cursor of a range in parts keeps so much of former keys, and so large a buffer. */
+/* Memory for former keys, and the buffer size, that a range cursor keeps between parts. */
 #define KV_PAST_SMALL_BYTES       (2u << 20)
 #define KV_PAST_BUFFER_KEPT_BYTES (64u << 10)
 
-/* Each list that is being read in pages needs two. */
+/* Bookmarks in total. Each paginated list in progress needs two. */
 #define KV_BOOKMARKS_MAX 256u
-/* Of the cursors of all bookmarks of ranges; those of the history may take as much again. */
+/* Memory for the cursors of all range bookmarks. History bookmarks may use as much again. */
 #define KV_BOOKMARKS_BYTES_MAX (3 * KV_PAST_SMALL_BYTES)
-/* Fewer keys are counted so fast that a bookmark would be in the way. */
+/* Fewest keys whose count gets a bookmark. Smaller ranges are counted too quickly to need it. */
 #define KV_BOOKMARK_KEYS_MIN 256u
 
-/* A replay reads rows in windows, which grow by a factor up to these rows and bytes of keys. The
- * first is small, since many readers want only a few changes. */
+/* Windows in which a replay reads rows: first size, growth factor, and maximum rows and key bytes.
+ * The first window is small, since many readers want only a few changes. */
 #define KV_REPLAY_FIRST_ROWS 128u
 #define KV_REPLAY_GROWTH     16u
 #define KV_REPLAY_ROWS_MAX   32768u
@@ -111,29 +113,29 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
 
 _Static_assert(KV_REPLAY_FIRST_ROWS <= KV_REPLAY_ROWS_MAX, "the windows of a replay grow");
 
-/* ---- the cost of reading, for a budget: a step takes as long as checking so many bytes ---- */
+/* ---- read costs for a budget, as the bytes that could be verified in the same time ---- */
 
 #define KV_FIND_WORK 512u /* finding a record */
-#define KV_KEY_WORK  64u  /* the next key alone */
-#define KV_ROW_WORK  128u /* a row of the history */
+#define KV_KEY_WORK  64u  /* stepping to the next key, without its value */
+#define KV_ROW_WORK  128u /* reading a history row */
 
-/* For the cost of one command, which the event loop may ask for: a million adjacent keys, or an
- * eighth as many scattered ones. Further keys count with their worst case. */
+/* Work limit for estimating a command's cost, which the event loop may do: a million adjacent keys,
+ * or an eighth as many scattered keys. The worst case is assumed for further keys. */
 #define KV_COST_WORK_MAX (64u << 20)
-/* The disk's reserve covers the pages that a transaction copies for so many keys. */
+/* Keys per transaction whose copied pages the disk reserve covers. */
 #define KV_COST_FEW_KEYS 4u
 
-/* In a catch-up batch, ranges that have no prefix of their own are compared with each key. So many
- * comparisons count as one row. */
+/* Comparisons that count as one row. In a catch-up batch, ranges without a prefix of their own are
+ * compared with each key. */
 #define KV_COMPARISONS_A_ROW 8u
 
-/* ---- searches of the history ---- */
+/* ---- history searches ---- */
 
-/* A clock that is back within this time was wrong for a moment. A search for a time walks over the
- * changes of so long at most, to find out. */
+/* Longest clock error that counts as transient. To detect it, a search by time scans at most this
+ * period of changes. */
 #define KV_CLOCK_MOMENT_MS 600000u
-/* Changes that are read to tell who has filled the history. A prime, so that the distance between
- * them does not follow the rhythm of a writer. */
+/* Changes sampled to find the writer that filled the history. A prime, so that the sampling does
+ * not coincide with a writer's rhythm. */
 #define KV_TOP_WRITER_SAMPLES 101u
 
 #endif

@@ -1,4 +1,4 @@
-/* limits.h -- limits and tunings of the log: its journal, its table and its compaction. */
+/* limits.h -- limits and tuning of the log: its journal, its table and its compaction. */
 #ifndef STORE_LOG_LIMITS_H
 #define STORE_LOG_LIMITS_H
 
@@ -6,29 +6,31 @@
 
 /* ---- the journal ---- */
 
-/* These two belong to the file's format. A fuzzer that reads it thousands of times has less. */
+/* These two sizes are part of the file format. A fuzzer, which reads the file thousands of times,
+ * uses smaller sizes. */
 #ifndef JOURNAL_HALF_SIZE
-/* Bytes of each half of the file; LMDB takes one over at a time. */
+/* Bytes in each half of the file. One half at a time is moved to LMDB. */
 #define JOURNAL_HALF_SIZE (1u << 20)
 /* Bytes of entries in one record; a larger write takes several, or bypasses the journal. */
 #define JOURNAL_RECORD_MAX (256u << 10)
 #endif
-/* Writes of more bytes go to LMDB at once: writing them twice costs more than flushes. */
+/* Largest journalled write, in bytes. Larger writes go directly to LMDB, because writing them twice
+ * costs more than the flushes. */
 #define JOURNAL_WRITE_MAX (JOURNAL_HALF_SIZE / 2)
 
 _Static_assert(JOURNAL_RECORD_MAX <= JOURNAL_WRITE_MAX, "the largest record can go to the journal");
 
 /* ---- deleting compacted entries ---- */
 
-/* One write deletes so many entries, plus twice the number that it writes: few enough to be fast,
- * and enough to keep up. */
+/* Entries that one write deletes, in addition to twice the number that it writes: few enough to be
+ * fast, and enough to keep up. */
 #define LOG_DELETED_MAX 1000u
-/* Fewer entries are not deleted: each single deletion would change another path of pages. */
+/* Fewest entries worth deleting. Each separate deletion would dirty another path of pages. */
 #define LOG_DELETED_MIN 32u
-/* For larger entries the path of pages does not matter. */
+/* Entry size above which the cost of that path is negligible. */
 #define LOG_LARGE_ENTRY_BYTES (64u << 10)
-/* So many entries, or bytes of them, may be deleted in the journal but not yet in LMDB. Beyond that
- * a checkpoint is made at once, while it is still fast. */
+/* Entries, and their bytes, that may be deleted in the journal but not yet in LMDB. Beyond these
+ * limits a checkpoint is made immediately, while it is still fast. */
 #define LOG_DEFERRED_MAX       16000u
 #define LOG_DEFERRED_BYTES_MAX (8u << 20)
 
@@ -37,10 +39,10 @@ _Static_assert(LOG_DELETED_MAX <= LOG_DEFERRED_MAX, "the deletions of a small wr
 
 /* ---- the table ---- */
 
-/* Threads that read at a time; a further one gets ERR_NO_RESOURCES. */
+/* Concurrent reader threads. A further reader gets ERR_NO_RESOURCES. */
 #define LOG_READERS 32u
-/* Free pages that an idle log keeps, unless they adjoin others. A disk without a byte would gain
- * little by them, and the next deletion of entries needs pages that have blocks. */
+/* Free pages that an idle log keeps, unless they adjoin others. A full disk would gain little from
+ * them, and the next deletion of entries needs pages with allocated blocks. */
 #define LOG_IDLE_KEPT_BYTES (3u << 20)
 
 _Static_assert(RAFT_MEMBERS_MAX + 2 <= LOG_READERS, "the senders, the applier and a snapshot transfer can all read");
