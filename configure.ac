@@ -1,4 +1,4 @@
-# Needs Debian's autoconf, automake and pkg-config, nothing else (README, DEPENDENCIES).
+# Needs Debian's autoconf, automake and pkg-config, nothing else (src/README, DEPENDENCIES).
 AC_PREREQ([2.69])
 AC_INIT([raftd], [0.5.0])
 AC_CONFIG_SRCDIR([src/raft/raft.h])
