@@ -4,6 +4,7 @@
 . "$(dirname "$0")/../lib.sh"
 begin 17
 . "$top/tests/e2e/ctl/lib.sh"
+. "$top/tests/e2e/operations/lib.sh"
 RAFTCTL_SERVERS=$(at 1)
 
 as() { # USER
@@ -75,6 +76,10 @@ equals "and that an administrator gets more" included "$(header Raftd-Users)"
 matches "verify counts them" 'it has 3 users, 0 roles, limits for 1 name; checks are on$' "$("$raftd" verify all.dump)"
 matches "and finds none in the other dump" ' 1 key as of entry [0-9]+ of term [0-9]+$' "$("$raftd" verify keys.dump)"
 equals "which has the format of release 0.3.0" 4 "$(od -An -t u4 -j 8 -N 4 keys.dump | xargs)"
+for file in all.dump keys.dump; do
+    save_example list-backup "/^curl /d; s/all[.]dump/$file/"
+    matches "the example in raftd-protocol(7) lists $file" "^b'app/k' [0-9]+ 3\$" "$(bash list-backup 2>&1)"
+done
 
 as ann
 gives 0 '' user revoke web write:app/
