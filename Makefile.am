@@ -72,6 +72,7 @@ EXTRA_DIST += \
 	scripts/check/cppcheck.cfg \
 	scripts/check/eslint.json \
 	scripts/check/flake8.cfg \
+	scripts/check/wording.sh \
 	scripts/cluster.sh \
 	scripts/containers \
 	scripts/crash-loop.sh \

@@ -3,7 +3,7 @@
 # names them at the end.
 #
 #   scripts/lint.sh [PART...]     format flake8 eslint tsc tidy cppcheck analyzer shell man comments
-#                                 paths (all)
+#                                 wording paths (all)
 #   scripts/lint.sh fast          all but paths, which takes minutes
 #   scripts/lint.sh changed [COMMIT]
 #                                 the same for the files that differ from COMMIT, and the subjects
@@ -168,6 +168,10 @@ lint_man() {
     scripts/check/man.sh
 }
 
+lint_wording() {
+    scripts/check/wording.sh
+}
+
 lint_comments() {
     local texts
     mapfile -t texts < <(named '^(README|src/|tests/|scripts/|man/)' | grep -vE '\.(txt|pyc|cfg)$')
@@ -191,7 +195,7 @@ lint_subjects() {
     return "$status"
 }
 
-fast=(comments man eslint flake8 tsc format cppcheck tidy analyzer shell) # the cheapest first
+fast=(wording comments man eslint flake8 tsc format cppcheck tidy analyzer shell) # the cheapest first
 [ $# -gt 0 ] || set -- "${fast[@]}" paths
 [ "$*" != fast ] || set -- "${fast[@]}"
 [ -z "$base" ] || set -- "${fast[@]}" subjects

@@ -6,11 +6,11 @@ cd "${top_srcdir:-$(dirname "$0")/../..}"
 
 runs="quick plain asan tsan memcheck helgrind soak"
 
-# tests_in_tree: programs without their ".c", and scripts. check/comments.sh is a part of lint.
+# tests_in_tree: programs without their ".c", and scripts. Two checks belong to lint instead.
 tests_in_tree() {
     find tests -name 'test_*.c' -o -name 'fuzz_*.c' | sed 's/\.c$//'
     find tests -name '*.sh' -not -name lib.sh -not -name machines.sh -not -name timed.sh -not -name unpack.sh
-    find scripts/check -name '*.sh' -not -name comments.sh
+    find scripts/check -name '*.sh' -not -name comments.sh -not -name wording.sh
 }
 
 bad=0
