@@ -76,7 +76,7 @@ static int pass_silent_rows(struct kv_lookup *q)
 
 static int open_window(struct kv_lookup *q, struct kv_walk w)
 {
-    while (q->notes.count < KV_INQUIRY_KEYS_MAX) {
+    while (q->notes.count < KV_LOOKUP_KEYS_MAX) {
         struct history_row row;
         const int err = kv_walk_take(&w, &row);
 

@@ -86,7 +86,7 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
 #define KV_TRIM_PIECES 2048u
 /* Keys whose other rows an undo looks up at a time. Their notes take 8 MB, and an undo has at most
  * three such tables. */
-#define KV_INQUIRY_KEYS_MAX (384u << 10)
+#define KV_LOOKUP_KEYS_MAX (384u << 10)
 
 /* ---- reading past revisions ---- */
 
