@@ -90,8 +90,8 @@ quietly "raftctl user limit" raftctl user limit noisy -requests 100
 say "$("$raftd" -version | head -n 1); $rounds x $seconds s each; $(nproc) processors"
 say "                                       calls a second             p99 ms"
 say "                                   without    with  ratio without    with  ratio"
-print_line "checks: Put" with_checks_off_and_on put
-print_line "checks: Range" with_checks_off_and_on get
+print_line "auth: Put" with_checks_off_and_on put
+print_line "auth: Range" with_checks_off_and_on get
 print_line "a flood of Puts: 8 Puts" alone_and_beside_a_flood put put calls=8
 print_line "a flood of Puts: a lone Range" alone_and_beside_a_flood put get calls=1
 print_line "a flood of Ranges: 8 Ranges" alone_and_beside_a_flood get get calls=8

@@ -22,16 +22,16 @@ while IFS= read -r mutant; do
 done < <(sed -nE 's/^ *X\(([A-Z0-9_]+),.*/\1/p' tests/raft_mutants.h tests/server_mutants.h)
 
 # For each line of the catalogue, including the indented lines below it: its name and the tests in
-# it, or "Cannot be:".
+# it, or "Impossible:".
 declare -A catalogue=()
 while read -r id tests; do
     catalogue[$id]=$tests
 done < <(awk -v test="(^|[ (])($layers)/[a-z_/-]+([.]sh)?(:[A-Za-z0-9_]+)?" '
     function end_row(    names) {
         if (id == "") return
-        names = row ~ /Cannot be:/ ? " Cannot be:" : ""
+        names = row ~ /Impossible:/ ? " Impossible:" : ""
         while (match(row, test)) {
-            if (names == " Cannot be:") names = ""
+            if (names == " Impossible:") names = ""
             names = names " " substr(row, RSTART, RLENGTH)
             row = substr(row, RSTART + RLENGTH)
         }
@@ -56,7 +56,7 @@ for range in $lines; do
             wrong "$id is missing"
         elif [ -z "${catalogue[$id]}" ]; then
             wrong "$id names no test, and does not say why it cannot be"
-        elif [ "${catalogue[$id]}" != "Cannot be:" ]; then
+        elif [ "${catalogue[$id]}" != "Impossible:" ]; then
             for test in ${catalogue[$id]}; do
                 [ -n "${known[$test]:-}" ] || wrong "$id: there is no $test"
             done
