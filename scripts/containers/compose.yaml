@@ -1,5 +1,5 @@
-# Three members with TLS, a secret and users. This file belongs beside the folders that
-# "raftctl init alpha beta gamma" writes; raftd-containers(7) has the commands.
+# Three members with TLS, a cluster secret and users. Put this file next to the directories that
+# "raftctl init alpha beta gamma" writes; raftd-containers(7) lists the commands.
 name: raftd
 
 x-confined: &confined
@@ -11,7 +11,7 @@ x-confined: &confined
 x-member: &member
   <<: *confined
   restart: unless-stopped
-  # The member reads its folder by that group.
+  # This group gives the member read access to its directory.
   group_add: ["${OWNER_GID:?write the group of the folders into .env}"]
   environment:
     RAFTD_REJOIN: "1"

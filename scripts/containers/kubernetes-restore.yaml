@@ -1,6 +1,6 @@
 # A pod with the volumes of raftd-0, in which "raftd restore" fills the data directory before the
-# StatefulSet starts; raftd-containers(7) has the commands. The claims are as in kubernetes.yaml,
-# whose StatefulSet takes them over by their names.
+# StatefulSet starts; raftd-containers(7) lists the commands. The claims are as in kubernetes.yaml,
+# whose StatefulSet adopts them by name.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -36,7 +36,7 @@ spec:
   containers:
     - name: raftd
       image: raftd:0.5.0
-      # The image has no sleep. An empty server on loopback keeps the pod running.
+      # The image has no sleep command. An empty server on loopback keeps the pod running.
       env:
         - {name: RAFTD_DATADIR, value: /idle}
       securityContext:

@@ -1,7 +1,7 @@
-# Three members with TLS, a secret and users, in any namespace. They need the Secrets raftd and
-# raftd-admin; raftd-containers(7) has the commands.
+# Three members with TLS, a cluster secret and users, in any namespace. They need the Secrets
+# raftd and raftd-admin; raftd-containers(7) lists the commands.
 
-# For clients: the members that are ready.
+# The Service for clients, which routes to the members that are ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -12,7 +12,7 @@ spec:
   ports:
     - {name: client, port: 4001}
 ---
-# A name for each member. None is ready before it has found the others by these names.
+# A DNS name for each member. Members must find each other by these names before they become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -43,8 +43,8 @@ metadata:
   labels: {app.kubernetes.io/name: raftd}
 spec:
   serviceName: raftd-members
-  replicas: 3 # RAFTD_CLUSTER names them all
-  # One pod alone never gets ready, so the next must not wait for that.
+  replicas: 3 # RAFTD_CLUSTER lists all replicas
+  # A single pod never becomes ready, so the pods must start in parallel.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app.kubernetes.io/name: raftd}
@@ -61,7 +61,7 @@ spec:
         fsGroup: 4001
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
-      # Only preferred, so that a cluster of one node can try this file.
+      # Anti-affinity is only preferred, so that this file also works on a single node.
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -124,7 +124,7 @@ spec:
             - {name: backups, mountPath: /var/backups/raftd}
             - {name: member, mountPath: /etc/raftd, readOnly: true}
             - {name: admin, mountPath: /etc/raftctl, readOnly: true}
-      # raftd refuses a secret or key that all users can read. 288 is mode 0440.
+      # raftd rejects a world-readable secret or key. 288 is mode 0440.
       volumes:
         - {name: member, secret: {secretName: raftd, defaultMode: 288}}
         - {name: admin, secret: {secretName: raftd-admin, defaultMode: 288}}
@@ -135,7 +135,7 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: {storage: 10Gi}
-    # For 24 backups, each nearly as large as the store.
+    # Space for 24 backups, each nearly as large as the store.
     - metadata:
         name: backups
       spec:

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Collects the files of the container image on a Debian system, as root: the programs, their
-# libraries, the public authorities, the user raftd and its directories.
+# libraries, the public CA certificates, the user raftd and its directories.
 #
 #   make-root.sh DIRECTORY PROGRAM...
 set -euo pipefail
@@ -26,13 +26,13 @@ cp --dereference --parents "${libraries[@]}" $authorities /etc/os-release "$root
 ln -s $authorities "$root/usr/lib/ssl/cert.pem"
 
 # packages_of FILE...: dpkg knows some libraries below /lib and others below /usr/lib, so it is
-# asked for both, and complains of one.
+# queried for both paths, and reports an error for one of them.
 packages_of() {
     realpath "$@" | sed 's|^/usr||; p; s|^|/usr|' | { xargs dpkg-query --search 2>/dev/null || true; } |
         grep -v '^diversion' | sed 's/: .*//' | sort -u
 }
 
-# The versions of the libraries, where scanners for vulnerabilities look, and their licences.
+# Record the library versions where vulnerability scanners look for them, and the licences.
 mapfile -t packages < <(packages_of "${libraries[@]}")
 dpkg-query --status "${packages[@]}" |
     awk -v RS= -v folder="$root/var/lib/dpkg/status.d" '{ print >(folder "/" $2) }'
