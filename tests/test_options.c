@@ -105,7 +105,7 @@ START_TEST(flags_need_no_value_but_may_have_one)
     ck_assert_int_eq(PARSE("-learner=false", "-trace=1", "dir"), 0);
     ck_assert(!o.learner);
     ck_assert_int_eq(o.log_level, LOG_LEVEL_TRACE);
-    ck_assert_wrong("-learner is true or false, not \"maybe\"", "-learner=maybe", "dir");
+    ck_assert_wrong("-learner must be true or false, not \"maybe\"", "-learner=maybe", "dir");
 }
 END_TEST
 
@@ -122,7 +122,7 @@ START_TEST(a_directory_is_required)
 {
     ck_assert_wrong("Data path argument required", "-p", "1");
     ck_assert_wrong("Data path argument required", "");
-    ck_assert_wrong("there are \"a\" and \"b\"", "a", "b");
+    ck_assert_wrong("got \"a\" and \"b\"", "a", "b");
     ck_assert_int_eq(PARSE("--", "-dir"), 0); /* a value that looks like an option */
     ck_assert_str_eq(o.datadir, "-dir");
     ck_assert_int_eq(PARSE("-p", "1", "--", "--"), 0);
@@ -136,11 +136,11 @@ START_TEST(unknown_options_are_refused)
     ck_assert_wrong("unknown option --por=1", "--por=1", "dir"); /* no abbreviations */
     ck_assert_wrong("unknown option -PORT: did you mean -port?", "-PORT", "1", "dir");
     ck_assert_wrong("unknown option -=1; -help", "-=1", "dir");
-    ck_assert_wrong("--data-dir: the data directory is the last word", "--data-dir", "dir");
+    ck_assert_wrong("--data-dir: the data directory is the last argument", "--data-dir", "dir");
     ck_assert_wrong("raftd's -cluster HOST:PORT", "--initial-cluster=a=http://a:2380", "dir");
     ck_assert_wrong("did you mean -join?", "-jion", "a", "dir");
-    ck_assert_wrong("-port wants a value", "dir", "-port");
-    ck_assert_wrong("-name wants a value", "-name=", "dir");
+    ck_assert_wrong("-port requires a value", "dir", "-port");
+    ck_assert_wrong("-name requires a value", "-name=", "dir");
 }
 END_TEST
 
@@ -227,11 +227,11 @@ START_TEST(texts_are_validated)
     name[63] = 'n';
     name[64] = '\0';
     ck_assert_wrong("-name must be", "-name", name, "dir");
-    ck_assert_wrong("-log-format is text or json", "-log-format", "xml", "dir");
+    ck_assert_wrong("-log-format must be text or json", "-log-format", "xml", "dir");
     ck_assert_int_eq(PARSE("-log-format=json", "dir"), 0);
     ck_assert_int_eq(o.log_format, LOG_FORMAT_JSON);
-    ck_assert_wrong("-host wants", "-host", "a/b", "dir");
-    ck_assert_wrong("-host wants", "-host", "a:b", "dir");
+    ck_assert_wrong("-host must be a host name", "-host", "a/b", "dir");
+    ck_assert_wrong("-host must be a host name", "-host", "a:b", "dir");
     ck_assert_int_eq(PARSE("-host", "::1", "dir"), 0);
     ck_assert_int_eq(PARSE("-host", "10.0.0.1", "dir"), 0);
     ck_assert_int_eq(PARSE("-bind", "*", "dir"), 0);
@@ -246,14 +246,14 @@ START_TEST(each_target_of_join_is_an_address)
     char many[OPTIONS_JOIN_MAX + 10] = "";
 
     ck_assert_int_eq(PARSE("-host", "b", "-join", "a:1,[::1]:2,10.0.0.1:3", "dir"), 0);
-    ck_assert_wrong("-join wants HOST:PORT", "-join", "a:1,,b:2", "dir");
-    ck_assert_wrong("-join wants HOST:PORT", "-join", ",", "dir");
-    ck_assert_wrong("-join wants HOST:PORT", "-join", "4002", "dir");
+    ck_assert_wrong("-join must be HOST:PORT", "-join", "a:1,,b:2", "dir");
+    ck_assert_wrong("-join must be HOST:PORT", "-join", ",", "dir");
+    ck_assert_wrong("-join must be HOST:PORT", "-join", "4002", "dir");
     ck_assert_wrong("[::1]:4001", "-join", "::1", "dir");
-    ck_assert_wrong("-join wants HOST:PORT", "-join", "a:0x1", "dir");
+    ck_assert_wrong("-join must be HOST:PORT", "-join", "a:0x1", "dir");
     memset(many, 'a', 300);
     strcpy(many + 300, ":1"); /* one name that is too long */
-    ck_assert_wrong("-join wants HOST:PORT", "-join", many, "dir");
+    ck_assert_wrong("-join must be HOST:PORT", "-join", many, "dir");
 }
 END_TEST
 
@@ -283,7 +283,7 @@ START_TEST(a_list_may_have_blanks_and_a_last_comma)
     ck_assert_uint_eq(o.id, 2);
     ck_assert_int_eq(PARSE("--cluster", "http://127.0.0.1:1, http://127.0.0.1:2,", "--port", "3"), 0);
     ck_assert_str_eq(o.join, "127.0.0.1:2");
-    ck_assert_wrong("-join wants a value", "-join", " ", "dir");
+    ck_assert_wrong("-join requires a value", "-join", " ", "dir");
 }
 END_TEST
 
@@ -297,7 +297,7 @@ START_TEST(a_list_of_targets_has_a_limit)
         strcat(many, "host:1,");
     strcat(many, "h:1");
     ck_assert_int_eq(options_parse(5, argv, &o, &why), ERR_INVALID);
-    ck_assert_ptr_nonnull(strstr(why.text, "too many"));
+    ck_assert_ptr_nonnull(strstr(why.text, "is too long"));
 }
 END_TEST
 
@@ -330,8 +330,8 @@ END_TEST
 
 START_TEST(a_learner_joins)
 {
-    ck_assert_wrong("-learner is for a server that joins", "-learner", "dir");
-    ck_assert_wrong("-learner is for a server that joins", "-p", "2", "-learner", "-cluster", "localhost:2", "dir");
+    ck_assert_wrong("-learner needs -join", "-learner", "dir");
+    ck_assert_wrong("-learner needs -join", "-p", "2", "-learner", "-cluster", "localhost:2", "dir");
     ck_assert_int_eq(PARSE("-learner", "-join", "localhost:1", "dir"), 0);
     ck_assert(o.learner);
 }
@@ -361,11 +361,11 @@ START_TEST(a_list_names_this_member_and_is_sorted)
     ck_assert_uint_eq(o.cluster_size, 3);
     ck_assert_int_eq(PARSE("-p", "2", "-cluster", "localhost:2", "dir"), 0);
     ck_assert_ptr_null(o.join); /* alone */
-    ck_assert_wrong("does not name this member", "-cluster", "localhost:2,localhost:3", "dir");
+    ck_assert_wrong("does not include this member", "-cluster", "localhost:2,localhost:3", "dir");
     ck_assert_wrong("twice", "-p", "2", "-cluster", "localhost:2,localhost:2", "dir");
     ck_assert_wrong("HOST:PORT", "-p", "2", "-cluster", "localhost:2,x:y", "dir");
     ck_assert_wrong("set -host", "-p", "2", "-cluster", "localhost:2,a:1", "dir");
-    ck_assert_wrong("exclude each other", "-p", "2", "-cluster", "localhost:2", "-join", "localhost:1", "dir");
+    ck_assert_wrong("are mutually exclusive", "-p", "2", "-cluster", "localhost:2", "-join", "localhost:1", "dir");
     ck_assert_wrong("16 members", "-p", "2", "-cluster",
                     "l:1,l:2,l:3,l:4,l:5,l:6,l:7,l:8,l:9,l:10,l:11,l:12,l:13,l:14,l:15,l:16,l:17", "-host", "l", "dir");
 }
@@ -381,8 +381,8 @@ START_TEST(client_certificates_need_tls_and_a_secret)
     ck_assert_wrong("-tls-client-ca needs -secret in a cluster", "-tls-cert", "c", "-tls-client-ca", "ca", "-join",
                     "localhost:2", "dir");
     ck_assert_wrong("-tls-client-ca needs -secret:", "-tls-cert", "c", "-tls-client-ca", "ca", "-host", "alpha", "dir");
-    ck_assert_wrong("raftd's -tls-client-ca FILE", "--client-cert-auth", "dir");
-    ck_assert_wrong("raftd's -tls-client-ca FILE", "--trusted-ca-file=ca", "dir");
+    ck_assert_wrong("use -tls-client-ca FILE", "--client-cert-auth", "dir");
+    ck_assert_wrong("use -tls-client-ca FILE", "--trusted-ca-file=ca", "dir");
     ck_assert_wrong("calls it -tls-cert", "--cert-file", "c", "dir");
     ck_assert_wrong("-secret FILE", "--peer-client-cert-auth=true", "dir");
 }
@@ -400,7 +400,7 @@ START_TEST(a_list_may_name_ports_that_speak_tls)
     /* The port for members speaks no TLS for clients. */
     ck_assert_wrong("HOST:PORT", "--cluster", "https://127.0.0.1:1,http://127.0.0.1:2", "--port", "3");
     ck_assert_wrong("HOST:PORT", "-raft", ":1081", "-api", ":1091", "-join", "https://localhost:1");
-    ck_assert_wrong("-tls-cert, which is missing", "-tls-key", "k.pem", "dir");
+    ck_assert_wrong("-tls-key needs -tls-cert", "-tls-key", "k.pem", "dir");
     ck_assert_int_eq(PARSE("-tls-cert", "c.pem", "-tls-ca", "ca.pem", "dir"), 0);
     ck_assert_str_eq(o.tls_cert, "c.pem");
 }
@@ -516,7 +516,7 @@ START_TEST(errors_name_the_variables)
 {
     setenv("RAFTD_HOST", "a/b", 1);
     ck_assert_wrong("set in the environment: RAFTD_HOST", "dir");
-    ck_assert_wrong("-host wants", "-h", "c/d", "dir");
+    ck_assert_wrong("-host must be a host name", "-h", "c/d", "dir");
     ck_assert_ptr_null(strstr(why.text, "RAFTD_HOST"));
     unsetenv("RAFTD_HOST");
 }
@@ -553,7 +553,8 @@ START_TEST(raftexamples_command_line_is_recognised)
     ck_assert_str_eq(o.name, "2");
     ck_assert_str_eq(o.datadir, "raftexample-2");
     ck_assert_uint_eq(o.log_max_entries, 20000);
-    ck_assert_wrong("none of the 1 URLs", "--id", "2", "--cluster", "http://127.0.0.1:1001", "--port", "1022");
+    ck_assert_wrong("does not match any of the 1 URLs", "--id", "2", "--cluster", "http://127.0.0.1:1001", "--port",
+                    "1022");
     ck_assert_wrong("unknown option --id=2", "--id=2", "--cluster=http://a:1,http://b:2", "-port=3", "--", "dir");
 }
 END_TEST
@@ -594,7 +595,7 @@ START_TEST(shaj13s_too)
     ck_assert_int_eq(PARSE("-api=:1091"), 0);
     ck_assert_str_eq(o.host, "localhost");
     ck_assert_uint_eq(o.peer_port, 8080);
-    ck_assert_wrong("-api wants", "-api", "x", "-raft", ":1");
+    ck_assert_wrong("-api must be", "-api", "x", "-raft", ":1");
 }
 END_TEST
 
@@ -688,7 +689,7 @@ START_TEST(a_line_that_systemd_would_lose_is_an_error)
          "byte-order mark"},
         {"\xef\xbb\xbf#A='\nA=b\n", "byte-order mark"},
         {"# a \\\nA=b\n", ":1: the comment ends with a backslash"},
-        {"A=\"b\nB=c\n", ":1: the quote is not closed"},
+        {"A=\"b\nB=c\n", ":1: unterminated quote"},
         {"A=\xe9\n", "not UTF-8"},
     };
 

@@ -194,9 +194,9 @@ static void admit(struct exchange *x, struct new_request request)
         break;
     case REFUSED_UNKNOWN_USERS:
         if (!access_inquire(x))
-            answer_error(x->request, 503, "not_ready",
-                         "this member cannot check credentials until it has caught up with a leader: "
-                         "ask another member");
+            answer_error(
+                x->request, 503, "not_ready",
+                "this member cannot check credentials until it has caught up with a leader: try another member");
         break;
     case REFUSED_OVERDUE:
     case REFUSED_NO_LEADER:
@@ -256,7 +256,7 @@ static uint64_t body_max(const struct http_request *request)
 
 static void refuse_busy(struct http_request *request)
 {
-    answer_error(request, 503, "busy", "no descriptor is left for this request (ulimit -n)");
+    answer_error(request, 503, "busy", "no file descriptor is left for this request (ulimit -n)");
 }
 
 static void end_request(struct http_request *request)

@@ -142,5 +142,5 @@ void answer_other_method(struct http_request *r, const char *allow)
     if (r->head.method == METHOD_OPTIONS)
         answer_send(r, &(struct answer){.status = 204});
     else
-        answer_error(r, 405, "method_not_allowed", "this path does not know that method");
+        answer_error(r, 405, "method_not_allowed", "method not allowed for this path");
 }

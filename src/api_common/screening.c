@@ -46,7 +46,7 @@ bool screen_site(struct http_request *r)
 {
     if (is_of_same_site(r))
         return true;
-    answer_error(r, 403, "cross_site", "requests from pages of other sites are refused here");
+    answer_error(r, 403, "cross_site", "cross-origin requests are not allowed");
     return false;
 }
 
@@ -97,7 +97,7 @@ static void refuse_without_tls(struct http_request *r)
     if (host[0] != '\0')
         answer_add_location(r, true, host);
     r->reply.closes = true;
-    answer_error(r, 400, "tls_required", "this port speaks TLS: use https://%.300s", host);
+    answer_error(r, 400, "tls_required", "this port requires TLS: use https://%.300s", host);
 }
 
 static bool has_other_expectation(const struct http_request *r)
@@ -125,8 +125,8 @@ bool screen_head(struct http_request *r)
         answer_invalid(r, "Content-Range: partial uploads are not supported, send the whole value");
     else if (may_be_rebound(r))
         answer_error(r, 403, "strange_host",
-                     "this server was started for this machine alone, and browsers reach it as localhost; with -bind "
-                     "it answers to any name");
+                     "this server listens on loopback only, so browsers must address it as localhost; start it with "
+                     "-bind to accept any host name");
     else if (r->lacks_tls)
         refuse_without_tls(r);
     else

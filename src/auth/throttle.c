@@ -25,15 +25,15 @@ const char *excess_cause(const struct excess *excess)
 
 struct why excess_explain(const struct excess *excess)
 {
-    static const char *const subjects[] = {[LIMIT_REQUESTS] = "requests a second",
-                                           [LIMIT_WRITE_BYTES] = "bytes written a second",
+    static const char *const subjects[] = {[LIMIT_REQUESTS] = "requests per second",
+                                           [LIMIT_WRITE_BYTES] = "bytes written per second",
                                            [LIMIT_WATCHES] = "open watches"};
-    const char *next_step = excess->kind == LIMIT_WATCHES ? "end a watch" : "try again later";
+    const char *next_step = excess->kind == LIMIT_WATCHES ? "close a watch" : "try again later";
     struct why why;
 
     CHECK(excess->kind != LIMIT_NONE);
     snprintf(why.text, sizeof why.text,
-             "too many requests: this user's limit of %s at each member is %" PRIu64
+             "too many requests: this user's rate limit for %s on each member is %" PRIu64
              ": %s, or have it raised with raftctl user limit",
              subjects[excess->kind], excess->limit, next_step);
     return why;

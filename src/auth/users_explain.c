@@ -61,23 +61,23 @@ bool users_explain_certificate(struct users *users, const struct user *u, struct
         why_set(why, 0, "the client certificate %s%s%s%s", has_name ? "of " : "", name.text, has_name ? " " : "",
                 u->fault);
     else if (u->is_certified && users_source_of(users, view_of_text(u->name)) == USER_OF_STORE)
-        why_set(why, 0, "the user %s was imported from etcd and is inactive: activate it with raftctl user checks on",
+        why_set(why, 0, "the user %s was imported from etcd and is inactive: activate it with raftctl auth enable",
                 name.text);
     else if (u->is_certified && has_name && !users_have_file(users))
-        why_set(why, 0, "the client certificate is valid, but its name %s is no user: add it with raftctl user add",
+        why_set(why, 0, "the client certificate is valid, but its name %s is not a user: add it with raftctl user add",
                 name.text);
     else if (u->is_certified && has_name)
         why_set(why, 0,
-                "the client certificate is valid, but its name %s is not in -users: add a line with that "
-                "name and its rights, at all members",
+                "the client certificate is valid, but its name %s is not in -users: add a line with that name and its "
+                "permissions, on all members",
                 name.text);
     else if (u->is_certified)
-        why_set(why, 0, "the client certificate has no common name: make one whose CN is %s",
+        why_set(why, 0, "the client certificate has no common name: issue a certificate whose CN is %s",
                 users_have_file(users) ? "a name in -users" : "the name of a user");
     else if (!users_auth_enabled(users))
         why_set(why, 0,
-                "this needs a client certificate from an authority of -tls-client-ca: give the client one, "
-                "with its key (--cert and --key)");
+                "a client certificate signed by a CA in -tls-client-ca is required: give the client a certificate and "
+                "its key (--cert and --key)");
     else
         return false;
     return true;
@@ -86,7 +86,7 @@ bool users_explain_certificate(struct users *users, const struct user *u, struct
 void users_explain(struct users *users, const struct user *u, enum right right, struct view key, struct bytes *out)
 {
     if (right == RIGHT_ADMIN) {
-        bytes_printf(out, "%s may not do this: it needs the right admin", users_log_name(u).text);
+        bytes_printf(out, "%s may not do this: the admin permission is required", users_log_name(u).text);
         return;
     }
     bytes_printf(out, "%s may not ", users_log_name(u).text);

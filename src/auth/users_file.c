@@ -97,7 +97,7 @@ static int check_unique(const struct user *user, const struct bytes *all, size_t
         const bool has_same_token = is_token(user->token) && memcmp(other->token, user->token, sizeof user->token) == 0;
 
         if (strcmp(other->name, user->name) == 0 || has_same_token)
-            return why_set(why, ERR_INVALID, "the name or a token of %s comes twice",
+            return why_set(why, ERR_INVALID, "duplicate name or token for user %s",
                            certificate_show_name(other->name).text);
     }
     return 0;
@@ -106,9 +106,9 @@ static int check_unique(const struct user *user, const struct bytes *all, size_t
 static int refuse_right(struct view right, struct why *why)
 {
     if (right.size > COMMAND_KEY_MAX)
-        return why_set(why, ERR_INVALID, "unknown right, or a prefix of more than %d bytes: %.*s", COMMAND_KEY_MAX,
+        return why_set(why, ERR_INVALID, "unknown permission, or a prefix of more than %d bytes: %.*s", COMMAND_KEY_MAX,
                        (int)right.size, (const char *)right.data);
-    return why_set(why, ERR_INVALID, "unknown right %.*s", (int)right.size, (const char *)right.data);
+    return why_set(why, ERR_INVALID, "unknown permission %.*s", (int)right.size, (const char *)right.data);
 }
 
 /* Appends a permission for each right of "RIGHT[,RIGHT...]", until `all` overflows. */
@@ -134,7 +134,7 @@ static void warn_of_doubt(const struct user *user, struct view rights, struct wh
 
     if (doubt == NULL)
         return;
-    why_set(why, 0, "a right has a prefix, in which %s; %s", doubt->cause, doubt->remedy);
+    why_set(why, 0, "suspicious permission prefix (%s); %s", doubt->cause, doubt->remedy);
     log_field_append(&field, "rights", rights);
     log_warn("a right has a prefix, in which %s: user=%s%.*s to-do=\"%s\"", doubt->cause,
              certificate_show_name(user->name).text, (int)field.size, (const char *)field.data, doubt->remedy);
@@ -158,14 +158,14 @@ static int add_tokens(struct words *w, struct user *user, struct bytes *all, str
     const size_t of_earlier_lines = count_of(all);
 
     if (!parse_name(w->name, user))
-        return why_set(why, ERR_INVALID, "a name has at most 63 letters, digits and -_.@, and a blank after it");
+        return why_set(why, ERR_INVALID, "a name must be at most 63 letters, digits and -_.@, followed by a space");
     do {
         int err = 0;
 
         if (!parse_hash(w->hash, user))
             return why_set(why, ERR_INVALID,
-                           "a line is NAME RIGHT[,RIGHT...] sha256:HASH..., with 64 digits in a "
-                           "hash; with -tls-client-ca it needs no hash, and has %%20 for a blank in NAME");
+                           "expected NAME PERMISSION[,PERMISSION...] sha256:HASH..., with 64 digits in a hash; with "
+                           "-tls-client-ca the hash is optional, and a space in NAME is written %%20");
         err = check_unique(user, all, of_earlier_lines, why);
         if (err != 0)
             return err;
@@ -182,7 +182,8 @@ static int add_common_name(const struct words *w, struct user *user, struct byte
     int err = 0;
 
     if (!parse_common_name(w->name, user))
-        return why_set(why, ERR_INVALID, "a common name has at most 255 bytes, with %%20 for a blank and %%25 for %%");
+        return why_set(why, ERR_INVALID,
+                       "a common name must be at most 255 bytes, with %%20 for a space and %%25 for %%");
     err = check_unique(user, all, count_of(all), why);
     if (err != 0)
         return err;
@@ -207,7 +208,7 @@ static int parse_words(char *line, enum tokens tokens, struct bytes *all, struct
     if (err != 0)
         return err;
     if (all->overflow)
-        return why_set(why, ERR_TOO_LONG, "all tokens together have more than %d rights", USERS_RIGHTS_MAX);
+        return why_set(why, ERR_TOO_LONG, "all tokens together have more than %d permissions", USERS_RIGHTS_MAX);
     warn_of_doubt(&user, view_of_text(w.rights), why);
     return 0;
 }
@@ -225,7 +226,7 @@ static int parse_line(char *line, size_t size, enum tokens tokens, struct bytes 
 {
     if (!is_one_line(line, size))
         return why_set(why, ERR_INVALID,
-                       "a zero byte or a lone CR: save the file as UTF-8, not UTF-16, with LF or CR LF");
+                       "found a NUL byte or a lone CR: save the file as UTF-8, not UTF-16, with LF or CR LF");
     if (view_starts_with(view_of(line, size), view_of_text(TEXT_BYTE_ORDER_MARK)))
         line += strlen(TEXT_BYTE_ORDER_MARK);
     return parse_words(line, tokens, all, why);
@@ -257,7 +258,7 @@ static int parse_lines(FILE *file, const char *path, enum tokens tokens, struct 
     if (!feof(file))
         return why_set(why, ERR_INVALID, "%s cannot be read to its end", path);
     if (all->size == 0)
-        return why_set(why, ERR_INVALID, "%s has no user", path);
+        return why_set(why, ERR_INVALID, "%s contains no users", path);
     return 0;
 }
 

@@ -51,7 +51,7 @@ void check_die(const char *format, ...)
 static void *or_die(void *memory, size_t size)
 {
     if (memory == NULL)
-        DIE("out of memory: cannot allocate %zu bytes: allow more (ulimit -v, ulimit -d), or lower -threads or "
+        DIE("out of memory: cannot allocate %zu bytes: raise the limits (ulimit -v, ulimit -d), or lower -threads or "
             "-max-value-size",
             size);
     return memory;

@@ -22,7 +22,7 @@ struct checksum_stream *checksum_stream_new(uint64_t seed)
     struct checksum_stream *s = (struct checksum_stream *)XXH3_createState();
 
     if (s == NULL)
-        DIE("out of memory: no room for a checksum");
+        DIE("out of memory: cannot allocate a checksum");
     checksum_stream_reset(s, seed);
     return s;
 }

@@ -28,7 +28,7 @@ static const struct {
     [ERR_NO_RESOURCES - ERR_IO] = {"out of system resources", {EAGAIN, EMFILE, ENFILE, ENOMEM, ENOBUFS}},
     [ERR_REFUSED - ERR_IO] = {"refused", {0}},
     [ERR_STOPPED - ERR_IO] = {"stopping", {0}},
-    [ERR_AGAIN - ERR_IO] = {"to be repeated", {0}},
+    [ERR_AGAIN - ERR_IO] = {"retry required", {0}},
     [ERR_INTERNAL - ERR_IO] = {"internal error", {0}},
     [ERR_INVALID - ERR_IO] = {"invalid argument", {0}},
 };

@@ -65,7 +65,7 @@ static const char *damage_at(struct view text)
     if (view_starts_with(line, view_of_text(END)) && find(line, BEGIN) != NULL)
         return "lacks a newline before " BEGIN ": add one";
     if (view_starts_with(line, view_of_text(BEGIN)) && !is_whole(first_block(text)))
-        return "begins a certificate or key that is cut off or damaged: copy that again, or take it out";
+        return "begins a certificate or key that is truncated or corrupt: copy it again, or remove it";
     return NULL;
 }
 

@@ -21,7 +21,7 @@
 #include "net/socket.h"
 
 #define COUNT    3
-#define COMMANDS "stop b (orderly), kill b (a crash), start b, pause b, resume b; also for a and c; quit"
+#define COMMANDS "stop b (graceful), kill b (crash), start b, pause b, resume b; also for a and c; quit"
 /* The peer port of the last member must be a port, too. */
 #define FIRST_PORT_MAX (UINT16_MAX - PEER_PORT_OFFSET - (COUNT - 1))
 
@@ -100,7 +100,7 @@ static void prepare(struct dev *d, unsigned number, const char *dir, uint16_t po
         return;
     c->pid = read_pid(c);
     if (!d->detach || c->pid <= 0 || kill(c->pid, 0) != 0)
-        error(EXIT_FAILURE, 0, "port %u is taken: stop that server, or choose other ports with -port", port);
+        error(EXIT_FAILURE, 0, "port %u is in use: stop that server, or choose other ports with -port", port);
 }
 
 static bool redirect_streams(FILE *log)
@@ -141,7 +141,7 @@ static void start(const struct dev *d, struct child *c)
     FILE *pid_file, *log;
 
     if (c->pid != 0) {
-        say(d, c, "runs already");
+        say(d, c, "is already running");
         return;
     }
     pid_file = open_file(c, "pid", "we");
@@ -149,7 +149,7 @@ static void start(const struct dev *d, struct child *c)
     c->shown = ftell(log);
     c->pid = realpath("/proc/self/exe", program) != NULL ? fork() : -1;
     if (c->pid < 0)
-        error(EXIT_FAILURE, errno, "cannot start this program again");
+        error(EXIT_FAILURE, errno, "cannot start another raftd process");
     if (c->pid == 0)
         become_member(d, c, program, log);
     fprintf(pid_file, "%d\n", c->pid);
@@ -173,14 +173,14 @@ static void show_log(const struct dev *d, struct child *c, int wait_options)
     fclose(log);
     if (ended) {
         c->pid = 0;
-        say(d, c, "the process has ended");
+        say(d, c, "the process has exited");
     }
 }
 
 static void send_signal(const struct dev *d, struct child *c, int number)
 {
     if (c->pid == 0) {
-        say(d, c, "does not run");
+        say(d, c, "is not running");
         return;
     }
     if (kill(c->pid, number) != 0)
@@ -200,7 +200,7 @@ static void await_port(const struct dev *d, struct child *c)
             return;
         if (waitpid(c->pid, NULL, WNOHANG) == c->pid) {
             show_log(d, c, WNOHANG);
-            error(EXIT_FAILURE, 0, "member %s has ended", c->name);
+            error(EXIT_FAILURE, 0, "member %s has exited", c->name);
         }
         poll(NULL, 0, DEV_LISTEN_LOOK_MS);
     }
@@ -288,9 +288,9 @@ int dev_main(int argc, char **argv)
         .name = "dev",
         .usage = "[options]",
         .about = "Runs the members a, b and c on this machine. Commands:\n" COMMANDS ".",
-        .options = {{"dir", "DIRECTORY", "for data and logs, which stay (raftd-dev)", .text_out = &dir},
+        .options = {{"dir", "DIRECTORY", "directory for data and logs, kept after exit (raftd-dev)", .text_out = &dir},
                     {"port", "PORT", "the first of three client ports (4001)", .text_out = &first},
-                    {"detach", NULL, "start the members that do not run, and exit", .flag = &d.detach}},
+                    {"detach", NULL, "start the members that are not running, and exit", .flag = &d.detach}},
     };
     int status = subcommand_parse(&command, argc, argv, NULL);
     uint64_t port = 0;

@@ -52,7 +52,7 @@ static int take_name(const char **at, char name[ENV_FILE_NAME_MAX + 1], struct w
     if (*next != '=' || word.size == 0 || isdigit(word.data[0]))
         return why_set(why, ERR_INVALID, "systemd ignores this line: write NAME=VALUE, or # before a comment");
     if (text_copy(name, ENV_FILE_NAME_MAX + 1, word) != 0)
-        return why_set(why, ERR_INVALID, "a name has at most %d characters", ENV_FILE_NAME_MAX);
+        return why_set(why, ERR_INVALID, "a variable name must be at most %d characters", ENV_FILE_NAME_MAX);
     *at = next + 1;
     return 0;
 }
@@ -67,7 +67,7 @@ static int take_quoted(const char **at, struct bytes *value, struct why *why)
         const bool escapes = quote == '"' && c[0] == '\\' && is_one_of(c[1], "\"\\`$\n");
 
         if (*c == '\0')
-            return why_set(why, ERR_INVALID, "the quote is not closed, so it would take the rest of the file");
+            return why_set(why, ERR_INVALID, "unterminated quote: the value would include the rest of the file");
         if (escapes)
             c++;
         if (!escapes || *c != '\n')
@@ -185,9 +185,9 @@ static int read_text(FILE *file, const char *path, char *text, struct why *why)
     if (ferror(file))
         return why_set(why, ERR_INVALID, "-env-file %s cannot be read: %s", path, strerror(errno));
     if (size == ENV_FILE_MAX_BYTES)
-        return why_set(why, ERR_INVALID, "-env-file %s is too long for a file of options", path);
+        return why_set(why, ERR_INVALID, "-env-file %s is too large for an environment file", path);
     if (strlen(text) != size)
-        return why_set(why, ERR_INVALID, "%s has a zero byte, which systemd refuses: save it as UTF-8, not UTF-16",
+        return why_set(why, ERR_INVALID, "%s contains a NUL byte, which systemd rejects: save it as UTF-8, not UTF-16",
                        path);
     return 0;
 }

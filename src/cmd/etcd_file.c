@@ -39,7 +39,7 @@ static void show_progress(void *context, enum import_step step, unsigned percent
 {
     static const char *const steps[] = {[IMPORT_CHECKSUM] = "checking the SHA-256",
                                         [IMPORT_REVISIONS] = "reading the revisions",
-                                        [IMPORT_KEYS] = "taking the keys"};
+                                        [IMPORT_KEYS] = "importing the keys"};
     struct etcd_file *f = context;
 
     if (!f->on_terminal)
@@ -80,8 +80,8 @@ static int check_length(int copy, uint64_t size, struct why *why)
         return why_set(why, file.err, "%s", file.fault.text);
     if ((size - ETCD_FILE_UNUSED_BYTES) / 2 > file.pages * file.page_size)
         return why_set(why, ERR_CORRUPT,
-                       "it goes on far beyond the %" PRIu64 " bytes of its pages: send the snapshot alone, or name "
-                       "its file",
+                       "the input continues far beyond the %" PRIu64
+                       " bytes of its pages: send only the snapshot, or specify its file",
                        file.pages * file.page_size);
     return 0;
 }
@@ -111,7 +111,7 @@ static int copy_pipe(struct etcd_file *f, const struct etcd_file_source *source,
 static int check_unused(int fd, struct why *why)
 {
     if (flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK)
-        return why_set(why, ERR_LOCKED, "an etcd is running on it: stop that, or use etcdctl snapshot save");
+        return why_set(why, ERR_LOCKED, "it is in use by a running etcd: stop etcd, or use etcdctl snapshot save");
     return 0;
 }
 
@@ -174,40 +174,42 @@ static void print_users(const struct import_auth_facts *auth)
     const struct auth_census *lost = &auth->too_large;
 
     if (auth_metadata_is_used(&auth->metadata))
-        printf("Taken over: %s.\n", auth_summarise(&auth->taken, auth->metadata.is_on).text);
+        printf("Imported: %s.\n", auth_summarise(&auth->taken, auth->metadata.is_on).text);
     if (auth->metadata.is_on)
-        printf("Clients log in with the passwords that they had at etcd.\n");
+        printf("Clients log in with their etcd passwords.\n");
     else if (auth->taken.users > 0)
-        printf("Authentication was disabled at etcd, so these users cannot log in, even with -users.\n"
-               "\"raftctl user checks on\" activates all of them, and \"etcdctl user passwd\" one.\n");
+        printf("Authentication was disabled in etcd, so these users cannot log in, even with -users.\n"
+               "\"raftctl auth enable\" activates all of them, and \"etcdctl user passwd\" activates a single user.\n");
     if (auth->without_password > 0)
-        printf("Users without a password: %" PRIu64 ". For their certificates raftd needs -tls-client-ca.\n",
+        printf("Users without a password: %" PRIu64
+               ". To accept their certificates, start raftd with -tls-client-ca.\n",
                auth->without_password);
     if (lost->users + lost->roles > 0)
-        printf("Also left out: %" PRIu64 " user%s and %" PRIu64 " role%s with a name of more than %u bytes, or with "
-               "thousands of rights.\n",
+        printf("Also skipped: %" PRIu64 " user%s and %" PRIu64
+               " role%s with a name of more than %u bytes, or with thousands of permissions.\n",
                lost->users, text_plural(lost->users), lost->roles, text_plural(lost->roles), AUTH_NAME_MAX);
     if (auth->invalid_permissions > 0)
-        printf("Also left out: %" PRIu64 " permission%s whose range is empty, or longer than a key may be.\n",
+        printf("Also skipped: %" PRIu64 " permission%s whose range is empty, or longer than the maximum key size.\n",
                auth->invalid_permissions, text_plural(auth->invalid_permissions));
 }
 
 void etcd_file_print_notes(const struct import_facts *facts)
 {
-    printf("Left out: %" PRIu64 " old revision%s, and etcd's members.\n", facts->old_revisions,
+    printf("Skipped: %" PRIu64 " old revision%s, and etcd's members.\n", facts->old_revisions,
            text_plural(facts->old_revisions));
     print_users(&facts->auth);
     if (facts->lost_leases == 1)
-        printf("1 key has a lease that etcd has lost. It is kept without one, and does not expire.\n");
+        printf("1 key has a lease that etcd has lost. It is kept without a lease, and does not expire.\n");
     if (facts->lost_leases > 1)
-        printf("%" PRIu64 " keys have a lease that etcd has lost. They are kept without one, and do not expire.\n",
+        printf("%" PRIu64 " keys have a lease that etcd has lost. They are kept without a lease, and do not expire.\n",
                facts->lost_leases);
     if (facts->largest_value > OPTIONS_VALUE_SIZE_DEFAULT)
         printf("The largest value has %zu bytes. To write such values, raftd needs a higher -max-value-size.\n",
                facts->largest_value);
     if (!facts->has_checksum)
-        printf("The file has no checksum, so damage within a key or value would not show. If it is a member/snap/db,\n"
-               "it lacks the writes that were only in etcd's log when that died.\n");
+        printf("The file has no checksum, so corruption within a key or value cannot be detected. If it is a "
+               "member/snap/db,\n"
+               "it lacks the writes that were only in etcd's log when etcd stopped.\n");
 }
 
 bool etcd_file_refuse_directory(const char *path)
@@ -216,7 +218,7 @@ bool etcd_file_refuse_directory(const char *path)
 
     if (access(file.text, F_OK) != 0)
         return false;
-    fprintf(stderr, "raftd: %s is a data directory of etcd: name its file %s, or that of etcdctl snapshot save\n", path,
-            file.text);
+    fprintf(stderr, "raftd: %s is an etcd data directory: specify its file %s, or a file from etcdctl snapshot save\n",
+            path, file.text);
     return true;
 }

@@ -18,7 +18,7 @@ bool new_cluster_parse_above(const char *text, raft_index *above)
     }
     if (text_u64(text, METADATA_INDEX_ABOVE_MAX, above) == 0)
         return true;
-    fprintf(stderr, "raftd: -above takes a revision, in digits and at most %" PRIu64 ", not \"%.100s\"\n",
+    fprintf(stderr, "raftd: -above must be a decimal revision of at most %" PRIu64 ", not \"%.100s\"\n",
             METADATA_INDEX_ABOVE_MAX, text);
     return false;
 }

@@ -7,7 +7,7 @@
 
 #include "raft/raft.h"
 
-#define NEW_CLUSTER_ABOVE_HELP "go on far above this revision, if the data end below it"
+#define NEW_CLUSTER_ABOVE_HELP "bump the revision far above this value, if the data end below it"
 
 /* Takes the argument of -above; NULL gives 0. False: a line on stderr has the error. */
 bool new_cluster_parse_above(const char *text, raft_index *above);

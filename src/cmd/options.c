@@ -100,7 +100,7 @@ static int set_flag(bool *out, const char *from, const char *value, struct why *
             return 0;
         }
     }
-    return why_set(why, ERR_INVALID, "%s is true or false, not \"%s\"", from, value);
+    return why_set(why, ERR_INVALID, "%s must be true or false, not \"%s\"", from, value);
 }
 
 /* `from`: the option with its dash, or the environment variable, for error messages. */
@@ -111,7 +111,7 @@ static int set(const struct option *o, struct options *out, const char *from, co
     if (o->kind == KIND_FLAG)
         return set_flag(field, from, value != NULL ? value : "true", why);
     if (value == NULL || (o->kind == KIND_TEXT && is_blank(value)))
-        return why_set(why, ERR_INVALID, "%s wants a value: %s", from, o->argument);
+        return why_set(why, ERR_INVALID, "%s requires a value: %s", from, o->argument);
     if (o->kind != KIND_TEXT)
         return set_number(o, field, from, value, why);
     *(const char **)field = value;
@@ -180,15 +180,17 @@ static bool next_word(enum profile p, struct words *w)
 /* For etcd's usual options, and other likely names. NULL: it is none of them. */
 static const char *advice_for_foreign(struct view name)
 {
-    static const char clients[] = "raftd's -tls-client-ca FILE names the authorities, and demands their certificates";
-    static const char members[] = "members need no certificates: -secret FILE admits them and encrypts their links";
+    static const char clients[] =
+        "use -tls-client-ca FILE, which lists the trusted CAs and requires client certificates";
+    static const char members[] =
+        "members need no certificates: -secret FILE authenticates them and encrypts peer connections";
     static const char listening[] = "raftd listens at -port and -peer-port, on the address of -bind";
-    static const char advertising[] = "raftd tells others its -host, with -port and -peer-port";
-    static const char compaction[] = "the history is limited by -history-time and -history-size";
+    static const char advertising[] = "raftd advertises its -host, with -port and -peer-port";
+    static const char compaction[] = "history retention is set by -history-time and -history-size";
     static const struct {
         const char *name, *advice;
     } foreign[] = {
-        {"data-dir", "the data directory is the last word, as in raftd -port 4001 /var/lib/raftd"},
+        {"data-dir", "the data directory is the last argument, as in raftd -port 4001 /var/lib/raftd"},
         {"listen-client-urls", listening},
         {"listen-peer-urls", listening},
         {"listen-metrics-urls", "raftd calls it -metrics ADDR:PORT"},
@@ -205,7 +207,7 @@ static const char *advice_for_foreign(struct view name)
         {"client-ca", clients},
         {"cert-file", "raftd calls it -tls-cert"},
         {"key-file", "raftd calls it -tls-key"},
-        {"client-crl-file", "raftd reads no revocation lists: give it -users, and leave the revoked names out"},
+        {"client-crl-file", "raftd does not support revocation lists: use -users, and omit the revoked names"},
         {"client-cert-allowed-hostname", "-users FILE lists the common names that -tls-client-ca admits"},
         {"peer-client-cert-auth", members},
         {"peer-trusted-ca-file", members},
@@ -243,8 +245,7 @@ static int read_operand(const struct words *w, struct options *out, struct why *
     if (out->profile != PROFILE_RAFTD)
         return why_set(why, ERR_INVALID, "unexpected argument \"%s\": only options are allowed", w->word);
     if (out->datadir != NULL)
-        return why_set(why, ERR_INVALID, "one DATADIR is wanted, but there are \"%s\" and \"%s\"", out->datadir,
-                       w->word);
+        return why_set(why, ERR_INVALID, "expected one DATADIR, but got \"%s\" and \"%s\"", out->datadir, w->word);
     out->datadir = w->word;
     return 0;
 }

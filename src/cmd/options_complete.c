@@ -64,11 +64,10 @@ static int take_address(const char **list, const char *option, uint16_t default_
 
     snprintf(one, sizeof one, "%.*s", (int)length, at);
     if (length >= sizeof one || !parse_listed(one, default_port, out))
-        return why_set(
-            why, ERR_INVALID,
-            "%s wants HOST:PORT[,HOST:PORT...], not \"%.99s\"; without :PORT it is %u, and an IPv6 address is "
-            "written [::1]:%u",
-            option, one, (unsigned)default_port, (unsigned)default_port);
+        return why_set(why, ERR_INVALID,
+                       "%s must be HOST:PORT[,HOST:PORT...], not \"%.99s\"; the default port is %u, and an IPv6 "
+                       "address is written [::1]:%u",
+                       option, one, (unsigned)default_port, (unsigned)default_port);
     at += length + strspn(at + length, BLANKS);
     *list = *at == ',' ? at + 1 : at;
     return 0;
@@ -100,7 +99,7 @@ static int take_targets(struct options *o, const char *option, const char *targe
         if (!address_is_loopback(a.host))
             elsewhere = a;
         if (!append(o->targets, a.tls ? "https://" : "", address_format(&a, one, sizeof one)))
-            return why_set(why, ERR_INVALID, "%s names too many: at most %d bytes", option, OPTIONS_JOIN_MAX - 1);
+            return why_set(why, ERR_INVALID, "%s is too long: the limit is %d bytes", option, OPTIONS_JOIN_MAX - 1);
     }
     return check_host(o, option, &elsewhere, why);
 }
@@ -136,7 +135,7 @@ static int take_list(struct options *o, struct why *why)
         if (take_address(&at, "-cluster", CLIENT_PORT, &a, why) != 0)
             return ERR_INVALID;
         if (o->cluster_size == RAFT_MEMBERS_MAX)
-            return why_set(why, ERR_INVALID, "-cluster names more than %d members, the limit", RAFT_MEMBERS_MAX);
+            return why_set(why, ERR_INVALID, "-cluster lists more than %d members, the limit", RAFT_MEMBERS_MAX);
         if (check_host(o, "-cluster", &a, why) != 0)
             return ERR_INVALID;
         if (a.tls)
@@ -148,7 +147,7 @@ static int take_list(struct options *o, struct why *why)
     qsort(all, o->cluster_size, sizeof all[0], compare_texts);
     for (unsigned i = 0; i < o->cluster_size; i++) {
         if (i > 0 && strcmp(all[i], all[i - 1]) == 0)
-            return why_set(why, ERR_INVALID, "-cluster names %s twice", all[i]);
+            return why_set(why, ERR_INVALID, "-cluster lists %s twice", all[i]);
         (void)append(o->list, "", all[i]); /* it has room for the largest cluster */
         if (strcasecmp(all[i], ours) == 0)
             o->id = i + 1;
@@ -157,8 +156,8 @@ static int take_list(struct options *o, struct why *why)
     }
     if (o->id == 0)
         return why_set(why, ERR_INVALID,
-                       "-cluster %s does not name this member, %s: set -host and -port as they are in the list",
-                       o->list, ours);
+                       "-cluster %s does not include this member, %s: set -host and -port to match the list", o->list,
+                       ours);
     o->cluster = o->list;
     o->join = o->cluster_size > 1 ? o->targets : NULL;
     return 0;
@@ -171,7 +170,7 @@ static int check_rejoin(const struct options *o, struct why *why)
     if (o->name == NULL)
         return why_set(why, ERR_INVALID, "-rejoin needs -name: a generated name is lost with DATADIR");
     if (o->secret == NULL)
-        return why_set(why, ERR_INVALID, "-rejoin needs -secret: without it every machine could replace a member");
+        return why_set(why, ERR_INVALID, "-rejoin needs -secret: without it any machine could replace a member");
     if (o->join == NULL)
         return why_set(why, ERR_INVALID,
                        "-rejoin needs other members in -cluster or -join: without them an empty DATADIR becomes a "
@@ -185,15 +184,17 @@ static int check_admission(const struct options *o, struct why *why)
     const char *option = o->users != NULL ? "-users" : "-tls-client-ca";
 
     if (o->tls_key != NULL && o->tls_cert == NULL)
-        return why_set(why, ERR_INVALID, "-tls-key is the key of -tls-cert, which is missing");
+        return why_set(why, ERR_INVALID, "-tls-key needs -tls-cert");
     if (o->tls_client_ca != NULL && o->tls_cert == NULL)
-        return why_set(why, ERR_INVALID, "-tls-client-ca needs -tls-cert: clients can show certificates only in TLS");
+        return why_set(why, ERR_INVALID,
+                       "-tls-client-ca needs -tls-cert: clients can present certificates only over TLS");
     if (o->secret != NULL || (o->users == NULL && o->tls_client_ca == NULL))
         return 0;
     if (!address_is_loopback(o->listen))
-        return why_set(why, ERR_INVALID, "%s needs -secret: without it every machine can act as a member", option);
+        return why_set(why, ERR_INVALID, "%s needs -secret: without it any machine can act as a member", option);
     if (o->join != NULL)
-        return why_set(why, ERR_INVALID, "%s needs -secret in a cluster: servers prove it to join", option);
+        return why_set(why, ERR_INVALID,
+                       "%s needs -secret in a cluster: joining servers authenticate with the cluster secret", option);
     return 0;
 }
 
@@ -204,15 +205,15 @@ static int take_metrics(struct options *o, struct why *why)
     const bool is_everywhere = strncmp(o->metrics, "*:", 2) == 0;
 
     if (o->metrics[0] == ':' || address_parse(is_everywhere ? o->metrics + 1 : o->metrics, a) != 0)
-        return why_set(
-            why, ERR_INVALID,
-            "-metrics wants ADDR:PORT for plain HTTP, such as 127.0.0.1:2381, or *:2381 for every address, not \"%s\"",
-            o->metrics);
+        return why_set(why, ERR_INVALID,
+                       "-metrics must be ADDR:PORT for plain HTTP, such as 127.0.0.1:2381, or *:2381 for every "
+                       "address, not \"%s\"",
+                       o->metrics);
     if (is_everywhere)
         a->host[0] = '\0';
     if (a->port == o->port || a->port == o->peer_port || a->port == o->admin_port)
-        return why_set(why, ERR_INVALID, "-metrics needs a port of its own: %u is for clients, members or -admin",
-                       a->port);
+        return why_set(why, ERR_INVALID,
+                       "-metrics needs a port of its own: %u is already the client, peer or admin port", a->port);
     return 0;
 }
 
@@ -244,7 +245,7 @@ static int check_combinations(const struct options *o, struct why *why)
     struct address a;
 
     if (o->peer_port == o->port || o->admin_port == o->port || o->admin_port == o->peer_port)
-        return why_set(why, ERR_INVALID, "the ports for clients, for members and -admin must differ");
+        return why_set(why, ERR_INVALID, "the client port, the peer port and the -admin port must differ");
     if (check_admission(o, why) != 0)
         return ERR_INVALID;
     if (check_rejoin(o, why) != 0)
@@ -259,15 +260,15 @@ static int check_combinations(const struct options *o, struct why *why)
         return why_set(why, ERR_INVALID, "-name must be 1 to %d letters, digits, \"-\", \"_\" and \".\", not \"%s\"",
                        MEMBER_NAME_MAX - 1, o->name);
     if (strcmp(o->log_format_name, "text") != 0 && o->log_format != LOG_FORMAT_JSON)
-        return why_set(why, ERR_INVALID, "-log-format is text or json, not \"%s\"", o->log_format_name);
+        return why_set(why, ERR_INVALID, "-log-format must be text or json, not \"%s\"", o->log_format_name);
     if (strlen(o->host) >= sizeof a.host || address_parse(o->client, &a) != 0)
-        return why_set(why, ERR_INVALID, "%s wants a name or an address without port and brackets, not \"%s\"",
+        return why_set(why, ERR_INVALID, "%s must be a host name or address without port or brackets, not \"%s\"",
                        host_options[o->profile], o->host);
     if (strcmp(a.host, "0.0.0.0") == 0 || strcmp(a.host, "::") == 0)
         return why_set(why, ERR_INVALID,
-                       "%s%s is no address by which others could reach this server: set %s to its name or address%s",
+                       "%s%s is not an address at which others can reach this server: set %s to its name or address%s",
                        o->profile == PROFILE_RAFTD ? "-host " : "", o->host, host_options[o->profile],
-                       o->profile == PROFILE_RAFTD ? "; -bind says where to listen" : "");
+                       o->profile == PROFILE_RAFTD ? "; -bind sets the listen address" : "");
     return 0;
 }
 
@@ -285,12 +286,12 @@ static int complete_raftd(struct options *o, struct why *why)
                        (unsigned long long)o->port);
     if (o->join != NULL && o->cluster != NULL)
         return why_set(why, ERR_INVALID,
-                       "-join and -cluster exclude each other: join a cluster that is there, or form one");
+                       "-join and -cluster are mutually exclusive: use -join for an existing cluster, or -cluster to "
+                       "bootstrap a new cluster");
     if (o->learner && o->join == NULL)
-        return why_set(
-            why, ERR_INVALID,
-            "-learner is for a server that joins: give it -join, too, or leave -learner out; a server that is "
-            "invited becomes a learner by the \"role\" in the request that invites it");
+        return why_set(why, ERR_INVALID,
+                       "-learner needs -join: add -join, or omit -learner; to invite a server as a learner, set "
+                       "\"role\" in the request that adds it");
     if (o->cluster != NULL)
         return take_list(o, why);
     if (o->join != NULL)
@@ -310,7 +311,7 @@ static int complete_raftexample(struct options *o, struct why *why)
         if (take_address(&at, "--cluster", RAFTEXAMPLE_PEER_PORT, &a, why) != 0)
             return ERR_INVALID;
         if (o->cluster_size == RAFT_MEMBERS_MAX)
-            return why_set(why, ERR_INVALID, "--cluster names more than %d members, the limit", RAFT_MEMBERS_MAX);
+            return why_set(why, ERR_INVALID, "--cluster lists more than %d members, the limit", RAFT_MEMBERS_MAX);
         address_format(&a, one, sizeof one);
         (void)append(o->list, "", one); /* it has room for the largest cluster */
         o->cluster_size++;
@@ -323,8 +324,8 @@ static int complete_raftexample(struct options *o, struct why *why)
     }
     o->cluster = o->list;
     if (o->id > o->cluster_size)
-        return why_set(why, ERR_INVALID, "--id %llu is none of the %llu URLs in --cluster", (unsigned long long)o->id,
-                       (unsigned long long)o->cluster_size);
+        return why_set(why, ERR_INVALID, "--id %llu does not match any of the %llu URLs in --cluster",
+                       (unsigned long long)o->id, (unsigned long long)o->cluster_size);
     o->host = o->own_host;
     o->client_bind = "";
     snprintf(o->own_datadir, sizeof o->own_datadir, "raftexample-%llu", (unsigned long long)o->id);
@@ -347,9 +348,9 @@ static int complete_shaj13(struct options *o, struct why *why)
     struct address api, raft;
 
     if (address_parse(o->api_address, &api) != 0)
-        return why_set(why, ERR_INVALID, "-api wants HOST:PORT or :PORT, not \"%s\"", o->api_address);
+        return why_set(why, ERR_INVALID, "-api must be HOST:PORT or :PORT, not \"%s\"", o->api_address);
     if (address_parse(o->raft_address, &raft) != 0)
-        return why_set(why, ERR_INVALID, "-raft wants HOST:PORT or :PORT, not \"%s\"", o->raft_address);
+        return why_set(why, ERR_INVALID, "-raft must be HOST:PORT or :PORT, not \"%s\"", o->raft_address);
     snprintf(o->own_client_bind, sizeof o->own_client_bind, "%s", is_everywhere(o->api_address, &api) ? "" : api.host);
     memcpy(o->own_host, is_everywhere(o->raft_address, &raft) ? o->own_client_bind : raft.host, sizeof o->own_host);
     o->host = o->own_host[0] != '\0' ? o->own_host : "localhost";
@@ -365,8 +366,8 @@ static int complete_balsa(struct options *o, struct why *why)
 {
     if (o->peer_port == 0 || o->name == NULL || o->datadir == NULL)
         return why_set(why, ERR_INVALID,
-                       "with HTTP_SERVER_PORT these must be set, too: RAFT_SERVER_PORT, RAFT_NODE_ID, RAFT_VOLUME_DIR; "
-                       "or give raftd a DATADIR");
+                       "HTTP_SERVER_PORT also requires RAFT_SERVER_PORT, RAFT_NODE_ID and RAFT_VOLUME_DIR: set them, "
+                       "or specify a DATADIR");
     o->host = "127.0.0.1";
     o->join_timeout_ms = JOIN_TIMEOUT_MS; /* applies if it is invited */
     return 0;

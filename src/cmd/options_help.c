@@ -8,12 +8,13 @@
 static const char *const abouts[PROFILES] = {
     [PROFILE_RAFTD] = ("raftd [options] DATADIR\n\n"
                        "A replicated key-value server: Raft, HTTP or TLS, LMDB. DATADIR is created if it is missing; "
-                       "a new one without\n-join starts a cluster of one.\n\n"
+                       "with a new DATADIR\n"
+                       "and no -join, raftd bootstraps a single-member cluster.\n\n"
                        "raftd dev -help       try three members in one terminal\n"
-                       "raftd restore -help   make a new cluster from a backup\n"
+                       "raftd restore -help   create a new cluster from a backup\n"
                        "raftd verify -help    check a backup, or the DATADIR of a stopped server\n"
-                       "raftd replay -help    repeat and check what a recorded member did\n"
-                       "raftd recover -help   start again after a majority was lost for good\n"),
+                       "raftd replay -help    replay and check a member's recording\n"
+                       "raftd recover -help   recover from permanent quorum loss\n"),
     [PROFILE_RAFTEXAMPLE] = ("raftexample --id N --cluster URL[,URL...] --port PORT [--join]\n\n"
                              "raftd with the interface of etcd's raftexample: PUT and GET /KEY, POST and DELETE "
                              "/MEMBER-ID; data in raftexample-N.\n"),
@@ -45,13 +46,17 @@ static void print_option(const struct option *o)
 
 void options_help(const struct options *o)
 {
-    printf("%s\nOptions, with one or two dashes, -x VALUE or -x=VALUE; each also as environment variable %s:\n\n",
-           abouts[o->profile],
-           o->profile == PROFILE_BALSA ? "(http-server-port as\nHTTP_SERVER_PORT, those from -admin on as RAFTD_ADMIN)"
-                                       : "RAFTD_NAME\n(RAFTD_MAX_DB_SIZE for -max-db-size)");
+    printf(
+        "%s\n"
+        "Options take one or two dashes, as -x VALUE or -x=VALUE. Each can also be set as environment variable %s:\n\n",
+        abouts[o->profile],
+        o->profile == PROFILE_BALSA
+            ? "(http-server-port as\nHTTP_SERVER_PORT, -admin and later options like RAFTD_ADMIN)"
+            : "RAFTD_NAME\n(RAFTD_MAX_DB_SIZE for -max-db-size)");
     for (const struct option *each = option_first(o->profile); each != NULL; each = option_next(o->profile, each))
         print_option(each);
-    printf("\nExit status: 0 stopped by a signal or removed from the cluster, 1 error, 64 wrong usage.\nMore: "
-           "raftd(8), raftd-operations(7) for a cluster on several machines, raftd-http(7) for all "
-           "requests, and\nraftd-profiles(7) for the other profiles.\n");
+    printf(
+        "\nExit status: 0 stopped by a signal or removed from the cluster, 1 error, 64 usage error.\n"
+        "More: raftd(8), raftd-operations(7) for a cluster on several machines, raftd-http(7) for the HTTP API, and\n"
+        "raftd-profiles(7) for the other profiles.\n");
 }

@@ -45,12 +45,12 @@ static int open_all(const char *path, struct recovery *r, struct why *why)
 
     /* Unlike a start, this does not create a missing directory. */
     if (access(path_add(path, "/raftd").text, F_OK) != 0)
-        return why_set(why, ERR_NOT_FOUND, "%s is no data directory of raftd: it has no file \"raftd\"", path);
+        return why_set(why, ERR_NOT_FOUND, "%s is not a raftd data directory: it has no file \"raftd\"", path);
     err = datadir_open(path, "raftd recover", &r->datadir, why);
     if (err != 0)
         return err;
     if (datadir_identity(r->datadir)->joined == 0)
-        return why_set(why, ERR_INVALID, "%s is no member of a cluster yet: there is nothing to recover", path);
+        return why_set(why, ERR_INVALID, "%s is not a member of a cluster yet: there is nothing to recover", path);
     err = datadir_check_log(r->datadir, why);
     if (err == 0)
         err = log_store_open(datadir_path(r->datadir, DATADIR_LOG), OFFLINE_MAX_SIZE, &r->log, why);
@@ -165,7 +165,7 @@ static int apply_log(struct recovery *r, struct why *why)
     int err = r->position.quarantined && is_trusted ? kv_store_end_quarantine(r->kv) : 0;
 
     if (err != 0)
-        return why_set(why, err, "the quarantine of the store cannot be ended: %s", err_text(err));
+        return why_set(why, err, "the quarantine of the store cannot be lifted: %s", err_text(err));
     while (r->position.applied.index < last) {
         err = apply_batch(r, last, why);
         if (err != 0 && err != ERR_AGAIN)
@@ -231,10 +231,10 @@ static int check_before(const struct recovery *r, struct why *why)
     if (r->before == 0 || (r->before >= first && r->before <= last))
         return 0;
     if (first > last)
-        return why_set(why, ERR_INVALID, "this member has applied all of its entries: leave -before out");
+        return why_set(why, ERR_INVALID, "this member has applied all of its entries: omit -before");
     return why_set(why, ERR_INVALID,
-                   "-before takes one of the entries %" PRIu64 " to %" PRIu64
-                   ", which this member has and has not applied: its last log line names it",
+                   "-before must be one of this member's unapplied entries, %" PRIu64 " to %" PRIu64
+                   ": the last line that the member logged shows the entry",
                    first, last);
 }
 
@@ -270,7 +270,7 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
                        "the server once, stop it, and try again",
                        r->position.applied.index);
     if (r->position.applied.index < r->state.base.index)
-        return why_set(why, ERR_INVALID, "the store is gone, and the log cannot rebuild it: recover another member");
+        return why_set(why, ERR_INVALID, "the store is missing, and the log cannot rebuild it: recover another member");
     keep_only_self(r, &identity);
     err = check_before(r, why);
     if (err == 0)
@@ -291,16 +291,17 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
         err = leap(r, identity.joined, why);
     if (err != 0)
         return err;
-    printf("\n%s is the only member of the new cluster %" PRIu64 " by entry %" PRIu64
-           ". What was changed is kept in %s%s.\n",
+    printf("\n%s is the only member of the new cluster %" PRIu64 " as of entry %" PRIu64
+           ". The original files are saved in %s%s.\n",
            identity.name, identity.cluster, identity.joined, copy,
-           has_store ? "" : ", but for the store: the disk has too little space for it");
+           has_store ? "" : ", except for the store: there is not enough disk space to copy it");
     if (auth_metadata_is_used(&r->position.metadata.auth))
-        printf("It has the users that this member knew: a right that was revoked later holds again. Clients with a "
-               "password log in anew.\n");
+        printf("The cluster has the users that this member knew: permissions revoked later are in effect again. "
+               "Clients with a password must log in again.\n");
     if (!r->position.metadata.auth.is_on)
         printf("Authentication is disabled in its store: keep -users and -tls-client-ca if it had them.\n");
-    printf("Start it as before. Of the others none belongs to this cluster: give them an empty DATADIR and -join.\n");
+    printf("Start it as before. The other members do not belong to this cluster: start them with an empty DATADIR and "
+           "-join.\n");
     return 0;
 }
 
@@ -311,7 +312,7 @@ static bool parse_before(const char *text, raft_index *out)
         return true;
     if (text_u64(text, UINT64_MAX, out) == 0 && *out != 0)
         return true;
-    fprintf(stderr, "raftd: -before takes the number of an entry, which the log of a member names\n");
+    fprintf(stderr, "raftd: -before must be an entry index, as shown in a member's log\n");
     return false;
 }
 
@@ -322,10 +323,11 @@ int recover_main(int argc, char **argv)
     const struct subcommand command = {
         .name = "recover",
         .usage = "[options] DATADIR",
-        .about = "Shows what a stopped server's DATADIR holds.",
-        .options = {{"force-new-cluster", NULL, "make this member the only one of a new cluster", &forced, NULL},
+        .about = "Shows the contents of a stopped server's DATADIR.",
+        .options = {{"force-new-cluster", NULL, "create a new cluster with this member as its only member", &forced,
+                     NULL},
                     {"above", "REVISION", NEW_CLUSTER_ABOVE_HELP, NULL, &above_text},
-                    {"before", "ENTRY", "leave out this entry, which no member can apply, and all later ones", NULL,
+                    {"before", "ENTRY", "discard this entry, which no member can apply, and all later entries", NULL,
                      &before_text}},
         .operands = {"DATADIR"},
     };
@@ -357,7 +359,8 @@ int recover_main(int argc, char **argv)
     if (err == 0 && forced)
         err = force_new_cluster(r, above, &why);
     else if (err == 0)
-        printf("Only if a majority of these members is gone for good: raftd recover -force-new-cluster %s\n", datadir);
+        printf("Only if a majority of these members is permanently lost: raftd recover -force-new-cluster %s\n",
+               datadir);
     if (err != 0)
         fprintf(stderr, "raftd: %s\n", why.text);
     kv_store_close(r->kv);

@@ -22,7 +22,7 @@ static void on_abort(int number)
 {
     (void)number;
     fflush(stdout);
-    dprintf(STDERR_FILENO, "raftd: an invariant is violated at input %" PRIu64 " (%s) of life %016" PRIx64 "\n",
+    dprintf(STDERR_FILENO, "raftd: an invariant is violated at input %" PRIu64 " (%s) of run %016" PRIx64 "\n",
             replay.next, replay.verb, replay.run);
     _exit(EXIT_FAILURE);
 }
@@ -36,7 +36,7 @@ static int run_files(const char *path, struct why *why)
     if (err == 0)
         err = replay_run_file(&replay, path, why);
     if (err == 0 && replay.runs == 0)
-        return why_set(why, ERR_CORRUPT, "%s is no recording of raftd -record", path);
+        return why_set(why, ERR_CORRUPT, "%s is not a recording from raftd -record", path);
     return err;
 }
 
@@ -60,7 +60,7 @@ int replay_main(int argc, char **argv)
         .usage = "[options] FILE",
         .about = "Passes a recording (raftd -record FILE) to the Raft core again, checks every invariant and\nthat it "
                  "reaches the same states, and prints the events.",
-        .options = {{"from", "TIME", "print events from this time on: 2026-11-21T02:07, or more of it", NULL,
+        .options = {{"from", "TIME", "print events from this time on: 2026-11-21T02:07, optionally more precise", NULL,
                      &replay.from},
                     {"to", "TIME", "print events until this time", NULL, &replay.to},
                     {"debug", NULL, "print votes and commits, too", &replay.debug, NULL},

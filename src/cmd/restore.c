@@ -126,7 +126,7 @@ static int begin_with_backup(struct restoration *r, struct why *why)
 
     if (reader_begin_backup(r->backup) &&
         (last->index >= RESTORED_POSITION_LIMIT || last->term >= RESTORED_POSITION_LIMIT))
-        reader_fail(r->backup, ERR_FORMAT, "no server has such an index or term");
+        reader_fail(r->backup, ERR_FORMAT, "its index or term is out of range");
     if (r->backup->err != 0)
         return r->backup->err;
     if (last->index == 0) /* lines need not have one */
@@ -181,11 +181,11 @@ static void print_users(const struct restoration *r)
     const struct auth_metadata *auth = &backup->header.metadata.auth;
 
     if (auth_metadata_is_used(auth))
-        printf("Taken over: %s.\n", auth_summarise(&backup->census, auth->is_on).text);
+        printf("Imported: %s.\n", auth_summarise(&backup->census, auth->is_on).text);
     else if (auth_mode_needs_credentials(r->identity.backup_auth))
         printf("The backup has no users.\n");
     else
-        printf("The backup has no users, so everybody is let in unless raftd has -users or -tls-client-ca.\n");
+        printf("The backup has no users, so authentication is disabled unless raftd has -users or -tls-client-ca.\n");
 }
 
 static void print_next_step(const struct restoration *r)
@@ -195,7 +195,7 @@ static void print_next_step(const struct restoration *r)
 
     if (mode == AUTH_MODE_UNKNOWN)
         printf("Warning: the file does not record whether its cluster required authentication. Without -users\n"
-               "or -tls-client-ca every client may do everything; -ignore-backup-auth confirms that.\n");
+               "or -tls-client-ca every client has full access; -ignore-backup-auth confirms that.\n");
     if (auth_mode_needs_credentials(mode)) {
         printf("The original cluster required authentication, so each member starts only with %s,\n"
                "or with -ignore-backup-auth to drop the requirement.\n",
@@ -263,13 +263,13 @@ int restore_main(int argc, char **argv)
     const struct subcommand command = {
         .name = "restore",
         .usage = "[options] FILE DATADIR",
-        .about = "Makes a new cluster with one member in DATADIR, which must be missing or\n"
-                 "empty, from a backup (GET /backup) or a snapshot of etcd (etcdctl snapshot save)\n"
+        .about = "Creates a new single-member cluster in DATADIR, which must be missing or\n"
+                 "empty, from a backup (GET /backup) or an etcd snapshot (etcdctl snapshot save)\n"
                  "in FILE, or - for standard input.",
         .options = {{"name", "NAME", "name of the member (generated)", NULL, &order.name},
                     {"above", "REVISION", NEW_CLUSTER_ABOVE_HELP, NULL, &above},
-                    {"ignore-backup-auth", NULL, "let it start without -users or -tls-client-ca", &order.ignores_auth,
-                     NULL}},
+                    {"ignore-backup-auth", NULL, "allow the cluster to start without -users or -tls-client-ca",
+                     &order.ignores_auth, NULL}},
         .operands = {"FILE", "DATADIR"},
     };
     int status = subcommand_parse(&command, argc, argv, arguments);
@@ -281,8 +281,8 @@ int restore_main(int argc, char **argv)
     if (!new_cluster_parse_above(above, &order.above))
         return SUBCOMMAND_USAGE;
     if (order.name != NULL && !member_name_valid(order.name)) {
-        fprintf(stderr, "raftd: \"%s\" is no name: 1 to %d letters, digits, \"-\", \"_\" and \".\"\n", order.name,
-                MEMBER_NAME_MAX - 1);
+        fprintf(stderr, "raftd: \"%s\" is not a valid name: use 1 to %d letters, digits, \"-\", \"_\" and \".\"\n",
+                order.name, MEMBER_NAME_MAX - 1);
         return SUBCOMMAND_USAGE;
     }
     if (strcmp(arguments[0], "-") == 0)

@@ -78,8 +78,8 @@ static int replace_old_copy(struct run *r, struct why *why)
     err = join_await_member(&r->join, identity->cluster);
     if (err != 0)
         return why_set(why, err,
-                       "%s is an older copy, and is kept because no other member of its cluster answers: start them, "
-                       "or see raftd-operations(7), RECOVERING FROM QUORUM LOSS",
+                       "%s is an older copy, and is kept because no other member of its cluster responds: start the "
+                       "other members, or see raftd-operations(7), RECOVERING FROM QUORUM LOSS",
                        r->options->datadir);
     return initialise_member(r, 0, why);
 }
@@ -207,8 +207,8 @@ static void report_reload(struct run *r, enum condition refused, const char *opt
     struct why message = {""};
 
     if (why->text[0] != '\0')
-        why_set(&message, 0, "a file of %s was refused, and would stop the next start; correct it: %s", option,
-                why->text);
+        why_set(&message, 0, "a file given by %s was rejected, and would prevent the next start; correct it: %s",
+                option, why->text);
     node_set_condition(r->node, refused, message.text);
 }
 
@@ -252,7 +252,7 @@ static void report_administrators(struct run *r)
     users_visit(r->users, log_administrator, &inactive_count);
     if (inactive_count > 0 && users_auth_enabled(r->users))
         log_warn("users from an etcd with authentication disabled cannot log in: count=%u to-do=\"remove those that "
-                 "are not needed, then run raftctl user checks on\"",
+                 "are not needed, then run raftctl auth enable\"",
                  inactive_count);
 }
 
@@ -277,9 +277,9 @@ static void report_admission(struct run *r)
  * authentication for all members. An unknown mode is a warning while every client is admitted. */
 static void follow_backup_auth(struct run *r)
 {
-    const char *message = "restored from a backup that does not record whether authentication was required, and every "
-                          "client may do everything; enable authentication (see raftd-security(7)), or "
-                          "start this member once with -ignore-backup-auth";
+    const char *message =
+        "restored from a backup that does not record whether authentication was required, and every client may do "
+        "everything; enable authentication (see raftd-security(7)), or start this member once with -ignore-backup-auth";
     const enum auth_mode mode = datadir_identity(r->datadir)->backup_auth;
     struct why why = {""};
 
@@ -435,7 +435,8 @@ static bool holds_back(struct run *r, const struct tls_facts *next, struct why *
         return false;
     if (next->end_s <= now_s) {
         why_set(message, 0,
-                "the new certificate %s has expired, or one of its chain, and the next start would use it; replace it",
+                "the new certificate %s or a certificate in its chain has expired, and the next start would use it; "
+                "replace it",
                 path);
         return true;
     }
@@ -443,7 +444,7 @@ static bool holds_back(struct run *r, const struct tls_facts *next, struct why *
         return false;
     r->reload_tls_at_s = next->begin_s;
     why_set(message, 0,
-            "the new certificate %s is not valid before %s, and all files of -tls-* wait until then; do not restart "
+            "the new certificate %s is not valid before %s, so no -tls-* file is reloaded until then; do not restart "
             "this member earlier, or check the clock",
             path, tls_facts_time(next->begin_s).text);
     return true;
@@ -507,7 +508,7 @@ static void report_state(struct run *r)
 static void report_memory(struct run *r)
 {
     const char *message =
-        "large requests keep being refused for lack of memory; send fewer at a time, or raise -max-request-memory";
+        "large requests are repeatedly rejected for lack of memory; send fewer at a time, or raise -max-request-memory";
 
     if (!memory_refusals_persist(&r->apis->http->memory, clock_now_ms()))
         message = "";

@@ -27,7 +27,7 @@ static void remark(const struct saving *s, const char *effect, struct view key, 
         log_field_append(&fields, "key", key);
     if (end.size > 0)
         log_field_append(&fields, "range_end", end);
-    printf("Not in a file: entry %" PRIu64 " %s%.*s\n", s->index, effect, (int)fields.size,
+    printf("Not saved to a file: entry %" PRIu64 " %s%.*s\n", s->index, effect, (int)fields.size,
            fields.size > 0 ? (const char *)fields.data : "");
     bytes_clear(&fields);
 }
@@ -123,10 +123,11 @@ static void save_command(struct saving *s, const struct command *c)
         remark_entry(s, "is an undo");
         break;
     case COMMAND_AUTH:
-        remark_entry(s, "changes a user, a role, a limit or the switch; if it took a right away, do that again");
+        remark_entry(s, "changes a user, role, rate limit or the authentication setting; if it revoked a permission, "
+                        "revoke it again");
         break;
     case COMMAND_RESTORE_END:
-        remark_entry(s, "ends the restore of a backup");
+        remark_entry(s, "completes the restore of a backup");
         break;
     case COMMAND_EXPIRE: /* the new cluster lets these keys expire itself */
     case COMMAND_RESTORE_BEGIN:
@@ -199,7 +200,7 @@ int skipped_entries_save(struct log_store *log, raft_index failed, raft_index la
         err = save_file(&later, log, last, later_path.text, why);
     if (err != 0)
         return err;
-    printf("Entry %" PRIu64 " sets %" PRIu64 " key%s: %s. To import that file may stop the cluster again.\n", failed,
+    printf("Entry %" PRIu64 " sets %" PRIu64 " key%s: %s. Importing that file may stop the cluster again.\n", failed,
            of_failed.keys, text_plural(of_failed.keys), failed_path.text);
     printf("The later entries set %" PRIu64 " key%s, %" PRIu64
            " of them under a condition that may not have held. When the cluster runs:\n    raftctl import %s\n",

@@ -128,9 +128,9 @@ static void check_new(const char *path, struct verify *v)
     const int error = has_overlong_name(path) ? ENAMETOOLONG : try_directory(nearest.text);
 
     if (error == ENOENT)
-        verify_fault(v, "cannot make %s: %s is a link that leads nowhere, or was removed", path, nearest.text);
+        verify_fault(v, "cannot create %s: %s is a dangling symbolic link, or was removed", path, nearest.text);
     else if (error != 0 && is_missing(path))
-        verify_fault(v, "cannot make %s: %s: %s", path, nearest.text, strerror(error));
+        verify_fault(v, "cannot create %s: %s: %s", path, nearest.text, strerror(error));
     else if (error != 0)
         verify_fault(v, "cannot write to %s: %s", path, strerror(error));
     else if (!is_missing(path) && datadir_check_foreign(path, &why) != 0)
@@ -172,11 +172,10 @@ int start_check_identity(const struct options *o, const struct identity *i, stru
     if (i->is_old_copy && o->rejoin)
         return 0;
     if (i->is_old_copy)
-        return why_set(
-            why, ERR_INVALID,
-            "%s is an older copy, in which member %s has forgotten writes and votes: empty it, run \"raftctl "
-            "members replace %s %s\", and start again; or start with -rejoin",
-            o->datadir, i->name, i->name, o->client);
+        return why_set(why, ERR_INVALID,
+                       "%s is an older copy, which lacks writes and votes of member %s: empty it, run \"raftctl "
+                       "members replace %s %s\", and start again; or start with -rejoin",
+                       o->datadir, i->name, i->name, o->client);
     if (i->joined != 0 && !i->removed)
         return auth_mode_check(i->backup_auth, o, why);
     if (!i->removed || o->joins_anew)
@@ -184,11 +183,11 @@ int start_check_identity(const struct options *o, const struct identity *i, stru
     if (o->rejoin)
         return why_set(why, ERR_INVALID,
                        "%s belongs to member %s, which was removed from its cluster or replaced: start with the "
-                       "DATADIR that this member has now, or with an empty one",
+                       "member's current DATADIR, or with an empty DATADIR",
                        o->datadir, i->name);
     return why_set(why, ERR_INVALID,
-                   "%s belongs to member %s, which was removed from its cluster: start it with -join to join anew as "
-                   "another member, or use another DATADIR",
+                   "%s belongs to member %s, which was removed from its cluster: start it with -join to join as a new "
+                   "member, or use another DATADIR",
                    o->datadir, i->name);
 }
 
@@ -197,7 +196,7 @@ void start_check_certificate(const struct options *o, const struct tls_context *
     if (o->tls_cert == NULL || tls_context_is_for(tls, o->host))
         return;
     log_warn("the certificate is for another host, so clients that are redirected here refuse it: file=%s host=%s "
-             "to-do=\"make one that names -host, or set -host to a name in it\"",
+             "to-do=\"issue a certificate for -host, or set -host to a name in the certificate\"",
              o->tls_cert, o->host);
 }
 
@@ -211,21 +210,22 @@ void start_check_admission(struct users *users, const struct options *o)
         const char *value = getenv(of_etcd[i]);
 
         if (value != NULL && value[0] != '\0' && strcmp(value, "false") != 0)
-            log_warn("a variable of etcd is ignored, so no client is kept out: variable=%s "
-                     "to-do=\"set RAFTD_TLS_CLIENT_CA to the file of the authorities\"",
+            log_warn("a variable of etcd is ignored, so no client is kept out: variable=%s to-do=\"set "
+                     "RAFTD_TLS_CLIENT_CA to the CA file\"",
                      of_etcd[i]);
     }
     if (o->tls_cert != NULL)
-        log_info("every client may do everything: TLS keeps none out without users or -tls-client-ca");
+        log_info("every client may do everything: TLS does not authenticate clients without users or -tls-client-ca");
 }
 
 int start_check_backup_dir(const struct options *o, struct why *why)
 {
     if (o->backup_dir == NULL || !path_is_within(o->backup_dir, o->datadir))
         return 0;
-    return why_set(why, ERR_INVALID,
-                   "-backup-dir %.100s lies within DATADIR, which a recovery empties: choose a folder outside %.100s",
-                   o->backup_dir, o->datadir);
+    return why_set(
+        why, ERR_INVALID,
+        "-backup-dir %.100s is inside DATADIR, which is emptied during recovery: choose a directory outside %.100s",
+        o->backup_dir, o->datadir);
 }
 
 static bool is_program(const char *path)

@@ -17,8 +17,8 @@ static void print_help(const struct subcommand *c)
                  o->argument != NULL ? o->argument : "");
         printf("  -%-20s %s\n", left, o->text);
     }
-    printf("  -%-20s %s\n", "help", "print this and exit");
-    printf("\nExit status: 0 success, 1 failure, 64 wrong usage. raftd(8) has the rest.\n");
+    printf("  -%-20s %s\n", "help", "print this help and exit");
+    printf("\nExit status: 0 success, 1 failure, 64 usage error. See raftd(8) for details.\n");
 }
 
 static const struct suboption *find(const struct subcommand *c, struct view name)
@@ -49,7 +49,7 @@ static int take_option(const struct subcommand *c, int argc, char **argv, int *i
     else if (*i + 1 < argc)
         *o->text_out = argv[++*i];
     else
-        return why_set(why, SUBCOMMAND_USAGE, "option %s wants an argument, %s", argv[*i], o->argument);
+        return why_set(why, SUBCOMMAND_USAGE, "option %s requires an argument, %s", argv[*i], o->argument);
     return SUBCOMMAND_RUNS;
 }
 

@@ -22,16 +22,16 @@ static const struct {
     {" help ", "raftd -help prints help"},
     {" version ", "raftd -version prints the version"},
     {" agent enable reenable restart start ", "raftd DATADIR starts a server"},
-    {" daemon-reload halt kill reload stop ", "SIGTERM stops a server, SIGHUP reads its secret and certificates"},
+    {" daemon-reload halt kill reload stop ", "SIGTERM stops a server, SIGHUP reloads its secret and certificates"},
     {" cluster-health endpoint info is-active is-failed is-system-running monitor show status ",
      "curl localhost:4001/status shows the state of a server"},
     {" list-machines member members operator ", "curl localhost:4001/cluster lists the members"},
     {" join ", "raftd -join HOST:PORT DATADIR joins a cluster"},
     {" force-leave leave ", "curl -L -X DELETE localhost:4001/cluster/members/NAME removes a member"},
-    {" move-leader ", "curl -L -X POST localhost:4001/cluster/leader hands leadership over"},
+    {" move-leader ", "curl -L -X POST localhost:4001/cluster/leader transfers leadership"},
     {" backup snapshot ", "curl -fOJ localhost:4001/backup saves a backup"},
     {" del elect exec-watch get kv lease lock ls mk mkdir put rm rmdir set setdir txn update updatedir watch ",
-     "curl localhost:4001/db/KEY reads a key, and raftd-http(7) has the other requests"},
+     "curl localhost:4001/db/KEY reads a key, and raftd-http(7) describes the other requests"},
     {" acl add-requires add-wants alarm auth bind cancel cat catalog check clean compaction completion config connect "
      "daemon-reexec debug default defrag disable downgrade edit emergency event exec exit freeze get-default hibernate "
      "hybrid-sleep import import-environment intention is-enabled isolate kexec keygen keyring link list-automounts "
@@ -41,7 +41,7 @@ static const struct {
      "service-watchdogs services set-default set-environment set-property show-environment sleep soft-reboot suspend "
      "suspend-then-hibernate switch-root thaw tls troubleshoot try-reload-or-restart try-restart unmask "
      "unset-environment user validate whoami ",
-     "raftd has no such command, and raftd -help lists what it has"},
+     "raftd has no such command, and raftd -help lists the commands"},
 };
 
 /* The advice for a command of another program; NULL: the word is none. */

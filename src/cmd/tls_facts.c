@@ -34,7 +34,7 @@ static bool ends_soon(int64_t end_s, int64_t now_s)
 
 static const char *verb_for(int64_t end_s, int64_t now_s)
 {
-    return end_s <= now_s ? "has ended" : "ends";
+    return end_s <= now_s ? "expired" : "expires";
 }
 
 static void report_certificate(const struct tls_facts *f, const struct options *o, int64_t now_s, struct node *n)
@@ -42,18 +42,19 @@ static void report_certificate(const struct tls_facts *f, const struct options *
     struct why invalid = {""}, ending = {""}, other_host = {""};
 
     if (now_s < f->begin_s)
-        why_set(&invalid, 0, "clients refuse the certificate until it begins at %s; check the clock, or replace %s",
+        why_set(&invalid, 0,
+                "clients reject the certificate, which is not valid before %s; check the clock, or replace %s",
                 tls_facts_time(f->begin_s).text, o->tls_cert);
     else if (f->end_s <= now_s)
-        why_set(&invalid, 0, "clients refuse the certificate, which has ended at %s; renew %s and its chain",
+        why_set(&invalid, 0, "clients reject the certificate, which expired at %s; renew %s and its chain",
                 tls_facts_time(f->end_s).text, o->tls_cert);
     else if (ends_soon(f->end_s, now_s))
-        why_set(&ending, 0, "the certificate ends at %s; renew %s and its chain", tls_facts_time(f->end_s).text,
+        why_set(&ending, 0, "the certificate expires at %s; renew %s and its chain", tls_facts_time(f->end_s).text,
                 o->tls_cert);
     if (f->is_for_other_host)
         why_set(&other_host, 0,
-                "the certificate is not for %s, so clients that are redirected here refuse it; make one that names "
-                "-host, or set -host to a name in %s",
+                "the certificate is not valid for %s, so clients that are redirected here reject it; issue a "
+                "certificate for -host, or set -host to a name in %s",
                 o->host, o->tls_cert);
     if (node_set_condition(n, CONDITION_CERTIFICATE_INVALID, invalid.text))
         log_error("clients refuse the certificate: file=%s begin=%s end=%s", o->tls_cert,
@@ -71,8 +72,8 @@ static void report_client_authority(const struct tls_authorities *a, const char 
 
     if (ends_soon(a->first_end_s, now_s))
         why_set(&message, 0,
-                "the clients' authority %s %s at %s, and so do its certificates; renew it, or take it out of %s if no "
-                "client needs it",
+                "the client CA %s %s at %s, which invalidates the certificates that it signed; renew it, or remove it "
+                "from %s if no client needs it",
                 a->first_name.text, verb_for(a->first_end_s, now_s), tls_facts_time(a->first_end_s).text, path);
     if (node_set_condition(n, CONDITION_CLIENT_AUTHORITY_ENDS, message.text))
         log_warn("an authority of clients ends: file=%s name=%s end=%s", path, a->first_name.text,
@@ -85,7 +86,7 @@ static void report_member_authority(const struct tls_authorities *a, const char 
     struct why message = {""};
 
     if (ends_soon(a->last_end_s, now_s))
-        why_set(&message, 0, "the last authority of -tls-ca %s at %s, and joining needs one; renew %s",
+        why_set(&message, 0, "the last CA in -tls-ca %s at %s, and joining requires a valid CA; renew %s",
                 verb_for(a->last_end_s, now_s), tls_facts_time(a->last_end_s).text, path);
     if (node_set_condition(n, CONDITION_MEMBER_AUTHORITY_ENDS, message.text))
         log_warn("the last authority of members ends: file=%s end=%s", path, tls_facts_time(a->last_end_s).text);

@@ -176,7 +176,7 @@ static void verify_in_child(const struct datadir *d, enum datadir_path which, st
     if (pid < 0 || waitpid(pid, &status, 0) != pid)
         verify_fault(&v, "no process can be started for the check: %s", strerror(errno));
     else if (WIFSIGNALED(status))
-        verify_fault(&v, "reading it ends by signal %d (%s): a page is corrupt, or its file was truncated",
+        verify_fault(&v, "reading it crashed with signal %d (%s): a page is corrupt, or its file was truncated",
                      WTERMSIG(status), strsignal(WTERMSIG(status)));
     else if (WEXITSTATUS(status) != 0) /* a sanitizer, for example */
         verify_fault(&v, "reading it fails: a page is corrupt");
@@ -206,7 +206,7 @@ static bool verify_parts(const char *path, const struct datadir *d, struct findi
     const struct identity *i = datadir_identity(d);
 
     if (i->joined != 0 && (i->cluster == 0 || i->id == 0 || i->name[0] == '\0')) {
-        print_fault(&path, "its identity is of a member, but has no cluster, id or name");
+        print_fault(&path, "its identity file describes a member, but lacks the cluster, id or name");
         f->faults++;
     }
     if (is_there(d, DATADIR_KV)) /* a member that was killed in its first start has none yet */
@@ -251,8 +251,8 @@ int verify_main(int argc, char **argv)
     const struct subcommand command = {
         .name = "verify",
         .usage = "[options] DATADIR|FILE",
-        .about = "Checks the checksums and the order of everything in the DATADIR of a stopped\nserver, or in a "
-                 "backup or a snapshot of etcd, - for standard input, or in each\nbackup of a -backup-dir, "
+        .about = "Verifies checksums and ordering in the DATADIR of a stopped server, in a backup\n"
+                 "or etcd snapshot (- for standard input), or in each backup in a -backup-dir,\n"
                  "and prints a line for each error. Changes nothing.",
         .operands = {"DATADIR or FILE"},
     };

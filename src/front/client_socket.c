@@ -36,9 +36,9 @@ bool client_certificate_has_lapsed(struct client *c)
     if (c->certificate == NULL || c->certificate->fault != NULL)
         return false;
     if (time(NULL) > c->certificate->end_s)
-        reason = "its certificate has expired, or one of its chain";
+        reason = "its certificate or a certificate in its chain has expired";
     else if (has_lost_authority(c))
-        reason = "the authority of its certificate has left -tls-client-ca";
+        reason = "the CA of its certificate was removed from -tls-client-ca";
     else
         return false;
     log_limited(LOG_LEVEL_INFO, "disconnected clients", "a client is disconnected: name=%s address=%s reason=\"%s\"",

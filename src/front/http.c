@@ -74,10 +74,11 @@ int http_listen(struct http *h, const char *bind, const struct listener *listene
 
     CHECK(h->listener_count < HTTP_LISTENERS_MAX);
     if (err == ERR_IN_USE)
-        return why_set(why, err, "port %u on %s is taken: choose another with %s, or stop what listens there", port,
+        return why_set(why, err,
+                       "port %u on %s is in use: choose another with %s, or stop the process that listens on it", port,
                        *bind != '\0' ? bind : "every address", listener->option);
     if (err == ERR_PERMISSION)
-        return why_set(why, err, "port %u is not allowed to this user: choose one above 1023 with %s", port,
+        return why_set(why, err, "this user may not listen on port %u: choose a port above 1023 with %s", port,
                        listener->option);
     if (err != 0)
         return err;

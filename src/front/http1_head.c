@@ -49,7 +49,7 @@ static struct http_fault skip_authority(struct view *target, struct http1_origin
     }
     authority = view_of(target->data, strcspn((const char *)target->data, "/?"));
     if (names_another_port(authority, origin.port))
-        return (struct http_fault){421, "this server listens on another port than the URI names"};
+        return (struct http_fault){421, "the port in the URI is not the port of this server"};
     *target = view_of(target->data + authority.size, target->size - authority.size);
     return no_fault;
 }
@@ -116,7 +116,7 @@ static struct http_fault parse_request_line(struct request_head *head, struct ht
     head->method = method_of(line.method);
     head->is_http_1_0 = view_equal(line.version, view_of_text("HTTP/1.0"));
     if (!head->is_http_1_0 && !view_equal(line.version, view_of_text("HTTP/1.1")))
-        return (struct http_fault){505, "this server speaks HTTP/1.1"};
+        return (struct http_fault){505, "unsupported HTTP version: use HTTP/1.1"};
     return parse_target(head, line.target, origin);
 }
 

@@ -83,7 +83,7 @@ static void take_head(struct client *c)
     const size_t least_size = size != 0 ? size : r->input.size;
 
     if (r->input.data[0] < 'A' || r->input.data[0] > 'Z') {
-        refuse_head(c, 400, "a request begins with a method, such as GET");
+        refuse_head(c, 400, "a request must begin with a method, such as GET");
     } else if (least_size > HTTP_HEAD_MAX_BYTES) {
         refuse_head(c, 431, "the request line and headers are longer than 40960 bytes");
     } else if (size != 0) {
@@ -197,7 +197,7 @@ void http1_give_up(struct client *c, enum body_end why)
     atomic_store(&r->shared.body_end, why);
     r->body.received.data = r->input.data; /* the input has moved if room was made for more */
     if (c->arrival.awaits == ARRIVAL_HEAD)
-        refuse_head(c, why == BODY_TIMED_OUT ? 408 : 400, "the head of the request is incomplete");
+        refuse_head(c, why == BODY_TIMED_OUT ? 408 : 400, "the request headers are incomplete");
 }
 
 enum http1_input http1_receive(struct client *c)

@@ -28,27 +28,29 @@ static const char *fault_of_chain(const X509_STORE_CTX *chain)
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_CERT_SIGNATURE_FAILURE: /* of another authority with the same name */
-        return "is from an unknown authority: add that to -tls-client-ca, or append the intermediate certificates to "
+        return "is signed by an unknown CA: add the CA to -tls-client-ca, or append the intermediate certificates to "
                "the client's file";
     case X509_V_ERR_CERT_HAS_EXPIRED:
-        return is_own ? "has expired: renew it"
-                      : "has an authority that has expired: renew that, in the client's file or in -tls-client-ca";
+        return is_own
+                   ? "has expired: renew it"
+                   : "is signed by an expired CA: renew the CA certificate, in the client's file or in -tls-client-ca";
     case X509_V_ERR_CERT_NOT_YET_VALID:
-        return "is not valid yet, or its authority is not: compare the clocks of the server and of the authority";
+        return "is not yet valid, or its CA is not: check for clock skew between the server and the CA";
     case X509_V_ERR_INVALID_PURPOSE:
-        return is_own ? "is for servers alone, or for another purpose: make one with extendedKeyUsage=clientAuth"
-                      : "has an authority that may not sign for clients: see its extendedKeyUsage";
+        return is_own ? "is not valid for client authentication: issue a certificate with extendedKeyUsage=clientAuth"
+                      : "is signed by a CA that may not sign client certificates: see the CA's extendedKeyUsage";
     case X509_V_ERR_CERT_REJECTED:
-        return "has an authority that -tls-client-ca marks as not trusted for clients: get one from another authority";
+        return "is signed by a CA that -tls-client-ca marks as not trusted for clients: get a certificate from another "
+               "CA";
     case X509_V_ERR_INVALID_CA:
     case X509_V_ERR_KEYUSAGE_NO_CERTSIGN:
-        return "is signed by a certificate that is no authority: that needs basicConstraints=CA:TRUE and keyCertSign";
+        return "is signed by a certificate that is not a CA: the issuer needs basicConstraints=CA:TRUE and keyCertSign";
     case X509_V_ERR_EE_KEY_TOO_SMALL:
     case X509_V_ERR_CA_KEY_TOO_SMALL:
     case X509_V_ERR_CA_MD_TOO_WEAK:
         return "has a weak key or signature in its chain: use SHA-256, and ECDSA or RSA with 2048 bits";
     default:
-        return "is not valid: openssl verify -purpose sslclient -partial_chain -CAfile AUTHORITIES FILE says why";
+        return "is not valid: openssl verify -purpose sslclient -partial_chain -CAfile CA_FILE FILE shows the reason";
     }
 }
 
@@ -99,17 +101,17 @@ static const char *read_name(const X509 *x, char name[CERTIFICATE_NAME_SIZE])
     if (at < 0)
         return NULL;
     if (X509_NAME_get_index_by_NID(subject, NID_commonName, at) >= 0)
-        return "has several common names: make one with a single CN";
+        return "has several common names: issue a certificate with a single CN";
     size = ASN1_STRING_to_UTF8(&utf8, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
     if (size < 0)
-        return "has a common name that is no text: make one with another CN";
+        return "has a common name that is not a valid string: issue a certificate with another CN";
     err = size > 0 ? text_copy(name, CERTIFICATE_NAME_SIZE, view_of(utf8, (size_t)size)) : 0;
     OPENSSL_free(utf8);
     if (err != 0)
         memset(name, 0, CERTIFICATE_NAME_SIZE);
     if (err == ERR_TOO_LONG)
-        return "has a common name of more than 255 bytes: make one with a shorter CN";
-    return err != 0 ? "has a NUL in its common name: make one with another CN" : NULL;
+        return "has a common name of more than 255 bytes: issue a certificate with a shorter CN";
+    return err != 0 ? "has a NUL in its common name: issue a certificate with another CN" : NULL;
 }
 
 static bool is_shown_as_it_is(unsigned char c)

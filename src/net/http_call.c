@@ -172,11 +172,11 @@ static int exchange_redirected(struct transfer *c)
         if (!redirects(c))
             return c->answer.status;
         if (follow(c->answer.location, c->asked) != 0) {
-            c->fault = "redirected to something else than an http URL";
+            c->fault = "redirected to something other than an http URL";
             return ERR_MALFORMED;
         }
     }
-    c->fault = "redirected in a circle, or too often";
+    c->fault = "redirect loop, or too many redirects";
     return ERR_UNREACHABLE;
 }
 

@@ -186,7 +186,7 @@ static struct http_fault parse_framing(struct http_head *head, enum http_rules r
     const struct view coding = head->headers[HEADER_TRANSFER_ENCODING];
 
     if (coding.data != NULL && length.data != NULL && rules == HTTP_STRICT)
-        return bad_request("Content-Length and Transfer-Encoding exclude each other");
+        return bad_request("Content-Length and Transfer-Encoding are mutually exclusive");
     if (coding.data != NULL && !text_equals_in_any_case(coding, "chunked"))
         return bad_request("the only transfer coding is chunked, in HTTP/1.1");
     if (length.data != NULL && !http_parse_number(length, HTTP_CONTENT_LENGTH_MAX, &head->content_length))
@@ -203,7 +203,7 @@ static struct http_fault take_line(struct view *rest, enum http_rules rules, str
     if (line.size > 0 && line.data[line.size - 1] == '\r')
         line.size--;
     else if (rules == HTTP_STRICT)
-        return bad_request("each line of a head must end with CR LF");
+        return bad_request("each header line must end with CR LF");
     *out = line;
     return no_fault;
 }

@@ -163,7 +163,7 @@ static int read_hello(struct link *l, const struct nonces *nonces, struct socket
     if (h.type != FRAME_HELLO)
         return ERR_MALFORMED;
     if (nonces == NULL && l->secret.count > 0)
-        return refuse_unverified(l, "the members here share a secret: start this one with -secret, too", w);
+        return refuse_unverified(l, "this cluster requires a cluster secret: start every member with -secret", w);
     if (nonces == NULL) {
         err = link_take_frame(l, &h, &payload);
         return err != 0 ? err : hello_decode(payload, hello);
@@ -174,7 +174,7 @@ static int read_hello(struct link *l, const struct nonces *nonces, struct socket
         if (link_take_frame(l, &h, &payload) == 0)
             return hello_decode(payload, hello);
     }
-    return refuse_unverified(l, "the members here share another secret: compare the files of -secret", w);
+    return refuse_unverified(l, "this cluster uses a different cluster secret: compare the -secret files", w);
 }
 
 int link_accept(struct link *l, int fd, const struct nonces *nonces, int timeout_ms, struct hello *hello)

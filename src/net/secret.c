@@ -23,7 +23,7 @@ static const char mark[] = TEXT_BYTE_ORDER_MARK;
 
 static _Noreturn void hmac_failed(void)
 {
-    DIE("libcrypto computes no HMAC-SHA256: no memory, or a configuration without it");
+    DIE("libcrypto cannot compute HMAC-SHA256: out of memory, or disabled in its configuration");
 }
 
 /* HMAC-SHA256 of `first` and the parts after it. */
@@ -76,7 +76,7 @@ static int read_text(int fd, const char *path, char text[SECRET_FILE_MAX_BYTES],
     size = read(fd, text, SECRET_FILE_MAX_BYTES);
     if (size < 0 || size == SECRET_FILE_MAX_BYTES)
         return why_set(why, size < 0 ? ERR_IO : ERR_INVALID,
-                       "the secret %s cannot be read, or is not a text of a few lines", path);
+                       "the secret %s cannot be read, or is not a short text file", path);
     text[size] = '\0';
     if (is_utf16(text, (size_t)size))
         return why_set(why, ERR_INVALID, "the secret %s is UTF-16: save it as UTF-8, or see iconv -f UTF-16", path);
@@ -103,10 +103,10 @@ static int take_line(const char *path, char *line, struct secret *out, struct wh
     if (length == 0 || line[strspn(line, blanks)] == '#' || strncmp(line, "-----", 5) == 0)
         return 0;
     if (length < SECRET_TEXT_MIN || length > SECRET_TEXT_MAX)
-        return why_set(
-            why, ERR_INVALID,
-            "a secret must have %d to %d characters, but one in %s has %zu: openssl rand -hex 32 makes a good one",
-            SECRET_TEXT_MIN, SECRET_TEXT_MAX, path, length);
+        return why_set(why, ERR_INVALID,
+                       "a secret must have %d to %d characters, but one in %s has %zu: generate a secret with openssl "
+                       "rand -hex 32",
+                       SECRET_TEXT_MIN, SECRET_TEXT_MAX, path, length);
     if (out->count == SECRET_KEYS_MAX)
         return why_set(why, ERR_INVALID, "%s has more than %d secrets: remove the oldest", path, SECRET_KEYS_MAX);
     if (strchr(" \t\"'", *line) != NULL)
@@ -130,7 +130,7 @@ static int take_lines(const char *path, char *text, struct secret *out, struct w
     while (rest != NULL && err == 0)
         err = take_line(path, strsep(&rest, "\r\n"), out, why);
     if (err == 0 && out->count == 0)
-        err = why_set(why, ERR_INVALID, "there is no secret in %s: openssl rand -hex 32 makes a good one", path);
+        err = why_set(why, ERR_INVALID, "there is no secret in %s: generate a secret with openssl rand -hex 32", path);
     out->lines = out->count;
     if (err == 0 && first_counts) {
         snprintf(with_mark, sizeof with_mark, "%s%.*s", mark, SECRET_TEXT_MAX, first);

@@ -131,7 +131,7 @@ static int listen_failed(int error, const char *host, uint16_t port, struct why 
     address_format(&at, text, sizeof text);
     if (error == EADDRINUSE)
         return why_set(why, ERR_IN_USE,
-                       "cannot listen on %s: another process does already; stop it or choose another port", text);
+                       "cannot listen on %s: another process is using the port; stop it or choose another port", text);
     if (error == EACCES || error == EPERM)
         return why_set(why, ERR_PERMISSION, "cannot listen on %s: not permitted; choose a port above 1023", text);
     if (error == EADDRNOTAVAIL || error == EAFNOSUPPORT)

@@ -42,9 +42,10 @@ static int load_failed(const char *what, const char *path, struct why *why)
     else if (pem_find_damage(path, &damage))
         reason = damage.text;
     else if (ERR_GET_LIB(error) == ERR_LIB_X509 && ERR_GET_REASON(error) == X509_R_NO_CERTIFICATE_OR_CRL_FOUND)
-        reason = "no certificate in PEM is in it: openssl x509 converts others";
+        reason = "it contains no PEM certificate: convert other formats with openssl x509";
     else if (ERR_GET_LIB(error) != ERR_LIB_X509 && ERR_GET_LIB(error) != ERR_LIB_SSL)
-        reason = "there is none in it, in PEM and without a password: openssl x509 or pkey converts others";
+        reason = "it is missing from the file, encrypted, or not in PEM format: convert other formats with openssl "
+                 "x509 or pkey";
     return why_set(why, ERR_INVALID, "the %s \"%s\" cannot be used: %s", what, path, reason);
 }
 
@@ -83,7 +84,7 @@ static SSL_CTX *new_context(int lowest_version)
     SSL_CTX *ssl = SSL_CTX_new(TLS_method());
 
     if (ssl == NULL)
-        DIE("libssl has no TLS: no memory, or a faulty configuration");
+        DIE("libssl cannot initialize TLS: out of memory, or misconfigured");
     /* The configuration of the system may ask for more. */
     if (SSL_CTX_get_min_proto_version(ssl) < lowest_version)
         SSL_CTX_set_min_proto_version(ssl, lowest_version);
@@ -123,11 +124,11 @@ static bool has_revocation_list(const SSL_CTX *ssl)
 static int ask_for_certificates(SSL_CTX *ssl, const char *authorities, struct why *why)
 {
     if (SSL_CTX_load_verify_file(ssl, authorities) != 1)
-        return load_failed("list of authorities (-tls-client-ca)", authorities, why);
+        return load_failed("CA file (-tls-client-ca)", authorities, why);
     if (has_revocation_list(ssl))
         return why_set(why, ERR_INVALID,
-                       "-tls-client-ca %s has a revocation list, which raftd would not heed: take it out, and leave "
-                       "the revoked names out of -users",
+                       "-tls-client-ca %s contains a revocation list, which raftd does not support: remove the list, "
+                       "and omit the revoked names from -users",
                        authorities);
     SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER, NULL);
     SSL_CTX_set_cert_verify_callback(ssl, judge_client, NULL);
@@ -148,7 +149,7 @@ static int load_authorities(SSL_CTX *ssl, const struct tls_files *f, struct why 
     if (f->ca == NULL)
         SSL_CTX_set_default_verify_paths(ssl);
     else if (SSL_CTX_load_verify_file(ssl, f->ca) != 1)
-        return load_failed("list of authorities", f->ca, why);
+        return load_failed("CA file", f->ca, why);
     return 0;
 }
 
@@ -280,7 +281,7 @@ struct tls_context *tls_context_psk(struct tls_psk *psk)
     SSL_CTX *ssl = new_context(TLS1_3_VERSION);
 
     if (SSL_CTX_set_ciphersuites(ssl, "TLS_AES_128_GCM_SHA256") != 1 || SSL_CTX_set1_groups_list(ssl, x25519) != 1)
-        DIE("libssl has no AES-GCM or no X25519: a faulty configuration");
+        DIE("libssl lacks AES-GCM or X25519: check its configuration");
     SSL_CTX_set_num_tickets(ssl, 0);
     SSL_CTX_set_default_read_buffer_len(ssl, TLS_READ_AHEAD_BYTES);
     SSL_CTX_set_app_data(ssl, psk);
@@ -338,7 +339,7 @@ void tls_free(struct tls *t)
 
 static int fault(struct tls *t, int err, const char *text)
 {
-    t->fault = text != NULL ? text : "a fault in the TLS protocol";
+    t->fault = text != NULL ? text : "TLS protocol error";
     return err;
 }
 
@@ -353,7 +354,7 @@ static int refused(struct tls *t)
         return fault(t, ERR_REFUSED, X509_verify_cert_error_string(SSL_get_verify_result(t->ssl)));
     case SSL_R_WRONG_VERSION_NUMBER:
     case SSL_R_HTTP_REQUEST:
-        return fault(t, ERR_MALFORMED, "the other end does not speak TLS");
+        return fault(t, ERR_MALFORMED, "the other end does not use TLS");
     default:
         return fault(t, ERR_REFUSED, ERR_reason_error_string(error));
     }

@@ -176,7 +176,7 @@ static int open_descriptors(struct node *n, const struct secret *secret, struct 
         return why_set(why, err, NO_DESCRIPTORS);
     err = socket_listen(n->options.listen, (uint16_t)n->options.peer_port, &n->listener, &cause);
     if (err == ERR_IN_USE || err == ERR_PERMISSION)
-        return why_set(why, err, "%s (the port for members: %s)", cause.text, port_options[n->options.profile]);
+        return why_set(why, err, "%s (the peer port: %s)", cause.text, port_options[n->options.profile]);
     if (err != 0)
         return why_set(why, err, "%s", cause.text);
     n->accept_queue = accept_queue_new(n->listener, secret->count > 0 ? ACCEPT_QUEUE_CHALLENGES : ACCEPT_QUEUE_PLAIN);
@@ -504,8 +504,8 @@ static void note_lack_of_threads(struct shared *s)
     if (!thread_starts_fail())
         conditions_clear(&s->conditions, CONDITION_NO_THREADS);
     else if (conditions_raise(&s->conditions, CONDITION_NO_THREADS,
-                              "a thread cannot be started, so some requests or other members wait; raise ulimit -u, "
-                              "-v or -d, or the limit of tasks of the service or container"))
+                              "a thread cannot be started, so some requests or other members wait; raise ulimit -u, -v "
+                              "or -d, or the task limit of the service or container"))
         log_error(NO_THREADS);
 }
 

@@ -53,7 +53,7 @@ static bool is_duplicate(struct receiver *old, const struct shared *s, const str
                   h->name, old->hello.peer, h->peer);
     old->duplicate_logged = true;
     *refusal = (struct refusal){.reason = REFUSAL_DUPLICATE};
-    snprintf(refusal->text, sizeof refusal->text, "member %s speaks from %.100s at this moment", h->name,
+    snprintf(refusal->text, sizeof refusal->text, "member %s is already connected from %.100s", h->name,
              old->hello.peer);
     return true;
 }

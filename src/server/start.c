@@ -87,15 +87,14 @@ static int refuse_stores(const struct log_state *log, struct raft_pos applied, s
     unsigned long long first = log->base.index + 1, last = log->last;
 
     if (applied.index == 0)
-        return why_set(
-            why, ERR_CORRUPT,
-            "the store of this member (kv in its DATADIR) is gone, and its log, of entries %llu to %llu, does "
-            "not go back far enough to rebuild it: bring it back, or remove this member from its cluster "
-            "and join with another DATADIR",
-            first, last);
+        return why_set(why, ERR_CORRUPT,
+                       "the store of this member (kv in its DATADIR) is missing, and its log, of entries %llu to %llu, "
+                       "does not go back far enough to rebuild it: restore the store, or remove this member from its "
+                       "cluster and join with another DATADIR",
+                       first, last);
     return why_set(why, ERR_CORRUPT,
-                   "the store is at entry %llu but the log has %llu to %llu: log and store are not of one server; "
-                   "restore both, or remove DATADIR and join anew",
+                   "the store is at entry %llu but the log has %llu to %llu: log and store belong to different "
+                   "servers; restore both, or remove DATADIR and join again",
                    (unsigned long long)applied.index, first, last);
 }
 
@@ -132,7 +131,7 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     if (position->quarantined)
         err = recover_quarantined(s, kv, &state, position);
     if (err != 0)
-        return why_set(why, err, "the note of the quarantine cannot be removed: %s", err_text(err));
+        return why_set(why, err, "the quarantine marker cannot be removed: %s", err_text(err));
     if (!log_holds(&state, position->applied))
         return refuse_stores(&state, position->applied, why);
     members_config(&position->members, &config);
@@ -207,7 +206,7 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->lifecycle.phase = self->cluster == 0 ? PHASE_JOINING : PHASE_SERVING;
     s->raft = raft_new(self->id, seed, o->election_ms, o->heartbeat_ms);
     if (s->raft == NULL)
-        DIE("out of memory: allow more (ulimit -v, ulimit -d)");
+        DIE("out of memory: raise the limits (ulimit -v, ulimit -d)");
     s->auth = auth_mirror_new();
     err = restore(s, log, kv, position, now, why);
     if (err == 0)

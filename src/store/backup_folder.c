@@ -138,7 +138,7 @@ static int read_content(const char *path, const atomic_bool *cancel, struct cont
     if (has_more)
         err = ERR_STOPPED;
     else if (err == 0 && r->err != 0)
-        err = why_set(why, ERR_IO, "%s is damaged: %s", path, r->fault.text);
+        err = why_set(why, ERR_IO, "%s is corrupt: %s", path, r->fault.text);
     if (err == 0)
         *out = (struct content){
             .metadata = r->header.metadata, .auth = dump_auth_mode(&r->header), .keys = r->keys, .hash = r->hash};
@@ -216,7 +216,8 @@ static int explain_no_space(const struct backup_folder *f, uint64_t reserve, str
     if (reserve == DUMP_FILE_RESERVE)
         return why_set(why, ERR_NO_SPACE, "there is no space for a backup in %s", f->path);
     return why_set(why, ERR_NO_SPACE,
-                   "there is no space for a backup in %s, beside the %" PRIu64 " MiB that DATADIR needs on that disk",
+                   "there is no space for a backup in %s, in addition to the %" PRIu64
+                   " MiB that DATADIR needs on that disk",
                    f->path, reserve >> 20);
 }
 

@@ -86,11 +86,11 @@ static int refuse_foreign(const char *path, const char *name, struct why *why)
             why, ERR_FORMAT,
             "%s has a log or a store, but no file \"" IDENTITY_FILE
             "\" with the identity of the member: restore that file, or remove the member from its cluster and join "
-            "with another DATADIR; if this is not a data directory of raftd, choose a new or an empty one",
+            "with another DATADIR; if this is not a raftd data directory, choose a new or empty directory",
             path);
     if (!datadir_is_name_of_file_system(name) && !holds_no_data(name))
         return why_set(why, ERR_FORMAT,
-                       "%s is not a data directory of raftd: it holds \"%.60s\" but no file \"" IDENTITY_FILE
+                       "%s is not a raftd data directory: it holds \"%.60s\" but no file \"" IDENTITY_FILE
                        "\"; choose a new or an empty directory",
                        path, name);
     return 0;
@@ -104,7 +104,7 @@ int datadir_check_foreign(const char *path, struct why *why)
     if (stat(identity.text, &st) == 0)
         return 0;
     if (errno != ENOENT)
-        return file_failed(why, "look at", identity.text);
+        return file_failed(why, "access", identity.text);
     return each_name(path, refuse_foreign, why);
 }
 
@@ -166,7 +166,7 @@ static int remove_scratch(const char *path, const char *name, struct why *why)
     if (strncmp(name, SCRATCH_FILE ".", strlen(SCRATCH_FILE ".")) != 0)
         return 0;
     if (unlink(path_add(path_add(path, "/").text, name).text) != 0)
-        return file_failed(why, "remove a scratch file in", path);
+        return file_failed(why, "remove a temporary file in", path);
     return 0;
 }
 
@@ -261,7 +261,7 @@ static int enter_to_look(struct datadir *d, struct why *why)
         return err;
     err = datadir_read_identity(d, why);
     if (err == ERR_NOT_FOUND)
-        return why_set(why, err, "%s is not a data directory of raftd: it has no file \"" IDENTITY_FILE "\"", d->path);
+        return why_set(why, err, "%s is not a raftd data directory: it has no file \"" IDENTITY_FILE "\"", d->path);
     return err;
 }
 
@@ -364,7 +364,7 @@ int datadir_check_log(const struct datadir *d, struct why *why)
     if (d->identity.joined == 0 || stat(file.text, &st) == 0)
         return 0;
     if (errno != ENOENT)
-        return file_failed(why, "look at", file.text);
+        return file_failed(why, "access", file.text);
     return why_set(why, ERR_CORRUPT,
                    "%s is missing, and with it the votes and entries of member %s: restore it, or remove the member "
                    "from its cluster and join with another DATADIR",

@@ -85,12 +85,12 @@ int datadir_read_identity(struct datadir *d, struct why *why)
         return file_explain(why, size, "read", file);
     /* The format number comes first, because a newer format may differ in everything after it. */
     if (sscanf(text, "format=%19" SCNu64 "%c", &format, &end) != 2 || end != '\n')
-        return why_set(why, ERR_CORRUPT, "%s is damaged: the format number is missing", file);
+        return why_set(why, ERR_CORRUPT, "%s is corrupt: the format number is missing", file);
     if (format != DATADIR_FORMAT)
-        return why_set(why, ERR_FORMAT, "%s has format %" PRIu64 ", but this version of raftd knows only format %d",
+        return why_set(why, ERR_FORMAT, "%s has format %" PRIu64 ", but this version of raftd supports only format %d",
                        d->path, format, DATADIR_FORMAT);
     if (size < CHECKSUM_LINE || !parse_fields(d, text, (size_t)size - CHECKSUM_LINE))
-        return why_set(why, ERR_CORRUPT, "%s is damaged: its checksum or a line is wrong", file);
+        return why_set(why, ERR_CORRUPT, "%s is corrupt: its checksum or a line is wrong", file);
     return 0;
 }
 

@@ -90,12 +90,12 @@ int datadir_give_to_owner(const struct datadir *d, struct why *why)
     if (geteuid() != ROOT)
         return 0;
     if (fstat(d->directory, &top) != 0)
-        return file_failed(why, "look at", d->path);
+        return file_failed(why, "access", d->path);
     if (top.st_uid == ROOT)
         return 0;
     err = give_contents(d->directory, &top, 1);
     if (err != 0)
-        return why_set(why, err, "the files in %s cannot be given to its owner (%s): run chown -R %u:%u on it", d->path,
+        return why_set(why, err, "cannot change the owner of the files in %s (%s): run chown -R %u:%u on it", d->path,
                        err_text(err), (unsigned)top.st_uid, (unsigned)top.st_gid);
     return 0;
 }

@@ -29,7 +29,7 @@ void verify_fault(struct verify *v, const char *format, ...)
     va_start(args, format);
     vsnprintf(line, sizeof line, format, args);
     va_end(args);
-    v->on_fault(v->context, v->faults > VERIFY_FAULTS_MAX ? "there are more faults, which are not listed" : line);
+    v->on_fault(v->context, v->faults > VERIFY_FAULTS_MAX ? "there are more errors, which are not listed" : line);
 }
 
 /* The state of a walk through the store or the log. */
@@ -118,13 +118,13 @@ static void look_at_record(struct walk *w, struct view key, const MDB_val *data)
     bytes_reset(&w->last);
     bytes_append(&w->last, key.data, key.size);
     if (kv_record_split(key, data, &r) != 0)
-        verify_fault(w->v, "record %" PRIu64 ": its hash is not that of its key, index and value", w->count);
+        verify_fault(w->v, "record %" PRIu64 ": its hash does not match its key, index and value", w->count);
     if (kv_record_head(key, data, &r, &hash) != 0)
         return;
     w->sum += hash;
     check_revision(w, &r);
     if ((r.lease != 0 || r.ttl_ms != 0) && !is_indexed(w, r.lease, key))
-        verify_fault(w->v, "record %" PRIu64 ": the index of leases and times to live does not have it", w->count);
+        verify_fault(w->v, "record %" PRIu64 ": it is missing from the index of leases and TTLs", w->count);
 }
 
 static int walk_keys(struct walk *w)
@@ -189,7 +189,7 @@ static uint64_t walk_store(struct walk *w)
     else if (records != w->listed)
         verify_fault(w->v, "it has %" PRIu64 " records, but counts %" PRIu64, records, w->listed);
     if (w->sum != s->records)
-        verify_fault(w->v, "the hash of its content is not the one that was stored with entry %" PRIu64,
+        verify_fault(w->v, "the hash of its content does not match the hash stored with entry %" PRIu64,
                      s->applied.index);
     err = walk_records(w, kv_staging_table(&s->restoring));
     if (err != 0)
@@ -217,7 +217,7 @@ static void walk_history(struct walk *w)
 
     mdb_cursor_close(t.rows.cursor);
     if (err != 0)
-        verify_fault(w->v, "its history is damaged, or lacks changes; it can be read up to revision %" PRIu64,
+        verify_fault(w->v, "its history is corrupt, or lacks changes; it can be read up to revision %" PRIu64,
                      last_revision);
 }
 
@@ -233,7 +233,7 @@ static struct auth_census walk_auth(struct walk *w)
     struct auth_census census = {0, 0, 0};
 
     if (kv_auth_visit_all(&t, look_at_auth, &census) != 0)
-        verify_fault(w->v, "a record of a user, a role or a limit is damaged or missing");
+        verify_fault(w->v, "a user, role or rate limit record is corrupt or missing");
     return census;
 }
 
@@ -257,7 +257,7 @@ void verify_store(const char *path, struct verify *v, struct verify_store *out)
                      err_text(err));
     } else {
         if (p.config_index > p.applied.index)
-            verify_fault(v, "its configuration is of entry %" PRIu64 ", but it is at %" PRIu64, p.config_index,
+            verify_fault(v, "its configuration is from entry %" PRIu64 ", but it is at %" PRIu64, p.config_index,
                          p.applied.index);
         walk_history(&w);
         *out = (struct verify_store){
@@ -284,9 +284,9 @@ static void check_payload(struct walk *w, const struct entry *e)
 
     /* entry_decode has checked the type */
     if (entry_type(e) == RAFT_COMMAND && command_verify(entry_payload(e)) != 0)
-        verify_fault(w->v, "entry %" PRIu64 ": its command does not decode", index);
+        verify_fault(w->v, "entry %" PRIu64 ": its command cannot be decoded", index);
     if (entry_type(e) == RAFT_CONFIG && members_decode(entry_payload(e), &members) != 0)
-        verify_fault(w->v, "entry %" PRIu64 ": its configuration does not decode", index);
+        verify_fault(w->v, "entry %" PRIu64 ": its configuration cannot be decoded", index);
 }
 
 /* Checks the tables that a start reads instead of the entries: where terms begin, and where
@@ -299,7 +299,8 @@ static void check_run_and_config(struct walk *w, const struct entry *e, raft_ind
     if (term < before)
         verify_fault(w->v, "entry %" PRIu64 ": its term is %" PRIu64 ", after %" PRIu64, index, term, before);
     if (term > before && (!look_up(w, RUNS, index, &data) || log_term_of(&data) != term))
-        verify_fault(w->v, "term %" PRIu64 " begins at entry %" PRIu64 ", but is not listed so", term, index);
+        verify_fault(w->v, "term %" PRIu64 " begins at entry %" PRIu64 ", but is not in the list of terms", term,
+                     index);
     if (entry_type(e) == RAFT_CONFIG && !look_up(w, CONFIGS, index, &data))
         verify_fault(w->v, "entry %" PRIu64 " is a configuration, but is not listed as one", index);
     if (term > before)
@@ -315,7 +316,7 @@ static void look_at_entry(struct walk *w, const MDB_val *key, const MDB_val *dat
     int err = 0;
 
     if (index <= w->log.last) {
-        verify_fault(w->v, "a key of the entries, after %" PRIu64 ", is no index that could follow", w->log.last);
+        verify_fault(w->v, "the entry after %" PRIu64 " has an invalid index as its key", w->log.last);
         return;
     }
     if (index != w->log.last + 1)
@@ -324,13 +325,13 @@ static void look_at_entry(struct walk *w, const MDB_val *key, const MDB_val *dat
     err = entry_decode(&in, &e);
     if (err != 0) {
         verify_fault(w->v, "entry %" PRIu64 ": %s", index,
-                     err == ERR_CORRUPT ? "its checksum is wrong" : "it does not decode");
+                     err == ERR_CORRUPT ? "its checksum is wrong" : "it cannot be decoded");
         return;
     }
     if (in.size != 0)
         verify_fault(w->v, "entry %" PRIu64 ": there are bytes after it", index);
     if (entry_pos(e).index != index)
-        verify_fault(w->v, "entry %" PRIu64 " says that it is %" PRIu64, index, entry_pos(e).index);
+        verify_fault(w->v, "entry %" PRIu64 " contains the index %" PRIu64, index, entry_pos(e).index);
     check_run_and_config(w, e, index);
     check_payload(w, e);
     entry_unref(e);
@@ -399,7 +400,7 @@ void verify_log(const char *path, const struct verify_store *store, struct verif
     if (store->whole && !store->installed && !log_holds(s, store->applied))
         verify_fault(v,
                      "the store is at entry %" PRIu64 " of term %" PRIu64 ", which is not in the log of %" PRIu64
-                     " to %" PRIu64 ": log and store are not of one member",
+                     " to %" PRIu64 ": log and store belong to different members",
                      store->applied.index, store->applied.term, s->base.index + 1, s->last);
     *out = (struct verify_log){.whole = true, .hard = s->hard, .base = s->base, .last = s->last};
 out:

@@ -9,48 +9,51 @@ const char *auth_outcome_text(enum auth_outcome outcome)
     case AUTH_DONE:
         break;
     case AUTH_USER_NOT_FOUND:
-        return "there is no such user; \"raftctl user list\" shows all";
+        return "there is no such user; \"raftctl user list\" shows all users";
     case AUTH_ROLE_NOT_FOUND:
-        return "there is no such role; \"etcdctl role list\" shows all";
+        return "there is no such role; \"etcdctl role list\" shows all roles";
     case AUTH_USER_NAME_EMPTY:
         return "the name of the user is empty";
     case AUTH_ROLE_NAME_EMPTY:
         return "the name of the role is empty";
     case AUTH_USER_EXISTS:
-        return "this user exists already; \"raftctl user grant\" gives it rights, and \"raftctl user rotate\" a token";
+        return "this user already exists; use \"raftctl user grant\" to add permissions, or \"raftctl user rotate\" "
+               "for a new token";
     case AUTH_ROLE_EXISTS:
-        return "this role exists already";
+        return "this role already exists";
     case AUTH_ROLE_NOT_GRANTED:
-        return "the user does not have this role; \"raftctl user list\" shows what it has";
+        return "the user does not have this role; \"raftctl user list\" shows the user's roles";
     case AUTH_PERMISSION_NOT_GRANTED:
-        return "this right was not granted in just this form; \"raftctl user list\" shows those that were";
+        return "this permission was not granted in exactly this form; \"raftctl user list\" shows the granted "
+               "permissions";
     case AUTH_PERMISSION_NOT_GIVEN:
-        return "the request names no permission";
+        return "the request contains no permission";
     case AUTH_INVALID_RANGE:
-        return "a permission needs a key, and an end that is above it, both no longer than a key may be";
+        return "a permission needs a key and a range end greater than the key, both within the maximum key size";
     case AUTH_ROOT_IS_GUARDED:
-        return "the user root and its role root have to stay while checks are switched on";
+        return "the user root and its role root cannot be removed while authentication is enabled";
     case AUTH_NO_ROOT_USER:
         return "there is no user root: add it first";
     case AUTH_ROOT_LACKS_ROLE:
         return "the user root does not have the role root: grant it first";
     case AUTH_INVALID_NAME:
-        return "a name has at most 200 bytes, none of which is 0";
+        return "a name must be at most 200 bytes, without NUL bytes";
     case AUTH_NO_ADMINISTRATOR:
-        return "no administrator could log in: make one first, with \"raftctl user add NAME admin\"";
+        return "no administrator could log in: create an administrator first, with \"raftctl user add NAME admin\"";
     case AUTH_LAST_ADMINISTRATOR:
-        return "no administrator would be left who can log in: make another first, with \"raftctl user add NAME "
-               "admin\"";
+        return "no administrator would be left who can log in: create another administrator first, with \"raftctl user "
+               "add NAME admin\"";
     case AUTH_ROTATING:
         return "this user has two tokens already: finish or cancel that rotation first";
     case AUTH_NOT_ROTATING:
-        return "this user has no second token: \"raftctl user rotate\" makes one";
+        return "this user has no second token: \"raftctl user rotate\" creates one";
     case AUTH_RECORD_TOO_LARGE:
-        return "the rights or roles of one user or role may take 256 KiB: grant wider prefixes, or use more roles";
+        return "the permissions or roles of one user or role are limited to 256 KiB: grant wider prefixes, or use more "
+               "roles";
     case AUTH_STATE_TOO_LARGE:
-        return "all users, roles and limits together may take 64 MiB: remove some first";
+        return "all users, roles and rate limits together are limited to 64 MiB: remove some first";
     }
-    return "it is done";
+    return "success";
 }
 
 _Static_assert(AUTH_NAME_MAX == 200, "a text above names it");

@@ -271,7 +271,7 @@ static bool corrupt(struct reader *r, const char *fault)
 static bool need(struct reader *r, size_t size)
 {
     if (!reader_has(r, size))
-        return corrupt(r, "it ends before its trailer does: the file is cut off, so fetch it again");
+        return corrupt(r, "its trailer is missing or incomplete: the file is truncated, so fetch it again");
     return true;
 }
 
@@ -298,7 +298,7 @@ bool dump_read_header(struct reader *r)
     c = codec_decoder(take(r, PREFIX_SIZE));
     walk_prefix(&c, &prefix);
     if (prefix.magic != codec_get_u64(DUMP_MAGIC))
-        return reader_fail(r, ERR_FORMAT, "it is not a backup of raftd");
+        return reader_fail(r, ERR_FORMAT, "it is not a raftd backup");
     if (prefix.format > FORMAT_MAX)
         return corrupt(r, "bytes are missing; curl -d removes some: send the unchanged file with curl -T");
     if (prefix.format < DUMP_FORMAT_OLDEST || prefix.format > DUMP_FORMAT)
@@ -311,7 +311,7 @@ bool dump_read_header(struct reader *r)
     r->header.metadata.format = prefix.format + STORE_FORMAT_AHEAD;
     walk_header(&c, &r->header, &members);
     if (codec_finish(&c) != 0 || members_decode(members, &r->header.members) != 0)
-        return corrupt(r, "the header does not decode");
+        return corrupt(r, "the header cannot be decoded");
     r->has_old_leases = !metadata_has_history(&r->header.metadata);
     r->hash = content_config_hash(r->header.config_index, &r->header.members);
     return true;
@@ -343,10 +343,10 @@ static bool take_trailer(struct reader *r)
     if (!need(r, HASH_SIZE + CHECKSUM_SIZE))
         return false;
     if (codec_get_u64(take(r, HASH_SIZE).data) != r->hash)
-        return corrupt(r, "the hash of its content is not the one in its trailer");
+        return corrupt(r, "the hash of its content does not match its trailer");
     sum = checksum_stream_value(r->sum);
     if (codec_get_u64(take(r, CHECKSUM_SIZE).data) != sum)
-        return corrupt(r, "the checksum of the trailer is not that of what is before it");
+        return corrupt(r, "the checksum in the trailer does not match the preceding data");
     if (reader_has(r, 1) && !take_seal(r))
         return corrupt(r, "there are bytes after the trailer");
     return true;
@@ -392,9 +392,9 @@ static bool take_record(struct reader *r, const struct head *head, struct record
     out->staged = r->staged;
     record_decode(head->revision, bytes + HEAD_SIZE, out);
     if (out->revision == 0 || out->revision > r->header.position.index)
-        return corrupt(r, "the index of a record is 0 or above that of the dump");
+        return corrupt(r, "the index of a record is 0 or above the dump's index");
     if (!is_possible(r, head, out))
-        return corrupt(r, "the key or the attributes of a record are impossible");
+        return corrupt(r, "the key or the attributes of a record are invalid");
     if (!reader_ascends(r, record_name_of(out)))
         return corrupt(r, "a key is not greater than the one before it");
     if (!out->staged)
@@ -426,7 +426,7 @@ static bool count_row(struct reader *r, struct history_row *row, const struct re
     r->next_row = (struct history_place){row->place.revision, row->place.number + 1};
     history_count_row(&r->rows_read, row, old);
     if (!has_more_rows(r) && (read->bytes != named->bytes || read->sum != named->sum))
-        return corrupt(r, "the hash of its history is not the one in its header");
+        return corrupt(r, "the hash of its history does not match its header");
     return true;
 }
 
@@ -458,7 +458,7 @@ bool dump_read_row(struct reader *r, struct history_row *row, struct record *old
     *old = (struct record){.revision = 0};
     walk_row(&c, row, old);
     if (codec_finish(&c) != 0)
-        return corrupt(r, "a row of the history does not decode");
+        return corrupt(r, "a row of the history cannot be decoded");
     return count_row(r, row, old);
 }
 
@@ -484,9 +484,9 @@ static bool count_auth(struct reader *r, const struct record *record)
     struct auth_record decoded;
 
     if (auth_record_decode(record->key, record->value, &decoded) != 0)
-        return corrupt(r, "a user, a role or a limit is impossible");
+        return corrupt(r, "a user, role or rate limit is invalid");
     if (record->revision == 0 || record->revision > r->header.position.index)
-        return corrupt(r, "the index of a user, a role or a limit is 0 or above that of the dump");
+        return corrupt(r, "the index of a user, role or rate limit is 0 or above the dump's index");
     if (decoded.generation > r->header.metadata.auth.revision)
         return corrupt(r, "a user is newer than the auth revision");
     if (!reader_ascends(r, record_name_of(record)))
@@ -497,7 +497,7 @@ static bool count_auth(struct reader *r, const struct record *record)
         return true;
     r->last = (struct record_name){.is_lease = false}; /* the keys have an order of their own */
     if (!auth_totals_equal(r->auth_read, r->header.metadata.auth.totals))
-        return corrupt(r, "the hash of its users, roles and limits is not the one in its header");
+        return corrupt(r, "the hash of its users, roles and limits does not match its header");
     return true;
 }
 
@@ -507,12 +507,12 @@ bool dump_read_auth(struct reader *r, struct record *out)
 
     if (!pass_over_rows(r) || r->err != 0 || !has_more_auth(r))
         return false;
-    if (!take_sized(r, "the size of a user, a role or a limit is over its limit", &c))
+    if (!take_sized(r, "the size of a user, role or rate limit is over its limit", &c))
         return false;
     *out = (struct record){.revision = 0};
     walk_auth(&c, out);
     if (codec_finish(&c) != 0)
-        return corrupt(r, "a user, a role or a limit does not decode");
+        return corrupt(r, "a user, role or rate limit cannot be decoded");
     return count_auth(r, out);
 }
 

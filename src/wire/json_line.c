@@ -301,9 +301,10 @@ bool json_line_parse(struct json_line *c, struct view line)
 #define UTF_16(mark, order)                                                                                            \
     "it is UTF-16" mark ", as Windows writes it: convert it with iconv -f UTF-16" order " -t UTF-8 FILE"
 #define CSV_OF(codepage, encoding, delimiter)                                                                          \
-    "it looks like CSV" codepage ". This makes lines of it: python3 -c 'import csv,json,sys,urllib.parse as u;"        \
-    "[print(json.dumps({\"key\":u.quote(k),\"value\":v}))for k,v in filter(None,csv.reader("                           \
-    "open(sys.argv[1],newline=\"\",encoding=\"" encoding "\"),delimiter=\"" delimiter "\"))]' FILE"
+    "it looks like CSV" codepage ". Convert it to JSON Lines with: python3 -c 'import csv,json,sys,urllib.parse as "   \
+                                 "u;[print(json.dumps({\"key\":u.quote(k),\"value\":v}))for k,v in "                   \
+                                 "filter(None,csv.reader(open(sys.argv[1],newline=\"\",encoding=\"" encoding           \
+    "\"),delimiter=\"" delimiter "\"))]' FILE"
 /* The errors for CSV with this delimiter: for a file in UTF-8, and for one that is not. */
 #define CSV(delimiter) CSV_OF("", "utf-8-sig", delimiter), CSV_OF(" in WINDOWS-1252, not UTF-8", "cp1252", delimiter)
 
@@ -318,7 +319,7 @@ static const struct {
 };
 
 #define PACKED(program, command) "it is compressed with " program ": unpack it with " command " FILE"
-#define TAR                      "it is a tar archive: unpack it with tar -xf FILE, and name the file that was in it"
+#define TAR                      "it is a tar archive: unpack it with tar -xf FILE, and specify the extracted file"
 #define MARKUP                   "it is HTML or XML, perhaps the error page of a proxy: fetch it again with curl -f"
 #define MARK(bytes)              bytes, sizeof(bytes) - 1
 
@@ -342,20 +343,20 @@ static const struct {
     {0, MARK("age-encryption.org/"), "it is encrypted: decrypt it with age -d"},
     {0, MARK("-----BEGIN PGP MESSAGE"), "it is encrypted: decrypt it with gpg -d"},
     {0, MARK("SQLite format 3\0"),
-     "it is a database of SQLite: write its rows as lines {\"key\":\"K\",\"value\":\"V\"} for raftctl import"},
+     "it is an SQLite database: write its rows as lines {\"key\":\"K\",\"value\":\"V\"} for raftctl import"},
     {16, MARK("\xed\xda\x0c\xed"), JSON_LINE_ETCD},
     {16, MARK("\xde\xc0\xef\xbe"),
-     "it is a file of LMDB, as in a data directory: raftd verify and raftd recover take the whole directory, and "
-     "raftctl backup makes a backup"},
-    {0, MARK("RFDDUMP1"), "it is a backup, which raftctl restore and PUT /backup take"},
+     "it is an LMDB file, as in a data directory: raftd verify and raftd recover take the whole directory, and raftctl "
+     "backup makes a backup"},
+    {0, MARK("RFDDUMP1"), "it is a backup: use raftctl restore or PUT /backup"},
     {0, MARK("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"),
-     "it has zeros in the place of data, as a crash or an unfinished copy leaves them: fetch or copy it again"},
-    {0, MARK("raftd: "), "it is an error message of raftd: read it, and fetch the file again with curl -f"},
+     "it contains zeros instead of data, typical of a crash or an unfinished copy: fetch or copy it again"},
+    {0, MARK("raftd: "), "it is a raftd error message: read it, and fetch the file again with curl -f"},
     {0, MARK("<!"), MARKUP},
     {0, MARK("<html"), MARKUP},
     {0, MARK("<?xml"), MARKUP},
     {0, MARK("\xff\xfeR\0F\0D\0"),
-     "it is a dump that the > of PowerShell has spoiled: fetch it again with curl -o FILE"},
+     "it is a dump corrupted by PowerShell's > redirection: fetch it again with curl -o FILE"},
     {0, MARK("\xff\xfe"), UTF_16("", "")},
     {0, MARK("\xfe\xff"), UTF_16("", "")},
     {0, MARK("{\0"), UTF_16(" without a byte-order mark", "LE")},
@@ -394,7 +395,7 @@ static const char *csv_fault(struct view line, struct view text)
 {
     /* A file of random bytes may have a short first line, without a zero. */
     if (memchr(text.data, '\0', MAX(line.size, MIN(text.size, JSON_LINE_SNIFFED_BYTES))) != NULL)
-        return "it is no text, and has no format that raftd knows: file FILE may name it";
+        return "it is binary data in an unknown format: file FILE may identify it";
     if (has(line, "\":"))
         return NULL;
     for (size_t i = 0; i < sizeof csv_forms / sizeof csv_forms[0]; i++) {
@@ -416,7 +417,7 @@ const char *json_line_document(const struct json_line *c, struct view text)
     if (first.at == first.end)
         return NULL;
     if (*first.at == '[')
-        return is_foreign(text) ? JSON_LINE_FOREIGN : "it is a JSON array: jq -c '.[]' FILE makes lines of it";
+        return is_foreign(text) ? JSON_LINE_FOREIGN : "it is a JSON array: jq -c '.[]' FILE converts it to JSON Lines";
     if (*first.at != '{')
         return csv_fault(line, text);
     if (c->after_object && c->at < c->end && *c->at == '{')
@@ -430,20 +431,20 @@ const char *json_line_document(const struct json_line *c, struct view text)
 const char *json_line_fault(const struct json_line *c)
 {
     if (c->after_object && c->at == c->end)
-        return "a name is repeated in it";
+        return "it contains a duplicate field name";
     if (c->after_object && *c->at == ',')
         return "there is a comma after the object, as in an array: sed 's/, *$//' FILE removes it";
     if (c->after_object)
-        return "there is something after the object";
+        return "there is trailing data after the object";
     if (c->at == c->end && c->in_string)
-        return "a text does not end in its line: a newline in it is written \\n, or the file was cut short";
+        return "unterminated string: a newline in a string must be written \\n, or the file is truncated";
     if (c->at == c->end)
-        return "the object does not end in its line: jq -c . FILE writes each in one";
+        return "the object does not end in its line: jq -c . FILE writes one object per line";
     if (!c->in_string)
-        return "it is no JSON object such as {\"key\":\"K\",\"value\":\"V\"}";
+        return "it is not a JSON object such as {\"key\":\"K\",\"value\":\"V\"}";
     if (*c->at < 0x20)
-        return "a text has a control character, which is written as \\t or \\u0009";
+        return "a string contains a control character, which must be escaped, as in \\t or \\u0009";
     if (*c->at < 0x80)
-        return "a text has a backslash that begins no escape: it is written \\\\";
-    return "it is not UTF-8: convert it with iconv -f CODEPAGE -t UTF-8 FILE; that of Western Windows is WINDOWS-1252";
+        return "a string contains an invalid escape: write a backslash as \\\\";
+    return "it is not UTF-8: convert it with iconv -f CODEPAGE -t UTF-8 FILE; Western Windows systems use WINDOWS-1252";
 }

@@ -43,11 +43,11 @@ bool json_line_u64(const struct json_line_field *field, uint64_t *out);
  * the end of a sentence ---- */
 
 #define JSON_LINE_FOREIGN                                                                                              \
-    "it holds base64, as etcdctl and consul write it: raftd restore reads the file of etcdctl snapshot save, "         \
-    "and raftd-recipes(7) has the jq line for consul"
+    "it holds base64, as etcdctl and consul write it: raftd restore reads the file of etcdctl snapshot save, and "     \
+    "raftd-recipes(7) shows the jq command for consul"
 
 #define JSON_LINE_ETCD                                                                                                 \
-    "it is a snapshot of etcd, which only a new cluster takes: raftd restore FILE DATADIR makes one "                  \
+    "it is an etcd snapshot, which can only be restored to a new cluster: use raftd restore FILE DATADIR "             \
     "(raftd-etcd(7), MIGRATING FROM ETCD)"
 
 /* The error if the whole document has another format; NULL: no known one. `text`: the line and what

@@ -15,10 +15,11 @@
 #include "wire/pairs.h"
 
 #define NO_HEADER "it does not begin with {\"raftd_backup\":1}, as a backup does"
-#define CUT_OFF   "it ends before the last line of a backup, {\"count\":..}: the file is cut off, so fetch it again"
+#define CUT_OFF   "it ends before the last line of a backup, {\"count\":..}: the file is truncated, so fetch it again"
 #define KEY_ORDER                                                                                                      \
-    "the key is not greater than the one before it: keys ascend in the order of their bytes, before all leases"
-#define LEASE_ORDER "the lease is out of order: leases ascend by the 8 bytes of their ids, the lowest byte first"
+    "the key is not greater than the one before it: keys must be in ascending byte order, before all leases"
+#define LEASE_ORDER                                                                                                    \
+    "the lease is out of order: leases must be sorted by the 8 bytes of their ids, the lowest byte first"
 
 /* The fields of pairs, then those of backups, then those of the formats of etcd and Consul. */
 enum { KEY, ETAG, VALUE, VALUE_BASE64, TTL, LEASE_TTL, DELETE, PAIR_FIELDS };
@@ -224,7 +225,7 @@ static bool take_number(const struct line *l, unsigned name, uint64_t *out)
 
     if (!has(l, name) || json_line_number(&l->fields[name], out))
         return true;
-    snprintf(fault, sizeof fault, "\"%s\" is to be a whole number, without quotation marks", field_names[name]);
+    snprintf(fault, sizeof fault, "\"%s\" must be a whole number, without quotation marks", field_names[name]);
     return fail(l, fault);
 }
 
@@ -234,16 +235,16 @@ static bool take_value(const struct line *l, struct view *value)
     const bool is_coded = l->fields[VALUE_BASE64].kind == LINE_STRING;
 
     if (has(l, VALUE) && !is_plain && !is_coded)
-        return fail(l, "\"value\" is to be a text: jq -c '.value|=tostring' FILE makes one of any other");
+        return fail(l, "\"value\" must be a string: jq -c '.value|=tostring' FILE converts other types");
     if (is_plain == is_coded)
-        return fail(l, "a pair has one of \"value\" and \"value_base64\", a text");
+        return fail(l, "a pair must have either \"value\" or \"value_base64\", as a string");
     if (is_plain) {
         *value = l->fields[VALUE].text;
         return true;
     }
     bytes_reset(&l->r->value);
     if (!base64_decode(&l->r->value, l->fields[VALUE_BASE64].text))
-        return fail(l, "\"value_base64\" is no base64");
+        return fail(l, "\"value_base64\" is not valid base64");
     *value = bytes_view(&l->r->value);
     return true;
 }
@@ -277,7 +278,7 @@ static bool take_seconds(const struct line *l, unsigned name, uint64_t *ttl_ms)
         *ttl_ms = 1000 * seconds;
         return true;
     }
-    snprintf(fault, sizeof fault, "\"%s\" is to be a whole number of seconds, 1 to 9000000000, without quotation marks",
+    snprintf(fault, sizeof fault, "\"%s\" must be a whole number of seconds, 1 to 9000000000, without quotation marks",
              field_names[name]);
     return fail(l, fault);
 }
@@ -298,9 +299,9 @@ static bool take_head(const struct line *l, struct record *out)
 {
     *out = (struct record){0};
     if (!has(l, KEY))
-        return fail(l, "there is no \"key\" (in small letters): a pair is {\"key\":\"K\",\"value\":\"V\"}");
+        return fail(l, "there is no \"key\" (in lower case): a pair is {\"key\":\"K\",\"value\":\"V\"}");
     if (!decode_key(l, out))
-        return fail(l, "\"key\" is no percent-encoded key of 1 to 4096 bytes (a % in it is written %25)");
+        return fail(l, "\"key\" is not a percent-encoded key of 1 to 4096 bytes (a % in it is written %25)");
     return take_seconds(l, TTL, &out->ttl_ms);
 }
 
@@ -320,7 +321,7 @@ bool pairs_read_header(struct reader *r)
     if (format == 0)
         return fail(&l, NO_HEADER);
     if (format > PAIRS_FORMAT)
-        return fail(&l, "its format is not one that this version of raftd knows");
+        return fail(&l, "this version of raftd does not support its format");
     add_to_sums(&l);
     r->in_lines = true;
     r->has_old_leases = format == PAIRS_FORMAT_OLD;
@@ -350,7 +351,7 @@ static bool take_trailer(struct reader *r, struct line *l)
             l, "\"xxh3\" is not the checksum of the lines before it: leave it out if they were changed on purpose");
     r->ended = true;
     if (read_line(r, JSON_LINE_MAX_BYTES, l))
-        return fail(l, "there is something after the last line of a backup");
+        return fail(l, "there is trailing data after the last line of a backup");
     return false;
 }
 
@@ -360,7 +361,7 @@ static bool take_lease(const struct line *l, uint64_t *out)
 {
     if (!has(l, LEASE) || json_line_u64(&l->fields[LEASE], out))
         return true;
-    return fail(l, "\"lease\" is to be a whole number below 2^64, without a sign or quotation marks");
+    return fail(l, "\"lease\" must be a whole number below 2^64, without a sign or quotation marks");
 }
 
 /* As take_head, for the line of a lease. */
@@ -371,13 +372,13 @@ static bool take_lease_head(const struct line *l, struct record *out)
     if (has(l, KEY))
         return fail(l, "it has \"key\" and \"lease_id\": the lease of a key is named by \"lease\"");
     if (!json_line_u64(&l->fields[LEASE_ID], &id) || id == 0)
-        return fail(l, "\"lease_id\" is to be a whole number from 1 to 2^64 - 1, without quotation marks");
+        return fail(l, "\"lease_id\" must be a whole number from 1 to 2^64 - 1, without quotation marks");
     *out = (struct record){.key = record_lease_key(id, bytes_reserve(&l->r->key, RECORD_LEASE_KEY_SIZE)),
                            .is_lease = true};
     if (!take_seconds(l, TTL, &out->ttl_ms))
         return false;
     if (out->ttl_ms == 0)
-        return fail(l, "a lease needs \"ttl\", its time to live in seconds");
+        return fail(l, "a lease needs \"ttl\", in seconds");
     return true;
 }
 
@@ -409,7 +410,7 @@ bool pairs_read_record(struct reader *r, struct record *out)
     if (!reader_ascends(r, record_name_of(out)))
         return fail(&l, out->is_lease ? LEASE_ORDER : KEY_ORDER);
     if (out->value.size > ENTRY_PAYLOAD_MAX || !record_expiry_is_valid(out))
-        return fail(&l, "the size of the value or the attributes of the record are impossible");
+        return fail(&l, "the size of the value or the attributes of the record are invalid");
     if (out->revision == 0 || out->revision > r->header.position.index)
         out->revision = MAX(r->header.position.index, 1);
     if (out->created == 0 || out->created > out->revision)
@@ -423,7 +424,7 @@ bool pairs_read_record(struct reader *r, struct record *out)
 static bool check_no_backup(const struct line *l)
 {
     if (!has(l, KEY) && (has(l, RAFTD_BACKUP) || has(l, COUNT)))
-        return fail(l, "it is a backup, which PUT /backup restores: sed '1d;$d' FILE has its keys alone");
+        return fail(l, "it is a backup, which PUT /backup restores: sed '1d;$d' FILE extracts only its keys");
     if (!has(l, KEY) && has(l, LEASE_ID))
         return fail(l, "it is a lease, which only PUT /backup restores: leave out the lines with \"lease_id\"");
     return true;
@@ -507,7 +508,7 @@ bool pairs_read_step(struct reader *r, size_t value_max, struct pairs_item *out)
     if (!take_head(&l, &out->pair) || !take_number(&l, ETAG, &out->pair.revision))
         return false;
     if (has(&l, DELETE) && l.fields[DELETE].kind != LINE_LITERAL)
-        return fail(&l, "\"delete\" is to be true, without quotation marks");
+        return fail(&l, "\"delete\" must be true, without quotation marks");
     out->line = r->line;
     out->checks = has(&l, ETAG);
     out->sets = has(&l, VALUE) || has(&l, VALUE_BASE64);
@@ -515,7 +516,7 @@ bool pairs_read_step(struct reader *r, size_t value_max, struct pairs_item *out)
     if (out->sets && out->deletes)
         return fail(&l, "it has a value and \"delete\": leave one of them out");
     if (!out->sets && !out->deletes && !only_checks(out))
-        return fail(&l, "a line has \"value\" (and \"ttl\") to set, \"delete\":true, or \"etag\" alone to check");
+        return fail(&l, "a line must have \"value\" (and \"ttl\") to set, \"delete\":true, or \"etag\" alone to check");
     if (!out->sets)
         return true;
     if (!take_lease_ttl(&l, &out->pair) || !take_value(&l, &out->pair.value))

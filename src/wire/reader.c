@@ -66,7 +66,7 @@ bool reader_begin_backup(struct reader *r)
     struct view magic = view_of_text(DUMP_MAGIC);
 
     if (!reader_has(r, magic.size) && r->rest.size == 0)
-        return reader_fail(r, ERR_CORRUPT, "it ends before a backup begins: it is empty");
+        return reader_fail(r, ERR_CORRUPT, "it is empty");
     if (reader_has_bbolt(r))
         return reader_fail(r, ERR_FORMAT, JSON_LINE_ETCD);
     /* All else is read as lines, whose errors name other formats. */

@@ -57,7 +57,8 @@ bool right_parse(struct view text, enum right *right, uint8_t buffer[COMMAND_KEY
 
 #define MARKS_MAX 8
 
-static const char not_separated[] = "write a comma between rights, as in read:a/,write:b/, or %3B, %7C and %3A for ;|:";
+static const char not_separated[] =
+    "write a comma between permissions, as in read:a/,write:b/, or %3B, %7C and %3A for ;|:";
 
 /* Any byte may be part of a key, so one that is percent-encoded raises no doubt. */
 static const struct {
@@ -65,12 +66,13 @@ static const struct {
     struct right_doubt doubt;
 } doubts[] = {
     {{"*"},
-     {"* is no wildcard", "write read:config/ for the keys below config/, read for all keys, or %2A for a star"}},
+     {"* is not a wildcard",
+      "write read:config/ for the keys below config/, read for all keys, or %2A for an asterisk"}},
     {{"\"", "'", "`", "\u2018", "\u2019", "\u201c", "\u201d"},
      {"quotation marks are part of the keys", "leave them out, as in read:a/, or write %22 and %27 for them"}},
-    {{";", "|"}, {"; and | separate nothing", not_separated}},
-    {{"$", "{{"}, {"no variable is replaced", "write its value, or %24 and %7B for $ and {"}},
-    {{"\u00a0"}, {"a no-break space ends no word", "write a plain blank after the rights, or %C2%A0"}},
+    {{";", "|"}, {"; and | are not separators", not_separated}},
+    {{"$", "{{"}, {"variables are not expanded", "write its value, or %24 and %7B for $ and {"}},
+    {{"\u00a0"}, {"a no-break space is not a separator", "write an ordinary space after the permissions, or %C2%A0"}},
 };
 
 static bool has_mark(struct view prefix, const char *const marks[MARKS_MAX])
@@ -97,7 +99,7 @@ static bool has_another_right(struct view prefix)
 
 static const struct right_doubt *doubt_about(struct view prefix)
 {
-    static const struct right_doubt another_right = {"another right begins", not_separated};
+    static const struct right_doubt another_right = {"it seems to contain another permission", not_separated};
 
     if (prefix.size == 0)
         return NULL;

@@ -201,34 +201,34 @@ START_TEST(malformed_backups_are_refused_with_their_line)
     ck_assert_int_eq(o.err, 0); /* the minimum that other tools must write */
     ck_assert(o.end);
     expect_fault("{\"key\":\"a\",\"value\":\"\"}\n", "line 1: it does not begin with");
-    expect_fault("{\"raftd_backup\":3}\n", "line 1: its format");
-    expect_fault("nothing of the kind\n", "line 1: it is no JSON object");
+    expect_fault("{\"raftd_backup\":3}\n", "line 1: this version of raftd does not support its format");
+    expect_fault("nothing of the kind\n", "line 1: it is not a JSON object");
     expect_fault(HEAD "[[[[[[1]]]]]]\n", "line 2: it is a JSON array");
     expect_fault(HEAD "\n", "line 3: it ends before the last line");
     expect_fault(HEAD "{\"key\":\"a\",\"value\":\"1\"",
-                 "line 2: it ends before the last line of a backup, {\"count\":..}: the file is cut off");
+                 "line 2: it ends before the last line of a backup, {\"count\":..}: the file is truncated");
     expect_fault(HEAD "{\"key\":\"a\",\"val", "line 2: it ends before the last line");
     expect_fault(HEAD "{\"key\":\"\",\"value\":\"\"}\n", "line 2: \"key\"");
     expect_fault(HEAD "{\"key\":\"%\",\"value\":\"\"}\n", "line 2: \"key\"");
     expect_fault(HEAD "{\"value\":\"\"}\n", "line 2: there is no \"key\"");
-    expect_fault(HEAD "{\"key\":\"a\"}\n", "one of \"value\" and");
-    expect_fault(HEAD "{\"key\":\"a\",\"value\":1}\n", "\"value\" is to be a text");
-    expect_fault(HEAD "{\"key\":\"a\",\"value\":\"\",\"etag\":\"1\"}\n", "\"etag\" is to be a whole number");
-    expect_fault(HEAD "{\"key\":\"a\",\"value\":\"\",\"value_base64\":\"\"}\n", "one of \"value\" and");
-    expect_fault(HEAD "{\"key\":\"a\",\"value_base64\":\"a\"}\n", "no base64");
-    expect_fault(HEAD "{\"key\":\"a\",\"value_base64\":\"ab==\"}\n", "no base64");
-    expect_fault(HEAD "{\"key\":\"a\",\"value_base64\":\"=bcd\"}\n", "no base64");
-    expect_fault(HEAD "{\"key\":\"a\",\"value_base64\":\"YQ==YQ==\"}\n", "no base64");
-    expect_fault(HEAD "{\"key\":\"a\",\"value_base64\":\"    YQ==\"}\n", "no base64");
-    expect_fault(HEAD "{\"key\":\"a\",\"value_base64\":\"====\"}\n", "no base64");
-    expect_fault(HEAD "{\"key\":\"a\",\"ttl\":1,\"lease\":1,\"value\":\"\"}\n", "are impossible");
+    expect_fault(HEAD "{\"key\":\"a\"}\n", "must have either \"value\" or");
+    expect_fault(HEAD "{\"key\":\"a\",\"value\":1}\n", "\"value\" must be a string");
+    expect_fault(HEAD "{\"key\":\"a\",\"value\":\"\",\"etag\":\"1\"}\n", "\"etag\" must be a whole number");
+    expect_fault(HEAD "{\"key\":\"a\",\"value\":\"\",\"value_base64\":\"\"}\n", "must have either \"value\" or");
+    expect_fault(HEAD "{\"key\":\"a\",\"value_base64\":\"a\"}\n", "not valid base64");
+    expect_fault(HEAD "{\"key\":\"a\",\"value_base64\":\"ab==\"}\n", "not valid base64");
+    expect_fault(HEAD "{\"key\":\"a\",\"value_base64\":\"=bcd\"}\n", "not valid base64");
+    expect_fault(HEAD "{\"key\":\"a\",\"value_base64\":\"YQ==YQ==\"}\n", "not valid base64");
+    expect_fault(HEAD "{\"key\":\"a\",\"value_base64\":\"    YQ==\"}\n", "not valid base64");
+    expect_fault(HEAD "{\"key\":\"a\",\"value_base64\":\"====\"}\n", "not valid base64");
+    expect_fault(HEAD "{\"key\":\"a\",\"ttl\":1,\"lease\":1,\"value\":\"\"}\n", "are invalid");
     expect_fault(HEAD "{\"key\":\"b\",\"value\":\"\"}\n{\"key\":\"a\",\"value\":\"\"}\n",
                  "line 3: the key is not greater");
     expect_fault(HEAD "{\"key\":\"a\",\"value\":\"\"}\n{\"key\":\"a\",\"value\":\"\"}\n",
                  "line 3: the key is not greater");
     expect_fault(HEAD "{\"key\":\"a\",\"value\":\"\"}\n{\"count\":2}\n", "line 3: \"count\"");
     expect_fault(HEAD "{\"count\":0,\"xxh3\":\"0000000000000000\"}\n", "line 2: \"xxh3\"");
-    expect_fault(HEAD "{\"count\":0}\n{}\n", "line 3: there is something after");
+    expect_fault(HEAD "{\"count\":0}\n{}\n", "line 3: there is trailing data after");
 }
 END_TEST
 
@@ -293,11 +293,11 @@ START_TEST(wrong_lines_of_leases_are_refused)
     expect_fault(HEAD LEASE_7, "line 2: there is no \"key\"");
     expect_fault(NEW_HEAD LEASE_7 LEASE_7, "line 3: the lease is out of order");
     expect_fault(NEW_HEAD LEASE_7 "{\"key\":\"a\",\"value\":\"\"}\n", "before all leases");
-    expect_fault(NEW_HEAD "{\"lease_id\":0,\"ttl\":5,\"value\":\"\"}\n", "\"lease_id\" is to be");
-    expect_fault(NEW_HEAD "{\"lease_id\":\"7\",\"ttl\":5,\"value\":\"\"}\n", "\"lease_id\" is to be");
+    expect_fault(NEW_HEAD "{\"lease_id\":0,\"ttl\":5,\"value\":\"\"}\n", "\"lease_id\" must be");
+    expect_fault(NEW_HEAD "{\"lease_id\":\"7\",\"ttl\":5,\"value\":\"\"}\n", "\"lease_id\" must be");
     expect_fault(NEW_HEAD "{\"lease_id\":7,\"value\":\"\"}\n", "a lease needs \"ttl\"");
     expect_fault(NEW_HEAD "{\"lease_id\":7,\"key\":\"a\",\"ttl\":5,\"value\":\"\"}\n", "it has \"key\" and");
-    expect_fault(NEW_HEAD "{\"lease_id\":7,\"lease\":8,\"ttl\":5,\"value\":\"\"}\n", "are impossible");
+    expect_fault(NEW_HEAD "{\"lease_id\":7,\"lease\":8,\"ttl\":5,\"value\":\"\"}\n", "are invalid");
 }
 END_TEST
 
@@ -431,7 +431,7 @@ START_TEST(lines_are_restored_too)
     a = send_request(w, "PUT", "/backup", MEANT, HEAD "{\"key\":\"a%20b\",\"value\":\"1\"}\n{\"count\":2}\n");
     ck_assert_int_eq(a->status, 400);
     ck_assert_str_eq(a->body,
-                     "raftd: the backup is no good: line 3: \"count\" is not the number of pairs before it; nothing "
+                     "raftd: the backup is invalid: line 3: \"count\" is not the number of pairs before it; nothing "
                      "was changed\n");
     a = send_request(w, "PUT", "/backup", MEANT, HEAD "{\"key\":\"a%20b\",\"value\":\"1\"}\n");
     ck_assert_int_eq(a->status, 400);

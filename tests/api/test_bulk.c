@@ -93,13 +93,13 @@ START_TEST(a_bad_line_is_named_and_those_before_it_are_written)
     char *large = malloc(MAX_VALUE + 100);
 
     ck_assert_int_eq(a->status, 400);
-    ck_assert_str_eq(a->body,
-                     "raftd: bad request: line 3: a pair has one of \"value\" and \"value_base64\", a text; the "
-                     "lines before it were written\n");
+    ck_assert_str_eq(
+        a->body, "raftd: bad request: line 3: a pair must have either \"value\" or \"value_base64\", as a string; the "
+                 "lines before it were written\n");
     ck_assert_str_eq(field(a, "Raftd-Written"), "2");
     expect_value(w, "/db/b", "2");
     expect_value(w, "/db/d", NULL);
-    ck_assert_ptr_nonnull(strstr(post(w, "\nnothing\n")->body, "line 2: it is no JSON object"));
+    ck_assert_ptr_nonnull(strstr(post(w, "\nnothing\n")->body, "line 2: it is not a JSON object"));
     ck_assert_int_eq(post(w, "{\"key\":\"\",\"value\":\"\"}")->status, 400);
     ck_assert_int_eq(post(w, "{\"key\":\"x\",\"value\":\"")->status, 400);
 
@@ -197,12 +197,12 @@ START_TEST(other_formats_are_refused_by_name)
         FORM("\x1f\x8b\x08\0\0\0\0\0\n", "it is compressed with gzip: unpack it with gunzip FILE"),
         FORM("\3757zXZ\0\0\4\n", "unxz FILE"),
         FORM("BZh91AY&SY,\n", "bunzip2 FILE"),
-        FORM("SQLite format 3\0\x10\0\n", "it is a database of SQLite"),
-        FORM("\0\0\0\0\0\0\0\0\4\0\0\0\0\0\0\0\xed\xda\x0c\xed", "it is a snapshot of etcd"),
-        FORM("\0\0\0\0\0\0\0\0\0\0\x08\0\0\0\0\0\xde\xc0\xef\xbe", "it is a file of LMDB"),
+        FORM("SQLite format 3\0\x10\0\n", "it is an SQLite database"),
+        FORM("\0\0\0\0\0\0\0\0\4\0\0\0\0\0\0\0\xed\xda\x0c\xed", "it is an etcd snapshot"),
+        FORM("\0\0\0\0\0\0\0\0\0\0\x08\0\0\0\0\0\xde\xc0\xef\xbe", "it is an LMDB file"),
         FORM("RFDDUMP1\4\0\0\0", "it is a backup"),
         FORM("<!DOCTYPE html>\n", "it is HTML"),
-        FORM("\1\0\2", "has no format that raftd knows"),
+        FORM("\1\0\2", "binary data in an unknown format"),
         FORM("\xff\xfe{\0\"\0k\0\n\0", "iconv -f UTF-16 -t UTF-8 FILE"),
         FORM("{\0\"\0k\0\n\0", "iconv -f UTF-16LE -t UTF-8 FILE"),
         FORM("\0{\0\"\0k\0\n", "iconv -f UTF-16BE -t UTF-8 FILE"),
@@ -213,8 +213,8 @@ START_TEST(other_formats_are_refused_by_name)
         FORM("{\"key\":\"a\",\"flags\":0,\"value\":\"MQ==\"}\n", "it holds base64"),
         FORM("{\"raftd_backup\":1}\n" A "\n{\"count\":1}\n", "it is a backup, which PUT /backup restores"),
         FORM("{\"key\":\"a\",\"value\":{\"x\":1}}\n", "jq -c '.value|=tostring' FILE"),
-        FORM("{\"key\":\"a\",\"value\":\"1\n2\"}\n", "a newline in it is written \\n"),
-        FORM("{\"key\":\"a\",\"value\":\"C:\\dir\"}\n", "a backslash that begins no escape"),
+        FORM("{\"key\":\"a\",\"value\":\"1\n2\"}\n", "a newline in a string must be written \\n"),
+        FORM("{\"key\":\"a\",\"value\":\"C:\\dir\"}\n", "string contains an invalid escape"),
     };
 #undef FORM
     struct world *w = start_world(4, &http_limits_default);
@@ -281,8 +281,10 @@ START_TEST(a_failure_on_the_way_names_the_first_line_that_was_not_written)
         const char *text;
     } failures[] = {
         {SERVICE_NO_SPACE, 507, "no space left on the disk or within -max-db-size: nothing was changed"},
-        {SERVICE_LOST, 503, "another leader took over and this was not done: try again"},
-        {SERVICE_UNKNOWN, 504, "no answer from a quorum in time: it may have been done, or be done yet, or never"},
+        {SERVICE_LOST, 503, "the leader changed and the request was not applied: try again"},
+        {SERVICE_UNKNOWN, 504,
+         "timed out waiting for a quorum: the request may have been applied, may be applied later, or may never be "
+         "applied"},
         {SERVICE_STOPPING, 503, "this server is stopping: nothing was changed"},
     };
     struct world *w = start_world(4, &http_limits_default);
@@ -363,14 +365,14 @@ START_TEST(a_file_of_lines_written_to_one_key_gets_a_hint)
     const struct answer *a = send_request(w, "PUT", "/db/one.jsonl", NULL, A "\n");
 
     ck_assert_int_eq(a->status, 201);
-    ck_assert_ptr_nonnull(strstr(a->body, "This writes a key for each line: curl"));
+    ck_assert_ptr_nonnull(strstr(a->body, "To write one key per line, use: curl"));
     expect_value(w, "/db/one.jsonl", A "\n");
     ck_assert_str_eq(send_request(w, "PUT", "/db/two.jsonl", NULL, "1")->body, "");
     memset(large, 'x', MAX_VALUE + 1);
     large[MAX_VALUE + 1] = '\0';
     a = send_request(w, "PUT", "/db/large.ndjson", NULL, large);
     ck_assert_int_eq(a->status, 413);
-    ck_assert_ptr_nonnull(strstr(a->body, "This writes a key for each line: curl"));
+    ck_assert_ptr_nonnull(strstr(a->body, "To write one key per line, use: curl"));
     ck_assert_ptr_null(strstr(send_request(w, "PUT", "/db/large", NULL, large)->body, "curl"));
     free(large);
     end_world(w);

@@ -105,10 +105,10 @@ END_TEST
 START_TEST(at_is_never_ignored)
 {
     begin();
-    expect_refusal("GET", "/db/k?at=42&wait=1s", "leave out at or wait");
-    expect_refusal("GET", "/db/k?at=42&watch", "takes no watch");
+    expect_refusal("GET", "/db/k?at=42&wait=1s", "omit one of them");
+    expect_refusal("GET", "/db/k?at=42&watch", "watch is not supported");
     expect_refusal("GET", "/db/?at=42&watch", "since=N");
-    expect_refusal("GET", "/db/k?at=42&at=43", "at comes twice");
+    expect_refusal("GET", "/db/k?at=42&at=43", "at is given more than once");
     expect_refusal("GET", "/db/k?at=42&stal", "did you mean stale?");
     /* Programs may send these to release 0.2.0, whose manual says that it ignores them. */
     ask("GET", "/db/k?rev=42", 200);
@@ -116,7 +116,7 @@ START_TEST(at_is_never_ignored)
     expect_refusal("GET", "/db/?rev=42", "GET /db/?at=AT");
     expect_refusal("GET", "/history/?rev=42", "did you mean revision?");
     expect_refusal("POST", "/undo?rev=42", "did you mean revision?");
-    expect_refusal("GET", "/backup?at=42", "a backup is of the present");
+    expect_refusal("GET", "/backup?at=42", "a backup cannot be taken at a past revision");
     expect_refusal("GET", "/history/k?at=42", "GET /db/KEY?at=AT");
     expect_refusal("PUT", "/db/k?at=42", "POST /undo");
     expect_refusal("DELETE", "/db/k?at=42", "POST /undo");
@@ -275,7 +275,7 @@ START_TEST(the_history_refuses_what_it_does_not_understand)
     expect_refusal("GET", "/history/?before=0", "before takes");
     expect_refusal("GET", "/history/?before=5.1.2", "before takes");
     expect_refusal("GET", "/history/?before=5.18446744073709551615", "before takes");
-    expect_refusal("GET", "/history/?summary&previous", "leave out summary or previous");
+    expect_refusal("GET", "/history/?summary&previous", "omit summary or previous");
     expect_refusal("GET", "/history/%zz", "two hexadecimal digits");
     ck_assert_str_eq(field(ask("DELETE", "/history/k", 405), "Allow"), "GET, HEAD, OPTIONS");
     end_world(w);
@@ -362,7 +362,8 @@ START_TEST(changed_keys_are_counted_and_the_first_are_named)
     /* No undo leads back to before the floor, so none is advised. */
     fake_history.metadata.floor = 42;
     a = send_request(w, "POST", "/undo?revision=42", JSON, NULL);
-    expect_text(a, "the history begins there, and GET /history/?revision=42&previous has the values");
+    expect_text(
+        a, "the history begins at that revision, and GET /history/?revision=42&previous returns the previous values");
     ck_assert_ptr_null(strstr(a->body, "41"));
     ck_assert_uint_eq(fake_history.undos, 0);
     end_world(w);
@@ -385,15 +386,15 @@ END_TEST
 START_TEST(an_undo_that_is_not_clear_is_refused)
 {
     begin_with_undo();
-    expect_refusal("POST", "/undo", "say what to undo");
-    expect_refusal("POST", "/undo?prefix=a", "say what to undo");
-    expect_refusal("POST", "/undo?to=5", "name the keys");
-    expect_refusal("POST", "/undo?prefix=&to=5&all=0", "name the keys");
+    expect_refusal("POST", "/undo", "specify what to undo");
+    expect_refusal("POST", "/undo?prefix=a", "specify what to undo");
+    expect_refusal("POST", "/undo?to=5", "specify the keys");
+    expect_refusal("POST", "/undo?prefix=&to=5&all=0", "specify the keys");
     expect_refusal("POST", "/undo?revision=5&prefix=a", "revision takes no prefix");
     expect_refusal("POST", "/undo?revision=5&to=4", "revision takes no to");
     expect_refusal("POST", "/undo?revision=5&seen=6", "revision takes no seen");
     expect_refusal("POST", "/undo?revision=", "revision takes a revision");
-    expect_refusal("POST", "/undo?revision=5&revision=6", "comes twice");
+    expect_refusal("POST", "/undo?revision=5&revision=6", "is given more than once");
     expect_refusal("POST", "/undo?revision=5&dryrun", "did you mean dry-run?");
     expect_refusal("POST", "/undo?revision=5&dry-run=maybe", "dry-run takes");
     expect_refusal("POST", "/undo?prefix=a&at=5", "POST /undo?prefix=P&to=AT");

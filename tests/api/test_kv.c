@@ -136,7 +136,7 @@ START_TEST(unknown_parameters_are_refused_with_a_suggestion)
         {"GET", "/db/k?watch", "watch"},
         {"GET", "/db/?limit=1&since=4", "add &watch"},
         {"GET", "/db/?limit=1&until=4", "prefix, after, limit, stale"},
-        {"GET", "/db/?limit=1&limit=2", "limit comes twice"},
+        {"GET", "/db/?limit=1&limit=2", "limit is given more than once"},
         {"POST", "/db/?all", "takes none"},
         {"DELETE", "/cluster/members/n?dryrun=1", "mean dry-run?"},
         {"PUT", "/cluster/members/n?dry_run", "mean dry-run?"},

@@ -286,8 +286,8 @@ START_TEST(a_join_finds_a_leader_of_any_profile)
     ck_assert_int_eq(send_request(w, "PUT", "/db/k", NULL, "v")->status, 503);
     a = send_request(w, "DELETE", "/cluster/members/n9", NULL, NULL);
     ck_assert_int_eq(a->status, 503);
-    ck_assert_ptr_nonnull(
-        strstr(a->body, "leads, and speaks balsa to clients: ask for this at its -admin port (on two.example)"));
+    ck_assert_ptr_nonnull(strstr(
+        a->body, "is the leader, and uses the balsa profile: send this request to its -admin port (on two.example)"));
     ck_assert_str_eq(field(a, "Raftd-Cause"), "other_profile");
     ck_assert_str_eq(field(a, "Retry-After"), "");
     ck_assert_ptr_nonnull(strstr(send_request(w, "POST", "/cluster/leader", NULL, "n9")->body, "-admin port"));

@@ -50,22 +50,22 @@ END_TEST
 START_TEST(an_invalid_file_changes_nothing)
 {
     static const char *const files[][2] = {
-        {"# none\n", "has no user"},
-        {"\nweb raed:c/" W, ":2: unknown right raed:c/"},
+        {"# none\n", "contains no users"},
+        {"\nweb raed:c/" W, ":2: unknown permission raed:c/"},
         {"web read" W " # old\rroot admin" A, "a lone CR"},
-        {"web read:" W, "unknown right"},
-        {"web admin:c/" W, "unknown right"},
-        {"web read:%g" W, "unknown right"},
-        {"web ,read" W, "unknown right"},
-        {"web read, write" W, "a line is"},
-        {"web", "a line is"},
-        {"web read #" W, "a line is"},
-        {"web read" W "0", "a line is"},
-        {"web read the-token", "a line is"},
-        {"web the-token", "a line is"},
-        {"w\"b read" W, "a name has"},
-        {"web read" W "\nweb write" A, "comes twice"},
-        {"web read" W "\nroot admin" A W, "comes twice"},
+        {"web read:" W, "unknown permission"},
+        {"web admin:c/" W, "unknown permission"},
+        {"web read:%g" W, "unknown permission"},
+        {"web ,read" W, "unknown permission"},
+        {"web read, write" W, "expected NAME"},
+        {"web", "expected NAME"},
+        {"web read #" W, "expected NAME"},
+        {"web read" W "0", "expected NAME"},
+        {"web read the-token", "expected NAME"},
+        {"web the-token", "expected NAME"},
+        {"w\"b read" W, "a name must be"},
+        {"web read" W "\nweb write" A, "duplicate name or token"},
+        {"web read" W "\nroot admin" A W, "duplicate name or token"},
     };
     struct user u;
 
@@ -237,14 +237,14 @@ END_TEST
 START_TEST(only_certificates_make_a_line_without_a_token_valid)
 {
     static const char *const files[][2] = {
-        {"web", "a line is"},
-        {"web read the-token", "a line is"},
-        {"Jane Doe read", "%20 for a blank"},
-        {"a%00b read", "a common name has"},
+        {"web", "expected NAME"},
+        {"web read the-token", "expected NAME"},
+        {"Jane Doe read", "a space in NAME is written %20"},
+        {"a%00b read", "a common name must be"},
         {"100% read", "%25"},
-        {"a%20b read" W, "a name has"},
-        {"web read\nw%65b write", "comes twice"},
-        {"web read\nweb write" W, "comes twice"},
+        {"a%20b read" W, "a name must be"},
+        {"web read\nw%65b write", "duplicate name or token"},
+        {"web read\nweb write" W, "duplicate name or token"},
     };
     uint8_t without[USERS_HASH_SIZE];
     char file[300];

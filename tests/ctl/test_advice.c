@@ -21,10 +21,11 @@ static void expect(const char *code, const char *cause, const char *expected)
 
 START_TEST(a_cause_chooses_the_advice)
 {
-    expect("unauthorized", "needs_token", "this needs a valid token in -token-file");
-    expect("unauthorized", "needs_certificate", "this needs a certificate in -cert, with its -key");
+    expect("unauthorized", "needs_token", "authentication required: provide a valid token in -token-file");
+    expect("unauthorized", "needs_certificate",
+           "authentication required: provide a certificate in -cert, with its -key");
     expect("conflict", "would_stop", MESSAGE "; with raftctl, add -force");
-    expect("conflict", "address_taken", MESSAGE "; with raftctl, the removal is: raftctl members remove NAME");
+    expect("conflict", "address_taken", MESSAGE "; with raftctl, use: raftctl members remove NAME");
     expect("not_leader", "", "no leader is known");
 }
 END_TEST

@@ -75,8 +75,8 @@ START_TEST(members_without_a_reply_are_named_above_the_tables)
 
     ck_assert_ptr_nonnull(strstr(text, "\na (leader) is down or cannot be reached: its clients are not shown.\n"));
     ck_assert_ptr_nonnull(strstr(text, "\nb runs an older release, 0.2.0: "));
-    ck_assert_ptr_nonnull(strstr(text, "\nc has not answered in time: "));
-    ck_assert_ptr_nonnull(strstr(text, "\nThe locks are not known"));
+    ck_assert_ptr_nonnull(strstr(text, "\nc did not respond in time: "));
+    ck_assert_ptr_nonnull(strstr(text, "\nThe locks are unavailable"));
 }
 END_TEST
 

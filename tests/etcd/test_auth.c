@@ -13,7 +13,7 @@
 #define DENIED       "permission denied"
 #define INVALID      "invalid auth management"
 #define LOGIN_FAILED "authentication failed, invalid user ID or password"
-#define OF_THE_FILE  "this user is in the file of -users: change it there, at every member"
+#define OF_THE_FILE  "this user is defined in the users file: edit that file on every member"
 
 #define change(...)                                                                                                    \
     do {                                                                                                               \
@@ -107,7 +107,7 @@ START_TEST(a_permission_needs_a_type_and_a_range_with_a_key)
     post("auth/role/grant", "{'name':'a', 'perm':{'key':<%s>}}", letters(COMMAND_KEY_MAX + 1000));
     expect_error(INVALID_ARGUMENT, INVALID);
     post("auth/role/grant", "{'name':'a', 'perm':{'key':<b>, 'permType':3}}");
-    expect_error(INVALID_ARGUMENT, "the type of a permission is READ, WRITE or READWRITE");
+    expect_error(INVALID_ARGUMENT, "the permission type must be READ, WRITE or READWRITE");
     post("auth/role/get", "{'role':'a'}");
     expect("{}");
     stop();
@@ -120,16 +120,16 @@ START_TEST(a_name_or_a_password_that_cannot_be_kept_is_refused)
     post("auth/user/add", "{'name':'a', 'password':'%s'}", letters(73));
     expect("{'code':%d, 'message':'bcrypt: password length exceeds 72 bytes'}", UNKNOWN);
     post("auth/user/add", "{'name':'a', 'hashedPassword':'JDJhJA=='}");
-    expect_error(INVALID_ARGUMENT, "raftd takes no hashedPassword: send the password");
+    expect_error(INVALID_ARGUMENT, "raftd does not support hashedPassword: send the password");
     post("auth/user/changepw", "{'name':'a', 'hashedPassword':'JDJhJA=='}");
-    expect_error(INVALID_ARGUMENT, "raftd takes no hashedPassword: send the password");
+    expect_error(INVALID_ARGUMENT, "raftd does not support hashedPassword: send the password");
     post("auth/role/add", "{'name':'%s'}", letters(AUTH_NAME_MAX + 1));
-    expect_error(INVALID_ARGUMENT, "a name has at most 200 bytes, none of which is 0");
+    expect_error(INVALID_ARGUMENT, "a name must be at most 200 bytes, without NUL bytes");
 
     open_stream("/etcdserverpb.Auth/UserAdd");
     send_protobuf(view_of("\012\001a\022\003p\0q", 8));
     receive_message();
-    expect_error(INVALID_ARGUMENT, "raftd takes no password with a zero byte");
+    expect_error(INVALID_ARGUMENT, "a password must not contain a NUL byte");
     post("auth/user/list", "{}");
     expect("{}");
     stop();
@@ -273,8 +273,8 @@ START_TEST(a_user_of_the_file_shows_and_cannot_be_changed)
         expect_error(FAILED_PRECONDITION, OF_THE_FILE);
     }
     post("auth/disable", "{}");
-    expect_error(FAILED_PRECONDITION, "clients are checked as long as there is a file of -users: restart all members "
-                                      "without that option first");
+    expect_error(FAILED_PRECONDITION, "authentication cannot be disabled while a users file is in use: "
+                                      "first restart all members without -users");
     change("auth/user/delete", "{'name':'web'}");
     stop();
 }

@@ -81,9 +81,9 @@ START_TEST(keys_and_values_have_limits)
     start_member();
     put(letters(4096), "1");
     post("kv/put", "{'key':<%s>}", letters(4097));
-    expect_error(INVALID_ARGUMENT, "raftd takes keys of at most 4096 bytes");
+    expect_error(INVALID_ARGUMENT, "raftd supports keys of at most 4096 bytes");
     post("kv/range", "{'key':<%s>}", letters(4097));
-    expect_error(INVALID_ARGUMENT, "raftd takes keys of at most 4096 bytes");
+    expect_error(INVALID_ARGUMENT, "raftd supports keys of at most 4096 bytes");
 
     put("a", letters(VALUE_MAX));
     post("kv/put", "{'key':<a>, 'value':<%s>}", letters(VALUE_MAX + 1));
@@ -327,7 +327,7 @@ START_TEST(a_write_whose_answer_is_too_large_is_applied)
     for (int i = 0; i < 65; i++)
         bytes_append_text(&ranges, "{'request_range':{'key':<large>}},");
     post("kv/txn", "{'success':[%.*s {'request_put':{'key':<a>}}]}", (int)ranges.size, ranges.data);
-    expect_error(INTERNAL, "raftd has applied this request, but its answer is too large");
+    expect_error(INTERNAL, "raftd has applied this request, but its response is too large");
     post("kv/range", "{'key':<a>}");
     expect("{'kvs':[{'key':<a>}], 'count':1}");
     bytes_clear(&ranges);

@@ -100,9 +100,9 @@ START_TEST(a_bad_request_leaves_no_key)
     post("lock/unlock", "{}");
     expect_error(UNKNOWN, "key is not provided");
     post("lock/lock", "{'name':<%s>, 'lease':10}", letters(100000));
-    expect_error(INVALID_ARGUMENT, "raftd takes keys of at most 4096 bytes");
+    expect_error(INVALID_ARGUMENT, "raftd supports keys of at most 4096 bytes");
     post("lock/lock", "{'name':<%s>, 'lease':10}", letters(4095));
-    expect_error(UNKNOWN, "raftd takes keys of at most 4096 bytes");
+    expect_error(UNKNOWN, "raftd supports keys of at most 4096 bytes");
     post("election/campaign", "{'name':<n>, 'lease':10, 'value':<%s>}", letters(VALUE_MAX + 1));
     expect_error(UNKNOWN, "request is too large");
     post("kv/range", "{'key':" ZERO_BYTE ", 'range_end':" ZERO_BYTE "}");

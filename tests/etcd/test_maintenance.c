@@ -62,9 +62,9 @@ START_TEST(a_client_cannot_set_alarms)
     post("maintenance/alarm", "{}");
     expect("{}");
     post("maintenance/alarm", "{'action':'ACTIVATE', 'alarm':'NOSPACE'}");
-    expect_error(UNIMPLEMENTED, "raftd begins and ends its alarms by itself");
+    expect_error(UNIMPLEMENTED, "raftd raises and clears its alarms automatically");
     post("maintenance/alarm", "{'action':7}");
-    expect_error(UNIMPLEMENTED, "raftd begins and ends its alarms by itself");
+    expect_error(UNIMPLEMENTED, "raftd raises and clears its alarms automatically");
     stop_member();
 }
 END_TEST
@@ -89,7 +89,8 @@ START_TEST(a_change_of_members_needs_a_member_that_it_fits)
     post("cluster/member/remove", "{'ID':-1}");
     expect_error(NOT_FOUND, "member not found");
     post("cluster/member/remove", "{'ID':101}");
-    expect_error(FAILED_PRECONDITION, "it is the only voter: the cluster would end with it; stop the server instead");
+    expect_error(FAILED_PRECONDITION,
+                 "it is the only voter: removing it would destroy the cluster; stop the server instead");
     post("cluster/member/promote", "{}");
     expect_error(NOT_FOUND, "member not found");
     post("cluster/member/promote", "{'ID':101}");
@@ -225,7 +226,7 @@ START_TEST(a_method_that_is_not_served_names_the_way_of_raftd)
         {"cluster/member/add", "start the new server with -join, or invite it with raftctl members add"},
         {"cluster/member/update",
          "restart the member with its new -host or port: see MOVING MEMBERS in raftd-operations(7)"},
-        {"maintenance/downgrade", "raftd-etcd(7) lists what it serves"},
+        {"maintenance/downgrade", "raftd-etcd(7) lists the supported methods"},
     };
 
     start_member();
@@ -245,9 +246,9 @@ START_TEST(a_quarantined_member_sends_its_clients_to_another)
     close_server(leader); /* it would repair the store */
     quarantine_store();
     post("kv/range", "{'key':<a>, 'serializable':true}");
-    expect_error(UNAVAILABLE, "the store of this member is quarantined: ask another member");
+    expect_error(UNAVAILABLE, "the store of this member is quarantined: try another member");
     post("watch", "{'create_request':{'key':<a>}}");
-    expect_error(UNAVAILABLE, "the store of this member is quarantined: ask another member");
+    expect_error(UNAVAILABLE, "the store of this member is quarantined: try another member");
     stop_member();
 }
 END_TEST

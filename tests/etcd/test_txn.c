@@ -220,7 +220,8 @@ START_TEST(the_option_raises_the_limit_of_values_in_json)
 
     start_member();
     post("kv/txn", "{'failure':%s}", gets);
-    expect_error(INVALID_ARGUMENT, "the body must be one JSON object in UTF-8: it has too many values, or levels");
+    expect_error(INVALID_ARGUMENT,
+                 "the body must be one JSON object in UTF-8: it has too many values, or is nested too deeply");
     member->options.max_txn_ops = 20000;
     restart_member();
     post("kv/txn", "{'success':[%s], 'failure':%s}", GET("a"), gets);

@@ -380,7 +380,7 @@ START_TEST(redirection_loops_and_long_chains_end)
     r = call(&s.at, "{}", WAIT);
     server_stop(&s);
     ck_assert_int_eq(r.err, ERR_UNREACHABLE);
-    ck_assert_msg(strstr(r.why.text, "circle") != NULL, "%s", r.why.text);
+    ck_assert_msg(strstr(r.why.text, "redirect loop") != NULL, "%s", r.why.text);
     server_listen(&s);
     for (int i = 0; i < 6; i++) {
         snprintf(answers[i], sizeof answers[i], "HTTP/1.1 307 Go\r\nLocation: %s\r\nContent-Length: 0\r\n\r\n",

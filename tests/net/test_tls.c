@@ -252,9 +252,9 @@ START_TEST(other_protocols_are_named)
         loopback_send_text(p.client_fd, greetings[i]);
         loopback_send_text(p.server_fd, greetings[i]);
         ck_assert_int_eq(read_one(p.server, p.server_fd, &c, 1), ERR_MALFORMED);
-        ck_assert_str_eq(tls_fault(p.server), "the other end does not speak TLS");
+        ck_assert_str_eq(tls_fault(p.server), "the other end does not use TLS");
         ck_assert_int_eq(read_one(p.client, p.client_fd, &c, 1), ERR_MALFORMED);
-        ck_assert_str_eq(tls_fault(p.client), "the other end does not speak TLS");
+        ck_assert_str_eq(tls_fault(p.client), "the other end does not use TLS");
         disconnect(&p);
     }
 }
@@ -323,9 +323,9 @@ START_TEST(a_key_that_is_missing_or_has_a_password_is_named)
     split(whole, certificate, key);
     ck_assert_int_eq(chmod(certificate, 0644), 0); /* as it may be, for it has no key */
     expect_invalid(certificate, NULL, NULL, ERR_INVALID, "the key (-tls-key) ");
-    expect_invalid(certificate, key, NULL, ERR_INVALID, "without a password");
-    expect_invalid(certificate, "/", NULL, ERR_INVALID, "there is none in it");
-    expect_invalid("/", NULL, NULL, ERR_INVALID, "there is none in it");
+    expect_invalid(certificate, key, NULL, ERR_INVALID, "encrypted");
+    expect_invalid(certificate, "/", NULL, ERR_INVALID, "it is missing from the file");
+    expect_invalid("/", NULL, NULL, ERR_INVALID, "it is missing from the file");
 }
 END_TEST
 
@@ -335,11 +335,12 @@ START_TEST(unusable_files_are_refused_with_their_name)
     const char *other = certificate_make(NULL, "DNS:a", DAY_S);
 
     expect_invalid("/none", NULL, NULL, ERR_INVALID, "the certificate \"/none\" cannot be used: not found");
-    expect_invalid("/dev/null", NULL, NULL, ERR_INVALID, "the certificate \"/dev/null\" cannot be used: there is none");
+    expect_invalid("/dev/null", NULL, NULL, ERR_INVALID,
+                   "the certificate \"/dev/null\" cannot be used: it is missing from the file");
     expect_invalid(good, "/none", NULL, ERR_INVALID, "the key (-tls-key) \"/none\" cannot be used: not found");
     expect_invalid(good, other, NULL, ERR_INVALID, "key values mismatch");
-    expect_invalid(good, NULL, "/none", ERR_INVALID, "the list of authorities \"/none\" cannot be used: not found");
-    expect_invalid(good, NULL, "/dev/null", ERR_INVALID, "the list of authorities \"/dev/null\" cannot be used: ");
+    expect_invalid(good, NULL, "/none", ERR_INVALID, "the CA file \"/none\" cannot be used: not found");
+    expect_invalid(good, NULL, "/dev/null", ERR_INVALID, "the CA file \"/dev/null\" cannot be used: ");
     ck_assert_int_eq(chmod(other, 0640), 0); /* as for Debian's group ssl-cert */
     tls_context_free(context(other, NULL));
     ck_assert_int_eq(chmod(other, 0644), 0);

@@ -310,13 +310,13 @@ END_TEST
  * could vote again in a term in which the first has voted. */
 START_TEST(a_duplicate_member_stops)
 {
-    struct refusal r = {.reason = REFUSAL_DUPLICATE, .text = "member n1 speaks from a:1 at this moment"};
+    struct refusal r = {.reason = REFUSAL_DUPLICATE, .text = "member n1 is already connected from a:1"};
 
     member_open(&m, 1, 3, CLOSED_PORT);
     logger_configure(LOG_LEVEL_ERROR, LOG_FORMAT_TEXT, "test");
     deliver_refusal(&m.s, 2, &r, REFUSAL_DUPLICATE, DUPLICATE_TIMEOUT_MS);
     ck_assert_int_eq(m.s.lifecycle.failure, ERR_LOCKED);
-    ck_assert_ptr_nonnull(strstr(m.s.lifecycle.failure_why.text, "speaks from a:1"));
+    ck_assert_ptr_nonnull(strstr(m.s.lifecycle.failure_why.text, "is already connected from a:1"));
     ck_assert_ptr_nonnull(strstr(m.s.lifecycle.failure_why.text, "a copy of a DATADIR"));
     member_destroy(&m);
 }

@@ -588,7 +588,7 @@ START_TEST(a_single_voter_is_not_quarantined)
     struct request q = {0};
 
     a_leader_of(1);
-    integrity_quarantine(&m.s, "a record is damaged");
+    integrity_quarantine(&m.s, "a record is corrupt");
     ck_assert(!integrity_is_quarantined(&m.s));
     ck_assert(request_begin_read(&m.s, &q));
     request_abandon(&m.s, &q);

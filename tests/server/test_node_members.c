@@ -154,7 +154,7 @@ START_TEST(the_port_for_members_adds_no_server_without_its_id)
                                                   "{\"client\":\"127.0.0.1:1\"}");
 
     ck_assert_ptr_eq(strstr(answer, "HTTP/1.1 400 "), answer);
-    ck_assert_ptr_nonnull(strstr(answer, "must have the id"));
+    ck_assert_ptr_nonnull(strstr(answer, "must contain a member id"));
 }
 END_TEST
 

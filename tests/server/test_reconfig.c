@@ -140,7 +140,7 @@ START_TEST(a_replaced_member_goes_once_its_successor_votes)
     ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_NOT_FOUND);
     snprintf(c.replaces, sizeof c.replaces, "n2");
     ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_OK);
-    ck_assert_ptr_nonnull(strstr(r.text, "takes the place of n2"));
+    ck_assert_ptr_nonnull(strstr(r.text, "replaces n2"));
     m.s.membership.latest = next;
     added = members_by_id(&m.s.membership.latest, 9);
     ck_assert_uint_eq(added->replaces, 2);
@@ -167,7 +167,7 @@ START_TEST(a_reachable_member_can_only_move_itself)
 
     a_leader_of(5, 3);
     ck_assert_int_eq(judged(RECONFIG_UPDATE, "n2", &move), SERVICE_CONFLICT);
-    ck_assert_ptr_nonnull(strstr(r.text, "n2 is up"));
+    ck_assert_ptr_nonnull(strstr(r.text, "n2 is running and advertises"));
     ck_assert_ptr_nonnull(strstr(r.text, "-host"));
     ck_assert_int_eq(judged(RECONFIG_UPDATE, "1", &move), SERVICE_CONFLICT);
     ck_assert_int_eq(judged(RECONFIG_UPDATE, "n4", &move), SERVICE_OK); /* it is stopped */

@@ -308,7 +308,7 @@ START_TEST(a_member_that_was_removed_on_purpose_stays_out_however_often_others_r
     }
 
     ck_assert_int_eq(rejoin(4, FRESH_ID), SERVICE_CONFLICT);
-    assert_says("on purpose");
+    assert_says("explicitly");
     ck_assert_int_eq(judged(&plain), SERVICE_OK);
     ck_assert_int_eq(rejoin(5, FRESH_ID), SERVICE_OK); /* a name that the cluster never had */
     member_destroy(&m);

@@ -293,7 +293,7 @@ START_TEST(a_minority_waits_ten_minutes_and_then_gets_what_it_needs)
     ck_assert_str_eq(message_of(CONDITION_MEMBER_SHORT_OF_SPACE), "");
 
     pass_with_disk(MINUTE_MS, kept);
-    ck_assert(says(CONDITION_MEMBER_SHORT_OF_SPACE, "shortened for it in 9 min"));
+    ck_assert(says(CONDITION_MEMBER_SHORT_OF_SPACE, "trimmed in 9 min"));
     ck_assert_uint_gt(retention_room(&m.s, 0), MIB);
     ck_assert(!retention_frees_space(&m.s, m.now));
     pass_with_disk(9 * MINUTE_MS - 2 * m.s.report_ms, kept);
@@ -303,7 +303,7 @@ START_TEST(a_minority_waits_ten_minutes_and_then_gets_what_it_needs)
     pass_with_disk(3 * MINUTE_MS, kept);
     ck_assert_uint_le(metadata()->kept.bytes, kept / 3);
     ck_assert_uint_ge(metadata()->kept.bytes, kept / 4);
-    ck_assert(says(CONDITION_HISTORY_CUT_FOR_SPACE, "not the 24 h of -history-time, for want of space"));
+    ck_assert(says(CONDITION_HISTORY_CUT_FOR_SPACE, "instead of the 24 h set by -history-time, for lack of space"));
     ck_assert(says(CONDITION_HISTORY_CUT_FOR_SPACE, "prefix=\"small\""));
     ck_assert_str_eq(message_of(CONDITION_MEMBER_SHORT_OF_SPACE), "");
 
@@ -437,7 +437,8 @@ START_TEST(a_short_history_is_a_condition_unless_a_client_has_compacted_it)
     overwrite(20);
     ck_assert_str_eq(message_of(CONDITION_HISTORY_CUT_FOR_SIZE), "");
     overwrite(60);
-    ck_assert(says(CONDITION_HISTORY_CUT_FOR_SIZE, "not the 100 min of -history-time, since it has reached"));
+    ck_assert(says(CONDITION_HISTORY_CUT_FOR_SIZE,
+                   "instead of the 100 min set by -history-time, because the history has reached"));
     retain(10 * MINUTE_MS);
     ck_assert_str_eq(message_of(CONDITION_HISTORY_CUT_FOR_SIZE), "");
 

@@ -1127,7 +1127,7 @@ START_TEST(stores_of_two_members_are_refused)
 
     ck_assert_int_eq(shared_recover(&s, &options, &self, 0, log, m.kv, m.now, &why), ERR_CORRUPT);
 
-    ck_assert_ptr_nonnull(strstr(why.text, "log and store are not of one server"));
+    ck_assert_ptr_nonnull(strstr(why.text, "log and store belong to different servers"));
     ck_assert_ptr_null(s.raft);
     log_store_close(log);
     member_destroy(&m);

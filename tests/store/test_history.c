@@ -969,7 +969,7 @@ static void expect_damage_is_found(const char *text)
     ck_assert_uint_eq(looked, 2);
     kv_store_close(s);
     damage(text);
-    ck_assert_ptr_nonnull(strstr(fault_of("kv"), "its history is damaged"));
+    ck_assert_ptr_nonnull(strstr(fault_of("kv"), "its history is corrupt"));
     s = open_store("kv");
 
     pass = (struct kv_history_pass){.last = 0};

@@ -336,7 +336,7 @@ START_TEST(a_damaged_last_record_is_reported)
     for (unsigned i = 0; i < 4 * SECTOR; i += 97) {
         copy_log();
         spoil_journal(last, (off_t)i);
-        expect_refused("journal is damaged");
+        expect_refused("journal is corrupt");
     }
 }
 END_TEST
@@ -366,7 +366,7 @@ START_TEST(damage_before_a_valid_record_is_reported)
     for (unsigned i = 0; i < 9; i++) {
         copy_log();
         spoil_journal(i, 20);
-        expect_refused("journal is damaged");
+        expect_refused("journal is corrupt");
     }
 }
 END_TEST
@@ -497,11 +497,11 @@ START_TEST(damage_at_the_end_of_a_generation_is_reported)
     go_beyond_a_half(0);
     copy_log();
     spoil_journal(find_records(offsets) - 1, 20);
-    expect_refused("journal is damaged");
+    expect_refused("journal is corrupt");
     write_steps(5);
     copy_log();
     spoil_journal(find_records(offsets) - 1, 20);
-    expect_refused("journal is damaged");
+    expect_refused("journal is corrupt");
 }
 END_TEST
 
@@ -521,7 +521,7 @@ START_TEST(damage_between_generations_is_reported_whatever_follows)
     }
     copy_log();
     spoil_journal(find_records(offsets) - 1, 20);
-    expect_refused("journal is damaged");
+    expect_refused("journal is corrupt");
 }
 END_TEST
 

@@ -189,7 +189,7 @@ END_TEST
 START_TEST(missing_files_are_reported_and_not_made)
 {
     temp_remove(temp_path("kv"));
-    expect("kv/data.mdb is not there");
+    expect("kv/data.mdb does not exist");
     ck_assert(!path_exists(temp_path("kv")));
 }
 END_TEST
@@ -201,7 +201,7 @@ START_TEST(faults_in_the_log_are_reported)
     change_entry(40, 33, 1);
     ck_assert_msg(look() == 0, "%s", reported);
     put_entry(45, set_at(46, 3, "k", "v", 1));
-    expect("entry 45 says that it is 46");
+    expect("entry 45 contains the index 46");
     put_entry(45, set_at(45, 2, "k", "v", 1));
     expect("entry 45: its term is 2, after 3");
     put_entry(45, set_at(45, 3, "k", "v", 1));
@@ -217,7 +217,7 @@ END_TEST
 START_TEST(faults_in_records_besides_the_entries_are_reported)
 {
     take_out("runs", 41);
-    expect("term 3 begins at entry 41, but is not listed so");
+    expect("term 3 begins at entry 41, but is not in the list of terms");
     put_record("log", "hard", 2, 1);
     expect("its hard state has term 2, but its last entry 3");
     put_record("log", "base", 30, 1);
@@ -238,11 +238,11 @@ static void quarantine(void)
 START_TEST(faults_in_the_store_are_reported)
 {
     ck_assert_int_eq(spoil_record(temp_path("kv"), "key7", 140), 0);
-    expect("record 51: its hash is not that of its key, index and value");
+    expect("record 51: its hash does not match its key, index and value");
     ck_assert_int_eq(spoil_record(temp_path("kv"), "key7", 140), 0);
     ck_assert_msg(look() == 0, "%s", reported);
     ck_assert_int_eq(spoil_sum(temp_path("kv"), 1), 0);
-    expect("the hash of its content is not the one that was stored with entry 55");
+    expect("the hash of its content does not match the hash stored with entry 55");
     ck_assert_int_eq(spoil_sum(temp_path("kv"), UINT64_MAX), 0);
     ck_assert_msg(look() == 0, "%s", reported);
     quarantine();
@@ -311,9 +311,9 @@ START_TEST(the_journal_is_verified_too)
     ck_assert_uint_eq(logged.hard.term, 4);
     change_file("log/journal", 100); /* in either half; one has old records */
     change_file("log/journal", (1 << 20) + 100);
-    expect("journal is damaged: record 0 of generation");
+    expect("journal is corrupt: record 0 of generation");
     ck_assert_int_eq(truncate(temp_path("log/journal"), 100), 0);
-    expect("journal is damaged: it should have");
+    expect("journal is corrupt: it should have");
 }
 END_TEST
 

@@ -142,7 +142,8 @@ void api_backup_get(struct exchange *x)
     if (!access_may(x, RIGHT_READ, ALL_KEYS) || !exchange_consistency(x, &consistency))
         return;
     if (query_has(x->head->query, "at")) {
-        answer_invalid(x->request, "a backup is of the present: GET /db/?at=AT lists the keys as they were");
+        answer_invalid(x->request,
+                       "a backup cannot be taken at a past revision: GET /db/?at=AT lists the keys as they were");
         return;
     }
     if (consistency == SERVICE_LINEARIZABLE)
@@ -229,7 +230,7 @@ static void send_scheduled(struct exchange *x, const struct backup_name *name, s
 {
     if (is_withheld(x, name))
         answer_error(x->request, 503, "no_quorum",
-                     "this member is behind that backup, so it cannot check your permission: ask another member, or "
+                     "this member is behind that backup, so it cannot check your permission: try another member, or "
                      "copy the file from -backup-dir");
     else if (access_still_holds(x))
         send_backup(x, b, wants_lines(x) ? BACKUP_OF_KEYS : BACKUP_WITH_USERS);
@@ -268,13 +269,13 @@ static bool check_cluster(struct exchange *x)
 
     if (if_match == NULL) {
         answer_error(x->request, 428, "precondition_required",
-                     "PUT /backup replaces all data of a cluster: name the cluster, with If-Match: \"ID\" (GET "
-                     "/cluster has the id)");
+                     "PUT /backup replaces all data of a cluster: confirm the cluster with If-Match: \"ID\" (GET "
+                     "/cluster returns the id)");
         return false;
     }
     /* The id is written as the tag of a key would be. */
     if (etag_write_condition(if_match, NULL, &condition, &cluster) != 0 || condition != COMMAND_IF_REVISION) {
-        answer_invalid(x->request, "If-Match takes the id of the cluster, in quotes");
+        answer_invalid(x->request, "If-Match must be the cluster id, in quotes");
         return false;
     }
     service_status(x->api->node, &status);
@@ -298,7 +299,7 @@ void api_backup_put(struct exchange *x)
     in = body_stream_reader(&body);
     service_upload(x->api->node, exchange_origin(x), in, result);
     if (in->err != 0)
-        snprintf(result->text, sizeof result->text, "the backup is no good: %s; nothing was changed", in->fault.text);
+        snprintf(result->text, sizeof result->text, "the backup is invalid: %s; nothing was changed", in->fault.text);
     if (in->err == ERR_CLOSED)
         body_stream_refuse(&body);
     else if (result_is_ok(x, OPERATION_WRITE))

@@ -161,5 +161,5 @@ void api_info_leader(struct exchange *x)
     if (stamp_is_leader(&stamp))
         send_line(x, "this member leads\n");
     else
-        answer_error(x->request, 503, "not_leader", "this member does not lead");
+        answer_error(x->request, 503, "not_leader", "this member is not the leader");
 }

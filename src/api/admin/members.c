@@ -39,7 +39,7 @@ static bool take_options(struct exchange *x, struct service_reconfig *reconfig)
     if (query_flag(x->head->query, "dry-run", &reconfig->dry_run) == 0 &&
         query_flag(x->head->query, "force", &reconfig->force) == 0)
         return true;
-    answer_invalid(x->request, "dry-run and force are 1 or 0");
+    answer_invalid(x->request, "dry-run and force must be 1 or 0");
     return false;
 }
 
@@ -82,7 +82,7 @@ static bool take_member(struct exchange *x, char name[MEMBER_NAME_MAX])
     int err = text_percent_decode(x->rest, (uint8_t *)name, MEMBER_NAME_MAX - 1, &size);
 
     if (err != 0 || size == 0 || memchr(name, '\0', size) != NULL) {
-        answer_invalid(x->request, "a member's name has 1 to %d bytes", MEMBER_NAME_MAX - 1);
+        answer_invalid(x->request, "a member name must be 1 to %d bytes", MEMBER_NAME_MAX - 1);
         return false;
     }
     name[size] = '\0';

@@ -100,7 +100,8 @@ void access_ask_for_credentials(struct exchange *x)
     add_challenge(x);
     if (refuse_certificate(x, ""))
         return;
-    answer_error(x->request, 401, "unauthorized", "this needs %s" A_TOKEN, alternative_to_token(x));
+    answer_error(x->request, 401, "unauthorized", "authentication required: provide %s" A_TOKEN,
+                 alternative_to_token(x));
     log_refusal(x, NULL);
 }
 
@@ -109,9 +110,10 @@ static void ask_for_secret(struct exchange *x, const char *challenge)
 {
     add_challenge(x);
     http_reply_line(x->request, challenge);
-    if (refuse_certificate(x, "; a server that joins needs only the members' -secret"))
+    if (refuse_certificate(x, "; a joining server needs only the cluster's -secret"))
         return;
-    answer_error(x->request, 401, "unauthorized", "a server that joins needs the members' -secret, a client %s" A_TOKEN,
+    answer_error(x->request, 401, "unauthorized",
+                 "a joining server needs the cluster's -secret, and a client needs %s" A_TOKEN,
                  alternative_to_token(x));
     log_refusal(x, NULL);
 }
@@ -255,7 +257,7 @@ static bool may(struct exchange *x, struct asked_right asked)
     if (has_right(x, asked))
         return grant(x, asked);
     if (has_unchecked_password(x))
-        answer_error(x->request, 503, "busy", "checks of users have just been switched on: try again");
+        answer_error(x->request, 503, "busy", "authentication has just been enabled: try again");
     else
         access_forbid(x, asked.right, asked.key);
     return false;

@@ -108,7 +108,7 @@ bool exchange_has_condition(const struct exchange *x)
 static bool key_has_decoded(struct exchange *x, int err, const char *name)
 {
     if (err == ERR_TOO_LONG)
-        answer_error(x->request, 414, "key_too_long", "%s is longer than %d bytes, the limit of a key", name,
+        answer_error(x->request, 414, "key_too_long", "%s is longer than %d bytes, the maximum key size", name,
                      COMMAND_KEY_MAX);
     else if (err != 0)
         answer_invalid(x->request, "%s has a %% without two hexadecimal digits", name);

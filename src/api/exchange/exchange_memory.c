@@ -23,7 +23,7 @@ static void refuse(struct http_request *request)
         &(struct error_answer){
             .status = 429,
             .code = "busy",
-            .text = "raftd: too many large requests at once (-max-request-memory), nothing was changed: try again"});
+            .text = "raftd: too many concurrent large requests (-max-request-memory), nothing was changed: try again"});
 }
 
 static void go_to_worker(struct http_request *request)

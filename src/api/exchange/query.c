@@ -145,7 +145,7 @@ int query_moment(struct view value, struct service_moment *out, struct why *why)
     uint64_t number = 0;
 
     if (query_decode(value, bytes, sizeof bytes, &text) != 0)
-        return why_set(why, ERR_INVALID, "this is too long, or has a %% without two hexadecimal digits");
+        return why_set(why, ERR_INVALID, "the value is too long, or has a %% without two hexadecimal digits");
     if (parse_digits(text, INT64_MAX, &number) == 0) {
         *out = (struct service_moment){.kind = MOMENT_REVISION, .revision = number};
         return 0;
@@ -239,7 +239,7 @@ bool query_has_only_with(struct view query, const char *known, const char *repea
         if (repeated != NULL && view_equal(name, view_of_text(repeated)))
             continue;
         if (text_copy(text, sizeof text, name) == 0 && query_has(query, text)) {
-            (void)why_set(why, ERR_INVALID, "%s comes twice", text);
+            (void)why_set(why, ERR_INVALID, "%s is given more than once", text);
             return false;
         }
     }

@@ -11,14 +11,15 @@
 #include "base/timestamp.h"
 #include "front/reply.h"
 
-#define APART_TEXT      PREFIX "this member was restored beside another cluster, and refuses keys: see raftctl status"
+#define APART_TEXT                                                                                                     \
+    PREFIX "this member was restored while another cluster is running, and rejects key requests: see raftctl status"
 #define NOT_LEADER_TEXT "raft.Server: Not current leader" /* goraft's; scripts search for it */
 #define TOKEN_HINT      " (curl needs --location-trusted to send the token there)"
 #define PREFIX          "raftd: "
 
 #define NO_RECONFIG_TEXT                                                                                               \
-    PREFIX "no leader, and only a majority of the voters can change the members: start those that are down; if a "     \
-           "majority is gone for good, see RECOVERING FROM QUORUM LOSS in raftd-operations(7)"
+    PREFIX "no leader, and only a majority of the voters can change the members: start the members that are down; if " \
+           "a majority is permanently lost, see RECOVERING FROM QUORUM LOSS in raftd-operations(7)"
 
 enum retry { FINAL, MAY_RETRY };
 
@@ -34,17 +35,18 @@ static const struct refusal {
                                   PREFIX "the condition does not hold: nothing was changed"},
     [SERVICE_NOT_LEADER] = {503, "not_leader", MAY_RETRY, NOT_LEADER_TEXT, NOT_LEADER_TEXT},
     [SERVICE_NO_LEADER] = {503, "no_leader", MAY_RETRY,
-                           PREFIX "no leader is known: add ?stale to read what this member has", NOT_LEADER_TEXT},
+                           PREFIX "no leader is known: add ?stale to read this member's local data", NOT_LEADER_TEXT},
     [SERVICE_LOST] = {503, "lost", MAY_RETRY, PREFIX "the leader changed during the read: try again, or add ?stale",
-                      PREFIX "another leader took over and this was not done: try again"},
+                      PREFIX "the leader changed and the request was not applied: try again"},
     [SERVICE_UNKNOWN] = {504, "unknown", FINAL,
-                         PREFIX "no answer from a quorum in time: add ?stale to read what this member has",
-                         PREFIX "no answer from a quorum in time: it may have been done, or be done yet, or never"},
+                         PREFIX "timed out waiting for a quorum: add ?stale to read this member's local data",
+                         PREFIX "timed out waiting for a quorum: the request may have been applied, may be applied "
+                                "later, or may never be applied"},
     [SERVICE_NO_QUORUM] = {503, "no_quorum", MAY_RETRY,
-                           PREFIX "no quorum answers: add ?stale to read what this member has",
-                           PREFIX "no quorum answers: nothing was changed"},
-    [SERVICE_BUSY] = {429, "busy", MAY_RETRY, PREFIX "too many requests at once: try again",
-                      PREFIX "too many requests at once, nothing was changed: try again"},
+                           PREFIX "no quorum is reachable: add ?stale to read this member's local data",
+                           PREFIX "no quorum is reachable: nothing was changed"},
+    [SERVICE_BUSY] = {429, "busy", MAY_RETRY, PREFIX "too many concurrent requests: try again",
+                      PREFIX "too many concurrent requests, nothing was changed: try again"},
     [SERVICE_NO_SPACE] = {507, "no_space", FINAL, PREFIX "no space left on the disk of this member",
                           PREFIX "no space left on the disk or within -max-db-size: nothing was changed"},
     [SERVICE_STOPPING] = {503, "stopping", MAY_RETRY, PREFIX "this server is stopping",
@@ -124,7 +126,9 @@ static void explain_other_profile(const struct service_stamp *stamp, struct draf
     d->cause = "other_profile";
     d->retry = FINAL;
     bytes_reset(&d->text);
-    bytes_printf(&d->text, PREFIX "member %s leads, and speaks %s to clients: ask for this at its -admin port (on %s)",
+    bytes_printf(&d->text,
+                 PREFIX
+                 "member %s is the leader, and uses the %s profile: send this request to its -admin port (on %s)",
                  stamp->leader, profile_name(stamp->leader_profile), host);
 }
 
@@ -171,7 +175,7 @@ static void explain_quorum(struct exchange *x, struct draft *d)
     for (unsigned i = 0; i < c->count; i++) {
         if (!c->members[i].voter || c->members[i].active)
             continue;
-        bytes_append_text(&reason, named == 0 ? "; no answer from " : ", ");
+        bytes_append_text(&reason, named == 0 ? "; no response from " : ", ");
         bytes_append_text(&d->fields, named == 0 ? "" : ",");
         describe_silence(&c->members[i], &reason, &d->fields);
         named++;
@@ -194,8 +198,8 @@ static void explain_format(struct exchange *x, struct draft *d)
     service_cluster(x->api->node, c);
     set_text(d, PREFIX);
     bytes_printf(&d->text,
-                 "this needs store format %u, which a "
-                 "cluster takes a minute after all its members run a version that knows it: ",
+                 "this needs store format %u; the format upgrade starts a minute after all members run a version that "
+                 "supports it: ",
                  FORMAT_LEAPS);
     for (unsigned i = 0; i < c->count; i++) {
         if (!c->members[i].delays_format)
@@ -204,7 +208,7 @@ static void explain_format(struct exchange *x, struct draft *d)
         named++;
     }
     if (named == 0)
-        bytes_append_text(&d->text, "they do, so try again within a minute");
+        bytes_append_text(&d->text, "all members already do, so try again within a minute");
     free(c);
 }
 

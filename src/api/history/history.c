@@ -200,7 +200,7 @@ static bool take_form(struct exchange *x, struct history_answer *h)
     if (!exchange_flag(x, "previous", &h->query.with_previous))
         return false;
     if (h->is_summary && h->query.with_previous) {
-        answer_invalid(x->request, "a summary has no values: leave out summary or previous");
+        answer_invalid(x->request, "a summary has no values: omit summary or previous");
         return false;
     }
     h->query.with_values = !only_keys && !h->is_summary;
@@ -222,7 +222,7 @@ static bool take_search(struct exchange *x, struct history_answer *h)
     if (!past_take_moment(x, "since", &q->since) || !past_take_moment(x, "until", &q->until))
         return false;
     if (is_backwards(q->since, q->until)) {
-        answer_invalid(x->request, "since is later than until: since names the older end");
+        answer_invalid(x->request, "since is later than until: since must be the start of the range");
         return false;
     }
     if (!filter_query_take_user(x, "user", &h->choice) || !filter_query_take_kinds(x, &h->choice))
@@ -249,7 +249,8 @@ void api_history_get_key(struct exchange *x)
     struct history_answer h;
 
     if (query_has(x->head->query, "prefix")) {
-        answer_invalid(x->request, "/history/KEY takes no prefix: GET /history/?prefix=P has the changes of many keys");
+        answer_invalid(x->request,
+                       "/history/KEY takes no prefix: GET /history/?prefix=P lists the changes of many keys");
         return;
     }
     if (!take_parameters(x, &h) || !exchange_key_of_path(x) || !access_may_key(x, RIGHT_READ, x->key))

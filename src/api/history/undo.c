@@ -118,18 +118,19 @@ static void refuse_changed(struct undo_request *u)
     /* The floor's own changes are kept, but not the state of all keys before them. */
     const bool reaches_before = u->undo.scope == UNDO_REVISION && since > u->x->scratch->result.metadata.floor;
 
-    bytes_printf(&text, "raftd: nothing was undone, as %" PRIu64 " %s changed since revision %" PRIu64 ": ", changed,
-                 changed == 1 ? "key has" : "keys have", since);
+    bytes_printf(&text, "raftd: nothing was undone, as %" PRIu64 " %s changed since revision %" PRIu64 ": ",
+                 changed, changed == 1 ? "key has" : "keys have", since);
     bytes_append(&text, named->items.data, named->size_in_text);
     bytes_append_text(&text, changed > UNDO_IN_TEXT_MAX ? " and more; " : "; ");
     if (u->undo.scope == UNDO_PREFIX)
-        bytes_append_text(&text, "look at a new dry run, or leave out seen");
+        bytes_append_text(&text, "check a new dry run, or omit seen");
     else if (reaches_before)
         bytes_printf(&text, "POST /undo?prefix=P&to=%" PRIu64 " undoes the later changes, too", since - 1);
     else
-        bytes_printf(
-            &text, "the history begins there, and GET /history/?revision=%" PRIu64 "&previous has the values before it",
-            since);
+        bytes_printf(&text,
+                     "the history begins at that revision, and GET /history/?revision=%" PRIu64
+                     "&previous returns the previous values",
+                     since);
     bytes_append_char(&text, '\0');
     bytes_printf(&fields, ",\"changed\":%" PRIu64 ",\"changed_keys\":[", changed);
     bytes_append(&fields, named->items.data, named->items.size);
@@ -162,7 +163,7 @@ static bool make_plan(struct undo_request *u)
         return false;
     }
     if (u->has_unreadable_key) {
-        access_forbid_unnamed(x, RIGHT_READ, "every key that the answer would name");
+        access_forbid_unnamed(x, RIGHT_READ, "every key that the response would list");
         return false;
     }
     if (u->plan.effect.keys[UNDO_CHANGED] > 0) {
@@ -277,11 +278,11 @@ static bool take_prefixes(struct exchange *x, struct filter_query *choice, struc
     if (!past_take_moment(x, "to", &undo->to) || !past_take_revision(x, "seen", &undo->seen))
         return false;
     if (undo->to.kind == MOMENT_PRESENT) {
-        answer_invalid(x->request, "say what to undo: ?revision=N, or ?prefix=P&to=AT with a revision or a time");
+        answer_invalid(x->request, "specify what to undo: ?revision=N, or ?prefix=P&to=AT with a revision or a time");
         return false;
     }
     if (choice->has_all_keys && !all) {
-        answer_invalid(x->request, "name the keys: prefix=P for those that begin with P, or all");
+        answer_invalid(x->request, "specify the keys: prefix=P for keys that begin with P, or all");
         return false;
     }
     undo->scope = UNDO_PREFIX;
@@ -298,11 +299,11 @@ static bool take_diff(struct exchange *x, struct undo_request *u)
     if (!exchange_flag(x, "diff", &has_diff))
         return false;
     if (has_diff && !u->undo.is_dry_run) {
-        answer_invalid(x->request, "diff is for a dry run: add dry-run");
+        answer_invalid(x->request, "diff applies only to a dry run: add dry-run");
         return false;
     }
     if (!has_diff && query_has(x->head->query, "limit")) {
-        answer_invalid(x->request, "limit is for diff: an undo changes all of its keys, or none");
+        answer_invalid(x->request, "limit applies only to diff: an undo changes all of its keys, or none");
         return false;
     }
     u->diff_keys_max = has_diff ? UNDO_DIFF_KEYS_DEFAULT : 0;

@@ -85,7 +85,8 @@ void api_bulk_write(struct exchange *x)
     struct service_bulk *bulk = NULL;
 
     if (x->head->method != METHOD_POST || !is_type_of_lines(x->head->fields.headers[HEADER_CONTENT_TYPE])) {
-        answer_invalid(x->request, "there is no key after /db/. Lines of JSON with a key each are written by " COMMAND);
+        answer_invalid(x->request,
+                       "there is no key after /db/. To write JSON Lines with one key per line, use " COMMAND);
         return;
     }
     service_bulk_open(x->api->node, exchange_origin(x), SERVICE_DEADLINE_MS, &bulk, &x->scratch->result);
@@ -104,5 +105,6 @@ const char *bulk_hint(struct view path)
 {
     if (!ends_with(path, ".jsonl") && !ends_with(path, ".ndjson"))
         return "";
-    return ". curl -T FILE .../db/ writes a file as one key, with its name. This writes a key for each line: " COMMAND;
+    return ". curl -T FILE .../db/ writes a file as one key, named after the file. To write one key per line, "
+           "use: " COMMAND;
 }

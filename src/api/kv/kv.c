@@ -39,7 +39,7 @@ static void answer_read(struct exchange *x)
     if (if_none_match != NULL)
         known = etag_list_match(if_none_match, result->revision);
     if (required == TAG_MALFORMED || known == TAG_MALFORMED) {
-        answer_invalid(x->request, "If-Match and If-None-Match take * or tags in quotes");
+        answer_invalid(x->request, "If-Match and If-None-Match take * or quoted ETags");
     } else if (required == TAG_OTHER) {
         result->code = SERVICE_CONDITION_FAILED;
         refuse_result(x, OPERATION_READ);
@@ -60,7 +60,8 @@ static void wait_for_change(struct exchange *x, struct view time)
     uint64_t revision = 0, ms = 0;
 
     if (tag == NULL || etag_parse(tag, &revision) != 0 || query_time(time, KEY_WAIT_MAX_MS, &ms) != 0) {
-        answer_invalid(x->request, "wait takes a time up to 10m, and If-None-Match: \"N\" (\"0\": no such key)");
+        answer_invalid(x->request,
+                       "wait takes a duration of up to 10m, and requires If-None-Match: \"N\" (\"0\": no such key)");
         return;
     }
     exchange_wait(x, revision, (unsigned)ms, answer_read);
@@ -72,7 +73,7 @@ static void read_past(struct exchange *x)
     struct why why;
 
     if (query_has(x->head->query, "wait"))
-        answer_invalid(x->request, "the past does not change: leave out at or wait");
+        answer_invalid(x->request, "at and wait are mutually exclusive: omit one of them");
     else if (!query_has_only(x->head->query, "at, stale", &why))
         answer_invalid(x->request, "%s", why.text);
     else if (past_take_moment(x, "at", &x->at) && exchange_consistency(x, &consistency))
@@ -88,7 +89,7 @@ void api_kv_get(struct exchange *x)
         return;
     /* Other systems stream changes then, and one value could pass for such a stream. */
     if (watch_is_asked_for(x))
-        answer_invalid(x->request, "a read of one key takes no watch: GET /db/?prefix=KEY&watch streams changes");
+        answer_invalid(x->request, "watch is not supported on a single key: GET /db/?prefix=KEY&watch streams changes");
     else if (query_has(x->head->query, "at"))
         read_past(x);
     else if (text_query(x->head->query, "wait", &time))
@@ -151,7 +152,7 @@ static bool take_ttl(struct exchange *x, uint64_t *ttl_ms)
         return true;
     if (query_time(ttl, RECORD_TTL_MAX_MS, ttl_ms) == 0 && *ttl_ms >= RECORD_TTL_MIN_MS)
         return true;
-    answer_invalid(x->request, "ttl takes a time of 1 s to 9000000000 s, such as ttl=30s, 1.5s, 1h30m or 7d");
+    answer_invalid(x->request, "ttl takes a duration of 1 s to 9000000000 s, such as ttl=30s, 1.5s, 1h30m or 7d");
     return false;
 }
 
@@ -227,7 +228,7 @@ void api_kv_write(struct exchange *x)
     if (exchange_has_condition(x) && !access_may_key(x, RIGHT_READ, x->key)) /* as in etcd */
         return;
     if (etag_write_condition(if_match, if_none_match, &condition, &expected) != 0) {
-        answer_invalid(x->request, "a write takes one of If-Match or If-None-Match, with * or tags \"N\"");
+        answer_invalid(x->request, "a write takes one of If-Match or If-None-Match, with * or ETags \"N\"");
         return;
     }
     if (take_body(x))

@@ -307,7 +307,7 @@ void api_listing_get(struct exchange *x)
     if (!exchange_consistency(x, &consistency))
         return;
     if (query_has(x->head->query, "since")) {
-        answer_invalid(x->request, "since is for a stream of changes: add &watch");
+        answer_invalid(x->request, "since applies only to a watch: add &watch");
         return;
     }
     if (!exchange_limit(x, &query.limit) || !past_take_moment(x, "at", &x->at))

@@ -78,19 +78,20 @@ static bool check_limits(struct exchange *x, const struct lines *lines)
     const size_t size = x->txn_conditions.size + lines->changes.size;
 
     if (lines->count > TXN_LINES_MAX) {
-        answer_invalid(x->request, "a transaction has at most %d lines: POST /db/ writes more, but not at one revision",
+        answer_invalid(x->request,
+                       "a transaction is limited to %d lines: POST /db/ writes more, but not at one revision",
                        TXN_LINES_MAX);
         return false;
     }
     if (lines->count_with_ttl > TXN_TTL_LINES_MAX) {
-        answer_invalid(x->request, "a transaction has at most %d lines with a time to live: POST /db/ writes more",
+        answer_invalid(x->request, "a transaction is limited to %d lines with a TTL: POST /db/ writes more",
                        TXN_TTL_LINES_MAX);
         return false;
     }
     if (size > TXN_BYTES_MAX) {
         answer_error(x->request, 413, "too_large",
-                     "a transaction has at most %d MiB, with %u bytes and the key for each condition and each change: "
-                     "POST /db/ writes more, but not at one revision",
+                     "a transaction is limited to %d MiB, counting %u bytes and the key for each condition and each "
+                     "change: POST /db/ writes more, but not at one revision",
                      TXN_BYTES_MAX_MIB, TXN_STEP_BYTES);
         return false;
     }
@@ -117,7 +118,7 @@ static bool check_keys_differ(struct exchange *x, struct lines *lines)
     qsort_r(places, lines->count, sizeof *places, compare_lines, lines);
     for (unsigned i = 1; i < lines->count; i++) {
         if (view_equal(key_of_line(lines, &places[i - 1]), key_of_line(lines, &places[i]))) {
-            answer_invalid(x->request, "line %" PRIu64 ": its key comes twice: one line takes condition and change",
+            answer_invalid(x->request, "line %" PRIu64 ": duplicate key: put the condition and the change in one line",
                            places[i].line);
             return false;
         }
@@ -260,7 +261,8 @@ static bool may_read_failed_keys(struct exchange *x)
 static void refuse_changed_prefix(struct exchange *x)
 {
     answer_error(x->request, 409, "changed",
-                 "nothing was changed, as a key of the prefix has been written since revision %" PRIu64, x->txn_seen);
+                 "nothing was changed, because a key with the prefix has been written since revision %" PRIu64,
+                 x->txn_seen);
 }
 
 /* 412, with the keys whose conditions did not hold. Only the first read has to ask a quorum. */
@@ -357,8 +359,8 @@ static bool take_condition_on_prefix(struct exchange *x)
     const struct view query = x->head->query;
 
     if (query_has(query, "prefix") != query_has(query, "seen")) {
-        answer_invalid(x->request,
-                       "prefix and seen go together: no key of that prefix may be newer than revision seen");
+        answer_invalid(x->request, "prefix and seen must be used together: they require that no key with the prefix is "
+                                   "newer than revision seen");
         return false;
     }
     if (query_number(query, "seen", JSON_NUMBER_MAX, &x->txn_seen) != 0) {
@@ -436,7 +438,7 @@ void api_txn_delete_prefix(struct exchange *x)
     if (!access_may(x, RIGHT_WRITE, x->key))
         return;
     if (x->key.size == 0 && !all)
-        answer_invalid(x->request, "name a key after /db/, or ?prefix=P for the keys that begin with P, or ?all");
+        answer_invalid(x->request, "specify a key after /db/, or ?prefix=P for the keys that begin with P, or ?all");
     else if (body_is_announced(x)) /* "curl -d dry-run" must not delete */
         answer_invalid(x->request, "DELETE /db/ takes no body: parameters follow the ?");
     else if (dry_run)

@@ -73,8 +73,8 @@ static void refuse_as_gone(struct exchange *x)
     result->metadata = feed_reach(&x->api->watches.feed).metadata;
     result->code = SERVICE_GONE;
     snprintf(result->text, sizeof result->text,
-             "the history does not have all changes after revision %" PRIu64 ", since its floor is revision %" PRIu64
-             ": ask again without since",
+             "the history does not contain all changes after revision %" PRIu64
+             ", because the compact revision is %" PRIu64 ": retry without since",
              x->watch_since, result->metadata.floor);
     refuse_result(x, OPERATION_READ);
 }
@@ -106,7 +106,7 @@ static void after_confirmation(struct exchange *x)
     if (lacks_revision(x)) {
         answer_error(x->request, 410, "gone",
                      "this cluster has not reached revision %" PRIu64
-                     ", which may be that of an earlier cluster: ask again without since",
+                     ", which may belong to an earlier cluster: retry without since",
                      x->watch_since);
         return;
     }

@@ -27,16 +27,17 @@ static void append_raft(struct bytes *out, const struct service_status *s)
 
     metric_family(out, "raftd_build_info", "gauge", "The running version; always 1.");
     bytes_printf(out, "raftd_build_info{version=\"%s\"} 1\n", s->version);
-    metric_family(out, "raftd_role", "gauge", "The role of this member: 1 for its own, 0 for the others.");
+    metric_family(out, "raftd_role", "gauge",
+                  "The role of this member: 1 for the current role, 0 for the other roles.");
     for (size_t i = 0; i < sizeof roles / sizeof roles[0]; i++)
         bytes_printf(out, "raftd_role{role=\"%s\"} %d\n", roles[i], strcmp(s->role, roles[i]) == 0);
-    metric_gauge(out, "etcd_server_is_leader", strcmp(s->role, "leader") == 0, "Whether this member leads.");
+    metric_gauge(out, "etcd_server_is_leader", strcmp(s->role, "leader") == 0, "Whether this member is the leader.");
     metric_gauge(out, "raftd_has_leader", s->leader != 0, "Whether a leader is known.");
     metric_gauge(out, "etcd_server_has_leader", s->leader != 0, "Whether a leader is known.");
     metric_gauge(out, "raftd_term", s->term, "The current term.");
     metric_counter(out, "raftd_elections_total", s->counters.elections, "Elections that this member started.");
-    metric_counter(out, "raftd_leader_changes_total", s->counters.leader_changes, "Changes of the leader.");
-    metric_counter(out, "etcd_server_leader_changes_seen_total", s->counters.leader_changes, "Changes of the leader.");
+    metric_counter(out, "raftd_leader_changes_total", s->counters.leader_changes, "Leader changes.");
+    metric_counter(out, "etcd_server_leader_changes_seen_total", s->counters.leader_changes, "Leader changes.");
 }
 
 static void append_proposals(struct bytes *out, const struct service_status *s)
@@ -46,13 +47,14 @@ static void append_proposals(struct bytes *out, const struct service_status *s)
     metric_gauge(out, "raftd_applied_index", s->applied, "The last log index applied to the store.");
     metric_gauge(out, "etcd_server_proposals_applied_total", s->applied, "The last log index applied to the store.");
     metric_gauge(out, "raftd_requests_waiting", s->requests_waiting,
-                 "Requests that wait for an answer of the cluster.");
-    metric_gauge(out, "etcd_server_proposals_pending", s->writes_waiting, "Writes that wait for their entries.");
+                 "Requests waiting for a response from the cluster.");
+    metric_gauge(out, "etcd_server_proposals_pending", s->writes_waiting,
+                 "Writes waiting for their log entries to be applied.");
     metric_counter(out, "raftd_proposals_total", s->counters.proposals, "Entries that clients proposed here.");
     metric_counter(out, "raftd_proposals_lost_total", s->counters.proposals_lost,
                    "Proposals replaced by an entry of another leader.");
     metric_counter(out, "etcd_server_proposals_failed_total", s->counters.writes_failed,
-                   "Writes that found no leader, were lost, timed out, or were given up by their clients.");
+                   "Writes that found no leader, were lost, timed out, or were cancelled by their clients.");
     metric_counter(out, "raftd_reads_total", s->counters.reads, "Linearizable reads.");
     metric_counter(out, "raftd_apply_batches_total", s->counters.batches_applied, "Batches applied to the store.");
 }
@@ -62,36 +64,36 @@ static void append_log(struct bytes *out, const struct service_status *s)
     metric_gauge(out, "raftd_durable_index", s->durable, "The last log index on this member's disk.");
     metric_gauge(out, "raftd_log_first_index", s->log_first, "The first log index kept.");
     metric_gauge(out, "raftd_log_last_index", s->log_last, "The last log index.");
-    metric_gauge(out, "raftd_log_file_bytes", s->log_file, "Size of the log's file.");
+    metric_gauge(out, "raftd_log_file_bytes", s->log_file, "Size of the log file.");
     metric_counter(out, "raftd_log_writes_total", s->counters.writes_to_disk, "Transactions written to the log.");
     metric_counter(out, "raftd_log_entries_written_total", s->counters.entries_written, "Entries written to the log.");
     metric_durations(out, "raftd_log_sync_duration_seconds", &s->counters.log_syncs, &histogram_own_scale,
-                     "Time of a write to the log, with its flush.");
+                     "Latency of log writes, including the flush.");
     metric_durations(out, "etcd_disk_wal_fsync_duration_seconds", &s->counters.log_syncs_for_etcd,
-                     &histogram_disk_scale, "Time of a write to the log, with its flush.");
+                     &histogram_disk_scale, "Latency of log writes, including the flush.");
 }
 
 static void append_store(struct bytes *out, const struct service_status *s)
 {
     metric_gauge(out, "raftd_store_keys", s->keys, "Keys in the store.");
-    metric_gauge(out, "raftd_expiring_keys", s->countdowns, "Keys with a time to live; counted only by the leader.");
+    metric_gauge(out, "raftd_expiring_keys", s->countdowns, "Keys with a TTL; counted only by the leader.");
     metric_gauge(out, "raftd_scans", s->scans, "Open listings; each prevents the reuse of old pages of the store.");
     metric_family(out, "raftd_oldest_scan_seconds", "gauge", "Age of the oldest open listing.");
     bytes_printf(out, "raftd_oldest_scan_seconds %.3f\n", (double)s->oldest_scan_ms / 1000);
     metric_gauge(out, "raftd_store_used_bytes", s->store_used, "Bytes of the store in use, without the history.");
-    metric_gauge(out, "raftd_store_file_bytes", s->store_file, "Size of the store's file.");
+    metric_gauge(out, "raftd_store_file_bytes", s->store_file, "Size of the store file.");
     metric_gauge(out, "raftd_store_max_bytes", s->store_max, "Maximum size of the store: -max-db-size.");
     /* etcd's rules divide the size by the quota to see how near the refusal of writes is. The
      * history and free pages give way to keys, so with the file's size they would warn in vain. */
     metric_gauge(out, "etcd_mvcc_db_total_size_in_bytes", s->store_used,
                  "Bytes of the store that count against the quota: without the history and free pages.");
     metric_gauge(out, "etcd_server_quota_backend_bytes", s->store_quota,
-                 "The size at which writes are refused: -max-db-size without its reserve.");
+                 "Size at which writes are rejected: -max-db-size minus the reserved space.");
     metric_durations(out, "etcd_disk_backend_commit_duration_seconds", &s->counters.store_commits,
-                     &histogram_disk_scale, "Time of a commit of the store, with its flushes.");
+                     &histogram_disk_scale, "Latency of store commits, including flushes.");
     if (s->disk_size != 0) {
         metric_gauge(out, "raftd_disk_free_bytes", s->disk_free, "Space that raftd can use on the disk of DATADIR.");
-        metric_gauge(out, "raftd_disk_size_bytes", s->disk_size, "Size of that file system.");
+        metric_gauge(out, "raftd_disk_size_bytes", s->disk_size, "Size of the file system that contains DATADIR.");
     }
 }
 
@@ -100,21 +102,22 @@ static void append_integrity(struct bytes *out, const struct service_status *s)
     /* Prometheus stores floating-point numbers, which hold so many bits of the hash exactly. */
     metric_gauge(out, "raftd_map_hash", s->store_hash & ((UINT64_C(1) << 52) - 1),
                  "The lower 52 bits of the store's hash: equal on members that have applied the same entries.");
-    metric_gauge(out, "raftd_map_hash_index", s->store_hash_index, "The log index that the hash belongs to.");
+    metric_gauge(out, "raftd_map_hash_index", s->store_hash_index,
+                 "The log index at which the store hash was computed.");
     metric_gauge(out, "raftd_map_trusted", !s->store_quarantined,
-                 "Whether the store is in use: 0 if it is quarantined, because it is damaged or differs.");
+                 "Whether the store is in use: 0 if it is quarantined, because it is corrupt or has diverged.");
     metric_counter(out, "raftd_map_records_scrubbed_total", s->records_scrubbed, "Records checked by the scrubber.");
     metric_counter(out, "raftd_map_scrubs_total", s->scrub_passes, "Passes of the scrubber over all records.");
     metric_counter(out, "raftd_map_records_damaged_total", s->records_damaged,
-                   "Damaged records found by the scrubber.");
+                   "Corrupt records found by the scrubber.");
 }
 
 static void append_history(struct bytes *out, const struct service_status *s)
 {
     metric_gauge(out, "raftd_history_floor", s->history_floor,
-                 "The least revision that can be read; 0 before the changeover.");
+                 "The compact revision: the oldest readable revision; 0 before the format upgrade.");
     metric_gauge(out, "raftd_history_floor_timestamp_seconds", s->history_floor_ms / 1000,
-                 "How far the history reaches back, as Unix time; 0 if to the beginning of the cluster.");
+                 "Start of the retained history, as Unix time; 0 if it is complete since the cluster was created.");
     metric_gauge(out, "raftd_history_bytes", s->history_bytes, "Size of the history, as -history-size counts it.");
 }
 
@@ -122,10 +125,11 @@ static void append_backups(struct bytes *out, const struct service_backups *b)
 {
     if (b->every_ms == 0)
         return;
-    metric_gauge(out, "raftd_backups", b->count, "Scheduled backups that this member has.");
-    metric_gauge(out, "raftd_backup_interval_seconds", b->every_ms / 1000, "Time between two of them: -backup-every.");
+    metric_gauge(out, "raftd_backups", b->count, "Scheduled backups stored on this member.");
+    metric_gauge(out, "raftd_backup_interval_seconds", b->every_ms / 1000,
+                 "Interval between scheduled backups: -backup-every.");
     metric_gauge(out, "raftd_backup_age_seconds", b->checked_ms / 1000,
-                 "Time since the newest was made, or was found to have what the store has.");
+                 "Time since the newest scheduled backup was written or was confirmed to be up to date.");
     metric_counter(out, "raftd_backup_failures_total", b->failures, "Scheduled backups that have failed.");
     metric_counter(out, "raftd_backup_command_failures_total", b->command_failures,
                    "Runs of -backup-command that have failed.");
@@ -136,7 +140,8 @@ static void append_conditions(struct bytes *out, struct node *node)
     struct conditions *all = xmalloc(sizeof *all);
 
     service_conditions(node, all);
-    metric_family(out, "raftd_condition", "gauge", "Whether this member has that trouble; /status has the message.");
+    metric_family(out, "raftd_condition", "gauge",
+                  "Whether the condition is active on this member; /status shows the message.");
     for (enum condition c = 0; c < CONDITIONS; c++)
         bytes_printf(out, "raftd_condition{code=\"%s\",severity=\"%s\"} %d\n", condition_kinds[c].code,
                      condition_severity(c), condition_holds(all, c));
@@ -185,9 +190,9 @@ static void append_members(struct bytes *out, struct node *node)
         const char *help;
     } gauges[] = {
         {"raftd_member_match_index", match_index, "The last log index known to be on that member's disk."},
-        {"raftd_member_lag", lag, "Entries that the member is behind."},
-        {"raftd_member_active", is_active, "Whether the member has answered recently."},
-        {"raftd_member_last_contact_seconds", last_contact_s, "Time since its last answer."},
+        {"raftd_member_lag", lag, "Replication lag of the member, in log entries."},
+        {"raftd_member_active", is_active, "Whether the member has responded recently."},
+        {"raftd_member_last_contact_seconds", last_contact_s, "Time since the member last responded."},
         {"raftd_member_map_agrees", store_agrees, "Whether the member's store equals the leader's."},
         {"raftd_member_users_agree", users_agree, "Whether the member has the same -users as the leader."},
     };
@@ -216,8 +221,9 @@ static void append_traffic(struct bytes *out, const struct counters *c)
     metric_counter(out, "raftd_messages_received_total", c->messages_received, "Messages received from other members.");
     metric_counter(out, "raftd_peers_refused_total", c->peers_refused, "Connections refused on the peer port.");
     metric_counter(out, "raftd_peer_sent_bytes_total", c->bytes_sent, "Payload sent to other members.");
-    metric_counter(out, "raftd_peer_received_bytes_total", c->bytes_received, "Payload received from them.");
-    metric_counter(out, "raftd_snapshots_sent_total", c->snapshots_sent, "Snapshots that a member got completely.");
+    metric_counter(out, "raftd_peer_received_bytes_total", c->bytes_received, "Payload received from other members.");
+    metric_counter(out, "raftd_snapshots_sent_total", c->snapshots_sent,
+                   "Snapshots transferred completely to a member.");
 }
 
 static uint64_t bytes_sent(const struct peer_counters *c)
@@ -250,7 +256,8 @@ static void append_peers(struct bytes *out, struct node *node)
     } counters[] = {
         {"etcd_network_peer_sent_bytes_total", "To", bytes_sent, "Payload sent to that member."},
         {"etcd_network_peer_received_bytes_total", "From", bytes_received, "Payload received from that member."},
-        {"etcd_network_peer_sent_failures_total", "To", sends_failed, "Messages that could not be sent to it."},
+        {"etcd_network_peer_sent_failures_total", "To", sends_failed,
+         "Messages that could not be sent to that member."},
     };
     static const char round_trips[] = "etcd_network_peer_round_trip_time_seconds";
     struct service_peer *peers = xcalloc(RAFT_MEMBERS_MAX, sizeof *peers);
@@ -262,7 +269,7 @@ static void append_peers(struct bytes *out, struct node *node)
             metric_sample(out, counters[c].name, peer_label(counters[c].label, peers[i].id).text,
                           counters[c].value_of(&peers[i].counters));
     }
-    metric_family(out, round_trips, "histogram", "Round trip to that member, as TCP has measured it.");
+    metric_family(out, round_trips, "histogram", "Round-trip time to that member, as measured by TCP.");
     for (unsigned i = 0; i < count; i++)
         metric_histogram(out, round_trips, peer_label("To", peers[i].id).text, &peers[i].counters.round_trips,
                          &histogram_network_scale);
@@ -278,17 +285,18 @@ static void append_connections(struct bytes *out, struct api_context *api)
 
     if (expiry_s != 0)
         metric_gauge(out, "raftd_tls_certificate_expiry_timestamp_seconds", (uint64_t)expiry_s,
-                     "When the certificate for clients ends, as Unix time.");
-    metric_gauge(out, "raftd_http_threads", h->worker_count, "Threads for requests that may have to wait: -threads.");
+                     "Expiry of the server's TLS certificate, as Unix time.");
+    metric_gauge(out, "raftd_http_threads", h->worker_count, "Threads for blocking requests: -threads.");
     metric_gauge(out, "raftd_http_connections", atomic_load(&h->busy_workers),
                  "Client connections that occupy a thread.");
     metric_gauge(out, "raftd_http_clients", atomic_load(&h->clients), "Client connections.");
-    metric_gauge(out, "raftd_watches", atomic_load(&api->watches.count), "Open streams of changes.");
+    metric_gauge(out, "raftd_watches", atomic_load(&api->watches.count), "Open watches.");
     metric_counter(out, "raftd_http_connections_cut_total", atomic_load(&h->cut),
-                   "Connections closed because they were too slow, or idle while descriptors were short.");
+                   "Connections closed because they were too slow, or idle while file descriptors were scarce.");
     metric_gauge(out, "raftd_request_memory_bytes", atomic_load(&h->memory.used_bytes),
-                 "Memory reserved by large requests and replies.");
-    metric_gauge(out, "raftd_request_memory_limit_bytes", h->memory.limit_bytes, "Their budget: -max-request-memory.");
+                 "Memory reserved by large requests and responses.");
+    metric_gauge(out, "raftd_request_memory_limit_bytes", h->memory.limit_bytes,
+                 "Memory limit for large requests and responses: -max-request-memory.");
     metric_gauge(out, "raftd_request_memory_waiting", atomic_load(&h->memory.waiting),
                  "Requests that wait for memory.");
     metric_counter(out, "raftd_request_memory_refusals_total", atomic_load(&h->memory.refused),
@@ -338,7 +346,8 @@ static void append_process(struct bytes *out, int64_t started_s)
     metric_gauge(out, "process_open_fds", open_descriptors(), "Open file descriptors.");
     metric_gauge(out, "process_max_fds", (uint64_t)limit.rlim_cur, "Maximum number of open file descriptors.");
     metric_gauge(out, "process_start_time_seconds", (uint64_t)started_s, "When the HTTP server started, as Unix time.");
-    metric_counter(out, "raftd_log_lines_dropped_total", logger_dropped(), "Lines that stderr did not take in time.");
+    metric_counter(out, "raftd_log_lines_dropped_total", logger_dropped(),
+                   "Log lines dropped because stderr was blocked.");
 }
 
 void api_metrics_get(struct exchange *x)

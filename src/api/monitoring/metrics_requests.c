@@ -93,14 +93,13 @@ static void append_by_type(struct bytes *out, const struct counts *counts)
         const char *help;
     } families[] = {
         {"raftd_calls_total", "counter", append_outcomes,
-         "Requests of both APIs that have ended, also without their client."},
+         "Finished requests of both APIs, including requests whose client disconnected."},
         {"raftd_slow_calls_total", "counter", append_slow, "Requests that took at least -slow-request."},
         {"raftd_call_duration_seconds", "histogram", append_durations,
-         "Time of a request, until its answer is sent or its client has gone."},
-        {"raftd_call_phase_seconds_total", "counter", append_phases, "Time of requests, by what they waited for."},
-        {"grpc_server_started_total", "counter", append_started, "Calls of etcd's API that have begun."},
-        {"grpc_server_handled_total", "counter", append_handled,
-         "Calls of etcd's API that have ended, by their status."},
+         "Request latency, until the response is sent or the client disconnects."},
+        {"raftd_call_phase_seconds_total", "counter", append_phases, "Time spent in requests, by phase."},
+        {"grpc_server_started_total", "counter", append_started, "etcd API calls started."},
+        {"grpc_server_handled_total", "counter", append_handled, "etcd API calls completed, by status."},
         {"grpc_server_handling_seconds", "histogram", append_handling, "Time from a request to its response."},
     };
 
@@ -115,7 +114,7 @@ static void append_answers(struct bytes *out, const struct method_counts rows[ME
 {
     static const char name[] = "raftd_http_requests_total";
 
-    metric_family(out, name, "counter", "Requests answered.");
+    metric_family(out, name, "counter", "HTTP requests completed.");
     for (unsigned method = 0; method < METHODS; method++)
         for (unsigned status_class = 0; status_class < STATUS_CLASSES; status_class++)
             if (rows[method].answers[status_class] > 0)
@@ -128,7 +127,7 @@ static void append_method_durations(struct bytes *out, const struct method_count
     static const char name[] = "raftd_http_method_duration_seconds";
     struct histogram all = {.sum_us = 0};
 
-    metric_family(out, name, "histogram", "Time of a request, by its method.");
+    metric_family(out, name, "histogram", "HTTP request latency, by method.");
     for (unsigned method = 0; method < METHODS; method++) {
         histogram_add(&all, &rows[method].durations);
         if (rows[method].durations.sum_us > 0)
@@ -136,7 +135,7 @@ static void append_method_durations(struct bytes *out, const struct method_count
                              &rows[method].durations, &histogram_own_scale);
     }
     metric_durations(out, "raftd_http_request_duration_seconds", &all, &histogram_own_scale,
-                     "Time from a request's head to its answer's end.");
+                     "HTTP request latency, from the request headers to the end of the response.");
 }
 
 void metrics_append_requests(struct bytes *out, const struct counts *counts)
@@ -145,7 +144,7 @@ void metrics_append_requests(struct bytes *out, const struct counts *counts)
     append_answers(out, counts->by_method);
     append_method_durations(out, counts->by_method);
     metric_counter(out, "etcd_network_client_grpc_received_bytes_total", counts->message_bytes_in,
-                   "Requests of etcd's API, as protobuf.");
+                   "Size of etcd API requests, encoded as protobuf.");
     metric_counter(out, "etcd_network_client_grpc_sent_bytes_total", atomic_load(&counts->message_bytes_out),
-                   "Responses of etcd's API, as protobuf.");
+                   "Size of etcd API responses, encoded as protobuf.");
 }

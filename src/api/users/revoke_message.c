@@ -83,15 +83,16 @@ static bool explain_missing(struct node *node, const struct auth_record *user, c
 
     if (is_of_role) {
         bytes_printf(out,
-                     " has %.*s: take the role from it with etcdctl user revoke-role, or the right from the role "
-                     "with etcdctl role revoke-permission",
+                     " has %.*s: revoke the role with etcdctl user revoke-role, or the role's permission with etcdctl "
+                     "role revoke-permission",
                      (int)giver.size, (const char *)giver.data);
     } else {
         bytes_append_text(out, " does not have ");
         rights_text_append(out, missing);
         if (name_giver(user->permissions, missing, &giver))
-            bytes_printf(out, " as such, but %.*s: revoke that, and grant what it is to keep", (int)giver.size,
-                         (const char *)giver.data);
+            bytes_printf(out,
+                         " exactly, but has %.*s: revoke that permission, and grant the part that the user should keep",
+                         (int)giver.size, (const char *)giver.data);
     }
     bytes_clear(&giver);
     return is_of_role;

@@ -84,8 +84,8 @@ static int refuse_word(struct view word, struct why *why)
     for (size_t at = 0; at < MIN(word.size, USERS_WORD_SHOWN_BYTES); at++)
         bytes_append_char(&shown, word.data[at] > ' ' && word.data[at] <= '~' ? (char)word.data[at] : '?');
     why_set(why, 0,
-            "%.*s is no right: write read:PREFIX, write:PREFIX, read, write or admin; a prefix has 1 to %d bytes, "
-            "with %%20 for a blank, %%2C for a comma and %%25 for %%",
+            "%.*s is not a valid permission: use read:PREFIX, write:PREFIX, read, write or admin; a prefix has 1 to %d "
+            "bytes, with %%20 for a space, %%2C for a comma and %%25 for %%",
             (int)shown.size, (const char *)shown.data, COMMAND_KEY_MAX);
     bytes_clear(&shown);
     return ERR_INVALID;
@@ -109,11 +109,11 @@ static int parse_word(struct view word, struct bytes *roles, struct bytes *permi
     if (!right_parse(word, &right, buffer, &prefix))
         return refuse_word(word, why);
     if (doubt != NULL)
-        return why_set(why, ERR_INVALID, "a right has a prefix, in which %s: %s", doubt->cause, doubt->remedy);
+        return why_set(why, ERR_INVALID, "suspicious permission prefix (%s): %s", doubt->cause, doubt->remedy);
     /* It would pass for a prefix, and so give or take other keys than the list has shown. */
     if (memmem(word.data, word.size, ":[", 2) != NULL)
         return why_set(why, ERR_INVALID,
-                       "only a role has single keys and ranges: use etcdctl role grant-permission or "
+                       "single keys and ranges can only be granted to roles: use etcdctl role grant-permission or "
                        "revoke-permission, or write %%5B for a bracket in a prefix");
     switch (right) {
     case RIGHT_STATUS:

@@ -69,7 +69,7 @@ static bool is_not_of_file(struct exchange *x, const struct user_request *r)
     if (users_source_of(x->api->users, view_of_text(r->name)) != USER_OF_FILE)
         return true;
     answer_add_cause(x->request, "user_of_file");
-    refuse_conflict(x, "%s is a user of the file of -users: change its line there, at every member", r->shown.text);
+    refuse_conflict(x, "%s is defined in the users file: edit that file on every member", r->shown.text);
     return false;
 }
 
@@ -208,7 +208,7 @@ static bool ends_token_of_sender(struct exchange *x, const struct user_request *
 static void end_rotation(struct exchange *x, const struct user_request *r, enum auth_change_kind kind)
 {
     if (!r->force && ends_token_of_sender(x, r))
-        refuse_lockout(x, r->finish ? "send it with the new token" : "send it with the old token");
+        refuse_lockout(x, r->finish ? "send the request with the new token" : "send the request with the old token");
     else
         commit_and_answer(x, r, kind);
 }
@@ -274,7 +274,7 @@ static bool may_switch_on(struct exchange *x, const struct user_request *r)
     if (r->force || users_auth_enabled(x->api->users) ||
         users_would_administer(x->api->users, credentials, http_request_certificate(x->request)))
         return true;
-    refuse_lockout(x, "send it with the token or the certificate of a user that has the right admin");
+    refuse_lockout(x, "send the request with the token or certificate of a user with the admin permission");
     return false;
 }
 
@@ -282,7 +282,8 @@ static bool may_switch_off(struct exchange *x)
 {
     if (!users_have_file(x->api->users))
         return true;
-    refuse_conflict(x, "the file of -users keeps checks on: first restart the members without that option");
+    refuse_conflict(
+        x, "authentication cannot be disabled while a users file is in use: first restart the members without -users");
     return false;
 }
 
@@ -301,12 +302,12 @@ static const char *outlook_of(const struct exchange *x, const struct user_reques
         return "Every client will need credentials, and the users imported from etcd can log in with their old "
                "passwords.";
     if (r->on && users_auth_enabled(x->api->users))
-        return "Clients are checked already, and will be so with or without a file of users.";
+        return "Authentication is already enabled, and will stay enabled with or without a users file.";
     if (r->on)
-        return "Every client will need the token, password or certificate of a user, at once.";
+        return "Every client will immediately need a user's token, password or certificate.";
     if (!users_auth_enabled(x->api->users))
-        return "Nobody is checked as it is.";
-    return "Every client that gets in may read and change everything then. The users are kept.";
+        return "Authentication is already disabled.";
+    return "Every client that can connect will be able to read and change everything. The users are kept.";
 }
 
 static void switch_checks(struct exchange *x, const struct user_request *r)

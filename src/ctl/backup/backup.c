@@ -145,7 +145,7 @@ static struct http_request request_into(struct draft *draft, const struct ctl *c
 static void warn_of_missing_users(const struct ctl *ctl, const char *target)
 {
     if (ctl->client.answer.leaves_out_users)
-        warnx("%s has the keys alone: users, roles and limits are only in a backup that an administrator makes "
+        warnx("%s contains only keys: to include users, roles and rate limits, take the backup as an administrator and "
               "without -lines",
               target);
 }
@@ -167,7 +167,7 @@ static void save_present(struct ctl *ctl, const char *target)
     }
     if (!draft_is_whole(&draft, &ctl->args)) {
         unlink(draft.path);
-        errx(EXIT_NOT_APPLIED, "the backup broke off or is damaged: %s stays as it was", target);
+        errx(EXIT_NOT_APPLIED, "the backup is incomplete or corrupt: %s is unchanged", target);
     }
     draft_commit(&draft, target);
     warn_of_missing_users(ctl, target);
@@ -194,8 +194,8 @@ static bool fetch(struct ctl *ctl, const json_t *backup, const char *target)
     }
     fclose(draft.file);
     unlink(draft.path);
-    warnx("the backup of revision %ld at %s is passed over: %s", field_number(backup, "revision"),
-          field_text(backup, "client"), answer->status == HTTP_OK ? "it broke off or is damaged" : answer->why.text);
+    warnx("the backup of revision %ld at %s is skipped: %s", field_number(backup, "revision"),
+          field_text(backup, "client"), answer->status == HTTP_OK ? "it is incomplete or corrupt" : answer->why.text);
     return false;
 }
 
@@ -216,7 +216,7 @@ static int save_scheduled(struct ctl *ctl, const char *target)
     json_auto_t *backups = scheduled_find(ctl);
 
     if (json_array_size(backups) == 0) {
-        warnx("the members have no such backup: raftctl backup -list shows what they have");
+        warnx("the members have no such backup: raftctl backup -list shows the available backups");
         return EXIT_UNMET;
     }
     for (size_t i = 0; i < json_array_size(backups); i++) {
@@ -225,7 +225,7 @@ static int save_scheduled(struct ctl *ctl, const char *target)
             return EXIT_DONE;
         }
     }
-    warnx("no such backup has arrived whole: %s stays as it was", target);
+    warnx("no matching backup could be downloaded completely: %s is unchanged", target);
     return EXIT_NOT_APPLIED;
 }
 

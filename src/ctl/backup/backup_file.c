@@ -78,7 +78,7 @@ void backup_file_open(struct backup_file *f, const char *path, struct view prefi
     *f = (struct backup_file){.prefix = prefix, .leases.limit = BYTES_NO_LIMIT};
     spool_open_file(&f->spool, path);
     if (begins_with_pair(&f->spool))
-        errx(EXIT_REFUSED, "%s is no backup, but has keys: raftctl import writes them", f->spool.name);
+        errx(EXIT_REFUSED, "%s contains keys but is not a backup: use raftctl import", f->spool.name);
     check(f, use);
     spool_map(&f->spool);
     if (count_leases(f) > 0)

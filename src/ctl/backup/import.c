@@ -42,7 +42,7 @@ static uint64_t check_file(struct spool *file)
     struct progress progress = {.label = "checking", .unit = PROGRESS_BYTES};
 
     if (is_backup(file))
-        errx(EXIT_REFUSED, "%s is a backup: raftctl restore replaces all keys by it", file->name);
+        errx(EXIT_REFUSED, "%s is a backup: use raftctl restore to replace all keys with its contents", file->name);
     struct reader *lines = spool_reader(file);
     while (read_pair(lines))
         progress_note(&progress, (struct progress_count){lines->offset, file->content.size});

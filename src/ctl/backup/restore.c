@@ -59,7 +59,7 @@ static struct content ask_for_present(struct client *client)
     const struct content present = content_of_status(client);
 
     if (present.cluster == 0)
-        errx(EXIT_NOT_APPLIED, "%s is in no cluster yet", client->options.servers[client->current]);
+        errx(EXIT_NOT_APPLIED, "%s has not joined a cluster yet", client->options.servers[client->current]);
     return present;
 }
 
@@ -71,13 +71,13 @@ static void print_plan(const struct arguments *args, struct content backup, stru
                present.cluster, present.keys, backup.cluster, backup.keys);
         return;
     }
-    printf("Cluster %" PRIu64 " has %s. A restore replaces all by the backup's %s.\n", present.cluster,
+    printf("Cluster %" PRIu64 " has %s. A restore replaces all keys with the backup's %s.\n", present.cluster,
            output_keys(present.keys).text, output_keys(backup.keys).text);
     if (backup.cluster != 0 && backup.cluster != present.cluster)
-        printf("The backup is of another cluster, %" PRIu64 ".\n", backup.cluster);
+        printf("The backup is from another cluster, %" PRIu64 ".\n", backup.cluster);
     if (backup.has_users)
-        puts("The cluster's users stay as they are: only raftd restore takes those of the backup.");
-    puts("It also ends the history, so it cannot be undone.");
+        puts("The cluster's users are not changed: only raftd restore restores the backup's users.");
+    puts("A restore also discards the history, so it cannot be undone.");
 }
 
 /* The id binds the restore to the cluster that was shown, whichever server gets it. */
@@ -94,7 +94,9 @@ static void send_backup(struct client *client, const struct spool *file, uint64_
     const enum outcome outcome = client_ask(client, &r);
     progress_end(&progress);
     if (outcome == OUTCOME_UNKNOWN)
-        errx(EXIT_UNKNOWN, "the outcome is unknown: %s; after a restore, raftctl info shows a history that begins then",
+        errx(EXIT_UNKNOWN,
+             "the outcome is unknown: %s; if the restore succeeded, raftctl info shows that the history begins at the "
+             "restore",
              client->answer.why.text);
     if (outcome != OUTCOME_DONE)
         client_exit(client, outcome);
@@ -152,7 +154,7 @@ static void describe_backup(struct ctl *ctl, const struct backup_file *file, con
         printf(", as of revision %" PRIu64, file->revision);
     puts(".");
     if (is_foreign)
-        printf("It is of another cluster, %" PRIu64 ".\n", file->cluster);
+        printf("It is from another cluster, %" PRIu64 ".\n", file->cluster);
     if (is_foreign && present.keys == 0)
         explain_users(file, ctl->args.operands[0]);
 }
@@ -171,7 +173,7 @@ int run_restore_part(struct ctl *ctl)
 
     backup_file_open(&file, ctl->args.operands[0], view_of(prefix.decoded, prefix.decoded_size), BACKUP_TO_RESTORE);
     if (file.keys_of_prefix == 0) /* it would only delete, and is probably the wrong backup */
-        errx(EXIT_UNMET, "nothing was changed: %s has no such keys; raftctl ls -from FILE shows those that it has",
+        errx(EXIT_UNMET, "nothing was changed: %s has no such keys; raftctl ls -from FILE lists its keys",
              file.spool.name);
     if (!ctl->args.json)
         describe_backup(ctl, &file, &prefix);

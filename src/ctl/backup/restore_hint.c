@@ -24,7 +24,7 @@ static void print_commands(const struct arguments *args, const char *before, con
 {
     struct bytes text = {.limit = BYTES_NO_LIMIT};
 
-    bytes_append_text(&text, "A scheduled backup may have these keys. To fetch it, and to bring them back:\n");
+    bytes_append_text(&text, "A scheduled backup may contain these keys. To download it and restore them:\n");
     bytes_printf(&text, "  %s backup -before ", args->invocation);
     shell_quote(&text, before);
     end_command(&text, before);
@@ -36,8 +36,8 @@ static void print_commands(const struct arguments *args, const char *before, con
     if (count == 0) {
         bytes_printf(&text, "  %s restore -prefix PREFIX", args->invocation);
         end_command(&text, before);
-        bytes_append_text(&text, "Put in the PREFIX of the keys, which is not known any more. With -all -dry-run in "
-                                 "its place, restore shows all keys that differ.\n");
+        bytes_append_text(&text, "Replace PREFIX with the prefix of the keys, which is no longer known. With -all "
+                                 "-dry-run instead of -prefix, restore shows all keys that differ.\n");
     }
     fwrite(text.data, 1, text.size, stderr);
     bytes_clear(&text);

@@ -57,12 +57,12 @@ static bool ask(struct search *s, struct member_address server)
 
     client_ask_member(client, server, &s->get);
     if (client->answer.status == HTTP_NOT_FOUND)
-        http_fail(&client->answer, CONTACT_UNFIT, "it makes no scheduled backups before raftd 0.4.0");
+        http_fail(&client->answer, CONTACT_UNFIT, "scheduled backups require raftd 0.4.0 or later");
     if (client->answer.status != HTTP_OK)
         return false;
     json_auto_t *answer = fields_parse(&client->body);
     if (field_number(answer, "cluster") != s->cluster) {
-        http_fail(&client->answer, CONTACT_UNFIT, "a server of another cluster answers at its address");
+        http_fail(&client->answer, CONTACT_UNFIT, "a server of another cluster responds at its address");
         return false;
     }
     take_answer(s, answer, server);
@@ -86,7 +86,7 @@ static void ask_all(struct search *s, const json_t *members)
         if (!field_has_text(member, "client") || field_exists(s->answered, field_text(member, "name")))
             continue;
         if (!ask(s, scheduled_server(member)))
-            warnx("the backups of %s are left out: %s", field_text(member, "name"), client->answer.why.text);
+            warnx("the backups of %s are not listed: %s", field_text(member, "name"), client->answer.why.text);
     }
 }
 
@@ -119,11 +119,12 @@ static json_t *sorted(const json_t *backups)
 static void warn_of_gaps(const struct search *s)
 {
     if (json_object_size(s->answered) == 0)
-        errx(EXIT_NOT_APPLIED, "no member tells of its backups");
+        errx(EXIT_NOT_APPLIED, "no member reported its backups");
     if (!s->is_scheduled)
-        warnx("no member makes backups by schedule: see -backup-dir in raftd(8)");
+        warnx("no member has scheduled backups enabled: see -backup-dir in raftd(8)");
     if (s->of_other_clusters > 0)
-        warnx("-backup-dir also has backups of other or earlier clusters: there, raftd verify DIR lists them");
+        warnx("-backup-dir also contains backups of other or earlier clusters: run raftd verify DIR on that machine to "
+              "list them");
 }
 
 json_t *scheduled_find(struct ctl *ctl)

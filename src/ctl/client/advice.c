@@ -14,8 +14,8 @@ struct phrase {
 /* By code: the reads that fail for want of a majority, so that a stale read would succeed. */
 static const struct phrase failed_reads[] = {
     {"no_leader", NO_LEADER},
-    {"no_quorum", "no quorum answers"},
-    {"unknown", "no answer from a quorum in time"},
+    {"no_quorum", "no quorum is reachable"},
+    {"unknown", "timed out waiting for a quorum"},
     {"lost", "the leader changed during the read: try again"},
     {NULL, NULL},
 };
@@ -31,14 +31,14 @@ static const struct phrase missing_credentials[] = {
 /* By cause, or else by code: raftctl's own next step, which follows the member's message. */
 static const struct phrase hints[] = {
     {"would_stop", "with raftctl, add -force"},
-    {"address_taken", "with raftctl, the removal is: raftctl members remove NAME"},
+    {"address_taken", "with raftctl, use: raftctl members remove NAME"},
     {"gone", "older keys and values are only in backups"},
     {"old_format", "raftctl status shows the version of each member"},
     {"no_space", "raftctl status shows what is full"},
-    {"would_lock_out", "with raftctl, -token-file has the token, and -force does it all the same"},
+    {"would_lock_out", "with raftctl, pass the token with -token-file, or override this check with -force"},
     {"rotating", "with raftctl, add -finish, or -cancel if the new token is lost"},
-    {"no_such_user", "raftctl user list shows their names"},
-    {"no_such_member", "raftctl members list shows their names"},
+    {"no_such_user", "raftctl user list shows the user names"},
+    {"no_such_member", "raftctl members list shows the member names"},
     {NULL, NULL},
 };
 
@@ -81,15 +81,15 @@ struct why advice_for(const struct http_answer *answer, struct advice_context co
     if (failed_read != NULL) {
         why_set(&why, 0, "%s", failed_read);
         if (context.suggests_stale)
-            append(&why, " ", "(-stale reads what one member has)");
+            append(&why, " ", "(-stale reads one member's local data)");
     } else if (says_only_not_leader(answer)) {
         why_set(&why, 0, NO_LEADER);
     } else if (credentials != NULL && answer->offers_secret) {
-        why_set(&why, 0, "a server that joins needs the members' -secret, a client %s", credentials);
+        why_set(&why, 0, "a joining server needs the cluster's -secret, and a client needs %s", credentials);
     } else if (credentials != NULL) {
-        why_set(&why, 0, "this needs %s", credentials);
+        why_set(&why, 0, "authentication required: provide %s", credentials);
         if (context.has_token && strcmp(answer->cause, "needs_certificate") != 0)
-            append(&why, "; ", "no user has the one that was sent, as after user rotate or user remove");
+            append(&why, "; ", "the token that was sent matches no user, for example after user rotate or user remove");
     } else if (hint != NULL) {
         append(&why, "; ", hint);
     }

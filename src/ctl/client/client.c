@@ -59,7 +59,8 @@ static bool replace_refused_token(struct client *c, uint64_t deadline_ms)
             break;
         usleep(CLIENT_POLL_PAUSE_US);
     }
-    why_set(&c->answer.why, 0, "the token was refused, and -token-file no longer has one: write a valid token to %s",
+    why_set(&c->answer.why, 0,
+            "the token was rejected, and -token-file no longer contains a token: write a valid token to %s",
             c->options.token_file);
     return false;
 }
@@ -106,7 +107,7 @@ static void ask_once(struct client *c, struct member_address member, const struc
 
     http_ask(&server, r, answer, &c->body);
     if (answer->status == HTTP_TEMPORARY_REDIRECT && c->options.only_tls && !answer->leader_speaks_tls)
-        http_fail(answer, CONTACT_UNFIT, "the leader at %s does not speak TLS", answer->leader);
+        http_fail(answer, CONTACT_UNFIT, "the leader at %s does not use TLS", answer->leader);
     else if (answer->contact == CONTACT_ANSWERED && !http_is_success(answer))
         answer->why = advice_for(answer, context);
 }
@@ -241,7 +242,7 @@ enum outcome client_ask(struct client *c, const struct request *r)
 {
     uint64_t deadline_ms = deadline_of(c, r);
     const struct http_answer *answer = &c->answer;
-    struct http_answer best = {.contact = CONTACT_NOT_SENT, .why = {"the time is over"}};
+    struct http_answer best = {.contact = CONTACT_NOT_SENT, .why = {"timed out"}};
     unsigned unfit_in_a_row = 0;
     bool is_in_doubt = false;
 

@@ -200,7 +200,7 @@ static void read_answer(const struct transfer *t, const char *address, struct ht
     /* Every answer of raftd has this header. A proxy's 503 does not promise that nothing was
      * written, as raftd's does. */
     if (header(t->curl, "Raftd-Term")[0] == '\0') {
-        http_fail(answer, CONTACT_LOST, "%s: the answer %ld is not raftd's", address, status);
+        http_fail(answer, CONTACT_LOST, "%s: the response (status %ld) is not from raftd", address, status);
         return;
     }
     *answer = (struct http_answer){
@@ -243,7 +243,7 @@ static void read_failure(const struct transfer *t, const struct http_server *ser
     struct why damage;
 
     if (failure == CURLE_PEER_FAILED_VERIFICATION && server->ca_file == NULL)
-        http_fail(answer, CONTACT_UNFIT, "%s: %s; -ca names the authority of the members", server->address, t->error);
+        http_fail(answer, CONTACT_UNFIT, "%s: %s; specify the cluster's CA with -ca", server->address, t->error);
     else if (failure == CURLE_SSL_CACERT_BADFILE && is_damaged(server->ca_file, &damage))
         http_fail(answer, CONTACT_UNFIT, "-ca %s: %s", server->ca_file, damage.text);
     else if (failure == CURLE_SSL_CERTPROBLEM && is_damaged(server->cert_file, &damage))

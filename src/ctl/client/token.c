@@ -84,7 +84,8 @@ int token_file_create(const char *path)
         errx(EXIT_USAGE, "-out takes a file; without it the token is printed");
     const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL, 0600);
     if (fd < 0 && errno == EEXIST)
-        errx(EXIT_LOCAL_ERROR, "-out %s: File exists, and may have a token that is in use: take another name", path);
+        errx(EXIT_LOCAL_ERROR, "-out %s: File exists, and may contain a token that is in use: choose another name",
+             path);
     if (fd < 0)
         err(EXIT_LOCAL_ERROR, "-out %s", path);
     return fd;

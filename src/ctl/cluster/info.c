@@ -68,11 +68,11 @@ static void print_notes(const json_t *members)
         const json_t *member = json_array_get(members, i);
 
         if (field_is_true(member, "delays_format"))
-            print_note(member, "delays the next store format: upgrade, start or remove it");
+            print_note(member, "blocks the format upgrade: upgrade, start or remove it");
         if (json_is_false(json_object_get(member, "map_agrees")))
-            print_note(member, "has another store than the leader");
+            print_note(member, "has a store that differs from the leader's");
         if (json_is_false(json_object_get(member, "users_agree")))
-            print_note(member, "has other users than the leader");
+            print_note(member, "has different users from the leader");
     }
 }
 
@@ -107,7 +107,7 @@ int run_info(struct ctl *ctl)
     print_info(status, cluster);
     status_print_conditions(status, ctl->args.invocation);
     if (leaders_view == NULL)
-        printf(LABEL "no leader answers, so the members are not compared\n", "note");
+        printf(LABEL "no leader responds, so the members are not compared\n", "note");
     return EXIT_DONE;
 }
 

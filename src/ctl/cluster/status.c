@@ -59,7 +59,7 @@ static void add_status(struct client *client, json_t *member)
 
     /* A member that has lost its data may run again, even as the leader of a cluster of its own. */
     if (status != NULL && field_number(status, "id") != field_number(member, "id"))
-        json_object_set_new(member, "error", json_string("another server answers at its address"));
+        json_object_set_new(member, "error", json_string("another server responds at its address"));
     else if (status != NULL)
         json_object_set(member, "status", status);
     else if (answer->contact == CONTACT_UNFIT || answer->status >= HTTP_BAD_REQUEST)
@@ -224,23 +224,23 @@ static bool judge(struct bytes *verdict, struct client *client, const struct sur
     const char *obstacle = find_obstacle(survey->witness);
 
     if (json_array_size(members_of(survey->first)) == 0) {
-        bytes_append_text(verdict, "nothing can be written from here: the servers that answer have not joined a "
-                                   "cluster yet; start the others, or name one in -servers");
+        bytes_append_text(verdict, "nothing can be written from here: the servers that respond have not joined a "
+                                   "cluster yet; start the others, or list a member in -servers");
         return false;
     }
     if (!leader_answers && leader_is_known) {
-        bytes_append_text(verdict, "nothing can be written from here: there is a leader, but it does not answer at its "
-                                   "address; try again, or from a member's machine");
+        bytes_append_text(verdict, "nothing can be written from here: there is a leader, but it does not respond at "
+                                   "its address; try again, or from a member's machine");
         return false;
     }
     if (votes.can_lose < 0) {
-        bytes_append_text(verdict, "nothing can be written: no majority answers");
+        bytes_append_text(verdict, "nothing can be written: no majority is reachable");
         append_silences(verdict, client, survey);
-        bytes_append_text(verdict, "; start those that are down, or if they are lost: raftd recover");
+        bytes_append_text(verdict, "; start the members that are down, or if they are lost: raftd recover");
         return false;
     }
     if (!leader_answers) {
-        bytes_append_text(verdict, "nothing can be written: no leader answers");
+        bytes_append_text(verdict, "nothing can be written: no leader is reachable");
         append_silences(verdict, client, survey);
         bytes_append_text(verdict, "; see journalctl -u raftd");
         return false;

@@ -95,7 +95,7 @@ static void check_globs(const struct arguments *args)
     for (const char *const *globs = args->excludes; *globs != NULL; globs++) {
         refuse_completed_path(args, *globs);
         if (**globs == '\0')
-            errx(EXIT_USAGE, "-exclude takes GLOB, but that is empty");
+            errx(EXIT_USAGE, "-exclude requires a non-empty GLOB");
         if (strstr(*globs, "**") != NULL)
             errx(EXIT_USAGE, "-exclude does not support **: a pattern without a slash matches at any depth");
     }
@@ -230,7 +230,7 @@ int run_apply(struct ctl *ctl)
     if (files.folder.count == 0 && !args->force)
         errx(EXIT_REFUSED, "nothing was changed: %s has no files%s%s", files.folder.path,
              files.has_excluded ? " that are not excluded" : "",
-             args->prune ? ", so -prune would delete all keys of the prefix. Check the folder, or add -force" : "");
+             args->prune ? ", so -prune would delete all keys of the prefix. Check the directory, or add -force" : "");
     warn_of_local_file(&files.folder);
     difference_apply(ctl, &(struct wanted_keys){.prefix = &files.prefix,
                                                 .source = files.folder.path,

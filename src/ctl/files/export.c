@@ -71,7 +71,7 @@ static void count_keys(struct exporting *e)
                 warnx("%s is skipped: " PREVIEW_HAS_TIME, show(e, r.key));
         } else if (fault != NULL) {
             if (++e->without_name <= PREVIEW_KEYS_MAX)
-                warnx("%s can be no file: %s", show(e, r.key), fault);
+                warnx("%s is not a valid file name: %s", show(e, r.key), fault);
         } else {
             e->keys++;
         }
@@ -108,7 +108,7 @@ static void check_no_file_is_a_folder(struct exporting *e)
             continue;
         warnx("%s would be a file", show(e, view_of(r.key.data, e->prefix.decoded_size + size)));
         errx(EXIT_REFUSED,
-             "nothing was written: %s needs a folder of that name. Rename one of the keys, or take a longer prefix; "
+             "nothing was written: %s needs a directory of that name. Rename one of the keys, or use a longer prefix; "
              "get -prefix -json saves any keys",
              show(e, r.key));
     }
@@ -125,8 +125,8 @@ static void check_folder(struct exporting *e)
 
         if (obstacle.size > 0)
             errx(EXIT_REFUSED,
-                 "nothing was written: %s is in the way of the key %s. Remove it: export follows no symbolic link, and "
-                 "replaces only files",
+                 "nothing was written: %s conflicts with the key %s. Remove it: export does not follow symbolic links, "
+                 "and replaces only files",
                  folder_show(&e->folder, obstacle), show(e, r.key));
     }
 }
@@ -149,7 +149,7 @@ static void write_files(struct exporting *e)
         }
         if (alias.size == 0 && folder_write(&e->folder, name_of(e, &r), r.value) && ++e->replaced <= PREVIEW_KEYS_MAX) {
             progress_end(&progress);
-            warnx("%s had another content, and is replaced", folder_show(&e->folder, name_of(e, &r)));
+            warnx("%s had different content, and was overwritten", folder_show(&e->folder, name_of(e, &r)));
         }
         progress_note(&progress, (struct progress_count){done, e->keys});
     }
@@ -172,7 +172,7 @@ static void name_other_files(struct exporting *e)
         if (has_key && view_equal(name_of(e, &r), name))
             continue;
         if (++e->other_files <= PREVIEW_KEYS_MAX)
-            warnx("%s is of no exported key, and stays", folder_show(&e->folder, name));
+            warnx("%s matches no exported key, and is kept", folder_show(&e->folder, name));
     }
 }
 
@@ -191,7 +191,7 @@ static void print_result(const struct arguments *args, const struct exporting *e
     if (e->replaced > 0)
         printf(". Files that had another content: %" PRIu64, e->replaced);
     if (e->other_files > 0)
-        printf(". Other files in the folder, which apply would write as keys: %" PRIu64, e->other_files);
+        printf(". Other files in the directory, which apply would write as keys: %" PRIu64, e->other_files);
     puts(".");
 }
 
@@ -205,7 +205,9 @@ int run_export(struct ctl *ctl)
         listing_exit_without_keys(&e.prefix);
     count_keys(&e);
     if (e.without_name > 0 && !args->force)
-        errx(EXIT_REFUSED, "nothing was written, as %s can be no file%s: take another prefix, or skip them with -force",
+        errx(EXIT_REFUSED,
+             "nothing was written, because %s cannot be used as file name%s: use another prefix, or skip such keys "
+             "with -force",
              output_keys(e.without_name).text, e.without_name == 1 ? "" : "s");
     if (e.keys == 0)
         errx(EXIT_UNMET, "nothing was written: all keys are skipped");

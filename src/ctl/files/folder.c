@@ -36,7 +36,7 @@ struct operand folder_parse_prefix(const struct arguments *args)
 
     if (!args->force && (isalnum(last) || !isascii(last)))
         errx(EXIT_USAGE,
-             "with this prefix the file x stands for the key %sx: did you mean -prefix %s/? If not, add -force",
+             "with this prefix the file x maps to the key %sx: did you mean -prefix %s/? If not, add -force",
              prefix.encoded, prefix.encoded);
     return prefix;
 }
@@ -50,15 +50,15 @@ static bool is_of_git(struct view part)
 static const char *part_fault(struct view part)
 {
     if (part.size == 0)
-        return "a part of its path is empty";
+        return "its path has an empty component";
     if (view_equal(part, view_of_text(".")) || view_equal(part, view_of_text("..")))
         return "its path has . or ..";
     if (is_of_git(part))
         return "its path has .git";
     if (part.size > NAME_MAX)
-        return "a part of its path has more than 255 bytes";
+        return "a component of its path is longer than 255 bytes";
     if (memchr(part.data, '\0', part.size) != NULL)
-        return "its path has a zero byte";
+        return "its path has a NUL byte";
     return NULL;
 }
 
@@ -74,7 +74,7 @@ const char *folder_name_fault(struct view name)
         if (fault != NULL)
             return fault;
         if (depth > FOLDER_DEPTH_MAX)
-            return "its path has too many folders";
+            return "its path is nested too deeply";
     }
     return NULL;
 }
@@ -145,7 +145,7 @@ static void list(struct folder *f, int fd, struct bytes *name, unsigned depth)
     if (dir == NULL)
         fail(f, bytes_view(name));
     if (depth > FOLDER_DEPTH_MAX)
-        errx(EXIT_REFUSED, "%s has more than %d folders within each other", f->path, FOLDER_DEPTH_MAX);
+        errx(EXIT_REFUSED, "%s is nested more than %d directories deep", f->path, FOLDER_DEPTH_MAX);
     while ((part = next_part(f, dir, view_of(name->data, own_size))) != NULL) {
         struct stat about;
 
@@ -361,7 +361,7 @@ void folder_read(struct folder *f, struct view name, struct bytes *value)
 void folder_check_size(struct folder *f, struct view name, uint64_t size)
 {
     if (size > OPTIONS_VALUE_SIZE_MAX)
-        errx(EXIT_REFUSED, "nothing was changed: %s has more than %u MiB, which no value can have",
+        errx(EXIT_REFUSED, "nothing was changed: %s is larger than %u MiB, the largest supported value size",
              folder_show(f, name), OPTIONS_VALUE_SIZE_MAX >> 20);
 }
 

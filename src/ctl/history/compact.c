@@ -33,7 +33,7 @@ static void check_right(struct client *client)
     for (size_t i = 0; i < json_array_size(prefixes); i++)
         if (json_string_length(json_array_get(prefixes, i)) == 0)
             return;
-    errx(EXIT_REFUSED, "compact needs the right to write all keys");
+    errx(EXIT_REFUSED, "compact needs write permission on all keys");
 }
 
 static void send_compaction(struct client *client, uint64_t revision)
@@ -61,7 +61,7 @@ static uint64_t await_floor(struct client *client, uint64_t revision)
             return floor;
         usleep(CLIENT_POLL_PAUSE_US);
     } while (clock_now_ms() < deadline_ms);
-    errx(EXIT_UNKNOWN, "the outcome is unknown: the floor has not risen yet; raftctl info shows it");
+    errx(EXIT_UNKNOWN, "the outcome is unknown: the compact revision has not advanced yet; raftctl info shows it");
 }
 
 int run_compact(struct ctl *ctl)
@@ -75,7 +75,7 @@ int run_compact(struct ctl *ctl)
     if (floor < revision) {
         check_right(&ctl->client);
         if (!args->json)
-            printf("The changes before revision %" PRIu64 " will be forgotten, and cannot be read or undone.\n",
+            printf("The changes before revision %" PRIu64 " will be discarded, and cannot be read or undone.\n",
                    revision);
         confirm_or_exit(args, "Compact");
         send_compaction(&ctl->client, revision);

@@ -94,7 +94,7 @@ static bool print_page(struct history *h, struct client *client, uint64_t rows)
 
     json_auto_t *lines = fields_parse_lines(&client->body);
     if (lines == NULL)
-        errx(EXIT_NOT_APPLIED, "the answer is damaged: try again");
+        errx(EXIT_NOT_APPLIED, "the response is corrupt: try again");
     const bool has_more = take_next(h, lines);
     if (h->args->json)
         print_as_json(lines);
@@ -108,12 +108,12 @@ static bool print_page(struct history *h, struct client *client, uint64_t rows)
 static void warn_of_no_changes(const struct history *h)
 {
     if (h->args->since.text[0] != '\0' || h->args->until.text[0] != '\0')
-        warnx("no such change in that time, as far back as the history reaches");
+        warnx("no matching change in that period in the retained history");
     else if (h->table.rows == HISTORY_OF_KEY)
-        warnx("no such change of this key as far back as the history reaches; for all keys that begin so: -prefix %s",
+        warnx("no matching change of this key in the retained history; for all keys with this prefix, use -prefix %s",
               h->subject.encoded);
     else
-        warnx("no such change as far back as the history reaches");
+        warnx("no matching change in the retained history");
 }
 
 /* Both times are in UTC and have one form, so they compare as texts. No -since is before all. */
@@ -137,8 +137,8 @@ static void warn_if_cut(struct ctl *ctl, const struct when *since)
     const json_t *history = json_object_get(status, "history");
 
     if (field_has_text(history, "floor_time") && is_before_floor(since, history))
-        warnx("the history begins with revision %ld of %s. For keys from before that, %s undo -prefix PREFIX -to "
-              "WHEN names the way through a backup",
+        warnx("the history begins with revision %ld of %s. For older keys, %s undo -prefix PREFIX -to WHEN shows how "
+              "to restore from a backup",
               field_number(history, "floor"), when_with_zone(field_text(history, "floor_time")).text,
               ctl->args.invocation);
 }

@@ -34,7 +34,7 @@ struct group {
 
 static const struct group restored = {"restored", "restored_keys", "restore", ""};
 static const struct group deleted = {"deleted", "deleted_keys", "delete", ""};
-static const struct group skipped = {"skipped", "skipped_keys", "skip", " with a time to live or a lease"};
+static const struct group skipped = {"skipped", "skipped_keys", "skip", " with a TTL or a lease"};
 static const struct group left = {"left", "left_keys", "leave", " that another user has changed since"};
 static const struct group changed = {"changed", "changed_keys", "cannot undo", " that changed later"};
 
@@ -103,7 +103,7 @@ static void print_diffs(const struct arguments *args, const json_t *plan)
     for (size_t i = 0; i < json_array_size(changes); i++)
         history_table_print_planned(args, json_array_get(changes, i));
     if (rest > 0)
-        printf("The differences of %ld more %s are not shown: a longer prefix has them.\n", rest,
+        printf("The differences of %ld more %s are not shown: use a longer prefix to see them.\n", rest,
                output_keys_word(rest));
 }
 
@@ -147,13 +147,14 @@ static _Noreturn void exit_after_conflict(const struct ctl *ctl, const struct un
     output_flush();
     if (u->revision != 0 && !reaches_before)
         errx(EXIT_UNMET,
-             "nothing was changed, because keys have changed since revision %" PRIu64 ", with which the history "
-             "begins. %s history -revision %" PRIu64 " -diff shows the values before it, to be written again",
+             "nothing was changed, because keys have changed since revision %" PRIu64
+             ", where the history begins. %s history -revision %" PRIu64
+             " -diff shows the previous values, which you can write again",
              u->revision, ctl->args.invocation, u->revision);
     if (u->revision != 0)
         errx(EXIT_UNMET,
-             "nothing was changed, because keys have changed since revision %" PRIu64 ". %s history KEY shows "
-             "how; %s undo -prefix PREFIX -to %" PRIu64 " takes later changes back, too",
+             "nothing was changed, because keys have changed since revision %" PRIu64
+             ". %s history KEY shows how; %s undo -prefix PREFIX -to %" PRIu64 " also undoes the later changes",
              u->revision, ctl->args.invocation, ctl->args.invocation, u->revision - 1);
     errx(EXIT_UNMET, "nothing was changed, because keys have changed since the dry run: try again, or with -force");
 }
@@ -182,7 +183,9 @@ static void warn_of_empty_prefix(struct ctl *ctl, const json_t *plan)
 
         is_empty = lacks_keys(&ctl->client, &prefix, field_number(plan, "to")) && lacks_keys(&ctl->client, &prefix, 0);
         if (is_empty)
-            warnx("no key begins with %s, neither now nor then: check the prefix, or go further back", prefix.encoded);
+            warnx("no key begins with %s, either now or at that revision: check the prefix, or choose an earlier "
+                  "revision",
+                  prefix.encoded);
         operand_clear(&prefix);
     }
 }
@@ -195,16 +198,18 @@ static _Noreturn void exit_without_work(struct ctl *ctl, const struct undoing *u
     }
     output_flush();
     if (field_number(plan, left.count) > 0)
-        errx(EXIT_UNMET, "nothing was changed: -by takes back no change of another user, but -prefix without it does");
+        errx(EXIT_UNMET,
+             "nothing was changed: -by does not undo other users' changes; to undo them too, use -prefix without -by");
     if (field_number(plan, skipped.count) > 0)
         errx(EXIT_UNMET, "nothing was changed: an undo skips all of these keys");
     if (u->args->by != NULL)
         errx(EXIT_UNMET,
-             "nothing was changed: none of these keys differs by a change of that user after revision %ld; "
+             "nothing was changed: none of these keys differs because of a change by that user after revision %ld; "
              "raftctl history -user lists the changes of a user",
              field_number(plan, "to"));
     if (u->revision != 0)
-        errx(EXIT_UNMET, "revision %" PRIu64 " has changed no key: raftctl history lists those that have", u->revision);
+        errx(EXIT_UNMET, "revision %" PRIu64 " changed no keys: raftctl history lists the revisions that did",
+             u->revision);
     if (!ctl->args.json)
         printf("Nothing to undo: the keys are as they were at revision %ld.\n", field_number(plan, "to"));
     output_flush();
@@ -219,7 +224,7 @@ static void print_way_back(const struct arguments *args)
     struct operand *prefixes = xcalloc(count + 1, sizeof *prefixes);
 
     if (args->by != NULL)
-        warnx("a backup does not tell users apart: the commands below take back the changes of all");
+        warnx("a backup does not record who changed a key: the commands below undo the changes of all users");
     for (size_t i = 0; i < count; i++)
         prefixes[i] = operand_parse(args->all ? "" : args->prefixes[i]);
     restore_hint_print_for_prefixes(args, prefixes, count);
@@ -273,7 +278,7 @@ static json_t *ask(struct ctl *ctl, const struct undoing *u, const struct reques
 
     json_t *answer = fields_parse(&client->body);
     if (!field_exists(answer, restored.count))
-        errx(r->at_most_once ? EXIT_UNKNOWN : EXIT_NOT_APPLIED, "the answer is damaged: see raftctl history");
+        errx(r->at_most_once ? EXIT_UNKNOWN : EXIT_NOT_APPLIED, "the response is corrupt: see raftctl history");
     if (ctl->args.json)
         output_write(&client->body);
     return answer;
@@ -351,7 +356,7 @@ int run_undo_prefix(struct ctl *ctl)
     if (args->prefix == NULL && !args->all && args->by == NULL)
         errx(EXIT_USAGE, "undo takes a revision, as raftctl history shows it, or -prefix and -to");
     if (args->to.text[0] == '\0')
-        errx(EXIT_USAGE, "say how far to go back, as in -to 10m or -to 4711");
+        errx(EXIT_USAGE, "specify the time or revision to return to, as in -to 10m or -to 4711");
     if (args->prefix != NULL) {
         struct operand last = operand_parse_prefix(args); /* refuses "", and -all beside it */
 

@@ -23,11 +23,11 @@ static void offer_plan(const struct ctl *ctl, const char *done, long revision, c
 
     if (field_number(plan, "restored") + field_number(plan, "deleted") > 0) {
         if (skipped > 0)
-            printf("An undo will skip %s with a time to live or a lease.\n", output_keys((uint64_t)skipped).text);
+            printf("An undo will skip %s with a TTL or a lease.\n", output_keys((uint64_t)skipped).text);
         printf("%s To take this back: %s undo %ld\n", done, ctl->args.invocation, revision);
         return;
     }
-    printf("%s No undo brings back a key with a time to live or a lease.\n", done);
+    printf("%s Undo cannot restore a key with a TTL or a lease.\n", done);
     if (prefix == NULL)
         return;
     fputs("To see what they were: ", stdout);
@@ -46,9 +46,9 @@ static void explain_refusal(const struct ctl *ctl, const char *done, long revisi
         print_command(&ctl->args, "undo", prefix);
         printf(" -to %ld", revision - 1);
     } else if (status == HTTP_GONE) {
-        fputs(" This cannot be undone, since the history has no room for it.", stdout);
+        fputs(" This cannot be undone, because the history has no space for it.", stdout);
     } else if (status == HTTP_INSUFFICIENT_STORAGE) {
-        printf(" The undo of this revision, %ld, needs more space than there is.", revision);
+        printf(" The undo of this revision, %ld, needs more space than is available.", revision);
     }
     putchar('\n');
 }

@@ -76,8 +76,7 @@ static struct machine parse_machine(const char *source, struct view word)
     if (machine_parse(word, &m, &why) != 0)
         refuse_word(source, word, &why);
     if (layout_reserves(m.folder))
-        errx(EXIT_USAGE, "raftctl init has its own use for the name %s: give the machine's full name or its address",
-             m.folder);
+        errx(EXIT_USAGE, "raftctl init reserves the name %s: give the machine's full name or its address", m.folder);
     return m;
 }
 
@@ -105,7 +104,7 @@ static struct machines take_machines(struct setup *s, const struct arguments *ar
         }
     }
     if (added.count == 0)
-        errx(EXIT_USAGE, "name the machines, as in: raftctl init alpha beta gamma");
+        errx(EXIT_USAGE, "specify the machines, as in: raftctl init alpha beta gamma");
     return added;
 }
 
@@ -140,7 +139,7 @@ static char *take_dir(const char *typed)
     for (size_t length = strlen(dir); length > 1 && dir[length - 1] == '/'; length--)
         dir[length - 1] = '\0';
     if (dir[0] == '\0' || dir[0] == '-')
-        errx(EXIT_USAGE, "-dir takes the name of a folder, which begins with no dash");
+        errx(EXIT_USAGE, "-dir must be a directory name that does not begin with a dash");
     if (!text_is_utf8(view_of_text(dir)))
         errx(EXIT_USAGE, "-dir takes a name in UTF-8");
     for (const char *c = dir; *c != '\0'; c++)
@@ -169,7 +168,7 @@ static struct setup *setup_new(const struct arguments *args, time_t end)
 static int setup_finish(struct setup *s, const struct arguments *args)
 {
     if (s->end != 0 && !authority_lasts_until(&s->authority, s->end))
-        errx(EXIT_USAGE, "the certificates would outlast their authority: give a shorter -ttl");
+        errx(EXIT_USAGE, "the certificates would expire after their CA: use a shorter -ttl");
     draft_commit(s->draft);
     if (args->json)
         steps_print_json(&s->steps);
@@ -206,8 +205,8 @@ static void load_authority(struct setup *s)
     struct why why;
 
     if (authority_load(&s->authority, key_text, certificate_text, &why) != 0)
-        errx(EXIT_LOCAL_ERROR, "%s: %s; put back " LAYOUT_AUTHORITY_KEY " and " LAYOUT_AUTHORITY " as they were",
-             s->dir, why.text);
+        errx(EXIT_LOCAL_ERROR, "%s: %s; restore the original " LAYOUT_AUTHORITY_KEY " and " LAYOUT_AUTHORITY, s->dir,
+             why.text);
     bytes_clear(&key);
     bytes_clear(&certificate);
 }
@@ -229,7 +228,7 @@ static void load_machines(struct setup *s)
     }
     bytes_clear(&buffer);
     if (s->machines.count == 0)
-        errx(EXIT_LOCAL_ERROR, "no machine of %s has its folder: put the folders back", source.text);
+        errx(EXIT_LOCAL_ERROR, "all machine directories are missing from %s: restore them", source.text);
 }
 
 static void load_aliases(struct setup *s)
@@ -360,7 +359,7 @@ static struct common new_common(const struct setup *s, const struct token *admin
         bytes_init(&common.files[i], BYTES_NO_LIMIT);
     authority_write_certificate(&s->authority, &common.files[COMMON_AUTHORITY]);
     bytes_printf(&common.files[COMMON_SECRET], "%s\n", token_new().text);
-    bytes_printf(&common.files[COMMON_USERS], "# NAME RIGHTS TOKENS: see raftd-security(7).\n%s admin sha256:%s\n",
+    bytes_printf(&common.files[COMMON_USERS], "# NAME PERMISSIONS TOKENS: see raftd-security(7).\n%s admin sha256:%s\n",
                  LAYOUT_ADMIN, admin->hash);
     return common;
 }
@@ -382,8 +381,8 @@ int run_init(struct ctl *ctl)
     add_client_files(s, LAYOUT_ADMIN);
     bytes_append_text(add_file(s, LAYOUT_ADMIN, LAYOUT_TOKEN), admin.text);
     steps_say(&s->steps,
-              "Wrote %s, with a folder for each member and one for you.\n"
-              "Keep it safe: its " LAYOUT_AUTHORITY_KEY " makes certificates that the cluster trusts.",
+              "Wrote %s, with a directory for each member and one for you.\n"
+              "Keep it safe: its " LAYOUT_AUTHORITY_KEY " signs certificates that the cluster trusts.",
               s->dir);
     steps_start(&s->steps, &added);
     return setup_finish(s, &ctl->args);
@@ -403,8 +402,8 @@ static struct bytes read_common_file(const struct setup *s, const char *name)
 
         draft_read(s->draft, path.text, &other);
         if (!view_equal(bytes_view(&content), bytes_view(&other)))
-            errx(EXIT_LOCAL_ERROR, "%s and %s differ in %s: copy the right one over the other", first.text, path.text,
-                 s->dir);
+            errx(EXIT_LOCAL_ERROR, "%s and %s differ in %s: copy the correct file over the other", first.text,
+                 path.text, s->dir);
         bytes_clear(&other);
     }
     return content;
@@ -466,8 +465,8 @@ int run_init_add(struct ctl *ctl)
         draft_add_folder(s->draft, added.all[i].folder);
     add_machine_files(s, &added, &common);
     steps_say(&s->steps,
-              "Wrote a folder for each new member into %s, and the new list into the options of\n"
-              "the others: with the old one, a member that loses its data could found a second cluster.",
+              "Wrote a directory for each new member into %s, and updated the member list of the\n"
+              "other members: with the old list, a member that loses its data could bootstrap a second cluster.",
               s->dir);
     if (!machines_are_local(present)) {
         steps_update_cluster(&s->steps, present, &s->machines);
@@ -491,7 +490,7 @@ static struct machine parse_listed_machine(const struct setup *s, struct view wo
 
     if (listed == NULL || m.address.port == CLIENT_PORT || m.address.port == listed->address.port)
         return m;
-    why_set(&why, ERR_NOT_FOUND, "that machine has the port %u", (unsigned)listed->address.port);
+    why_set(&why, ERR_NOT_FOUND, "that machine uses port %u", (unsigned)listed->address.port);
     refuse_word("the host", word, &why);
 }
 
@@ -523,8 +522,8 @@ int run_init_remove(struct ctl *ctl)
     load_machines(s);
     load_clients(s);
     steps_say(&s->steps,
-              "Wrote the new list into the options of the other members, and into each file " LAYOUT_SERVERS ".\n"
-              "The old files and folders are kept in %s/" DRAFT_REPLACED ".",
+              "Updated the member list in the options of the other members, and in each file " LAYOUT_SERVERS ".\n"
+              "The old files and directories are kept in %s/" DRAFT_REPLACED ".",
               s->dir);
     for (int i = 0; i < ctl->args.operand_count; i++) {
         struct view list = view_of_text(ctl->args.operands[i]);
@@ -535,9 +534,9 @@ int run_init_remove(struct ctl *ctl)
         }
     }
     if (removed == 0)
-        errx(EXIT_USAGE, "name the machine, as in: raftctl init remove gamma");
+        errx(EXIT_USAGE, "specify the machine, as in: raftctl init remove gamma");
     update_lists(s, &s->machines);
-    steps_say(&s->steps, "Where a client runs with a copy of its folder, give it the new file " LAYOUT_SERVERS ".");
+    steps_say(&s->steps, "If a client uses a copy of its directory, give it the new file " LAYOUT_SERVERS ".");
     if (!machines_are_local(&s->machines))
         steps_update_cluster(&s->steps, &s->machines, &s->machines);
     steps_show_cluster(&s->steps, &s->machines);
@@ -557,8 +556,9 @@ static void admit(struct setup *s, const struct machine *m, const struct new_use
     case USER_PRESENT:
         break;
     case USER_HAS_OTHER_LINE:
-        errx(EXIT_LOCAL_ERROR, "%s/%s has %s with other rights: give those, or choose another name", s->dir, path.text,
-             user->name);
+        errx(EXIT_LOCAL_ERROR,
+             "%s/%s lists %s with different permissions: specify the same permissions, or choose another name", s->dir,
+             path.text, user->name);
     case USER_ABSENT:
         init_users_append(&users, user);
         *draft_replace_file(s->draft, path.text) = bytes_move(&users);
@@ -580,8 +580,8 @@ int run_init_client(struct ctl *ctl)
     draft_add_folder(s->draft, user.name);
     add_client_files(s, user.name);
     steps_say(&s->steps,
-              "Wrote %s/%s: give that folder to the client.\n"
-              "It has the authority in " LAYOUT_AUTHORITY ", and both certificate and key in " LAYOUT_CERTIFICATE ".",
+              "Wrote %s/%s: give that directory to the client.\n"
+              "It contains the CA in " LAYOUT_AUTHORITY ", and both certificate and key in " LAYOUT_CERTIFICATE ".",
               s->dir, user.name);
     if (user.rights == NULL) {
         steps_say(&s->steps, "The users file is unchanged. Unless the user exists, add it:");
@@ -615,7 +615,7 @@ static void check_folder(const struct setup *s, const char *name)
             return;
     if (is_client(s, name))
         return;
-    why_set(&why, ERR_NOT_FOUND, "no machine or client has such a folder in %s", s->dir);
+    why_set(&why, ERR_NOT_FOUND, "no machine or client has such a directory in %s", s->dir);
     refuse_word("the name", view_of_text(name), &why);
 }
 
@@ -650,8 +650,7 @@ static void renew_clients(struct setup *s, const struct arguments *args)
         }
     }
     if (renewed.size > 0)
-        steps_say(&s->steps,
-                  "Where a client runs with a copy of its folder, give it the new " LAYOUT_CERTIFICATE ":%.*s",
+        steps_say(&s->steps, "If a client uses a copy of its directory, give it the new " LAYOUT_CERTIFICATE ":%.*s",
                   (int)renewed.size, (const char *)renewed.data);
     bytes_clear(&renewed);
 }
@@ -663,7 +662,7 @@ int run_init_renew(struct ctl *ctl)
     for (int i = 0; i < ctl->args.operand_count; i++)
         check_folder(s, ctl->args.operands[i]);
     steps_say(&s->steps,
-              "Wrote new certificates and keys. The old ones are valid until they end,\n"
+              "Wrote new certificates and keys. The old certificates are valid until they expire,\n"
               "and are kept in %s/" DRAFT_REPLACED ".",
               s->dir);
     renew_machines(s, &ctl->args);

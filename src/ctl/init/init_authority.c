@@ -23,7 +23,7 @@ static void require(bool has_succeeded, const char *step)
     if (has_succeeded)
         return;
     reason = ERR_reason_error_string(ERR_get_error());
-    errx(EXIT_LOCAL_ERROR, "OpenSSL cannot %s: %s", step, reason != NULL ? reason : "it gives no reason");
+    errx(EXIT_LOCAL_ERROR, "OpenSSL cannot %s: %s", step, reason != NULL ? reason : "no reason given");
 }
 
 /* ---- the parts of a certificate ---- */
@@ -32,7 +32,7 @@ static EVP_PKEY *new_key(void)
 {
     EVP_PKEY *key = EVP_PKEY_Q_keygen(NULL, NULL, "EC", CURVE);
 
-    require(key != NULL, "make a key");
+    require(key != NULL, "generate a key");
     return key;
 }
 
@@ -41,8 +41,8 @@ static void set_serial(X509 *x)
 {
     BIGNUM *serial = BN_new();
 
-    require(serial != NULL, "make a number");
-    require(BN_rand(serial, SERIAL_BITS, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) == 1, "draw a serial number");
+    require(serial != NULL, "allocate a number");
+    require(BN_rand(serial, SERIAL_BITS, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) == 1, "generate a serial number");
     require(BN_to_ASN1_INTEGER(serial, X509_get_serialNumber(x)) != NULL, "set the serial number");
     BN_free(serial);
 }
@@ -52,13 +52,13 @@ static X509 *new_certificate(const char *name, EVP_PKEY *key)
 {
     X509 *x = X509_new();
 
-    require(x != NULL, "make a certificate");
+    require(x != NULL, "create a certificate");
     require(X509_set_version(x, X509_VERSION_3) == 1, "set the version");
     set_serial(x);
     require(X509_NAME_add_entry_by_NID(X509_get_subject_name(x), NID_commonName, MBSTRING_UTF8,
                                        (const unsigned char *)name, -1, -1, 0) == 1,
             "set the name");
-    require(X509_gmtime_adj(X509_getm_notBefore(x), -INIT_BACKDATED_S) != NULL, "set the beginning");
+    require(X509_gmtime_adj(X509_getm_notBefore(x), -INIT_BACKDATED_S) != NULL, "set the start of validity");
     require(X509_set_pubkey(x, key) == 1, "set the key");
     return x;
 }
@@ -71,7 +71,7 @@ static void extend(X509 *x, const struct authority *issuer, int nid, const char 
 
     X509V3_set_ctx(&context, issuer->certificate, x, NULL, NULL, 0);
     extension = X509V3_EXT_nconf_nid(NULL, &context, nid, value);
-    require(extension != NULL, "make an extension");
+    require(extension != NULL, "create an extension");
     require(X509_add_ext(x, extension, -1) == 1, "add an extension");
     X509_EXTENSION_free(extension);
 }
@@ -90,7 +90,7 @@ static void sign(X509 *x, const struct authority *issuer)
 
 static BIO *checked(BIO *memory)
 {
-    require(memory != NULL, "make a buffer");
+    require(memory != NULL, "allocate a buffer");
     return memory;
 }
 
@@ -134,7 +134,8 @@ void authority_create(struct authority *a)
     snprintf(name, sizeof name, "raftd authority %08" PRIx32, (uint32_t)clock_random());
     a->key = new_key();
     a->certificate = new_certificate(name, a->key);
-    require(X509_time_adj_ex(X509_getm_notAfter(a->certificate), INIT_AUTHORITY_DAYS, 0, NULL) != NULL, "set the end");
+    require(X509_time_adj_ex(X509_getm_notAfter(a->certificate), INIT_AUTHORITY_DAYS, 0, NULL) != NULL,
+            "set the expiry");
     extend(a->certificate, a, NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
     extend(a->certificate, a, NID_key_usage, "critical,keyCertSign");
     sign(a->certificate, a);
@@ -143,11 +144,11 @@ void authority_create(struct authority *a)
 static int check_loaded(const struct authority *a, struct why *why)
 {
     if (a->key == NULL)
-        return why_set(why, ERR_INVALID, "the authority's key is not in PEM, or has a password");
+        return why_set(why, ERR_INVALID, "the CA key is not in PEM format, or is encrypted");
     if (a->certificate == NULL)
-        return why_set(why, ERR_INVALID, "the authority's certificate is not in PEM");
+        return why_set(why, ERR_INVALID, "the CA certificate is not in PEM format");
     if (X509_check_private_key(a->certificate, a->key) != 1)
-        return why_set(why, ERR_INVALID, "the authority's key is not that of its certificate");
+        return why_set(why, ERR_INVALID, "the CA key does not match the CA certificate");
     return 0;
 }
 
@@ -205,7 +206,7 @@ static void certify(const struct authority *a, const struct subject *s, time_t e
     EVP_PKEY *key = new_key();
     X509 *x = new_certificate(s->name, key);
 
-    require(ASN1_TIME_set(X509_getm_notAfter(x), end) != NULL, "set the end");
+    require(ASN1_TIME_set(X509_getm_notAfter(x), end) != NULL, "set the expiry");
     extend(x, a, NID_basic_constraints, "critical,CA:FALSE");
     extend(x, a, NID_key_usage, "critical,digitalSignature");
     extend(x, a, NID_ext_key_usage, s->purpose);

@@ -86,8 +86,8 @@ struct draft *draft_new(const char *dir)
 {
     if (exists(dir))
         errx(EXIT_LOCAL_ERROR,
-             "%s exists, and stays as it is: use init add, remove, client or renew for its cluster, "
-             "or name a new folder with -dir",
+             "%s already exists, and was not changed: use init add, remove, client or renew for its cluster, or "
+             "specify a new directory with -dir",
              dir);
     return allocate(dir, NOT_OPEN);
 }
@@ -97,7 +97,8 @@ struct draft *draft_open(const char *dir)
     const int lock = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     if (lock < 0)
-        errx(EXIT_LOCAL_ERROR, "%s: %s; name the folder that raftctl init has made with -dir", dir, strerror(errno));
+        errx(EXIT_LOCAL_ERROR, "%s: %s; use -dir to specify the directory that raftctl init created", dir,
+             strerror(errno));
     if (flock(lock, LOCK_EX) != 0)
         err(EXIT_LOCAL_ERROR, "%s cannot be locked", dir);
     return allocate(dir, lock);
@@ -134,7 +135,7 @@ static struct stat look_at_file(const char *path)
     struct stat st;
 
     if (stat(path, &st) != 0)
-        errx(EXIT_LOCAL_ERROR, "%s: %s; -dir needs the files that raftctl init has made", path, strerror(errno));
+        errx(EXIT_LOCAL_ERROR, "%s: %s; -dir needs the files that raftctl init created", path, strerror(errno));
     if (!S_ISREG(st.st_mode) || st.st_size > USERS_FILE_MAX_MIB << 20)
         errx(EXIT_LOCAL_ERROR, "%s is not a regular file of at most %d MiB", path, USERS_FILE_MAX_MIB);
     return st;
@@ -154,7 +155,7 @@ void draft_read(const struct draft *d, const char *name, struct bytes *out)
         errx(EXIT_LOCAL_ERROR, "%s cannot be read to its end", path.text);
     fclose(file);
     if (memchr(text, '\0', size) != NULL)
-        errx(EXIT_LOCAL_ERROR, "%s has a zero byte: save it as UTF-8, not UTF-16", path.text);
+        errx(EXIT_LOCAL_ERROR, "%s has a NUL byte: save it as UTF-8, not UTF-16", path.text);
     out->size += size;
 }
 
@@ -185,7 +186,7 @@ void draft_add_folder(struct draft *d, const char *name)
 
     CHECK(d->lock != NOT_OPEN);
     if (draft_finds(d, name))
-        errx(EXIT_LOCAL_ERROR, "%s exists, and stays as it is: choose another name, or see init renew",
+        errx(EXIT_LOCAL_ERROR, "%s already exists, and was not changed: choose another name, or see init renew",
              path_of(d->dir, name).text);
     m = new_move(name, MOVE_ADDS);
     TAILQ_INSERT_TAIL(&d->moves, m, link);
@@ -367,7 +368,7 @@ undo_moves(const struct draft *d, const struct move *failed)
         const int status = replaces ? rename(aside.text, place.text) : rename(place.text, aside.text);
 
         if (status != 0)
-            err(EXIT_LOCAL_ERROR, "%s cannot be taken back; the old files are in %s/%s", place.text, d->temporary.text,
+            err(EXIT_LOCAL_ERROR, "%s cannot be rolled back; the old files are in %s/%s", place.text, d->temporary.text,
                 d->replaced.text);
     }
 }

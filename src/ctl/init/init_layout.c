@@ -185,8 +185,8 @@ void layout_write_servers(const struct machines *cluster, struct bytes *out)
 }
 
 static const char env_head[] =
-    "# Sets up a shell for raftctl, etcdctl and raftcurl, as this client: \". FOLDER/" LAYOUT_ENV "\".\n"
-    "# bash and zsh find the folder wherever it is; other shells take the place in the next line.\n";
+    "# Sets up a shell for raftctl, etcdctl and raftcurl, as this client: \". DIR/" LAYOUT_ENV "\".\n"
+    "# bash and zsh find the directory wherever it is; other shells use the path on the next line.\n";
 
 /* A token would count in the place of the certificate, and another key would not fit it. */
 static const char env_rest[] =

@@ -95,12 +95,13 @@ int machine_parse(struct view word, struct machine *out, struct why *why)
 
     if (!parse_address(word, &m.address))
         return why_set(why, ERR_INVALID,
-                       "write a name or an IP address, such as alpha, 10.0.0.1:4002 or [fd00::1]:4002, "
-                       "without a user or a zone");
+                       "specify a host name or an IP address, such as alpha, 10.0.0.1:4002 or [fd00::1]:4002, without "
+                       "a user or a zone");
     if (strcmp(m.address.host, "0.0.0.0") == 0 || strcmp(m.address.host, "::") == 0)
-        return why_set(why, ERR_INVALID, "nobody can reach a machine by that address: write its own");
+        return why_set(why, ERR_INVALID,
+                       "other machines cannot connect to that address: specify the machine's own address");
     if (m.address.port > UINT16_MAX - PEER_PORT_OFFSET)
-        return why_set(why, ERR_INVALID, "the port may be at most %d, since members use the one %d above it",
+        return why_set(why, ERR_INVALID, "the port must be at most %d, because the peer port is %d higher",
                        UINT16_MAX - PEER_PORT_OFFSET, PEER_PORT_OFFSET);
     name_machine(&m);
     *out = m;
@@ -113,10 +114,11 @@ int machine_parse_alias(struct view word, struct address *out, struct why *why)
     struct address a;
 
     if (!parse_address(word, &a))
-        return why_set(why, ERR_INVALID, "write a name or an IP address, such as kv.example.org or *.example.org");
+        return why_set(why, ERR_INVALID,
+                       "specify a host name or an IP address, such as kv.example.org or *.example.org");
     /* OpenSSL takes no wildcard for "*.org". */
     if (is_wildcard && (machine_is_numeric(a.host) || strchr(a.host, '.') == NULL))
-        return why_set(why, ERR_INVALID, "a name with a dot follows the wildcard, as in *.example.org");
+        return why_set(why, ERR_INVALID, "the wildcard must be followed by a name with a dot, as in *.example.org");
     *out = a;
     if (is_wildcard)
         snprintf(out->host, sizeof out->host, "*.%.*s", DNS_NAME_LENGTH, a.host);
@@ -148,15 +150,15 @@ static int check_pair(const struct machine *m, const struct machine *other, stru
                        "it cannot be in a cluster with %s, since other machines do not reach a loopback address",
                        other->folder);
     if (is_local && share_a_port(&m->address, &other->address))
-        return why_set(why, ERR_INVALID, "%s has one of its ports: choose another, as in localhost:4001 localhost:4002",
+        return why_set(why, ERR_INVALID,
+                       "%s already uses one of its ports: choose another port, as in localhost:4001 localhost:4002",
                        other->folder);
     if (strcmp(m->folder, other->folder) == 0)
         return why_set(why, ERR_INVALID,
-                       "the cluster has that machine already, and the package runs one member on each; "
-                       "for several on this one, write localhost:4001 localhost:4002");
+                       "that machine is already in the cluster, and the package runs one member per machine; for "
+                       "several local members, use localhost:4001 localhost:4002");
     if (strcmp(m->name, other->name) == 0)
-        return why_set(why, ERR_INVALID, "its member would be called %s, as another one is: use a shorter name",
-                       m->name);
+        return why_set(why, ERR_INVALID, "its member name %s is already in use: use a shorter name", m->name);
     return 0;
 }
 

@@ -37,7 +37,7 @@ void steps_say(struct steps *s, const char *format, ...)
 
     va_start(arguments, format);
     if (vasprintf(&paragraph, format, arguments) < 0)
-        DIE("no memory for a text");
+        DIE("out of memory");
     va_end(arguments);
     bytes_printf(&s->text, "%s%s\n", s->text.size > 0 ? "\n" : "", paragraph);
     free(paragraph);
@@ -87,7 +87,7 @@ static void install(struct steps *s, const struct machines *list)
     if (are_here || are_built)
         steps_say(s, "Install the package:");
     else
-        steps_say(s, "Put the packages of scripts/package.sh into this directory, and install them:");
+        steps_say(s, "Put the packages built by scripts/package.sh into this directory, and install them:");
     bytes_printf(&command,
                  "tar -c %s | ssh root@$h" GOES_ON "'tar -x && apt-get update && apt-get install -y ./%s'; done",
                  packages, packages);
@@ -108,7 +108,7 @@ static void send_files(struct steps *s, const struct machines *list, const char 
  * service would found a cluster of its own, so it starts only if they have arrived. */
 static void start_services(struct steps *s, const struct machines *list)
 {
-    steps_say(s, "Copy each folder to its machine, and start the service:");
+    steps_say(s, "Copy each directory to its machine, and start the service:");
     send_files(s, list, ".", "tar -C " LAYOUT_ON_MACHINE " -xmk && systemctl enable --now raftd");
 }
 
@@ -116,7 +116,7 @@ static void start_in_place(struct steps *s, const struct machines *list)
 {
     struct bytes command = begin_loop(list);
 
-    steps_say(s, "Start each member in its folder, which also gets its data and its log:");
+    steps_say(s, "Start each member in its directory, which will also hold its data and log:");
     bytes_append_text(&command, "\\\n    (cd ");
     shell_quote(&command, s->dir);
     bytes_append_text(&command, "/$h && exec raftd -env-file " LAYOUT_OPTIONS " 2>>log) & done");
@@ -181,7 +181,7 @@ void steps_start(struct steps *s, const struct machines *list)
 void steps_copy(struct steps *s, const struct machines *list, const char *file)
 {
     if (machines_are_local(list)) {
-        steps_say(s, "The members read their new file %s by themselves, and need no restart.", file);
+        steps_say(s, "The members reload the file %s automatically, and need no restart.", file);
         return;
     }
     steps_say(s, "Copy the file %s to the machines, whose members need no restart:", file);

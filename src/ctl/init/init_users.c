@@ -37,21 +37,22 @@ static bool are_rights(const char *text)
 void init_users_check(const struct new_user *u)
 {
     if (!token_is_user_name(u->name) || u->name[0] == '.' || u->name[0] == '-')
-        errx(EXIT_USAGE, "a client's name has up to %d letters, digits and -_.@, and begins with no dash or dot",
+        errx(EXIT_USAGE,
+             "a client name must be at most %d letters, digits and -_.@, and must not begin with a dash or dot",
              USER_NAME_MAX);
     if (layout_reserves(u->name))
-        errx(EXIT_USAGE, "raftctl init has its own use for the name %s: choose another", u->name);
+        errx(EXIT_USAGE, "raftctl init reserves the name %s: choose another", u->name);
     if (u->rights == NULL)
         return;
     if (!are_rights(u->rights))
-        errx(EXIT_USAGE, "rights are -, read, write, admin, read:PREFIX and write:PREFIX, with commas between them; "
-                         "in a prefix write %%20 for a blank, %%2C for a comma and %%25 for %%");
+        errx(EXIT_USAGE, "permissions are -, read, write, admin, read:PREFIX and write:PREFIX, separated by commas; in "
+                         "a prefix write %%20 for a space, %%2C for a comma and %%25 for %%");
     if (strchr(u->rights, '*') != NULL)
-        errx(EXIT_USAGE,
-             "a prefix has no wildcards: write read:config/ for the keys below config/, or %%2A for a star");
+        errx(EXIT_USAGE, "a prefix cannot contain wildcards: write read:config/ for the keys below config/, or %%2A "
+                         "for an asterisk");
     const struct right_doubt *doubt = right_find_doubt(view_of_text(u->rights));
     if (doubt != NULL)
-        warnx("a right has a prefix, in which %s: %s", doubt->cause, doubt->remedy);
+        warnx("suspicious permission prefix (%s): %s", doubt->cause, doubt->remedy);
 }
 
 /* A line without a token may have its name percent-encoded. */

@@ -226,7 +226,7 @@ void diff_print_encoding(struct diff_texts texts)
     if (has_byte_order_mark(texts.before) != has_mark)
         printf(INDENT "\\ a byte-order mark at the beginning was %s\n", has_mark ? "added" : "removed");
     if (has_crlf(texts.after) && !has_crlf(texts.before) && text_is_utf8(texts.after))
-        puts(INDENT "\\ line ends of Windows (CR LF) were added");
+        puts(INDENT "\\ Windows line endings (CR LF) were added");
 }
 
 void diff_print(struct diff_texts texts)

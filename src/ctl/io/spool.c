@@ -36,7 +36,7 @@ static const char *temporary_directory(void)
 
 static _Noreturn void fail_in_temporary_file(const struct spool *s)
 {
-    err(EXIT_LOCAL_ERROR, "a temporary file in %s (TMPDIR names another place)",
+    err(EXIT_LOCAL_ERROR, "a temporary file in %s (set TMPDIR to use another directory)",
         s->is_in_memory ? "memory" : temporary_directory());
 }
 
@@ -64,8 +64,8 @@ void spool_append(void *spool, struct view piece)
     s->appended += piece.size;
     if (s->is_in_memory && s->appended > (uint64_t)SPOOL_MEMORY_MAX_MIB << 20)
         errx(EXIT_LOCAL_ERROR,
-             "more than %d MiB need a temporary file, and " USUAL_DIRECTORY " cannot be written: name a directory "
-             "in TMPDIR",
+             "more than %d MiB need a temporary file, and " USUAL_DIRECTORY
+             " cannot be written: set TMPDIR to a writable directory",
              SPOOL_MEMORY_MAX_MIB);
     while (piece.size > 0) {
         const ssize_t written = write(s->fd, piece.data, piece.size);

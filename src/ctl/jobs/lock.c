@@ -257,7 +257,7 @@ static void release(struct lock *lock)
         return;
     if (outcome == OUTCOME_UNMET) /* the key is gone, or belongs to another holder */
         return;
-    warnx("%s stays until it expires: %s", lock->key, client->answer.why.text);
+    warnx("%s remains locked until it expires: %s", lock->key, client->answer.why.text);
 }
 
 /* A signal must not end raftctl while it has the lock: pass_on_signal takes it for the job. */
@@ -294,6 +294,6 @@ int run_lock(struct ctl *ctl)
     if (has_ended)
         release(&lock);
     else
-        warnx("%s stays until it expires: a process of the command has not ended", lock.key);
+        warnx("%s remains locked until it expires: a process of the command has not exited", lock.key);
     return status;
 }

@@ -60,7 +60,7 @@ static _Noreturn void be_guard(const struct lock_guard *guard, pid_t job, uint64
 
 static _Noreturn void fail_unguarded(pid_t job)
 {
-    warn("cannot guard the command");
+    warn("cannot supervise the command");
     kill_family_of(job);
     exit(EXIT_LOCAL_ERROR);
 }

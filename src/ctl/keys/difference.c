@@ -43,7 +43,7 @@ static void compare_wanted_key(struct difference *d, const struct record *wanted
         if (!d->wanted->only_missing)
             large_txn_check(&d->txn, &next);
     } else if (record_exists(present) && d->wanted->only_missing) {
-        preview_skip(&d->preview, wanted->key, "it exists, with another value");
+        preview_skip(&d->preview, wanted->key, "it exists with a different value");
     } else {
         preview_set(&d->preview, &next, present);
         if (!d->args->check)
@@ -117,8 +117,8 @@ static void check_size(const struct difference *d)
         output_flush();
         large_txn_report_longest(&d->txn);
         errx(EXIT_REFUSED,
-             "nothing was changed: one revision takes %d MiB and %d keys, and this needs 2 or more. Use a longer "
-             "prefix, or add -in-parts",
+             "nothing was changed: one revision is limited to %d MiB and %d keys, and this needs 2 or more revisions. "
+             "Use a longer prefix, or add -in-parts",
              TXN_BYTES_MAX_MIB, TXN_LINES_MAX);
     }
 }
@@ -161,8 +161,8 @@ static void refuse_unrelated_source(const struct difference *d)
     if (!d->wanted->must_share_a_key || d->shared > 0 || deleted == 0)
         return;
     errx(EXIT_REFUSED,
-         "nothing was changed: %s has none of the present keys, so this would delete all of them (%s). Check the "
-         "folder and the prefix, or add -force",
+         "nothing was changed: %s contains none of the existing keys, so this would delete all of them (%s). Check the "
+         "directory and the prefix, or add -force",
          d->wanted->source, output_keys(deleted).text);
 }
 

@@ -190,14 +190,14 @@ static _Noreturn void exit_in_part(const struct large_txn *t, size_t number, con
     if (outcome == OUTCOME_UNMET || strcmp(answer->code, "changed") == 0)
         exit_after_conflict(t, client, effect);
     if (outcome == OUTCOME_UNKNOWN)
-        errx(EXIT_UNKNOWN, "the outcome is unknown: %s; the same command again shows what is left to do",
+        errx(EXIT_UNKNOWN, "the outcome is unknown: %s; run the same command again to see what is left to do",
              answer->why.text);
     if (strcmp(answer->code, "too_large") == 0)
         large_txn_report_longest(t);
     if (answer->status == HTTP_BAD_REQUEST) /* the lines are valid */
         warnx("a leader of release 0.3.0 cannot do this: raftctl status shows the version of each member");
     if (number > 0)
-        warnx("%s: the same command again does the rest", effect);
+        warnx("%s: run the same command again to finish", effect);
     client_exit(client, outcome);
 }
 

@@ -27,7 +27,8 @@ void listing_open(struct listing *l, struct ctl *ctl, const struct operand *pref
     client_ask_or_exit(&ctl->client, &r);
     http_request_clear(&r.http);
     if (ctl->client.answer.has_broken_off)
-        errx(EXIT_NOT_APPLIED, "the listing broke off, as each does after 30 seconds: try again, or a longer prefix");
+        errx(EXIT_NOT_APPLIED,
+             "the listing was interrupted (listings time out after 30 seconds): try again, or use a longer prefix");
     spool_map(&l->lines);
     l->reader = reader_of_view(l->lines.content);
 }
@@ -37,7 +38,7 @@ bool listing_next(struct listing *l, struct record *out)
     if (pairs_read_listed(l->reader, out))
         return true;
     if (l->reader->err != 0)
-        errx(EXIT_NOT_APPLIED, "the listing is damaged: try again");
+        errx(EXIT_NOT_APPLIED, "the listing is corrupt: try again");
     return false;
 }
 

@@ -101,7 +101,7 @@ static void show_dry_run(struct ctl *ctl, const struct operand *prefix)
     if (prefix->decoded_size > 0)
         printf("This will delete %s with the prefix %s\n", output_keys(count).text, prefix->encoded);
     else
-        printf("This will delete all that the cluster has: %s\n", output_keys(count).text);
+        printf("This will delete all keys in the cluster: %s\n", output_keys(count).text);
     warn_of_siblings(&ctl->client, prefix, count);
 }
 

@@ -10,7 +10,7 @@
 #include "ctl/args/command_line.h"
 #include "wire/record.h"
 
-#define PREVIEW_HAS_TIME "it has a time to live or a lease"
+#define PREVIEW_HAS_TIME "it has a TTL or a lease"
 #define PREVIEW_MASKED   "the value is masked; -show-secrets prints it"
 
 enum fate {

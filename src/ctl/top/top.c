@@ -53,7 +53,7 @@ static void take_answer(struct top *top)
     top->answered_ms = clock_now_ms();
     if (!field_exists(top->activity, "members")) {
         screen_close();
-        errx(EXIT_REFUSED, "the answer to GET /activity is not that of raftd");
+        errx(EXIT_REFUSED, "the response to GET /activity is not from raftd");
     }
 }
 
@@ -78,7 +78,7 @@ static void append_first_line(struct bytes *out, const struct top *top)
     struct bytes line = {.limit = BYTES_NO_LIMIT};
 
     if (top->is_outdated) {
-        bytes_printf(&line, "NO ANSWER for %u s: ", (unsigned)((clock_now_ms() - top->answered_ms) / 1000));
+        bytes_printf(&line, "NO RESPONSE for %u s: ", (unsigned)((clock_now_ms() - top->answered_ms) / 1000));
         visible_append(&line, view_of_text(top->client->answer.why.text));
     } else {
         bytes_printf(&line, "q: quit   s: sort (by %s)   1-%d: one table   0: all tables",

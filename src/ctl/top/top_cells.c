@@ -90,7 +90,7 @@ void cell_member_note(struct bytes *out, struct cell c)
             cell_name(out, other_field(c, "version"));
         }
     } else {
-        bytes_append_text(out, " has not answered in time");
+        bytes_append_text(out, " did not respond in time");
     }
     bytes_append_text(out, ": its clients are not shown.");
 }

@@ -46,7 +46,7 @@ struct table {
     {"TIME", cell_time_us, "time_us", NUMBER(7)}, {"MEAN", cell_mean_time, NULL, NUMBER(7), .needs_wide_screen = true}
 
 static const struct table tables[TOP_TABLES] = {
-    [TOP_MEMBERS] = {"members", .if_empty = "No member has answered.", .columns = {
+    [TOP_MEMBERS] = {"members", .if_empty = "No member has responded.", .columns = {
         {"MEMBER", cell_member, NULL, NAME}, LOAD_COLUMNS}},
     [TOP_CLIENTS] = {"clients", .if_empty = "No clients.", .has_order = true, .columns = {
         {"CLIENT", cell_name, "client", NAME}, LOAD_COLUMNS}},
@@ -257,7 +257,7 @@ static void add_section(struct page *p, const struct section *s)
         return;
     }
     if (s->table->needs_leader && !field_is_true(p->activity, "leases_known"))
-        bytes_printf(&line, "The %s are not known: only a leader of this release has them.", s->table->list);
+        bytes_printf(&line, "The %s are unavailable: only a leader running this release reports them.", s->table->list);
     else
         bytes_append_text(&line, s->table->if_empty);
     add_line(p, &line);

@@ -154,7 +154,7 @@ static void warn_of_silent_members(const json_t *answer)
     const json_t *names = json_object_get(answer, "unheard");
 
     for (size_t i = 0; i < json_array_size(names); i++)
-        warnx("LAST USE lacks the requests at %s, which has not told them", text_at(names, i));
+        warnx("LAST USE excludes requests to %s, which did not report them", text_at(names, i));
 }
 
 /* On standard error, so that the table keeps its columns for scripts. */
@@ -165,7 +165,7 @@ static void report_rotation(const json_t *user, const json_t *answer)
     struct bytes text = {.limit = BYTES_NO_LIMIT};
 
     if (age_ms == NULL)
-        bytes_append_text(&text, "may be in use: the member that answered runs 0.4.0, which does not report it");
+        bytes_append_text(&text, "may be in use: the member that responded runs 0.4.0, which does not report it");
     else if (json_is_integer(age_ms))
         bytes_printf(&text, "was last used %s ago", output_time((uint64_t)json_integer_value(age_ms) / 1000).text);
     else

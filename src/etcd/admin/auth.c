@@ -83,9 +83,9 @@ void auth_handle_disable(struct rpc *r)
     if (!rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY))
         return;
     if (users_have_file(r->api->users))
-        rpc_fail(r, GRPC_PRECONDITION,
-                 "clients are checked as long as there is a file of -users: restart all members without that option "
-                 "first");
+        rpc_fail(
+            r, GRPC_PRECONDITION,
+            "authentication cannot be disabled while a users file is in use: first restart all members without -users");
     else
         auth_write(r, (struct auth_change){.kind = AUTH_SWITCH_OFF});
 }

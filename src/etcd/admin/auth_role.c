@@ -49,7 +49,7 @@ void auth_handle_role_grant_permission(struct rpc *r)
     if (q->perm.data == NULL)
         auth_fail(r, AUTH_PERMISSION_NOT_GIVEN);
     else if (given.permType < AUTH_READ || given.permType > AUTH_READWRITE)
-        rpc_fail(r, GRPC_INVALID, "the type of a permission is READ, WRITE or READWRITE");
+        rpc_fail(r, GRPC_INVALID, "the permission type must be READ, WRITE or READWRITE");
     else
         change_permission(r, (struct auth_change){.kind = AUTH_ROLE_GRANT, .name = q->name},
                           &(struct auth_permission){

@@ -24,7 +24,7 @@ static bool may_change(struct rpc *r, struct view name)
         return false;
     if (users_source_of(r->api->users, name) != USER_OF_FILE)
         return true;
-    rpc_fail(r, GRPC_PRECONDITION, "this user is in the file of -users: change it there, at every member");
+    rpc_fail(r, GRPC_PRECONDITION, "this user is defined in the users file: edit that file on every member");
     return false;
 }
 
@@ -43,11 +43,11 @@ static bool has_hash(const struct rpc *r)
 static void hash_password(struct rpc *r, struct view password, struct view hash_of_client, rpc_step *next)
 {
     if (password.size == 0 && hash_of_client.size > 0)
-        rpc_fail(r, GRPC_INVALID, "raftd takes no hashedPassword: send the password");
+        rpc_fail(r, GRPC_INVALID, "raftd does not support hashedPassword: send the password");
     else if (password.size > PASSWORD_MAX_BYTES)
         rpc_fail_without_prefix(r, GRPC_UNKNOWN, "bcrypt: password length exceeds 72 bytes");
     else if (!password_is_valid(password))
-        rpc_fail(r, GRPC_INVALID, "raftd takes no password with a zero byte");
+        rpc_fail(r, GRPC_INVALID, "a password must not contain a NUL byte");
     else
         rpc_hash_password(r, password, next);
 }

@@ -70,8 +70,9 @@ static void after_write(struct rpc *r)
     if (r->result->code == SERVICE_CONFLICT)
         auth_fail(r, r->result->applied.auth);
     else if (awaits_changeover(r))
-        rpc_fail(r, GRPC_UNAVAILABLE,
-                 "users and roles need store format 6, which raftd takes a minute after all members are upgraded");
+        rpc_fail(
+            r, GRPC_UNAVAILABLE,
+            "users and roles need store format 6: the format upgrade starts a minute after all members are upgraded");
     else if (rpc_check_result(r))
         rpc_answer(r, NULL);
 }

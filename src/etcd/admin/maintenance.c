@@ -94,7 +94,7 @@ void maintenance_handle_alarm(struct rpc *r)
     else if (r->request.alarm.action == ETCD_ALARM_DEACTIVATE)
         disarm(r);
     else
-        rpc_fail(r, GRPC_UNIMPLEMENTED, "raftd begins and ends its alarms by itself");
+        rpc_fail(r, GRPC_UNIMPLEMENTED, "raftd raises and clears its alarms automatically");
 }
 
 /* ---- Defragment ---- */
@@ -114,8 +114,8 @@ static bool fit_to_user(struct rpc *r, struct content_hash *hash)
     if (users_may(r->api->users, &r->caller.user, RIGHT_READ, ALL_KEYS) || service_hide_hash(r->api->node, hash))
         return true;
     rpc_fail(r, GRPC_UNAVAILABLE,
-             "a hash for a user that may not read all keys needs store format 6, which raftd takes a minute after all "
-             "members are upgraded");
+             "a hash for a user that may not read all keys needs store format 6: the format upgrade starts a minute "
+             "after all members are upgraded");
     return false;
 }
 

@@ -42,7 +42,7 @@ static void respond_to_write(struct rpc *r, rpc_step *respond)
     if (r->fetched.size > RPC_UNSENT_MAX_BYTES && rpc_memory_is_spent(r))
         bytes_clear(&r->fetched);
     if (r->fetched.size == 0) {
-        rpc_fail(r, GRPC_INTERNAL, "raftd has applied this request, but its answer is too large");
+        rpc_fail(r, GRPC_INTERNAL, "raftd has applied this request, but its response is too large");
         return;
     }
     if (r->fetched.size > RPC_LOOP_ANSWER_MAX_BYTES)

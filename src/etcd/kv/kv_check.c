@@ -54,7 +54,7 @@ bool kv_check_sizes(struct rpc *r, const struct txn_step *step)
     }
     /* The bounds of a range need not be keys, so they may be longer. */
     if (key_range_is_single(step) && step->key.size > COMMAND_KEY_MAX) {
-        rpc_fail(r, GRPC_INVALID, "raftd takes keys of at most 4096 bytes");
+        rpc_fail(r, GRPC_INVALID, "raftd supports keys of at most 4096 bytes");
         return false;
     }
     if (step->value.size > r->api->options.max_value_size) {

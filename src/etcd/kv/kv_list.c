@@ -156,7 +156,7 @@ static bool announce_size(struct rpc *r, struct list *l)
     const uint64_t size = r->answer.size + l->rest_bytes + pb_size(etcd_range_response, &end);
 
     if (size > RPC_RESPONSE_MAX_BYTES) {
-        rpc_fail(r, GRPC_EXHAUSTED, "a response has at most 2 GiB: read the range in parts, with a limit");
+        rpc_fail(r, GRPC_EXHAUSTED, "a response is limited to 2 GiB: read the range in parts, with a limit");
         return false;
     }
     rpc_begin_parts(r, size);

@@ -243,7 +243,7 @@ static int prepare_body(struct view json, size_t values_max, struct bytes *out, 
     text_skip(&json, TEXT_BYTE_ORDER_MARK);
     json = text_trim(json, BLANKS);
     if (is_too_complex(json, values_max))
-        return refuse_body("it has too many values, or levels", why);
+        return refuse_body("it has too many values, or is nested too deeply", why);
     if (json.size == 0)
         bytes_append_text(out, "{}");
     json_numbers_simplify(json, out);

@@ -120,7 +120,7 @@ static struct internal_request_outcome outcome_of(const struct internal_request 
     if (!pb_decode(etcd_empty, outcome.response, &response) ||
         !pb_decode(etcd_header, response.header, &outcome.header))
         return (struct internal_request_outcome){.status = GRPC_INTERNAL,
-                                                 .error = "etcdserver: the leader's answer is not valid"};
+                                                 .error = "etcdserver: the leader's response is not valid"};
     outcome.index = MAX(r->read_index, (raft_index)outcome.header.revision);
     return outcome;
 }

@@ -51,7 +51,7 @@ static const char *advice_for(const char *path)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
         if (strcasestr(path, rows[i].word) != NULL)
             return rows[i].advice;
-    return "raftd-etcd(7) lists what it serves";
+    return "raftd-etcd(7) lists the supported methods";
 }
 
 void method_explain_missing(struct view path, char *text, size_t size)

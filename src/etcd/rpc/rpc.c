@@ -238,7 +238,7 @@ static bool take_request(struct rpc *r)
     frame = input->frames.data + input->taken;
     size = grpc_frame_size(frame);
     if (grpc_frame_is_compressed(frame)) {
-        rpc_fail(r, GRPC_UNIMPLEMENTED, "raftd takes no compressed messages");
+        rpc_fail(r, GRPC_UNIMPLEMENTED, "raftd does not support compressed messages");
         return false;
     }
     if (size > rpc_request_max(r->etcd)) {

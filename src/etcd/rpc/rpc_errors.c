@@ -23,9 +23,9 @@ static const struct {
     [SERVICE_STOPPING] = {GRPC_UNAVAILABLE, "server stopped"},
     /* Not etcd's "corrupt cluster": the client for Go takes that text for DataLoss, whatever the
      * status is, and asks no other member. */
-    [SERVICE_QUARANTINED] = {GRPC_UNAVAILABLE, "the store of this member is quarantined: ask another member"},
+    [SERVICE_QUARANTINED] = {GRPC_UNAVAILABLE, "the store of this member is quarantined: try another member"},
     [SERVICE_RESTORED_APART] = {GRPC_UNAVAILABLE,
-                                "this member was restored beside another cluster: see raftctl status"},
+                                "this member was restored while another cluster is running: see raftctl status"},
 };
 
 bool rpc_check_result(struct rpc *r)

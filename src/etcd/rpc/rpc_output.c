@@ -39,7 +39,7 @@ static void check_part(struct rpc *r)
     const uint64_t end = r->parts.sent + r->answer.size;
 
     if (end > r->parts.size || (r->parts.is_last && end < r->parts.size))
-        rpc_fail(r, GRPC_UNAVAILABLE, "the store of this member has changed during the answer: ask again");
+        rpc_fail(r, GRPC_UNAVAILABLE, "the store of this member changed while the response was being sent: try again");
 }
 
 void rpc_send(struct rpc *r)

@@ -31,7 +31,7 @@ bool rpc_check_read(struct rpc *r)
     /* A read of the past may have used a store that is older than the barrier. */
     r->header.revision = MAX(r->header.revision, (int64_t)r->result->store_revision);
     if (r->result->code == SERVICE_OK && r->result->applied.output_too_long) {
-        rpc_fail(r, GRPC_EXHAUSTED, "raftd reads at most 256 MiB at once: read the range in parts, with a limit");
+        rpc_fail(r, GRPC_EXHAUSTED, "raftd reads at most 256 MiB per request: read the range in parts, with a limit");
         return false;
     }
     return rpc_check_result(r);

@@ -60,7 +60,7 @@ void rpc_refuse(struct rpc *r)
 
 void rpc_refuse_for_now(struct rpc *r)
 {
-    rpc_fail(r, GRPC_UNAVAILABLE, "this member does not know its users yet: ask another member");
+    rpc_fail(r, GRPC_UNAVAILABLE, "this member does not know its users yet: try another member");
 }
 
 /* ---- refusals within a stream ---- */

@@ -377,7 +377,7 @@ static void start_rpc(struct http_request *request, struct view method_path)
         request->reply.closes = true;
     may_wait_for_ever = r->method != NULL && r->method->may_wait_for_ever;
     if (may_wait_for_ever && http_request_is_half_closed(request))
-        rpc_fail(r, GRPC_INVALID, "a call that waits needs a connection that is open both ways");
+        rpc_fail(r, GRPC_INVALID, "a blocking call cannot use a half-closed connection");
     http_request_defer(request, may_wait_for_ever ? &for_waiting : &for_rpc);
     rpc_advance(r);
 }

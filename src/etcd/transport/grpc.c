@@ -199,7 +199,7 @@ static bool begin(struct grpc_stream *s)
     const bool is_of_grpc = s->is_post && s->has_content_type && has_path(s->rpc);
 
     if (!is_of_grpc)
-        rpc_fail(s->rpc, GRPC_UNIMPLEMENTED, "not a request of gRPC"); /* for the counts */
+        rpc_fail(s->rpc, GRPC_UNIMPLEMENTED, "not a gRPC request"); /* for the counts */
     rpc_begin(s->rpc, bytes_view(&s->credentials), http2_certificate(s->stream));
     bytes_clear(&s->credentials);
     s->has_begun = true;
@@ -248,7 +248,7 @@ const struct http2_protocol etcd_grpc_protocol = {
 
 /* ---- in HTTP/1.1 ---- */
 
-#define NEEDS_HTTP2 "gRPC needs HTTP/2, but this call came in HTTP/1.1: have the proxy offer h2 alone (ALPN)"
+#define NEEDS_HTTP2 "gRPC needs HTTP/2, but this call used HTTP/1.1: configure the proxy to offer only h2 (ALPN)"
 
 bool grpc_is_path(struct view path)
 {
@@ -268,7 +268,7 @@ void grpc_refuse_http1(struct http_request *request)
 
     if (request->head.method != METHOD_POST || !is_content_type(headers[HEADER_CONTENT_TYPE])) {
         answer_error(request, 404, "no_such_path",
-                     "no such path: those of gRPC take only a POST of " CONTENT_TYPE " in HTTP/2");
+                     "no such path: gRPC paths accept only a POST of " CONTENT_TYPE " over HTTP/2");
         return;
     }
     http_reply_number(request, "grpc-status", GRPC_UNIMPLEMENTED);

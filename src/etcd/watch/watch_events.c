@@ -11,7 +11,7 @@
 #include "etcd/watch/watch_large.h"
 #include "wire/changes.h"
 
-#define REVISION_TOO_LARGE "a response has at most 2 GiB: read the keys again, or watch with fragment"
+#define REVISION_TOO_LARGE "a response is limited to 2 GiB: read the keys again, or watch with fragment"
 
 /* Without events the response is a progress notification. */
 static void send_gathered(struct range_watch *w)

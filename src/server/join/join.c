@@ -68,7 +68,7 @@ static json_t *call(struct http_call *c, json_t *request, int *status, struct wh
         bytes_append_char(&body, '\0');
         answer = json_loads((const char *)body.data, 0, NULL);
         line = message_of(answer, (const char *)body.data);
-        why_set(why, 0, "%s answers %d %.*s", address_format(&c->to, at, sizeof at), *status,
+        why_set(why, 0, "%s returned %d %.*s", address_format(&c->to, at, sizeof at), *status,
                 (int)strcspn(line, "\r\n"), line);
     }
     json_decref(request);
@@ -112,11 +112,10 @@ static int refuse_secret(const struct join_request *j, struct address by, struct
 {
     char at[ADDRESS_MAX];
 
-    return why_set(
-        why, ERR_REFUSED,
-        "%s answers 401 because a server that joins needs the members' -secret, and this one has %s; if the members "
-        "have none, stop them all, and start them and this server with the same -secret",
-        address_format(&by, at, sizeof at), j->secret.count == 0 ? "none" : "one that they do not accept");
+    return why_set(why, ERR_REFUSED,
+                   "%s returned 401 because joining requires the cluster's -secret, and this server has %s; if the "
+                   "members have no secret, stop them all, and start them and this server with the same -secret",
+                   address_format(&by, at, sizeof at), j->secret.count == 0 ? "none" : "a different secret");
 }
 
 /* ERR_NOT_FOUND: the leader has no place for this server yet. */
@@ -188,7 +187,7 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
         if (rest.size == 0)
             rest = view_of_text(j->targets);
         if (join_next_target(&rest, &target) != 0)
-            return why_set(why, ERR_INVALID, "-join wants HOST:PORT[,HOST:PORT...], not \"%s\"", j->targets);
+            return why_set(why, ERR_INVALID, "-join must be HOST:PORT[,HOST:PORT...], not \"%s\"", j->targets);
         if (pause_or_stop(j, now))
             return why_set(why, ERR_STOPPED, "stopped while joining");
         address_format(&target, at, sizeof at);
@@ -217,8 +216,8 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
         }
     }
     return why_set(why, ERR_TIMEOUT,
-                   "no cluster joined through %s within %llu ms (-join-timeout); the last error: %.260s", j->targets,
-                   (unsigned long long)j->timeout_ms, last.text);
+                   "could not join a cluster through %s within %llu ms (-join-timeout); the last error: %.260s",
+                   j->targets, (unsigned long long)j->timeout_ms, last.text);
 }
 
 void join_identify(struct address to, raft_time until, const char *forming, struct join_self *out, struct why *why)
@@ -237,7 +236,7 @@ void join_identify(struct address to, raft_time until, const char *forming, stru
         snprintf(out->name, sizeof out->name, "%s", name);
     (void)address_normalise(json_text(answer, "peer"), 0, out->peer);
     if (status > 0 && answer == NULL)
-        why_set(why, 0, "%s does not tell its identity: status %d", address_format(&c.to, at, sizeof at), status);
+        why_set(why, 0, "%s did not report its identity: status %d", address_format(&c.to, at, sizeof at), status);
     if (!json_is_integer(json_object_get(answer, "cluster")) || out->cluster != 0)
         return;
     out->free = forming == NULL || strcmp(theirs, forming) == 0;
@@ -307,8 +306,8 @@ void join_reconfigure(const struct secret *secret, const struct service_reconfig
         return;
     if (status == 401)
         why_set(&why, 0,
-                "nothing was changed, because authentication is enabled and the members share no -secret: "
-                "repeat the request at the leader, %s",
+                "nothing was changed, because authentication is enabled and the members share no -secret: retry the "
+                "request at the leader, %s",
                 r->stamp.leader);
     if (status == 409 || status == 401)
         r->code = SERVICE_CONFLICT;
@@ -367,7 +366,7 @@ static void ask_one(const struct join_request *j, struct address target, struct 
         return;
     }
     one->free = false;
-    why_set(why, 0, "one server, %s, answers at %s and at another address of -cluster: correct the list, or the DNS",
+    why_set(why, 0, "one server, %s, responds at %s and at another address in -cluster: correct the list, or the DNS",
             one->name, address_format(&target, at, sizeof at));
 }
 
@@ -415,7 +414,7 @@ int join_ask_others(const struct join_request *j, bool *taken, struct why *why)
             return why_set(why, ERR_STOPPED, "stopped while the cluster was being formed");
     } while (clock_now_ms() < until + JOIN_ASK_PAUSE_MS);
     return why_set(why, ERR_TIMEOUT,
-                   "no cluster was formed within %llu ms (-join-timeout): all of the list must be up at its first "
-                   "start; %.200s",
+                   "no cluster was formed within %llu ms (-join-timeout): all listed members must be running for the "
+                   "first start; %.200s",
                    (unsigned long long)j->timeout_ms, missing.text);
 }

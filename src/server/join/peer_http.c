@@ -15,8 +15,8 @@
 
 #define HEADER_MAX (ADDRESS_MAX + HTTP_REQUEST_MAX + 80)
 
-#define NO_ID     "the request must have the id of a member"
-#define NO_OBJECT "the body is no JSON object"
+#define NO_ID     "the request must contain a member id"
+#define NO_OBJECT "the body is not a JSON object"
 
 /* NULL: the body is empty, no JSON, or may nest too deeply. */
 static json_t *object_of(struct view body)
@@ -104,7 +104,7 @@ static json_t *route(struct node *n, const struct http_peer_request *q, struct s
         return reconfigure_member(n, RECONFIG_UPDATE, member, q->body, r);
     if (is(q->method, "DELETE") && names_member)
         return reconfigure_member(n, RECONFIG_REMOVE, member, q->body, r);
-    return refuse(r, SERVICE_NOT_FOUND, "this port is for members");
+    return refuse(r, SERVICE_NOT_FOUND, "this is the peer port");
 }
 
 /* With -secret, -users or -tls-client-ca, each request but a GET must prove the secret. */
@@ -134,7 +134,7 @@ static void set_answer(struct answer *a, int status, const char *text)
 
 static void answer_not_possible(struct answer *a)
 {
-    set_answer(a, 503, "not possible at the moment: no leader, no space, or the server is busy");
+    set_answer(a, 503, "temporarily unavailable: no leader, no space, or the server is busy");
 }
 
 static void answer_not_leader(struct answer *a, const char *leader)
@@ -173,7 +173,7 @@ static void answer_result(struct answer *a, const struct service_result *r)
         set_answer(a, 500, r->text);
         break;
     case SERVICE_UNKNOWN:
-        set_answer(a, 504, "no answer from a quorum in time");
+        set_answer(a, 504, "timed out waiting for a quorum");
         break;
     case SERVICE_NO_LEADER:
     case SERVICE_LOST:
@@ -196,7 +196,7 @@ static void answer_with_client_port(struct answer *a, const struct node *n, stru
 
     snprintf(a->header, sizeof a->header, "Location: %s://%s%.*s", scheme, n->options.client, (int)target.size,
              (const char *)target.data);
-    set_answer(a, 307, "this port is for members; clients are sent to the one that Location names");
+    set_answer(a, 307, "this is the peer port; use the client port in the Location header");
 }
 
 static const char *reason_of(int status)
@@ -276,7 +276,7 @@ static void serve_request(struct node *n, int fd, const struct http_peer_request
     if (redirects(n)) {
         answer_with_client_port(&a, n, q->target);
     } else if (!is_trusted(n, q, a.header)) {
-        set_answer(&a, 401, "the members here share a secret (-secret), which this server does not have");
+        set_answer(&a, 401, "this cluster requires a cluster secret (-secret), which the joining server does not have");
     } else {
         a.json = route(n, q, &result);
         answer_result(&a, &result);

@@ -17,12 +17,13 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_NO_HOLES] = {.code = "no_holes"},
     [CONDITION_MEMBER_SHORT_OF_SPACE] = {.code = "member_short_of_space"},
     [CONDITION_HISTORY_CUT_FOR_SPACE] = {.code = "history_cut_for_space",
-                                         .public_message = "the history is far shorter than -history-time, for want "
-                                                           "of space; an administrator is told who filled it"},
+                                         .public_message =
+                                             "history retention is far shorter than -history-time, for lack of space; "
+                                             "an administrator can see who filled the history"},
     [CONDITION_HISTORY_CUT_FOR_SIZE] = {.code = "history_cut_for_size",
-                                        .public_message = "the history is far shorter than -history-time, since it "
-                                                          "has reached -history-size; an administrator is told who "
-                                                          "filled it"},
+                                        .public_message =
+                                            "history retention is far shorter than -history-time, because the history "
+                                            "has reached -history-size; an administrator can see who filled it"},
     [CONDITION_CLOCK_DIFFERS] = {.code = "clock_differs"},
     [CONDITION_REQUEST_MEMORY_EXHAUSTED] = {.code = "request_memory_exhausted"},
 
@@ -31,18 +32,20 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_OPEN_PEER_PORT] = {.code = "open_peer_port"},
     [CONDITION_RESTORED_WITHOUT_AUTH] = {.code = "restored_without_auth"},
     [CONDITION_BACKUP_FAILS] = {.code = "backup_fails",
-                                .public_message = "scheduled backups fail; an administrator is told why"},
+                                .public_message = "scheduled backups fail; an administrator can see the cause"},
     [CONDITION_BACKUP_OVERDUE] = {.code = "backup_overdue"},
     [CONDITION_BACKUP_COMMAND_FAILS] = {.code = "backup_command_fails",
-                                        .public_message = "-backup-command fails; an administrator is told why"},
+                                        .public_message = "-backup-command fails; an administrator can see the cause"},
     [CONDITION_OPTIONS_DIFFER] = {.code = "options_differ"},
     [CONDITION_USERS_DIFFER] = {.code = "users_differ"},
-    [CONDITION_USERS_FILE_REFUSED] = {.code = "users_file_refused",
-                                      .public_message = "the file of -users was refused, and would stop the next "
-                                                        "start; an administrator is told why"},
-    [CONDITION_DOUBTFUL_RIGHT] = {.code = "doubtful_right",
-                                  .public_message = "a right in the file of -users is hardly what was meant; an "
-                                                    "administrator is told which"},
+    [CONDITION_USERS_FILE_REFUSED] =
+        {.code = "users_file_refused",
+         .public_message =
+             "the users file was rejected, and would prevent the next start; an administrator can see the cause"},
+    [CONDITION_DOUBTFUL_RIGHT] =
+        {.code = "doubtful_right",
+         .public_message =
+             "a permission in the users file is probably a mistake; an administrator can see the details"},
     [CONDITION_SECRET_FILE_REFUSED] = {.code = "secret_file_refused"},
     [CONDITION_TLS_FILES_REFUSED] = {.code = "tls_files_refused"},
     [CONDITION_CERTIFICATE_HELD_BACK] = {.code = "certificate_held_back"},

@@ -198,9 +198,9 @@ static void refuse_as_gone(const char *lacks, struct service_result *r)
     const bool has_time = r->metadata.floor_ms != 0;
 
     r->code = SERVICE_GONE;
-    snprintf(r->text, sizeof r->text,
-             "%s: it begins with the keys as they were at revision %" PRIu64 "%s%s (see raftd-history(7))", lacks,
-             r->metadata.floor, has_time ? ", of " : "", has_time ? timestamp_of(r->metadata.floor_ms).text : "");
+    snprintf(r->text, sizeof r->text, "%s: the oldest readable revision is %" PRIu64 "%s%s (see raftd-history(7))",
+             lacks, r->metadata.floor, has_time ? ", of " : "",
+             has_time ? timestamp_of(r->metadata.floor_ms).text : "");
 }
 
 bool long_read_has_changes_of(uint64_t revision, struct service_result *r)
@@ -208,7 +208,7 @@ bool long_read_has_changes_of(uint64_t revision, struct service_result *r)
     CHECK(revision > 0);
     if (metadata_can_follow(&r->metadata, revision - 1))
         return true;
-    refuse_as_gone("the history does not have the changes of that revision", r);
+    refuse_as_gone("the history does not contain the changes of that revision", r);
     return false;
 }
 
@@ -227,6 +227,6 @@ bool long_read_find_moment(struct long_read *l, struct service_moment at, struct
 
     if (err != ERR_NOT_FOUND)
         return long_read_check(l, err, view_of(NULL, 0), r);
-    refuse_as_gone("the history does not reach back so far", r);
+    refuse_as_gone("the history has been compacted", r);
     return false;
 }

@@ -563,15 +563,15 @@ static void explain(struct node *n, struct service_result *r)
 
     service_fill_stamp(s, &r->stamp);
     if (r->code == SERVICE_QUARANTINED && s->integrity.has_damaged_users && !integrity_is_quarantined(s))
+        snprintf(r->text, sizeof r->text,
+                 "a user, role or rate limit record is corrupt, and no other voter can repair it, so these records "
+                 "cannot be changed: create a new cluster with raftd restore, from an earlier backup or from a backup "
+                 "made with -lines");
+    else if (r->code == SERVICE_QUARANTINED)
         snprintf(
             r->text, sizeof r->text,
-            "the record of a user, a role or a limit is damaged, and there is no other voter to mend it, so none "
-            "can be changed: make a new cluster with raftd restore, from an earlier backup or from one with -lines");
-    else if (r->code == SERVICE_QUARANTINED)
-        snprintf(r->text, sizeof r->text,
-                 "the store of this member is quarantined (%s) until a leader has sent it a snapshot: ask another "
-                 "member",
-                 integrity_public_reason(s).text);
+            "the store of this member is quarantined (%s) until a leader has sent it a snapshot: try another member",
+            integrity_public_reason(s).text);
     node_unlock(n, &s);
     if (r->code == SERVICE_NOT_READY)
         explain_closed_gate(n, r);
@@ -662,7 +662,7 @@ static enum service_code renew_found(struct shared *s, const struct service_call
     if (!command_decide(&c->renewal.command, 0, r->found.revision, &ignored))
         return SERVICE_CONDITION_FAILED;
     if (r->found.ttl_ms == 0) {
-        snprintf(r->text, sizeof r->text, "this key has no time to renew: write it with ?ttl=30s to give it one");
+        snprintf(r->text, sizeof r->text, "this key has no TTL to renew: write it with ?ttl=30s to set a TTL");
         return SERVICE_CONFLICT;
     }
     /* The key is being deleted, or this leader is new. The next try knows more. */

@@ -24,7 +24,7 @@ static void add_forecasts(struct node *n, const char *quota_remedy, struct condi
                          100 * s.store_used / s.store_max, quota_remedy);
     if (s.disk_free < MIN(s.disk_size / 100 * DISK_WARNING_PERCENT, DISK_WARNING_BYTES))
         conditions_raise(out, CONDITION_DISK_NEARLY_FULL,
-                         "the disk of DATADIR has only %" PRIu64 " MiB free; make room on it", s.disk_free >> 20);
+                         "the disk of DATADIR has only %" PRIu64 " MiB free; free disk space", s.disk_free >> 20);
 }
 
 /* A member with -users does not start like this. But etcd's installers switch checks on at any
@@ -32,9 +32,10 @@ static void add_forecasts(struct node *n, const char *quota_remedy, struct condi
 static void add_open_peer_port(struct node *n, struct conditions *out)
 {
     if (node_secret(n).count == 0 && service_auth_status(n).is_on)
-        conditions_raise(out, CONDITION_OPEN_PEER_PORT,
-                         "clients are checked, but whoever reaches the port for members can act as one, and no server "
-                         "can join; stop all members, and start them with the same -secret");
+        conditions_raise(
+            out, CONDITION_OPEN_PEER_PORT,
+            "authentication is enabled without a cluster secret, so anyone who reaches the peer port can act as a "
+            "member, and no server can join; stop all members, and start them with the same -secret");
 }
 
 /* Only a leader compares the members. Of several that differ, one is named. */
@@ -50,13 +51,13 @@ static void add_comparisons(struct node *n, struct conditions *out)
             continue;
         if (m->store == SERVICE_STORE_DIFFERS)
             conditions_raise(out, CONDITION_STORES_DIFFER,
-                             "the store of %s differs from this leader's; unless that ends soon, see "
-                             "raftd-operations(7), DATA CORRUPTION",
+                             "the store of %s differs from this leader's; if this persists, see raftd-operations(7), "
+                             "DATA CORRUPTION",
                              m->name);
         if (m->users_compared && !m->users_agree)
             conditions_raise(out, CONDITION_USERS_DIFFER,
-                             "%s has other users than this leader; give all members the same -users, and set "
-                             "-tls-client-ca at all or at none",
+                             "%s has different users from this leader; give all members the same -users, and set "
+                             "-tls-client-ca on all members or on none",
                              m->name);
     }
     free(c);

@@ -55,10 +55,9 @@ uint64_t service_invited(struct node *n, const struct service_invitation *i, str
     } else if (lacks_auth) {
         r->code = reconfig_refuse(r, SERVICE_CONFLICT, "%s", why.text);
     } else {
-        r->code = reconfig_refuse(
-            r, SERVICE_CONFLICT,
-            "this server holds data or has other members, so it joins no other cluster: start one with a new "
-            "DATADIR and -join");
+        r->code = reconfig_refuse(r, SERVICE_CONFLICT,
+                                  "this server holds data or has other members, so it cannot join another cluster: "
+                                  "start a server with a new DATADIR and -join");
     }
     if (stopped && !pristine && s->lifecycle.phase == PHASE_INVITED)
         s->lifecycle.phase = PHASE_SERVING;

@@ -108,7 +108,7 @@ bool service_json_join(const json_t *object, struct service_reconfig *out, struc
         !take_address(object, "connectionString", 0, out->client, why))
         return false;
     if (out->client[0] == '\0')
-        return refuse("connectionString", "http://HOST:PORT of the server that joins", why);
+        return refuse("connectionString", "http://HOST:PORT of the joining server", why);
     return true;
 }
 
@@ -122,7 +122,7 @@ bool service_json_invitation(const json_t *object, struct service_invitation *ou
         !take_id(object, "replaces", &out->replaces, why))
         return false;
     if (out->cluster == 0 || out->leader[0] == '\0') {
-        why_set(why, 0, "an invitation has \"cluster\" and \"leader\"");
+        why_set(why, 0, "an invitation must contain \"cluster\" and \"leader\"");
         return false;
     }
     return true;

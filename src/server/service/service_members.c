@@ -56,7 +56,7 @@ static enum service_code transfer(struct node *n, struct shared *s, const char *
             return SERVICE_OK;
         if (raft_is_leader(s->raft) && !raft_is_transferring(s->raft))
             return reconfig_refuse(r, SERVICE_CONFLICT,
-                                   "the other member did not take over in time; this one still leads");
+                                   "the leadership transfer timed out; this member is still the leader");
     }
     return SERVICE_UNKNOWN;
 }
@@ -125,10 +125,10 @@ static enum service_code check_format(const struct shared *s, struct reconfig *c
     if (taken < present)
         return reconfig_refuse(
             c->r, SERVICE_CONFLICT,
-            "this cluster has store format %u, which needs \"protocol\":%u: upgrade the server that joins", present,
+            "this cluster has store format %u, which needs \"protocol\":%u: upgrade the joining server", present,
             changeover_least_protocol(present));
     if (changeover_state(s, taken + 1) == SERVICE_NO_LEADER) /* it is known in a moment */
-        return reconfig_refuse(c->r, SERVICE_BUSY, "this cluster may be going over to a newer store format");
+        return reconfig_refuse(c->r, SERVICE_BUSY, "a format upgrade may be in progress in this cluster");
     return SERVICE_OK;
 }
 
@@ -260,8 +260,8 @@ static enum service_code check_secret(struct attempt *a, const struct service_re
         return SERVICE_OK;
     return reconfig_refuse(
         a->reconfig.r, SERVICE_CONFLICT,
-        "the server at %s does not have the same secret as the members of this cluster, or only one side has any: "
-        "start it with -secret and their file, or without it if they have none",
+        "the server at %s does not have the same secret as the members of this cluster, or only one side has a secret: "
+        "start it with -secret and the members' secret file, or without -secret if they use no secret",
         c->peer);
 }
 
@@ -300,8 +300,8 @@ static enum service_code foresee_invitation(struct attempt *a, const struct join
         return reconfig_refuse(a->reconfig.r, SERVICE_CONFLICT, "%s", unknown->text);
     if (self->refuses)
         return reconfig_refuse(a->reconfig.r, SERVICE_CONFLICT,
-                               "the server at %s holds data, has other members or is joining a cluster, so it would "
-                               "not join this one: start one with a new DATADIR",
+                               "the server at %s holds data, has other members or is joining a cluster, so it cannot "
+                               "join this cluster: start a server with a new DATADIR",
                                address_format(&self->at, at, sizeof at));
     return SERVICE_OK;
 }
@@ -450,8 +450,8 @@ void service_remove(struct node *n, uint64_t id, unsigned deadline_ms, struct se
         return;
     if (leader_has_other_users(n, r->stamp.leader_id)) { /* it sees the secret, not the client */
         r->code = reconfig_refuse(r, SERVICE_CONFLICT,
-                                  "the leader has other -users or -tls-client-ca than this member: ask the leader, "
-                                  "or give all members the same");
+                                  "-users or -tls-client-ca differs between the leader and this member: send the "
+                                  "request to the leader, or configure all members alike");
         return;
     }
     c.id = id;

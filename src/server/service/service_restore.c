@@ -62,7 +62,7 @@ static bool claim(struct node *n, struct service_result *r)
     r->code = service_may_begin(s);
     if (r->code == SERVICE_OK && s->store.client_restores) {
         r->code = SERVICE_CONFLICT;
-        snprintf(r->text, sizeof r->text, "another backup is being restored at this moment");
+        snprintf(r->text, sizeof r->text, "another restore is in progress");
     }
     if (r->code == SERVICE_OK)
         s->store.client_restores = true;
@@ -77,7 +77,7 @@ static bool next_record(struct reader *in, struct record *out)
     if (!reader_next(in, out))
         return false;
     if (out->value.size > VALUE_MAX)
-        return reader_fail(in, ERR_TOO_LONG, "a value exceeds the limit of any server");
+        return reader_fail(in, ERR_TOO_LONG, "a value exceeds the largest supported size");
     return true;
 }
 

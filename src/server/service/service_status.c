@@ -123,7 +123,7 @@ bool service_ready(struct node *n, char *why, unsigned size)
     else if (seeds_refuse_keys(s))
         seeds_explain_refusal(s, why, size);
     else if (seeds_delay_keys(s))
-        snprintf(why, size, "it asks the servers of -cluster or -join whether they have other clusters");
+        snprintf(why, size, "it is checking whether the servers in -cluster or -join belong to other clusters");
     else if (s->integrity.quarantined)
         snprintf(why, size, "the store is quarantined: %s", integrity_public_reason(s).text);
     else if (stall_is_noticed(s))
@@ -131,24 +131,26 @@ bool service_ready(struct node *n, char *why, unsigned size)
     else if (space_budget(s).is_exhausted)
         snprintf(why, size, "no space on the disk or in the store");
     else if (retention_waits_for_space(s, clock_now_ms()))
-        snprintf(why, size, "no space on the disk: it waits for some, and is no reserve for the others");
+        snprintf(why, size,
+                 "no space on the disk: it is waiting for space, and does not count towards fault tolerance");
     else if (status.leader == 0 && changeover_has_old_store(s))
         snprintf(why, size,
                  "no leader is known, and the store has format %u, on which no keys are served: start a majority of "
-                 "the members with this version, which then changes over",
+                 "the members with this version to upgrade the format",
                  s->store.published_format);
     else if (status.leader == 0)
         snprintf(why, size, "no leader is known");
     else if (snapshot->state != SNAPSHOT_IDLE && snapshot_is_news(s, &status))
-        snprintf(why, size, "it has %llu of %llu bytes of the snapshot that it needs",
+        snprintf(why, size, "it has received %llu of %llu bytes of the snapshot that it needs",
                  (unsigned long long)snapshot->have, (unsigned long long)snapshot->id.size);
     else if (!deliver_caught_up(s) || !service_has_applied_join(s))
         snprintf(why, size, "committed entries are still to be applied: applied=%llu",
                  (unsigned long long)status.applied);
     else if (!service_serves_keys(s))
-        snprintf(why, size, "the store has format %u, and is about to change over", s->store.published_format);
+        snprintf(why, size, "the store has format %u, and a format upgrade is about to start",
+                 s->store.published_format);
     else if (awaits_vote(s))
-        snprintf(why, size, "it has caught up and waits for its vote");
+        snprintf(why, size, "it has caught up and is waiting for promotion to voter");
     else
         ready = true;
     node_unlock(n, &s);

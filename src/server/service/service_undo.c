@@ -127,8 +127,7 @@ static bool find_rows(struct long_read *l, undo_visitor *visit, void *context, s
         return false;
     if (plan->runs.overflow) {
         r->code = SERVICE_INVALID;
-        snprintf(r->text, sizeof r->text,
-                 "these are too many keys for one undo: undo them in parts, by longer prefixes");
+        snprintf(r->text, sizeof r->text, "too many keys for one undo: undo them in parts, using longer prefixes");
         return false;
     }
     if (runs != NULL) {

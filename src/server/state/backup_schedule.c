@@ -44,9 +44,9 @@ void backup_schedule_failed(const struct backup_schedule *b, raft_time now, stru
 const char *backup_schedule_obstacle(const struct shared *s)
 {
     if (s->lifecycle.phase != PHASE_SERVING)
-        return "this server is no member of a cluster yet";
+        return "this server is not a member of a cluster yet";
     if (seeds_refuse_keys(s))
-        return "this member was restored beside another cluster";
+        return "this member was restored while another cluster is running";
     if (s->integrity.quarantined)
         return "the store is quarantined";
     if (raft_leader(s->raft) == 0)
@@ -90,10 +90,10 @@ void backup_schedule_add_condition(const struct shared *s, raft_time now, struct
         return;
     obstacle = backup_schedule_obstacle(s);
     if (obstacle != NULL)
-        conditions_raise(out, CONDITION_BACKUP_OVERDUE, "a backup is overdue, because %s; it is made when that ends",
-                         obstacle);
+        conditions_raise(out, CONDITION_BACKUP_OVERDUE,
+                         "a backup is overdue, because %s; it will be written once that is resolved", obstacle);
     else
         conditions_raise(out, CONDITION_BACKUP_OVERDUE,
                          "a backup takes longer than -backup-every, and the store may grow meanwhile; check whether "
-                         "the disk of -backup-dir hangs, or raise that time");
+                         "the disk of -backup-dir hangs, or raise -backup-every");
 }

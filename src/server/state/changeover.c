@@ -26,8 +26,8 @@ bool changeover_has_old_store(const struct shared *s)
 static const char *way_back(const struct shared *s)
 {
     if (!changeover_has_old_store(s))
-        return "remove this one, since it delays that changeover, and add it again afterwards";
-    return "start this one with its former release again and upgrade through 0.3.0";
+        return "remove this member, which blocks that format upgrade, and add it again afterwards";
+    return "restart this member with its previous release and upgrade through 0.3.0";
 }
 
 /* An earlier release offers the versions of the protocol that go with its store's format. If this
@@ -39,8 +39,8 @@ bool changeover_refuses_as_too_old(struct shared *s, const struct hello *h)
     if (h->cluster != s->self.cluster)
         return false; /* it is refused for that */
     if (conditions_raise(&s->conditions, CONDITION_CLUSTER_TOO_OLD,
-                         "member %s runs a release before 0.3.0, or 0.3.0 before its changeover, so this member "
-                         "waits and leaves its data as they are; start all members with this version, or %s",
+                         "member %s runs a release before 0.3.0, or 0.3.0 before its format upgrade, so this member "
+                         "waits and leaves its data unchanged; start all members with this version, or %s",
                          h->name, way_back(s)))
         log_error("%s", s->conditions.messages[CONDITION_CLUSTER_TOO_OLD].text);
     return true;

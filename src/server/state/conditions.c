@@ -60,7 +60,7 @@ const char *conditions_quota_remedy(const struct shared *s)
         const uint64_t *theirs = options_of(s, m);
 
         if (theirs != NULL && theirs[ABOUT_MAX_DB_SIZE] > s->self.about.options[ABOUT_MAX_DB_SIZE])
-            return "raise this member's -max-db-size, which is lower than another's";
+            return "raise this member's -max-db-size, which is lower than another member's";
     }
     return "delete keys, or raise -max-db-size";
 }
@@ -86,25 +86,24 @@ static void add_leader_space(const struct shared *s, struct conditions *out)
     const bool lacks_quorum = !raft_quorum_has_room(s->raft);
     const struct space_budget b = space_budget(s);
     const char *place = b.is_at_limit ? "within -max-db-size" : "on the disk";
-    const char *remedy = b.is_at_limit ? conditions_quota_remedy(s) : "delete keys, or make room on the disk";
+    const char *remedy = b.is_at_limit ? conditions_quota_remedy(s) : "delete keys, or free disk space";
 
     if (b.is_exhausted)
-        conditions_raise(out, CONDITION_NO_SPACE,
-                         "no space on the disk for the log or the store; make room on the disk");
+        conditions_raise(out, CONDITION_NO_SPACE, "no space on the disk for the log or the store; free disk space");
     else if (b.lacks_ballast)
         conditions_raise(out, CONDITION_NO_SPACE,
-                         "no space is left on the disk, not even to delete keys; make room on the disk");
+                         "no space is left on the disk, not even to delete keys; free disk space");
     else if (b.for_set == 0 || (b.is_full && lacks_quorum))
         conditions_raise(out, CONDITION_NO_SPACE, "no space is left %s, so keys can only be deleted; %s", place,
                          remedy);
     else if (lacks_quorum)
-        conditions_raise(
-            out, CONDITION_NO_SPACE,
-            "too many other members have no space, so keys can only be deleted; delete keys, or make room there");
+        conditions_raise(out, CONDITION_NO_SPACE,
+                         "too many other members have no space, so keys can only be deleted; delete keys, or free "
+                         "space on those members");
     else if (b.is_full)
         conditions_raise(out, CONDITION_LITTLE_SPACE,
-                         "little space is left %s, and no key can be set if that holds for a majority; %s", place,
-                         remedy);
+                         "little space is left %s, and writes will be rejected if a majority is low on space; %s",
+                         place, remedy);
     if (s->countdowns.lacks_space)
         conditions_raise(out, CONDITION_EXPIRY_DELAYED,
                          "expired keys cannot be deleted, because a disk has no space for that change; free disk "
@@ -172,8 +171,8 @@ static void add_old_copy(const struct shared *s, struct conditions *out)
     for (const struct member *m = all->list; m < all->list + all->count; m++)
         if (peer_is_old_copy(s, m->id))
             conditions_raise(out, CONDITION_OLD_COPY,
-                             "member %s was started on an older copy of its DATADIR, and is not counted; empty that, "
-                             "run \"raftctl members replace %s %s\", and start it again",
+                             "member %s was started on an older copy of its DATADIR, and is not counted; empty its "
+                             "DATADIR, run \"raftctl members replace %s %s\", and start it again",
                              m->name, m->name, m->client);
 }
 
@@ -189,7 +188,7 @@ static void add_stranger(const struct shared *s, struct conditions *out)
         conditions_raise(out, CONDITION_RESTORED_APART, "%s", refusal.text);
     }
     conditions_raise(out, CONDITION_OTHER_CLUSTER,
-                     "%s, of -cluster or -join, belongs to another cluster (%llu), so its clients see other keys; "
+                     "%s, in -cluster or -join, belongs to another cluster (%llu), so its clients see different keys; "
                      "correct the list, or empty the DATADIR of the server that is in the wrong cluster",
                      stranger->address, (unsigned long long)stranger->cluster);
 }
@@ -202,8 +201,8 @@ static void add_displaced(const struct shared *s, struct conditions *out)
 
         if (m != NULL && p->refused == REFUSAL_CLUSTER && raft_is_leader(s->raft))
             conditions_raise(out, CONDITION_OTHER_CLUSTER,
-                             "a server of another cluster has answered in the place of member %s; empty its DATADIR, "
-                             "run \"raftctl members replace %s %s\", and start it again",
+                             "a server of another cluster responded instead of member %s; empty its DATADIR, run "
+                             "\"raftctl members replace %s %s\", and start it again",
                              m->name, m->name, m->client);
     }
 }

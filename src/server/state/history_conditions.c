@@ -31,7 +31,7 @@ static void append_top_writer(struct bytes *out, const struct history_top_writer
 {
     if (f->percent == 0)
         return;
-    bytes_printf(out, "; about %u%% of it came from", f->percent);
+    bytes_printf(out, "; about %u%% of the history came from", f->percent);
     if (f->user.size > 0)
         log_field_append(out, "user", history_name_view(&f->user));
     else if (f->client.size > 0)
@@ -50,12 +50,12 @@ static void add_shortening(const struct shared *s, uint64_t time_ms, struct cond
 
     if (why == SHORTENED_NOT)
         return;
-    bytes_printf(&text, "the history reaches back %s, not the %s of -history-time, ",
+    bytes_printf(&text, "history retention is %s instead of the %s set by -history-time, ",
                  span_of(time_ms - MIN(s->store.metadata.floor_ms, time_ms)).text, span_of(r->time_ms).text);
     if (why == SHORTENED_FOR_SIZE)
-        bytes_append_text(&text, "since it has reached -history-size; raise that, or write less");
+        bytes_append_text(&text, "because the history has reached -history-size; raise -history-size, or write less");
     else
-        bytes_printf(&text, "for want of space at %s; make room on the disk, or raise -max-db-size",
+        bytes_printf(&text, "for lack of space on %s; free disk space, or raise -max-db-size",
                      poorest != NULL ? poorest->name : "some member");
     append_top_writer(&text, &r->top_writer);
     conditions_raise(out, why == SHORTENED_FOR_SIZE ? CONDITION_HISTORY_CUT_FOR_SIZE : CONDITION_HISTORY_CUT_FOR_SPACE,
@@ -70,18 +70,19 @@ static void add_wait(const struct shared *s, raft_time now, const struct member 
 
     if (left_ms == 0 || retention_room(s, 0) == 0 || s->store.metadata.kept.bytes > retention_capacity(s).bytes)
         return;
-    conditions_raise(out, CONDITION_MEMBER_SHORT_OF_SPACE,
-                     "%s is short of space, so the history will be shortened for it in %s; make room on its disk, or "
-                     "raise its -max-db-size",
-                     m->name, span_of(left_ms).text);
+    conditions_raise(
+        out, CONDITION_MEMBER_SHORT_OF_SPACE,
+        "%s is short of space, so the history will be trimmed in %s; free space on its disk, or raise its -max-db-size",
+        m->name, span_of(left_ms).text);
 }
 
 static void add_clock(int64_t lead_ms, const struct member *m, struct conditions *out)
 {
     if (llabs(lead_ms) > CLOCKS_STEP_MS)
-        conditions_raise(out, CONDITION_CLOCK_DIFFERS,
-                         "the clock of %s is %s %s the time that changes get; check NTP on all members", m->name,
-                         span_of((uint64_t)llabs(lead_ms)).text, lead_ms > 0 ? "ahead of" : "behind");
+        conditions_raise(
+            out, CONDITION_CLOCK_DIFFERS,
+            "clock skew: the clock of %s is %s %s the time used to timestamp changes; check NTP on all members",
+            m->name, span_of((uint64_t)llabs(lead_ms)).text, lead_ms > 0 ? "ahead of" : "behind");
 }
 
 /* Of several members with the same trouble, one is named. */

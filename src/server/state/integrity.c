@@ -117,7 +117,7 @@ void integrity_found_damage(struct shared *s, struct view key, char *text, size_
     struct bytes shown = {.limit = 3 * INTEGRITY_KEY_SHOWN};
 
     text_percent_encode(&shown, view_of(key.data, MIN(key.size, INTEGRITY_KEY_SHOWN)));
-    snprintf(text, size, "a record is damaged: key=%.*s", (int)shown.size, (const char *)shown.data);
+    snprintf(text, size, "a record is corrupt: key=%.*s", (int)shown.size, (const char *)shown.data);
     bytes_clear(&shown);
     integrity_quarantine(s, text);
 }
@@ -127,14 +127,14 @@ void integrity_found_history_damage(struct shared *s, raft_index revision)
     char text[KV_REASON_MAX];
 
     s->integrity.damaged_history = s->store.metadata.store_revision;
-    snprintf(text, sizeof text, "the history is damaged: revision=%llu", (unsigned long long)revision);
+    snprintf(text, sizeof text, "the history is corrupt: revision=%llu", (unsigned long long)revision);
     integrity_quarantine(s, text);
 }
 
 void integrity_found_user_damage(struct shared *s)
 {
     s->integrity.has_damaged_users = true;
-    integrity_quarantine(s, "the record of a user, a role or a limit is damaged");
+    integrity_quarantine(s, "a user, role or rate limit record is corrupt");
 }
 
 /* ---- reports of others ---- */
@@ -252,17 +252,16 @@ static void judge(struct shared *s, struct peer *p)
     }
     t = count_voters(s, o);
     if (is_majority(s, t.with_it)) {
-        snprintf(reason, sizeof reason, "%u voters have another hash: index=%llu hash=%016llx theirs=%016llx",
+        snprintf(reason, sizeof reason, "%u voters have a different hash: index=%llu hash=%016llx theirs=%016llx",
                  t.with_it, (unsigned long long)o->index, (unsigned long long)o->ours, (unsigned long long)o->theirs);
         integrity_quarantine(s, reason);
     } else if (is_majority(s, t.with_us) || BROKEN(LEADER_IS_RIGHT)) {
         log_difference(p, "verdict=\"it is sent a snapshot\"");
         o->owed = true;
     } else if (o->apart >= INTEGRITY_PATIENCE && !is_majority(s, t.with_us_since)) {
-        log_difference(
-            p, "verdict=\"none: no majority has either hash\" to-do=\"GET /backup?stale of each, which finds damage; "
-               "then write the keys again that differ, or remove the member that is wrong: raftd-operations(7), "
-               "DATA CORRUPTION\"");
+        log_difference(p, "verdict=\"none: no majority has either hash\" to-do=\"GET /backup?stale on each member to "
+                          "detect corruption; then rewrite the keys that differ, or remove the member that is wrong: "
+                          "raftd-operations(7), DATA CORRUPTION\"");
     }
 }
 

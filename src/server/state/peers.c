@@ -36,8 +36,8 @@ void peer_note_about(struct shared *s, raft_id id, const struct about *about)
     if (p != NULL)
         p->about = *about;
     if (memcmp(about->users, s->self.about.users, sizeof about->users) != 0)
-        log_warn("a member has other users: peer=%llu to-do=\"give all the same -users, and send SIGHUP; "
-                 "set -tls-client-ca at all or at none\"",
+        log_warn("a member has other users: peer=%llu to-do=\"give all members the same -users, and send SIGHUP; set "
+                 "-tls-client-ca on all members or on none\"",
                  (unsigned long long)id);
 }
 

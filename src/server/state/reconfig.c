@@ -54,8 +54,8 @@ static enum service_code check_unused(const struct shared *s, const struct membe
     r->conflict = SERVICE_CONFLICT_ADDRESS_TAKEN;
     return reconfig_refuse(
         r, SERVICE_CONFLICT,
-        "the address %s belongs to member %s (id %llu); if that one is gone for good, or has lost its "
-        "DATADIR: curl -L -X DELETE http%s://%s/cluster/members/%s, and start this one again",
+        "the address %s belongs to member %s (id %llu); if that member or its DATADIR is permanently lost: curl -L -X "
+        "DELETE http%s://%s/cluster/members/%s, and start this server again",
         same_client ? wants->client : wants->peer, other->name, (unsigned long long)other->id,
         s->self.about.tls ? "s" : "", s->self.client, other->name);
 }
@@ -103,11 +103,10 @@ static enum service_code check_addresses(const struct shared *s, const struct me
 
 static enum service_code refuse_name(const struct member *m, struct service_result *r)
 {
-    return reconfig_refuse(
-        r, SERVICE_CONFLICT,
-        "the name %s belongs to member %llu; if that one is gone for good, or has lost its DATADIR: "
-        "raftctl members replace %s %s, and start this one again; else choose another name with -name",
-        m->name, (unsigned long long)m->id, m->name, m->client);
+    return reconfig_refuse(r, SERVICE_CONFLICT,
+                           "the name %s belongs to member %llu; if that member or its DATADIR is permanently lost: "
+                           "raftctl members replace %s %s, and start this server again; otherwise choose another -name",
+                           m->name, (unsigned long long)m->id, m->name, m->client);
 }
 
 /* The entry that a new server would take: that with its name, or else one that is expected at its
@@ -154,7 +153,7 @@ static enum service_code admit(const struct shared *s, raft_time now, struct rec
     struct member *place = place_for(&c->next, asked);
 
     if (asked->id != 0 && members_gone(&c->next, "", asked->id) != NULL)
-        return reconfig_refuse(c->r, SERVICE_CONFLICT, "member %llu was removed, and an id is never used again",
+        return reconfig_refuse(c->r, SERVICE_CONFLICT, "member %llu was removed, and ids are never reused",
                                (unsigned long long)asked->id);
     if (place != NULL)
         return take_place(s, now, c, place);
@@ -182,10 +181,9 @@ static enum service_code check_replaced(struct reconfig *c, const struct member 
     if (old != NULL && old == m)
         return reconfig_refuse(c->r, SERVICE_INVALID, "a member cannot replace itself");
     if (old != NULL && old->role == RAFT_VOTER && c->asked->role == SERVICE_ROLE_LEARNER)
-        return reconfig_refuse(c->r, SERVICE_INVALID, "a learner cannot take the place of %s, which has a vote",
-                               old->name);
+        return reconfig_refuse(c->r, SERVICE_INVALID, "a learner cannot replace %s, which is a voter", old->name);
     if (old == NULL && c->asked->replaces[0] != '\0' && !is_repeated)
-        return reconfig_refuse(c->r, SERVICE_NOT_FOUND, "no member has the name or id that is to be replaced");
+        return reconfig_refuse(c->r, SERVICE_NOT_FOUND, "the member to replace was not found by name or id");
     return SERVICE_OK;
 }
 
@@ -226,7 +224,8 @@ static enum service_code plan_expect(const struct shared *s, raft_time now, stru
     if (m == NULL)
         return plan_add(s, now, c);
     if (!member_is_expected(m) && strcmp(m->peer, c->asked->peer) != 0)
-        return reconfig_refuse(c->r, SERVICE_CONFLICT, "member %s is there, at %s; remove it first", m->name, m->peer);
+        return reconfig_refuse(c->r, SERVICE_CONFLICT, "member %s already exists, at %s; remove it first", m->name,
+                               m->peer);
     memcpy(m->peer, c->asked->peer, sizeof m->peer);
     return check_addresses(s, &c->next, m, c->r);
 }
@@ -236,7 +235,7 @@ static enum service_code plan_vacate(const struct shared *s, raft_time now, stru
     struct member *old = members_by_name_or_id(&c->next, c->asked->replaces);
 
     if (old == NULL)
-        return reconfig_refuse(c->r, SERVICE_NOT_FOUND, "no member has the name or id that is to be replaced");
+        return reconfig_refuse(c->r, SERVICE_NOT_FOUND, "the member to replace was not found by name or id");
     if (member_is_expected(old))
         return SERVICE_OK; /* asked twice */
     if (now < c->patience && (reconfig_is_active(s, now, old->id) || is_unheard(s, now, old->id)))
@@ -263,7 +262,7 @@ static enum service_code check_move(const struct shared *s, raft_time now, struc
     if (!reconfig_is_active(s, now, m->id))
         return SERVICE_OK;
     return reconfig_refuse(c->r, SERVICE_CONFLICT,
-                           "member %s is up and says itself where it is reached (clients %s, members %s): to move it, "
+                           "member %s is running and advertises its own addresses (client %s, peer %s): to move it, "
                            "restart it with -host, -port or -peer-port; this request is for a member that is down",
                            m->name, known->client, known->peer);
 }
@@ -306,7 +305,7 @@ static enum service_code plan_remove(const char *name_or_id, struct members *nex
         return reconfig_refuse(r, SERVICE_NOT_FOUND, "no member has this name or id");
     if (m->role == RAFT_VOTER && member_voters(next) == 1)
         return reconfig_refuse(r, SERVICE_CONFLICT,
-                               "it is the only voter: the cluster would end with it; stop the server instead");
+                               "it is the only voter: removing it would destroy the cluster; stop the server instead");
     members_remove(next, m->id, clock_wall_ns());
     return SERVICE_OK;
 }
@@ -388,8 +387,8 @@ static enum service_code check_room(const struct shared *s, raft_time now, struc
         return SERVICE_OK;
     r->conflict = SERVICE_CONFLICT_WOULD_STOP;
     return reconfig_refuse(r, SERVICE_CONFLICT,
-                           "after this: %u voter%s, only %u of them reachable and with space now, which is no "
-                           "majority: no key could be set; make room at the others",
+                           "after this: %u voter%s, only %u of them reachable and with space now, which is not a "
+                           "majority: writes would be rejected; free space on the other members",
                            next.all, text_plural(next.all), next.reachable - next.full);
 }
 
@@ -409,16 +408,15 @@ static void say_outlook(const struct reconfig *c, unsigned full, struct service_
     used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", can lose %u", o->can_lose);
     if (c->asked->kind == RECONFIG_VACATE)
         snprintf(r->text + used, sizeof r->text - used,
-                 "; %s takes its place again when it is started with an empty DATADIR, and -cluster or -join",
-                 c->asked->name);
+                 "; %s rejoins when it is started with an empty DATADIR, and -cluster or -join", c->asked->name);
     if (c->asked->kind != RECONFIG_ADD || !r->created || c->asked->role == SERVICE_ROLE_LEARNER)
         return;
     if (c->asked->replaces[0] != '\0')
-        snprintf(r->text + used, sizeof r->text - used, "; when the new member has caught up it takes the place of %s",
+        snprintf(r->text + used, sizeof r->text - used, "; when the new member has caught up it replaces %s",
                  c->asked->replaces);
     else
         snprintf(r->text + used, sizeof r->text - used,
-                 "; when the new member has caught up it gets its vote: %u voters, can lose %u", o->voters + 1,
+                 "; when the new member has caught up it becomes a voter: %u voters, can lose %u", o->voters + 1,
                  can_lose(o->voters + 1, o->reachable - full + 1));
 }
 
@@ -451,11 +449,10 @@ enum service_code reconfig_plan(const struct shared *s, raft_time now, struct re
     if (c->asked->rejoins) /* a refusal would end the server, and no operator is there */
         return SERVICE_BUSY;
     r->conflict = SERVICE_CONFLICT_WOULD_STOP;
-    return reconfig_refuse(
-        r, SERVICE_CONFLICT,
-        "after this: %u voter%s, only %u of them reachable now, which is no majority: the cluster would stop; "
-        "wait for the others",
-        o->voters, text_plural(o->voters), o->reachable);
+    return reconfig_refuse(r, SERVICE_CONFLICT,
+                           "after this: %u voter%s, only %u of them reachable now, which is not a majority: the "
+                           "cluster would stop; wait for the others",
+                           o->voters, text_plural(o->voters), o->reachable);
 }
 
 bool reconfig_keeps_quorum(const struct shared *s, raft_time now, const struct members *next)

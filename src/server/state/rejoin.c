@@ -55,14 +55,16 @@ static enum service_code judge_place(const struct shared *s, raft_time now, stru
         return SERVICE_BUSY;
     if (reconfig_is_active(s, now, old->id))
         return reconfig_refuse(c->r, SERVICE_CONFLICT,
-                               "member %s is running, at %s: give this server another -name, or stop that one",
+                               "member %s is running, at %s: give this server another -name, or stop that member",
                                old->name, old->client);
     if (!is_lost(s, now, old->id))
-        return reconfig_refuse(c->r, SERVICE_NOT_FOUND,
-                               "member %s is replaced when the leader has not heard it for %llu ms (-rejoin-after)",
-                               old->name, (unsigned long long)s->rejoin_after_ms);
+        return reconfig_refuse(
+            c->r, SERVICE_NOT_FOUND,
+            "member %s will be replaced once it has been unreachable from the leader for %llu ms (-rejoin-after)",
+            old->name, (unsigned long long)s->rejoin_after_ms);
     if (other != NULL)
-        return reconfig_refuse(c->r, SERVICE_NOT_FOUND, "member %s is replaced when %s has caught up: one at a time",
+        return reconfig_refuse(c->r, SERVICE_NOT_FOUND,
+                               "member %s will be replaced when %s has caught up: members are replaced one at a time",
                                old->name, other->name);
     return SERVICE_OK;
 }
@@ -86,10 +88,10 @@ enum service_code rejoin_judge(const struct shared *s, raft_time now, struct rec
         return reconfig_refuse(c->r, SERVICE_CONFLICT,
                                "the member of this DATADIR was removed or replaced: empty it, or use another");
     if (old == NULL && members_gone(&c->next, asked->name, 0) != NULL)
-        return reconfig_refuse(c->r, SERVICE_CONFLICT,
-                               "member %s was removed on purpose, and stays out: to add it again, start it once "
-                               "without -rejoin",
-                               asked->name);
+        return reconfig_refuse(
+            c->r, SERVICE_CONFLICT,
+            "member %s was removed explicitly, and cannot rejoin: to add it again, start it once without -rejoin",
+            asked->name);
     if (old == NULL || member_is_expected(old))
         return SERVICE_OK;
     return judge_place(s, now, c, old);

@@ -56,7 +56,7 @@ void seeds_explain_refusal(const struct shared *s, char *out, size_t size)
 
     CHECK(stranger != NULL);
     snprintf(out, size,
-             "this member was restored as a cluster of its own, and refuses keys since %.80s is in another cluster; "
-             "keep the DATADIR of one server, and start the others with empty ones",
+             "this member was restored as a separate cluster, and rejects key requests because %.80s is in another "
+             "cluster; keep the DATADIR of one server, and start the others with an empty DATADIR",
              stranger->address);
 }

@@ -474,7 +474,7 @@ static void applier_failed(struct shared *s, raft_time now, const struct applier
         return;
     }
     if (s->space.retry_apply_at == 0)
-        log_error("no space for the store: clients get 507 until there is room; member=%s", s->self.name);
+        log_error("no space for the store: clients get 507 until space is freed; member=%s", s->self.name);
     retention_note_stuck(s, now, &j->space);
     s->space.retry_apply_at = now + NO_SPACE_RETRY_MS;
     s->space.apply_most = 1; /* a delete may fit where a batch does not, and frees space */

@@ -303,7 +303,7 @@ static void wake_command(struct backup_schedule *b, raft_time now, const struct 
 static const char *remedy_for(int err)
 {
     if (err == ERR_NO_SPACE)
-        return "make room there, or give -backup-dir a larger disk of its own";
+        return "free space there, or move -backup-dir to a larger, separate disk";
     if (err == ERR_CORRUPT)
         return "see raftd-operations(7), DATA CORRUPTION";
     return "check -backup-dir and its disk";
@@ -375,8 +375,7 @@ static void archiver_sent(struct shared *s, raft_time now, struct archiver_job *
         if (j->sending != NULL && has_untried_file(j))
             sending->next_at = now;
         conditions_raise(&s->conditions, CONDITION_BACKUP_COMMAND_FAILS,
-                         "-backup-command %.320s; correct that, and it gets the backups that it has missed",
-                         j->why.text);
+                         "-backup-command %.320s; fix it, and it will be run for the missed backups", j->why.text);
         log_warn("-backup-command has failed: error=\"%s\" file=%s", j->why.text,
                  j->sending != NULL ? backup_name_format(&j->sending->name).text : "-");
     } else {

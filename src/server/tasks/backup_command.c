@@ -79,9 +79,9 @@ static int explain_start(const struct backup_command *c, int error, struct why *
     if (error == ENOENT && strchr(c->program, ' ') != NULL)
         hint = " (it takes no arguments: put them into a script)";
     else if (error == ENOEXEC)
-        hint = " (a script begins with #!/bin/sh)";
+        hint = " (a script must begin with #!/bin/sh)";
     else if (error == ENOENT && strchr(c->program, '/') != NULL && access(c->program, F_OK) == 0)
-        hint = " (that is the program in its first line, which may end with a CR of Windows)";
+        hint = " (this refers to the interpreter in its first line, which may have a Windows line ending)";
     return why_set(why, err_from_errno(error), "%.100s cannot be started: %s%s", c->program, strerror(error), hint);
 }
 
@@ -157,11 +157,11 @@ static int explain_end(const struct backup_command *c, int status, struct why *w
     if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
         return 0;
     if (WIFEXITED(status))
-        snprintf(how, sizeof how, "ended with status %d", WEXITSTATUS(status));
+        snprintf(how, sizeof how, "exited with status %d", WEXITSTATUS(status));
     else if (c->is_killed)
         snprintf(how, sizeof how, "was killed after %" PRIu64 " s", c->limit_ms / 1000);
     else
-        snprintf(how, sizeof how, "ended by signal %d", WTERMSIG(status));
+        snprintf(how, sizeof how, "was terminated by signal %d", WTERMSIG(status));
     return why_set(why, ERR_REFUSED, "%.80s %s%s%s", c->program, how, c->line[0] != '\0' ? ": " : "", c->line);
 }
 

@@ -243,7 +243,7 @@ static void end_search(struct shared *s, raft_time now, struct expirer_job *j)
     if (j->err == ERR_NOT_FOUND && c->search_at == j->search)
         c->search_at = 0;
     if (j->err == ERR_CORRUPT)
-        integrity_quarantine(s, "a record with a time to live is damaged");
+        integrity_quarantine(s, "a record with a TTL is corrupt");
     c->retry_at = failed ? now + EXPIRER_RETRY_MS : 0;
 }
 

@@ -137,7 +137,7 @@ static void scrubber_looked(struct shared *s, raft_time now, struct scrubber_job
         if (j->part == PART_HISTORY)
             integrity_found_history_damage(s, j->history.damaged);
         else if (j->part == PART_LEASES)
-            integrity_quarantine(s, "the record of a lease is damaged");
+            integrity_quarantine(s, "a lease record is corrupt");
         else if (j->part == PART_USERS)
             integrity_found_user_damage(s);
         else

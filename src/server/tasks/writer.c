@@ -136,7 +136,7 @@ static void writer_done(struct shared *s, raft_time now, void *job)
         break;
     case ERR_NO_SPACE:
         if (s->space.retry_write_at == 0)
-            log_error("no space for the log: clients get 507 until there is room; member=%s", s->self.name);
+            log_error("no space for the log: clients get 507 until space is freed; member=%s", s->self.name);
         s->space.retry_write_at = now + WRITER_NO_SPACE_RETRY_MS;
         s->space.retry_save_at = j->write.first <= j->write.last ? 0 : s->space.retry_write_at;
         space_changed(s);

@@ -37,7 +37,7 @@ bool bbolt_damaged(struct bbolt *b, uint64_t offset, const char *fault)
 {
     if (b->err == 0)
         b->err = why_set(&b->fault, ERR_CORRUPT,
-                         "it is damaged at byte %" PRIu64 ": %s; take another snapshot, or another member's file",
+                         "it is corrupt at byte %" PRIu64 ": %s; take another snapshot, or another member's file",
                          offset, fault);
     return false;
 }
@@ -50,7 +50,7 @@ static bool read_into(struct bbolt *b, struct bbolt_extent part, void *out)
         return false;
     err = file_read(b->fd, part.offset, out, (size_t)part.size);
     if (err == ERR_CORRUPT)
-        b->err = why_set(&b->fault, err, "it is cut off before byte %" PRIu64 ": save or copy it again",
+        b->err = why_set(&b->fault, err, "it is truncated before byte %" PRIu64 ": save or copy it again",
                          part.offset + part.size);
     else if (err != 0)
         b->err = why_set(&b->fault, ERR_IO, "it cannot be read at byte %" PRIu64 ": %s", part.offset, strerror(errno));
@@ -105,11 +105,11 @@ static bool read_head(struct bbolt *b, uint64_t offset, struct head *h)
     codec_u64(&c, &h->transaction);
     codec_u64(&c, &h->checksum);
     if (h->magic != READER_BBOLT_MAGIC || h->checksum != fnv(view_of(bytes + PAGE_HEAD_SIZE, HEAD_SUMMED)))
-        return bbolt_damaged(b, offset, "the checksum of a head is wrong");
+        return bbolt_damaged(b, offset, "the checksum of a meta page is wrong");
     if (h->format != FORMAT)
-        return bbolt_fail(b, ERR_FORMAT, "its format of bbolt is not one that this version of raftd knows");
+        return bbolt_fail(b, ERR_FORMAT, "this version of raftd does not support its bbolt format");
     if (h->page_size < PAGE_SIZE_MIN || h->page_size > PAGE_SIZE_MAX || h->pages > UINT64_MAX / h->page_size)
-        return bbolt_damaged(b, offset, "the size or the number of its pages is impossible");
+        return bbolt_damaged(b, offset, "the size or the number of its pages is invalid");
     return true;
 }
 
@@ -128,8 +128,8 @@ bool bbolt_init(struct bbolt *b, int fd, uint64_t size)
     b->root.page = later->root;
     if (size < b->pages * b->page_size)
         b->err = why_set(&b->fault, ERR_CORRUPT,
-                         "it is cut off: it has %" PRIu64 " of at least %" PRIu64 " bytes; save or copy it again", size,
-                         b->pages * b->page_size);
+                         "it is truncated: it has %" PRIu64 " of at least %" PRIu64 " bytes; save or copy it again",
+                         size, b->pages * b->page_size);
     return b->err == 0;
 }
 
@@ -196,7 +196,7 @@ static bool check_elements(struct bbolt *b, struct tree_node *n)
         const struct element e = element_at(n, i);
 
         if (e.key.offset != next || e.key.size == 0 || e.key.size > KEY_MAX || end_of(e.value) > end_of(n->extent))
-            return bbolt_damaged(b, n->extent.offset, "the place or the size of an element is wrong");
+            return bbolt_damaged(b, n->extent.offset, "the offset or the size of an element is wrong");
         next = end_of(e.value);
     }
     return true;
@@ -289,7 +289,7 @@ static bool descend(struct bbolt *b, struct bbolt_bucket tree, struct view key, 
             return fetch(b, n, out->key, &found) && view_equal(found, key);
         tree = (struct bbolt_bucket){.page = out->child};
     }
-    return bbolt_damaged(b, n->extent.offset, "its pages form a circle");
+    return bbolt_damaged(b, n->extent.offset, "its pages form a cycle");
 }
 
 static bool find_element(struct bbolt *b, struct bbolt_bucket tree, struct view key, struct element *out)
@@ -319,7 +319,7 @@ bool bbolt_find_bucket(struct bbolt *b, const char *name, struct bbolt_bucket *o
     if (!find_element(b, b->root, view_of_text(name), &e))
         return false;
     if (!e.is_bucket || e.value.size < sizeof bytes)
-        return bbolt_damaged(b, e.key.offset, "a value has the place of a bucket");
+        return bbolt_damaged(b, e.key.offset, "a value was found instead of a bucket");
     if (!read_into(b, (struct bbolt_extent){e.value.offset, sizeof bytes}, bytes))
         return false;
     *out = (struct bbolt_bucket){.page = codec_get_u64(bytes)};
@@ -349,7 +349,7 @@ static bool enter(struct walk *w, struct bbolt_bucket tree)
     struct level *l = NULL;
 
     if (w->depth == BBOLT_DEPTH_MAX)
-        return bbolt_damaged(w->file, parent.offset, "its pages form a circle");
+        return bbolt_damaged(w->file, parent.offset, "its pages form a cycle");
     l = &w->levels[w->depth];
     l->next = 0;
     l->node.extent = parent;

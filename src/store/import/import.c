@@ -116,13 +116,13 @@ static bool check_checksum(struct import *i)
         return true;
     if (seal.size != sizeof digest)
         return bbolt_fail(&i->file, ERR_CORRUPT,
-                          "it is cut off, or has bytes after its end: neither a page nor a checksum ends it; save or "
+                          "it is truncated, or has trailing bytes: it ends with neither a page nor a checksum; save or "
                           "copy it again");
     if (!sum_up(i, seal.offset, digest) || !bbolt_read(&i->file, seal, &i->read))
         return false;
     if (!view_equal(bytes_view(&i->read), view_of(digest, sizeof digest)))
         return bbolt_fail(&i->file, ERR_CORRUPT,
-                          "it is damaged: the SHA-256 at its end is not that of its content; save or copy it again");
+                          "it is corrupt: the SHA-256 at its end does not match its content; save or copy it again");
     i->facts.has_checksum = true;
     return true;
 }
@@ -133,7 +133,7 @@ static bool check_checksum(struct import *i)
 static bool note_revision(struct import *i, struct view bytes, uint64_t offset)
 {
     if (bytes.size < REVISION_SIZE || bytes.data[8] != '_' || get_big_endian(bytes.data) >= RESTORED_POSITION_LIMIT)
-        return bbolt_damaged(&i->file, offset, "a revision is impossible");
+        return bbolt_damaged(&i->file, offset, "a revision is invalid");
     i->facts.revision = MAX(i->facts.revision, get_big_endian(bytes.data));
     return true;
 }
@@ -195,13 +195,13 @@ static bool visit_change(void *context, const struct bbolt_pair *pair)
     if (is_bump(pair))
         return true;
     if (!decode_key_value(pair->value, &r))
-        return bbolt_damaged(&i->file, place.offset, "a change of a key does not decode");
+        return bbolt_damaged(&i->file, place.offset, "a change of a key cannot be decoded");
     i->facts.old_revisions++;
     report(i, IMPORT_REVISIONS, i->file.pages_read, i->file.pages);
     if (is_deletion)
         return sort(i, SORTED_KEY, r.key, view_of(NULL, 0));
     if (pair->key.size != REVISION_SIZE || r.revision != get_big_endian(pair->key.data) || !has_possible_numbers(i, &r))
-        return bbolt_damaged(&i->file, place.offset, "the revisions or the version of a key are impossible");
+        return bbolt_damaged(&i->file, place.offset, "the revisions or the version of a key are invalid");
     return sort(i, SORTED_KEY, r.key, view_of(&place, sizeof place));
 }
 
@@ -214,10 +214,10 @@ static bool visit_lease(void *context, const struct bbolt_pair *pair)
     uint64_t ttl_ms = 0;
 
     if (pair->key.size != sizeof lease.id || !pb_decode(lease_fields, pair->value, &lease))
-        return bbolt_damaged(&i->file, pair->value_offset, "a lease does not decode");
+        return bbolt_damaged(&i->file, pair->value_offset, "a lease cannot be decoded");
     if (lease.id == 0 || (uint64_t)lease.id != get_big_endian(pair->key.data) ||
         lease.ttl_s > (int64_t)(RECORD_TTL_MAX_MS / MS_PER_S))
-        return bbolt_damaged(&i->file, pair->value_offset, "the id or the time of a lease is impossible");
+        return bbolt_damaged(&i->file, pair->value_offset, "the id or the TTL of a lease is invalid");
     ttl_ms = (uint64_t)MAX(lease.ttl_s, RECORD_TTL_MIN_MS / MS_PER_S) * MS_PER_S;
     return sort(i, SORTED_LEASE, record_lease_key((uint64_t)lease.id, buffer), view_of(&ttl_ms, sizeof ttl_ms));
 }
@@ -251,8 +251,8 @@ static bool sort_all(struct import *i)
 
     if (!bbolt_find_bucket(&i->file, "key", &changes) || !bbolt_find_bucket(&i->file, "lease", &i->leases))
         return bbolt_fail(&i->file, ERR_FORMAT,
-                          "it is a file of bbolt without etcd's buckets \"key\" and \"lease\": it is damaged, or of "
-                          "another program");
+                          "it is a bbolt file without etcd's buckets \"key\" and \"lease\": it is corrupt, or belongs "
+                          "to another program");
     if (!sorter_works(i, sorter_new(i->options.scratch, i->options.sort_memory, &i->sorter)))
         return false;
     if (!bbolt_walk(&i->file, changes, visit_change, i) || !bbolt_walk(&i->file, i->leases, visit_lease, i))

@@ -63,7 +63,7 @@ static bool sort_records(struct import_auth *a)
         qsort(a->records, a->count, sizeof(struct record *), compare_records);
     for (size_t i = 1; i < a->count; i++) {
         if (compare_records(&a->records[i - 1], &a->records[i]) == 0)
-            return bbolt_fail(a->file, ERR_CORRUPT, "it is damaged: it has a user or a role twice");
+            return bbolt_fail(a->file, ERR_CORRUPT, "it is corrupt: it contains a duplicate user or role");
     }
     return true;
 }
@@ -76,7 +76,7 @@ static bool add(struct import_auth *a, struct auth_key key, struct view value)
     if (a->facts->metadata.totals.bytes > AUTH_STATE_MAX_BYTES)
         return bbolt_fail(
             a->file, ERR_TOO_LONG,
-            "it has more users and roles than raftd takes: delete some in etcd, and save another snapshot");
+            "it has more users and roles than raftd supports: delete some in etcd, and save another snapshot");
     if (a->count == a->capacity) {
         a->capacity = 2 * a->capacity + 16;
         a->records = xrealloc(a->records, a->capacity * sizeof(struct record *));
@@ -129,11 +129,11 @@ static bool visit_role(void *context, const struct bbolt_pair *pair)
     struct role role;
 
     if (!pb_decode(role_fields, pair->value, &role))
-        return bbolt_damaged(a->file, pair->value_offset, "a role does not decode");
+        return bbolt_damaged(a->file, pair->value_offset, "a role cannot be decoded");
     bytes_reset(&a->given);
     while (pb_take(&role.permissions, &encoded)) {
         if (!take_permission(a, encoded))
-            return bbolt_damaged(a->file, pair->value_offset, "a permission does not decode");
+            return bbolt_damaged(a->file, pair->value_offset, "a permission cannot be decoded");
     }
     r.permissions = sort_given(a, AUTH_LIST_OF_PERMISSIONS);
     if (auth_name_is_valid(r.name) && r.permissions.size <= AUTH_LIST_MAX_BYTES)
@@ -181,7 +181,7 @@ static bool visit_user(void *context, const struct bbolt_pair *pair)
     struct user user;
 
     if (!pb_decode(user_fields, pair->value, &user) || !pb_decode(user_options_fields, user.options, &options))
-        return bbolt_damaged(a->file, pair->value_offset, "a user does not decode");
+        return bbolt_damaged(a->file, pair->value_offset, "a user cannot be decoded");
     bytes_reset(&a->given);
     while (pb_take(&user.roles, &role)) {
         if (has_role(a, role))
@@ -221,7 +221,7 @@ static bool visit_setting(void *context, const struct bbolt_pair *pair)
     if (pair->value.size == sizeof number)
         memcpy(&number, pair->value.data, sizeof number);
     if (pair->value.size != sizeof number || be64toh(number) >= RESTORED_POSITION_LIMIT)
-        return bbolt_damaged(a->file, pair->value_offset, "the auth revision is impossible");
+        return bbolt_damaged(a->file, pair->value_offset, "the auth revision is invalid");
     metadata->revision = MAX(be64toh(number), AUTH_FIRST_REVISION);
     return true;
 }

@@ -79,7 +79,7 @@ static void take_record(struct auth_mirror *m, const struct record *r)
         free(old);
     }
     if (record_exists(r) && tsearch(record_copy(r), tree, compare_keys) == NULL)
-        DIE("out of memory: allow more (ulimit -v, ulimit -d)");
+        DIE("out of memory: raise the limits (ulimit -v, ulimit -d)");
 }
 
 static void list_node(const void *node, VISIT visit, void *records)

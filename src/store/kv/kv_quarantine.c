@@ -40,7 +40,7 @@ int kv_quarantine_read(const char *path, struct kv_quarantine *out)
     out->there = size >= 0 || (size == ERR_IO && access(path_add(path, KV_NOTE).text, F_OK) == 0);
     out->unreadable = reason != NULL && strcmp(kind, UNREADABLE) == 0;
     snprintf(out->reason, sizeof out->reason, "%s",
-             reason != NULL && reason[0] != '\0' ? reason : "the note about the reason is incomplete");
+             reason != NULL && reason[0] != '\0' ? reason : "the quarantine marker is incomplete");
     if (out->there || size == ERR_NOT_FOUND)
         return 0;
     return size; /* the error of file_load */
@@ -84,7 +84,7 @@ int kv_store_set_aside(const char *path, const char *reason, struct why *why)
     }
     if (err == 0)
         err = write_note(path, QUARANTINED, reason);
-    return err == 0 ? 0 : why_set(why, err, "%s is damaged, and cannot be renamed: %s", path, err_text(err));
+    return err == 0 ? 0 : why_set(why, err, "%s is corrupt, and cannot be renamed: %s", path, err_text(err));
 }
 
 int kv_store_take_back(const char *path, struct why *why)
@@ -100,7 +100,7 @@ int kv_store_take_back(const char *path, struct why *why)
     }
     if (err == 0 && note.there)
         err = write_note(path, QUARANTINED, note.reason);
-    return err == 0 ? 0 : why_set(why, err, "%s cannot be taken back: %s", aside.text, err_text(err));
+    return err == 0 ? 0 : why_set(why, err, "%s cannot be moved back: %s", aside.text, err_text(err));
 }
 
 int kv_store_remove(const char *path)

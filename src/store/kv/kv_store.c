@@ -85,7 +85,7 @@ static int open_env(struct kv_store *s, const char *path, unsigned readers, stru
     if (err != 0)
         return why_set(why, err, "%s" KV_NOTE " cannot be read: %s", path, err_text(err));
     if (note.unreadable)
-        return why_set(why, ERR_CORRUPT, "%s is damaged: %s", path, note.reason);
+        return why_set(why, ERR_CORRUPT, "%s is corrupt: %s", path, note.reason);
     s->note = path_add(path, KV_NOTE);
     atomic_store(&s->quarantined, note.there);
     options.headroom = s->reserve;
@@ -94,7 +94,7 @@ static int open_env(struct kv_store *s, const char *path, unsigned readers, stru
     options.readers = readers + KV_OWN_READERS;
     options.guard.note = s->note.text;
     options.guard.text = "unreadable\nit has an invalid page\n";
-    options.guard.advice = "the next start replaces it by a copy of the leader's";
+    options.guard.advice = "the next start replaces it with a copy of the leader's store";
     err = env_open(path, &options, &s->env, why);
     if (err != 0)
         return err;

@@ -64,7 +64,7 @@ static int why_open(struct why *why, const char *path, const struct env_options 
     if (rc == MDB_INVALID && library_check_file(path, why) != 0)
         return ERR_FORMAT;
     if (err == ERR_CORRUPT)
-        return why_set(why, err, "%s is damaged: %s", path, mdb_strerror(rc));
+        return why_set(why, err, "%s is corrupt: %s", path, mdb_strerror(rc));
     if (err == ERR_FORMAT)
         return why_set(why, err, "%s was written by another version of LMDB: %s", path, mdb_strerror(rc));
     return why_set(why, err, "cannot open %s: %s", path, mdb_strerror(rc));
@@ -227,7 +227,7 @@ static int make_if_missing(struct env *e, const char *data, struct why *why)
     if (errno != ENOENT)
         return file_failed(why, "open", data);
     if ((e->options.flags & MDB_RDONLY) != 0)
-        return why_set(why, ERR_NOT_FOUND, "%s is not there", data);
+        return why_set(why, ERR_NOT_FOUND, "%s does not exist", data);
     if (space < ENV_DISK_START_BYTES)
         return why_set(why, ERR_NO_SPACE, "the disk of %s is full: raftd needs at least %u KiB free to start", e->path,
                        ENV_DISK_START_BYTES >> 10);
@@ -266,14 +266,14 @@ static int check_format(struct env *e, struct env_file *f, MDB_txn *txn, struct 
     int err = env_meta_get(e, txn, "format", &value);
 
     if (err == ERR_NOT_FOUND || (err == 0 && !is_of_kind(value, o->kind)))
-        return why_set(why, ERR_FORMAT, "%s is not a %s of raftd, or it is damaged", e->path, o->kind);
+        return why_set(why, ERR_FORMAT, "%s is not a raftd %s, or it is corrupt", e->path, o->kind);
     if (err != 0 || value.size != KIND_SIZE + sizeof e->format)
-        return why_set(why, ERR_CORRUPT, "%s is damaged: its format record is invalid", e->path);
+        return why_set(why, ERR_CORRUPT, "%s is corrupt: its format record is invalid", e->path);
     find_mapping(&f->guard, value.data);
     e->format = codec_get_u64(value.data + KIND_SIZE);
     if (e->format > o->newest || e->format < o->oldest)
         return why_set(why, ERR_FORMAT,
-                       "%s has format %" PRIu64 ", but this version of raftd knows only format %" PRIu64
+                       "%s has format %" PRIu64 ", but this version of raftd supports only format %" PRIu64
                        " to format %" PRIu64,
                        e->path, e->format, o->oldest, o->newest);
     return 0;

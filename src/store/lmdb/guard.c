@@ -62,9 +62,9 @@ static void on_fault(int number, siginfo_t *info, void *context)
         return;
     }
     if (g != NULL)
-        guard_end(g, "it cannot be read: the disk fails, or the file was truncated or damaged");
-    put(STDERR_FILENO, "raftd: a file of DATADIR cannot be read: the disk fails, or the file was truncated; restore "
-                       "DATADIR, or join again with another one\n");
+        guard_end(g, "it cannot be read: the disk is failing, or the file was truncated or is corrupt");
+    put(STDERR_FILENO, "raftd: a file of DATADIR cannot be read: the disk is failing, or the file was truncated; "
+                       "restore DATADIR, or join again with another DATADIR\n");
     _exit(EXIT_FAILURE);
 }
 

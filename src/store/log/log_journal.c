@@ -229,7 +229,7 @@ static int replay_half(struct replay *r, uint64_t generation, struct why *why)
     if (err == 0 && (found == FOUND_DAMAGE || newer_record_follows(r, generation, at)))
         err = ERR_CORRUPT;
     if (err != 0)
-        why_set(why, err, "%s is damaged: record %u of generation %llu: %s", r->path.text, number,
+        why_set(why, err, "%s is corrupt: record %u of generation %llu: %s", r->path.text, number,
                 (unsigned long long)generation, err_text(err));
     return err;
 }
@@ -249,13 +249,13 @@ int log_journal_replay(struct log_journal *j, const char *directory, struct log_
     if (size < 0)
         err = file_explain(why, size == ERR_NOT_FOUND ? ERR_CORRUPT : size, "read", r->path.text);
     else if (size != FILE_SIZE)
-        err = why_set(why, ERR_CORRUPT, "%s is damaged: it should have %u bytes", r->path.text, FILE_SIZE);
+        err = why_set(why, ERR_CORRUPT, "%s is corrupt: it should have %u bytes", r->path.text, FILE_SIZE);
     else
         err = replay_half(r, id.checkpointed + 1, why);
     if (err == 0 && j->end != 0)
         err = replay_half(r, id.checkpointed + 2, why);
     else if (err == 0 && newer_record_follows(r, id.checkpointed + 2, 0))
-        err = why_set(why, ERR_CORRUPT, "%s is damaged: generation %llu is missing", r->path.text,
+        err = why_set(why, ERR_CORRUPT, "%s is corrupt: generation %llu is missing", r->path.text,
                       (unsigned long long)j->generation);
     free(r);
     return err;

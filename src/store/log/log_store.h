@@ -119,7 +119,7 @@ static inline int log_read_members(struct log_store *log, raft_index index, stru
     err = members_decode(entry_payload(e), out);
     entry_unref(e);
     if (err != 0)
-        return why_set(why, ERR_CORRUPT, "the log's configuration entry %" PRIu64 " does not decode", index);
+        return why_set(why, ERR_CORRUPT, "the log's configuration entry %" PRIu64 " cannot be decoded", index);
     return 0;
 }
 
@@ -138,8 +138,7 @@ static inline int log_read_leap(struct log_store *log, raft_index applied, raft_
 
         if (err != 0)
             return why_set(why, err,
-                           "the log's entry %" PRIu64 " cannot be read: %s; see raftd-operations(7), DAMAGED AND "
-                           "DIVERGED STORES",
+                           "the log's entry %" PRIu64 " cannot be read: %s; see raftd-operations(7), DATA CORRUPTION",
                            i, err_text(err));
         is_noop = entry_type(e) == RAFT_NOOP;
         if (command_leap_of(e) != 0)

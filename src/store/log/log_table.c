@@ -158,7 +158,7 @@ const struct env_options log_env_options = {
     .oldest = LOG_STORE_FIRST,
     .flags = 0, /* every commit is synced: a vote or an acknowledged entry must never be lost */
     .readers = LOG_READERS,
-    .guard.advice = "this member's log is damaged: " LOG_ADVICE,
+    .guard.advice = "this member's log is corrupt: " LOG_ADVICE,
     .table_count = LOG_TABLES,
     .tables = {[ENTRIES] = {"entries", MDB_INTEGERKEY, 0},
                [RUNS] = {"runs", MDB_INTEGERKEY, 0},

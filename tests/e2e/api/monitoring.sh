@@ -24,9 +24,9 @@ answers POST 2 /v3/kv/range 404 -d '{"key":"aw=="}'
 equals "nor is gRPC spoken" 000 \
     "$(curl -s -m "$patience" -o /dev/null -w '%{http_code}' --http2-prior-knowledge "http://localhost:$(port 2)/metrics")"
 answers GET 1 /metrics 400
-matches "the port for clients keeps its TLS" 'speaks TLS' "$body"
+matches "the port for clients keeps its TLS" 'requires TLS' "$body"
 for wrong in 2381 :2381 https://localhost:2381; do
-    matches "-metrics $wrong is refused" 'wants ADDR:PORT' "$("$raftd" -check -metrics "$wrong" new 2>&1)"
+    matches "-metrics $wrong is refused" 'must be ADDR:PORT' "$("$raftd" -check -metrics "$wrong" new 2>&1)"
 done
 matches "so is a port of another option" 'port of its own' "$("$raftd" -check -metrics '*:4001' new 2>&1)"
 matches "etcd's option leads to it" 'calls it -metrics' "$("$raftd" --listen-metrics-urls=http://a:1 new 2>&1)"

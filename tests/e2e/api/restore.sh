@@ -133,7 +133,7 @@ for at in 3 40 $((size / 3)) $((size / 2)) $((size - 2)); do
     cp "$dir/state1.dump" "$dir/bad"
     printf '\xa5' | dd of="$dir/bad" bs=1 seek=$at conv=notrunc status=none
     put 1 "$dir/bad" -L
-    matches "a byte changed at $at is found" '400 raftd: the backup is no good' "$status $body"
+    matches "a byte changed at $at is found" '400 raftd: the backup is invalid' "$status $body"
 done
 head -c $((size / 2)) "$dir/state1.dump" >"$dir/bad"
 put 1 "$dir/bad" -L

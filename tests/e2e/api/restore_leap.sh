@@ -111,7 +111,7 @@ if grep -q failpoint:store-leaped "$raftd"; then
     check "its directory is sound" "$raftd" verify "$dir/node.4"
     cp -a "$dir/node.4" "$dir/unapplied"
     rm -r "$dir/unapplied/kv"
-    joined=$("$raftd" recover -force-new-cluster "$dir/unapplied" | sed -n 's/.* by entry \([0-9]*\).*/\1/p')
+    joined=$("$raftd" recover -force-new-cluster "$dir/unapplied" | sed -n 's/.* as of entry \([0-9]*\).*/\1/p')
     check "raftd recover goes on above a leap that only the log has" test "$joined" -gt $((high + 2 * 10 ** 12))
     start 4
     eventually "it starts again" 10 ready 4

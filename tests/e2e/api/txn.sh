@@ -68,7 +68,7 @@ answers POST 1 /txn 400 -L -d "$good" -H 'If-None-Match: *'
 answers POST 1 '/txn?dry-run' 400 -L -d "$good"
 answers GET 1 /txn 405
 txn "a key that comes again much later" 400 < <(seq -f '{"key":"no/%g","value":""}' 5000 && echo '{"key":"no/7","etag":0}')
-matches "names that line" 'line 5001: its key comes twice' "$body"
+matches "names that line" 'line 5001: duplicate key' "$body"
 txn "10001 times to live" 400 < <(seq -f '{"key":"no/%g","value":"","ttl":3600}' 10001)
 txn "a value above -max-value-size" 413 < <(printf '{"key":"no/a","value":"%1572865s"}' '')
 

@@ -40,18 +40,18 @@ checked() {
     echo "status $?"
 }
 matches "-check takes a valid file" 'status 0' "$(checked -users "$dir/users")"
-matches "-check names the line" 'bad:1: unknown right raed:config/.status 1' "$(checked -users "$dir/bad")"
+matches "-check names the line" 'bad:1: unknown permission raed:config/.status 1' "$(checked -users "$dir/bad")"
 printf 'web read:a%%2A,read:config/* sha256:%064d\napp read:a%%2A sha256:%064d\n' 1 2 >"$dir/stars"
-matches "a star gets a warning" '^[^'$'\n'']*no wildcard: user=web .*status 0' "$(checked -users "$dir/stars")"
+matches "a star gets a warning" '^[^'$'\n'']*not a wildcard: user=web .*status 0' "$(checked -users "$dir/stars")"
 equals "unless it is encoded" "" "$(checked -users "$dir/stars" | grep user=app)"
 warning_of() { # RIGHTS
     printf 'web %s sha256:%064d\n' "$1" 1 >"$dir/doubtful"
     checked -users "$dir/doubtful" | grep user=web
 }
 matches "so do quotation marks" 'quotation marks .* rights="read:.x22a/.x22" to-do=' "$(warning_of 'read:"a/"')"
-matches "a semicolon" 'a comma between rights' "$(warning_of 'read:a/;write:b/')"
-matches "a missing comma" 'another right begins' "$(warning_of read:c,read:a/write:b/)"
-matches "and a variable" 'no variable is replaced' "$(warning_of "write:\$APP/")"
+matches "a semicolon" 'a comma between permissions' "$(warning_of 'read:a/;write:b/')"
+matches "a missing comma" 'it seems to contain another permission' "$(warning_of read:c,read:a/write:b/)"
+matches "and a variable" 'variables are not expanded' "$(warning_of "write:\$APP/")"
 equals "but no ordinary prefix" "" "$(warning_of read:thread:1,write:a%3Bb%22,read)"
 matches "an open peer port needs a secret" 'needs -secret.*status [1-9]' "$(checked -users "$dir/users" -bind '*')"
 matches "so does joining" 'needs -secret.*status 64' "$(checked -users "$dir/users" -join "localhost:$(port 9)")"
@@ -108,7 +108,7 @@ follow watch.kept web '/db/?watch&prefix=session/'
 eventually "the clients wait and watch" 10 shows 1 /metrics 2 '^raftd_(watches 2|http_clients 6)$'
 cp "$dir/bad" "$dir/users.1"
 kill -HUP "${pids[1]}"
-eventually "an invalid file is logged" 10 logged 1 'the users stay as they were: .*users.1:1: unknown right'
+eventually "an invalid file is logged" 10 logged 1 'the users stay as they were: .*users.1:1: unknown permission'
 answers GET 1 /db/session/a 200 -u :old
 
 { line root admin && line web write:session/; } >"$dir/users"

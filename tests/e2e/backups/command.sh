@@ -52,7 +52,7 @@ equals "and no signal is blocked or ignored" "" "$(grep -vE '(0{8}|[0-9a-f]{7}[0
 echo fail >mode
 put 1 a
 eventually "a failure is a condition, with the last line of the output" 10 status_has 1 \
-    '"backup_command_fails"[^}]*up load ended with status 3: no \?\[1m\\"route\\"; correct that'
+    '"backup_command_fails"[^}]*up load exited with status 3: no \?\[1m\\"route\\"; fix it'
 check "and is counted" [ "$(metric_of 1 raftd_backup_command_failures_total)" -ge 1 ]
 put 1 b
 eventually "backups go on" 10 has "1:0 2:1 3:2 4:3"
@@ -68,7 +68,7 @@ equals "the operator's RES_OPTIONS is passed on" ndots:2 "$(<resolver)"
 
 echo -n5- >mode
 put 1 a again
-eventually "one file fails" 10 status_has 1 'ended with status 5'
+eventually "one file fails" 10 status_has 1 'exited with status 5'
 gives 0 '' del -all -yes
 eventually "a newer one is uploaded, though the store was emptied" 10 has_taken 2 3 4 6
 check "the failure is still reported" status_has 1 backup_command_fails
@@ -118,7 +118,7 @@ stop 1
 rm "./$folder"/*.dump
 echo gzip >mode
 with_clock start_sending -backup-every 1h
-eventually "the command fails" 10 status_has 1 'ended with status 4'
+eventually "the command fails" 10 status_has 1 'exited with status 4'
 echo '10 0' >clock
 eventually "the retry finds no file" 10 status_has 1 '"every_ms":3600000,"count":0,'
 check "and the condition stays" status_has 1 backup_command_fails
@@ -128,7 +128,7 @@ stop 1
 
 echo fail >mode
 start_sending
-eventually "an upload is pending" 10 status_has 1 'ended with status 3'
+eventually "an upload is pending" 10 status_has 1 'exited with status 3'
 stop 1
 echo 50 | tee "./$folder"/.*.sent >/dev/null
 echo work >mode
@@ -146,10 +146,10 @@ cannot_start() { # PROGRAM EXTENDED-REGEX
 }
 
 printf '#!/bin/sh\r\ntrue\r\n' >windows && echo 'touch shell' >headless && chmod +x windows headless
-cannot_start no-such-program 'No such file or directory; correct'
+cannot_start no-such-program 'No such file or directory; fix'
 cannot_start 'rclone copy' '.*takes no arguments'
-cannot_start ./windows '.*CR of Windows'
-cannot_start ./headless '.*begins with #!'
+cannot_start ./windows '.*Windows line ending'
+cannot_start ./headless '.*must begin with #!'
 cannot_start ./mode 'Permission denied'
 check "the start warns" grep -q 'misconfigured.*no-such-program is missing' node.1.log
 

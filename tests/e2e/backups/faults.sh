@@ -69,7 +69,7 @@ fails_with() { # RULE EXTENDED-REGEX
     eventually "and the condition ends" 10 status_has 1 '"conditions":\[\]'
 }
 
-fails_with 'write:*:ENOSPC' 'no space for a backup in .*; make room there'
+fails_with 'write:*:ENOSPC' 'no space for a backup in .*; free space there'
 fails_with 'sync:*:EIO' 'no backup can be written to .*; check -backup-dir'
 fails_with 'look:*:EIO' ''
 check "the failures are counted" [ "$(metric_of 1 raftd_backup_failures_total)" -ge 3 ]
@@ -81,7 +81,7 @@ put 1 before-damage
 eventually "a draft is complete" 10 has_whole_draft
 printf damage | dd of="$(echo "$folder"/.*.draft)" bs=1 seek=2000000 conv=notrunc status=none
 : >rules
-eventually "its damage is found" 10 grep -q 'a scheduled backup has failed.*draft is damaged' node.1.log
+eventually "its damage is found" 10 grep -q 'a scheduled backup has failed.*draft is corrupt' node.1.log
 eventually "and only a sound one gets a name" 10 has_only $((++serial)):$((++keys))
 check "as raftd verify confirms" "$raftd" verify "$folder"
 stop 1
@@ -159,6 +159,6 @@ check "a quarter of the disk is free, and twice the store" [ "$(df --output=avai
 equals "so the store can double" 3 "$(put_many 1 more 1 3 value)"
 check "and has its whole history" status_has 1 '"floor_time":null'
 equals "when it grows further" 8 "$(put_many 1 most 1 8 value)"
-eventually "backups stop for its sake" 20 status_has 1 'no space for a backup in .*, beside the [0-9]+ MiB that DATADIR needs'
+eventually "backups stop for its sake" 20 status_has 1 'no space for a backup in .*, in addition to the [0-9]+ MiB that DATADIR needs'
 stop 1
 finish

@@ -70,9 +70,9 @@ for file in backups/2/*-k2-*; do
     mv "$file" "${file/T020000Z/T020001Z}"
 done
 truncate -s -1 backups/2/*-k2-*
-gives 0 'passed over: .*saved .* 2 keys, by kv3' backup -revision "$second" x.dump
+gives 0 'skipped: .*saved .* 2 keys, by kv3' backup -revision "$second" x.dump
 stop 3
-gives 3 'the backups of kv3 are left out.*no such backup has arrived whole' backup -revision "$second" y.dump
+gives 3 'the backups of kv3 are not listed.*no matching backup could be downloaded completely' backup -revision "$second" y.dump
 equals "no draft is left" "" "$(find . -maxdepth 1 -name 'y.dump*')"
 stop 1
 RAFTCTL_SERVERS=$(at 2)

@@ -30,14 +30,14 @@ has_later_backup() {
     [[ $(ctl backup -list -json | head -n 1) == *'"keys":2,'* ]]
 }
 
-gives 1 'as far back as the history reaches$' history -prefix none/
+gives 1 'in the retained history$' history -prefix none/
 gives 0 '' del -prefix app/ -yes
 ctl put other 3
 eventually "the history moves on" 20 moves_on "$revision"
 eventually "and there are later backups, without the prefix" 10 has_later_backup
 
 cut='the history begins with revision [0-9]+ of .*raftctl undo -prefix'
-gives 1 "no such change.*$cut" history -prefix none/
+gives 1 "no matching change.*$cut" history -prefix none/
 gives 0 "noise.*$cut" history -since "$evening"
 gives 0 "noise.*$cut" history -since "$revision"
 latest=$(ctl put other 3 -json | grep -oP '"etag":\K[0-9]+')

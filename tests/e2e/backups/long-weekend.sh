@@ -106,7 +106,7 @@ cp "$empty" bucket # as 0.4.0 did
 export RAFTCTL_TOKEN_FILE=$dir/ann.token
 type_example download
 type_example new-cluster
-matches "the newest keys and the users are restored" '29 keys .*Taken over: 2 users' "$typed"
+matches "the newest keys and the users are restored" '29 keys .*Imported: 2 users' "$typed"
 equals "without a warning" "" "$(grep -i 'warning' <<<"$typed")"
 gives 1 '' get app/colour
 open_terminal

@@ -12,7 +12,7 @@ refused() { # EXTENDED-REGEX OPTION...
 
 mkdir -p data && ln -s data link
 for inside in data data/ ./data/a/b link/backups "$dir/missing/../data/backups"; do
-    refused 'lies within DATADIR' -backup-dir "$inside"
+    refused 'is inside DATADIR' -backup-dir "$inside"
 done
 refused 'need -backup-dir' -backup-command true
 refused 'need -backup-dir' -backup-every 1h
@@ -153,7 +153,7 @@ put 1 new
 eventually "the new cluster has its own" 10 has_any "c$(number_of 1 cluster)-*-k1-kv1"
 check "it looks again" has_checked_again 1
 equals "those of the old one stay" "$before" "$(files | grep -v "c$(number_of 1 cluster)-")"
-gives 0 'also has backups of other or earlier clusters' backup -list
+gives 0 'also contains backups of other or earlier clusters' backup -list
 answers GET 1 "/backups/${before##*$'\n'}" 404
 stop 1
 

@@ -31,23 +31,23 @@ refuses() { # PATTERN OPTION...
 open_prompt
 says "http://localhost:$(port 1)/ui"
 check "a write is taken" write_until k 1 1 2 3
-refuses 'is taken.*status 1$'
-refuses 'is taken.*status 1$' -detach -dir other
+refuses 'is in use.*status 1$'
+refuses 'is in use.*status 1$' -detach -dir other
 refuses 'takes a number.*status 64$' -port 65535
 refuses 'cannot create.*status 1$' -dir no/such
 type_line $'stop d\nstop\nstop ab\nstop a b\nhalt a\nstart c'
-says '^c | runs already'
+says '^c | is already running'
 equals "each wrong line gets the commands" 6 "$(grep -c '^commands: ' dev.log)"
 type_line "stop b"
-says '^b | the process has ended'
+says '^b | the process has exited'
 type_line "pause b"
-says '^b | does not run'
+says '^b | is not running'
 check "two members take a write" write_until k 2 1 3
 type_line $'start b\npause a'
 eventually "a is paused" 5 grep -q ') T ' "/proc/$(<node.1.pid)/stat"
 check "b and c take a write" write_until k 3 2 3
 type_line $'resume a\nkill c'
-says '^c | the process has ended'
+says '^c | the process has exited'
 eventually "a has caught up" 10 test_value 1 k 3
 type_line $'pause b\nquit'
 ends "quit, with a paused member," 0
@@ -65,7 +65,7 @@ check "the end of the input ends it" timeout "$patience" "${dev[@]}" </dev/null
 echo quit | timeout "$patience" script -qec "${dev[*]@Q}" terminal >/dev/null
 equals "on a terminal each member has its colour" 3 "$(grep -o $'\033\[3.m' terminal | sort -u | wc -l)"
 
-RAFTD_THREADS=many refuses 'many.*has ended.*status 1$' -detach -dir failing
+RAFTD_THREADS=many refuses 'many.*has exited.*status 1$' -detach -dir failing
 detach() {
     check "-detach returns" "${dev[@]}" -detach
     mapfile -t helpers < <(cat node.[123].pid)

@@ -55,7 +55,7 @@ equals "and so is a word for the entry" 64 $?
 for wrong in 1 $((failed + 1000)); do
     recover -force-new-cluster -before $wrong
     equals "entry $wrong is refused" 1 $?
-    matches "with those that it takes" 'one of the entries [0-9]+ to [0-9]+' "$(<"$dir/recover.out")"
+    matches "with those that it takes" 'unapplied entries, [0-9]+ to [0-9]+' "$(<"$dir/recover.out")"
 done
 check "and nothing was changed" [ ! -e "$(echo "$dir"/node.1/recover-*)" ]
 recover -force-new-cluster

@@ -48,7 +48,7 @@ for command in restore recover; do
 
     for wrong in '' -1 1e3 '"7"' $((2 ** 52 + 1)); do
         make_cluster $command 2 -above "$wrong"
-        matches "-above '$wrong' is refused" '^64 raftd: -above takes a revision' "$? $(cat "$dir/said")"
+        matches "-above '$wrong' is refused" '^64 raftd: -above must be a decimal revision' "$? $(cat "$dir/said")"
     done
 done
 "$raftd" recover -above 7 "$dir/node.1" 2>"$dir/said"

@@ -69,7 +69,7 @@ def search():
     click("Show")
     lists("b/1", "a/1")
     go("#/history?kind=lost")
-    shows("main", "kind takes created")
+    shows("main", "kind must be created")
 
 
 def rows_stand_still():

@@ -50,7 +50,7 @@ def rights():
 
 def untrusted_leader():
     click("Cluster")
-    shows("#headline", r"^b: the certificate ends at 2\d{3}-")
+    shows("#headline", r"^b: the certificate expires at 2\d{3}-")
     shows("#members", r"^a\s+leader\s+healthy.*Certificate ends.*\nc\s+learner\s+unknown")
     shows("#reach", "does not reach a and c.*may not trust")
     assert not has(".member.bad")

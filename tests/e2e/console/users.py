@@ -60,7 +60,7 @@ def switching_on(web, ops):
 def changes(web):
     act("Rights", "web")
     enter("#rights", "write:app/ read:a*")
-    submit("is no wildcard")
+    submit("is not a wildcard")
     enter("#rights", "write:%61pp/, read:new/")
     submit("")
     shows(TABLE, r"write:app/\s+read:new/\s+none")

@@ -12,7 +12,7 @@ matches "a token has 64 digits" '^[0-9a-f]{64}$' "$token"
 check "and is new" [ "$token" != "$(head -n 1 admin.token)" ]
 equals "its line has its hash" "web - sha256:$(printf %s "$token" | sha256sum | cut -c -64)" "$(tail -n 1 web.token)"
 gives 0 '^\{"token":"[0-9a-f]{64}","line":"a - sha256:[0-9a-f]{64}"\}$' token a -json
-gives 64 'a name has' token 'a b'
+gives 64 'a name must be' token 'a b'
 gives 0 '^bare - sha256:[0-9a-f]{64}$' token bare -out bare.token
 equals "-out writes the token alone, for its owner" "${said#*:} 600" \
     "$(sha256sum <bare.token | cut -c -64) $(stat -c %a bare.token)"
@@ -58,9 +58,9 @@ RAFTCTL_CA='' gives 2 'use https://' put web/key x
 
 ctl token a@b >unknown.token
 gives 2 token get web/key -token-file unknown.token
-RAFTCTL_TOKEN_FILE='' gives 2 'needs a valid token in -token-file$' get web/key
-RAFTCTL_TOKEN_FILE='' gives 2 '^raftctl: this needs a valid token in -token-file$' ls
-RAFTCTL_TOKEN_FILE='' gives 2 '^raftctl: this needs a valid token in -token-file$' ls -json
+RAFTCTL_TOKEN_FILE='' gives 2 'provide a valid token in -token-file$' get web/key
+RAFTCTL_TOKEN_FILE='' gives 2 '^raftctl: authentication required: provide a valid token in -token-file$' ls
+RAFTCTL_TOKEN_FILE='' gives 2 '^raftctl: authentication required: provide a valid token in -token-file$' ls -json
 gives 0 'can lose' status -token-file web.token
 for verb in 'get a' 'put a b' 'del a' ls 'watch a' 'lock a -- true' 'backup web.dump' 'members remove kv3 -yes' \
     'ttl a' 'get -all' 'del -prefix w -yes' 'restore all.dump -yes'; do
@@ -71,7 +71,7 @@ gives 2 'up to 1 are written.*line 2 on: web may not' -token-file web.token impo
     <<<$'{"key":"web/first","value":"1"}\n{"key":"a","value":"1"}'
 revision=$(ctl put a 1 -json | tr -cd 0-9)
 for answer in -yes -dry-run; do
-    gives 2 '^raftctl: compact needs the right to write all keys$' -token-file web.token compact "$revision" $answer
+    gives 2 '^raftctl: compact needs write permission on all keys$' -token-file web.token compact "$revision" $answer
 done
 gives 0 'begins with revision' compact "$revision" -yes
 RAFTCTL_TOKEN_FILE='' gives 0 'is ready' ready
@@ -89,6 +89,6 @@ start 3 "${options[@]}"
 eventually "member 3 is back" 10 ready 3
 RAFTCTL_SERVERS=$(at 1)
 eventually "and leads" 10 ctl members lead kv3 -yes
-gives 2 'does not speak TLS' put web/key x
+gives 2 'does not use TLS' put web/key x
 gives 0 '^3$' get web/key
 finish

@@ -51,7 +51,7 @@ equals "with status 1" 1 "$exit_status"
 eventually "status has advice" 20 advises 3
 replaced_at=$SECONDS
 eventually "which is followed" 20 follows
-matches "and names the next step" 'kv3 takes its place again when it is started with an empty DATADIR' "$said"
+matches "and names the next step" 'kv3 rejoins when it is started with an empty DATADIR' "$said"
 eventually "as status does" 20 says 'can lose 0 more members; start kv3 with an empty DATADIR' status
 is_missed_since_its_replacement() {
     local unheard_ms
@@ -72,7 +72,7 @@ start 2 -name kv2
 eventually "a server with the name and address of a member runs alone" 20 ready 2
 RAFTCTL_SERVERS=$(at 1),$(at 3)
 eventually "status has advice" 20 advises 2
-eventually "and does not take that server for the member" 10 says 'another server answers at its address' status -json
+eventually "and does not take that server for the member" 10 says 'another server responds at its address' status -json
 eventually "which is followed" 20 follows
 is_back 2 "the member is back"
 

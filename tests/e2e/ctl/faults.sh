@@ -72,7 +72,7 @@ done
 gives 4 'unknown: standard input, from line 1 on' -servers "$(at 8)" -timeout $((2 * slow)) import - \
     <<<'{"key":"imported","value":"2"}'
 echo short >fault
-gives 3 '^raftctl: the listing broke off' "${relayed[@]}" get -all -json
+gives 3 '^raftctl: the listing was interrupted' "${relayed[@]}" get -all -json
 for fault in tunnel unjoined; do
     echo $fault >fault
     gives 0 'no answer.*can lose 1 more member$' -servers "$(at 8)" status
@@ -91,10 +91,10 @@ echo full >fault
 gives 3 '^raftctl: ' "${relayed[@]}" put key value
 echo older >all.dump
 echo cut >fault
-gives 3 'broke off' "${relayed[@]}" backup all.dump
+gives 3 'is incomplete' "${relayed[@]}" backup all.dump
 echo flip >fault
-gives 3 damaged "${relayed[@]}" backup all.dump
-gives 3 damaged "${relayed[@]}" backup all.dump -lines
+gives 3 corrupt "${relayed[@]}" backup all.dump
+gives 3 corrupt "${relayed[@]}" backup all.dump -lines
 equals "only the older backup is there" older "$(cat all.dump*)"
 stop_writers
 

@@ -53,7 +53,7 @@ equals "that makes no revision" "$before" "$(newest)"
 
 pairs app/ >original
 printf '\xef\xbb\xbfhost = a\r\nport = 1\r\n' >site/db/main.conf
-gives 0 'byte-order mark at the beginning was added.*line ends of Windows' apply -prefix app/ site -dry-run
+gives 0 'byte-order mark at the beginning was added.*Windows line endings' apply -prefix app/ site -dry-run
 printf 'host = b\nport = 1\n' >site/db/main.conf
 rm site/empty
 ctl put app/lock me -ttl 1h
@@ -64,7 +64,7 @@ gives 0 '^\{"created":0,"changed":1,"deleted":1,"skipped":1,"unchanged":9,"kept"
     apply -prefix app/ site -prune -dry-run -json
 ctl put apple 1
 on_terminal y "$raftctl apply -prefix app/ site -prune" >shown
-matches "on a terminal it asks" 'delete app/empty.*skip app/lock: it has a time.*Apply\? \[y/N\].*Done' "$(cat shown)"
+matches "on a terminal it asks" 'delete app/empty.*skip app/lock: it has a TTL.*Apply\? \[y/N\].*Done' "$(cat shown)"
 gives 1 'no such key' get app/empty
 equals "a key with a time stays, and so does one of another prefix" me1 "$(ctl get app/lock && ctl get apple)"
 gives 0 Done undo "$(sed -n 's/.*raftctl undo \([0-9]*\).*/\1/p' shown)" -yes
@@ -74,9 +74,9 @@ chmod 755 copy/db-x
 echo old >copy/db-x
 echo old >copy/deleted
 ln copy/db-x linked
-gives 0 'app/lock is skipped: it has a time.*copy/deleted is of no exported key.*Exported 11 keys, and skipped 1' \
+gives 0 'app/lock is skipped: it has a TTL.*copy/deleted matches no exported key.*Exported 11 keys, and skipped 1' \
     export -prefix app/ copy
-matches "it names the file that it replaces" 'copy/db-x had another content.*another content: 1\.' "$said"
+matches "it names the file that it replaces" 'copy/db-x had different content.*another content: 1\.' "$said"
 equals "an export replaces a file, with its mode, but not its other names" "e 755 old" \
     "$(cat copy/db-x) $(stat -c %a copy/db-x) $(cat linked)"
 
@@ -110,7 +110,7 @@ echo 1 >other/unrelated
 gives 74 'sight: No such file' apply -prefix app/ sight -prune -yes
 gives 74 'Not a directory' apply -prefix app/ original -prune -yes
 gives 2 'bare has no files, so -prune would delete all' apply -prefix app/ bare -prune -yes
-gives 2 'other has none of the present keys' apply -prefix app/ other -prune -yes
+gives 2 'other contains none of the existing keys' apply -prefix app/ other -prune -yes
 gives 64 'did you mean -prefix app/\?' apply -prefix app site -prune -yes
 gives 64 'the prefix is empty' apply -prefix '' site -prune -yes
 gives 64 'missing -prefix or -all' apply site -yes
@@ -129,7 +129,7 @@ gives 2 'app/long, with 1572865 bytes.*at most 1572864 bytes' apply -prefix app/
 truncate -s 1572864 site/long
 gives 0 'create app/long' apply -prefix app/ site -dry-run
 truncate -s 10G site/long
-gives 2 '^[^"]*site/long has more than 32 MiB[^"]*$' apply -prefix fresh/ site -yes # before any preview
+gives 2 '^[^"]*site/long is larger than 32 MiB[^"]*$' apply -prefix fresh/ site -yes # before any preview
 rm site/long
 check "none of these has changed a key" cmp original <(pairs app/)
 gives 0 'delete 10:.*Done' apply -prefix app/ bare -prune -yes -force
@@ -141,7 +141,7 @@ mkdir jail
 for name in ../out a/../../out /root . a//b folder/ .git/config x/.GIT/hooks zero%00 '' "$(printf '%256s' '' | tr ' ' n)"; do
     ctl put "odd/$name" 1
 done
-gives 2 'odd%2F..%2Fout can be no file: its path has \. or \.\..*11 keys can be no files' export -prefix odd/ jail/odd
+gives 2 'odd%2F..%2Fout is not a valid file name: its path has \. or \.\..*11 keys cannot be used as file names' export -prefix odd/ jail/odd
 equals "nothing is written then" "" "$(ls -A jail)"
 gives 0 'Exported 1 key, and skipped 11' export -prefix odd/ jail/odd -force
 equals "-force writes only the others" "jail jail/odd jail/odd/good" "$(find jail | paste -sd " ")"
@@ -149,15 +149,15 @@ gives 0 'skip odd/folder/: it ends with a slash.*Nothing to change: 1 unchanged,
     apply -prefix odd/ jail/odd -prune -yes
 
 for key in a a-between a/b; do ctl put "both/$key" 1; done
-gives 2 'both/a would be a file.*both/a/b needs a folder' export -prefix both/ both -force
+gives 2 'both/a would be a file.*both/a/b needs a directory' export -prefix both/ both -force
 check "nothing is written" test ! -e both
 ctl del both/a
 mkdir both outside
 ln -s ../outside both/a
-gives 2 'both/a is in the way of the key both/a/b' export -prefix both/ both
+gives 2 'both/a conflicts with the key both/a/b' export -prefix both/ both
 rm both/a
 ln -s ../outside/file both/a-between
-gives 2 'both/a-between is in the way' export -prefix both/ both
+gives 2 'both/a-between conflicts with' export -prefix both/ both
 equals "no link is followed" "outside both both/a-between" "$(find outside both | paste -sd " ")"
 gives 1 'no key begins with none/' export -prefix none/ none
 gives 0 'Exported 11 keys' export -prefix app/ past -at "$before"
@@ -180,7 +180,7 @@ equals "a pattern with a slash matches the path" g/README,g/a.bak,g/sub/README \
 ctl put g/tmp/theirs 1
 gives 0 'skip g/tmp/theirs: it matches -exclude.*delete 0' apply -prefix g/ globs -exclude tmp/ -prune -yes
 gives 2 'no files that are not excluded' apply -prefix g/ globs -exclude '*' -prune -yes
-gives 64 'the value is empty' apply -prefix g/ globs -exclude ''
+gives 64 'non-empty GLOB' apply -prefix g/ globs -exclude ''
 gives 64 'does not support \*\*' apply -prefix g/ globs -exclude '**/x'
 
 unset "${!GIT_@}"
@@ -269,7 +269,7 @@ mkdir owned
 echo 1 >owned/port
 if chown 65534:65533 owned/port 2>/dev/null; then
     chmod 644 owned/port
-    gives 0 replaced export -prefix own/ owned
+    gives 0 overwritten export -prefix own/ owned
     equals "a replaced file keeps its owner" "65534:65533 644" "$(stat -c '%u:%g %a' owned/port)"
     echo 1 >owned/port
     matches "without the privilege it warns, and keeps the group" 'cannot keep its owner:.*chown 65534:65533.* 0:65533$' \
@@ -281,13 +281,13 @@ fi
 echo 1 >owned/port
 acl=0200000001000600ffffffff020004000100000004000000ffffffff10000400ffffffff20000000ffffffff # user 1 may read
 if python3 -c "import os; os.setxattr('owned/port', 'system.posix_acl_access', bytes.fromhex('$acl'))"; then
-    gives 0 replaced export -prefix own/ owned
+    gives 0 overwritten export -prefix own/ owned
     equals "it keeps its ACL" $acl \
         "$(python3 -c "import os; print(os.getxattr('owned/port', 'system.posix_acl_access').hex())")"
     echo 1 >owned/port
     python3 -c "import os; os.removexattr('owned/port', 'system.posix_acl_access')
 os.setxattr('owned', 'system.posix_acl_default', bytes.fromhex('$acl'))"
-    gives 0 replaced export -prefix own/ owned
+    gives 0 overwritten export -prefix own/ owned
     equals "and does not gain the directory's default ACL" False \
         "$(python3 -c "import os; print('system.posix_acl_access' in os.listxattr('owned/port'))")"
 else

@@ -39,7 +39,7 @@ gives 64 '-at takes a revision.*10m.*not "yesterday"' get a -at yesterday
 gives 64 'undo takes a revision' undo
 gives 64 'undo takes a revision.*not "10m"' undo 10m
 gives 64 'does not take -prefix.*usage:' undo 5 -prefix a
-gives 64 'how far' undo -prefix a
+gives 64 'specify the time or revision' undo -prefix a
 gives 64 'write -all' undo -prefix '' -to 5 -yes
 gives 64 'not both' undo -prefix a -all -to 5 -yes
 
@@ -63,7 +63,7 @@ gives 0 "^\{\"key\":\"app/config\",\"etag\":$second,.*\"user\":\"alice\".*\}$" h
 gives 0 "deleted.*$second.*there are more: add -before [0-9.]+," history app/config -limit 2
 [[ $said =~ -before\ ([0-9.]+) ]]
 gives 0 "^REVISION[A-Z ]*. +$first${row}created[^-]*$" history app/config -before "${BASH_REMATCH[1]}"
-gives 1 'no such change.*as far back as the history reaches.*-prefix app/$' history app/
+gives 1 'no matching change.*in the retained history.*-prefix app/$' history app/
 
 gives 0 'workers 4$' get app/config -at "$first"
 gives 0 "\"etag\":$second," get app/config -at "$second" -json
@@ -137,7 +137,7 @@ gives 1 'skip 1 key.*web/lock.*nothing was changed' undo "$revision" -yes
 gives 3 "^Taking web/ back to revision $then will
   restore 2 keys: web/[a-z]+, web/[a-z]+
   delete 1 key: web/created
-  skip 1 key with a time to live or a lease: web/lock
+  skip 1 key with a TTL or a lease: web/lock
 " undo -prefix web/ -to "$then"
 gives 3 '^Taking all keys back' undo -all -to "$then"
 

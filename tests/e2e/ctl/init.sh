@@ -41,28 +41,28 @@ lasts_days() { # FOLDER DAYS
 
 for host in 'a;b' '$(id)' .. a/b root@alpha 10.0.0.256 10.1 4001 alpha:0 alpha:http 'fe80::1%eth0' bücher a..b \
     "$(printf 'x%.0s' {1..64})"; do
-    refuses 64 'write a name or an IP address' "$host"
+    refuses 64 'specify a host name or an IP address' "$host"
 done
-refuses 64 'write a name' -- -alpha
+refuses 64 'specify a host name' -- -alpha
 refuses 64 '"\\x1b\[2J"' $'\e[2J'
-refuses 64 'name the machines' ,
-refuses 64 'nobody can reach' 0.0.0.0
+refuses 64 'specify the machines' ,
+refuses 64 'other machines cannot connect to' 0.0.0.0
 refuses 64 'at most 55535' alpha:55536
-refuses 64 'has that machine already' alpha beta ALPHA:4002
+refuses 64 'already in the cluster' alpha beta ALPHA:4002
 refuses 64 'do not reach a loopback address' alpha localhost
-refuses 64 'has one of its ports' localhost 127.0.0.1
-refuses 64 'has one of its ports' localhost:4001 localhost:14001
+refuses 64 'already uses one of its ports' localhost 127.0.0.1
+refuses 64 'already uses one of its ports' localhost:4001 localhost:14001
 refuses 64 'at most 16 members' host{1..17}
 long=$(printf 'x%.0s' {1..62})
-refuses 64 'would be called kv' "kv.$long" "kv.$long.org"
-refuses 64 'its own use for the name admin' admin
+refuses 64 'its member name kv' "kv.$long" "kv.$long.org"
+refuses 64 'reserves the name admin' admin
 refuses 64 '-alias "a=b"' alpha -alias a=b
-refuses 64 'follows the wildcard' alpha -alias '*.org'
+refuses 64 'wildcard must be followed' alpha -alias '*.org'
 refuses 64 'more than 32 names' alpha -alias "$(echo name{1..33})"
-refuses 64 'outlast their authority' alpha -ttl 11000d
+refuses 64 'expire after their CA' alpha -ttl 11000d
 refuses 64 'without backslashes' alpha -dir 'a\tb'
 refuses 74 'no/such cannot be written' alpha -dir no/such
-refuses 74 'name the folder that raftctl init has made' renew
+refuses 74 'specify the directory that raftctl init created' renew
 
 # ---- the files ----
 
@@ -110,22 +110,22 @@ mv moved second/admin
 
 # ---- nothing is overwritten ----
 
-refuses 74 'raftd-cluster exists, and stays as it is' delta
+refuses 74 'raftd-cluster already exists, and was not changed' delta
 mkdir empty
-refuses 74 'empty exists' -dir empty alpha
-refuses 64 'has that machine already' add beta
-refuses 74 'raftd-cluster/beta exists' client beta read
-refuses 64 'its own use for the name admin' client admin read
-for name in ../web .web 'we b' "${long}xx"; do refuses 64 "a client's name has" client "$name" read; done
+refuses 74 'empty already exists' -dir empty alpha
+refuses 64 'already in the cluster' add beta
+refuses 74 'raftd-cluster/beta already exists' client beta read
+refuses 64 'reserves the name admin' client admin read
+for name in ../web .web 'we b' "${long}xx"; do refuses 64 "a client name must be at most" client "$name" read; done
 for rights in raed read: admin:x 'read, write' 'read:a b' $'read:a\tb' read:%zz ''; do
-    refuses 64 'rights are' client web "$rights"
+    refuses 64 'permissions are' client web "$rights"
 done
-refuses 64 'no wildcards' client web 'read:config/*'
-refuses 64 '"delta": no machine or client has such a folder' renew alpha delta
+refuses 64 'cannot contain wildcards' client web 'read:config/*'
+refuses 64 '"delta": no machine or client has such a directory' renew alpha delta
 
 cp -p raftd-cluster/ca.key saved.key
 cp second/ca.key raftd-cluster
-refuses 74 'not that of its certificate' renew
+refuses 74 'not match the CA certificate' renew
 : >raftd-cluster/ca.key
 refuses 74 'not in PEM' client web read
 rm raftd-cluster/ca.key
@@ -162,7 +162,7 @@ printf '\357\273\277%%6Fld read\r\n%s' "$(tail -n 1 raftd-cluster/alpha/users)" 
 for host in alpha beta gamma; do cp users raftd-cluster/$host; done
 chmod 640 raftd-cluster/alpha/users
 sed -i '1s/^/\xef\xbb\xbf/; s/$/\r/' raftd-cluster/{servers,aliases,ca.key,ca.pem}
-refuses 74 'has old with other rights' client old write
+refuses 74 'lists old with different permissions' client old write
 gives 0 'Wrote raftd-cluster/web' init client web read:a,write:b -ttl 30d
 equals "the user has a line of its own" "$(<users)"$'\nweb read:a,write:b' "$(<raftd-cluster/gamma/users)"
 equals "the file keeps its mode" 640 "$(stat -c %a raftd-cluster/alpha/users)"
@@ -199,7 +199,7 @@ check "the old file is kept" cmp alpha.pem raftd-cluster/replaced/*/alpha/cert.p
 
 refuses 64 '"gamma": raftd-cluster/servers lists no such machine' remove beta gamma
 refuses 64 'lists no such machine' remove web
-refuses 64 'has the port 4001' remove beta:4002
+refuses 64 'uses port 4001' remove beta:4002
 refuses 64 'no machine would be left' remove alpha beta,delta
 gives 0 Wrote init add gamma epsilon
 rm -r raftd-cluster/epsilon
@@ -253,7 +253,7 @@ eventually "three members form a cluster" 20 is_whole
 eventually "it takes a write" 20 ctl put k v
 type_local add "localhost:$(port 4)"
 eventually "a fourth has the key" 20 says '^v$' -servers "localhost:$(port 4)" get k
-gives 0 'read their new file users' init client -dir local reader read
+gives 0 'reload the file users' init client -dir local reader read
 eventually "and admits a new client" 20 says '^v$' -servers "localhost:$(port 4)" -cert local/reader/cert.pem get k
 
 cp local/reader/cert.pem old.pem

@@ -21,7 +21,7 @@ for i in {10..72}; do noise $((1048576 - 2 * (35 + 4))) "$i" >"files/$i"; done
 gives 0 'Done, at revision' apply -prefix a/ files -yes
 equals "63 MiB are one revision" 1 "$(revisions a/)"
 printf x >>files/72
-gives 2 'one revision takes 63 MiB.*needs 2.*-in-parts' apply -prefix b/ files -yes
+gives 2 'one revision is limited to 63 MiB.*needs 2.*-in-parts' apply -prefix b/ files -yes
 echo last >files/last
 gives 2 'the longest value is that of b/72.*-in-parts' apply -prefix b/ files -diff -dry-run
 check "it stops copying at the limit" test "${said/b\/last/}" = "$said"

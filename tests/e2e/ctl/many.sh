@@ -42,7 +42,7 @@ for verb in get del; do
     gives 64 'does not take -prefix' $verb a -prefix b
 done
 gives 3 'delete 3 keys with the prefix app/.*-yes' del -prefix app/
-gives 0 '^This will delete all that the cluster has: 4 keys$' del -all -dry-run -yes
+gives 0 '^This will delete all keys in the cluster: 4 keys$' del -all -dry-run -yes
 gives 0 "Deleted 3 keys. To take this back: raftctl -servers $follower undo [0-9]+$" \
     -servers "$follower" del -prefix app/ -yes
 deletion=${said##* }
@@ -71,11 +71,11 @@ endless() {
     (ulimit -f 2000 && { [ -n "$sanitized" ] || ulimit -d 100000; } && $1 | ctl "${@:2}" - 2>&1)
 }
 for verb in import restore; do
-    matches "$verb refuses an endless pipe at its first line" 'line 1: it is no JSON object' "$(endless yes $verb)"
-    matches "and one of zeros" 'line 1: it has zeros' "$(endless 'cat /dev/zero' $verb)"
+    matches "$verb refuses an endless pipe at its first line" 'line 1: it is not a JSON object' "$(endless yes $verb)"
+    matches "and one of zeros" 'line 1: it contains zeros' "$(endless 'cat /dev/zero' $verb)"
     gives 2 'line 1: it is a tar archive' $verb <(tar -c app.jsonl)
 done
-matches "or at a later line" 'line 4: it has zeros' "$(endless 'cat app.jsonl /dev/zero' import)"
+matches "or at a later line" 'line 4: it contains zeros' "$(endless 'cat app.jsonl /dev/zero' import)"
 
 # These 9 MB are sent in three parts.
 awk 'BEGIN { for (i = 0; i < 9000; i++) printf "{\"key\":\"big/%05d\",\"value\":\"%01000d\"}\n\n", i, i }' >big.jsonl
@@ -93,14 +93,14 @@ matches "a backup shows its progress" 'saving: 100% of [0-9.]+ MiB' "$(on_silent
 gives 0 '^$' backup all.jsonl -lines
 matches "-lines makes lines of JSON" '^\{"raftd_backup":' "$(head -n 1 all.jsonl)"
 for file in all.dump all.jsonl; do
-    gives 2 'is a backup: raftctl restore' import $file
+    gives 2 'is a backup: use raftctl restore' import $file
     gives 2 'nothing was changed: standard input, ' restore - -yes < <(head -c 100000 $file)
 done
-gives 2 'cut off, so fetch it again' restore - -yes < <(head -c 100000 all.dump)
-gives 2 'it is no text' import - < <(printf '\xe9,\x81\n\0')
+gives 2 'truncated, so fetch it again' restore - -yes < <(head -c 100000 all.dump)
+gives 2 'it is binary data' import - < <(printf '\xe9,\x81\n\0')
 gives 2 'raftctl import' restore app.jsonl -yes
 ctl put later 1
-gives 3 "by the backup's 9004 keys.*cannot be undone.*-yes" restore all.dump
+gives 3 "keys with the backup's 9004 keys.*cannot be undone.*-yes" restore all.dump
 gives 0 '"backup":\{"cluster":[0-9]+,"keys":9004\}' restore all.dump -dry-run -json
 gives 0 '^1$' get later
 matches "a terminal is asked, and shows the progress" 'Restore\?.*sending: 100% of .*Restored 9004 keys' \
@@ -131,7 +131,7 @@ written=$(ctl put secret old -json | tr -cd 0-9)
 replaced=$(ctl put secret new -json | tr -cd 0-9)
 ctl put secret newer
 gives 1 "raftctl undo -prefix PREFIX -to $((replaced - 1)) " undo "$replaced" -yes
-gives 3 'will be forgotten.*-yes' compact "$replaced"
+gives 3 'will be discarded.*-yes' compact "$replaced"
 gives 0 '^old$' get secret -at "$written"
 gives 0 "begins with revision $replaced" -servers "$follower" compact "$replaced" -yes
 gives 2 'only in backups' -servers "$follower" get secret -at "$written"

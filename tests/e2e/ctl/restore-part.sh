@@ -74,7 +74,7 @@ gives 3 'The backup has 6 keys with the prefix app/, as of revision.*change app/
     -red
     \+blue
   create app/gone "two\\nlines"
-  skip app/leased: it has a time to live or a lease
+  skip app/leased: it has a TTL or a lease
   skip app/lock: .*
   delete app/new "1"
   skip app/session: .*

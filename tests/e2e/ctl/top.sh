@@ -40,11 +40,11 @@ equals "looking fills no log" 0 "$(cat node.?.log | grep -c 'request of an admin
 export RAFTCTL_SERVERS
 RAFTCTL_SERVERS=$(at 1)
 kill -STOP "${pids[3]}"
-eventually "a member that hangs is named" 20 says 'kv3[^:]* (has not answered in time|is down)' top
+eventually "a member that hangs is named" 20 says 'kv3[^:]* (did not respond in time|is down)' top
 kill9 3
 eventually "a dead one is, and the leases are known" 20 says 'kv3 is down or cannot be reached.*LEASED KEY' top
 kill9 2
-eventually "the last member still shows its own clients" 20 says 'kv2[^:]* is down.*127\.0\.0\.1.*The leases are not known' top
+eventually "the last member still shows its own clients" 20 says 'kv2[^:]* is down.*127\.0\.0\.1.*The leases are unavailable' top
 start 2 -name kv2 -users users -secret secret
 eventually "a member that is back replies again" 20 says '"name":"kv2","leader":[a-z]+,"state":"ok".*"leases_known":true' top -json
 

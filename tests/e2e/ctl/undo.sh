@@ -48,8 +48,8 @@ finds 'created web/c,deleted web/b' -user web -kind Deleted,created
 finds 'changed secret,deleted web/b' -prefix secret -prefix web/b -since "$then"
 finds 'changed: "mended"' web/c -user alice
 finds 'deleted web/b' -since 1h -kind deleted
-gives 1 'no such change in that time' history -until 1h
-gives 1 'no such change' history -user nobody
+gives 1 'no matching change in that period' history -until 1h
+gives 1 'no matching change' history -user nobody
 gives 0 'add -before ([0-9.]+),' history -user web -limit 1
 finds 'deleted web/b,changed web/a' -user web -before "${BASH_REMATCH[1]}"
 [[ $(ctl history -revision "$middle" -json) =~ \"time\":\"([^\"]*)\" ]]
@@ -57,7 +57,7 @@ gives 0 'deleted web/b' history -until "${BASH_REMATCH[1]}" -kind deleted
 
 web finds 'changed web/c,created web/b,created web/a' -user alice
 web gives 2 'may not read' history -prefix web/ -prefix secret
-gives 2 'kind takes created, changed, deleted or expired' history -kind put
+gives 2 'kind must be created, changed, deleted or expired' history -kind put
 gives 2 'since is later than until' history -since "$middle" -until "$then"
 gives 64 '-user takes USER, but the value is empty' history -user ''
 gives 64 'did you mean -user' history -by web
@@ -67,11 +67,11 @@ gives 0 'created web/a$' history -b "$then" -prefix web/a
 
 # ---- the changes of one user ----
 
-gives 0 'Nothing to undo.*no key begins with /web/, neither now nor then' undo -prefix /web/ -to "$then"
+gives 0 'Nothing to undo.*no key begins with /web/, either now or at that revision' undo -prefix /web/ -to "$then"
 gives 64 'needs its own -prefix' undo -prefix web/ secret -to "$then"
-gives 64 'how far' undo -by web
+gives 64 'specify the time or revision' undo -by web
 gives 64 'the value is empty' undo -by '' -to "$then"
-gives 1 'none of these keys differs by a change of that user' undo -by nobody -to "$then"
+gives 1 'none of these keys differs because of a change by that user' undo -by nobody -to "$then"
 gives 0 "^restore web/a
      port 80
     -workers 8
@@ -86,7 +86,7 @@ gives 0 'Done: 2 restored, 0 deleted, 0 skipped. To take this back: RAFTCTL_SERV
 undone=${BASH_REMATCH[1]}
 gives 0 $'^secret "new"\nweb/a "port 80.nworkers 4.n"\nweb/b "old"\nweb/c "mended"$' get -all
 check "the log names the user" grep -q "changes undone: user=alice .* revision=$undone .* by=\"web\"" node.1.log
-gives 1 'leave 3 keys.*takes back no change of another user' undo -by web -to "$then" -yes
+gives 1 'leave 3 keys.*does not undo other users. changes' undo -by web -to "$then" -yes
 gives 0 $'^restore web/a.*\ndelete web/b\n    -old' undo "$undone" -diff -dry-run
 answers POST 1 "/undo?revision=$undone&diff" 400 "${as_alice[@]}"
 answers POST 1 "/undo?revision=$undone&dry-run&diff&limit=1" 200 "${as_alice[@]}"
@@ -106,7 +106,7 @@ gives 64 'one of the prefixes is empty' undo -prefix '' -prefix web/ -to "$revis
 answers POST 1 "/undo?prefix=web/&prefix=&to=$revision" 400 "${as_alice[@]}"
 web gives 2 'may not write' undo -prefix web/ -prefix secret -to "$then" -yes
 for n in 1 2 3; do gives 0 'restore 500 keys' -servers "$(at $n)" undo "${kinds[@]}" -to "$revision" -dry-run; done
-gives 0 'restore 1 key[^:]*: [^:]*raftctl: no key begins with /regsitry/, neither now nor then[^/]*$' \
+gives 0 'restore 1 key[^:]*: [^:]*raftctl: no key begins with /regsitry/, either now or at that revision[^/]*$' \
     undo -prefix /registry/example.org/kind1/shop/ -prefix web/ -prefix /regsitry/ -to "$revision" -dry-run
 recipe=$(sed -n '/^raftctl undo .*namespaces/,/^\.Ed/{ /^\./d; s/\\e/\\/g; p; }' "$top/man/raftd-etcd.7")
 matches "the manual's undo of a namespace finds them" 'Done: 500 restored' \
@@ -117,13 +117,13 @@ equals "only those keys are back" "500 0" "$(ctl ls /registry/ | grep -c shop) $
 # ---- what del offers ----
 
 put locks/a me -ttl 1h
-gives 0 'Deleted 1 key. No undo brings back a key with a time.*: [^ ]+ raftctl (get -prefix locks/ -at [0-9]+)$' \
+gives 0 'Deleted 1 key. Undo cannot restore a key with a TTL.*: [^ ]+ raftctl (get -prefix locks/ -at [0-9]+)$' \
     del -prefix locks/ -yes
 # shellcheck disable=SC2086 # a list of words
 gives 0 '^locks/a "me"$' ${BASH_REMATCH[1]}
 put locks/a me -ttl 1h
 put locks/b me
-gives 0 $'will skip 1 key with a time.*\nDeleted 2 keys. To take this back: RAFTCTL_SERVERS=[^ ]+ raftctl undo [0-9]+$' del -prefix locks/ -yes
+gives 0 $'will skip 1 key with a TTL.*\nDeleted 2 keys. To take this back: RAFTCTL_SERVERS=[^ ]+ raftctl undo [0-9]+$' del -prefix locks/ -yes
 gives 0 'Done: 1 restored, 0 deleted, 1 skipped' undo "${said##* }" -yes
 
 # ---- a search is bounded ----
@@ -140,10 +140,10 @@ fi
 put mark floor
 ctl compact "$revision" -yes >/dev/null
 gives 2 'restore -prefix web/ .*restore -prefix secret ' undo -prefix web/ -prefix secret -to "$then" -yes
-gives 2 'does not tell users apart.*restore -prefix' undo -by web -to "$then" -yes
+gives 2 'does not record who changed a key.*restore -prefix' undo -by web -to "$then" -yes
 gives 0 "^REVISION[A-Z ]*. +$revision [0-9:. -]+alice [0-9a-f:. ]+changed mark.raftctl: the history begins with revision $revision " \
     history -since 1
-gives 2 'does not reach back' history -until "$then"
+gives 2 'has been compacted' history -until "$then"
 for n in 1 2 3; do stop $n; done
 
 # ---- a store that was more than half full ----
@@ -165,6 +165,6 @@ if [ -z "$short" ]; then
     gives 0 'Deleted 50000 keys. To take this back' del -prefix k/ -yes
     gives 0 'Done: 50000 restored' undo "${said##* }" -yes
     fill l/ 120000 v
-    gives 0 'Deleted 170000 keys. This cannot be undone, since the history has no room for it.$' del -all -yes
+    gives 0 'Deleted 170000 keys. This cannot be undone, because the history has no space for it.$' del -all -yes
 fi
 finish

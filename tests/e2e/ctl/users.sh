@@ -52,7 +52,7 @@ type_example user-add
 matches "the token is printed, and the command that switches checks on" \
     $'^[0-9a-f]{64}\nraftctl: authentication is disabled.*raftctl auth enable -token-file FILE$' "$typed"
 head -n 1 <<<"$typed" >old.token
-gives 2 'exists already.*user grant' user add web read -out second.token
+gives 2 'already exists.*user grant' user add web read -out second.token
 check "a refused user leaves no file" [ ! -e second.token ]
 gives 74 'old.token: File exists.*another name' user add other -out old.token
 equals "and no user is added whose token cannot be saved" "" "$(row other)"
@@ -63,8 +63,8 @@ gives 2 'no administrator' user checks on -yes -force
 ctl user add first admin -out first.token 2>/dev/null
 gives 2 'would lock you out.*-token-file' auth enable -yes
 gives 2 'would lock you out' user checks on -yes -token-file old.token
-gives 3 'Every client will need.*give -yes' user checks on -token-file first.token
-gives 0 'Every client will need' user checks on -token-file first.token -dry-run
+gives 3 'Every client will immediately need.*give -yes' user checks on -token-file first.token
+gives 0 'Every client will immediately need' user checks on -token-file first.token -dry-run
 gives 0 '^$' put app/a 1
 
 # ---- the manual's way ----
@@ -72,12 +72,12 @@ gives 0 '^$' put app/a 1
 type_example checks-on 's/auth enable/& -yes/'
 gives 0 '^Authentication is enabled\.$' auth status
 for n in 1 2 3; do
-    RAFTCTL_TOKEN_FILE='' gives 2 'needs a valid token' -servers "$(at $n)" get app/a
+    RAFTCTL_TOKEN_FILE='' gives 2 'provide a valid token' -servers "$(at $n)" get app/a
     gives 0 '^1$' -servers "$(at $n)" -token-file old.token get app/a
 done
 gives 2 'web may not write' -token-file old.token put config/a 1
-gives 2 'needs the right admin' -token-file old.token user list
-gives 2 'needs the right admin' -token-file old.token user grant web admin
+gives 2 'the admin permission is required' -token-file old.token user list
+gives 2 'the admin permission is required' -token-file old.token user grant web admin
 gives 0 '^$' user remove first
 type_example user-rights
 matches "the list has the rights that are left" \
@@ -94,7 +94,7 @@ for n in 1 2; do
     matches "member $n knows of it" 'rare store token [0-9ms]+ ago' "$(RAFTCTL_SERVERS=$(at $n) row rare)"
 done
 stop 3
-gives 0 'LAST USE lacks the requests at kv3' user list
+gives 0 'LAST USE excludes requests to kv3' user list
 start 3 -name kv3
 eventually "the member is back" 20 is_whole
 
@@ -115,15 +115,15 @@ gives 0 '^$' user limit ops -requests 0 -write-bytes 0
 
 # ---- rights that are wrong, or that come from elsewhere ----
 
-gives 2 'wirte:a/ is no right' user grant web read:b/ wirte:a/
-gives 2 'is no wildcard' user grant web 'read:config/*'
-gives 2 'read: is no right' user grant web read:
-gives 2 'keys/ is no right.*%20' user grant web 'read:my keys/'
-gives 2 'only a role has single keys' user grant web 'read:[a]'
+gives 2 'wirte:a/ is not a valid permission' user grant web read:b/ wirte:a/
+gives 2 'is not a wildcard' user grant web 'read:config/*'
+gives 2 'read: is not a valid permission' user grant web read:
+gives 2 'keys/ is not a valid permission.*%20' user grant web 'read:my keys/'
+gives 2 'single keys and ranges can only be granted to roles' user grant web 'read:[a]'
 gives 64 'but no password' user add write:app/
 gives 2 'no such user' user grant wbe read
 gives 2 'web does not have read:b/' user revoke web write:app/ read:b/
-gives 2 'does not have read:app/x/ as such, but write:app/: revoke that' user revoke web read:app/x/
+gives 2 'does not have read:app/x/ exactly, but has write:app/: revoke that' user revoke web read:app/x/
 matches "none of them has changed anything" ' write:app/ write:session/$' "$(row web)"
 gives 0 '^$' user grant web read:my%20keys/,write:app/x/
 gives 0 'web keeps write:app/$' user revoke web write:app/x/
@@ -189,7 +189,7 @@ gives 0 '^1$' -token-file web.new get app/a
 matches "the list shows that it is under way" '^web store 2 tokens' "$(row web)"
 gives 2 'two tokens already.*-finish, or -cancel' user rotate web
 gives 0 '^$' user rotate -cancel web
-gives 2 'valid token.*no user has the one that was sent' -token-file web.new get app/a
+gives 2 'valid token.*the token that was sent matches no user' -token-file web.new get app/a
 gives 0 '^\{"name":"web","checked":true,"tokens":2\}' user rotate web -json -out newer.token
 type_example user-rotate '2!d'
 for n in 1 2 3; do
@@ -263,7 +263,7 @@ ctl user add small write -out small.token
 ctl user limit small -write-bytes 1K
 gives 0 '^$' -token-file small.token lock job -ttl 1h -- raftctl -token-file small.token put result <large
 gives 1 '' get lock/job
-gives 7 'lock/last stays until it expires: .*valid token' -token-file job.token lock last -ttl 1h -- \
+gives 7 'lock/last remains locked until it expires: .*valid token' -token-file job.token lock last -ttl 1h -- \
     sh -c 'raftctl user remove job; exit 7'
 ends "a watch ends if its file has no newer token" 2 "$watcher"
 
@@ -299,11 +299,11 @@ RAFTCTL_TOKEN_FILE=ops.new
 matches "the list has the user of the file" '^rescue file token .* admin$' "$(row rescue)"
 for command in 'add rescue' 'grant rescue read' 'revoke rescue admin' 'rotate rescue' 'remove rescue'; do
     # shellcheck disable=SC2086 # a list of words
-    gives 2 'rescue is a user of the file of -users: change' user $command
+    gives 2 'rescue is defined in the users file: edit' user $command
 done
 gives 0 '^$' user limit rescue -watches 9
 matches "its limits can be set" ' 9 watches admin$' "$(row rescue)"
-gives 2 'file of -users' user checks off -yes
+gives 2 'a users file is in use' user checks off -yes
 gives 0 '^\{"enabled":true,"users_file":true\}$' auth status -json
 echo "bare read:b/ sha256:$(printf %064d 0)" >>rescue.users
 eventually "the file hides a user of the store" 20 says 'bare +file .*read:b/.*bare +store, hidden' user list
@@ -314,7 +314,7 @@ restart_each
 gives 2 'valid token' -token-file rescue.token user list
 equals "limits outlast a user of the file" 'rescue none - - 9 watches -' "$(row rescue)"
 gives 0 '^$' user limit rescue -watches 0
-gives 0 'may read and change everything' auth disable -yes
+gives 0 'able to read and change everything' auth disable -yes
 RAFTCTL_TOKEN_FILE='' gives 0 '^Authentication is disabled\.$' auth
 RAFTCTL_TOKEN_FILE='' gives 0 'ops +store.*authentication is disabled' user list
 
@@ -337,7 +337,7 @@ gives 0 '' ready
 gives 0 '' user limit joe -watches 1
 gives 0 'authentication is disabled.*raftctl -cert joe.pem auth enable' user add jane admin -cert joe.pem
 gives 2 'would lock you out' user checks on -yes -cert joe.pem
-gives 0 'Every client will need' user checks on -yes
+gives 0 'Every client will immediately need' user checks on -yes
 gives 2 'joe' ls -cert joe.pem
 gives 2 'would lock you out' user remove jane
 gives 0 'jane +store +token +[0-9ms]+ ago.*joe +none .*1 watch' user list

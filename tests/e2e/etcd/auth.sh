@@ -121,7 +121,7 @@ equals "its users are listed" "admin kube-apiserver root tenant" "$(by root user
 equals "its admin is the role root" "User: admin Roles: root" "$(by root user get admin)"
 for command in "add admin:x" "delete admin" "grant-role admin tenant" "revoke-role admin root" "passwd admin --interactive=false"; do
     # shellcheck disable=SC2086 # a list of words
-    matches "user $command names the file" 'FailedPrecondition.*in the file of -users' "$(by root user $command <<<x)"
+    matches "user $command names the file" 'FailedPrecondition.*in the users file' "$(by root user $command <<<x)"
 done
-matches "auth disable names it, too" 'FailedPrecondition.*a file of -users' "$(by root auth disable)"
+matches "auth disable names it, too" 'FailedPrecondition.*a users file is in use' "$(by root auth disable)"
 finish

@@ -162,7 +162,7 @@ def large_requests_and_answers_pass_a_follower(client):
     values = [random.randbytes(3 * MIB // 2) for _ in range(4)]
     for i, value in enumerate(values):
         c.set((p + b"%d" % i).ljust(4096, b"k"), value)
-    fails(3, "raftd takes keys of at most 4096 bytes", c.set, p.ljust(4097, b"k"))
+    fails(3, "raftd supports keys of at most 4096 bytes", c.set, p.ljust(4097, b"k"))
     fails(3, "request is too large", c.set, p, bytes(3 * MIB // 2 + 1))
     fails(3, "request is too large", c.txn, success=puts(p + b"a", p + b"b", value=bytes(800_000)))
     same([kv.value for kv in c.range(**below(p)).kvs], values)

@@ -54,10 +54,10 @@ matches "an etcd without writes" '^empty: a whole snapshot of etcd: 0 keys and 0
 for value in 1 2 3; do at 9 put k $value; done >/dev/null
 at 9 del k >/dev/null
 save deleted
-matches "old revisions are counted" '0 keys .* revision 5.Left out: 4 old revisions, and' "$(said verify deleted)"
+matches "old revisions are counted" '0 keys .* revision 5.Skipped: 4 old revisions, and' "$(said verify deleted)"
 at 9 compact --physical 5 >/dev/null
 save compacted
-matches "the revision outlasts the compaction of its change" '0 keys .* revision 5.Left out: [01] old' "$(said verify compacted)"
+matches "the revision outlasts the compaction of its change" '0 keys .* revision 5.Skipped: [01] old' "$(said verify compacted)"
 
 # Of etcd 3.5.30: put a 1; snapshot save; etcdutl snapshot restore --bump-revision 1000000000
 # --mark-compacted; put b 2; put b 3; compact; defrag; snapshot save.
@@ -70,8 +70,8 @@ data show 9 >expected
 keys=$(grep -vc '^lease ' expected) last=$(revision 9)
 check "it has $keys keys" test "$keys" -gt 150
 save full
-matches "verify counts them" "$keys keys and 204 leases as of revision $last.Left out[^:]*:[^:]*members..status 0\$" "$(said verify full)"
-matches "so does restore" "$keys keys and 204 leases as of revision $last of etcd are now .*Left out.*status 0\$" \
+matches "verify counts them" "$keys keys and 204 leases as of revision $last.Skipped[^:]*:[^:]*members..status 0\$" "$(said verify full)"
+matches "so does restore" "$keys keys and 204 leases as of revision $last of etcd are now .*Skipped.*status 0\$" \
     "$(said restore full node.1)"
 equals "no temporary file stays" "kv lock log raftd" "$(cd node.1 && echo *)"
 matches "the directory is sound" "sound.* $keys keys.*status 0\$" "$(said verify node.1)"
@@ -98,18 +98,18 @@ truncate -s 1G zeros
     said verify zeros
     said restore - refused < <(cat zeros)
 ) >zeros.out
-equals "zeros are named, in little memory" 2 "$(grep -c 'line 1: it has zeros' zeros.out)"
+equals "zeros are named, in little memory" 2 "$(grep -c 'line 1: it contains zeros' zeros.out)"
 mkfifo open-pipe
 exec {pipe}<>open-pipe
 echo 'the first line is not all that comes' >&$pipe
-matches "a pipe is refused before it ends" 'line 1: it is no JSON object.*status 1$' "$(said verify open-pipe)"
+matches "a pipe is refused before it ends" 'line 1: it is not a JSON object.*status 1$' "$(said verify open-pipe)"
 exec {pipe}>&-
-matches "a pipe that goes on after the snapshot is not copied for ever" 'goes on far beyond.*status 1$' \
+matches "a pipe that goes on after the snapshot is not copied for ever" 'the input continues far beyond.*status 1$' \
     "$(ulimit -f 100000 && cat empty /dev/zero | said verify -)"
 answers HEAD 1 /backup 200
 cluster=$(header Raftd-Cluster)
 answers PUT 1 /backup 400 -H "If-Match: \"$cluster\"" -T full
-matches "PUT /backup names the command" 'snapshot of etcd.*raftd restore FILE DATADIR.*nothing was changed' "$body"
+matches "PUT /backup names the command" 'an etcd snapshot.*raftd restore FILE DATADIR.*nothing was changed' "$body"
 stop 1
 matches "a directory in use stays" 'node.1.*status 1$' "$(said restore full node.1)"
 matches "as it was" 'sound.*status 0$' "$(said verify node.1)"
@@ -126,13 +126,13 @@ check "and leaves nothing" test ! -e refused
 size=$(stat -c %s full)
 for length in 30 5000 $((size / 2 & ~4095)) $((size - 33)) $((size - 1)); do
     head -c $length full >part
-    refused "a cut at byte $length" part 'part: it is cut off'
+    refused "a cut at byte $length" part 'part: it is truncated'
 done
 for offset in 50 $((size / 2)) $((size - 1)); do
     changed full $offset
-    refused "a wrong bit at byte $offset" changed 'changed: it is damaged'
+    refused "a wrong bit at byte $offset" changed 'changed: it is corrupt'
 done
-refused "a running etcd" etcd/member/snap/db 'etcd is running.*etcdctl snapshot save'
+refused "a running etcd" etcd/member/snap/db 'a running etcd.*etcdctl snapshot save'
 refused "etcd's directory" etcd 'its file etcd/member/snap/db'
 
 # ---- etcd is dead ----
@@ -144,11 +144,11 @@ has_data 3 expected
 stop 3
 head -c -32 full >bare
 changed bare $(($(getconf PAGESIZE) + 50))
-refused "a damaged second head" changed 'damaged at byte .*head'
+refused "a damaged second head" changed 'corrupt at byte .*meta page'
 root=$(($(od -An -t u8 -j 32 -N 8 bare) * $(getconf PAGESIZE)))
 for offset in 0 8 10 20; do # its number, kind and count, and the place of its first key
     changed bare $((root + offset))
-    refused "a wrong bit at byte $offset of a page" changed "damaged at byte $root: "
+    refused "a wrong bit at byte $offset of a page" changed "corrupt at byte $root: "
 done
 $python -c 'import sys; sys.stdout.buffer.write(sys.stdin.buffer.read().replace(bytes.fromhex(sys.argv[1]), bytes.fromhex(sys.argv[2])))' \
     fffffffffffffff908f9 fffffffffffffffa08fa <bare >lost # the lease -7 becomes -6
@@ -159,7 +159,7 @@ while IFS=: read -r offset _; do
     changed bare $((offset - 1)) # the size of that value; free pages may have copies of it
     mv changed bare
 done <offsets
-refused "a damaged key without a checksum" bare 'damaged at byte [0-9]+: a change of a key'
+refused "a damaged key without a checksum" bare 'corrupt at byte [0-9]+: a change of a key'
 
 # ---- limits, and users ----
 rm -r etcd node.?
@@ -179,7 +179,7 @@ check "they are deleted or replaced" data mend 9
 } >/dev/null 2>&1
 save mended --user root:secret
 matches "then the snapshot is taken, with notes" \
-    '1 key and .*5 old revisions.*Taken over: 3 users, 2 roles; checks are on.*without a password: 1.*left out: 0 users and 1 role .* 2097152 bytes.*-max-value-size.*status 0$' \
+    '1 key and .*5 old revisions.*Imported: 3 users, 2 roles; checks are on.*without a password: 1.*skipped: 0 users and 1 role .* 2097152 bytes.*-max-value-size.*status 0$' \
     "$(said restore mended node.4)"
 matches "the directory has the users" 'sound.*it has 3 users, 2 roles; checks are on.status 0$' "$(said verify node.4)"
 start 4
@@ -196,7 +196,7 @@ matches "and root's snapshot has the users" 'it has 3 users, 2 roles; checks are
 stop 4
 
 # ---- the users of an etcd that never enabled authentication ----
-matches "restore says that they are inactive" '3 users.*cannot log in.*user checks on' "$(said restore disabled node.6)"
+matches "restore says that they are inactive" '3 users.*cannot log in.*auth enable' "$(said restore disabled node.6)"
 umask 077
 echo "boss admin sha256:$(printf token | sha256sum | cut -c -64)" >users
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=root -keyout key -out cert 2>/dev/null

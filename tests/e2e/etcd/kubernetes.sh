@@ -145,6 +145,6 @@ kill_parts direct
 start_api_server direct "$DIRECT_PORT" "${store[@]}" --watch-cache=false --etcd-compaction-interval=1s
 await_api_server direct "$DIRECT_PORT"
 run_cases control_plane.py compaction_ends_old_lists_and_watches
-matches "and the undo to that revision" 'history does not reach back so far' "$(undo "$(<before-deletion)")"
+matches "and the undo to that revision" 'history has been compacted' "$(undo "$(<before-deletion)")"
 kill_parts "${!parts[@]}"
 finish

@@ -81,7 +81,7 @@ for path in /db/ /txn; do
     post_lines 4 $path '{"key":"both","lease_ttl":900,"ttl":700,"value":""}'
     matches "ttl comes before lease_ttl in $path" '"ttl":700,' "$(listing 4 both)"
     post_lines 4 $path '{"key":"both","lease_ttl":0,"value":""}'
-    matches "a wrong lease_ttl is refused" '^400 .*lease_ttl.* is to be' "$status $body"
+    matches "a wrong lease_ttl is refused" '^400 .*lease_ttl.* must be' "$status $body"
 done
 post_lines 4 /db/ '{"key":"of-a-backup","etag":5,"lease":7,"value":""}'
 matches "the line of a backup lacks the time of its lease" '^400 .*would never expire' "$status $body"

@@ -63,7 +63,7 @@ equals "defrag succeeds at each member" 4 "$(ETCDCTL_USER=app:$(token app) ctl 1
 check "alarm disarm succeeds" etcdctl --endpoints "https://localhost:$(port 2)" alarm disarm
 matches "member add names raftd's way" '-join.*raftctl members add' \
     "$(ctl 1 member add new --peer-urls http://localhost:1)"
-matches "user add of a name in the file says where that user is" 'file of -users' "$(ctl 1 user add app:password)"
+matches "user add of a name in the file says where that user is" 'users file' "$(ctl 1 user add app:password)"
 
 # ---- the lead ----
 
@@ -108,7 +108,7 @@ for n in 1 2; do
 done
 start 3 -tls-cert cert.pem -tls-key key.pem -tls-ca cert.pem -secret secret
 eventually "member 3 is back, and admits everybody" 20 is_healthy 3
-matches "it removes no member past the leader's users" 'the leader has other -users or -tls-client-ca' \
+matches "it removes no member past the leader's users" 'or -tls-client-ca differs between the leader and this member' \
     "$(unset ETCDCTL_USER && ctl 3 member remove "${ids[2]}")"
 check "so all three are left" has_members 1 3
 stop 3

@@ -169,7 +169,7 @@ def malformed_protobuf_fails_only_its_call():
         for _ in range(2000):
             nested = encode("Txn", dict(success=[dict(request_txn=nested)]))
         fails(3, "too many operations in txn request", c.call, "txn", nested)
-        fails(12, "raftd takes no compressed messages", c.raw, "/etcdserverpb.KV/Put",
+        fails(12, "raftd does not support compressed messages", c.raw, "/etcdserverpb.KV/Put",
               encode("Put", dict(key=p, value=bytes(1000))), compression=grpc.Compression.Gzip)
         valid = encode("Txn", dict(compare=[below(b"m/")], success=puts(b"m/a"), failure=[
             dict(request_txn=dict(success=[dict(request_range=dict(key=b"m/a", limit=1))]))]))
@@ -235,7 +235,7 @@ def a_grpc_call_in_http1_is_told_to_offer_h2_alone():
     key, headers = fresh(), {"Content-Type": "application/grpc"}
     call = follower(), "POST", "/etcdserverpb.KV/Put", message("Put", key=key)
     answer = plain(*call, headers)
-    assert answer.status == 505 and b"offer h2 alone" in answer.body, answer.body
+    assert answer.status == 505 and b"offer only h2" in answer.body, answer.body
     same(plain(*call).status, 404)
     with dial(follower()) as s:  # The body of a stream has no end.
         s.sendall(b"POST /etcdserverpb.Watch/Watch HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/grpc\r\n"
@@ -243,7 +243,7 @@ def a_grpc_call_in_http1_is_told_to_offer_h2_alone():
         answer = http.client.HTTPResponse(s)
         answer.begin()
         same((answer.status, answer.headers["grpc-status"], answer.read()), (200, "12", b""))
-        assert "offer h2 alone" in answer.headers["grpc-message"]
+        assert "offer only h2" in answer.headers["grpc-message"]
     same(Grpc(leader()).get(key), None)
 
 

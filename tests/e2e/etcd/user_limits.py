@@ -33,8 +33,8 @@ def limit(name, *options):
 
 
 def words(subject, number):
-    step = "end a watch" if subject == "open watches" else "try again later"
-    return (f"too many requests: this user's limit of {subject} at each member is {number}: {step}, "
+    step = "close a watch" if subject == "open watches" else "try again later"
+    return (f"too many requests: this user's rate limit for {subject} on each member is {number}: {step}, "
             "or have it raised with raftctl user limit")
 
 
@@ -72,7 +72,7 @@ def requests_beyond_the_limit_are_refused_at_that_member_and_for_that_user(clien
     limit(name, "-requests", "2")
     reader = client(port, token=token(name))
     same(first_refusal(lambda: error_of(reader.range, key=b"k"), 2),
-         (8, "etcdserver: " + words("requests a second", 2)))
+         (8, "etcdserver: " + words("requests per second", 2)))
     client(leader(), token=token(name)).range(key=b"k")
     for _ in range(10):
         client(port, token=token("admin")).range(key=b"k")
@@ -87,7 +87,7 @@ def the_plain_api_answers_429_and_top_and_metrics_show_it():
     port = leader()
     limit("reader-plain", "-requests", "2")
     same(first_refusal(lambda: refusal_in(plain(port, "GET", "/db/k", headers=bearer("reader-plain"))), 2),
-         ("limited", "requests", f"raftd: {words('requests a second', 2)}\n"))
+         ("limited", "requests", f"raftd: {words('requests per second', 2)}\n"))
     same(limited_calls(port, "get"), 1)
     tables = raftctl("top", "-once")
     assert re.search(r"^USER .* LIMITED$", tables, re.M), tables
@@ -101,7 +101,7 @@ def after_a_large_write_others_are_refused_but_reads_are_not(client):
     limit(name, "-write-bytes", "1K")
     writer = client(follower(), token=token(name))
     writer.set(key, b"x" * MIB)
-    expected = 8, "etcdserver: " + words("bytes written a second", 1024)
+    expected = 8, "etcdserver: " + words("bytes written per second", 1024)
     same(failure(writer.set, key, b"y"), expected)
     same(failure(writer.campaign, name=key, lease=1, value=b"y"), expected)
     same(len(writer.get(key).value), MIB)

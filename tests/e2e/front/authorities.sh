@@ -57,16 +57,16 @@ start 1 "${with_certificates[@]}" -secret secret
 eventually "the member is ready" 10 has_status 200 - GET 1 /readyz
 for name in of-old of-new renewed crossed within; do gets 200 '' $name GET 1 /status; done
 gets 200 '' of-new GET 1 /status --tls-max 1.2
-gets 401 'unknown authority' of-stranger GET 1 /status
+gets 401 'unknown CA' of-stranger GET 1 /status
 gets 401 'has expired: renew it' expired GET 1 /status
-gets 401 'for servers alone' web-server GET 1 /status
-gets 401 'no authority' by-leaf GET 1 /status
-gets 401 'an authority that has expired' ended GET 1 /status
-gets 401 'an authority that has expired' of-ended GET 1 /status
-gets 401 'unknown authority' with-root GET 1 /status
-gets 401 'may not sign for clients' of-web GET 1 /status
+gets 401 'not valid for client authentication' web-server GET 1 /status
+gets 401 'not a CA' by-leaf GET 1 /status
+gets 401 'an expired CA' ended GET 1 /status
+gets 401 'an expired CA' of-ended GET 1 /status
+gets 401 'unknown CA' with-root GET 1 /status
+gets 401 'may not sign client certificates' of-web GET 1 /status
 for name in beyond too-deep; do gets 401 'is not valid: openssl verify' $name GET 1 /status; done
-gets 401 'no authority' of-signer GET 1 /status
+gets 401 'not a CA' of-signer GET 1 /status
 gets 401 'marks as not trusted' rejected GET 1 /status
 
 # ---- the certificate of a member ----
@@ -101,13 +101,13 @@ sed 3d old.crt | cat ca.crt - >lacks-line.pem
 head -c -1 ca.crt | cat - old.crt >glued.pem
 cat server.key >>cut-middle.pem
 for file in cut-last.pem cut-middle.pem lacks-line.pem; do
-    matches "the line in $file is named" "\"$file\" cannot be used: line $second .* cut off" "$(checked -tls-client-ca $file)"
+    matches "the line in $file is named" "\"$file\" cannot be used: line $second .* truncated" "$(checked -tls-client-ca $file)"
 done
 matches "also for -tls-ca" "line $((second - 1)) lacks a newline" "$(checked -tls-ca glued.pem)"
-matches "and for -tls-cert" "line $second .* cut off" "$(checked -tls-cert cut-middle.pem)"
-gives 2 "-ca cut-last.pem: line $second .* cut off" get a -ca cut-last.pem
+matches "and for -tls-cert" "line $second .* truncated" "$(checked -tls-cert cut-middle.pem)"
+gives 2 "-ca cut-last.pem: line $second .* truncated" get a -ca cut-last.pem
 head -n 4 old.crt | cat of-new.crt - >cut-chain.pem
-gives 2 '-cert cut-chain.pem: line .* cut off' get a -ca clients.pem -cert cut-chain.pem
+gives 2 '-cert cut-chain.pem: line .* truncated' get a -ca clients.pem -cert cut-chain.pem
 head -n 2 of-new.key >cut.key
-gives 74 '-key cut.key: line 1 .* cut off' get a -ca clients.pem -key cut.key
+gives 74 '-key cut.key: line 1 .* truncated' get a -ca clients.pem -key cut.key
 finish

@@ -62,7 +62,7 @@ done
 start_at ./status
 eventually "a member serves" 5 ready 7
 refuses 1 'another process.*-peer-port.*-port' -p "$(port 8)" -peer-port "$(peer_port 7)" "$dir/x"
-refuses 1 'taken.*-port' -p "$(port 7)" -peer-port "$(peer_port 8)" "$dir/x"
+refuses 1 'in use.*-port' -p "$(port 7)" -peer-port "$(peer_port 8)" "$dir/x"
 stop 7
 rm -r "$dir/x"
 check "each is a directory of its own" [ -e "$dir/status/raftd" -a -e "$dir/statue/raftd" ]
@@ -107,9 +107,9 @@ curl -s "localhost:$(port 1)/backup" >"$dir/whole"
 verifies 0 'a whole dump .* 1 key as of' < <(cat "$dir/whole")
 verifies 0 'a whole dump .* 1 key as of' <"$dir/whole"
 verifies 0 'a whole backup .* 1 key as of' < <(curl -s -H 'Accept: application/x-ndjson' "localhost:$(port 1)/backup")
-verifies 1 'at byte .* it ends before its trailer does' < <(head -c -1 "$dir/whole")
+verifies 1 'at byte .* its trailer is missing or incomplete' < <(head -c -1 "$dir/whole")
 verifies 1 'at byte .* bytes after the trailer' < <(cat "$dir/whole" && sleep 0.2 && echo more)
-verifies 1 "at byte 0, .* it ends before" </dev/null
+verifies 1 "at byte 0, .* it is empty" </dev/null
 verifies 1 "it cannot be read" <"$dir"
 
 # A member without its log must not vote or lead with an empty one. A member with a truncated store
@@ -153,8 +153,8 @@ answers PUT 4 /db/k 204 -d last # on disk, too, by the time of the next write
 stop 4
 cp -r "$dir/node.4" "$dir/mapless"
 rm -r "$dir/mapless/kv"
-refuses 1 'the store of this member.* is gone.*DATADIR' -p "$(port 4)" -peer-port "$(peer_port 4)" "$dir/mapless"
-refuses 1 'the store of this member.* is gone' -p "$(port 4)" -peer-port "$(peer_port 4)" "$dir/mapless" # and again
+refuses 1 'the store of this member.* is missing.*DATADIR' -p "$(port 4)" -peer-port "$(peer_port 4)" "$dir/mapless"
+refuses 1 'the store of this member.* is missing' -p "$(port 4)" -peer-port "$(peer_port 4)" "$dir/mapless" # and again
 
 # With too few descriptors the start must end, though accept(2) of the peer port then fails even
 # after its shutdown.

@@ -64,9 +64,9 @@ checked() { # FILE
 }
 matches "-check takes the files" 'status 0$' "$(checked clients.pem)"
 matches "it names one that is missing" 'tls-client-ca.*"none".*status 1$' "$(checked none)"
-matches "and one without a certificate" '"ca.key" cannot be used: no certificate.*status 1$' "$(checked ca.key)"
+matches "and one without a certificate" '"ca.key" cannot be used: it contains no PEM certificate.*status 1$' "$(checked ca.key)"
 openssl x509 -in ca.crt -outform DER -out ca.der
-matches "or with one in DER" 'in PEM.*openssl x509 converts.*status 1$' "$(checked ca.der)"
+matches "or with one in DER" 'no PEM certificate.*with openssl x509.*status 1$' "$(checked ca.der)"
 openssl ca -config issue.conf -cert ca.crt -keyfile ca.key -gencrl -crldays 1 2>>openssl.out | cat ca.crt - >revoking.pem
 matches "a revocation list is not ignored" 'revocation list.*status 1$' "$(checked revoking.pem)"
 
@@ -87,7 +87,7 @@ gets 401 'web is not in -users' web GET 1 /db/k
 
 # ---- an authority comes and goes ----
 
-gets 401 'unknown authority' guest GET 1 /db/k
+gets 401 'unknown CA' guest GET 1 /db/k
 cat first.crt second.crt >clients.pem
 eventually "a new authority counts without a signal" 10 has_status 200 guest GET 1 /db/k
 watch guest
@@ -102,10 +102,10 @@ gets 401 '' - GET 1 /db/k
 
 cp first.crt clients.pem
 eventually "the watches of an authority that is gone end" 10 have_ended guest
-check "the log says why" logged 1 'the authority of its certificate has left -tls-client-ca'
+check "the log says why" logged 1 'the CA of its certificate was removed from -tls-client-ca'
 put untrusted
 check "they got no further change" has_seen_nothing_of guest untrusted
-check "etcdctl has come again, and was told the cause" grep -q 'unknown authority' guest.grpc
+check "etcdctl has come again, and was told the cause" grep -q 'unknown CA' guest.grpc
 
 # ---- a certificate expires ----
 
@@ -120,7 +120,7 @@ for seconds in 3 12 48; do
 done
 check "a client watches with a certificate that is about to expire" has_seen brief untrusted
 eventually "its watches end with it" 20 have_ended brief
-check "the log says why" logged 1 'its certificate has expired'
+check "the log says why" logged 1 'its certificate or a certificate in its chain has expired'
 put too-late
 check "they got no further change" has_seen_nothing_of brief too-late
 check "no other client was disconnected" test "$(grep -c 'disconnected: name=admin' node.1.log)" = 0

@@ -47,11 +47,11 @@ find_roles
 for path in /livez /readyz /health /version; do gets 200 '' - GET 1 $path; done
 gets 200 '' stranger GET 1 /readyz
 for path in /db/a /db/ '/db/?watch' /history/ /backup /status /metrics /cluster; do
-    gets 401 'needs a client certificate' - GET "$leader" "$path"
+    gets 401 'a client certificate signed by a CA' - GET "$leader" "$path"
 done
-gets 401 'needs a client certificate' - PUT "$leader" /db/a -d 1 -H 'Authorization: Bearer any'
-gets 401 'needs only the members. -secret' - DELETE "$leader" /cluster/members/1
-gets 401 'needs a client certificate' - POST "$follower" /v3/kv/put -d '{"key":"YQ=="}'
+gets 401 'a client certificate signed by a CA' - PUT "$leader" /db/a -d 1 -H 'Authorization: Bearer any'
+gets 401 'needs only the cluster.s -secret' - DELETE "$leader" /cluster/members/1
+gets 401 'a client certificate signed by a CA' - POST "$follower" /v3/kv/put -d '{"key":"YQ=="}'
 gets 404 '' app GET "$leader" /db/a
 gets 201 '' app PUT "$follower" /db/a -L -d 1
 equals "the history has the common name" app "$(last_writer a)"
@@ -65,19 +65,19 @@ gets 201 '' app PUT "$leader" /db/large -T large
 as app GET "$follower" /backup 2>/dev/null
 check "a backup is whole" "$raftd" verify body
 
-gets 401 'of app is from an unknown authority.*-tls-client-ca' stranger GET 1 /db/a
-gets 401 'unknown authority.*intermediate' alone GET 1 /db/a
-gets 401 'for servers alone.*clientAuth' web-server GET 1 /db/a
-gets 401 'for servers alone' web-server GET 1 /db/a --tls-max 1.2
+gets 401 'of app is signed by an unknown CA.*-tls-client-ca' stranger GET 1 /db/a
+gets 401 'unknown CA.*intermediate' alone GET 1 /db/a
+gets 401 'not valid for client authentication.*clientAuth' web-server GET 1 /db/a
+gets 401 'not valid for client authentication' web-server GET 1 /db/a --tls-max 1.2
 gets 401 'has expired: renew it' expired GET 1 /db/a
 equals "the next request gets a new connection" close "$(header Connection)"
-gets 401 'not valid yet' early GET 1 /db/a
-gets 401 'an authority that has expired' orphan GET 1 /db/a
-gets 401 'no authority' by-leaf GET 1 /db/a
+gets 401 'not yet valid' early GET 1 /db/a
+gets 401 'an expired CA' orphan GET 1 /db/a
+gets 401 'not a CA' by-leaf GET 1 /db/a
 gets 401 'several common names' twice GET 1 /db/a
-check "the log has the cause" logged 1 'reason="the client certificate of app is for servers alone'
+check "the log has the cause" logged 1 'reason="the client certificate of app is not valid for client authentication'
 issue forged other /CN=forged
-gets 401 'of forged is from an unknown authority' forged GET 1 /db/a
+gets 401 'of forged is signed by an unknown CA' forged GET 1 /db/a
 gets 200 '"users":' root GET 1 /activity
 equals "a refused certificate names no user in /activity" "" "$(jq '.users[] | select(.user == "forged")' body)"
 
@@ -85,8 +85,8 @@ equals "etcdctl writes through a follower" OK "$(etcdctl_as app "$follower" put 
 equals "in its name" app "$(last_writer b)"
 matches "and keeps a lease alive there" 'keepalived' \
     "$(etcdctl_as app "$follower" lease keep-alive --once "$(etcdctl_as app "$follower" lease grant 60 | cut -d' ' -f2)")"
-matches "it needs a certificate" 'Unauthenticated.*needs a client certificate' "$(etcdctl_as - "$follower" put b 2)"
-matches "and learns what is wrong with one" 'unknown authority' "$(etcdctl_as stranger "$follower" get b)"
+matches "it needs a certificate" 'Unauthenticated.*a client certificate signed by a CA' "$(etcdctl_as - "$follower" put b 2)"
+matches "and learns what is wrong with one" 'unknown CA' "$(etcdctl_as stranger "$follower" get b)"
 
 # A program that keeps its channel must get the chance to show a renewed certificate.
 timeout "$patience" $python - "localhost:$(port 1)" >grpc.out 2>&1 <<'END'
@@ -116,12 +116,12 @@ done
 
 # ---- raftctl ----
 
-gives 2 '-ca names the authority' ls -cert app.crt -key app.key
+gives 2 'CA with -ca' ls -cert app.crt -key app.key
 export RAFTCTL_CA=ca.crt
-gives 2 'needs a certificate in -cert' get a
-gives 2 'needs a certificate in -cert' ls
+gives 2 'provide a certificate in -cert' get a
+gives 2 'provide a certificate in -cert' ls
 gives 0 '^1$' get b -cert app.crt -key app.key
-gives 2 'for servers alone' ls -cert web-server.crt -key web-server.key
+gives 2 'not valid for client authentication' ls -cert web-server.crt -key web-server.key
 cat chained.crt chained.key >both.pem
 RAFTCTL_CERT=both.pem gives 0 '' put c 1
 RAFTCTL_CERT=app.crt RAFTCTL_KEY=app.key gives 0 '"can_lose":1' status -json
@@ -139,7 +139,7 @@ gives 74 'no unencrypted PEM key' ls -cert app.crt -key locked.key
 
 start 4 "${with_certificates[@]}" -secret secret -join "https://localhost:$(port "$follower")" -learner -admin "$(port 14)"
 eventually "a server joins" 20 has_status 200 app GET 4 /db/a
-gets 401 'needs a client certificate' - GET 14 /backup
+gets 401 'a client certificate signed by a CA' - GET 14 /backup
 gets 200 '' - GET 14 /livez
 gets 200 '' app GET 14 /metrics
 
@@ -147,7 +147,7 @@ gets 200 '' app GET 14 /metrics
 stop 4
 start 4 -tls-cert cert.pem -secret secret
 eventually "the leader refuses what an open member forwards" 20 has_status 401 - POST 4 /v3/kv/put -d '{"key":"YQ=="}'
-eventually "and warns of that member" 10 logged "$leader" 'set -tls-client-ca at all or at none'
+eventually "and warns of that member" 10 logged "$leader" 'set -tls-client-ca on all members or on none'
 
 # ---- with -users ----
 
@@ -168,12 +168,12 @@ gets 200 '' odd GET 1 /db/odd
 gets 403 "$odd_shown may not read" odd GET 1 /db/a
 gets 401 'system:guest is not in -users' guest GET 1 /status
 gets 401 'no common name' nameless GET 1 /status
-gets 401 'unknown authority' stranger GET 1 /db/app/1
+gets 401 'unknown CA' stranger GET 1 /db/app/1
 gets 401 'a client certificate, or a valid token' - GET 1 /status
 gets 200 '' - GET 1 /db/a "${bearer[@]}"
 gets 200 '' expired GET 1 /db/a "${bearer[@]}"
 gets 403 'reader may not write' root PUT "$leader" /db/a -d 1 "${bearer[@]}"
-gets 401 'this needs a valid token' root GET 1 /db/a "${wrong[@]}"
+gets 401 'authentication required: provide a valid token' root GET 1 /db/a "${wrong[@]}"
 gets 401 'invalid auth token' root POST "$follower" /v3/kv/put -d '{"key":"YQ=="}' "${wrong[@]}"
 
 equals "the leader gives etcdctl the rights of its name" OK "$(etcdctl_as app "$follower" put app/2 1)"

@@ -130,7 +130,7 @@ now=$(serial 1)
 openssl req -newkey rsa:2048 -noenc -subj /CN=localhost -keyout key.pem -out request.pem 2>/dev/null
 openssl x509 -req -in request.pem -CA ca.pem -CAkey ca.key -days -1 -out expired.pem 2>/dev/null
 (umask 077 && cat expired.pem key.pem >localhost.pem)
-check "an expired certificate is noticed, and named" reloaded "localhost.pem has expired"
+check "an expired certificate is noticed, and named" reloaded "localhost.pem or a certificate in its chain has expired"
 echo nonsense >localhost.pem
 check "so is a file without one" reloaded "cannot be used"
 equals "the last good one stays in use" "$now" "$(serial 1)"

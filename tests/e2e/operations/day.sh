@@ -63,7 +63,7 @@ put password new
 type_example compact 2d
 next=$(tr -dc 0-9 <<<"$typed")
 type_example compact "1d; s/4712/$next/"
-matches "the old secret cannot be read any more" 'does not reach back' \
+matches "the old secret cannot be read any more" 'has been compacted' \
     "$(type_command "raftctl get -at $leaked password"; cat typed.last)"
 
 # ---- options, and a new version ----
@@ -105,7 +105,7 @@ eventually "with the keys" 10 prints blue raftctl -servers gamma get -stale app/
 raftctl init add delta >add.out
 type_printed add.out
 type_example remove
-echo "$typed" | sed -n '/^Wrote the new list/,$p' >remove.out
+echo "$typed" | sed -n '/^Updated the member list/,$p' >remove.out
 type_printed remove.out
 check "all servers of this shell are ready" raftctl ready
 check "the others have a list without gamma" ssh root@alpha '! grep -q gamma /etc/raftd/raftd.env'

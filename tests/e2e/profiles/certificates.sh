@@ -14,8 +14,8 @@ options=("${with_certificates[@]}" -secret secret)
 guards() {
     eventually "member $1 answers a certificate" 20 has_status 200 app GET "$1" "$2"
     matches "with the value" blue "$body"
-    gets 401 'needs a client certificate' - GET "$1" "$2"
-    gets 401 'needs a client certificate' - GET $((10 + $1)) /backup
+    gets 401 'a client certificate signed by a CA' - GET "$1" "$2"
+    gets 401 'a client certificate signed by a CA' - GET $((10 + $1)) /backup
     gets 200 '' app GET $((10 + $1)) /status
 }
 

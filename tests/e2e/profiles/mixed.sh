@@ -40,7 +40,7 @@ settle 2
 lead 2
 launch 3 env RAFTD_ADMIN="$(port 12)" "$raftexample" --id 2 --cluster "http://localhost:$(peer_port 1),http://localhost:$(peer_port 3)" --port "$(port 3)" --join
 logs 3 'waiting to be added'
-gives "no profile but its own adds a raftexample" 405 "raftd: this path does not know that method\n" -X POST "$(at 2)/2" -d x
+gives "no profile but its own adds a raftexample" 405 "raftd: method not allowed for this path\n" -X POST "$(at 2)/2" -d x
 launch 4 "$raftd" -p "$(port 4)" -peer-port "$(peer_port 4)" -admin "$(port 13)" -join "localhost:$(port 1)" "$dir/node.4"
 eventually "a raftd joins by a raftd's client port while a shaj13 leads" 15 is_ready "$(port 13)"
 settle 3
@@ -62,11 +62,11 @@ equals "finds a leader that is a raftd" 404 "$status"
 lead 2
 curls -L -X DELETE "$(admin 1)/cluster/members/nobody"
 equals "a member of another profile names the leader's port for it" 503 "$status"
-matches "by name, host and option" 'leads, and speaks shaj13 to clients: ask for this at its -admin port \(on localhost\)' "$body"
+matches "by name, host and option" 'is the leader, and uses the shaj13 profile: send this request to its -admin port \(on localhost\)' "$body"
 curls -X DELETE "$(admin 2)/cluster/members/nobody"
 equals "and there it is answered" 404 "$status"
 curls -L "$(admin 1)/users/add" -d '{"name":"web"}'
-matches "so it does for a change of users" '^503 .*ask for this at its -admin port' "$status $body"
+matches "so it does for a change of users" '^503 .*send this request to its -admin port' "$status $body"
 curls "$(admin 2)/users/add" -d '{"name":"web"}'
 equals "which is made there" 200 "$status"
 gives "the profile keeps its key users" 204 "" -X PUT -d '{"Key":"users","Value":"mine"}' "$(at 2)/"

@@ -52,22 +52,22 @@ start 1 "${with_all[@]}"
 eventually "a sound member has no condition" 10 has_none
 
 printf 'web read:"a/" sha256:%064d\n' 1 >>users
-shows doubtful_right '^warning: a: users:3: .*quotation marks are part of the keys; leave them out'
+shows doubtful_right '^warning: a: users:3: .*quotation marks are part of the keys\); leave them out'
 ask_status -token-file report.token
-matches "others do not learn which" 'meant; an administrator is told which \[doubtful_right' "$said"
+matches "others do not learn which" 'probably a mistake; an administrator can see the details \[doubtful_right' "$said"
 cp users.good users
 eventually "a corrected right ends that" 10 has_none
 
 printf 'web hidden\xff sha256:%064d\n' 1 >>users
-shows users_file_refused '^warning: a: .*would stop the next start; correct it: users:3: unknown right hidden\? '
+shows users_file_refused '^warning: a: .*would prevent the next start; correct it: users:3: unknown permission hidden\? '
 matches "the last line and the exit status stay" '^0 can lose 0 more members$' "$status ${said##*$'\n'}"
 matches "info has it" users_file_refused "$("$raftctl" info)"
 matches "so has a metric" 'raftd_condition\{code="users_file_refused",severity="warning"\} 1' "$("$raftctl" metrics)"
 ask_status -token-file report.token
-matches "others learn nothing of the file" 'next start; an administrator is told why \[users_file_refused' "$said"
+matches "others learn nothing of the file" 'next start; an administrator can see the cause \[users_file_refused' "$said"
 : >secret
 echo nonsense >cert.pem
-shows secret_file_refused 'a file of -secret was refused'
+shows secret_file_refused 'a file given by -secret was rejected'
 shows tls_files_refused 'cert.pem" cannot be used'
 cp users.good users
 cp secret.good secret
@@ -84,7 +84,7 @@ check "the valid one stays in use" serves server
 from='4 seconds' to='2 days' issue brief ca "${localhost[@]}"
 install brief
 eventually "one that waits is taken when it begins" 10 serves brief
-shows certificate_ends 'ends at 2.*; renew cert.pem'
+shows certificate_ends 'expires at 2.*; renew cert.pem'
 issue foreign ca /CN=other subjectAltName=DNS:other,IP:127.0.0.1
 install foreign
 has_at_address() { # CODE
@@ -95,7 +95,7 @@ install server
 
 openssl req -x509 "${new_key[@]}" -days 2 -subj /CN=clients -keyout old.key -out old.crt 2>>openssl.out
 cat old.crt ca.crt >clients.pem
-shows client_authority_ends "authority clients ends at 2.*; renew it, or take it out of clients.pem"
+shows client_authority_ends "CA clients expires at 2.*; renew it, or remove it from clients.pem"
 openssl req -x509 -key old.key -days 90 -subj /CN=clients >>clients.pem
 eventually "its renewed form ends that" 10 has_none
 
@@ -157,5 +157,5 @@ eventually "a deletion ends that" 20 has_none history_cut_for_
 
 stop 3
 start 3 -users users
-RAFTCTL_TOKEN_FILE=admin.token shows users_differ 'has other users than this leader; give all'
+RAFTCTL_TOKEN_FILE=admin.token shows users_differ 'has different users from this leader; give all'
 finish

@@ -49,9 +49,9 @@ refused 64 '-host 0.0.0.0.*-bind' -host 0.0.0.0
 refused 64 'set -host' -host ::
 refused 64 'localhost.*elsewhere.example.*set -host' -join elsewhere.example:4001
 refused 64 'elsewhere.example.*set -host' -cluster "localhost:$(port 19),elsewhere.example:4001"
-refused 64 'does not name this member' -cluster "$(list 1 2)"
+refused 64 'does not include this member' -cluster "$(list 1 2)"
 refused 64 'twice' -cluster "$(list 1 1)"
-refused 64 'exclude each other' -cluster "$(list 1 2)" -join "localhost:$(port 1)"
+refused 64 'are mutually exclusive' -cluster "$(list 1 2)" -join "localhost:$(port 1)"
 
 # ---- data directories that cannot be made ----
 
@@ -124,7 +124,7 @@ for twice in 1 2; do
     : >"$dir/node.1.log"
     for n in 1 2; do start $n -host 127.0.0.1 -cluster "$aliased" -name "n$n"; done
     eventually "member $twice is found to answer for the third" 10 \
-        grep -q "one server, n$twice, answers at localhost:$(port $twice) and at another" "$dir/node.1.log"
+        grep -q "one server, n$twice, responds at localhost:$(port $twice) and at another" "$dir/node.1.log"
     equals "and no cluster is formed without that one" '"cluster":0' "$(cluster_id 1)"
     for n in 1 2; do wipe $n; done
 done

@@ -74,7 +74,7 @@ check "and none again" look 4 /db/
 answers POST 1 '/cluster/members?dry-run=1' 200 -d "$(client 4)"
 matches "an addition" 'after this: 3 voters and 1 learner, can lose 1; .*4 voters, can lose 1' "$body"
 answers POST 1 '/cluster/members?dry-run=1' 200 -d "$(client 4 '"replaces":"m2"')"
-matches "a replacement" 'takes the place of m2' "$body"
+matches "a replacement" 'replaces m2' "$body"
 stop 4
 answers DELETE 2 '/cluster/members/m1?dry-run=1' 200 -L
 answers DELETE 1 '/cluster/members/nobody?dry-run=1' 404
@@ -104,7 +104,7 @@ answers PUT 1 /db/going-on 204 -d still
 answers DELETE 1 /cluster/members/4711 204
 answers DELETE 1 /cluster/members/ghost 204
 answers POST 1 /cluster/members 409 -d "$ghost"
-matches "the id of a removed member cannot be used again" 'never used again' "$body"
+matches "the id of a removed member cannot be used again" 'never reused' "$body"
 answers DELETE 1 /cluster/members/m3 204
 answers DELETE 1 /cluster/members/m3 204
 equals "the second removal appended nothing" "$(config_index 1)" "$(config_index 2)"
@@ -238,7 +238,7 @@ copy_runs() {
     term=$(term_of 5)
     timeout $((15 * slow)) "$raftd" -p "$(port 19)" -peer-port "$(peer_port 19)" "$dir/copy.$n" >"$dir/copy.log" 2>&1
     equals "a copy of the DATADIR of member $n, which $2, ends with status 1" 1 $?
-    matches "and prints the reason" 'speaks from localhost:'"$(peer_port "$n")"'.*copy of a DATADIR' "$(grep '^raftd: ' "$dir/copy.log")"
+    matches "and prints the reason" 'is already connected from localhost:'"$(peer_port "$n")"'.*copy of a DATADIR' "$(grep '^raftd: ' "$dir/copy.log")"
     matches "and so do the others" 'two processes run as one member' "$(grep -h 'two processes' "$dir"/node.[567].log | tail -n 1)"
     http PUT 5 /db/beside-a-copy -L -d yes
     matches "the cluster writes" '^20[14]$' "$status"
@@ -253,7 +253,7 @@ check "member 5 leads" lead 5
 # ---- moved; forced ----
 
 answers PUT 5 /cluster/members/again7 409 -d "$(client 9 "\"peer\":\"localhost:$(peer_port 9)\"")"
-matches "a member that is up is moved by itself alone" 'again7 is up.*-host' "$body"
+matches "a member that is up is moved by itself alone" 'again7 is running and advertises.*-host' "$body"
 answers PUT 5 '/cluster/members/again7?dry-run=1' 409 -d "$(client 9)"
 answers PUT 5 /cluster/members/m5 409 -d "$(client 9)"
 answers PUT 5 /cluster/members/again7 204 -d "$(client 7)"

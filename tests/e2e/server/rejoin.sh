@@ -87,7 +87,7 @@ kill9 3
 up_as n3 4 -secret "$dir/other"
 ends_with "a server with another secret ends" 4 1 'does not have the same secret'
 up_as n3 4 -join-timeout $((slow * 1000))
-eventually "while the member is down it waits" 20 logs 4 'waiting to rejoin.*has not heard it for 3600000 ms'
+eventually "while the member is down it waits" 20 logs 4 'waiting to rejoin.*unreachable from the leader for 3600000 ms'
 answers GET 4 /livez 200
 answers GET 4 /readyz 503
 sleep $((slow + 1))
@@ -229,7 +229,7 @@ lose_disk "$winner"
 rm -rf "$dir/node.3"
 eventually "a member is removed" 20 remove n3
 up 3
-ends_with "and stays out" 3 1 'removed on purpose.*once without -rejoin'
+ends_with "and stays out" 3 1 'removed explicitly.*once without -rejoin'
 up 3 -rejoin=false
 eventually "until it is started without -rejoin" 30 are_whole 1 2 3
 

@@ -24,7 +24,7 @@ has() {
 # refuses METHOD N PATH [CURL-OPTION...]
 refuses() {
     http "$@"
-    matches "member $2 refuses $1 $3" '^503 .*restored beside another cluster' "$status $body"
+    matches "member $2 refuses $1 $3" '^503 .*restored while another cluster is running' "$status $body"
 }
 
 start 1

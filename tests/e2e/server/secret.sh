@@ -133,7 +133,7 @@ start_raft 5 -secret "$dir/secret.1"
 eventually "a member of another profile serves" 30 is_ready "$(port 10)"
 start_raft 6 -join ":$(peer_port 5)"
 eventually "one that joins without the secret ends" 30 ended 6
-check "and logs the reason" logged 6 "401 raftd: the members here share a secret"
+check "and logs the reason" logged 6 "401 raftd: this cluster requires a cluster secret"
 rm -r "$dir/6"
 start_raft 6 -join ":$(peer_port 5)" -secret "$dir/secret.1"
 eventually "with it, it joins" 30 has_voters "$(port 10)" 2

@@ -95,7 +95,7 @@ stop_writers
 stop 3
 matches "the release refuses the directory" 'format 6.*format 5' "$(refusal_of "$old" 3 "$dir/node.3")"
 run "$new" 3
-matches "and cannot join" '409.*upgrade the server' \
+matches "and cannot join" '409.*upgrade the joining server' \
     "$(refusal_of "$old" 4 "$dir/old" -name n4 -join "localhost:$(port 1)")"
 
 has_hash() {

@@ -70,7 +70,7 @@ if [ "$1" = 0.2.0 ]; then
     run "$build/released/0.3.0/raftd" 1
     run "$build/released/0.3.0/raftd" 2
     stop 3
-    too_early "0.3.0 before its changeover"
+    too_early "0.3.0 before its format upgrade"
     run "$old" 3
 fi
 
@@ -106,6 +106,6 @@ fi
 stop 3
 check "the directory is sound" "$new" verify "$dir/node.3"
 matches "and the release refuses it" 'format 6.*format [34]' "$(refusal_of "$old" 3 "$dir/node.3")"
-matches "nor can that join" '409.*upgrade the server' \
+matches "nor can that join" '409.*upgrade the joining server' \
     "$(refusal_of "$old" 4 "$dir/old" -name n4 -join "localhost:$(port 1)")"
 finish

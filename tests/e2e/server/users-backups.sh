@@ -58,7 +58,7 @@ run 1 -record recording
 admits 1 200 401
 
 # ---- without -secret no server can join ----
-does_not_start 4 'this one has none; if the members have none, stop them all' -join "$(at 1)"
+does_not_start 4 'this server has none; if the members have no secret, stop them all' -join "$(at 1)"
 run 5
 gives 2 'no server can join.*the same -secret' members add "$(at 5)"
 check "the server was not invited" ready 5
@@ -66,9 +66,9 @@ stop 5
 
 # ---- backups ----
 gives 0 '^$' backup all.dump
-gives 0 'all.lines has the keys alone' backup -lines all.lines
+gives 0 'all.lines contains only keys' backup -lines all.lines
 as reader
-gives 0 'keys.dump has the keys alone' backup keys.dump
+gives 0 'keys.dump contains only keys' backup keys.dump
 answers HEAD 1 /backup 200 -H "$(bearer reader)"
 equals "a header says so" left-out "$(header Raftd-Users)"
 answers HEAD 1 /backup 200 -H "$(bearer ann)"
@@ -83,7 +83,7 @@ done
 
 as ann
 gives 0 '' user revoke web write:app/
-gives 0 "users stay as they are.*Restored 1 key" restore -yes all.dump
+gives 0 "users are not changed.*Restored 1 key" restore -yes all.dump
 admits 1 403 401
 gives 0 'Restored 1 key' restore -yes keys.dump
 admits 1 403 401
@@ -108,7 +108,7 @@ done >secrets
 equals "no token or hash is in log, metrics, history or recording" "" "$(grep -laFf secrets shown node.1.log recording*)"
 
 # ---- new clusters ----
-matches "restore takes the users" 'Taken over: 3 users, 0 roles, limits for 1 name; checks are on' \
+matches "restore takes the users" 'Imported: 3 users, 0 roles, limits for 1 name; checks are on' \
     "$("$raftd" restore all.dump node.2)"
 run 2
 admits 2 200 401
@@ -191,7 +191,7 @@ gives 0 '' user add eve admin -out eve.token
 as eve
 gives 0 '' user checks on -yes
 answers DELETE 1 /cluster/members/one 409 -H "$(bearer eve)"
-matches "the answer has the next step" 'no -secret: repeat the request at the leader' "$body"
+matches "the answer has the next step" 'no -secret: retry the request at the leader' "$body"
 
 certified() { # PATH FILE
     curl -sf -m "$patience" --cacert cert --cert cert --key key -o "$2" "https://localhost:$(port 1)$1"

@@ -111,7 +111,7 @@ write key ahead
 set_clock "$first" -7200
 write key behind
 answers POST "$first" /cluster/leader 200 -d "kv$next"
-eventually "the next leader knows of it" 10 says "kv$next: the clock of kv$first is 2 h behind" status
+eventually "the next leader knows of it" 10 says "kv$next: clock skew: the clock of kv$first is 2 h behind" status
 write key next
 reads_back key right ahead behind next
 finish

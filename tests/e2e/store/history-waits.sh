@@ -39,8 +39,8 @@ floor=$(number_of "$first" floor)
 fill_disk "$follower"
 eventually "a full follower is no reserve" 10 says "can lose 0 more members; kv$follower waits for space" status
 eventually "the leader tells when the history will go" 10 \
-    says "kv$follower is short of space, so the history will be shortened for it in [0-9]+ min" status
-eventually "it is not ready" 10 says "no space on the disk: it waits" status
+    says "kv$follower is short of space, so the history will be trimmed in [0-9]+ min" status
+eventually "it is not ready" 10 says "no space on the disk: it is waiting" status
 gives 0 "kv$follower: [a-z]+ space is left on the disk of this member; free space on that disk" status
 equals "nobody is advised to delete keys" "" "$(ctl status | grep delete)"
 answers GET "$follower" /readyz 503
@@ -71,7 +71,7 @@ eventually "the history gives way at once" 10 has_lost_history "$first"
 for n in 1 2 3; do free_disk $n; done
 eventually "all have room again" 30 is_whole
 eventually "status tells why the history is short" 10 \
-    says 'reaches back [0-9]+ (s|min), not the 24 h of -history-time, for want of space.*\[history_cut_for_space\]' status
+    says 'retention is [0-9]+ (s|min) instead of the 24 h set by -history-time, for lack of space.*\[history_cut_for_space\]' status
 
 # ---- a busy writer ----
 
@@ -88,9 +88,9 @@ equals "one user writes a little" 2 "$(overwrite 4 config/app 2 "${boss[@]}")"
 check "which is no condition" test "$(has_cut_history || echo none)" = none
 for job in a b c; do overwrite 4 "jobs/nightly/$job" 5 "${cron[@]}" >/dev/null; done
 eventually "another fills the history" 10 has_cut_history
-matches "an administrator is told who" 'reached -history-size.*% of it came from user=\\"cron\\" prefix=\\"jobs/nightly/' "$body"
+matches "an administrator is told who" 'reached -history-size.*% of the history came from user=\\"cron\\" prefix=\\"jobs/nightly/' "$body"
 http GET 4 /status "${cron[@]}"
-matches "others are told why" 'reached -history-size; an administrator is told who' "$body"
+matches "others are told why" 'reached -history-size; an administrator can see who' "$body"
 http GET 4 /metrics "${boss[@]}"
 matches "a metric has it" 'raftd_condition\{code="history_cut_for_size",severity="warning"\} 1' "$body"
 check "and names neither user nor prefix" test "$(grep -c 'cron\|jobs/' "$dir/body")" = 0

@@ -115,7 +115,7 @@ victim=$(a_follower)
 stop "$victim"
 check "a bit of a record is flipped" "$spoil_map" bit "$dir/node.$victim/kv" key-7 150
 start "$victim" "${limits[@]}"
-eventually "it is found" 20 says "$victim" 'ERROR.*a record is damaged'
+eventually "it is found" 20 says "$victim" 'ERROR.*a record is corrupt'
 eventually "and repaired by a snapshot of the leader" 30 says "$victim" 'the quarantined store was replaced by a snapshot'
 eventually "it is ready again" 30 trusts "$victim"
 http GET "$victim" '/db/key-7?stale'
@@ -144,14 +144,14 @@ for n in $others; do stop "$n"; done
 stop "$victim"
 check "a bit of a record is flipped" "$spoil_map" bit "$dir/node.$victim/kv" key-11 70
 start "$victim" "${limits[@]}"
-eventually "it is found" 20 says "$victim" 'a record is damaged: key=key-11'
+eventually "it is found" 20 says "$victim" 'a record is corrupt: key=key-11'
 eventually "and it listens" 20 listens "$victim"
 answers GET "$victim" '/db/key-12?stale' 503
-matches "the answer names the reason" 'quarantined .a record is damaged. until' "$body"
+matches "the answer names the reason" 'quarantined .a record is corrupt. until' "$body"
 answers GET "$victim" /db/key-12 503
 answers GET "$victim" '/db/?stale' 503
 answers GET "$victim" /readyz 503
-matches "so does /readyz, without the key" 'quarantined: a record is damaged$' "$body"
+matches "so does /readyz, without the key" 'quarantined: a record is corrupt$' "$body"
 kill9 "$victim"
 start "$victim" "${limits[@]}"
 eventually "killed and started again, it listens" 20 listens "$victim"
