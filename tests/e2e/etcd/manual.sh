@@ -38,7 +38,7 @@ are_mirrored() {
 }
 
 equals "etcd is emptied" 7 "$(at 9 del '' --prefix)"
-bash -c "exec env $(example 'The way back')" >"$dir/mirror.out" 2>&1 </dev/null &
+bash -c "exec env $(example 'Migrating back to etcd')" >"$dir/mirror.out" 2>&1 </dev/null &
 helpers+=($!)
 eventually "make-mirror copies the keys back" 10 are_mirrored
 answers PUT 1 /db/later 201 -L -d x
