@@ -302,9 +302,9 @@ bool json_line_parse(struct json_line *c, struct view line)
     "it is UTF-16" mark ", as Windows writes it: convert it with iconv -f UTF-16" order " -t UTF-8 FILE"
 #define CSV_OF(codepage, encoding, delimiter)                                                                          \
     "it looks like CSV" codepage ". Convert it to JSON Lines with: python3 -c 'import csv,json,sys,urllib.parse as "   \
-                                 "u;[print(json.dumps({\"key\":u.quote(k),\"value\":v}))for k,v in "                   \
-                                 "filter(None,csv.reader(open(sys.argv[1],newline=\"\",encoding=\"" encoding           \
-    "\"),delimiter=\"" delimiter "\"))]' FILE"
+    "u;[print(json.dumps({\"key\":u.quote(k),\"value\":v}))for k,v in "                                                \
+    "filter(None,csv.reader(open(sys.argv[1],newline=\"\",encoding=\"" encoding "\"),delimiter=\"" delimiter           \
+    "\"))]' FILE"
 /* The errors for CSV with this delimiter: for a file in UTF-8, and for one that is not. */
 #define CSV(delimiter) CSV_OF("", "utf-8-sig", delimiter), CSV_OF(" in WINDOWS-1252, not UTF-8", "cp1252", delimiter)
 

@@ -118,8 +118,8 @@ static void refuse_changed(struct undo_request *u)
     /* The floor's own changes are kept, but not the state of all keys before them. */
     const bool reaches_before = u->undo.scope == UNDO_REVISION && since > u->x->scratch->result.metadata.floor;
 
-    bytes_printf(&text, "raftd: nothing was undone, as %" PRIu64 " %s changed since revision %" PRIu64 ": ",
-                 changed, changed == 1 ? "key has" : "keys have", since);
+    bytes_printf(&text, "raftd: nothing was undone, as %" PRIu64 " %s changed since revision %" PRIu64 ": ", changed,
+                 changed == 1 ? "key has" : "keys have", since);
     bytes_append(&text, named->items.data, named->size_in_text);
     bytes_append_text(&text, changed > UNDO_IN_TEXT_MAX ? " and more; " : "; ");
     if (u->undo.scope == UNDO_PREFIX)
