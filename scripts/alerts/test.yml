@@ -1,4 +1,4 @@
-# promtool test rules test.yml: each alert is silent for 20 minutes, and fires at its fault.
+# promtool test rules test.yml: each alert is silent for 20 minutes, and fires on its fault.
 rule_files: [raftd.rules.yml]
 evaluation_interval: 1m
 tests:
@@ -11,7 +11,7 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a}
-            exp_annotations: {summary: "a does not answer"}
+            exp_annotations: {summary: "a is not responding"}
   - interval: 1m
     input_series:
       - {series: 'up{job="raftd",instance="a"}', values: 1x20 0x20}
@@ -25,7 +25,7 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: critical, job: raftd}
-            exp_annotations: {summary: "members are down or full, and the cluster cannot lose another"}
+            exp_annotations: {summary: "members are down or out of space, and the cluster cannot tolerate another failure"}
   - interval: 1m
     input_series:
       - {series: 'up{job="raftd",instance="a"}', values: 1x41}
@@ -38,7 +38,7 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: critical, job: raftd}
-            exp_annotations: {summary: "members are down or full, and the cluster cannot lose another"}
+            exp_annotations: {summary: "members are down or out of space, and the cluster cannot tolerate another failure"}
   - interval: 1m
     input_series:
       - {series: 'raftd_condition{job="raftd",instance="a",code="history_cut_for_size",severity="warning"}', values: 0x20 1x20}
@@ -49,7 +49,7 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a, code: history_cut_for_size}
-            exp_annotations: {summary: "an undo reaches back far less than -history-time (history_cut_for_size): raftctl status says who filled the history"}
+            exp_annotations: {summary: "history retention is far shorter than -history-time (history_cut_for_size): raftctl status shows who filled the history"}
   - interval: 1m
     input_series:
       - {series: 'raftd_has_leader{job="raftd",instance="a"}', values: 1x20 0x20}
@@ -59,7 +59,7 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: critical, job: raftd, instance: a}
-            exp_annotations: {summary: "a knows no leader"}
+            exp_annotations: {summary: "a has no leader"}
   - interval: 1m
     input_series:
       - {series: 'raftd_leader_changes_total{job="raftd",instance="a"}', values: 0x20 1+1x20}
@@ -69,7 +69,7 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a}
-            exp_annotations: {summary: "a sees many leaders: a slow disk or network, or -election-timeout is too short"}
+            exp_annotations: {summary: "a sees frequent leader changes: a disk or the network is slow, or -election-timeout is too short"}
   - interval: 1m
     input_series:
       - {series: 'raftd_member_active{job="raftd",instance="a",member="b"}', values: 1x20 0x20}
@@ -79,7 +79,7 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a, member: b}
-            exp_annotations: {summary: "b does not answer its leader"}
+            exp_annotations: {summary: "b is not responding to the leader"}
   - interval: 1m
     input_series:
       - {series: 'raftd_member_lag{job="raftd",instance="a",member="b"}', values: 9000x20 11000x20}
@@ -99,7 +99,7 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: critical, job: raftd, instance: a}
-            exp_annotations: {summary: "the store of a is quarantined: raftd-operations(7), DATA CORRUPTION"}
+            exp_annotations: {summary: "the store of a is quarantined: see raftd-operations(7), DATA CORRUPTION"}
   - interval: 1m
     input_series:
       - {series: 'raftd_member_map_agrees{job="raftd",instance="a",member="b"}', values: 1x20 0x20}
@@ -109,7 +109,7 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: critical, job: raftd, instance: a, member: b}
-            exp_annotations: {summary: "the store of b differs: raftd-operations(7), DATA CORRUPTION"}
+            exp_annotations: {summary: "the store of b is inconsistent: see raftd-operations(7), DATA CORRUPTION"}
   - interval: 1m
     input_series:
       - {series: 'raftd_store_used_bytes{job="raftd",instance="a"}', values: 79x20 81x20}
@@ -132,7 +132,7 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a}
-            exp_annotations: {summary: "a needs more than 100 ms for 1% of the writes to its log"}
+            exp_annotations: {summary: "a has a p99 log sync latency above 100 ms"}
   - interval: 1m
     input_series:
       - {series: 'raftd_http_connections{job="raftd",instance="a"}', values: 50x20 60x20}
@@ -143,7 +143,7 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a}
-            exp_annotations: {summary: "requests take nearly all of -threads at a"}
+            exp_annotations: {summary: "nearly all worker threads (-threads) are busy on a"}
   - interval: 1m
     input_series:
       - {series: 'raftd_calls_total{job="raftd",instance="a",kind="write",outcome="failed"}', values: 0x20 10+10x20}
@@ -159,9 +159,9 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a}
-            exp_annotations: {summary: "more than 5% of the writes fail at a"}
+            exp_annotations: {summary: "more than 5% of writes are failing on a"}
           - exp_labels: {severity: warning, job: raftd, instance: b}
-            exp_annotations: {summary: "more than 5% of the writes fail at b"}
+            exp_annotations: {summary: "more than 5% of writes are failing on b"}
   - interval: 1m
     input_series:
       - {series: 'raftd_disk_free_bytes{job="raftd",instance="a"}', values: 110x20 90x20}
@@ -172,7 +172,7 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a}
-            exp_annotations: {summary: "less than 10% of the disk of a is free"}
+            exp_annotations: {summary: "less than 10% of the disk space on a is free"}
   - interval: 1m
     input_series:
       - {series: 'raftd_member_users_agree{job="raftd",instance="a",member="b"}', values: 1x20 0x20}
@@ -182,7 +182,7 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a, member: b}
-            exp_annotations: {summary: "b has other users than its leader"}
+            exp_annotations: {summary: "b and the leader have different users files or client certificate settings"}
   - interval: 1m
     input_series:
       - {series: 'raftd_tls_certificate_expiry_timestamp_seconds{job="raftd",instance="a"}', values: 606600x41}
@@ -192,7 +192,7 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a}
-            exp_annotations: {summary: "the certificate of a ends within a week"}
+            exp_annotations: {summary: "the certificate of a expires within a week"}
   - interval: 1m
     input_series:
       - {series: 'raftd_log_lines_dropped_total{job="raftd",instance="a"}', values: 0x20 1+1x20}
@@ -202,7 +202,7 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a}
-            exp_annotations: {summary: "a drops log lines: its stderr is read too slowly"}
+            exp_annotations: {summary: "a is dropping log lines: its stderr is read too slowly"}
   - interval: 1m
     input_series:
       - {series: 'raftd_condition{job="raftd",instance="a",code="no_space",severity="critical"}', values: 0x20 1x20}
@@ -213,7 +213,7 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: critical, job: raftd, instance: a, code: no_space}
-            exp_annotations: {summary: "a reports no_space: raftctl status has the next step"}
+            exp_annotations: {summary: "a reports no_space: see raftctl status for the next step"}
   - interval: 1m
     input_series:
       - {series: 'raftd_backup_age_seconds{job="raftd",instance="a"}', values: 6000+60x41}
@@ -224,7 +224,7 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a}
-            exp_annotations: {summary: "a has missed a backup: raftctl status says why"}
+            exp_annotations: {summary: "a has missed a backup: see raftctl status for the cause"}
   - interval: 1m
     input_series:
       - {series: 'raftd_condition{job="raftd",instance="a",code="backup_fails",severity="warning"}', values: 0x20 1x20}
@@ -235,4 +235,4 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a, code: backup_fails}
-            exp_annotations: {summary: "a reports backup_fails: raftctl status has the cause"}
+            exp_annotations: {summary: "a reports backup_fails: see raftctl status for the cause"}

@@ -70,7 +70,7 @@ def each_query_has_data_and_the_labels_of_its_legend():
         for target in missing:
             print("no data:", target["expr"], file=sys.stderr)
     until(lambda: shown("Members down") == [0] and shown("Leader") == [1])
-    assert 28 * 86400 < until(lambda: shown("Certificate ends in"))[0] <= 30 * 86400
+    assert 28 * 86400 < until(lambda: shown("Certificate expires in"))[0] <= 30 * 86400
     same(len({panel["id"] for panel in DASHBOARD["panels"]}), len(DASHBOARD["panels"]))
 
 
