@@ -38,8 +38,8 @@ const ORDERS = {
 
 /** @type {Record<string, string>} */
 const ABSENCES = {
-  unreachable: 'cannot be reached',
-  no_answer: 'has not answered',
+  unreachable: 'is unreachable',
+  no_answer: 'did not respond',
 };
 
 /**
@@ -82,13 +82,13 @@ function loadSections(a, order, most) {
    * @param {(row: Row) => Child} name
    */
   const by = (title, rows, name) => section({title: `By ${title.toLowerCase()}`, none: 'No requests.', most}, [
-    [title, row => el('span', 'gauge', name(row), bar(measure(row) / (measure(a.total) || 1), 'Share of all'))],
+    [title, row => el('span', 'gauge', name(row), bar(measure(row) / (measure(a.total) || 1), 'Share of total'))],
     ['Requests/s', row => number(Number(perSecond(a, row.requests).toFixed(2))), 'number'],
     ['Failed', row => el('span', failures(row) > 0 ? 'failed' : 'soft', number(failures(row))), 'number'],
     ['Limited', row => row.limited > 0 && el('span', 'failed', number(row.limited)), 'number'],
     ['In/s', row => size(perSecond(a, row.bytes_in)), 'number'],
     ['Out/s', row => size(perSecond(a, row.bytes_out)), 'number'],
-    ['Mean time', meanTime, 'number'],
+    ['Mean latency', meanTime, 'number'],
   ], [...rows].sort((x, y) => measure(y) - measure(x)));
   return [
     by('Prefix', a.prefixes, row => keyLink('prefix', row.prefix) || el('i', 'soft', 'none')),
@@ -104,15 +104,15 @@ const partsOfTime = slow => Object.entries(slow.spent_us).filter(([, us]) => us 
   .sort((x, y) => y[1] - x[1]).map(([part, us]) => `${part} ${duration(us / 1000)}`).join(', ');
 
 /** @type {(a: Activity, most: number) => HTMLElement} */
-const slowSection = (a, most) => section({title: 'Slow requests', none: 'No request has been slow.', most}, [
+const slowSection = (a, most) => section({title: 'Slow requests', none: 'No slow requests.', most}, [
   ['Call', slow => el('span', '', `${slow.call} `, keyLink('key', slow.key))],
   ['From', who],
-  ['At', slow => slow.member],
+  ['Member', slow => slow.member],
   ['Outcome', slow => [slow.outcome, slow.status].filter(Boolean).join(', ')],
   ['In, out', slow => `${size(slow.bytes_in)}, ${size(slow.bytes_out)}`],
   ['Spent on', partsOfTime],
-  ['Took', slow => el('b', '', duration(slow.time_us / 1000)), 'number'],
-  ['Ago', slow => age(slow.age_ms), 'number'],
+  ['Latency', slow => el('b', '', duration(slow.time_us / 1000)), 'number'],
+  ['Age', slow => age(slow.age_ms), 'number'],
 ], a.slow);
 
 /** @param {Watch} watch */
@@ -122,22 +122,22 @@ function watchedKeys({prefix, key, end}) {
 }
 
 /** @type {(a: Activity, most: number) => HTMLElement} */
-const watchSection = (a, most) => section({title: 'Watches', total: a.watch_count, none: 'No watch is open.', most}, [
-  ['Keys', watchedKeys], ['From', who], ['At', watch => watch.member], ['API', watch => watch.api],
+const watchSection = (a, most) => section({title: 'Watches', total: a.watch_count, none: 'No open watches.', most}, [
+  ['Keys', watchedKeys], ['From', who], ['Member', watch => watch.member], ['API', watch => watch.api],
   ['Revisions behind', watch => number(watch.lag), 'number'],
 ], a.watches);
 
 /** @type {(a: Activity, most: number) => HTMLElement[]} */
 function holdingSections(a, most) {
   /** @param {string} none */
-  const ifKnown = none => a.leases_known ? none : 'Only the leader knows them, and none has answered.';
+  const ifKnown = none => a.leases_known ? none : 'This list comes from the leader, and no leader responded.';
   return [
     section({title: 'Locks', total: a.lock_count, none: ifKnown('No lock is held.'), most}, [
       ['Lock', lock => el('span', 'mono', shown(decode(lock.name)))],
       ['Holder', lock => el('span', 'mono', shown(decode(lock.holder)))],
       ['Waiting', lock => lock.waiting !== undefined && number(lock.waiting), 'number'], ['Time left', timeLeft],
     ], a.locks),
-    section({title: 'Leases and keys that expire', total: a.lease_count, none: ifKnown('There are none.'), most}, [
+    section({title: 'Leases and keys with a TTL', total: a.lease_count, none: ifKnown('None.'), most}, [
       ['Lease or key', lease => keyLink('key', lease.key ?? '') || el('span', 'mono', lease.lease)],
       ['First key', lease => keyLink('key', lease.first_key ?? '')], ['Time left', timeLeft],
     ], a.leases),
@@ -147,13 +147,13 @@ function holdingSections(a, most) {
 /** @type {(a: Activity, order: Order, most: number) => Child[]} */
 const report = (a, order, most) => [
   el('div', '', ...a.members.filter(m => m.state !== 'ok').map(m =>
-    notice('warn', `The figures of ${m.name} are missing: it ${ABSENCES[m.state] ?? m.state}.`))),
+    notice('warn', `Statistics for ${m.name} are missing: it ${ABSENCES[m.state] ?? m.state}.`))),
   el('section', {class: 'card totals', 'aria-label': 'Totals'}, factList([
     ['Requests', `${number(Number(perSecond(a, a.total.requests).toFixed(1)))} /s`],
     ['Failed', number(failures(a.total))],
     ['In', `${size(perSecond(a, a.total.bytes_in))}/s`],
     ['Out', `${size(perSecond(a, a.total.bytes_out))}/s`],
-    ['Mean time', meanTime(a.total)],
+    ['Mean latency', meanTime(a.total)],
     ['Watches', number(a.watch_count)],
   ])),
   el('div', 'grid wide loads', ...loadSections(a, order, most)),
@@ -174,7 +174,7 @@ export function activityTab(root) {
 
   return async ({by, rows}, signal) => {
     if (!user.admin) {
-      fill(body, el('div', 'card', emptyState('Activity needs the right admin', `${user.name} does not have it.`)));
+      fill(body, el('div', 'card', emptyState('Permission denied', `${user.name} lacks the admin permission.`)));
       return;
     }
     const order = orders.find(name => name.toLowerCase() === by) ?? 'Requests';

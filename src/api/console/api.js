@@ -43,9 +43,9 @@ export function asFailure(error) {
 function refusal({status, headers}, text) {
   try {
     const fields = JSON.parse(text), message = fields.message.replace(/^(raftd|etcdserver): /, '');
-    return new Failure(status, `The cluster answers: ${message}.`, fields, headers.get('Raftd-Cause') ?? '');
+    return new Failure(status, `The request failed: ${message}.`, fields, headers.get('Raftd-Cause') ?? '');
   } catch {
-    return new Failure(status, `The answer has the status ${status}.`);
+    return new Failure(status, `The request failed with status ${status}.`);
   }
 }
 
@@ -71,11 +71,11 @@ export async function exchange(url, options, read) {
       method: body === undefined ? 'GET' : 'POST', body, headers, signal: connection.signal,
       redirect: 'manual', credentials: 'include',
     });
-    if (response.type === 'opaqueredirect') throw new Failure(NOT_LEADER, 'The server redirects to another one.');
+    if (response.type === 'opaqueredirect') throw new Failure(NOT_LEADER, 'The request was redirected.');
     if (!response.ok) throw refusal(response, await response.text());
     return await read(response);
   } catch (error) {
-    throw error instanceof Failure ? error : new Failure(NO_ANSWER, `${new URL(url).host} has not answered.`);
+    throw error instanceof Failure ? error : new Failure(NO_ANSWER, `${new URL(url).host} did not respond.`);
   } finally {
     clearTimeout(timer);
     signal?.removeEventListener('abort', end);
@@ -95,7 +95,7 @@ export function parse(text) {
   try {
     return JSON.parse(text);
   } catch {
-    throw new Failure(NO_ANSWER, 'The answer is not from raftd.');
+    throw new Failure(NO_ANSWER, 'The response is not from raftd.');
   }
 }
 

@@ -45,12 +45,12 @@ function memberCard(m) {
     reason && el('p', 'reason', reason),
     factList([
       ['Version', versionOf(m)],
-      ['Running for', status && age(status.uptime_ms)],
+      ['Uptime', status && age(status.uptime_ms)],
       ['Lag', lagOf(m)],
       ['Disk free', reading?.diskFreeBytes !== undefined && size(reading.diskFreeBytes)],
       ['Last backup', backups?.newest],
       ['Backups', backups?.kept],
-      ['Certificate ends', reading?.certificateEnd && day(reading.certificateEnd)],
+      ['Certificate expires', reading?.certificateEnd && day(reading.certificateEnd)],
     ]));
 }
 
@@ -64,7 +64,7 @@ function totals() {
     ['History', history && `${size(history.bytes)}, since ` +
       (history.floor_time ? moment(new Date(history.floor_time)) : 'the beginning')],
     ['Term', String(status.term)],
-    ['Cluster id', String(status.cluster)],
+    ['Cluster ID', String(status.cluster)],
   ])];
 }
 
@@ -73,9 +73,9 @@ function reachNote() {
   const beyond = members().filter(m => m.url && !isReached(m) && healthOf(m).tone !== 'bad');
   if (beyond.length === 0 || !members().some(isReached)) return [];
   const cause = cluster.isDirect ?
-    'A firewall may be in the way, or the browser may not trust the certificates.' :
-    'The console asks other members only if it is opened at the address of a member.';
-  return [`This browser does not reach ${list(beyond.map(m => m.name))}, so some figures are missing. ${cause} Try `,
+    'A firewall may be blocking access, or the browser may not trust the certificates.' :
+    'The console queries other members only when it is opened at the client address of a member.';
+  return [`This browser cannot reach ${list(beyond.map(m => m.name))}, so some figures are missing. ${cause} Try `,
     ...beyond.flatMap((m, i) => [i > 0 && ', ', el('a', {href: m.url + 'ui'}, m.listed.client)]), '.'];
 }
 

@@ -7,7 +7,7 @@ import {count} from './words.js';
 import {countFolder, deleteFolder, deleteKey, readPair} from './writes.js';
 
 const NAMED_KEYS = 100;
-const WAY_BACK = 'History can undo this, except for keys that expire.';
+const WAY_BACK = 'You can undo this in History, except for keys with a TTL or a lease.';
 
 /** @param {import('./writes.js').Pair} pair As its user has seen it. */
 export function confirmKeyDeletion(pair) {
@@ -16,16 +16,16 @@ export function confirmKeyDeletion(pair) {
 
   /** @param {import('./writes.js').Pair} present */
   function showConflict(present) {
-    dialog.tell(notice('warn', el('b', '', 'Not deleted: the key was changed meanwhile.'),
+    dialog.tell(notice('warn', el('b', '', 'Not deleted: the key was changed concurrently.'),
       diffView(seen.value, present.value)));
-    dialog.submit.textContent = 'Delete it all the same';
+    dialog.submit.textContent = 'Delete anyway';
     seen = present;
   }
 
   async function run() {
     if (await deleteKey(seen)) return dialog.finish(`Deleted ${shown(pair.key)}`);
     const present = await readPair(pair.key);
-    if (present.etag === 0) dialog.finish(`${shown(pair.key)} was deleted already`);
+    if (present.etag === 0) dialog.finish(`${shown(pair.key)} was already deleted`);
     else showConflict(present);
   }
 
@@ -52,7 +52,7 @@ export function confirmFolderDeletion(folder) {
     if (await deleteFolder(folder, counted.seen)) return dialog.finish(`Deleted the keys in ${shown(folder)}`);
     await preview();
     dialog.tell(
-      notice('warn', 'Not deleted: keys in this folder were written meanwhile. The list is up to date again.'));
+      notice('warn', 'Not deleted: keys in this directory were written concurrently. The list has been refreshed.'));
   }
 
   dialog.body.append(el('p', 'soft', 'Counting the keys…'));

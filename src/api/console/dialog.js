@@ -36,10 +36,10 @@ function explain(failure) {
   const head = leader();
   if (failure.status === NOT_LEADER && head?.url)
     return notice('bad', `${failure.message} Open `,
-      el('a', {href: `${head.url}ui${location.hash}`, target: '_blank', rel: 'noopener'}, `this view at ${head.name}`),
+      el('a', {href: `${head.url}ui${location.hash}`, target: '_blank', rel: 'noopener'}, `this view on ${head.name}`),
       ', or use raftctl.');
   return notice('bad', failure.message,
-    OUTCOME_UNKNOWN.includes(failure.status) && ' It is safe to try again: nothing is done twice.');
+    OUTCOME_UNKNOWN.includes(failure.status) && ' It is safe to retry: the change will not be applied twice.');
 }
 
 /**

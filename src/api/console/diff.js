@@ -98,7 +98,7 @@ function lineView(lines, i) {
 
 /** @type {(before: Bytes | null, after: Bytes | null) => HTMLElement} null: the key does not exist. */
 export function diffView(before, after) {
-  if (before === after) return el('p', 'soft', 'The value is the same.');
+  if (before === after) return el('p', 'soft', 'The value is unchanged.');
   const [a, b] = linesOf([before, after]), lines = compare(a, b), view = el('div', 'diff');
   /** @param {number} i */
   const isNearChange = i =>

@@ -53,7 +53,7 @@ function valueField(initial) {
   function draw() {
     fill(tools, el('label', {for: 'value'}, 'Value'), el('span', 'spacer'),
       el('button', {type: 'button', disabled: form === 'Hex' || !isJson(area.value), onclick: indentJson}, 'Indent'),
-      button('From a file…', () => file.click()), choice('Form of the value', ['Text', 'Hex'], form, change));
+      button('From a file…', () => file.click()), choice('Value format', ['Text', 'Hex'], form, change));
     fill(hint, describe());
   }
 
@@ -64,7 +64,7 @@ function valueField(initial) {
     lineEnd = editable?.lineEnd ?? lineEnd;
     area.value = editable?.text ?? toHex(value);
     draw();
-    if (form !== wanted) hint.append('. As text it would not stay the same, so it is in hexadecimal.');
+    if (form !== wanted) hint.append('. Editing this value as text would alter it, so it is shown in hexadecimal.');
   }
 
   /** @param {'Text' | 'Hex'} wanted */
@@ -82,7 +82,7 @@ function valueField(initial) {
     const chosen = file.files?.[0];
     file.value = '';
     if (!chosen) return;
-    if (chosen.size > FILE_MAX_BYTES) fill(hint, `The file has ${size(chosen.size)}, which is too much for a value.`);
+    if (chosen.size > FILE_MAX_BYTES) fill(hint, `The file is too large for a value (${size(chosen.size)}).`);
     else load(fromArray(new Uint8Array(await chosen.arrayBuffer())), 'Text');
   }
 
@@ -93,10 +93,10 @@ function valueField(initial) {
 
 /** @type {(old: Pair, present: Pair, mine: Bytes) => HTMLElement} */
 function conflictView(old, present, mine) {
-  if (present.etag === 0) return notice('warn', el('b', '', 'Not saved: the key was deleted meanwhile.'));
-  const title = old.etag === 0 ? 'Not saved: this key exists.' : 'Not saved: the key was changed meanwhile.';
+  if (present.etag === 0) return notice('warn', el('b', '', 'Not saved: the key was deleted concurrently.'));
+  const title = old.etag === 0 ? 'Not saved: this key already exists.' : 'Not saved: the key was changed concurrently.';
   return notice('warn', el('b', '', title),
-    el('p', '', `Saving would do this to its present value, of revision ${present.etag}:`),
+    el('p', '', `Saving would make these changes to the current value (revision ${present.etag}):`),
     diffView(present.value, mine));
 }
 
@@ -126,7 +126,7 @@ export function editKey(pair, draft = pair.value) {
   function showConflict(old, present, value) {
     seen = present;
     dialog.tell(conflictView(old, present, value));
-    dialog.submit.textContent = present.etag === 0 ? 'Create it again' : 'Replace it with mine';
+    dialog.submit.textContent = present.etag === 0 ? 'Recreate' : 'Overwrite';
   }
 
   async function save() {

@@ -19,8 +19,8 @@ const GRAPHS = [
   {title: 'Writes', help: 'entries committed', figure: 'entriesPerSecond', format: perSecond},
   {title: 'Reads', help: 'requests', figure: 'readsPerSecond', format: perSecond},
   {title: 'Write latency', help: 'mean', figure: 'writeMs', format: duration, none: 'no writes'},
-  {title: 'Disk latency', help: 'mean flush of the log', figure: 'flushMs', format: duration, none: 'no writes'},
-  {title: 'Size', help: 'without the history', figure: 'storeBytes', format: size},
+  {title: 'Disk latency', help: 'mean log sync', figure: 'flushMs', format: duration, none: 'no writes'},
+  {title: 'Size', help: 'excluding history', figure: 'storeBytes', format: size},
   {title: 'Lag', help: 'slowest live member', figure: 'lag', format: n => count(n, 'entry', 'entries')},
 ];
 

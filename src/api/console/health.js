@@ -36,17 +36,17 @@ function healthByLeader(m, listed) {
     const silence = listed.last_contact_ms ?? listed.unheard_ms ?? 0;
     const atLeast = listed.last_contact_ms === null ? 'at least ' : '';
     if (silence < BRIEF_SILENCE_MS)
-      return isReached(m) ? undefined : {tone: 'bad', word: 'down', reason: 'It does not answer the leader.'};
-    return {tone: 'bad', word: isReached(m) ? 'cut off' : 'down',
+      return isReached(m) ? undefined : {tone: 'bad', word: 'down', reason: 'It is not responding to the leader.'};
+    return {tone: 'bad', word: isReached(m) ? 'partitioned' : 'down',
       reason: `The leader has not heard from it for ${atLeast}${age(silence)}.`};
   }
   if (listed.map_agrees === false)
-    return {tone: 'bad', word: 'damaged', reason: 'Its store differs from that of the leader.'};
+    return {tone: 'bad', word: 'corrupt', reason: "Its store differs from the leader's store."};
   if (listed.users_agree === false)
-    return {tone: 'warn', word: 'misconfigured', reason: 'It has other users or tokens than the leader.'};
+    return {tone: 'warn', word: 'misconfigured', reason: "Its users or tokens differ from the leader's."};
   // Under load a follower always lacks the entries that are on their way to it.
   if ((leadersOverview()?.commit ?? 0) - (listed.match ?? 0) > BEHIND_ENTRIES && listed.match)
-    return {tone: 'warn', word: 'behind', reason: `It lacks ${count(listed.lag ?? 0, 'entry', 'entries')}.`};
+    return {tone: 'warn', word: 'behind', reason: `It lags by ${count(listed.lag ?? 0, 'entry', 'entries')}.`};
   return undefined;
 }
 
@@ -56,20 +56,20 @@ function healthByOthers(m) {
   const state = witness?.members.find(other => other.id === m.id)?.state;
   if (m === leader() || state === 'ok') return HEALTHY;
   if (state === 'unreachable' || state === 'no_answer')
-    return {tone: 'bad', word: 'down', reason: `It does not answer ${witness?.member}.`};
+    return {tone: 'bad', word: 'down', reason: `It is not responding to ${witness?.member}.`};
   return {tone: 'plain', word: 'unknown'};
 }
 
 /** @type {(m: Member) => Health} */
 export function healthOf(m) {
   const listed = seenByLeader(m);
-  if (!m.listed.client) return {tone: 'warn', word: 'expected', reason: 'It was added, and has not joined yet.'};
+  if (!m.listed.client) return {tone: 'warn', word: 'expected', reason: 'It was added but has not joined yet.'};
   const fault = listed && healthByLeader(m, listed);
   if (fault) return fault;
   if (isReached(m) && !m.status.ready)
-    return {tone: 'warn', word: 'not ready', reason: `It says: ${m.status.reason}.`};
+    return {tone: 'warn', word: 'not ready', reason: `Reason: ${m.status.reason}.`};
   const [gravest] = conditionsOf(m);
-  if (gravest) return {tone: toneOf(gravest), word: 'needs care'};
+  if (gravest) return {tone: toneOf(gravest), word: 'needs attention'};
   return listed || isReached(m) ? HEALTHY : healthByOthers(m);
 }
 
@@ -78,11 +78,11 @@ function reserve() {
   if (voters().some(m => healthOf(m).tone === 'plain')) return '';
   const head = leader();
   if (head && conditionsOf(head).some(c => c.stops_writes)) return '';
-  const spare = voters().filter(m => !['down', 'cut off'].includes(healthOf(m).word)).length - majority();
-  if (spare < 0) return `Writes fail, since they need ${majority()} of ${count(voters().length, 'voter')}.`;
+  const spare = voters().filter(m => !['down', 'partitioned'].includes(healthOf(m).word)).length - majority();
+  if (spare < 0) return `Writes fail because they need ${majority()} of ${count(voters().length, 'voter')}.`;
   const withRoom = spare - voters().map(seenByLeader).filter(listed => listed?.active && listed.full).length;
-  if (withRoom <= 0) return 'Writes go on, but would stop if one more voter failed.';
-  return `The cluster can lose ${count(withRoom, 'voter')} and go on.`;
+  if (withRoom <= 0) return 'Writes still succeed, but would stop if one more voter failed.';
+  return `The cluster can lose ${count(withRoom, 'voter')} and stay available.`;
 }
 
 /** @returns {Finding[]} One for the members in each state of health. */
@@ -117,8 +117,8 @@ function withoutLeader() {
   return {
     tone: 'bad',
     title: down.length > 0 ? `No leader: ${list(down)} ${down.length > 1 ? 'are' : 'is'} down` : 'No leader',
-    detail: `Nothing can be written, and the keys shown may be out of date. An election needs ${majority()} of ` +
-      `${count(voters().length, 'voter')}; this browser reaches ${list(reached)}.`,
+    detail: `Writes are unavailable, and the keys shown may be stale. An election needs ${majority()} of ` +
+      `${count(voters().length, 'voter')}; this browser can reach ${list(reached)}.`,
   };
 }
 
@@ -127,19 +127,19 @@ function withoutFault(head) {
   const unknown = members().filter(m => healthOf(m).tone === 'plain').map(m => m.name);
   const total = members().length;
   if (unknown.length > 0)
-    return {tone: 'good', title: `${head.name} leads, and has a majority`,
-      detail: `Only the leader knows the state of ${list(unknown)}, and this browser does not reach it.`};
+    return {tone: 'good', title: `${head.name} is the leader and has a quorum`,
+      detail: `Only the leader knows the state of ${list(unknown)}, and this browser cannot reach the leader.`};
   if (total === 1)
-    return {tone: 'good', title: 'The only member is healthy', detail: 'No other has a copy of its keys.'};
-  return {tone: 'good', title: `All ${total} members are healthy`, detail: `${head.name} leads. ${reserve()}`};
+    return {tone: 'good', title: 'The only member is healthy', detail: 'Its keys are not replicated.'};
+  return {tone: 'good', title: `All ${total} members are healthy`, detail: `${head.name} is the leader. ${reserve()}`};
 }
 
 /** @returns {Finding} */
 function withoutAnswer() {
   if (!cluster.homeFailure)
-    return {tone: 'warn', title: 'This server is not a member of a cluster', detail: 'It waits to join one.'};
-  return {tone: 'bad', title: 'This browser reaches no member',
-    detail: `${cluster.homeFailure.message} The fault may be in the cluster, or on the way to it.`};
+    return {tone: 'warn', title: 'This server is not a member of a cluster', detail: 'It is waiting to join.'};
+  return {tone: 'bad', title: 'This browser cannot reach any member',
+    detail: `${cluster.homeFailure.message} The fault may be in the cluster or in the network.`};
 }
 
 /** @returns {Finding[]} At least one. The gravest is first, and makes the headline. */

@@ -70,13 +70,13 @@ const labelled = (label, field) => el('label', 'field', label, field);
 /** @param {Search} search */
 export function searchForm({key, prefixes, filter}) {
   const which = el('select', {'aria-label': 'Which keys'}, el('option', {value: 'prefix'}, 'Keys that begin with'),
-    el('option', {value: 'key', selected: Boolean(key)}, 'The key'));
+    el('option', {value: 'key', selected: Boolean(key)}, 'Exact key'));
   const first = nameField('Key or prefix', key ?? prefixes[0] ?? '', {id: 'search', placeholder: 'anything'});
   /** @param {Bytes} prefix */
-  const further = prefix => nameField('Another prefix', prefix, {placeholder: 'or with this'});
+  const further = prefix => nameField('Another prefix', prefix, {placeholder: 'another prefix'});
   const more = el('div', {id: 'prefixes', class: 'field'}, ...prefixes.slice(1).map(further));
   const since = timeField('since', filter.since), until = timeField('until', filter.until);
-  const user = nameField('User', filter.user ?? '', {id: 'by', placeholder: 'anybody'}), kind = kindField(filter.kind);
+  const user = nameField('User', filter.user ?? '', {id: 'by', placeholder: 'any user'}), kind = kindField(filter.kind);
 
   function addPrefix() {
     which.value = 'prefix';

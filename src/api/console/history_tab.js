@@ -103,7 +103,7 @@ function headOf(summary) {
 function rollBackButton({key, prefixes, filter: {user: author}}, revision) {
   if (key || !(prefixes.length > 0 ? prefixes : ['']).every(mayWrite)) return null;
   if (!author) return button('Roll back to here…', () => rollBack(prefixes, revision));
-  return button('Undo this user from here on…', () => undoUser(prefixes, author, revision));
+  return button("Undo user's changes from here…", () => undoUser(prefixes, author, revision));
 }
 
 /** @type {(search: Search, summary: Summary, signal: AbortSignal) => HTMLDetailsElement} */
@@ -136,8 +136,8 @@ function mergeRevisions(list, search, summaries, signal) {
 /** @param {Search} search */
 function floorNote(search) {
   const time = members().find(isReached)?.status.history?.floor_time;
-  if (time) return `The history reaches back to ${moment(new Date(time))}.`;
-  return isFiltered(search) ? 'The search finds no earlier changes.' : 'There are no earlier changes.';
+  if (time) return `The retained history starts at ${moment(new Date(time))}.`;
+  return isFiltered(search) ? 'No earlier changes match the search.' : 'There are no earlier changes.';
 }
 
 /** @param {Bytes} prefix */
@@ -176,7 +176,7 @@ function stream(search, before, signal) {
     const news = `${count(waiting, 'newer revision')}${waiting === PAGE_REVISIONS ? ' or more' : ''}`;
     if (failure) return 'Not up to date';
     if (isPaused) return waiting > 0 ? `Paused: ${news}` : 'Paused';
-    return waiting > 0 ? `Held under the pointer: ${news}` : 'Live';
+    return waiting > 0 ? `Paused while hovering: ${news}` : 'Live';
   }
 
   function draw() {

@@ -31,7 +31,7 @@ function copyButton({value}) {
   const text = toText(value);
   // Browsers have a clipboard only for localhost and https.
   return text !== null && navigator.clipboard && button('Copy', () => navigator.clipboard.writeText(text)
-    .then(() => toast('Copied the value'), () => toast('The browser does not let this page copy')));
+    .then(() => toast('Copied the value'), () => toast('The browser denied clipboard access')));
 }
 
 /** @type {(pair: Pair, signal: AbortSignal) => Promise<string>} Empty: the history does not have it. */
@@ -60,7 +60,7 @@ export function keyPanel(root, key, listLink, signal) {
   function draw(pair, lastChange) {
     shownEtag = pair.etag;
     if (pair.etag === 0) {
-      fill(root, title(), emptyState('There is no such key', 'If it was deleted, its history says by whom.'),
+      fill(root, title(), emptyState('Key not found', 'If it was deleted, its history shows who deleted it.'),
         el('div', 'row centred', history(), mayWrite(key) && button('Create it', () => editKey(pair))));
       return;
     }
@@ -73,10 +73,10 @@ export function keyPanel(root, key, listLink, signal) {
         ['Size', size(pair.value.length)],
         ['Revision (ETag)', String(pair.etag)],
         ['Written', lastChange],
-        ['Time to live', pair.ttl !== undefined && duration(1000 * pair.ttl)],
-        ['Lease of', pair.leaseTtl !== undefined && duration(1000 * pair.leaseTtl)],
-        ['Your right', !mayWrite(key) && 'to read'],
-      ]), el('span', 'spacer'), choice('Form of the value', forms, form, name => {
+        ['TTL', pair.ttl !== undefined && duration(1000 * pair.ttl)],
+        ['Lease TTL', pair.leaseTtl !== undefined && duration(1000 * pair.leaseTtl)],
+        ['Permission', !mayWrite(key) && 'read-only'],
+      ]), el('span', 'spacer'), choice('Value format', forms, form, name => {
         chosenForm = name;
         draw(pair, lastChange);
       })),

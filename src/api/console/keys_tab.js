@@ -34,7 +34,8 @@ function crumbs(prefix) {
 /** @param {Place} place */
 const actions = ({prefix}) => [
   mayRead(prefix) && el('a', {class: 'button', href: link('history', {prefix})}, 'History'),
-  prefix.endsWith('/') && mayWrite(prefix) && button('Delete folder', () => confirmFolderDeletion(prefix), 'risky'),
+  prefix.endsWith('/') && mayWrite(prefix) &&
+    button('Delete directory', () => confirmFolderDeletion(prefix), 'risky'),
   mayWrite(prefix) && button('New key', () => editKey({key: prefix, value: '', etag: 0}), 'primary'),
 ];
 
@@ -65,8 +66,9 @@ function keyRow(place, item, isFresh) {
 /** @param {Place} place */
 function nothingFound({prefix, search, after}) {
   if (after) return emptyState('No more keys');
-  if (search) return emptyState('No key matches', `No name${prefix && ` in ${shown(prefix)}`} has “${shown(search)}”.`);
-  return emptyState(prefix ? 'No keys in this folder' : 'No keys yet', 'New keys appear here as they are written.');
+  if (search)
+    return emptyState('No matches', `No name${prefix && ` in ${shown(prefix)}`} contains “${shown(search)}”.`);
+  return emptyState(prefix ? 'No keys in this directory' : 'No keys yet', 'New keys appear here automatically.');
 }
 
 /** @type {(place: Place, page: Page) => import('./dom.js').Child[]} */
@@ -74,7 +76,8 @@ function pager({prefix, search, after}, page) {
   const here = link('keys', {prefix, search, after});
   const next = page.next && link('keys', {prefix, search, after: decode(page.next)});
   const folders = page.items.filter(item => 'folder' in item).length, keys = page.items.length - folders;
-  const amounts = [folders > 0 && count(folders, 'folder'), keys > 0 && count(keys, 'key')].filter(Boolean).join(', ');
+  const amounts = [folders > 0 && count(folders, 'directory', 'directories'), keys > 0 && count(keys, 'key')]
+    .filter(Boolean).join(', ');
   /** @type {(label: string, href?: string) => HTMLElement} */
   const step = (label, href) => el('a', {class: 'button', href, 'aria-disabled': !href && 'true'}, label);
   if (next) pagesBefore.set(next, here);
@@ -108,7 +111,7 @@ export function keysTab(root) {
   const field = el('input', {id: 'search', type: 'search', autocapitalize: 'off', spellcheck: 'false'});
   const form = el('form', {class: 'row search', role: 'search'}, field);
   const rows = el('div', {id: 'list', onkeydown: moveInList}), footer = el('div', {id: 'pager', class: 'row'});
-  const panel = el('section', {id: 'panel', class: 'card', 'aria-label': 'The chosen key'});
+  const panel = el('section', {id: 'panel', class: 'card', 'aria-label': 'Selected key'});
   const columns = el('div', 'keys', el('section', {class: 'card', 'aria-label': 'Keys'}, form, rows, footer), panel);
   /** @type {Place} */
   let open = {prefix: ''};
@@ -195,7 +198,7 @@ export function keysTab(root) {
     if (!mayRead(prefix)) {
       columns.classList.remove('with-key');
       drawList(readableWithin(prefix).map(own => folderRow(place, own)),
-        emptyState('No right to these keys', `${user.name} may not read them.`));
+        emptyState('Permission denied', `${user.name} may not read these keys.`));
       fill(footer, el('span', 'soft', `Only the keys that ${user.name} may read are shown.`));
       return;
     }

@@ -35,7 +35,7 @@ const main = byId('main');
 /** @type {(failure: import('./api.js').Failure) => Promise<void>} It ends when there is a token to try. */
 const askForToken = failure => new Promise(resolve => {
   const field = el('input', {id: 'token', type: 'password', required: true, pattern: '\\s*[!-~]+\\s*',
-    title: 'A token has only letters, digits and signs of ASCII.', autocomplete: 'current-password'});
+    title: 'A token contains only ASCII letters, digits and punctuation.', autocomplete: 'current-password'});
   const isAboutCertificate = !CAUSES_OF_TOKENS.includes(failure.causeCode);
   /** @param {Event} event */
   const onsubmit = event => {
@@ -47,7 +47,7 @@ const askForToken = failure => new Promise(resolve => {
     el('div', {role: 'alert'}, isAboutCertificate ? notice('bad', failure.message) :
       token && notice('bad', 'The cluster does not accept this token.')),
     el('div', 'field', el('label', {for: 'token'}, 'Token'), field),
-    el('p', 'soft', 'It is sent to the members alone, and kept until you close this tab.'),
+    el('p', 'soft', 'The token is sent only to cluster members, and is kept until you close this tab.'),
     el('button', 'primary', 'Sign in')));
   setToken('');
   field.focus();
@@ -78,8 +78,8 @@ function signOut() {
 function homeBanner() {
   const other = members().find(isReached);
   return cluster.homeFailure && other && notice('warn',
-    'The member that served this page does not answer, so it cannot write keys or show Activity and Users. ',
-    el('a', {href: `${other.reachedAt}ui${location.hash}`}, `Go on at ${other.name}`), '.');
+    'The member that served this page is not responding, so writes, Activity and Users are unavailable. ',
+    el('a', {href: `${other.reachedAt}ui${location.hash}`}, `Continue on ${other.name}`), '.');
 }
 
 function drawHeader() {

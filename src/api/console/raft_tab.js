@@ -15,19 +15,19 @@ const POLL_MS = 250, EVENTS_KEPT = 100, BOXES = 8;
 
 /** @type {Record<string, string>} */
 const ROLES = {
-  leader: 'takes the writes, and sends entries and heartbeats',
-  follower: "copies the leader's log, and votes in elections",
-  precandidate: 'hears no leader, and asks whether a majority would vote for it before it begins a term',
-  candidate: 'has begun a term, voted for itself, and asks for votes',
-  learner: "copies the leader's log, but has no vote",
-  joining: 'waits to become a member',
+  leader: 'accepts writes, and sends entries and heartbeats',
+  follower: "replicates the leader's log, and votes in elections",
+  precandidate: 'has no leader, and asks whether a majority would vote for it before it starts a term',
+  candidate: 'has started a term, voted for itself, and is requesting votes',
+  learner: "replicates the leader's log, but has no vote",
+  joining: 'is waiting to become a member',
 };
 
 const STATES = {
   missing: 'has not reached this member.',
-  appended: 'is in its log; a new leader may replace it.',
-  committed: "is on a majority's disks, for good.",
-  applied: 'is committed, and executed on its keys.',
+  appended: "is in this member's log; a new leader may replace it.",
+  committed: 'is stored permanently on a majority of the voters.',
+  applied: "is committed, and applied to this member's store.",
 };
 
 // ---- the story, which is noted whichever tab is open ----
@@ -47,7 +47,7 @@ function tell(text, tone = 'plain') {
 /** @param {Status} s */
 function tellOfTerm(s) {
   if (!s.leader || s.term <= toldTerm) return;
-  tell(toldTerm === 0 ? `${s.leader} leads in term ${s.term}.` :
+  tell(toldTerm === 0 ? `${s.leader} is the leader in term ${s.term}.` :
     `${s.leader} has won the election of term ${s.term}, with at least ${majority()} of ${voters().length} votes. ` +
     'Each member has one vote in a term, for a candidate whose log is not behind its own.', 'good');
   toldTerm = s.term;
@@ -58,7 +58,7 @@ function tellOfRole(old, s) {
   if (s.role === 'leader' || old.role === s.role && old.term === s.term && old.leader === s.leader) return;
   if (s.role.endsWith('candidate')) tell(`${s.name} ${ROLES[s.role]}.`, 'warn');
   else if (s.leader) tell(`${s.name} ${s.term > old.term ? `learns of term ${s.term} and ` : ''}follows ${s.leader}.`);
-  else if (old.role === 'leader') tell(`${s.name} has ceased to lead, and waits for a leader.`, 'warn');
+  else if (old.role === 'leader') tell(`${s.name} has stepped down, and is waiting for a leader.`, 'warn');
 }
 
 /** Notes what lies between the last answers of the members and the present ones. */
@@ -67,8 +67,8 @@ export function narrate() {
     const old = told.get(m.id), {status} = m;
     if (!status) continue;
     if (old && cluster.isDirect && old.wasReached !== isReached(m)) {
-      if (old.wasReached) tell(`${m.name}, the ${status.role}, has stopped answering this browser.`, 'bad');
-      else tell(`${m.name} answers again.`);
+      if (old.wasReached) tell(`${m.name}, the ${status.role}, has stopped responding to this browser.`, 'bad');
+      else tell(`${m.name} is responding again.`);
     }
     tellOfTerm(status);
     if (old) tellOfRole(old.status, status);
@@ -98,7 +98,7 @@ function memberCard(m, last) {
   return el('article', {class: `card member ${tone}`, 'aria-label': m.name},
     el('div', 'row', el('h3', '', m.name), role && el('span', role === 'leader' ? 'badge accent' : 'badge plain', role),
       tone === 'bad' && badge(tone, word), el('span', 'spacer'), el('span', 'soft', status && `term ${status.term}`)),
-    el('p', 'soft', role ? `It ${ROLES[role]}.` : 'It does not answer this browser.',
+    el('p', 'soft', role ? `It ${ROLES[role]}.` : 'It is not responding to this browser.',
       !role && status && ' Its log as last seen:'),
     status && el('div', {class: role ? 'log' : 'log old', 'aria-hidden': 'true'}, ...boxes(status, last)),
     status && el('div', 'soft', `appended ${status.log_last}, committed ${status.commit}, applied ${status.applied}`));
@@ -108,24 +108,24 @@ function summary() {
   const head = leader(), need = `${majority()} of ${count(voters().length, 'voter')}`;
   if (!members().some(isReached)) return '';
   if (!head) return `No leader. An election needs ${need}.`;
-  return `${head.name} leads in term ${toldTerm}. A write needs ${need}.`;
+  return `${head.name} is the leader in term ${toldTerm}. A write needs ${need}.`;
 }
 
 /** @type {import('./route.js').Tab} */
 export function raftTab(root) {
   const state = el('span', {id: 'summary', class: 'soft'}), cards = el('div', {id: 'logs', class: 'grid'});
-  const events = el('ol', {id: 'events', tabindex: 0, 'aria-label': 'Events, the newest first'}), command = el('kbd');
+  const events = el('ol', {id: 'events', tabindex: 0, 'aria-label': 'Events, newest first'}), command = el('kbd');
   root.append(el('div', 'row heading', el('h1', '', 'Raft at work'), state), cards, el('div', 'grid wide',
     el('section', 'card', el('h2', '', 'Terms and elections'),
       el('p', '', 'A ', el('b', '', 'term'), " is a numbered period with at most one leader. When the leader's " +
-        'heartbeats cease, the follower whose random timeout ends first begins the next term and asks for votes. ' +
-        "If the leader's process ends, raftd notices that and does not wait."),
+        'heartbeats stop, the follower whose random timeout expires first starts the next term and requests votes. ' +
+        "If the leader's process exits, raftd detects this and does not wait for the timeout."),
       el('p', 'soft', 'To cause an election in ', el('kbd', '', 'raftd dev'), ', type ', command, '; ',
-        el('kbd', '', 'resume'), ' with its name brings a member back. The voting is often too quick to be seen.'),
+        el('kbd', '', 'resume'), ' with its name brings a member back. Elections are often too fast to see.'),
       events),
-    el('section', 'card', el('h2', '', 'The end of each log'),
-      el('p', '', 'Each box above is an ', el('b', '', 'entry'), ', with its index. The leader appends one for a ' +
-        'write, and an empty one when it is elected, and copies them to the others.'),
+    el('section', 'card', el('h2', '', 'Latest log entries'),
+      el('p', '', 'Each box above is an ', el('b', '', 'entry'), ', with its index. The leader appends an entry per ' +
+        'write, and an empty entry when it is elected, and replicates them to the other members.'),
       ...Object.entries(STATES).map(([name, meaning]) => el('p', '', el('span', `entry ${name}`, name), ` ${meaning}`)),
       el('p', 'soft', 'To add an entry, write a key in ', el('a', {href: link('keys')}, 'Keys'), '. Its index is the ' +
         'revision that ', el('a', {href: link('history')}, 'History'), ' shows.'))));

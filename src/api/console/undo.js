@@ -52,11 +52,11 @@ function confirmUndo(title, parameters) {
     dialog.tell(null);
     fill(dialog.body,
       el('p', 'soft', total > 0 ? 'Nothing has changed yet. An undo can itself be undone.' : 'Nothing would change.'),
-      group(fresh.restored, fresh.restored_keys, 'will get the former value'),
+      group(fresh.restored, fresh.restored_keys, 'will be restored'),
       group(fresh.deleted, fresh.deleted_keys, 'will be deleted'),
-      group(fresh.skipped, fresh.skipped_keys, 'with a time to live or a lease will be left alone'),
-      group(fresh.left ?? 0, fresh.left_keys ?? [], 'that another user has changed since will be left alone'),
-      fresh.may_fill && notice('warn', 'The store may then be full, and refuse writes until keys are deleted.'),
+      group(fresh.skipped, fresh.skipped_keys, 'with a TTL or a lease will be skipped'),
+      group(fresh.left ?? 0, fresh.left_keys ?? [], 'that another user has changed since will be skipped'),
+      fresh.may_fill && notice('warn', 'The store may become full and reject writes until keys are deleted.'),
       differences(fresh.diff ?? [], total));
     Object.assign(dialog.submit, {textContent: `Change ${count(total, 'key')}`, disabled: total === 0});
   }
@@ -69,8 +69,8 @@ function confirmUndo(title, parameters) {
     fill(dialog.body);
     if (status !== CHANGED_SINCE || !fields.changed_keys) throw error;
     fill(dialog.body, group(fields.changed, fields.changed_keys, 'changed since'));
-    dialog.tell(notice('warn', el('b', '', 'Nothing was undone, since later changes would be lost.'),
-      parameters.revision && ' Undo those first.'));
+    dialog.tell(notice('warn', el('b', '', 'Nothing was undone, because later changes would be lost.'),
+      parameters.revision && ' Undo the later changes first.'));
   }
 
   const preview = () => dryRun(parameters).then(show, showRefusal);
@@ -80,7 +80,7 @@ function confirmUndo(title, parameters) {
     done => dialog.finish(`Changed ${count(done.restored + done.deleted, 'key')} in revision ${done.revision}`),
     showRefusal);
 
-  dialog.body.append(el('p', 'soft', 'Working out what would change…'));
+  dialog.body.append(el('p', 'soft', 'Preparing the preview…'));
   dialog.attempt(preview);
 }
 
@@ -103,5 +103,5 @@ export const rollBack = (prefixes, revision) =>
 
 /** @type {(prefixes: Bytes[], user: Bytes, first: number) => void} */
 export const undoUser = (prefixes, user, first) =>
-  confirmUndo(`Undo what ${shown(user)} did to ${keysOf(prefixes)} from revision ${first} on?`,
+  confirmUndo(`Undo the changes by ${shown(user)} to ${keysOf(prefixes)} from revision ${first} on?`,
     {...backTo(prefixes, first - 1), by: user});

@@ -16,8 +16,9 @@ import {postToLeader} from './writes.js';
  * @typedef {import('./dialog.js').Dialog} Dialog
  */
 
-const ABOUT_RIGHTS = 'Such as write:app/ read:config/, with blanks between them. write includes read; read and write ' +
-  'alone are for all keys; admin allows everything. In a prefix, %20 is a blank and %25 a percent sign.';
+const ABOUT_RIGHTS = 'Separate permissions with spaces, for example write:app/ read:config/. write includes read. ' +
+  'Without a prefix, read and write apply to all keys. admin allows everything. ' +
+  'In a prefix, %20 is a space and %25 is a percent sign.';
 
 /** @type {(encoded: string) => string} */
 export const nameOf = encoded => shown(decode(encoded));
@@ -44,10 +45,10 @@ function present(dialog, ...content) {
 
 /** @type {(name: string, secret: string, remark: string) => void} */
 function showToken(name, secret, remark) {
-  const dialog = openDialog(`The token of ${nameOf(name)}`,
+  const dialog = openDialog(`Token for ${nameOf(name)}`,
     {label: 'I have saved it', kind: 'primary', run: async () => dialog.element.close()});
   const field = input('new-token', secret, {readonly: true});
-  present(dialog, labelled('Token', field, `It is shown only once: the cluster keeps only its hash. ${remark}`));
+  present(dialog, labelled('Token', field, `It is shown only once: the cluster stores only its hash. ${remark}`));
   dialog.cancel.hidden = true; // the token counts already
   field.select();
 }
@@ -61,15 +62,15 @@ export function addUser(changed) {
     const added = await post('add', {name: encode(typed(name.value.trim())), rights: rightsIn(rights)});
     dialog.element.close();
     changed();
-    showToken(added.name, added.token, added.checked ? '' : 'Nobody is checked until you switch checks on.');
+    showToken(added.name, added.token, added.checked ? '' : 'It has no effect until you enable authentication.');
   }
 
-  present(dialog, labelled('Name', name), labelled('Rights', rights, ABOUT_RIGHTS));
+  present(dialog, labelled('Name', name), labelled('Permissions', rights, ABOUT_RIGHTS));
 }
 
 /** @type {UserDialog} It grants before it revokes, so that no request fails in between. */
 export function editRights({name, rights, roles}, changed) {
-  const dialog = openDialog(`Rights of ${nameOf(name)}`, {label: 'Save', kind: 'primary', run});
+  const dialog = openDialog(`Permissions for ${nameOf(name)}`, {label: 'Save', kind: 'primary', run});
   const field = input('rights', rights.join(' '));
 
   async function run() {
@@ -79,56 +80,58 @@ export function editRights({name, rights, roles}, changed) {
     const kept = granted.length > 0 ? [...wanted, ...(await post('grant', {name, rights: granted})).rights] : wanted;
     const revoked = rights.filter(right => !kept.includes(right));
     const last = revoked.length > 0 ? await post('revoke', {name, rights: revoked}) : {};
-    dialog.finish(last.notice ?? `Saved the rights of ${nameOf(name)}`);
+    dialog.finish(last.notice ?? `Saved the permissions for ${nameOf(name)}`);
     changed();
   }
 
-  present(dialog, labelled('Own rights', field, ABOUT_RIGHTS),
-    roles.length > 0 && el('p', 'soft', 'It also has the rights of its roles, which etcdctl changes.'));
+  present(dialog, labelled('Direct permissions', field, ABOUT_RIGHTS),
+    roles.length > 0 && el('p', 'soft', 'The user also has permissions from roles. Use etcdctl to change roles.'));
 }
 
 /** @type {UserDialog} */
 export function editLimits({name, limits}, changed) {
-  const dialog = openDialog(`Limits of ${nameOf(name)}`, {label: 'Save', kind: 'primary', run});
+  const dialog = openDialog(`Rate limits for ${nameOf(name)}`, {label: 'Save', kind: 'primary', run});
   const [requests, bytes, watches] = /** @type {const} */ (['requests', 'write_bytes', 'watches'])
     .map(id => input(id, limits[id] > 0 ? String(limits[id]) : '', {placeholder: 'no limit'}));
 
   async function run() {
     const values = [requests, bytes, watches].map(field => [field.id, field.value.trim() || '0']);
     await post('limit', {name, ...Object.fromEntries(values)});
-    dialog.finish(`Saved the limits of ${nameOf(name)}`);
+    dialog.finish(`Saved the rate limits for ${nameOf(name)}`);
     changed();
   }
 
-  present(dialog, el('p', 'soft', 'Each member counts for itself.'), labelled('Requests a second', requests),
-    labelled('Bytes written a second', bytes, 'Such as 512K or 1M.'), labelled('Open watches', watches));
+  present(dialog, el('p', 'soft', 'Limits apply per member.'), labelled('Requests per second', requests),
+    labelled('Bytes written per second', bytes, 'For example, 512K or 1M.'), labelled('Open watches', watches));
 }
 
 /** @type {UserDialog} */
 export function rotate({name, tokens}, changed) {
-  const dialog = openDialog(`Make a new token for ${nameOf(name)}?`, {label: 'Make a token', kind: 'primary', run});
+  const dialog = openDialog(`Create a new token for ${nameOf(name)}?`, {label: 'Create token', kind: 'primary', run});
 
   async function run() {
     const made = await post('rotate', {name});
     dialog.element.close();
     changed();
-    showToken(name, made.token, made.tokens > 1 ? 'End the old token when all its clients have this one.' : '');
+    showToken(name, made.token, made.tokens > 1 ? 'Revoke the old token once all clients use the new token.' : '');
   }
 
-  present(dialog, el('p', '', tokens > 0 ? 'The old token lasts until you end it.' : 'It has no token so far.'));
+  present(dialog, el('p', '',
+    tokens > 0 ? 'The old token is valid until you revoke it.' : 'The user has no token yet.'));
 }
 
 /** @type {(which: 'old' | 'new') => UserDialog} That finishes a rotation, or cancels it. */
 export const endToken = which => ({name}, changed) => {
-  const dialog = openDialog(`End the ${which} token of ${nameOf(name)}?`, {label: 'End it', kind: 'danger', run});
+  const dialog = openDialog(`Revoke the ${which} token of ${nameOf(name)}?`,
+    {label: 'Revoke', kind: 'danger', run});
 
   async function run() {
     await post('rotate', which === 'old' ? {name, finish: true} : {name, cancel: true});
-    dialog.finish(`Ended the ${which} token of ${nameOf(name)}`);
+    dialog.finish(`Revoked the ${which} token of ${nameOf(name)}`);
     changed();
   }
 
-  present(dialog, el('p', '', 'Clients that send it are refused at once.'));
+  present(dialog, el('p', '', 'Clients that use this token will be rejected immediately.'));
 };
 
 /** @type {UserDialog} */
@@ -141,13 +144,14 @@ export function removeUser({name}, changed) {
     changed();
   }
 
-  present(dialog, el('p', '', 'Its tokens, password, rights and limits end at once. This cannot be undone.'));
+  present(dialog, el('p', '',
+    "The user's tokens, password, permissions and rate limits are deleted immediately. This cannot be undone."));
 }
 
 // ---- the switch. Afterwards the page is loaded again, since its user is another ----
 
 function switchChecksOn() {
-  const dialog = openDialog('Switch checks on?', {label: 'Switch on', kind: 'primary', run});
+  const dialog = openDialog('Enable authentication?', {label: 'Enable', kind: 'primary', run});
   const field = input('admin-token', '', {type: 'password', pattern: '\\s*[!-~]*\\s*'});
 
   async function run() {
@@ -162,12 +166,12 @@ function switchChecksOn() {
     location.reload();
   }
 
-  present(dialog, el('p', '', 'Every client will need the token, password or certificate of a user, at once.'),
-    labelled('Token of an administrator', field, 'It shows that you will still get in. A certificate serves, too.'));
+  present(dialog, el('p', '', "Every client will immediately need a user's token, password or certificate."),
+    labelled('Administrator token', field, 'This verifies that you will keep access. A certificate also works.'));
 }
 
 function switchChecksOff() {
-  const dialog = openDialog('Switch checks off?', {label: 'Switch off', kind: 'danger', run});
+  const dialog = openDialog('Disable authentication?', {label: 'Disable', kind: 'danger', run});
 
   async function run() {
     await post('checks', {on: false});
@@ -175,7 +179,7 @@ function switchChecksOff() {
     location.reload();
   }
 
-  present(dialog, el('p', '', 'Every client that gets in may then read and change everything. The users are kept.'));
+  present(dialog, el('p', '', 'Any client that can connect may then read and change everything. The users are kept.'));
 }
 
 /** @param {boolean} isOn As they are to be. */

@@ -34,7 +34,7 @@ const proofOf = ({tokens, password}) =>
 /** @type {(all: Users, user: User) => Child} */
 function oldTokenOf({old_token_unheard: unheard = []}, {old_token_last_use_ms: ms}) {
   return ms !== undefined && el('div', 'soft', ms === null ? 'old token not seen' : `old token used ${age(ms)} ago`,
-    unheard.length > 0 && `; unknown at ${list(unheard)}`);
+    unheard.length > 0 && `; unknown on ${list(unheard)}`);
 }
 
 /** @param {User} user */
@@ -50,39 +50,39 @@ function actionsOf(user, changed) {
   const action = (label, open, kind = 'quiet') => button(label, () => open(user, changed), kind);
   const isOfStore = user.source === 'store', isChangeable = isOfStore && !user.hidden, isRotating = user.tokens > 1;
   return el('div', 'row',
-    isChangeable && action('Rights', editRights),
+    isChangeable && action('Permissions', editRights),
     !user.hidden && action('Limits', editLimits),
     isChangeable && !isRotating && action('Rotate', rotate),
-    isChangeable && isRotating && action('End old token', endToken('old')),
-    isChangeable && isRotating && action('End new token', endToken('new')),
+    isChangeable && isRotating && action('Revoke old token', endToken('old')),
+    isChangeable && isRotating && action('Revoke new token', endToken('new')),
     isOfStore && action('Remove', removeUser, 'quiet risky'));
 }
 
 /** @type {(all: Users, users: User[], changed: () => unknown) => HTMLElement} */
 const userTable = (all, users, changed) => table([
   ['Name', user => el('b', '', el('bdi', '', nameOf(user.name)))],
-  ['Source', user => el('span', 'word', user.source, ' ', user.hidden && badge('warn', 'hidden'))],
-  ['Proof', user => el('div', '', el('span', 'word', proofOf(user) || '–'), oldTokenOf(all, user))],
-  ['Rights', user => rightsOf(all, user)],
-  ['Limits', user => el('div', 'word', limitsOf(user))],
+  ['Source', user => el('span', 'word', user.source, ' ', user.hidden && badge('warn', 'shadowed'))],
+  ['Credentials', user => el('div', '', el('span', 'word', proofOf(user) || '–'), oldTokenOf(all, user))],
+  ['Permissions', user => rightsOf(all, user)],
+  ['Rate limits', user => el('div', 'word', limitsOf(user))],
   ['Last use', ({last_use_ms: ms}) => ms === null ? el('span', 'soft', 'not seen') : `${age(ms)} ago`, 'number'],
-  ['Change', user => actionsOf(user, changed), 'actions'],
+  ['Actions', user => actionsOf(user, changed), 'actions'],
 ], users);
 
 /** @type {(all: Users, sought: string, changed: () => unknown) => Child[]} */
 function report(all, sought, changed) {
   const found = all.users.filter(user => nameOf(user.name).toLowerCase().includes(sought.toLowerCase()));
-  const none = sought ? emptyState('No name has this text') :
-    emptyState('There are no users', 'Add an administrator first, and then switch checks on.');
+  const none = sought ? emptyState('No matching users') :
+    emptyState('There are no users', 'Add an administrator first, then enable authentication.');
   return [
     el('div', '',
-      !all.checked && notice('warn', el('b', '', 'Nobody is checked. '),
-        'Rights have no effect until checks are switched on.'),
-      all.unheard.length > 0 && notice('warn', `Last use lacks the requests at ${list(all.unheard)}.`)),
+      !all.checked && notice('warn', el('b', '', 'Authentication is disabled. '),
+        'Permissions have no effect until it is enabled.'),
+      all.unheard.length > 0 && notice('warn', `Last use does not include requests to ${list(all.unheard)}.`)),
     el('section', {class: 'card', 'aria-label': 'Users'},
       found.length > 0 ? userTable(all, found.slice(0, ROWS_MAX), changed) : none,
       found.length > ROWS_MAX && el('p', 'soft', `${ROWS_MAX} of ${number(found.length)}: search for the others.`)),
-    all.file && el('p', 'soft', 'Users of the file are changed in the file of -users, except for their limits.'),
+    all.file && el('p', 'soft', 'For users from the users file (-users), only rate limits can be changed here.'),
   ];
 }
 
@@ -95,7 +95,7 @@ export function usersTab(root) {
 
   return async (_, signal) => {
     if (!self.admin) {
-      fill(body, el('div', 'card', emptyState('Users needs the right admin', `${self.name} does not have it.`)));
+      fill(body, el('div', 'card', emptyState('Permission denied', `${self.name} lacks the admin permission.`)));
       return;
     }
 
@@ -103,7 +103,7 @@ export function usersTab(root) {
     function draw(all) {
       const isOn = all.switch;
       search.oninput = () => draw(all);
-      fill(tools, !all.file && button(`Switch checks ${isOn ? 'off' : 'on'}`, () => switchChecks(!isOn)),
+      fill(tools, !all.file && button(`${isOn ? 'Disable' : 'Enable'} authentication`, () => switchChecks(!isOn)),
         button('Add user', () => addUser(load), 'primary'));
       fill(body, ...report(all, search.value.trim(), load));
     }

@@ -83,7 +83,7 @@ export function formsOf(value) {
 /** @type {(value: Bytes, form: Form) => import('./dom.js').Child[]} */
 export function valueView(value, form) {
   const attributes = {class: `value ${form.toLowerCase()}`, tabindex: 0, role: 'region', 'aria-label': 'Value'};
-  const cut = el('p', 'soft', `This is the beginning. A download has all ${size(value.length)}.`);
+  const cut = el('p', 'soft', `The display is truncated. Download the value to see all ${size(value.length)}.`);
   if (value === '') return [el('pre', attributes, el('span', 'soft', 'The value is empty.'))];
   if (form === 'Hex') {
     const width = matchMedia('(min-width: 80rem)').matches ? HEX_ROW_BYTES : HEX_ROW_BYTES / 2;

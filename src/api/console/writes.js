@@ -48,7 +48,7 @@ export async function postToLeader(path, body = '') {
       if (asFailure(error).status !== NOT_LEADER) throw error;
     }
     if (tries === LEADER_TRIES)
-      throw new Failure(NOT_LEADER, 'Nothing was changed: this needs the leader, which this browser does not reach.');
+      throw new Failure(NOT_LEADER, 'Nothing was changed: this requires the leader, which this browser cannot reach.');
     await sleep(LEADER_RETRY_MS);
   }
 }

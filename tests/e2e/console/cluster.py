@@ -22,7 +22,7 @@ def dev():
 
 def healthy():
     visit(members.urls["a"] + "/")
-    leader = shows("#headline", r"All 3 members are healthy\s+(\w) leads\. The cluster can lose 1 voter")[1]
+    leader = shows("#headline", r"All 3 members are healthy\s+(\w) is the leader\. The cluster can lose 1 voter")[1]
     shows("#members", r"(healthy.*Version\s+\d+\.\d+.*){3}")
     shows("#members", r"(Last backup\s+(under )?\d+ (s|min) ago\s+Backups\s+1\b.*){3}")
 
@@ -53,15 +53,15 @@ def shows_headline_if(path, pattern, replacement, headline):
 def rare_faults():
     """Real ones would need a damaged store, a full disk or another release."""
     silent = r'"last_contact_ms":\d+,"active":true'
-    shows_headline_if("/cluster", silent, '"last_contact_ms":5000,"active":false', "are cut off$")
+    shows_headline_if("/cluster", silent, '"last_contact_ms":5000,"active":false', "are partitioned$")
     assert "none" not in text(".member.bad"), "no lag of 0 for a member that is not heard"
-    shows_headline_if("/cluster", '"active":true', '"active":true,"map_agrees":false', "are damaged$")
+    shows_headline_if("/cluster", '"active":true', '"active":true,"map_agrees":false', "are corrupt$")
     shows_headline_if("/cluster", r'"commit":\d+', '"commit":5000', "are behind$")
     shows_headline_if("/status", '"ready":true', '"ready":false,"reason":"x"', "are not ready$")
     shows_headline_if("/status", r'"conditions":\[\]',
                       '"conditions":[{"code":"new","severity":"critical","message":"<b>cause</b>; step"}]',
                       "^[abc]: <b>cause</b>$")
-    shows(".member.bad", "needs care")
+    shows(".member.bad", "needs attention")
     shows_headline_if("/status", r"\}$",  # of two fields with one name the last counts
                       ',"ready":false,"reason":"x","conditions":'
                       '[{"code":"new","severity":"critical","stops_writes":true,"message":"no writes; step"}]}',
@@ -79,9 +79,9 @@ def election(type_line, old):
     visit(members.urls[old].replace("localhost", "127.0.0.1") + "/ui/#/raft")
     shows("#logs", "(appended.*){3}")
     shows("main", "raftd dev")
-    leading = shows("#summary", r"^(\w) leads")[1]
+    leading = shows("#summary", r"^(\w) is the leader")[1]
     type_line("kill " + old)
-    new = shows("#summary", rf"^([^{old}]) leads in term")[1]
+    new = shows("#summary", rf"^([^{old}]) is the leader in term")[1]
     if leading == old:  # else the members have had an election of their own meanwhile
         shows("#events", f"{new} has won the election of term")
     members.member = new
@@ -92,11 +92,11 @@ def election(type_line, old):
     click("Cluster")
     shows("#headline", f"^{old} is down.*would stop if one more voter failed")
     shows(".member.bad", f"^{old}.*down.*The leader has not heard from it")
-    shows("#banner", "The member that served this page does not answer")
+    shows("#banner", "The member that served this page is not responding")
     fits("down")
 
     go("#/keys?prefix=app/")
-    shows("#list", "No keys in this folder")
+    shows("#list", "No keys in this directory")
     members.put("app/after", "2")
     members.member = min(set("abc") - {old, new})
     members.get("app/after")
@@ -108,7 +108,7 @@ def minority(type_line, old, new):
     type_line("pause " + new)
     shows("#state", "No leader")
     visit(members.urls[members.member] + "/ui#/keys?key=app/after")
-    shows("#banner", "No leader.*may be out of date.*2 of 3 voters")
+    shows("#banner", "No leader.*may be stale.*2 of 3 voters")
     shows("#panel", "Revision")
     click("Cluster")
     shows("#headline", "No leader: [abc] and [abc] are down")
@@ -125,4 +125,4 @@ with browser():
         first = healthy()
         rare_faults()
         minority(prompt, first, election(prompt, first))
-    shows("#state", "This browser reaches no member")
+    shows("#state", "This browser cannot reach any member")

@@ -82,7 +82,7 @@ def rows_stand_still():
     point_at("#revisions summary")
     before = places()
     root.put("s/2", "v")
-    shows("#stream", "Held under the pointer: 1 newer revision")
+    shows("#stream", "Paused while hovering: 1 newer revision")
     assert places() == before
     point_at("h1")
     lists("s/2", "s/1")
@@ -101,7 +101,7 @@ def undo_of_a_user():
     root.put("a/2", "mended")
     go("#/history?user=web")
     lists("a/2", "a/1")
-    click("Undo this user from here on…", "#revisions details:nth-child(2)")
+    click("Undo user's changes from here…", "#revisions details:nth-child(2)")
     submit("1 key that another user has changed since")
     driver(find("dialog summary") + "/click")
     shows("dialog del", "^<b>new</b>$")

@@ -59,7 +59,7 @@ def values():
     shows("#panel .value", r'^{\n  "id": 12345678901234567890,\n  "list": \[\]\n}$')
     click("binary")
     shows("#panel .value", r"89 50 4e 47 00 ff +\.PNG\.\.")
-    open_key("v/" + "long" * 100, "This is the beginning")
+    open_key("v/" + "long" * 100, "The display is truncated")
     fits("long")
     click("Close")
     shows("#list", MARKUP)
@@ -71,7 +71,7 @@ def values():
     members.put("v/new?ttl=1h", "1")
     shows("#list", r"new\s+1\s+ttl 60 min")
     members.curl("/db/?prefix=v/json", "-X", "DELETE")
-    shows("#panel", "There is no such key")
+    shows("#panel", "Key not found")
 
 
 def editing():
@@ -85,7 +85,7 @@ def editing():
 
     click("New key")
     enter("#key", "app/colour")
-    submit("Not saved: this key exists")
+    submit("Not saved: this key already exists")
     click("Cancel")
 
     click("Edit")
@@ -119,7 +119,7 @@ def edits_keep_the_rest():
     lease = json.loads(members.curl("/v3/lease/grant", data=b'{"TTL":3600}'))["ID"]
     put = {"key": base64.b64encode(b"app/held").decode(), "lease": lease}
     members.curl("/v3/kv/put", data=json.dumps(put).encode())
-    open_key("app/held", "Lease of")
+    open_key("app/held", "Lease TTL")
     click("Edit")
     enter("#value", "still held")
     submit("")
@@ -128,7 +128,7 @@ def edits_keep_the_rest():
 
 def folder_deletion():
     go("#/keys?prefix=deep/")
-    click("Delete folder")
+    click("Delete directory")
     submit("Delete 600 keys")
     members.put("deep/late", "1")
     submit("Not deleted")
@@ -138,9 +138,9 @@ def folder_deletion():
 
 
 def writes_that_need_the_leader():
-    open_key("v/new", "Time to live")
+    open_key("v/new", "TTL")
     click("Edit")
-    submit("this needs the leader")
+    submit("this requires the leader")
     assert has(f"dialog a[href='{members.urls['a']}/ui#/keys?key=v/new']")
 
     visit(DIRECT + "#/keys?key=v/new")
@@ -156,7 +156,7 @@ def history():
     enter("#search", "deep/" + ENTER)
     shows(newest, r"601 deleted\s+deep/0/x/0 and 600 others\s+127.0.0.1.*More keys")
     click("Undo…", newest)
-    submit("601 keys will get the former value")
+    submit("601 keys will be restored")
     assert members.keys("deep/") == []
     fits("undo")
     submit("")

@@ -30,8 +30,8 @@ def rights():
     shows("#list", "^app/$")
     click("app/")
     click("colour")
-    shows("#panel", "Your right.*blue")
-    assert not {"Edit", "Delete", "New key", "Delete folder"} & set(text("button").split("\n"))
+    shows("#panel", "read-only.*blue")
+    assert not {"Edit", "Delete", "New key", "Delete directory"} & set(text("button").split("\n"))
     go("#/keys?prefix=app/own/")
     click("New key")
     enter("#key", "elsewhere")
@@ -43,16 +43,16 @@ def rights():
     go("#/history")
     shows("main", "web may not read all of these keys.*app/")
     click("Activity")
-    shows("main", "Activity needs the right admin")
+    shows("main", "^Activity.*web lacks the admin permission")
     click("Users")
-    shows("main", "Users needs the right admin")
+    shows("main", "^Users.*web lacks the admin permission")
 
 
 def untrusted_leader():
     click("Cluster")
     shows("#headline", r"^b: the certificate expires at 2\d{3}-")
-    shows("#members", r"^a\s+leader\s+healthy.*Certificate ends.*\nc\s+learner\s+unknown")
-    shows("#reach", "does not reach a and c.*may not trust")
+    shows("#members", r"^a\s+leader\s+healthy.*Certificate expires.*\nc\s+learner\s+unknown")
+    shows("#reach", "cannot reach a and c.*may not trust")
     assert not has(".member.bad")
     fits("untrusted")
 
@@ -63,7 +63,7 @@ def activity():
     click("Activity")
     members.put("lock/%3Cb%3Ebackup?ttl=1h", "<i>me</i>")
     members.put_many(f"bulk/{i}" for i in range(5000))
-    shows("[aria-label='Leases and keys that expire']", r"lock/<b>backup.* of 60 min")
+    shows("[aria-label='Leases and keys with a TTL']", r"lock/<b>backup.* of 60 min")
     shows("[aria-label='By user']", "root")
     shows("[aria-label='By client']", "127.0.0.1")
     shows("[aria-label='Slow requests']", r"root.*\d m?s")
@@ -72,9 +72,9 @@ def activity():
     fits("activity")
 
     os.kill(pid_of_c, signal.SIGTERM)
-    shows("#activity", "The figures of c are missing")
+    shows("#activity", "Statistics for c are missing")
     click("Cluster")
-    shows("#headline", "^c is down.*It does not answer b")
+    shows("#headline", "^c is down.*It is not responding to b")
 
 
 def revocation():

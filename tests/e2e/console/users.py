@@ -47,18 +47,18 @@ def etcds_users():
 
 
 def switching_on(web, ops):
-    click("Switch checks on")
+    click("Enable authentication")
     enter("#admin-token", web)
     submit("would lock you out")
     enter("#admin-token", ops)
-    click("Switch on", "dialog")
+    click("Enable", "dialog")
     shows("#user", "^ops")
-    shows("main", "Switch checks off")
+    shows("main", "Disable authentication")
     assert status_of("", "/status") == 401
 
 
 def changes(web):
-    act("Rights", "web")
+    act("Permissions", "web")
     enter("#rights", "write:app/ read:a*")
     submit("is not a wildcard")
     enter("#rights", "write:%61pp/, read:new/")
@@ -80,13 +80,13 @@ def changes(web):
     shows(TABLE, r"<img src=x>\\xe2\\x80\\xae\\x0a.*password.*role <i>r\s+read:\[a,c\).*ops.*web")
     assert not has("main img, main i")
     fits("users")
-    act("End old token", "web")
+    act("Revoke old token", "web")
     submit("")
     assert [status_of(token, "/status") for token in (web, newer)] == [401, 200]
 
     act("Remove", "web")
     submit("")
-    shows(TABLE, "No name has this text")
+    shows(TABLE, "No matching users")
     assert status_of(newer, "/status") == 401
 
 
@@ -94,15 +94,15 @@ def own_user():
     act("Remove", "ops")
     submit("would lock you out")
     click("Cancel", "dialog")
-    click("Switch checks off")
-    click("Switch off", "dialog")
-    eventually("nobody is checked", lambda: status_of("", "/status") == 200)
-    shows("main", "Nobody is checked")
+    click("Disable authentication")
+    click("Disable", "dialog")
+    eventually("authentication is disabled", lambda: status_of("", "/status") == 200)
+    shows("main", "Authentication is disabled")
 
 
 with browser():
     visit(members.urls["b"] + "/ui#/users")
-    shows("main", "Nobody is checked.*There are no users")
+    shows("main", "Authentication is disabled.*There are no users")
     fits("no-users")
     web_token, ops_token = add("web", "write:app/ read:config/"), add("ops", "admin")
     etcds_users()
