@@ -172,6 +172,7 @@ PKG_CHECK_MODULES([XXHASH], [libxxhash >= 0.8.0], [], [RAFTD_MISSING([xxhash], [
 PKG_CHECK_MODULES([CRYPTO], [libssl >= 3.0.3 libcrypto >= 3.0.3], [], [RAFTD_MISSING([libssl], [libssl-dev])])
 PKG_CHECK_MODULES([CRYPT], [libxcrypt >= 4.4], [], [RAFTD_MISSING([libcrypt], [libcrypt-dev])])
 PKG_CHECK_MODULES([NGHTTP2], [libnghttp2 >= 1.52], [], [RAFTD_MISSING([nghttp2], [libnghttp2-dev])])
+PKG_CHECK_MODULES([YAML], [yaml-0.1], [], [RAFTD_MISSING([libyaml], [libyaml-dev])])
 PKG_CHECK_MODULES([JANSSON], [jansson >= 2.11], [], [RAFTD_MISSING([jansson], [libjansson-dev])])
 PKG_CHECK_MODULES([CURL], [libcurl >= 7.84], [], [RAFTD_MISSING([libcurl (for raftctl)], [libcurl4-openssl-dev])])
 PKG_CHECK_MODULES([CHECK], [check >= 0.15], [], [RAFTD_MISSING([check (for its tests)], [check])])

@@ -21,7 +21,7 @@ store:  base/* raft/raft.h wire/*
 server/state:   base/* raft/raft.h wire/* net/secret.h store/kv/kv_store.h store/kv/auth_mirror.h server/service/service.h server/service/condition.h
 server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/kv_history.h store/disk/dump_file.h store/disk/file.h store/backup_folder.h server/task.h server/event.h server/state/*
 server/service: base/* raft/raft.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/kv_history.h store/kv/kv_catch_up.h store/kv/kv_pages.h store/kv/kv_range.h store/disk/dump_file.h store/backup_folder.h store/datadir.h server/node.h server/event.h server/state/* server/join/join.h
-server/join:    base/* raft/raft.h wire/* net/* store/datadir.h server/node.h server/task.h server/state/shared.h server/service/service.h server/service/service_json.h
+server/join:    base/* raft/raft.h wire/* net/* store/datadir.h server/node.h server/task.h server/state/shared.h server/service/service.h server/service/service_auth.h server/service/service_json.h
 server: base/* raft/raft.h raft/input.h wire/* net/* store/disk/ballast.h store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/disk/dump_file.h store/datadir.h server/state/* server/tasks/recorder.h server/service/service.h server/join/*
 front:  base/* net/certificate.h net/http_head.h net/socket.h net/tls.h
 auth:   base/* wire/* net/certificate.h front/loop.h front/pool.h
@@ -39,6 +39,7 @@ civetweb.h: src/front/workers.c
 nghttp2/nghttp2.h: src/front/http2.c
 jansson.h:  src/ctl/* src/api_common/answer.h src/api/* src/etcd/* src/cmd/main.c src/server/join/join.c src/server/service/service_json.h
 curl/curl.h: src/ctl/*
+yaml.h:     src/cmd/as_etcd/config_file.c
 lmdb.h:     src/store/*
 xxhash.h:   src/base/checksum.c
 openssl/evp.h: src/etcd/admin/maintenance.c src/net/secret.c src/store/import/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/auth/accounts.c src/auth/credentials.c src/ctl/init/init_authority.c src/wire/content.c src/base/chain.c
@@ -101,7 +102,7 @@ matches() {
 # layers.
 find_layer() {
     case $1 in
-    wire/* | store/* | api/* | etcd/* | ctl/*) folder=${1%%/*} ;;
+    wire/* | store/* | api/* | etcd/* | cmd/* | ctl/*) folder=${1%%/*} ;;
     *) folder=${1%/*} ;;
     esac
 }
@@ -147,7 +148,7 @@ check_outside() { # file line layer header
 # a function of libc, which any layer may call.
 list_definitions() {
     local file layer
-    for file in "$top_builddir"/lib{raft,base,wire,net,store,server,front,auth,api_common,api,etcd}.a "$top_builddir"/src/cmd/raftd-*.o; do
+    for file in "$top_builddir"/lib{raft,base,wire,net,store,server,front,auth,api_common,api,etcd}.a "$top_builddir"/src/cmd/{,*/}raftd-*.o; do
         layer=$(basename "$file" .a)
         [[ $layer == lib* ]] || layer=libcmd
         "${NM:-nm}" -P --defined-only --extern-only "$file" |

@@ -55,7 +55,7 @@ awk '
     # The lower-case words of a line without its literals, each followed by one space.
     function prose(line) {
         if (FILENAME ~ /[.][178]$/ && line ~ /^[.]/) {
-            gsub(/ Ta /, "\t", line)
+            gsub(/ Ta /, "\t ", line)
             gsub(/[. ](Cm|Dv|Ev|Fl|Ic|Li|Pa|Ql|Va) [^\t]*/, " _ ", line)
         }
         gsub(/`[^`]*`/, "_", line)

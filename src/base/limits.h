@@ -17,6 +17,8 @@
 #define ADDRESS_MAX 270
 /* Bytes of a list of addresses for the largest cluster, with the NUL. */
 #define OPTIONS_JOIN_MAX (16 * (ADDRESS_MAX + 16))
+/* Client and metrics URLs of a server that is started as etcd; more are a usage error. */
+#define OPTIONS_ENDPOINTS_MAX 16
 
 _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT <= OPTIONS_VALUE_SIZE_MAX, "the default is a valid -max-value-size");
 

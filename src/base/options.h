@@ -8,6 +8,20 @@
 #include "base/profile.h"
 #include "base/text.h"
 
+/* An address to listen on. The host "" means every address. */
+struct endpoint {
+    struct address address;
+    bool is_metrics; /* it serves only metrics and health checks */
+};
+
+/* Restrictions on the TLS connections of clients. */
+struct tls_policy {
+    const char *cipher_suites; /* IANA names, comma-separated; NULL: the defaults of libssl */
+    bool needs_tls13;
+    bool needs_certificate;   /* without a valid client certificate the handshake fails */
+    bool ignores_common_name; /* with needs_certificate: a certificate identifies no user */
+};
+
 struct options {
     enum profile profile;
     uint64_t port, peer_port;
@@ -39,6 +53,7 @@ struct options {
     bool ignore_backup_auth;
     uint64_t threads, idle_timeout_ms;
     uint64_t slow_request_ms; /* 0: none is logged */
+    uint64_t progress_notify_ms;
     bool verbose, debug, trace;
     const char *log_format_name;
     const char *env_file; /* NULL: none */
@@ -52,6 +67,15 @@ struct options {
     /* shaj13 */
     const char *raft_address, *api_address;
     char unknown_variables[400]; /* ignored variables that begin with RAFTD_ */
+    /* Only cmd/as_etcd sets these. `cluster` and `join` then list peer addresses. */
+    bool as_etcd;
+    bool expects_data;                /* --initial-cluster was ignored, so no cluster may be bootstrapped */
+    bool closes_peer_port;            /* no other member is accepted */
+    const struct endpoint *endpoints; /* listened on instead of `port` */
+    unsigned endpoint_count;
+    const struct address *peer_address; /* advertised instead of `host` and `peer_port` */
+    const char *peer_url;               /* the same, as it was given */
+    struct tls_policy tls_policy;
     /* These follow from the others. */
     char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* the addresses that others use */
     const char *listen;                          /* `bind`, or its default */

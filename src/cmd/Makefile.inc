@@ -2,11 +2,21 @@ bin_PROGRAMS += raftd
 raftd_SOURCES = \
 	src/cmd/apis.c \
 	src/cmd/apis.h \
+	src/cmd/as_etcd/as_etcd.c \
+	src/cmd/as_etcd/as_etcd.h \
+	src/cmd/as_etcd/config_file.c \
+	src/cmd/as_etcd/flags.c \
+	src/cmd/as_etcd/flags.h \
+	src/cmd/as_etcd/flags_table.c \
+	src/cmd/as_etcd/translate.c \
+	src/cmd/as_etcd/urls.c \
 	src/cmd/dev.c \
 	src/cmd/env_file.c \
 	src/cmd/env_file.h \
 	src/cmd/etcd_file.c \
 	src/cmd/etcd_file.h \
+	src/cmd/etcd_takeover.c \
+	src/cmd/etcd_takeover.h \
 	src/cmd/file_watch.c \
 	src/cmd/file_watch.h \
 	src/cmd/limits.h \
@@ -35,7 +45,8 @@ raftd_SOURCES = \
 	src/cmd/tls_facts.c \
 	src/cmd/tls_facts.h \
 	src/cmd/verify.c
-raftd_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
+raftd_CFLAGS = $(AM_CFLAGS) $(YAML_CFLAGS) $(RAFTD_SRC_CFLAGS)
 api_layers = libetcd.a libapi.a libapi_common.a libauth.a libfront.a
 raftd_LDADD = $(api_layers) libserver.a libstore.a libnet.a libwire.a libraft.a libbase.a \
-	$(CIVETWEB_LIBS) $(NGHTTP2_LIBS) $(CRYPT_LIBS) $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
+	$(CIVETWEB_LIBS) $(NGHTTP2_LIBS) $(CRYPT_LIBS) $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS) \
+	$(YAML_LIBS)

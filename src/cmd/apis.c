@@ -5,16 +5,10 @@
 #include "base/check.h"
 #include "etcd/etcd.h"
 
-static int listen_for_clients(struct apis *a, const struct apis_options *o, struct why *why)
+static int listen_for_clients(struct apis *a, const struct apis_options *o, const char *bind, struct listener listener,
+                              struct why *why)
 {
-    static const char *const port_options[] = {
-        [PROFILE_RAFTD] = "-port",
-        [PROFILE_RAFTEXAMPLE] = "--port",
-        [PROFILE_SHAJ13] = "-api",
-        [PROFILE_BALSA] = "-http-server-port",
-    };
     const struct http_binding plain = {&api_protocol, &a->client_port};
-    struct listener listener = {.port = o->port, .option = port_options[o->profile]};
 
     a->client_port = api_client_port(a->context, o->profile);
     if (o->profile == PROFILE_RAFTD) {
@@ -24,7 +18,7 @@ static int listen_for_clients(struct apis *a, const struct apis_options *o, stru
     } else {
         listener.http1[0] = plain;
     }
-    return http_listen(a->http, o->bind, &listener, why);
+    return http_listen(a->http, bind, &listener, why);
 }
 
 static int listen_for_administrators(struct apis *a, const struct apis_options *o, struct why *why)
@@ -36,14 +30,39 @@ static int listen_for_administrators(struct apis *a, const struct apis_options *
     return http_listen(a->http, o->admin_bind, &listener, why);
 }
 
-static int listen_for_monitors(struct apis *a, const struct apis_options *o, struct why *why)
+static int listen_for_monitors(struct apis *a, const struct address *at, const char *option, struct why *why)
 {
-    struct listener listener = {.port = o->metrics.port, .option = "-metrics", .is_plain = true};
+    struct listener listener = {.port = at->port, .option = option, .is_plain = !at->tls};
 
     a->metrics_port = api_metrics_port(a->context);
     listener.http1[0] = (struct http_binding){&etcd_health_protocol, a->etcd};
     listener.http1[1] = (struct http_binding){&api_protocol, &a->metrics_port};
-    return http_listen(a->http, o->metrics.host, &listener, why);
+    return http_listen(a->http, at->host, &listener, why);
+}
+
+static int listen_at_endpoints(struct apis *a, const struct apis_options *o, struct why *why)
+{
+    static const char *const port_options[] = {
+        [PROFILE_RAFTD] = "-port",
+        [PROFILE_RAFTEXAMPLE] = "--port",
+        [PROFILE_SHAJ13] = "-api",
+        [PROFILE_BALSA] = "-http-server-port",
+    };
+    struct listener listener = {.port = o->port, .option = port_options[o->profile]};
+    int err = 0;
+
+    if (o->endpoint_count == 0)
+        return listen_for_clients(a, o, o->bind, listener, why);
+    for (unsigned i = 0; i < o->endpoint_count && err == 0; i++) {
+        const struct address *at = &o->endpoints[i].address;
+
+        listener = (struct listener){.port = at->port, .option = "--listen-client-urls", .is_plain = !at->tls};
+        if (o->endpoints[i].is_metrics)
+            err = listen_for_monitors(a, at, "--listen-metrics-urls", why);
+        else
+            err = listen_for_clients(a, o, at->host, listener, why);
+    }
+    return err;
 }
 
 int apis_start(const struct apis_options *o, struct node *node, struct apis **out, struct why *why)
@@ -61,11 +80,11 @@ int apis_start(const struct apis_options *o, struct node *node, struct apis **ou
     a->context = api_context_new(&o->api, node, o->users, a->http);
     a->etcd = etcd_new(a->context);
     a->replier = activity_replier_new(a->context);
-    err = listen_for_clients(a, o, why);
+    err = listen_at_endpoints(a, o, why);
     if (err == 0 && o->admin_port != 0)
         err = listen_for_administrators(a, o, why);
     if (err == 0 && o->metrics.port != 0)
-        err = listen_for_monitors(a, o, why);
+        err = listen_for_monitors(a, &o->metrics, "-metrics", why);
     if (err == 0)
         err = http_start(a->http, why);
     if (err != 0) {

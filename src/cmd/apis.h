@@ -9,6 +9,7 @@
 #include "api_common/context.h"
 #include "base/address.h"
 #include "base/err.h"
+#include "base/options.h"
 #include "base/profile.h"
 #include "front/http.h"
 #include "net/tls.h"
@@ -17,6 +18,8 @@
 struct apis_options {
     const char *bind; /* "": every address */
     uint16_t port;
+    const struct endpoint *endpoints; /* if there are any, they replace `bind` and `port` */
+    unsigned endpoint_count;
     enum profile profile; /* of that port; only raftd's own has etcd's API */
     const char *admin_bind;
     uint16_t admin_port;    /* with the administrative routes alone; 0: none */

@@ -138,4 +138,9 @@ _Static_assert(SORTER_PAIR_MAX < ETCD_FILE_SORT_BYTES, "the memory for sorting h
 
 _Static_assert(START_LEAD_MS < DEV_LISTEN_LOOKS_MAX * DEV_LISTEN_LOOK_MS, "the first member has time to elect itself");
 
+/* ---- started as etcd ---- */
+
+#define ETCD_ELECTION_MS    1000 /* the default of etcd's --election-timeout */
+#define ETCD_FLAG_NAME_SIZE 80   /* bytes for the name of a flag; a longer name is unknown */
+
 #endif

@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/logger.h"
+#include "cmd/as_etcd/as_etcd.h"
 #include "cmd/env_file.h"
 #include "cmd/limits.h"
 #include "cmd/options.h"
@@ -111,17 +112,62 @@ static int end_with(int status, const char *why)
     return status;
 }
 
+/* `etcd` is NULL unless the program is started as etcd. Returns the exit status. */
+static int run(struct options *o, const struct as_etcd *etcd)
+{
+    struct why why = {""};
+    bool succeeded = false;
+
+    if (start_check_backup_dir(o, &why) != 0)
+        return end_with(SUBCOMMAND_USAGE, why.text);
+    prepare_process(o);
+    logger_configure(o->log_level, o->log_format, o->name);
+    if (!o->check && logger_start() != 0)
+        return end_with(EXIT_FAILURE, "no thread can be started: see ulimit -u");
+    announce(o);
+    succeeded = etcd == NULL || as_etcd_prepare(etcd, o, &why) == 0;
+    if (o->check)
+        return start_check(o);
+    start_check_backups(o);
+    if (succeeded)
+        succeeded = run_server(o, &why);
+    logger_stop();
+    if (!succeeded && why.text[0] != '\0')
+        return end_with(EXIT_FAILURE, why.text);
+    return succeeded ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+static int run_as_etcd(char *const *words, struct options *o)
+{
+    struct as_etcd *etcd = as_etcd_new();
+    struct why why = {""};
+    int status = EXIT_SUCCESS;
+
+    if (as_etcd_parse(etcd, words, o, &why) != 0)
+        status = end_with(SUBCOMMAND_USAGE, why.text);
+    else if (o->help)
+        as_etcd_print_help();
+    else if (o->version)
+        as_etcd_print_version();
+    else
+        status = run(o, etcd);
+    as_etcd_free(etcd);
+    return status;
+}
+
 int main(int argc, char **argv)
 {
     struct options options;
     struct why why = {""};
-    bool succeeded = false;
 
     occupy_standard_descriptors();
     /* A write beyond the limit then returns an error, which the stores treat as a full disk. */
     signal(SIGXFSZ, SIG_IGN);
     if (library_check(&why) != 0)
         return end_with(EXIT_FAILURE, why.text);
+    char *const *etcd_words = as_etcd_arguments(argc, argv);
+    if (etcd_words != NULL)
+        return run_as_etcd(etcd_words, &options);
     /* "dev" is a likely name of a directory: it is the command unless it is a DATADIR. */
     if (argc > 1 && strcmp(argv[1], "dev") == 0 && access("dev/raftd", F_OK) != 0)
         return dev_main(argc - 1, argv + 1);
@@ -143,19 +189,5 @@ int main(int argc, char **argv)
         printf("raftd %s\nMIT licence\n", PACKAGE_VERSION);
         return EXIT_SUCCESS;
     }
-    if (start_check_backup_dir(&options, &why) != 0)
-        return end_with(SUBCOMMAND_USAGE, why.text);
-    prepare_process(&options);
-    logger_configure(options.log_level, options.log_format, options.name);
-    if (!options.check && logger_start() != 0)
-        return end_with(EXIT_FAILURE, "no thread can be started: see ulimit -u");
-    announce(&options);
-    if (options.check)
-        return start_check(&options);
-    start_check_backups(&options);
-    succeeded = run_server(&options, &why);
-    logger_stop();
-    if (!succeeded && why.text[0] != '\0')
-        return end_with(EXIT_FAILURE, why.text);
-    return succeeded ? EXIT_SUCCESS : EXIT_FAILURE;
+    return run(&options, NULL);
 }

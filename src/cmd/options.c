@@ -5,9 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
 #include "cmd/options_table.h"
@@ -86,7 +88,7 @@ static int set_number(const struct option *o, uint64_t *out, const char *from, c
     return 0;
 }
 
-static int set_flag(bool *out, const char *from, const char *value, struct why *why)
+int options_parse_boolean(bool *out, const char *from, const char *value, struct why *why)
 {
     static const struct {
         const char *no, *yes;
@@ -109,13 +111,30 @@ static int set(const struct option *o, struct options *out, const char *from, co
     void *field = (char *)out + o->offset;
 
     if (o->kind == KIND_FLAG)
-        return set_flag(field, from, value != NULL ? value : "true", why);
+        return options_parse_boolean(field, from, value != NULL ? value : "true", why);
     if (value == NULL || (o->kind == KIND_TEXT && is_blank(value)))
         return why_set(why, ERR_INVALID, "%s requires a value: %s", from, o->argument);
     if (o->kind != KIND_TEXT)
         return set_number(o, field, from, value, why);
     *(const char **)field = value;
     return 0;
+}
+
+int options_set(struct options *out, const char *name, const char *from, const char *value, struct why *why)
+{
+    const struct option *o = find(out->profile, view_of_text(name));
+
+    CHECK(o != NULL);
+    return set(o, out, from, value, why);
+}
+
+void options_set_nearest(struct options *out, const char *name, uint64_t value)
+{
+    const struct option *o = find(out->profile, view_of_text(name));
+
+    CHECK(o != NULL);
+    void *field = (char *)out + o->offset;
+    *(uint64_t *)field = MIN(MAX(value, o->min), o->max);
 }
 
 static void set_defaults(enum profile profile, struct options *out)
@@ -388,6 +407,15 @@ static int read_environment(struct words line, struct options *out, struct why *
         out->datadir = value_of(DATADIR_VARIABLE);
     note_unknown_variables(out);
     return 0;
+}
+
+int options_from_environment(struct options *out, struct why *why)
+{
+    struct why used = {""};
+    char *no_words[] = {NULL};
+
+    set_defaults(PROFILE_RAFTD, out);
+    return read_environment((struct words){.next = no_words, .end = no_words}, out, &used, why);
 }
 
 /* ---- the profile ---- */

@@ -15,4 +15,18 @@ int options_parse(int argc, char **argv, struct options *out, struct why *why);
 int options_complete(struct options *o, struct why *why);
 void options_help(const struct options *o); /* prints the help of o->profile to stdout */
 
+/* ---- for options that are translated from etcd's flags ---- */
+
+#define OPTIONS_CLOSED_PEER_PORT                                                                                       \
+    "peer TLS is not supported, so a secured cluster of several members needs http peer URLs, no --peer-* TLS "        \
+    "flags, and RAFTD_SECRET=FILE, which authenticates and encrypts peer connections"
+
+/* Sets the defaults and reads the RAFTD_* variables, but does not call options_complete. */
+int options_from_environment(struct options *out, struct why *why);
+/* The option `name` must exist. Error messages call it `from`. */
+int options_set(struct options *out, const char *name, const char *from, const char *value, struct why *why);
+/* Sets a numeric option to the nearest value that it allows. */
+void options_set_nearest(struct options *out, const char *name, uint64_t value);
+int options_parse_boolean(bool *out, const char *from, const char *value, struct why *why);
+
 #endif

@@ -32,13 +32,15 @@ static const char *const host_options[PROFILES] = {
 /* A member on another machine that is given a loopback address would connect to itself. */
 static int check_host(const struct options *o, const char *option, const struct address *target, struct why *why)
 {
-    if (!address_is_loopback(o->host) || address_is_loopback(target->host))
+    const char *host = o->as_etcd ? o->peer_address->host : o->host;
+
+    if (!address_is_loopback(host) || address_is_loopback(target->host))
         return 0;
     return why_set(
         why, ERR_INVALID,
         "%s is an address that only this machine can reach, but %s names %s: set %s to the name or address by "
         "which the others reach this server",
-        o->host, option, target->host, host_options[o->profile]);
+        host, option, target->host, o->as_etcd ? "--initial-advertise-peer-urls" : host_options[o->profile]);
 }
 
 /* Commas, blanks or both separate the addresses of a list, and a comma may end it. */
@@ -130,7 +132,10 @@ static int take_list(struct options *o, struct why *why)
     struct address a = {.port = 0};
     const char *at = o->cluster;
 
-    own_address(o, o->port, ours);
+    if (o->as_etcd)
+        address_format(o->peer_address, ours, sizeof ours);
+    else
+        own_address(o, o->port, ours);
     while (has_address(at)) {
         if (take_address(&at, "-cluster", CLIENT_PORT, &a, why) != 0)
             return ERR_INVALID;
@@ -188,7 +193,7 @@ static int check_admission(const struct options *o, struct why *why)
     if (o->tls_client_ca != NULL && o->tls_cert == NULL)
         return why_set(why, ERR_INVALID,
                        "-tls-client-ca needs -tls-cert: clients can present certificates only over TLS");
-    if (o->secret != NULL || (o->users == NULL && o->tls_client_ca == NULL))
+    if (o->secret != NULL || o->closes_peer_port || (o->users == NULL && o->tls_client_ca == NULL))
         return 0;
     if (!address_is_loopback(o->listen))
         return why_set(why, ERR_INVALID, "%s needs -secret: without it any machine can act as a member", option);
@@ -426,7 +431,10 @@ int options_complete(struct options *o, struct why *why)
     o->log_level = level_of(o);
     o->log_format = strcmp(o->log_format_name, "json") == 0 ? LOG_FORMAT_JSON : LOG_FORMAT_TEXT;
     own_address(o, o->port, o->client);
-    own_address(o, o->peer_port, o->peer);
+    if (o->as_etcd)
+        address_format(o->peer_address, o->peer, sizeof o->peer);
+    else
+        own_address(o, o->peer_port, o->peer);
     if (o->metrics != NULL && take_metrics(o, why) != 0)
         return ERR_INVALID;
     if (take_backups(o, why) != 0)

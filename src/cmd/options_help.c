@@ -11,6 +11,7 @@ static const char *const abouts[PROFILES] = {
                        "with a new DATADIR\n"
                        "and no -join, raftd bootstraps a single-member cluster.\n\n"
                        "raftd dev -help       try three members in one terminal\n"
+                       "raftd etcd -help      start with etcd's flags or configuration file\n"
                        "raftd restore -help   create a new cluster from a backup\n"
                        "raftd verify -help    check a backup, or the DATADIR of a stopped server\n"
                        "raftd replay -help    replay and check a member's recording\n"

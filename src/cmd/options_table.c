@@ -1,5 +1,6 @@
 #include "cmd/options_table.h"
 
+#include "api_common/limits.h"
 #include "base/address.h"
 #include "cmd/limits.h"
 #include "cmd/options.h"
@@ -120,6 +121,8 @@ static const struct option options[] = {
      .text = "maximum number of concurrent blocking requests"},
     {ALL, KIND_TIME, "idle-timeout", AT(idle_timeout_ms), "MS", 1000, 86400000, HTTP_KEEP_ALIVE_MS,
      .text = "close client connections that are idle for this long"},
+    {RAFTD, KIND_TIME, "progress-notify", AT(progress_notify_ms), "MS", 100, 86400000, API_WATCH_PROGRESS_MS,
+     .text = "interval of progress notifications for idle etcd watches"},
     {ALL, KIND_TIME, "slow-request", AT(slow_request_ms), "MS", 0, 86400000, 100,
      .text = "log requests that take at least this long, with a latency breakdown; 0 disables"},
     {ALL, KIND_FLAG, "v", AT(verbose), .text = "same as -debug"},

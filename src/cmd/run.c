@@ -3,6 +3,7 @@
 #include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <time.h>
@@ -43,6 +44,7 @@ struct run {
     struct file_watch secret_file, tls_files, users_file;
     struct users *users;
     struct why users_refusal; /* it outlasts a node, as the users do; "": there is none */
+    bool has_reported_ready;
     bool has_reported_admission;
     bool had_users; /* when it did */
     bool has_reported_administrators;
@@ -123,6 +125,9 @@ static int bootstrap(struct run *r, struct why *why)
     bool taken = false;
     int err = 0;
 
+    if (o->expects_data)
+        return why_set(why, ERR_INVALID,
+                       "the data directory is incomplete: restore a backup to %s, or empty --data-dir", o->datadir);
     if (o->joins && r->join.targets == NULL)
         return why_set(why, ERR_INVALID, "--join needs --cluster, too, with the URLs of the existing members");
     if (r->join.bootstraps && r->join.forming == NULL) {
@@ -151,7 +156,8 @@ struct tls_read {
 static int read_tls(struct run *r, struct tls_read *out, struct why *why)
 {
     const struct options *o = r->options;
-    const struct tls_files for_clients = {.certificate = o->tls_cert, .key = o->tls_key, .client_ca = o->tls_client_ca};
+    const struct tls_files for_clients = {
+        .certificate = o->tls_cert, .key = o->tls_key, .client_ca = o->tls_client_ca, .policy = o->tls_policy};
     struct tls_context *trust = NULL, *server = NULL;
     int err = 0;
 
@@ -295,12 +301,32 @@ static void follow_backup_auth(struct run *r)
         log_warn("%s", message);
 }
 
+static bool is_local_only(const struct options *o)
+{
+    if (o->as_etcd)
+        return address_is_loopback(o->client_bind);
+    return o->bind == NULL && o->client_bind == NULL && address_is_loopback(o->host);
+}
+
+/* A member that has peers could never reach a quorum with a closed peer port. */
+static int check_is_alone(struct run *r, struct why *why)
+{
+    struct service_cluster *cluster = xmalloc(sizeof *cluster);
+
+    service_cluster(r->node, cluster);
+    const unsigned count = cluster->count;
+    free(cluster);
+    return count > 1 ? why_set(why, ERR_INVALID, OPTIONS_CLOSED_PEER_PORT) : 0;
+}
+
 static int serve_clients(struct run *r, struct why *why)
 {
     const struct options *o = r->options;
     struct apis_options apis = {
         .bind = client_bind_of(o),
         .port = (uint16_t)o->port,
+        .endpoints = o->endpoints,
+        .endpoint_count = o->endpoint_count,
         .profile = o->profile,
         .admin_bind = o->listen,
         .admin_port = (uint16_t)o->admin_port,
@@ -311,7 +337,9 @@ static int serve_clients(struct run *r, struct why *why)
         .users = r->users,
         .api.max_value_size = o->max_value_size,
         .api.max_txn_ops = (unsigned)o->max_txn_ops,
-        .api.local_only = o->bind == NULL && o->client_bind == NULL && address_is_loopback(o->host),
+        .api.local_only = is_local_only(o),
+        .api.peer_url = o->peer_url,
+        .api.progress_notify_ms = (unsigned)o->progress_notify_ms,
         .api.watch_progress_ms = API_WATCH_PROGRESS_MS,
         .api.slow_request_ms = o->slow_request_ms,
     };
@@ -348,6 +376,8 @@ static int open_member(struct run *r, struct why *why)
         err = bootstrap(r, why);
     if (err == 0)
         err = node_open(o, r->datadir, &r->join.secret, &r->node, why);
+    if (err == 0 && o->closes_peer_port)
+        err = check_is_alone(r, why);
     if (err != 0)
         return err;
     mallopt(M_MMAP_THRESHOLD, MMAP_OPEN_BYTES);
@@ -505,6 +535,18 @@ static void report_state(struct run *r)
     sd_notify_send("STATUS=%s", state);
 }
 
+/* Scripts that start etcd wait for this line. */
+static void report_ready(struct run *r)
+{
+    struct why reason;
+
+    if (!r->options->as_etcd || r->has_reported_ready)
+        return;
+    r->has_reported_ready = service_ready(r->node, reason.text, sizeof reason.text);
+    if (r->has_reported_ready)
+        log_info("ready to serve client requests");
+}
+
 static void report_memory(struct run *r)
 {
     const char *message =
@@ -527,6 +569,7 @@ static enum node_news wait_for_end(struct run *r, struct why *why)
         int signal = sigtimedwait(&signals, NULL, &(struct timespec){.tv_nsec = FILES_LOOK_MS * 1000000L});
 
         report_state(r);
+        report_ready(r);
         report_admission(r);
         follow_backup_auth(r);
         report_administrators(r);
@@ -700,6 +743,8 @@ bool run_server(struct options *o, struct why *why)
     /* First, since the error of some file would not tell how many descriptors are needed. */
     if (http_clients_max((unsigned)o->threads, &(unsigned){0}, why) != 0)
         return false;
+    if (o->closes_peer_port)
+        secret_make_random(&r.join.secret);
     r.users = users_new();
     if (o->tls_client_ca != NULL)
         users_take_certificates(r.users, o->users_hash);

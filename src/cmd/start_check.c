@@ -209,7 +209,7 @@ void start_check_admission(struct users *users, const struct options *o)
     for (size_t i = 0; i < sizeof of_etcd / sizeof of_etcd[0]; i++) {
         const char *value = getenv(of_etcd[i]);
 
-        if (value != NULL && value[0] != '\0' && strcmp(value, "false") != 0)
+        if (!o->as_etcd && value != NULL && value[0] != '\0' && strcmp(value, "false") != 0)
             log_warn("a variable of etcd is ignored, so no client is kept out: variable=%s to-do=\"set "
                      "RAFTD_TLS_CLIENT_CA to the CA file\"",
                      of_etcd[i]);
@@ -289,7 +289,8 @@ void start_check_backups(const struct options *o)
 
 static void check_tls(const struct options *o, struct verify *v)
 {
-    const struct tls_files for_clients = {.certificate = o->tls_cert, .key = o->tls_key, .client_ca = o->tls_client_ca};
+    const struct tls_files for_clients = {
+        .certificate = o->tls_cert, .key = o->tls_key, .client_ca = o->tls_client_ca, .policy = o->tls_policy};
     struct tls_context *trust = NULL, *tls = NULL;
     struct why why = {""};
 
@@ -317,6 +318,8 @@ static void print_plan(const struct options *o, const struct identity *i)
 {
     if (i != NULL && i->joined != 0 && !i->removed)
         printf("%s: a start goes on as member %s of cluster %" PRIu64 "\n", o->datadir, i->name, i->cluster);
+    else if (o->expects_data)
+        printf("%s: a start tries to import etcd's data, which this check does not read\n", o->datadir);
     else if (o->cluster != NULL && o->cluster_size > 1)
         printf("%s: a start forms the cluster %s, or joins it\n", o->datadir, o->cluster);
     else if (o->join != NULL)
@@ -365,7 +368,10 @@ int start_check(const struct options *o)
     else
         verify_fault(&v, "%s", why.text);
     if (err != ERR_LOCKED) { /* else the running server uses the ports */
-        check_port(o->client_bind != NULL ? o->client_bind : o->listen, o->port, &v);
+        for (unsigned i = 0; i < o->endpoint_count; i++)
+            check_port(o->endpoints[i].address.host, o->endpoints[i].address.port, &v);
+        if (o->endpoint_count == 0)
+            check_port(o->client_bind != NULL ? o->client_bind : o->listen, o->port, &v);
         check_port(o->listen, o->peer_port, &v);
         check_port(o->listen, o->admin_port, &v);
         check_port(o->metrics_address.host, o->metrics_address.port, &v);

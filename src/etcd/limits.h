@@ -182,4 +182,7 @@ _Static_assert(1000 * LEASE_TTL_MIN_S >= RECORD_TTL_MIN_MS, "a lease has a valid
 _Static_assert(FORWARD_DEADLINE_MS < INTERNAL_REQUEST_PATIENCE_MS, "an internal request that times out is tried again");
 _Static_assert(INTERNAL_REQUEST_PATIENCE_MS <= LOCK_WITHDRAWAL_PATIENCE_MS, "a withdrawal adds to the usual patience");
 
+/* The etcd release that raftd reports. Clients choose their calls by it. */
+#define ETCD_VERSION "3.5.30"
+
 #endif

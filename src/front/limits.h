@@ -2,6 +2,8 @@
 #ifndef FRONT_LIMITS_H
 #define FRONT_LIMITS_H
 
+#include "base/limits.h"
+
 #include "net/limits.h"
 
 /* ---- timeouts: the values of struct http_limits, which http.h documents ---- */
@@ -25,8 +27,8 @@ _Static_assert(HTTP_TICK_MS < HTTP_LINGER_MS && HTTP_TICK_MS < HTTP_PRESSED_MS, 
 
 /* ---- connections and descriptors ---- */
 
-#define HTTP_LISTENERS_MAX 3 /* listeners: -port, -admin and -metrics */
-#define HTTP_PROTOCOLS_MAX 2 /* protocols over HTTP/1.1 on one port */
+#define HTTP_LISTENERS_MAX (OPTIONS_ENDPOINTS_MAX + 2) /* with -admin and -metrics */
+#define HTTP_PROTOCOLS_MAX 2                           /* protocols over HTTP/1.1 on one port */
 
 /* Descriptors withheld from clients, for the stores, the links between members and other uses. */
 #define HTTP_OTHER_FILES 112

@@ -66,4 +66,7 @@ _Static_assert(1 + RAFT_APPEND_MAX <= LINK_PARTS_MAX, "an append has a part for 
 /* Redirects that one call follows. */
 #define HTTP_REDIRECTS_MAX 5
 
+/* Bytes for the name of a cipher suite; a longer name is unknown. */
+#define TLS_SUITE_NAME_SIZE 80
+
 #endif

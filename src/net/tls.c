@@ -14,6 +14,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/pem.h"
+#include "base/text.h"
 #include "net/limits.h"
 #include "net/socket.h"
 #include "net/validity.h"
@@ -109,6 +110,29 @@ static int judge_client(X509_STORE_CTX *chain, void *arg)
     return 1;
 }
 
+static struct certificate *certificate_of(X509_STORE_CTX *chain)
+{
+    const SSL *ssl = X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx());
+    const struct tls *t = SSL_get_app_data(ssl);
+
+    return t->certificate;
+}
+
+/* Like judge_client, but a rejected certificate ends the handshake. */
+static int require_valid_client(X509_STORE_CTX *chain, void *arg)
+{
+    (void)judge_client(chain, arg);
+    return certificate_of(chain)->fault == NULL;
+}
+
+static int require_anonymous_client(X509_STORE_CTX *chain, void *arg)
+{
+    const int is_valid = require_valid_client(chain, arg);
+
+    certificate_of(chain)->name[0] = '\0';
+    return is_valid;
+}
+
 static bool has_revocation_list(const SSL_CTX *ssl)
 {
     const STACK_OF(X509_OBJECT) *all = X509_STORE_get0_objects(SSL_CTX_get_cert_store(ssl));
@@ -153,10 +177,44 @@ static int load_authorities(SSL_CTX *ssl, const struct tls_files *f, struct why 
     return 0;
 }
 
+/* Restricts TLS 1.2 to those of the suites that libssl has. As in Go, TLS 1.3 is not affected, and
+ * the ChaCha20 suites may omit the name of their hash. */
+static int restrict_ciphers(SSL_CTX *ssl, const char *suites, struct why *why)
+{
+    struct bytes list = {.limit = BYTES_NO_LIMIT};
+
+    for (struct view rest = view_of_text(suites); rest.size > 0;) {
+        const struct view word = text_word(&rest, ", \t\r\n");
+        const bool lacks_hash = memmem(word.data, word.size, "_SHA", strlen("_SHA")) == NULL;
+        char name[TLS_SUITE_NAME_SIZE];
+
+        snprintf(name, sizeof name, "%.*s%s", (int)word.size, (const char *)word.data, lacks_hash ? "_SHA256" : "");
+        if (strstr(name, "_WITH_") != NULL && strcmp(OPENSSL_cipher_name(name), "(NONE)") != 0)
+            bytes_printf(&list, "%s:", OPENSSL_cipher_name(name));
+    }
+    bytes_append_char(&list, '\0');
+    const bool is_set = list.size > 1 && SSL_CTX_set_cipher_list(ssl, (const char *)list.data) == 1;
+    bytes_clear(&list);
+    if (!is_set)
+        return why_set(why, ERR_INVALID,
+                       "--cipher-suites names no supported TLS 1.2 suite: correct it, or set --tls-min-version=TLS1.3");
+    return 0;
+}
+
+static int apply_policy(SSL_CTX *ssl, const struct tls_policy *p, struct why *why)
+{
+    if (p->needs_certificate) {
+        SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+        SSL_CTX_set_cert_verify_callback(ssl, p->ignores_common_name ? require_anonymous_client : require_valid_client,
+                                         NULL);
+    }
+    return p->cipher_suites != NULL && !p->needs_tls13 ? restrict_ciphers(ssl, p->cipher_suites, why) : 0;
+}
+
 int tls_context_new(const struct tls_files *f, struct tls_context **out, struct why *why)
 {
     static char no_password[] = ""; /* OpenSSL would ask at the terminal */
-    SSL_CTX *ssl = new_context(TLS1_2_VERSION);
+    SSL_CTX *ssl = new_context(f->policy.needs_tls13 ? TLS1_3_VERSION : TLS1_2_VERSION);
     int err = 0;
 
     ERR_clear_error();
@@ -168,6 +226,8 @@ int tls_context_new(const struct tls_files *f, struct tls_context **out, struct 
         err = load_pair(ssl, f, why);
     if (err == 0)
         err = load_authorities(ssl, f, why);
+    if (err == 0)
+        err = apply_policy(ssl, &f->policy, why);
     if (err != 0) {
         SSL_CTX_free(ssl);
         return err;

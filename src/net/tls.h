@@ -4,6 +4,7 @@
 #ifndef NET_TLS_H
 #define NET_TLS_H
 
+#include "base/options.h"
 #include "net/certificate.h"
 #include "net/socket.h"
 
@@ -17,6 +18,7 @@ struct tls_files {
     /* In the place of `ca`, for tls_accept: clients are asked for a certificate of one of these
      * authorities, roots or not. NULL: they are not asked. */
     const char *client_ca;
+    struct tls_policy policy; /* for tls_accept */
 };
 /* ERR_INVALID, ERR_PERMISSION (others can read the key): *why names the file and the reason. An
  * expired certificate is no error. */

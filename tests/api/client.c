@@ -61,6 +61,7 @@ struct apis_options world_options(unsigned threads, const struct http_limits *li
                                  .users = test_users(),
                                  .api = {.max_value_size = MAX_VALUE,
                                          .max_txn_ops = OPTIONS_TXN_OPS_DEFAULT,
+                                         .progress_notify_ms = API_WATCH_PROGRESS_MS,
                                          .watch_progress_ms = API_WATCH_PROGRESS_MS}};
 }
 

@@ -87,6 +87,7 @@ static void start_http(void)
                                    .limits = http_limits_default,
                                    .api = {.max_value_size = VALUE_MAX,
                                            .max_txn_ops = (unsigned)member->options.max_txn_ops,
+                                           .progress_notify_ms = 20,
                                            .watch_progress_ms = 20}};
     struct why why = {""};
 

@@ -123,6 +123,7 @@ static void start_member(void)
                              .limits = http_limits_default,
                              .api = {.max_value_size = 1024,
                                      .max_txn_ops = OPTIONS_TXN_OPS_DEFAULT,
+                                     .progress_notify_ms = API_WATCH_PROGRESS_MS,
                                      .watch_progress_ms = API_WATCH_PROGRESS_MS}};
     struct options o = {.listen = "127.0.0.1",
                         .election_ms = 1000,

@@ -32,6 +32,7 @@ static uint16_t start_server(enum profile profile)
                              .limits = limits,
                              .api = {.max_value_size = 4096,
                                      .max_txn_ops = OPTIONS_TXN_OPS_DEFAULT,
+                                     .progress_notify_ms = API_WATCH_PROGRESS_MS,
                                      .watch_progress_ms = API_WATCH_PROGRESS_MS}};
     struct why why = {""};
     int err = ERR_IN_USE;

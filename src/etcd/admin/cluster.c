@@ -46,6 +46,8 @@ static void append_member(struct rpc *r, const struct service_member *m)
 
     snprintf(peer_url, sizeof peer_url, "http://%s", m->peer);
     listed.peerURLs = view_of_text(peer_url);
+    if (listed.ID == r->header.member_id && r->api->options.peer_url != NULL)
+        listed.peerURLs = view_of_text(r->api->options.peer_url);
     if (serves_etcd_clients(m)) {
         snprintf(client_url, sizeof client_url, "%s://%s", speaks_tls(r, m) ? "https" : "http", m->client);
         listed.clientURLs = view_of_text(client_url);

@@ -33,8 +33,6 @@
 #include "front/pool.h"
 #include "server/service/service.h"
 
-#define ETCD_VERSION "3.5.30" /* clients choose their calls by it */
-
 #define RPC_ERROR_SIZE 256
 
 /* The status codes of gRPC that raftd uses. */

@@ -105,7 +105,7 @@ static void schedule_notification(struct range_watch *w)
 {
     const struct api_context *api = w->stream->rpc->api;
 
-    w->notify_at_ms = w->wants_progress ? api->loop->now_ms + api->options.watch_progress_ms : NEVER;
+    w->notify_at_ms = w->wants_progress ? api->loop->now_ms + api->options.progress_notify_ms : NEVER;
 }
 
 /* The views of the range are of the request, which the next one on the stream replaces. */

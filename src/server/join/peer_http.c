@@ -11,6 +11,7 @@
 #include "net/tls.h"
 #include "server/join/limits.h"
 #include "server/service/service.h"
+#include "server/service/service_auth.h"
 #include "server/service/service_json.h"
 
 #define HEADER_MAX (ADDRESS_MAX + HTTP_REQUEST_MAX + 80)
@@ -110,7 +111,9 @@ static json_t *route(struct node *n, const struct http_peer_request *q, struct s
 /* With -secret, -users or -tls-client-ca, each request but a GET must prove the secret. */
 static bool is_trusted(struct node *n, const struct http_peer_request *q, char *challenge)
 {
-    if (node_secret(n).count == 0 && n->options.users == NULL && n->options.tls_client_ca == NULL)
+    const bool has_users = n->options.users != NULL || (n->options.as_etcd && service_auth_status(n).is_on);
+
+    if (node_secret(n).count == 0 && !has_users && n->options.tls_client_ca == NULL)
         return true;
     if (is(q->method, "GET"))
         return true;
@@ -242,9 +245,12 @@ static void send_answer(int fd, const struct answer *a, struct socket_wait w)
     free(json);
 }
 
-/* Only the profile raftd has the routes of this file at the port for clients. */
+/* Only the profile raftd has the routes of this file at the client port. Members that are started
+ * as etcd know only each other's peer URLs, and may be unable to reach that port. */
 static bool redirects(const struct node *n)
 {
+    if (n->options.as_etcd)
+        return n->options.closes_peer_port;
     return n->options.profile == PROFILE_RAFTD;
 }
 

@@ -1,0 +1,143 @@
+#include "cmd/as_etcd/as_etcd.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/logger.h"
+#include "cmd/env_file.h"
+#include "cmd/etcd_takeover.h"
+#include "cmd/options.h"
+#include "etcd/limits.h"
+
+/* In "raftd etcd -p 4001" the word has always been a data directory. */
+static bool has_raftd_options(int argc, char **argv)
+{
+    struct options *options = xcalloc(1, sizeof *options);
+    struct flags flags;
+
+    flags_init(&flags);
+    const bool are_ours =
+        flags_read_command_line(&flags, argv + 2, NULL) != 0 && options_parse(argc, argv, options, NULL) == 0;
+    flags_clear(&flags);
+    free(options);
+    return are_ours;
+}
+
+char **as_etcd_arguments(int argc, char **argv)
+{
+    if (argc > 0 && strcmp(basename(argv[0]), "etcd") == 0)
+        return argv + 1;
+    if (argc < 2 || strcmp(argv[1], "etcd") != 0)
+        return NULL;
+    return access("etcd/raftd", F_OK) == 0 || has_raftd_options(argc, argv) ? NULL : argv + 2;
+}
+
+struct as_etcd *as_etcd_new(void)
+{
+    struct as_etcd *e = xcalloc(1, sizeof *e);
+
+    flags_init(&e->flags);
+    bytes_init(&e->ignored, BYTES_NO_LIMIT);
+    return e;
+}
+
+void as_etcd_free(struct as_etcd *e)
+{
+    flags_clear(&e->flags);
+    bytes_clear(&e->ignored);
+    free(e);
+}
+
+/* As in etcd, a configuration file replaces all other flags and variables. */
+static int replace_by_file(struct as_etcd *e, struct why *why)
+{
+    struct flags given = e->flags;
+
+    for (const struct flag *flag = flags_table; flag->name != NULL; flag++)
+        if (flags_get(&given, flag->name) != NULL && strcmp(flag->name, "config-file") != 0)
+            bytes_printf(&e->ignored, " %s (outside the configuration file)", flag->name);
+    flags_init(&e->flags);
+    const int err = flags_read_file(&e->flags, flags_get(&given, "config-file"), why);
+    flags_clear(&given);
+    return err;
+}
+
+static int read_raftd_variables(struct options *o, struct why *why)
+{
+    if (options_from_environment(o, why) != 0)
+        return ERR_INVALID;
+    if (o->env_file != NULL && (env_file_load(o->env_file, why) != 0 || options_from_environment(o, why) != 0))
+        return ERR_INVALID;
+    if (o->datadir != NULL || o->bind != NULL || o->cluster != NULL || o->join != NULL)
+        return why_set(why, ERR_INVALID,
+                       "RAFTD_DATADIR, RAFTD_BIND, RAFTD_CLUSTER and RAFTD_JOIN do not apply when started as etcd: use "
+                       "--data-dir, the URL flags and --initial-cluster");
+    return 0;
+}
+
+int as_etcd_parse(struct as_etcd *e, char *const *words, struct options *o, struct why *why)
+{
+    if (flags_read_environment(&e->flags, why) != 0 || flags_read_command_line(&e->flags, words, why) != 0)
+        return ERR_INVALID;
+    o->help = flags_get(&e->flags, "help") != NULL;
+    o->version = flags_get(&e->flags, "version") != NULL;
+    if (o->help || o->version)
+        return 0;
+    if (flags_get(&e->flags, "config-file") != NULL && replace_by_file(e, why) != 0)
+        return ERR_INVALID;
+    if (read_raftd_variables(o, why) != 0)
+        return ERR_INVALID;
+    return as_etcd_translate(e, o, why);
+}
+
+void as_etcd_print_help(void)
+{
+    static const char *const headings[] = {
+        [FLAG_OPTION] = "Flags that set a raftd option",
+        [FLAG_DERIVED] = "Other supported flags",
+        [FLAG_PEER_TLS] = "Flags that are accepted for a single member, and close its peer port",
+        [FLAG_IGNORED] = "Flags that are accepted and have no effect",
+        [FLAG_REFUSED] = "Unsupported flags, with their alternatives",
+    };
+
+    puts("usage: etcd [FLAG...], or raftd etcd [FLAG...]\n\n"
+         "Runs raftd with etcd's flags, ETCD_* variables or --config-file. Set raftd's own\n"
+         "options with RAFTD_* variables. See raftd-etcd(7), STARTING AS ETCD.");
+    for (const struct flag *flag = flags_table; flag->name != NULL; flag++) {
+        if (flag == flags_table || flag->use != flag[-1].use)
+            printf("\n%s:\n", headings[flag->use]);
+        if (flag->text == NULL)
+            printf("  --%s\n", flag->name);
+        else
+            printf("  --%-29s %s%s\n", flag->name, flag->use == FLAG_OPTION ? "-" : "", flag->text);
+    }
+}
+
+/* Installers parse the first line. */
+void as_etcd_print_version(void)
+{
+    printf("etcd Version: %s\nThis is raftd %s, which implements the API of that release.\n", ETCD_VERSION,
+           PACKAGE_VERSION);
+}
+
+static void log_names(const char *event, const struct bytes *names)
+{
+    if (names->size > 0)
+        log_warn("%s: names=\"%.*s\"", event, (int)names->size - 1, (const char *)names->data + 1);
+}
+
+int as_etcd_prepare(const struct as_etcd *e, const struct options *o, struct why *why)
+{
+    const struct etcd_takeover takeover = {
+        .etcd_dir = e->etcd_dir, .wal_dir = flags_get(&e->flags, "wal-dir"), .datadir = o->datadir, .name = o->name};
+
+    log_info("raftd started as etcd: version=%s", PACKAGE_VERSION);
+    log_names("etcd flags without effect", &e->ignored);
+    log_names("unknown etcd settings ignored", &e->flags.unknown);
+    if (o->closes_peer_port)
+        log_info("the peer port is closed, so no other member can join");
+    return o->check ? 0 : etcd_takeover(&takeover, why);
+}

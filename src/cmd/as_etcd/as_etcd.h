@@ -1,0 +1,39 @@
+/* as_etcd.h -- starts raftd with etcd's command line, environment or configuration file.
+ *
+ * The flags are translated into the options of an ordinary server. Its data directory is a
+ * subdirectory of etcd's, which may be a mount point and may still contain etcd's own files. */
+#ifndef CMD_AS_ETCD_AS_ETCD_H
+#define CMD_AS_ETCD_AS_ETCD_H
+
+#include <limits.h>
+
+#include "base/options.h"
+#include "cmd/as_etcd/flags.h"
+
+/* The options point into this, so it must outlast the server. */
+struct as_etcd {
+    struct flags flags;
+    char etcd_dir[PATH_MAX], datadir[PATH_MAX];
+    struct endpoint endpoints[OPTIONS_ENDPOINTS_MAX];
+    struct address client, peer, peer_listen;
+    char peer_url[sizeof "https://" + ADDRESS_MAX];
+    char members[OPTIONS_JOIN_MAX];
+    struct bytes ignored; /* the flags without effect, each after a space */
+};
+
+/* etcd's arguments within argv, or NULL if the program is not started as etcd. */
+char **as_etcd_arguments(int argc, char **argv);
+struct as_etcd *as_etcd_new(void);
+void as_etcd_free(struct as_etcd *e);
+/* Like options_parse. Changes no files. */
+int as_etcd_parse(struct as_etcd *e, char *const *words, struct options *o, struct why *why);
+void as_etcd_print_help(void);
+void as_etcd_print_version(void);
+/* Logs the settings that have no effect, and takes over etcd's data unless o->check is set. */
+int as_etcd_prepare(const struct as_etcd *e, const struct options *o, struct why *why);
+
+/* The steps of as_etcd_parse, in translate.c and urls.c. */
+int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why);
+int as_etcd_translate_urls(struct as_etcd *e, struct options *o, struct why *why);
+
+#endif

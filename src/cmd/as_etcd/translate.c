@@ -1,0 +1,208 @@
+/* Translates etcd's flags, except for the URLs, into raftd's options. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "cmd/as_etcd/as_etcd.h"
+#include "cmd/limits.h"
+#include "cmd/options.h"
+#include "store/datadir.h"
+#include "store/disk/file.h"
+
+#define DIGITS    "0123456789"
+#define HOUR_MS   3600000
+#define NS_PER_MS 1000000
+
+static int translate_row(struct as_etcd *e, const struct flag *flag, struct options *o, struct why *why)
+{
+    const char *value = flags_get(&e->flags, flag->name);
+    char label[ETCD_FLAG_NAME_SIZE];
+
+    if (value == NULL)
+        return 0;
+    snprintf(label, sizeof label, "--%s", flag->name);
+    switch (flag->use) {
+    case FLAG_OPTION:
+        return options_set(o, flag->text, label, value, why);
+    case FLAG_REFUSED:
+        return why_set(why, ERR_INVALID, "%s is not supported and must be removed: %s", label, flag->text);
+    case FLAG_IGNORED:
+        bytes_printf(&e->ignored, " %s", flag->name);
+        break;
+    case FLAG_PEER_TLS:
+        o->closes_peer_port = true;
+        break;
+    case FLAG_DERIVED:
+        break;
+    }
+    return 0;
+}
+
+static int translate_size(const struct as_etcd *e, const char *flag, struct options *o, const char *option,
+                          struct why *why)
+{
+    const char *value = flags_get(&e->flags, flag);
+    uint64_t size = 0;
+
+    if (value == NULL || (value[0] == '-' && text_consists_of(value + 1, DIGITS))) /* no quota */
+        return 0;
+    if (text_size(value, UINT64_MAX, &size) != 0)
+        return why_set(why, ERR_INVALID, "--%s must be a number of bytes, not \"%s\"", flag, value);
+    options_set_nearest(o, option, size);
+    return 0;
+}
+
+static int translate_retention(struct as_etcd *e, struct options *o, struct why *why)
+{
+    const char *mode = flags_get(&e->flags, "auto-compaction-mode");
+    const char *value = flags_get(&e->flags, "auto-compaction-retention");
+    uint64_t time = 0;
+
+    if (mode != NULL && strcmp(mode, "revision") != 0)
+        return why_set(why, ERR_INVALID, "--auto-compaction-mode must be periodic or revision, not \"%s\"", mode);
+    if (value == NULL)
+        return 0;
+    if (mode != NULL) {
+        bytes_append_text(&e->ignored, " auto-compaction-mode auto-compaction-retention");
+        return 0;
+    }
+    const bool is_in_hours = text_consists_of(value, DIGITS);
+    if (text_ms(value, UINT64_MAX / HOUR_MS, &time) != 0 || (!is_in_hours && text_consists_of(value, DIGITS ".")))
+        return why_set(why, ERR_INVALID,
+                       "--auto-compaction-retention must be whole hours or a duration such as 30m, not \"%s\"", value);
+    if (time != 0)
+        options_set_nearest(o, "history-time", is_in_hours ? time * HOUR_MS : time);
+    return 0;
+}
+
+/* A configuration file gives this duration in nanoseconds, without a unit. */
+static int translate_progress(const struct as_etcd *e, struct options *o, struct why *why)
+{
+    const char *value = flags_get(&e->flags, "watch-progress-notify-interval");
+    uint64_t time = 0;
+
+    if (value == NULL)
+        return 0;
+    if (text_u64(value, UINT64_MAX, &time) == 0)
+        time /= NS_PER_MS;
+    else if (text_ms(value, UINT32_MAX, &time) != 0)
+        return why_set(why, ERR_INVALID, "--watch-progress-notify-interval must be a duration such as 5s, not \"%s\"",
+                       value);
+    if (time != 0)
+        options_set_nearest(o, "progress-notify", time);
+    return 0;
+}
+
+/* In etcd a CA alone makes certificates mandatory; --client-cert-auth makes them name the user. */
+static int translate_tls(const struct as_etcd *e, struct options *o, struct why *why)
+{
+    const char *version = flags_get(&e->flags, "tls-min-version");
+    const bool names_user = flags_get(&e->flags, "client-cert-auth") != NULL;
+    const bool has_ca = flags_get(&e->flags, "trusted-ca-file") != NULL;
+
+    if (version != NULL && strcasecmp(version, "TLS1.3") != 0)
+        return why_set(why, ERR_INVALID, "--tls-min-version must be TLS1.2 or TLS1.3, not \"%s\"", version);
+    if (names_user && !has_ca)
+        return why_set(why, ERR_INVALID, "--client-cert-auth requires --trusted-ca-file");
+    o->tls_policy = (struct tls_policy){
+        .cipher_suites = flags_get(&e->flags, "cipher-suites"),
+        .needs_tls13 = version != NULL,
+        .needs_certificate = has_ca,
+        .ignores_common_name = has_ca && !names_user,
+    };
+    return 0;
+}
+
+static int translate_log_level(const struct as_etcd *e, struct options *o, struct why *why)
+{
+    static const struct {
+        const char *name;
+        enum log_level level;
+    } levels[] = {{"debug", LOG_LEVEL_DEBUG},
+                  {"warn", LOG_LEVEL_WARN},
+                  {"error", LOG_LEVEL_ERROR},
+                  {"panic", LOG_LEVEL_ERROR},
+                  {"fatal", LOG_LEVEL_ERROR}};
+    const char *name = flags_get(&e->flags, "log-level");
+
+    if (name == NULL)
+        return 0;
+    for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
+        if (strcasecmp(name, levels[i].name) == 0) {
+            o->log_level = levels[i].level;
+            return 0;
+        }
+    }
+    return why_set(why, ERR_INVALID, "--log-level must be debug, info, warn, error, panic or fatal, not \"%s\"", name);
+}
+
+static bool contains(const char *directory, const char *file)
+{
+    return access(path_add(directory, file).text, F_OK) == 0;
+}
+
+/* A directory that cannot be read counts as having data, and the start reports the error. */
+static bool has_data(const struct as_etcd *e, const char *datadir)
+{
+    struct datadir *d = NULL;
+    struct why ignored;
+
+    if (contains(e->etcd_dir, "/member/snap/db"))
+        return true;
+    const int err = datadir_look(datadir, &d, &ignored);
+    const bool is_member = err == 0 ? datadir_identity(d)->joined != 0 : err != ERR_NOT_FOUND;
+    datadir_close(d);
+    return is_member;
+}
+
+static int translate_directory(struct as_etcd *e, struct options *o, struct why *why)
+{
+    const char *given = flags_get(&e->flags, "data-dir");
+
+    if (given != NULL)
+        snprintf(e->etcd_dir, sizeof e->etcd_dir, "%s", given);
+    else
+        snprintf(e->etcd_dir, sizeof e->etcd_dir, "%s.etcd", o->name);
+    if (path_join(e->datadir, sizeof e->datadir, e->etcd_dir, "raftd-data") != 0)
+        return why_set(why, ERR_INVALID, "--data-dir is too long");
+    /* raftd restore may have been given --data-dir itself, and may have been interrupted. */
+    const bool is_ours = contains(e->etcd_dir, "/raftd") || contains(e->etcd_dir, "/kv");
+    o->datadir = is_ours && !contains(e->datadir, "/raftd") ? e->etcd_dir : e->datadir;
+    o->expects_data = has_data(e, o->datadir);
+    return 0;
+}
+
+int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
+{
+    struct why cause = {""};
+    int err = 0;
+
+    o->as_etcd = true;
+    o->name = "default";
+    o->election_ms = ETCD_ELECTION_MS;
+    options_set_nearest(o, "join-timeout", UINT64_MAX); /* etcd waits indefinitely */
+    for (const struct flag *flag = flags_table; flag->name != NULL && err == 0; flag++)
+        err = translate_row(e, flag, o, why);
+    if (err == 0)
+        err = translate_size(e, "quota-backend-bytes", o, "max-db-size", why);
+    if (err == 0)
+        err = translate_size(e, "max-request-bytes", o, "max-value-size", why);
+    if (err == 0)
+        err = translate_retention(e, o, why);
+    if (err == 0)
+        err = translate_progress(e, o, why);
+    if (err == 0)
+        err = translate_tls(e, o, why);
+    if (err == 0)
+        err = translate_directory(e, o, why);
+    if (err == 0)
+        err = as_etcd_translate_urls(e, o, why);
+    if (err != 0)
+        return err;
+    if (options_complete(o, &cause) != 0)
+        return why_set(why, ERR_INVALID, "%s (raftd-etcd(7) maps etcd's flags to these options)", cause.text);
+    return translate_log_level(e, o, why);
+}

@@ -1,0 +1,289 @@
+/* Translates etcd's listen and advertise URLs, and --initial-cluster. */
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/text.h"
+#include "cmd/as_etcd/as_etcd.h"
+#include "cmd/options.h"
+#include "raft/raft.h"
+
+#define SEPARATORS         ", \t\r\n"
+#define DEFAULT_CLIENT_URL "http://localhost:2379"
+#define DEFAULT_PEER_URL   "http://localhost:2380"
+
+static struct view list_of(const struct as_etcd *e, const char *flag, const char *otherwise)
+{
+    const char *value = flags_get(&e->flags, flag);
+
+    return view_of_text(value != NULL ? value : otherwise);
+}
+
+static bool has_more(struct view list)
+{
+    return text_word(&list, SEPARATORS).size > 0;
+}
+
+/* Takes the next URL off the list. */
+static int take_url(struct view *list, const char *flag, struct address *out, struct why *why)
+{
+    const struct view url = text_word(list, SEPARATORS);
+    struct view rest = url;
+    const bool is_tls = text_skip(&rest, "https://");
+    const bool has_scheme = is_tls || text_skip(&rest, "http://");
+    char text[ADDRESS_MAX];
+
+    if (!has_scheme || text_copy(text, sizeof text, rest) != 0 || address_parse(text, out) != 0)
+        return why_set(why, ERR_INVALID, "--%s: expected http://HOST:PORT or https://HOST:PORT, not \"%.*s\"", flag,
+                       (int)url.size, (const char *)url.data);
+    out->tls = is_tls;
+    return 0;
+}
+
+static bool is_unspecified(const char *host)
+{
+    return host[0] == '\0' || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
+}
+
+static void set_host(struct address *a, const char *host)
+{
+    snprintf(a->host, sizeof a->host, "%s", host);
+}
+
+static bool is_same(const struct address *a, const struct address *b)
+{
+    return a->port == b->port && a->tls == b->tls && strcasecmp(a->host, b->host) == 0;
+}
+
+/* Among several addresses, the first that other machines can reach is used. */
+static void prefer_reachable(struct address *chosen, const struct address *next)
+{
+    if (chosen->port == 0 || (address_is_loopback(chosen->host) && !address_is_loopback(next->host)))
+        *chosen = *next;
+}
+
+/* ---- clients and metrics ---- */
+
+static bool is_listed(const struct as_etcd *e, unsigned count, const struct endpoint *next)
+{
+    for (unsigned i = 0; i < count; i++)
+        if (is_same(&e->endpoints[i].address, &next->address) && e->endpoints[i].is_metrics == next->is_metrics)
+            return true;
+    return false;
+}
+
+static int add_endpoints(struct as_etcd *e, const char *flag, const char *otherwise, struct options *o, struct why *why)
+{
+    for (struct view list = list_of(e, flag, otherwise); list.size > 0;) {
+        struct endpoint next = {.is_metrics = strcmp(flag, "listen-metrics-urls") == 0};
+
+        if (take_url(&list, flag, &next.address, why) != 0)
+            return ERR_INVALID;
+        list = text_trim(list, SEPARATORS);
+        if (next.address.tls && o->tls_cert == NULL)
+            return why_set(why, ERR_INVALID, "an https URL in --%s requires --cert-file and --key-file", flag);
+        if (is_unspecified(next.address.host))
+            set_host(&next.address, "");
+        if (strcasecmp(next.address.host, "localhost") == 0)
+            set_host(&next.address, "127.0.0.1");
+        if (is_listed(e, o->endpoint_count, &next))
+            continue;
+        if (o->endpoint_count == OPTIONS_ENDPOINTS_MAX)
+            return why_set(why, ERR_INVALID, "at most %d client and metrics URLs are supported: listen on 0.0.0.0",
+                           OPTIONS_ENDPOINTS_MAX);
+        e->endpoints[o->endpoint_count++] = next;
+    }
+    return 0;
+}
+
+static int translate_endpoints(struct as_etcd *e, struct options *o, struct why *why)
+{
+    bool uses_tls = false;
+    int err = add_endpoints(e, "listen-client-urls", DEFAULT_CLIENT_URL, o, why);
+
+    if (err == 0)
+        err = add_endpoints(e, "listen-client-http-urls", "", o, why);
+    if (err == 0)
+        err = add_endpoints(e, "listen-metrics-urls", "", o, why);
+    if (err != 0)
+        return err;
+    o->endpoints = e->endpoints;
+    o->client_bind = e->endpoints[0].address.host;
+    for (const struct endpoint *each = e->endpoints; each < e->endpoints + o->endpoint_count; each++) {
+        uses_tls = uses_tls || each->address.tls;
+        if (!each->is_metrics && !address_is_loopback(each->address.host))
+            o->client_bind = each->address.host;
+    }
+    if (!uses_tls && o->tls_client_ca != NULL)
+        return why_set(why, ERR_INVALID, "--trusted-ca-file requires an https URL in --listen-client-urls");
+    if (!uses_tls && o->tls_cert != NULL) {
+        bytes_append_text(&e->ignored, " cert-file key-file");
+        o->tls_cert = NULL;
+        o->tls_key = NULL;
+    }
+    return 0;
+}
+
+/* A member has one client address, which uses TLS if the member has a certificate. */
+static int choose_client_url(struct as_etcd *e, const struct options *o, struct why *why)
+{
+    const char *flag =
+        flags_get(&e->flags, "advertise-client-urls") != NULL ? "advertise-client-urls" : "listen-client-urls";
+    const bool uses_tls = o->tls_cert != NULL;
+
+    for (struct view list = list_of(e, flag, DEFAULT_CLIENT_URL); has_more(list);) {
+        struct address next = {.port = 0};
+
+        if (take_url(&list, flag, &next, why) != 0)
+            return ERR_INVALID;
+        if (next.tls == uses_tls)
+            prefer_reachable(&e->client, &next);
+    }
+    if (e->client.port == 0)
+        return why_set(why, ERR_INVALID, "--%s must include an %s URL, because this member %s TLS", flag,
+                       uses_tls ? "https" : "http", uses_tls ? "uses" : "does not use");
+    return 0;
+}
+
+/* ---- peers ---- */
+
+static int choose_peer_urls(struct as_etcd *e, struct options *o, struct why *why)
+{
+    struct view list = list_of(e, "listen-peer-urls", DEFAULT_PEER_URL);
+
+    do {
+        struct address next = {.port = 0};
+
+        if (take_url(&list, "listen-peer-urls", &next, why) != 0)
+            return ERR_INVALID;
+        o->closes_peer_port = o->closes_peer_port || next.tls;
+        prefer_reachable(&e->peer_listen, &next);
+    } while (has_more(list));
+    list = list_of(e, "initial-advertise-peer-urls", "");
+    if (has_more(list) && take_url(&list, "initial-advertise-peer-urls", &e->peer, why) != 0)
+        return ERR_INVALID;
+    if (has_more(list))
+        return why_set(why, ERR_INVALID, "--initial-advertise-peer-urls: only one URL per member is supported");
+    return 0;
+}
+
+static void add_member(struct as_etcd *e, const struct address *peer)
+{
+    const size_t used = strlen(e->members);
+    char text[ADDRESS_MAX];
+
+    snprintf(e->members + used, sizeof e->members - used, "%s,", address_format(peer, text, sizeof text));
+}
+
+/* Collects the other members in e->members. This member's entry is the default for e->peer. */
+static int read_initial_cluster(struct as_etcd *e, struct options *o, struct why *why)
+{
+    struct view list = list_of(e, "initial-cluster", "");
+    bool lacks_self = list.size > 0;
+
+    for (unsigned count = 0; has_more(list); count++) {
+        struct view url = text_word(&list, SEPARATORS);
+        const struct view name = text_cut(&url, '=');
+        struct address peer = {.port = 0};
+
+        if (url.size == 0 || count == RAFT_MEMBERS_MAX)
+            return why_set(why, ERR_INVALID, "--initial-cluster must list up to %d members as NAME=URL,...",
+                           RAFT_MEMBERS_MAX);
+        if (take_url(&url, "initial-cluster", &peer, why) != 0)
+            return ERR_INVALID;
+        o->closes_peer_port = o->closes_peer_port || peer.tls;
+        if (!view_equal(name, view_of_text(o->name))) {
+            add_member(e, &peer);
+            continue;
+        }
+        if (e->peer.port != 0 && !is_same(&peer, &e->peer))
+            return why_set(why, ERR_INVALID,
+                           "--initial-cluster must list %s once, with the URL in --initial-advertise-peer-urls",
+                           o->name);
+        e->peer = peer;
+        lacks_self = false;
+    }
+    if (lacks_self)
+        return why_set(why, ERR_INVALID, "--initial-cluster does not list this member, %s: check --name", o->name);
+    return 0;
+}
+
+static int translate_cluster(struct as_etcd *e, struct options *o, struct why *why)
+{
+    const char *state = flags_get(&e->flags, "initial-cluster-state");
+
+    if (state != NULL && strcmp(state, "existing") != 0)
+        return why_set(why, ERR_INVALID, "--initial-cluster-state must be new or existing, not \"%s\"", state);
+    if (read_initial_cluster(e, o, why) != 0)
+        return ERR_INVALID;
+    if (state != NULL && e->members[0] == '\0')
+        return why_set(
+            why, ERR_INVALID,
+            "--initial-cluster-state is existing, but %.150s contains no data and --initial-cluster lists no "
+            "other member: check --data-dir, or list the members to join",
+            e->etcd_dir);
+    if (state != NULL) {
+        o->join = e->members;
+    } else if (e->members[0] != '\0') {
+        add_member(e, &e->peer);
+        o->cluster = e->members;
+    }
+    return 0;
+}
+
+/* Containers often advertise 0.0.0.0, at which no other machine can reach them. */
+static void set_addresses(struct as_etcd *e, struct options *o)
+{
+    char text[ADDRESS_MAX];
+
+    if (e->peer.port == 0) {
+        e->peer = e->peer_listen;
+        if (is_unspecified(e->peer.host))
+            set_host(&e->peer, e->client.host);
+    }
+    snprintf(e->peer_url, sizeof e->peer_url, "%s://%s", e->peer.tls ? "https" : "http",
+             address_format(&e->peer, text, sizeof text));
+    if (is_unspecified(e->peer.host))
+        set_host(&e->peer, "localhost");
+    if (is_unspecified(e->client.host))
+        set_host(&e->client, e->peer.host);
+    o->host = e->client.host;
+    o->port = e->client.port;
+    o->bind = is_unspecified(e->peer_listen.host) ? "*" : e->peer_listen.host;
+    o->peer_port = e->peer_listen.port;
+    o->peer_address = &e->peer;
+    o->peer_url = e->peer_url;
+}
+
+/* An open peer port would bypass both peer TLS and client authentication. */
+static int protect_peer_port(const struct as_etcd *e, struct options *o, struct why *why)
+{
+    const bool lacks_secret = o->secret == NULL && (o->tls_client_ca != NULL || o->users != NULL);
+
+    o->closes_peer_port = o->closes_peer_port || e->peer.tls || lacks_secret;
+    if (o->closes_peer_port && e->members[0] != '\0')
+        return why_set(why, ERR_INVALID, OPTIONS_CLOSED_PEER_PORT);
+    if (o->closes_peer_port)
+        o->secret = NULL;
+    return 0;
+}
+
+int as_etcd_translate_urls(struct as_etcd *e, struct options *o, struct why *why)
+{
+    int err = translate_endpoints(e, o, why);
+
+    if (err == 0)
+        err = choose_client_url(e, o, why);
+    if (err == 0)
+        err = choose_peer_urls(e, o, why);
+    if (err == 0 && !o->expects_data)
+        err = translate_cluster(e, o, why);
+    if (err != 0)
+        return err;
+    if (o->expects_data) { /* these apply only to joining */
+        o->rejoin = false;
+        o->learner = false;
+    }
+    set_addresses(e, o);
+    return protect_peer_port(e, o, why);
+}

@@ -1,0 +1,192 @@
+#!/usr/bin/env bash
+# raftd started as etcd: flags, variables, the configuration file, TLS, and a cluster of three.
+. "$(dirname "$0")/lib.sh"
+need_programs etcdctl jq
+begin 18
+cd "$dir" || exit 1
+mkdir bin && ln -s "$raftd" bin/etcd
+
+url() { echo "${scheme:-http}://127.0.0.1:$(port "$1")"; }
+peer() { echo "${peer_scheme:-http}://127.0.0.1:$(peer_port "$1")"; }
+at() { etcdctl --endpoints "$(url "$1")" "${@:2}"; }
+fails() { ! "$@" &>/dev/null; }
+holds() { [ "$(at "$1" get a --print-value-only)" = "$2" ]; }
+
+launch() { # N COMMAND...
+    [ ! -e "node.$1.log" ] || mv "node.$1.log" "earlier.$oks.$1.log"
+    "${@:2}" >"node.$1.log" 2>&1 </dev/null &
+    pids[$1]=$!
+}
+
+member() { # N FLAG...
+    launch "$1" bin/etcd --name "m$1" --listen-client-urls "$(url "$1")" --advertise-client-urls="$(url "$1")" \
+        -listen-peer-urls "$(peer "$1")" --initial-advertise-peer-urls "$(peer "$1")" --election-timeout 2000 "${@:2}"
+}
+
+await() { # N...
+    local n
+    for n; do eventually "member $n logs that it is ready" 20 grep -qs 'ready to serve client requests' "node.$n.log"; done
+}
+
+refuses() { # PATTERN FLAG...
+    matches "refused: ${*:2}" "$1.*"$'\n64$' "$(RAFTD_CHECK=1 bin/etcd "${@:2}" 2>&1; echo $?)"
+}
+
+lists() { # N EXPECTED
+    [ "$(at "$1" member list | cut -d , -f 3- | tr -d , | sort | xargs)" = "$2" ] || { pause 0.2 && false; }
+}
+
+# ---- without a server ----
+
+matches "--version names both programs" $'^etcd Version: 3\\.5\\.[0-9]+\n.*raftd' "$(ETCD_VERSION=v3.6.1 bin/etcd --version)"
+matches "raftd etcd -h lists the flags" '--cert-file +-tls-cert.*--snapshot-count' "$("$raftd" etcd -h)"
+refuses 'auto-tls is not supported.*--cert-file' --auto-tls
+refuses 'client-crl-file is not supported' --client-crl-file=revoked
+ETCD_FORCE_NEW_CLUSTER=true refuses 'raftd recover'
+refuses 'did you mean --data-dir' --datadir x
+refuses 'requires a value' --name
+refuses 'unexpected argument "false"' --client-cert-auth false
+refuses 'requires --trusted-ca-file' --client-cert-auth
+refuses 'requires an https URL' --trusted-ca-file ca.pem
+refuses 'requires --cert-file' --listen-client-urls https://127.0.0.1:1
+refuses 'expected http://HOST:PORT' --listen-client-urls unix://socket:0
+refuses 'expected http://HOST:PORT' --listen-client-urls ,
+refuses '--election-timeout must be a number' --election-timeout soon
+refuses 'does not list this member' --initial-cluster "other=$(peer 1)"
+refuses 'lists no other member' --initial-cluster-state existing
+refuses 'peer TLS is not supported.*RAFTD_SECRET' --peer-auto-tls --initial-cluster "default=$(peer 1),b=$(peer 2)"
+refuses 'cannot read --config-file' --config-file missing.yml
+refuses ':2: invalid YAML' --config-file <(printf 'name: a\n b: c\n')
+refuses ':1: expected YAML' --config-file <(echo ETCD_NAME=a)
+refuses ':2: unknown TLS setting' --config-file <(printf 'client-transport-security:\n  trusted-ca: a\n')
+refuses 'auto-tls is not supported' --config-file <(echo 'client-transport-security: {auto-tls: true}')
+equals "none of this has created a directory" bin "$(echo */ | tr -d /)"
+
+# ---- a single member ----
+
+member 1 --listen-client-urls "$(url 1),http://127.0.0.2:$(port 1)" --listen-metrics-urls "$(url 2)" --auto-tls=false \
+    --snapshot-count=5 --experimental-initial-corrupt-check --max-request-bytes 2000 --watch-progress-notify-interval=1h
+await 1
+equals "etcdctl writes" OK "$(at 1 put a 1)"
+equals "the second URL serves the HTTP API, too" 1 "$(curl -s "127.0.0.2:$(port 1)/db/a")"
+check "other addresses are not served" fails curl -s "127.0.0.3:$(port 1)/livez"
+check "the metrics URL serves probes" curl -sfo /dev/null "$(url 2)/livez"
+check "but no keys" fails curl -sf "$(url 2)/db/a"
+check "--max-request-bytes limits values" fails at 1 put b "$(printf %03000d 0)"
+check "ignored flags share one log line" grep -q 'without effect.*"initial-corrupt-check snapshot-count"' node.1.log
+check "the data directory is named after the member" [ -e m1.etcd/raftd-data/raftd ]
+curl -so backup.dump "$(url 1)/backup"
+kill9 1
+
+ETCD_NAME=m1 ETCD_LISTEN_CLIENT_URLS=$(url 1)$'\r' ETCD_LISTEN_PEER_URLS=$(peer 1) ETCD_PASSWORD=hunter2 \
+    ETCD_INITIAL_CLUSTER=nonsense ETCD_INITIAL_CLUSTER_STATE=existing launch 1 "$raftd" etcd
+await 1
+equals "variables work, and a member with data ignores the initial cluster" 1 "$(at 1 get a --print-value-only)"
+check "an unknown variable is named without its value" grep -q 'names="ETCD_PASSWORD"' node.1.log
+stop 1
+
+"$raftd" restore backup.dump restored >/dev/null
+sed 's/$/\r/' <<END | iconv -t UTF-16 >etcd.yml
+data-dir: 'restored' # a comment
+wal-dir:
+listen-client-urls: $(url 1)
+listen-peer-urls: [$(peer 1)]
+quota-backend-bytes: 0
+proxy: 'off'
+discovery: ~
+auto-compaction-retention: "1"
+experimental-watch-progress-notify-interval: 100000000
+peer-transport-security:
+  cert-file:
+  auto-tls: false
+END
+ETCD_DATA_DIR=wrong RAFTD_PROGRESS_NOTIFY=1h RAFTD_BACKUP_DIR=backups launch 1 bin/etcd --config-file etcd.yml
+await 1
+equals "a file replaces the variables, and a restored directory starts" 1 "$(at 1 get a --print-value-only)"
+equals "an idle watch is notified at the interval" 20 "$(curl -sN -m "$patience" "$(url 1)/v3/watch" \
+    -d '{"create_request": {"key": "YQ==", "progress_notify": true}}' | head -n 20 | grep -c revision)"
+eventually "RAFTD_* variables apply" 20 compgen -G 'backups/*.dump'
+stop 1
+
+# ---- under its own name ----
+
+ETCD_NAME=wrong ETCD_AUTO_TLS=true launch 1 "$raftd" etcd -p "$(port 1)" -peer-port "$(peer_port 1)"
+eventually "with raftd's options, etcd is the name of a directory" 20 ready 1
+check "and ETCD_* variables have no effect" fails grep wrong etcd/raftd
+at 1 put own 1 >/dev/null
+stop 1
+RAFTD_PORT=$(port 1) RAFTD_PEER_PORT=$(peer_port 1) launch 1 "$raftd" etcd
+eventually "raftd etcd starts that directory again" 20 ready 1
+equals "with its data" 1 "$(at 1 get own --print-value-only)"
+stop 1
+rm -r etcd m1.etcd
+
+# ---- three members, and a fourth that joins ----
+
+three="m3=$(peer 3),m1=$(peer 1),m2=$(peer 2)"
+for n in 1 2 3; do member $n --initial-cluster "$three" --initial-cluster-state new; done
+await 1 2 3
+member 4 --initial-cluster "m4=$(peer 4),$three" --initial-cluster-state existing
+await 4
+voters=$(for n in 1 2 3 4; do echo "m$n $(peer $n) $(url $n) false"; done | xargs)
+eventually "four voters have their names and URLs" 20 lists 2 "$voters"
+kill9 2
+eventually "the others accept a write" 20 at 3 put a 2
+member 2 --peer-auto-tls
+eventually "a member of a cluster does not start with peer TLS" 20 ended 2
+check "and says why" grep -q 'peer TLS is not supported' node.2.log
+member 2 --initial-cluster "m2=$(peer 2)"
+await 2
+eventually "a member that is listed alone stays in its cluster" 20 lists 2 "$voters"
+eventually "and receives the write" 20 holds 2 2
+for n in 1 2 3 4; do stop $n; done
+rm -r m?.etcd
+
+# ---- TLS ----
+
+for name in ours theirs; do
+    "${raftd%/*}/raftctl" init -dir $name alpha >/dev/null
+    "${raftd%/*}/raftctl" init client -dir $name root >/dev/null
+done
+scheme=https
+tls=(--cert-file ours/alpha/cert.pem --key-file ours/alpha/cert.pem --trusted-ca-file ours/ca.pem)
+export ETCDCTL_CACERT=ours/ca.pem ETCDCTL_CERT=ours/root/cert.pem ETCDCTL_KEY=ours/root/cert.pem
+
+status_with() { # CURL-OPTION...
+    curl -s -m "$patience" -o /dev/null -w '%{http_code}' --cacert ours/ca.pem "$(url 1)/db/a" "$@"
+}
+
+peer_scheme=https member 1 "${tls[@]}" --cipher-suites TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305,TLS_AES_128_GCM_SHA256
+await 1
+equals "a client with a certificate writes" OK "$(at 1 put a 1)"
+check "the peer URL is reported as given" lists 1 "m1 $(peer_scheme=https peer 1) $(url 1) false"
+old=(--cert "$ETCDCTL_CERT" --tls-max 1.2 --ciphers)
+equals "a listed cipher suite works" 200 "$(status_with "${old[@]}" ECDHE-ECDSA-CHACHA20-POLY1305)"
+equals "another does not" 000 "$(status_with "${old[@]}" ECDHE-ECDSA-AES128-GCM-SHA256)"
+{ at 1 user add root:password && at 1 auth enable; } >/dev/null
+equals "without --client-cert-auth a certificate names no user" 401 "$(status_with --cert "$ETCDCTL_CERT")"
+equals "so a password is needed as well" OK "$(at 1 --user root:password put a 1)"
+stop 1
+member 1 "${tls[@]}" --client-cert-auth --tls-min-version TLS1.3
+await 1
+equals "with that flag the certificate is enough" 200 "$(status_with --cert "$ETCDCTL_CERT")"
+equals "a password does not replace it" 000 "$(status_with -u root:password)"
+equals "nor does another CA's certificate" 000 "$(status_with -u root:password --cert theirs/root/cert.pem)"
+equals "--tls-min-version applies" 000 "$(status_with --cert "$ETCDCTL_CERT" --tls-max 1.2)"
+stop 1
+rm -r m1.etcd
+
+for n in 1 2 3; do RAFTD_SECRET=ours/alpha/secret member $n "${tls[@]}" --client-cert-auth --initial-cluster "$three"; done
+await 1 2 3
+eventually "a secured cluster forms with RAFTD_SECRET" 20 at 3 put a 1
+for n in 1 2 3; do stop $n; done
+rm -r m?.etcd
+
+scheme=http
+member 1 --peer-auto-tls
+await 1
+member 2 --initial-cluster "m1=$(peer 1),m2=$(peer 2)" --initial-cluster-state existing
+eventually "a closed peer port rejects a server that joins" 20 ended 2
+check "for lack of the secret" grep -q 401 node.2.log
+equals "and the member stays alone" 1 "$(curl -s "$(url 1)/v3/cluster/member/list" -d '{}' | jq '.members | length')"
+finish
