@@ -135,7 +135,7 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: {storage: 10Gi}
-    # Space for 24 backups, each nearly as large as the store.
+    # Up to 35 backups, each nearly as large as the store. Older backups are deleted if it fills up.
     - metadata:
         name: backups
       spec:

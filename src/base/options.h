@@ -69,7 +69,7 @@ struct options {
     char unknown_variables[400]; /* ignored variables that begin with RAFTD_ */
     /* Only cmd/as_etcd sets these. `cluster` and `join` then list peer addresses. */
     bool as_etcd;
-    bool expects_data;                /* --initial-cluster was ignored, so no cluster may be bootstrapped */
+    bool expects_data;                /* --initial-cluster was ignored: never bootstrap */
     bool closes_peer_port;            /* no other member is accepted */
     const struct endpoint *endpoints; /* listened on instead of `port` */
     unsigned endpoint_count;

@@ -187,6 +187,6 @@ member 1 --peer-auto-tls
 await 1
 member 2 --initial-cluster "m1=$(peer 1),m2=$(peer 2)" --initial-cluster-state existing
 eventually "a closed peer port rejects a server that joins" 20 ended 2
-check "for lack of the secret" grep -q 401 node.2.log
+check "for lack of the secret" grep -q '409 .* same secret' node.2.log
 equals "and the member stays alone" 1 "$(curl -s "$(url 1)/v3/cluster/member/list" -d '{}' | jq '.members | length')"
 finish
