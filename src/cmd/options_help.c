@@ -7,7 +7,7 @@
 
 static const char *const abouts[PROFILES] = {
     [PROFILE_RAFTD] = ("raftd [options] DATADIR\n\n"
-                       "A replicated key-value server: Raft, HTTP or TLS, LMDB. DATADIR is created if it is missing; "
+                       "A replicated key-value server based on Raft. DATADIR is created if it is missing; "
                        "with a new DATADIR\n"
                        "and no -join, raftd bootstraps a single-member cluster.\n\n"
                        "raftd dev -help       try three members in one terminal\n"

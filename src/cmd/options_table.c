@@ -78,7 +78,7 @@ static const struct option options[] = {
     {ALL, KIND_TIME, "heartbeat", AT(heartbeat_ms), "MS", 5, 10000,
      .text = "heartbeat interval of an idle leader (a third of -election-timeout, 100 at most)"},
     {ALL, KIND_TIME, "election-timeout", AT(election_ms), "MS", 20, 60000, 300,
-     .text = "start an election after one to two times this without a leader"},
+     .text = "time without a leader before an election; randomly extended to at most double"},
     {ALL, KIND_SIZE, "max-value-size", AT(max_value_size), "BYTES", 1, OPTIONS_VALUE_SIZE_MAX,
      OPTIONS_VALUE_SIZE_DEFAULT, .text = "maximum size of a value", .default_text = "1.5 MiB"},
     {ALL, KIND_NUMBER, "max-txn-ops", AT(max_txn_ops), "N", 1, OPTIONS_TXN_OPS_MAX, OPTIONS_TXN_OPS_DEFAULT,

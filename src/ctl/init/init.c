@@ -585,7 +585,7 @@ int run_init_client(struct ctl *ctl)
               s->dir, user.name);
     if (user.rights == NULL) {
         steps_say(&s->steps, "The users file is unchanged. Unless the user exists, add it:");
-        steps_suggest(&s->steps, "user add %s RIGHTS", user.name);
+        steps_suggest(&s->steps, "user add %s PERMISSIONS", user.name);
     } else {
         steps_say(&s->steps,
                   "If raftctl user list shows %s in the store, the new line in each file " LAYOUT_USERS " disables\n"
