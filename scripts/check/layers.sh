@@ -46,7 +46,7 @@ openssl/evp.h: src/etcd/admin/maintenance.c src/net/secret.c src/store/import/im
 openssl/crypto.h: src/net/secret.c src/auth/users_file.c src/auth/login_cache.c src/auth/passwords.c
 openssl/ssl.h: src/net/tls.c src/ctl/client/http.c
 openssl/err.h: src/base/chain.c src/net/tls.c src/net/certificate.c src/ctl/init/init_authority.c
-crypt.h:    src/auth/passwords.c
+crypt.h:    src/auth/passwords.c src/cmd/etcd_takeover.c
 netdb.h:    src/net/*
 '
 

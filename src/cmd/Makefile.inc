@@ -32,6 +32,7 @@ raftd_SOURCES = \
 	src/cmd/recover.c \
 	src/cmd/replay.c \
 	src/cmd/restore.c \
+	src/cmd/restore.h \
 	src/cmd/run.c \
 	src/cmd/run.h \
 	src/cmd/skipped_entries.c \

@@ -1,12 +1,233 @@
+/* The import builds DATADIR.import and renames it to DATADIR, so an interrupted import is simply
+ * repeated. The checksum of etcd's files is inside that directory, and appears with it. */
 #include "cmd/etcd_takeover.h"
 
+#include <crypt.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/file.h>
 #include <unistd.h>
 
-#include "store/disk/file.h"
+#include "auth/limits.h"
+#include "base/check.h"
+#include "base/log_field.h"
+#include "base/logger.h"
+#include "cmd/limits.h"
+#include "cmd/restore.h"
+#include "store/import/etcd_dir.h"
+#include "store/import/import.h"
+#include "store/limits.h"
+
+#define CHECKSUM_FILE "/etcd-checksum"
+
+struct checksum_line {
+    char text[sizeof "0123456789abcdef\n"];
+};
+
+static struct checksum_line checksum_line_of(const struct etcd_dir *etcd)
+{
+    struct checksum_line line;
+
+    snprintf(line.text, sizeof line.text, "%016" PRIx64 "\n", etcd->checksum);
+    return line;
+}
+
+/* ---- the first start ---- */
+
+static bool hash_password(struct view password, struct bytes *out)
+{
+    char text[PASSWORD_MAX_BYTES + 1] = "", salt[CRYPT_GENSALT_OUTPUT_SIZE];
+    struct crypt_data *work = NULL;
+    const char *hash = NULL;
+    bool is_hashed = false;
+
+    if (password.size > 0 && password.size < sizeof text)
+        memcpy(text, password.data, password.size);
+    if (strlen(text) != password.size)
+        return false;
+    if (crypt_gensalt_rn("$2b$", PASSWORD_COST, NULL, 0, salt, sizeof salt) == NULL)
+        return false;
+    work = xcalloc(1, sizeof *work);
+    hash = crypt_rn(text, salt, work, sizeof *work);
+    is_hashed = hash != NULL;
+    if (is_hashed)
+        bytes_append_text(out, hash);
+    free(work);
+    return is_hashed;
+}
+
+static void ignore_progress(void *context, enum import_step step, unsigned percent)
+{
+    (void)context;
+    (void)step;
+    (void)percent;
+}
+
+static void log_excess(void *context, const struct record *r)
+{
+    struct bytes key = {.limit = BYTES_NO_LIMIT};
+    uint64_t *count = context;
+
+    if (++*count > ETCD_FILE_EXCESSES_SHOWN)
+        return;
+    log_field_append(&key, "key", r->key);
+    log_error("etcd key is too large to import: key_bytes=%zu value_bytes=%zu%.*s", r->key.size, r->value.size,
+              (int)key.size, (const char *)key.data);
+    bytes_clear(&key);
+}
+
+static int import_into(struct datadir *datadir, const char *name, const struct etcd_dir *etcd,
+                       struct import_facts *facts, struct why *why)
+{
+    const struct redo_source source = {
+        .db = etcd->db, .wal = &etcd->wal, .applied = etcd->applied, .hash = hash_password};
+    uint64_t excesses = 0;
+    struct import *import = import_new(&(struct import_options){.fd = etcd->db_fd,
+                                                                .size = etcd->db.size,
+                                                                .redo = &source,
+                                                                .scratch = datadir_path(datadir, DATADIR_SCRATCH),
+                                                                .sort_memory = ETCD_FILE_SORT_BYTES,
+                                                                .on_progress = ignore_progress,
+                                                                .on_excess = log_excess,
+                                                                .context = &excesses});
+    struct reader *dump = import_reader(import);
+    int err = 0;
+
+    (void)dump_read_header(dump);
+    if (dump->err == 0)
+        err = restore_dump(dump, datadir, name, why);
+    if (dump->err != 0)
+        err = why_set(why, dump->err, "cannot import %.150s: %s", etcd->db_path.text, dump->fault.text);
+    *facts = *import_facts(import);
+    reader_free(dump);
+    import_free(import);
+    return err;
+}
+
+static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *position)
+{
+    (void)status;
+    (void)type;
+    (void)position;
+    return remove(path);
+}
+
+static int remove_draft(const char *path, struct why *why)
+{
+    if (nftw(path, remove_entry, DATADIR_DEPTH_MAX, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) != 0 && errno != ENOENT)
+        return file_failed(why, "remove", path);
+    return 0;
+}
+
+static int publish(const char *draft, const char *datadir, const struct etcd_dir *etcd, struct why *why)
+{
+    const struct checksum_line line = checksum_line_of(etcd);
+    int err = file_save(path_add(draft, CHECKSUM_FILE).text, line.text, strlen(line.text));
+
+    if (err == 0)
+        err = dir_sync(draft);
+    if (err == 0)
+        err = file_result(rename(draft, datadir));
+    if (err == 0)
+        err = dir_sync_parent(datadir);
+    return file_explain(why, err, "create", datadir);
+}
+
+static void log_result(const struct import_facts *f)
+{
+    const struct import_auth_facts *auth = &f->auth;
+
+    log_info("imported etcd's data: revision=%" PRIu64 " keys=%" PRIu64 " leases=%" PRIu64 " users=%" PRIu64
+             " roles=%" PRIu64 " authentication=%s",
+             f->revision, f->keys, f->leases, auth->taken.users, auth->taken.roles,
+             auth->metadata.is_on ? "enabled" : "disabled");
+    if (auth->too_large.users + auth->too_large.roles + auth->invalid_permissions > 0)
+        log_warn("skipped invalid or oversized items of etcd: users=%" PRIu64 " roles=%" PRIu64 " permissions=%" PRIu64,
+                 auth->too_large.users, auth->too_large.roles, auth->invalid_permissions);
+    if (f->lost_leases > 0)
+        log_warn("imported keys whose lease etcd has lost: they do not expire keys=%" PRIu64, f->lost_leases);
+}
+
+static int import_files(const struct etcd_takeover *t, struct etcd_dir *etcd, struct why *why)
+{
+    const struct path draft = path_add(t->datadir, ".import");
+    struct import_facts facts = {0};
+    struct datadir *datadir = NULL;
+    int err = etcd_dir_read(etcd, why);
+
+    if (err != 0)
+        return err;
+    log_info("importing etcd's data: db_bytes=%zu wal_entries=%" PRIu64 " torn_tail=%s", etcd->db.size,
+             wal_last_index(&etcd->wal) - etcd->applied, etcd->wal.has_torn_tail ? "yes" : "no");
+    err = remove_draft(draft.text, why);
+    if (err == 0)
+        err = datadir_create(draft.text, "raftd etcd", &datadir, why);
+    if (err == 0)
+        err = import_into(datadir, t->name, etcd, &facts, why);
+    datadir_close(datadir);
+    if (err == 0)
+        err = publish(draft.text, t->datadir, etcd, why);
+    if (err == 0)
+        log_result(&facts);
+    else
+        (void)remove_draft(draft.text, NULL);
+    return err;
+}
+
+/* ---- every start ---- */
+
+static int check_unchanged(const struct etcd_takeover *t, const struct etcd_dir *etcd, struct why *why)
+{
+    const struct path path = path_add(t->datadir, CHECKSUM_FILE);
+    struct checksum_line saved = {""};
+    const int size = file_load(path.text, saved.text, sizeof saved.text - 1);
+
+    if (size < 0 && size != ERR_NOT_FOUND)
+        return file_explain(why, size, "read", path.text);
+    if (strcmp(saved.text, checksum_line_of(etcd).text) == 0)
+        return 0;
+    return why_set(
+        why, ERR_EXISTS,
+        "%s; to keep raftd's data, move %s away; to import etcd's data and lose raftd's writes, move %s away",
+        size < 0 ? "both etcd and raftd have data here" : "etcd's files have changed since raftd imported them",
+        etcd->member_path.text, t->datadir);
+}
+
+static int take_over(const struct etcd_takeover *t, struct etcd_dir *etcd, struct why *why)
+{
+    const bool has_own_data = access(path_add(t->datadir, "/raftd").text, F_OK) == 0;
+    int err = 0;
+
+    if (etcd->db_fd < 0 && (has_own_data || etcd->segment_count == 0))
+        return 0;
+    err = has_own_data ? check_unchanged(t, etcd, why) : import_files(t, etcd, why);
+    if (err != 0)
+        return err;
+    log_warn("etcd's files are no longer updated: going back to etcd loses all writes since the import; delete the "
+             "files when you no longer need them path=\"%s\"",
+             etcd->member_path.text);
+    etcd->db_fd = -1; /* stays open, for its lock */
+    return 0;
+}
 
 int etcd_takeover(const struct etcd_takeover *t, struct why *why)
 {
-    if (access(path_add(t->etcd_dir, "/member").text, F_OK) != 0)
-        return 0;
-    return why_set(why, ERR_EXISTS, "%s contains etcd's data: see raftd-etcd(7), MIGRATING FROM ETCD", t->etcd_dir);
+    struct etcd_dir *etcd = xmalloc(sizeof *etcd);
+    int err = etcd_dir_open(etcd, t->etcd_dir, t->wal_dir, why);
+    /* The database's lock is shared, so it does not keep another raftd from removing the draft. */
+    const int lock = open(etcd->member_path.text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (err == 0 && lock >= 0 && flock(lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+        err = why_set(why, ERR_LOCKED, "another raftd is importing %.200s", etcd->member_path.text);
+    if (err == 0)
+        err = take_over(t, etcd, why);
+    if (lock >= 0)
+        close(lock);
+    etcd_dir_close(etcd);
+    free(etcd);
+    return err;
 }

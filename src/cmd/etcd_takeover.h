@@ -1,15 +1,19 @@
-/* etcd_takeover.h -- handles a data directory that contains etcd's own files. */
+/* etcd_takeover.h -- imports the data directory of a single-member etcd cluster at the first start,
+ * and verifies at later starts that etcd has not used that directory since. */
 #ifndef CMD_ETCD_TAKEOVER_H
 #define CMD_ETCD_TAKEOVER_H
 
 #include "base/err.h"
 
 struct etcd_takeover {
-    const char *etcd_dir, *wal_dir; /* wal_dir NULL: the default */
-    const char *datadir, *name;
+    const char *etcd_dir; /* --data-dir */
+    const char *wal_dir;  /* --wal-dir; NULL: the default */
+    const char *datadir;  /* raftd's data directory */
+    const char *name;     /* of the member */
 };
 
-/* ERR_EXISTS if the directory contains etcd's data. */
+/* Call this at every start, before opening `datadir`. It does nothing if etcd has no files, and
+ * never changes them. After success, etcd's database stays locked until the process exits. */
 int etcd_takeover(const struct etcd_takeover *t, struct why *why);
 
 #endif

@@ -14,7 +14,7 @@
  *
  * The identity is written last: a DATADIR that a crash has left incomplete does not start
  * (datadir_create). */
-#include "base/err.h"
+#include "cmd/restore.h"
 #include "cmd/subcommand.h"
 
 #include <errno.h>
@@ -119,6 +119,27 @@ static int write_log(struct restoration *r, struct why *why)
     return 0;
 }
 
+static int fill_datadir(struct restoration *r, struct why *why)
+{
+    int err = 0;
+
+    make_identity(r, r->backup->header.position);
+    err = write_store(r, why);
+    if (err == 0)
+        err = write_log(r, why);
+    if (err == 0)
+        err = datadir_save(r->datadir, &r->identity, why);
+    return err;
+}
+
+int restore_dump(struct reader *dump, struct datadir *datadir, const char *name, struct why *why)
+{
+    const struct order order = {.name = name, .ignores_auth = true};
+    struct restoration r = {.order = &order, .backup = dump, .datadir = datadir};
+
+    return fill_datadir(&r, why);
+}
+
 /* These two read the header of the backup, and make DATADIR. */
 static int begin_with_backup(struct restoration *r, struct why *why)
 {
@@ -150,17 +171,9 @@ static int begin_with_etcd(struct restoration *r, FILE *file, const char *from, 
 /* *why describes all errors but those of the backup. */
 static int restore(struct restoration *r, FILE *file, const char *from, struct why *why)
 {
-    int err = reader_has_bbolt(r->backup) ? begin_with_etcd(r, file, from, why) : begin_with_backup(r, why);
+    const int err = reader_has_bbolt(r->backup) ? begin_with_etcd(r, file, from, why) : begin_with_backup(r, why);
 
-    if (err != 0)
-        return err;
-    make_identity(r, r->backup->header.position);
-    err = write_store(r, why);
-    if (err == 0)
-        err = write_log(r, why);
-    if (err == 0)
-        err = datadir_save(r->datadir, &r->identity, why);
-    return err;
+    return err != 0 ? err : fill_datadir(r, why);
 }
 
 /* A failure here leaves a complete DATADIR, so it is only a warning. */

@@ -57,6 +57,8 @@ FUZZ_TARGETS += tests/fuzz/fuzz_recording
 tests_fuzz_fuzz_recording_LDADD = libraft.a $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_users
 tests_fuzz_fuzz_users_LDADD = libauth.a $(fuzz_libs)
+FUZZ_TARGETS += tests/fuzz/fuzz_wal
+tests_fuzz_fuzz_wal_LDADD = libstore.a $(fuzz_libs) $(LMDB_LIBS)
 
 # These are slow, and compile a runner of their own that varies fewer bytes of each input.
 FUZZ_TARGETS += tests/fuzz/fuzz_deliver

@@ -1,5 +1,6 @@
 #include "store/import/bbolt.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -328,6 +329,21 @@ bool bbolt_find_bucket(struct bbolt *b, const char *name, struct bbolt_bucket *o
     return true;
 }
 
+uint64_t bbolt_find_number(struct bbolt *b, const char *bucket_name, const char *key)
+{
+    struct bbolt_bucket bucket;
+    struct bbolt_extent value;
+    uint64_t number = 0;
+
+    if (!bbolt_find_bucket(b, bucket_name, &bucket) || !bbolt_find(b, bucket, view_of_text(key), &value))
+        return 0;
+    if (value.size != sizeof number)
+        (void)bbolt_damaged(b, value.offset, "a number has the wrong size");
+    else
+        (void)read_into(b, value, &number);
+    return be64toh(number);
+}
+
 /* ---- walking ---- */
 
 struct walk {
@@ -407,4 +423,12 @@ bool bbolt_walk(struct bbolt *b, struct bbolt_bucket bucket, bbolt_visitor *visi
         clear_node(&w.levels[i].node);
     bytes_clear(&w.last_key);
     return good;
+}
+
+void bbolt_walk_named(struct bbolt *b, const char *bucket_name, bbolt_visitor *visit, void *context)
+{
+    struct bbolt_bucket bucket;
+
+    if (bbolt_find_bucket(b, bucket_name, &bucket))
+        (void)bbolt_walk(b, bucket, visit, context);
 }

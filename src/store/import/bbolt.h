@@ -51,6 +51,9 @@ bool bbolt_find(struct bbolt *b, struct bbolt_bucket bucket, struct view key, st
 /* Visits all pairs in the order of their keys. A visitor that fails has called bbolt_fail. */
 typedef bool bbolt_visitor(void *context, const struct bbolt_pair *pair);
 bool bbolt_walk(struct bbolt *b, struct bbolt_bucket bucket, bbolt_visitor *visit, void *context);
+/* These treat a missing bucket as empty. A number is a big-endian u64, or 0 if it is missing. */
+void bbolt_walk_named(struct bbolt *b, const char *bucket_name, bbolt_visitor *visit, void *context);
+uint64_t bbolt_find_number(struct bbolt *b, const char *bucket_name, const char *key);
 /* Replaces the content of *out by that part of the file. */
 bool bbolt_read(struct bbolt *b, struct bbolt_extent part, struct bytes *out);
 

@@ -33,6 +33,9 @@ struct import {
     struct bbolt_bucket leases;
     struct import_auth *auth;
     struct sorter *sorter;
+    struct redo *redo;       /* NULL without options.redo */
+    struct redo_rows redone; /* the rows that are not yet encoded */
+    uint64_t compact_revision;
     struct bytes sorted_key, read;
     uint64_t known_lease; /* the last one that was found */
     uint64_t excesses;
@@ -231,17 +234,16 @@ static bool read_setting(struct import *i, const char *bucket_name, const char *
            bbolt_find(&i->file, bucket, view_of_text(key), place) && bbolt_read(&i->file, *place, &i->read);
 }
 
-static bool read_small_buckets(struct import *i)
+static bool read_compactions(struct import *i)
 {
     /* A compaction may have removed the last changes, if they were deletions. */
     static const char *const compactions[] = {"scheduledCompactRev", "finishedCompactRev"};
     struct bbolt_extent place;
 
     for (size_t n = 0; n < sizeof compactions / sizeof compactions[0]; n++) {
-        if (read_setting(i, "meta", compactions[n], &place))
-            (void)note_revision(i, bytes_view(&i->read), place.offset);
+        if (read_setting(i, "meta", compactions[n], &place) && note_revision(i, bytes_view(&i->read), place.offset))
+            i->compact_revision = MAX(i->compact_revision, get_big_endian(i->read.data));
     }
-    i->auth = import_auth_read(&i->file, &i->facts.auth);
     return i->file.err == 0;
 }
 
@@ -262,13 +264,85 @@ static bool sort_all(struct import *i)
 
 /* ---- from the sorter to the dump ---- */
 
+/* The row's views are valid until the next read, or permanently if the file is mapped. */
+static bool read_key(struct import *i, struct bbolt_extent place, struct redo_row *row)
+{
+    struct view bytes;
+    struct record r;
+
+    if (i->options.redo != NULL)
+        bytes = view_of(i->options.redo->db.data + place.offset, (size_t)place.size);
+    else if (bbolt_read(&i->file, place, &i->read))
+        bytes = bytes_view(&i->read);
+    else
+        return false;
+    if (!decode_key_value(bytes, &r) || !has_possible_numbers(i, &r))
+        return bbolt_damaged(&i->file, place.offset, "it has changed while it was read");
+    *row = (struct redo_row){.name.key = r.key,
+                             .exists = true,
+                             .value = r.value,
+                             .created = r.created,
+                             .revision = r.revision,
+                             .version = r.version,
+                             .lease = r.lease};
+    i->facts.old_revisions--;
+    return true;
+}
+
+/* Returns false at the end, or after an error. */
+static bool take_sorted(struct import *i, struct redo_row *row)
+{
+    struct bbolt_extent place;
+    struct sorter_pair pair;
+    const int err = sorter_next(i->sorter, &pair);
+
+    if (err == ERR_NOT_FOUND || !sorter_works(i, err))
+        return false;
+    *row = (struct redo_row){.exists = pair.value.size > 0};
+    if (!row->exists)
+        return true;
+    if (pair.key.data[0] == SORTED_LEASE) {
+        row->name.lease = record_lease_id(view_of(pair.key.data + 1, pair.key.size - 1));
+        memcpy(&row->ttl_ms, pair.value.data, sizeof row->ttl_ms);
+        return true;
+    }
+    memcpy(&place, pair.value.data, sizeof place);
+    return read_key(i, place, row);
+}
+
+static bool apply_wal(struct import *i)
+{
+    struct redo_row row;
+
+    i->redo = redo_new(i->options.redo, i->options.scratch);
+    i->redo->revision = i->facts.revision;
+    i->redo->compact_revision = i->compact_revision;
+    redo_load(i->redo, &i->file);
+    while (take_sorted(i, &row)) {
+        if (row.exists)
+            redo_table_append(i->redo->table, &row);
+    }
+    if (i->file.err == 0)
+        i->file.err = redo_run(i->redo, &i->file.fault);
+    if (i->file.err != 0)
+        return false;
+    i->facts.revision = i->redo->revision;
+    i->redone = redo_table_all(i->redo->table);
+    return true;
+}
+
 static void begin_dump(struct import *i)
 {
     struct dump_header *h = NULL;
 
     if (!bbolt_init(&i->file, i->options.fd, i->options.size) || !check_checksum(i))
         return;
-    if (!sort_all(i) || !read_small_buckets(i))
+    if (!sort_all(i) || !read_compactions(i))
+        return;
+    if (i->options.redo != NULL && !apply_wal(i))
+        return;
+    i->auth = import_auth_read(&i->file, i->redo != NULL ? i->redo->auth : NULL, &i->facts.auth);
+    if (i->file.err != 0)
         return;
     h = xcalloc(1, sizeof *h);
     h->position = (struct raft_pos){.index = i->facts.revision, .term = 1};
@@ -288,22 +362,16 @@ static bool has_lease(struct import *i, uint64_t id)
     const uint64_t key = htobe64(id);
     struct bbolt_extent place;
 
+    if (i->redo != NULL)
+        return redo_table_lease(i->redo->table, id) != NULL;
     if (id != i->known_lease && !bbolt_find(&i->file, i->leases, view_of(&key, sizeof key), &place))
         return false;
     i->known_lease = id;
     return true;
 }
 
-static void encode_key(struct import *i, struct bbolt_extent place)
+static void encode_key(struct import *i, struct record r)
 {
-    struct record r;
-
-    if (!bbolt_read(&i->file, place, &i->read))
-        return;
-    if (!decode_key_value(bytes_view(&i->read), &r) || !has_possible_numbers(i, &r)) {
-        (void)bbolt_damaged(&i->file, place.offset, "it has changed while it was read");
-        return;
-    }
     if (r.key.size > COMMAND_KEY_MAX || r.value.size > OPTIONS_VALUE_SIZE_MAX) {
         i->excesses++;
         i->options.on_excess(i->options.context, &r);
@@ -316,26 +384,32 @@ static void encode_key(struct import *i, struct bbolt_extent place)
         i->facts.lost_leases++;
     }
     i->facts.keys++;
-    i->facts.old_revisions--;
     i->facts.largest_value = MAX(i->facts.largest_value, r.value.size);
     dump_encode_record(&i->encoder, &r);
 }
 
-static void encode_sorted(struct import *i, struct sorter_pair pair)
+static void encode_lease(struct import *i, struct view key, uint64_t ttl_ms)
 {
-    if (pair.key.data[0] == SORTED_LEASE) {
-        struct record lease = {
-            .key = view_of(pair.key.data + 1, pair.key.size - 1), .is_lease = true, .revision = i->facts.revision};
+    dump_encode_record(&i->encoder,
+                       &(struct record){.key = key, .is_lease = true, .revision = i->facts.revision, .ttl_ms = ttl_ms});
+    i->facts.leases++;
+}
 
-        memcpy(&lease.ttl_ms, pair.value.data, sizeof lease.ttl_ms);
-        dump_encode_record(&i->encoder, &lease);
-        i->facts.leases++;
-    } else if (pair.value.size > 0) {
-        struct bbolt_extent place;
+static void encode_row(struct import *i, const struct redo_row *row)
+{
+    uint8_t buffer[RECORD_LEASE_KEY_SIZE];
 
-        memcpy(&place, pair.value.data, sizeof place);
-        encode_key(i, place);
-    }
+    if (!row->exists)
+        return;
+    if (row->name.lease != 0)
+        encode_lease(i, record_lease_key(row->name.lease, buffer), row->ttl_ms);
+    else
+        encode_key(i, (struct record){.key = row->name.key,
+                                      .value = row->value,
+                                      .revision = row->revision,
+                                      .created = row->created,
+                                      .version = row->version,
+                                      .lease = row->lease});
 }
 
 static void end_dump(struct import *i)
@@ -352,16 +426,16 @@ static void end_dump(struct import *i)
 /* It may encode nothing. */
 static void continue_dump(struct import *i)
 {
-    struct sorter_pair pair;
-    int err = 0;
+    struct redo_row row;
 
     if (import_auth_encode_next(i->auth, &i->encoder))
         return;
-    err = sorter_next(i->sorter, &pair);
-    if (err == ERR_NOT_FOUND)
+    if (i->redone.begin != i->redone.end)
+        encode_row(i, i->redone.begin++);
+    else if (i->redo == NULL && take_sorted(i, &row))
+        encode_row(i, &row);
+    else if (i->file.err == 0)
         end_dump(i);
-    else if (sorter_works(i, err))
-        encode_sorted(i, pair);
     i->options.on_progress(i->options.context, IMPORT_KEYS, sorter_percent_taken(i->sorter));
 }
 
@@ -407,6 +481,7 @@ void import_free(struct import *i)
     if (i->stage == DUMP_BEGUN)
         (void)dump_encode_end(&i->encoder);
     import_auth_free(i->auth);
+    redo_free(i->redo);
     sorter_free(i->sorter);
     bytes_clear(&i->sorted_key);
     bytes_clear(&i->read);

@@ -17,6 +17,7 @@
 #define STORE_IMPORT_IMPORT_H
 
 #include "store/import/import_auth.h"
+#include "store/import/redo.h"
 #include "wire/reader.h"
 
 enum import_step { IMPORT_CHECKSUM, IMPORT_REVISIONS, IMPORT_KEYS };
@@ -24,8 +25,9 @@ enum import_step { IMPORT_CHECKSUM, IMPORT_REVISIONS, IMPORT_KEYS };
 struct import_options {
     int fd; /* of a regular file; the caller keeps it */
     uint64_t size;
-    const char *scratch; /* for file_create_nameless */
-    size_t sort_memory;  /* bytes */
+    const struct redo_source *redo; /* WAL entries to apply to the file's data; may be NULL */
+    const char *scratch;            /* for file_create_nameless */
+    size_t sort_memory;             /* bytes */
     /* Called very often. */
     void (*on_progress)(void *context, enum import_step step, unsigned percent);
     /* Called for each present key that is beyond a limit. The import then fails at its end. */

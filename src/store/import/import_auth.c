@@ -13,6 +13,7 @@
 
 struct import_auth {
     struct bbolt *file;
+    const struct redo_auth *newer;
     struct import_auth_facts *facts;
     struct record **records; /* of record_copy */
     size_t count, capacity;
@@ -201,10 +202,10 @@ static bool visit_user(void *context, const struct bbolt_pair *pair)
 
 static bool walk_bucket(struct import_auth *a, const char *name, bbolt_visitor *visit)
 {
-    struct bbolt_bucket bucket;
-
-    if (bbolt_find_bucket(a->file, name, &bucket))
-        (void)bbolt_walk(a->file, bucket, visit, a);
+    if (a->newer != NULL)
+        (void)redo_auth_walk(a->newer, name, visit, a);
+    else
+        bbolt_walk_named(a->file, name, visit, a);
     return a->file->err == 0 && sort_records(a);
 }
 
@@ -226,11 +227,12 @@ static bool visit_setting(void *context, const struct bbolt_pair *pair)
     return true;
 }
 
-struct import_auth *import_auth_read(struct bbolt *file, struct import_auth_facts *facts)
+struct import_auth *import_auth_read(struct bbolt *file, const struct redo_auth *newer, struct import_auth_facts *facts)
 {
     struct import_auth *a = xmalloc(sizeof *a);
 
     *a = (struct import_auth){.file = file,
+                              .newer = newer,
                               .facts = facts,
                               .given.limit = BYTES_NO_LIMIT,
                               .sorted.limit = BYTES_NO_LIMIT,

@@ -10,6 +10,7 @@
 #define STORE_IMPORT_IMPORT_AUTH_H
 
 #include "store/import/bbolt.h"
+#include "store/import/redo_auth.h"
 #include "wire/auth.h"
 #include "wire/dump.h"
 
@@ -25,8 +26,10 @@ struct import_auth_facts {
 
 struct import_auth;
 
-/* Errors are those of the file. The result is never NULL. */
-struct import_auth *import_auth_read(struct bbolt *file, struct import_auth_facts *facts);
+/* Errors are those of the file. The result is never NULL. Unless `newer` is NULL, it replaces the
+ * file's buckets. */
+struct import_auth *import_auth_read(struct bbolt *file, const struct redo_auth *newer,
+                                     struct import_auth_facts *facts);
 void import_auth_free(struct import_auth *a); /* NULL is fine */
 /* Encodes the next record. False: none is left. */
 bool import_auth_encode_next(struct import_auth *a, struct dump_encoder *encoder);

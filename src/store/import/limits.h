@@ -6,8 +6,16 @@
 
 /* ---- reading the file ---- */
 
-#define IMPORT_PIECE_BYTES (256u << 10) /* bytes read at a time for the checksum */
+#define IMPORT_PIECE_BYTES (256u << 10) /* bytes read or written at a time */
 #define BBOLT_DEPTH_MAX    40u          /* tree levels; a branch has at least two children */
+
+/* ---- etcd's data directory ---- */
+
+#define ETCD_DIR_MEMBERS_MAX 256u /* members at any time since the snapshot; more are refused */
+/* Levels of nested transactions in a WAL entry, which bounds the stack; more are refused. etcd's
+ * default --max-txn-ops allows no more. */
+#define REDO_TXN_DEPTH_MAX 128u
+#define REDO_TTL_MIN_S     2 /* etcd's minimum lease TTL with its default election timeout */
 
 /* ---- sorting ---- */
 

@@ -1,0 +1,36 @@
+/* etcd_dir.h -- reads the data directory of a stopped etcd, release 3.4 or later.
+ *
+ *     member/snap/db                 the database (import.h); meta/consistent_index is the index of
+ *                                    its last applied entry
+ *     member/snap/TERM-INDEX.snap    a Raft snapshot: the members, and the v2 store in JSON
+ *     member/wal/SEQUENCE-INDEX.wal  the WAL (wal.h), unless --wal-dir names another directory
+ *
+ * No function changes these files. */
+#ifndef STORE_IMPORT_ETCD_DIR_H
+#define STORE_IMPORT_ETCD_DIR_H
+
+#include "store/disk/file.h"
+#include "store/import/wal.h"
+
+struct etcd_dir {
+    struct path member_path, db_path, wal_path;
+    int db_fd; /* -1: there is no database. Its lock makes a starting etcd wait */
+    struct view db;
+    struct dirent **segment_names;
+    struct view *segments;
+    size_t segment_count;
+    uint64_t checksum; /* of the contents of the database and the segments */
+
+    /* Set by etcd_dir_read: */
+    struct wal wal;
+    uint64_t applied;
+};
+
+/* Locks and maps the files that exist. `wal_path` may be NULL. ERR_LOCKED: etcd is running. Call
+ * etcd_dir_close even after an error. */
+int etcd_dir_open(struct etcd_dir *d, const char *path, const char *wal_path, struct why *why);
+/* Reads the WAL. ERR_REFUSED: this was not the cluster's only member, or it has v2 keys. */
+int etcd_dir_read(struct etcd_dir *d, struct why *why);
+void etcd_dir_close(struct etcd_dir *d);
+
+#endif

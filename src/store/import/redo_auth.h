@@ -1,0 +1,40 @@
+/* redo_auth.h -- etcd's users and roles while redo.c applies WAL entries: an in-memory copy of the
+ * three buckets that import_auth.h describes, with etcd's rules for changes and permissions. */
+#ifndef STORE_IMPORT_REDO_AUTH_H
+#define STORE_IMPORT_REDO_AUTH_H
+
+#include "store/import/bbolt.h"
+#include "wire/auth.h"
+#include "wire/protobuf.h"
+
+/* How etcd treats a request. The verdict of several checks is their maximum. REDO_UNKNOWN means
+ * that the result depends on something that the files do not record, such as the patch release. */
+enum redo_verdict { REDO_ACCEPTED, REDO_UNKNOWN, REDO_REJECTED };
+
+/* The client that sent a request, and the auth revision at that time. */
+struct redo_caller {
+    struct view user;
+    uint64_t revision;
+};
+
+/* Appends a bcrypt hash, or returns false. etcd 3.4 logs passwords in plain text. */
+typedef bool redo_hasher(struct view password, struct bytes *hash);
+
+struct redo_auth;
+
+struct redo_auth *redo_auth_new(redo_hasher *hash);
+void redo_auth_free(struct redo_auth *a);
+void redo_auth_load(struct redo_auth *a, struct bbolt *file); /* errors are left in `file` */
+
+/* True for every caller if authentication is disabled. */
+bool redo_auth_is_admin(const struct redo_auth *a, struct redo_caller caller);
+enum redo_verdict redo_auth_check(const struct redo_auth *a, struct redo_caller caller, struct auth_permission wanted);
+
+/* These take a field of etcd's InternalRaftRequest. The caller checks the permission. */
+bool redo_auth_is_change(struct pb_item request);
+enum redo_verdict redo_auth_apply(struct redo_auth *a, struct pb_item request);
+
+/* As bbolt_walk for the bucket with this name, but in any order. */
+bool redo_auth_walk(const struct redo_auth *a, const char *bucket, bbolt_visitor *visit, void *context);
+
+#endif

@@ -1,0 +1,51 @@
+/* redo_table.h -- etcd's keys and leases while redo.c applies WAL entries to them.
+ *
+ * The table is a sorted array in a mapped temporary file, so it needs no private memory. Rows never
+ * move: a row is reserved in advance for every key and lease that the entries could create. Keys
+ * and values are views, which must stay valid as long as the table. */
+#ifndef STORE_IMPORT_REDO_TABLE_H
+#define STORE_IMPORT_REDO_TABLE_H
+
+#include "base/bytes.h"
+
+/* Identifies either a key or a lease. As in a dump, leases sort after all keys, by their
+ * little-endian IDs. */
+struct redo_name {
+    struct view key;
+    uint64_t lease;
+};
+
+struct redo_row {
+    struct redo_name name;
+    bool exists;
+    struct view value; /* of a key, as are the next four fields */
+    uint64_t created, revision, version, lease;
+    uint64_t ttl_ms; /* of a lease */
+    /* A list that begins at a lease and contains its keys. */
+    struct redo_row *previous, *next;
+};
+
+struct redo_table;
+
+/* Call these in this order. `scratch` is for file_create_nameless. Rows must be appended in
+ * ascending order. Only redo_table_finish reports errors: ERR_INVALID for a wrong order, or an
+ * error of file.h with errno. */
+struct redo_table *redo_table_new(const char *scratch);
+void redo_table_reserve(struct redo_table *t, struct redo_name name);
+void redo_table_append(struct redo_table *t, const struct redo_row *row);
+int redo_table_finish(struct redo_table *t);
+void redo_table_free(struct redo_table *t);
+
+struct redo_rows {
+    struct redo_row *begin, *end; /* includes rows that do not exist */
+};
+
+struct redo_rows redo_table_all(const struct redo_table *t);
+/* As in etcd's API, an empty `end` selects one key, and "\0" selects all keys from `key` on. */
+struct redo_rows redo_table_range(const struct redo_table *t, struct view key, struct view end);
+/* The row must have been reserved. */
+struct redo_row *redo_table_row(const struct redo_table *t, struct redo_name name);
+struct redo_row *redo_table_lease(const struct redo_table *t, uint64_t id); /* NULL: none exists */
+void redo_table_set_lease(const struct redo_table *t, struct redo_row *key, uint64_t id);
+
+#endif

@@ -1,0 +1,57 @@
+/* wal.h -- reads etcd's write-ahead log (WAL), which is a sequence of segment files.
+ *
+ *     segment    frames, followed by zeros if the file is preallocated
+ *     frame      u64, little-endian: the record's size in 7 bytes, then 0x80 + the padding's size
+ *                if there is padding; the record; padding to a multiple of 8 bytes
+ *     record     protobuf: 1 type, 2 CRC-32C of the data of all records so far, 3 data
+ *
+ * All views point into the segments, which the caller keeps in memory. */
+#ifndef STORE_IMPORT_WAL_H
+#define STORE_IMPORT_WAL_H
+
+#include "base/bytes.h"
+#include "base/err.h"
+
+enum wal_record_type {
+    WAL_METADATA = 1, /* 1 member ID */
+    WAL_ENTRY,        /* 1 type, 3 index, 4 data; replaces all entries from that index onwards */
+    WAL_HARD_STATE,   /* 1 term, 2 vote, 3 commit index */
+    WAL_CRC,          /* no data; begins each segment */
+    WAL_SNAPSHOT      /* 1 index, 2 term, and since etcd 3.5: 3 the members */
+};
+
+enum { WAL_ENTRY_REQUEST, WAL_ENTRY_MEMBERSHIP };
+
+struct wal_entry {
+    uint64_t index, type;
+    struct view data;
+};
+
+/* All fields are initially zero. */
+struct wal {
+    uint64_t member, commit;
+    struct wal_snapshot {
+        uint64_t index, term;
+        struct view members;   /* Raft's ConfState; empty in etcd 3.4 */
+    } snapshot;                /* the newest */
+    struct wal_entry *entries; /* all entries after that snapshot */
+    size_t count, capacity;
+    bool has_torn_tail;
+
+    uint32_t crc;
+    size_t segments; /* read so far */
+};
+
+/* Call these for the segments in order. Only the last segment may end with a torn write, which is
+ * ignored. The only error is ERR_CORRUPT. */
+int wal_read_segment(struct wal *w, struct view segment, struct why *why);
+int wal_read_last_segment(struct wal *w, struct view segment, struct why *why);
+void wal_clear(struct wal *w);
+
+uint64_t wal_last_index(const struct wal *w);
+uint32_t wal_crc(uint32_t previous, struct view data);
+
+/* Returns the request to etcd's v2 store that the entry contains, or an empty view. */
+struct view wal_v2_request(const struct wal_entry *e);
+
+#endif
