@@ -52,6 +52,7 @@ libapi_a_SOURCES = \
 	src/api/monitoring/activity_rows.h \
 	src/api/monitoring/activity_watches.c \
 	src/api/monitoring/activity_watches.h \
+	src/api/monitoring/health_checks.c \
 	src/api/monitoring/metrics.c \
 	src/api/monitoring/metrics_requests.c \
 	src/api/monitoring/metrics_requests.h \

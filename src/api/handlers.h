@@ -20,6 +20,8 @@ exchange_step api_cluster_get, api_cluster_get_members, api_cluster_transfer;
 exchange_step api_members_add, api_members_update, api_members_remove, api_members_join, api_members_get_identity,
     api_members_invite;
 exchange_step api_info_root, api_info_status, api_info_livez, api_info_readyz, api_info_leader;
+exchange_step api_health_checks_live, api_health_checks_ready;
+bool health_checks_are_asked_for(const struct exchange *x);
 exchange_step api_metrics_get;
 exchange_step api_activity_get;
 exchange_step api_user_get;

@@ -15,6 +15,19 @@
 #define ALLOW_POST "POST, OPTIONS"
 
 /* clang-format off */
+static const struct route health_list[] = {
+    {"/livez", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_health_checks_live, FOR_ANYBODY, .place = IN_LOOP, .applies = health_checks_are_asked_for},
+        {ON_READ, api_info_livez, FOR_ANYBODY, .place = IN_LOOP}}},
+    {"/livez/", PATH_AND_REST, ALLOW_READ, .actions = {
+        {ON_READ, api_health_checks_live, FOR_ANYBODY, .place = IN_LOOP}}},
+    {"/readyz", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_health_checks_ready, FOR_ANYBODY, .place = IN_LOOP, .applies = health_checks_are_asked_for},
+        {ON_READ, api_info_readyz, FOR_ANYBODY, .place = IN_LOOP}}},
+    {"/readyz/", PATH_AND_REST, ALLOW_READ, .actions = {
+        {ON_READ, api_health_checks_ready, FOR_ANYBODY, .place = IN_LOOP}}},
+};
+
 static const struct route admin_list[] = {
     {"/cluster", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_cluster_get, FOR_USER, .place = IN_LOOP}}},
@@ -56,10 +69,6 @@ static const struct route admin_list[] = {
         {ON_POST, api_users_remove, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_USERS, .parameters = "force"}}},
     {"/users/checks", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
         {ON_POST, api_users_checks, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_USERS, .parameters = RECONFIGURE}}},
-    {"/livez", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_info_livez, FOR_ANYBODY, .place = IN_LOOP}}},
-    {"/readyz", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_info_readyz, FOR_ANYBODY, .place = IN_LOOP}}},
     {"/leader", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_info_leader, FOR_ANYBODY, .place = IN_LOOP}}},
     {"/metrics", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
@@ -69,10 +78,6 @@ static const struct route admin_list[] = {
 static const struct route metrics_list[] = {
     {"/metrics", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_metrics_get, FOR_ANYBODY, .place = IN_LOOP}}},
-    {"/livez", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_info_livez, FOR_ANYBODY, .place = IN_LOOP}}},
-    {"/readyz", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_info_readyz, FOR_ANYBODY, .place = IN_LOOP}}},
 };
 
 static const struct route raftd_list[] = {
@@ -127,7 +132,8 @@ static const struct route raftd_list[] = {
 };
 /* clang-format on */
 
-const struct route_table admin_routes = {admin_list, sizeof admin_list / sizeof admin_list[0], NULL};
+static const struct route_table health_routes = {health_list, sizeof health_list / sizeof health_list[0], NULL};
+const struct route_table admin_routes = {admin_list, sizeof admin_list / sizeof admin_list[0], &health_routes};
 const struct route_table raftd_routes = {raftd_list, sizeof raftd_list / sizeof raftd_list[0], &admin_routes};
 
 static struct api_port make_port(struct api_context *api, enum profile profile, const struct route_table *routes)
@@ -157,7 +163,8 @@ struct api_port api_admin_port(struct api_context *api)
 
 struct api_port api_metrics_port(struct api_context *api)
 {
-    static const struct route_table routes = {metrics_list, sizeof metrics_list / sizeof metrics_list[0], NULL};
+    static const struct route_table routes = {metrics_list, sizeof metrics_list / sizeof metrics_list[0],
+                                              &health_routes};
 
     return make_port(api, PROFILE_RAFTD, &routes);
 }

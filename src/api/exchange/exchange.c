@@ -48,6 +48,7 @@ void exchange_free(struct http_request *request)
     throttle_close_watch(x->watch_meter);
     bytes_clear(&x->txn_key);
     bytes_clear(&x->txn_conditions);
+    bytes_clear(&x->health.report);
     free(x);
 }
 

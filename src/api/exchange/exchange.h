@@ -37,6 +37,13 @@ struct asked_right {
     bool is_prefix;
 };
 
+struct health_progress {
+    unsigned selected; /* one bit per check */
+    unsigned current;
+    bool has_failed;
+    struct bytes report;
+};
+
 struct exchange {
     struct http_request *request;
     const struct request_head *head; /* of the request */
@@ -74,6 +81,7 @@ struct exchange {
     struct bytes txn_key;               /* txn.c: that of its first line, for `key` */
     struct bytes txn_conditions;        /* txn.c: the COMPARE steps of its lines ... */
     struct command_failures txn_failed; /* ... and those that did not hold */
+    struct health_progress health;      /* health_checks.c */
 
     /* For exchange.c and key_calls.c. */
     exchange_step *worker_step; /* waits for a worker */
@@ -132,8 +140,8 @@ bool exchange_decode_key(struct exchange *x, const char *name, struct view raw, 
  * meanwhile. exchange_write sets the origin of the write. */
 void exchange_get(struct exchange *x, enum service_consistency consistency, exchange_step *next);
 void exchange_write(struct exchange *x, const struct service_write *w, exchange_step *next);
-/* Reads x->key for the member's own use: it checks no permission, and stays in the event loop. */
-void exchange_peek(struct exchange *x, http_step *next);
+/* Reads a key for the member's own use: it checks no permission, and stays in the event loop. */
+void exchange_peek(struct exchange *x, struct view key, enum service_consistency consistency, http_step *next);
 
 /* Only in the event loop. Reads x->key as soon as it has another revision, or else after `ms`. The
  * user must still have the right to read it then. */

@@ -119,9 +119,9 @@ void exchange_get(struct exchange *x, enum service_consistency consistency, exch
     await_call(x);
 }
 
-void exchange_peek(struct exchange *x, http_step *next)
+void exchange_peek(struct exchange *x, struct view key, enum service_consistency consistency, http_step *next)
 {
-    service_call_get(prepare_call(x, next), x->key, SERVICE_LINEARIZABLE);
+    service_call_get(prepare_call(x, next), key, consistency);
     await_call(x);
 }
 

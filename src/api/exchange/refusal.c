@@ -329,6 +329,11 @@ static void send_draft(struct exchange *x, struct draft *d)
     bytes_clear(&d->fields);
 }
 
+const char *refusal_code(enum service_code code)
+{
+    return refusals[code].code;
+}
+
 void refuse_result(struct exchange *x, enum operation operation)
 {
     struct draft d = make_draft(x, operation);

@@ -11,6 +11,7 @@
 /* The texts differ: a client needs to know whether a write has happened. */
 enum operation { OPERATION_READ, OPERATION_WRITE, OPERATION_MEMBERS };
 
+const char *refusal_code(enum service_code code); /* as in the Raftd-Error header */
 void refuse_result(struct exchange *x, enum operation operation);
 /* For a bulk write: the lines before `line` are written. */
 void refuse_from_line(struct exchange *x, uint64_t line);

@@ -152,6 +152,8 @@ answers GET "$victim" /db/key-12 503
 answers GET "$victim" '/db/?stale' 503
 answers GET "$victim" /readyz 503
 matches "so does /readyz, without the key" 'quarantined: a record is corrupt$' "$body"
+answers GET "$victim" /readyz/data_corruption 503
+answers GET "$victim" /readyz/serializable_read 503
 kill9 "$victim"
 start "$victim" "${limits[@]}"
 eventually "killed and started again, it listens" 20 listens "$victim"
