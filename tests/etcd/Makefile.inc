@@ -19,7 +19,7 @@ tests_etcd_test_lease_LDADD = $(etcd_test_libs)
 check_PROGRAMS += tests/etcd/test_list
 tests_etcd_test_list_LDADD = $(etcd_test_libs)
 tests_etcd_test_list_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kv_range_move,--wrap=kv_range_next \
-	-Wl,--wrap=clock_now_ms,--wrap=budget_spend
+	-Wl,--wrap=clock_now_ms,--wrap=budget_spend,--wrap=service_range_resume
 check_PROGRAMS += tests/etcd/test_lock
 tests_etcd_test_lock_LDADD = $(etcd_test_libs)
 check_PROGRAMS += tests/etcd/test_long_reads

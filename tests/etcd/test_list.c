@@ -64,11 +64,25 @@ bool counted_spend(struct budget *b, uint64_t amount)
     return real_spend(b, amount);
 }
 
+/* The same for service_range_resume, which can behave as if the range had expired. */
+static atomic_bool has_expired;
+static _Atomic uint64_t step_until_ms;
+typedef bool range_resume(struct service_range *range, struct budget *b);
+range_resume real_range_resume __asm__("__real_service_range_resume");
+range_resume expiring_range_resume __asm__("__wrap_service_range_resume");
+
+bool expiring_range_resume(struct service_range *range, struct budget *b)
+{
+    step_until_ms = b->until_ms;
+    return !has_expired && real_range_resume(range, b);
+}
+
 static long revisions[KEYS];
 
 static void start_with_keys(size_t value_bytes)
 {
     late_error = 0;
+    has_expired = false;
     start_member();
     for (int i = 0; i < KEYS; i++) {
         char key[16];
@@ -320,6 +334,102 @@ START_TEST(ranges_that_wait_leave_read_transactions_to_others)
 }
 END_TEST
 
+/* ---- RangeStream ---- */
+
+static void receive_first_chunk(const char *fields)
+{
+    open_stream("/etcdserverpb.KV/RangeStream");
+    send_message("{'key':<k/>, 'range_end':<k0>, %s}", fields);
+    receive_message();
+}
+
+/* Checks the keys of each chunk, up to the last chunk or an error. Returns the total so far. */
+static int receive_chunks_from(int first_key)
+{
+    int count = first_key;
+
+    while (field_at("range_response") != NULL) {
+        for (size_t i = 0; i < json_array_size(field_at("range_response.kvs")); i++) {
+            char path[64];
+
+            snprintf(path, sizeof path, "range_response.kvs.%zu.mod_revision", i);
+            ck_assert_int_lt(count, KEYS);
+            ck_assert_int_eq(number_at(path), revisions[count]);
+            count++;
+        }
+        if (field_at("range_response.header") != NULL)
+            break;
+        receive_message();
+    }
+    return count;
+}
+
+START_TEST(a_stream_waits_for_its_client_and_keeps_its_revision)
+{
+    uint64_t resumed_ms = 0;
+
+    start_with_keys(VALUE_BYTES);
+    receive_first_chunk("'limit':0");
+    erase("k/28");
+    await_published(put("k/29", "new"));
+    sleep_ms(300); /* time to read ahead, which it must not do */
+    compact_beyond_range();
+    ck_assert_uint_lt(counted_response_bytes(), KEYS * VALUE_BYTES / 2);
+    resumed_ms = clock_now_ms();
+    receive_message();
+    ck_assert_int_eq(receive_chunks_from(3), KEYS);
+    ck_assert_int_eq(number_at("range_response.header.revision"), revisions[KEYS - 1]);
+    ck_assert_int_eq(number_at("range_response.count"), KEYS);
+    ck_assert_uint_ge(step_until_ms, resumed_ms + SERVICE_READ_MS);
+    expect_message("{'code':0, 'message':''}");
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_chunk_continues_in_the_next_pool)
+{
+    start_with_keys(VALUE_BYTES);
+    receive_first_chunk("'keys_only':true");
+    ck_assert_int_eq(receive_chunks_from(0), KEYS);
+    stop_member();
+}
+END_TEST
+
+START_TEST(an_incomplete_stream_ends_with_an_error)
+{
+    start_with_keys(VALUE_BYTES);
+    late_error = ERR_IO;
+    receive_first_chunk("'limit':0");
+    (void)receive_chunks_from(0);
+    ck_assert_int_eq(number_at("code"), INTERNAL);
+    late_error = ERR_NOT_FOUND; /* fewer keys than were counted */
+    receive_first_chunk("'limit':0");
+    (void)receive_chunks_from(0);
+    ck_assert_int_eq(number_at("code"), UNAVAILABLE);
+    has_expired = true;
+    receive_first_chunk("'limit':0");
+    ck_assert_int_eq(receive_chunks_from(0), 3);
+    expect_error(OUT_OF_RANGE, COMPACTED);
+    stop_member();
+}
+END_TEST
+
+START_TEST(an_abandoned_stream_releases_its_range)
+{
+    uint64_t until_ms = 0;
+
+    start_with_keys(VALUE_BYTES);
+    receive_first_chunk("'limit':0");
+    ck_assert_uint_eq(member->node->paused_ranges, 1);
+    close_stream();
+    until_ms = clock_now_ms() + TIMEOUT_MS;
+    while (member->node->paused_ranges > 0 && clock_now_ms() < until_ms)
+        sleep_ms(10);
+    ck_assert_uint_eq(member->node->paused_ranges, 0);
+    stop_member();
+}
+END_TEST
+
 /* ---- commits ---- */
 
 /* The last entry for which a reader has asked the applier to commit. */
@@ -462,6 +572,8 @@ TEST_MAIN("etcd lists", a_response_in_parts_is_one_message, a_response_in_parts_
           a_list_goes_on_in_the_next_pool, an_error_after_the_first_part_ends_the_call,
           the_gateway_then_sends_no_last_chunk, a_range_that_waits_lets_go_of_old_pages, a_range_outlasts_a_compaction,
           a_range_expires_only_if_its_revision_is_lost, ranges_that_wait_leave_read_transactions_to_others,
+          a_stream_waits_for_its_client_and_keeps_its_revision, a_chunk_continues_in_the_next_pool,
+          an_incomplete_stream_ends_with_an_error, an_abandoned_stream_releases_its_range,
           a_range_needs_no_commit_for_writes_of_other_keys, a_range_shows_each_write_of_its_own_keys,
           a_commit_wakes_the_reader_that_waits_for_it, pages_of_the_past_walk_the_history_once, so_do_pages_of_folders,
           a_page_of_the_present_counts_no_keys)

@@ -136,6 +136,28 @@ void kv_handle_range(struct rpc *r)
         rpc_barrier(r, consistency, after_range_barrier);
 }
 
+/* ---- RangeStream ---- */
+
+static void after_stream_barrier(struct rpc *r)
+{
+    if (rpc_check_result(r))
+        kv_list_begin(r);
+}
+
+void kv_handle_range_stream(struct rpc *r)
+{
+    const struct etcd_range_request *q = &r->request.range;
+
+    if (!kv_plan_range(r, q))
+        return;
+    if (kv_response_sorts(q))
+        rpc_fail_without_prefix(r, GRPC_UNIMPLEMENTED, "RangeStream does not support custom sort orders");
+    else if (kv_response_filters(q))
+        rpc_fail_without_prefix(r, GRPC_UNIMPLEMENTED, "RangeStream does not support revision filters");
+    else
+        rpc_barrier(r, q->serializable ? SERVICE_SERIALIZABLE : SERVICE_LINEARIZABLE, after_stream_barrier);
+}
+
 /* ---- Put ---- */
 
 static void after_put(struct rpc *r)

@@ -8,6 +8,7 @@
 #include "etcd/rpc/rpc.h"
 
 void kv_handle_range(struct rpc *r);
+void kv_handle_range_stream(struct rpc *r);
 void kv_handle_put(struct rpc *r);
 void kv_handle_delete_range(struct rpc *r);
 void kv_handle_txn(struct rpc *r);

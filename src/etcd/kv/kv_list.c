@@ -2,6 +2,8 @@
  * made while the client takes the one before. gRPC puts the size of a message before it, so after
  * the first part the rest is measured, which reads no values.
  *
+ * RangeStream sends each part as a separate message, called a chunk, and measures nothing.
+ *
  * Each step goes on where the last one has ended, also after it has outgrown its pool. */
 #include "etcd/kv/kv_list.h"
 
@@ -32,6 +34,10 @@ struct list {
     struct walk_progress appended;
     struct walk_progress measured;
     uint64_t rest_bytes; /* of the records that were measured */
+
+    /* For RangeStream. */
+    struct etcd_header header; /* as of the opening of the range */
+    size_t chunk_opened;       /* for pb_close */
 };
 
 bool kv_list_serves(const struct rpc *r)
@@ -119,11 +125,24 @@ static bool measure_rest(struct rpc *r, struct list *l)
 
 /* ---- stages: after `false` the rpc has failed, or has outgrown its pool ---- */
 
+/* The store counts only ranges, so a single key becomes the range that contains only that key. The
+ * end of that range is stored in r->txn_steps, which a list does not otherwise use. */
+static struct key_span span_of_request(struct rpc *r)
+{
+    const struct txn_step bounds = key_range_step(TXN_READ, r->request.range.key, r->request.range.range_end);
+
+    if (!key_range_is_single(&bounds))
+        return (struct key_span){bounds.key, bounds.end};
+    bytes_reset(&r->txn_steps);
+    bytes_append(&r->txn_steps, bounds.key.data, bounds.key.size);
+    bytes_append_char(&r->txn_steps, '\0');
+    return (struct key_span){bounds.key, bytes_view(&r->txn_steps)};
+}
+
 static bool open_range(struct rpc *r, struct list *l)
 {
     const struct etcd_range_request *q = &r->request.range;
-    const struct txn_step bounds = key_range_step(TXN_READ, q->key, q->range_end);
-    struct service_range_query query = {.keys = {bounds.key, bounds.end},
+    struct service_range_query query = {.keys = span_of_request(r),
                                         .descends = q->sort_order == ETCD_SORT_DESCEND,
                                         .is_counted = true,
                                         .is_in_parts = true};
@@ -136,7 +155,10 @@ static bool open_range(struct rpc *r, struct list *l)
         return false;
     }
     r->header.revision = MAX(r->header.revision, (int64_t)r->result->store_revision);
-    rpc_answer(r, NULL);
+    if (r->method->is_chunked)
+        l->header = r->header;
+    else
+        rpc_answer(r, NULL);
     return true;
 }
 
@@ -182,6 +204,36 @@ static bool make_part(struct rpc *r, struct list *l)
     return announce_size(r, l);
 }
 
+/* Leaves the next chunk in r->answer. As in etcd, only the last chunk has the header, `more` and
+ * `count`, and it contains a key unless the result is empty: Kubernetes takes any further chunk as
+ * a sign of more keys. */
+static bool make_chunk(struct rpc *r, struct list *l)
+{
+    const struct etcd_range_request *q = &r->request.range;
+    const uint64_t count = service_range_count(l->range);
+
+    if (r->answer.size == 0)
+        l->chunk_opened = pb_open(&r->answer, pb_field(etcd_range_stream_response, "range_response"));
+    if (!append_part(r, l))
+        return rpc_check_read(r);
+    end_by_count(q, l, &l->appended);
+    if (l->appended.records == count)
+        l->appended.has_ended = true;
+    if (l->appended.has_ended) {
+        const struct etcd_range_response end = end_of(l, &l->appended);
+
+        if (!q->count_only && l->appended.records != MIN(count, limit_of(q))) {
+            rpc_fail(r, GRPC_UNAVAILABLE, RPC_STORE_CHANGED);
+            return false;
+        }
+        pb_nest(&r->answer, pb_field(etcd_range_response, "header"), &l->header);
+        pb_encode(&r->answer, etcd_range_response, &end);
+    }
+    pb_close(&r->answer, l->chunk_opened);
+    l->stage = LIST_LATER_PARTS;
+    return true;
+}
+
 /* This comes before the client gets the last part, so its next page finds the bookmark. */
 static void release_range(struct list *l)
 {
@@ -193,8 +245,10 @@ static void finish(struct rpc *r, struct list *l)
 {
     const struct etcd_range_response end = end_of(l, &l->appended);
 
-    pb_encode(&r->answer, etcd_range_response, &end);
     release_range(l);
+    if (r->method->is_chunked)
+        return;
+    pb_encode(&r->answer, etcd_range_response, &end);
     if (l->stage != LIST_FIRST_PART)
         rpc_end_parts(r);
 }
@@ -205,7 +259,8 @@ static void start_over(struct rpc *r, struct list *l)
     release_range(l);
     *l = (struct list){.stage = LIST_FIRST_PART};
     bytes_clear(&r->answer);
-    rpc_begin_parts(r, 0);
+    if (!r->method->is_chunked)
+        rpc_begin_parts(r, 0);
 }
 
 static void continue_list(struct rpc *r)
@@ -217,7 +272,7 @@ static void continue_list(struct rpc *r)
     CHECK(rpc_is_offloaded(r));
     if (!(l->range == NULL ? open_range(r, l) : resume_range(r, l)))
         return;
-    has_part = make_part(r, l);
+    has_part = r->method->is_chunked ? make_chunk(r, l) : make_part(r, l);
     if (has_part && !has_sent && !rpc_claim_response(r, r->answer.size)) {
         start_over(r, l);
         return;

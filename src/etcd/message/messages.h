@@ -100,6 +100,8 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(2, MESSAGE, kvs, .fields = etcd_key_value, .repeated = true) \
       F(3, BOOL, more, )                   /* the limit has cut the list */ \
       F(4, INT, count, ))                  /* of the range, before filters and limit */ \
+    M(range_stream_response, \
+      F(1, MESSAGE, range_response, .fields = etcd_range_response)) \
     M(put_request, \
       F(1, BYTES, key, ) \
       F(2, BYTES, value, ) \

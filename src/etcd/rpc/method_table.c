@@ -29,7 +29,7 @@ const struct rpc_method *method_of_gateway_path(const struct method_table *table
 {
     path = without_old_prefix(path);
     for (size_t i = 0; i < table->count; i++)
-        if (view_equal(path, view_of_text(table->rows[i].gateway_path)))
+        if (table->rows[i].gateway_path != NULL && view_equal(path, view_of_text(table->rows[i].gateway_path)))
             return &table->rows[i];
     return NULL;
 }

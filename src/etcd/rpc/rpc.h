@@ -73,7 +73,7 @@ enum rpc_shape {
 /* A row of the table in methods.c. */
 struct rpc_method {
     const char *grpc_path;
-    const char *gateway_path; /* after /v3/ */
+    const char *gateway_path; /* after /v3/; NULL: gRPC only */
     const struct pb_field *request, *response;
     rpc_step *handle;
     enum rpc_shape shape;
@@ -84,6 +84,9 @@ struct rpc_method {
     bool is_renewal;           /* no limit of its user holds, or it would lose its locks */
     bool is_local;             /* each member answers it itself: a forwarded one is refused */
     bool refuses_in_responses; /* see rpc_admits_stranger */
+    /* Its responses are the chunks of one result. The memory budget and the read timeout treat them
+     * as the parts of one response. */
+    bool is_chunked;
     /* It may wait without end. So the gateway ends it with its input, and a server that stops does
      * not wait for it. */
     bool may_wait_for_ever;
@@ -222,7 +225,7 @@ struct rpc_output {
 /* A response that is sent in parts, each of which is whole fields of it. */
 struct rpc_parts {
     uint64_t size;       /* of the whole response in protobuf; 0: it has no parts */
-    uint64_t sent;       /* of the parts before r->answer */
+    uint64_t sent;       /* of the parts or chunks before r->answer */
     bool is_last;        /* r->answer ends it */
     unsigned last_field; /* for the transport: the number of the last field in those parts */
     /* For the gateway, which makes the parts of a long r->answer itself; NULL: it does not. */

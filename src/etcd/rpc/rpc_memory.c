@@ -20,6 +20,11 @@ bool rpc_claim_response(struct rpc *r, size_t size)
     return false;
 }
 
+static bool has_one_result(const struct rpc_method *method)
+{
+    return method->shape == RPC_UNARY || method->is_chunked;
+}
+
 /* The output of a write is not known in advance, so a claim can also grow here. */
 static uint64_t claim_needed(const struct rpc *r, size_t response_bytes)
 {
@@ -28,9 +33,9 @@ static uint64_t claim_needed(const struct rpc *r, size_t response_bytes)
 
     if (!r->course.has_request)
         return r->course.claim.bytes;
-    if (r->method->shape != RPC_UNARY || r->method->may_wait_for_ever || rpc_is_internal(r))
+    if (!has_one_result(r->method) || r->method->may_wait_for_ever || rpc_is_internal(r))
         return 0;
-    if (rpc_has_ended(r) || r->parts.size > 0) /* it allocates little more */
+    if (rpc_has_ended(r) || r->parts.size > 0 || r->parts.sent > 0) /* it allocates little more */
         return is_large ? held : 0;
     return MAX(r->course.claim.bytes, is_large ? held : 0);
 }

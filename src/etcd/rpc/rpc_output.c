@@ -39,7 +39,7 @@ static void check_part(struct rpc *r)
     const uint64_t end = r->parts.sent + r->answer.size;
 
     if (end > r->parts.size || (r->parts.is_last && end < r->parts.size))
-        rpc_fail(r, GRPC_UNAVAILABLE, "the store of this member changed while the response was being sent: try again");
+        rpc_fail(r, GRPC_UNAVAILABLE, RPC_STORE_CHANGED);
 }
 
 void rpc_send(struct rpc *r)
@@ -52,7 +52,7 @@ void rpc_send(struct rpc *r)
         return;
     rpc_stats_note_response(r, size);
     r->caller.transport->encode(r, &r->output.queued);
-    if (r->parts.size > 0)
+    if (r->parts.size > 0 || r->method->is_chunked)
         r->parts.sent += size;
     bytes_clear(&r->answer);
 }

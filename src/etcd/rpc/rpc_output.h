@@ -9,6 +9,8 @@
 #include "base/bytes.h"
 #include "etcd/rpc/rpc.h"
 
+#define RPC_STORE_CHANGED "the store of this member changed while the response was being sent: try again"
+
 /* Appends the header and a response of the method (NULL: no other field) to r->answer. That is sent
  * when the step returns, so a handler may append repeated fields after this call. */
 void rpc_answer(struct rpc *r, const void *response);

@@ -46,12 +46,12 @@ static bool is_content_type(struct view value)
 
 static void encode(struct rpc *r, struct bytes *out)
 {
-    if (r->parts.sent == 0)
+    if (r->parts.sent == 0 || r->method->is_chunked)
         grpc_frame_begin(out, r->parts.size > 0 ? r->parts.size : r->answer.size);
     if (out->size == 0) { /* a later part needs no copy */
         bytes_clear(out);
         *out = bytes_move(&r->answer);
-    } else if (r->parts.size > 0) {
+    } else if (r->parts.size > 0 || r->method->is_chunked) {
         /* A part is short, and the next one would have to fault its pages in again. */
         bytes_append(out, r->answer.data, r->answer.size);
     } else {

@@ -61,6 +61,7 @@ MESSAGES = {
 # The path in gRPC and in the gateway, the request, and the fields of the answer after its header.
 METHODS = {
     "range": ("KV/Range", "kv/range", "Range", "kvs:KeyValue* more:bool count"),
+    "range_stream": ("KV/RangeStream", None, "Range", ""),
     "put": ("KV/Put", "kv/put", "Put", "prev_kv:KeyValue"),
     "delete": ("KV/DeleteRange", "kv/deleterange", "Delete", "deleted prev_kvs:KeyValue*"),
     "txn": ("KV/Txn", "kv/txn", "Txn", "succeeded:bool responses:Result*"),
@@ -132,6 +133,7 @@ def parse_fields(text):
 
 FIELDS = {name: parse_fields(text) for name, text in MESSAGES.items()}
 FIELDS.update({name: parse_fields("header:Header " + method[3]) for name, method in METHODS.items()})
+FIELDS["range_stream"] = parse_fields("range_response:range")  # it has no header of its own
 
 
 class Message(dict):
@@ -331,6 +333,17 @@ class Grpc(Client):
 
     def call(self, method, request):
         return decode(method, self.raw(grpc_path(method), encode(METHODS[method][2], request)))
+
+    def merged_range(self, **request):
+        """Calls RangeStream, checks the fields of each chunk, and merges the chunks."""
+        with self.stream("range_stream", request) as stream:
+            stream.end_requests()
+            *earlier, last = [message.range_response for message in stream]
+        same([list(chunk) for chunk in earlier], [["kvs"]] * len(earlier))
+        assert last.header.cluster_id and last.revision, last.header
+        if earlier:
+            last["kvs"] = [kv for chunk in earlier + [last] for kv in chunk["kvs"]]
+        return last
 
     def stream(self, method, request=None):
         stream = GrpcStream(self, method)

@@ -51,6 +51,12 @@ class Scene:
         same(len(kvs), count)
         return revision, kvs[::-1] if descends else kvs
 
+    def stream_list(self):
+        acked = self.acked
+        merged = random.choice(self.clients).merged_range(**below(self.prefix))
+        assert merged.revision >= acked, (merged.revision, acked)
+        return merged.revision, merged.kvs
+
     def events(self):
         last, events = self.clients[0].set(self.keys[0]), []
         with self.clients[-1].watch(start_revision=self.began, **below(self.prefix)) as watch:
@@ -74,7 +80,7 @@ def a_list_has_the_keys_of_the_revision_in_its_header():
         writer = threads.submit(scene.keep_writing)
         lists = [scene.read_list()]
         while not writer.done():
-            lists.append(scene.read_list())
+            lists += [scene.read_list(), scene.stream_list()]
         writer.result()
     scene.check(lists)
 

@@ -47,7 +47,9 @@ def etcd_has_each_name_with_the_same_type_labels_and_buckets():
 
     def is_comparable(name, labels=()):
         """This etcd has no peers, and shows Lock, Election and Health only after their first call. Before
-        3.5 it has no AuthStatus."""
+        3.5 it has no AuthStatus, and before 3.7 no RangeStream."""
+        if dict(labels).get("grpc_method") == "RangeStream":
+            return False
         if dict(labels).get("grpc_method") == "AuthStatus" and not has_auth_status:
             return False
         return "_peer_" not in name and dict(labels).get("grpc_service", "etcdserverpb.").startswith("etcdserverpb.")

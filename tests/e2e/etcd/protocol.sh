@@ -8,6 +8,7 @@ start_cluster 3
 run_cases calls.py
 run_cases watches.py
 run_cases lists.py
+run_cases range_stream.py
 run_cases transports.py
 [ -n "$short" ] || run_cases limits.py
 finish

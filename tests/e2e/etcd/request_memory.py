@@ -49,6 +49,7 @@ def large_requests():
     yield lambda: http("POST", "/txn", iter([LINE]))
     yield lambda: etcd(Grpc(follower()).put, key=b"w", value=VALUE)
     yield lambda: http("GET", "/db/r/0")
+    yield lambda: etcd(Grpc(PORT).merged_range, **below(b"r/"))
     for client in Grpc(PORT), Gateway(PORT):
         yield lambda c=client: etcd(c.put, key=b"w", value=VALUE)
         yield lambda c=client: etcd(c.range, key=b"r/0")

@@ -94,6 +94,20 @@ def rights_cover_each_key_and_range(client):
     same(admin.hashkv().body, before)
 
 
+@case()
+def a_range_stream_needs_permission_for_its_whole_range():
+    web, = login(Grpc, "web")
+    web.merged_range(**below(b"config/"))
+    denied(web.merged_range, key=b"secret")
+    denied(web.merged_range, key=b"own/", range_end=b"own0\0")
+    fails(3, "user name is empty", Grpc(follower()).merged_range, key=b"own/a")
+
+
+@case()
+def health_checks_need_no_credentials():
+    same(plain(follower(), "GET", "/readyz/linearizable_read").body, b"ok\n")
+
+
 def hashes(user, port, revision):
     """Hash and HashKV, and the hashes of /status and /metrics with their indexes."""
     headers = {"Authorization": "Bearer " + token(user)}

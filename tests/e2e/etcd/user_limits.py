@@ -83,6 +83,14 @@ def requests_beyond_the_limit_are_refused_at_that_member_and_for_that_user(clien
 
 
 @case()
+def a_range_stream_counts_as_a_request():
+    limit("lister", "-requests", "2")
+    lister = Grpc(follower(), token=token("lister"))
+    same(first_refusal(lambda: error_of(lister.merged_range, key=b"k"), 2),
+         (8, "etcdserver: " + words("requests per second", 2)))
+
+
+@case()
 def the_plain_api_answers_429_and_top_and_metrics_show_it():
     port = leader()
     limit("reader-plain", "-requests", "2")

@@ -6,7 +6,7 @@ begin 12
 use_memory
 
 add_user admin admin
-for name in {reader,writer,watcher,holder}-{Grpc,Gateway,plain} bulk renewer streamer; do
+for name in {reader,writer,watcher,holder}-{Grpc,Gateway,plain} bulk lister renewer streamer; do
     add_user "$name" write
 done
 add_user deleter write:own/
