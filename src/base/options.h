@@ -75,6 +75,7 @@ struct options {
     unsigned endpoint_count;
     const struct address *peer_address; /* advertised instead of `host` and `peer_port` */
     const char *peer_url;               /* the same, as it was given */
+    uint32_t cluster_token;             /* a checksum of --initial-cluster-token, or 0 */
     struct tls_policy tls_policy;
     /* These follow from the others. */
     char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* the addresses that others use */

@@ -101,7 +101,7 @@ static int load_identity(struct run *r, struct why *why)
         return initialise_member(r, 0, why);
     if (r->options->name != NULL && strcmp(r->options->name, identity->name) != 0)
         log_warn("-name ignored, a member keeps its name: name=%s", identity->name);
-    if (r->join.targets != NULL && (r->options->joins_anew || !r->join.waits))
+    if (r->join.targets != NULL && !r->options->as_etcd && (r->options->joins_anew || !r->join.waits))
         log_info("-%s ignored, already a member, unless no member answers where it was: cluster=%llu id=%llu",
                  r->options->cluster != NULL ? "cluster" : "join", (unsigned long long)identity->cluster,
                  (unsigned long long)identity->id);
@@ -125,7 +125,7 @@ static int bootstrap(struct run *r, struct why *why)
     bool taken = false;
     int err = 0;
 
-    if (o->expects_data)
+    if (o->expects_data && r->join.targets == NULL)
         return why_set(why, ERR_INVALID,
                        "the data directory is incomplete: restore a backup to %s, or empty --data-dir", o->datadir);
     if (o->joins && r->join.targets == NULL)
@@ -312,11 +312,14 @@ static bool is_local_only(const struct options *o)
 static int check_is_alone(struct run *r, struct why *why)
 {
     struct service_cluster *cluster = xmalloc(sizeof *cluster);
+    bool has_other_voter = false;
 
     service_cluster(r->node, cluster);
-    const unsigned count = cluster->count;
+    for (unsigned i = 0; i < cluster->count; i++)
+        if (cluster->members[i].voter && cluster->members[i].id != r->join.id)
+            has_other_voter = true;
     free(cluster);
-    return count > 1 ? why_set(why, ERR_INVALID, OPTIONS_CLOSED_PEER_PORT) : 0;
+    return has_other_voter ? why_set(why, ERR_INVALID, OPTIONS_CLOSED_PEER_PORT) : 0;
 }
 
 static int serve_clients(struct run *r, struct why *why)
@@ -728,6 +731,7 @@ bool run_server(struct options *o, struct why *why)
         .options = o,
         .timeout_ms = o->join_timeout_ms,
         .forming = o->forming,
+        .cluster_token = o->cluster_token,
         .bootstraps = !o->joins && o->id == 1 && o->cluster_size > 1,
         .stop = stop_requested,
     };
@@ -746,7 +750,7 @@ bool run_server(struct options *o, struct why *why)
     if (o->closes_peer_port)
         secret_make_random(&r.join.secret);
     r.users = users_new();
-    if (o->tls_client_ca != NULL)
+    if (o->tls_client_ca != NULL && !o->tls_policy.ignores_common_name)
         users_take_certificates(r.users, o->users_hash);
     if (o->users != NULL && load_users(&r, why) != 0)
         ending = NODE_FAILED;

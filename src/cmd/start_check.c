@@ -180,6 +180,11 @@ int start_check_identity(const struct options *o, const struct identity *i, stru
         return auth_mode_check(i->backup_auth, o, why);
     if (!i->removed || o->joins_anew)
         return 0;
+    if (o->as_etcd)
+        return why_set(why, ERR_INVALID,
+                       "member %s was removed from its cluster: to join again, empty --data-dir and set "
+                       "--initial-cluster-state=existing",
+                       i->name);
     if (o->rejoin)
         return why_set(why, ERR_INVALID,
                        "%s belongs to member %s, which was removed from its cluster or replaced: start with the "
@@ -204,7 +209,7 @@ void start_check_admission(struct users *users, const struct options *o)
 {
     static const char *const of_etcd[] = {"ETCD_CLIENT_CERT_AUTH", "ETCD_TRUSTED_CA_FILE"};
 
-    if (users_need_credentials(users))
+    if (users_need_credentials(users) || o->tls_policy.needs_certificate)
         return;
     for (size_t i = 0; i < sizeof of_etcd / sizeof of_etcd[0]; i++) {
         const char *value = getenv(of_etcd[i]);
@@ -334,7 +339,7 @@ static void check_users(const struct options *o, struct verify *v)
     uint8_t hash[USERS_HASH_SIZE];
     struct why why = {""};
 
-    if (o->tls_client_ca != NULL)
+    if (o->tls_client_ca != NULL && !o->tls_policy.ignores_common_name)
         users_take_certificates(users, hash);
     if (o->users != NULL && users_load(users, o->users, hash, &why) != 0)
         verify_fault(v, "%s", why.text);

@@ -110,26 +110,26 @@ static int judge_client(X509_STORE_CTX *chain, void *arg)
     return 1;
 }
 
-static struct certificate *certificate_of(X509_STORE_CTX *chain)
+static struct tls *connection_of(X509_STORE_CTX *chain)
 {
     const SSL *ssl = X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx());
-    const struct tls *t = SSL_get_app_data(ssl);
 
-    return t->certificate;
+    return SSL_get_app_data(ssl);
 }
 
 /* Like judge_client, but a rejected certificate ends the handshake. */
 static int require_valid_client(X509_STORE_CTX *chain, void *arg)
 {
     (void)judge_client(chain, arg);
-    return certificate_of(chain)->fault == NULL;
+    return connection_of(chain)->certificate->fault == NULL;
 }
 
 static int require_anonymous_client(X509_STORE_CTX *chain, void *arg)
 {
     const int is_valid = require_valid_client(chain, arg);
 
-    certificate_of(chain)->name[0] = '\0';
+    certificate_free(connection_of(chain)->certificate);
+    connection_of(chain)->certificate = NULL;
     return is_valid;
 }
 

@@ -12,15 +12,33 @@
 #include "cmd/options.h"
 #include "etcd/limits.h"
 
-/* In "raftd etcd -p 4001" the word has always been a data directory. */
+static bool any_starts_with(char *const *words, const char *prefix)
+{
+    for (; *words != NULL; words++)
+        if (strncmp(*words, prefix, strlen(prefix)) == 0)
+            return true;
+    return false;
+}
+
+static bool describes_member(const struct options *o)
+{
+    const bool has_address = o->port != CLIENT_PORT || strcmp(o->host, "localhost") != 0 || o->bind != NULL;
+
+    return has_address || o->name != NULL || o->join != NULL || o->cluster != NULL || o->tls_cert != NULL;
+}
+
+/* In "raftd etcd -p 4001" the word has always been a data directory. A few options, such as -name,
+ * are also etcd flags; two dashes or an ETCD_* variable then decide for etcd. */
 static bool has_raftd_options(int argc, char **argv)
 {
+    const bool suggests_etcd = any_starts_with(argv + 2, "--") || any_starts_with(environ, "ETCD_");
     struct options *options = xcalloc(1, sizeof *options);
+    bool are_ours = options_parse(argc, argv, options, NULL) == 0 && !options->help && !options->version;
     struct flags flags;
 
     flags_init(&flags);
-    const bool are_ours =
-        flags_read_command_line(&flags, argv + 2, NULL) != 0 && options_parse(argc, argv, options, NULL) == 0;
+    if (are_ours && flags_read_command_line(&flags, argv + 2, NULL) == 0)
+        are_ours = !suggests_etcd && (argc > 2 || describes_member(options));
     flags_clear(&flags);
     free(options);
     return are_ours;

@@ -5,6 +5,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "base/checksum.h"
 #include "base/text.h"
 #include "cmd/as_etcd/as_etcd.h"
 #include "cmd/limits.h"
@@ -145,7 +146,7 @@ static bool contains(const char *directory, const char *file)
 }
 
 /* A directory that cannot be read counts as having data, and the start reports the error. */
-static bool has_data(const struct as_etcd *e, const char *datadir)
+static bool has_data(struct as_etcd *e, const char *datadir)
 {
     struct datadir *d = NULL;
     struct why ignored;
@@ -154,6 +155,7 @@ static bool has_data(const struct as_etcd *e, const char *datadir)
         return true;
     const int err = datadir_look(datadir, &d, &ignored);
     const bool is_member = err == 0 ? datadir_identity(d)->joined != 0 : err != ERR_NOT_FOUND;
+    e->is_restored = err == 0 && datadir_identity(d)->is_restored;
     datadir_close(d);
     return is_member;
 }
@@ -177,11 +179,13 @@ static int translate_directory(struct as_etcd *e, struct options *o, struct why 
 
 int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
 {
+    const char *token = flags_get(&e->flags, "initial-cluster-token");
     struct why cause = {""};
     int err = 0;
 
     o->as_etcd = true;
     o->name = "default";
+    o->cluster_token = token != NULL ? (uint32_t)checksum(token, strlen(token), 0) : 0;
     o->election_ms = ETCD_ELECTION_MS;
     options_set_nearest(o, "join-timeout", UINT64_MAX); /* etcd waits indefinitely */
     for (const struct flag *flag = flags_table; flag->name != NULL && err == 0; flag++)
@@ -204,5 +208,6 @@ int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
         return err;
     if (options_complete(o, &cause) != 0)
         return why_set(why, ERR_INVALID, "%s (raftd-etcd(7) maps etcd's flags to these options)", cause.text);
+    o->joins_anew = false; /* as in etcd, a removed member needs an empty directory */
     return translate_log_level(e, o, why);
 }

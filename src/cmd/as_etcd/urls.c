@@ -116,6 +116,8 @@ static int translate_endpoints(struct as_etcd *e, struct options *o, struct why 
     }
     if (!uses_tls && o->tls_client_ca != NULL)
         return why_set(why, ERR_INVALID, "--trusted-ca-file requires an https URL in --listen-client-urls");
+    if (!uses_tls && o->tls_cert != NULL && flags_get(&e->flags, "cert-file") == NULL)
+        return why_set(why, ERR_INVALID, "RAFTD_TLS_CERT requires an https URL in --listen-client-urls");
     if (!uses_tls && o->tls_cert != NULL) {
         bytes_append_text(&e->ignored, " cert-file key-file");
         o->tls_cert = NULL;
@@ -231,7 +233,31 @@ static int translate_cluster(struct as_etcd *e, struct options *o, struct why *w
     return 0;
 }
 
-/* Containers often advertise 0.0.0.0, at which no other machine can reach them. */
+static bool has_local_client_url(const struct as_etcd *e)
+{
+    return address_is_loopback(e->client.host) && !address_is_loopback(e->peer.host);
+}
+
+/* A member with data uses --initial-cluster only to rejoin, and after a restore to detect that each
+ * member was restored separately, as is usual with etcd. The list may be outdated or invalid. */
+static void list_seeds(struct as_etcd *e, struct options *o)
+{
+    struct view list = list_of(e, "initial-cluster", "");
+
+    for (unsigned count = 0; (e->is_restored || o->rejoin) && count < RAFT_MEMBERS_MAX; count++) {
+        struct view url = text_word(&list, SEPARATORS);
+        const bool is_self = view_equal(text_cut(&url, '='), view_of_text(o->name));
+        struct address peer = {.port = 0};
+
+        if (!is_self && take_url(&url, "initial-cluster", &peer, NULL) == 0 && !is_same(&peer, &e->peer))
+            add_member(e, &peer);
+    }
+    o->join = e->members[0] != '\0' ? e->members : NULL;
+    o->rejoin = o->rejoin && o->join != NULL;
+    o->learner = o->learner && o->join != NULL;
+}
+
+/* Containers often advertise 0.0.0.0 or loopback, at which no other machine can reach them. */
 static void set_addresses(struct as_etcd *e, struct options *o)
 {
     char text[ADDRESS_MAX];
@@ -245,7 +271,7 @@ static void set_addresses(struct as_etcd *e, struct options *o)
              address_format(&e->peer, text, sizeof text));
     if (is_unspecified(e->peer.host))
         set_host(&e->peer, "localhost");
-    if (is_unspecified(e->client.host))
+    if (is_unspecified(e->client.host) || (has_local_client_url(e) && is_unspecified(o->client_bind)))
         set_host(&e->client, e->peer.host);
     o->host = e->client.host;
     o->port = e->client.port;
@@ -280,10 +306,12 @@ int as_etcd_translate_urls(struct as_etcd *e, struct options *o, struct why *why
         err = translate_cluster(e, o, why);
     if (err != 0)
         return err;
-    if (o->expects_data) { /* these apply only to joining */
-        o->rejoin = false;
-        o->learner = false;
-    }
+    if (o->expects_data)
+        list_seeds(e, o);
     set_addresses(e, o);
+    if (!o->expects_data && e->members[0] != '\0' && has_local_client_url(e))
+        return why_set(why, ERR_INVALID,
+                       "--advertise-client-urls must not be a loopback address in a cluster of several machines: "
+                       "advertise and listen on this machine's address");
     return protect_peer_port(e, o, why);
 }

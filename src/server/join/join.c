@@ -229,6 +229,7 @@ void join_identify(struct address to, raft_time until, const char *forming, stru
     char at[ADDRESS_MAX];
 
     *out = (struct join_self){.cluster = json_number(answer, "cluster"), .id = json_number(answer, "id"), .at = c.to};
+    out->cluster_token = json_number(answer, "cluster_token");
     out->protocol = json_number(answer, "protocol");
     out->backup_auth = backup_auth_of(answer);
     out->refuses = json_is_false(json_object_get(answer, "pristine"));
@@ -359,6 +360,12 @@ static void ask_one(const struct join_request *j, struct address target, struct 
     char at[ADDRESS_MAX];
 
     join_identify(target, clock_now_ms() + JOIN_ASK_MS, j->forming, one, why);
+    if (one->id != 0 && one->cluster_token != j->cluster_token) {
+        *one = (struct join_self){.free = false};
+        why_set(why, 0, "%s has a different --initial-cluster-token", address_format(&target, at, sizeof at));
+        log_limited(LOG_LEVEL_WARN, "servers with a different token", "cluster token mismatch: error=\"%s\"",
+                    why->text);
+    }
     if (!one->free)
         return;
     if (!roll_has(roll, one)) {

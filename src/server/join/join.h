@@ -22,9 +22,10 @@ struct join_request {
     bool rejoins;     /* it asks for the place of the member with its name */
     raft_id replaces; /* the member whose place this one takes; 0: none */
     raft_time timeout_ms;
-    const char *forming; /* targets without a cluster must have this -cluster; NULL: any */
-    bool bootstraps;     /* this server is the first of that list */
-    bool (*stop)(void);  /* called between attempts; true ends with ERR_STOPPED */
+    uint32_t cluster_token; /* join_ask_others disregards targets with a different value */
+    const char *forming;    /* targets without a cluster must have this -cluster; NULL: any */
+    bool bootstraps;        /* this server is the first of that list */
+    bool (*stop)(void);     /* called between attempts; true ends with ERR_STOPPED */
 };
 /* For the first start of members that were all given the same list of themselves. Asks the targets
  * until one answers that it is a member of a cluster (*taken), or, if this server bootstraps, all
@@ -50,8 +51,9 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why);
 /* The identity of the server at `to`. id 0: it is unknown (*why); the others may be "", the
  * address of a server of an earlier version always. */
 struct join_self {
-    uint64_t protocol; /* the newest version that it speaks; 0: it does not say */
-    uint64_t cluster;  /* 0: none */
+    uint64_t protocol;      /* the newest version that it speaks; 0: it does not say */
+    uint64_t cluster;       /* 0: none */
+    uint64_t cluster_token; /* as in struct options */
     raft_id id;
     char name[MEMBER_NAME_MAX], peer[ADDRESS_MAX];
     struct address at; /* that answered */

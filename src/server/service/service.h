@@ -470,8 +470,9 @@ struct service_backups {
 };
 
 struct service_status {
-    const char *forming; /* the list of -cluster that it was started with; NULL: none */
-    const char *peer;    /* HOST:PORT for other members */
+    uint32_t cluster_token; /* as in struct options */
+    const char *forming;    /* the list of -cluster that it was started with; NULL: none */
+    const char *peer;       /* HOST:PORT for other members */
     const char *version;
     const char *role; /* "leader", "follower", "precandidate", "candidate", "learner", "joining" */
     uint64_t cluster, id, leader, term, commit, applied, durable, log_first, log_last;

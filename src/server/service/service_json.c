@@ -196,8 +196,9 @@ json_t *service_json_identity(struct node *n, struct service_stamp *stamp)
 
     service_status(n, &status);
     service_stamp(n, stamp);
-    return json_pack("{s:I, s:I, s:s, s:s*, s:s?, s:i, s:b, s:s*}", "cluster", (json_int_t)status.cluster, "id",
+    return json_pack("{s:I, s:I, s:s, s:s*, s:s?, s:i, s:b, s:s*, s:o*}", "cluster", (json_int_t)status.cluster, "id",
                      (json_int_t)status.id, "name", stamp->node, "peer", status.peer, "forming", status.forming,
                      "protocol", PROTOCOL_VERSION_MAX, "pristine", (int)is_pristine(n, &status), "backup_auth",
-                     backup_auth_of(&status));
+                     backup_auth_of(&status), "cluster_token",
+                     status.cluster_token != 0 ? json_integer(status.cluster_token) : NULL);
 }

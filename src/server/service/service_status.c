@@ -73,6 +73,7 @@ void service_status(struct node *n, struct service_status *out)
     out->store_max = stats.bytes_max;
     out->store_quota = stats.bytes_for_sets;
     out->uptime_ms = clock_now_ms() - n->started_ms;
+    out->cluster_token = n->options.cluster_token;
     out->forming = n->options.forming;
     out->peer = n->options.peer;
 }

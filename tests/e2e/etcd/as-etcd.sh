@@ -60,6 +60,10 @@ refuses ':2: invalid YAML' --config-file <(printf 'name: a\n b: c\n')
 refuses ':1: expected YAML' --config-file <(echo ETCD_NAME=a)
 refuses ':2: unknown TLS setting' --config-file <(printf 'client-transport-security:\n  trusted-ca: a\n')
 refuses 'auto-tls is not supported' --config-file <(echo 'client-transport-security: {auto-tls: true}')
+refuses 'must not be a loopback' --initial-cluster default=http://192.0.2.1:2380,b=http://192.0.2.2:2380
+RAFTD_TLS_CERT=cert.pem refuses 'RAFTD_TLS_CERT requires an https' --name a
+matches "raftd's own settings keep etcd as a directory name" '^etcd: a start' \
+    "$(RAFTD_CHECK=1 RAFTD_PORT=$(port 1) RAFTD_PEER_PORT=$(peer_port 1) "$raftd" etcd -name a 2>/dev/null)"
 equals "none of this has created a directory" bin "$(echo */ | tr -d /)"
 
 # ---- a single member ----
@@ -139,7 +143,24 @@ member 2 --initial-cluster "m2=$(peer 2)"
 await 2
 eventually "a member that is listed alone stays in its cluster" 20 lists 2 "$voters"
 eventually "and receives the write" 20 holds 2 2
-for n in 1 2 3 4; do stop $n; done
+member 5 --initial-cluster "m5=$(peer 5),m1=$(peer 1)" --initial-cluster-token staging
+eventually "a new member notices another cluster's token" 20 grep -qs 'token mismatch' node.5.log
+check "and does not join it" lists 2 "$voters"
+for n in 1 2 3 4 5; do stop $n; done
+rm -r m?.etcd
+
+is_split() { curl -s "$(url "$1")/status" | grep -q restored_apart; }
+for n in 1 2; do
+    "$raftd" restore -name m$n backup.dump m$n.etcd >/dev/null
+    member $n --initial-cluster "$three" --initial-cluster-token restored
+done
+for n in 1 2; do eventually "member $n detects that it was restored separately" 20 is_split $n; done
+stop 2
+rm -r m2.etcd
+for n in 2 3; do member $n --initial-cluster "$three" --initial-cluster-token restored; done
+await 2 3
+eventually "empty members join the restored member" 20 holds 3 1
+for n in 1 2 3; do stop $n; done
 rm -r m?.etcd
 
 # ---- TLS ----
@@ -161,10 +182,12 @@ await 1
 equals "a client with a certificate writes" OK "$(at 1 put a 1)"
 check "the peer URL is reported as given" lists 1 "m1 $(peer_scheme=https peer 1) $(url 1) false"
 old=(--cert "$ETCDCTL_CERT" --tls-max 1.2 --ciphers)
+equals "a client without a certificate is rejected" 000 "$(status_with)"
 equals "a listed cipher suite works" 200 "$(status_with "${old[@]}" ECDHE-ECDSA-CHACHA20-POLY1305)"
 equals "another does not" 000 "$(status_with "${old[@]}" ECDHE-ECDSA-AES128-GCM-SHA256)"
 { at 1 user add root:password && at 1 auth enable; } >/dev/null
 equals "without --client-cert-auth a certificate names no user" 401 "$(status_with --cert "$ETCDCTL_CERT")"
+matches "which etcd's error says" 'user name is empty' "$(at 1 get a 2>&1)"
 equals "so a password is needed as well" OK "$(at 1 --user root:password put a 1)"
 stop 1
 member 1 "${tls[@]}" --client-cert-auth --tls-min-version TLS1.3

@@ -35,11 +35,21 @@ as_unit() {
     eval "exec $(sed -n "s,^ExecStart=/usr/bin/etcd,$1,p" <<<"$unit")"
 }
 
+serves as_unit etcd
+eventually "etcd accepts a write" 20 etcdctl put a 1
+kill9 1
 serves as_unit bin/etcd
-equals "etcdctl works with its defaults" OK "$(etcdctl put a 1)"
+equals "raftd has taken over its data" 1 "$(etcdctl get a --print-value-only)"
 matches "the member has etcd's default URLs" 'alpha, http://localhost:2380, http://localhost:2379' "$(etcdctl member list)"
 stop 1
 equals "it stops cleanly" 0 "$exit_status"
+
+# ---- a container that advertises loopback ----
+
+serves bin/etcd --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://127.0.0.1:2379 \
+    --listen-peer-urls http://0.0.0.0:2380 --initial-advertise-peer-urls http://192.0.2.1:2380 --enable-v2
+matches "the client URL has the peer URL's host" 'http://192.0.2.1:2379' "$(etcdctl member list)"
+stop 1
 
 # ---- kubeadm ----
 
@@ -66,7 +76,11 @@ pki=etc/kubernetes/pki
 export ETCDCTL_ENDPOINTS=https://127.0.0.1:2379 ETCDCTL_CACERT=$pki/etcd/ca.crt
 export ETCDCTL_CERT=$pki/apiserver-etcd-client.crt ETCDCTL_KEY=$pki/apiserver-etcd-client.key
 
+serves etcd --data-dir var/lib/etcd --backend-batch-interval 1h
+eventually "etcd has a write in its WAL" 20 curl -sfo /dev/null localhost:2379/v3/kv/put -d '{"key": "YQ==", "value": "MQ=="}'
+kill9 1
 serves bin/etcd "${flags[@]}"
+equals "raftd has that write" 1 "$(etcdctl get a --print-value-only)"
 for probe in livez readyz; do check "/$probe succeeds" curl -sfo /dev/null 127.0.0.1:2381/$probe; done
 equals "the API server's certificate writes" OK "$(etcdctl put b 2)"
 matches "the member has the manifest's name and URLs" 'alpha, https://192.0.2.1:2380, https://192.0.2.1:2379' \
