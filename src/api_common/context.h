@@ -22,6 +22,7 @@ struct api_options {
     unsigned max_txn_ops; /* items in each list of etcd's Txn */
     /* The server is for this machine alone, so browsers must use a local name (screening.c). */
     bool local_only;
+    bool as_etcd;                /* the server was started with etcd's flags */
     unsigned watch_progress_ms;  /* how often a watch without changes is told the revision */
     unsigned progress_notify_ms; /* the same for the etcd API */
     const char *peer_url;        /* reported by MemberList for this member; NULL: http://PEER */

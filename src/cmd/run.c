@@ -341,6 +341,7 @@ static int serve_clients(struct run *r, struct why *why)
         .api.max_value_size = o->max_value_size,
         .api.max_txn_ops = (unsigned)o->max_txn_ops,
         .api.local_only = is_local_only(o),
+        .api.as_etcd = o->as_etcd,
         .api.peer_url = o->peer_url,
         .api.progress_notify_ms = (unsigned)o->progress_notify_ms,
         .api.watch_progress_ms = API_WATCH_PROGRESS_MS,

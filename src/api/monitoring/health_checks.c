@@ -157,8 +157,11 @@ static void run_checks(struct exchange *x, unsigned available)
     run_next_check(x);
 }
 
+/* Under its own name raftd has always ignored these parameters, and the checks are stricter. */
 bool health_checks_are_asked_for(const struct exchange *x)
 {
+    if (!x->api->options.as_etcd)
+        return false;
     return query_has(x->head->query, "verbose") || query_has(x->head->query, "exclude");
 }
 
