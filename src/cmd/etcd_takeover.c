@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "auth/limits.h"
@@ -21,8 +22,6 @@
 #include "store/import/etcd_dir.h"
 #include "store/import/import.h"
 #include "store/limits.h"
-
-#define CHECKSUM_FILE "/etcd-checksum"
 
 struct checksum_line {
     char text[sizeof "0123456789abcdef\n"];
@@ -126,7 +125,7 @@ static int remove_draft(const char *path, struct why *why)
 static int publish(const char *draft, const char *datadir, const struct etcd_dir *etcd, struct why *why)
 {
     const struct checksum_line line = checksum_line_of(etcd);
-    int err = file_save(path_add(draft, CHECKSUM_FILE).text, line.text, strlen(line.text));
+    int err = file_save(path_add(draft, ETCD_TAKEOVER_FILE).text, line.text, strlen(line.text));
 
     if (err == 0)
         err = dir_sync(draft);
@@ -182,7 +181,7 @@ static int import_files(const struct etcd_takeover *t, struct etcd_dir *etcd, st
 
 static int check_unchanged(const struct etcd_takeover *t, const struct etcd_dir *etcd, struct why *why)
 {
-    const struct path path = path_add(t->datadir, CHECKSUM_FILE);
+    const struct path path = path_add(t->datadir, ETCD_TAKEOVER_FILE);
     struct checksum_line saved = {""};
     const int size = file_load(path.text, saved.text, sizeof saved.text - 1);
 
@@ -190,6 +189,10 @@ static int check_unchanged(const struct etcd_takeover *t, const struct etcd_dir 
         return file_explain(why, size, "read", path.text);
     if (strcmp(saved.text, checksum_line_of(etcd).text) == 0)
         return 0;
+    if (size >= 0 && etcd->segment_count == 0)
+        return why_set(why, ERR_NOT_FOUND,
+                       "etcd's WAL is missing from %.150s: set --wal-dir as at the import, or move %.150s away",
+                       etcd->wal_path.text, etcd->member_path.text);
     return why_set(
         why, ERR_EXISTS,
         "%s; to keep raftd's data, move %s away; to import etcd's data and lose raftd's writes, move %s away",
@@ -197,13 +200,32 @@ static int check_unchanged(const struct etcd_takeover *t, const struct etcd_dir 
         etcd->member_path.text, t->datadir);
 }
 
+/* An unmounted volume must not turn into an empty cluster without authentication. */
+static int check_absent(const struct etcd_dir *etcd, struct why *why)
+{
+    struct stat status;
+
+    if (lstat(etcd->member_path.text, &status) != 0)
+        return 0;
+    return why_set(
+        why, ERR_NOT_FOUND,
+        "%.200s exists, but contains no etcd database: mount or restore it, or remove it to start with an empty store",
+        etcd->member_path.text);
+}
+
 static int take_over(const struct etcd_takeover *t, struct etcd_dir *etcd, struct why *why)
 {
     const bool has_own_data = access(path_add(t->datadir, "/raftd").text, F_OK) == 0;
     int err = 0;
 
-    if (etcd->db_fd < 0 && (has_own_data || etcd->segment_count == 0))
+    if (!has_own_data && errno != ENOENT)
+        return why_set(why, ERR_PERMISSION,
+                       "cannot read %.200s: %s; if another user created it, change its owner with chown -R", t->datadir,
+                       strerror(errno));
+    if (etcd->db_fd < 0 && has_own_data)
         return 0;
+    if (etcd->db_fd < 0 && etcd->segment_count == 0)
+        return check_absent(etcd, why);
     err = has_own_data ? check_unchanged(t, etcd, why) : import_files(t, etcd, why);
     if (err != 0)
         return err;

@@ -5,6 +5,9 @@
 
 #include "base/err.h"
 
+/* In a data directory that was imported: the checksum of etcd's files. */
+#define ETCD_TAKEOVER_FILE "/etcd-checksum"
+
 struct etcd_takeover {
     const char *etcd_dir; /* --data-dir */
     const char *wal_dir;  /* --wal-dir; NULL: the default */

@@ -64,7 +64,8 @@ const struct flag flags_table[] = {
     {FLAG_REFUSED, "discovery-srv", .text = USE_CLUSTER},
     {FLAG_REFUSED, "discovery-token", .text = USE_CLUSTER},
     {FLAG_REFUSED, "enable-v2v3", .text = "configure the clients for the v3 API"},
-    {FLAG_REFUSED, "force-new-cluster", "run raftd recover; see raftd-operations(7)", .is_boolean = true},
+    {FLAG_REFUSED, "force-new-cluster", "run raftd recover; for etcd's own data, start etcd once with this flag",
+     .is_boolean = true},
     {FLAG_REFUSED, "host-whitelist", "use TLS, or listen only on loopback", .neutral = "*"},
     {FLAG_REFUSED, "proxy", "use a load balancer; see raftd-recipes(7)", .neutral = "off"},
 

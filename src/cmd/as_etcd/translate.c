@@ -8,6 +8,7 @@
 #include "base/checksum.h"
 #include "base/text.h"
 #include "cmd/as_etcd/as_etcd.h"
+#include "cmd/etcd_takeover.h"
 #include "cmd/limits.h"
 #include "cmd/options.h"
 #include "store/datadir.h"
@@ -155,7 +156,7 @@ static bool has_data(struct as_etcd *e, const char *datadir)
         return true;
     const int err = datadir_look(datadir, &d, &ignored);
     const bool is_member = err == 0 ? datadir_identity(d)->joined != 0 : err != ERR_NOT_FOUND;
-    e->is_restored = err == 0 && datadir_identity(d)->is_restored;
+    e->is_restored = err == 0 && datadir_identity(d)->is_restored && !contains(datadir, ETCD_TAKEOVER_FILE);
     datadir_close(d);
     return is_member;
 }

@@ -101,16 +101,15 @@ static void apply_alarm(struct redo *r, struct view request)
         clear_full(r, field_number(request, ALARM_MEMBER));
 }
 
-/* etcd ignores the Puts of nested transactions here. */
-static bool needs_space(struct pb_item op)
+/* During a NOSPACE alarm. A Put in a nested Txn counts only in recent patch releases of etcd. */
+static enum redo_verdict check_space(struct pb_item op, unsigned depth)
 {
+    enum redo_verdict v = op.number == OP_PUT ? REDO_REJECTED : REDO_ACCEPTED;
     struct pb_item inner;
 
-    while (op.number == OP_TXN && take_operation(&op.bytes, &inner)) {
-        if (inner.number == OP_PUT)
-            return true;
-    }
-    return op.number == OP_PUT;
+    while (op.number == OP_TXN && take_operation(&op.bytes, &inner))
+        v = both(v, check_space(inner, depth + 1));
+    return depth > 1 ? optional(v) : v;
 }
 
 /* ---- permissions ---- */
@@ -328,12 +327,12 @@ static void delete_range(struct redo *r, struct view request)
 
 static enum redo_verdict apply_operation(struct redo *r, struct pb_item op)
 {
-    enum redo_verdict v = REDO_ACCEPTED;
+    enum redo_verdict v = is_full(r) ? check_space(op, 0) : REDO_ACCEPTED;
 
-    if (is_full(r) && needs_space(op))
-        return REDO_REJECTED;
+    if (v == REDO_REJECTED)
+        return v;
     bytes_reset(&r->writes);
-    v = both(check_permissions(r, op, 0), select_writes(r, op));
+    v = both(v, both(check_permissions(r, op, 0), select_writes(r, op)));
     if (v == REDO_REJECTED)
         return v;
     for (size_t at = 0; at < r->writes.size; at += sizeof op) {

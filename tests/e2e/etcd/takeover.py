@@ -202,13 +202,13 @@ def random_requests(revision, is_root):
     ]
 
 
-def send_random(count):
+def send_random(count, nested=True):
     for _ in range(count // 10):
         root = login("root", "root") or Grpc(PORT)
         client = login(random.choice(USERS), random.choice(PASSWORDS)) or root
         revision = root.range(key=b"a").revision
         for _ in range(10):
-            requests = random_requests(revision, client is root)
+            requests = random_requests(revision, nested and client is root)
             _, method, request = random.choices(requests, [one[0] for one in requests])[0]
             with contextlib.suppress(Failure):
                 client.call(method, request)
@@ -267,7 +267,7 @@ def alarms():
     old = DB.read_bytes()
     with etcd():
         for action in "DEACTIVATE", "ACTIVATE", "GET":
-            send_random(60)
+            send_random(60, nested=False)
             alarm(action, "NOSPACE")
     DB.write_bytes(old)
     compare()
@@ -275,6 +275,12 @@ def alarms():
     with etcd():
         alarm("ACTIVATE", "CORRUPT")
     refused("CORRUPT alarm")
+    begin()
+    with etcd() as client:
+        alarm("ACTIVATE", "NOSPACE")
+        with contextlib.suppress(Failure):  # depending on the patch release
+            client.txn(success=[{"request_txn": {"success": puts(b"a")}}])
+    refused("write any key")
 
 
 @case()
@@ -304,7 +310,7 @@ def locks_and_later_starts():
         client.set(b"from etcd")
     refused("have changed.*/member away.*/raftd-data away")
     (DATA / "member").rename(HOME / "member")
-    with raftd() as client:
+    with raftd("--peer-auto-tls", f"--initial-cluster=one={PEER_URL},gone={UNUSED_URL}") as client:
         assert client.get(b"from raftd") and not client.get(b"from etcd")
     (HOME / "member").rename(DATA / "member")
     shutil.rmtree(OWN)
@@ -316,12 +322,17 @@ def a_separate_wal_directory():
     flag = f"--wal-dir={HOME}/wal"
     begin_with_keys(flag)
     refused("WAL is missing.*--wal-dir")
+    with raftd(flag):
+        pass
+    refused("set --wal-dir as at the import")
     for _ in range(2):
         with raftd(flag) as client:
             same(client.range(**EVERYTHING).count, len(KEYS))
         shutil.rmtree(DATA / "member", ignore_errors=True)
     shutil.rmtree(OWN)
     refused("db is missing", flag)
+    (DATA / "member").symlink_to("unmounted")
+    refused("contains no etcd database")
 
 
 @case()
