@@ -95,7 +95,8 @@ int dump_file_whole(const char *path, const atomic_bool *cancel, uint64_t *whole
     }
     if (r->ended)
         *whole = r->offset;
-    CHECK(r->ended || strstr(r->fault.text, "it ends before") != NULL); /* nothing damages it */
+    /* The file may be incomplete, but no fault corrupts it. */
+    CHECK(r->ended || strstr(r->fault.text, "is truncated") != NULL || strstr(r->fault.text, "it is empty") != NULL);
     reader_free(r);
     return 0;
 }
