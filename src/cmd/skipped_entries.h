@@ -1,5 +1,5 @@
 /* skipped_entries.h -- for raftd recover -before: saves the keys and values of the entries that the
- * new cluster does not apply, as lines of JSON for raftctl import. */
+ * new cluster does not apply, as JSON Lines for raftctl import. */
 #ifndef CMD_SKIPPED_ENTRIES_H
 #define CMD_SKIPPED_ENTRIES_H
 

@@ -11,7 +11,7 @@ revisions() {
 }
 
 post_lines 1 /txn < <(seq -f '{"key":"n/%06g","etag":0,"value":""}' 500001)
-matches "500001 lines are refused" '^400 .*at most 500000 lines' "$status $body"
+matches "500001 lines are refused" '^400 .*limited to 500000 lines' "$status $body"
 post_lines 1 /txn < <(seq -f '{"key":"n/%06g","etag":0,"value":""}' 500000)
 equals "500000 are written" "200 500000 1" "$status $(ctl ls n/ | wc -l) $(revisions n/)"
 
@@ -32,5 +32,5 @@ equals "a byte more takes two" 2 "$(revisions b/)"
 gives 0 'Exported 63 keys' export -prefix b/ copy
 check "with the same files" diff -r files copy
 post_lines 1 /txn < <(ctl get -prefix b/ -json)
-matches "a member refuses that byte" '^413 .*at most 63 MiB' "$status $body"
+matches "a member refuses that byte" '^413 .*limited to 63 MiB' "$status $body"
 finish
