@@ -127,7 +127,8 @@ static int lock_directory(struct datadir *d, int how, struct why *why)
     d->directory = open(d->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (d->directory < 0)
         return 0;
-    if (flock(d->directory, how | LOCK_NB) == 0)
+    d->has_directory_lock = flock(d->directory, how | LOCK_NB) == 0;
+    if (d->has_directory_lock)
         return 0;
     if (errno != EWOULDBLOCK)
         return 0; /* the file system cannot lock directories */
@@ -136,13 +137,14 @@ static int lock_directory(struct datadir *d, int how, struct why *why)
     return why_locked(d, why);
 }
 
-/* The first release of raftd looks at this lock only. */
-static int lock_file(struct datadir *d, int how, struct why *why)
+/* The first release of raftd looks at this lock only. `flags` are for open(2); O_RDONLY takes a
+ * shared lock. */
+static int lock_file(struct datadir *d, int flags, struct why *why)
 {
-    /* No symbolic link is followed: its target must not be overwritten. */
-    const int flags = O_NOFOLLOW | O_CLOEXEC | (how == LOCK_EX ? O_RDWR | O_CREAT : O_RDONLY);
+    const int how = flags == O_RDONLY ? LOCK_SH : LOCK_EX;
 
-    d->lock = open(d->paths[DATADIR_LOCK], flags, 0600);
+    /* No symbolic link is followed: its target must not be overwritten. */
+    d->lock = open(d->paths[DATADIR_LOCK], flags | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (d->lock < 0 && how == LOCK_SH)
         return 0; /* a read-only directory may have no lock file */
     if (d->lock < 0)
@@ -207,7 +209,7 @@ static int finish_wipe(struct datadir *d, struct why *why)
     return err;
 }
 
-/* ---- opening and closing ---- */
+/* ---- opening ---- */
 
 /* Each of the next three functions locks the directory for one purpose. */
 typedef int enter_function(struct datadir *d, struct why *why);
@@ -222,7 +224,7 @@ static int enter_to_serve(struct datadir *d, struct why *why)
     if (err == 0)
         err = datadir_check_foreign(d->path, why);
     if (err == 0)
-        err = lock_file(d, LOCK_EX, why);
+        err = lock_file(d, O_RDWR | O_CREAT, why);
     if (err != 0)
         return err;
     err = datadir_read_identity(d, why);
@@ -247,7 +249,7 @@ static int enter_to_fill(struct datadir *d, struct why *why)
     if (err == 0)
         err = each_name(d->path, refuse_any, why);
     if (err == 0)
-        err = lock_file(d, LOCK_EX, why);
+        err = lock_file(d, O_RDWR | O_CREAT, why);
     return err;
 }
 
@@ -256,7 +258,7 @@ static int enter_to_look(struct datadir *d, struct why *why)
     int err = lock_directory(d, LOCK_SH, why);
 
     if (err == 0)
-        err = lock_file(d, LOCK_SH, why);
+        err = lock_file(d, O_RDONLY, why);
     if (err != 0)
         return err;
     err = datadir_read_identity(d, why);
@@ -323,17 +325,6 @@ void datadir_discard(struct datadir *d)
     datadir_close(d);
 }
 
-void datadir_close(struct datadir *d)
-{
-    if (d == NULL)
-        return;
-    if (d->lock >= 0)
-        close(d->lock);
-    if (d->directory >= 0)
-        close(d->directory);
-    free(d);
-}
-
 const struct identity *datadir_identity(const struct datadir *d)
 {
     return &d->identity;
@@ -384,13 +375,14 @@ static bool is_gone(int directory, const char *path, struct stat *known)
     return st.st_dev != known->st_dev || st.st_ino != known->st_ino;
 }
 
-/* Makes the lock file again, for the next process that looks at it. */
+/* A missing lock file may be the first file that "rm -r" has deleted, so it is created again only
+ * if it is the only lock. */
 static int retake_lock_file(struct datadir *d, struct why *why)
 {
     int old = d->lock;
-    int err = lock_file(d, LOCK_EX, why);
+    int err = lock_file(d, d->has_directory_lock ? O_RDWR : O_RDWR | O_CREAT, why);
 
-    if (err != 0 && err != ERR_LOCKED) { /* for example a full disk: the next check tries again */
+    if (err != 0 && err != ERR_LOCKED) { /* no file, or a full disk: the next check tries again */
         if (d->lock >= 0)
             close(d->lock);
         d->lock = old;
@@ -443,12 +435,35 @@ int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *w
     return 0;
 }
 
-/* ---- a new identity ---- */
+/* ---- closing ---- */
 
-int datadir_save(struct datadir *d, const struct identity *identity, struct why *why)
+static bool was_emptied_while_serving(const struct datadir *d)
 {
-    return datadir_write_identity(d, identity, DATA_STAYS, why);
+    struct stat own = {.st_ino = 0};
+
+    if (d->log_data.st_ino == 0 || fstat(d->directory, &own) != 0)
+        return false;
+    return !is_gone(AT_FDCWD, d->path, &own) && is_missing(d->directory, IDENTITY_FILE);
 }
+
+void datadir_close(struct datadir *d)
+{
+    if (d == NULL)
+        return;
+    /* Other threads may have created these files before the member noticed the loss. */
+    if (was_emptied_while_serving(d)) {
+        (void)remove_dumps(d, NULL);
+        (void)remove_file(d, DATADIR_INCOMING, NULL);
+        (void)remove_file(d, DATADIR_BALLAST, NULL);
+    }
+    if (d->lock >= 0)
+        close(d->lock);
+    if (d->directory >= 0)
+        close(d->directory);
+    free(d);
+}
+
+/* ---- a new identity ---- */
 
 int datadir_wipe(struct datadir *d, const struct identity *fresh, struct why *why)
 {

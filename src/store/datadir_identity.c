@@ -1,4 +1,6 @@
 /* datadir_identity.c -- the file in a data directory that says which member it belongs to. */
+#include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -119,4 +121,61 @@ int datadir_write_identity(struct datadir *d, const struct identity *identity, e
     d->identity = *identity;
     d->wipe = wipe;
     return 0;
+}
+
+static bool changes_only_removed(const struct datadir *d, const struct identity *next)
+{
+    char expected[DATADIR_IDENTITY_MAX], actual[DATADIR_IDENTITY_MAX];
+    struct identity removed = d->identity;
+
+    removed.removed = true;
+    print_fields(expected, &removed, d->wipe);
+    print_fields(actual, next, false);
+    return strcmp(expected, actual) == 0;
+}
+
+/* The file keeps its size, and any lines of a later release. It fits into one sector, which a disk
+ * writes completely or not at all; log_journal.c relies on the same property. */
+static int overwrite_fields(const struct datadir *d, int fd, const struct identity *next)
+{
+    char text[DATADIR_SECTOR_BYTES + 1], fields[DATADIR_IDENTITY_MAX];
+    const size_t fields_size = print_fields(fields, &d->identity, false);
+    const ssize_t result = pread(fd, text, sizeof text, 0);
+    const size_t size = (size_t)result;
+
+    if (result < 0)
+        return file_result(result);
+    if (size > DATADIR_SECTOR_BYTES)
+        return ERR_TOO_LONG;
+    if (size < fields_size + CHECKSUM_LINE || memcmp(text, fields, fields_size) != 0)
+        return ERR_CORRUPT;
+    CHECK(print_fields(fields, next, false) == fields_size);
+    memcpy(text, fields, fields_size);
+    print_checksum(text + size - CHECKSUM_LINE, text, size - CHECKSUM_LINE);
+    return file_write(fd, 0, text, size);
+}
+
+/* An installer may be emptying the directory at this moment. Even a temporary file could make its
+ * rmdir fail, so no directory entry is created. */
+static int save_removal(struct datadir *d, const struct identity *identity, struct why *why)
+{
+    const char *path = d->paths[DATADIR_IDENTITY];
+    const int fd = open(path, O_RDWR | O_CLOEXEC);
+    int err = 0;
+
+    if (fd < 0 && errno != ENOENT)
+        return file_failed(why, "open", path);
+    if (fd >= 0)
+        err = file_finish(fd, overwrite_fields(d, fd, identity));
+    if (err != 0)
+        return why_set(why, err, "cannot update %s: %s", path, err_text(err));
+    d->identity = *identity;
+    return 0;
+}
+
+int datadir_save(struct datadir *d, const struct identity *identity, struct why *why)
+{
+    if (changes_only_removed(d, identity))
+        return save_removal(d, identity, why);
+    return datadir_write_identity(d, identity, DATA_STAYS, why);
 }

@@ -17,8 +17,9 @@ struct datadir {
     /* The files of the log as datadir_check_files saw them first; st_ino 0: not yet. */
     struct stat log_data, log_journal;
     struct identity identity;
-    bool wipe; /* log and store are to be removed */
-    bool made; /* datadir_create made the directory itself */
+    bool wipe;               /* log and store are to be removed */
+    bool has_directory_lock; /* false if the file system cannot lock directories */
+    bool made;               /* datadir_create made the directory itself */
 };
 
 /* Whether even a new file system has this name in its top directory. */

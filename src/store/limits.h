@@ -6,6 +6,7 @@
 
 #define DATADIR_DEPTH_MAX    3           /* directory levels, as in recover-TIME/log/journal */
 #define DATADIR_COPY_BYTES   (64u << 10) /* bytes of a file copied at a time */
+#define DATADIR_SECTOR_BYTES 512u        /* bytes that can be overwritten atomically */
 #define DATADIR_IDENTITY_MAX 4096u       /* bytes of the identity file */
 
 /* ---- scheduled backups on the disk of DATADIR ---- */

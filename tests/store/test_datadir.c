@@ -2,10 +2,12 @@
  * directories of other programs. */
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/inotify.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -409,7 +411,7 @@ START_TEST(the_first_release_and_this_one_exclude_each_other)
 }
 END_TEST
 
-START_TEST(a_removed_lock_file_is_made_again)
+START_TEST(a_replaced_lock_file_is_locked_again)
 {
     struct datadir *d = open_dir("d");
     struct why why = {""};
@@ -417,6 +419,7 @@ START_TEST(a_removed_lock_file_is_made_again)
 
     make_stores(d);
     unlink(temp_path("d/lock"));
+    write_text("d/lock", "");
     ck_assert_msg(datadir_check_files(d, false, &why) == 0, "%s", why.text);
     ck_assert_int_lt(lock_as_before("d/lock"), 0);
     expect_refused("d", ERR_LOCKED, OWNER);
@@ -484,11 +487,105 @@ START_TEST(a_running_member_notices_that_its_files_were_replaced)
 }
 END_TEST
 
+static struct datadir *open_member(void)
+{
+    struct datadir *d = open_dir("d");
+    struct identity member = someone;
+
+    member.removed = false;
+    ck_assert_int_eq(datadir_save(d, &member, NULL), 0);
+    make_stores(d);
+    expect_no_loss(d);
+    return d;
+}
+
+static int watch_new_files(void)
+{
+    const int watch = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+
+    ck_assert_int_ge(inotify_add_watch(watch, temp_path("d"), IN_CREATE | IN_MOVED_TO), 0);
+    return watch;
+}
+
+static void expect_no_new_file(int watch)
+{
+    char event[sizeof(struct inotify_event) + NAME_MAX + 1] = "";
+
+    ck_assert_msg(read(watch, event, sizeof event) < 0, "%s was created", event + sizeof(struct inotify_event));
+    close(watch);
+}
+
+START_TEST(a_removal_is_recorded_without_a_new_file)
+{
+    struct datadir *d = open_member();
+    const int watch = watch_new_files();
+
+    ck_assert_int_eq(datadir_save(d, &someone, NULL), 0);
+    expect_identity(d, &someone);
+    datadir_close(d);
+    expect_no_new_file(watch);
+    d = open_dir("d");
+    expect_identity(d, &someone);
+    datadir_close(d);
+}
+END_TEST
+
+START_TEST(a_removal_leaves_another_identity_unchanged)
+{
+    struct datadir *d = open_member();
+
+    datadir_close(open_dir("other"));
+    ck_assert_int_eq(rename(temp_path("other/raftd"), temp_path("d/raftd")), 0);
+    ck_assert_int_eq(datadir_save(d, &someone, NULL), ERR_CORRUPT);
+    datadir_close(d);
+    d = open_dir("d");
+    expect_identity(d, &(struct identity){0});
+    datadir_close(d);
+}
+END_TEST
+
+/* kubeadm reset deletes the files, in any order, while the removed member is still running. */
+START_TEST(nothing_is_created_while_the_directory_is_emptied)
+{
+    struct datadir *d = open_member();
+    const int watch = watch_new_files();
+
+    unlink(temp_path("d/lock"));
+    expect_no_loss(d);
+    unlink(temp_path("d/raftd"));
+    ck_assert_int_eq(datadir_save(d, &someone, NULL), 0);
+    datadir_close(d);
+    expect_no_new_file(watch);
+}
+END_TEST
+
+START_TEST(an_emptied_directory_keeps_no_snapshot)
+{
+    struct datadir *d = open_member();
+
+    temp_remove(temp_path("d/kv"));
+    temp_remove(temp_path("d/log"));
+    unlink(temp_path("d/lock"));
+    unlink(temp_path("d/raftd"));
+    ck_assert_int_eq(mkdir(temp_path("d/kv.next"), 0700), 0);
+    write_text("d/kv.next/data.mdb", "");
+    write_text("d/incoming", "");
+    write_text("d/dump", "");
+    write_text("d/ballast", "");
+    datadir_close(d);
+    ck_assert_int_eq(rmdir(temp_path("d")), 0);
+}
+END_TEST
+
 static void add(TCase *t)
 {
     tcase_add_test(t, a_removed_lock_file_admits_no_second_process);
     tcase_add_test(t, the_first_release_and_this_one_exclude_each_other);
-    tcase_add_test(t, a_removed_lock_file_is_made_again);
+    tcase_add_test(t, a_replaced_lock_file_is_locked_again);
+    tcase_add_test(t, a_removal_is_recorded_without_a_new_file);
+    tcase_add_test(t, a_removal_leaves_another_identity_unchanged);
+    tcase_add_test(t, nothing_is_created_while_the_directory_is_emptied);
+    tcase_add_test(t, an_emptied_directory_keeps_no_snapshot);
     tcase_add_test(t, a_running_member_notices_that_its_files_are_gone);
     tcase_add_test(t, a_running_member_notices_that_its_files_were_replaced);
     tcase_add_test(t, a_member_without_its_log_is_refused);
