@@ -125,6 +125,8 @@ _Static_assert(POOL_BACKUP_THREADS <= POOL_THREADS_MAX, "a pool has room for the
 #define FORWARD_FIRST_REPEAT_MS 500
 /* Time for which a write waits for a deposed leader. */
 #define FORWARD_DEPOSED_MS 1000
+/* Time for which Alarm waits for the leader. Installers allow 2 s for the whole call. */
+#define FORWARD_CONSULT_MS 750
 /* Buckets in the table of rpcs that wait for the leader. */
 #define FORWARD_BUCKETS 256
 

@@ -430,7 +430,24 @@ START_TEST(a_renewal_that_fails_ends_its_stream_after_the_earlier_answers)
 }
 END_TEST
 
-TEST_MAIN("etcd forward", the_leader_gets_only_the_hash_of_a_password, the_leader_gets_no_hash_of_a_login_password,
+/* ---- Alarm ---- */
+
+/* The leader keeps sending heartbeats, so only the consultation's own timeout can end the wait. */
+START_TEST(alarms_are_listed_although_the_leader_fails_the_request_or_ignores_it)
+{
+    start_follower();
+    open_stream("/etcdserverpb.Maintenance/Alarm");
+    send_message("{}");
+    answer_error(take_request().id, UNAVAILABLE, "etcdserver: no");
+    expect_message("{'header':{'member_id':101}}");
+    post("maintenance/alarm", "{}");
+    expect("{'header':{'member_id':101}}");
+    stop();
+}
+END_TEST
+
+TEST_MAIN("etcd forward", alarms_are_listed_although_the_leader_fails_the_request_or_ignores_it,
+          the_leader_gets_only_the_hash_of_a_password, the_leader_gets_no_hash_of_a_login_password,
           the_client_gets_the_answer_or_the_error_of_the_leader,
           a_renewal_is_repeated_and_the_answer_to_the_first_try_counts, a_write_is_sent_again_if_it_was_refused,
           a_request_is_not_tried_again_for_a_client_that_is_shut_out,

@@ -136,6 +136,29 @@ START_TEST(a_quarantined_store_is_an_alarm)
 }
 END_TEST
 
+/* A real follower would be repaired at once, so the test makes the report. */
+START_TEST(the_leader_lists_the_quarantine_that_another_member_has_reported)
+{
+    struct service_reconfig other = {.kind = RECONFIG_EXPECT, .name = "other"};
+    struct shared *s = NULL;
+
+    start_member();
+    memcpy(other.peer, member->options.client, sizeof other.peer); /* no member responds there */
+    service_reconfigure(member->node, &other, TIMEOUT_MS, &result);
+    ck_assert_int_eq(result.code, SERVICE_OK);
+    post("maintenance/alarm", "{}");
+    expect("{}");
+
+    s = node_lock(member->node);
+    peer_slot(s, other.id)->reported.term = raft_current_term(s->raft);
+    peer_slot(s, other.id)->reported.quarantined = true;
+    node_unlock(member->node, &s);
+    post("maintenance/alarm", "{}");
+    expect("{'alarms':[{'memberID':%llu, 'alarm':'CORRUPT'}]}", (unsigned long long)other.id);
+    stop_member();
+}
+END_TEST
+
 START_TEST(a_full_store_is_an_alarm)
 {
     start_member();
@@ -309,7 +332,8 @@ TEST_MAIN("etcd maintenance", the_list_of_members_has_their_urls, a_member_of_an
           the_status_tells_the_leader_and_the_log, a_client_cannot_set_alarms,
           defragmenting_and_disarming_succeed_and_end_no_alarm, a_change_of_members_needs_a_member_that_it_fits,
           a_follower_has_a_member_removed_but_does_not_move_the_lead, a_quarantined_store_is_an_alarm,
-          a_full_store_is_an_alarm, the_hash_is_that_of_the_present_content,
-          snapshot_sends_a_backup_with_the_seal_that_etcdctl_checks, authenticate_fails_without_users,
-          a_method_that_is_not_served_names_the_way_of_raftd, a_quarantined_member_sends_its_clients_to_another,
-          a_member_that_joins_says_so, each_handler_passes_on_a_refusal_of_the_node)
+          the_leader_lists_the_quarantine_that_another_member_has_reported, a_full_store_is_an_alarm,
+          the_hash_is_that_of_the_present_content, snapshot_sends_a_backup_with_the_seal_that_etcdctl_checks,
+          authenticate_fails_without_users, a_method_that_is_not_served_names_the_way_of_raftd,
+          a_quarantined_member_sends_its_clients_to_another, a_member_that_joins_says_so,
+          each_handler_passes_on_a_refusal_of_the_node)

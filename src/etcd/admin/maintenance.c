@@ -10,6 +10,7 @@
 #include "auth/users.h"
 #include "base/check.h"
 #include "etcd/limits.h"
+#include "etcd/rpc/forward.h"
 #include "etcd/rpc/offload.h"
 #include "etcd/rpc/rpc_errors.h"
 #include "etcd/rpc/rpc_fail.h"
@@ -51,28 +52,62 @@ void maintenance_handle_status(struct rpc *r)
 /* ---- Alarm ---- */
 
 /* etcd keeps an alarm until an operator ends it. In raftd it lasts as long as its cause. */
-static enum etcd_alarm_type present_alarm(struct node *node)
+static enum etcd_alarm_type alarm_of(const struct service_member *m)
 {
-    struct service_status s;
-
-    service_status(node, &s);
-    if (s.store_quarantined)
+    if (m->is_quarantined)
         return ETCD_ALARM_CORRUPT;
-    if (s.full)
+    if (m->is_full)
         return ETCD_ALARM_NOSPACE;
     return ETCD_ALARM_NONE;
 }
 
+static enum etcd_alarm_type alarm_in_response(struct view encoded, uint64_t member)
+{
+    struct etcd_alarm_response response;
+    struct etcd_alarm alarm;
+    struct view item;
+
+    if (!pb_decode(etcd_alarm_response, encoded, &response))
+        return ETCD_ALARM_NONE;
+    while (pb_take(&response.alarms, &item) && pb_decode(etcd_alarm, item, &alarm))
+        if ((uint64_t)alarm.memberID == member)
+            return (enum etcd_alarm_type)alarm.alarm;
+    return ETCD_ALARM_NONE;
+}
+
+static void add_alarm(struct rpc *r, uint64_t member, enum etcd_alarm_type type)
+{
+    const int64_t wanted = r->request.alarm.alarm; /* NONE asks for all types */
+    const struct etcd_alarm alarm = {.memberID = (int64_t)member, .alarm = type};
+
+    if (type == ETCD_ALARM_NONE)
+        return;
+    if (wanted == ETCD_ALARM_NONE || wanted == type)
+        pb_nest(&r->answer, pb_field(etcd_alarm_response, "alarms"), &alarm);
+}
+
+/* r->fetched is the leader's response, or empty. This member's alarm comes from its status: a
+ * leader of 0.4.0 omits it, and the member list may have been lost with a corrupt store. */
 static void answer_alarms(struct rpc *r)
 {
-    const struct etcd_alarm present = {.memberID = r->header.member_id, .alarm = present_alarm(r->api->node)};
-    const int64_t wanted = r->request.alarm.alarm; /* NONE asks for all types */
+    struct service_cluster *cluster = xmalloc(sizeof *cluster);
+    struct service_status own;
 
+    service_status(r->api->node, &own);
+    service_cluster(r->api->node, cluster);
     rpc_answer(r, NULL);
-    if (present.alarm == ETCD_ALARM_NONE)
-        return;
-    if (wanted == ETCD_ALARM_NONE || wanted == present.alarm)
-        pb_nest(&r->answer, pb_field(etcd_alarm_response, "alarms"), &present);
+    add_alarm(r, own.id,
+              alarm_of(&(struct service_member){.is_quarantined = own.store_quarantined, .is_full = own.full}));
+    for (const struct service_member *m = cluster->members; m < cluster->members + cluster->count; m++)
+        if (m->id != own.id)
+            add_alarm(r, m->id, m->tracked ? alarm_of(m) : alarm_in_response(bytes_view(&r->fetched), m->id));
+    free(cluster);
+}
+
+/* Members report their state to the leader anyway, so no other member needs to be reachable. */
+static void gather_alarms(struct rpc *r)
+{
+    forward_consult_leader(r, answer_alarms);
 }
 
 static void answer_with_header(struct rpc *r)
@@ -90,7 +125,7 @@ static void disarm(struct rpc *r)
 void maintenance_handle_alarm(struct rpc *r)
 {
     if (r->request.alarm.action == ETCD_ALARM_GET)
-        rpc_barrier(r, SERVICE_STALE, answer_alarms);
+        rpc_barrier(r, SERVICE_STALE, gather_alarms);
     else if (r->request.alarm.action == ETCD_ALARM_DEACTIVATE)
         disarm(r);
     else

@@ -192,6 +192,20 @@ void forward_request(struct rpc *r, uint64_t leader)
     }
 }
 
+void forward_consult_leader(struct rpc *r, rpc_step *next)
+{
+    struct service_stamp present;
+
+    bytes_reset(&r->fetched);
+    service_stamp(r->api->node, &present);
+    if (r->caller.member != 0 || present.leader_id == 0 || present.leader_id == present.id) {
+        next(r);
+        return;
+    }
+    r->forwarding.after_consulting = next;
+    forward_request(r, present.leader_id);
+}
+
 /* ---- at the follower: no answer, or not from a leader ---- */
 
 static bool is_past_deadline(const struct rpc *r)
@@ -215,7 +229,10 @@ static void try_again(struct rpc *r)
 static void end_wait_for_leader(struct rpc *r)
 {
     rpc_end_wait(r, &for_leader);
-    try_again(r);
+    if (r->forwarding.after_consulting != NULL)
+        r->forwarding.after_consulting(r);
+    else
+        try_again(r);
 }
 
 /* The request or its answer may have been lost with a link, but the leader may also be slow or far
@@ -268,9 +285,19 @@ static void check_on_write(struct rpc *r)
         rpc_fail(r, GRPC_UNAVAILABLE, "request timed out, possibly due to previous leader failure");
 }
 
+static void check_on_consultation(struct rpc *r)
+{
+    if (r->api->loop->now_ms < r->forwarding.sent_ms + FORWARD_CONSULT_MS)
+        return;
+    end_wait_for_answer(r);
+    r->forwarding.after_consulting(r);
+}
+
 static void check_on_leader(struct rpc *r)
 {
-    if (r->course.writes)
+    if (r->forwarding.after_consulting != NULL)
+        check_on_consultation(r);
+    else if (r->course.writes)
         check_on_write(r);
     else
         check_on_repeatable(r);
@@ -331,6 +358,13 @@ static void take_outcome(struct rpc *r, const struct etcd_envelope *answer)
         rpc_barrier(r, SERVICE_LINEARIZABLE, after_barrier);
 }
 
+static void take_consultation(struct rpc *r, const struct etcd_envelope *answer)
+{
+    if (answer->status == GRPC_OK)
+        bytes_append(&r->fetched, answer->message.data, answer->message.size);
+    r->forwarding.after_consulting(r);
+}
+
 /* NULL: its client has gone, or it has given up on this try. */
 static struct rpc *find_unanswered(struct etcd *e, uint64_t id)
 {
@@ -361,7 +395,9 @@ static void take_answer(struct etcd *e, const struct etcd_envelope *answer)
         return;
     end_wait_for_answer(r);
     take_times(r, answer);
-    if (answer->status == GRPC_NOT_LEADER)
+    if (r->forwarding.after_consulting != NULL)
+        take_consultation(r, answer);
+    else if (answer->status == GRPC_NOT_LEADER)
         take_not_leader(r);
     else
         take_outcome(r, answer);

@@ -241,6 +241,7 @@ struct rpc_forwarding {
     uint64_t sent_ms;            /* when its last copy was sent */
     uint64_t repeat_ms;          /* after that, until a request that writes nothing is sent again */
     uint64_t leader_seen_ms;     /* when that member was last known to lead */
+    rpc_step *after_consulting;  /* see forward_consult_leader; NULL: the leader serves it */
     bool has_met_non_leader;     /* a member has answered GRPC_NOT_LEADER to this request */
 };
 

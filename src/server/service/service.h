@@ -352,6 +352,7 @@ struct service_member {
     uint64_t unheard_ms;     /* if it was silent since the last leader: that long; else 0 */
     bool active;
     bool is_full;        /* it is no part of a majority that sets keys; known with `tracked` */
+    bool is_quarantined; /* known with `tracked` */
     bool delays_format;  /* the changeover waits for it */
     bool users_compared; /* its -users, with those of the leader */
     bool users_agree;

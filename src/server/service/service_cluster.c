@@ -66,6 +66,7 @@ static void fill_progress(const struct shared *s, raft_time now, raft_time elect
         out->lag = status.last - out->match;
     out->active = progress.active;
     out->is_full = out->id == s->self.id ? space_budget(s).lacks_room : progress.full;
+    out->is_quarantined = p != NULL ? integrity_needs_snapshot(s, p) : s->integrity.quarantined;
     out->last_contact_ms = ms_since(progress.heard, now);
 }
 
