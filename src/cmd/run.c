@@ -408,22 +408,6 @@ static int open_member(struct run *r, struct why *why)
     return 0;
 }
 
-static int join_cluster(struct run *r, struct why *why)
-{
-    struct joined joined = {.cluster = 0};
-    int err = 0;
-
-    err = join_run(&r->join, &joined, why);
-    if (err == 0 && !r->options->ignore_backup_auth)
-        err = node_set_backup_auth(r->node, joined.backup_auth, why);
-    if (err == 0)
-        err = node_joined(r->node, joined.cluster, joined.index, why);
-    if (err == 0)
-        log_info("joined: cluster=%llu index=%llu", (unsigned long long)joined.cluster,
-                 (unsigned long long)joined.index);
-    return err;
-}
-
 /* Reads the file of -secret again. If it is invalid, the old secret stays in use. */
 static void reload_secret(struct run *r)
 {
@@ -626,6 +610,48 @@ static void close_member(struct run *r, uint64_t until)
     r->tls = NULL;
 }
 
+/* Opens a member that has been closed, and no longer needs to join. */
+static int reopen_member(struct run *r, struct why *why)
+{
+    datadir_close(r->datadir);
+    r->datadir = NULL;
+    r->join.targets = NULL;
+    return open_member(r, why);
+}
+
+/* A node cannot change its id, so it is reopened. Its log is still empty. One write saves both the
+ * id and the membership, so that after a crash the claim is either complete or is repeated. */
+static int adopt_id(struct run *r, const struct joined *joined, struct why *why)
+{
+    struct identity identity = *datadir_identity(r->datadir);
+
+    identity.id = joined->id;
+    identity.cluster = joined->cluster;
+    identity.joined = joined->index;
+    close_member(r, clock_now_ms() + STOP_DRAIN_MS);
+    const int err = datadir_save(r->datadir, &identity, why);
+    return err == 0 ? reopen_member(r, why) : err;
+}
+
+static int join_cluster(struct run *r, struct why *why)
+{
+    struct joined joined = {.cluster = 0};
+    int err = join_run(&r->join, &joined, why);
+
+    if (err == 0 && !r->options->ignore_backup_auth)
+        err = node_set_backup_auth(r->node, joined.backup_auth, why);
+    if (err != 0)
+        return err;
+    if (joined.id == r->join.id)
+        err = node_joined(r->node, joined.cluster, joined.index, why);
+    else
+        err = adopt_id(r, &joined, why);
+    if (err == 0)
+        log_info("joined: cluster=%llu index=%llu", (unsigned long long)joined.cluster,
+                 (unsigned long long)joined.index);
+    return err;
+}
+
 /* Waits for the other members of -cluster, with open ports, so that /livez is answered. If none of
  * them has a cluster, the first of the list starts anew, without targets, and so creates it. */
 static int await_list(struct run *r, struct why *why)
@@ -639,10 +665,7 @@ static int await_list(struct run *r, struct why *why)
         return err;
     CHECK(r->join.bootstraps);
     close_member(r, clock_now_ms() + STOP_DRAIN_MS);
-    datadir_close(r->datadir);
-    r->datadir = NULL;
-    r->join.targets = NULL;
-    return open_member(r, why);
+    return reopen_member(r, why);
 }
 
 /* Starts the member, and returns why it has to stop. NODE_NOTHING: a signal asks for that. */
@@ -698,6 +721,8 @@ static enum node_news run_member(struct run *r, struct why *why)
         r->join.targets = r->options->join;
     } else if (ending == NODE_INVITED) {
         r->join.targets = r->invitation.leader;
+        r->join.is_invited = true;
+        r->join.claims = false;
         r->join.learner = r->join.learner || r->invitation.learner;
         r->join.replaces = r->invitation.replaces;
         nanosleep(&(struct timespec){.tv_nsec = START_INVITED_MS * 1000000L}, NULL);
@@ -728,6 +753,8 @@ bool run_server(struct options *o, struct why *why)
         .profile = o->profile,
         .learner = o->learner,
         .waits = o->profile == PROFILE_RAFTEXAMPLE,
+        /* Otherwise a removed member would return when its supervisor restarts it without data. */
+        .claims = o->as_etcd && o->join != NULL && o->cluster == NULL && !o->rejoin,
         .rejoins = o->rejoin,
         .options = o,
         .timeout_ms = o->join_timeout_ms,

@@ -22,7 +22,7 @@ void start_check_certificate(const struct options *o, const struct tls_context *
 /* Says so if clients are not kept out, although the operator may believe that they are. */
 void start_check_admission(struct users *users, const struct options *o);
 /* ERR_INVALID if -backup-dir lies within DATADIR. */
-int start_check_backup_dir(const struct options *o, struct why *why);
+int start_check_backup_dir(const struct options *o, const char *datadir, struct why *why);
 /* Warns of backup options that cannot work. The member serves in spite of them. */
 void start_check_backups(const struct options *o);
 

@@ -182,7 +182,8 @@ int start_check_identity(const struct options *o, const struct identity *i, stru
         return 0;
     if (o->as_etcd)
         return why_set(why, ERR_INVALID,
-                       "member %s was removed from its cluster: to join again, empty --data-dir and set "
+                       "member %s was removed from its cluster: to join again, run etcdctl member add, empty "
+                       "--data-dir and set "
                        "--initial-cluster-state=existing",
                        i->name);
     if (o->rejoin)
@@ -223,14 +224,14 @@ void start_check_admission(struct users *users, const struct options *o)
         log_info("every client may do everything: TLS does not authenticate clients without users or -tls-client-ca");
 }
 
-int start_check_backup_dir(const struct options *o, struct why *why)
+int start_check_backup_dir(const struct options *o, const char *datadir, struct why *why)
 {
-    if (o->backup_dir == NULL || !path_is_within(o->backup_dir, o->datadir))
+    if (o->backup_dir == NULL || !path_is_within(o->backup_dir, datadir))
         return 0;
     return why_set(
         why, ERR_INVALID,
         "-backup-dir %.100s is inside DATADIR, which is emptied during recovery: choose a directory outside %.100s",
-        o->backup_dir, o->datadir);
+        o->backup_dir, datadir);
 }
 
 static bool is_program(const char *path)

@@ -272,3 +272,15 @@ bool member_is_expected(const struct member *m)
 {
     return m->client[0] == '\0';
 }
+
+bool member_is_unnamed(const struct member *m)
+{
+    uint64_t id = 0;
+
+    return member_is_expected(m) && text_u64(m->name, UINT64_MAX, &id) == 0 && id == m->id;
+}
+
+void member_name_of_id(raft_id id, char out[MEMBER_NAME_MAX])
+{
+    snprintf(out, MEMBER_NAME_MAX, "%llu", (unsigned long long)id);
+}

@@ -19,7 +19,9 @@ struct member {
     raft_id id;
     enum raft_member_role role;
     bool stays_learner; /* joined with -learner: never promoted automatically */
-    raft_id replaces;   /* id of a member that is removed once this one is a voter; 0: none */
+    /* The id that this member supersedes; 0: none. It is either another member, which is removed
+     * once this one is a voter, or the provisional id of the server that claimed this place. */
+    raft_id replaces;
     char name[MEMBER_NAME_MAX];
     char client[ADDRESS_MAX]; /* HOST:PORT for clients; "": added, but not started yet */
     char peer[ADDRESS_MAX];   /* HOST:PORT for members */
@@ -80,5 +82,8 @@ struct member *members_by_name_or_id(struct members *m, const char *name_or_id);
 unsigned member_voters(const struct members *m);
 /* Added, but no server has joined in this place yet. */
 bool member_is_expected(const struct member *m);
+/* Expected, and added by peer address alone. Names are mandatory, so its id serves as its name. */
+bool member_is_unnamed(const struct member *m);
+void member_name_of_id(raft_id id, char out[MEMBER_NAME_MAX]);
 
 #endif

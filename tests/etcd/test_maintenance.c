@@ -246,9 +246,7 @@ END_TEST
 START_TEST(a_method_that_is_not_served_names_the_way_of_raftd)
 {
     static const char *const ways[][2] = {
-        {"cluster/member/add", "start the new server with -join, or invite it with raftctl members add"},
-        {"cluster/member/update",
-         "restart the member with its new -host or port: see MOVING MEMBERS in raftd-operations(7)"},
+        {"cluster/member/unknown", "raftd-etcd(7) lists the supported methods"},
         {"maintenance/downgrade", "raftd-etcd(7) lists the supported methods"},
     };
 

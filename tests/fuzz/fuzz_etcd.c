@@ -53,7 +53,7 @@ static const struct method_paths {
     {PB "Maintenance/Snapshot", "maintenance/snapshot", etcd_snapshot_response},
     {PB "Auth/Authenticate", "auth/authenticate", etcd_authenticate_response},
     {"/grpc.health.v1.Health/Check", "health", etcd_health_response},
-    {PB "Cluster/MemberAdd", "cluster/member/add", etcd_empty},
+    {PB "Cluster/MemberAdd", "cluster/member/add", etcd_member_add_response},
     {"/v3lockpb.Lock/Unlock", "lock/unlock", etcd_empty},
     {"/v3electionpb.Election/Proclaim", "election/proclaim", etcd_empty},
     {"/v3electionpb.Election/Resign", "election/resign", etcd_empty},

@@ -56,7 +56,7 @@ void api_members_add(struct exchange *x)
 {
     struct service_reconfig reconfig = {.kind = RECONFIG_ADD};
     json_auto_t *object =
-        json_body_object(x, "id, name, client, peer, role, replaces, profile, waits, rejoin, protocol");
+        json_body_object(x, "id, name, client, peer, role, replaces, profile, waits, rejoin, protocol, takes_id");
     json_t *added;
     struct why why;
 

@@ -1,6 +1,5 @@
 #include "etcd/admin/cluster.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -38,13 +37,29 @@ static bool serves_etcd_clients(const struct service_member *m)
     return m->client[0] != '\0' && m->profile == PROFILE_RAFTD;
 }
 
-static void append_member(struct rpc *r, const struct service_member *m)
+/* A member that was added as a voter is listed as such until it starts, as in etcd. */
+static bool is_listed_as_learner(const struct service_member *m)
 {
-    struct etcd_member listed = {.ID = (int64_t)m->id, .name = view_of_text(m->name), .isLearner = !m->voter};
+    return m->is_unnamed ? m->stays_learner : !m->voter;
+}
+
+/* The configuration has no schemes: either all members use peer TLS, or none does. */
+static const char *peer_scheme(const struct rpc *r)
+{
+    const char *own = r->api->options.peer_url;
+
+    return own != NULL && view_starts_with(view_of_text(own), view_of_text("https:")) ? "https" : "http";
+}
+
+static void append_member(struct rpc *r, const char *field, const struct service_member *m)
+{
+    struct etcd_member listed = {.ID = (int64_t)m->id, .isLearner = is_listed_as_learner(m)};
     char peer_url[URL_SIZE];
     char client_url[URL_SIZE];
 
-    snprintf(peer_url, sizeof peer_url, "http://%s", m->peer);
+    if (!m->is_unnamed) /* clients recognize an unstarted member by its empty name */
+        listed.name = view_of_text(m->name);
+    snprintf(peer_url, sizeof peer_url, "%s://%s", peer_scheme(r), m->peer);
     listed.peerURLs = view_of_text(peer_url);
     if (listed.ID == r->header.member_id && r->api->options.peer_url != NULL)
         listed.peerURLs = view_of_text(r->api->options.peer_url);
@@ -52,10 +67,10 @@ static void append_member(struct rpc *r, const struct service_member *m)
         snprintf(client_url, sizeof client_url, "%s://%s", speaks_tls(r, m) ? "https" : "http", m->client);
         listed.clientURLs = view_of_text(client_url);
     }
-    pb_nest(&r->answer, pb_field(etcd_members_response, "members"), &listed);
+    pb_nest(&r->answer, pb_field(r->method->response, field), &listed);
 }
 
-static void answer_members_except(struct rpc *r, uint64_t id)
+static void answer_change(struct rpc *r, uint64_t added, uint64_t removed)
 {
     struct service_cluster *cluster = xmalloc(sizeof *cluster);
 
@@ -63,15 +78,18 @@ static void answer_members_except(struct rpc *r, uint64_t id)
     r->header.revision = 0; /* as in etcd */
     rpc_answer(r, NULL);
     for (unsigned i = 0; i < cluster->count; i++)
-        if (cluster->members[i].id != id)
-            append_member(r, &cluster->members[i]);
+        if (cluster->members[i].id == added)
+            append_member(r, "member", &cluster->members[i]);
+    for (unsigned i = 0; i < cluster->count; i++)
+        if (cluster->members[i].id != removed)
+            append_member(r, "members", &cluster->members[i]);
     free(cluster);
 }
 
 /* The list does not come from the store, so it is given even if a read has failed. */
 static void answer_members(struct rpc *r)
 {
-    answer_members_except(r, NO_MEMBER);
+    answer_change(r, NO_MEMBER, NO_MEMBER);
 }
 
 static void after_linearizable_barrier(struct rpc *r)
@@ -107,11 +125,6 @@ static enum standing standing_of(const struct rpc *r, int64_t id)
     return standing;
 }
 
-static void name_by_id(char name[MEMBER_NAME_MAX], int64_t id)
-{
-    snprintf(name, MEMBER_NAME_MAX, "%" PRIu64, (uint64_t)id);
-}
-
 /* After the barrier this member knows the present members, and their leader. */
 static void begin_change(struct rpc *r, rpc_step *next)
 {
@@ -127,6 +140,8 @@ static bool change_is_made(struct rpc *r)
         r->result->code = SERVICE_LOST;
     if (r->result->code == SERVICE_NOT_FOUND)
         rpc_fail(r, GRPC_NOT_FOUND, MEMBER_NOT_FOUND);
+    else if (r->result->code == SERVICE_CONFLICT && r->result->conflict == SERVICE_CONFLICT_ADDRESS_TAKEN)
+        rpc_fail(r, GRPC_PRECONDITION, "Peer URLs already exists");
     else if (r->result->code == SERVICE_CONFLICT)
         rpc_fail(r, GRPC_PRECONDITION, r->result->text);
     else
@@ -134,11 +149,85 @@ static bool change_is_made(struct rpc *r)
     return false;
 }
 
+/* ---- MemberAdd and MemberUpdate ---- */
+
+static bool parse_peer_url(struct view url, char out[ADDRESS_MAX])
+{
+    url = text_trim(url, " \t\r\n");
+    if (!text_skip(&url, "https://") && !text_skip(&url, "http://"))
+        return false;
+    return text_copy(out, ADDRESS_MAX, url) == 0 && address_normalise(out, 0, out) == 0;
+}
+
+/* False: the rpc has failed. */
+static bool take_peer_url(struct rpc *r, struct view urls, char out[ADDRESS_MAX])
+{
+    struct view url;
+
+    if (!pb_take(&urls, &url) || !parse_peer_url(url, out))
+        rpc_fail(r, GRPC_INVALID, "given member URLs are invalid");
+    else if (pb_take(&urls, &url))
+        rpc_fail(r, GRPC_INVALID, "raftd supports only one peer URL per member");
+    else
+        return true;
+    return false;
+}
+
+static void add_member(struct rpc *r)
+{
+    struct service_reconfig addition = {.kind = RECONFIG_EXPECT};
+
+    if (!take_peer_url(r, r->request.member_add.peerURLs, addition.peer))
+        return;
+    addition.role = r->request.member_add.isLearner ? SERVICE_ROLE_LEARNER : SERVICE_ROLE_VOTER;
+    service_reconfigure(r->api->node, &addition, SERVICE_DEADLINE_MS, r->result);
+    if (change_is_made(r))
+        answer_change(r, addition.id, NO_MEMBER);
+}
+
+static void after_addition_barrier(struct rpc *r)
+{
+    if (rpc_check_result(r) && rpc_check_lead(r))
+        rpc_offload_member_change(r, add_member);
+}
+
+void cluster_handle_member_add(struct rpc *r)
+{
+    begin_change(r, after_addition_barrier);
+}
+
+static void update_member(struct rpc *r)
+{
+    struct service_reconfig update = {.kind = RECONFIG_UPDATE};
+
+    if (!take_peer_url(r, r->request.member_update.peerURLs, update.peer))
+        return;
+    member_name_of_id((raft_id)r->request.member_update.ID, update.name);
+    service_reconfigure(r->api->node, &update, SERVICE_DEADLINE_MS, r->result);
+    if (change_is_made(r))
+        answer_members(r);
+}
+
+static void after_update_barrier(struct rpc *r)
+{
+    if (!rpc_check_result(r))
+        return;
+    if (standing_of(r, r->request.member_update.ID) == NOT_A_MEMBER)
+        rpc_fail(r, GRPC_NOT_FOUND, MEMBER_NOT_FOUND);
+    else if (rpc_check_lead(r))
+        rpc_offload_member_change(r, update_member);
+}
+
+void cluster_handle_member_update(struct rpc *r)
+{
+    begin_change(r, after_update_barrier);
+}
+
 /* ---- MemberRemove ---- */
 
 static void answer_remaining_members(struct rpc *r)
 {
-    answer_members_except(r, (uint64_t)r->request.member.ID);
+    answer_change(r, NO_MEMBER, (uint64_t)r->request.member.ID);
 }
 
 /* After the barrier this member's list lacks the other one. It cannot count on one for itself. */
@@ -180,7 +269,7 @@ static void promote_member(struct rpc *r)
 {
     struct service_reconfig promotion = {.kind = RECONFIG_UPDATE, .role = SERVICE_ROLE_VOTER};
 
-    name_by_id(promotion.name, r->request.member.ID);
+    member_name_of_id((raft_id)r->request.member.ID, promotion.name);
     service_reconfigure(r->api->node, &promotion, SERVICE_DEADLINE_MS, r->result);
     /* Both reasons, a lag and no quorum afterwards, pass with time. Programs wait on this text. */
     if (r->result->code == SERVICE_CONFLICT)
@@ -218,7 +307,7 @@ static void move_leader(struct rpc *r)
 {
     char name[MEMBER_NAME_MAX];
 
-    name_by_id(name, r->request.move.targetID);
+    member_name_of_id((raft_id)r->request.move.targetID, name);
     service_transfer(r->api->node, name, SERVICE_DEADLINE_MS, r->result);
     if (!change_is_made(r))
         return;

@@ -5,7 +5,9 @@
 #include "etcd/rpc/rpc.h"
 
 void cluster_handle_member_list(struct rpc *r);
-/* These three need the right admin. */
+/* These require the admin permission. */
+void cluster_handle_member_add(struct rpc *r);
+void cluster_handle_member_update(struct rpc *r);
 void cluster_handle_member_remove(struct rpc *r);
 void cluster_handle_member_promote(struct rpc *r);
 void cluster_handle_move_leader(struct rpc *r);

@@ -241,6 +241,16 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(5, BOOL, isLearner, )) \
     M(member_request, \
       F(1, INT, ID, )) \
+    M(member_add_request, \
+      F(1, TEXT, peerURLs, .repeated = true) \
+      F(2, BOOL, isLearner, )) \
+    M(member_add_response, \
+      ETCD_HEADER(F) \
+      F(2, MESSAGE, member, .fields = etcd_member) \
+      F(3, MESSAGE, members, .fields = etcd_member, .repeated = true)) \
+    M(member_update_request, \
+      F(1, INT, ID, ) \
+      F(2, TEXT, peerURLs, .repeated = true)) \
     M(members_request, \
       F(1, BOOL, linearizable, )) \
     M(members_response, \

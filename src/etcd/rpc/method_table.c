@@ -6,8 +6,6 @@
 #include "base/text.h"
 
 #define PATH_SHOWN_SIZE 100 /* of a client's path in an error, with the NUL */
-#define ADD_ADVICE      "start the new server with -join, or invite it with raftctl members add"
-#define UPDATE_ADVICE   "restart the member with its new -host or port: see MOVING MEMBERS in raftd-operations(7)"
 
 const struct rpc_method *method_of_grpc_path(const struct method_table *table, struct view path)
 {
@@ -34,26 +32,6 @@ const struct rpc_method *method_of_gateway_path(const struct method_table *table
     return NULL;
 }
 
-/* The first row whose word is in the path counts. Case is ignored, so that a word finds the path of
- * gRPC as well as that of the gateway. */
-static const char *advice_for(const char *path)
-{
-    static const struct {
-        const char *word, *advice;
-    } rows[] = {
-        {"memberadd", ADD_ADVICE},
-        {"member/add", ADD_ADVICE},
-        {"memberupdate", UPDATE_ADVICE},
-        {"member/update", UPDATE_ADVICE},
-        {"member", "change members with raftctl members"},
-    };
-
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
-        if (strcasestr(path, rows[i].word) != NULL)
-            return rows[i].advice;
-    return "raftd-etcd(7) lists the supported methods";
-}
-
 void method_explain_missing(struct view path, char *text, size_t size)
 {
     char shown[PATH_SHOWN_SIZE] = "";
@@ -61,5 +39,5 @@ void method_explain_missing(struct view path, char *text, size_t size)
     path = without_old_prefix(path);
     if (path.size > 0)
         snprintf(shown, sizeof shown, "%.*s", (int)path.size, (const char *)path.data);
-    snprintf(text, size, "raftd does not implement %s: %s", shown, advice_for(shown));
+    snprintf(text, size, "raftd does not implement %s: raftd-etcd(7) lists the supported methods", shown);
 }

@@ -111,6 +111,8 @@ union rpc_request {
     struct etcd_proclaim_request proclaim;
     struct etcd_leader_request leader;
     struct etcd_member_request member;
+    struct etcd_member_add_request member_add;
+    struct etcd_member_update_request member_update;
     struct etcd_members_request members;
     struct etcd_move_leader_request move;
     struct etcd_alarm_request alarm;

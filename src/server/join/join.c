@@ -77,15 +77,15 @@ static json_t *call(struct http_call *c, json_t *request, int *status, struct wh
     return *status / 100 == 2 ? json_incref(answer) : NULL;
 }
 
-static json_t *request_to_join(const struct join_request *j)
+static json_t *request_to_join(const struct join_request *j, bool takes_id)
 {
     /* as text, because the field also takes names */
     json_t *replaces = j->replaces != 0 ? json_sprintf("%llu", (unsigned long long)j->replaces) : NULL;
-    json_t *request =
-        json_pack("{s:s, s:I, s:s, s:s, s:s, s:s*, s:o*, s:o*, s:o*, s:i}", "name", j->name, "id", (json_int_t)j->id,
-                  "client", j->client, "peer", j->peer, "profile", profile_name(j->profile), "role",
-                  j->learner ? "learner" : NULL, "waits", j->waits ? json_true() : NULL, "rejoin",
-                  j->rejoins ? json_true() : NULL, "replaces", replaces, "protocol", PROTOCOL_VERSION_MAX);
+    json_t *request = json_pack("{s:s, s:I, s:s, s:s, s:s, s:s*, s:o*, s:o*, s:o*, s:i, s:o*}", "name", j->name, "id",
+                                (json_int_t)j->id, "client", j->client, "peer", j->peer, "profile",
+                                profile_name(j->profile), "role", j->learner ? "learner" : NULL, "waits",
+                                j->waits ? json_true() : NULL, "rejoin", j->rejoins ? json_true() : NULL, "replaces",
+                                replaces, "protocol", PROTOCOL_VERSION_MAX, "takes_id", takes_id ? json_true() : NULL);
 
     CHECK(request != NULL);
     return request;
@@ -118,15 +118,53 @@ static int refuse_secret(const struct join_request *j, struct address by, struct
                    address_format(&by, at, sizeof at), j->secret.count == 0 ? "none" : "a different secret");
 }
 
+/* A server without credentials can still claim a place that an administrator has added. NULL: there
+ * is none, unless *status has changed to a different error. */
+static json_t *claim_at_peer_port(const struct join_request *j, const struct http_call *refused, int *status,
+                                  struct why *why)
+{
+    struct http_call c = {"POST", "/cluster/claim", .secret = &j->secret, .until_ms = refused->until_ms};
+    json_auto_t *answer = NULL;
+    struct join_self member;
+    struct why reason = {""};
+    int result = 0;
+
+    join_identify(refused->to, c.until_ms, NULL, &member, NULL);
+    if (address_parse(member.peer, &c.to) != 0)
+        return NULL;
+    answer = call(&c, request_to_join(j, true), &result, &reason);
+    if (json_number(answer, "index") == 0 && result != 409 && result < 500)
+        return NULL;
+    *status = result;
+    *why = reason;
+    return json_incref(answer);
+}
+
+static json_t *call_to_join(const struct join_request *j, struct http_call *c, int *status, struct why *why)
+{
+    json_t *answer = NULL;
+
+    snprintf(c->target, sizeof c->target, "/cluster/%s", j->claims ? "claim" : "members");
+    answer = call(c, request_to_join(j, !j->is_invited), status, why);
+    if (*status == 400 && strstr(why->text, "takes_id") != NULL) /* unknown to release 0.4.0 */
+        return call(c, request_to_join(j, false), status, why);
+    if (*status == 401 && j->secret.count == 0 && !j->claims)
+        return claim_at_peer_port(j, c, status, why);
+    return answer;
+}
+
 /* ERR_NOT_FOUND: the leader has no place for this server yet. */
 static int attempt(const struct join_request *j, struct address to, raft_time until, struct joined *out,
                    struct why *why)
 {
-    struct http_call c = {"POST", "/cluster/members", to, &j->secret, until};
+    struct http_call c = {"POST", "", to, &j->secret, until};
     int status = 0;
-    json_auto_t *answer = call(&c, request_to_join(j), &status, why);
+    json_auto_t *answer = call_to_join(j, &c, &status, why);
 
-    *out = (struct joined){json_number(answer, "cluster"), json_number(answer, "index"), backup_auth_of(answer)};
+    *out = (struct joined){json_number(answer, "cluster"), json_number(answer, "index"), backup_auth_of(answer),
+                           json_number(answer, "id")};
+    if (out->id == 0 || out->id >= MEMBER_ID_LIMIT)
+        out->id = j->id;
     if (out->cluster != 0 && out->index != 0) /* check_cluster may have had no answer */
         return auth_mode_check(out->backup_auth, j->options, why);
     if (status < 0)
@@ -166,14 +204,16 @@ static void log_wait(const struct join_request *j, const struct why *reason, str
 {
     if (j->rejoins && strcmp(reason->text, told->text) != 0)
         log_info("waiting to rejoin the cluster: reason=\"%s\"", reason->text);
-    if (!j->rejoins && told->text[0] == '\0')
+    if (j->claims && told->text[0] == '\0')
+        log_warn("waiting to be added to the cluster: reason=\"%s\"", reason->text);
+    else if (!j->rejoins && told->text[0] == '\0')
         log_info("waiting to be added to the cluster: name=%s peer=%s", j->name, j->peer);
     *told = *reason;
 }
 
 int join_run(const struct join_request *j, struct joined *out, struct why *why)
 {
-    const raft_time backoff_max = j->waits ? JOIN_BACKOFF_WAITING_MS : JOIN_BACKOFF_MAX_MS;
+    const raft_time backoff_max = j->waits || j->claims ? JOIN_BACKOFF_WAITING_MS : JOIN_BACKOFF_MAX_MS;
     struct why last = {""}, told = {""};
     raft_time until = clock_now_ms() + j->timeout_ms, backoff = JOIN_BACKOFF_FIRST_MS;
     struct view rest = {NULL, 0};

@@ -19,6 +19,8 @@ struct join_request {
     enum profile profile;
     bool learner;
     bool waits;       /* until the cluster expects this name; only a CONFLICT is final then */
+    bool is_invited;  /* it keeps its id, for which the inviting leader waits */
+    bool claims;      /* it waits until its peer address is added; `targets` are peer ports */
     bool rejoins;     /* it asks for the place of the member with its name */
     raft_id replaces; /* the member whose place this one takes; 0: none */
     raft_time timeout_ms;
@@ -41,6 +43,7 @@ struct joined {
     uint64_t cluster;
     raft_index index;
     enum auth_mode backup_auth; /* for struct identity */
+    raft_id id;                 /* differs from the request's id if the server has claimed a place */
 };
 /* Asks the targets in turn to add this server, with backoff and a log line for each attempt, until
  * a leader has committed it. ERR_INVALID: the targets are malformed; ERR_REFUSED: the cluster has

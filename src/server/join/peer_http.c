@@ -43,6 +43,11 @@ static bool is(struct view v, const char *text)
     return view_equal(v, view_of_text(text));
 }
 
+static bool is_claim(const struct http_peer_request *q)
+{
+    return is(q->method, "POST") && is(q->target, "/cluster/claim");
+}
+
 /* ---- the routes: each returns the JSON of its answer, or NULL and its outcome in *r ---- */
 
 /* A leader that has handed over sends this (join_reconfigure). `rest` is "ID" or "ID?force=1". */
@@ -62,10 +67,10 @@ static json_t *reconfigure_member(struct node *n, enum reconfig_kind kind, struc
     return service_json_reconfig(n, &c, r);
 }
 
-static json_t *add_member(struct node *n, struct view body, struct service_result *r)
+static json_t *add_member(struct node *n, bool claims, struct view body, struct service_result *r)
 {
     json_auto_t *object = object_of(body);
-    struct service_reconfig c = {.kind = RECONFIG_ADD};
+    struct service_reconfig c = {.kind = RECONFIG_ADD, .claims = claims};
     struct why why;
 
     if (!json_is_object(object))
@@ -98,7 +103,9 @@ static json_t *route(struct node *n, const struct http_peer_request *q, struct s
     if (is(q->method, "GET") && is(q->target, "/cluster/identity"))
         return service_json_identity(n, &r->stamp);
     if (is(q->method, "POST") && is(q->target, "/cluster/members"))
-        return add_member(n, q->body, r);
+        return add_member(n, false, q->body, r);
+    if (is_claim(q))
+        return add_member(n, true, q->body, r);
     if (is(q->method, "POST") && is(q->target, "/cluster/invitation"))
         return take_invitation(n, q->body, r);
     if (is(q->method, "PUT") && names_member)
@@ -108,14 +115,15 @@ static json_t *route(struct node *n, const struct http_peer_request *q, struct s
     return refuse(r, SERVICE_NOT_FOUND, "this is the peer port");
 }
 
-/* With -secret, -users or -tls-client-ca, each request but a GET must prove the secret. */
+/* With -secret, -users or -tls-client-ca, each request but a GET must prove the secret. If
+ * there is no secret, a claim needs no proof: an administrator has authorized its address. */
 static bool is_trusted(struct node *n, const struct http_peer_request *q, char *challenge)
 {
     const bool has_users = n->options.users != NULL || (n->options.as_etcd && service_auth_status(n).is_on);
 
     if (node_secret(n).count == 0 && !has_users && n->options.tls_client_ca == NULL)
         return true;
-    if (is(q->method, "GET"))
+    if (is(q->method, "GET") || (is_claim(q) && node_secret(n).count == 0))
         return true;
     return service_knows_secret(n, q->method, q->target, q->body, q->mac, challenge);
 }
@@ -140,25 +148,26 @@ static void answer_not_possible(struct answer *a)
     set_answer(a, 503, "temporarily unavailable: no leader, no space, or the server is busy");
 }
 
-static void answer_not_leader(struct answer *a, const char *leader)
+static void answer_not_leader(struct answer *a, const char *leader, struct view target)
 {
     if (leader[0] == '\0') {
         answer_not_possible(a);
         return;
     }
-    snprintf(a->header, sizeof a->header, "Location: http://%s/cluster/members", leader);
+    snprintf(a->header, sizeof a->header, "Location: http://%s%.*s", leader, (int)target.size,
+             (const char *)target.data);
     set_answer(a, 307, "not the leader");
 }
 
 /* a->text may point into *r afterwards. */
-static void answer_result(struct answer *a, const struct service_result *r)
+static void answer_result(struct answer *a, const struct service_result *r, struct view target)
 {
     switch (r->code) {
     case SERVICE_OK:
         set_answer(a, 200, "done");
         break;
     case SERVICE_NOT_LEADER:
-        answer_not_leader(a, r->stamp.leader_peer);
+        answer_not_leader(a, r->stamp.leader_peer, target);
         break;
     case SERVICE_INVALID:
         set_answer(a, 400, r->text);
@@ -247,11 +256,11 @@ static void send_answer(int fd, const struct answer *a, struct socket_wait w)
 
 /* Only the profile raftd has the routes of this file at the client port. Members that are started
  * as etcd know only each other's peer URLs, and may be unable to reach that port. */
-static bool redirects(const struct node *n)
+static bool redirects(const struct node *n, const struct http_peer_request *q)
 {
     if (n->options.as_etcd)
         return n->options.closes_peer_port;
-    return n->options.profile == PROFILE_RAFTD;
+    return n->options.profile == PROFILE_RAFTD && !is_claim(q);
 }
 
 /* *q gets views of `raw`. False: the request is invalid or incomplete, and gets no answer. */
@@ -268,7 +277,7 @@ static bool read_request(const struct node *n, int fd, struct socket_wait w, cha
             return false;
         size += got;
         err = http_request_parse(view_of(raw, size), q);
-        if (redirects(n) && memchr(raw, '\n', size) != NULL)
+        if (redirects(n, q) && memchr(raw, '\n', size) != NULL)
             return true; /* a redirection needs only the first line */
     }
     return err == 0;
@@ -279,13 +288,13 @@ static void serve_request(struct node *n, int fd, const struct http_peer_request
     struct service_result result = {.code = SERVICE_OK};
     struct answer a = {.status = 0};
 
-    if (redirects(n)) {
+    if (redirects(n, q)) {
         answer_with_client_port(&a, n, q->target);
     } else if (!is_trusted(n, q, a.header)) {
         set_answer(&a, 401, "this cluster requires a cluster secret (-secret), which the joining server does not have");
     } else {
         a.json = route(n, q, &result);
-        answer_result(&a, &result);
+        answer_result(&a, &result, q->target);
     }
     /* The service may have used up the time of the request, so the answer gets its own. */
     send_answer(fd, &a, socket_wait_for((int)n->options.election_ms, of_request.wake));

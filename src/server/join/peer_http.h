@@ -5,7 +5,10 @@
  *     POST /cluster/members       a server joins; a follower answers 307 with the leader's port
  *     POST /cluster/invitation    a leader asks this server to join its cluster
  *     DELETE /cluster/members/ID  a member asks the leader to remove that one
- *     PUT /cluster/members/ID     a leader that handed over asks to become a learner */
+ *     PUT /cluster/members/ID     a leader that handed over asks to become a learner
+ *
+ * POST /cluster/claim is never redirected to the client port. It is like POST /cluster/members, but
+ * only takes the place of a member that was added with the server's peer address. */
 #ifndef SERVER_JOIN_PEER_HTTP_H
 #define SERVER_JOIN_PEER_HTTP_H
 

@@ -335,7 +335,8 @@ struct service_member {
     uint64_t id;
     char name[MEMBER_NAME_MAX];
     const char *role; /* "leader", "follower" (also a candidate), "learner" */
-    bool voter;
+    bool voter, stays_learner;
+    bool is_unnamed;   /* as in wire/members.h */
     uint64_t replaces; /* the member that it replaces once it has caught up; 0: none */
     /* client "": it was added, but has not joined yet */
     char client[ADDRESS_MAX], peer[ADDRESS_MAX];
@@ -380,7 +381,8 @@ enum reconfig_kind {
      * takes the place of the member that it replaces; the configuration says so, so a later leader
      * does it too. For an id that exists it updates what differs. Sets id, name and cluster. */
     RECONFIG_ADD,
-    RECONFIG_EXPECT, /* adds a learner at `peer` without a server, until one of that name joins */
+    /* Adds a learner at `peer` whose server does not exist yet; `name` may be empty. Sets id. */
+    RECONFIG_EXPECT,
     RECONFIG_UPDATE, /* role or addresses; for this and the next `name` may be an id */
     RECONFIG_REMOVE,
     /* The service turns an ADD into this if no server can be invited at the address of the member
@@ -399,7 +401,9 @@ struct service_reconfig {
     /* it is to become the member that was expected by its name, and is NOT_FOUND until there is
      * one */
     bool waits;
-    bool rejoins; /* it asks for the place of the member with its name (state/rejoin.h) */
+    bool rejoins;  /* it asks for the place of the member with its name (state/rejoin.h) */
+    bool takes_id; /* `id` is provisional: it adopts the id of an unnamed member at `peer` */
+    bool claims;   /* it only adopts an expected member's id, and is NOT_FOUND until there is one */
     enum { SERVICE_ROLE_UNCHANGED, SERVICE_ROLE_VOTER, SERVICE_ROLE_LEARNER } role;
     /* of a new member: name or id of the member that it replaces; "": none */
     char replaces[MEMBER_NAME_MAX];

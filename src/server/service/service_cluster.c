@@ -22,7 +22,9 @@ static void fill_identity(const struct shared *s, const struct member *m, struct
 
     out->id = m->id;
     out->voter = m->role == RAFT_VOTER;
-    out->replaces = m->replaces;
+    out->stays_learner = m->stays_learner;
+    out->is_unnamed = member_is_unnamed(m);
+    out->replaces = membership_find(&s->membership, m->replaces) != NULL ? m->replaces : 0;
     out->role = role_of(m, raft_leader(s->raft));
     memcpy(out->name, m->name, sizeof out->name);
     memcpy(out->client, m->client, sizeof out->client);

@@ -90,6 +90,7 @@ bool service_json_addition(const json_t *object, struct service_reconfig *out, s
     if (out->id != 0)
         /* Release 0.1.0 names none. */
         out->protocol = (uint64_t)MAX(protocol, 1);
+    out->takes_id = out->id != 0 && json_is_true(json_object_get(object, "takes_id"));
     out->rejoins = json_is_true(json_object_get(object, "rejoin"));
     /* With "rejoin", "waits" means nothing; release 0.3.0 sends both. */
     out->waits = json_is_true(json_object_get(object, "waits")) && !out->rejoins;
@@ -135,7 +136,7 @@ bool service_json_leader(const json_t *object, char out[MEMBER_NAME_MAX], struct
     if (!take_text(object, "name", out, MEMBER_NAME_MAX, why) || !take_id(object, "id", &id, why))
         return false;
     if (out[0] == '\0' && id != 0)
-        snprintf(out, MEMBER_NAME_MAX, "%llu", (unsigned long long)id);
+        member_name_of_id(id, out);
     /* Probably a misspelt field: only an empty body leaves the choice to the leader. */
     if (out[0] == '\0')
         return refuse("name", "the name of the new leader", why);
@@ -158,7 +159,7 @@ json_t *service_json_reconfig(struct node *n, struct service_reconfig *c, struct
         return json_pack("{s:o*, s:b, s:i, s:i, s:i, s:i, s:i}", "message", json_string(r->text), "changes",
                          o->reconfigures, "voters", o->voters, "learners", o->learners, "reachable", o->reachable,
                          "quorum", o->quorum, "can_lose", o->can_lose);
-    if (r->code == SERVICE_NOT_FOUND && c->rejoins) {
+    if (r->code == SERVICE_NOT_FOUND && (c->rejoins || c->claims)) {
         r->code = SERVICE_OK;
         return json_pack("{s:b, s:s}", "waits", 1, "message", r->text);
     }

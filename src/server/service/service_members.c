@@ -393,7 +393,10 @@ static enum service_code run(struct attempt *a, struct service_reconfig *c)
         return reconfigure(a);
     if (c->id == 0)
         return add_by_address(a, c);
-    code = check_secret(a, c);
+    if (c->claims) /* it may be unauthenticated, so only an expected address is contacted */
+        code = plan(a->s, &a->reconfig);
+    if (code == SERVICE_OK)
+        code = check_secret(a, c);
     return code == SERVICE_OK ? reconfigure(a) : code;
 }
 
@@ -403,6 +406,8 @@ void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned de
 
     if (c->kind == RECONFIG_EXPECT) /* each member needs an id: this is one that no server has */
         c->id = clock_random_id();
+    if (c->kind == RECONFIG_EXPECT && c->name[0] == '\0')
+        member_name_of_id(c->id, c->name);
     a->reconfig.asked = c;
     a->reconfig.r = r;
     a->until = clock_now_ms() + deadline_ms;
@@ -416,6 +421,8 @@ void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned de
     service_fill_stamp(a->s, &r->stamp);
     if (r->code == SERVICE_OK && a->index != 0)
         r->stamp.index = a->index;
+    if (r->code == SERVICE_OK && a->reconfig.claimed != 0)
+        c->id = a->reconfig.claimed;
     c->cluster = a->s->self.cluster;
     if (a->elsewhere) /* the request may have named this member by its name */
         c->id = a->s->self.id;
@@ -444,7 +451,7 @@ void service_remove(struct node *n, uint64_t id, unsigned deadline_ms, struct se
     const struct secret secret = node_secret(n);
     struct service_reconfig c = {.kind = RECONFIG_REMOVE};
 
-    snprintf(c.name, sizeof c.name, "%llu", (unsigned long long)id);
+    member_name_of_id(id, c.name);
     service_reconfigure(n, &c, deadline_ms, r);
     if (r->code != SERVICE_NOT_LEADER)
         return;

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/clock.h"
 #include "base/text.h"
@@ -46,7 +47,7 @@ static bool is_unheard(const struct shared *s, raft_time now, raft_id id)
 static enum service_code check_unused(const struct shared *s, const struct member *wants, const struct member *other,
                                       struct service_result *r)
 {
-    const bool same_peer = strcmp(other->peer, wants->peer) == 0;
+    const bool same_peer = strcasecmp(other->peer, wants->peer) == 0;
     const bool same_client = strcmp(other->client, wants->client) == 0;
 
     if (!same_peer && (!same_client || member_is_expected(wants)))
@@ -187,6 +188,14 @@ static enum service_code check_replaced(struct reconfig *c, const struct member 
     return SERVICE_OK;
 }
 
+static void describe(struct member *m, const struct service_reconfig *asked)
+{
+    memcpy(m->name, asked->name, sizeof m->name);
+    memcpy(m->client, asked->client, sizeof m->client);
+    memcpy(m->peer, asked->peer[0] != '\0' ? asked->peer : asked->client, sizeof m->peer);
+    m->profile = asked->profile;
+}
+
 static enum service_code plan_add(const struct shared *s, raft_time now, struct reconfig *c)
 {
     const struct service_reconfig *asked = c->asked;
@@ -209,10 +218,7 @@ static enum service_code plan_add(const struct shared *s, raft_time now, struct 
         m->replaces = old->id;
         m->stays_learner = old->role == RAFT_LEARNER && old->stays_learner;
     }
-    memcpy(m->name, asked->name, sizeof m->name);
-    memcpy(m->client, asked->client, sizeof m->client);
-    memcpy(m->peer, asked->peer[0] != '\0' ? asked->peer : asked->client, sizeof m->peer);
-    m->profile = asked->profile;
+    describe(m, asked);
     return check_addresses(s, &c->next, m, c->r);
 }
 
@@ -248,6 +254,67 @@ static enum service_code plan_vacate(const struct shared *s, raft_time now, stru
     return SERVICE_OK;
 }
 
+/* ---- claim ---- */
+
+static struct member *member_at(struct members *all, const char *peer)
+{
+    for (struct member *m = all->list; m < all->list + all->count; m++)
+        if (strcasecmp(m->peer, peer) == 0)
+            return m;
+    return NULL;
+}
+
+/* A server retries only until it has saved the response, and it can become a voter only later. */
+static bool is_repeated_claim(const struct member *place, const struct service_reconfig *asked)
+{
+    return place->role == RAFT_LEARNER && place->replaces == asked->id;
+}
+
+static bool is_claim(struct reconfig *c)
+{
+    const struct member *place = member_at(&c->next, c->asked->peer);
+
+    if (c->asked->claims)
+        return true;
+    if (!c->asked->takes_id || c->asked->replaces[0] != '\0' || place == NULL)
+        return false;
+    return member_is_unnamed(place) || is_repeated_claim(place, c->asked);
+}
+
+/* The place keeps its id, by which clients already know it. Two servers with one id could vote
+ * twice, so the place records the server's provisional id, and rejects every other server. */
+static enum service_code plan_claim(const struct shared *s, struct reconfig *c)
+{
+    const struct service_reconfig *asked = c->asked;
+    const struct member *namesake = members_by_name(&c->next, asked->name);
+    struct member *place = member_at(&c->next, asked->peer);
+
+    if (member_find(&c->next, asked->id) != NULL)
+        return reconfig_refuse(c->r, SERVICE_CONFLICT,
+                               "this server has already joined as a member: remove that member, and add it again");
+    if (place == NULL)
+        return reconfig_refuse(c->r, SERVICE_NOT_FOUND,
+                               "no member was added with the peer address %s: run etcdctl member add, or correct the "
+                               "URL with etcdctl member update",
+                               asked->peer);
+    c->claimed = place->id;
+    if (!member_is_expected(place) && is_repeated_claim(place, asked))
+        return SERVICE_OK;
+    if (!member_is_expected(place))
+        return reconfig_refuse(c->r, SERVICE_CONFLICT,
+                               "member %s at %s has already been bootstrapped: start it with its data directory or, if "
+                               "that is lost, run etcdctl member remove %llx and add the member again",
+                               place->name, place->peer, (unsigned long long)place->id);
+    if (namesake != NULL && namesake != place)
+        return reconfig_refuse(c->r, SERVICE_CONFLICT,
+                               "the name %s belongs to the member at %s: choose another name, or remove that member",
+                               namesake->name, namesake->peer);
+    c->r->created = true;
+    place->replaces = asked->id;
+    describe(place, asked);
+    return check_addresses(s, &c->next, place, c->r);
+}
+
 /* ---- update, remove ---- */
 
 /* A member tells its own addresses in each hello: while it runs, another address would not last. */
@@ -263,7 +330,8 @@ static enum service_code check_move(const struct shared *s, raft_time now, struc
         return SERVICE_OK;
     return reconfig_refuse(c->r, SERVICE_CONFLICT,
                            "member %s is running and advertises its own addresses (client %s, peer %s): to move it, "
-                           "restart it with -host, -port or -peer-port; this request is for a member that is down",
+                           "restart it with -host, -port or -peer-port (as etcd: with new URLs); this request is for a "
+                           "member that is down",
                            m->name, known->client, known->peer);
 }
 
@@ -314,7 +382,7 @@ static enum service_code apply(const struct shared *s, raft_time now, struct rec
 {
     switch (c->asked->kind) {
     case RECONFIG_ADD:
-        return plan_add(s, now, c);
+        return is_claim(c) ? plan_claim(s, c) : plan_add(s, now, c);
     case RECONFIG_EXPECT:
         return plan_expect(s, now, c);
     case RECONFIG_VACATE:
@@ -428,6 +496,7 @@ enum service_code reconfig_plan(const struct shared *s, raft_time now, struct re
     struct votes v;
 
     c->next = s->membership.latest;
+    c->claimed = 0;
     r->created = false;
     code = apply(s, now, c);
     if (code != SERVICE_OK)

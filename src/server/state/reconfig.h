@@ -13,6 +13,7 @@ struct reconfig {
     struct service_result *r;
     struct members next; /* the configuration after it */
     raft_time patience;  /* a new leader counts a member as unreachable only after so long */
+    raft_id claimed;     /* the id that the joining server must adopt; 0: it keeps its own */
 };
 
 /* Sets r->text and returns `code`. */

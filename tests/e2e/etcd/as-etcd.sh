@@ -61,6 +61,7 @@ refuses ':1: expected YAML' --config-file <(echo ETCD_NAME=a)
 refuses ':2: unknown TLS setting' --config-file <(printf 'client-transport-security:\n  trusted-ca: a\n')
 refuses 'auto-tls is not supported' --config-file <(echo 'client-transport-security: {auto-tls: true}')
 refuses 'must not be a loopback' --initial-cluster default=http://192.0.2.1:2380,b=http://192.0.2.2:2380
+RAFTD_BACKUP_DIR=data/backups refuses 'is inside DATADIR' --data-dir data
 RAFTD_TLS_CERT=cert.pem refuses 'RAFTD_TLS_CERT requires an https' --name a
 matches "raftd's own settings keep etcd as a directory name" '^etcd: a start' \
     "$(RAFTD_CHECK=1 RAFTD_PORT=$(port 1) RAFTD_PEER_PORT=$(peer_port 1) "$raftd" etcd -name a 2>/dev/null)"
@@ -130,6 +131,7 @@ rm -r etcd m1.etcd
 three="m3=$(peer 3),m1=$(peer 1),m2=$(peer 2)"
 for n in 1 2 3; do member $n --initial-cluster "$three" --initial-cluster-state new; done
 await 1 2 3
+at 1 member add m4 --peer-urls "$(peer 4)" >/dev/null
 member 4 --initial-cluster "m4=$(peer 4),$three" --initial-cluster-state existing
 await 4
 voters=$(for n in 1 2 3 4; do echo "m$n $(peer $n) $(url $n) false"; done | xargs)
@@ -208,7 +210,7 @@ rm -r m?.etcd
 scheme=http
 member 1 --peer-auto-tls
 await 1
-member 2 --initial-cluster "m1=$(peer 1),m2=$(peer 2)" --initial-cluster-state existing
+member 2 --initial-cluster "m1=$(peer 1),m2=$(peer 2)"
 eventually "a closed peer port rejects a server that joins" 20 ended 2
 check "for lack of the secret" grep -q '409 .* same secret' node.2.log
 equals "and the member stays alone" 1 "$(curl -s "$(url 1)/v3/cluster/member/list" -d '{}' | jq '.members | length')"

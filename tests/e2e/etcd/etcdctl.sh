@@ -76,7 +76,7 @@ try_commands() {
     matches "endpoint hashkv is the same at all" '^ *3 [0-9]+$' \
         "$(etcdctl endpoint hashkv --cluster | awk -F ', ' '{ print $2 }' | uniq -c)"
     equals "alarm list" "" "$(ctl alarm list)"
-    matches "member update names raftd's way" 'MOVING MEMBERS' "$(ctl member update 1 --peer-urls http://localhost:1)"
+    matches "member update needs a member" 'member not found' "$(ctl member update 1 --peer-urls http://localhost:1)"
     stop_writers
 
     matches "snapshot save" 'Snapshot saved' "$(ETCDCTL_ENDPOINTS=${ETCDCTL_ENDPOINTS##*,} ctl snapshot save saved)"

@@ -61,8 +61,10 @@ for n in 1 2 3 4; do ids[n]=$(id_of $n); done
 
 equals "defrag succeeds at each member" 4 "$(ETCDCTL_USER=app:$(token app) ctl 1 defrag --cluster | grep -c ^Finished)"
 check "alarm disarm succeeds" etcdctl --endpoints "https://localhost:$(port 2)" alarm disarm
-matches "member add names raftd's way" '-join.*raftctl members add' \
-    "$(ctl 1 member add new --peer-urls http://localhost:1)"
+matches "member add requires the admin permission" 'permission denied' \
+    "$(ETCDCTL_USER=app:$(token app) ctl 1 member add new --peer-urls http://localhost:1)"
+matches "and so does member update" 'permission denied' \
+    "$(ETCDCTL_USER=app:$(token app) ctl 1 member update 1 --peer-urls http://localhost:1)"
 matches "user add of a name in the file says where that user is" 'users file' "$(ctl 1 user add app:password)"
 
 # ---- the lead ----

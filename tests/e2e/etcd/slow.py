@@ -205,8 +205,8 @@ def streams_and_other_calls_have_lines():
     ended(port, call="Txn", key=prefix.decode() + "a")
     failure(client.range, key=prefix + b"later", revision=1 << 60)
     same(ended(port, key=prefix.decode() + "later", outcome="refused")["status"], "OutOfRange")
-    failure(client.raw, "/etcdserverpb.Cluster/MemberAdd", b"")
-    ended(port, call="Other", path="/etcdserverpb.Cluster/MemberAdd", outcome="refused")
+    failure(client.raw, "/etcdserverpb.Maintenance/Downgrade", b"")
+    ended(port, call="Other", path="/etcdserverpb.Maintenance/Downgrade", outcome="refused")
     with client.stream("keepalive") as stream:
         for _ in range(3):
             stream.ask(ID=lease)

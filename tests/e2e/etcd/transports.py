@@ -184,7 +184,7 @@ def malformed_protobuf_fails_only_its_call():
 @case()
 def a_call_that_is_not_served_names_the_way_of_raftd():
     for method, path, way in [
-            ("etcdserverpb.Cluster/MemberAdd", "cluster/member/add", "raftctl members"),
+            ("etcdserverpb.Maintenance/Downgrade", "maintenance/downgrade", "raftd-etcd(7)"),
             ("etcdserverpb.KV/%41" + "x" * 500, "%ff" + "x" * 500, "raftd-etcd(7)")]:
         for code, text in [failure(Grpc(leader()).raw, "/" + method, b""),
                            failure(Gateway(leader()).raw, "/v3/" + path, b"{}")]:
