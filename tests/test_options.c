@@ -378,12 +378,17 @@ START_TEST(client_certificates_need_tls_and_a_secret)
     ck_assert_int_eq(PARSE("-raft", ":1081", "-api", ":1091", "-tls-cert", "c", "-tls-client-ca", "ca"), 0);
     ck_assert_wrong("-tls-client-ca needs -tls-cert", "-tls-client-ca", "ca", "dir");
     ck_assert_wrong("-tls-client-ca needs -tls-cert", "-raft", ":1081", "-api", ":1091", "-tls-client-ca", "ca");
-    ck_assert_wrong("-tls-client-ca needs -secret in a cluster", "-tls-cert", "c", "-tls-client-ca", "ca", "-join",
-                    "localhost:2", "dir");
-    ck_assert_wrong("-tls-client-ca needs -secret:", "-tls-cert", "c", "-tls-client-ca", "ca", "-host", "alpha", "dir");
+    ck_assert_wrong("-tls-client-ca needs -secret or -peer-cert in a cluster", "-tls-cert", "c", "-tls-client-ca", "ca",
+                    "-join", "localhost:2", "dir");
+    ck_assert_wrong("-tls-client-ca needs -secret or -peer-cert:", "-tls-cert", "c", "-tls-client-ca", "ca", "-host",
+                    "alpha", "dir");
     ck_assert_wrong("use -tls-client-ca FILE", "--client-cert-auth", "dir");
     ck_assert_wrong("use -tls-client-ca FILE", "--trusted-ca-file=ca", "dir");
     ck_assert_wrong("calls it -tls-cert", "--cert-file", "c", "dir");
+    ck_assert_wrong("-peer-cert needs -peer-ca", "-peer-cert=c", "dir");
+    ck_assert_wrong("-peer-ca needs -peer-cert", "-peer-ca=ca", "dir");
+    ck_assert_wrong("-peer-key needs -peer-cert", "-peer-key=k", "dir");
+    ck_assert_wrong("are alternatives", "-peer-cert=c", "-peer-ca=ca", "-secret=s", "dir");
     ck_assert_wrong("-secret FILE", "--peer-client-cert-auth=true", "dir");
 }
 END_TEST

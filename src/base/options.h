@@ -22,6 +22,13 @@ struct tls_policy {
     bool ignores_common_name; /* with needs_certificate: a certificate identifies no user */
 };
 
+/* Mutual TLS between members. */
+struct peer_tls_options {
+    const char *cert, *key, *ca; /* paths; cert NULL: disabled; key NULL: it is in `cert` */
+    /* Comma-separated common names and hosts, of which a peer must have one; NULL: any. */
+    const char *allowed_names, *allowed_hosts;
+};
+
 struct options {
     enum profile profile;
     uint64_t port, peer_port;
@@ -50,6 +57,7 @@ struct options {
     uint8_t users_hash[32];                  /* of that file as last read, and of tls_client_ca */
     const char *tls_cert, *tls_key, *tls_ca; /* paths; NULL: none, in tls_cert, the system's */
     const char *tls_client_ca;               /* a path; NULL: no certificates of clients */
+    struct peer_tls_options peer_tls;
     bool ignore_backup_auth;
     uint64_t threads, idle_timeout_ms;
     uint64_t slow_request_ms; /* 0: none is logged */
@@ -70,7 +78,6 @@ struct options {
     /* Only cmd/as_etcd sets these. `cluster` and `join` then list peer addresses. */
     bool as_etcd;
     bool expects_data;                /* --initial-cluster was ignored: never bootstrap */
-    bool closes_peer_port;            /* no other member is accepted */
     const struct endpoint *endpoints; /* listened on instead of `port` */
     unsigned endpoint_count;
     const struct address *peer_address; /* advertised instead of `host` and `peer_port` */
@@ -87,5 +94,16 @@ struct options {
     /* Buffers for the strings above. */
     char targets[OPTIONS_JOIN_MAX], list[OPTIONS_JOIN_MAX], own_host[256], own_client_bind[256], own_datadir[48];
 };
+
+static inline bool options_authenticate_peers(const struct options *o)
+{
+    return o->secret != NULL || o->peer_tls.cert != NULL;
+}
+
+/* Whether `join` is known to list peer ports. Otherwise it usually lists client ports. */
+static inline bool options_list_peer_ports(const struct options *o)
+{
+    return o->as_etcd || o->profile != PROFILE_RAFTD;
+}
 
 #endif

@@ -35,6 +35,8 @@ raftd_SOURCES = \
 	src/cmd/restore.h \
 	src/cmd/run.c \
 	src/cmd/run.h \
+	src/cmd/security_files.c \
+	src/cmd/security_files.h \
 	src/cmd/skipped_entries.c \
 	src/cmd/skipped_entries.h \
 	src/cmd/start_check.c \

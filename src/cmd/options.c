@@ -201,8 +201,7 @@ static const char *advice_for_foreign(struct view name)
 {
     static const char clients[] =
         "use -tls-client-ca FILE, which lists the trusted CAs and requires client certificates";
-    static const char members[] =
-        "members need no certificates: -secret FILE authenticates them and encrypts peer connections";
+    static const char members[] = "members authenticate with -peer-cert, -peer-key and -peer-ca, or with -secret FILE";
     static const char listening[] = "raftd listens at -port and -peer-port, on the address of -bind";
     static const char advertising[] = "raftd advertises its -host, with -port and -peer-port";
     static const char compaction[] = "history retention is set by -history-time and -history-size";

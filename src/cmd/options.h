@@ -17,11 +17,6 @@ void options_help(const struct options *o); /* prints the help of o->profile to 
 
 /* ---- for options that are translated from etcd's flags ---- */
 
-#define OPTIONS_CLOSED_PEER_PORT                                                                                       \
-    "peer TLS is not supported, so a secured cluster of several members needs http peer URLs, no --peer-* TLS "        \
-    "flags, and RAFTD_SECRET=FILE, which authenticates and encrypts peer connections; a single member must "           \
-    "be alone in --initial-cluster"
-
 /* Sets the defaults and reads the RAFTD_* variables, but does not call options_complete. */
 int options_from_environment(struct options *out, struct why *why);
 /* The option `name` must exist. Error messages call it `from`. */

@@ -174,12 +174,26 @@ static int check_rejoin(const struct options *o, struct why *why)
         return 0;
     if (o->name == NULL)
         return why_set(why, ERR_INVALID, "-rejoin needs -name: a generated name is lost with DATADIR");
-    if (o->secret == NULL)
-        return why_set(why, ERR_INVALID, "-rejoin needs -secret: without it any machine could replace a member");
+    if (!options_authenticate_peers(o))
+        return why_set(why, ERR_INVALID,
+                       "-rejoin needs -secret or -peer-cert: otherwise any machine could replace a member");
     if (o->join == NULL)
         return why_set(why, ERR_INVALID,
                        "-rejoin needs other members in -cluster or -join: without them an empty DATADIR becomes a "
                        "new cluster");
+    return 0;
+}
+
+static int check_peer_tls(const struct options *o, struct why *why)
+{
+    const struct peer_tls_options *p = &o->peer_tls;
+
+    if (p->cert == NULL && (p->key != NULL || p->ca != NULL))
+        return why_set(why, ERR_INVALID, "%s needs -peer-cert", p->key != NULL ? "-peer-key" : "-peer-ca");
+    if (p->cert != NULL && p->ca == NULL)
+        return why_set(why, ERR_INVALID, "-peer-cert needs -peer-ca, the CAs that sign the members' certificates");
+    if (p->cert != NULL && o->secret != NULL)
+        return why_set(why, ERR_INVALID, "-secret and -peer-cert are alternatives: use the same one on all members");
     return 0;
 }
 
@@ -193,13 +207,14 @@ static int check_admission(const struct options *o, struct why *why)
     if (o->tls_client_ca != NULL && o->tls_cert == NULL)
         return why_set(why, ERR_INVALID,
                        "-tls-client-ca needs -tls-cert: clients can present certificates only over TLS");
-    if (o->secret != NULL || o->closes_peer_port || (o->users == NULL && o->tls_client_ca == NULL))
+    if (options_authenticate_peers(o) || (o->users == NULL && o->tls_client_ca == NULL))
         return 0;
     if (!address_is_loopback(o->listen))
-        return why_set(why, ERR_INVALID, "%s needs -secret: without it any machine can act as a member", option);
+        return why_set(why, ERR_INVALID, "%s needs -secret or -peer-cert: otherwise any machine can act as a member",
+                       option);
     if (o->join != NULL)
         return why_set(why, ERR_INVALID,
-                       "%s needs -secret in a cluster: joining servers authenticate with the cluster secret", option);
+                       "%s needs -secret or -peer-cert in a cluster: joining servers must authenticate", option);
     return 0;
 }
 
@@ -251,6 +266,8 @@ static int check_combinations(const struct options *o, struct why *why)
 
     if (o->peer_port == o->port || o->admin_port == o->port || o->admin_port == o->peer_port)
         return why_set(why, ERR_INVALID, "the client port, the peer port and the -admin port must differ");
+    if (check_peer_tls(o, why) != 0)
+        return ERR_INVALID;
     if (check_admission(o, why) != 0)
         return ERR_INVALID;
     if (check_rejoin(o, why) != 0)

@@ -18,13 +18,10 @@
 #include "base/sd_notify.h"
 #include "base/text.h"
 #include "cmd/apis.h"
-#include "cmd/file_watch.h"
 #include "cmd/limits.h"
+#include "cmd/security_files.h"
 #include "cmd/stop_guard.h"
-#include "cmd/tls_facts.h"
 #include "front/http.h"
-#include "net/http_call.h"
-#include "net/secret.h"
 #include "net/tls.h"
 #include "server/join/join.h"
 #include "server/node.h"
@@ -35,15 +32,11 @@
 
 struct run {
     struct options *options;
-    struct join_request join; /* targets NULL: do not join. Its secret is that of the member */
+    struct join_request join; /* targets NULL: do not join */
     struct service_invitation invitation;
-    bool new_cluster;        /* this run has created the cluster, and does not listen yet */
-    struct tls_context *tls; /* for the HTTP server, which takes it over; NULL: none */
-    struct tls_facts tls_facts;
-    int64_t reload_tls_at_s; /* since 1970: a new certificate begins then; 0: none waits */
-    struct file_watch secret_file, tls_files, users_file;
-    struct users *users;
-    struct why users_refusal; /* it outlasts a node, as the users do; "": there is none */
+    bool new_cluster; /* this run has created the cluster, and does not listen yet */
+    struct security_files files;
+    char peer_url[sizeof "https://" + ADDRESS_MAX];
     bool has_reported_ready;
     bool has_reported_admission;
     bool had_users; /* when it did */
@@ -147,83 +140,6 @@ static int bootstrap(struct run *r, struct why *why)
     return 0;
 }
 
-/* The files of all options -tls-*. */
-struct tls_read {
-    struct tls_context *server, *trust; /* NULL: there is no such option */
-    struct tls_facts facts;
-};
-
-static int read_tls(struct run *r, struct tls_read *out, struct why *why)
-{
-    const struct options *o = r->options;
-    const struct tls_files for_clients = {
-        .certificate = o->tls_cert, .key = o->tls_key, .client_ca = o->tls_client_ca, .policy = o->tls_policy};
-    struct tls_context *trust = NULL, *server = NULL;
-    int err = 0;
-
-    file_watch_note_read(&r->tls_files);
-    r->reload_tls_at_s = 0;
-    if (o->tls_ca != NULL)
-        err = tls_context_new(&(struct tls_files){.ca = o->tls_ca}, &trust, why);
-    if (err == 0 && o->tls_cert != NULL)
-        err = tls_context_new(&for_clients, &server, why);
-    if (err != 0) {
-        tls_context_free(trust);
-        return err;
-    }
-    *out = (struct tls_read){.server = server, .trust = trust, .facts = tls_facts_of(o, server, trust)};
-    return 0;
-}
-
-/* Takes the contexts over. */
-static void use_tls(struct run *r, const struct tls_read *files)
-{
-    start_check_certificate(r->options, files->server);
-    http_call_trust(files->trust);
-    r->tls = files->server;
-    r->tls_facts = files->facts;
-}
-
-/* A start takes a certificate whatever its dates are, since the other members need this one. */
-static int load_tls(struct run *r, struct why *why)
-{
-    struct tls_read files;
-    const int err = read_tls(r, &files, why);
-
-    if (err == 0)
-        use_tls(r, &files);
-    return err;
-}
-
-static int load_secret(struct run *r, struct why *why)
-{
-    file_watch_note_read(&r->secret_file);
-    return secret_load(r->options->secret, &r->join.secret, why);
-}
-
-static int load_users(struct run *r, struct why *why)
-{
-    file_watch_note_read(&r->users_file);
-    return users_load(r->users, r->options->users, r->options->users_hash, why);
-}
-
-/* After a reload of the files of `option`, which has failed if *why has a text. */
-static void report_reload(struct run *r, enum condition refused, const char *option, const struct why *why)
-{
-    struct why message = {""};
-
-    if (why->text[0] != '\0')
-        why_set(&message, 0, "a file given by %s was rejected, and would prevent the next start; correct it: %s",
-                option, why->text);
-    node_set_condition(r->node, refused, message.text);
-}
-
-static void report_users(struct run *r)
-{
-    report_reload(r, CONDITION_USERS_FILE_REFUSED, "-users", &r->users_refusal);
-    node_set_condition(r->node, CONDITION_DOUBTFUL_RIGHT, users_doubt(r->users).text);
-}
-
 static const char *client_bind_of(const struct options *o)
 {
     return o->client_bind != NULL ? o->client_bind : o->listen;
@@ -255,8 +171,8 @@ static void report_administrators(struct run *r)
     if (status.applied < MIN(r->log_last_at_start, status.log_last))
         return;
     r->has_reported_administrators = true;
-    users_visit(r->users, log_administrator, &inactive_count);
-    if (inactive_count > 0 && users_auth_enabled(r->users))
+    users_visit(r->files.users, log_administrator, &inactive_count);
+    if (inactive_count > 0 && users_auth_enabled(r->files.users))
         log_warn("users from an etcd with authentication disabled cannot log in: count=%u to-do=\"remove those that "
                  "are not needed, then run raftctl auth enable\"",
                  inactive_count);
@@ -266,15 +182,15 @@ static void report_administrators(struct run *r)
 static void report_admission(struct run *r)
 {
     const struct options *o = r->options;
-    const bool has_users = users_auth_enabled(r->users);
+    const bool has_users = users_auth_enabled(r->files.users);
 
     if (r->has_reported_admission && r->had_users == has_users)
         return;
-    if (!users_need_credentials(r->users) && !service_auth_is_known(r->node))
+    if (!users_need_credentials(r->files.users) && !service_auth_is_known(r->node))
         return;
     r->has_reported_admission = true;
     r->had_users = has_users;
-    start_check_admission(r->users, o);
+    start_check_admission(r->files.users, o);
     if (has_users && o->tls_cert == NULL && !address_is_loopback(client_bind_of(o)))
         log_warn("tokens cross the network unencrypted: to-do=\"set -tls-cert, or put a proxy with TLS in front\"");
 }
@@ -308,18 +224,12 @@ static bool is_local_only(const struct options *o)
     return o->bind == NULL && o->client_bind == NULL && address_is_loopback(o->host);
 }
 
-/* A member that has peers could never reach a quorum with a closed peer port. */
-static int check_is_alone(struct run *r, struct why *why)
+static const char *peer_url_of(struct run *r)
 {
-    struct service_cluster *cluster = xmalloc(sizeof *cluster);
-    bool has_other_voter = false;
-
-    service_cluster(r->node, cluster);
-    for (unsigned i = 0; i < cluster->count; i++)
-        if (cluster->members[i].voter && cluster->members[i].id != r->join.id)
-            has_other_voter = true;
-    free(cluster);
-    return has_other_voter ? why_set(why, ERR_INVALID, OPTIONS_CLOSED_PEER_PORT) : 0;
+    if (r->options->as_etcd || r->options->peer_tls.cert == NULL)
+        return r->options->peer_url;
+    snprintf(r->peer_url, sizeof r->peer_url, "https://%s", r->options->peer);
+    return r->peer_url;
 }
 
 static int serve_clients(struct run *r, struct why *why)
@@ -336,19 +246,19 @@ static int serve_clients(struct run *r, struct why *why)
         .metrics = o->metrics_address,
         .workers = (unsigned)o->threads,
         .limits = http_limits_default,
-        .tls = r->tls,
-        .users = r->users,
+        .tls = r->files.tls,
+        .users = r->files.users,
         .api.max_value_size = o->max_value_size,
         .api.max_txn_ops = (unsigned)o->max_txn_ops,
         .api.local_only = is_local_only(o),
         .api.as_etcd = o->as_etcd,
-        .api.peer_url = o->peer_url,
+        .api.peer_url = peer_url_of(r),
         .api.progress_notify_ms = (unsigned)o->progress_notify_ms,
         .api.watch_progress_ms = API_WATCH_PROGRESS_MS,
         .api.slow_request_ms = o->slow_request_ms,
     };
 
-    r->tls = NULL;
+    r->files.tls = NULL;
     apis.limits.memory_bytes = o->max_request_memory;
     if (o->idle_timeout_ms != 0)
         apis.limits.keep_alive_ms = (unsigned)o->idle_timeout_ms;
@@ -361,10 +271,8 @@ static int open_member(struct run *r, struct why *why)
     const struct options *o = r->options;
     struct service_status status;
     bool first_start = false;
-    int err = o->secret != NULL ? load_secret(r, why) : 0;
+    int err = security_files_load(&r->files, why);
 
-    if (err == 0)
-        err = load_tls(r, why);
     if (err == 0)
         err = datadir_open(o->datadir, o->client, &r->datadir, why);
     if (err == 0)
@@ -372,6 +280,7 @@ static int open_member(struct run *r, struct why *why)
     if (err != 0)
         return err;
     logger_configure(o->log_level, o->log_format, datadir_identity(r->datadir)->name);
+    r->join.secret = r->files.secret;
     r->join.id = datadir_identity(r->datadir)->id;
     r->join.name = datadir_identity(r->datadir)->name;
     first_start = datadir_identity(r->datadir)->joined == 0;
@@ -380,8 +289,6 @@ static int open_member(struct run *r, struct why *why)
         err = bootstrap(r, why);
     if (err == 0)
         err = node_open(o, r->datadir, &r->join.secret, &r->node, why);
-    if (err == 0 && o->closes_peer_port)
-        err = check_is_alone(r, why);
     if (err != 0)
         return err;
     mallopt(M_MMAP_THRESHOLD, MMAP_OPEN_BYTES);
@@ -392,8 +299,7 @@ static int open_member(struct run *r, struct why *why)
         log_info("loading WAL at term %llu and index %llu", (unsigned long long)status.term,
                  (unsigned long long)status.log_last);
     }
-    tls_facts_report(&r->tls_facts, o, time(NULL), r->node);
-    report_users(r);
+    security_files_report(&r->files, r->node);
     /* A client may write as soon as the port is open. */
     node_await_own_leadership(r->node, START_LEAD_MS);
     follow_backup_auth(r);
@@ -406,104 +312,6 @@ static int open_member(struct run *r, struct why *why)
     log_info("Listening at: http%s://%s", o->tls_cert != NULL ? "s" : "", o->client);
     sd_notify_send("READY=1\nSTATUS=listening at http%s://%s", o->tls_cert != NULL ? "s" : "", o->client);
     return 0;
-}
-
-/* Reads the file of -secret again. If it is invalid, the old secret stays in use. */
-static void reload_secret(struct run *r)
-{
-    struct why why = {""};
-
-    if (r->options->secret == NULL)
-        return;
-    const int err = load_secret(r, &why);
-    report_reload(r, CONDITION_SECRET_FILE_REFUSED, "-secret", &why);
-    if (err != 0) {
-        log_error("the old secret stays in use: error=\"%s\"", why.text);
-        return;
-    }
-    node_set_secret(r->node, &r->join.secret);
-    log_info("the secret was read again: file=%s secrets=%u", r->options->secret, r->join.secret.lines);
-}
-
-static void reload_users(struct run *r)
-{
-    struct why why = {""};
-
-    if (r->options->users == NULL)
-        return;
-    const int err = load_users(r, &why);
-    r->users_refusal = why;
-    report_users(r);
-    if (err != 0) {
-        log_error("the users stay as they were: %s", why.text);
-        return;
-    }
-    node_set_users(r->node, r->options->users_hash);
-    log_info("the users were read again: file=%s", r->options->users);
-}
-
-/* Whether the dates of a new certificate keep it from replacing the one in use. One that begins
- * later is read again then. */
-static bool holds_back(struct run *r, const struct tls_facts *next, struct why *message)
-{
-    const int64_t now_s = time(NULL);
-    const char *path = r->options->tls_cert;
-
-    if (path == NULL || tls_facts_are_valid(next, now_s))
-        return false;
-    if (next->end_s <= now_s) {
-        why_set(message, 0,
-                "the new certificate %s or a certificate in its chain has expired, and the next start would use it; "
-                "replace it",
-                path);
-        return true;
-    }
-    if (!tls_facts_are_valid(&r->tls_facts, now_s))
-        return false;
-    r->reload_tls_at_s = next->begin_s;
-    why_set(message, 0,
-            "the new certificate %s is not valid before %s, so no -tls-* file is reloaded until then; do not restart "
-            "this member earlier, or check the clock",
-            path, tls_facts_time(next->begin_s).text);
-    return true;
-}
-
-/* Open connections keep the certificate that they began with. */
-static void reload_tls(struct run *r)
-{
-    struct why refusal = {""}, delay = {""};
-    struct tls_read files = {.server = NULL};
-
-    if (r->options->tls_cert == NULL && r->options->tls_ca == NULL)
-        return;
-    if (read_tls(r, &files, &refusal) != 0) {
-        log_error("the old certificates stay in use: error=\"%s\"", refusal.text);
-    } else if (holds_back(r, &files.facts, &delay)) {
-        log_error("the old certificates stay in use: error=\"%s\"", delay.text);
-        tls_context_free(files.server);
-        tls_context_free(files.trust);
-    } else {
-        use_tls(r, &files);
-        if (r->tls != NULL)
-            http_set_tls(r->apis->http, r->tls);
-        r->tls = NULL;
-        log_info("the certificates were read again");
-    }
-    report_reload(r, CONDITION_TLS_FILES_REFUSED, "-tls-*", &refusal);
-    node_set_condition(r->node, CONDITION_CERTIFICATE_HELD_BACK, delay.text);
-}
-
-static void reload_renewed_files(struct run *r)
-{
-    const uint64_t now_ms = clock_now_ms();
-    const bool has_begun = r->reload_tls_at_s != 0 && time(NULL) >= r->reload_tls_at_s;
-
-    if (file_watch_is_renewed(&r->secret_file, now_ms))
-        reload_secret(r);
-    if (file_watch_is_renewed(&r->tls_files, now_ms) || has_begun)
-        reload_tls(r);
-    if (file_watch_is_renewed(&r->users_file, now_ms))
-        reload_users(r);
 }
 
 /* Reports the member's role to the service manager, if it has changed. */
@@ -565,13 +373,9 @@ static enum node_news wait_for_end(struct run *r, struct why *why)
         log_limits_report(clock_now_ms());
         if (signal == SIGTERM || signal == SIGINT)
             break;
-        if (signal == SIGHUP) {
-            reload_secret(r);
-            reload_tls(r);
-            reload_users(r);
-        }
-        reload_renewed_files(r);
-        tls_facts_report(&r->tls_facts, r->options, time(NULL), r->node);
+        if (signal == SIGHUP)
+            security_files_reload(&r->files, r->node, r->apis->http);
+        security_files_poll(&r->files, r->node, r->apis->http);
         news = node_news(r->node, why, &r->invitation);
     }
     return news;
@@ -604,10 +408,8 @@ static void close_member(struct run *r, uint64_t until)
     node_close(r->node);
     stop_guard_end(&guard);
     log_limits_report(UINT64_MAX);
-    tls_context_free(r->tls);
     r->apis = NULL;
     r->node = NULL;
-    r->tls = NULL;
 }
 
 /* Opens a member that has been closed, and no longer needs to join. */
@@ -719,6 +521,7 @@ static enum node_news run_member(struct run *r, struct why *why)
         ending = NODE_FAILED;
     if (ending == NODE_OLD_COPY) {
         r->join.targets = r->options->join;
+        r->join.is_invited = false;
     } else if (ending == NODE_INVITED) {
         r->join.targets = r->invitation.leader;
         r->join.is_invited = true;
@@ -748,6 +551,7 @@ bool run_server(struct options *o, struct why *why)
 {
     const struct join_request join = {
         .targets = o->join,
+        .lists_peer_ports = options_list_peer_ports(o),
         .client = o->client,
         .peer = o->peer,
         .profile = o->profile,
@@ -763,27 +567,16 @@ bool run_server(struct options *o, struct why *why)
         .bootstraps = !o->joins && o->id == 1 && o->cluster_size > 1,
         .stop = stop_requested,
     };
-    struct run r = {
-        .options = o,
-        .join = join,
-        .secret_file.paths = {o->secret},
-        .tls_files.paths = {o->tls_cert, o->tls_key, o->tls_ca, o->tls_client_ca},
-        .users_file.paths = {o->users},
-    };
+    struct run r = {.options = o, .join = join};
     enum node_news ending = NODE_INVITED;
 
     /* First, since the error of some file would not tell how many descriptors are needed. */
     if (http_clients_max((unsigned)o->threads, &(unsigned){0}, why) != 0)
         return false;
-    if (o->closes_peer_port)
-        secret_make_random(&r.join.secret);
-    r.users = users_new();
-    if (o->tls_client_ca != NULL && !o->tls_policy.ignores_common_name)
-        users_take_certificates(r.users, o->users_hash);
-    if (o->users != NULL && load_users(&r, why) != 0)
+    if (security_files_init(&r.files, o, why) != 0)
         ending = NODE_FAILED;
     while (ending == NODE_INVITED || ending == NODE_OLD_COPY) /* it starts anew, to join */
         ending = run_member(&r, why);
-    users_free(r.users);
+    security_files_clear(&r.files);
     return ending != NODE_FAILED;
 }

@@ -19,6 +19,7 @@
 #include "auth/users.h"
 #include "base/logger.h"
 #include "base/text.h"
+#include "net/peer_tls.h"
 #include "net/secret.h"
 #include "net/socket.h"
 #include "net/tls.h"
@@ -310,6 +311,18 @@ static void check_tls(const struct options *o, struct verify *v)
     tls_context_free(trust);
 }
 
+static void check_peer_tls(const struct options *o, struct verify *v)
+{
+    struct peer_tls_options files = o->peer_tls;
+    struct tls_context *tls = NULL;
+    struct validity dates;
+    struct why why = {""};
+
+    if (files.cert != NULL && peer_tls_load(&files, o->peer, &tls, &dates, &why) != 0)
+        verify_fault(v, "%s", why.text);
+    tls_context_free(tls);
+}
+
 static void check_port(const char *bind, uint64_t port, struct verify *v)
 {
     struct why why = {""};
@@ -359,6 +372,7 @@ int start_check(const struct options *o)
         verify_fault(&v, "%s", why.text);
     check_users(o, &v);
     check_tls(o, &v);
+    check_peer_tls(o, &v);
     if (o->record != NULL)
         check_record(o->record, o->datadir, &v);
     if (o->backup_dir != NULL)

@@ -8,11 +8,11 @@
 
 struct tls_facts tls_facts_of(const struct options *o, struct tls_context *server, const struct tls_context *trust)
 {
-    struct tls_facts f = {.begin_s = 0};
+    struct tls_facts f = {.dates.begin_s = 0};
 
     if (server != NULL) {
-        f.begin_s = tls_context_begin(server);
-        f.end_s = tls_context_expiry(server);
+        f.dates.begin_s = tls_context_begin(server);
+        f.dates.end_s = tls_context_expiry(server);
         f.is_for_other_host = !tls_context_is_for(server, o->host);
     }
     if (o->tls_client_ca != NULL)
@@ -20,11 +20,6 @@ struct tls_facts tls_facts_of(const struct options *o, struct tls_context *serve
     if (trust != NULL)
         f.of_members = tls_context_authorities(trust);
     return f;
-}
-
-bool tls_facts_are_valid(const struct tls_facts *f, int64_t now_s)
-{
-    return f->begin_s <= now_s && now_s < f->end_s;
 }
 
 static bool ends_soon(int64_t end_s, int64_t now_s)
@@ -41,16 +36,16 @@ static void report_certificate(const struct tls_facts *f, const struct options *
 {
     struct why invalid = {""}, ending = {""}, other_host = {""};
 
-    if (now_s < f->begin_s)
+    if (now_s < f->dates.begin_s)
         why_set(&invalid, 0,
                 "clients reject the certificate, which is not valid before %s; check the clock, or replace %s",
-                tls_facts_time(f->begin_s).text, o->tls_cert);
-    else if (f->end_s <= now_s)
+                tls_facts_time(f->dates.begin_s).text, o->tls_cert);
+    else if (f->dates.end_s <= now_s)
         why_set(&invalid, 0, "clients reject the certificate, which expired at %s; renew %s and its chain",
-                tls_facts_time(f->end_s).text, o->tls_cert);
-    else if (ends_soon(f->end_s, now_s))
-        why_set(&ending, 0, "the certificate expires at %s; renew %s and its chain", tls_facts_time(f->end_s).text,
-                o->tls_cert);
+                tls_facts_time(f->dates.end_s).text, o->tls_cert);
+    else if (ends_soon(f->dates.end_s, now_s))
+        why_set(&ending, 0, "the certificate expires at %s; renew %s and its chain",
+                tls_facts_time(f->dates.end_s).text, o->tls_cert);
     if (f->is_for_other_host)
         why_set(&other_host, 0,
                 "the certificate is not valid for %s, so clients that are redirected here reject it; issue a "
@@ -58,10 +53,10 @@ static void report_certificate(const struct tls_facts *f, const struct options *
                 o->host, o->tls_cert);
     if (node_set_condition(n, CONDITION_CERTIFICATE_INVALID, invalid.text))
         log_error("clients refuse the certificate: file=%s begin=%s end=%s", o->tls_cert,
-                  tls_facts_time(f->begin_s).text, tls_facts_time(f->end_s).text);
+                  tls_facts_time(f->dates.begin_s).text, tls_facts_time(f->dates.end_s).text);
     if (node_set_condition(n, CONDITION_CERTIFICATE_ENDS, ending.text))
         log_warn("clients refuse the certificate from its end on: file=%s end=%s to-do=\"renew it and its chain\"",
-                 o->tls_cert, tls_facts_time(f->end_s).text);
+                 o->tls_cert, tls_facts_time(f->dates.end_s).text);
     node_set_condition(n, CONDITION_CERTIFICATE_OTHER_HOST, other_host.text);
 }
 
@@ -100,4 +95,26 @@ void tls_facts_report(const struct tls_facts *f, const struct options *o, int64_
         report_client_authority(&f->of_clients, o->tls_client_ca, now_s, n);
     if (o->tls_ca != NULL)
         report_member_authority(&f->of_members, o->tls_ca, now_s, n);
+}
+
+void tls_facts_report_peer(struct validity dates, const char *path, int64_t now_s, struct node *n)
+{
+    struct why invalid = {""}, expiring = {""};
+
+    if (now_s < dates.begin_s)
+        why_set(&invalid, 0,
+                "the peer certificate or its CA is not valid before %s, so new peer connections fail; check the clock, "
+                "or replace %s",
+                tls_facts_time(dates.begin_s).text, path);
+    else if (dates.end_s <= now_s)
+        why_set(&invalid, 0,
+                "the peer certificate or its CA expired at %s, so new peer connections fail; renew %s or the CA",
+                tls_facts_time(dates.end_s).text, path);
+    else if (ends_soon(dates.end_s, now_s))
+        why_set(&expiring, 0, "the peer certificate or its CA expires at %s; renew %s or the CA",
+                tls_facts_time(dates.end_s).text, path);
+    if (node_set_condition(n, CONDITION_PEER_CERTIFICATE_INVALID, invalid.text))
+        log_error("peer certificate invalid: error=\"%s\"", invalid.text);
+    if (node_set_condition(n, CONDITION_PEER_CERTIFICATE_EXPIRES, expiring.text))
+        log_warn("peer certificate expires soon: file=%s expires=%s", path, tls_facts_time(dates.end_s).text);
 }

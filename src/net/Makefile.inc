@@ -17,12 +17,15 @@ libnet_a_SOURCES = \
 	src/net/link.h \
 	src/net/link_handshake.c \
 	src/net/link_private.h \
+	src/net/peer_tls.c \
+	src/net/peer_tls.h \
 	src/net/secret.c \
 	src/net/secret.h \
 	src/net/socket.c \
 	src/net/socket.h \
 	src/net/tls.c \
 	src/net/tls.h \
+	src/net/tls_private.h \
 	src/net/validity.c \
 	src/net/validity.h
 libnet_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)

@@ -11,12 +11,15 @@
 #include "base/checksum.h"
 #include "base/clock.h"
 #include "net/limits.h"
+#include "net/peer_tls.h"
 #include "net/secret.h"
 #include "net/socket.h"
 #include "wire/frame.h"
 
-#define PREFIX_SIZE 4 /* so many bytes tell a frame's magic from a method of HTTP */
-#define PEEK_MAX    (FRAME_MAC_HEADER_SIZE + FRAME_GREETING_MAX)
+#define PREFIX_SIZE          4 /* so many bytes tell a frame's magic from a method of HTTP */
+#define PEEK_MAX             (FRAME_MAC_HEADER_SIZE + FRAME_GREETING_MAX)
+#define TLS_HANDSHAKE_RECORD 22 /* the first byte of a TLS connection [RFC 8446, 5.1] */
+#define TLS_REQUIRED         "this peer port requires TLS with a peer certificate: start every member with -peer-cert"
 
 struct accept_queue {
     int listener, epoll;
@@ -54,9 +57,22 @@ static struct pending_connection take(struct accept_queue *q, unsigned i)
     return c;
 }
 
+void accept_queue_close_connection(const struct pending_connection *c)
+{
+    tls_free(c->tls);
+    socket_close(c->fd);
+}
+
+static void drop(struct accept_queue *q, unsigned i)
+{
+    const struct pending_connection c = take(q, i);
+
+    accept_queue_close_connection(&c);
+}
+
 static void drop_oldest(struct accept_queue *q)
 {
-    socket_close(take(q, 0).fd);
+    drop(q, 0);
 }
 
 void accept_queue_free(struct accept_queue *q)
@@ -98,12 +114,15 @@ static int accept_one(struct accept_queue *q)
         return err;
     if (q->count == ACCEPT_QUEUE_MAX)
         drop_oldest(q);
-    /* Edge-triggered: an incomplete greeting that was already looked at must not wake us again. */
-    if (!watch(q, fd, EPOLLIN | EPOLLRDHUP | EPOLLET)) {
+    /* Edge-triggered: an incomplete greeting that was already looked at must not wake us again.
+     * A TLS handshake may also have to wait until it can write. */
+    if (!watch(q, fd, EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET)) {
         socket_close(fd);
         return 0;
     }
-    q->pending[q->count++] = (struct pending_connection){.fd = fd, .since_ms = clock_now_ms()};
+    q->pending[q->count] = (struct pending_connection){.fd = fd, .since_ms = clock_now_ms()};
+    socket_find_peer(fd, &q->pending[q->count].from);
+    q->count++;
     return 0;
 }
 
@@ -128,7 +147,7 @@ static int exchange_nonces(struct pending_connection *c)
     return send(c->fd, frame, sizeof frame, MSG_NOSIGNAL) == (ssize_t)sizeof frame ? 0 : ERR_CLOSED;
 }
 
-enum input { INPUT_INCOMPLETE, INPUT_COMPLETE, INPUT_INVALID };
+enum input { INPUT_INCOMPLETE, INPUT_COMPLETE, INPUT_INVALID, INPUT_REJECTED };
 
 static bool begins_like_http(const uint8_t data[PREFIX_SIZE])
 {
@@ -148,6 +167,66 @@ static enum input check_http_input(const uint8_t *data, size_t size)
     return INPUT_INCOMPLETE;
 }
 
+static enum input reject(struct pending_connection *c, const char *reason)
+{
+    c->rejection = reason;
+    return INPUT_REJECTED;
+}
+
+static void append_refusal_frame(struct bytes *out)
+{
+    struct bytes payload = {.limit = FRAME_GREETING_MAX};
+    uint8_t header[FRAME_HEADER_SIZE];
+
+    refusal_encode(&(struct refusal){.reason = REFUSAL_SECRET, .text = TLS_REQUIRED}, &payload);
+    frame_header_encode(FRAME_UNAUTHENTICATED, (uint32_t)payload.size, checksum(payload.data, payload.size, 0), header);
+    bytes_append(out, header, sizeof header);
+    bytes_append(out, payload.data, payload.size);
+    bytes_clear(&payload);
+}
+
+/* Sends a fixed error in the protocol of the other end. Its input is discarded, because closing a
+ * socket with unread input could destroy the error. */
+static enum input reject_plaintext(struct pending_connection *c)
+{
+    struct bytes out = {.limit = BYTES_NO_LIMIT};
+    uint8_t discarded[HTTP_REQUEST_MAX];
+
+    if (c->speaks_http)
+        bytes_printf(&out, "HTTP/1.1 %d Upgrade Required\r\nContent-Length: %zu\r\nConnection: close\r\n\r\n%s\n",
+                     PEER_TLS_REQUIRED_STATUS, sizeof TLS_REQUIRED, TLS_REQUIRED);
+    else
+        append_refusal_frame(&out);
+    (void)recv(c->fd, discarded, sizeof discarded, MSG_DONTWAIT);
+    (void)send(c->fd, out.data, out.size, MSG_NOSIGNAL);
+    bytes_clear(&out);
+    return reject(c, "it does not use TLS: members need -peer-cert, and clients must use the client port");
+}
+
+/* Continues the handshake. A member sends its whole greeting in the first record after that. */
+static enum input check_tls_input(struct pending_connection *c)
+{
+    uint8_t prefix[PREFIX_SIZE] = {0};
+    const int size = tls_peek(c->tls, prefix, sizeof prefix);
+
+    if (size == ERR_TIMEOUT)
+        return INPUT_INCOMPLETE;
+    if (size == ERR_REFUSED && peer_tls_failure(c->tls) != NULL)
+        return reject(c, peer_tls_failure(c->tls));
+    if (size < 0)
+        return INPUT_INVALID;
+    c->speaks_http = begins_like_http(prefix);
+    return INPUT_COMPLETE;
+}
+
+static enum input begin_tls(struct pending_connection *c)
+{
+    if (!peer_tls_is_enabled())
+        return reject(c, "it uses TLS, but this member has no -peer-cert: set that option on all members or on none");
+    c->tls = peer_tls_accept(c->fd);
+    return check_tls_input(c);
+}
+
 /* Looks whether the greeting is complete, so that a receiver can take the connection. */
 static enum input check_input(const struct accept_queue *q, struct pending_connection *c)
 {
@@ -162,8 +241,12 @@ static enum input check_input(const struct accept_queue *q, struct pending_conne
         return INPUT_INVALID; /* the connection has ended */
     if (size < PREFIX_SIZE)
         return INPUT_INCOMPLETE;
+    if (data[0] == TLS_HANDSHAKE_RECORD)
+        return begin_tls(c);
     if (begins_like_http(data))
         c->speaks_http = true;
+    if (peer_tls_is_enabled())
+        return reject_plaintext(c);
     if (c->speaks_http)
         return check_http_input(data, (size_t)size);
     if (size < FRAME_HEADER_SIZE)
@@ -181,19 +264,25 @@ static enum input check_input(const struct accept_queue *q, struct pending_conne
     return check_input(q, c); /* a hello that came with the challenge causes no further edge */
 }
 
-/* Looks at the new input of the connection `fd`. True: its greeting is complete, and it has moved
- * from the queue to *out. */
+/* Looks at the new input of the connection `fd`. True: its greeting is complete or was
+ * rejected, and it has moved from the queue to *out. */
 static bool take_if_complete(struct accept_queue *q, int fd, struct pending_connection *out)
 {
     for (unsigned i = 0; i < q->count; i++) {
-        if (q->pending[i].fd != fd)
+        struct pending_connection *c = &q->pending[i];
+
+        if (c->fd != fd)
             continue;
-        switch (check_input(q, &q->pending[i])) {
+        switch (c->tls != NULL ? check_tls_input(c) : check_input(q, c)) {
+        case INPUT_REJECTED:
+            *out = (struct pending_connection){.fd = -1, .from = c->from, .rejection = c->rejection};
+            drop(q, i);
+            return true;
         case INPUT_COMPLETE:
             *out = take(q, i);
             return true;
         case INPUT_INVALID:
-            socket_close(take(q, i).fd);
+            drop(q, i);
             return false;
         case INPUT_INCOMPLETE:
             return false;
@@ -216,7 +305,7 @@ int accept_queue_next(struct accept_queue *q, struct pending_connection *out)
             if (err != 0)
                 return err;
         } else if (take_if_complete(q, e.data.fd, out)) {
-            return 0;
+            return out->rejection != NULL ? ERR_PERMISSION : 0;
         }
     }
 }

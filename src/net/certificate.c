@@ -89,9 +89,9 @@ bool certificate_has_authority_in(const struct certificate *c, X509_STORE *autho
 
 /* ---- the name ---- */
 
-/* Returns the fault, if any. Programs differ in which of several names they take, and in whether a
+/* Programs differ in which of several names they take, and in whether a
  * name ends at a NUL, so the authority may have vouched for another user than the one meant. */
-static const char *read_name(const X509 *x, char name[CERTIFICATE_NAME_SIZE])
+const char *certificate_read_name(const X509 *x, char name[CERTIFICATE_NAME_SIZE])
 {
     const X509_NAME *subject = X509_get_subject_name(x);
     const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
@@ -145,7 +145,7 @@ struct certificate *certificate_new(X509_STORE_CTX *chain)
     struct certificate *c = xcalloc(1, sizeof *c);
 
     ERR_set_mark(); /* the handshake would take an error in the thread's queue for its own */
-    c->fault = read_name(X509_STORE_CTX_get0_cert(chain), c->name);
+    c->fault = certificate_read_name(X509_STORE_CTX_get0_cert(chain), c->name);
     if (chain_verify(chain, NULL) != 1)
         c->fault = fault_of_chain(chain);
     ERR_pop_to_mark();
@@ -165,6 +165,6 @@ struct shown_name certificate_show_subject(const X509 *x)
 {
     char name[CERTIFICATE_NAME_SIZE] = "";
 
-    (void)read_name(x, name);
+    (void)certificate_read_name(x, name);
     return certificate_show_name(name[0] != '\0' ? name : "-");
 }

@@ -30,6 +30,8 @@ void certificate_free(struct certificate *c); /* NULL is fine */
 /* Whether the authority of a valid certificate is one of these. */
 bool certificate_has_authority_in(const struct certificate *c, X509_STORE *authorities);
 
+/* Copies the common name, if there is one. Returns NULL, or a fault as in struct certificate. */
+const char *certificate_read_name(const X509 *x, char name[CERTIFICATE_NAME_SIZE]);
 /* When it ends, in seconds since 1970. */
 int64_t certificate_end_of(const X509 *x);
 

@@ -7,6 +7,7 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "net/limits.h"
+#include "net/peer_tls.h"
 #include "net/secret.h"
 #include "net/socket.h"
 #include "net/tls.h"
@@ -19,6 +20,7 @@ struct transfer {
     struct http_call *asked;
     struct view request;
     struct socket_wait wait;
+    bool uses_peer_tls;
     int fd;
     struct tls *tls;           /* NULL: none */
     const char *fault;         /* NULL: the text of the error says it all */
@@ -98,12 +100,19 @@ static int exchange(struct transfer *c, const char *mac)
 
     if (err != 0)
         return err;
-    c->tls = c->asked->to.tls ? start_tls(c->fd, c->asked->to.host) : NULL;
+    if (c->uses_peer_tls)
+        c->tls = peer_tls_connect(c->fd, c->asked->to.host);
+    else
+        c->tls = c->asked->to.tls ? start_tls(c->fd, c->asked->to.host) : NULL;
     err = send_request(c, mac);
     /* A server may respond and close before it has read everything: its response counts. */
     if (err == 0 || err == ERR_CLOSED)
         err = read_answer(c);
     c->fault = c->tls != NULL ? tls_fault(c->tls) : NULL;
+    if (c->uses_peer_tls && peer_tls_failure(c->tls) != NULL) {
+        c->fault = peer_tls_failure(c->tls);
+        err = ERR_PERMISSION;
+    }
     tls_free(c->tls);
     socket_close(c->fd);
     return err;
@@ -187,27 +196,32 @@ static void explain(const struct transfer *c, int err, struct why *why)
     const char *advice = "";
     char address[ADDRESS_MAX];
 
-    if (err == ERR_REFUSED)
+    if (err == ERR_REFUSED && !c->uses_peer_tls)
         advice = "; its certificate must be valid for this host, and trusted by -tls-ca";
-    why_set(why, 0, "%s %s://%s%.100s: %s%s", asked->method, asked->to.tls ? "https" : "http",
+    why_set(why, 0, "%s %s://%s%.100s: %s%s", asked->method, asked->to.tls || c->uses_peer_tls ? "https" : "http",
             address_format(&asked->to, address, sizeof address), asked->target, reason, advice);
+}
+
+static int perform(struct transfer *c, struct why *why)
+{
+    int status = ERR_INVALID;
+
+    c->wait = (struct socket_wait){.until_ms = c->asked->until_ms, .wake = -1};
+    c->raw.limit = HTTP_ANSWER_RAW_MAX;
+    if (http_is_target(view_of_text(c->asked->target)))
+        status = exchange_redirected(c);
+    bytes_clear(&c->raw);
+    if (status < 0)
+        explain(c, status, why);
+    return status == ERR_REFUSED ? ERR_UNREACHABLE : status;
 }
 
 int http_call(struct http_call *asked, struct view request, struct bytes *body, struct why *why)
 {
-    struct transfer c = {
-        .asked = asked,
-        .request = request,
-        .wait = {.until_ms = asked->until_ms, .wake = -1},
-        .raw.limit = HTTP_ANSWER_RAW_MAX,
-        .body = body,
-    };
-    int status = ERR_INVALID;
+    return perform(&(struct transfer){.asked = asked, .request = request, .body = body}, why);
+}
 
-    if (http_is_target(view_of_text(asked->target)))
-        status = exchange_redirected(&c);
-    bytes_clear(&c.raw);
-    if (status < 0)
-        explain(&c, status, why);
-    return status == ERR_REFUSED ? ERR_UNREACHABLE : status;
+int http_call_peer(struct http_call *asked, struct view request, struct bytes *body, struct why *why)
+{
+    return perform(&(struct transfer){.asked = asked, .request = request, .body = body, .uses_peer_tls = true}, why);
 }

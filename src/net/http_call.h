@@ -31,5 +31,8 @@ struct http_call {
  * request), ERR_INVALID (the path), ERR_MALFORMED (the response is not TLS, not HTTP, or too
  * large); *why has the address and the reason. */
 int http_call(struct http_call *asked, struct view request, struct bytes *body, struct why *why);
+/* The same over peer TLS (peer_tls.h), which also applies to every redirect, whatever its scheme.
+ * ERR_PERMISSION: either end has rejected the other. */
+int http_call_peer(struct http_call *asked, struct view request, struct bytes *body, struct why *why);
 
 #endif

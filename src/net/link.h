@@ -12,6 +12,7 @@
 #include "wire/frame.h"
 
 struct link;
+struct tls;
 
 /* Never NULL. If no descriptor was available, link_open and link_accept return ERR_NO_RESOURCES. */
 struct link *link_new(void);
@@ -27,7 +28,7 @@ void link_set_secret(struct link *l, const struct secret *secret);
  *
  * With a secret the other end must prove that it has it, too; without proof it can only refuse with
  * REFUSAL_SECRET. The next call then uses the next key of the secret, so that one common key is
- * enough. */
+ * enough. With peer TLS, a certificate that either end rejects also yields REFUSAL_SECRET. */
 int link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
               struct refusal *refusal);
 /* The welcome of the last successful link_open; all zero before. */
@@ -50,6 +51,9 @@ int link_send_rest(struct link *l, int timeout_ms, struct refusal *refusal);
  * (accept_queue.h); NULL: none were exchanged. ERR_PERMISSION: the two secrets have no key in
  * common, or only one end has a secret; *hello is not set, and the other end was told. */
 int link_accept(struct link *l, int fd, const struct nonces *nonces, int timeout_ms, struct hello *hello);
+/* The same for a connection with peer TLS; takes over `tls`. ERR_PERMISSION: the certificate does
+ * not name the host in the hello; see *why. */
+int link_accept_tls(struct link *l, int fd, struct tls *tls, int timeout_ms, struct hello *hello, struct why *why);
 int link_welcome(struct link *l, const struct welcome *w, int timeout_ms);
 void link_refuse(struct link *l, const struct refusal *r, int timeout_ms); /* and closes */
 

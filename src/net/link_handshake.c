@@ -1,5 +1,6 @@
 /* link_handshake.c -- how a link begins: nonces if there is a secret, then hello, then welcome or
- * refusal, then TLS. The accept queue (accept_queue.h) answers the nonce at the accepting end. */
+ * refusal, then TLS. The accept queue (accept_queue.h) answers the nonce at the accepting end.
+ * With peer certificates, TLS comes first and there are no nonces. */
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,6 +10,7 @@
 #include "base/check.h"
 #include "net/link.h"
 #include "net/link_private.h"
+#include "net/peer_tls.h"
 #include "net/secret.h"
 #include "net/socket.h"
 #include "net/tls.h"
@@ -112,6 +114,21 @@ static int greet(struct link *l, const struct hello *hello, struct socket_wait w
     return begin_tls(l, MAC_CALLER, w);
 }
 
+/* In TLS 1.3 the rejection of this end's certificate arrives only instead of the welcome. */
+static int greet_over_tls(struct link *l, const char *host, const struct hello *hello, struct socket_wait w,
+                          struct refusal *refusal)
+{
+    l->tls = peer_tls_connect(l->fd, host);
+    const int err = greet(l, hello, w, refusal);
+    const char *failure = peer_tls_failure(l->tls);
+
+    if (failure == NULL)
+        return err;
+    *refusal = (struct refusal){.reason = REFUSAL_SECRET};
+    snprintf(refusal->text, sizeof refusal->text, "%s", failure);
+    return ERR_REFUSED;
+}
+
 int link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
               struct refusal *refusal)
 {
@@ -123,7 +140,7 @@ int link_open(struct link *l, const struct address *to, const struct hello *hell
     if (err == 0 && l->secret.count > 0)
         err = challenge(l, w, refusal);
     if (err == 0)
-        err = greet(l, hello, w, refusal);
+        err = peer_tls_is_enabled() ? greet_over_tls(l, to->host, hello, w, refusal) : greet(l, hello, w, refusal);
     if (err == ERR_REFUSED && refusal->reason == REFUSAL_SECRET)
         l->keys_refused++;
     return link_close_on_error(l, err);
@@ -142,7 +159,7 @@ static int refuse_unverified(struct link *l, const char *text, struct socket_wai
     struct refusal refusal = {.reason = REFUSAL_SECRET};
     struct bytes out = {.limit = FRAME_GREETING_MAX};
 
-    snprintf(refusal.text, sizeof refusal.text, "%s", text);
+    snprintf(refusal.text, sizeof refusal.text, "%.*s", (int)sizeof refusal.text - 1, text);
     refusal_encode(&refusal, &out);
     (void)send_greeting(l, FRAME_UNAUTHENTICATED, &out, w);
     return ERR_PERMISSION;
@@ -184,6 +201,20 @@ int link_accept(struct link *l, int fd, const struct nonces *nonces, int timeout
     l->fd = fd; /* also after an error, so that it is closed */
     if (err == 0)
         err = read_hello(l, nonces, link_wait(l, timeout_ms), hello);
+    return link_close_on_error(l, err);
+}
+
+int link_accept_tls(struct link *l, int fd, struct tls *tls, int timeout_ms, struct hello *hello, struct why *why)
+{
+    const struct socket_wait w = link_wait(l, timeout_ms);
+    int err = make_free(l);
+
+    l->fd = fd;
+    l->tls = tls;
+    if (err == 0)
+        err = read_hello(l, NULL, w, hello);
+    if (err == 0 && peer_tls_check_address(tls, hello->peer, why) != 0)
+        err = refuse_unverified(l, why->text, w);
     return link_close_on_error(l, err);
 }
 

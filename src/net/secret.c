@@ -160,13 +160,6 @@ int secret_load(const char *path, struct secret *out, struct why *why)
 
 /* ---- MACs ---- */
 
-void secret_make_random(struct secret *out)
-{
-    *out = (struct secret){.count = 1};
-    for (size_t i = 0; i < SECRET_KEY_SIZE / NONCE_SIZE; i++)
-        nonce_make(out->keys[0] + i * NONCE_SIZE);
-}
-
 void nonce_make(uint8_t out[NONCE_SIZE])
 {
     codec_put_u64(out, clock_random());

@@ -34,8 +34,6 @@ struct secret {
  * ERR_PERMISSION: users other than the owner can read or write the file. ERR_NOT_FOUND,
  * ERR_INVALID, ERR_IO. *why says what to do. */
 int secret_load(const char *path, struct secret *out, struct why *why);
-/* A secret that no other process has, so that every peer is rejected. */
-void secret_make_random(struct secret *out);
 
 struct nonces {
     uint8_t caller[NONCE_SIZE], called[NONCE_SIZE]; /* of the connecting and of the accepting end */

@@ -17,22 +17,15 @@
 #include "base/text.h"
 #include "net/limits.h"
 #include "net/socket.h"
+#include "net/tls_private.h"
 #include "net/validity.h"
 
 #define RECORD_SIZE 16384 /* the largest */
 
-struct tls {
-    SSL *ssl;
-    short awaits;
-    uint32_t written; /* records */
-    const char *fault;
-    struct certificate *certificate; /* of the client, until it is taken */
-};
-
 /* ---- certificates and keys: a struct tls_context is OpenSSL's SSL_CTX ---- */
 
 /* The first error in OpenSSL's queue is the cause. Those of its decoders say little. */
-static int load_failed(const char *what, const char *path, struct why *why)
+int tls_load_failed(const char *what, const char *path, struct why *why)
 {
     const unsigned long error = ERR_peek_error();
     const char *reason = ERR_reason_error_string(error);
@@ -50,15 +43,17 @@ static int load_failed(const char *what, const char *path, struct why *why)
     return why_set(why, ERR_INVALID, "the %s \"%s\" cannot be used: %s", what, path, reason);
 }
 
-static int load_pair(SSL_CTX *ssl, const struct tls_files *f, struct why *why)
+int tls_load_pair(SSL_CTX *ssl, const struct tls_files *f, const char *key_label, struct why *why)
 {
+    static char no_password[] = ""; /* OpenSSL would ask at the terminal */
     const char *key = f->key != NULL ? f->key : f->certificate;
     struct stat st;
 
+    SSL_CTX_set_default_passwd_cb_userdata(ssl, no_password);
     if (SSL_CTX_use_certificate_chain_file(ssl, f->certificate) != 1)
-        return load_failed("certificate", f->certificate, why);
+        return tls_load_failed("certificate", f->certificate, why);
     if (SSL_CTX_use_PrivateKey_file(ssl, key, SSL_FILETYPE_PEM) != 1 || SSL_CTX_check_private_key(ssl) != 1)
-        return load_failed("key (-tls-key)", key, why);
+        return tls_load_failed(key_label, key, why);
     if (stat(key, &st) == 0 && (st.st_mode & (S_IWGRP | S_IRWXO)) != 0)
         return why_set(why, ERR_PERMISSION, "other users can read or change the key %s: chmod 600 %s", key, key);
     return 0;
@@ -80,7 +75,7 @@ static int choose_protocol(SSL *ssl, const unsigned char **out, unsigned char *s
     return SSL_TLSEXT_ERR_OK;
 }
 
-static SSL_CTX *new_context(int lowest_version)
+SSL_CTX *tls_new_ssl_context(int lowest_version)
 {
     SSL_CTX *ssl = SSL_CTX_new(TLS_method());
 
@@ -97,24 +92,23 @@ static SSL_CTX *new_context(int lowest_version)
     return ssl;
 }
 
-/* In the place of OpenSSL's verification. The handshake goes on, whatever the verdict is, and still
- * fails unless the client has the key of its certificate. */
-static int judge_client(X509_STORE_CTX *chain, void *arg)
-{
-    const SSL *ssl = X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx());
-    struct tls *t = SSL_get_app_data(ssl);
-
-    (void)arg;
-    certificate_free(t->certificate);
-    t->certificate = certificate_new(chain);
-    return 1;
-}
-
 static struct tls *connection_of(X509_STORE_CTX *chain)
 {
     const SSL *ssl = X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx());
 
     return SSL_get_app_data(ssl);
+}
+
+/* In the place of OpenSSL's verification. The handshake goes on, whatever the verdict is, and still
+ * fails unless the client has the key of its certificate. */
+static int judge_client(X509_STORE_CTX *chain, void *arg)
+{
+    struct tls *t = connection_of(chain);
+
+    (void)arg;
+    certificate_free(t->certificate);
+    t->certificate = certificate_new(chain);
+    return 1;
 }
 
 /* Like judge_client, but a rejected certificate ends the handshake. */
@@ -133,7 +127,7 @@ static int require_anonymous_client(X509_STORE_CTX *chain, void *arg)
     return is_valid;
 }
 
-static bool has_revocation_list(const SSL_CTX *ssl)
+bool tls_has_revocation_list(const SSL_CTX *ssl)
 {
     const STACK_OF(X509_OBJECT) *all = X509_STORE_get0_objects(SSL_CTX_get_cert_store(ssl));
 
@@ -148,8 +142,8 @@ static bool has_revocation_list(const SSL_CTX *ssl)
 static int ask_for_certificates(SSL_CTX *ssl, const char *authorities, struct why *why)
 {
     if (SSL_CTX_load_verify_file(ssl, authorities) != 1)
-        return load_failed("CA file (-tls-client-ca)", authorities, why);
-    if (has_revocation_list(ssl))
+        return tls_load_failed("CA file (-tls-client-ca)", authorities, why);
+    if (tls_has_revocation_list(ssl))
         return why_set(why, ERR_INVALID,
                        "-tls-client-ca %s contains a revocation list, which raftd does not support: remove the list, "
                        "and omit the revoked names from -users",
@@ -173,7 +167,7 @@ static int load_authorities(SSL_CTX *ssl, const struct tls_files *f, struct why 
     if (f->ca == NULL)
         SSL_CTX_set_default_verify_paths(ssl);
     else if (SSL_CTX_load_verify_file(ssl, f->ca) != 1)
-        return load_failed("CA file", f->ca, why);
+        return tls_load_failed("CA file", f->ca, why);
     return 0;
 }
 
@@ -213,17 +207,15 @@ static int apply_policy(SSL_CTX *ssl, const struct tls_policy *p, struct why *wh
 
 int tls_context_new(const struct tls_files *f, struct tls_context **out, struct why *why)
 {
-    static char no_password[] = ""; /* OpenSSL would ask at the terminal */
-    SSL_CTX *ssl = new_context(f->policy.needs_tls13 ? TLS1_3_VERSION : TLS1_2_VERSION);
+    SSL_CTX *ssl = tls_new_ssl_context(f->policy.needs_tls13 ? TLS1_3_VERSION : TLS1_2_VERSION);
     int err = 0;
 
     ERR_clear_error();
     SSL_CTX_set_alpn_select_cb(ssl, choose_protocol, NULL);
-    SSL_CTX_set_default_passwd_cb_userdata(ssl, no_password);
     /* An authority is trusted without its root, as by curl and by Go. */
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(ssl), X509_V_FLAG_PARTIAL_CHAIN);
     if (f->certificate != NULL)
-        err = load_pair(ssl, f, why);
+        err = tls_load_pair(ssl, f, "key (-tls-key)", why);
     if (err == 0)
         err = load_authorities(ssl, f, why);
     if (err == 0)
@@ -338,7 +330,7 @@ static int find_psk(SSL *ssl, const unsigned char *identity, size_t size, SSL_SE
 struct tls_context *tls_context_psk(struct tls_psk *psk)
 {
     static char x25519[] = "X25519";
-    SSL_CTX *ssl = new_context(TLS1_3_VERSION);
+    SSL_CTX *ssl = tls_new_ssl_context(TLS1_3_VERSION);
 
     if (SSL_CTX_set_ciphersuites(ssl, "TLS_AES_128_GCM_SHA256") != 1 || SSL_CTX_set1_groups_list(ssl, x25519) != 1)
         DIE("libssl lacks AES-GCM or X25519: check its configuration");
@@ -407,7 +399,8 @@ static int refused(struct tls *t)
 {
     const unsigned long error = ERR_peek_error();
 
-    switch (ERR_GET_REASON(error)) {
+    t->reason = ERR_GET_REASON(error);
+    switch (t->reason) {
     case SSL_R_UNEXPECTED_EOF_WHILE_READING:
         return fault(t, ERR_IO, err_text(ERR_CLOSED));
     case SSL_R_CERTIFICATE_VERIFY_FAILED:
@@ -455,6 +448,12 @@ int tls_read(struct tls *t, void *data, size_t size)
 {
     forget_errors();
     return outcome(t, SSL_read(t->ssl, data, (int)size));
+}
+
+int tls_peek(struct tls *t, void *data, size_t size)
+{
+    forget_errors();
+    return outcome(t, SSL_peek(t->ssl, data, (int)size));
 }
 
 int tls_write(struct tls *t, const void *data, size_t size)

@@ -70,6 +70,7 @@ void tls_free(struct tls *t); /* NULL is fine */
  * most one record (16 KB): read until ERR_TIMEOUT, or until tls_pending is 0, before waiting.
  * `size` is below 2 GB. */
 int tls_read(struct tls *t, void *data, size_t size);
+int tls_peek(struct tls *t, void *data, size_t size); /* leaves the bytes for the next read */
 int tls_write(struct tls *t, const void *data, size_t size);
 int tls_handshake(struct tls *t); /* without data: 0 when it is done */
 /* Makes the whole handshake, and waits for the socket `fd` as long as `w` allows. */

@@ -6,6 +6,7 @@
 #define NET_VALIDITY_H
 
 #include <openssl/x509.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 struct validity {
@@ -13,5 +14,10 @@ struct validity {
 };
 /* Of `x` with its other forms in `all`, which may be NULL. */
 struct validity validity_of(const X509 *x, const STACK_OF(X509) * all);
+
+static inline bool validity_includes(struct validity v, int64_t time_s)
+{
+    return v.begin_s <= time_s && time_s < v.end_s;
+}
 
 #endif

@@ -519,7 +519,7 @@ enum node_news node_news(struct node *n, struct why *failure, struct service_inv
 
     n->main_told = false;
     note_lack_of_threads(s);
-    if (err != 0) {
+    if (err != 0 && !s->lifecycle.removed) { /* installers empty a removed member's directory */
         shared_fail(s, err, failure->text);
         s->lifecycle.failure_why = *failure; /* of two simultaneous failures, this is the cause */
     }

@@ -80,9 +80,9 @@ static int greet(struct receiver *r, int timeout_ms, int *idle_ms)
     struct welcome welcome;
     struct refusal refusal;
     bool known = membership_find(&s->membership, hello->from) != NULL;
-    /* A peer with the secret is trusted. A member that has just joined has no configuration yet and
+    /* An authenticated peer is trusted. A member that has just joined has no configuration yet and
      * trusts all. */
-    bool trusted = known || s->self.secret.count > 0 || s->membership.latest.count == 0;
+    bool trusted = known || shared_authenticates_peers(s) || s->membership.latest.count == 0;
     int err = is_duplicate(old, s, hello, &refusal) ? ERR_REFUSED : deliver_hello(s, hello, &welcome, &refusal);
 
     if (err == 0 && !trusted && !admit_non_member(r, s)) {
@@ -294,6 +294,24 @@ static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, 
     return 0;
 }
 
+static void log_rejection(const struct pending_connection *c, const char *reason)
+{
+    log_limited(LOG_LEVEL_WARN, "rejected peer connections", "peer connection rejected: from=%s reason=\"%s\"",
+                c->from.address, reason);
+}
+
+static int read_hello(struct receiver *r, const struct pending_connection *c, int timeout_ms)
+{
+    struct why why = {""};
+
+    if (c->tls == NULL)
+        return link_accept(r->link, c->fd, c->challenged ? &c->nonces : NULL, timeout_ms, &r->hello);
+    const int err = link_accept_tls(r->link, c->fd, c->tls, timeout_ms, &r->hello, &why);
+    if (err == ERR_PERMISSION)
+        log_rejection(c, why.text);
+    return err;
+}
+
 /* Serves a connection without the lock, and returns why it has ended. */
 static int serve(struct receiver *r, const struct pending_connection *c)
 {
@@ -302,10 +320,10 @@ static int serve(struct receiver *r, const struct pending_connection *c)
     struct incoming *in = NULL;
 
     if (c->speaks_http) {
-        peer_http_serve(r->node, c->fd, link_wait(r->link, timeout_ms));
+        peer_http_serve(r->node, c, link_wait(r->link, timeout_ms));
         return 0;
     }
-    err = link_accept(r->link, c->fd, c->challenged ? &c->nonces : NULL, timeout_ms, &r->hello);
+    err = read_hello(r, c, timeout_ms);
     if (err != 0)
         return err;
     if (greet(r, timeout_ms, &idle_ms) != 0)
@@ -333,25 +351,23 @@ static void take_connection(struct receiver *r, struct link *link, const struct 
     struct shared *s = node_lock(n);
     /* Clients that speak HTTP here are joining servers, or clients that have the wrong port. */
     bool admitted = !s->lifecycle.stopping && (!c->speaks_http || admit_non_member(r, s));
-    struct socket_peer from;
     int err = 0;
 
     r->link = link;
     n->receivers_busy++;
     link_set_secret(link, &s->self.secret);
     node_unlock(n, &s);
-    socket_find_peer(c->fd, &from);
     if (admitted)
         err = serve(r, c);
     else
-        socket_close(c->fd);
+        accept_queue_close_connection(c);
     s = node_lock(n);
     /* The peer closed its newest connection: most likely its process has ended. */
     if (err == ERR_CLOSED && r->peer != 0 && !s->lifecycle.stopping)
         raft_link_lost(s->raft, clock_now_ms(), r->peer);
     s->counters.peers_refused += err == ERR_PERMISSION;
-    if (err == ERR_PERMISSION && clock_now_ms() >= n->unauthenticated_logged_at) {
-        log_warn("refused a server that does not have the same secret (-secret): from=%s", from.address);
+    if (err == ERR_PERMISSION && !s->self.has_peer_tls && clock_now_ms() >= n->unauthenticated_logged_at) {
+        log_warn("refused a server that does not have the same secret (-secret): from=%s", c->from.address);
         n->unauthenticated_logged_at = clock_now_ms() + RECEIVER_REFUSAL_LOG_MS;
     }
     r->peer = 0;
@@ -360,6 +376,15 @@ static void take_connection(struct receiver *r, struct link *link, const struct 
     n->receivers_busy--;
     node_unlock(n, &s);
     link_reset(link);
+}
+
+static void note_rejection(struct node *n, const struct pending_connection *c)
+{
+    struct shared *s = node_lock(n);
+
+    s->counters.peers_refused++;
+    node_unlock_unchanged(n, &s);
+    log_rejection(c, c->rejection);
 }
 
 static void *receiver_run(void *arg)
@@ -375,6 +400,8 @@ static void *receiver_run(void *arg)
         pthread_mutex_unlock(&r->node->accept_mutex);
         if (err == 0)
             take_connection(r, r->own_link, &connection);
+        else if (err == ERR_PERMISSION)
+            note_rejection(r->node, &connection);
         else if (err == ERR_NO_RESOURCES)
             nanosleep(&(struct timespec){.tv_nsec = RECEIVER_NO_FILES_PAUSE_MS * 1000000L}, NULL);
     }

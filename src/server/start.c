@@ -186,11 +186,12 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
                     [ABOUT_MAX_DB_SIZE] = o->max_db_size},
     };
     memcpy(s->self.about.users, o->users_hash, sizeof s->self.about.users);
+    s->self.has_peer_tls = o->peer_tls.cert != NULL;
     s->self.cluster = self->cluster;
     s->self.joined = self->joined;
     s->self.is_restored = self->is_restored;
     s->self.backup_auth = self->backup_auth;
-    s->seeds = (struct seeds){.list = o->join, .seek_at = RAFT_NEVER};
+    s->seeds = (struct seeds){.list = o->join, .are_peer_ports = options_list_peer_ports(o), .seek_at = RAFT_NEVER};
     s->leader.heard_at = now;
     s->log.max_entries = o->log_max_entries;
     s->log.max_bytes = o->log_max_size;

@@ -127,7 +127,7 @@ enum refusal_reason {
     REFUSAL_WRONG_ID,  /* the member at this address has another id */
     REFUSAL_NOT_READY, /* joining or stopping: try again later */
     REFUSAL_DUPLICATE, /* a second process uses the same member id at another address */
-    REFUSAL_SECRET,    /* the secrets differ, or only one side has one */
+    REFUSAL_SECRET,    /* the secrets differ, only one side has one, or peer TLS failed */
     REFUSAL_OLD_COPY   /* the sender has lost entries that it had acknowledged; since version 5 */
 };
 struct refusal {

@@ -116,7 +116,6 @@ void as_etcd_print_help(void)
     static const char *const headings[] = {
         [FLAG_OPTION] = "Flags that set a raftd option",
         [FLAG_DERIVED] = "Other supported flags",
-        [FLAG_PEER_TLS] = "Flags that are accepted for a single member, and close its peer port",
         [FLAG_IGNORED] = "Flags that are accepted and have no effect",
         [FLAG_REFUSED] = "Unsupported flags, with their alternatives",
     };
@@ -155,7 +154,5 @@ int as_etcd_prepare(const struct as_etcd *e, const struct options *o, struct why
     log_info("raftd started as etcd: version=%s", PACKAGE_VERSION);
     log_names("etcd flags without effect", &e->ignored);
     log_names("unknown etcd settings ignored", &e->flags.unknown);
-    if (o->closes_peer_port)
-        log_info("the peer port is closed, so no other member can join");
     return o->check ? 0 : etcd_takeover(&takeover, why);
 }

@@ -18,6 +18,7 @@ struct as_etcd {
     struct address client, peer, peer_listen;
     char peer_url[sizeof "https://" + ADDRESS_MAX];
     char members[OPTIONS_JOIN_MAX];
+    bool has_http_peer_url, has_https_peer_url;
     bool is_restored;     /* raftd restore created the member */
     struct bytes ignored; /* the flags without effect, each after a space */
 };

@@ -7,11 +7,10 @@
 #include "base/err.h"
 
 enum flag_use {
-    FLAG_OPTION,   /* its value is passed to a raftd option */
-    FLAG_DERIVED,  /* translate.c or urls.c interprets it */
-    FLAG_PEER_TLS, /* accepted only for a single member, whose peer port is then closed */
-    FLAG_IGNORED,  /* it only tunes etcd */
-    FLAG_REFUSED   /* ignoring it would weaken security or change the cluster */
+    FLAG_OPTION,  /* its value is passed to a raftd option */
+    FLAG_DERIVED, /* translate.c or urls.c interprets it */
+    FLAG_IGNORED, /* it only tunes etcd */
+    FLAG_REFUSED  /* ignoring it would weaken security or change the cluster */
 };
 
 struct flag {

@@ -3,8 +3,9 @@
 
 #include "cmd/as_etcd/flags.h"
 
-#define USE_USERS   "enable authentication, and create users only for the common names to be accepted"
-#define USE_CLUSTER "list the members in --initial-cluster"
+#define USE_USERS     "enable authentication, and create users only for the common names to be accepted"
+#define USE_CLUSTER   "list the members in --initial-cluster"
+#define USE_PEER_CERT "--peer-cert-file serves both directions, and needs only serverAuth"
 
 const struct flag flags_table[] = {
     {FLAG_OPTION, "cert-file", .text = "tls-cert"},
@@ -15,6 +16,9 @@ const struct flag flags_table[] = {
     {FLAG_OPTION, "log-format", .text = "log-format", .neutral = "console"},
     {FLAG_OPTION, "max-txn-ops", .text = "max-txn-ops"},
     {FLAG_OPTION, "name", .text = "name"},
+    {FLAG_OPTION, "peer-cert-file", .text = "peer-cert"},
+    {FLAG_OPTION, "peer-key-file", .text = "peer-key"},
+    {FLAG_OPTION, "peer-trusted-ca-file", .text = "peer-ca"},
     {FLAG_OPTION, "trusted-ca-file", .text = "tls-client-ca"},
 
     {FLAG_DERIVED, .name = "advertise-client-urls"},
@@ -35,22 +39,15 @@ const struct flag flags_table[] = {
     {FLAG_DERIVED, .name = "listen-peer-urls"},
     {FLAG_DERIVED, "log-level", .neutral = "info"},
     {FLAG_DERIVED, "max-request-bytes", .neutral = "0"},
+    {FLAG_DERIVED, "peer-auto-tls", .is_boolean = true},
+    {FLAG_DERIVED, .name = "peer-cert-allowed-cn"},
+    {FLAG_DERIVED, .name = "peer-cert-allowed-hostname"},
+    {FLAG_DERIVED, "peer-client-cert-auth", .is_boolean = true},
     {FLAG_DERIVED, "quota-backend-bytes", .neutral = "0"},
     {FLAG_DERIVED, "tls-min-version", .neutral = "TLS1.2"},
     {FLAG_DERIVED, "version", .is_boolean = true},
     {FLAG_DERIVED, .name = "wal-dir"},
     {FLAG_DERIVED, "watch-progress-notify-interval", .neutral = "0"},
-
-    {FLAG_PEER_TLS, "peer-auto-tls", .is_boolean = true},
-    {FLAG_PEER_TLS, .name = "peer-cert-allowed-cn"},
-    {FLAG_PEER_TLS, .name = "peer-cert-allowed-hostname"},
-    {FLAG_PEER_TLS, .name = "peer-cert-file"},
-    {FLAG_PEER_TLS, "peer-client-cert-auth", .is_boolean = true},
-    {FLAG_PEER_TLS, .name = "peer-client-cert-file"},
-    {FLAG_PEER_TLS, .name = "peer-client-key-file"},
-    {FLAG_PEER_TLS, .name = "peer-crl-file"},
-    {FLAG_PEER_TLS, .name = "peer-key-file"},
-    {FLAG_PEER_TLS, .name = "peer-trusted-ca-file"},
 
     {FLAG_REFUSED, "auth-token-ttl", "login tokens do not expire; change a password to revoke them", .neutral = "300"},
     {FLAG_REFUSED, "auto-tls", "set --cert-file and --key-file; raftctl init generates certificates",
@@ -67,6 +64,9 @@ const struct flag flags_table[] = {
     {FLAG_REFUSED, "force-new-cluster", "run raftd recover; for etcd's own data, start etcd once with this flag",
      .is_boolean = true},
     {FLAG_REFUSED, "host-whitelist", "use TLS, or listen only on loopback", .neutral = "*"},
+    {FLAG_REFUSED, "peer-client-cert-file", .text = USE_PEER_CERT},
+    {FLAG_REFUSED, "peer-client-key-file", .text = USE_PEER_CERT},
+    {FLAG_REFUSED, "peer-crl-file", .text = "list the members in --peer-cert-allowed-cn, or rotate the CA"},
     {FLAG_REFUSED, "proxy", "use a load balancer; see raftd-recipes(7)", .neutral = "off"},
 
     {FLAG_IGNORED, .name = "auth-token"},

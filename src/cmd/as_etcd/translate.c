@@ -34,9 +34,6 @@ static int translate_row(struct as_etcd *e, const struct flag *flag, struct opti
     case FLAG_IGNORED:
         bytes_printf(&e->ignored, " %s", flag->name);
         break;
-    case FLAG_PEER_TLS:
-        o->closes_peer_port = true;
-        break;
     case FLAG_DERIVED:
         break;
     }

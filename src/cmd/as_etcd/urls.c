@@ -11,6 +11,7 @@
 #define SEPARATORS         ", \t\r\n"
 #define DEFAULT_CLIENT_URL "http://localhost:2379"
 #define DEFAULT_PEER_URL   "http://localhost:2380"
+#define PEER_FILES         "--peer-cert-file, --peer-key-file and --peer-trusted-ca-file"
 
 static struct view list_of(const struct as_etcd *e, const char *flag, const char *otherwise)
 {
@@ -149,7 +150,15 @@ static int choose_client_url(struct as_etcd *e, const struct options *o, struct 
 
 /* ---- peers ---- */
 
-static int choose_peer_urls(struct as_etcd *e, struct options *o, struct why *why)
+static void note_peer_scheme(struct as_etcd *e, const struct address *url)
+{
+    if (url->tls)
+        e->has_https_peer_url = true;
+    else
+        e->has_http_peer_url = true;
+}
+
+static int choose_peer_urls(struct as_etcd *e, struct why *why)
 {
     struct view list = list_of(e, "listen-peer-urls", DEFAULT_PEER_URL);
 
@@ -158,7 +167,7 @@ static int choose_peer_urls(struct as_etcd *e, struct options *o, struct why *wh
 
         if (take_url(&list, "listen-peer-urls", &next, why) != 0)
             return ERR_INVALID;
-        o->closes_peer_port = o->closes_peer_port || next.tls;
+        note_peer_scheme(e, &next);
         prefer_reachable(&e->peer_listen, &next);
     } while (has_more(list));
     list = list_of(e, "initial-advertise-peer-urls", "");
@@ -193,7 +202,7 @@ static int read_initial_cluster(struct as_etcd *e, struct options *o, struct why
                            RAFT_MEMBERS_MAX);
         if (take_url(&url, "initial-cluster", &peer, why) != 0)
             return ERR_INVALID;
-        o->closes_peer_port = o->closes_peer_port || peer.tls;
+        note_peer_scheme(e, &peer);
         if (!view_equal(name, view_of_text(o->name))) {
             add_member(e, &peer);
             continue;
@@ -281,16 +290,39 @@ static void set_addresses(struct as_etcd *e, struct options *o)
     o->peer_url = e->peer_url;
 }
 
-/* An open peer port would bypass both peer TLS and client authentication. */
-static int protect_peer_port(const struct as_etcd *e, struct options *o, struct why *why)
+/* Without a certificate, no flag or URL may suggest a protection that the peer port lacks. The
+ * cluster secret provides all that --peer-auto-tls does. */
+static int check_without_peer_cert(const struct as_etcd *e, const struct options *o, struct why *why)
 {
-    const bool lacks_secret = o->secret == NULL && (o->tls_client_ca != NULL || o->users != NULL);
+    static const char *const restrictions[] = {"peer-client-cert-auth", "peer-cert-allowed-cn",
+                                               "peer-cert-allowed-hostname"};
+    const bool is_automatic = flags_get(&e->flags, "peer-auto-tls") != NULL;
 
-    o->closes_peer_port = o->closes_peer_port || e->peer.tls || lacks_secret;
-    if (o->closes_peer_port && e->members[0] != '\0')
-        return why_set(why, ERR_INVALID, OPTIONS_CLOSED_PEER_PORT);
-    if (o->closes_peer_port)
-        o->secret = NULL;
+    for (size_t i = 0; i < sizeof restrictions / sizeof restrictions[0]; i++)
+        if (flags_get(&e->flags, restrictions[i]) != NULL)
+            return why_set(why, ERR_INVALID, "--%s requires " PEER_FILES, restrictions[i]);
+    if (is_automatic && o->secret == NULL)
+        return why_set(why, ERR_INVALID,
+                       "--peer-auto-tls does not authenticate members: set " PEER_FILES
+                       ", or set RAFTD_SECRET=FILE on all members");
+    if (!is_automatic && e->has_https_peer_url)
+        return why_set(why, ERR_INVALID, "an https peer URL requires " PEER_FILES);
+    return 0;
+}
+
+static int translate_peer_tls(struct as_etcd *e, struct options *o, struct why *why)
+{
+    note_peer_scheme(e, &e->peer);
+    if (o->peer_tls.cert == NULL)
+        return check_without_peer_cert(e, o, why);
+    if (e->has_http_peer_url)
+        return why_set(why, ERR_INVALID,
+                       "--peer-cert-file requires https in --listen-peer-urls, --initial-advertise-peer-urls and "
+                       "--initial-cluster");
+    if (flags_get(&e->flags, "peer-auto-tls") != NULL)
+        bytes_append_text(&e->ignored, " peer-auto-tls");
+    o->peer_tls.allowed_names = flags_get(&e->flags, "peer-cert-allowed-cn");
+    o->peer_tls.allowed_hosts = flags_get(&e->flags, "peer-cert-allowed-hostname");
     return 0;
 }
 
@@ -301,7 +333,7 @@ int as_etcd_translate_urls(struct as_etcd *e, struct options *o, struct why *why
     if (err == 0)
         err = choose_client_url(e, o, why);
     if (err == 0)
-        err = choose_peer_urls(e, o, why);
+        err = choose_peer_urls(e, why);
     if (err == 0 && !o->expects_data)
         err = translate_cluster(e, o, why);
     if (err != 0)
@@ -313,5 +345,5 @@ int as_etcd_translate_urls(struct as_etcd *e, struct options *o, struct why *why
         return why_set(why, ERR_INVALID,
                        "--advertise-client-urls must not be a loopback address in a cluster of several machines: "
                        "advertise and listen on this machine's address");
-    return protect_peer_port(e, o, why);
+    return translate_peer_tls(e, o, why);
 }

@@ -15,6 +15,7 @@
 #include "base/logger.h"
 #include "base/text.h"
 #include "net/http_call.h"
+#include "net/peer_tls.h"
 #include "server/join/limits.h"
 #include "wire/frame.h"
 
@@ -55,7 +56,7 @@ static const char *message_of(json_t *answer, const char *body)
 
 /* Sends `request` (NULL: no body), and frees it. Returns the JSON of a successful answer, or NULL.
  * *status is the result of http_call; *why has the first line of any answer, or of its message. */
-static json_t *call(struct http_call *c, json_t *request, int *status, struct why *why)
+static json_t *call_at(enum join_port port, struct http_call *c, json_t *request, int *status, struct why *why)
 {
     char *text = json_dumps(request, JSON_COMPACT), at[ADDRESS_MAX];
     struct bytes body = {.limit = HTTP_ANSWER_BODY_MAX + 1};
@@ -63,7 +64,11 @@ static json_t *call(struct http_call *c, json_t *request, int *status, struct wh
     const char *line = NULL;
 
     CHECK((text == NULL) == (request == NULL));
-    *status = http_call(c, view_of_text(text != NULL ? text : ""), &body, why);
+    const struct view sent = view_of_text(text != NULL ? text : "");
+    if (port == JOIN_PEER_PORT && peer_tls_is_enabled())
+        *status = http_call_peer(c, sent, &body, why);
+    else
+        *status = http_call(c, sent, &body, why);
     if (*status > 0) {
         bytes_append_char(&body, '\0');
         answer = json_loads((const char *)body.data, 0, NULL);
@@ -75,6 +80,17 @@ static json_t *call(struct http_call *c, json_t *request, int *status, struct wh
     free(text);
     bytes_clear(&body);
     return *status / 100 == 2 ? json_incref(answer) : NULL;
+}
+
+/* A request that changes something. With peer TLS, only the peer port can authenticate it. */
+static json_t *call(struct http_call *c, json_t *request, int *status, struct why *why)
+{
+    return call_at(JOIN_PEER_PORT, c, request, status, why);
+}
+
+static enum join_port port_of_targets(const struct join_request *j)
+{
+    return j->is_invited || j->lists_peer_ports ? JOIN_PEER_PORT : JOIN_ANY_PORT;
 }
 
 static json_t *request_to_join(const struct join_request *j, bool takes_id)
@@ -93,18 +109,23 @@ static json_t *request_to_join(const struct join_request *j, bool takes_id)
 
 /* The cluster of a release before the predecessor would add this server, which could never link to
  * its members. A restored one would add it whatever its authentication is. A server that does not
- * say who it is gets the request all the same. */
-static int check_cluster(const struct join_request *j, struct address to, raft_time until, struct why *why)
+ * say who it is gets the request all the same, except with peer TLS, where *to is changed to
+ * its peer port. */
+static int check_cluster(const struct join_request *j, struct address *to, raft_time until, struct why *why)
 {
     struct join_self member;
     char at[ADDRESS_MAX];
 
-    join_identify(to, MIN(clock_now_ms() + JOIN_ASK_MS, until), NULL, &member, NULL);
+    join_identify(*to, port_of_targets(j), MIN(clock_now_ms() + JOIN_ASK_MS, until), NULL, &member, why);
+    if (peer_tls_is_enabled() && member.id == 0)
+        return clock_now_ms() < until ? ERR_UNREACHABLE : ERR_TIMEOUT;
+    if (peer_tls_is_enabled())
+        *to = member.at;
     if (member.id == 0 || member.protocol >= PROTOCOL_VERSION_MIN)
         return auth_mode_check(member.backup_auth, j->options, why);
     return why_set(why, ERR_REFUSED,
                    "%s runs a release before 0.3.0, whose cluster this version cannot join: upgrade its members first",
-                   address_format(&to, at, sizeof at));
+                   address_format(to, at, sizeof at));
 }
 
 /* A member does not tell an unauthenticated server whether it has a secret. */
@@ -129,11 +150,11 @@ static json_t *claim_at_peer_port(const struct join_request *j, const struct htt
     struct why reason = {""};
     int result = 0;
 
-    join_identify(refused->to, c.until_ms, NULL, &member, NULL);
+    join_identify(refused->to, JOIN_ANY_PORT, c.until_ms, NULL, &member, NULL);
     if (address_parse(member.peer, &c.to) != 0)
         return NULL;
     answer = call(&c, request_to_join(j, true), &result, &reason);
-    if (json_number(answer, "index") == 0 && result != 409 && result < 500)
+    if (json_number(answer, "index") == 0 && result != 409 && result != PEER_TLS_REQUIRED_STATUS && result < 500)
         return NULL;
     *status = result;
     *why = reason;
@@ -233,7 +254,7 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
         address_format(&target, at, sizeof at);
         log_at(told.text[0] != '\0' ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO, "Attempting to join leader: %s attempt=%u", at,
                tries);
-        err = check_cluster(j, target, until, why);
+        err = check_cluster(j, &target, until, why);
         if (err == 0)
             err = attempt(j, target, MIN(clock_now_ms() + JOIN_ATTEMPT_MS, until), out, why);
         if (err == 0 || err == ERR_REFUSED)
@@ -260,11 +281,30 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
                    j->targets, (unsigned long long)j->timeout_ms, last.text);
 }
 
-void join_identify(struct address to, raft_time until, const char *forming, struct join_self *out, struct why *why)
+/* With peer TLS, the response of a client port is trusted only to locate the peer port. */
+static json_t *ask_identity(enum join_port port, struct http_call *c, int *status, struct why *why)
+{
+    json_auto_t *hint = call_at(port, c, NULL, status, why);
+    json_auto_t *answer = NULL;
+
+    if (port == JOIN_PEER_PORT || !peer_tls_is_enabled())
+        return json_incref(hint);
+    if (*status != PEER_TLS_REQUIRED_STATUS && address_parse(json_text(hint, "peer"), &c->to) != 0)
+        return NULL;
+    answer = call_at(JOIN_PEER_PORT, c, NULL, status, why);
+    if (hint == NULL || answer == NULL || json_number(hint, "id") == json_number(answer, "id"))
+        return json_incref(answer);
+    *status = why_set(why, ERR_UNREACHABLE, "a server advertises %s, where another server responds: check its -host",
+                      json_text(hint, "peer"));
+    return NULL;
+}
+
+void join_identify(struct address to, enum join_port port, raft_time until, const char *forming, struct join_self *out,
+                   struct why *why)
 {
     struct http_call c = {"GET", "/cluster/identity", to, NULL, until};
     int status = 0;
-    json_auto_t *answer = call(&c, NULL, &status, why);
+    json_auto_t *answer = ask_identity(port, &c, &status, why);
     const char *name = json_text(answer, "name"), *theirs = json_text(answer, "forming");
     char at[ADDRESS_MAX];
 
@@ -276,7 +316,8 @@ void join_identify(struct address to, raft_time until, const char *forming, stru
     if (member_name_valid(name))
         snprintf(out->name, sizeof out->name, "%s", name);
     (void)address_normalise(json_text(answer, "peer"), 0, out->peer);
-    if (status > 0 && answer == NULL)
+    out->failed_peer_tls = status == ERR_PERMISSION || status == PEER_TLS_REQUIRED_STATUS;
+    if (status > 0 && answer == NULL && !out->failed_peer_tls)
         why_set(why, 0, "%s did not report its identity: status %d", address_format(&c.to, at, sizeof at), status);
     if (!json_is_integer(json_object_get(answer, "cluster")) || out->cluster != 0)
         return;
@@ -296,7 +337,7 @@ int join_await_member(const struct join_request *j, uint64_t cluster)
             struct address target;
 
             if (join_next_target(&rest, &target) == 0)
-                join_identify(target, clock_now_ms() + JOIN_ASK_MS, NULL, &one, NULL);
+                join_identify(target, port_of_targets(j), clock_now_ms() + JOIN_ASK_MS, NULL, &one, NULL);
             if (one.cluster == cluster && one.id != j->id)
                 return 0;
         }
@@ -316,7 +357,7 @@ raft_id join_invite(const struct secret *secret, struct address to, const char *
     int status = 0;
 
     if (name[0] != '\0')
-        join_identify(to, until, NULL, &self, why);
+        join_identify(to, JOIN_PEER_PORT, until, NULL, &self, why);
     if (strcmp(self.name, name) != 0) {
         if (self.id != 0)
             why_set(why, 0, "the server at %s is %s, not %s", address_format(&self.at, at, sizeof at), self.name, name);
@@ -399,7 +440,10 @@ static void ask_one(const struct join_request *j, struct address target, struct 
 {
     char at[ADDRESS_MAX];
 
-    join_identify(target, clock_now_ms() + JOIN_ASK_MS, j->forming, one, why);
+    join_identify(target, port_of_targets(j), clock_now_ms() + JOIN_ASK_MS, j->forming, one, why);
+    if (one->failed_peer_tls)
+        log_limited(LOG_LEVEL_WARN, "failed peer authentications", "peer authentication failed: reason=\"%s\"",
+                    why->text);
     if (one->id != 0 && one->cluster_token != j->cluster_token) {
         *one = (struct join_self){.free = false};
         why_set(why, 0, "%s has a different --initial-cluster-token", address_format(&target, at, sizeof at));

@@ -8,12 +8,14 @@
 #include "server/service/service.h"
 #include "wire/members.h"
 
-/* In each request `secret` is the cluster's, for servers that demand it. */
+/* In each request `secret` is the cluster's, for servers that demand it. With peer TLS,
+ * requests go to the peer port instead; a client port is asked only for the peer address. */
 struct join_request {
     /* Of this server, for auth_mode_check. */
     const struct options *options;
     struct secret secret;
-    const char *targets; /* HOST:PORT[,...]: ports for clients or members, of any members */
+    const char *targets;   /* HOST:PORT[,...]: ports for clients or members, of any members */
+    bool lists_peer_ports; /* `targets` is known to contain no client port */
     raft_id id;
     const char *name, *client, *peer;
     enum profile profile;
@@ -43,7 +45,7 @@ struct joined {
     uint64_t cluster;
     raft_index index;
     enum auth_mode backup_auth; /* for struct identity */
-    raft_id id;                 /* differs from the request's id if the server has claimed a place */
+    raft_id id;                 /* differs from the request's id after a claim */
 };
 /* Asks the targets in turn to add this server, with backoff and a log line for each attempt, until
  * a leader has committed it. ERR_INVALID: the targets are malformed; ERR_REFUSED: the cluster has
@@ -59,12 +61,15 @@ struct join_self {
     uint64_t cluster_token; /* as in struct options */
     raft_id id;
     char name[MEMBER_NAME_MAX], peer[ADDRESS_MAX];
-    struct address at; /* that answered */
+    struct address at; /* that answered; with peer TLS, its peer port */
     bool free;         /* in no cluster, and has the -cluster `forming` (NULL: any); or *why */
     bool refuses;      /* it says that it would take no invitation; earlier versions do not say */
+    bool failed_peer_tls;
     enum auth_mode backup_auth;
 };
-void join_identify(struct address to, raft_time until, const char *forming, struct join_self *out, struct why *why);
+enum join_port { JOIN_PEER_PORT, JOIN_ANY_PORT };
+void join_identify(struct address to, enum join_port port, raft_time until, const char *forming, struct join_self *out,
+                   struct why *why);
 
 /* Takes the first address of a list HOST:PORT[,...], which moves on. ERR_INVALID. */
 int join_next_target(struct view *rest, struct address *out);
@@ -75,8 +80,9 @@ int join_next_target(struct view *rest, struct address *out);
 struct task_ops;
 extern const struct task_ops seeker_ops;
 
-/* Asks the pristine server at `to`, its port for clients or members, to join. Returns its id. 0: it
- * is unreachable, has data, or has another name than `name` ("": any); see *why. */
+/* Asks the pristine server at `to`, its peer port or (without peer TLS) its client port, to join.
+ * Returns its id. 0: it is unreachable, has data, or has another name than `name` ("": any); see
+ * *why. */
 raft_id join_invite(const struct secret *secret, struct address to, const char *name,
                     const struct service_invitation *i, raft_time until, struct why *why);
 /* Asks the leader, which r->stamp names, to remove member c->id or to make it a learner, as one

@@ -6,8 +6,12 @@
 
 #include "base/address.h"
 #include "base/bytes.h"
+#include "base/check.h"
+#include "base/log_limit.h"
+#include "base/logger.h"
 #include "base/text.h"
 #include "net/http_message.h"
+#include "net/peer_tls.h"
 #include "net/tls.h"
 #include "server/join/limits.h"
 #include "server/service/service.h"
@@ -115,6 +119,34 @@ static json_t *route(struct node *n, const struct http_peer_request *q, struct s
     return refuse(r, SERVICE_NOT_FOUND, "this is the peer port");
 }
 
+static int check_is_member(struct node *n, const struct tls *tls, struct why *why)
+{
+    struct service_cluster *cluster = xmalloc(sizeof *cluster);
+    bool is_member = false;
+
+    service_cluster(n, cluster);
+    for (unsigned i = 0; i < cluster->count && !is_member; i++)
+        is_member = peer_tls_check_address(tls, cluster->members[i].peer, NULL) == 0;
+    free(cluster);
+    if (!is_member)
+        return why_set(why, ERR_PERMISSION, "the sender's certificate names no member's host: use raftctl members");
+    return 0;
+}
+
+/* A join or an invitation states its sender's peer address. Other changes need a member. */
+static int check_certificate(struct node *n, const struct tls *tls, const struct http_peer_request *q, struct why *why)
+{
+    if (is(q->method, "GET"))
+        return 0;
+    if (!is(q->method, "POST"))
+        return check_is_member(n, tls, why);
+    json_auto_t *object = object_of(q->body);
+    const char *field = is(q->target, "/cluster/invitation") ? "leader" : "peer";
+    const char *sender = json_string_value(json_object_get(object, field));
+
+    return peer_tls_check_address(tls, sender != NULL ? sender : "", why);
+}
+
 /* With -secret, -users or -tls-client-ca, each request but a GET must prove the secret. If
  * there is no secret, a claim needs no proof: an administrator has authorized its address. */
 static bool is_trusted(struct node *n, const struct http_peer_request *q, char *challenge)
@@ -154,8 +186,8 @@ static void answer_not_leader(struct answer *a, const char *leader, struct view 
         answer_not_possible(a);
         return;
     }
-    snprintf(a->header, sizeof a->header, "Location: http://%s%.*s", leader, (int)target.size,
-             (const char *)target.data);
+    snprintf(a->header, sizeof a->header, "Location: %s://%s%.*s", peer_tls_is_enabled() ? "https" : "http", leader,
+             (int)target.size, (const char *)target.data);
     set_answer(a, 307, "not the leader");
 }
 
@@ -239,7 +271,7 @@ static void append_answer(struct bytes *out, const struct answer *a, const char 
 
 /* ---- the connection ---- */
 
-static void send_answer(int fd, const struct answer *a, struct socket_wait w)
+static void send_answer(const struct pending_connection *c, const struct answer *a, struct socket_wait w)
 {
     char *json = json_dumps(a->json, JSON_COMPACT);
     struct bytes out = {.limit = HTTP_ANSWER_BODY_MAX};
@@ -248,8 +280,8 @@ static void send_answer(int fd, const struct answer *a, struct socket_wait w)
         append_answer(&out, a, "", json);
     else
         append_answer(&out, a, "raftd: ", a->text);
-    if (tls_write_all(NULL, fd, &(struct iovec){out.data, out.size}, 1, w) == 0)
-        socket_drain(fd, w.wake);
+    if (tls_write_all(c->tls, c->fd, &(struct iovec){out.data, out.size}, 1, w) == 0)
+        socket_drain(c->fd, w.wake);
     bytes_clear(&out);
     free(json);
 }
@@ -258,14 +290,14 @@ static void send_answer(int fd, const struct answer *a, struct socket_wait w)
  * as etcd know only each other's peer URLs, and may be unable to reach that port. */
 static bool redirects(const struct node *n, const struct http_peer_request *q)
 {
-    if (n->options.as_etcd)
-        return n->options.closes_peer_port;
+    if (n->options.as_etcd || n->options.peer_tls.cert != NULL)
+        return false;
     return n->options.profile == PROFILE_RAFTD && !is_claim(q);
 }
 
 /* *q gets views of `raw`. False: the request is invalid or incomplete, and gets no answer. */
-static bool read_request(const struct node *n, int fd, struct socket_wait w, char raw[HTTP_REQUEST_MAX],
-                         struct http_peer_request *q)
+static bool read_request(const struct node *n, const struct pending_connection *c, struct socket_wait w,
+                         char raw[HTTP_REQUEST_MAX], struct http_peer_request *q)
 {
     size_t size = 0;
     int err = HTTP_INCOMPLETE;
@@ -273,7 +305,7 @@ static bool read_request(const struct node *n, int fd, struct socket_wait w, cha
     while (err == HTTP_INCOMPLETE) {
         size_t got = 0;
 
-        if (socket_read_some(fd, raw + size, HTTP_REQUEST_MAX - size, w, &got) != 0)
+        if (tls_read_some(c->tls, c->fd, raw + size, HTTP_REQUEST_MAX - size, w, &got) != 0)
             return false;
         size += got;
         err = http_request_parse(view_of(raw, size), q);
@@ -283,30 +315,41 @@ static bool read_request(const struct node *n, int fd, struct socket_wait w, cha
     return err == 0;
 }
 
-static void serve_request(struct node *n, int fd, const struct http_peer_request *q, struct socket_wait of_request)
+static void serve_request(struct node *n, const struct pending_connection *c, const struct http_peer_request *q,
+                          struct socket_wait of_request)
 {
     struct service_result result = {.code = SERVICE_OK};
     struct answer a = {.status = 0};
+    struct why why = {""};
 
     if (redirects(n, q)) {
         answer_with_client_port(&a, n, q->target);
-    } else if (!is_trusted(n, q, a.header)) {
+    } else if (c->tls != NULL && check_certificate(n, c->tls, q, &why) != 0) {
+        log_limited(LOG_LEVEL_WARN, "rejected peer requests", "peer request rejected: from=%s reason=\"%s\"",
+                    c->from.address, why.text);
+        set_answer(&a, 403, why.text);
+    } else if (c->tls == NULL && !is_trusted(n, q, a.header)) {
         set_answer(&a, 401, "this cluster requires a cluster secret (-secret), which the joining server does not have");
     } else {
         a.json = route(n, q, &result);
         answer_result(&a, &result, q->target);
     }
+    if (c->tls != NULL && a.status == 200 && !is(q->method, "GET"))
+        log_limited(LOG_LEVEL_INFO, "requests of servers",
+                    "request of a server: user=- address=%s status=200 method=%.*s path=%.*s", c->from.address,
+                    (int)q->method.size, (const char *)q->method.data, (int)q->target.size,
+                    (const char *)q->target.data);
     /* The service may have used up the time of the request, so the answer gets its own. */
-    send_answer(fd, &a, socket_wait_for((int)n->options.election_ms, of_request.wake));
+    send_answer(c, &a, socket_wait_for((int)n->options.election_ms, of_request.wake));
     json_decref(a.json);
 }
 
-void peer_http_serve(struct node *n, int fd, struct socket_wait w)
+void peer_http_serve(struct node *n, const struct pending_connection *c, struct socket_wait w)
 {
     char raw[HTTP_REQUEST_MAX];
     struct http_peer_request q = {.body = {NULL, 0}};
 
-    if (read_request(n, fd, w, raw, &q))
-        serve_request(n, fd, &q, w);
-    socket_close(fd);
+    if (read_request(n, c, w, raw, &q))
+        serve_request(n, c, &q, w);
+    accept_queue_close_connection(c);
 }

@@ -8,15 +8,18 @@
  *     PUT /cluster/members/ID     a leader that handed over asks to become a learner
  *
  * POST /cluster/claim is never redirected to the client port. It is like POST /cluster/members, but
- * only takes the place of a member that was added with the server's peer address. */
+ * only takes the place of a member that was added with the server's peer address.
+ *
+ * With peer TLS nothing is redirected to the client port, which cannot authenticate a server. */
 #ifndef SERVER_JOIN_PEER_HTTP_H
 #define SERVER_JOIN_PEER_HTTP_H
 
+#include "net/accept_queue.h"
 #include "net/socket.h"
 #include "server/node.h"
 
-/* Answers the request whose first line has arrived at `fd`, and closes that. Called without the
+/* Answers the request whose first line has arrived at `c`, and closes that. Called without the
  * lock. `w` is for the rest of the request; the answer may take SERVICE_DEADLINE_MS more. */
-void peer_http_serve(struct node *n, int fd, struct socket_wait w);
+void peer_http_serve(struct node *n, const struct pending_connection *c, struct socket_wait w);
 
 #endif

@@ -15,6 +15,7 @@ struct seeker_job {
     struct view rest;  /* of shared.seeds.list */
     unsigned position; /* of `target` in that list */
     struct address target;
+    enum join_port port;
     struct join_self found; /* the server there */
     bool told;              /* a seed that belongs to another cluster was logged */
 };
@@ -36,6 +37,7 @@ static void seeker_take(struct shared *s, raft_time now, void *job)
     struct seeker_job *j = job;
 
     s->seeds.seek_at = seeds_delay_keys(s) ? now : now + SEEK_MS;
+    j->port = s->seeds.are_peer_ports ? JOIN_PEER_PORT : JOIN_ANY_PORT;
     j->position++;
     if (j->rest.size == 0) {
         j->rest = view_of_text(s->seeds.list);
@@ -49,7 +51,7 @@ static void seeker_work(void *job)
 {
     struct seeker_job *j = job;
 
-    join_identify(j->target, clock_now_ms() + j->c.election_ms, NULL, &j->found, NULL);
+    join_identify(j->target, j->port, clock_now_ms() + j->c.election_ms, NULL, &j->found, NULL);
 }
 
 static void note_cluster(struct shared *s, struct seeker_job *j)

@@ -6,6 +6,7 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_STORE_QUARANTINED] = {.code = "store_quarantined", .is_critical = true},
     [CONDITION_STORES_DIFFER] = {.code = "stores_differ", .is_critical = true},
     [CONDITION_CERTIFICATE_INVALID] = {.code = "certificate_invalid", .is_critical = true},
+    [CONDITION_PEER_CERTIFICATE_INVALID] = {.code = "peer_certificate_invalid", .is_critical = true},
     [CONDITION_STALLED] = {.code = "stalled", .is_critical = true},
     [CONDITION_NO_SPACE] = {.code = "no_space", .is_critical = true, .stops_writes = true},
     [CONDITION_EXPIRY_DELAYED] = {.code = "expiry_delayed", .is_critical = true},
@@ -53,4 +54,6 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_CERTIFICATE_OTHER_HOST] = {.code = "certificate_other_host"},
     [CONDITION_CLIENT_AUTHORITY_ENDS] = {.code = "client_authority_ends"},
     [CONDITION_MEMBER_AUTHORITY_ENDS] = {.code = "member_authority_ends"},
+    [CONDITION_PEER_FILES_REJECTED] = {.code = "peer_files_rejected"},
+    [CONDITION_PEER_CERTIFICATE_EXPIRES] = {.code = "peer_certificate_expires"},
 };

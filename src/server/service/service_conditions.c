@@ -31,11 +31,12 @@ static void add_forecasts(struct node *n, const char *quota_remedy, struct condi
  * time, and would fail at a refusal. */
 static void add_open_peer_port(struct node *n, struct conditions *out)
 {
-    if (node_secret(n).count == 0 && service_auth_status(n).is_on)
+    if (node_secret(n).count == 0 && n->options.peer_tls.cert == NULL && service_auth_status(n).is_on)
         conditions_raise(
             out, CONDITION_OPEN_PEER_PORT,
             "authentication is enabled without a cluster secret, so anyone who reaches the peer port can act as a "
-            "member, and no server can join; stop all members, and start them with the same -secret");
+            "member, and no server can join; stop all members, and start them with the same -secret, or with "
+            "-peer-cert");
 }
 
 /* Only a leader compares the members. Of several that differ, one is named. */

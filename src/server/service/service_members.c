@@ -92,7 +92,7 @@ struct attempt {
 /* In other profiles servers use the peer port, where only the options count (peer_http.c). */
 static bool lacks_secret(struct node *n)
 {
-    if (node_secret(n).count > 0)
+    if (node_secret(n).count > 0 || n->options.peer_tls.cert != NULL)
         return false;
     if (auth_mode_of_options(&n->options) != AUTH_MODE_NONE)
         return true;
@@ -234,9 +234,9 @@ static bool complete_from(struct service_reconfig *c, const struct member *m)
     return true;
 }
 
-/* Refuses a server that has another secret, because the members would reject its connections. A
- * server that is not reachable yet is accepted. */
-static enum service_code check_secret(struct attempt *a, const struct service_reconfig *c)
+/* Refuses a server that has another secret or no valid peer certificate, because the members
+ * would reject its connections. A server that is not reachable yet is accepted. */
+static enum service_code check_credentials(struct attempt *a, const struct service_reconfig *c)
 {
     struct refusal refusal = {.reason = REFUSAL_SECRET};
     struct link *link = NULL;
@@ -258,10 +258,14 @@ static enum service_code check_secret(struct attempt *a, const struct service_re
     a->s = node_lock(a->n);
     if (refusal.reason != REFUSAL_SECRET)
         return SERVICE_OK;
+    if (a->s->self.has_peer_tls)
+        return reconfig_refuse(a->reconfig.r, SERVICE_CONFLICT, "peer TLS with the server at %s failed, because %s",
+                               c->peer, refusal.text);
     return reconfig_refuse(
         a->reconfig.r, SERVICE_CONFLICT,
         "the server at %s does not have the same secret as the members of this cluster, or only one side has a secret: "
-        "start it with -secret and the members' secret file, or without -secret if they use no secret",
+        "start it with -secret and the members' secret file, or without -secret if they use no secret, and without "
+        "-peer-cert",
         c->peer);
 }
 
@@ -275,9 +279,10 @@ static enum service_code invite(struct attempt *a, struct service_reconfig *c, s
 
     i.backup_auth = a->s->self.backup_auth;
     i.replaces = old != NULL ? old->id : 0;
-    memcpy(i.leader, a->s->self.profile == PROFILE_RAFTD ? a->s->self.client : a->s->self.peer, sizeof i.leader);
+    const bool joins_at_client_port = a->s->self.profile == PROFILE_RAFTD && !a->s->self.has_peer_tls;
+    memcpy(i.leader, joins_at_client_port ? a->s->self.client : a->s->self.peer, sizeof i.leader);
     if (code == SERVICE_OK)
-        code = check_secret(a, c);
+        code = check_credentials(a, c);
     if (code != SERVICE_OK || c->dry_run)
         return code;
     node_unlock(a->n, &a->s);
@@ -337,19 +342,24 @@ static enum service_code add_by_address(struct attempt *a, struct service_reconf
 
     if (there != replaced && complete_from(c, there))
         return reconfigure(a);
-    CHECK(address_parse(c->client[0] != '\0' ? c->client : c->peer, &to) == 0);
+    const bool asks_peer_port = c->client[0] == '\0' || (a->s->self.has_peer_tls && c->peer[0] != '\0');
+    CHECK(address_parse(asks_peer_port ? c->peer : c->client, &to) == 0);
     node_unlock(a->n, &a->s);
-    join_identify(to, clock_now_ms() + SERVICE_IDENTITY_MS, NULL, &self, &unknown);
+    join_identify(to, asks_peer_port ? JOIN_PEER_PORT : JOIN_ANY_PORT, clock_now_ms() + SERVICE_IDENTITY_MS, NULL,
+                  &self, &unknown);
     a->s = node_lock(a->n);
     if (self.id != 0 && complete_from(c, membership_find(&a->s->membership, self.id)))
         return reconfigure(a);
     if (a->lacks_secret)
-        return reconfig_refuse(a->reconfig.r, SERVICE_CONFLICT,
-                               "no server can join, because authentication is enabled and the members have no -secret: "
-                               "stop all members, and start them and the new server with the same -secret");
+        return reconfig_refuse(
+            a->reconfig.r, SERVICE_CONFLICT,
+            "no server can join, because authentication is enabled and the members have no -secret: "
+            "stop all members, and start them and the new server with the same -secret, or with -peer-cert");
     replaced = members_by_name_or_id(&a->s->membership.latest, c->replaces); /* the lock was free */
     if (awaits_restart(c, replaced, &self))
         return vacate(a, c, replaced);
+    if (a->s->self.has_peer_tls && self.id == 0)
+        return reconfig_refuse(a->reconfig.r, SERVICE_CONFLICT, "%s", unknown.text);
     if (self.id != 0 && c->client[0] != '\0') {
         /* It would join with this name and address. If they are refused it must not be invited,
          * because it would give up its present cluster. */
@@ -357,7 +367,7 @@ static enum service_code add_by_address(struct attempt *a, struct service_reconf
         memcpy(c->peer, self.peer, sizeof c->peer);
     }
     c->protocol = self.id != 0 ? MAX(self.protocol, 1) : 0; /* release 0.1.0 names none */
-    code = invite(a, c, to);
+    code = invite(a, c, a->s->self.has_peer_tls ? self.at : to);
     if (code == SERVICE_OK && c->dry_run)
         return foresee_invitation(a, &self, &unknown);
     return code;
@@ -396,7 +406,7 @@ static enum service_code run(struct attempt *a, struct service_reconfig *c)
     if (c->claims) /* it may be unauthenticated, so only an expected address is contacted */
         code = plan(a->s, &a->reconfig);
     if (code == SERVICE_OK)
-        code = check_secret(a, c);
+        code = check_credentials(a, c);
     return code == SERVICE_OK ? reconfigure(a) : code;
 }
 

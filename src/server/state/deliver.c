@@ -296,6 +296,9 @@ static void log_refusal(const struct shared *s, raft_id from, const struct refus
         log_info("peer not ready: peer=%llu reason=\"%s\"", (unsigned long long)from, r->text);
     else if (r->reason == REFUSAL_DUPLICATE)
         log_error("another process runs as this member: told=\"%s\" to-do=\"stop one of the two\"", r->text);
+    else if (r->reason == REFUSAL_SECRET && s->self.has_peer_tls) /* either end may have refused */
+        log_error("peer authentication failed: peer=%llu name=%s reason=\"%s\"", (unsigned long long)from,
+                  m != NULL ? m->name : "-", r->text);
     else if (r->reason != REFUSAL_CLUSTER && r->reason != REFUSAL_WRONG_ID)
         log_error("peer refused us: peer=%llu reason=\"%s\"", (unsigned long long)from, r->text);
     else if (m != NULL)

@@ -75,8 +75,9 @@ enum service_code rejoin_judge(const struct shared *s, raft_time now, struct rec
     const struct member *same = members_by_id(&c->next, asked->id);
     const struct member *old = members_by_name(&c->next, asked->name);
 
-    if (s->self.secret.count == 0)
-        return reconfig_refuse(c->r, SERVICE_CONFLICT, "-rejoin needs a cluster whose members have -secret");
+    if (!shared_authenticates_peers(s))
+        return reconfig_refuse(c->r, SERVICE_CONFLICT,
+                               "-rejoin needs a cluster whose members have -secret or -peer-cert");
     /* A server asks only until it has saved the answer, and it gets its vote after that. */
     if (same != NULL && same->role == RAFT_VOTER)
         return reconfig_refuse(c->r, SERVICE_CONFLICT,

@@ -24,9 +24,10 @@ struct stranger {
 
 /* The seeker writes all of it. */
 struct seeds {
-    const char *list;  /* HOST:PORT[,...]; NULL: none */
-    raft_time seek_at; /* no seed is asked before that */
-    bool are_asked;    /* each of them, once since the start */
+    const char *list;    /* HOST:PORT[,...]; NULL: none */
+    bool are_peer_ports; /* as options_list_peer_ports */
+    raft_time seek_at;   /* no seed is asked before that */
+    bool are_asked;      /* each of them, once since the start */
     /* By the position in the list. A longer list of -join has no strangers at its end. */
     struct stranger strangers[RAFT_MEMBERS_MAX];
 };

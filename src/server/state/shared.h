@@ -61,7 +61,8 @@ struct shared {
         enum profile profile;                        /* spoken at `client` */
         struct about about;                          /* what it tells other members */
         struct secret secret;                        /* for new connections; main */
-        uint64_t cluster;                            /* 0: member of none yet */
+        bool has_peer_tls;
+        uint64_t cluster; /* 0: member of none yet */
         /* The configuration entry that made it a member. */
         raft_index joined;
         bool is_restored;           /* as in its identity */
@@ -208,5 +209,10 @@ bool shared_has_other_voter(const struct shared *s); /* in the configuration in 
 /* The first failure counts; waiting requests get UNKNOWN. */
 void shared_fail(struct shared *s, int err, const char *what);
 void shared_fail_for(struct shared *s, int err, const struct why *why); /* with the whole message */
+
+static inline bool shared_authenticates_peers(const struct shared *s)
+{
+    return s->self.secret.count > 0 || s->self.has_peer_tls;
+}
 
 #endif

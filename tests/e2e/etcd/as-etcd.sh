@@ -54,7 +54,13 @@ refuses 'expected http://HOST:PORT' --listen-client-urls ,
 refuses '--election-timeout must be a number' --election-timeout soon
 refuses 'does not list this member' --initial-cluster "other=$(peer 1)"
 refuses 'lists no other member' --initial-cluster-state existing
-refuses 'peer TLS is not supported.*RAFTD_SECRET' --peer-auto-tls --initial-cluster "default=$(peer 1),b=$(peer 2)"
+refuses 'does not authenticate members.*RAFTD_SECRET' --peer-auto-tls
+refuses 'https peer URL requires --peer-cert-file' --initial-cluster "default=$(peer 1),b=https://127.0.0.1:1"
+refuses 'requires --peer-cert-file' --peer-client-cert-auth
+refuses 'requires --peer-cert-file' --peer-cert-allowed-cn a
+refuses 'requires https' --peer-cert-file cert.pem --peer-trusted-ca-file ca.pem
+refuses 'needs -peer-ca' --peer-cert-file cert.pem --listen-peer-urls https://127.0.0.1:1
+refuses 'peer-crl-file is not supported' --peer-crl-file revoked
 refuses 'cannot read --config-file' --config-file missing.yml
 refuses ':2: invalid YAML' --config-file <(printf 'name: a\n b: c\n')
 refuses ':1: expected YAML' --config-file <(echo ETCD_NAME=a)
@@ -138,9 +144,6 @@ voters=$(for n in 1 2 3 4; do echo "m$n $(peer $n) $(url $n) false"; done | xarg
 eventually "four voters have their names and URLs" 20 lists 2 "$voters"
 kill9 2
 eventually "the others accept a write" 20 at 3 put a 2
-member 2 --peer-auto-tls
-eventually "a member of a cluster does not start with peer TLS" 20 ended 2
-check "and says why" grep -q 'peer TLS is not supported' node.2.log
 member 2 --initial-cluster "m2=$(peer 2)"
 await 2
 eventually "a member that is listed alone stays in its cluster" 20 lists 2 "$voters"
@@ -173,13 +176,14 @@ for name in ours theirs; do
 done
 scheme=https
 tls=(--cert-file ours/alpha/cert.pem --key-file ours/alpha/cert.pem --trusted-ca-file ours/ca.pem)
+peer_tls=(--peer-{cert,key}-file=ours/alpha/cert.pem --peer-trusted-ca-file ours/ca.pem --peer-client-cert-auth)
 export ETCDCTL_CACERT=ours/ca.pem ETCDCTL_CERT=ours/root/cert.pem ETCDCTL_KEY=ours/root/cert.pem
 
 status_with() { # CURL-OPTION...
     curl -s -m "$patience" -o /dev/null -w '%{http_code}' --cacert ours/ca.pem "$(url 1)/db/a" "$@"
 }
 
-peer_scheme=https member 1 "${tls[@]}" --cipher-suites TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305,TLS_AES_128_GCM_SHA256
+peer_scheme=https member 1 "${tls[@]}" "${peer_tls[@]}" --cipher-suites TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305,TLS_AES_128_GCM_SHA256
 await 1
 equals "a client with a certificate writes" OK "$(at 1 put a 1)"
 check "the peer URL is reported as given" lists 1 "m1 $(peer_scheme=https peer 1) $(url 1) false"
@@ -201,17 +205,30 @@ equals "--tls-min-version applies" 000 "$(status_with --cert "$ETCDCTL_CERT" --t
 stop 1
 rm -r m1.etcd
 
-for n in 1 2 3; do RAFTD_SECRET=ours/alpha/secret member $n "${tls[@]}" --client-cert-auth --initial-cluster "$three"; done
+for n in 1 2 3; do RAFTD_SECRET=ours/alpha/secret member $n "${tls[@]}" --client-cert-auth --peer-auto-tls --initial-cluster "$three"; done
 await 1 2 3
 eventually "a secured cluster forms with RAFTD_SECRET" 20 at 3 put a 1
 for n in 1 2 3; do stop $n; done
+
+# ---- peer certificates ----
+
+peer_scheme=https
+three=${three//http/https}
+tls+=(--client-cert-auth "${peer_tls[@]}" --peer-cert-allowed-hostname alpha)
+for n in 1 2 3; do member $n "${tls[@]}"; done
+eventually "the cluster switches from the secret to certificates" 20 holds 2 1
+for n in 1 2 3; do stop $n; done
 rm -r m?.etcd
 
-scheme=http
-member 1 --peer-auto-tls
-await 1
-member 2 --initial-cluster "m1=$(peer 1),m2=$(peer 2)"
-eventually "a closed peer port rejects a server that joins" 20 ended 2
-check "for lack of the secret" grep -q '409 .* same secret' node.2.log
-equals "and the member stays alone" 1 "$(curl -s "$(url 1)/v3/cluster/member/list" -d '{}' | jq '.members | length')"
+member 1 "${tls[@]}" --peer-cert-allowed-cn other
+eventually "a member that is not allowed does not start" 20 ended 1
+check "and says why" grep -q 'certificate is not allowed' node.1.log
+for n in 1 2 3; do member $n "${tls[@]}" --initial-cluster "$three"; done
+await 1 2 3
+{ at 1 user add root:password && at 1 auth enable; } >/dev/null
+id=$(at 2 member add m4 --peer-urls "$(peer 4)" | awk '/^Member/ { print $2 }')
+member 4 "${tls[@]}" --initial-cluster "m4=$(peer 4),$three" --initial-cluster-state existing
+eventually "a cluster forms, and grows with authentication enabled" 20 lists 2 "${voters//http/https}"
+matches "a follower forwards a removal" 'removed from cluster' "$(at 3 member remove "$id")"
+eventually "and the removed member stops" 20 ended 4
 finish

@@ -310,7 +310,7 @@ def locks_and_later_starts():
         client.set(b"from etcd")
     refused("have changed.*/member away.*/raftd-data away")
     (DATA / "member").rename(HOME / "member")
-    with raftd("--peer-auto-tls", f"--initial-cluster=one={PEER_URL},gone={UNUSED_URL}") as client:
+    with raftd(f"--initial-cluster=one={PEER_URL},gone={UNUSED_URL}") as client:
         assert client.get(b"from raftd") and not client.get(b"from etcd")
     (HOME / "member").rename(DATA / "member")
     shutil.rmtree(OWN)

@@ -75,5 +75,5 @@ authority ca
 issue server ca /CN=localhost subjectAltName=DNS:localhost,IP:127.0.0.1
 cat server.crt server.key ca.crt >cert.pem
 cp ca.crt clients.pem
-token members >secret
+openssl rand -hex 32 >secret
 with_certificates=(-tls-cert cert.pem -tls-ca ca.crt -tls-client-ca clients.pem)

@@ -1,0 +1,295 @@
+#include "cmd/security_files.h"
+
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/err.h"
+#include "base/logger.h"
+#include "cmd/run.h"
+#include "net/http_call.h"
+#include "net/peer_tls.h"
+#include "net/tls.h"
+
+/* The files of all options -tls-*. */
+struct tls_read {
+    struct tls_context *server, *trust; /* NULL: there is no such option */
+    struct tls_facts facts;
+};
+
+static int read_tls(struct security_files *f, struct tls_read *out, struct why *why)
+{
+    const struct options *o = f->options;
+    const struct tls_files for_clients = {
+        .certificate = o->tls_cert, .key = o->tls_key, .client_ca = o->tls_client_ca, .policy = o->tls_policy};
+    struct tls_context *trust = NULL, *server = NULL;
+    int err = 0;
+
+    file_watch_note_read(&f->client.watch);
+    f->client.reload_at_s = 0;
+    if (o->tls_ca != NULL)
+        err = tls_context_new(&(struct tls_files){.ca = o->tls_ca}, &trust, why);
+    if (err == 0 && o->tls_cert != NULL)
+        err = tls_context_new(&for_clients, &server, why);
+    if (err != 0) {
+        tls_context_free(trust);
+        return err;
+    }
+    *out = (struct tls_read){.server = server, .trust = trust, .facts = tls_facts_of(o, server, trust)};
+    return 0;
+}
+
+/* Takes the contexts over. */
+static void use_tls(struct security_files *f, const struct tls_read *files)
+{
+    start_check_certificate(f->options, files->server);
+    http_call_trust(files->trust);
+    tls_context_free(f->tls);
+    f->tls = files->server;
+    f->client.dates = files->facts.dates;
+    f->tls_facts = files->facts;
+}
+
+static int load_tls(struct security_files *f, struct why *why)
+{
+    struct tls_read files;
+    const int err = read_tls(f, &files, why);
+
+    if (err == 0)
+        use_tls(f, &files);
+    return err;
+}
+
+static int read_peer_tls(struct security_files *f, struct tls_context **out, struct validity *dates, struct why *why)
+{
+    file_watch_note_read(&f->peer.watch);
+    f->peer.reload_at_s = 0;
+    return peer_tls_load(&f->options->peer_tls, f->options->peer, out, dates, why);
+}
+
+static int load_peer_tls(struct security_files *f, struct why *why)
+{
+    struct tls_context *tls = NULL;
+    const int err = read_peer_tls(f, &tls, &f->peer.dates, why);
+
+    if (err == 0)
+        peer_tls_use(tls);
+    return err;
+}
+
+static int load_secret(struct security_files *f, struct why *why)
+{
+    file_watch_note_read(&f->secret_file);
+    return secret_load(f->options->secret, &f->secret, why);
+}
+
+static int load_users(struct security_files *f, struct why *why)
+{
+    file_watch_note_read(&f->users_file);
+    return users_load(f->users, f->options->users, f->options->users_hash, why);
+}
+
+int security_files_init(struct security_files *f, struct options *o, struct why *why)
+{
+    const struct peer_tls_options *peer = &o->peer_tls;
+
+    *f = (struct security_files){
+        .options = o,
+        .users = users_new(),
+        .secret_file.paths = {o->secret},
+        .users_file.paths = {o->users},
+        .client = {.watch.paths = {o->tls_cert, o->tls_key, o->tls_ca, o->tls_client_ca},
+                   .path = o->tls_cert,
+                   .options = "-tls-*"},
+        .peer = {.watch.paths = {peer->cert, peer->key, peer->ca}, .path = peer->cert, .options = "-peer-*"},
+    };
+    if (o->tls_client_ca != NULL && !o->tls_policy.ignores_common_name)
+        users_take_certificates(f->users, o->users_hash);
+    return o->users != NULL ? load_users(f, why) : 0;
+}
+
+void security_files_clear(struct security_files *f)
+{
+    peer_tls_use(NULL);
+    tls_context_free(f->tls);
+    users_free(f->users);
+}
+
+int security_files_load(struct security_files *f, struct why *why)
+{
+    int err = f->options->secret != NULL ? load_secret(f, why) : 0;
+
+    if (err == 0 && f->peer.path != NULL)
+        err = load_peer_tls(f, why);
+    return err == 0 ? load_tls(f, why) : err;
+}
+
+/* ---- conditions ---- */
+
+/* After a reload of the files of `option`, which has failed if *why has a text. */
+static void report_reload(struct node *n, enum condition refused, const char *option, const struct why *why)
+{
+    struct why message = {""};
+
+    if (why->text[0] != '\0')
+        why_set(&message, 0, "a file given by %s was rejected, and would prevent the next start; correct it: %s",
+                option, why->text);
+    node_set_condition(n, refused, message.text);
+}
+
+static void report_users(struct security_files *f, struct node *n)
+{
+    report_reload(n, CONDITION_USERS_FILE_REFUSED, "-users", &f->users_refusal);
+    node_set_condition(n, CONDITION_DOUBTFUL_RIGHT, users_doubt(f->users).text);
+}
+
+static void report_dates(const struct security_files *f, struct node *n)
+{
+    tls_facts_report(&f->tls_facts, f->options, time(NULL), n);
+    if (f->peer.path != NULL)
+        tls_facts_report_peer(f->peer.dates, f->peer.path, time(NULL), n);
+}
+
+void security_files_report(struct security_files *f, struct node *n)
+{
+    report_dates(f, n);
+    report_users(f, n);
+}
+
+/* ---- reloading ---- */
+
+/* Reads the file of -secret again. If it is invalid, the old secret stays in use. */
+static void reload_secret(struct security_files *f, struct node *n)
+{
+    struct why why = {""};
+
+    if (f->options->secret == NULL)
+        return;
+    const int err = load_secret(f, &why);
+    report_reload(n, CONDITION_SECRET_FILE_REFUSED, "-secret", &why);
+    if (err != 0) {
+        log_error("the old secret stays in use: error=\"%s\"", why.text);
+        return;
+    }
+    node_set_secret(n, &f->secret);
+    log_info("the secret was read again: file=%s secrets=%u", f->options->secret, f->secret.lines);
+}
+
+static void reload_users(struct security_files *f, struct node *n)
+{
+    struct why why = {""};
+
+    if (f->options->users == NULL)
+        return;
+    const int err = load_users(f, &why);
+    f->users_refusal = why;
+    report_users(f, n);
+    if (err != 0) {
+        log_error("the users stay as they were: %s", why.text);
+        return;
+    }
+    node_set_users(n, f->options->users_hash);
+    log_info("the users were read again: file=%s", f->options->users);
+}
+
+/* Whether the dates of a new certificate keep it from replacing the one in use. One that begins
+ * later is read again then. */
+static bool holds_back(struct certificate_files *c, struct validity next, struct why *message)
+{
+    const int64_t now_s = time(NULL);
+
+    if (c->path == NULL || validity_includes(next, now_s))
+        return false;
+    if (next.end_s <= now_s) {
+        why_set(message, 0,
+                "the new certificate %s or a certificate in its chain has expired, and the next start would use it; "
+                "replace it",
+                c->path);
+        return true;
+    }
+    if (!validity_includes(c->dates, now_s))
+        return false;
+    c->reload_at_s = next.begin_s;
+    why_set(message, 0,
+            "the new certificate %s is not valid before %s, so no %s file is reloaded until then; do not restart "
+            "this member earlier, or check the clock",
+            c->path, tls_facts_time(next.begin_s).text, c->options);
+    return true;
+}
+
+/* Open connections keep the certificate that they began with. */
+static void reload_tls(struct security_files *f, struct node *n, struct http *http)
+{
+    struct why refusal = {""}, delay = {""};
+    struct tls_read files = {.server = NULL};
+
+    if (f->options->tls_cert == NULL && f->options->tls_ca == NULL)
+        return;
+    if (read_tls(f, &files, &refusal) != 0) {
+        log_error("the old certificates stay in use: error=\"%s\"", refusal.text);
+    } else if (holds_back(&f->client, files.facts.dates, &delay)) {
+        log_error("the old certificates stay in use: error=\"%s\"", delay.text);
+        tls_context_free(files.server);
+        tls_context_free(files.trust);
+    } else {
+        use_tls(f, &files);
+        if (f->tls != NULL)
+            http_set_tls(http, f->tls);
+        f->tls = NULL;
+        log_info("the certificates were read again");
+    }
+    report_reload(n, CONDITION_TLS_FILES_REFUSED, f->client.options, &refusal);
+    node_set_condition(n, CONDITION_CERTIFICATE_HELD_BACK, delay.text);
+}
+
+static void reload_peer_tls(struct security_files *f, struct node *n)
+{
+    struct tls_context *tls = NULL;
+    struct validity dates;
+    struct why why = {""};
+
+    if (f->peer.path == NULL)
+        return;
+    if (read_peer_tls(f, &tls, &dates, &why) != 0) {
+        report_reload(n, CONDITION_PEER_FILES_REJECTED, f->peer.options, &why);
+    } else if (holds_back(&f->peer, dates, &why)) {
+        node_set_condition(n, CONDITION_PEER_FILES_REJECTED, why.text);
+        tls_context_free(tls);
+    } else {
+        peer_tls_use(tls);
+        f->peer.dates = dates;
+        node_set_condition(n, CONDITION_PEER_FILES_REJECTED, "");
+        log_info("peer certificates reloaded: file=%s expires=%s", f->peer.path, tls_facts_time(dates.end_s).text);
+        return;
+    }
+    log_error("the old peer certificates stay in use: error=\"%s\"", why.text);
+}
+
+void security_files_reload(struct security_files *f, struct node *n, struct http *http)
+{
+    reload_secret(f, n);
+    reload_peer_tls(f, n);
+    reload_tls(f, n, http);
+    reload_users(f, n);
+}
+
+static bool needs_reload(struct certificate_files *c, uint64_t now_ms)
+{
+    const bool has_become_valid = c->reload_at_s != 0 && time(NULL) >= c->reload_at_s;
+
+    return file_watch_is_renewed(&c->watch, now_ms) || has_become_valid;
+}
+
+void security_files_poll(struct security_files *f, struct node *n, struct http *http)
+{
+    const uint64_t now_ms = clock_now_ms();
+
+    if (file_watch_is_renewed(&f->secret_file, now_ms))
+        reload_secret(f, n);
+    if (needs_reload(&f->peer, now_ms))
+        reload_peer_tls(f, n);
+    if (needs_reload(&f->client, now_ms))
+        reload_tls(f, n, http);
+    if (file_watch_is_renewed(&f->users_file, now_ms))
+        reload_users(f, n);
+    report_dates(f, n);
+}

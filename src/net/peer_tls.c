@@ -1,0 +1,298 @@
+#include "net/peer_tls.h"
+
+#include <arpa/inet.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+#include <pthread.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/address.h"
+#include "base/chain.h"
+#include "base/check.h"
+#include "base/err.h"
+#include "base/text.h"
+#include "net/limits.h"
+#include "net/socket.h"
+#include "net/tls_private.h"
+
+/* A common name is a user name, which must never pass for a host name. */
+#define HOST_FLAGS (X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS)
+
+/* ---- verification ---- */
+
+static bool names_host(X509 *x, const char *host)
+{
+    uint8_t ip[sizeof(struct in6_addr)];
+
+    /* OpenSSL's own parser accepts spellings that address_is_loopback does not recognize. */
+    if (inet_pton(AF_INET, host, ip) == 1)
+        return X509_check_ip(x, ip, sizeof(struct in_addr), 0) == 1;
+    if (inet_pton(AF_INET6, host, ip) == 1)
+        return X509_check_ip(x, ip, sizeof ip, 0) == 1;
+    /* OpenSSL would let ".example.org" match every subdomain. */
+    return host[0] != '.' && X509_check_host(x, host, 0, HOST_FLAGS, NULL) == 1;
+}
+
+static bool names_any_host(const X509 *x)
+{
+    GENERAL_NAMES *names = X509_get_ext_d2i(x, NID_subject_alt_name, NULL, NULL);
+    bool found = false;
+
+    for (int i = 0; i < sk_GENERAL_NAME_num(names) && !found; i++) {
+        const int type = sk_GENERAL_NAME_value(names, i)->type;
+
+        found = type == GEN_DNS || type == GEN_IPADD;
+    }
+    GENERAL_NAMES_free(names);
+    return found;
+}
+
+static bool has_common_name(X509 *x, const char *name)
+{
+    char found[CERTIFICATE_NAME_SIZE] = "";
+
+    return certificate_read_name(x, found) == NULL && strcmp(found, name) == 0;
+}
+
+static bool is_allowed(X509 *x, const char *list, bool (*matches)(X509 *, const char *))
+{
+    if (list == NULL)
+        return true;
+    for (struct view rest = view_of_text(list); rest.size > 0;) {
+        const struct view item = text_trim(text_cut(&rest, ','), " ");
+        char name[CERTIFICATE_NAME_SIZE];
+
+        if (item.size > 0 && text_copy(name, sizeof name, item) == 0 && matches(x, name))
+            return true;
+    }
+    return false;
+}
+
+static int reject(X509_STORE_CTX *chain, int error)
+{
+    X509_STORE_CTX_set_error(chain, error);
+    return 0;
+}
+
+/* Replaces OpenSSL's verification at both ends. Returns 1 for a valid peer certificate. */
+static int verify_peer(X509_STORE_CTX *chain, void *options)
+{
+    const struct peer_tls_options *o = options;
+    X509_VERIFY_PARAM *rules = X509_STORE_CTX_get0_param(chain);
+    X509 *x = X509_STORE_CTX_get0_cert(chain);
+
+    CHECK(X509_VERIFY_PARAM_set_purpose(rules, X509_PURPOSE_SSL_SERVER) == 1);
+    CHECK(X509_VERIFY_PARAM_set_trust(rules, X509_TRUST_SSL_SERVER) == 1);
+    X509_VERIFY_PARAM_set_flags(rules, X509_V_FLAG_PARTIAL_CHAIN);
+    X509_VERIFY_PARAM_set_hostflags(rules, HOST_FLAGS);
+    if (chain_verify(chain, NULL) != 1)
+        return 0;
+    /* A client certificate without extendedKeyUsage is valid for every purpose. */
+    if (!names_any_host(x))
+        return reject(chain, X509_V_ERR_HOSTNAME_MISMATCH);
+    if (!is_allowed(x, o->allowed_names, has_common_name) || !is_allowed(x, o->allowed_hosts, names_host))
+        return reject(chain, X509_V_ERR_APPLICATION_VERIFICATION);
+    return 1;
+}
+
+static const char *explain_verification(long error)
+{
+    switch (error) {
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
+    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+    case X509_V_ERR_CERT_SIGNATURE_FAILURE:
+        return "its certificate is signed by an unknown CA: add the CA to -peer-ca on all members, or append the "
+               "intermediate certificates to -peer-cert";
+    case X509_V_ERR_CERT_HAS_EXPIRED:
+        return "its certificate or CA has expired: renew it";
+    case X509_V_ERR_CERT_NOT_YET_VALID:
+        return "its certificate or CA is not yet valid: check for clock skew";
+    case X509_V_ERR_INVALID_PURPOSE:
+        return "its certificate is not valid for servers: a member needs extendedKeyUsage=serverAuth";
+    case X509_V_ERR_HOSTNAME_MISMATCH:
+    case X509_V_ERR_IP_ADDRESS_MISMATCH:
+        return "its certificate does not name its host: add the host to subjectAltName, or correct the peer address";
+    case X509_V_ERR_APPLICATION_VERIFICATION:
+        return "its certificate is not allowed: check --peer-cert-allowed-cn and --peer-cert-allowed-hostname";
+    default:
+        return "its certificate is not valid: openssl verify -purpose sslserver -auth_level 2 -partial_chain -CAfile "
+               "CA_FILE FILE shows the reason";
+    }
+}
+
+/* ---- this server's credentials ---- */
+
+static struct validity dates_of(const X509_STORE_CTX *verified)
+{
+    const STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(verified);
+    STACK_OF(X509) *known = X509_STORE_get1_all_certs(X509_STORE_CTX_get0_store(verified));
+    struct validity dates = validity_of(sk_X509_value(chain, 0), NULL);
+
+    CHECK(X509_add_certs(known, X509_STORE_CTX_get0_untrusted(verified), X509_ADD_FLAG_UP_REF) == 1);
+    for (int i = 1; i < sk_X509_num(chain); i++) {
+        const struct validity of_ca = validity_of(sk_X509_value(chain, i), known);
+
+        dates.begin_s = MAX(dates.begin_s, of_ca.begin_s);
+        dates.end_s = MIN(dates.end_s, of_ca.end_s);
+    }
+    sk_X509_pop_free(known, X509_free);
+    return dates;
+}
+
+/* Returns X509_V_OK, or the error that a peer would find. */
+static int verify_own(SSL_CTX *ssl, struct peer_tls_options *o, unsigned long flags, struct validity *dates)
+{
+    X509_STORE_CTX *chain = X509_STORE_CTX_new();
+    STACK_OF(X509) *intermediates = NULL;
+    int error = X509_V_OK;
+
+    CHECK(chain != NULL);
+    SSL_CTX_get0_chain_certs(ssl, &intermediates);
+    CHECK(X509_STORE_CTX_init(chain, SSL_CTX_get_cert_store(ssl), SSL_CTX_get0_certificate(ssl), intermediates) == 1);
+    X509_STORE_CTX_set_flags(chain, flags);
+    X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(chain), SSL_CTX_get_security_level(ssl));
+    if (verify_peer(chain, o) == 1)
+        *dates = dates_of(chain);
+    else
+        error = X509_STORE_CTX_get_error(chain);
+    X509_STORE_CTX_free(chain);
+    return error;
+}
+
+static int check_own(SSL_CTX *ssl, struct peer_tls_options *o, const char *peer, struct validity *dates,
+                     struct why *why)
+{
+    struct address own;
+    int error = verify_own(ssl, o, 0, dates); /* prefers a chain that is valid now */
+
+    CHECK(address_parse(peer, &own) == 0);
+    if (error != X509_V_OK)
+        error = verify_own(ssl, o, X509_V_FLAG_NO_CHECK_TIME, dates);
+    if (error == X509_V_OK && !names_host(SSL_CTX_get0_certificate(ssl), own.host))
+        error = X509_V_ERR_HOSTNAME_MISMATCH;
+    if (error != X509_V_OK)
+        return why_set(why, ERR_INVALID, "peers would reject %s with %s, because %s", peer, o->cert,
+                       explain_verification(error));
+    return 0;
+}
+
+static int load_ca(SSL_CTX *ssl, const char *path, struct why *why)
+{
+    if (SSL_CTX_load_verify_file(ssl, path) != 1)
+        return tls_load_failed("CA file (-peer-ca)", path, why);
+    if (tls_has_revocation_list(ssl))
+        return why_set(why, ERR_INVALID,
+                       "-peer-ca %s contains a revocation list, which raftd does not support: remove the list, and "
+                       "rotate the CA to revoke a certificate",
+                       path);
+    return 0;
+}
+
+int peer_tls_load(struct peer_tls_options *o, const char *peer, struct tls_context **out, struct validity *dates,
+                  struct why *why)
+{
+    SSL_CTX *ssl = tls_new_ssl_context(TLS1_3_VERSION);
+    int err = 0;
+
+    ERR_clear_error();
+    SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+    SSL_CTX_set_cert_verify_callback(ssl, verify_peer, o);
+    SSL_CTX_set_mode(ssl, SSL_MODE_NO_AUTO_CHAIN);
+    SSL_CTX_set_num_tickets(ssl, 0); /* a resumed session would skip the verification */
+    SSL_CTX_set_default_read_buffer_len(ssl, TLS_READ_AHEAD_BYTES);
+    err = tls_load_pair(ssl, &(struct tls_files){.certificate = o->cert, .key = o->key}, "key (-peer-key)", why);
+    if (err == 0)
+        err = load_ca(ssl, o->ca, why);
+    if (err == 0)
+        err = check_own(ssl, o, peer, dates, why);
+    if (err != 0) {
+        SSL_CTX_free(ssl);
+        return err;
+    }
+    *out = (struct tls_context *)ssl;
+    return 0;
+}
+
+static pthread_mutex_t context_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct tls_context *context;
+
+void peer_tls_use(struct tls_context *c)
+{
+    pthread_mutex_lock(&context_lock);
+    tls_context_free(context);
+    context = c;
+    pthread_mutex_unlock(&context_lock);
+}
+
+bool peer_tls_is_enabled(void)
+{
+    pthread_mutex_lock(&context_lock);
+    const bool is_enabled = context != NULL;
+    pthread_mutex_unlock(&context_lock);
+    return is_enabled;
+}
+
+/* ---- connections ---- */
+
+struct tls *peer_tls_connect(int fd, const char *host)
+{
+    pthread_mutex_lock(&context_lock);
+    struct tls *t = tls_connect(context, fd, host);
+    pthread_mutex_unlock(&context_lock);
+    return t;
+}
+
+struct tls *peer_tls_accept(int fd)
+{
+    pthread_mutex_lock(&context_lock);
+    struct tls *t = tls_accept(context, fd);
+    pthread_mutex_unlock(&context_lock);
+    return t;
+}
+
+int peer_tls_check_address(const struct tls *t, const char *address, struct why *why)
+{
+    struct socket_peer from;
+    struct address stated;
+
+    CHECK(SSL_is_init_finished(t->ssl));
+    if (address_parse(address, &stated) != 0)
+        return why_set(why, ERR_PERMISSION, "the sender must state its peer address");
+    if (!names_host(SSL_get0_peer_certificate(t->ssl), stated.host))
+        return why_set(why, ERR_PERMISSION,
+                       "the sender's certificate does not name %.80s: add that host to subjectAltName", stated.host);
+    /* Installers put localhost into every certificate, so it identifies no other machine. */
+    socket_find_peer(SSL_get_fd(t->ssl), &from);
+    if (address_is_loopback(stated.host) && !address_is_loopback(from.ip))
+        return why_set(why, ERR_PERMISSION,
+                       "the sender states a loopback address but connects from %s: advertise the machine's address",
+                       from.ip);
+    return 0;
+}
+
+const char *peer_tls_failure(const struct tls *t)
+{
+    switch (t->reason) {
+    case SSL_R_CERTIFICATE_VERIFY_FAILED:
+        return explain_verification(SSL_get_verify_result(t->ssl));
+    case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
+        return "it presented no certificate: members need -peer-cert, and clients must use the client port";
+    case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
+        return "it does not trust this server's CA: add the CA to its -peer-ca";
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
+        return "it reports that this server's certificate or CA has expired: renew it, or check for clock skew";
+    default:
+        break;
+    }
+    if (t->reason >= SSL_AD_REASON_OFFSET && t->reason <= SSL_AD_REASON_OFFSET + UINT8_MAX)
+        return "it rejected this server's certificate or handshake: its log has the reason";
+    if (t->fault != NULL && !SSL_is_init_finished(t->ssl) && SSL_get0_peer_certificate(t->ssl) == NULL)
+        return "it did not complete a TLS 1.3 handshake: check the peer address, and start every member with "
+               "-peer-cert";
+    return NULL;
+}

@@ -1,0 +1,38 @@
+/* peer_tls.h -- mutual TLS 1.3 on the peer port (-peer-cert, -peer-key, -peer-ca).
+ *
+ * A server presents the same certificate in both directions. One CA often signs client certificates
+ * too, so both ends require a certificate that is valid for servers.
+ *
+ * The credentials belong to the process: once they are set, every link, accept queue and request to
+ * a peer port uses them, and none falls back to plaintext. Any thread may call these functions. */
+#ifndef NET_PEER_TLS_H
+#define NET_PEER_TLS_H
+
+#include "base/options.h"
+#include "net/tls.h"
+#include "net/validity.h"
+
+/* The HTTP status with which such a port rejects a plaintext request. */
+#define PEER_TLS_REQUIRED_STATUS 426
+
+/* Reads the files, and checks that peers with the same settings would accept the certificate for
+ * the address `peer`. Its dates are not checked, but returned in *dates, for the chain including
+ * the CA. *o must outlast all connections. ERR_INVALID, ERR_PERMISSION: see *why. */
+int peer_tls_load(struct peer_tls_options *o, const char *peer, struct tls_context **out, struct validity *dates,
+                  struct why *why);
+/* Takes over `c` for new connections. NULL disables peer TLS, and requires that no other thread
+ * uses it. */
+void peer_tls_use(struct tls_context *c);
+bool peer_tls_is_enabled(void);
+
+/* Like tls_connect and tls_accept. The accepting end learns the peer's host only from its first
+ * message, and must then call peer_tls_check_address. */
+struct tls *peer_tls_connect(int fd, const char *host);
+struct tls *peer_tls_accept(int fd);
+/* ERR_PERMISSION unless the other end's certificate names the host of `address` (HOST:PORT). */
+int peer_tls_check_address(const struct tls *t, const char *address, struct why *why);
+/* If the connection failed during authentication, a static string with the cause and the next step.
+ * Otherwise NULL. */
+const char *peer_tls_failure(const struct tls *t);
+
+#endif

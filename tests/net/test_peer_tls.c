@@ -1,0 +1,181 @@
+/* Links with peer certificates. tests/e2e/server/peer-certificates.sh covers whole servers. */
+#include <signal.h>
+
+#include "../suite.h"
+#include "certificates.h"
+#include "net/peer_tls.h"
+#include "two_ends.h"
+
+#define DAY_S 86400L
+
+static struct peer_tls_options options;
+
+static void issue(const char *names, long expires_s)
+{
+    options = (struct peer_tls_options){.ca = certificate_make(NULL, "DNS:ca", 2 * DAY_S)};
+    options.cert = certificate_make(options.ca, names, expires_s);
+}
+
+static int load(const char *peer, struct validity *dates)
+{
+    struct tls_context *c = NULL;
+    const int err = peer_tls_load(&options, peer, &c, dates, NULL);
+
+    peer_tls_use(c);
+    return err;
+}
+
+/* Both ends use this certificate. */
+static void enable(const char *names, long expires_s)
+{
+    signal(SIGPIPE, SIG_IGN);
+    issue(names, expires_s);
+    ck_assert_int_eq(load("alpha:1", &(struct validity){0}), 0);
+}
+
+static void *accept_one(void *host)
+{
+    struct host *h = host;
+    struct pending_connection c;
+    struct why why;
+
+    h->err = accept_queue_next(h->queue, &c);
+    if (h->err == 0)
+        h->err = link_accept_tls(h->link, c.fd, c.tls, WAIT, &h->hello, &why);
+    if (h->err == 0)
+        h->err = link_welcome(h->link, &(struct welcome){.version = PROTOCOL_VERSION_MAX, .id = 2}, WAIT);
+    return NULL;
+}
+
+static void open_port(struct host *h)
+{
+    h->listener = loopback_listen(&h->at);
+    h->queue = accept_queue_new(h->listener, ACCEPT_QUEUE_PLAIN);
+    h->link = link_new();
+    ck_assert_int_eq(pthread_create(&h->thread, NULL, accept_one, h), 0);
+}
+
+/* Sends a hello that states `peer`, and closes the port. */
+static int greet(struct host *h, const char *peer, struct refusal *refusal)
+{
+    struct link *l = link_new();
+    struct hello hello = a_hello();
+
+    snprintf(hello.peer, sizeof hello.peer, "%s", peer);
+    const int err = link_open(l, &h->at, &hello, WAIT, refusal);
+    pthread_join(h->thread, NULL);
+    link_free(l);
+    link_free(h->link);
+    accept_queue_free(h->queue);
+    socket_close(h->listener);
+    return err;
+}
+
+static void assert_rejected(const char *peer, const char *reason)
+{
+    struct refusal refusal;
+    struct host h;
+
+    open_port(&h);
+    ck_assert_int_eq(greet(&h, peer, &refusal), ERR_REFUSED);
+    ck_assert_int_eq(h.err, ERR_PERMISSION);
+    ck_assert_int_eq(refusal.reason, REFUSAL_SECRET);
+    ck_assert_msg(strstr(refusal.text, reason) != NULL, "%s", refusal.text);
+}
+
+START_TEST(unfinished_handshakes_do_not_block_a_member)
+{
+    int stalled[ACCEPT_QUEUE_MAX + 10];
+    struct refusal refusal;
+    struct host h;
+
+    enable("DNS:alpha,IP:127.0.0.1", DAY_S);
+    open_port(&h);
+    for (size_t i = 0; i < sizeof stalled / sizeof stalled[0]; i++) {
+        ck_assert_int_eq(socket_connect(&h.at, socket_wait_for(WAIT, -1), &stalled[i]), 0);
+        loopback_send_text(stalled[i], "\x16\x03\x01\x01\x01");
+    }
+    ck_assert_int_eq(greet(&h, "alpha:1", &refusal), 0);
+    for (size_t i = 0; i < sizeof stalled / sizeof stalled[0]; i++)
+        socket_close(stalled[i]);
+}
+END_TEST
+
+START_TEST(the_certificate_must_name_the_host_in_the_hello)
+{
+    enable("DNS:alpha,DNS:a.example.org,IP:127.0.0.1", DAY_S);
+    assert_rejected("beta:1", "does not name beta");
+    assert_rejected(".example.org:1", "does not name");
+    assert_rejected("", "must state its peer address");
+}
+END_TEST
+
+START_TEST(the_certificate_must_name_the_dialled_host)
+{
+    enable("DNS:alpha", DAY_S);
+    assert_rejected("alpha:1", "does not name its host");
+}
+END_TEST
+
+START_TEST(an_expired_certificate_loads_but_does_not_connect)
+{
+    enable("DNS:alpha,IP:127.0.0.1", -DAY_S);
+    assert_rejected("alpha:1", "has expired");
+}
+END_TEST
+
+/* A socket pair has no loopback address, so it stands in for another machine. */
+START_TEST(localhost_does_not_identify_another_machine)
+{
+    int fds[2];
+
+    enable("DNS:alpha,DNS:localhost,IP:127.0.0.1,IP:::1", DAY_S);
+    ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fds), 0);
+    struct tls *caller = peer_tls_connect(fds[0], "alpha"), *called = peer_tls_accept(fds[1]);
+    ck_assert_int_eq(tls_handshake(caller), ERR_TIMEOUT);
+    ck_assert_int_eq(tls_handshake(called), ERR_TIMEOUT);
+    ck_assert_int_eq(tls_handshake(caller), 0);
+    ck_assert_int_eq(tls_handshake(called), 0);
+    ck_assert_int_eq(peer_tls_check_address(called, "alpha:1", NULL), 0);
+    ck_assert_int_eq(peer_tls_check_address(called, "LocalHost:1", NULL), ERR_PERMISSION);
+    ck_assert_int_eq(peer_tls_check_address(called, "127.0.0.1:1", NULL), ERR_PERMISSION);
+    ck_assert_int_eq(peer_tls_check_address(called, "127.0.0.01:1", NULL), ERR_PERMISSION);
+    ck_assert_int_eq(peer_tls_check_address(called, "[0:0::1]:1", NULL), ERR_PERMISSION);
+    tls_free(caller);
+    tls_free(called);
+    socket_close(fds[0]);
+    socket_close(fds[1]);
+}
+END_TEST
+
+START_TEST(a_certificate_expires_with_its_ca)
+{
+    struct validity dates;
+
+    issue("DNS:alpha", 9 * DAY_S);
+    ck_assert_int_eq(load("alpha:1", &dates), 0);
+    ck_assert(validity_includes(dates, time(NULL) + DAY_S));
+    ck_assert(!validity_includes(dates, time(NULL) + 3 * DAY_S));
+}
+END_TEST
+
+START_TEST(allow_lists_restrict_certificates)
+{
+    struct validity dates;
+
+    issue("DNS:alpha,DNS:members", DAY_S);
+    options.allowed_hosts = "beta";
+    ck_assert_int_eq(load("alpha:1", &dates), ERR_INVALID);
+    options.allowed_hosts = "beta,members";
+    ck_assert_int_eq(load("alpha:1", &dates), 0);
+    options.allowed_names = "alpha";
+    ck_assert_int_eq(load("alpha:1", &dates), ERR_INVALID);
+    options.allowed_names = options.cert; /* the path is the common name */
+    ck_assert_int_eq(load("alpha:1", &dates), 0);
+}
+END_TEST
+
+TEST_MAIN("peer_tls", unfinished_handshakes_do_not_block_a_member, the_certificate_must_name_the_host_in_the_hello,
+          the_certificate_must_name_the_dialled_host, an_expired_certificate_loads_but_does_not_connect,
+          localhost_does_not_identify_another_machine, a_certificate_expires_with_its_ca,
+          allow_lists_restrict_certificates)
