@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/text.h"
 #include "ctl/client/fields.h"
 #include "ctl/cluster/status_table.h"
 #include "ctl/ctl.h"
@@ -189,10 +190,15 @@ static void append_silences(struct bytes *verdict, struct client *client, const 
 static void append_advice(struct bytes *verdict, const char *invocation, const json_t *missing)
 {
     const char *name = field_text(missing, "name");
+    uint64_t id = 0;
 
     if (field_has_text(missing, "client")) {
         bytes_printf(verdict, "; start %s, or if its data are lost: %s members replace %s ", name, invocation, name);
         shell_quote(verdict, field_text(missing, "client"));
+    } else if (text_u64(name, UINT64_MAX, &id) == 0 && id == (uint64_t)field_number(missing, "id")) {
+        /* etcd's MemberAdd has added it without a name. */
+        bytes_printf(verdict, "; start the server that was added at %s, or run: %s members remove %s",
+                     field_text(missing, "peer"), invocation, name);
     } else {
         bytes_printf(verdict, "; start %s with an empty DATADIR, and -cluster or -join", name);
     }

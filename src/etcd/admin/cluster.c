@@ -51,6 +51,15 @@ static const char *peer_scheme(const struct rpc *r)
     return own != NULL && view_starts_with(view_of_text(own), view_of_text("https:")) ? "https" : "http";
 }
 
+/* The header of a forwarded request names the follower instead. */
+static bool is_this_member(const struct rpc *r, const struct service_member *m)
+{
+    struct service_stamp own;
+
+    service_stamp(r->api->node, &own);
+    return m->id == own.id;
+}
+
 static void append_member(struct rpc *r, const char *field, const struct service_member *m)
 {
     struct etcd_member listed = {.ID = (int64_t)m->id, .isLearner = is_listed_as_learner(m)};
@@ -61,7 +70,7 @@ static void append_member(struct rpc *r, const char *field, const struct service
         listed.name = view_of_text(m->name);
     snprintf(peer_url, sizeof peer_url, "%s://%s", peer_scheme(r), m->peer);
     listed.peerURLs = view_of_text(peer_url);
-    if (listed.ID == r->header.member_id && r->api->options.peer_url != NULL)
+    if (r->api->options.peer_url != NULL && is_this_member(r, m))
         listed.peerURLs = view_of_text(r->api->options.peer_url);
     if (serves_etcd_clients(m)) {
         snprintf(client_url, sizeof client_url, "%s://%s", speaks_tls(r, m) ? "https" : "http", m->client);

@@ -45,6 +45,8 @@ eventually "the first member is ready" 20 ready 1
 two=$(add 1 5)
 equals "an added member has no name and no client URL" "unstarted $(peer 5) false" "$(row "$two")"
 equals "the cluster still accepts writes" OK "$(at 1 put a 1)"
+advises() { [[ $("${raftd%/*}/raftctl" -servers "$(url 1)" status) = *"$1"* ]]; }
+eventually "raftctl status names the missing server" 20 advises "server that was added at 127.0.0.1:$(peer_port 5)"
 kill9 1
 member 1
 eventually "also after a restart" 20 at 1 put a 2
@@ -65,8 +67,8 @@ matches "but moves only by a restart" 'is running' "$(at 2 member update "$two" 
 # ---- a learner, added at a follower ----
 
 added=$(gateway 2 add "{\"peerURLs\": [\" $(peer 3)\\r\\n\"], \"isLearner\": true}")
-equals "the response has the member and the list" "$(peer 3) true 3" \
-    "$(jq -r '.member.peerURLs[], .member.isLearner, (.members | length)' <<<"$added" | xargs)"
+equals "the response has the member and the list" "$(peer 3) true $(peer 1) $(peer 2) $(peer 3)" \
+    "$(jq -r '.member.peerURLs[], .member.isLearner, .members[].peerURLs[]' <<<"$added" | xargs)"
 three=$(printf %x "$(jq -r .member.ID <<<"$added")")
 matches "it cannot be promoted before it runs" 'etcdserver: can only promote a learner member which is in sync with leader' \
     "$(at 2 member promote "$three")"
