@@ -69,9 +69,17 @@ static bool is_silent(const struct shared *s, raft_time now, raft_id id)
     return progress.heard == 0 || !progress.active;
 }
 
+/* An expected member has no server yet, and a server that is too old is rejected when it joins. */
+static bool has_server(const struct shared *s, raft_id id)
+{
+    const struct member *m = membership_find(&s->membership, id);
+
+    return m != NULL && !member_is_expected(m);
+}
+
 bool changeover_waits_for(const struct shared *s, raft_time now, raft_id id)
 {
-    if (s->changeover.format != WINDOW_FORMAT_MIN)
+    if (s->changeover.format != WINDOW_FORMAT_MIN || !has_server(s, id))
         return false;
     if (!raft_is_leader(s->raft) && id != raft_leader(s->raft))
         return false;
@@ -115,6 +123,8 @@ static unsigned look_at_members(struct shared *s, raft_time now)
     for (unsigned i = 0; i < s->membership.latest.count; i++) {
         const raft_id id = s->membership.latest.list[i].id;
 
+        if (!has_server(s, id))
+            continue;
         common = MIN(common, format_taken_by(s, id));
         all_answer = all_answer && !is_silent(s, now, id);
     }

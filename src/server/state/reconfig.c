@@ -147,6 +147,15 @@ static enum service_code take_place(const struct shared *s, raft_time now, struc
     return SERVICE_OK;
 }
 
+/* A server that never received the response to its claim may join later with its provisional id.
+ * The place must not then replace that member, which may even be the place itself. */
+static void forget_claim(struct members *all, raft_id provisional)
+{
+    for (struct member *m = all->list; m < all->list + all->count; m++)
+        if (m->replaces == provisional)
+            m->replaces = 0;
+}
+
 /* Gives a server that is no member yet an entry with its id, if it may become one. */
 static enum service_code admit(const struct shared *s, raft_time now, struct reconfig *c)
 {
@@ -156,6 +165,7 @@ static enum service_code admit(const struct shared *s, raft_time now, struct rec
     if (asked->id != 0 && members_gone(&c->next, "", asked->id) != NULL)
         return reconfig_refuse(c->r, SERVICE_CONFLICT, "member %llu was removed, and ids are never reused",
                                (unsigned long long)asked->id);
+    forget_claim(&c->next, asked->id);
     if (place != NULL)
         return take_place(s, now, c, place);
     if (asked->waits)

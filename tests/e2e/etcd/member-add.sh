@@ -8,6 +8,7 @@ cd "$dir" || exit 1
 url() { echo "http://127.0.0.1:$(port "$1")"; }
 peer() { echo "http://127.0.0.1:$(peer_port "$1")"; }
 at() { etcdctl --endpoints "$(url "$1")" "${@:2}" 2>&1; }
+ctl() { "${raftd%/*}/raftctl" -servers "$(url 1)" "$@"; }
 gateway() { curl -s -m "$patience" "$(url "$1")/v3/cluster/member/$2" -d "$3"; }
 add() { at "$1" member add "m$2" --peer-urls "$(peer "$2")" "${@:3}" | awk '/^Member/ { print $2 }'; }
 row() { at 1 member list | grep "^$1," | cut -d , -f 2- | tr -d , | xargs; }
@@ -34,7 +35,7 @@ native() { # N OPTION...
 }
 
 claim() { # ID N [NAME]: the request of server N
-    curl -sL -m "$patience" "$(peer 1)/cluster/claim" -d "$(jq -n --argjson id "$1" --arg name "${3:-m$2}" \
+    curl -sL -m "$patience" "$(peer 1)/cluster/${route:-claim}" -d "$(jq -n --argjson id "$1" --arg name "${3:-m$2}" \
         --arg client "$(url "$2")" --arg peer "$(peer "$2")" '{$id, $name, $client, $peer, protocol: 99}')"
 }
 
@@ -45,7 +46,7 @@ eventually "the first member is ready" 20 ready 1
 two=$(add 1 5)
 equals "an added member has no name and no client URL" "unstarted $(peer 5) false" "$(row "$two")"
 equals "the cluster still accepts writes" OK "$(at 1 put a 1)"
-advises() { [[ $("${raftd%/*}/raftctl" -servers "$(url 1)" status) = *"$1"* ]]; }
+advises() { [[ $(ctl status) = *"$1"* ]]; }
 eventually "raftctl status names the missing server" 20 advises "server that was added at 127.0.0.1:$(peer_port 5)"
 kill9 1
 member 1
@@ -97,7 +98,9 @@ matches "or its ID" 'already joined' "$(claim $((16#$two)) 4)"
 equals "a claim returns the ID of the place" $((16#$four)) "$(claim 7 4 | jq .id)"
 equals "and so does its retry" $((16#$four)) "$(claim 7 4 | jq .id)"
 matches "another server is rejected" 'already been bootstrapped' "$(claim 8 4)"
-check "that member is removed" at 1 member remove "$four"
+ctl members replace m4 "127.0.0.1:$(port 4)" -yes >/dev/null
+equals "a server that missed the response can replace that member" 7 "$(route=members claim 7 4 | jq .id)"
+check "and is removed" at 1 member remove 7
 
 four=$(add 1 4)
 native 4 -join "$(url 2)"
