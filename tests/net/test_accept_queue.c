@@ -106,6 +106,21 @@ static void *keep(void *arg)
     return NULL;
 }
 
+START_TEST(tls_is_reported_without_peer_certificates)
+{
+    struct port e = open_port(ACCEPT_QUEUE_PLAIN);
+    struct pending_connection v;
+    const int fd = connected(&e);
+
+    loopback_send(fd, "\x16\x03\x01\x02junk", 8);
+    ck_assert_int_eq(accept_queue_next(e.queue, &v), ERR_PERMISSION);
+    ck_assert_ptr_nonnull(strstr(v.rejection, "no -peer-cert"));
+    ck_assert(is_shown_out(fd));
+    socket_close(fd);
+    close_entrance(&e);
+}
+END_TEST
+
 START_TEST(silent_and_invalid_connections_are_closed)
 {
     struct port e = open_port(ACCEPT_QUEUE_PLAIN);
@@ -120,7 +135,7 @@ START_TEST(silent_and_invalid_connections_are_closed)
     nonsense = connected(&e);
     large = connected(&e);
     loopback_send(half, hello, FRAME_HEADER_SIZE + 1);
-    loopback_send(nonsense, "\x16\x03\x01\x02junk", 8);
+    loopback_send(nonsense, "\x15\x03\x01\x02junk", 8);
     frame_header_encode(FRAME_HELLO, FRAME_GREETING_MAX + 1, 0, hello);
     loopback_send(large, hello, FRAME_HEADER_SIZE);
     ck_assert(is_shown_out(nonsense));
@@ -736,11 +751,11 @@ START_TEST(a_secret_in_utf16_is_refused_with_a_reason)
 END_TEST
 
 TEST_MAIN("accept_queue", a_member_is_accepted_while_others_are_silent, silent_and_invalid_connections_are_closed,
-          many_idle_connections_do_not_block_a_member, http_is_accepted_with_its_first_line,
-          members_with_the_same_secret_can_connect, one_common_secret_of_several_is_enough,
-          a_refused_key_is_followed_by_the_next_one, a_member_without_the_secret_is_refused_with_a_reason,
-          a_refusal_without_the_secret_is_not_believed, frames_are_encrypted, nobody_in_between_can_change_the_greeting,
-          a_replayed_connection_is_rejected, a_mac_is_valid_for_one_frame_of_one_direction_of_one_connection,
-          the_mac_of_a_request_covers_all_of_it, a_secret_file_must_be_private,
-          a_secret_is_the_same_in_each_text_format, a_secret_with_a_byte_order_mark_works_with_both_releases,
-          a_secret_in_utf16_is_refused_with_a_reason)
+          tls_is_reported_without_peer_certificates, many_idle_connections_do_not_block_a_member,
+          http_is_accepted_with_its_first_line, members_with_the_same_secret_can_connect,
+          one_common_secret_of_several_is_enough, a_refused_key_is_followed_by_the_next_one,
+          a_member_without_the_secret_is_refused_with_a_reason, a_refusal_without_the_secret_is_not_believed,
+          frames_are_encrypted, nobody_in_between_can_change_the_greeting, a_replayed_connection_is_rejected,
+          a_mac_is_valid_for_one_frame_of_one_direction_of_one_connection, the_mac_of_a_request_covers_all_of_it,
+          a_secret_file_must_be_private, a_secret_is_the_same_in_each_text_format,
+          a_secret_with_a_byte_order_mark_works_with_both_releases, a_secret_in_utf16_is_refused_with_a_reason)
