@@ -25,6 +25,7 @@ libsim_a_SOURCES = \
 	tests/sim/model.c \
 	tests/sim/net.c \
 	tests/sim/operator.c \
+	tests/sim/places.c \
 	tests/sim/run.c tests/sim/run.h \
 	tests/sim/script.c \
 	tests/sim/shrink.c \

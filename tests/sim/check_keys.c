@@ -220,6 +220,8 @@ static void check_proposal(struct machine *m, unsigned format, unsigned common_f
     for (unsigned i = 0; i < members->count; i++) {
         unsigned slot = (unsigned)members->list[i].id - 1;
 
+        if (member_is_expected(&members->list[i]))
+            continue;
         if (slot < SIM_MACHINES && slot != m->slot && seen->heard[slot] < m->seen.term)
             sim_fail(m->world, "changeover", "m%u proposes it, and has not heard m%u in its term", m->slot + 1,
                      slot + 1);
@@ -250,6 +252,8 @@ void check_changeover(struct machine *m)
     for (unsigned i = 0; i < members->count; i++) {
         unsigned slot = (unsigned)members->list[i].id - 1;
 
+        if (member_is_expected(&members->list[i]))
+            continue;
         common_format = MIN(common_format, slot < SIM_MACHINES ? seen->told[slot] : 0);
     }
     for (unsigned format = common_format + 1; format <= KV_STORE_FORMAT; format++)

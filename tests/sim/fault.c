@@ -107,6 +107,8 @@ static void draw_features(struct sim_config *c, struct world *r)
         c->history_uses = sim_below(r, 300);
     if (sim_mix(c->seed, SIM_USERS) % 5 == 0) /* no draw, so the other seeds keep their runs */
         c->user_changes = 100;
+    if (sim_mix(c->seed, SIM_MACHINES) % 8 == 2) /* as above; this spares those in tests/SEEDS */
+        c->places = 3;
 }
 
 void config_draw(struct sim_config *c, uint64_t seed)

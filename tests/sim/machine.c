@@ -398,6 +398,7 @@ void machine_touched(struct machine *m)
     raft_check(m->shared.raft);
     check_machine(m);
     check_changeover(m);
+    check_places(m);
     check_bounds(m);
     check_stall(m);
     check_users(m, m->tasks[TASK_APPLIER].busy);

@@ -55,7 +55,8 @@ static void start_forgotten(struct world *w, const struct machine *leader)
     for (unsigned i = 0; i < leader->shared.membership.latest.count; i++) {
         struct machine *m = machine_by_id(w, leader->shared.membership.latest.list[i].id);
 
-        if (m->known || m->lost || leader->seen.config_committed_index != leader->seen.config_index)
+        if (m->known || m->lost || m->place.is_added ||
+            leader->seen.config_committed_index != leader->seen.config_index)
             continue;
         m->known = true;
         m->joined = leader->seen.config_index;
@@ -70,7 +71,7 @@ static bool somebody_moves(struct world *w, const struct machine *leader)
     for (unsigned i = 0; i < leader->shared.membership.latest.count; i++) {
         const struct member *m = &leader->shared.membership.latest.list[i];
 
-        if (strcmp(machine_by_id(w, m->id)->peer, m->peer) != 0)
+        if (!member_is_expected(m) && strcmp(machine_by_id(w, m->id)->peer, m->peer) != 0)
             return true;
     }
     return false;
@@ -112,6 +113,8 @@ void operator_lose_disk(struct world *w, struct machine *victim)
     static struct members next;
     struct machine *leader = machine_leader(w), *joiner = NULL;
 
+    if (victim->place.is_added && !victim->known) /* it has no disk yet */
+        return;
     if (leader == NULL || leader == victim || leader->paused || w->operator_.waits || next.count == RAFT_MEMBERS_MAX ||
         w->machine_count == SIM_MACHINES || lost_member(w, leader) != NULL || somebody_moves(w, leader) ||
         leader->seen.config_committed_index != leader->seen.config_index || !knows_newest(w, leader) ||
@@ -163,6 +166,8 @@ void operator_step(struct world *w)
         members_remove(&next, next.list[victim].id, machine_ms(m));
         break;
     case 2:
+        if (machine_by_id(w, next.list[victim].id)->place.is_added) /* places.c promotes it */
+            return;
         next.list[victim].role = RAFT_VOTER;
         break;
     default:
@@ -193,6 +198,10 @@ void operator_poll(struct world *w, struct machine *m)
     if (w->operator_request.state != REQUEST_DONE || w->operator_.joiner == 0)
         return;
     joiner = &w->machines[w->operator_.joiner - 1];
+    if (joiner->place.is_added) {
+        place_grant(joiner, w->operator_request.index);
+        return;
+    }
     joiner->known = true;
     joiner->joined = w->operator_request.index;
     machine_start(joiner);

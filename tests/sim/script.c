@@ -74,6 +74,7 @@ static const struct field {
     FIELD(leaps, 0, 10),
     FIELD(repeats, 0, 500),
     FIELD(user_changes, 0, 1000),
+    FIELD(places, 0, SIM_MACHINES),
 /* clang-format on */
 #undef FIELD
 };

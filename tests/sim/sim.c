@@ -170,6 +170,8 @@ static void world_begin(struct world *w)
     }
     for (unsigned i = 0; i < w->config.watchers; i++)
         sim_push(w, sim_below(w, 300000), EVENT_WATCHER, 0, 0, i);
+    if (w->config.places != 0)
+        sim_push(w, 0, EVENT_INSTALLER, 0, 0, 0);
     if (w->script != NULL) {
         for (unsigned i = 0; i < w->script->count; i++)
             sim_push(w, w->script->faults[i].at, EVENT_FAULT, 0, 0, i + 1);
@@ -289,6 +291,9 @@ static void handle(struct world *w, const struct sim_event *e)
     case EVENT_FAULT_END:
         fault_end(w, e->argument);
         break;
+    case EVENT_INSTALLER:
+        places_step(w);
+        break;
     case EVENT_OPERATOR:
         operator_step(w);
         w->chooses = false;
@@ -392,8 +397,9 @@ static void leave_minority_stopped(struct world *w)
             return;
     /* The leader would soon promote a learner, or remove a replaced member, while it still counts
      * the stopped members as reachable. */
-    for (unsigned i = 0; i < latest->count; i++)
-        if (latest->list[i].replaces != 0 || (latest->list[i].role == RAFT_LEARNER && !latest->list[i].stays_learner))
+    for (const struct member *m = latest->list; m < latest->list + latest->count; m++)
+        if (member_find(latest, m->replaces) != NULL ||
+            (m->role == RAFT_LEARNER && !m->stays_learner && !member_is_expected(m)))
             return;
     to_stop = (unsigned)sim_below(w, (voters_of(latest) + 1) / 2);
     for (unsigned i = 0; i < latest->count && to_stop > 0; i++) {
@@ -536,7 +542,7 @@ static const char *world_not_idle(struct world *w)
         return why;
     latest = &leader->shared.membership.latest;
     for (unsigned i = 0; i < latest->count; i++)
-        complete = complete && machine_by_id(w, latest->list[i].id)->up;
+        complete = complete && (member_is_expected(&latest->list[i]) || machine_by_id(w, latest->list[i].id)->up);
     for (unsigned i = 0; i < latest->count && why == NULL; i++) {
         const struct machine *m = machine_by_id(w, latest->list[i].id);
 

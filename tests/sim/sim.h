@@ -135,6 +135,7 @@ struct sim_config {
     uint64_t leaps;        /* so many restores begin with a leap that is committed, if they can */
     uint64_t repeats;      /* per mille of the applier's calls end in ERR_AGAIN */
     uint64_t user_changes; /* per mille of a client's turns */
+    uint64_t places;       /* so many members are added before their servers exist */
 };
 
 /* One fault with the random choices that it made, so that it can be written to a script and
@@ -317,6 +318,12 @@ struct machine {
     char client[ADDRESS_MAX], peer[ADDRESS_MAX];
     unsigned port; /* of `peer` */
     raft_index joined;
+    struct {
+        bool is_added;    /* by the installer (places.c), before its server existed */
+        bool has_servers; /* false: it is never claimed */
+        raft_id claimant; /* the provisional id in the latest claim */
+        raft_id owner;    /* that in the claim that has succeeded; 0: none has */
+    } place;
     struct log_store log;
     struct kv_store kv;
     struct bytes dump, incoming; /* snapshot files */
@@ -413,6 +420,7 @@ enum sim_event_type {
     EVENT_LEAVE,     /* a removed member stops for good */
     EVENT_RESUME,    /* a paused machine continues */
     EVENT_FAULT_END, /* the fault number `argument` ends */
+    EVENT_INSTALLER, /* a request about a member that is added before its server exists */
     EVENT_OPERATOR   /* an operator reconfigures the cluster */
 };
 struct sim_event {
@@ -625,6 +633,10 @@ struct watcher {
 #define SIM_TALLIES(X)                                                                                                 \
     X(changeovers)                                                                                                     \
     X(leaps)                                                                                                           \
+    X(places_added)                                                                                                    \
+    X(places_started)                                                                                                  \
+    X(claims_repeated)                                                                                                 \
+    X(claims_refused)                                                                                                  \
     X(older_starts)                                                                                                    \
     X(decided)                                                                                                         \
     X(ttl_sets)                                                                                                        \
@@ -782,6 +794,11 @@ void operator_lose_disk(struct world *w, struct machine *victim);
 void operator_poll(struct world *w, struct machine *m);
 /* Proposes this configuration at m; false: m does not lead, or the core refuses. */
 bool operator_propose(struct machine *m, const struct members *next, unsigned joiner);
+
+/* ---- members that are added before their servers exist (places.c) ---- */
+void places_step(struct world *w);
+void place_grant(struct machine *m, raft_index index); /* the latest claim has succeeded */
+void check_places(struct machine *m);
 
 /* ---- scripts (script.c) ---- */
 /* the default run: three members, four clients, no faults */

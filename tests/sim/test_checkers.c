@@ -15,7 +15,7 @@ static struct world *a_world(void)
 
     config_draw(&config, 1);
     config.voters = 3;
-    config.learners = 0;
+    config.learners = config.places = 0;
     config.faults = 0;
     config.loss = config.duplicate = config.straggle = 0;
     config.slow_sync = config.slow_wakeup = 0;
@@ -592,6 +592,36 @@ START_TEST(a_snapshot_from_before_the_healing)
 }
 END_TEST
 
+START_TEST(a_voter_that_has_never_started)
+{
+    struct world *w = a_world();
+
+    w->config.places = 1;
+    a_follower(w)->place.is_added = true;
+    check_places(machine_leader(w));
+    ck_assert(!w->failed);
+    a_follower(w)->known = false;
+    check_places(machine_leader(w));
+    objects(w, "place");
+}
+END_TEST
+
+START_TEST(a_place_that_two_servers_get)
+{
+    struct world *w = a_world();
+    struct machine *m = machine_add(w);
+
+    w->healed = true; /* no server starts */
+    m->place.claimant = 1000;
+    place_grant(m, 1);
+    place_grant(m, 1);
+    ck_assert(!w->failed);
+    m->place.claimant = 1001;
+    place_grant(m, 1);
+    objects(w, "place");
+}
+END_TEST
+
 START_TEST(no_progress_after_healing)
 {
     struct world *w = a_world();
@@ -1030,6 +1060,8 @@ int main(void)
     tcase_add_test(tests, a_second_snapshot_from_the_same_leader);
     tcase_add_test(tests, a_snapshot_from_before_the_healing);
     tcase_add_test(tests, no_progress_after_healing);
+    tcase_add_test(tests, a_voter_that_has_never_started);
+    tcase_add_test(tests, a_place_that_two_servers_get);
     add_key_tests(tests);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);
