@@ -41,6 +41,9 @@ In these runs logins.py also sets a password again and rotates a token, while th
 watches. A client with valid credentials loses neither. With the fault "auth", which a quarter of the seeds have by
 default, it also calls AuthDisable and AuthEnable; rights.py does not run then.
 
+With the fault "places", MemberAdd adds members whose servers start late or never. Each place goes to one server
+only. One member remains unstarted: it gets no vote, and delays neither log compaction nor store comparison.
+
 test_checkers.py shows that the checkers reject doctored histories. -jepsen DIRECTORY writes the
 histories of the single keys for Porcupine (jepsen.py).
 
@@ -108,8 +111,8 @@ class Run:
         if self.only_compact and shutil.disk_usage(self.directory).free <= AMPLE_BYTES:
             print(f"SKIPPED in part: the check that only Compact trims the history needs {AMPLE_BYTES >> 30} GiB free")
             self.only_compact = False
-        changes = {"members"} if options.faults is None else {"members", "rejoin"} & set(options.faults)
-        if options.seed % 2 and changes:
+        changes = {"members", "rejoin", "places"} & set(options.faults or ("members", "places"))
+        if options.seed % 2 and "members" in changes:
             changes.add("rejoin")
         toggles = options.seed % 4 == 2 if options.faults is None else "auth" in options.faults
         self.has_secret = bool(options.seed % 2) or "rejoin" in changes or toggles
@@ -168,7 +171,7 @@ class Run:
                 print(f"SKIPPED in part: faults that this build or machine lacks: {', '.join(sorted(missing))}")
             return [name for name, (group, _) in faults.KINDS.items() if group not in missing]
         chosen = [name for name, (group, _) in faults.KINDS.items() if name in asked or group in asked]
-        known = {"auth", "members", "rejoin", *chosen, *(faults.KINDS[name][0] for name in chosen)}
+        known = {"auth", "members", "rejoin", "places", *chosen, *(faults.KINDS[name][0] for name in chosen)}
         impossible = set(asked) - known | {faults.KINDS[name][0] for name in chosen} & missing
         if impossible:
             shutil.rmtree(self.directory)
@@ -312,6 +315,24 @@ class Run:
     def stores_agree(self):
         seen = {(s.get("map_index"), s.get("map_hash")) for s in (m.status() for m in self.cluster.inside())}
         return len(seen) == 1 and None not in next(iter(seen))
+
+    def check_unstarted(self):
+        def listed():
+            leader = self.cluster.leader()
+            answer = leader and leader.ask("GET", "/cluster")
+            return {m["id"]: m for m in answer[1]["members"]} if answer and answer[0] == 200 else {}
+
+        def stores_are_compared():
+            return sum(m.get("map_agrees", False) for m in listed().values()) == len(self.cluster.inside())
+
+        def logs_are_short():
+            statuses = [m.status() for m in self.cluster.inside()]
+            return all(s and s["log_last"] - s["log_first"] <= 2 * self.options.log for s in statuses)
+
+        self.until("the unstarted member is missing or has a vote",
+                   lambda: listed().get(self.operator.unstarted, {}).get("voter") is False)
+        self.until("the leader does not compare the stores", stores_are_compared)
+        self.until("a log is not compacted", logs_are_short)
 
     def await_operator(self):
         """Each step of its last change has the whole patience: a rejoin starts many processes."""
@@ -504,6 +525,8 @@ class Run:
         self.finish_users()
         past = self.check_past()
         self.until("the stores differ", self.stores_agree)
+        if self.operator.unstarted:
+            self.check_unstarted()
         self.read_all()
         for member in self.cluster.inside():
             status = member.end(signal.SIGTERM, self.patience)
@@ -536,7 +559,7 @@ def parse():
     p.add_argument("-lanes", type=int, default=3, help="faults at a time")
     p.add_argument("-faults", type=lambda text: text.split(","),
                    help="groups: process, link, disk, clock, power, descriptors, memory, failpoint, lead, "
-                        "members, rejoin, auth; or single kinds (faults.py)")
+                        "members, rejoin, places, auth; or single kinds (faults.py)")
     p.add_argument("-clients", type=int, default=8, help="of single keys")
     p.add_argument("-election", type=int, default=300, help="election timeout in milliseconds")
     p.add_argument("-log", type=int, default=2000,

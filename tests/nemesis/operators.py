@@ -1,17 +1,23 @@
 """operators.py -- an operator who changes the members during the faults: adds, removes, demotes,
 promotes and moves them, and replaces lost disks. With a secret, members also come back by -rejoin.
+etcd's MemberAdd adds places for servers that start late or never.
 
 One change after the other; each is requested again until it is done."""
+import itertools
 import json
 import random
 import signal
 import threading
 import time
 
+from members import PEER_PORT
+
+UNUSED_HOSTS = range(100, 250)  # within the addresses that the run has reserved
+
 
 class Operator(threading.Thread):
     def __init__(self, cluster, seed, groups, note, trouble):
-        """groups: "members", "rejoin" or both."""
+        """groups: any of "members", "rejoin" and "places"."""
         super().__init__(name="operator", daemon=True)
         self.cluster, self.note, self.trouble = cluster, note, trouble
         self.rng = random.Random(f"{seed} operator")
@@ -23,6 +29,10 @@ class Operator(threading.Thread):
             self.changes += [self.add_and_remove, self.lose_disk, self.demote_and_promote, self.move, self.hand_over]
         if "rejoin" in groups:
             self.changes += [self.rejoin]
+        if "places" in groups:
+            self.changes += [self.claim_late, self.add_and_withdraw]
+        self.unused_hosts = itertools.cycle(UNUSED_HOSTS[1:])
+        self.unstarted = None  # the id of a member that stays in the cluster without a server
 
     def finish(self):
         self.stopping.set()
@@ -32,6 +42,11 @@ class Operator(threading.Thread):
 
     def run(self):
         try:
+            if self.claim_late in self.changes:
+                self.unstarted = self.add_place(UNUSED_HOSTS[0], is_learner=False)
+            if self.changes == [self.claim_late, self.add_and_withdraw]:
+                self.claim_late()  # a short run might never choose it
+                self.done += 1
             while not self.stopping.wait(self.rng.uniform(0.2, 2)):
                 change = self.rng.choice(self.changes)
                 self.note(f"begin {change.__name__}")
@@ -58,7 +73,7 @@ class Operator(threading.Thread):
         while True:
             answer = self.ask_once(method, path, body and json.dumps(body))
             if answer is not None and answer[0] in (200, 201, 204):
-                return
+                return answer[1]
             if answer != answers:
                 self.note(f"{method} {path}: {answer}")
                 answers = answer
@@ -174,3 +189,63 @@ class Operator(threading.Thread):
     def hand_over(self):
         target = self.rng.choice(self.cluster.inside())
         self.ask_once("POST", "/cluster/leader", json.dumps({"name": target.name}))
+
+    # ---- members that are added before their servers exist ----
+
+    def add_place(self, host, is_learner):
+        """Returns its id. The response may be lost, so it looks for the URL in the list, as kubeadm does."""
+        urls = [f"http://{self.cluster.address(0, host)}:{PEER_PORT}"]
+        while True:
+            self.ask_once("POST", "/v3/cluster/member/add", json.dumps({"peerURLs": urls, "isLearner": is_learner}))
+            for listed in self.ask("POST", "/v3/cluster/member/list", {"linearizable": True})["members"]:
+                # The list may show an entry that is not committed yet. An update waits for that.
+                if listed["peerURLs"] == urls and self.succeeds("update", ID=listed["ID"], peerURLs=urls):
+                    self.steps += 1
+                    return int(listed["ID"])
+            time.sleep(0.2)
+
+    def succeeds(self, call, **request):
+        answer = self.ask_once("POST", f"/v3/cluster/member/{call}", json.dumps(request))
+        return answer is not None and answer[0] == 200
+
+    def add_and_promote_early(self):
+        place = self.add_place(next(self.unused_hosts), is_learner=self.rng.random() < 0.5)
+        if self.succeeds("promote", ID=place):
+            self.trouble(f"member {place} was promoted before it started")
+        return place
+
+    def add_and_withdraw(self):
+        self.ask("DELETE", f"/cluster/members/{self.add_and_promote_early()}")
+
+    def claim_late(self):
+        """A mistyped URL is corrected, and a server claims the place. A second server must not get it."""
+        coming = next(m for m in self.cluster.members if not m.in_cluster)
+        place = self.add_and_promote_early()
+        self.note(f"member {coming.number} is to claim the place {place}")
+        self.ask("POST", "/v3/cluster/member/update",
+                 {"ID": place, "peerURLs": [f"http://{coming.public()}:{PEER_PORT}"]})
+        self.join(coming)
+        if self.id_of(coming) != place:
+            self.trouble(f"member {coming.number} has joined without the id of its place")
+        if self.rng.random() < 0.5:
+            self.ask("PUT", f"/cluster/members/{place}", {"role": "voter"})
+        self.claim_again(coming)
+        self.ask("DELETE", f"/cluster/members/{place}")
+
+    def claim_again(self, member):
+        """Starts it with an empty directory, until the cluster rejects it."""
+        self.note(f"member {member.number} loses its disk, and claims its place again")
+        with member.lock:
+            member.in_cluster = False
+            member.end(signal.SIGKILL)
+            member.wipe()
+            member.leaving = True
+        while "belongs to member" not in (member.last_error() or ""):
+            with member.lock:
+                member.start()
+            while member.process is not None:
+                if member.status().get("cluster"):
+                    self.trouble(f"the place of member {member.number} was claimed twice")
+                    return
+                time.sleep(0.05)
+        self.steps += 1

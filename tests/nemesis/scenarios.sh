@@ -52,6 +52,8 @@ else
         -faults clock,descriptors,memory,link
     scenario "members change while processes end and links break" -seed 5 -seconds 9 -faults members,process,link \
         -history 1M
+    scenario "members are added and start late or never, while processes end and links break" -seed 11 -seconds 9 \
+        -faults places,process,link -lanes 2 -log 200
     scenario "two of five lose their disks and rejoin, old directories turn up" -seed 9 -seconds 9 \
         -faults rejoin,process,link -members 5 -lanes 2
     scenario "watches fall behind a short log and history, leaders hand over, minutes pass" -seed 7 -seconds 5 \
