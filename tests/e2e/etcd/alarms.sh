@@ -16,6 +16,7 @@ lists() { # N EXPECTED
 start_cluster 2
 start 3 -join "localhost:$(port 1)" -max-db-size $((16 << 20))
 eventually "member 3, with a small quota, is ready" 10 ready 3
+check "a member is added that never starts" at 1 member add m4 --peer-urls "http://localhost:$(peer_port 4)"
 for n in 1 2 3; do check "member $n lists no alarm" lists $n ""; done
 
 noise $((1 << 19)) >"$dir/value"
