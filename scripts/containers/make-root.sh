@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Collects the files of the container image on a Debian system, as root: the programs, their
-# libraries, the public CA certificates, the user raftd and its directories.
+# libraries, the public CA certificates, the time zones, the user raftd and its directories.
 #
 #   make-root.sh DIRECTORY PROGRAM...
 set -euo pipefail
@@ -12,7 +12,7 @@ id=4001 # USER in the Containerfile
 authorities=/etc/ssl/certs/ca-certificates.crt
 umask 022
 
-mkdir -p "$root"/{dev,etc/raftd,proc,sys,usr/bin,usr/lib/ssl,var/backups,var/lib/dpkg/status.d}
+mkdir -p "$root"/{dev,etc/raftd,proc,sys,usr/bin,usr/lib/ssl,usr/local/bin,var/backups,var/lib/dpkg/status.d}
 install -d -m 1777 "$root/tmp" "$root/var/tmp"
 install -d -m 700 -o $id -g $id "$root/var/lib/raftd" "$root/var/backups/raftd"
 echo "raftd:x:$id:$id::/var/lib/raftd:/usr/sbin/nologin" >"$root/etc/passwd"
@@ -20,10 +20,12 @@ echo "raftd:x:$id:" >"$root/etc/group"
 echo "hosts: files dns" >"$root/etc/nsswitch.conf"
 
 install "$@" "$root/usr/bin"
+ln -s ../../bin/raftd "$root/usr/local/bin/etcd"
 install -D -m 644 "$(dirname "$0")/../../LICENSE" "$root/usr/share/doc/raftd/copyright"
 mapfile -t libraries < <(ldd "$@" | grep -oP '/\S+(?= \(0x)' | sort -u)
 cp --dereference --parents "${libraries[@]}" $authorities /etc/os-release "$root"
 ln -s $authorities "$root/usr/lib/ssl/cert.pem"
+tar -C / -c --exclude={right,posix,localtime} usr/share/zoneinfo | tar -C "$root" -x
 
 # packages_of FILE...: dpkg knows some libraries below /lib and others below /usr/lib, so it is
 # queried for both paths, and reports an error for one of them.

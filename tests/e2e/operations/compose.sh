@@ -27,6 +27,14 @@ has_own_copy() { # MEMBER KEY VALUE
     eventually "$1 has the key $2" 10 prints "$3" raftctl -servers "$1" get -stale "$2"
 }
 
+# A heartbeat interval is valid up to half of the election timeout.
+check_options() { # OPTION...
+    docker run --rm -u 1000:1000 -v "$PWD:/here" -w /here "$(ls /run/engine/images)" raftd -check "$@" unused 2>&1
+}
+
+check "the image's election timeout is at least 1 s" check_options -heartbeat 500
+matches "an option overrides it" 'at most half' "$(check_options -heartbeat 500 -election-timeout 900)"
+
 type_example compose
 equals "docker-compose has no complaint" "" "$(docker-compose --profile '*' config --quiet 2>&1)"
 await_cluster "three voters are ready"

@@ -20,7 +20,7 @@ KNOWN_SETTINGS = {"cap_drop", "command", "entrypoint", "environment", "group_add
 
 
 def build(arguments):
-    engine.build_image(arguments.t, Path(arguments.f).resolve())
+    engine.build_image(arguments.t, Path(arguments.f).resolve(), arguments.target)
 
 
 def run_once(container):
@@ -115,12 +115,13 @@ def add_command(commands, name, function, flags=(), options=(), **operands):
         parser.add_argument(option, required=True)
     for operand, count in operands.items():
         parser.add_argument(operand, nargs=count)
+    return parser
 
 
 def main():
     parser = argparse.ArgumentParser()
     commands = parser.add_subparsers(required=True)
-    add_command(commands, "build", build, options=["-t", "-f"], context=None)
+    add_command(commands, "build", build, options=["-t", "-f"], context=None).add_argument("--target")
     add_command(commands, "run", run, ["--rm"], ["-u", "-v", "-w"], image=None, command=argparse.REMAINDER)
     add_command(commands.add_parser("volume").add_subparsers(), "rm", remove_volume, volume=None)
     compose = commands.add_parser("compose").add_subparsers()

@@ -1,4 +1,4 @@
-"""Runs containers in namespaces, in the place of a container engine, for docker.py and kubelet.py.
+"""Runs containers in namespaces, without a container engine, for docker.py, kubelet.py and static_pod.py.
 
 A container has its own network, mounts and processes, and the user, environment and command of its
 description. All state is in files below /run, which containers/lib.sh has made the test's own.
@@ -49,19 +49,20 @@ def write(path, text):
 
 # ---- images ----
 
-def build_image(tag, containerfile):
-    """Makes the last stage of the Containerfile of the programs that are built already."""
+def build_image(tag, containerfile, target):
+    """Makes a stage of the Containerfile, by default the last, from the programs that are built already."""
     root = STATE / "images" / tag
     run(containerfile.parent / "make-root.sh", root, shutil.which("raftd"), shutil.which("raftctl"))
     for name in "etc/hosts", "etc/resolv.conf":
         (root / name).touch()
-    last_stage = containerfile.read_text().split("\nFROM ")[-1]
-    lines = dict(re.findall(r"^([A-Z]+) (.*)", last_stage, re.MULTILINE))
+    text = containerfile.read_text().replace("\\\n", "")
+    stage = text.split(f" AS {target}\n")[1].split("\nFROM ")[0] if target else text.split("\nFROM ")[-1]
+    lines = dict(re.findall(r"^([A-Z]+) (.*)", stage, re.MULTILINE))
     write(STATE / "configs" / tag, json.dumps({
         "user": lines["USER"],
         "environment": dict(pair.split("=") for pair in lines["ENV"].split()),
         "command": json.loads(lines["CMD"]),
-        "health": json.loads(lines["HEALTHCHECK"].split(" CMD ")[1])}))
+        "health": json.loads(lines["HEALTHCHECK"].split(" CMD ")[1]) if "HEALTHCHECK" in lines else None}))
 
 
 def image_config(tag):
@@ -109,6 +110,20 @@ def bind(source, target, read_only):
         mount(source, target, flags=MS_REMOUNT | MS_BIND | MS_RDONLY)
 
 
+def new_network():
+    """Returns a network namespace and its address, which no container has had before."""
+    taken = STATE / "addresses"
+    taken.mkdir(exist_ok=True)
+    number = len(list(taken.iterdir())) + 2
+    (taken / str(number)).touch(exist_ok=False)
+    link, address = f"veth{number}", f"{NETWORK}.{number}"
+    run("ip", "netns", "add", link)
+    run("ip", "link", "add", "name", link, "up", "master", "hub", "type", "veth", "peer", "eth0", "netns", link)
+    subprocess.run(["ip", "-netns", link, "-batch", "-"], check=True, text=True,
+                   input=f"address add {address}/24 dev eth0\nlink set eth0 up\nlink set lo up\n")
+    return link, address
+
+
 class Container:
     def __init__(self, name):
         self.name = name
@@ -120,18 +135,11 @@ class Container:
     def description(self):
         return json.loads((self.folder / "description").read_text())
 
-    def create(self, image, environment=(), mounts=(), user=None, groups=(), command=None, directory="/", search=()):
-        """Each container gets an address that none had before. A mount is [from, to, read-only]."""
+    def create(self, image, environment=(), mounts=(), user=None, groups=(), command=None, directory="/", search=(),
+               host_network=None):
+        """A mount is [from, to, read-only]. host_network names an existing network namespace."""
         config = image_config(image)
-        taken = STATE / "addresses"
-        taken.mkdir(exist_ok=True)
-        number = len(list(taken.iterdir())) + 2
-        (taken / str(number)).touch(exist_ok=False)
-        link, address = f"veth{number}", f"{NETWORK}.{number}"
-        run("ip", "netns", "add", link)
-        run("ip", "link", "add", "name", link, "up", "master", "hub", "type", "veth", "peer", "eth0", "netns", link)
-        subprocess.run(["ip", "-netns", link, "-batch", "-"], check=True, text=True,
-                       input=f"address add {address}/24 dev eth0\nlink set eth0 up\nlink set lo up\n")
+        link, address = (host_network, None) if host_network else new_network()
         for _, target, _ in mounts:
             (STATE / "images" / image / target[1:]).mkdir(parents=True, exist_ok=True)
         write(self.folder / "hosts", "127.0.0.1 localhost\n::1 localhost\n")
@@ -168,9 +176,10 @@ class Container:
             until(self.has_ended, f"{self.name} stops")
             with open(STATE / "exits", "a") as exits:
                 exits.write(f"{how} with {(self.folder / 'status').read_text()}")
-        link = self.description()["link"]
-        run("ip", "link", "delete", link)
-        run("ip", "netns", "delete", link)
+        if self.description()["address"]:
+            link = self.description()["link"]
+            run("ip", "link", "delete", link)
+            run("ip", "netns", "delete", link)
         shutil.rmtree(self.folder)
 
     def enter(self, command):
@@ -188,14 +197,14 @@ class Container:
         for source, target, read_only in description["mounts"]:
             bind(source, root / target[1:], read_only)
         user, group = map(int, description["user"].split(":"))
-        program = "/usr/bin/" + command[0]
         os.chroot(root)
         os.chdir(description["directory"])
         os.setgroups([int(one) for one in description["groups"]])
         os.setgid(group)
         os.setuid(user)
         signal.signal(signal.SIGPIPE, signal.SIG_DFL)
-        os.execve(program, command, description["environment"])
+        os.execve(shutil.which(command[0], path=description["environment"]["PATH"]), command,
+                  description["environment"])
 
 
 def main(role, name=None, *command):
