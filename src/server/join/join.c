@@ -93,15 +93,16 @@ static enum join_port port_of_targets(const struct join_request *j)
     return j->is_invited || j->lists_peer_ports ? JOIN_PEER_PORT : JOIN_ANY_PORT;
 }
 
-static json_t *request_to_join(const struct join_request *j, bool takes_id)
+static json_t *request_to_join(const struct join_request *j)
 {
     /* as text, because the field also takes names */
     json_t *replaces = j->replaces != 0 ? json_sprintf("%llu", (unsigned long long)j->replaces) : NULL;
-    json_t *request = json_pack("{s:s, s:I, s:s, s:s, s:s, s:s*, s:o*, s:o*, s:o*, s:i, s:o*}", "name", j->name, "id",
-                                (json_int_t)j->id, "client", j->client, "peer", j->peer, "profile",
-                                profile_name(j->profile), "role", j->learner ? "learner" : NULL, "waits",
-                                j->waits ? json_true() : NULL, "rejoin", j->rejoins ? json_true() : NULL, "replaces",
-                                replaces, "protocol", PROTOCOL_VERSION_MAX, "takes_id", takes_id ? json_true() : NULL);
+    json_t *request =
+        json_pack("{s:s, s:I, s:s, s:s, s:s, s:s*, s:o*, s:o*, s:o*, s:i, s:o*}", "name", j->name, "id",
+                  (json_int_t)j->id, "client", j->client, "peer", j->peer, "profile", profile_name(j->profile), "role",
+                  j->learner ? "learner" : NULL, "waits", j->waits ? json_true() : NULL, "rejoin",
+                  j->rejoins ? json_true() : NULL, "replaces", replaces, "protocol", PROTOCOL_VERSION_MAX, "takes_id",
+                  j->is_invited ? NULL : json_true());
 
     CHECK(request != NULL);
     return request;
@@ -153,7 +154,7 @@ static json_t *claim_at_peer_port(const struct join_request *j, const struct htt
     join_identify(refused->to, JOIN_ANY_PORT, c.until_ms, NULL, &member, NULL);
     if (address_parse(member.peer, &c.to) != 0)
         return NULL;
-    answer = call(&c, request_to_join(j, true), &result, &reason);
+    answer = call(&c, request_to_join(j), &result, &reason);
     if (json_number(answer, "index") == 0 && result != 409 && result != PEER_TLS_REQUIRED_STATUS && result < 500)
         return NULL;
     *status = result;
@@ -166,9 +167,7 @@ static json_t *call_to_join(const struct join_request *j, struct http_call *c, i
     json_t *answer = NULL;
 
     snprintf(c->target, sizeof c->target, "/cluster/%s", j->claims ? "claim" : "members");
-    answer = call(c, request_to_join(j, !j->is_invited), status, why);
-    if (*status == 400 && strstr(why->text, "takes_id") != NULL) /* unknown to release 0.4.0 */
-        return call(c, request_to_join(j, false), status, why);
+    answer = call(c, request_to_join(j), status, why);
     if (*status == 401 && j->secret.count == 0 && !j->claims)
         return claim_at_peer_port(j, c, status, why);
     return answer;
