@@ -227,6 +227,8 @@ for n in 1 2 3; do member $n "${tls[@]}" --initial-cluster "$three"; done
 await 1 2 3
 { at 1 user add root:password && at 1 auth enable; } >/dev/null
 id=$(at 2 member add m4 --peer-urls "$(peer 4)" | awk '/^Member/ { print $2 }')
+equals "the user list expects no report from a member that has not started" null \
+    "$(curl -s --cacert ours/ca.pem --cert "$ETCDCTL_CERT" "$(url 2)/users" | jq --arg name $((16#$id)) '.unheard | arrays | index($name)')"
 member 4 "${tls[@]}" --initial-cluster "m4=$(peer 4),$three" --initial-cluster-state existing
 eventually "a cluster forms, and grows with authentication enabled" 20 lists 2 "${voters//http/https}"
 matches "a follower forwards a removal" 'removed from cluster' "$(at 3 member remove "$id")"
