@@ -35,7 +35,7 @@ static void add_open_peer_port(struct node *n, struct conditions *out)
         conditions_raise(
             out, CONDITION_OPEN_PEER_PORT,
             "authentication is enabled without a cluster secret, so anyone who reaches the peer port can act as a "
-            "member, and no server can join; stop all members, and start them with the same -secret, or with "
+            "member; stop all members, and start them with the same -secret, or with "
             "-peer-cert");
 }
 
