@@ -61,6 +61,8 @@ EXTRA_DIST += \
 	.clang-tidy \
 	.shellcheckrc \
 	scripts/alerts/test.yml \
+	scripts/bench/etcd-clusters.sh \
+	scripts/bench/etcd-tables.awk \
 	scripts/bench/etcd.sh \
 	scripts/bench/history.sh \
 	scripts/bench/http.sh \

@@ -1,13 +1,15 @@
 #!/usr/bin/env bash
-# Measures three members of raftd beside three of etcd, through gRPC, with the same generator: many
-# keys, large objects, and lists beside writes. Each round measures both in turn; the table has
-# medians. tests/bench/README has the method and the results.
+# Compares three members of raftd with three of etcd, over gRPC, with the same load generator. Each
+# round measures both in turn. tests/bench/README describes the method, the lines and the results.
 #
-#   scripts/bench/etcd.sh [-rounds N] [-seconds N] [-etcd PROGRAM] [-raftd PROGRAM] [STORE...]
+#   scripts/bench/etcd.sh [OPTION...] [STORE | LINE]...        by default all lines
 #
-# -rounds (3), -seconds of each measurement (4). -etcd: by default the newest that Debian has,
-# which is unpacked in the build directory. -raftd: by default the one of this tree. The stores are
-# small (10 000 keys of 256 bytes), objects (30 000 of 4000) and million (of 256); by default all.
+#   -rounds N         rounds per line (3)
+#   -seconds N        length of each measurement, after one second of warm-up (2)
+#   -plaintext        do not use TLS for clients and peers
+#   -etcd PROGRAM     by default Debian's newest, which is unpacked in the build directory
+#   -raftd PROGRAM    by default the one of this tree
+#   -list             print the stores and their lines
 set -eu
 . "$(dirname "$0")/../lib.sh"
 
@@ -16,7 +18,26 @@ usage() {
     exit "$1"
 }
 
-rounds=3 seconds=4 etcd='' raftd=$build/raftd stores=()
+declare -A contents=([small]='keys=10000 value=256' [objects]='keys=30000 value=4000' [million]='keys=1000000 value=256')
+# The store, the name of the line, its measure_ function, and the two arguments of that function.
+lines='small|put|leader|put
+small|put-spread|spread|put
+small|put-single|leader|put calls=1
+small|bare-single|bare|put calls=1
+small|put-beside-list|leader|put|list calls=1
+small|range|leader|get
+small|range-spread|spread|get
+small|put-10000-watches|leader|put key_watches=10000
+small|put-lease|leader|put lease=1
+objects|update-64-watches|leader|update watches=64
+objects|list|leader|list calls=1
+objects|list-beside-update|leader|list calls=1|update calls=8
+million|put-million|leader|put
+million|list-million|leader|list calls=1
+million|restart-follower|restart|follower
+million|restart-all|restart|all'
+
+rounds=3 seconds=2 scheme=https etcd='' raftd=$build/raftd selected=''
 while [ $# -gt 0 ]; do
     case $1 in
     -rounds | -seconds | -etcd | -raftd)
@@ -24,174 +45,114 @@ while [ $# -gt 0 ]; do
         declare "${1#-}=$2"
         shift
         ;;
-    small | objects | million) stores+=("$1") ;;
+    -plaintext) scheme=http ;;
+    -list) exec awk -F '|' '{ printf "%-8s %s\n", $1, $2 }' <<<"$lines" ;;
     -h | -help | --help) usage 0 ;;
-    *) usage 64 >&2 ;;
+    *)
+        cut -d '|' -f 1,2 <<<"$lines" | tr '|' '\n' | grep -qxF -- "$1" || usage 64 >&2
+        selected+=" $1 "
+        ;;
     esac
     shift
 done
-[ ${#stores[@]} -gt 0 ] || stores=(small objects million)
+[[ $rounds =~ ^[1-9][0-9]*$ && $seconds =~ ^[1-9][0-9]*$ ]] || usage 64 >&2
 
-declare -A contents=([small]='keys=10000 value=256' [objects]='keys=30000 value=4000' [million]='keys=1000000 value=256')
-# The store, the name in the table, the load that is measured, and the load beside it. A fifth
-# field, "bare", puts tests/bench/bare_write.c in the place of raftd.
-loads='
-small|Put|put|
-small|Put, one at a time|put calls=1|
-small|the same, bare|put calls=1||bare
-small|Put beside a list|put|list calls=1
-small|Range of a key|get|
-small|Put under a lease|put lease=1|
-objects|update, 64 watches|update watches=64|
-objects|list|list calls=1|
-objects|list beside updates|list calls=1|update calls=8
-million|Put, a million keys|put|
-million|list of a million|list calls=1|'
-
-first_port=${RAFTD_BENCH_PORT:-4101}
-etcd_ports=($((first_port + 21)) $((first_port + 22)) $((first_port + 23)))
 scratch=$(mktemp -d "${RAFTD_BENCH_DIR:-${TMPDIR:-/tmp}}/raftd-bench.XXXXXX")
-home=$scratch/members
-results=$scratch/results
-generator=$build/tests/bench/etcd_load
-. "$top/scripts/members.sh"
-declare -A pids=([raftd]='' [etcd]='' [bare]='')
-
-kill_member() {
-    end_member "$1" KILL
-}
-
-# shellcheck disable=SC2086 # a list of words
-stop_both() {
-    local pid
-    each_member kill_member
-    for pid in ${pids[etcd]}; do
-        kill -KILL $pid 2>/dev/null || true
-        wait_for 10 is_gone $pid
-    done
-    pids[etcd]=''
-    rm -rf "$home"
-}
-trap 'stop_both; rm -rf "$scratch"' EXIT
-
-# ---- etcd ----
-
-# The package of Debian's unstable release, from the mirror that this machine uses. apt keeps its
-# lists for that apart from those of the machine, and installs nothing.
-unpack_newest_etcd() { # DIRECTORY
-    local mirror apt=$scratch/apt
-    # shellcheck disable=SC2016 # a variable of apt
-    mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
-    [ -n "$mirror" ] || die "apt knows no mirror of Debian: run apt-get update, or name an etcd with -etcd"
-    mkdir -p "$apt/lists/partial" "$apt/parts" "$1"
-    echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror unstable main" >"$apt/sources.list"
-    local options=(-o "Dir::Etc::SourceList=$apt/sources.list" -o "Dir::Etc::SourceParts=$apt/parts"
-        -o "Dir::State::Lists=$apt/lists" -o "Dir::Cache=$apt" -o Acquire::Languages=none)
-    quietly "apt-get update for Debian unstable" apt-get "${options[@]}" update
-    (cd "$apt" && quietly "the download of etcd" apt-get "${options[@]}" download etcd-server/unstable)
-    dpkg-deb -x "$apt"/etcd-server_*.deb "$1"
-}
-
-start_etcd() {
-    local port list=''
-    for port in "${etcd_ports[@]}"; do list+=${list:+,}m$port=http://127.0.0.1:$((port + 10)); done
-    for port in "${etcd_ports[@]}"; do
-        "$etcd" --name "m$port" --data-dir "$home/etcd.$port" --log-level error --initial-cluster "$list" \
-            --quota-backend-bytes $((8 << 30)) \
-            --listen-client-urls "http://127.0.0.1:$port" --advertise-client-urls "http://127.0.0.1:$port" \
-            --listen-peer-urls "http://127.0.0.1:$((port + 10))" \
-            --initial-advertise-peer-urls "http://127.0.0.1:$((port + 10))" >"$home/etcd.$port.log" 2>&1 &
-        pids[etcd]+=" $!"
-        disown # nobody need tell that it was killed
-    done
-}
-
-# ---- one measurement ----
-
-leader_of() { # SYSTEM: the port
-    local port ports=("${etcd_ports[@]}")
-    [ "$1" = etcd ] || ports=("$(port_of 1)" "$(port_of 2)" "$(port_of 3)")
-    for port in "${ports[@]}"; do
-        curl -s -m 2 "http://127.0.0.1:$port/v3/maintenance/status" -d '{}' |
-            grep -q '"member_id":"\([0-9]*\)".*"leader":"\1"' && echo "$port" && return 0
-    done
-    return 1
-}
+. "$top/scripts/bench/etcd-clusters.sh"
+trap 'remove_clusters; rm -rf "$scratch"' EXIT
 
 # As a batch process the generator does not take the processor from a server that has just answered:
 # clients elsewhere could not.
-generate() { # PORT STORE MODE [OPTION...]
-    # shellcheck disable=SC2086 # a list of words
-    chrt -b 0 "$generator" "$1" "$3" ${contents[$2]} seconds="$seconds" "${@:4}"
+generate() { # PORTS 'MODE [OPTION...]' [OPTION...]
+    [ $scheme = http ] || set -- "$@" tls="$pki"
+    # shellcheck disable=SC2086 # lists of words
+    chrt -b 0 "$build/tests/bench/etcd_load" "$1" $2 ${contents[$store]} seconds="$seconds" "${@:3}"
 }
 
-# Prints the processors' ticks in all, idle, and taken by the host of a virtual machine, and the
-# disk's sectors written and ms busy.
-counters() {
-    awk '/^cpu / { printf "%d %d %d ", $2 + $3 + $4 + $5 + $6 + $7 + $8 + $9, $5 + $6, $9 }' /proc/stat
-    awk -v device="$(stat -c '%Hd %Ld' "$scratch")" '$1 " " $2 == device { written = $10; busy = $13 }
-        END { printf "%.0f %.0f\n", written, busy }' /proc/diskstats
-}
-
-# Prints the memory of each process in KB, without mapped files, until $scratch/ended exists.
-sample_memory() { # PID...
-    local pid name size
-    until [ -e "$scratch/ended" ] || [ ! -d "$scratch" ]; do
-        for pid; do
-            while read -r name size _; do
-                [ "$name" != RssAnon: ] || echo "$size"
-            done <<<"$(<"/proc/$pid/status")"
-        done
-        pause 0.2
+create_clusters() {
+    local system leader
+    for system in etcd raftd; do
+        # shellcheck disable=SC2086 # a list of words
+        start_members $system ${ports[$system]}
+        leader=$(leader_of $system)
+        [[ $(generate "$leader" 'fill calls=4') == *' 0' ]] || die "$system has not taken all keys"
     done
 }
 
-# measure SYSTEM STORE LOAD BESIDE: prints calls a second, p99 in ms, errors, the largest memory of
-# a member in MB, per cent busy of processors and of the disk, MB a second to the disk, and the per
-# cent of the processors' time that the host took.
-# shellcheck disable=SC2086 # lists of words
-measure() {
-    local port before after line beside=0
-    [ "$1" = bare ] || port=$(wait_for 30 leader_of "$1") || die "$1 has no leader"
-    sync -f "$scratch"
-    rm -f "$scratch/ended"
-    sample_memory ${pids[$1]} >"$scratch/memory" &
-    [ -z "$4" ] || generate "$port" "$2" $4 seconds=$((seconds + 1)) >"$scratch/beside" &
-    before=$(counters)
-    if [ "$1" = bare ]; then
-        line=$("$build/tests/bench/bare_write" "$scratch" "$seconds") || die "bare_write has failed"
-    else
-        line=$(generate "$port" "$2" $3) || die "the load '$3' on $1 has failed"
+# ---- one measurement of $system, whose leader is on port $leader ----
+
+record() { # KIND FIGURES: see etcd-tables.awk
+    echo "$line $system $round $1 ${2//$'\n'/ }" >>"$scratch/results"
+}
+
+has_started() { # PID
+    [ -e "$scratch/started" ] || is_gone "$1"
+}
+
+run_load() { # PORTS LOAD CONCURRENT-LOAD
+    local port figures servers=()
+    for port in ${ports[$system]}; do servers+=("pid=${pids[port]}"); done
+    if [ -n "$3" ]; then
+        rm -f "$scratch/started"
+        generate "$1" "$3" started="$scratch/started" >"$scratch/beside" &
+        until has_started $!; do pause 0.005; done
     fi
-    after=$(counters)
-    touch "$scratch/ended"
-    wait
-    [ -z "$4" ] || read -r _ _ _ _ _ beside <"$scratch/beside" || die "the load '$4' on $1 has failed"
-    awk -v memory="$(sort -n "$scratch/memory" | tail -n 1)" -v beside="$beside" -v processors="$(nproc)" '{
-        ticks = $12 - $7; idle = $13 - $8; stolen = $14 - $9; sectors = $15 - $10; disk_ms = $16 - $11
-        seconds = ticks / 100 / processors
-        print $1, $3, $6 + beside, memory / 1024, 100 - 100 * (idle + stolen) / ticks, disk_ms / 10 / seconds,
-            sectors / 2048 / seconds, 100 * stolen / ticks }' <<<"$line $before $after"
+    figures=$(generate "$1" "$2" disk="$scratch" "${servers[@]}") || die "the load '$2' on $system has failed"
+    record load "$figures"
+    if [ -n "$3" ]; then
+        wait $! || die "the load '$3' on $system has failed"
+        record beside "$(<"$scratch/beside")"
+    fi
 }
 
-# ---- the table ----
-
-median() { # of an expression of awk over the rounds: raftd has $1 to $8, etcd $9 to $16
-    awk "{ print $1 }" "$results" | sort -g |
-        awk '{ all[NR] = $1 } END { print (all[int((NR + 1) / 2)] + all[int(NR / 2) + 1]) / 2 }'
+measure_leader() {
+    run_load "$leader" "$@"
 }
 
-# shellcheck disable=SC2016 # expressions of awk
-print_line() { # NAME
-    printf '%-20s %7.0f %7.1f %6.1f %7.1f %7.1f %6.0f %5.0f %5.0f %5.0f %5.0f %6.0f %6s\n' "$1" \
-        "$(median '$1')" "$(median '$9')" "$(median '$9 ? $1 / $9 : 0')" "$(median '$2')" "$(median '$10')" \
-        "$(cut -d ' ' -f 4 "$results" | sort -g | tail -n 1)" "$(cut -d ' ' -f 12 "$results" | sort -g | tail -n 1)" \
-        "$(median '$5')" "$(median '$6')" "$(median '$7')" "$(median '$8')" \
-        "$(awk '{ ours += $3; theirs += $11 } END { print ours "/" theirs }' "$results")"
+measure_spread() {
+    run_load "${ports[$system]// /,}" "$@"
+}
+
+# tests/bench/bare_write.c takes the place of raftd.
+measure_bare() {
+    local figures
+    if [ "$system" = raftd ]; then
+        figures=$("$build/tests/bench/bare_write" "$scratch" "$seconds")
+    else
+        figures=$(generate "$leader" "$1")
+    fi
+    record load "$figures"
+}
+
+await_read() { # PORT
+    local end=$((SECONDS + 120))
+    until port_is_taken "$1" && generate "$1" first 2>>"$home/$1.log"; do
+        check_running "$1"
+        [ $SECONDS -lt $end ] || die "$system serves no read on port $1: $(tail -n 5 "$home/$1.log")"
+        pause 0.01
+    done
 }
 
 # shellcheck disable=SC2086 # lists of words
-install_packages $packages_to_build $packages_to_run
+measure_restart() { # follower | all
+    local port follower began_us restarted=${ports[$system]}
+    for port in ${ports[$system]}; do
+        await_read $port
+        [ $port = "$leader" ] || follower=$port
+    done
+    [ "$1" = all ] || restarted=$follower
+    kill_members $restarted
+    began_us=${EPOCHREALTIME/./}
+    start_members "$system" $restarted
+    await_read $follower
+    record restart $(((${EPOCHREALTIME/./} - began_us) / 1000))
+    for port in $restarted; do await_read $port; done
+}
+
+# ---- main ----
+
+# shellcheck disable=SC2086 # lists of words
+install_packages $packages_to_build $packages_to_run openssl
 build_tree "$build"
 quietly "make in tests/bench" make -C "$build" tests/bench/etcd_load tests/bench/bare_write
 if [ -z "$etcd" ]; then
@@ -199,27 +160,26 @@ if [ -z "$etcd" ]; then
     [ -x "$etcd" ] || unpack_newest_etcd "$build/newest-etcd"
 fi
 export LC_ALL=C
+make_certificates
+detect_raftd_flags
 
-say "$("$raftd" -version | head -n 1), $("$etcd" --version | head -n 1); $rounds x $seconds s each"
-say "$(nproc) processors, $(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1), $(uname -r), data on $(stat -f -c %T "$scratch")"
-say "                      calls a second           p99 ms       memory MB   under raftd, busy"
-say "                       raftd    etcd  ratio   raftd    etcd  raftd  etcd  CPU% disk%  MB/s steal% errors"
-for store in "${stores[@]}"; do
-    start_members 3
-    pids[raftd]="$(pid_of 1) $(pid_of 2) $(pid_of 3)"
-    start_etcd
-    for system in etcd raftd; do
-        port=$(wait_for 30 leader_of $system) || die "$system has no leader"
-        [[ $(generate "$port" "$store" fill calls=4) == *' 0' ]] || die "$system has not taken all keys"
+say "    $("$raftd" -version | head -n 1), $("$etcd" --version | head -n 1); $scheme; $rounds x $seconds s each"
+say "    $(nproc) processors, $(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1), $(uname -r), data on $(stat -f -c %T "$scratch")"
+filled=''
+while IFS='|' read -r store line method load beside; do
+    [[ -z $selected || $selected == *" $store "* || $selected == *" $line "* ]] || continue
+    say "measuring $line (after $SECONDS s)" >&2
+    if [ "$store" != "$filled" ]; then
+        remove_clusters
+        create_clusters
+        filled=$store
+    fi
+    for ((round = 1; round <= rounds; round++)); do
+        for system in raftd etcd; do
+            leader=$(leader_of $system)
+            sync -f "$scratch"
+            "measure_$method" "$load" "$beside"
+        done
     done
-    while IFS='|' read -r of_store name load beside system; do
-        [ "$of_store" = "$store" ] || continue
-        for ((round = 1; round <= rounds; round++)); do
-            ours=$(measure "${system:-raftd}" "$store" "$load" "$beside")
-            theirs=$(measure etcd "$store" "$load" "$beside")
-            echo "$ours $theirs"
-        done >"$results"
-        print_line "$name"
-    done <<<"$loads"
-    stop_both
-done
+done <<<"$lines"
+awk -f "$top/scripts/bench/etcd-tables.awk" "$scratch/results"

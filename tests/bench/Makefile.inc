@@ -15,6 +15,8 @@ tests_bench_load_LDADD = libnet.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
 EXTRA_PROGRAMS += tests/bench/etcd_load
 check_DATA += tests/bench/etcd_load$(EXEEXT)
 tests_bench_etcd_load_SOURCES = tests/bench/etcd_load.c tests/bench/grpc_client.c tests/bench/grpc_client.h \
+	tests/bench/etcd_modes.c tests/bench/etcd_modes.h tests/bench/etcd_watches.c tests/bench/etcd_watches.h \
+	tests/bench/costs.c tests/bench/costs.h tests/bench/transport.c tests/bench/transport.h \
 	tests/bench/report.c tests/bench/report.h
 tests_bench_etcd_load_LDADD = libetcd.a libwire.a libbase.a $(NGHTTP2_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)
 # Its library is there once scripts/bench/http.sh -zookeeper has installed it; configure does not

@@ -10,251 +10,51 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "costs.h"
 #include "etcd/message/messages.h"
+#include "etcd_modes.h"
+#include "etcd_watches.h"
 #include "grpc_client.h"
 #include "report.h"
+#include "transport.h"
 
-#define KINDS         64u /* prefixes, as Kubernetes has one for each kind of object */
-#define KEY_FORMAT    "/registry/kind%02u/namespace/object-%010u"
-#define KEY_SIZE      44u
-#define ALL_KEYS      "/registry/"
-#define ALL_KEYS_END  "/registry0"
-#define CHANNELS      4u
-#define PAGE_KEYS     500
-#define FILL_KEYS     100u /* in one transaction */
+#define PORTS_MAX     7u
+#define CHANNELS_MIN  4u /* rounded up, so that all ports have equally many */
 #define LEASE_SECONDS 3600
 #define WARM_UP_US    1000000u
 #define PATIENCE_US   120000000u /* for the last answers and events */
 
 static const char usage[] =
-    "usage: etcd_load PORT MODE [keys=10000] [value=256] [calls=64] [seconds=4] [watches=0] [lease=0] [token=]\n"
+    "usage: etcd_load PORT[,PORT...] MODE [keys=10000] [value=256] [calls=64] [seconds=4] [OPTION...]\n"
     "  fill    writes each key once; the other modes need that\n"
     "  put     Put of a key at random; with lease=1 all under one lease\n"
     "  get     linearizable Range of a key at random\n"
+    "  first   one such Range; prints nothing, and exits with 0 if the response is right\n"
     "  update  Txn as Kubernetes makes it: if mod_revision is as known then Put, else Range\n"
     "  list    all keys in pages of 500 at the revision of the first page, again and again\n"
-    "calls: at a time. watches: of one of 64 prefixes each, with prev_kv, on one more connection.\n" REPORT_USAGE;
-
-struct caller {
-    struct grpc_call call; /* first, so that its callbacks find the caller */
-    unsigned number;
-    uint64_t began_us;
-    bool is_right; /* the answer */
-    unsigned key;
-    struct {
-        char from[KEY_SIZE + 1]; /* the last key, and the NUL that makes it the next possible one */
-        unsigned seen;           /* keys of earlier pages */
-        int64_t revision;
-    } list;
-};
-
-struct mode {
-    const char *name, *path;
-    void (*make_request)(struct caller *c, struct bytes *out);
-    bool (*check_answer)(struct caller *c, struct view answer);
-    bool writes_one_key;
-};
+    "The calls are concurrent, and are spread over the ports. Options:\n"
+    "  watches=N      watch one of 64 prefixes each, with prev_kv, on one more connection\n"
+    "  key_watches=N  likewise, watch each of the first N keys\n"
+    "  token=TOKEN    authenticate with this token\n"
+    "  tls=DIRECTORY  use TLS, with ca.crt, client.crt and client.key from there\n"
+    "  started=FILE   create this file when the warm-up starts\n"
+    "  pid=PID        measure the resources that this server uses; repeat it for each server\n"
+    "  disk=PATH      measure the disk that holds this file\n" REPORT_USAGE COSTS_USAGE;
 
 static struct {
-    unsigned keys, value, calls, seconds, watches, lease;
+    unsigned keys, value, calls, seconds, watches, key_watches, lease;
+    unsigned ports[PORTS_MAX], port_count;
+    const char *started;
 } options = {.keys = 10000, .value = 256, .calls = 64, .seconds = 4};
 
 static struct {
     const struct mode *mode;
     uint64_t counts_from_us, ends_us;
-    unsigned open_calls, filled, watches_created;
-    uint64_t events_due, events;
+    unsigned open_calls;
+    uint64_t counted_calls;
     int64_t lease;
-    int64_t *mod_revisions; /* by key */
-    uint8_t *value;
     bool has_warned;
 } load;
-
-/* ---- keys and messages ---- */
-
-struct key_name {
-    char text[KEY_SIZE + 1];
-};
-
-static struct view name_of(unsigned key, struct key_name *name)
-{
-    snprintf(name->text, sizeof name->text, KEY_FORMAT, key % KINDS, key / KINDS);
-    return view_of(name->text, KEY_SIZE);
-}
-
-static unsigned key_of(struct view name)
-{
-    char text[KEY_SIZE + 1] = "";
-
-    memcpy(text, name.data, MIN(name.size, KEY_SIZE));
-    return (unsigned)(strtoul(text + KEY_SIZE - 10, NULL, 10) * KINDS +
-                      strtoul(text + strlen(ALL_KEYS "kind"), NULL, 10));
-}
-
-static unsigned random_below(unsigned end)
-{
-    return (unsigned)random() % end;
-}
-
-static int64_t revision_in(struct view header)
-{
-    struct etcd_header decoded;
-
-    return pb_decode(etcd_header, header, &decoded) ? decoded.revision : 0;
-}
-
-static struct etcd_put_request put_of(unsigned key, struct key_name *name)
-{
-    const uint64_t now_us = clock_now_us();
-
-    memcpy(load.value, &now_us, sizeof now_us); /* so that no write repeats a value */
-    return (struct etcd_put_request){
-        .key = name_of(key, name), .value = view_of(load.value, options.value), .lease = load.lease};
-}
-
-static void add_op(struct bytes *txn, const char *branch, const char *kind, const void *request)
-{
-    const size_t opened = pb_open(txn, pb_field(etcd_txn_request, branch));
-
-    pb_nest(txn, pb_field(etcd_request_op, kind), request);
-    pb_close(txn, opened);
-}
-
-/* ---- the modes ---- */
-
-static void make_fill(struct caller *c, struct bytes *out)
-{
-    (void)c;
-    for (unsigned i = 0; i < FILL_KEYS && load.filled < options.keys; i++) {
-        struct key_name name;
-        const struct etcd_put_request put = put_of(load.filled++, &name);
-
-        add_op(out, "success", "request_put", &put);
-    }
-}
-
-static void make_put(struct caller *c, struct bytes *out)
-{
-    struct key_name name;
-    const struct etcd_put_request put = put_of(random_below(options.keys), &name);
-
-    (void)c;
-    pb_encode(out, etcd_put_request, &put);
-}
-
-static bool has_revision(struct caller *c, struct view answer)
-{
-    struct etcd_empty response;
-
-    (void)c;
-    return pb_decode(etcd_empty, answer, &response) && revision_in(response.header) > 0;
-}
-
-static void make_get(struct caller *c, struct bytes *out)
-{
-    struct key_name name;
-
-    c->key = random_below(options.keys);
-    pb_encode(out, etcd_range_request, &(struct etcd_range_request){.key = name_of(c->key, &name)});
-}
-
-/* Takes the next record of a range; false at the end, or if its value has a wrong size. */
-static bool take_record(struct view *records, struct etcd_key_value *out)
-{
-    struct view item;
-
-    if (!pb_take(records, &item) || !pb_decode(etcd_key_value, item, out))
-        return false;
-    return out->key.size == KEY_SIZE && out->value.size == options.value;
-}
-
-static bool check_get(struct caller *c, struct view answer)
-{
-    struct etcd_range_response response;
-    struct etcd_key_value record;
-
-    if (!pb_decode(etcd_range_response, answer, &response) || !take_record(&response.kvs, &record))
-        return false;
-    return key_of(record.key) == c->key;
-}
-
-/* Each caller has keys of its own, so that every condition must hold. */
-static void make_update(struct caller *c, struct bytes *out)
-{
-    const unsigned key = c->number + options.calls * random_below(options.keys / options.calls);
-    struct key_name name;
-    const struct etcd_put_request put = put_of(key, &name);
-    const struct etcd_compare unchanged = {
-        .result = ETCD_EQUAL, .target = ETCD_TARGET_MOD, .key = put.key, .mod_revision = load.mod_revisions[key]};
-
-    c->key = key;
-    pb_nest(out, pb_field(etcd_txn_request, "compare"), &unchanged);
-    add_op(out, "success", "request_put", &put);
-    add_op(out, "failure", "request_range", &(struct etcd_range_request){.key = put.key});
-}
-
-static bool check_update(struct caller *c, struct view answer)
-{
-    struct etcd_txn_response response;
-
-    if (!pb_decode(etcd_txn_response, answer, &response) || !response.succeeded)
-        return false;
-    load.mod_revisions[c->key] = revision_in(response.header);
-    return true;
-}
-
-static void make_page(struct caller *c, struct bytes *out)
-{
-    struct etcd_range_request page = {
-        .key = view_of_text(ALL_KEYS), .range_end = view_of_text(ALL_KEYS_END), .limit = PAGE_KEYS};
-
-    if (c->list.seen > 0) {
-        page.key = view_of(c->list.from, sizeof c->list.from);
-        page.revision = c->list.revision;
-    }
-    pb_encode(out, etcd_range_request, &page);
-}
-
-static bool check_page(struct caller *c, struct view answer)
-{
-    const unsigned seen = c->list.seen, left = options.keys - seen;
-    struct etcd_range_response response;
-    struct etcd_key_value record;
-    unsigned count = 0;
-
-    c->list.seen = 0; /* after the last page or a wrong one, the list begins again */
-    if (!pb_decode(etcd_range_response, answer, &response))
-        return false;
-    if (seen == 0)
-        c->list.revision = revision_in(response.header);
-    for (; take_record(&response.kvs, &record); count++) {
-        const unsigned key = key_of(record.key);
-
-        if (key >= options.keys || record.mod_revision > c->list.revision)
-            return false;
-        if (seen + count > 0 && view_compare(record.key, view_of(c->list.from, KEY_SIZE)) <= 0)
-            return false;
-        load.mod_revisions[key] = record.mod_revision;
-        memcpy(c->list.from, record.key.data, KEY_SIZE);
-    }
-    if (response.count != left || count != MIN(left, PAGE_KEYS))
-        return false;
-    if ((response.more != 0) != (count < left))
-        return false;
-    if (response.more)
-        c->list.seen = seen + count;
-    return true;
-}
-
-enum { FILL, PUT, GET, UPDATE, LIST, MODES };
-
-static const struct mode modes[MODES] = {
-    [FILL] = {"fill", "/etcdserverpb.KV/Txn", make_fill, has_revision, .writes_one_key = false},
-    [PUT] = {"put", "/etcdserverpb.KV/Put", make_put, has_revision, .writes_one_key = true},
-    [GET] = {"get", "/etcdserverpb.KV/Range", make_get, check_get, .writes_one_key = false},
-    [UPDATE] = {"update", "/etcdserverpb.KV/Txn", make_update, check_update, .writes_one_key = true},
-    [LIST] = {"list", "/etcdserverpb.KV/Range", make_page, check_page, .writes_one_key = false},
-};
 
 /* ---- callers ---- */
 
@@ -286,9 +86,15 @@ static void note_error(const char *cause)
     report_error();
 }
 
+static void count_call(uint64_t took_us)
+{
+    load.counted_calls++;
+    report_answer(took_us);
+}
+
 static bool has_work(uint64_t now_us)
 {
-    return load.mode == &modes[FILL] ? load.filled < options.keys : now_us < load.ends_us;
+    return load.mode == &modes[FILL] ? !modes_have_filled() : now_us < load.ends_us;
 }
 
 static void call_ended(struct grpc_call *call, bool succeeded)
@@ -302,9 +108,9 @@ static void call_ended(struct grpc_call *call, bool succeeded)
     else if (!c->is_right)
         note_error("a wrong answer");
     else if (now_us >= load.counts_from_us && now_us < load.ends_us)
-        report_answer(now_us - c->began_us);
+        count_call(now_us - c->began_us);
     if (c->is_right && load.mode->writes_one_key)
-        load.events_due += options.watches / KINDS;
+        watches_expect(c->key);
     if (has_work(now_us))
         begin_call(c);
 }
@@ -375,65 +181,24 @@ static void grant_lease(struct grpc_channel *channel)
     await_preparation();
 }
 
-/* ---- watches ---- */
-
-static void events_received(struct grpc_call *call, struct view answer)
-{
-    struct etcd_watch_response response;
-    struct view item;
-
-    (void)call;
-    CHECK(pb_decode(etcd_watch_response, answer, &response));
-    if (response.canceled)
-        errx(1, "a watch was cancelled");
-    load.watches_created += response.created != 0;
-    while (pb_take(&response.events, &item)) {
-        struct etcd_event event;
-
-        if (pb_decode(etcd_event, item, &event) && event.prev_kv.size > options.value)
-            load.events++;
-    }
-}
-
-static void watches_ended(struct grpc_call *call, bool succeeded)
-{
-    (void)succeeded;
-    errx(1, "the stream of the watches has ended: %s", call->status_text);
-}
-
-static bool watches_are_created(void)
-{
-    return load.watches_created == options.watches;
-}
-
-static bool events_have_come(void)
-{
-    return load.events >= load.events_due;
-}
-
 static void create_watches(struct grpc_channel *channel)
 {
-    static struct grpc_call call = {.is_stream = true, .received = events_received, .ended = watches_ended};
-    struct bytes request = {.limit = BYTES_NO_LIMIT};
-
-    call.channel = channel;
-    for (unsigned i = 0; i < options.watches; i++) {
-        char first[KEY_SIZE], end[KEY_SIZE];
-
-        snprintf(first, sizeof first, ALL_KEYS "kind%02u/", i % KINDS);
-        snprintf(end, sizeof end, ALL_KEYS "kind%02u0", i % KINDS);
-        bytes_reset(&request);
-        pb_nest(&request, pb_field(etcd_watch_request, "create_request"),
-                &(struct etcd_watch_create){.key = view_of_text(first), .range_end = view_of_text(end), .prev_kv = 1});
-        grpc_add_message(&call, bytes_view(&request));
-    }
-    bytes_clear(&request);
-    grpc_begin(&call, "/etcdserverpb.Watch/Watch");
+    watches_create(channel, (struct watch_plan){
+                                .prefixes = options.watches, .keys = options.key_watches, .value_size = options.value});
     if (!run_until(watches_are_created, clock_now_us() + PATIENCE_US))
         errx(1, "the server does not create the watches");
 }
 
-/* ---- main ---- */
+static void announce_start(void)
+{
+    FILE *file = fopen(options.started, "we");
+
+    if (file == NULL)
+        err(1, "%s", options.started);
+    fclose(file);
+}
+
+/* ---- arguments ---- */
 
 static _Noreturn void refuse(const char *what)
 {
@@ -452,18 +217,19 @@ static unsigned number_of(const char *text)
     return (unsigned)number;
 }
 
-static void read_option(const char *word)
+static void read_number_option(const char *word)
 {
     const struct {
         const char *start;
         unsigned *value;
-    } known[] = {{"keys=", &options.keys},       {"value=", &options.value},     {"calls=", &options.calls},
-                 {"seconds=", &options.seconds}, {"watches=", &options.watches}, {"lease=", &options.lease}};
+    } known[] = {{"keys=", &options.keys},
+                 {"value=", &options.value},
+                 {"calls=", &options.calls},
+                 {"seconds=", &options.seconds},
+                 {"watches=", &options.watches},
+                 {"lease=", &options.lease},
+                 {"key_watches=", &options.key_watches}};
 
-    if (view_starts_with(view_of_text(word), view_of_text("token="))) {
-        grpc_set_token(word + strlen("token="));
-        return;
-    }
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
         if (view_starts_with(view_of_text(word), view_of_text(known[i].start))) {
             *known[i].value = number_of(word + strlen(known[i].start));
@@ -473,10 +239,41 @@ static void read_option(const char *word)
     refuse(word);
 }
 
+static void read_option(const char *word)
+{
+    const struct view name = view_of(word, strcspn(word, "="));
+    const char *value = word + name.size + 1;
+
+    if (word[name.size] == '\0')
+        refuse(word);
+    if (view_equal(name, view_of_text("token")))
+        grpc_set_token(value);
+    else if (view_equal(name, view_of_text("tls")))
+        transport_use_tls(value);
+    else if (view_equal(name, view_of_text("started")))
+        options.started = value;
+    else if (view_equal(name, view_of_text("pid")))
+        costs_add_server((pid_t)number_of(value));
+    else if (view_equal(name, view_of_text("disk")))
+        costs_set_disk(value);
+    else
+        read_number_option(word);
+}
+
+static void read_ports(char *list)
+{
+    do {
+        if (options.port_count == PORTS_MAX)
+            refuse("too many ports");
+        options.ports[options.port_count++] = number_of(strsep(&list, ","));
+    } while (list != NULL);
+}
+
 static void read_arguments(int count, char **words)
 {
     if (count < 3)
         refuse("PORT and MODE are missing");
+    read_ports(words[1]);
     for (unsigned i = 0; i < MODES; i++)
         if (strcmp(words[2], modes[i].name) == 0)
             load.mode = &modes[i];
@@ -488,32 +285,28 @@ static void read_arguments(int count, char **words)
         refuse("calls must be from 1 to the number of keys");
     if (options.value < sizeof(uint64_t) || options.seconds == 0)
         refuse("value must be at least 8, and seconds at least 1");
-    if (options.watches % KINDS != 0)
-        refuse("watches must be a multiple of 64");
 }
 
-int main(int argc, char **argv)
+/* ---- main ---- */
+
+static bool read_once(struct grpc_channel *channel)
+{
+    static struct caller reader = {.call = {.received = answer_received, .ended = preparation_ended}};
+
+    reader.call.channel = channel;
+    begin_call(&reader);
+    await_preparation();
+    return reader.is_right;
+}
+
+static void start_callers(struct grpc_channel *first)
 {
     static struct caller *callers;
-    struct grpc_channel *channels[CHANNELS];
-    unsigned port = 0;
+    const unsigned channel_count = roundup(CHANNELS_MIN, options.port_count);
+    struct grpc_channel *channels[CHANNELS_MIN + PORTS_MAX] = {first};
 
-    read_arguments(argc, argv);
-    port = number_of(argv[1]);
-    srandom((unsigned)clock_random());
-    load.mod_revisions = xcalloc(options.keys, sizeof *load.mod_revisions);
-    load.value = xmalloc(options.value);
-    for (unsigned i = 0; i < options.value; i++)
-        load.value[i] = (uint8_t)random();
-    for (unsigned i = 0; i < CHANNELS; i++)
-        channels[i] = grpc_connect(port);
-    if (options.lease != 0)
-        grant_lease(channels[0]);
-    if (load.mode == &modes[UPDATE])
-        learn_mod_revisions(channels[0]);
-    if (options.watches > 0)
-        create_watches(grpc_connect(port));
-
+    for (unsigned i = 1; i < channel_count; i++)
+        channels[i] = grpc_connect(options.ports[i % options.port_count]);
     load.counts_from_us = clock_now_us();
     load.ends_us = UINT64_MAX;
     if (load.mode != &modes[FILL]) {
@@ -523,16 +316,49 @@ int main(int argc, char **argv)
     callers = xcalloc(options.calls, sizeof *callers);
     for (unsigned i = 0; i < options.calls && has_work(clock_now_us()); i++) {
         callers[i].number = i;
-        callers[i].call =
-            (struct grpc_call){.channel = channels[i % CHANNELS], .received = answer_received, .ended = call_ended};
+        callers[i].call = (struct grpc_call){
+            .channel = channels[i % channel_count], .received = answer_received, .ended = call_ended};
         begin_call(&callers[i]);
     }
-    while (has_work(clock_now_us()))
+}
+
+static void measure(void)
+{
+    while (clock_now_us() < load.counts_from_us)
         grpc_turn();
+    costs_begin();
+    while (has_work(clock_now_us())) {
+        grpc_turn();
+        costs_sample_memory();
+    }
+    costs_end();
     if (!run_until(calls_have_ended, clock_now_us() + PATIENCE_US))
         note_error("a call has no answer");
-    if (!run_until(events_have_come, clock_now_us() + PATIENCE_US) || load.events > load.events_due)
+    if (!run_until(watches_have_all_events, clock_now_us() + PATIENCE_US))
         note_error("the watches do not have one event for each write");
     report_print(options.calls, MIN(clock_now_us(), load.ends_us) - load.counts_from_us);
+    costs_print(load.counted_calls);
+}
+
+int main(int argc, char **argv)
+{
+    struct grpc_channel *channel = NULL;
+
+    read_arguments(argc, argv);
+    channel = grpc_connect(options.ports[0]);
+    if (options.lease != 0)
+        grant_lease(channel);
+    modes_init((struct dataset){
+        .keys = options.keys, .value_size = options.value, .callers = options.calls, .lease = load.lease});
+    if (load.mode == &modes[FIRST])
+        return read_once(channel) ? 0 : 1;
+    if (load.mode == &modes[UPDATE])
+        learn_mod_revisions(channel);
+    if (options.watches + options.key_watches > 0)
+        create_watches(grpc_connect(options.ports[0]));
+    if (options.started != NULL)
+        announce_start();
+    start_callers(channel);
+    measure();
     return 0;
 }

@@ -2,15 +2,13 @@
 
 #include <arpa/inet.h>
 #include <err.h>
-#include <errno.h>
-#include <netinet/tcp.h>
 #include <nghttp2/nghttp2.h>
 #include <poll.h>
 #include <stdio.h>
 #include <sys/param.h>
-#include <sys/socket.h>
 
 #include "base/check.h"
+#include "transport.h"
 
 #define CHANNELS_MAX      16u
 #define FRAME_HEADER_SIZE 5u /* u8 compressed, u32 size in big-endian order */
@@ -20,7 +18,7 @@
 #define CONNECTION_WINDOW (64 << 20)
 
 struct grpc_channel {
-    int fd;
+    struct transport transport;
     nghttp2_session *session;
     struct bytes unsent;
 };
@@ -101,8 +99,6 @@ static int on_close(nghttp2_session *session, int32_t stream, uint32_t error, vo
 
 struct grpc_channel *grpc_connect(unsigned port)
 {
-    const struct sockaddr_in server = {
-        .sin_family = AF_INET, .sin_port = htons((uint16_t)port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     const nghttp2_settings_entry window = {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, STREAM_WINDOW};
     nghttp2_session_callbacks *callbacks = NULL;
     struct grpc_channel *c = NULL;
@@ -110,10 +106,7 @@ struct grpc_channel *grpc_connect(unsigned port)
     CHECK(channel_count < CHANNELS_MAX);
     c = &channels[channel_count++];
     bytes_init(&c->unsent, BYTES_NO_LIMIT);
-    c->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (c->fd < 0 || connect(c->fd, (const struct sockaddr *)&server, sizeof server) != 0)
-        err(1, "port %u", port);
-    setsockopt(c->fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+    c->transport = transport_open(port);
 
     CHECK(nghttp2_session_callbacks_new(&callbacks) == 0);
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
@@ -133,26 +126,19 @@ static void channel_send(struct grpc_channel *c)
 
     while ((size = nghttp2_session_mem_send(c->session, &frames)) > 0)
         bytes_append(&c->unsent, frames, (size_t)size);
-    if (c->unsent.size == 0)
-        return;
-    size = send(c->fd, c->unsent.data, c->unsent.size, MSG_DONTWAIT | MSG_NOSIGNAL);
-    if (size < 0 && errno != EAGAIN)
-        err(1, "send");
-    if (size > 0)
-        bytes_consume(&c->unsent, (size_t)size);
+    if (c->unsent.size > 0)
+        bytes_consume(&c->unsent, transport_send(&c->transport, bytes_view(&c->unsent)));
 }
 
 static void channel_receive(struct grpc_channel *c)
 {
-    static uint8_t buffer[256u << 10];
-    const ssize_t size = recv(c->fd, buffer, sizeof buffer, MSG_DONTWAIT);
+    struct view data;
 
-    if (size < 0 && errno == EAGAIN)
-        return;
-    if (size <= 0)
-        errx(1, "the server has ended the connection");
-    if (nghttp2_session_mem_recv(c->session, buffer, (size_t)size) < 0)
-        errx(1, "the server does not speak HTTP/2");
+    do {
+        data = transport_receive(&c->transport);
+        if (nghttp2_session_mem_recv(c->session, data.data, data.size) < 0)
+            errx(1, "the server does not speak HTTP/2");
+    } while (data.size > 0 && transport_has_buffered(&c->transport));
 }
 
 void grpc_turn(void)
@@ -161,7 +147,7 @@ void grpc_turn(void)
 
     for (unsigned i = 0; i < channel_count; i++) {
         channel_send(&channels[i]);
-        fds[i] = (struct pollfd){.fd = channels[i].fd, .events = POLLIN};
+        fds[i] = (struct pollfd){.fd = channels[i].transport.fd, .events = POLLIN};
         if (channels[i].unsent.size > 0)
             fds[i].events |= POLLOUT;
     }
@@ -206,7 +192,7 @@ void grpc_begin(struct grpc_call *call, const char *path)
     const nghttp2_data_provider body = {.source.ptr = call, .read_callback = give_data};
     const nghttp2_nv head[] = {
         header(":method", "POST"),
-        header(":scheme", "http"),
+        header(":scheme", call->channel->transport.tls != NULL ? "https" : "http"),
         header(":path", path),
         header(":authority", "localhost"),
         header("content-type", "application/grpc"),

@@ -6,11 +6,15 @@ begin 34
 use_memory
 start_cluster 1
 
-# errors_of MODE [OPTION...]
-errors_of() {
-    "${raftd%/*}/tests/bench/etcd_load" "$(port 1)" "$1" keys=3000 value=600 calls=8 seconds=1 "${@:2}" | cut -d ' ' -f 6
+generate() { # MODE [OPTION...]
+    "${raftd%/*}/tests/bench/etcd_load" "$(port 1),$(port 1)" "$1" keys=3000 value=600 calls=8 seconds=1 "${@:2}"
 }
 
+errors_of() {
+    generate "$@" | cut -d ' ' -f 6
+}
+
+equals "the first read fails while its key is missing" 1 "$(generate first || echo $?)"
 matches "a read of a key that is missing is an error" '^[1-9]' "$(errors_of get)"
 equals "the keys are written" 0 "$(errors_of fill)"
 equals "and read" 0 "$(errors_of get)"
@@ -21,7 +25,23 @@ helpers+=($!)
 equals "each page of a list beside updates has its keys and its count" 0 "$(errors_of list calls=2)"
 wait $!
 equals "each update holds, and has one event" 0 "$(<"$dir/errors")"
-equals "keys are written under a lease" 0 "$(errors_of put lease=1)"
+equals "keys are written under a lease, with one event per watched key" 0 "$(errors_of put lease=1 key_watches=2000)"
 matches "the baseline without a server makes writes" '^[1-9][0-9]*\.[0-9]* .* 0$' \
     "$("${raftd%/*}/tests/bench/bare_write" "$dir" 1)"
+
+# One self-signed certificate serves as the CA, the server and the client.
+check "a certificate is created" openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc \
+    -subj /CN=localhost -addext subjectAltName=DNS:localhost -keyout "$dir/client.key" -out "$dir/client.crt"
+cp "$dir/client.crt" "$dir/ca.crt"
+stop 1
+start 1 -tls-cert "$dir/client.crt" -tls-key "$dir/client.key" -tls-client-ca "$dir/ca.crt"
+eventually "the first read after a restart succeeds over TLS" 20 generate first tls="$dir"
+matches "a list over TLS has no errors, and reports memory but no figures for an unknown disk" \
+    ' 0 - - ([-0-9.]+ ){3}([1-9][0-9.]+ ){2}[0-9.]+ - [0-9.]+$' \
+    "$(generate list tls="$dir" pid="${pids[1]}" | paste -s -d ' ')"
+
+tables=$(printf 'put %s %s load %s 1 2 3 4 %s\n' raftd 1 900 0 etcd 1 100 0 raftd 2 1000 0 etcd 2 500 7 \
+    raftd 3 800 0 etcd 3 200 0 | LC_ALL=C awk -f "$top/scripts/bench/etcd-tables.awk" || echo "status $?")
+matches "the tables show medians, and the median of the ratios" 'put +900 +200 +4\.00 ' "$tables"
+matches "failed calls are reported, and fail the benchmark" 'etcd, round 2: 7 status 1' "${tables//$'\n'/ }"
 finish

@@ -1,0 +1,120 @@
+# etcd-clusters.sh -- three members of raftd and three of etcd, started with the same flags. SYSTEM
+# is raftd or etcd, and also names the variable that holds the program. Sourced after lib.sh by
+# etcd.sh, which sets these two, scratch and scheme.
+# shellcheck shell=bash
+# shellcheck disable=SC2154 # set by etcd.sh
+
+first_port=${RAFTD_BENCH_PORT:-4101}
+peer_offset=10000 # raftd's default
+home=$scratch/members
+pki=$scratch/pki
+declare -A ports=([raftd]=$(seq -s ' ' "$first_port" $((first_port + 2)))
+    [etcd]=$(seq -s ' ' $((first_port + 21)) $((first_port + 23))))
+pids=() # by client port
+
+# The package of Debian's unstable release, from the mirror that this machine uses. apt keeps its
+# lists for that apart from those of the machine, and installs nothing.
+unpack_newest_etcd() { # DIRECTORY
+    local mirror apt=$scratch/apt
+    # shellcheck disable=SC2016 # a variable of apt
+    mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
+    [ -n "$mirror" ] || die "apt knows no mirror of Debian: run apt-get update, or name an etcd with -etcd"
+    mkdir -p "$apt/lists/partial" "$apt/parts" "$1"
+    echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror unstable main" >"$apt/sources.list"
+    local options=(-o "Dir::Etc::SourceList=$apt/sources.list" -o "Dir::Etc::SourceParts=$apt/parts"
+        -o "Dir::State::Lists=$apt/lists" -o "Dir::Cache=$apt" -o Acquire::Languages=none)
+    quietly "apt-get update for Debian unstable" apt-get "${options[@]}" update
+    (cd "$apt" && quietly "the download of etcd" apt-get "${options[@]}" download etcd-server/unstable)
+    dpkg-deb -x "$apt"/etcd-server_*.deb "$1"
+}
+
+make_certificate() { # NAME [OPTION...]
+    quietly "openssl req" openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 2 \
+        -subj "/CN=$1" -keyout "$pki/$1.key" -out "$pki/$1.crt" "${@:2}"
+}
+
+make_certificates() {
+    local name
+    mkdir "$pki"
+    make_certificate ca
+    for name in server peer client; do
+        make_certificate $name -CA "$pki/ca.crt" -CAkey "$pki/ca.key" -addext basicConstraints=CA:FALSE \
+            -addext subjectAltName=IP:127.0.0.1 -addext extendedKeyUsage=serverAuth,clientAuth
+    done
+    (umask 077 && openssl rand -hex 32 >"$pki/secret")
+}
+
+exec_with_etcd_flags() { # SYSTEM PORT COMMAND...
+    local port list='' tls=() client=$scheme://127.0.0.1:$2 peer=$scheme://127.0.0.1:$(($2 + peer_offset))
+    for port in ${ports[$1]}; do list+=${list:+,}m$port=$scheme://127.0.0.1:$((port + peer_offset)); done
+    [ "$scheme" = http ] || tls=(--client-cert-auth --peer-client-cert-auth
+        --cert-file "$pki/server.crt" --key-file "$pki/server.key" --trusted-ca-file "$pki/ca.crt"
+        --peer-cert-file "$pki/peer.crt" --peer-key-file "$pki/peer.key" --peer-trusted-ca-file "$pki/ca.crt")
+    exec "${@:3}" --name "m$2" --data-dir "$home/$2" --log-level error --initial-cluster "$list" \
+        --quota-backend-bytes $((8 << 30)) --listen-client-urls "$client" --advertise-client-urls "$client" \
+        --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" "${tls[@]}"
+}
+
+# raftd 0.4.0 has neither etcd's flags nor peer certificates. A shared secret protects its links.
+exec_old_raftd() { # PORT
+    local tls=()
+    [ "$scheme" = http ] || tls=(-tls-cert "$pki/server.crt" -tls-key "$pki/server.key"
+        -tls-client-ca "$pki/ca.crt" -tls-ca "$pki/ca.crt" -secret "$pki/secret")
+    exec "$raftd" -host 127.0.0.1 -p "$1" -cluster "127.0.0.1:${ports[raftd]// /,127.0.0.1:}" "${tls[@]}" "$home/$1"
+}
+
+detect_raftd_flags() {
+    raftd_help=$("$raftd" etcd --help)
+}
+
+start_members() { # SYSTEM PORT...
+    local port
+    mkdir -p "$home"
+    for port in "${@:2}"; do
+        is_free "$port" || die "port $port is in use: choose other ports with RAFTD_BENCH_PORT"
+        if [ "$1" = etcd ]; then
+            exec_with_etcd_flags etcd "$port" "$etcd"
+        elif [[ $raftd_help == *--initial-cluster* ]]; then
+            exec_with_etcd_flags raftd "$port" "$raftd" etcd
+        else
+            exec_old_raftd "$port"
+        fi </dev/null >>"$home/$port.log" 2>&1 &
+        pids[port]=$!
+        disown # so that bash does not report the kill
+    done
+}
+
+kill_members() { # PORT...
+    local port
+    for port; do kill -KILL "${pids[port]}" 2>/dev/null || true; done
+    for port; do
+        wait_for 30 is_gone "${pids[port]}" || die "the member on port $port does not stop"
+        unset 'pids[port]'
+    done
+}
+
+remove_clusters() {
+    kill_members "${!pids[@]}"
+    rm -rf "$home"
+}
+
+check_running() { # PORT
+    runs "${pids[$1]}" || die "the member on port $1 has ended: $(tail -n 5 "$home/$1.log")"
+}
+
+# Prints the leader's port. Fails unless all members know a leader.
+find_leader() { # SYSTEM
+    local port status leader=''
+    for port in ${ports[$1]}; do
+        check_running "$port"
+        status=$(curl -s -m 2 --noproxy '*' --cacert "$pki/ca.crt" --cert "$pki/client.crt" --key "$pki/client.key" \
+            "$scheme://127.0.0.1:$port/v3/maintenance/status" -d '{}')
+        [[ $status =~ \"leader\":(\"[1-9][0-9]*\") ]] || return 1
+        [[ $status != *\"member_id\":"${BASH_REMATCH[1]}"* ]] || leader=$port
+    done
+    [ -n "$leader" ] && echo "$leader"
+}
+
+leader_of() { # SYSTEM
+    wait_for 60 find_leader "$1" || die "$1 has no leader"
+}

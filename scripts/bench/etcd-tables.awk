@@ -1,0 +1,116 @@
+# etcd-tables.awk -- prints the tables of etcd.sh, and exits with 1 if any call has failed.
+# Each input record is LINE SYSTEM ROUND KIND FIGURE..., where "-" is an unavailable figure.
+
+BEGIN {
+    report = "rate p50 p99 max calls errors" # tests/bench/report.h, followed by costs.h
+    fields["load"] = report " kb writes switches cpu_us instructions anonymous resident cpu disk steal"
+    fields["beside"] = report
+    fields["restart"] = "ms"
+}
+
+{
+    row = $4 == "beside" ? $1 " beside" : $1
+    if (!(row in label)) {
+        rows[++row_count] = row
+        label[row] = $4 == "beside" ? "  the load beside" : $1
+    }
+    if ($3 > rounds)
+        rounds = $3
+    split(fields[$4], names)
+    for (f = 5; f <= NF; f++) {
+        has[row, names[f - 4]] = 1
+        if ($f != "-")
+            figure[row, $2, $3, names[f - 4]] = $f + 0
+    }
+    errors[$2] += $10
+    if ($10 > 0)
+        failures = failures sprintf("    %s, %s, round %d: %d\n", row, $2, $3, $10)
+}
+
+function insert(value, count,    i) {
+    for (i = count; i > 1 && sorted[i - 1] > value; i--)
+        sorted[i] = sorted[i - 1]
+    sorted[i] = value
+}
+
+# Puts the figures of the current row into `sorted`, and returns their number.
+function collect(who, name,    r, count) {
+    for (r = 1; r <= rounds; r++)
+        if ((row, who, r, name) in figure)
+            insert(figure[row, who, r, name], ++count)
+    return count
+}
+
+function median(count) {
+    return count ? (sorted[int((count + 1) / 2)] + sorted[int(count / 2) + 1]) / 2 : "-"
+}
+
+function peak(count) {
+    return count ? sorted[count] : "-"
+}
+
+function cell(value) {
+    if (value == "-")
+        return sprintf(" %6s", value)
+    if (value >= 1e9)
+        return sprintf(" %5.0fM", value / 1e6)
+    if (value >= 1e6)
+        return sprintf(" %5.1fM", value / 1e6)
+    if (value >= 100)
+        return sprintf(" %6.0f", value)
+    return sprintf(value >= 10 ? " %6.1f" : " %6.2f", value)
+}
+
+function medians(name) {
+    return cell(median(collect("raftd", name))) cell(median(collect("etcd", name)))
+}
+
+function peaks(name) {
+    return cell(peak(collect("raftd", name))) cell(peak(collect("etcd", name)))
+}
+
+function compared(name,    r, count, ratio) {
+    for (r = 1; r <= rounds; r++)
+        if (figure[row, "etcd", r, name] > 0)
+            insert(figure[row, "raftd", r, name] / figure[row, "etcd", r, name], ++count)
+    ratio = median(count)
+    return medians(name) cell(ratio)
+}
+
+function cells(name) {
+    if (name ~ compared_names)
+        return compared(name)
+    return name ~ /^(anonymous|resident)$/ ? peaks(name) : medians(name)
+}
+
+# Prints the rows that have the first of these figures.
+function table(name_list, title_list,    count, name, title, c, i, heading, top, bottom, body) {
+    count = split(name_list, name)
+    split(title_list, title, "|")
+    for (c = 1; c <= count; c++) {
+        heading = "  raftd   etcd" (name[c] ~ compared_names ? "  ratio" : "")
+        top = top sprintf(" %" length(heading) "s", title[c])
+        bottom = bottom " " heading
+    }
+    for (i = 1; i <= row_count; i++) {
+        row = rows[i]
+        if (!((row, name[1]) in has))
+            continue
+        body = body sprintf("    %-18s", label[row])
+        for (c = 1; c <= count; c++)
+            body = body " " cells(name[c])
+        body = body "\n"
+    }
+    if (body != "")
+        printf "\n%22s%s\n%22s%s\n%s", "", top, "", bottom, body
+}
+
+END {
+    compared_names = "^(rate|p99|ms)$"
+    table("rate p99 max", "calls per second|p99 ms|slowest ms")
+    table("ms", "ms to first read")
+    table("kb writes switches cpu_us instructions", "KB written|disk writes|switches|CPU us|instructions")
+    table("anonymous resident cpu disk steal", "memory MB|with files|CPU%|disk%|steal%")
+    printf "\n    Failed calls: raftd %d, etcd %d\n%s", errors["raftd"], errors["etcd"], failures
+    exit failures != ""
+}

@@ -1,0 +1,219 @@
+#include "etcd_modes.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "etcd/message/messages.h"
+
+#define KEY_FORMAT   ALL_KEYS "kind%02u/namespace/object-%010u"
+#define ALL_KEYS_END "/registry0"
+#define PAGE_KEYS    500
+#define FILL_KEYS    100u /* in one transaction */
+
+static struct dataset dataset;
+
+static struct {
+    unsigned filled;
+    int64_t *mod_revisions; /* by key */
+    uint8_t *value;
+} state;
+
+void modes_init(struct dataset wanted)
+{
+    dataset = wanted;
+    srandom((unsigned)clock_random());
+    state.mod_revisions = xcalloc(dataset.keys, sizeof *state.mod_revisions);
+    state.value = xmalloc(dataset.value_size);
+    for (unsigned i = 0; i < dataset.value_size; i++)
+        state.value[i] = (uint8_t)random();
+}
+
+bool modes_have_filled(void)
+{
+    return state.filled == dataset.keys;
+}
+
+/* ---- keys and messages ---- */
+
+struct view modes_name_of(unsigned key, struct key_name *name)
+{
+    snprintf(name->text, sizeof name->text, KEY_FORMAT, key % KINDS, key / KINDS);
+    return view_of(name->text, KEY_SIZE);
+}
+
+unsigned modes_key_of(struct view name)
+{
+    char text[KEY_SIZE + 1] = "";
+
+    memcpy(text, name.data, MIN(name.size, KEY_SIZE));
+    return (unsigned)(strtoul(text + KEY_SIZE - 10, NULL, 10) * KINDS +
+                      strtoul(text + strlen(ALL_KEYS "kind"), NULL, 10));
+}
+
+static unsigned random_below(unsigned end)
+{
+    return (unsigned)random() % end;
+}
+
+static int64_t revision_in(struct view header)
+{
+    struct etcd_header decoded;
+
+    return pb_decode(etcd_header, header, &decoded) ? decoded.revision : 0;
+}
+
+static struct etcd_put_request put_of(unsigned key, struct key_name *name)
+{
+    const uint64_t now_us = clock_now_us();
+
+    memcpy(state.value, &now_us, sizeof now_us); /* so that no write repeats a value */
+    return (struct etcd_put_request){
+        .key = modes_name_of(key, name), .value = view_of(state.value, dataset.value_size), .lease = dataset.lease};
+}
+
+static void add_op(struct bytes *txn, const char *branch, const char *kind, const void *request)
+{
+    const size_t opened = pb_open(txn, pb_field(etcd_txn_request, branch));
+
+    pb_nest(txn, pb_field(etcd_request_op, kind), request);
+    pb_close(txn, opened);
+}
+
+/* ---- the modes ---- */
+
+static void make_fill(struct caller *c, struct bytes *out)
+{
+    (void)c;
+    for (unsigned i = 0; i < FILL_KEYS && state.filled < dataset.keys; i++) {
+        struct key_name name;
+        const struct etcd_put_request put = put_of(state.filled++, &name);
+
+        add_op(out, "success", "request_put", &put);
+    }
+}
+
+static void make_put(struct caller *c, struct bytes *out)
+{
+    const unsigned key = random_below(dataset.keys);
+    struct key_name name;
+    const struct etcd_put_request put = put_of(key, &name);
+
+    c->key = key;
+    pb_encode(out, etcd_put_request, &put);
+}
+
+static bool has_revision(struct caller *c, struct view answer)
+{
+    struct etcd_empty response;
+
+    (void)c;
+    return pb_decode(etcd_empty, answer, &response) && revision_in(response.header) > 0;
+}
+
+static void make_get(struct caller *c, struct bytes *out)
+{
+    struct key_name name;
+
+    c->key = random_below(dataset.keys);
+    pb_encode(out, etcd_range_request, &(struct etcd_range_request){.key = modes_name_of(c->key, &name)});
+}
+
+/* Takes the next record of a range; false at the end, or if its value has a wrong size. */
+static bool take_record(struct view *records, struct etcd_key_value *out)
+{
+    struct view item;
+
+    if (!pb_take(records, &item) || !pb_decode(etcd_key_value, item, out))
+        return false;
+    return out->key.size == KEY_SIZE && out->value.size == dataset.value_size;
+}
+
+static bool check_get(struct caller *c, struct view answer)
+{
+    struct etcd_range_response response;
+    struct etcd_key_value record;
+
+    if (!pb_decode(etcd_range_response, answer, &response) || !take_record(&response.kvs, &record))
+        return false;
+    return modes_key_of(record.key) == c->key;
+}
+
+/* Each caller has keys of its own, so that every condition must hold. */
+static void make_update(struct caller *c, struct bytes *out)
+{
+    const unsigned key = c->number + dataset.callers * random_below(dataset.keys / dataset.callers);
+    struct key_name name;
+    const struct etcd_put_request put = put_of(key, &name);
+    const struct etcd_compare unchanged = {
+        .result = ETCD_EQUAL, .target = ETCD_TARGET_MOD, .key = put.key, .mod_revision = state.mod_revisions[key]};
+
+    c->key = key;
+    pb_nest(out, pb_field(etcd_txn_request, "compare"), &unchanged);
+    add_op(out, "success", "request_put", &put);
+    add_op(out, "failure", "request_range", &(struct etcd_range_request){.key = put.key});
+}
+
+static bool check_update(struct caller *c, struct view answer)
+{
+    struct etcd_txn_response response;
+
+    if (!pb_decode(etcd_txn_response, answer, &response) || !response.succeeded)
+        return false;
+    state.mod_revisions[c->key] = revision_in(response.header);
+    return true;
+}
+
+static void make_page(struct caller *c, struct bytes *out)
+{
+    struct etcd_range_request page = {
+        .key = view_of_text(ALL_KEYS), .range_end = view_of_text(ALL_KEYS_END), .limit = PAGE_KEYS};
+
+    if (c->list.seen > 0) {
+        page.key = view_of(c->list.from, sizeof c->list.from);
+        page.revision = c->list.revision;
+    }
+    pb_encode(out, etcd_range_request, &page);
+}
+
+static bool check_page(struct caller *c, struct view answer)
+{
+    const unsigned seen = c->list.seen, left = dataset.keys - seen;
+    struct etcd_range_response response;
+    struct etcd_key_value record;
+    unsigned count = 0;
+
+    c->list.seen = 0; /* after the last page or a wrong one, the list begins again */
+    if (!pb_decode(etcd_range_response, answer, &response))
+        return false;
+    if (seen == 0)
+        c->list.revision = revision_in(response.header);
+    for (; take_record(&response.kvs, &record); count++) {
+        const unsigned key = modes_key_of(record.key);
+
+        if (key >= dataset.keys || record.mod_revision > c->list.revision)
+            return false;
+        if (seen + count > 0 && view_compare(record.key, view_of(c->list.from, KEY_SIZE)) <= 0)
+            return false;
+        state.mod_revisions[key] = record.mod_revision;
+        memcpy(c->list.from, record.key.data, KEY_SIZE);
+    }
+    if (response.count != left || count != MIN(left, PAGE_KEYS))
+        return false;
+    if ((response.more != 0) != (count < left))
+        return false;
+    if (response.more)
+        c->list.seen = seen + count;
+    return true;
+}
+
+const struct mode modes[MODES] = {
+    [FILL] = {"fill", "/etcdserverpb.KV/Txn", make_fill, has_revision, .writes_one_key = false},
+    [PUT] = {"put", "/etcdserverpb.KV/Put", make_put, has_revision, .writes_one_key = true},
+    [GET] = {"get", "/etcdserverpb.KV/Range", make_get, check_get, .writes_one_key = false},
+    [FIRST] = {"first", "/etcdserverpb.KV/Range", make_get, check_get, .writes_one_key = false},
+    [UPDATE] = {"update", "/etcdserverpb.KV/Txn", make_update, check_update, .writes_one_key = true},
+    [LIST] = {"list", "/etcdserverpb.KV/Range", make_page, check_page, .writes_one_key = false},
+};

@@ -1,0 +1,52 @@
+/* etcd_modes.h -- the keys of etcd_load, its requests, and the verification of their responses. */
+#ifndef BENCH_ETCD_MODES_H
+#define BENCH_ETCD_MODES_H
+
+#include "grpc_client.h"
+
+#define KINDS    64u /* prefixes, as Kubernetes has one for each kind of object */
+#define KEY_SIZE 44u
+#define ALL_KEYS "/registry/"
+
+struct key_name {
+    char text[KEY_SIZE + 1];
+};
+
+struct dataset {
+    unsigned keys, value_size;
+    unsigned callers; /* each updates its own share of the keys */
+    int64_t lease;    /* for all Puts, or 0 */
+};
+
+struct caller {
+    struct grpc_call call; /* first, so that its callbacks find the caller */
+    unsigned number;
+    uint64_t began_us;
+    bool is_right; /* the answer */
+    unsigned key;
+    struct {
+        char from[KEY_SIZE + 1]; /* the last key, and the NUL that makes it the next possible one */
+        unsigned seen;           /* keys of earlier pages */
+        int64_t revision;
+    } list;
+};
+
+struct mode {
+    const char *name, *path;
+    void (*make_request)(struct caller *c, struct bytes *out);
+    bool (*check_answer)(struct caller *c, struct view answer);
+    bool writes_one_key;
+};
+
+enum { FILL, PUT, GET, FIRST, UPDATE, LIST, MODES };
+
+extern const struct mode modes[MODES];
+
+void modes_init(struct dataset wanted);
+bool modes_have_filled(void); /* whether FILL has made a request for every key */
+
+/* Keys are numbered from 0. Key k has prefix number k % KINDS. */
+struct view modes_name_of(unsigned key, struct key_name *name);
+unsigned modes_key_of(struct view name);
+
+#endif
