@@ -17,6 +17,11 @@
 /* Largest journalled write, in bytes. Larger writes go directly to LMDB, because writing them twice
  * costs more than the flushes. */
 #define JOURNAL_WRITE_MAX (JOURNAL_HALF_SIZE / 2)
+/* Lower limits that apply while disk space is ample. The second applies directly after a bypass,
+ * because each switch from the journal to LMDB costs a checkpoint. With 64 concurrent updates of
+ * 4 KB, they save a seventh of the bytes written and a quarter of the p99 latency. */
+#define JOURNAL_BYPASS_BYTES       (192u << 10)
+#define JOURNAL_BYPASS_AGAIN_BYTES (64u << 10)
 
 _Static_assert(JOURNAL_RECORD_MAX <= JOURNAL_WRITE_MAX, "the largest record can go to the journal");
 

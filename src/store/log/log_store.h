@@ -79,7 +79,7 @@ struct log_write {
     raft_index first, last, keep_from;
     /* Deletions bypass the journal, so that LMDB frees their pages at once. */
     bool frees_space;
-    /* Deletes little more than it writes, so that checkpoints stay short. */
+    /* Space is ample: deletes little more than it writes, so that checkpoints stay short. */
     bool paced;
     struct entry *const *entries; /* entries[0] has index `first` */
 };
