@@ -84,6 +84,7 @@ static struct deferred collect_deferred(struct node *n, uint32_t may_borrow)
     s->requests.finished = 0;
     o.has_published = s->store.wanted > n->last_published && s->store.published != n->last_published;
     n->last_published = s->store.published;
+    kv_store_set_urgent(n->kv, shared_scan_waits(s) || shared_expects_scan(s));
     start_needed_threads(n, s);
     for (unsigned i = 0; i < n->task_count; i++) {
         struct task *r = &n->tasks[i];

@@ -268,8 +268,10 @@ START_TEST(a_read_of_one_key_waits_for_no_commit_of_the_store)
     ck_assert_int_eq(r[0].state, REQUEST_DONE);
     ck_assert_int_eq(r[1].state, REQUEST_WAITING);
     ck_assert_int_eq(r[2].state, REQUEST_DONE);
+    ck_assert(shared_scan_waits(&m.s));
     ck_assert(run_task(&m, &applier_ops, 0, m.applier)); /* commits */
     settle();
+    ck_assert(!shared_scan_waits(&m.s));
     ck_assert_int_eq(r[1].state, REQUEST_DONE);
     member_destroy(&m);
 }

@@ -20,6 +20,7 @@
 #include "server/start.h"
 #include "server/state/space.h"
 #include "server/state/successor.h"
+#include "server/tasks/limits.h"
 #include "server_test.h"
 #include "store/kv/auth_mirror.h"
 #include "wire/message.h"
@@ -441,6 +442,29 @@ START_TEST(large_values_wait_for_their_commit_a_few_megabytes_at_a_time)
     ck_assert_uint_gt(most_open * SIZE, 1u << 20);
     ck_assert_uint_lt(most_open * SIZE, 4u << 20);
     free(value);
+    member_destroy(&m);
+}
+END_TEST
+
+static raft_time commit_delay_of_next_write(void)
+{
+    ck_assert_uint_ne(propose_set(&m, "k", "v"), 0);
+    ck_assert(write_round());
+    ck_assert(apply_round());
+    return applier_ops.due(&m.s, 0) - m.now;
+}
+
+START_TEST(commits_are_frequent_for_a_while_after_a_scan_has_waited)
+{
+    member_open_small(&m, 1u << 30, 64u << 20);
+    run_all(&m);
+    ck_assert_uint_eq(commit_delay_of_next_write(), COMMIT_IDLE_MS);
+    m.s.store.wanted = m.s.store.applied;
+    ck_assert(apply_round());
+    ck_assert_uint_eq(commit_delay_of_next_write(), COMMIT_SCANNING_MS);
+    m.now += COMMIT_SCANNING_PERIOD_MS;
+    ck_assert(apply_round());
+    ck_assert_uint_eq(commit_delay_of_next_write(), COMMIT_IDLE_MS);
     member_destroy(&m);
 }
 END_TEST
@@ -1172,6 +1196,7 @@ TEST_MAIN("tasks", a_single_voter_leads_and_proposes_its_noop, the_timer_propose
           a_leader_that_has_asked_in_vain_asks_the_others_in_turn, a_late_write_does_not_make_its_successor_durable,
           a_full_disk_is_tried_again, the_applier_answers_with_results, ranges_are_read_only_for_a_client_that_waits,
           the_applier_reads_what_left_memory, large_values_wait_for_their_commit_a_few_megabytes_at_a_time,
+          commits_are_frequent_for_a_while_after_a_scan_has_waited,
           a_follower_pauses_only_when_it_has_applied_its_backlog, the_decider_answers_until_the_applier_has_caught_up,
           the_decider_leads_by_a_megabyte_in_each_commit, a_full_store_is_tried_again,
           a_removed_user_does_not_come_back_with_a_rollback, a_small_store_has_space_for_all_accepted_writes,

@@ -674,6 +674,25 @@ START_TEST(each_key_of_a_long_entry_counts_as_progress)
 }
 END_TEST
 
+static uint64_t pieces_of_large_commit(void)
+{
+    static uint8_t large[1 << 20];
+
+    apply((struct command){.op = COMMAND_SET, .key = T("a"), .value = view_of(large, sizeof large)});
+    const uint64_t before = kv_store_steps(s);
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    return kv_store_steps(s) - before;
+}
+
+START_TEST(an_urgent_commit_is_not_flushed_in_small_pieces)
+{
+    change_over();
+    ck_assert_uint_gt(pieces_of_large_commit(), 4);
+    kv_store_set_urgent(s, true);
+    ck_assert_uint_eq(pieces_of_large_commit(), 1);
+}
+END_TEST
+
 static void add(TCase *t)
 {
     tcase_add_test(t, attributes_begin_with_the_changeover);
@@ -694,6 +713,7 @@ static void add(TCase *t)
     tcase_add_test(t, a_change_is_listed_with_its_number_and_the_previous_record);
     tcase_add_test(t, a_lease_raises_the_revision_only_by_its_keys);
     tcase_add_test(t, each_key_of_a_long_entry_counts_as_progress);
+    tcase_add_test(t, an_urgent_commit_is_not_flushed_in_small_pieces);
 }
 
 int main(void)

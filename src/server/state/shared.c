@@ -121,3 +121,15 @@ void shared_close(struct shared *s)
     raft_free(s->raft);
     s->raft = NULL;
 }
+
+bool shared_scan_waits(const struct shared *s)
+{
+    const raft_index needed = s->requests.read_needs;
+
+    return s->store.wanted > s->store.published || (needed > s->store.published && needed <= s->store.readable);
+}
+
+bool shared_expects_scan(const struct shared *s)
+{
+    return s->store.unpublished_since < s->store.scanning_until;
+}

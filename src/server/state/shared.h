@@ -116,6 +116,7 @@ struct shared {
         bool has_backlog;  /* the last batch had no room for all entries that it asked for */
         /* Of the entries that the decider has answered and the applier has not applied yet. */
         uint64_t decided_bytes;
+        raft_time scanning_until; /* further scans are expected until then */
         /* The oldest and newest apply of the open transaction. */
         raft_time unpublished_since, unpublished_last;
         uint64_t unpublished_bytes;   /* its size */
@@ -206,6 +207,9 @@ raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, cons
 /* Whether this server stops or has failed, so that tasks begin no new work. */
 bool shared_is_ending(const struct shared *s);
 bool shared_has_other_voter(const struct shared *s); /* in the configuration in force */
+/* Whether a reader waits for a commit of the store, as opposed to the apply of an entry. */
+bool shared_scan_waits(const struct shared *s);
+bool shared_expects_scan(const struct shared *s); /* during the open transaction */
 /* The first failure counts; waiting requests get UNKNOWN. */
 void shared_fail(struct shared *s, int err, const char *what);
 void shared_fail_for(struct shared *s, int err, const struct why *why); /* with the whole message */

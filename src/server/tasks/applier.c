@@ -8,7 +8,7 @@
  * confirmed read waits for that, and otherwise when nothing came for COMMIT_IDLE_MS, after
  * COMMIT_MS, or when changed pages may take COMMIT_BYTES of memory. Each commit writes every
  * changed page and flushes twice. So a commit that can wait saves most of the disk's work where the
- * same keys change again and again.
+ * same keys change again and again. While scans keep waiting, however, the commits are kept small.
  *
  * A commit takes many milliseconds. Meanwhile a second task, the decider, answers from memory
  * (kv_store_decide); the applier then applies those entries without answering again, and the
@@ -117,7 +117,7 @@ static bool commit_is_awaited(const struct shared *s)
 /* When the open transaction is to be committed. */
 static raft_time commit_due(const struct shared *s)
 {
-    const raft_time latest = s->store.unpublished_since + COMMIT_MS;
+    const raft_time latest = s->store.unpublished_since + (shared_expects_scan(s) ? COMMIT_SCANNING_MS : COMMIT_MS);
 
     if (s->store.applied == s->store.published)
         return RAFT_NEVER;
@@ -596,6 +596,8 @@ static void applier_done(struct shared *s, raft_time now, void *job)
     }
     s->store.trim_at = j->needs_trim ? now + COMMIT_TRIM_PAUSE_MS : RAFT_NEVER;
     if (j->step == APPLIER_COMMIT || j->step == APPLIER_TRIM) {
+        if (shared_scan_waits(s))
+            s->store.scanning_until = now + COMMIT_SCANNING_PERIOD_MS;
         space_note(s, &j->space);
         histogram_count(&s->counters.store_commits, &histogram_disk_scale, j->commit_us);
     }

@@ -39,6 +39,10 @@
  * of the disk I/O when the same keys change repeatedly. */
 #define COMMIT_IDLE_MS 20
 #define COMMIT_MS      500
+/* The age that applies instead, and for how long, after a scan had to wait for a commit. It halves
+ * the p99 latency of repeated lists beside small writes. */
+#define COMMIT_SCANNING_MS        10
+#define COMMIT_SCANNING_PERIOD_MS 200
 /* Estimated memory of dirty pages, and of history, at which the transaction is also committed. A
  * store of ten thousand small values fits, so that COMMIT_MS ends its transactions. */
 #define COMMIT_BYTES         (8u << 20)

@@ -63,7 +63,8 @@ int file_write_out(int fd, uint64_t offset, uint64_t size);
 extern _Thread_local struct file_flush {
     uint64_t size; /* 0: fdatasync only calls that of libc */
     uint64_t piece;
-    atomic_ullong *steps; /* counts the pieces that are written; may be NULL */
+    atomic_ullong *steps;         /* counts the pieces that are written; may be NULL */
+    const atomic_bool *is_urgent; /* once it is true, the pieces are large; may be NULL */
 } file_flush;
 
 #endif

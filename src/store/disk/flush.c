@@ -7,7 +7,8 @@
  * name in the program before it looks into libc.
  *
  * Without the pieces, p99 of small writes is 1.4 to 2.2 times as long. They also show the progress
- * of a long flush, which would otherwise count as a stall.
+ * of a long flush, which would otherwise count as a stall. Small pieces take three times as long in
+ * total, so they are given up as soon as a scan waits for the commit.
  *
  * The replacement always ends with the real fdatasync, so it makes durable exactly what that does.
  * It does nothing else unless the calling thread has set file_flush (file.h), as the applier does
@@ -36,9 +37,11 @@ static int real_fdatasync(int fd)
 
 int fdatasync(int fildes)
 {
-    const uint64_t piece = MAX(file_flush.piece, file_flush.size / FILE_FLUSH_PIECES_MAX);
+    uint64_t piece = MAX(file_flush.piece, file_flush.size / FILE_FLUSH_PIECES_MAX);
 
     for (uint64_t at = 0; at < file_flush.size; at += piece) {
+        if (file_flush.is_urgent != NULL && atomic_load(file_flush.is_urgent))
+            piece = MAX(piece, FILE_FLUSH_LONG_BYTES);
         /* The kernel reports a lost write only once, so the flush below would not fail again. */
         if (file_write_out(fildes, at, piece) != 0)
             return -1;

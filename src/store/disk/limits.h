@@ -20,6 +20,8 @@ _Static_assert(BALLAST_STEP_MIN <= BALLAST_STEP_MAX, "the ballast can grow");
 /* Bytes of scattered dirty pages per piece of a flush. Journal writes would otherwise queue behind
  * megabytes. */
 #define FILE_FLUSH_BYTES (128u << 10)
+/* Bytes of a long flush that count as progress: even a slow disk writes them in a few seconds. */
+#define FILE_FLUSH_LONG_BYTES (16u << 20)
 /* Pieces per flush of a large file. A piece without dirty pages takes a microsecond. */
 #define FILE_FLUSH_PIECES_MAX 4096u
 

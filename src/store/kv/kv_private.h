@@ -108,6 +108,7 @@ struct kv_store {
     raft_index failed_first, failed_last;
     struct kv_recent *recent; /* its changes, for kv_store_get */
     atomic_ullong steps;      /* kv_store_steps */
+    atomic_bool is_urgent;    /* kv_store_set_urgent */
     atomic_ullong used;       /* bytes, including the open transaction */
     uint64_t committed;       /* the same without it; for the applier only */
     /* The same two for the history, which those leave out. */

@@ -358,11 +358,13 @@ static void plan_flush(struct kv_store *s)
     if (dirty > 2 * FILE_FLUSH_BYTES && may_decide) {
         /* The dirty pages are spread over the file, so a piece is as much longer as they are
          * rarer. */
-        file_flush = (struct file_flush){
-            .size = file_size + dirty, .piece = used / dirty * FILE_FLUSH_BYTES, .steps = &s->steps};
-    } else if (dirty_at_most > 2 * (uint64_t)KV_LONG_FLUSH_PIECE) {
+        file_flush = (struct file_flush){.size = file_size + dirty,
+                                         .piece = used / dirty * FILE_FLUSH_BYTES,
+                                         .steps = &s->steps,
+                                         .is_urgent = &s->is_urgent};
+    } else if (dirty_at_most > 2 * (uint64_t)FILE_FLUSH_LONG_BYTES) {
         file_flush =
-            (struct file_flush){.size = file_size + dirty_at_most, .piece = KV_LONG_FLUSH_PIECE, .steps = &s->steps};
+            (struct file_flush){.size = file_size + dirty_at_most, .piece = FILE_FLUSH_LONG_BYTES, .steps = &s->steps};
     }
 }
 
@@ -482,6 +484,11 @@ int kv_store_stats(struct kv_store *s, struct kv_stats *out)
                              .bytes_for_sets = s->max_size - s->reserve,
                              .readers = s->env->open};
     return 0;
+}
+
+void kv_store_set_urgent(struct kv_store *s, bool is_urgent)
+{
+    atomic_store_explicit(&s->is_urgent, is_urgent, memory_order_relaxed);
 }
 
 uint64_t kv_store_steps(const struct kv_store *s)

@@ -116,6 +116,10 @@ int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of);
  * entry has changed many keys; then it and later ones are shown after kv_store_commit. */
 raft_index kv_store_readable(const struct kv_store *s);
 
+/* While this is set, a commit, even one in progress, does not yield the disk to the log. Any
+ * thread; it only sets a flag. */
+void kv_store_set_urgent(struct kv_store *s, bool is_urgent);
+
 /* Grows while the applier works: with each record that it looks for, and each piece of a long flush
  * or of a snapshot. So it tells long work from a disk that hangs. Any thread. */
 uint64_t kv_store_steps(const struct kv_store *s);

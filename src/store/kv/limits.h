@@ -54,8 +54,6 @@ _Static_assert(KV_DISK_RESERVE < KV_DISK_NEAR_BYTES, "every set checks the disk 
 
 /* Freed bytes at which a transaction is followed by an empty transaction. */
 #define KV_EMPTY_COMMIT_MIN (16u << 20)
-/* Bytes of a long flush that count as progress: even a slow disk writes them in a few seconds. */
-#define KV_LONG_FLUSH_PIECE (16u << 20)
 /* Sleep after each step of a dump, as a multiple of the step's duration, and the longest sleep. */
 #define KV_DUMP_REST_FACTOR 2u
 #define KV_DUMP_REST_MS     200u
