@@ -18,6 +18,7 @@
 #include "store/datadir_private.h"
 #include "store/disk/file.h"
 #include "store/kv/kv_store.h"
+#include "store/limits.h"
 #include "store/lmdb/env.h"
 
 #define IDENTITY_FRESH "raftd.new"
@@ -376,11 +377,12 @@ static bool is_gone(int directory, const char *path, struct stat *known)
 }
 
 /* A missing lock file may be the first file that "rm -r" has deleted, so it is created again only
- * if it is the only lock. */
+ * after a delay, unless it is the only lock. */
 static int retake_lock_file(struct datadir *d, struct why *why)
 {
+    const bool waits = d->has_directory_lock && d->checks_without_lock++ < DATADIR_LOCK_DELAY_CHECKS;
     int old = d->lock;
-    int err = lock_file(d, d->has_directory_lock ? O_RDWR : O_RDWR | O_CREAT, why);
+    int err = lock_file(d, waits ? O_RDWR : O_RDWR | O_CREAT, why);
 
     if (err != 0 && err != ERR_LOCKED) { /* no file, or a full disk: the next check tries again */
         if (d->lock >= 0)
@@ -432,6 +434,7 @@ int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *w
     (void)fstat(d->lock, &lock);
     if (is_gone(d->directory, LOCK_FILE, &lock))
         return retake_lock_file(d, why);
+    d->checks_without_lock = 0;
     return 0;
 }
 

@@ -90,7 +90,7 @@ struct datadir_disk datadir_disk(const struct datadir *d);
 int datadir_check_log(const struct datadir *d, struct why *why);
 /* Checks, several times a second and on the thread that opened it, that the files of a running
  * member are still there. ERR_IO: directory, identity, log or store was removed, moved or replaced.
- * `store_is_replaced` is the result of kv_store_is_replaced. A replaced lock file is locked again;
+ * `store_is_replaced` is the result of kv_store_is_replaced. A missing lock file is made again;
  * ERR_LOCKED: another process was faster. */
 int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *why);
 /* Replaces the identity atomically and durably: a crash leaves the old one or the new one. A

@@ -16,6 +16,7 @@ struct datadir {
     int directory, lock;    /* both locked; -1: not open */
     /* The files of the log as datadir_check_files saw them first; st_ino 0: not yet. */
     struct stat log_data, log_journal;
+    unsigned checks_without_lock; /* consecutive checks that found the lock file gone */
     struct identity identity;
     bool wipe;               /* log and store are to be removed */
     bool has_directory_lock; /* false if the file system cannot lock directories */

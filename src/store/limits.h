@@ -8,6 +8,9 @@
 #define DATADIR_COPY_BYTES   (64u << 10) /* bytes of a file copied at a time */
 #define DATADIR_SECTOR_BYTES 512u        /* bytes that can be overwritten atomically */
 #define DATADIR_IDENTITY_MAX 4096u       /* bytes of the identity file */
+/* Calls of datadir_check_files, about 3 s, before a deleted lock file is recreated. If the whole
+ * directory is being emptied, the member has stopped by then. */
+#define DATADIR_LOCK_DELAY_CHECKS 12u
 
 /* ---- scheduled backups on the disk of DATADIR ---- */
 

@@ -117,8 +117,7 @@ locked_out() {
 }
 rm "$dir/node.1/lock"
 check "a second process is refused though the lock file was removed" locked_out 1
-touch "$dir/node.1/lock"
-eventually "a new lock file is taken over" 5 test -s "$dir/node.1/lock"
+eventually "the lock file is made again" 5 test -s "$dir/node.1/lock"
 check "and a second process is refused" locked_out 1
 answers GET 1 /db/key-50 200
 
