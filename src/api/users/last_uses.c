@@ -128,8 +128,7 @@ struct last_uses last_uses_gather(struct node *node)
     for (unsigned i = 0; i < survey->cluster.count; i++) {
         json_auto_t *reply = rows_of_reply(&survey->replies[i]);
 
-        if (survey->cluster.members[i].client[0] != '\0') /* otherwise it has never started */
-            add_reply(&uses, reply, survey->cluster.members[i].name);
+        add_reply(&uses, reply, survey->cluster.members[i].name);
     }
     service_survey_free(survey);
     return uses;

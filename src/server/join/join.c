@@ -178,6 +178,7 @@ static int attempt(const struct join_request *j, struct address to, raft_time un
                    struct why *why)
 {
     struct http_call c = {"POST", "", to, &j->secret, until};
+    char at[ADDRESS_MAX];
     int status = 0;
     json_auto_t *answer = call_to_join(j, &c, &status, why);
 
@@ -193,6 +194,11 @@ static int attempt(const struct join_request *j, struct address to, raft_time un
         return why_set(why, ERR_NOT_FOUND, "%s", json_text(answer, "message"));
     if (status == 404 && j->waits)
         return ERR_NOT_FOUND;
+    if (status == 404 && j->claims)
+        return why_set(why, ERR_REFUSED,
+                       "%s accepts no added members: --initial-cluster must list peer URLs, not client URLs, and all "
+                       "members must run raftd 0.5.0 or later",
+                       address_format(&to, at, sizeof at));
     if (status == 401 && j->profile == PROFILE_RAFTD) /* that answer is written for clients */
         return refuse_secret(j, c.to, why);
     /* Any other 4xx is final, except 429 and a proxy's 408. */

@@ -9,6 +9,18 @@
 #include "server/service/service_private.h"
 #include "server/state/surveys.h"
 
+/* Such a member has no clients, and its address may be one at which connections time out. This
+ * member stays: while it catches up, its own configuration may list it as unstarted. */
+static void omit_unstarted(struct service_cluster *c, raft_id self)
+{
+    unsigned kept = 0;
+
+    for (unsigned i = 0; i < c->count; i++)
+        if (c->members[i].client[0] != '\0' || c->members[i].id == self)
+            c->members[kept++] = c->members[i];
+    c->count = kept;
+}
+
 static bool have_all_outcomes(const struct shared *s, const struct service_cluster *c, uint64_t number)
 {
     for (unsigned i = 0; i < c->count; i++)
@@ -42,6 +54,7 @@ struct service_survey *service_survey(struct node *n)
 
     service_cluster(n, &survey->cluster);
     s = node_lock(n);
+    omit_unstarted(&survey->cluster, s->self.id);
     number = surveys_begin(s, clock_now_us());
     atomic_store(&n->is_surveyed, true);
     requests_wake_loop(s);

@@ -10,7 +10,7 @@
 #include "wire/survey.h"
 
 struct service_survey {
-    struct service_cluster cluster;
+    struct service_cluster cluster; /* without members that have never started */
     struct service_reply {
         enum survey_outcome outcome;
         struct bytes text;

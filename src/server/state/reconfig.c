@@ -365,7 +365,12 @@ static enum service_code plan_update(const struct shared *s, raft_time now, stru
     }
     if (c->client[0] == '\0' && c->peer[0] == '\0')
         return SERVICE_OK;
-    if (c->client[0] != '\0')
+    if (member_is_expected(m) && c->peer[0] == '\0')
+        return reconfig_refuse(r, SERVICE_CONFLICT,
+                               "member %s has not started, so it has only a peer address: specify the new peer address",
+                               m->name);
+    /* A client address would mark the place as taken, and its server could never join. */
+    if (c->client[0] != '\0' && !member_is_expected(m))
         memcpy(m->client, c->client, sizeof m->client);
     if (c->peer[0] != '\0')
         memcpy(m->peer, c->peer, sizeof m->peer);

@@ -48,6 +48,7 @@ equals "an added member has no name and no client URL" "unstarted $(peer 5) fals
 equals "the cluster still accepts writes" OK "$(at 1 put a 1)"
 advises() { [[ $(ctl status) = *"$1"* ]]; }
 eventually "raftctl status names the missing server" 20 advises "server that was added at 127.0.0.1:$(peer_port 5)"
+equals "surveys leave it out" m1 "$(curl -s -m "$patience" "$(url 1)/activity" | jq -r '.members[].name')"
 kill9 1
 member 1
 eventually "also after a restart" 20 at 1 put a 2
@@ -57,6 +58,9 @@ for urls in '' '""' '"localhost:1"' '"http://localhost"' '"http://localhost:1/pa
     matches "[$urls] is invalid" 'given member URLs are invalid' "$(gateway 1 add "{\"peerURLs\": [$urls]}")"
 done
 matches "so are two URLs" 'only one peer URL' "$(at 1 member add x --peer-urls "$(peer 3),$(peer 4)")"
+member 2 --initial-cluster "m1=$(url 1),m2=$(peer 2)" --initial-cluster-state existing
+eventually "a server that was given a client URL exits" 20 ended 2
+check "and names the cause" logs 2 'must list peer URLs'
 joiner 2 1
 eventually "a server with a different URL waits, and says why" 20 logs 2 'no member was added with the peer address'
 matches "MemberUpdate corrects the URL" 'updated in cluster' "$(at 1 member update "$two" --peer-urls "$(peer 2)")"
@@ -102,7 +106,11 @@ ctl members replace m4 "127.0.0.1:$(port 4)" -yes >/dev/null
 equals "a server that missed the response can replace that member" 7 "$(route=members claim 7 4 | jq .id)"
 check "and is removed" at 1 member remove 7
 
-four=$(add 1 4)
+four=$(add 1 5)
+move() { ctl members move $((16#$four)) "$@" -yes 2>&1; }
+matches "raftctl moves an unstarted member only with a peer address" 'has not started' "$(move "127.0.0.1:$(port 4)")"
+check "which it changes" move "127.0.0.1:$(port 4)" "127.0.0.1:$(peer_port 4)"
+equals "the member can still be claimed" "unstarted $(peer 4) false" "$(row "$four")"
 native 4 -join "$(url 2)"
 eventually "a server with -join adopts the ID, too" 20 is_started "$four" 4 false
 
