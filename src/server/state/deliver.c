@@ -301,6 +301,11 @@ static void log_refusal(const struct shared *s, raft_id from, const struct refus
                   m != NULL ? m->name : "-", r->text);
     else if (r->reason != REFUSAL_CLUSTER && r->reason != REFUSAL_WRONG_ID)
         log_error("peer refused us: peer=%llu reason=\"%s\"", (unsigned long long)from, r->text);
+    else if (m != NULL && member_is_expected(m))
+        log_error("another server responds at the address of an added member: address=%s reason=\"%s\" to-do=\"correct "
+                  "the address, or start the server there with a new data directory and -join or "
+                  "--initial-cluster-state=existing\"",
+                  m->peer, r->text);
     else if (m != NULL)
         log_error("%s answers in the place of a member, which perhaps lost its DATADIR: member=%s address=%s "
                   "reason=\"%s\" to-do=\"raftctl members replace %s %s\"",
