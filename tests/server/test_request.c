@@ -240,8 +240,8 @@ START_TEST(later_rounds_do_not_delay_a_read)
 END_TEST
 
 /* Member 2 acknowledges the entry, which is then applied, and the reads are confirmed; the store
- * does not commit. */
-static void apply_with_reads(struct entry *e, struct request *reads, unsigned count)
+ * does not commit. Returns whether the applier would commit before it releases the lock. */
+static bool apply_with_reads(struct entry *e, struct request *reads, unsigned count)
 {
     raft_index index = shared_propose(&m.s, m.now, e, NULL);
 
@@ -253,8 +253,25 @@ static void apply_with_reads(struct entry *e, struct request *reads, unsigned co
     settle();
     ck_assert(run_task(&m, &applier_ops, 0, m.applier));
     ck_assert_uint_eq(m.s.store.applied, index);
+    const bool commits = applier_ops.due(&m.s, 0) <= m.now;
     settle();
+    return commits;
 }
+
+START_TEST(only_a_scan_makes_the_store_commit)
+{
+    struct request key = {.of_key = true}, scan = {.of_key = false};
+    struct command set = {.op = COMMAND_SET, .key = view_of_text("k"), .value = view_of_text("v")};
+
+    lead_with_entries(&m, 0);
+    ck_assert(!apply_with_reads(command_entry(&set), &key, 1));
+    ck_assert_int_eq(key.state, REQUEST_DONE);
+    ck_assert(apply_with_reads(command_entry(&set), &scan, 1));
+    run_all(&m);
+    ck_assert_int_eq(scan.state, REQUEST_DONE);
+    member_destroy(&m);
+}
+END_TEST
 
 /* The read after it needs a read transaction, and delays neither the first nor the last one. */
 START_TEST(a_read_of_one_key_waits_for_no_commit_of_the_store)
@@ -810,8 +827,8 @@ TEST_MAIN("request", a_write_is_done_when_its_entry_is_applied, a_write_is_lost_
           too_many_unfinished_writes_are_refused, no_read_begins_without_a_leader,
           a_single_voter_confirms_its_reads_itself, a_read_waits_for_a_quorum_and_for_the_store,
           later_rounds_do_not_delay_a_read, a_read_of_one_key_waits_for_no_commit_of_the_store,
-          a_read_of_one_key_waits_for_a_bulk_write, reads_are_lost_with_the_leadership,
-          a_confirmed_read_survives_the_leadership, reads_may_be_abandoned_anywhere,
+          a_read_of_one_key_waits_for_a_bulk_write, only_a_scan_makes_the_store_commit,
+          reads_are_lost_with_the_leadership, a_confirmed_read_survives_the_leadership, reads_may_be_abandoned_anywhere,
           a_read_without_a_quorum_is_lost_in_time, giving_up_finishes_all_requests,
           ended_requests_are_taken_once_and_in_order, a_forgotten_write_goes_on, a_forgotten_request_is_not_taken,
           a_wait_is_woken_by_changes_of_its_key, a_change_before_the_sleep_is_not_lost,

@@ -321,6 +321,12 @@ void request_begin_local_read(struct shared *s, struct request *r)
     q->waiting++;
 }
 
+static void note_needs(struct requests *q, const struct request *r)
+{
+    q->read_needs = r->index;
+    q->read_is_scan = !r->of_key;
+}
+
 /* After advance_reads, which sets read_needs anew. */
 static void advance_local_reads(struct shared *s)
 {
@@ -332,7 +338,7 @@ static void advance_local_reads(struct shared *s)
         r = q->local_reads.first;
     }
     if (r != NULL && (q->read_needs == 0 || r->index < q->read_needs))
-        q->read_needs = r->index;
+        note_needs(q, r);
 }
 
 /* ---- reads that wait for a change ---- */
@@ -573,7 +579,7 @@ static void advance_reads(struct shared *s)
             continue;
         }
         if (s->requests.read_needs == 0)
-            s->requests.read_needs = r->index;
+            note_needs(&s->requests, r);
         if (r->index > s->store.readable)
             break;
     }

@@ -93,6 +93,7 @@ struct requests {
     struct request_list local_reads; /* in the order of their indexes */
     /* Confirmed reads wait until the store has this index; 0: none does. */
     raft_index read_needs;
+    bool read_is_scan; /* that read needs the index to be published, not just readable */
     /* A bit for each eventcount at which an ended request waited, and one for the notifier. The
      * next unlock advances them (task.c). */
     uint32_t finished;

@@ -124,9 +124,9 @@ void shared_close(struct shared *s)
 
 bool shared_scan_waits(const struct shared *s)
 {
-    const raft_index needed = s->requests.read_needs;
-
-    return s->store.wanted > s->store.published || (needed > s->store.published && needed <= s->store.readable);
+    if (s->requests.read_is_scan && s->requests.read_needs > s->store.published)
+        return true;
+    return s->store.wanted > s->store.published;
 }
 
 bool shared_expects_scan(const struct shared *s)

@@ -107,7 +107,10 @@ static bool is_unpublished(const struct shared *s, raft_index index)
 /* Whether a reader waits for a read transaction that shows what is applied. */
 static bool commit_is_awaited(const struct shared *s)
 {
-    if (is_unpublished(s, s->requests.read_needs) || is_unpublished(s, s->store.wanted))
+    /* Directly after an apply, read_needs may belong to a read that the next unlock finishes. */
+    const bool is_unserved = s->requests.read_is_scan || s->requests.read_needs > s->store.readable;
+
+    if ((is_unserved && is_unpublished(s, s->requests.read_needs)) || is_unpublished(s, s->store.wanted))
         return true;
     if (deliver_awaits_commit(s))
         return true;
