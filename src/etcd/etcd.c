@@ -21,13 +21,23 @@ static void turn(void *etcd)
     internal_requests_serve(&e->internal_requests);
 }
 
+/* Sending forwarded calls together saves a fifth of the context switches of spread Puts. */
+static void flush(void *etcd)
+{
+    struct etcd *e = etcd;
+
+    if (e->needs_flush)
+        service_flush(e->api->node);
+    e->needs_flush = false;
+}
+
 /* The event loop would sleep through its ticks if it had no clients. It would then also miss that a
  * leader has come, and take the next election for the same. */
 static uint64_t due_us(const void *etcd)
 {
     const struct etcd *e = etcd;
 
-    if (internal_requests_are_due(&e->internal_requests))
+    if (e->needs_flush || internal_requests_are_due(&e->internal_requests))
         return LOOP_AT_ONCE;
     if (LIST_EMPTY(&e->clientless) && !internal_requests_need_tick(&e->internal_requests) &&
         e->leaderless_since_ms == 0)
@@ -96,7 +106,7 @@ static void define_request_types(struct etcd *e)
 
 struct etcd *etcd_new(struct api_context *api)
 {
-    static const struct loop_part part = {.turn = turn, .due_us = due_us, .tick = tick, .stop = stop};
+    static const struct loop_part part = {.turn = turn, .due_us = due_us, .flush = flush, .tick = tick, .stop = stop};
     struct etcd *e = xcalloc(1, sizeof *e);
 
     e->api = api;

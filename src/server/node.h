@@ -159,7 +159,8 @@ struct shared *node_lock(struct node *n);
  * tasks and the threads of finished requests. No other code wakes a thread. A sleeping task with a
  * non-blocking part (task.h: work_now) is run by the caller. */
 void node_unlock(struct node *n, struct shared **s);
-/* Only releases it: for a frequent caller that cannot make a task due or a request end. */
+/* Only releases it: for a frequent caller that cannot make a task due or a request end, or that
+ * calls node_unlock soon afterwards. */
 void node_unlock_unchanged(struct node *n, struct shared **s);
 /* Waits, without the lock, until r (begun under it) is finished or clock_now_ms is `until`; then r
  * is not queued, and its fields belong to the caller. It waits up to 5 minutes longer for a

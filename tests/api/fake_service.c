@@ -657,6 +657,11 @@ enum service_code service_time_left(struct node *n, const struct record *found, 
     return SERVICE_OK;
 }
 
+void service_flush(struct node *n)
+{
+    (void)n;
+}
+
 bool service_send(struct node *n, uint64_t member, struct bytes *message)
 {
     (void)n, (void)member, (void)message;

@@ -63,6 +63,7 @@ static void answer(const struct etcd_envelope *message)
         ck_assert_uint_lt(clock_now_ms(), until);
         pb_nest(&encoded, etcd_envelopes, message);
         is_sent = service_send(leader->node, to, &encoded);
+        service_flush(leader->node);
         bytes_clear(&encoded);
     }
 }

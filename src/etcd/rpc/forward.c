@@ -52,6 +52,7 @@ static bool send_message(struct rpc *r, uint64_t member, const struct etcd_envel
         bytes_append_and_discard(&encoded, message->message);
     }
     is_sent = service_send(r->api->node, member, &encoded);
+    r->etcd->needs_flush = true;
     bytes_clear(&encoded);
     return is_sent;
 }

@@ -26,6 +26,7 @@ struct etcd {
     /* Those that no client's connection owns. etcd.c gives them their ticks. */
     LIST_HEAD(rpc_list, rpc) clientless;
     struct rpc_list unanswered[FORWARD_BUCKETS]; /* those that are forwarded, by their id */
+    bool needs_flush;                            /* forward.c has queued a message */
     uint64_t last_number;                        /* of rpc_unique_number */
     size_t pipelined_bytes;                      /* of the parts of all pipelines (pipeline.h) */
     size_t partial_bytes;                        /* of all watches (watch_stream.h) */

@@ -247,8 +247,15 @@ bool service_send(struct node *n, uint64_t member, struct bytes *message)
 
     if (p != NULL && p->connected && !p->stale_link)
         queued = frame_queue(&s->outboxes[p - s->peers], message);
-    node_unlock(n, &s);
+    node_unlock_unchanged(n, &s); /* service_flush wakes the sender */
     return queued;
+}
+
+void service_flush(struct node *n)
+{
+    struct shared *s = node_lock(n);
+
+    node_unlock(n, &s);
 }
 
 struct bytes service_receive(struct node *n)

@@ -267,6 +267,8 @@ bool service_follows(struct node *n);
 
 /* A message arrives whole and once, or not at all. False: it was not sent. Clear it after. */
 bool service_send(struct node *n, uint64_t member, struct bytes *message);
+/* Must follow a series of service_send calls, whose messages then share one frame. */
+void service_flush(struct node *n);
 
 /* Those that have come, one after the other, for the caller to free. service_notifier tells of
  * them. */
