@@ -21,23 +21,6 @@ int view_compare(struct view a, struct view b)
     return (a.size > b.size) - (a.size < b.size);
 }
 
-void bytes_init(struct bytes *b, size_t limit)
-{
-    *b = (struct bytes){.limit = limit};
-}
-
-void bytes_clear(struct bytes *b)
-{
-    free(b->data);
-    bytes_init(b, b->limit);
-}
-
-void bytes_reset(struct bytes *b)
-{
-    b->size = 0;
-    b->overflow = false;
-}
-
 /* Doubling keeps many small appends linear; `need` is within the limit. */
 static void grow(struct bytes *b, size_t need)
 {

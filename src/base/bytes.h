@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 
 struct view {
@@ -50,10 +51,28 @@ struct bytes {
 
 #define BYTES_NO_LIMIT (SIZE_MAX / 2) /* for a buffer whose user bounds it in another way */
 
-void bytes_init(struct bytes *b, size_t limit); /* allocates nothing yet */
-void bytes_clear(struct bytes *b);              /* frees; usable again with the same limit */
-void bytes_reset(struct bytes *b);              /* empty, without overflow, keeps its memory */
-void bytes_trim(struct bytes *b, size_t most);  /* clears it if it has more memory than that */
+/* Allocates nothing yet. */
+static inline void bytes_init(struct bytes *b, size_t limit)
+{
+    *b = (struct bytes){.limit = limit};
+}
+
+/* Frees; usable again with the same limit. */
+static inline void bytes_clear(struct bytes *b)
+{
+    if (b->data != NULL) /* most buffers of a request are never used */
+        free(b->data);
+    bytes_init(b, b->limit);
+}
+
+/* Empty, without overflow; keeps its memory. */
+static inline void bytes_reset(struct bytes *b)
+{
+    b->size = 0;
+    b->overflow = false;
+}
+
+void bytes_trim(struct bytes *b, size_t most); /* clears it if it has more memory than that */
 void bytes_printf(struct bytes *b, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void bytes_consume(struct bytes *b, size_t size);  /* removes bytes from the front */
 struct bytes bytes_move(struct bytes *b);          /* returns its memory, and leaves it empty */

@@ -70,6 +70,8 @@ void *xcalloc(size_t count, size_t size)
 
 void *xrealloc(void *old, size_t size)
 {
+    if (old == NULL) /* realloc takes a long way to the same call */
+        return xmalloc(size);
     return or_die(realloc(old, MAX(size, 1)), size);
 }
 

@@ -4,9 +4,10 @@
 
 #include "base/check.h"
 
-/* The same function with the widest registers of the processor. Only some builds of the library
- * have it; otherwise its address is NULL. */
+/* The same functions with the widest registers of the processor. Only some builds of the library
+ * have them; otherwise their addresses are NULL. */
 __attribute__((weak)) XXH64_hash_t XXH3_64bits_withSeed_dispatch(const void *data, size_t size, XXH64_hash_t seed);
+__attribute__((weak)) XXH_errorcode XXH3_64bits_update_dispatch(XXH3_state_t *state, const void *data, size_t size);
 
 uint64_t checksum(const void *data, size_t size, uint64_t seed)
 {
@@ -36,7 +37,10 @@ void checksum_stream_add(struct checksum_stream *s, const void *data, size_t siz
 {
     if (size == 0)
         return;
-    CHECK(XXH3_64bits_update((XXH3_state_t *)s, data, size) == XXH_OK);
+    if (XXH3_64bits_update_dispatch != NULL)
+        CHECK(XXH3_64bits_update_dispatch((XXH3_state_t *)s, data, size) == XXH_OK);
+    else
+        CHECK(XXH3_64bits_update((XXH3_state_t *)s, data, size) == XXH_OK);
 }
 
 uint64_t checksum_stream_value(const struct checksum_stream *s)

@@ -15,6 +15,8 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/check.h"
+#include "base/err.h"
 
 struct codec {
     bool decoding;
@@ -22,49 +24,6 @@ struct codec {
     struct view in;    /* decoding: what is left */
     struct bytes *out; /* encoding: where it goes */
 };
-
-struct codec codec_decoder(struct view in);
-struct codec codec_encoder(struct bytes *out); /* appends; a full `out` is ERR_TOO_LONG */
-
-void codec_u8(struct codec *c, uint8_t *v);
-void codec_u16(struct codec *c, uint16_t *v);
-void codec_u32(struct codec *c, uint32_t *v);
-void codec_u64(struct codec *c, uint64_t *v);
-void codec_bool(struct codec *c, bool *v); /* one byte; anything but 0 and 1 is malformed */
-
-/* `size` bytes without a length. When decoding, *v points into the input. */
-void codec_bytes(struct codec *c, struct view *v, size_t size);
-/* A length (u32) and that many bytes, at most `max`. */
-void codec_view(struct codec *c, struct view *v, size_t max);
-/* The same for a NUL-terminated text in a buffer of `size` bytes; malformed if it contains a NUL or
- * does not fit. */
-void codec_text(struct codec *c, char *text, size_t size);
-/* Checks the range of a value. Decoding fails unless `ok`; encoding asserts it. */
-void codec_require(struct codec *c, bool ok);
-
-/* 0, or the first error; when decoding also ERR_MALFORMED if bytes are left over. */
-int codec_finish(const struct codec *c);
-/* The same; if it is 0, copies the decoded structure to *out, which is else unchanged. */
-int codec_finish_to(const struct codec *c, void *out, const void *decoded, size_t size);
-
-/* These define NAME_encode(const struct TAG *, struct bytes *) and NAME_decode(struct view, struct
- * NAME *) from the walk function of a structure. */
-#define CODEC_DEFINE_ENCODE(name, tag, walk)                                                                           \
-    void name##_encode(const struct tag *in, struct bytes *out)                                                        \
-    {                                                                                                                  \
-        struct codec c = codec_encoder(out);                                                                           \
-        struct tag copy = *in;                                                                                         \
-        (walk)(&c, &copy);                                                                                             \
-    }
-#define CODEC_DEFINE_DECODE(name, walk)                                                                                \
-    int name##_decode(struct view in, struct name *out)                                                                \
-    {                                                                                                                  \
-        struct codec c = codec_decoder(in);                                                                            \
-        struct name decoded = {0};                                                                                     \
-        (walk)(&c, &decoded);                                                                                          \
-        return codec_finish_to(&c, out, &decoded, sizeof decoded);                                                     \
-    }
-#define CODEC_DEFINE(name, walk) CODEC_DEFINE_ENCODE(name, name, walk) CODEC_DEFINE_DECODE(name, walk)
 
 /* Single integers of up to 8 bytes, without a cursor. */
 static inline uint64_t codec_get(const void *p, size_t size)
@@ -87,6 +46,181 @@ static inline void codec_put(void *p, uint64_t v, size_t size)
 #define codec_put_u16(p, v) codec_put(p, (uint16_t){v}, 2)
 #define codec_put_u32(p, v) codec_put(p, (uint32_t){v}, 4)
 #define codec_put_u64(p, v) codec_put(p, v, 8)
+
+/* ---- internal to the cursor ---- */
+
+static inline void codec_fail(struct codec *c, int err)
+{
+    if (c->err == 0)
+        c->err = err;
+}
+
+/* The next `size` bytes of the input; empty after an error. */
+static inline struct view codec_read(struct codec *c, size_t size)
+{
+    const uint8_t *p = c->in.data;
+
+    if (size > c->in.size)
+        codec_fail(c, ERR_MALFORMED);
+    if (c->err != 0)
+        return view_of(NULL, 0);
+    c->in = view_of(size == 0 ? p : p + size, c->in.size - size);
+    return view_of(p, size);
+}
+
+static inline uint64_t codec_read_integer(struct codec *c, size_t size)
+{
+    const struct view v = codec_read(c, size);
+
+    return v.size > 0 ? codec_get(v.data, size) : 0;
+}
+
+static inline void codec_write(struct codec *c, const void *data, size_t size)
+{
+    if (c->err != 0)
+        return;
+    bytes_append(c->out, data, size);
+    if (c->out->overflow)
+        codec_fail(c, ERR_TOO_LONG);
+}
+
+static inline void codec_write_integer(struct codec *c, uint64_t v, size_t size)
+{
+    uint8_t *room = c->err == 0 ? bytes_reserve(c->out, size) : NULL;
+
+    if (room == NULL) {
+        codec_fail(c, ERR_TOO_LONG);
+        return;
+    }
+    c->out->size += size;
+    codec_put(room, v, size);
+}
+
+/* ---- the cursor; inline, because a call costs more than decoding a field ---- */
+
+static inline struct codec codec_decoder(struct view in)
+{
+    return (struct codec){.decoding = true, .in = in};
+}
+
+/* Appends; a full `out` is ERR_TOO_LONG. */
+static inline struct codec codec_encoder(struct bytes *out)
+{
+    return (struct codec){.out = out};
+}
+
+/* Checks the range of a value. Decoding fails unless `ok`; encoding asserts it. */
+static inline void codec_require(struct codec *c, bool ok)
+{
+    if (ok)
+        return;
+    CHECK(c->decoding);
+    codec_fail(c, ERR_MALFORMED);
+}
+
+static inline void codec_u8(struct codec *c, uint8_t *v)
+{
+    if (c->decoding)
+        *v = (uint8_t)codec_read_integer(c, sizeof *v);
+    else
+        codec_write_integer(c, *v, sizeof *v);
+}
+
+static inline void codec_u16(struct codec *c, uint16_t *v)
+{
+    if (c->decoding)
+        *v = (uint16_t)codec_read_integer(c, sizeof *v);
+    else
+        codec_write_integer(c, *v, sizeof *v);
+}
+
+static inline void codec_u32(struct codec *c, uint32_t *v)
+{
+    if (c->decoding)
+        *v = (uint32_t)codec_read_integer(c, sizeof *v);
+    else
+        codec_write_integer(c, *v, sizeof *v);
+}
+
+static inline void codec_u64(struct codec *c, uint64_t *v)
+{
+    if (c->decoding)
+        *v = codec_read_integer(c, sizeof *v);
+    else
+        codec_write_integer(c, *v, sizeof *v);
+}
+
+/* One byte; anything but 0 and 1 is malformed. */
+static inline void codec_bool(struct codec *c, bool *v)
+{
+    uint8_t byte = !c->decoding && *v;
+
+    codec_u8(c, &byte);
+    codec_require(c, byte <= 1);
+    *v = byte == 1;
+}
+
+/* `size` bytes without a length. When decoding, *v points into the input. */
+static inline void codec_bytes(struct codec *c, struct view *v, size_t size)
+{
+    if (c->decoding)
+        *v = codec_read(c, size);
+    else
+        codec_write(c, v->data, size);
+}
+
+/* A length (u32) and that many bytes, at most `max`. */
+static inline void codec_view(struct codec *c, struct view *v, size_t max)
+{
+    uint32_t size = c->decoding ? 0 : (uint32_t)v->size;
+
+    if (!c->decoding && (v->size > max || v->size > UINT32_MAX))
+        codec_fail(c, ERR_TOO_LONG);
+    codec_u32(c, &size);
+    codec_require(c, !c->decoding || size <= max);
+    codec_bytes(c, v, size);
+}
+
+/* The same for a NUL-terminated text in a buffer of `size` bytes; malformed if it contains a NUL or
+ * does not fit. */
+void codec_text(struct codec *c, char *text, size_t size);
+
+/* 0, or the first error; when decoding also ERR_MALFORMED if bytes are left over. */
+static inline int codec_finish(const struct codec *c)
+{
+    if (c->err == 0 && c->decoding && c->in.size > 0)
+        return ERR_MALFORMED;
+    return c->err;
+}
+
+/* The same; if it is 0, copies the decoded structure to *out, which is else unchanged. */
+static inline int codec_finish_to(const struct codec *c, void *out, const void *decoded, size_t size)
+{
+    int err = codec_finish(c);
+
+    if (err == 0)
+        memcpy(out, decoded, size);
+    return err;
+}
+
+/* These define NAME_encode(const struct TAG *, struct bytes *) and NAME_decode(struct view, struct
+ * NAME *) from the walk function of a structure. */
+#define CODEC_DEFINE_ENCODE(name, tag, walk)                                                                           \
+    void name##_encode(const struct tag *in, struct bytes *out)                                                        \
+    {                                                                                                                  \
+        struct codec c = codec_encoder(out);                                                                           \
+        struct tag copy = *in;                                                                                         \
+        (walk)(&c, &copy);                                                                                             \
+    }
+#define CODEC_DEFINE_DECODE(name, walk)                                                                                \
+    int name##_decode(struct view in, struct name *out)                                                                \
+    {                                                                                                                  \
+        struct codec c = codec_decoder(in);                                                                            \
+        struct name decoded = {0};                                                                                     \
+        (walk)(&c, &decoded);                                                                                          \
+        return codec_finish_to(&c, out, &decoded, sizeof decoded);                                                     \
+    }
+#define CODEC_DEFINE(name, walk) CODEC_DEFINE_ENCODE(name, name, walk) CODEC_DEFINE_DECODE(name, walk)
 
 /* Varints: seven bits in a byte, the lowest first. */
 #define VARINT_MAX 10 /* bytes */

@@ -75,7 +75,7 @@ _Static_assert(SD_NOTIFY_SEND_MS < 1000, "it is given as tv_usec");
 /* ---- buffers, tables and budgets ---- */
 
 /* Bytes of a buffer's first allocation. */
-#define BYTES_CAPACITY_MIN 64
+#define BYTES_CAPACITY_MIN 128
 /* Fewest bytes that are worth a system call to release their pages. */
 #define BYTES_DISCARDED_MIN (256u << 10)
 /* Buckets in the prefix hash table. */

@@ -66,13 +66,14 @@ void http2_ask_to_reconnect(struct http2_stream *s)
     http2_go_away(s->connection->client);
 }
 
-/* nghttp2 copies names and values, but its pointers are not const. memcpy drops the qualifier
+/* nghttp2 only reads the fields, but its pointers are not const. memcpy drops the qualifier
  * without a warning. */
 static void convert_fields(const struct http2_field *fields, size_t count, nghttp2_nv out[HTTP2_FIELDS_MAX])
 {
     CHECK(count <= HTTP2_FIELDS_MAX);
     for (size_t i = 0; i < count; i++) {
-        out[i] = (nghttp2_nv){.namelen = strlen(fields[i].name), .valuelen = fields[i].value.size};
+        out[i] = (nghttp2_nv){
+            .namelen = strlen(fields[i].name), .valuelen = fields[i].value.size, .flags = NGHTTP2_NV_FLAG_NO_COPY_NAME};
         memcpy(&out[i].name, &fields[i].name, sizeof out[i].name);
         memcpy(&out[i].value, &fields[i].value.data, sizeof out[i].value);
     }
@@ -175,22 +176,21 @@ static int on_begin_headers(nghttp2_session *session, const nghttp2_frame *frame
 
     if (frame->headers.cat != NGHTTP2_HCAT_REQUEST) /* trailers */
         return 0;
-    s = xcalloc(1, sizeof *s);
-    s->connection = h;
-    s->id = frame->hd.stream_id;
+    s = xmalloc(sizeof *s); /* calloc bypasses the thread's cache */
+    *s = (struct http2_stream){.connection = h, .id = frame->hd.stream_id};
     LIST_INSERT_HEAD(&h->streams, s, link);
     nghttp2_session_set_stream_user_data(session, s->id, s);
     s->state = h->protocol->open(h->client->listener->http2.context, s);
     return 0;
 }
 
-static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const uint8_t *name, UNUSED size_t name_size,
+static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const uint8_t *name, size_t name_size,
                      const uint8_t *value, size_t value_size, UNUSED uint8_t flags, UNUSED void *connection)
 {
     struct http2_stream *s = stream_of(session, frame->hd.stream_id);
 
     if (s != NULL && frame->headers.cat == NGHTTP2_HCAT_REQUEST)
-        s->connection->protocol->header(s->state, (const char *)name, view_of(value, value_size));
+        s->connection->protocol->header(s->state, view_of(name, name_size), view_of(value, value_size));
     return 0;
 }
 

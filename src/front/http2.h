@@ -15,7 +15,7 @@
 struct http2_stream;
 
 struct http2_field {
-    const char *name;
+    const char *name; /* a literal in lower case: it is not copied */
     struct view value;
 };
 
@@ -29,7 +29,7 @@ enum http2_body {
 struct http2_protocol {
     /* A client has opened a stream. */
     void *(*open)(void *context, struct http2_stream *stream);
-    void (*header)(void *state, const char *name, struct view value);
+    void (*header)(void *state, struct view name, struct view value);
     void (*data)(void *state, struct view data);
     /* The head, or a frame of the body, has come whole. */
     void (*received)(void *state, bool request_has_ended);

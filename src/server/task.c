@@ -57,17 +57,6 @@ static bool has_news_for_main(const struct node *n, const struct shared *s)
     return s->lifecycle.failure != 0 || s->lifecycle.removed || n->invitation.cluster != 0;
 }
 
-/* A task gets its thread as soon as it has a time for work, since a thread has to wait for that. */
-static void start_needed_threads(struct node *n, const struct shared *s)
-{
-    if (s->lifecycle.stopping)
-        return;
-    for (struct task *r = n->tasks; r < n->tasks + n->task_count; r++)
-        if (r->state == TASK_NEW && r->ops->due(s, r->which) != RAFT_NEVER)
-            (void)task_start(r);
-    (void)receivers_keep_one_idle(n);
-}
-
 /* Takes the jobs of due tasks that have a non-blocking part and a bit in `may_borrow`: their
  * threads stay asleep. Other tasks are to be woken if they would sleep too long. */
 static struct deferred collect_deferred(struct node *n, uint32_t may_borrow)
@@ -85,12 +74,16 @@ static struct deferred collect_deferred(struct node *n, uint32_t may_borrow)
     o.has_published = s->store.wanted > n->last_published && s->store.published != n->last_published;
     n->last_published = s->store.published;
     kv_store_set_urgent(n->kv, shared_scan_waits(s) || shared_expects_scan(s));
-    start_needed_threads(n, s);
+    if (!s->lifecycle.stopping)
+        (void)receivers_keep_one_idle(n);
     for (unsigned i = 0; i < n->task_count; i++) {
         struct task *r = &n->tasks[i];
         bool sleeps_too_long, may_lend;
         raft_time due;
 
+        /* A task gets its thread as soon as it has a time for work, which a thread must await. */
+        if (r->state == TASK_NEW && !s->lifecycle.stopping && r->ops->due(s, r->which) != RAFT_NEVER)
+            (void)task_start(r);
         if (r->state != TASK_ASLEEP) /* it has no thread, or one has its job */
             continue;
         due = r->ops->due(s, r->which);
@@ -114,6 +107,22 @@ static struct deferred collect_deferred(struct node *n, uint32_t may_borrow)
     return o;
 }
 
+static unsigned take_lowest_bit(uint32_t *set)
+{
+    const unsigned bit = (unsigned)__builtin_ctz(*set);
+
+    *set ^= (uint32_t)1 << bit;
+    return bit;
+}
+
+static unsigned take_highest_bit(uint32_t *set)
+{
+    const unsigned bit = 31 - (unsigned)__builtin_clz(*set);
+
+    *set ^= (uint32_t)1 << bit;
+    return bit;
+}
+
 /* Releases the lock first. Returns the jobs that their own threads have to continue. */
 static uint32_t run_deferred(struct node *n, struct deferred o)
 {
@@ -121,16 +130,17 @@ static uint32_t run_deferred(struct node *n, struct deferred o)
 
     pthread_mutex_unlock(&n->mutex);
     /* Senders, which are the last tasks, first: their messages have the longest way. */
-    for (unsigned i = NODE_TASKS_MAX; i-- > 0;) /* task_count is guarded by the lock */
-        if (o.tasks >> i & 1)
-            sem_post(&n->tasks[i].wake);
+    while (o.tasks != 0)
+        sem_post(&n->tasks[take_highest_bit(&o.tasks)].wake);
     /* Before the woken clients compete for this processor. */
-    for (unsigned i = 0; i < NODE_TASKS_MAX; i++)
-        if ((o.jobs >> i & 1) != 0 && !n->tasks[i].ops->work_now(n->tasks[i].job))
+    while (o.jobs != 0) {
+        const unsigned i = take_lowest_bit(&o.jobs);
+
+        if (!n->tasks[i].ops->work_now(n->tasks[i].job))
             left |= (uint32_t)1 << i;
-    for (unsigned i = 0; i < REQUEST_EVENTCOUNTS && o.eventcounts != 0; i++)
-        if (o.eventcounts >> i & 1)
-            eventcount_advance(&n->eventcounts[i]);
+    }
+    for (uint32_t rest = o.eventcounts & ~((uint32_t)1 << REQUEST_NOTIFIER); rest != 0;)
+        eventcount_advance(&n->eventcounts[take_lowest_bit(&rest)]);
     if (o.has_published)
         eventcount_advance(&n->publications);
     if (o.eventcounts >> REQUEST_NOTIFIER & 1)

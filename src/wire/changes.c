@@ -94,6 +94,7 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
         return;
     }
     p = bytes_reserve(&c->list, VARINT_MAX * NUMBERS + r->key.size);
+#pragma GCC unroll 32 /* most numbers take fewer instructions than a round of the loop */
     for (unsigned i = 0; i < count; i++)
         p += codec_put_varint(p, n[i]);
     p = mempcpy(p, r->key.data, r->key.size);
@@ -132,10 +133,12 @@ void changes_unref(struct changes *c)
 }
 
 /* As codec_take_varint, without its checks: changes_add has written these bytes. */
-static uint64_t take_number(const uint8_t **at)
+static inline uint64_t take_number(const uint8_t **at)
 {
     uint64_t number = 0;
 
+    if (**at < 0x80) /* most numbers */
+        return *(*at)++;
     for (unsigned shift = 0;; shift += 7) {
         uint8_t byte = *(*at)++;
 
@@ -169,6 +172,7 @@ bool changes_next(const struct changes *c, size_t *offset, struct key_change *ou
         return false;
     p = c->list.data + *offset;
     n[KIND_AND_FLAGS] = take_number(&p);
+#pragma GCC unroll 32 /* as in changes_add */
     for (unsigned i = KIND_AND_FLAGS + 1; i < count_of_numbers(n[KIND_AND_FLAGS]); i++)
         n[i] = take_number(&p);
     out->kind = (enum key_event)(n[KIND_AND_FLAGS] / KIND_FACTOR);

@@ -89,17 +89,20 @@ unsigned command_format(const struct entry *e)
 
     if (entry_type(e) != RAFT_COMMAND || payload.size == 0)
         return FORMAT_OLDEST;
-    if (command_op_of(e) == COMMAND_FORMAT && command_decode(payload, &c) == 0 && c.format > FORMAT_ATTRIBUTES)
+
+    const enum command_op op = command_op_of(e);
+
+    if (op == COMMAND_FORMAT && command_decode(payload, &c) == 0 && c.format > FORMAT_ATTRIBUTES)
         return (unsigned)c.format;
-    if (command_op_of(e) == COMMAND_LEAP || command_op_of(e) == COMMAND_AUTH)
+    if (op == COMMAND_LEAP || op == COMMAND_AUTH)
         return FORMAT_LEAPS;
-    if (has_steps(command_op_of(e)) && command_decode(payload, &c) == 0 && txn_needs_format_leaps(c.value))
+    if (has_steps(op) && command_decode(payload, &c) == 0 && txn_needs_format_leaps(c.value))
         return FORMAT_LEAPS;
-    if (command_op_of(e) == COMMAND_UNDO && command_decode(payload, &c) == 0 && c.undo.planned != 0)
+    if (op == COMMAND_UNDO && command_decode(payload, &c) == 0 && c.undo.planned != 0)
         return FORMAT_LEAPS;
     if ((payload.data[0] & ENVELOPED) != 0)
         return FORMAT_HISTORY;
-    return command_op_of(e) >= COMMAND_FORMAT ? FORMAT_ATTRIBUTES : FORMAT_OLDEST;
+    return op >= COMMAND_FORMAT ? FORMAT_ATTRIBUTES : FORMAT_OLDEST;
 }
 
 raft_index command_leap_of(const struct entry *e)
@@ -112,16 +115,6 @@ raft_index command_leap_of(const struct entry *e)
     if (command_decode(payload, &c) != 0)
         return 0; /* the store refuses it */
     return MAX(c.leap, entry_pos(e).index + RAFT_LEAP_MIN);
-}
-
-/* ---- its space in the store ---- */
-
-void command_note_cost(struct entry *e)
-{
-    struct command c;
-
-    CHECK(command_decode(entry_payload(e), &c) == 0);
-    cost_count_records(&e->cost, &c, COST_PAGE_BYTES);
 }
 
 /* ---- the bytes of a command ---- */
@@ -276,7 +269,7 @@ static uint32_t encoded_size(struct command *c)
     return (uint32_t)size;
 }
 
-struct entry *command_entry(const struct command *c)
+__attribute__((flatten)) struct entry *command_entry(const struct command *c)
 {
     CHECK(c->key.size <= (c->has_envelope ? COMMAND_KEY_MAX : OLD_KEY_MAX));
     CHECK(c->value.size <= VALUE_MAX);
@@ -295,11 +288,13 @@ struct entry *command_entry(const struct command *c)
     return e;
 }
 
-CODEC_DEFINE_DECODE(command, walk_command)
+/* A write is decoded twice on each member. With the walk inlined, the compiler drops its encoding
+ * branches and keeps the cursor in registers. */
+__attribute__((flatten)) CODEC_DEFINE_DECODE(command, walk_command)
 
-/* ---- results ---- */
+    /* ---- results ---- */
 
-void command_failures_add(struct command_failures *f, unsigned comparison)
+    void command_failures_add(struct command_failures *f, unsigned comparison)
 {
     const unsigned block = comparison / COMMAND_COMPARES_TOLD, place = comparison % COMMAND_COMPARES_TOLD;
 
@@ -493,20 +488,35 @@ static bool has_valid_records(const struct command *c)
     return true;
 }
 
+static int verify_contents(const struct command *c)
+{
+    if (has_steps(c->op) && !has_valid_steps(c))
+        return ERR_MALFORMED;
+    if (has_records(c->op) && !has_valid_records(c))
+        return ERR_MALFORMED;
+    if (c->op == COMMAND_AUTH)
+        return auth_change_decode(c->value, &(struct auth_change){.kind = AUTH_ENABLE});
+    if (c->op == COMMAND_UNDO && !row_runs_are_valid(c->undo.runs))
+        return ERR_MALFORMED;
+    return 0;
+}
+
 int command_verify(struct view payload)
 {
     struct command c;
     const int err = command_decode(payload, &c);
 
-    if (err != 0)
-        return err;
-    if (has_steps(c.op) && !has_valid_steps(&c))
-        return ERR_MALFORMED;
-    if (has_records(c.op) && !has_valid_records(&c))
-        return ERR_MALFORMED;
-    if (c.op == COMMAND_AUTH)
-        return auth_change_decode(c.value, &(struct auth_change){.kind = AUTH_ENABLE});
-    if (c.op == COMMAND_UNDO && !row_runs_are_valid(c.undo.runs))
-        return ERR_MALFORMED;
-    return 0;
+    return err != 0 ? err : verify_contents(&c);
+}
+
+int command_accept(struct entry *e)
+{
+    struct command c;
+    int err = command_decode(entry_payload(e), &c);
+
+    if (err == 0)
+        err = verify_contents(&c);
+    if (err == 0)
+        cost_count_records(&e->cost, &c, COST_PAGE_BYTES);
+    return err;
 }

@@ -178,6 +178,8 @@ int command_decode(struct view in, struct command *out);
 /* Whether the payload and all records in it decode, so that the store can apply it: 0 or
  * ERR_MALFORMED. */
 int command_verify(struct view payload);
+/* The same for an entry from the leader. Also adds its records to e->cost, like command_entry. */
+int command_accept(struct entry *e);
 
 #define COMMAND_PART_OVERHEAD     6u                                  /* before a record's key */
 #define COMMAND_PART_OVERHEAD_MAX (COMMAND_PART_OVERHEAD + 17u + 16u) /* all but key and value */
@@ -196,9 +198,6 @@ struct amendment {
 /* Writes them into an entry that has no position yet. No effect on one without an envelope. */
 void command_amend(struct entry *e, struct amendment a);
 uint64_t command_time_of(const struct entry *e); /* in its envelope; 0: it has none */
-
-/* Adds the records of a command to e->cost. command_entry does it itself. */
-void command_note_cost(struct entry *e);
 
 bool command_is_restore(const struct command *c);
 /* The op of an entry of type RAFT_COMMAND whose payload is not empty, without decoding the rest. */

@@ -118,14 +118,6 @@ void cost_count_records(struct cost *cost, const struct command *c, uint64_t pag
     }
 }
 
-struct cost cost_sum(struct cost a, struct cost b)
-{
-    return (struct cost){.logged = a.logged + b.logged,
-                         .stored = a.stored + b.stored,
-                         .written = a.written + b.written,
-                         .copied = MAX(a.copied, b.copied)};
-}
-
 uint64_t cost_per_file(struct cost cost)
 {
     return MAX(cost.logged, cost.written + cost.copied);

@@ -5,6 +5,7 @@
 #define WIRE_COST_H
 
 #include <stdint.h>
+#include <sys/param.h>
 
 struct command;
 
@@ -22,7 +23,14 @@ struct cost {
 void cost_count_records(struct cost *cost, const struct command *c, uint64_t page_size);
 /* The cost of two entries. A store that is short of space commits them one by one, so only the
  * larger number of copies counts. */
-struct cost cost_sum(struct cost a, struct cost b);
+static inline struct cost cost_sum(struct cost a, struct cost b)
+{
+    return (struct cost){.logged = a.logged + b.logged,
+                         .stored = a.stored + b.stored,
+                         .written = a.written + b.written,
+                         .copied = MAX(a.copied, b.copied)};
+}
+
 /* The larger of what the log and the store need on the disk. */
 uint64_t cost_per_file(struct cost cost);
 

@@ -10,10 +10,7 @@
 #include "base/err.h"
 #include "wire/limits.h"
 
-/* Offsets of the header fields (entry.h). */
-enum { AT_CHECKSUM = 0, AT_INDEX = 8, AT_TERM = 16, AT_SIZE = 24, AT_TYPE = 28, AT_RESERVED = 29 };
-
-_Static_assert(AT_RESERVED + 3 == ENTRY_HEADER_SIZE, "the header ends with three reserved bytes");
+_Static_assert(ENTRY_AT_RESERVED + 3 == ENTRY_HEADER_SIZE, "the header ends with three reserved bytes");
 
 void entry_position_walk(struct codec *c, uint64_t *index_or_term)
 {
@@ -25,7 +22,7 @@ void entry_position_walk(struct codec *c, uint64_t *index_or_term)
  * does not verify. */
 static uint64_t header_checksum(const uint8_t *bytes, uint64_t payload_checksum)
 {
-    return checksum(bytes + AT_INDEX, ENTRY_HEADER_SIZE - AT_INDEX, payload_checksum);
+    return checksum(bytes + ENTRY_AT_INDEX, ENTRY_HEADER_SIZE - ENTRY_AT_INDEX, payload_checksum);
 }
 
 struct entry *entry_new(enum raft_entry_type type, uint32_t payload_size)
@@ -39,8 +36,8 @@ struct entry *entry_new(enum raft_entry_type type, uint32_t payload_size)
     e->payload_checksum = 0;
     e->cost = (struct cost){.logged = e->size};
     memset(e->bytes, 0, ENTRY_HEADER_SIZE);
-    codec_put_u32(e->bytes + AT_SIZE, payload_size);
-    e->bytes[AT_TYPE] = (uint8_t)type;
+    codec_put_u32(e->bytes + ENTRY_AT_SIZE, payload_size);
+    e->bytes[ENTRY_AT_TYPE] = (uint8_t)type;
     return e;
 }
 
@@ -56,9 +53,9 @@ void entry_finish(struct entry *e)
 
 void entry_stamp(struct entry *e, struct raft_pos pos)
 {
-    codec_put_u64(e->bytes + AT_INDEX, pos.index);
-    codec_put_u64(e->bytes + AT_TERM, pos.term);
-    codec_put_u64(e->bytes + AT_CHECKSUM, header_checksum(e->bytes, e->payload_checksum));
+    codec_put_u64(e->bytes + ENTRY_AT_INDEX, pos.index);
+    codec_put_u64(e->bytes + ENTRY_AT_TERM, pos.term);
+    codec_put_u64(e->bytes + ENTRY_AT_CHECKSUM, header_checksum(e->bytes, e->payload_checksum));
 }
 
 struct entry *entry_ref(struct entry *e)
@@ -83,29 +80,14 @@ void entry_unref(struct entry *e)
         free(e);
 }
 
-struct raft_pos entry_pos(const struct entry *e)
-{
-    return (struct raft_pos){.index = codec_get_u64(e->bytes + AT_INDEX), .term = codec_get_u64(e->bytes + AT_TERM)};
-}
-
-enum raft_entry_type entry_type(const struct entry *e)
-{
-    return (enum raft_entry_type)e->bytes[AT_TYPE];
-}
-
-struct view entry_payload(const struct entry *e)
-{
-    return view_of(e->bytes + ENTRY_HEADER_SIZE, e->size - ENTRY_HEADER_SIZE);
-}
-
 /* Whether the type is known and the reserved bytes are 0. */
 static bool header_valid(const uint8_t *header, uint32_t payload_size)
 {
-    static const uint8_t reserved[ENTRY_HEADER_SIZE - AT_RESERVED];
+    static const uint8_t reserved[ENTRY_HEADER_SIZE - ENTRY_AT_RESERVED];
 
-    if (memcmp(header + AT_RESERVED, reserved, sizeof reserved) != 0)
+    if (memcmp(header + ENTRY_AT_RESERVED, reserved, sizeof reserved) != 0)
         return false;
-    switch ((enum raft_entry_type)header[AT_TYPE]) {
+    switch ((enum raft_entry_type)header[ENTRY_AT_TYPE]) {
     case RAFT_NOOP:
         return payload_size == 0;
     case RAFT_COMMAND:
@@ -121,19 +103,19 @@ int entry_decode(struct view *in, struct entry **out)
         return ERR_MALFORMED;
 
     const uint8_t *bytes = in->data;
-    uint32_t payload_size = codec_get_u32(bytes + AT_SIZE);
+    uint32_t payload_size = codec_get_u32(bytes + ENTRY_AT_SIZE);
 
     if (payload_size > ENTRY_PAYLOAD_MAX || payload_size > in->size - ENTRY_HEADER_SIZE)
         return ERR_MALFORMED;
 
     uint64_t payload_checksum = checksum(bytes + ENTRY_HEADER_SIZE, payload_size, 0);
 
-    if (codec_get_u64(bytes + AT_CHECKSUM) != header_checksum(bytes, payload_checksum))
+    if (codec_get_u64(bytes + ENTRY_AT_CHECKSUM) != header_checksum(bytes, payload_checksum))
         return ERR_CORRUPT;
     if (!header_valid(bytes, payload_size))
         return ERR_MALFORMED;
 
-    struct entry *e = entry_new((enum raft_entry_type)bytes[AT_TYPE], payload_size);
+    struct entry *e = entry_new((enum raft_entry_type)bytes[ENTRY_AT_TYPE], payload_size);
 
     e->payload_checksum = payload_checksum;
     memcpy(e->bytes, bytes, e->size);

@@ -25,6 +25,16 @@
 #include "wire/cost.h"
 
 #define ENTRY_HEADER_SIZE 32
+/* Offsets of the header fields. */
+enum {
+    ENTRY_AT_CHECKSUM = 0,
+    ENTRY_AT_INDEX = 8,
+    ENTRY_AT_TERM = 16,
+    ENTRY_AT_SIZE = 24,
+    ENTRY_AT_TYPE = 28,
+    ENTRY_AT_RESERVED = 29
+};
+
 /* Decoders reject larger indexes and terms, so additions cannot overflow. */
 void entry_position_walk(struct codec *c, uint64_t *index_or_term); /* encodes or decodes one */
 
@@ -47,9 +57,21 @@ void entry_stamp(struct entry *e, struct raft_pos pos);
 struct entry *entry_ref(struct entry *e); /* returns e */
 void entry_unref(struct entry *e);        /* NULL is fine; the last one frees */
 
-struct raft_pos entry_pos(const struct entry *e);
-enum raft_entry_type entry_type(const struct entry *e);
-struct view entry_payload(const struct entry *e);
+static inline struct raft_pos entry_pos(const struct entry *e)
+{
+    return (struct raft_pos){.index = codec_get_u64(e->bytes + ENTRY_AT_INDEX),
+                             .term = codec_get_u64(e->bytes + ENTRY_AT_TERM)};
+}
+
+static inline enum raft_entry_type entry_type(const struct entry *e)
+{
+    return (enum raft_entry_type)e->bytes[ENTRY_AT_TYPE];
+}
+
+static inline struct view entry_payload(const struct entry *e)
+{
+    return view_of(e->bytes + ENTRY_HEADER_SIZE, e->size - ENTRY_HEADER_SIZE);
+}
 
 /* Decodes the entry at the front of *in and moves *in past it. *out is a copy with one reference;
  * checksum, type and size are verified. ERR_MALFORMED: not a whole entry; ERR_CORRUPT: wrong

@@ -10,22 +10,6 @@
 #define FIRST_ROW_BYTES 32u
 #define OLD_BYTES       48u
 
-void origin_walk(struct codec *c, struct origin *o)
-{
-    uint8_t user_size = 0, client_size = 0;
-
-    if (!c->decoding) {
-        codec_require(c, o->user.size <= ORIGIN_TEXT_MAX && o->client.size <= ORIGIN_TEXT_MAX);
-        user_size = (uint8_t)o->user.size;
-        client_size = (uint8_t)o->client.size;
-    }
-    codec_u64(c, &o->time_ms);
-    codec_u8(c, &user_size);
-    codec_u8(c, &client_size);
-    codec_bytes(c, &o->user, user_size);
-    codec_bytes(c, &o->client, client_size);
-}
-
 size_t origin_size(const struct origin *o)
 {
     return 8 + 1 + 1 + o->user.size + o->client.size;

@@ -12,6 +12,7 @@
 #include "base/codec.h"
 #include "raft/raft.h"
 #include "wire/changes.h"
+#include "wire/limits.h"
 #include "wire/metadata.h"
 #include "wire/record.h"
 
@@ -21,7 +22,23 @@ struct origin {
     struct view user;   /* empty: there are no users, or raftd itself made the change */
     struct view client; /* its address, without the port; empty: raftd itself */
 };
-void origin_walk(struct codec *c, struct origin *o);
+
+static inline void origin_walk(struct codec *c, struct origin *o)
+{
+    uint8_t user_size = 0, client_size = 0;
+
+    if (!c->decoding) {
+        codec_require(c, o->user.size <= ORIGIN_TEXT_MAX && o->client.size <= ORIGIN_TEXT_MAX);
+        user_size = (uint8_t)o->user.size;
+        client_size = (uint8_t)o->client.size;
+    }
+    codec_u64(c, &o->time_ms);
+    codec_u8(c, &user_size);
+    codec_u8(c, &client_size);
+    codec_bytes(c, &o->user, user_size);
+    codec_bytes(c, &o->client, client_size);
+}
+
 size_t origin_size(const struct origin *o); /* of its bytes */
 
 /* Rows are in the order of their places. Any place may be named, also one without a row. */

@@ -117,9 +117,7 @@ static int decode_entry(struct view *rest, struct incoming *in)
         err = decode_config(entry_payload(e), &in->configs[i]);
     else if (entry_type(e) == RAFT_COMMAND)
         /* The log must not contain a command that the store cannot apply. */
-        err = command_verify(entry_payload(e));
-    if (err == 0 && entry_type(e) == RAFT_COMMAND)
-        command_note_cost(e);
+        err = command_accept(e);
     in->heads[i] = (struct raft_head){.term = pos.term, .type = entry_type(e), .config = in->configs[i]};
     return err;
 }

@@ -21,14 +21,6 @@ bool hash_key_is_set(struct hash_key key)
     return key.low != 0 || key.high != 0;
 }
 
-void hash_key_walk(struct codec *c, struct hash_key *key)
-{
-    codec_u64(c, &key->low);
-    codec_u64(c, &key->high);
-
-    codec_require(c, hash_key_is_set(*key));
-}
-
 void auth_metadata_walk(struct codec *c, struct auth_metadata *auth)
 {
     codec_bool(c, &auth->is_on);

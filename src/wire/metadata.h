@@ -30,7 +30,15 @@ struct hash_key {
 };
 #define HASH_KEY_SIZE 16u
 bool hash_key_is_set(struct hash_key key);
-void hash_key_walk(struct codec *c, struct hash_key *key); /* one that is set */
+
+/* The key must be set. */
+static inline void hash_key_walk(struct codec *c, struct hash_key *key)
+{
+    codec_u64(c, &key->low);
+    codec_u64(c, &key->high);
+
+    codec_require(c, hash_key_is_set(*key));
+}
 
 /* Of some rows of the history (history.h). */
 struct history_totals {

@@ -155,12 +155,17 @@ static size_t varint_size(uint64_t value)
     return size;
 }
 
-static void put_tagged(struct bytes *out, unsigned tag, uint64_t value)
+static inline void put_tagged(struct bytes *out, unsigned tag, uint64_t value)
 {
-    uint8_t both[2 * VARINT_MAX];
-    size_t size = codec_put_varint(both, tag);
+    /* Near its limit the buffer must not be asked for more than the exact size. */
+    const bool is_tight = out->capacity - out->size <= 2 * VARINT_MAX;
+    uint8_t *room = bytes_reserve(out, is_tight ? varint_size(tag) + varint_size(value) : 2 * VARINT_MAX);
 
-    bytes_append(out, both, size + codec_put_varint(both + size, value));
+    if (room == NULL)
+        return;
+    room += codec_put_varint(room, tag);
+    room += codec_put_varint(room, value);
+    out->size = (size_t)(room - out->data);
 }
 
 void pb_put_number(struct bytes *out, unsigned number, uint64_t value)
@@ -252,7 +257,10 @@ const struct pb_field *pb_field(const struct pb_field *fields, const char *name)
 /* With the size known before, the content need not be moved as in pb_close. */
 void pb_nest(struct bytes *out, const struct pb_field *field, const void *message)
 {
-    pb_put_length(out, field, pb_size(field->fields, message));
+    const size_t size = pb_size(field->fields, message);
+
+    (void)bytes_reserve(out, pb_field_size(field, size)); /* one allocation */
+    pb_put_length(out, field, size);
     pb_encode(out, field->fields, message);
     CHECK(!out->overflow);
 }

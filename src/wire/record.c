@@ -110,6 +110,7 @@ struct record *record_copy(const struct record *r)
 
 void record_append(struct bytes *list, const struct record *r)
 {
+    (void)bytes_reserve(list, sizeof *r + r->key.size + r->value.size); /* one allocation */
     bytes_append(list, r, sizeof *r);
     bytes_append(list, r->key.data, r->key.size);
     bytes_append(list, r->value.data, r->value.size);

@@ -289,7 +289,7 @@ END_TEST
 START_TEST(what_is_required_of_decoded_values_is_checked)
 {
     struct codec c = codec_decoder(V("\x05"));
-    uint8_t v;
+    uint8_t v = 0;
 
     codec_u8(&c, &v);
     codec_require(&c, v < 5);

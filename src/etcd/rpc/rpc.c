@@ -247,6 +247,13 @@ static bool take_request(struct rpc *r)
     }
     if (left < FRAME_BYTES + size)
         return false;
+    /* The only request takes over the buffer, unless that has more than the request. */
+    if (!rpc_takes_many_requests(r) && input->frames.size == FRAME_BYTES + size) {
+        bytes_clear(&r->request_bytes);
+        r->request_bytes = bytes_move(&input->frames);
+        bytes_consume(&r->request_bytes, FRAME_BYTES);
+        return true;
+    }
     bytes_reset(&r->request_bytes);
     bytes_append(&r->request_bytes, frame + FRAME_BYTES, size);
     input->taken += FRAME_BYTES + size;

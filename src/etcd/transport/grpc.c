@@ -37,6 +37,9 @@ struct grpc_stream {
 /* Other subtypes, such as +json and -web, have other bytes in their bodies. */
 static bool is_content_type(struct view value)
 {
+    if (view_equal(value, view_of_text(CONTENT_TYPE))) /* what nearly all clients send */
+        return true;
+
     const struct view type = text_trim(text_cut(&value, ';'), " \t");
 
     return text_equals_in_any_case(type, CONTENT_TYPE) || text_equals_in_any_case(type, CONTENT_TYPE "+proto");
@@ -46,8 +49,10 @@ static bool is_content_type(struct view value)
 
 static void encode(struct rpc *r, struct bytes *out)
 {
-    if (r->parts.sent == 0 || r->method->is_chunked)
+    if (r->parts.sent == 0 || r->method->is_chunked) {
+        (void)bytes_reserve(out, FRAME_BYTES + r->answer.size); /* one allocation */
         grpc_frame_begin(out, r->parts.size > 0 ? r->parts.size : r->answer.size);
+    }
     if (out->size == 0) { /* a later part needs no copy */
         bytes_clear(out);
         *out = bytes_move(&r->answer);
@@ -150,9 +155,9 @@ static void ask_for_input(struct rpc *r)
 static void *on_open(void *etcd, struct http2_stream *stream)
 {
     static const struct rpc_transport transport = {.encode = encode, .wake = wake, .ask_for_input = ask_for_input};
-    struct grpc_stream *s = xcalloc(1, sizeof *s);
+    struct grpc_stream *s = xmalloc(sizeof *s);
 
-    s->stream = stream;
+    *s = (struct grpc_stream){.stream = stream};
     s->rpc = rpc_new(etcd, &transport, s);
     rpc_set_client(s->rpc, http2_address(stream), http2_ip(stream));
     bytes_init(&s->credentials, BYTES_NO_LIMIT);
@@ -165,24 +170,24 @@ static bool has_path(const struct rpc *r)
     return r->method != NULL || r->status != GRPC_OK;
 }
 
-static void on_header(void *state, const char *name, struct view value)
+static void on_header(void *state, struct view name, struct view value)
 {
     struct grpc_stream *s = state;
     struct rpc *r = s->rpc;
     /* etcd's own clients use the first name. */
-    const bool names_token = strcmp(name, "token") == 0 || strcmp(name, "authorization") == 0;
+    const bool names_token = view_equal(name, view_of_text("token")) || view_equal(name, view_of_text("authorization"));
 
-    if (strcmp(name, ":path") == 0 && !has_path(r))
+    if (view_equal(name, view_of_text(":path")) && !has_path(r))
         rpc_set_method(r, method_of_grpc_path(r->etcd->methods, value), value);
-    else if (strcmp(name, ":method") == 0)
+    else if (view_equal(name, view_of_text(":method")))
         s->is_post = view_equal(value, view_of_text("POST"));
-    else if (strcmp(name, "content-type") == 0)
+    else if (view_equal(name, view_of_text("content-type")))
         s->has_content_type = is_content_type(value);
     else if (names_token && s->credentials.size == 0)
         bytes_append(&s->credentials, value.data, value.size);
-    else if (strcmp(name, "grpc-timeout") == 0)
+    else if (view_equal(name, view_of_text("grpc-timeout")))
         rpc_set_timeout(r, value);
-    else if (strcmp(name, "hasleader") == 0)
+    else if (view_equal(name, view_of_text("hasleader")))
         r->caller.needs_leader = view_equal(value, view_of_text("true"));
 }
 

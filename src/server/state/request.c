@@ -197,10 +197,11 @@ struct request *requests_take(struct requests *q)
 
 static void await_entry(struct shared *s, struct request *r, raft_index index, raft_term term)
 {
+    const uint64_t transit_ms = space_in_flight(s).logged / REQUEST_SLOW_LINK_BYTES_A_MS;
+
     r->index = index;
     r->term = term;
-    r->arrives_by = s->requests.clock.now_us / 1000 +
-                    MIN(space_in_flight(s).logged / REQUEST_SLOW_LINK_BYTES_A_MS, REQUEST_TRANSIT_MAX_MS);
+    r->arrives_by = s->requests.clock.now_us / 1000 + MIN(transit_ms, REQUEST_TRANSIT_MAX_MS);
     r->ticket = 0;
     request_times_note_proposed(s, r);
     append(&s->requests.writes[index % REQUEST_BUCKETS], r);

@@ -97,19 +97,6 @@ static uint64_t unapplied_bytes(const struct shared *s, const struct space_budge
     return are_promised ? MIN(by_average, space_in_flight(s).logged) : by_average;
 }
 
-/* The history may take as much as is spare beside it, so it shrinks step by step while a disk
- * fills. Its growth does not depend on -max-db-size: old records take the place of live ones. */
-static void budget_history(const struct shared *s, struct space_budget *b)
-{
-    const uint64_t unapplied = unapplied_bytes(s, b);
-    const uint64_t spare = minus(b->on_disk, SPACE_SETS_RESERVED * s->space.largest + unapplied);
-    /* on_disk is half of the free space, and may show some of these pages already. */
-    const uint64_t coming = minus(space_in_flight(s).written / 2, unapplied);
-
-    b->history.capacity = MIN(spare, s->space.measured.beside_data);
-    b->history.growth = MAX(minus(spare, coming), MIN(spare, SPACE_SMALL_CHANGES_BYTES)) / SPACE_PAGE_OVERHEAD;
-}
-
 /* Each part may read those before it. */
 struct space_budget space_budget(const struct shared *s)
 {
@@ -118,8 +105,22 @@ struct space_budget space_budget(const struct shared *s)
     budget_member(&s->space, &b);
     budget_log(s, &b);
     budget_writes(s, &b);
-    budget_history(s, &b);
     return b;
+}
+
+/* The history may take as much as is spare beside it, so it shrinks step by step while a disk
+ * fills. Its growth does not depend on -max-db-size: old records take the place of live ones. */
+static struct space_report budget_history(const struct shared *s)
+{
+    const struct space_budget b = space_budget(s);
+    const uint64_t unapplied = unapplied_bytes(s, &b);
+    const uint64_t spare = minus(b.on_disk, SPACE_SETS_RESERVED * s->space.largest + unapplied);
+    /* on_disk is half of the free space, and may show some of these pages already. */
+    const uint64_t coming = minus(space_in_flight(s).written / 2, unapplied);
+
+    return (struct space_report){.capacity = MIN(spare, s->space.measured.beside_data),
+                                 .growth = MAX(minus(spare, coming), MIN(spare, SPACE_SMALL_CHANGES_BYTES)) /
+                                           SPACE_PAGE_OVERHEAD};
 }
 
 /* ---- the disks of a majority ---- */
@@ -162,7 +163,7 @@ static struct disk_room majority_room(const struct shared *s)
     unsigned count = 0;
 
     for (const struct member *m = all->list; m < all->list + all->count; m++) {
-        const struct peer *p = m->role == RAFT_VOTER ? peer_find(s, m->id) : NULL;
+        const struct peer *p = m->role == RAFT_VOTER && m->id != s->self.id ? peer_find(s, m->id) : NULL;
         struct raft_progress state;
 
         if (p != NULL && raft_progress(s->raft, now, m->id, &state) && state.active)
@@ -187,7 +188,7 @@ void space_init(struct shared *s, uint64_t largest)
 void space_note(struct shared *s, const struct kv_space *measured)
 {
     s->space.measured = *measured;
-    s->retention.own = space_budget(s).history;
+    s->retention.own = budget_history(s);
     atomic_store_explicit(&s->space.negligible, majority_room(s).on_disk / SPACE_NEGLIGIBLE_PART, memory_order_relaxed);
 }
 

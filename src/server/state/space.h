@@ -80,8 +80,6 @@ struct space_budget {
     uint64_t entry_bytes;     /* of an entry on disk, on average; 0: not known */
     bool log_deletes_at_once; /* compacted entries, and not a few with each write */
     bool log_returns_pages;   /* to the disk, also while it is idle */
-
-    struct space_report history; /* what this member reports */
 };
 
 /* It takes only arithmetic, and is as new as the last space_note. */

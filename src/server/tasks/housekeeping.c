@@ -35,10 +35,11 @@ static bool may_be_promoted(const struct shared *s, const struct member *m)
 
 static bool has_moved(const struct shared *s, const struct member *m)
 {
-    const struct peer *p = peer_find(s, m->id);
-
     if (m->id == s->self.id)
         return s->address.moved;
+
+    const struct peer *p = peer_find(s, m->id);
+
     return p != NULL && p->moved;
 }
 

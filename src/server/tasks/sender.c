@@ -130,14 +130,13 @@ static bool is_removed_candidate(const struct shared *s)
     return deliver_is_removed(s) && raft_status(s->raft).role != RAFT_FOLLOWER;
 }
 
-static raft_time sender_due(const struct shared *s, unsigned which)
+/* Not inline: every unlock asks all slots, and the empty ones would pay for this stack frame. */
+__attribute__((noinline)) static raft_time peer_due(const struct shared *s, unsigned which)
 {
     const struct peer *p = &s->peers[which];
     raft_time due = RAFT_NEVER;
 
-    if (p->stale_link)
-        return 0;
-    if (p->id == 0 || shared_is_ending(s) || s->lifecycle.phase == PHASE_JOINING || is_removed_candidate(s))
+    if (shared_is_ending(s) || s->lifecycle.phase == PHASE_JOINING || is_removed_candidate(s))
         return RAFT_NEVER;
     if (p->loaded || p->forwarding || s->outboxes[which].size > 0 || surveys_have_frame(s, which))
         return 0;
@@ -150,6 +149,15 @@ static raft_time sender_due(const struct shared *s, unsigned which)
     due = MIN(integrity_due(s, p), due);
     due = MIN(retention_report_due(s, p), due);
     return p->greet_at < due && is_greeted(s, p) ? p->greet_at : due;
+}
+
+static raft_time sender_due(const struct shared *s, unsigned which)
+{
+    const struct peer *p = &s->peers[which];
+
+    if (p->stale_link)
+        return 0;
+    return p->id == 0 ? RAFT_NEVER : peer_due(s, which);
 }
 
 /* Whether the job has entries, and they are those with which this append begins. */
