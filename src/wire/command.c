@@ -290,11 +290,18 @@ __attribute__((flatten)) struct entry *command_entry(const struct command *c)
 
 /* A write is decoded twice on each member. With the walk inlined, the compiler drops its encoding
  * branches and keeps the cursor in registers. */
-__attribute__((flatten)) CODEC_DEFINE_DECODE(command, walk_command)
+__attribute__((flatten)) int command_decode(struct view in, struct command *out)
+{
+    struct codec c = codec_decoder(in);
+    struct command decoded = {0};
 
-    /* ---- results ---- */
+    walk_command(&c, &decoded);
+    return codec_finish_to(&c, out, &decoded, sizeof decoded);
+}
 
-    void command_failures_add(struct command_failures *f, unsigned comparison)
+/* ---- results ---- */
+
+void command_failures_add(struct command_failures *f, unsigned comparison)
 {
     const unsigned block = comparison / COMMAND_COMPARES_TOLD, place = comparison % COMMAND_COMPARES_TOLD;
 
