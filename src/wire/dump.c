@@ -430,8 +430,8 @@ static bool count_row(struct reader *r, struct history_row *row, const struct re
     return true;
 }
 
-/* Takes a row or a user, and gives a decoder for what follows its size. */
-static bool take_sized(struct reader *r, const char *if_too_long, struct codec *out)
+/* Takes a row or a user, and returns the bytes that follow its size. */
+static bool take_sized(struct reader *r, const char *if_too_long, struct view *out)
 {
     size_t size = 0;
 
@@ -442,18 +442,19 @@ static bool take_sized(struct reader *r, const char *if_too_long, struct codec *
         return corrupt(r, if_too_long);
     if (!need(r, ROW_SIZE_SIZE + size))
         return false;
-    *out = codec_decoder(view_of(take(r, ROW_SIZE_SIZE + size).data + ROW_SIZE_SIZE, size));
+    *out = view_of(take(r, ROW_SIZE_SIZE + size).data + ROW_SIZE_SIZE, size);
     return true;
 }
 
 bool dump_read_row(struct reader *r, struct history_row *row, struct record *old)
 {
-    struct codec c = {.decoding = true};
+    struct view encoded = {NULL, 0};
 
     if (r->err != 0 || !has_more_rows(r))
         return false;
-    if (!take_sized(r, "the size of a row of the history is over its limit", &c))
+    if (!take_sized(r, "the size of a row of the history is over its limit", &encoded))
         return false;
+    struct codec c = codec_decoder(encoded);
     *row = (struct history_row){.kind = KEY_SET};
     *old = (struct record){.revision = 0};
     walk_row(&c, row, old);
@@ -503,12 +504,13 @@ static bool count_auth(struct reader *r, const struct record *record)
 
 bool dump_read_auth(struct reader *r, struct record *out)
 {
-    struct codec c = {.decoding = true};
+    struct view encoded = {NULL, 0};
 
     if (!pass_over_rows(r) || r->err != 0 || !has_more_auth(r))
         return false;
-    if (!take_sized(r, "the size of a user, role or rate limit is over its limit", &c))
+    if (!take_sized(r, "the size of a user, role or rate limit is over its limit", &encoded))
         return false;
+    struct codec c = codec_decoder(encoded);
     *out = (struct record){.revision = 0};
     walk_auth(&c, out);
     if (codec_finish(&c) != 0)

@@ -99,7 +99,6 @@ static void encode_row(struct history_row row, uint8_t *out, size_t size)
 static int decode_row(const MDB_val *key, const MDB_val *data, struct history_row *out)
 {
     const uint8_t *bytes = data->mv_data;
-    struct codec c;
 
     if (key->mv_size != PLACE_SIZE || data->mv_size <= FIXED_SIZE)
         return ERR_CORRUPT;
@@ -114,7 +113,7 @@ static int decode_row(const MDB_val *key, const MDB_val *data, struct history_ro
     out->key = view_of(bytes + FIXED_SIZE, data->mv_size - FIXED_SIZE);
     if (out->place.number != 0)
         return 0;
-    c = codec_decoder(out->key);
+    struct codec c = codec_decoder(out->key);
     walk_first_row(&c, out);
     out->key = c.in;
     return c.err == 0 ? 0 : ERR_CORRUPT;
