@@ -321,6 +321,8 @@ static enum service_code plan_claim(const struct shared *s, struct reconfig *c)
                                namesake->name, namesake->peer);
     c->r->created = true;
     place->replaces = asked->id;
+    if (asked->role == SERVICE_ROLE_LEARNER)
+        place->stays_learner = true;
     describe(place, asked);
     return check_addresses(s, &c->next, place, c->r);
 }

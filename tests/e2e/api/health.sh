@@ -36,6 +36,7 @@ reports 1 '/readyz/non_learner?verbose&exclude=non_learner' 200 '[+]non_learner 
 for path in /livez/linearizable_read /readyz/unknown /readyz/; do answers GET 1 $path 404; done
 answers POST 1 /readyz/non_learner 405
 
+answers POST 1 /v3/cluster/member/add 200 -d "{\"peerURLs\": [\"$(peer 2)\"]}"
 RAFTD_LEARNER=1 start_as_etcd 2 --initial-cluster "m1=$(peer 1),m2=$(peer 2)" --initial-cluster-state existing
 eventually "the learner is ready" 20 ready 2
 reports 2 /readyz/non_learner 503 '[-]non_learner failed: not supported for learner'

@@ -76,7 +76,6 @@ try_commands() {
     matches "endpoint hashkv is the same at all" '^ *3 [0-9]+$' \
         "$(etcdctl endpoint hashkv --cluster | awk -F ', ' '{ print $2 }' | uniq -c)"
     equals "alarm list" "" "$(ctl alarm list)"
-    matches "member update needs a member" 'member not found' "$(ctl member update 1 --peer-urls http://localhost:1)"
     stop_writers
 
     matches "snapshot save" 'Snapshot saved' "$(ETCDCTL_ENDPOINTS=${ETCDCTL_ENDPOINTS##*,} ctl snapshot save saved)"
@@ -95,6 +94,7 @@ export ETCDCTL_ENDPOINTS
 ETCDCTL_ENDPOINTS=$(endpoints http://)
 start_cluster 3
 try_commands
+matches "member update needs a member" 'member not found' "$(ctl member update 1 --peer-urls http://localhost:1)"
 revision=$(put_revision /a/1 'not in the backup')
 for command in get watch; do
     matches "$command at a revision that the restore has undone" 'has been compacted' \
