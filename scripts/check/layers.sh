@@ -18,7 +18,7 @@ base:
 wire:   base/* raft/raft.h raft/field.h raft/input.h
 net:    base/* raft/raft.h wire/*
 store:  base/* raft/raft.h wire/*
-server/state:   base/* raft/raft.h wire/* net/secret.h store/kv/kv_store.h store/kv/auth_mirror.h server/service/service.h server/service/condition.h
+server/state:   base/* raft/raft.h wire/* net/secret.h store/kv/kv_store.h store/kv/auth_mirror.h server/service/service.h server/service/condition.h server/service/service_events.h
 server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/kv_history.h store/disk/dump_file.h store/disk/file.h store/backup_folder.h server/task.h server/event.h server/state/*
 server/service: base/* raft/raft.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/kv_history.h store/kv/kv_catch_up.h store/kv/kv_pages.h store/kv/kv_range.h store/disk/dump_file.h store/backup_folder.h store/datadir.h server/node.h server/event.h server/state/* server/join/join.h
 server/join:    base/* raft/raft.h wire/* net/* store/datadir.h server/node.h server/task.h server/state/shared.h server/service/service.h server/service/service_auth.h server/service/service_json.h
@@ -26,7 +26,7 @@ server: base/* raft/raft.h raft/input.h wire/* net/* store/disk/ballast.h store/
 front:  base/* net/certificate.h net/http_head.h net/socket.h net/tls.h
 auth:   base/* wire/* net/certificate.h front/loop.h front/pool.h
 api_common: base/* wire/* '"$of_auth"' net/certificate.h net/http_list.h server/service/service.h server/service/service_auth.h '"$of_front"'
-api:    base/* wire/* net/http_list.h server/service/service.h server/service/service_auth.h server/service/service_history.h server/service/service_json.h server/service/service_leases.h server/service/service_range.h server/service/service_survey.h api_common/* '"$of_auth $of_front"'
+api:    base/* wire/* net/http_list.h server/service/service.h server/service/service_auth.h server/service/service_events.h server/service/service_history.h server/service/service_json.h server/service/service_leases.h server/service/service_range.h server/service/service_survey.h api_common/* '"$of_auth $of_front"'
 etcd:   base/* wire/* server/service/service.h server/service/service_auth.h server/service/service_range.h api_common/* '"$of_auth $of_front"'
 cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h net/peer_tls.h net/validity.h front/http.h api_common/context.h auth/users.h api/api.h etcd/etcd.h server/node.h server/event.h server/replay.h server/service/service.h server/service/service_auth.h server/join/join.h
 ctl:    */limits.h base/* wire/base64.h wire/command.h wire/dump.h wire/key.h wire/pairs.h wire/reader.h wire/record.h wire/members.h wire/right.h

@@ -58,6 +58,7 @@ libapi_a_SOURCES = \
 	src/api/monitoring/metrics_requests.h \
 	src/api/monitoring/metrics_text.c \
 	src/api/monitoring/metrics_text.h \
+	src/api/monitoring/recent.c \
 	src/api/page.c \
 	src/api/page.h \
 	src/api/profiles/profile.c \
@@ -91,6 +92,7 @@ console_files = \
 	src/api/console/diff.js \
 	src/api/console/dom.js \
 	src/api/console/editor.js \
+	src/api/console/events_tab.js \
 	src/api/console/graphs.js \
 	src/api/console/health.js \
 	src/api/console/history_search.js \
@@ -102,7 +104,7 @@ console_files = \
 	src/api/console/live.js \
 	src/api/console/main.js \
 	src/api/console/members.js \
-	src/api/console/raft_tab.js \
+	src/api/console/recent.js \
 	src/api/console/route.js \
 	src/api/console/samples.js \
 	src/api/console/session.js \

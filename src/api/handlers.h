@@ -23,6 +23,7 @@ exchange_step api_info_root, api_info_status, api_info_livez, api_info_readyz, a
 exchange_step api_health_checks_live, api_health_checks_ready;
 bool health_checks_are_asked_for(const struct exchange *x);
 exchange_step api_metrics_get;
+exchange_step api_events_get, api_samples_get;
 exchange_step api_activity_get;
 exchange_step api_user_get;
 exchange_step api_users_list;

@@ -51,6 +51,10 @@ static const struct route admin_list[] = {
         {ON_READ, api_backup_get_scheduled, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_BACKUP, .parameters = NONE}}},
     {"/status", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_info_status, FOR_USER, .place = IN_LOOP}}},
+    {"/events", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
+        {ON_READ, api_events_get, FOR_USER, .place = IN_LOOP, .parameters = NONE}}},
+    {"/samples", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
+        {ON_READ, api_samples_get, FOR_USER, .place = IN_LOOP, .parameters = NONE}}},
     {"/activity", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_activity_get, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_ACTIVITY, .parameters = NONE}}},
     {"/users", PATH_EXACTLY, ALLOW_READ, .actions = {

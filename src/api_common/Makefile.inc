@@ -24,6 +24,8 @@ libapi_common_a_SOURCES = \
 	src/api_common/request_begin.h \
 	src/api_common/request_end.c \
 	src/api_common/request_end.h \
+	src/api_common/samples.c \
+	src/api_common/samples.h \
 	src/api_common/screening.c \
 	src/api_common/screening.h \
 	src/api_common/slow_requests.c \

@@ -9,11 +9,20 @@
 #include "auth/passwords.h"
 #include "auth/users.h"
 #include "base/check.h"
+#include "front/loop.h"
 #include "server/service/service_auth.h"
+
+static void sample_if_due(void *context)
+{
+    struct api_context *api = context;
+
+    samples_add_if_due(&api->samples, api->node, api->counts, api->loop->now_ms);
+}
 
 struct api_context *api_context_new(const struct api_options *o, struct node *node, struct users *users,
                                     struct http *http)
 {
+    static const struct loop_part sampling = {.turn = sample_if_due};
     struct api_context *api = xcalloc(1, sizeof *api);
 
     api->options = *o;
@@ -40,6 +49,7 @@ struct api_context *api_context_new(const struct api_options *o, struct node *no
     service_auth_follow(node, users_follow_store, users);
     watches_init(&api->watches, node, api->loop);
     api->counts = counts_new(o->slow_request_ms);
+    loop_add_part(api->loop, &sampling, api);
     api->throttle = throttle_new();
     return api;
 }

@@ -10,6 +10,7 @@
 
 #include "api_common/calls.h"
 #include "api_common/counts.h"
+#include "api_common/samples.h"
 #include "api_common/watches.h"
 #include "auth/throttle.h"
 #include "base/bytes.h"
@@ -47,6 +48,7 @@ struct api_context {
     bool has_missed_leader; /* in the last round of inquiries */
     struct watches watches;
     struct counts *counts;
+    struct samples samples;
     struct throttle *throttle;
 
     /* One for each thread that runs handlers: first the event loop, then the workers. */
@@ -63,7 +65,7 @@ struct scratch {
     struct bytes text;            /* the body of an answer */
 };
 
-/* Adds the calls and the watches to the event loop of `http`, which must not run yet. Until
+/* Adds the calls, watches and sampling to the event loop of `http`, which must not run yet. Until
  * api_context_free the table of users follows the store of `node`. */
 struct api_context *api_context_new(const struct api_options *o, struct node *node, struct users *users,
                                     struct http *http);

@@ -74,6 +74,9 @@ _Static_assert(FEED_TRIMMED_MIN_BYTES <= FEED_HELD_BYTES, "holds can reach the s
 /* Recent slow requests that are kept, and the bytes kept of each key. */
 #define SLOW_REQUESTS_KEPT 32
 #define SLOW_KEY_MAX       128
+/* Samples for graphs: one hour, in 29 KB. A new sample replaces the oldest. */
+#define SAMPLE_INTERVAL_MS 10000u
+#define SAMPLES_KEPT       (3600000u / SAMPLE_INTERVAL_MS + 1)
 
 _Static_assert(ACTIVITY_WINDOW_MS % TALLY_SLICES == 0, "the window consists of whole slices");
 

@@ -31,6 +31,15 @@ static inline void histogram_count(struct histogram *h, const struct histogram_s
     h->sum_us += us;
 }
 
+static inline uint64_t histogram_total(const struct histogram *h)
+{
+    uint64_t total = 0;
+
+    for (unsigned bucket = 0; bucket <= HISTOGRAM_BOUNDS_MAX; bucket++)
+        total += h->buckets[bucket];
+    return total;
+}
+
 static inline void histogram_add(struct histogram *sum, const struct histogram *one)
 {
     for (unsigned bucket = 0; bucket <= HISTOGRAM_BOUNDS_MAX; bucket++)

@@ -31,6 +31,7 @@ libserver_a_SOURCES = \
 	src/server/service/service_changes.c \
 	src/server/service/service_cluster.c \
 	src/server/service/service_conditions.c \
+	src/server/service/service_events.h \
 	src/server/service/service_history.h \
 	src/server/service/service_invited.c \
 	src/server/service/service_json.c \
@@ -106,6 +107,8 @@ libserver_a_SOURCES = \
 	src/server/state/surveys.h \
 	src/server/state/tail.c \
 	src/server/state/tail.h \
+	src/server/state/timeline.c \
+	src/server/state/timeline.h \
 	src/server/task.c \
 	src/server/task.h \
 	src/server/tasks/applier.c \

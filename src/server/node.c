@@ -214,6 +214,7 @@ int node_open(const struct options *o, struct datadir *d, const struct secret *s
     if (err == 0 && !changeover_has_old_store(s)) /* else its release may get the directory back */
         ballast_make(n->ballast);
     s->self.secret = *secret;
+    s->timeline.started_at = n->started_ms; /* uptime includes the opening of the stores */
     s->envelopes.wall_ms = read_wall_ms;
     s->changeover.hash_key = (struct hash_key){clock_random(), clock_random()};
     s->lifecycle.wall_ns = clock_wall_ns() - clock_now_ms() * 1000000;
@@ -292,7 +293,7 @@ bool node_hand_over(struct node *n, unsigned timeout_ms)
     while (led && has_long_writes(s) && clock_now_ms() < began + timeout_ms / 2)
         node_pause(n, s, clock_now_ms() + NODE_DRAIN_LOOK_MS);
     while (led && !has_successor(s) && s->lifecycle.failure == 0 && clock_now_ms() < began + timeout_ms) {
-        successor_ask_any(s, clock_now_ms());
+        successor_ask_any(s, clock_now_ms(), TIMELINE_STOPPING);
         node_pause(n, s, clock_now_ms() + NODE_DRAIN_LOOK_MS);
         led = hears_members(n, s);
     }
@@ -313,7 +314,7 @@ void node_drain(struct node *n, unsigned timeout_ms)
     while (s->requests.waiting > 0 && s->lifecycle.failure == 0 && clock_now_ms() < until)
         node_pause(n, s, clock_now_ms() + NODE_DRAIN_LOOK_MS);
     requests_give_up(s);
-    successor_ask_any(s, clock_now_ms());
+    successor_ask_any(s, clock_now_ms(), TIMELINE_STOPPING);
     while (raft_is_transferring(s->raft) && s->lifecycle.failure == 0 && clock_now_ms() < until)
         node_pause(n, s, clock_now_ms() + NODE_DRAIN_LOOK_MS);
     node_unlock(n, &s);
@@ -510,6 +511,20 @@ static void note_lack_of_threads(struct shared *s)
         log_error(NO_THREADS);
 }
 
+/* Most conditions are derived from the state on demand, so no code runs when they begin or end. */
+static void record_conditions(struct node *n)
+{
+    struct conditions *all = xmalloc(sizeof *all);
+    struct shared *s = NULL;
+
+    service_conditions(n, all);
+    s = node_lock(n);
+    timeline_note_conditions(s, clock_now_ms(), all);
+    node_unlock_unchanged(n, &s);
+    free(all);
+    n->conditions_due_ms = clock_now_ms() + NODE_CONDITIONS_LOOK_MS;
+}
+
 enum node_news node_news(struct node *n, struct why *failure, struct service_invitation *invitation)
 {
     int err = datadir_check_files(n->datadir, kv_store_is_replaced(n->kv), failure);
@@ -536,5 +551,7 @@ enum node_news node_news(struct node *n, struct why *failure, struct service_inv
     node_unlock(n, &s);
     if (has_changed_over)
         ballast_make(n->ballast);
+    if (news == NODE_NOTHING && clock_now_ms() >= n->conditions_due_ms)
+        record_conditions(n);
     return news;
 }

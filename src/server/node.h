@@ -80,7 +80,8 @@ struct node {
     struct accept_queue *accept_queue;
     pthread_mutex_t accept_mutex;
     pthread_t main_thread;
-    pthread_mutex_t mutex; /* the lock; guards all below */
+    raft_time conditions_due_ms; /* when that thread next records them in the timeline */
+    pthread_mutex_t mutex;       /* the lock; guards all below */
     struct shared shared;
     /* Cluster not 0: main is to wipe this empty member and join there. */
     struct service_invitation invitation;

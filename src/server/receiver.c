@@ -363,8 +363,10 @@ static void take_connection(struct receiver *r, struct link *link, const struct 
         accept_queue_close_connection(c);
     s = node_lock(n);
     /* The peer closed its newest connection: most likely its process has ended. */
-    if (err == ERR_CLOSED && r->peer != 0 && !s->lifecycle.stopping)
+    if (err == ERR_CLOSED && r->peer != 0 && !s->lifecycle.stopping) {
         raft_link_lost(s->raft, clock_now_ms(), r->peer);
+        timeline_note_link_lost(s, clock_now_ms(), r->peer);
+    }
     s->counters.peers_refused += err == ERR_PERMISSION;
     if (err == ERR_PERMISSION && !s->self.has_peer_tls && clock_now_ms() >= n->unauthenticated_logged_at) {
         log_warn("refused a server that does not have the same secret (-secret): from=%s", c->from.address);

@@ -160,6 +160,7 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     integrity_begin(s, position);
     peers_assign(s);
     peers_announce_start(s);
+    timeline_init(s, now, &position->members);
     raft_start(s->raft, now, state.last, position->applied.index);
     return 0;
 }

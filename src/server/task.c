@@ -41,6 +41,7 @@ static void note_event(struct shared *s, const struct raft_event *e)
     char line[EVENT_LINE_MAX];
     enum log_level level = event_format(e, &names, line, sizeof line);
 
+    timeline_note_core(s, clock_now_ms(), e);
     if (e->type == RAFT_EVENT_CANDIDATE)
         s->counters.elections++;
     if (is_new_leader(e))

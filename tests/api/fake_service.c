@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/notifier.h"
 #include "fake_history.h"
+#include "server/service/service_events.h"
 #include "server/service/service_range.h"
 #include "wire/old/old_lease.h"
 #include "wire/reader.h"
@@ -1021,6 +1022,18 @@ void service_conditions(struct node *n, struct conditions *out)
 {
     (void)n;
     memset(out, 0, sizeof *out);
+}
+
+struct service_load service_load(struct node *n)
+{
+    (void)n;
+    return (struct service_load){.is_leader = true};
+}
+
+struct service_events *service_events(struct node *n)
+{
+    (void)n;
+    return xcalloc(1, sizeof(struct service_events));
 }
 
 bool service_ready(struct node *n, char *why, unsigned size)

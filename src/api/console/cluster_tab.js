@@ -1,9 +1,11 @@
-// The tab Cluster: a headline, the members, and graphs.
-import {badge, el, factList, fill, icon} from './dom.js';
-import {graphs, spanMs} from './graphs.js';
-import {healthOf, findings, seenByLeader, versionOf} from './health.js';
+// The tab Cluster: a headline, the problems, the members, and graphs.
+import {badge, choice, el, factList, fill, icon} from './dom.js';
+import {SPANS, graphs} from './graphs.js';
+import {healthOf, problems, seenByLeader, verdict, versionOf} from './health.js';
 import {cluster, isReached, leader, members, onMembers} from './members.js';
-import {readings, showSamples} from './samples.js';
+import {explainFailure} from './recent.js';
+import {go} from './route.js';
+import {followSamples, gauges, refreshGauges} from './samples.js';
 import {age, count, day, list, moment, number, size} from './words.js';
 
 /** @typedef {import('./members.js').Member} Member */
@@ -36,7 +38,8 @@ function backupFacts({newest, checked_ms: checkedMs, count: kept, failures, comm
 /** @param {Member} m */
 function memberCard(m) {
   const {tone, word, reason} = healthOf(m);
-  const status = isReached(m) ? m.status : undefined, reading = status && readings.get(m.id);
+  const status = isReached(m) ? m.status : undefined;
+  const {diskFreeBytes = NaN, certificateEndS = NaN} = status && gauges.get(m.name) || {};
   const backups = status?.backups ? backupFacts(status.backups) : undefined;
   return el('article', {class: `card member ${tone}`, 'aria-label': m.name},
     el('div', 'row', el('h3', '', m.name), el('span', m === leader() ? 'badge accent' : 'soft', roleOf(m)),
@@ -47,10 +50,10 @@ function memberCard(m) {
       ['Version', versionOf(m)],
       ['Uptime', status && age(status.uptime_ms)],
       ['Lag', lagOf(m)],
-      ['Disk free', reading?.diskFreeBytes !== undefined && size(reading.diskFreeBytes)],
+      ['Disk free', diskFreeBytes >= 0 && size(diskFreeBytes)],
       ['Last backup', backups?.newest],
       ['Backups', backups?.kept],
-      ['Certificate expires', reading?.certificateEnd && day(reading.certificateEnd)],
+      ['Certificate expires', certificateEndS > 0 && day(new Date(certificateEndS * 1000))],
     ]));
 }
 
@@ -79,28 +82,38 @@ function reachNote() {
     ...beyond.flatMap((m, i) => [i > 0 && ', ', el('a', {href: m.url + 'ui'}, m.listed.client)]), '.'];
 }
 
+/** @param {import('./health.js').Finding} problem */
+const problemItem = ({tone, title, detail, code}) => el('li', '',
+  badge(tone, tone === 'bad' ? 'critical' : 'warning'),
+  el('div', '', el('b', '', title), el('p', 'soft', detail)), code && el('span', 'soft mono', code));
+
+function headlineCard() {
+  const {tone, title, detail} = verdict(), items = problems().map(problemItem);
+  return el('div', `card headline ${tone}`,
+    el('div', 'verdict', icon(tone), el('div', '', el('h1', '', title), el('p', '', detail))),
+    items.length > 0 && el('ul', {id: 'problems', 'aria-label': 'Problems'}, ...items), ...totals());
+}
+
 /** @type {import('./route.js').Tab} */
 export function clusterTab(root) {
   const headline = el('section', {id: 'headline'}), cards = el('div', {id: 'members', class: 'grid'});
-  const note = el('p', {id: 'reach', class: 'soft'}), span = el('span', 'soft');
-  const curves = el('div', {id: 'graphs', class: 'grid graphs'});
-  root.append(headline, el('h2', '', 'Members'), cards, note, el('h2', '', 'Load ', span), curves);
+  const note = el('p', {id: 'reach', class: 'soft footnote'}), spans = el('div');
+  const curves = el('div', {id: 'graphs', class: 'grid'}), gaps = el('p', {id: 'gaps', class: 'soft footnote'});
+  root.append(headline, el('h2', '', 'Members'), cards, note,
+    el('div', 'row load', el('h2', '', 'Load'), el('span', 'spacer'), spans), curves, gaps);
 
-  function draw() {
-    const [first, ...others] = findings();
-    fill(headline, el('div', `card headline ${first.tone}`,
-      el('div', 'verdict', icon(first.tone),
-        el('div', '', el('h1', '', first.title), el('p', '', first.detail),
-          ...others.map(other => el('p', '', el('b', '', other.title + '. '), other.detail)))),
-      ...totals()));
-    fill(cards, ...members().map(memberCard));
-    fill(note, ...reachNote());
-    fill(span, `in the last ${age(spanMs())}`);
-    fill(curves, ...graphs());
-  }
-
-  return (_, signal) => {
-    showSamples(signal);
-    onMembers(draw, signal);
+  return (parameters, signal) => {
+    const names = Object.keys(SPANS), span = names.find(name => name === parameters.span) ?? names[0];
+    const drawGraphs = () => fill(curves, ...graphs(span)), failing = followSamples(drawGraphs, signal);
+    fill(spans, choice('Period', names, span, name => go('cluster', {span: name})));
+    drawGraphs();
+    onMembers(() => {
+      refreshGauges();
+      fill(headline, headlineCard());
+      fill(cards, ...members().map(memberCard));
+      fill(note, ...reachNote());
+      fill(gaps, failing().length > 0 && `The graphs may be incomplete. ${explainFailure(failing())}`);
+      if (failing().length === members().filter(isReached).length) drawGraphs(); // no response will do it
+    }, signal);
   };
 }

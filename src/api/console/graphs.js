@@ -1,68 +1,109 @@
-// The small graphs of the tab Cluster.
+// The graphs of the tab Cluster. The curves stretch with their box, so the axis labels are HTML or
+// are in an unscaled outer SVG.
 import {el, svg} from './dom.js';
-import {KEPT_MS, UNSEEN_SAMPLE_MS, samples} from './samples.js';
+import {points} from './samples.js';
 import {count, duration, number, size} from './words.js';
 
 /**
- * @typedef {import('./samples.js').Sample} Sample
- * @typedef {{title: string, help: string, figure: keyof Sample, format: (n: number) => string, none?: string}} Graph
+ * @typedef {import('./samples.js').Point} Point
+ * @typedef {(n: number) => string} Format
+ * @typedef {{title: string, help: string, figure: keyof Point, format: Format, label?: Format,
+ *   top: (peak: number) => number, none?: string}} Graph `label` and `top` are for the vertical axis.
+ * @typedef {{from: number, spanMs: number, tickMs: number}} Period
  */
 
-const WIDTH = 300, HEIGHT = 60, HEADROOM = 1.15;
-const LEAST_SPAN_MS = 30000, GAP_MS = 1.5 * UNSEEN_SAMPLE_MS;
+const MINUTE = 60000;
+const LABEL_MARGIN = 8; // percent of the width at the right end, where a time would not fit
 
+/** @type {Record<string, {spanMs: number, tickMs: number}>} */
+export const SPANS = {
+  '1 hour': {spanMs: 60 * MINUTE, tickMs: 15 * MINUTE},
+  '5 minutes': {spanMs: 5 * MINUTE, tickMs: MINUTE},
+};
+
+/** @param {number} peak The result and its half are round numbers. */
+function decimalTop(peak) {
+  const unit = 10 ** Math.floor(Math.log10(peak || 1));
+  return unit * ([1, 2, 4, 6, 8].find(factor => factor * unit >= peak) ?? 10);
+}
+
+/** @param {number} peak */
+const countTop = peak => decimalTop(Math.max(peak, 2));
+/** @param {number} peak */
+const binaryTop = peak => 2 ** Math.ceil(Math.log2(Math.max(peak, 2048)));
 /** @param {number} n */
 const perSecond = n => `${number(Math.round(n * 10) / 10)} /s`;
 
+const RATE = {format: perSecond, label: number, top: countTop};
+const LATENCY = {format: duration, top: decimalTop, none: 'no writes'};
+
 /** @type {Graph[]} */
 const GRAPHS = [
-  {title: 'Writes', help: 'entries committed', figure: 'entriesPerSecond', format: perSecond},
-  {title: 'Reads', help: 'requests', figure: 'readsPerSecond', format: perSecond},
-  {title: 'Write latency', help: 'mean', figure: 'writeMs', format: duration, none: 'no writes'},
-  {title: 'Disk latency', help: 'mean log sync', figure: 'flushMs', format: duration, none: 'no writes'},
-  {title: 'Size', help: 'excluding history', figure: 'storeBytes', format: size},
-  {title: 'Lag', help: 'slowest live member', figure: 'lag', format: n => count(n, 'entry', 'entries')},
+  {title: 'Writes', help: 'log entries per second', figure: 'entriesPerSecond', ...RATE},
+  {title: 'Reads', help: 'requests per second', figure: 'readsPerSecond', ...RATE},
+  {title: 'Write latency', help: 'mean', figure: 'writeMs', ...LATENCY},
+  {title: 'Disk latency', help: 'mean log sync', figure: 'flushMs', ...LATENCY},
+  {title: 'Size', help: 'excluding history', figure: 'storeBytes', format: size, top: binaryTop},
+  {title: 'Lag', help: 'slowest live member', figure: 'lag', format: n => count(n, 'entry', 'entries'),
+    label: number, top: countTop},
 ];
 
-/** The time from the left edge to the right one. */
-export const spanMs = () => Math.min(KEPT_MS, Math.max(LEAST_SPAN_MS, Date.now() - (samples[0]?.time ?? Infinity)));
+/** @type {(period: Period, time: number) => number} */
+const percentOf = ({from, spanMs}, time) => 100 * (time - from) / spanMs;
 
-/** @type {(known: Sample[]) => Sample[][]} Split where the figure was not measured. */
-function runsOf(known) {
-  /** @type {Sample[][]} */
-  const runs = [];
-  known.forEach((sample, i) => {
-    if (i === 0 || sample.time - known[i - 1].time > GAP_MS) runs.push([]);
-    runs[runs.length - 1].push(sample);
-  });
-  return runs;
+/** @type {(all: Point[], figure: keyof Point) => Point[][]} Split where the figure was not measured. */
+function runsOf(all, figure) {
+  /** @type {Point[][]} */
+  const runs = [[]];
+  for (const point of all) {
+    if (Number.isFinite(point[figure])) runs[runs.length - 1].push(point);
+    else runs.push([]);
+  }
+  return runs.filter(run => run.length > 0);
 }
 
-/** @type {(graph: Graph, known: Sample[], peak: number) => SVGElement} */
-function curve({figure}, known, peak) {
-  const end = samples[samples.length - 1]?.time, span = spanMs();
-  /** @param {Sample} sample */
-  const x = sample => (WIDTH * (1 - (end - sample.time) / span)).toFixed(1);
-  /** @param {Sample} sample */
-  const y = sample => (HEIGHT * (1 - sample[figure] / (peak * HEADROOM || 1))).toFixed(1);
-  const paths = runsOf(known).flatMap(run => {
-    const line = `M${run.map(sample => `${x(sample)} ${y(sample)}`).join('L')}h0`;
-    return [svg('path', {class: 'area', d: `${line}V${HEIGHT}H${x(run[0])}z`}), svg('path', {class: 'line', d: line})];
-  });
-  return svg('svg', {viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: 'none', 'aria-hidden': 'true'}, ...paths);
+/** @type {(runs: Point[][], figure: keyof Point, period: Period, top: number) => SVGElement} */
+function curve(runs, figure, period, top) {
+  /** @param {Point} point */
+  const x = point => percentOf(period, point.time).toFixed(2);
+  /** @param {Point[]} run */
+  const line = run => `M${run.map(p => `${x(p)} ${(100 * (1 - p[figure] / top)).toFixed(1)}`).join('L')}h0`;
+  return svg('svg', {viewBox: '0 0 100 100', preserveAspectRatio: 'none'},
+    svg('path', {class: 'rule', d: 'M0 0H100M0 50H100'}), svg('path', {class: 'axis', d: 'M0 0V100H100'}),
+    svg('path', {class: 'area', d: runs.map(run => `${line(run)}V100H${x(run[0])}z`).join('')}),
+    svg('path', {class: 'line', d: runs.map(line).join('')}));
 }
 
-/** @param {Graph} graph */
-function card(graph) {
-  const {title, help, figure, format, none = 'unknown'} = graph;
-  const known = samples.filter(sample => Number.isFinite(sample[figure]));
-  const last = samples[samples.length - 1]?.[figure], peak = Math.max(0, ...known.map(sample => sample[figure]));
-  return el('figure', 'card graph',
+/** @param {Period} period */
+function timeAxis(period) {
+  const {from, spanMs, tickMs} = period, marks = [];
+  for (let time = Math.ceil(from / tickMs) * tickMs; time < from + spanMs; time += tickMs) {
+    const percent = percentOf(period, time), x = `${percent.toFixed(1)}%`;
+    const clock = new Date(time).toTimeString().slice(0, 5);
+    marks.push(svg('line', {class: 'rule', x1: x, x2: x, y2: '100%'}));
+    if (percent < 100 - LABEL_MARGIN)
+      marks.push(svg('svg', {x, y: '100%'}, svg('text', {y: '1.3em'}, new Text(clock))));
+  }
+  return marks;
+}
+
+/** @type {(graph: Graph, all: Point[], period: Period) => HTMLElement} */
+function card(graph, all, period) {
+  const {title, help, figure, format, label = format, none = 'unknown'} = graph;
+  const runs = runsOf(all, figure), last = all[all.length - 1];
+  const peak = Math.max(0, ...runs.flat().map(point => point[figure])), top = graph.top(peak);
+  return el('figure', {class: 'card graph', 'aria-label': title},
     el('figcaption', '', el('b', '', title), el('span', 'soft', help)),
-    el('div', 'figure', Number.isFinite(last) ? el('strong', '', format(last)) :
-      el('strong', 'soft', samples.length > 0 ? none : 'measuring…'),
+    el('div', 'figure', Number.isFinite(last[figure]) ? el('strong', '', format(last[figure])) :
+      el('strong', 'soft', Number.isFinite(last.storeBytes) ? none : 'unknown'),
     el('span', 'soft', peak > 0 && `peak ${format(peak)}`)),
-    curve(graph, known, peak));
+    el('div', {class: 'plot', 'aria-hidden': 'true'},
+      el('div', 'scale', ...[label(top), label(top / 2), '0'].map(text => el('span', '', text))),
+      svg('svg', {}, ...timeAxis(period), curve(runs, figure, period, top))));
 }
 
-export const graphs = () => GRAPHS.map(card);
+/** @param {string} span A key of SPANS. */
+export function graphs(span) {
+  const now = Date.now(), period = {...SPANS[span], from: now - SPANS[span].spanMs}, all = points(period.from, now);
+  return GRAPHS.map(graph => card(graph, all, period));
+}

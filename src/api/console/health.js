@@ -9,7 +9,7 @@ import {age, count, list} from './words.js';
  * @typedef {import('./members.js').Listed} Listed
  * @typedef {import('./members.js').Condition} Condition
  * @typedef {{tone: Tone, word: string, reason?: string}} Health
- * @typedef {{tone: Tone, title: string, detail: string}} Finding
+ * @typedef {{tone: Tone, title: string, detail: string, code?: string}} Finding
  */
 
 const BEHIND_ENTRIES = 1000; // as for /readyz
@@ -27,8 +27,8 @@ export const versionOf = m => isReached(m) ? m.status.version : (seenByLeader(m)
 
 /** @type {(m: Member) => Condition[]} The gravest is first. */
 const conditionsOf = m => isReached(m) ? m.status.conditions?.filter(c => !TOLD_AS_HEALTH.includes(c.code)) ?? [] : [];
-/** @type {(c: Condition) => Tone} */
-const toneOf = c => c.severity === 'critical' ? 'bad' : 'warn';
+/** @type {(c: {severity?: string}) => Tone} */
+export const toneOf = c => c.severity === 'critical' ? 'bad' : 'warn';
 
 /** @type {(m: Member, listed: Listed) => Health | undefined} */
 function healthByLeader(m, listed) {
@@ -73,12 +73,14 @@ export function healthOf(m) {
   return listed || isReached(m) ? HEALTHY : healthByOthers(m);
 }
 
+const spareVoters = () => voters().filter(m => !['down', 'partitioned'].includes(healthOf(m).word)).length - majority();
+
 /** @returns {string} How many more voters may fail. */
 function reserve() {
   if (voters().some(m => healthOf(m).tone === 'plain')) return '';
   const head = leader();
   if (head && conditionsOf(head).some(c => c.stops_writes)) return '';
-  const spare = voters().filter(m => !['down', 'partitioned'].includes(healthOf(m).word)).length - majority();
+  const spare = spareVoters();
   if (spare < 0) return `Writes fail because they need ${majority()} of ${count(voters().length, 'voter')}.`;
   const withRoom = spare - voters().map(seenByLeader).filter(listed => listed?.active && listed.full).length;
   if (withRoom <= 0) return 'Writes still succeed, but would stop if one more voter failed.';
@@ -91,15 +93,22 @@ function findingsOfMembers() {
   return [...new Set(ailing.map(c => c.word))].map(word => {
     const alike = ailing.filter(c => c.word === word), [{tone, reason}] = alike;
     const title = `${list(alike.map(c => c.name))} ${alike.length > 1 ? 'are' : 'is'} ${word}`;
-    return {tone, title, detail: [alike.length === 1 && reason, leader() && reserve()].filter(Boolean).join(' ')};
+    return {tone, title, detail: alike.length === 1 && reason || ''};
   });
 }
 
-/** @type {(m: Member) => Finding[]} A message is "CAUSE; NEXT STEP". */
-function findingsOfConditions(m) {
-  return conditionsOf(m).map(c => {
-    const [cause, ...rest] = c.message.split('; '), step = rest.join('; ');
-    return {tone: toneOf(c), title: `${m.name}: ${cause}`, detail: step && `${step[0].toUpperCase()}${step.slice(1)}.`};
+/** @param {string} message "CAUSE; NEXT STEP" of a condition, or "EVENT; REASON". */
+export function splitMessage(message) {
+  const [title, ...rest] = message.split('; '), detail = rest.join('; ');
+  return {title, detail: detail && `${detail[0].toUpperCase()}${detail.slice(1)}.`};
+}
+
+/** @returns {Finding[]} One for all members that report the same message. */
+function findingsOfConditions() {
+  const all = members().flatMap(m => conditionsOf(m).map(c => ({...c, name: m.name})));
+  return [...new Set(all.map(c => c.message))].map(message => {
+    const alike = all.filter(c => c.message === message), {title, detail} = splitMessage(message);
+    return {tone: toneOf(alike[0]), title: `${list(alike.map(c => c.name))}: ${title}`, detail, code: alike[0].code};
   });
 }
 
@@ -142,13 +151,24 @@ function withoutAnswer() {
     detail: `${cluster.homeFailure.message} The fault may be in the cluster or in the network.`};
 }
 
-/** @returns {Finding[]} At least one. The gravest is first, and makes the headline. */
-export function findings() {
-  const head = leader();
-  if (!members().some(isReached)) return [withoutAnswer()];
-  const conditions = members().flatMap(findingsOfConditions);
-  if (!head) return [withoutLeader(), ...conditions];
-  const faults = [...findingsOfMembers(), ...conditions, ...findingsOfVersions()];
-  if (faults.length === 0) return [withoutFault(head)];
-  return [...faults.filter(f => f.tone === 'bad'), ...faults.filter(f => f.tone !== 'bad')];
+/** @returns {Finding[]} Critical problems are first. */
+export function problems() {
+  const conditions = findingsOfConditions();
+  const all = leader() ? [...findingsOfMembers(), ...conditions, ...findingsOfVersions()] : conditions;
+  return [...all.filter(f => f.tone === 'bad'), ...all.filter(f => f.tone !== 'bad')];
+}
+
+/** @returns {Finding} The headline, which is about the cluster as a whole. */
+export function verdict() {
+  const head = leader(), all = problems();
+  if (!members().some(isReached)) return withoutAnswer();
+  if (!head) return withoutLeader();
+  if (all.length === 0) return withoutFault(head);
+  const detail = `${head.name} is the leader. ${reserve()}`;
+  if (spareVoters() < 0) return {tone: 'bad', title: 'The cluster has no quorum', detail};
+  if (conditionsOf(head).some(c => c.stops_writes)) return {tone: 'bad', title: 'The cluster rejects writes', detail};
+  const critical = all.filter(f => f.tone === 'bad').length, counts = [];
+  if (critical > 0) counts.push(count(critical, 'critical problem'));
+  if (critical < all.length) counts.push(count(all.length - critical, 'warning'));
+  return {tone: all[0].tone, title: `The cluster has ${list(counts)}`, detail};
 }

@@ -4,13 +4,12 @@ import {HOME, askJson, asFailure, pause} from './api.js';
 import {shown} from './bytes.js';
 import {clusterTab} from './cluster_tab.js';
 import {button, byId, el, fill, notice} from './dom.js';
-import {findings} from './health.js';
+import {eventsTab} from './events_tab.js';
+import {problems, verdict} from './health.js';
 import {historyTab} from './history_tab.js';
 import {keysTab} from './keys_tab.js';
 import {cluster, followMembers, isReached, members, onMembers} from './members.js';
-import {narrate, raftTab} from './raft_tab.js';
 import {currentRoute, link} from './route.js';
-import {takeSamples} from './samples.js';
 import {setToken, setUser, token, user} from './session.js';
 import {usersTab} from './users_tab.js';
 
@@ -25,7 +24,7 @@ const TABS = [
   {name: 'history', title: 'History', make: historyTab},
   {name: 'activity', title: 'Activity', make: activityTab},
   {name: 'users', title: 'Users', make: usersTab},
-  {name: 'raft', title: 'Raft', make: raftTab},
+  {name: 'raft', title: 'Events', make: eventsTab},
 ];
 
 const main = byId('main');
@@ -83,10 +82,12 @@ function homeBanner() {
 }
 
 function drawHeader() {
-  const [{tone, title, detail}] = findings(), isTold = ['cluster', 'raft'].includes(main.dataset.tab ?? '');
+  const {tone, title, detail} = verdict(), [gravest] = problems();
+  const isTold = ['cluster', 'raft'].includes(main.dataset.tab ?? '');
   fill(byId('state'), el('a', {class: `state ${tone}`, href: link('cluster')}, el('span', '', title)));
   fill(byId('user'), user.name && el('bdi', '', user.name), token && button('Sign out', signOut, 'quiet'));
-  fill(byId('banner'), homeBanner() || tone === 'bad' && !isTold && notice('bad', el('b', '', `${title}. `), detail));
+  fill(byId('banner'), homeBanner() || tone === 'bad' && !isTold &&
+    notice('bad', el('b', '', `${title}. `), gravest?.tone === 'bad' && `${gravest.title}. `, detail));
 }
 
 /** @param {AbortSignal} session */
@@ -129,8 +130,6 @@ async function runSession() {
   const session = new AbortController(), {signal} = session;
   const ended = new Promise(resolve => signal.addEventListener('abort', resolve));
   await followMembers(signal);
-  takeSamples(signal);
-  onMembers(narrate, signal);
   followAddress(signal);
   onMembers(drawHeader, signal);
   onMembers(() => cluster.homeFailure?.status === UNAUTHORIZED && session.abort(), signal);

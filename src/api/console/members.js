@@ -36,13 +36,11 @@ import {user} from './session.js';
  * @typedef {{member: string, members: {id: number, state: string}[]}} Witness
  */
 
-export const USUAL_POLL_MS = 1000;
-const TIMEOUT_MS = 4000, RETRY_MS = 2000, WITNESS_POLL_MS = 5000;
+const POLL_MS = 1000, TIMEOUT_MS = 4000, RETRY_MS = 2000, WITNESS_POLL_MS = 5000;
 const BALANCED_MS = 5000; // so long a member counts as reached while others answer at its address
 
 /**
  * @typedef {object} Cluster
- * @property {number} pollMs
  * @property {import('./api.js').Failure | null} homeFailure Of the last request there.
  * @property {boolean} isDirect HOME is a member's own address. Seen from any other, such as a
  *   tunnel's, those of the members may belong to strangers, who must not get the token.
@@ -50,7 +48,7 @@ const BALANCED_MS = 5000; // so long a member counts as reached while others ans
  * @property {Witness | null} witness Only while this browser does not reach the leader.
  */
 /** @type {Cluster} */
-export const cluster = {pollMs: USUAL_POLL_MS, homeFailure: null, isDirect: false, newest: null, witness: null};
+export const cluster = {homeFailure: null, isDirect: false, newest: null, witness: null};
 
 /** @type {Map<number, Member>} */
 const byId = new Map();
@@ -172,7 +170,7 @@ async function poll(url) {
 
 /** @param {AbortSignal} signal */
 async function askWitness(signal) {
-  for (await pause(USUAL_POLL_MS); !signal.aborted; await pause(WITNESS_POLL_MS)) {
+  for (await pause(POLL_MS); !signal.aborted; await pause(WITNESS_POLL_MS)) {
     const isNeeded = user.admin && !leadersOverview();
     const witness = isNeeded ? await askJson(HOME + 'activity', {signal}).catch(() => null) : null;
     Object.assign(cluster, {witness});
@@ -181,7 +179,7 @@ async function askWitness(signal) {
 
 /** @param {AbortSignal} signal */
 async function keepPolling(signal) {
-  for (; !signal.aborted; await pause(cluster.pollMs)) {
+  for (; !signal.aborted; await pause(POLL_MS)) {
     const others = cluster.isDirect ? members().map(m => m.url).filter(url => url && !isHome(url)) : [];
     for (const url of [HOME, ...others]) if (!busy.has(url)) poll(url);
   }

@@ -1,22 +1,15 @@
-// Reads /metrics at the members that this browser reaches, and keeps the last minutes for graphs.
-import {ask, pause} from './api.js';
-import {isReached, leadersOverview, members} from './members.js';
+// Combines the members' /samples into figures for the cluster, and reads two gauges from /metrics.
+import {ask} from './api.js';
+import {isReached, members} from './members.js';
+import {followRecent} from './recent.js';
 
 /**
- * @typedef {object} Reading The figures of one member. Those down to flushSeconds only grow.
- * @property {number} time
- * @property {number} commit
- * @property {number} reads
- * @property {number} writes
- * @property {number} writeSeconds
- * @property {number} flushes
- * @property {number} flushSeconds
- * @property {number} storeBytes
- * @property {number} [diskFreeBytes]
- * @property {Date} [certificateEnd]
+ * @typedef {'reads' | 'writes' | 'write_us' | 'entries' | 'syncs' | 'sync_us'} Counter
+ * @typedef {Record<Counter | 'uptime_ms' | 'store_used', number> & {lag?: number}} Sample An element of /samples.
+ * @typedef {{begin: number, end: number, before: Sample, after: Sample}} Interval By this browser's clock.
  */
 /**
- * @typedef {object} Sample A figure is NaN if nothing has happened that it could measure.
+ * @typedef {object} Point A figure is NaN if it was not measured.
  * @property {number} time
  * @property {number} entriesPerSecond
  * @property {number} readsPerSecond
@@ -26,91 +19,82 @@ import {isReached, leadersOverview, members} from './members.js';
  * @property {number} lag
  */
 
-// The answer has some 150 KB, so it is fetched less often while no graph is shown.
-const SAMPLE_MS = 2000;
-export const UNSEEN_SAMPLE_MS = 20000, KEPT_MS = 5 * 60000;
-const TIMEOUT_MS = 4000;
+const STEP_MS = 10000, KEPT_MS = 3600000; // as on the members
+const GAP_MS = 3 * STEP_MS; // a longer interval means that the member was paused
+const CURRENT_MS = 6000; // so long a member's last interval stands for the present
+const GAUGES_MS = 20000; // /metrics has some 150 KB
 
-/** @type {Sample[]} The oldest is first. */
-export const samples = [];
-/** @type {Map<number, Reading>} The last of each member, by its id. */
-export const readings = new Map();
+/** @type {Map<string, Interval[]>} By member name, oldest first. */
+const series = new Map();
 
-let areSeen = false;
-
-/** @param {AbortSignal} signal The graphs are shown until then. */
-export function showSamples(signal) {
-  areSeen = true;
-  signal.addEventListener('abort', () => {
-    areSeen = false;
-  });
+/** @param {import('./recent.js').Report} report */
+function take({name, startedAt, body}) {
+  /** @type {Sample[]} */
+  const samples = body.samples;
+  // The last sample is from this moment, and may follow its predecessor too closely for a rate.
+  if (samples.length > 2 && body.uptime_ms - samples[samples.length - 2].uptime_ms < STEP_MS / 2) samples.splice(-2, 1);
+  const fresh = samples.slice(1).map((after, i) =>
+    ({begin: startedAt + samples[i].uptime_ms, end: startedAt + after.uptime_ms, before: samples[i], after}));
+  const beforeRestart = series.get(name)?.filter(({end}) => end < startedAt && end > Date.now() - KEPT_MS) ?? [];
+  series.set(name, [...beforeRestart, ...fresh.filter(({begin, end}) => begin < end && end - begin < GAP_MS)]);
 }
 
-/** @type {(numbers: number[]) => number} */
-const sum = numbers => numbers.reduce((a, b) => a + b, 0);
+/** @type {(changed: () => void, signal: AbortSignal) => () => string[]} See followRecent. */
+export const followSamples = (changed, signal) => followRecent('samples', report => {
+  take(report);
+  changed();
+}, signal);
 
-/** @type {(text: string) => Reading} */
-function readingOf(text) {
-  const lines = text.split('\n').filter(line => !line.startsWith('#') && !line.includes('_bucket{'));
-  /** @type {(pattern: RegExp) => number[]} */
-  const values = pattern => lines.filter(line => pattern.test(line)).map(line => Number(line.split(' ').pop()));
-  /** @type {(name: string) => number} */
-  const value = name => values(new RegExp(`^${name} `))[0];
-  /** @type {(kind: 'read' | 'write', part: 'sum' | 'count') => number} Of both APIs. */
-  const ofCalls = (kind, part) => sum(values(new RegExp(`^raftd_call_duration_seconds_${part}{.*kind="${kind}"`)));
-  const certificateEnd = value('raftd_tls_certificate_expiry_timestamp_seconds');
+/** @type {(interval: Interval, name: Counter) => number} */
+const rate = ({begin, end, before, after}, name) => 1000 * (after[name] - before[name]) / (end - begin);
+
+/** @type {(time: number, intervals: Interval[]) => Point} At most one interval of each member. */
+function pointOf(time, intervals) {
+  /** @param {Counter} name */
+  const total = name => intervals.reduce((sum, interval) => sum + rate(interval, name), 0);
+  // A member that catches up writes old entries. Without the leader, trust the longest uptime.
+  const source = intervals.find(({after}) => after.lag !== undefined) ??
+    intervals.sort((a, b) => a.end - a.after.uptime_ms - (b.end - b.after.uptime_ms))[0];
   return {
-    time: Date.now(),
-    commit: value('raftd_commit_index'),
-    reads: ofCalls('read', 'count'),
-    writes: ofCalls('write', 'count'),
-    writeSeconds: ofCalls('write', 'sum'),
-    flushes: value('raftd_log_sync_duration_seconds_count'),
-    flushSeconds: value('raftd_log_sync_duration_seconds_sum'),
-    storeBytes: value('raftd_store_used_bytes'),
-    diskFreeBytes: value('raftd_disk_free_bytes'),
-    certificateEnd: certificateEnd ? new Date(certificateEnd * 1000) : undefined,
+    time,
+    entriesPerSecond: source ? rate(source, 'entries') : NaN,
+    readsPerSecond: source ? total('reads') : NaN,
+    writeMs: total('write_us') / total('writes') / 1000,
+    flushMs: total('sync_us') / total('syncs') / 1000,
+    storeBytes: source?.after.store_used ?? NaN,
+    lag: source?.after.lag ?? NaN,
   };
 }
 
-/** @param {[before: Reading, after: Reading][]} pairs One for each member. */
-function addSample(pairs) {
-  /** @typedef {'commit' | 'reads' | 'writes' | 'writeSeconds' | 'flushes' | 'flushSeconds'} Counter */
-  /** @param {Counter} name A restart sets a counter back. */
-  const gains = name => pairs.map(([before, after]) => Math.max(0, after[name] - before[name]));
-  /** @param {Counter} name */
-  const rates = name => gains(name).map((gain, i) => gain * 1000 / (pairs[i][1].time - pairs[i][0].time));
-  const commits = pairs.map(([before]) => before.commit); // a member that catches up gains more
-  const lags = leadersOverview()?.members.filter(m => m.active && m.match).map(m => m.lag ?? 0);
-  samples.push({
-    time: Date.now(),
-    entriesPerSecond: rates('commit')[commits.indexOf(Math.max(...commits))],
-    readsPerSecond: sum(rates('reads')),
-    writeMs: 1000 * sum(gains('writeSeconds')) / sum(gains('writes')),
-    flushMs: 1000 * sum(gains('flushSeconds')) / sum(gains('flushes')),
-    storeBytes: Math.max(...pairs.map(([, after]) => after.storeBytes)),
-    lag: lags ? Math.max(0, ...lags) : NaN,
-  });
-  while (samples[0].time < Date.now() - KEPT_MS) samples.shift();
+/** @type {(from: number, now: number) => Point[]} One for each step, and one for the present. */
+export function points(from, now) {
+  const all = [...series.values()], times = [];
+  /** @type {(intervals: Interval[], time: number) => Interval | undefined} */
+  const covering = (intervals, time) => intervals.find(({begin, end}, i) =>
+    begin < time && (time <= end || i === intervals.length - 1 && now - end < CURRENT_MS));
+  for (let time = Math.ceil(from / STEP_MS) * STEP_MS; time < now; time += STEP_MS) times.push(time);
+  return [...times, now].map(time => pointOf(time, all.flatMap(intervals => covering(intervals, time) ?? [])));
 }
 
-/** @type {(url: string, signal: AbortSignal) => Promise<[Reading, Reading][]>} One pair, or none. */
-async function read(url, signal) {
-  const answer = await ask(url + 'metrics', {signal, timeoutMs: TIMEOUT_MS}).catch(() => null);
-  const sender = members().find(m => m.name === answer?.member);
-  if (!answer || !sender) return [];
-  const before = readings.get(sender.id), after = readingOf(answer.text);
-  readings.set(sender.id, after);
-  return before ? [[before, after]] : [];
+// ---- gauges ----
+
+/** @type {Map<string, {diskFreeBytes: number, certificateEndS: number}>} By member name. NaN: none. */
+export const gauges = new Map();
+/** @type {Map<string, number>} By address. */
+const askedAt = new Map();
+
+/** @param {string} url */
+async function readGauges(url) {
+  askedAt.set(url, Date.now());
+  const answer = await ask(url + 'metrics').catch(() => null);
+  if (!answer?.member) return;
+  /** @param {string} name */
+  const value = name => Number(answer.text.match(new RegExp(`^${name} (.*)`, 'm'))?.[1]);
+  gauges.set(answer.member, {diskFreeBytes: value('raftd_disk_free_bytes'),
+    certificateEndS: value('raftd_tls_certificate_expiry_timestamp_seconds')});
 }
 
-/** @param {AbortSignal} signal */
-export async function takeSamples(signal) {
-  for (let last = 0; !signal.aborted; await pause(SAMPLE_MS)) {
-    if (!areSeen && Date.now() - last < UNSEEN_SAMPLE_MS) continue;
-    last = Date.now();
-    const urls = new Set(members().filter(isReached).map(m => m.reachedAt));
-    const pairs = (await Promise.all([...urls].map(url => read(url, signal)))).flat();
-    if (pairs.length > 0) addSample(pairs);
-  }
+export function refreshGauges() {
+  for (const {reachedAt} of members().filter(isReached))
+    if (Date.now() - (askedAt.get(reachedAt) ?? 0) > GAUGES_MS) readGauges(reachedAt);
 }

@@ -507,6 +507,17 @@ struct service_status {
 };
 void service_status(struct node *n, struct service_status *out); /* at once */
 void service_conditions(struct node *n, struct conditions *out); /* at once */
+
+/* The figures for graphs. Unlike service_status, this reads only memory. */
+struct service_load {
+    uint64_t uptime_ms;
+    uint64_t entries, syncs, sync_us; /* written to the log since the start */
+    uint64_t store_used;
+    bool is_leader;
+    uint64_t lag; /* on the leader: in entries, of the slowest member that responds */
+};
+struct service_load service_load(struct node *n);
+
 /* The event loop calls this in each turn. From the first call on it is woken through
  * service_notifier now and then, and the member counts as stalled if it makes no turn. */
 void service_note_turn(struct node *n);

@@ -1,5 +1,5 @@
 /* service_conditions.c -- this member's conditions: those of its state (server/state/conditions.h),
- * and those that follow from what service_status and service_cluster tell. */
+ * and those that follow from the store, the disk and service_cluster. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -10,21 +10,23 @@
 #include "server/service/service_auth.h"
 #include "server/service/service_private.h"
 #include "server/state/history_conditions.h"
+#include "store/datadir.h"
 #include "store/kv/kv_store.h"
 
+/* This runs every second, so it opens no read transaction. */
 static void add_forecasts(struct node *n, const char *quota_remedy, struct conditions *out)
 {
-    struct service_status s;
+    const struct datadir_disk disk = datadir_disk(n->datadir);
+    const uint64_t used = kv_store_used(n->kv), max = kv_store_max_size(n->kv);
 
     if (condition_holds(out, CONDITION_NO_SPACE) || condition_holds(out, CONDITION_LITTLE_SPACE))
         return;
-    service_status(n, &s);
-    if (s.store_max != 0 && 100 * s.store_used > STORE_WARNING_PERCENT * s.store_max)
-        conditions_raise(out, CONDITION_STORE_NEARLY_FULL, "the store is %" PRIu64 "%% full; %s",
-                         100 * s.store_used / s.store_max, quota_remedy);
-    if (s.disk_free < MIN(s.disk_size / 100 * DISK_WARNING_PERCENT, DISK_WARNING_BYTES))
+    if (100 * used > STORE_WARNING_PERCENT * max)
+        conditions_raise(out, CONDITION_STORE_NEARLY_FULL, "the store is %" PRIu64 "%% full; %s", 100 * used / max,
+                         quota_remedy);
+    if (disk.free_bytes < MIN(disk.size_bytes / 100 * DISK_WARNING_PERCENT, DISK_WARNING_BYTES))
         conditions_raise(out, CONDITION_DISK_NEARLY_FULL,
-                         "the disk of DATADIR has only %" PRIu64 " MiB free; free disk space", s.disk_free >> 20);
+                         "the disk of DATADIR has only %" PRIu64 " MiB free; free disk space", disk.free_bytes >> 20);
 }
 
 /* A member with -users does not start like this. But etcd's installers switch checks on at any

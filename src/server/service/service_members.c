@@ -34,8 +34,8 @@ static bool wait_a_little(struct node *n, struct shared *s, raft_time until)
 }
 
 /* Transfers leadership and waits until another member leads; releases the lock meanwhile. */
-static enum service_code transfer(struct node *n, struct shared *s, const char *name_or_id, raft_time until,
-                                  struct service_result *r)
+static enum service_code transfer(struct node *n, struct shared *s, const char *name_or_id, enum timeline_cause cause,
+                                  raft_time until, struct service_result *r)
 {
     const struct member *m = members_by_name_or_id(&s->membership.latest, name_or_id);
 
@@ -48,9 +48,9 @@ static enum service_code transfer(struct node *n, struct shared *s, const char *
     if (!shared_has_other_voter(s))
         return reconfig_refuse(r, SERVICE_CONFLICT, "there is no other voter");
     if (m != NULL)
-        successor_ask(s, clock_now_ms(), m->id);
+        successor_ask(s, clock_now_ms(), m->id, cause);
     else
-        successor_ask_any(s, clock_now_ms());
+        successor_ask_any(s, clock_now_ms(), cause);
     while (wait_a_little(n, s, until)) {
         if (!raft_is_leader(s->raft) && raft_leader(s->raft) != 0)
             return SERVICE_OK;
@@ -70,7 +70,7 @@ void service_transfer(struct node *n, const char *name_or_id, unsigned deadline_
     s = node_lock(n);
     *r = (struct service_result){.code = service_leads(s)};
     if (r->code == SERVICE_OK)
-        r->code = transfer(n, s, name_or_id, until, r);
+        r->code = transfer(n, s, name_or_id, TIMELINE_REQUESTED, until, r);
     service_fill_stamp(s, &r->stamp);
     node_unlock(n, &s);
 }
@@ -179,7 +179,7 @@ static enum service_code try_reconfig(struct attempt *a)
     if (code != SERVICE_OK || c->asked->dry_run)
         return code;
     if (reconfig_deposes_us(a->s, &c->next)) {
-        code = transfer(a->n, a->s, "", a->until, c->r);
+        code = transfer(a->n, a->s, "", TIMELINE_LEAVING, a->until, c->r);
         a->elsewhere = code == SERVICE_OK;
         if (code != SERVICE_CONFLICT)
             return code;

@@ -2,9 +2,11 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "server/service/long_read.h"
+#include "server/service/service_events.h"
 #include "server/service/service_private.h"
 #include "server/state/deliver.h"
 #include "store/datadir.h"
@@ -76,6 +78,37 @@ void service_status(struct node *n, struct service_status *out)
     out->cluster_token = n->options.cluster_token;
     out->forming = n->options.forming;
     out->peer = n->options.peer;
+}
+
+struct service_load service_load(struct node *n)
+{
+    struct service_load load = {.store_used = kv_store_used(n->kv)};
+    struct shared *s = node_lock(n);
+    const struct members *all = &s->membership.latest;
+    const raft_time now = clock_now_ms();
+
+    load.uptime_ms = now - n->started_ms;
+    load.entries = s->counters.entries_written;
+    load.syncs = histogram_total(&s->counters.log_syncs);
+    load.sync_us = s->counters.log_syncs.sum_us;
+    load.is_leader = raft_is_leader(s->raft);
+    for (const struct member *m = all->list; m < all->list + all->count; m++) {
+        struct raft_progress progress;
+
+        if (raft_progress(s->raft, now, m->id, &progress) && progress.active && progress.match != 0)
+            load.lag = MAX(load.lag, raft_last_index(s->raft) - progress.match);
+    }
+    node_unlock_unchanged(n, &s);
+    return load;
+}
+
+struct service_events *service_events(struct node *n)
+{
+    struct shared *s = node_lock(n);
+    struct service_events *events = timeline_copy(&s->timeline, clock_now_ms());
+
+    node_unlock_unchanged(n, &s);
+    return events;
 }
 
 unsigned service_peers(struct node *n, struct service_peer out[RAFT_MEMBERS_MAX])

@@ -90,6 +90,7 @@ void shared_installed(struct shared *s, raft_time now, const struct kv_position 
         s->membership.previous_index = p->config_index;
     }
     peers_assign(s);
+    s->timeline.applied = p->members;
     s->store.applied = p->applied.index;
     s->store.published = p->applied.index;
     s->store.published_format = p->metadata.format;
@@ -116,6 +117,7 @@ void shared_close(struct shared *s)
         bytes_clear(&s->outboxes[i]);
     for (unsigned i = 0; i <= SURVEYS_OWN_SLOT; i++)
         surveys_clear_slot(s, i);
+    timeline_clear(&s->timeline);
     auth_mirror_free(s->auth);
     s->auth = NULL;
     raft_free(s->raft);

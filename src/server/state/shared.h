@@ -34,6 +34,7 @@
 #include "server/state/stall.h"
 #include "server/state/surveys.h"
 #include "server/state/tail.h"
+#include "server/state/timeline.h"
 #include "store/kv/kv_store.h"
 #include "wire/auth.h"
 #include "wire/frame.h"
@@ -190,6 +191,7 @@ struct shared {
     struct bytes outboxes[RAFT_MEMBERS_MAX]; /* of service_send, by the slots of `peers` */
     struct surveys surveys;
     struct counters counters;
+    struct timeline timeline;
 };
 
 void shared_close(struct shared *s);

@@ -66,7 +66,7 @@ raft_id successor_best(const struct shared *s, raft_time now)
     return best.id;
 }
 
-void successor_ask(struct shared *s, raft_time now, raft_id voter)
+void successor_ask(struct shared *s, raft_time now, raft_id voter, enum timeline_cause cause)
 {
     struct peer *asked;
 
@@ -75,16 +75,17 @@ void successor_ask(struct shared *s, raft_time now, raft_id voter)
     raft_transfer(s->raft, now, voter);
     if (!raft_is_transferring(s->raft))
         return;
+    timeline_note_transfer(s, now, cause);
     s->leader.transfer_term = raft_current_term(s->raft);
     asked = peer_slot(s, raft_transfer_target(s->raft));
     if (asked != NULL)
         asked->asked_to_lead_at = now;
 }
 
-void successor_ask_any(struct shared *s, raft_time now)
+void successor_ask_any(struct shared *s, raft_time now, enum timeline_cause cause)
 {
     /* A transfer that succeeds ends the term. */
     const bool has_asked_in_vain = s->leader.transfer_term == raft_current_term(s->raft);
 
-    successor_ask(s, now, has_asked_in_vain ? successor_best(s, now) : 0);
+    successor_ask(s, now, has_asked_in_vain ? successor_best(s, now) : 0, cause);
 }

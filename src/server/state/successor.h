@@ -7,6 +7,7 @@
 #define SERVER_STATE_SUCCESSOR_H
 
 #include "raft/raft.h"
+#include "server/state/timeline.h"
 
 struct shared;
 
@@ -14,8 +15,8 @@ struct shared;
 raft_id successor_best(const struct shared *s, raft_time now);
 
 /* Asks that voter; with 0 the core chooses one. */
-void successor_ask(struct shared *s, raft_time now, raft_id voter);
+void successor_ask(struct shared *s, raft_time now, raft_id voter, enum timeline_cause cause);
 /* Asks the core's choice, which takes over soonest. After a failed transfer it asks the best. */
-void successor_ask_any(struct shared *s, raft_time now);
+void successor_ask_any(struct shared *s, raft_time now, enum timeline_cause cause);
 
 #endif

@@ -341,12 +341,14 @@ static void applier_work(void *job)
 }
 
 /* A member that is missing from an applied configuration was removed [thesis 4.2.2]. */
-static void note_config(struct shared *s, const struct entry *e)
+static void note_config(struct shared *s, raft_time now, const struct entry *e)
 {
+    const raft_index index = entry_pos(e).index;
     struct members *m = xmalloc(sizeof *m);
 
     CHECK(members_decode(entry_payload(e), m) == 0);
-    if (members_by_id(m, s->self.id) == NULL)
+    timeline_note_config(s, now, m, index);
+    if (index > s->self.joined && members_by_id(m, s->self.id) == NULL)
         s->lifecycle.removed = true; /* for good: ids are not used again */
     free(m);
 }
@@ -395,8 +397,8 @@ static void announce(struct shared *s, raft_time now, const struct applier_job *
         requests_applied(s, pos.index, pos.term, type == RAFT_COMMAND ? &j->results[i] : NULL, &j->changes->outputs);
         if (type == RAFT_COMMAND)
             note_command(s, j->entries[i], &j->results[i]);
-        else if (type == RAFT_CONFIG && pos.index > s->self.joined)
-            note_config(s, j->entries[i]);
+        else if (type == RAFT_CONFIG)
+            note_config(s, now, j->entries[i]);
     }
     bytes_clear(&j->changes->outputs);
     requests_changed(s, j->changes);

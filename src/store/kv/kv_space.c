@@ -40,6 +40,11 @@ uint64_t kv_store_used(const struct kv_store *s)
     return atomic_load(&s->used);
 }
 
+uint64_t kv_store_max_size(const struct kv_store *s)
+{
+    return s->max_size;
+}
+
 uint64_t kv_store_history_used(const struct kv_store *s)
 {
     return atomic_load(&s->history_used);

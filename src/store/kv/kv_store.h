@@ -214,7 +214,8 @@ int kv_store_stats(struct kv_store *s, struct kv_stats *out);
 uint64_t kv_store_used(const struct kv_store *s);
 /* The same for the history, which bytes_used leaves out, with the rows below its floor. */
 uint64_t kv_store_history_used(const struct kv_store *s);
-bool kv_store_has_client_data(struct kv_store *s); /* whether it has any key, lease or user */
+uint64_t kv_store_max_size(const struct kv_store *s); /* only bytes_max */
+bool kv_store_has_client_data(struct kv_store *s);    /* whether it has any key, lease or user */
 /* The bytes that the store can still take; server/state/space.h makes the budget of them. */
 struct kv_space {
     /* Bytes of pages that fit, in the store and twice on the disk, without the reserve for

@@ -1,6 +1,8 @@
-"""The tabs Cluster and Raft, while the members of raftd dev fail. Run by cluster.sh."""
+"""The tabs Cluster and Events, while the members of raftd dev fail. Run by cluster.sh."""
 import contextlib
+import json
 import os
+import re
 import subprocess
 
 from harness import (Cluster, browser, click, directory, eventually, first_port, fits, go, has, raftd,
@@ -31,14 +33,15 @@ def healthy():
         members.get("load")
         return text("#graphs").count("peak") >= 5
     eventually("the graphs have rates, latencies and the size", has_measured)
-    assert has("#graphs path.line")
+    assert has("#graphs path.line[d^=M]")
+    shows("#members", r"(Disk free\s+\d.*){3}")
     assert "raftd dev" not in text("body")
     assert refuses_markup(), "the policy lets no text become HTML"
     fits("healthy")
     return leader
 
 
-def shows_headline_if(path, pattern, replacement, headline):
+def rewrite(path, pattern, replacement):
     """The console gets the members' answers for `path` with the pattern replaced."""
     script("""const [path, pattern, replacement] = arguments;
         window.realFetch ??= window.fetch.bind(window);
@@ -47,50 +50,107 @@ def shows_headline_if(path, pattern, replacement, headline):
             if (!url.endsWith(path)) return answer;
             return new Response((await answer.text()).replace(new RegExp(pattern, 'gm'), replacement), answer);
         };""", path, pattern, replacement)
-    shows("#headline h1", headline)
+
+
+def shows_problem_if(path, pattern, replacement, problem):
+    rewrite(path, pattern, replacement)
+    shows("#problems li:first-child b", problem)
 
 
 def rare_faults():
     """Real ones would need a damaged store, a full disk or another release."""
     silent = r'"last_contact_ms":\d+,"active":true'
-    shows_headline_if("/cluster", silent, '"last_contact_ms":5000,"active":false', "are partitioned$")
+    shows_problem_if("/cluster", silent, '"last_contact_ms":5000,"active":false', "are partitioned$")
+    shows("#headline h1", "^The cluster has no quorum$")
     assert "none" not in text(".member.bad"), "no lag of 0 for a member that is not heard"
-    shows_headline_if("/cluster", '"active":true', '"active":true,"map_agrees":false', "are corrupt$")
-    shows_headline_if("/cluster", r'"commit":\d+', '"commit":5000', "are behind$")
-    shows_headline_if("/status", '"ready":true', '"ready":false,"reason":"x"', "are not ready$")
-    shows_headline_if("/status", r'"conditions":\[\]',
-                      '"conditions":[{"code":"new","severity":"critical","message":"<b>cause</b>; step"}]',
-                      "^[abc]: <b>cause</b>$")
+    shows_problem_if("/cluster", '"active":true', '"active":true,"map_agrees":false', "are corrupt$")
+    shows_problem_if("/cluster", r'"commit":\d+', '"commit":5000', "are behind$")
+    shows_problem_if("/status", '"ready":true', '"ready":false,"reason":"x"', "are not ready$")
+    shows_problem_if("/status", r'"conditions":\[\]',
+                     '"conditions":[{"code":"new","severity":"critical","message":"<b>cause</b>; step"},'
+                     '{"code":"minor","severity":"warning","message":"slight; wait"}]',
+                     "^a, b and c: <b>cause</b>$")
+    shows("#headline h1", "^The cluster has 1 critical problem and 1 warning$")
+    shows("#problems", r"^critical.*Step\.\s+new\s+warning\s+a, b and c: slight\s+Wait\.\s+minor$")
+    fits("problems")
     shows(".member.bad", "needs attention")
-    shows_headline_if("/status", r"\}$",  # of two fields with one name the last counts
-                      ',"ready":false,"reason":"x","conditions":'
-                      '[{"code":"new","severity":"critical","stops_writes":true,"message":"no writes; step"}]}',
-                      "^[abc]: no writes$")
+    shows_problem_if("/status", r"\}$",  # of two fields with one name the last counts
+                     ',"ready":false,"reason":"x","conditions":'
+                     '[{"code":"new","severity":"critical","stops_writes":true,"message":"no writes; step"}]}',
+                     "^a, b and c: no writes$")
+    shows("#headline h1", "^The cluster rejects writes$")
     shows("#headline", "are not ready")
     assert "can lose" not in text("#headline"), "no reserve while the leader refuses writes"
-    shows_headline_if("/status", r'"checked_ms":\d+,"failures":0', '"checked_ms":0,"failures":2', "are healthy$")
+    rewrite("/status", r'"checked_ms":\d+,"failures":0', '"checked_ms":0,"failures":2')
+    shows("#headline h1", "are healthy$")
     shows("#members", r"ago, unchanged under 1 s ago\s+Backups\s+1, 2 failures")
-    shows_headline_if("/status", r'"version":"[^"]*"(?=.*"name":"c")', '"version":"0.0.1"',
-                      r"^The members run 0\.0\.1 and \d")
+    shows_problem_if("/status", r'"version":"[^"]*"(?=.*"name":"c")', '"version":"0.0.1"',
+                     r"^The members run 0\.0\.1 and \d")
+
+
+def full_hour():
+    """Each member reports 10 reads and 5 entries per second, with a pause of ten minutes."""
+    def report(seconds):
+        samples = [{"uptime_ms": 1000 * s, "reads": 10 * s, "writes": s, "write_us": 3000 * s, "entries": 5 * s,
+                    "syncs": s, "sync_us": 700 * s, "store_used": 1000 * s} for s in seconds]
+        rewrite("/samples", "^.+$", json.dumps({"uptime_ms": samples[-1]["uptime_ms"], "samples": samples}))
+
+    def runs():
+        """Where each part of the curve begins, in percent."""
+        path = script("return document.querySelector('[aria-label=Reads] .line').getAttribute('d')")
+        return [int(float(x) / 10 + 0.5) * 10 for x in re.findall(r"M([\d.]+)", path)]
+
+    report([*range(0, 1200, 10), *range(1800, 3601, 10)])
+    shows("[aria-label=Reads]", r"\n30 /s\s+peak 30 /s\s+40\s+20\s+0(\s+\d\d:(00|15|30|45)){3,4}$")
+    shows("[aria-label=Writes]", "peak 5 /s")
+    shows("[aria-label='Write latency']", r"peak 3 ms\s+4 ms\s+2 ms")
+    assert runs() == [0, 50], runs()
+    fits("hour")
+    report([0, 10])
+    shows("[aria-label=Size] strong", "^9.8 KiB$")
+    assert runs()[:2] == [0, 50] and "peak 30 /s" in text("[aria-label=Reads]"), "a restart loses nothing"
+    click("5 minutes")
+    eventually("the pause is out of view", lambda: 50 not in runs())
+
+
+def skew_and_old_member():
+    """The browser's clock is a day ahead, and c lacks the routes, like release 0.4.0."""
+    visit(members.urls["a"] + "/ui#/keys")
+    shows("#state", "healthy")
+    script("""const realNow = Date.now, realFetch = window.fetch.bind(window);
+        Date.now = () => realNow() + 86400000;
+        const missing = new RegExp(`(:${arguments[0]})/(events|samples)$`);
+        window.fetch = (url, options) => realFetch(url.replace(missing, '$1/missing'), options);""", first_port + 2)
+    click("Cluster")
+    shows("#gaps", "^The graphs may be incomplete. The request to c failed")
+    shows("[aria-label=Reads]", "peak")  # from before the page was opened
+    click("Events")
+    shows("#gaps", "The request to c failed")
+    shows("#events", r" (s|min) ago\s+b started")
+    assert "c started" not in text("#events")
 
 
 def election(type_line, old):
     """The page outlasts the member that has served it."""
     visit(members.urls[old].replace("localhost", "127.0.0.1") + "/ui/#/raft")
-    shows("#logs", "(appended.*){3}")
+    shows("#events", "(started.*){3}")
+    assert len(re.findall("b was promoted to voter", text("#events"))) == 1, "reports are merged"
     shows("main", "raftd dev")
     leading = shows("#summary", r"^(\w) is the leader")[1]
     type_line("kill " + old)
     new = shows("#summary", rf"^([^{old}]) is the leader in term")[1]
     if leading == old:  # else the members have had an election of their own meanwhile
-        shows("#events", f"{new} has won the election of term")
+        shows("#events", rf"{new} was elected leader\s+The connection from the last leader was closed\.\s+"
+              rf"term \d+\s+reported by \w and \w\n.*lost contact with leader {old}")
     members.member = new
-    members.put("load", "y")
-    eventually("the old leader lacks an entry", lambda: has(".log.old .missing"))
+    shows("#gaps", f"cannot reach {old}")
     fits("election")
+    click("members")
+    eventually("the filter hides elections", lambda: "elected" not in text("#events"))
+    shows("#events", "c joined as a learner")
 
     click("Cluster")
-    shows("#headline", f"^{old} is down.*would stop if one more voter failed")
+    shows("#headline", f"^The cluster has 1 critical problem.*would stop if one more voter failed.*{old} is down")
     shows(".member.bad", f"^{old}.*down.*The leader has not heard from it")
     shows("#banner", "The member that served this page is not responding")
     fits("down")
@@ -116,13 +176,16 @@ def minority(type_line, old, new):
     type_line("start " + old)
     type_line("resume " + new)
     shows("#headline", "All 3 members are healthy")
-    click("Raft")
-    shows("#logs", r"applied (\d+)\n.*applied \1\n.*applied \1$")
+    click("Events")
+    shows("#events", rf"{old} started.*lost contact with leader {new}\s+No heartbeat arrived")
+    fits("events")
 
 
 with browser():
     with dev() as prompt:
         first = healthy()
         rare_faults()
+        full_hour()
+        skew_and_old_member()
         minority(prompt, first, election(prompt, first))
     shows("#state", "This browser cannot reach any member")

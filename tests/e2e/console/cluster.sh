@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The tabs Cluster and Raft in Chromium, while the members of raftd dev fail.
+# The tabs Cluster and Events in Chromium, while the members of raftd dev fail.
 . "$(dirname "$0")/../lib.sh"
 begin 9
 . "$top/tests/e2e/console/lib.sh"

@@ -50,7 +50,7 @@ def rights():
 
 def untrusted_leader():
     click("Cluster")
-    shows("#headline", r"^b: the certificate expires at 2\d{3}-")
+    shows("#problems", r"^warning\s+b: the certificate expires at 2\d{3}-")
     shows("#members", r"^a\s+leader\s+healthy.*Certificate expires.*\nc\s+learner\s+unknown")
     shows("#reach", "cannot reach a and c.*may not trust")
     assert not has(".member.bad")
@@ -74,7 +74,7 @@ def activity():
     os.kill(pid_of_c, signal.SIGTERM)
     shows("#activity", "Statistics for c are missing")
     click("Cluster")
-    shows("#headline", "^c is down.*It is not responding to b")
+    shows("#problems", r"^critical\s+c is down.*It is not responding to b")
 
 
 def revocation():

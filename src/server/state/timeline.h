@@ -1,0 +1,67 @@
+/* timeline.h -- the most recent elections, membership changes and conditions, in memory.
+ *
+ * An event states only what this member has observed itself. For example, only the winner of an
+ * election records its cause. The console merges the timelines of all members. */
+#ifndef SERVER_STATE_TIMELINE_H
+#define SERVER_STATE_TIMELINE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "raft/raft.h"
+#include "server/service/service_events.h"
+#include "server/state/limits.h"
+#include "wire/members.h"
+
+struct shared;
+
+enum timeline_cause {
+    TIMELINE_START,
+    TIMELINE_LEADER_SILENT,
+    TIMELINE_CONNECTION_CLOSED,
+    TIMELINE_TRANSFER,
+    TIMELINE_NO_QUORUM,
+    TIMELINE_DISK_HUNG,
+    TIMELINE_HIGHER_TERM,
+    TIMELINE_LEAVING,
+    TIMELINE_REQUESTED,
+    TIMELINE_STOPPING,
+    TIMELINE_STALLED,
+    TIMELINE_QUARANTINED,
+    TIMELINE_NO_SPACE,
+    TIMELINE_CAUGHT_UP,
+    TIMELINE_REPLACED
+};
+
+struct timeline {
+    struct service_event *ring[TIMELINE_EVENTS_KEPT]; /* each is allocated on first use */
+    uint64_t total;                                   /* events since the start */
+    raft_time started_at;
+
+    /* As of the last event of the core, which may be behind the core's state. */
+    raft_id leader; /* 0: none is known */
+    raft_term leader_term;
+    enum timeline_cause vacancy; /* why no leader is known */
+    raft_time closed_at;         /* when that leader closed its connection; 0: it has not */
+
+    struct members applied; /* the store's configuration */
+    raft_index old_index;   /* configurations up to this entry are no news when they are applied */
+    bool holds[CONDITIONS];
+};
+
+/* After recovery. `applied` is the configuration in the store. */
+void timeline_init(struct shared *s, raft_time now, const struct members *applied);
+void timeline_clear(struct timeline *t);
+
+void timeline_note_core(struct shared *s, raft_time now, const struct raft_event *e);
+void timeline_note_link_lost(struct shared *s, raft_time now, raft_id peer);
+/* The core has just begun a leadership transfer. */
+void timeline_note_transfer(struct shared *s, raft_time now, enum timeline_cause cause);
+/* The configuration entry `index` has been applied. */
+void timeline_note_config(struct shared *s, raft_time now, const struct members *next, raft_index index);
+/* Records the differences from the previous call. */
+void timeline_note_conditions(struct shared *s, raft_time now, const struct conditions *all);
+
+struct service_events *timeline_copy(const struct timeline *t, raft_time now); /* caller frees */
+
+#endif
