@@ -1,18 +1,21 @@
 #!/bin/sh
-# embed-page.sh FILE...: prints the files of the console as C, for make.
+# embed-page.sh TABLE FILE...: prints the files of a web page as a C array named TABLE, for make.
 set -eu
+table=$1
+shift
 
 type_of() {
     case $1 in
     *.html) echo 'text/html; charset=utf-8' ;;
     *.css) echo 'text/css; charset=utf-8' ;;
     *.js) echo 'text/javascript; charset=utf-8' ;;
+    *.c) echo 'text/plain; charset=utf-8' ;;
     *.svg) echo 'image/svg+xml' ;;
     *) echo "$1: embed-page.sh knows no type for this file" >&2 && return 1 ;;
     esac
 }
 
-echo '#include "api/page.h"'
+echo '#include "api/page_file.h"'
 number=0
 for file; do
     number=$((number + 1))
@@ -22,12 +25,12 @@ for file; do
     echo '};'
 done
 
-echo 'const struct page_file page_files[] = {'
+echo "const struct page_file ${table}[] = {"
 number=0
 for file; do
     number=$((number + 1))
     type=$(type_of "$file")
     echo "    {\"${file##*/}\", \"$type\", {.data = file_$number, .size = sizeof file_$number}},"
 done
+echo '    {.name = NULL},'
 echo '};'
-echo "const size_t page_file_count = $number;"

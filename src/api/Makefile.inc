@@ -61,6 +61,7 @@ libapi_a_SOURCES = \
 	src/api/monitoring/recent.c \
 	src/api/page.c \
 	src/api/page.h \
+	src/api/page_file.h \
 	src/api/profiles/profile.c \
 	src/api/profiles/profile.h \
 	src/api/profiles/profile_balsa.c \
@@ -119,5 +120,5 @@ nodist_libapi_a_SOURCES = page_files.c
 CLEANFILES += page_files.c
 EXTRA_DIST += $(console_files) scripts/embed-page.sh
 page_files.c: $(console_files) $(srcdir)/scripts/embed-page.sh
-	$(AM_V_GEN)(cd $(srcdir) && scripts/embed-page.sh $(console_files)) >$@.new && mv $@.new $@
+	$(AM_V_GEN)(cd $(srcdir) && scripts/embed-page.sh console_files $(console_files)) >$@.new && mv $@.new $@
 EXTRA_DIST += src/api/README

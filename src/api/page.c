@@ -7,6 +7,7 @@
 
 #include "api/handlers.h"
 #include "api/limits.h"
+#include "api/page_file.h"
 #include "base/address.h"
 #include "base/check.h"
 #include "front/reply.h"
@@ -14,33 +15,26 @@
 #define HTTP_PORT  80
 #define HTTPS_PORT 443
 
-/* Members come and go while the console is open, so it may connect to any address. With the last
- * two directives a browser refuses to make HTML or a script of any text. */
-#define POLICY                                                                                                         \
-    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src *; base-uri 'none'; "        \
-    "form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
-
 /* ---- its files ---- */
 
-/* NULL: there is none of that name. */
-static const struct page_file *find_file(struct view name)
+const struct page_file *page_file_find(const struct page_file *files, struct view name)
 {
-    for (size_t i = 0; i < page_file_count; i++) {
-        if (view_equal(name, view_of_text(page_files[i].name)))
-            return &page_files[i];
+    for (; files->name != NULL; files++) {
+        if (view_equal(name, view_of_text(files->name)))
+            return files;
     }
     return NULL;
 }
 
 static void send_file(struct exchange *x, const struct page_file *file)
 {
-    http_reply_header(x->request, "Content-Security-Policy", POLICY);
+    http_reply_header(x->request, "Content-Security-Policy", PAGE_POLICY);
     answer_send(x->request, &(struct answer){.status = 200, .type = file->type, .body = file->content});
 }
 
 void api_page_get(struct exchange *x)
 {
-    const struct page_file *file = find_file(view_of_text("index.html"));
+    const struct page_file *file = page_file_find(console_files, view_of_text("index.html"));
 
     CHECK(file != NULL);
     http_reply_header(x->request, "Vary", "Accept");
@@ -57,7 +51,7 @@ void api_page_redirect(struct exchange *x)
 
 void api_page_get_file(struct exchange *x)
 {
-    const struct page_file *file = find_file(x->rest);
+    const struct page_file *file = page_file_find(console_files, x->rest);
 
     if (file == NULL)
         answer_error(x->request, 404, "no_such_path", "no such path: the console is at /ui");

@@ -13,58 +13,24 @@
  *   network decides there which clients reach it. */
 #include "api_common/screening.h"
 
-#include <arpa/inet.h>
-#include <string.h>
 #include <strings.h>
 
 #include "api_common/answer.h"
 #include "api_common/context.h"
-#include "base/text.h"
-
-#define HOST_NAME_SIZE 256
+#include "base/site.h"
 
 /* ---- pages of other sites ---- */
 
-static bool is_of_same_site(const struct http_request *r)
-{
-    const char *site = http_request_header(r, HEADER_SEC_FETCH_SITE);
-    const char *origin = http_request_header(r, HEADER_ORIGIN);
-    const char *host = http_request_header(r, HEADER_HOST);
-    const char *after_scheme;
-
-    if (site != NULL) /* "none": the user has typed the address */
-        return strcmp(site, "same-origin") == 0 || strcmp(site, "none") == 0;
-    if (origin == NULL)
-        return true;
-    after_scheme = strstr(origin, "://");
-    if (after_scheme == NULL || host == NULL)
-        return false;
-    return strcasecmp(after_scheme + strlen("://"), host) == 0;
-}
-
 bool screen_site(struct http_request *r)
 {
-    if (is_of_same_site(r))
+    const struct site_headers headers = {.fetch_site = http_request_header(r, HEADER_SEC_FETCH_SITE),
+                                         .origin = http_request_header(r, HEADER_ORIGIN),
+                                         .host = http_request_header(r, HEADER_HOST)};
+
+    if (site_is_same(headers))
         return true;
     answer_error(r, 403, "cross_site", "cross-origin requests are not allowed");
     return false;
-}
-
-/* `host` may have a port. */
-static bool is_public_name(const char *host)
-{
-    char name[HOST_NAME_SIZE];
-    struct in_addr address;
-    const char *last_label;
-
-    if (host[0] == '[') /* an address of IPv6 */
-        return false;
-    if (text_copy(name, sizeof name, view_of(host, strcspn(host, ":"))) != 0)
-        return true;
-    if (inet_pton(AF_INET, name, &address) == 1)
-        return false;
-    last_label = strrchr(name, '.');
-    return last_label != NULL && strcasecmp(last_label, ".localhost") != 0;
 }
 
 static bool may_be_rebound(const struct http_request *r)
@@ -73,7 +39,7 @@ static bool may_be_rebound(const struct http_request *r)
 
     if (!scratch_of(r)->api->options.local_only || !client_is_browser(r))
         return false;
-    return host != NULL && is_public_name(host);
+    return host != NULL && site_is_public_name(host);
 }
 
 /* ---- the head ---- */

@@ -47,6 +47,8 @@ libbase_a_SOURCES = \
 	src/base/sd_notify.c \
 	src/base/sd_notify.h \
 	src/base/search_tree.h \
+	src/base/site.c \
+	src/base/site.h \
 	src/base/stopwatch.c \
 	src/base/stopwatch.h \
 	src/base/text.c \

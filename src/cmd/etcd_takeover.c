@@ -5,7 +5,6 @@
 #include <crypt.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -107,21 +106,6 @@ static int import_into(struct datadir *datadir, const char *name, const struct e
     return err;
 }
 
-static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *position)
-{
-    (void)status;
-    (void)type;
-    (void)position;
-    return remove(path);
-}
-
-static int remove_draft(const char *path, struct why *why)
-{
-    if (nftw(path, remove_entry, DATADIR_DEPTH_MAX, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) != 0 && errno != ENOENT)
-        return file_failed(why, "remove", path);
-    return 0;
-}
-
 static int publish(const char *draft, const char *datadir, const struct etcd_dir *etcd, struct why *why)
 {
     const struct checksum_line line = checksum_line_of(etcd);
@@ -162,7 +146,7 @@ static int import_files(const struct etcd_takeover *t, struct etcd_dir *etcd, st
         return err;
     log_info("importing etcd's data: db_bytes=%zu wal_entries=%" PRIu64 " torn_tail=%s", etcd->db.size,
              wal_last_index(&etcd->wal) - etcd->applied, etcd->wal.has_torn_tail ? "yes" : "no");
-    err = remove_draft(draft.text, why);
+    err = file_remove_tree(draft.text, why);
     if (err == 0)
         err = datadir_create(draft.text, "raftd etcd", &datadir, why);
     if (err == 0)
@@ -173,7 +157,7 @@ static int import_files(const struct etcd_takeover *t, struct etcd_dir *etcd, st
     if (err == 0)
         log_result(&facts);
     else
-        (void)remove_draft(draft.text, NULL);
+        (void)file_remove_tree(draft.text, NULL);
     return err;
 }
 

@@ -130,11 +130,33 @@ _Static_assert(SORTER_PAIR_MAX < ETCD_FILE_SORT_BYTES, "the memory for sorting h
 
 /* ---- raftd dev ---- */
 
+#define DEV_MEMBERS_INITIAL  3    /* a, b and c */
+#define DEV_MEMBERS_MAX      5    /* d and e can be added */
+#define DEV_CALL_MS          7000 /* timeout for a request to a member, which responds within 5 s */
 #define DEV_CONNECT_MS       1000 /* timeout for testing whether a port is open */
 #define DEV_LISTEN_LOOK_MS   10   /* poll interval until a member listens */
 #define DEV_LISTEN_LOOKS_MAX 1000 /* maximum number of these polls */
 #define DEV_TURN_MS          50   /* poll interval for the logs */
 #define DEV_HELP_TURN        30   /* turn that prints the help, after the startup log lines */
+#define DEV_PACKETS_A_TURN   64   /* read from the channel before the network runs again */
+#define DEV_LINE_MAX         200  /* bytes of a command */
+
+#define NETWORK_CONNECTIONS_MAX 128         /* between members; more are closed */
+#define NETWORK_READ_BYTES      (64u << 10) /* per read */
+#define NETWORK_QUEUE_BYTES     (8u << 20)  /* per direction; then the sender has to wait */
+
+#define LESSON_PORT_OFFSET   20000      /* from the first client port */
+#define LESSON_VIEWERS_MAX   4          /* open pages; a browser allows six connections to a port */
+#define LESSON_THREADS       "16"       /* for the viewers and their commands */
+#define LESSON_BACKLOG_BYTES (8u << 20) /* of unsent steps; then the viewer must reconnect */
+#define LESSON_SEND_MS       40         /* interval at which a viewer is sent the new steps */
+#define LESSON_LOG_ENTRIES   12         /* terms in a step; COLUMNS in lesson/logs.js */
+/* Link latency is this fraction of the election timeout. Messages are slow enough to see, and a
+ * round trip is still shorter than the heartbeat interval. */
+#define LESSON_LATENCY_PART 8
+/* The end of a connection is delayed by this many latencies, so that election timers expire
+ * first, as in the paper. */
+#define LESSON_CLOSE_LATENCIES (3 * LESSON_LATENCY_PART)
 
 _Static_assert(START_LEAD_MS < DEV_LISTEN_LOOKS_MAX * DEV_LISTEN_LOOK_MS, "the first member has time to elect itself");
 

@@ -18,6 +18,7 @@
 #include "cmd/options.h"
 #include "cmd/run.h"
 #include "cmd/subcommand.h"
+#include "net/dev_channel.h"
 #include "server/node.h"
 #include "store/lmdb/guard.h"
 #include "store/lmdb/library.h"
@@ -36,6 +37,7 @@ static void prepare_process(struct options *o)
     /* This thread alone takes them. A write to a broken pipe returns an error. */
     pthread_sigmask(SIG_BLOCK, &set, NULL);
     guard_install();
+    dev_channel_attach();
     signal(SIGCHLD, SIG_DFL); /* if it were left ignored, -backup-command would have no status */
     /* Without memory jansson leaves out a field and returns no error. */
     json_set_alloc_funcs(xmalloc, free);

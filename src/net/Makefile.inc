@@ -4,6 +4,8 @@ libnet_a_SOURCES = \
 	src/net/accept_queue.h \
 	src/net/certificate.c \
 	src/net/certificate.h \
+	src/net/dev_channel.c \
+	src/net/dev_channel.h \
 	src/net/http_call.c \
 	src/net/http_call.h \
 	src/net/http_head.c \

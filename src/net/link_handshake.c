@@ -8,6 +8,7 @@
 #include "base/address.h"
 #include "base/bytes.h"
 #include "base/check.h"
+#include "net/dev_channel.h"
 #include "net/link.h"
 #include "net/link_private.h"
 #include "net/peer_tls.h"
@@ -137,6 +138,8 @@ int link_open(struct link *l, const struct address *to, const struct hello *hell
 
     if (err == 0)
         err = socket_connect(to, w, &l->fd);
+    if (err == 0 && dev_channel_is_attached())
+        err = dev_channel_divert(&l->fd, to->port);
     if (err == 0 && l->secret.count > 0)
         err = challenge(l, w, refusal);
     if (err == 0)

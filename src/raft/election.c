@@ -277,3 +277,15 @@ void election_request(const struct raft *r, struct raft_message *m)
     m->vote.transfer = r->transfer && !m->vote.pre;
     m->vote.last = terms_last(&r->terms);
 }
+
+struct raft_election raft_election(const struct raft *r)
+{
+    const bool is_campaigning = r->role == RAFT_PRECANDIDATE || r->role == RAFT_CANDIDATE;
+
+    return (struct raft_election){
+        .timeout_ms = r->election_ms,
+        .due = r->role != RAFT_LEADER && may_lead(r) ? r->election_at : 0,
+        .vote = r->vote,
+        .votes = is_campaigning ? votes_counted(r) : 0,
+    };
+}

@@ -9,7 +9,7 @@ void raft_listen(struct raft *r, raft_tap *tap, void *context)
 }
 
 /* Return values follow from the state, so a comparison of states covers them. */
-void raft_repeat(struct raft *r, const struct raft_input *in)
+bool raft_repeat(struct raft *r, const struct raft_input *in)
 {
     struct raft_taken taken;
     struct raft_write write;
@@ -47,8 +47,7 @@ void raft_repeat(struct raft *r, const struct raft_input *in)
         raft_next_apply(r, &first, &last);
         break;
     case RAFT_DO_SENDING:
-        (void)raft_sending(r, in->now, in->message, (uint32_t)in->bytes);
-        break;
+        return raft_sending(r, in->now, in->message, (uint32_t)in->bytes);
     case RAFT_DO_UNREACHABLE:
         raft_unreachable(r, in->now, in->peer);
         break;
@@ -80,4 +79,5 @@ void raft_repeat(struct raft *r, const struct raft_input *in)
     case RAFT_VERB_END:
         break;
     }
+    return true;
 }

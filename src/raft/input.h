@@ -77,8 +77,17 @@ struct raft_input {
 typedef void raft_tap(void *context, const struct raft *r, const struct raft_input *in);
 void raft_listen(struct raft *r, raft_tap *tap, void *context);
 
-/* Calls the function of `in` with its arguments. */
-void raft_repeat(struct raft *r, const struct raft_input *in);
+/* Calls the function of `in` with its arguments. False: raft_sending has dropped the message. */
+bool raft_repeat(struct raft *r, const struct raft_input *in);
+
+/* The election state, for displaying a replay. */
+struct raft_election {
+    raft_time timeout_ms; /* the shortest election timeout */
+    raft_time due;        /* when the timer expires; 0: this member leads, or may not lead */
+    raft_id vote;         /* in the current term; 0: none */
+    unsigned votes;       /* that a candidate or precandidate has collected, including its own */
+};
+struct raft_election raft_election(const struct raft *r);
 
 /* The state as numbers: all that decides the future behaviour, so neither the tap nor the
  * events.

@@ -16,8 +16,12 @@
 #define TIME_SIZE 32
 
 #define VERB_TEXT(name, text, has) [RAFT_DO_##name] = (text),
-static const char *const verb_texts[RAFT_VERB_END] = {RAFT_VERBS(VERB_TEXT)};
+const char *const replay_verbs[RAFT_VERB_END] = {RAFT_VERBS(VERB_TEXT)};
 #undef VERB_TEXT
+
+/* 0: a sender asked for a message, and there was none */
+const char *const replay_messages[RAFT_TIMEOUT_NOW + 1] = {
+    "none", "vote", "voted", "append", "appended", "snapshot", "read-index", "read-index-response", "timeout-now"};
 
 static uint64_t recorded[RAFT_STATE_MAX], replayed[RAFT_STATE_MAX];
 
@@ -60,11 +64,8 @@ static bool is_in_range(const struct replay *p, char time[TIME_SIZE])
 
 static void print_message(const struct raft_message *m)
 {
-    /* 0: a sender asked for a message, and there was none */
-    static const char *const names[] = {
-        "none", "vote", "voted", "append", "appended", "snapshot", "read-index", "read-index-response", "timeout-now"};
-
-    printf(" message=%s from=%" PRIu64 " to=%" PRIu64 " term=%" PRIu64, names[m->type], m->from, m->to, m->term);
+    printf(" message=%s from=%" PRIu64 " to=%" PRIu64 " term=%" PRIu64, replay_messages[m->type], m->from, m->to,
+           m->term);
     if (m->type == RAFT_APPEND)
         printf(" previous-index=%" PRIu64 " entries=%u commit=%" PRIu64, m->append.prev.index, m->append.count,
                m->append.commit);
@@ -161,7 +162,7 @@ static void run_inputs(struct replay *p, struct recording_reader *r)
             fault(p, "the state before input %" PRIu64 " is not the recorded one", p->next);
             return;
         }
-        p->verb = verb_texts[in->verb];
+        p->verb = replay_verbs[in->verb];
         raft_repeat(p->raft, in);
         p->inputs++;
         p->next++;

@@ -11,6 +11,10 @@
 #include "raft/input.h"
 #include "wire/members.h"
 
+/* The printed names of inputs and of message types. */
+extern const char *const replay_verbs[RAFT_VERB_END];
+extern const char *const replay_messages[RAFT_TIMEOUT_NOW + 1];
+
 /* All zero is a valid start. */
 struct replay {
     const char *from, *to; /* prefixes of the times whose events are printed; NULL: no limit */

@@ -16,6 +16,7 @@
 #include "base/codec.h"
 #include "base/err.h"
 #include "base/logger.h"
+#include "net/dev_channel.h"
 #include "server/state/shared.h"
 #include "server/task.h"
 #include "server/tasks/limits.h"
@@ -46,6 +47,7 @@ struct recorder {
     raft_index members_index; /* the configuration whose members a block had last */
     struct bytes members;
     uint64_t state[RAFT_STATE_MAX];
+    struct recording_block report; /* for raftd dev; its data is NULL in any other member */
 };
 
 /* The recorder whose blocks are written when an assertion fails. */
@@ -158,10 +160,27 @@ static void switch_block(struct recorder *c)
         c->current = NULL;
 }
 
+/* Sends raftd dev a block with one input, or with the state if `in` is NULL. This is the only I/O
+ * under the lock. An input must be reported before it takes effect: otherwise another member could
+ * report that effect first, or kill -9 could lose its cause. */
+static void report(struct recorder *c, const struct raft *r, const struct raft_input *in)
+{
+    struct recording_head head = {.run = c->run, .first = c->inputs};
+
+    if (in == NULL)
+        head.numbers = (uint32_t)raft_save(r, c->state, NULL);
+    recording_begin(&c->report, &head, c->state);
+    if (in != NULL)
+        recording_input(&c->report, raft_digest(r), in);
+    dev_channel_report(recording_end(&c->report));
+}
+
 static void record_input(void *context, const struct raft *r, const struct raft_input *in)
 {
     struct recorder *c = context;
 
+    if (c->report.data != NULL)
+        report(c, r, in);
     if (c->current != NULL && !recording_has_room(c->current))
         switch_block(c);
     if (c->current != NULL)
@@ -300,6 +319,10 @@ int recorder_open(struct shared *s, const char *path, uint64_t max_bytes, struct
     for (unsigned i = 0; i < RECORDER_BLOCKS; i++)
         c->blocks[i].data = c->data[i];
     begin_block(c);
+    if (dev_channel_is_attached()) {
+        c->report.data = xmalloc(RECORDING_BLOCK_MAX);
+        report(c, s->raft, NULL);
+    }
     s->recorder = c;
     raft_listen(s->raft, record_input, c);
     atomic_store(&active_recorder, c);
@@ -325,6 +348,7 @@ void recorder_close(struct shared *s)
     if (c->file.fd >= 0)
         close(c->file.fd);
     bytes_clear(&c->members);
+    free(c->report.data);
     free(c);
     s->recorder = NULL;
 }

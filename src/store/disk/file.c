@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
@@ -14,6 +15,7 @@
 
 #include "base/err.h"
 #include "base/text.h"
+#include "store/limits.h"
 
 _Thread_local struct file_flush file_flush;
 
@@ -157,6 +159,21 @@ int file_create_nameless(const char *prefix, int *fd)
     else
         close(made);
     return err;
+}
+
+static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *position)
+{
+    (void)status;
+    (void)type;
+    (void)position;
+    return remove(path);
+}
+
+int file_remove_tree(const char *path, struct why *why)
+{
+    if (nftw(path, remove_entry, DATADIR_DEPTH_MAX, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) != 0 && errno != ENOENT)
+        return file_failed(why, "remove", path);
+    return 0;
 }
 
 int file_remove(const char *path)

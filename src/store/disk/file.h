@@ -40,6 +40,8 @@ int dir_make_with_parents(const char *path, struct why *why);
  * once closed. A crash during the call can leave PREFIX.XXXXXX, empty. */
 int file_create_nameless(const char *prefix, int *fd);
 int file_remove(const char *path); /* 0 if there is none */
+/* The same for a directory and its contents. Does not follow links or cross mount points. */
+int file_remove_tree(const char *path, struct why *why);
 /* Reads at most `size` bytes from the start of a file. Returns their number, or an error. */
 int file_load(const char *path, void *out, size_t size);
 /* Makes or overwrites a file, and syncs it, but not its directory. */

@@ -38,6 +38,40 @@ refuses 'cannot create.*status 1$' -dir no/such
 type_line $'stop d\nstop\nstop ab\nstop a b\nhalt a\nstart c'
 says '^c | is already running'
 equals "each wrong line gets the commands" 6 "$(grep -c '^commands: ' dev.log)"
+
+lesson=$(sed -n 's/^lesson: \([^ ]*\).*/\1/p' dev.log | head -n 1)
+lesson_says() { # STATUS PATH CURL-OPTION...
+    equals "/${*:2} gets status $1" "$1" "$(curl -s -m "$patience" -o /dev/null -w '%{http_code}' "${@:3}" "$lesson$2")"
+}
+lesson_says 200 "" -H 'Sec-Fetch-Site: cross-site'
+for header in 'Sec-Fetch-Site: '{cross,same}-site "Origin: http://localhost:$(port 1)" 'Origin: null' 'Host: rebound.example'; do
+    lesson_says 403 command -d 'kill a' -H "$header"
+    lesson_says 403 steps -H "$header"
+done
+lesson_says 404 command -X GET -d 'kill a'
+for line in '' quit 'kill f' 'cut a a' 'cut a d' 'cut a b c' "kill a$(printf %300s b)"; do
+    lesson_says 400 command -d "$line"
+done
+lesson_says 409 command -d 'remove a'
+lesson_says 409 command -d 'add a'
+mkdir node.4
+lesson_says 409 command -d 'add d'
+lesson_says 400 command -d 'remove d'
+check "a directory that raftd dev did not create is left alone" rmdir node.4
+lesson=http://localhost:$(port 1)/ lesson_says 404 command -d 'kill a'
+equals "the lesson listens on loopback only" 0100007F \
+    "$(awk -F '[ :]+' -v port="$(printf %04X "${lesson//[^0-9]/}")" '$4 == port && $7 == "0A" { print $3 }' /proc/net/tcp)"
+check "no rejected request has had an effect" all_ready
+
+type_line $'cut a b\r\ncut c a'
+says '^c | is disconnected from a'
+check "the majority takes a write" write_until cut 1 2 3
+lesson=http://localhost:$(port 1)/ lesson_says 404 'db/cut?stale'
+type_line $'restore b a\nrestore a c'
+eventually "a has caught up after the partition" 10 test_value 1 cut 1
+type_line "write a"
+says '^a | acknowledged the write of lesson/'
+
 type_line "stop b"
 says '^b | the process has exited'
 type_line "pause b"

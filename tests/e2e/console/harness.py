@@ -1,6 +1,6 @@
 """For the tests of the console: Chromium by WebDriver, and the members a, b and c.
 
-A test gets the arguments RAFTD DIRECTORY FIRST-PORT SLOW, and uses four ports. With
+A test gets the arguments RAFTD DIRECTORY FIRST-PORT SLOW, and uses ten ports. With
 RAFTD_TEST_KEEP=1 it leaves screenshots in DIRECTORY.
 
 The console draws itself again at any moment. So each step finds its element anew, and is repeated
@@ -26,8 +26,8 @@ opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 ENTER, ESCAPE, DOWN, CONTROL = "\ue007", "\ue00c", "\ue015", "\ue009"
 
 
-def eventually(what, function):
-    end = time.monotonic() + 15 * slow
+def eventually(what, function, seconds=15):
+    end = time.monotonic() + seconds * slow
     while not (result := function()):
         assert time.monotonic() < end, what
         time.sleep(0.15)
@@ -69,7 +69,7 @@ class Cluster:
 
 # ---- the browser ----
 
-session = f"http://127.0.0.1:{first_port + 3}"
+session = f"http://127.0.0.1:{first_port + 9}"
 
 
 def driver(path, **body):
@@ -167,7 +167,7 @@ def fits(scene):
     for width, scheme in (340, "dark"), (1280, "light"):
         devtools("Emulation.setDeviceMetricsOverride", width=width, height=800, deviceScaleFactor=1, mobile=False)
         devtools("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": scheme}])
-        wide = script("""return [...document.querySelectorAll(':not(input, .hex)')]
+        wide = script("""return [...document.querySelectorAll(':not(input, .hex, svg text)')]
             .filter(e => e.clientWidth && e.scrollWidth > e.clientWidth + 1)
             .filter(e => getComputedStyle(e).textOverflow !== 'ellipsis').map(e => e.tagName + '.' + e.className)""")
         assert not wide, (scene, width, wide)
@@ -211,7 +211,7 @@ def refuses_markup():
 @contextlib.contextmanager
 def browser(*flags):
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    with subprocess.Popen(["chromedriver", f"--port={first_port + 3}", "--silent"], start_new_session=True,
+    with subprocess.Popen(["chromedriver", f"--port={first_port + 9}", "--silent"], start_new_session=True,
                           env={**os.environ, "HOME": directory, "TMPDIR": directory}) as chromedriver:
         try:
             begin_session(flags)

@@ -1,0 +1,54 @@
+/* children.h -- the member processes of raftd dev, and their logs. Members are numbered from 0.
+ * Their files are node.N, node.N.log and node.N.pid, with N from 1, as in scripts/members.sh.
+ *
+ * Any thread may call these functions. An error is ERR_INVALID, and *why continues a sentence that
+ * begins with the member's name. */
+#ifndef CMD_DEV_CHILDREN_H
+#define CMD_DEV_CHILDREN_H
+
+#include <pthread.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#include "base/err.h"
+#include "cmd/dev/observer.h"
+#include "cmd/limits.h"
+
+#define CLEAR_LINE "\r\033[K"
+
+enum child_state { CHILD_ABSENT, CHILD_STOPPED, CHILD_RUNNING, CHILD_PAUSED };
+
+struct child {
+    unsigned number;
+    enum child_state state;
+    pid_t pid;  /* while it is running or paused */
+    long shown; /* bytes of its log */
+};
+
+struct children {
+    const char *dir;
+    uint16_t first_port;
+    bool terminal;             /* the output has colours and a prompt */
+    struct observer *observer; /* NULL: the members outlive this process (-detach) */
+
+    pthread_mutex_t lock; /* guards the list */
+    struct child list[DEV_MEMBERS_MAX];
+};
+
+/* Starts a, b and c, and the members that an earlier run has added. Exits if a port is in use. */
+void children_start_all(struct children *all);
+void children_await_ports(struct children *all); /* exits if a member does */
+/* Prints the new lines of each log, and which processes have exited. */
+void children_show_logs(struct children *all);
+void children_say(const struct children *all, unsigned member, const char *line);
+
+enum child_state children_state(struct children *all, unsigned member);
+/* The member is killed when the calling thread ends. An absent member joins the cluster. */
+int children_start(struct children *all, unsigned member, struct why *why);
+/* After SIGKILL and SIGTERM, waits until the process has exited. */
+int children_signal(struct children *all, unsigned member, int number, struct why *why);
+/* Kills a member that the cluster has removed, and deletes its data directory. */
+int children_delete(struct children *all, unsigned member, struct why *why);
+
+#endif

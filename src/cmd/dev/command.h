@@ -1,0 +1,20 @@
+/* command.h -- the commands of raftd dev, which come from its prompt or from the lesson. */
+#ifndef CMD_DEV_COMMAND_H
+#define CMD_DEV_COMMAND_H
+
+#include "base/err.h"
+#include "cmd/dev/children.h"
+
+#define DEV_COMMANDS                                                                                                   \
+    "stop b (graceful), kill b (crash), start b, pause b, resume b, write b,\n"                                        \
+    "cut a b, restore a b, add d, remove d; also for other members; quit"
+
+struct dev_result {
+    unsigned member;
+    struct why why; /* continues a sentence that begins with the member's name; may be empty */
+};
+
+/* Any thread. ERR_MALFORMED: the line is not a command; ERR_INVALID: the command has failed. */
+int dev_command_run(struct children *all, const char *line, struct dev_result *result);
+
+#endif

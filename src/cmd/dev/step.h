@@ -1,0 +1,13 @@
+/* step.h -- the state and the inputs of a Raft core as JSON. lesson/timeline.js has the types. */
+#ifndef CMD_DEV_STEP_H
+#define CMD_DEV_STEP_H
+
+#include <jansson.h>
+
+#include "raft/input.h"
+
+json_t *step_state(const struct raft *r);
+/* Passes the input to the core, and describes the input, its events and the resulting state. */
+json_t *step_take(struct raft *r, const struct raft_input *in);
+
+#endif
