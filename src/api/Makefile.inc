@@ -92,6 +92,7 @@ console_files = \
 	src/api/console/dialog.js \
 	src/api/console/diff.js \
 	src/api/console/dom.js \
+	src/api/console/download.js \
 	src/api/console/editor.js \
 	src/api/console/events_tab.js \
 	src/api/console/graphs.js \
@@ -100,10 +101,12 @@ console_files = \
 	src/api/console/history_tab.js \
 	src/api/console/icon.svg \
 	src/api/console/index.html \
+	src/api/console/json_fault.js \
 	src/api/console/key_panel.js \
 	src/api/console/keys_tab.js \
 	src/api/console/live.js \
 	src/api/console/main.js \
+	src/api/console/mask.js \
 	src/api/console/members.js \
 	src/api/console/recent.js \
 	src/api/console/route.js \

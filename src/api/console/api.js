@@ -13,6 +13,7 @@ const TIMEOUT_MS = 35000; // a member ends a listing after 30 s
  * @typedef {object} Options
  * @property {string} [body] It makes the request a POST.
  * @property {string} [accept]
+ * @property {RequestCache} [cache]
  * @property {number} [timeoutMs]
  * @property {AbortSignal} [signal]
  * @typedef {{text: string, index: number, member: string | null}} Answer
@@ -59,7 +60,7 @@ function refusal({status, headers}, text) {
  * @returns {Promise<T>} It throws a Failure.
  */
 export async function exchange(url, options, read) {
-  const {body, signal, accept = 'application/json', timeoutMs = TIMEOUT_MS} = options;
+  const {body, cache, signal, accept = 'application/json', timeoutMs = TIMEOUT_MS} = options;
   const connection = new AbortController(), end = () => connection.abort();
   const timer = setTimeout(end, signal?.aborted ? 0 : timeoutMs);
   /** @type {Record<string, string>} */
@@ -68,7 +69,7 @@ export async function exchange(url, options, read) {
   signal?.addEventListener('abort', end);
   try {
     const response = await fetch(url, {
-      method: body === undefined ? 'GET' : 'POST', body, headers, signal: connection.signal,
+      method: body === undefined ? 'GET' : 'POST', body, cache, headers, signal: connection.signal,
       redirect: 'manual', credentials: 'include',
     });
     if (response.type === 'opaqueredirect') throw new Failure(NOT_LEADER, 'The request was redirected.');

@@ -17,7 +17,7 @@ export function confirmKeyDeletion(pair) {
   /** @param {import('./writes.js').Pair} present */
   function showConflict(present) {
     dialog.tell(notice('warn', el('b', '', 'Not deleted: the key was changed concurrently.'),
-      diffView(seen.value, present.value)));
+      diffView(pair.key, seen.value, present.value)));
     dialog.submit.textContent = 'Delete anyway';
     seen = present;
   }

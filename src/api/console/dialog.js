@@ -80,6 +80,8 @@ export function openDialog(title, action) {
     refresh();
   }
 
+  // The second click of a double click must not confirm what the first click has brought up.
+  submit.onclick = event => event.detail <= 1;
   form.onsubmit = event => {
     event.preventDefault();
     if (!submit.disabled) attempt(action.run);

@@ -1,6 +1,7 @@
 // The difference between two values, line by line.
 import {toText} from './bytes.js';
 import {el} from './dom.js';
+import {maskable} from './mask.js';
 import {indent, isJson, toHex} from './value.js';
 import {count} from './words.js';
 
@@ -96,9 +97,8 @@ function lineView(lines, i) {
   return el(tag, {'data-sign': sign === '-' ? '−' : sign}, ...parts);
 }
 
-/** @type {(before: Bytes | null, after: Bytes | null) => HTMLElement} null: the key does not exist. */
-export function diffView(before, after) {
-  if (before === after) return el('p', 'soft', 'The value is unchanged.');
+/** @type {(before: Bytes | null, after: Bytes | null) => HTMLElement} */
+function linesView(before, after) {
   const [a, b] = linesOf([before, after]), lines = compare(a, b), view = el('div', 'diff');
   /** @param {number} i */
   const isNearChange = i =>
@@ -113,3 +113,7 @@ export function diffView(before, after) {
   if (next < lines.length) view.append(el('div', 'gap', count(lines.length - next, 'more line')));
   return view;
 }
+
+/** @type {(key: Bytes, before: Bytes | null, after: Bytes | null) => HTMLElement} null: the key does not exist. */
+export const diffView = (key, before, after) =>
+  before === after ? el('p', 'soft', 'The value is unchanged.') : maskable(key, () => linesView(before, after));

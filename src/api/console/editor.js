@@ -1,17 +1,20 @@
-// The dialogue that creates or changes a key.
+// The dialogue that creates or changes a key, in two steps: editing, and a review of the diff.
 import {folderOf, fromArray, fromHex, fromText, shown, toText, typed} from './bytes.js';
 import {openDialog} from './dialog.js';
 import {diffView} from './diff.js';
 import {button, choice, el, fill, notice} from './dom.js';
+import {jsonFault} from './json_fault.js';
+import {dots, isSensitive, maskButton} from './mask.js';
 import {go} from './route.js';
 import {mayWrite, user} from './session.js';
-import {indent, isJson, jsonFault, looksLikeJson, toHex} from './value.js';
-import {size} from './words.js';
+import {indent, isJson, looksLikeJson, toHex} from './value.js';
+import {count, size} from './words.js';
 import {readPair, writeKey} from './writes.js';
 
 /**
  * @typedef {import('./bytes.js').Bytes} Bytes
  * @typedef {import('./writes.js').Pair} Pair
+ * @typedef {{old: Pair, value: Bytes, ttl: number}} Write A `ttl` of 0 means none.
  */
 
 const FILE_MAX_BYTES = 8 * 2 ** 20; // of a transaction
@@ -29,13 +32,22 @@ function asEditableText(value) {
 }
 
 /**
- * @param {Bytes} initial
- * @returns {{element: HTMLElement, area: HTMLElement, read: () => Bytes | null}} null: bad digits.
+ * @typedef {object} ValueField
+ * @property {HTMLElement} element
+ * @property {() => Bytes | null} read null: the hexadecimal digits are invalid.
+ * @property {() => boolean} isMasked
+ * @property {() => void} focus
+ * @property {() => void} selectFault Selects the first JSON syntax error.
  */
-function valueField(initial) {
+
+/** @type {(pair: Pair, initial: Bytes) => ValueField} */
+function valueField(pair, initial) {
   const area = el('textarea', {id: 'value', spellcheck: 'false', 'aria-describedby': 'value-hint'});
   const file = el('input', {type: 'file', hidden: true, onchange: takeFile});
   const tools = el('div', 'row'), hint = el('p', {id: 'value-hint', class: 'soft'});
+  const cover = el('div', 'value row', dots(), el('span', 'spacer'), button('Replace', replace));
+  const hasSecret = isSensitive(pair.key) && (pair.etag !== 0 || initial !== '');
+  let isMasked = hasSecret; // `cover` then takes the place of `area` in the document
   /** @type {'Text' | 'Hex'} */
   let form = 'Text';
   let lineEnd = '\n';
@@ -47,14 +59,35 @@ function valueField(initial) {
     if (value === null) return 'Each byte needs two hexadecimal digits.';
     if (!mayBeJson) return size(value.length);
     const fault = jsonFault(area.value);
-    return `${size(value.length)}, ${fault === null ? 'valid JSON' : `not JSON: ${fault}`}`;
+    return `${size(value.length)}, ${fault === null ? 'valid JSON' : `not JSON: ${fault.message}`}`;
   }
 
   function draw() {
-    fill(tools, el('label', {for: 'value'}, 'Value'), el('span', 'spacer'),
-      el('button', {type: 'button', disabled: form === 'Hex' || !isJson(area.value), onclick: indentJson}, 'Indent'),
-      button('From a file…', () => file.click()), choice('Value format', ['Text', 'Hex'], form, change));
-    fill(hint, describe());
+    fill(tools, el('label', {for: 'value'}, 'Value'), hasSecret && maskButton(isMasked, toggleMask),
+      el('span', 'spacer'), !isMasked &&
+        el('button', {type: 'button', disabled: form === 'Hex' || !isJson(area.value), onclick: indentJson}, 'Indent'),
+      button('From a file…', () => file.click()), !isMasked && choice('Value format', ['Text', 'Hex'], form, change));
+    fill(hint, isMasked ? 'Show the value to edit it, or replace it without showing it.' : describe());
+  }
+
+  const focus = () => (isMasked ? tools.querySelector('button') : area)?.focus();
+
+  function toggleMask() {
+    isMasked = !isMasked;
+    if (isMasked) area.replaceWith(cover);
+    else cover.replaceWith(area);
+    draw();
+    focus();
+  }
+
+  function replace() {
+    load('', 'Text');
+    toggleMask();
+  }
+
+  function selectFault() {
+    const fault = form === 'Text' && jsonFault(area.value);
+    if (fault) area.setSelectionRange(fault.offset, fault.offset + 1);
   }
 
   /** @type {(value: Bytes, wanted: 'Text' | 'Hex') => void} */
@@ -64,7 +97,8 @@ function valueField(initial) {
     lineEnd = editable?.lineEnd ?? lineEnd;
     area.value = editable?.text ?? toHex(value);
     draw();
-    if (form !== wanted) hint.append('. Editing this value as text would alter it, so it is shown in hexadecimal.');
+    if (form !== wanted && !isMasked)
+      hint.append('. Editing this value as text would alter it, so it is shown in hexadecimal.');
   }
 
   /** @param {'Text' | 'Hex'} wanted */
@@ -78,36 +112,80 @@ function valueField(initial) {
     draw();
   }
 
+  /** @returns {Promise<void>} */
   async function takeFile() {
     const chosen = file.files?.[0];
     file.value = '';
     if (!chosen) return;
-    if (chosen.size > FILE_MAX_BYTES) fill(hint, `The file is too large for a value (${size(chosen.size)}).`);
-    else load(fromArray(new Uint8Array(await chosen.arrayBuffer())), 'Text');
+    if (chosen.size > FILE_MAX_BYTES) return fill(hint, `The file is too large for a value (${size(chosen.size)}).`);
+    load(fromArray(new Uint8Array(await chosen.arrayBuffer())), 'Text');
+    if (isMasked) fill(hint, `Loaded ${chosen.name}.`);
   }
 
   area.oninput = draw;
   load(initial, 'Text');
-  return {element: el('div', 'field', tools, area, hint, file), area, read};
+  const element = el('div', 'field', tools, isMasked ? cover : area, hint, file);
+  return {element, read, isMasked: () => isMasked, focus, selectFault};
 }
 
-/** @type {(old: Pair, present: Pair, mine: Bytes) => HTMLElement} */
-function conflictView(old, present, mine) {
-  if (present.etag === 0) return notice('warn', el('b', '', 'Not saved: the key was deleted concurrently.'));
-  const title = old.etag === 0 ? 'Not saved: this key already exists.' : 'Not saved: the key was changed concurrently.';
-  return notice('warn', el('b', '', title),
-    el('p', '', `Saving would make these changes to the current value (revision ${present.etag}):`),
-    diffView(present.value, mine));
+/** @type {(value: Bytes) => string | null} Why the value is not JSON; null: it is. */
+function faultOf(value) {
+  const text = toText(value);
+  return text === null ? 'it is not text' : jsonFault(text)?.message ?? null;
 }
 
-/** @type {(element: HTMLDialogElement, isChanged: () => boolean) => void} Against a slip of a finger. */
-function guardDraft(element, isChanged) {
-  const open = new AbortController();
+/** @type {(write: Write) => boolean} */
+const breaksJson = ({old, value}) => faultOf(old.value) === null && faultOf(value) !== null;
+
+/** @type {(fault: string | null) => HTMLElement} null: the value is masked, and a position would hint at its length. */
+const jsonWarning = fault => notice('bad', el('b', '', 'Replace valid JSON with invalid JSON?'),
+  el('p', '', fault ? `The new value is invalid: ${fault}.` : 'Go back and show the value to see the error.'));
+
+/** @type {(original: Pair, present: Pair) => HTMLElement} */
+function conflictWarning(original, present) {
+  let reason = 'the key was changed concurrently';
+  if (present.etag === 0) reason = 'the key was deleted concurrently';
+  else if (original.etag === 0) reason = 'this key already exists';
+  return notice('warn', el('b', '', `Not saved: ${reason}.`));
+}
+
+/** @type {(original: Pair, write: Write) => string} */
+function confirmLabel(original, write) {
+  if (breaksJson(write)) return 'Save invalid JSON';
+  if (write.old.etag === original.etag) return 'Save';
+  return write.old.etag === 0 ? 'Recreate' : 'Overwrite';
+}
+
+/** @param {number | undefined} seconds */
+const ttlText = seconds => seconds ? count(seconds, 'second') : 'none';
+
+/** @type {(write: Write) => import('./dom.js').Child[]} */
+const reviewView = ({old, value, ttl}) => [
+  el('p', '', old.etag === 0 ? 'Saving creates ' : 'Saving makes these changes to ', el('b', 'mono', shown(old.key)),
+    old.etag === 0 ? ':' : ` (revision ${old.etag}):`),
+  diffView(old.key, old.etag === 0 ? null : old.value, value),
+  ttl !== (old.ttl ?? 0) && el('p', '', `TTL: ${ttlText(old.ttl)} → ${ttlText(ttl)}`),
+];
+
+/**
+ * Makes Cancel and Escape go back a step if they can, and otherwise ask before they discard changes.
+ * @type {(dialog: import('./dialog.js').Dialog, isChanged: () => boolean, goBack: () => boolean) => void}
+ */
+function guardDraft({element, cancel}, isChanged, goBack) {
+  const open = new AbortController(), {signal} = open;
+  /** @param {Event} event */
+  function leave(event) {
+    event.preventDefault();
+    if (goBack()) return;
+    if (!isChanged() || confirm('Discard your changes?')) element.close();
+  }
+
+  cancel.onclick = leave;
   element.addEventListener('close', () => open.abort());
-  element.addEventListener('cancel', event => {
-    if (isChanged() && !confirm('Discard your changes?')) event.preventDefault();
-  });
-  addEventListener('beforeunload', event => isChanged() && event.preventDefault(), {signal: open.signal});
+  element.addEventListener('cancel', leave);
+  // Browsers do not let a page prevent the cancel event of a second Escape.
+  addEventListener('keydown', event => event.key === 'Escape' && !event.isComposing && leave(event), {signal});
+  addEventListener('beforeunload', event => isChanged() && event.preventDefault(), {signal});
 }
 
 /**
@@ -115,39 +193,77 @@ function guardDraft(element, isChanged) {
  * @param {Bytes} [draft]
  */
 export function editKey(pair, draft = pair.value) {
-  const isNew = pair.etag === 0, field = valueField(draft);
+  const isNew = pair.etag === 0, field = valueField(pair, draft);
   const name = el('input', {id: 'key', class: 'mono', value: shown(pair.key), required: true, readonly: !isNew,
     autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false'});
   const ttl = el('input', {id: 'ttl', type: 'number', min: 1, max: TTL_MAX_S, value: pair.ttl, placeholder: 'never'});
-  const dialog = openDialog(isNew ? 'New key' : 'Edit key', {label: 'Save', kind: 'primary', run: save});
+  const fields = [el('div', 'field', el('label', {for: 'key'}, 'Key'), name), field.element,
+    pair.leaseTtl ? el('p', 'soft', 'The key keeps its lease.') :
+      el('div', 'row', el('label', {for: 'ttl'}, 'Expires after'), ttl, el('span', 'soft', 'seconds'))];
+  const review = el('div', {id: 'review', class: 'field', tabindex: -1});
+  const dialog = openDialog(isNew ? 'New key' : 'Edit key',
+    {label: 'Save…', kind: 'primary', run: async () => pending ? save(pending) : propose()});
   let seen = pair;
+  /** @type {Write | null} The write under review; null while the user is editing. */
+  let pending = null;
 
-  /** @type {(old: Pair, present: Pair, value: Bytes) => void} The next try is against `present`. */
-  function showConflict(old, present, value) {
-    seen = present;
-    dialog.tell(conflictView(old, present, value));
-    dialog.submit.textContent = present.etag === 0 ? 'Recreate' : 'Overwrite';
+  /** @param {Write | null} write */
+  function showStep(write) {
+    pending = write;
+    if (write) fill(review, ...reviewView(write));
+    dialog.body.replaceChildren(...write ? [review] : fields);
+    dialog.tell(null);
+    dialog.cancel.textContent = write ? 'Back' : 'Cancel';
+    dialog.submit.textContent = write ? confirmLabel(pair, write) : 'Save…';
+    dialog.submit.className = write && breaksJson(write) ? 'danger' : 'primary';
   }
 
-  async function save() {
+  /** @param {Write} write */
+  function showReview(write) {
+    const warnings = [write.old.etag !== pair.etag && conflictWarning(pair, write.old),
+      breaksJson(write) && jsonWarning(field.isMasked() ? null : faultOf(write.value))];
+    showStep(write);
+    if (warnings.some(Boolean)) dialog.tell(el('div', '', ...warnings));
+    else review.focus();
+  }
+
+  function goBack() {
+    const write = pending;
+    if (!write) return false;
+    showStep(null);
+    if (breaksJson(write)) field.selectFault();
+    field.focus();
+    return true;
+  }
+
+  function propose() {
     const key = typed(name.value), value = field.read();
-    if (value === null) return field.area.focus();
+    if (value === null) return field.focus();
     if (!mayWrite(key))
       return dialog.tell(
         notice('bad', `${user.name} may write only keys that begin with ${user.write.map(shown).join(' or ')}`));
-    const old = key === seen.key ? seen : {key, value: '', etag: 0};
-    if (!await writeKey(old, value, Number(ttl.value))) return showConflict(old, await readPair(key), value);
+    showReview({old: key === seen.key ? seen : {key, value: '', etag: 0}, value, ttl: Number(ttl.value)});
+  }
+
+  /** @param {Write} write */
+  async function save(write) {
+    const {key} = write.old;
+    if (!await writeKey(write.old, write.value, write.ttl)) {
+      seen = await readPair(key);
+      return propose();
+    }
     dialog.finish(`Saved ${shown(key)}`);
     if (isNew) go('keys', {prefix: folderOf(key), key});
   }
 
-  dialog.body.append(el('div', 'field', el('label', {for: 'key'}, 'Key'), name), field.element,
-    pair.leaseTtl ? el('p', 'soft', 'The key keeps its lease.') :
-      el('div', 'row', el('label', {for: 'ttl'}, 'Expires after'), ttl, el('span', 'soft', 'seconds')));
+  // A warning takes the focus out of the body, so this shortcut does not dismiss it unread.
   dialog.body.onkeydown = event => {
-    if (event.key === 'Enter' && (event.ctrlKey || event.metaKey) && !event.repeat) dialog.submit.click();
+    if (event.key !== 'Enter' || !(event.ctrlKey || event.metaKey)) return;
+    event.preventDefault();
+    if (!event.repeat) dialog.submit.click();
   };
-  guardDraft(dialog.element, () => field.read() !== draft);
+  guardDraft(dialog, () => field.read() !== draft, goBack);
+  showStep(null);
   name.setSelectionRange(name.value.length, name.value.length);
-  (isNew ? name : field.area).focus();
+  (isNew ? name : field).focus();
 }

@@ -58,7 +58,7 @@ function changeView(change) {
   return el('div', 'change',
     el('div', 'row', el('a', {class: 'mono', href: link('keys', {key})}, shown(key)), el('span', 'spacer'),
       before !== null && mayWrite(key) && button('Restore old value…', () => restore(key, before), 'quiet')),
-    diffView(before, after));
+    diffView(key, before, after));
 }
 
 /**

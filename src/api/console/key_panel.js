@@ -4,7 +4,9 @@ import {decode, folderOf, shown, toArray, toText} from './bytes.js';
 import {confirmKeyDeletion} from './deletion.js';
 import {toast} from './dialog.js';
 import {button, choice, el, emptyState, factList, fill} from './dom.js';
+import {saveFile} from './download.js';
 import {editKey} from './editor.js';
+import {dots, isSensitive, maskButton} from './mask.js';
 import {readUrl} from './members.js';
 import {link} from './route.js';
 import {mayWrite} from './session.js';
@@ -17,14 +19,8 @@ import {readPair} from './writes.js';
  * @typedef {import('./writes.js').Pair} Pair
  */
 
-const DOWNLOAD_KEPT_MS = 60000;
-
 /** @param {Pair} pair */
-function download({key, value}) {
-  const href = URL.createObjectURL(new Blob([toArray(value)], {type: 'application/octet-stream'}));
-  el('a', {href, download: shown(key.slice(folderOf(key).length)) || 'value'}).click();
-  setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_KEPT_MS);
-}
+const download = ({key, value}) => saveFile(shown(key.slice(folderOf(key).length)) || 'value', toArray(value));
 
 /** @param {Pair} pair */
 function copyButton({value}) {
@@ -54,7 +50,7 @@ export function keyPanel(root, key, listLink, signal) {
     el('a', {class: 'button', href: listLink}, 'Close'));
   /** @type {import('./value.js').Form | undefined} */
   let chosenForm;
-  let shownEtag = -1;
+  let shownEtag = -1, isMasked = isSensitive(key);
 
   /** @type {(pair: Pair, lastChange: string) => void} */
   function draw(pair, lastChange) {
@@ -70,17 +66,20 @@ export function keyPanel(root, key, listLink, signal) {
         button('Download', () => download(pair)), el('span', 'spacer'),
         mayWrite(key) && button('Delete', () => confirmKeyDeletion(pair), 'risky')),
       el('div', 'row about', factList([
-        ['Size', size(pair.value.length)],
+        ['Size', !isMasked && size(pair.value.length)],
         ['Revision (ETag)', String(pair.etag)],
         ['Written', lastChange],
         ['TTL', pair.ttl !== undefined && duration(1000 * pair.ttl)],
         ['Lease TTL', pair.leaseTtl !== undefined && duration(1000 * pair.leaseTtl)],
         ['Permission', !mayWrite(key) && 'read-only'],
-      ]), el('span', 'spacer'), choice('Value format', forms, form, name => {
+      ]), el('span', 'spacer'), el('div', '', !isMasked && choice('Value format', forms, form, name => {
         chosenForm = name;
         draw(pair, lastChange);
+      })), isSensitive(key) && maskButton(isMasked, () => {
+        isMasked = !isMasked;
+        draw(pair, lastChange);
       })),
-      ...valueView(pair.value, form));
+      ...isMasked ? [el('div', 'value', dots())] : valueView(pair.value, form));
   }
 
   fill(root, title());

@@ -6,6 +6,7 @@ import {badge, button, el, emptyState, fill, icon, notice} from './dom.js';
 import {editKey} from './editor.js';
 import {keyPanel} from './key_panel.js';
 import {keepFresh} from './live.js';
+import {dots, isSensitive, revealButton} from './mask.js';
 import {readUrl} from './members.js';
 import {link} from './route.js';
 import {mayRead, mayWrite, readableWithin, user} from './session.js';
@@ -53,14 +54,17 @@ function previewOf(item) {
   return text === null ? el('i', '', 'binary') : text;
 }
 
-/** @type {(place: Place, item: Item, isFresh: boolean) => HTMLElement} */
-function keyRow(place, item, isFresh) {
-  const key = decode(item.key), ttl = item.ttl ?? item.lease_ttl;
-  return el('li', isFresh ? 'fresh' : '',
+/** @type {(place: Place, item: Item, revealed: Set<Bytes>) => import('./dom.js').Child[]} */
+function keyRowParts(place, item, revealed) {
+  const key = decode(item.key), ttl = item.ttl ?? item.lease_ttl, isMasked = isSensitive(key) && !revealed.has(key);
+  return [
     el('a', {href: link('keys', {...place, key}), 'aria-current': key === place.key && 'true'},
-      icon('key'), el('span', 'name', nameWithin(place, key)), el('span', 'preview', previewOf(item)),
+      icon('key'), el('span', 'name', nameWithin(place, key)),
+      el('span', 'preview', isMasked ? dots() : previewOf(item)),
       ttl !== undefined && badge('plain', `${item.ttl ? 'ttl' : 'lease'} ${duration(1000 * ttl)}`),
-      el('span', 'size', item.size !== undefined && size(item.size))));
+      !isSensitive(key) && el('span', 'size', item.size !== undefined && size(item.size))),
+    isSensitive(key) && revealButton(key, revealed, () => keyRowParts(place, item, revealed)),
+  ];
 }
 
 /** @param {Place} place */
@@ -123,6 +127,8 @@ export function keysTab(root) {
   /** @type {(place: Place, signal: AbortSignal) => () => Promise<number>} As keyPanel. */
   function listLoader(place, signal) {
     const {prefix, search, after} = place;
+    /** @type {Set<Bytes>} */
+    const revealed = new Set();
     let shownUpTo = Infinity;
     return async () => {
       const answer = await ask(readUrl('db/', {prefix, after, contains: search, folders: search ? undefined : '1',
@@ -130,7 +136,8 @@ export function keysTab(root) {
       /** @type {Page} */
       const page = parse(answer.text);
       const folders = page.items.flatMap(item => 'folder' in item ? folderRow(place, decode(item.folder)) : []);
-      const keys = page.items.flatMap(item => 'key' in item ? keyRow(place, item, item.etag > shownUpTo) : []);
+      const keys = page.items.flatMap(item =>
+        'key' in item ? el('li', item.etag > shownUpTo ? 'fresh' : '', ...keyRowParts(place, item, revealed)) : []);
       drawList([...folders, ...keys], nothingFound(place));
       fill(footer, ...pager(place, page));
       shownUpTo = answer.index;

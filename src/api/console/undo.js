@@ -28,7 +28,8 @@ const differences = (changes, total) => changes.length > 0 && el('details', 'dif
   el('summary', '',
     changes.length < total ? `Differences of the first ${count(changes.length, 'key')}` : 'Differences'),
   ...changes.map(change => el('div', 'change', el('div', 'mono', shown(decode(change.key))),
-    diffView(change.previous ? valueOf(change.previous) : null, change.deleted ? null : valueOf(change)))));
+    diffView(decode(change.key), change.previous ? valueOf(change.previous) : null,
+      change.deleted ? null : valueOf(change)))));
 
 /** @type {(parameters: import('./route.js').Query) => Promise<Plan>} A leader of release 0.3.0 knows no diff. */
 function dryRun(parameters) {

@@ -1,6 +1,7 @@
 // A value as JSON, text or hexadecimal digits.
 import {hexOf, toText} from './bytes.js';
 import {el} from './dom.js';
+import {jsonFault} from './json_fault.js';
 import {size} from './words.js';
 
 /**
@@ -12,16 +13,6 @@ const SHOWN_CHARACTERS = 200000, SHOWN_HEX_BYTES = 16384, COLOURED_CHARACTERS = 
 const HEX_ROW_BYTES = 16;
 const INDENT_MAX = 40;
 const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\[\s*]|{\s*}|[^\s"{}[\],:]+|\S/g;
-
-/** @type {(text: string) => string | null} Why it is not JSON; null: it is. */
-export function jsonFault(text) {
-  try {
-    JSON.parse(text);
-    return null;
-  } catch (error) {
-    return /** @type {Error} */ (error).message;
-  }
-}
 
 /** @param {string} text */
 export const looksLikeJson = text => /^\s*[{[]/.test(text);

@@ -1,9 +1,10 @@
 """The tabs Keys and History. Run by keys.sh, in which a leads and b is a learner."""
 import base64
 import json
+import re
 
-from harness import (CONTROL, DOWN, ENTER, Cluster, browser, click, driver, enter, eventually, find, fits, go, has,
-                     press, script, shows, submit, text, visit)
+from harness import (CONTROL, DOWN, ENTER, ESCAPE, Cluster, browser, click, driver, enter, eventually, find, fits, go,
+                     has, press, script, shows, submit, text, visit)
 
 members = Cluster()
 DIRECT = members.urls["b"] + "/ui"
@@ -86,6 +87,7 @@ def editing():
     click("New key")
     enter("#key", "app/colour")
     submit("Not saved: this key already exists")
+    click("Back")
     click("Cancel")
 
     click("Edit")
@@ -186,6 +188,143 @@ def history():
     assert members.keys("h/") == ["h/config"]
 
 
+def review():
+    good, bad = '{\n"a": 1,\n"b": true\n}', '{\n"a": 1,\n"b": ture\n}'
+    members.put("r/config", good)
+    open_key("r/config", "true")
+    click("Edit")
+    enter("#value", bad + CONTROL + ENTER + ENTER)
+    shows("dialog", 'invalid JSON.*expected a value at line 3, column 6.*"b": true\n"b": ture')
+    fits("invalid")
+    press(ESCAPE)
+    press(ESCAPE)
+    driver("/alert/dismiss")
+    assert script("const e = document.activeElement; return [e.value, e.selectionStart]") == [bad, bad.index("ture")]
+
+    enter("#value", good.replace("1", "2"))
+    enter("#ttl", "600")
+    click("Save…")
+    shows("#review", '"a": 1,\n +"a": 2,.*TTL: none → 600 seconds')
+    assert not has("dialog .notice") and members.get("r/config") == good.encode()
+    fits("review")
+    click("Back")
+    enter("#value", bad)
+    click("Save…")
+    shows("dialog footer", "Save invalid JSON")
+    submit("")
+    assert members.get("r/config") == bad.encode()
+
+    shows("#panel", "ture")
+    click("Edit")
+    click("Save…")
+    shows("#review", "unchanged")
+    assert not has("dialog .notice")
+    members.put("r/config", good)
+    submit("Not saved")
+    shows("dialog", "changed concurrently.*Replace valid JSON")
+    click("Back")
+    click("Cancel")
+
+
+def json_faults():
+    """The console agrees with JSON.parse on large values, and on every change of one character."""
+    sample = r' {"a": [0, -1.5e+3, true, null, {}, [[]]], "\u00e4\n😀": {"b": false}}'
+    disagreements = script(r"""const sample = arguments[0];
+        const texts = ['', '1', '"a"', '['.repeat(1e5) + ']'.repeat(1e5), JSON.stringify('a\n'.repeat(1e6))];
+        for (let i = 0; i <= sample.length; i++)
+            for (const c of ['', ...'{}[],:"\\ \n\t01.e-x\u00a0'])
+                for (const cut of [0, 1, Infinity]) texts.push(sample.slice(0, i) + c + sample.slice(i + cut));
+        const parses = text => { try { JSON.parse(text); return true; } catch { return false; } };
+        return import(new URL('ui/json_fault.js', location.href))
+            .then(({jsonFault}) => texts.filter(text => parses(text) !== !jsonFault(text)));""", sample)
+    assert not disagreements, disagreements
+
+
+def is_masked(within):
+    """No element or field has a secret, all of which contain "hunter", and `within` has no size."""
+    shows(within, "•{8}")
+    page = script("""return document.documentElement.outerHTML +
+        [...document.querySelectorAll('input, textarea')].map(e => e.value)""")
+    assert "hunter" not in page and not re.search(r"\d B\b|•{9}", text(within)), within
+
+
+def reveals(within, pattern):
+    is_masked(within)
+    click("Show", within)
+    shows(within, pattern)
+    click("Hide", within)
+    is_masked(within)
+
+
+def masked_list_and_panel():
+    names = ["DB_PASSWORD", "passwd", "Secrets/a", "authToken", "DB_PASS", "dbPass", "MYSQL_PWD", "api-key", ".env"]
+    for name in names:
+        members.put("m/x-" + name, "hunter " + name)
+    members.put("m/bypass", "visible")
+    go("#/keys?prefix=m/&search=x-")
+    reveals("#list", "hunter .env")
+    assert text("#list").count("Show") == len(names)
+    click("Show")
+    members.put("m/x-.env", "hunter again")
+    shows("#list", "hunter again")
+    open_key("m/x-passwd", "passwd")
+    shows("#list", r"bypass\s+visible")
+    reveals("#panel", "13 B.*hunter passwd")
+    fits("masked")
+    click("Show", "#panel")
+    open_key("m/x-dbPass", "dbPass")
+    is_masked("#panel")
+    click("Close")
+    fits("masked-list")
+
+
+def masked_dialogues():
+    open_key("m/x-passwd", "passwd")
+    click("Edit")
+    reveals("dialog", "13 B")
+    fits("masked-editor")
+    click("Save…")
+    shows("#review", "unchanged")
+    members.put("m/x-passwd", '["hunter"]')
+    submit("Not saved")
+    assert "invalid JSON" in text("dialog") and "column" not in text("dialog")
+    reveals("#review", r'\["hunter"\]\nhunter passwd')
+    fits("masked-conflict")
+    submit("")
+    assert members.get("m/x-passwd") == b"hunter passwd"
+
+    click("Edit")
+    click("Replace")
+    assert script("return document.activeElement.value") == ""
+    enter("#value", "hunter new")
+    click("Save…")
+    is_masked("#review")
+    submit("")
+    assert members.get("m/x-passwd") == b"hunter new"
+
+    click("Delete", "#panel")
+    members.put("m/x-passwd", "hunter last")
+    submit("Not deleted")
+    reveals("dialog", "hunter last")
+    submit("")
+
+
+def masked_history():
+    newest = "#revisions details:first-child"
+    go("#/history?key=m/x-passwd")
+    reveals(newest, "hunter last")
+    click("Restore old value…", newest)
+    reveals("dialog", "11 B")
+    click("Cancel")
+    click("Undo…", newest)
+    submit("1 key will be restored")
+    driver(find("dialog summary") + "/click")
+    reveals("dialog", "hunter last")
+    click("Cancel")
+    click("Show", newest)
+    fits("masked-history")
+
+
 def other_sites():
     """A text from another host name stands for their page, since it has no policy."""
     members.put("settings", "leaked=42")
@@ -214,5 +353,10 @@ with browser():
     folder_deletion()
     writes_that_need_the_leader()
     history()
+    review()
+    json_faults()
+    masked_list_and_panel()
+    masked_dialogues()
+    masked_history()
     other_sites()
     many_windows()

@@ -1,0 +1,42 @@
+// Keeps the values of sensitive keys out of the document until the user asks for them. This protects
+// a shared screen. It is not access control: the browser has received the values.
+import {el, fill} from './dom.js';
+
+/** @typedef {import('./bytes.js').Bytes} Bytes */
+
+// These cover the words that raftctl masks (ctl/keys/preview.c).
+const SENSITIVE = /pass[-_. ]?(word|wd|phrase)|pwd|secret|token|(api|private)[-_. ]?key|\.env/i;
+const SENSITIVE_WORD = /(^|[^a-z])(pass|pw)([^a-z]|$)/i; // DB_PASS and dbPass, but not bypass
+
+/** @param {Bytes} key */
+export const isSensitive = key => SENSITIVE.test(key) || SENSITIVE_WORD.test(key.replace(/([a-z])([A-Z])/g, '$1 $2'));
+
+/** The placeholder is the same for values of every length. */
+export const dots = () => el('span', {class: 'dots', role: 'img', 'aria-label': 'Masked value'}, '••••••••');
+
+/** @type {(isMasked: boolean, onclick: (event: Event) => unknown) => HTMLElement} */
+export const maskButton = (isMasked, onclick) =>
+  el('button', {type: 'button', class: 'quiet mask-button', onclick}, isMasked ? 'Show' : 'Hide');
+
+/**
+ * A button that adds the key to `revealed` or removes it, and then fills its own parent with `parts`.
+ * @type {(key: Bytes, revealed: Set<Bytes>, parts: () => import('./dom.js').Child[]) => HTMLElement}
+ */
+export const revealButton = (key, revealed, parts) => maskButton(!revealed.has(key), event => {
+  // `fill` may have moved this handler to an older button.
+  const parent = /** @type {Element} */ (event.currentTarget).parentElement;
+  if (!revealed.delete(key)) revealed.add(key);
+  if (parent) fill(parent, ...parts());
+});
+
+/**
+ * Returns `view()`, or for a sensitive key a placeholder with a button that reveals the view.
+ * @type {(key: Bytes, view: () => HTMLElement) => HTMLElement}
+ */
+export function maskable(key, view) {
+  /** @type {Set<Bytes>} */
+  const revealed = new Set();
+  /** @returns {HTMLElement[]} */
+  const parts = () => [revealed.has(key) ? view() : dots(), revealButton(key, revealed, parts)];
+  return isSensitive(key) ? el('div', 'maskable', ...parts()) : view();
+}
