@@ -85,6 +85,7 @@ libapi_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 console_files = \
 	src/api/console/activity_tab.js \
 	src/api/console/api.js \
+	src/api/console/backups_tab.js \
 	src/api/console/bytes.js \
 	src/api/console/cluster_tab.js \
 	src/api/console/console.css \

@@ -45,9 +45,9 @@ static const struct route admin_list[] = {
     {"/backup", PATH_EXACTLY, "GET, HEAD, PUT, OPTIONS", .actions = {
         {ON_READ, api_backup_get, FOR_USER, .place = IN_WORKER, .type = PLAIN_BACKUP},
         {ON_PUT, api_backup_put, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_RESTORE, .parameters = NONE}}},
-    {"/backups", PATH_EXACTLY, ALLOW_READ, .actions = {
+    {"/backups", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_backup_list, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_BACKUP, .parameters = "before"}}},
-    {"/backups/", PATH_AND_REST, ALLOW_READ, .actions = {
+    {"/backups/", PATH_AND_REST, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_backup_get_scheduled, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_BACKUP, .parameters = NONE}}},
     {"/status", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_info_status, FOR_USER, .place = IN_LOOP}}},

@@ -1,6 +1,7 @@
 // The frame of the console: signing in, the header, and the tab that the address names.
 import {activityTab} from './activity_tab.js';
 import {HOME, askJson, asFailure, pause} from './api.js';
+import {backupsTab} from './backups_tab.js';
 import {shown} from './bytes.js';
 import {clusterTab} from './cluster_tab.js';
 import {button, byId, el, fill, notice} from './dom.js';
@@ -24,6 +25,7 @@ const TABS = [
   {name: 'history', title: 'History', make: historyTab},
   {name: 'activity', title: 'Activity', make: activityTab},
   {name: 'users', title: 'Users', make: usersTab},
+  {name: 'backups', title: 'Backups', make: backupsTab},
   {name: 'raft', title: 'Events', make: eventsTab},
 ];
 

@@ -163,6 +163,10 @@ static void open_scheduled(struct service_backup *b, const char *path, struct se
         return;
     }
     err = dump_file_open(b->file, &id);
+    if (err == ERR_NOT_FOUND) { /* it has just expired; once open, it stays readable */
+        r->code = SERVICE_NOT_FOUND;
+        return;
+    }
     if (err != 0) {
         r->code = SERVICE_FAILED;
         snprintf(r->text, sizeof r->text, "the backup cannot be read: %s", err_text(err));

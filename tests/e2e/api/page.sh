@@ -37,6 +37,10 @@ for origin in "http://localhost:$(port 3)" "https://localhost:$(port 2)" "http:/
     allows "" GET /status "$origin"
 done
 allows "" GET /backup "$member"
+for path in /backups /backups/name; do
+    allows "$member" GET $path "$member"
+    allows "" GET $path "http://other.example:$(port 2)"
+done
 
 for path in /txn /undo; do
     allows "$member" POST $path "$member"
