@@ -105,7 +105,9 @@ static void gain_leader(struct shared *s, raft_time now, const struct raft_event
 
     e->term = core->term;
     if (has_won) {
-        why_set(&e->message, 0, "%s was elected leader", e->member);
+        const bool had_resigned = t->vacancy == TIMELINE_NO_QUORUM || t->vacancy == TIMELINE_DISK_HUNG;
+
+        why_set(&e->message, 0, "%s was elected leader%s", e->member, had_resigned ? " after stepping down" : "");
         append_cause(e, t->vacancy);
     } else {
         why_set(&e->message, 0, "%s was recognized as leader", e->member);
