@@ -112,10 +112,10 @@ function drawFlight(scene, flight, time) {
   const place = {x: p.x + dx * distance - dy * LANE, y: p.y + dy * distance + dx * LANE};
   const caption = captionOf(flight), height = caption ? 24 : 12, width = caption ? 16 + LETTER * caption.length : 12;
   const {ok} = flight.message, colour = ok === false ? 'bad' : colourOf(termOf(flight));
-  const tip = Math.min(width / 2 / Math.abs(dx), height / 2 / Math.abs(dy)) + 4;
+  const tip = Math.min(width / 2 / Math.abs(dx), height / 2 / Math.abs(dy)) + 1;
   return [svg('g', {class: `message ${ok === undefined ? 'request' : 'response'} ${colour}`, transform: at(place),
     opacity: opacity.toFixed(2)}, tooltip(fieldsOf(flight.message)),
-  svg('path', {d: `M${tip} -4l7 4-7 4z`, transform: `rotate(${Math.atan2(dy, dx) * 180 / Math.PI})`}),
+  svg('path', {d: `M${tip} -6l11 6-11 6 3-6z`, transform: `rotate(${Math.atan2(dy, dx) * 180 / Math.PI})`}),
   svg('rect', {x: -width / 2, y: -height / 2, width, height, rx: 6}), label('caption', 0, caption))];
 }
 
