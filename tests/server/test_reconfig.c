@@ -181,6 +181,38 @@ START_TEST(a_reachable_member_can_only_move_itself)
 }
 END_TEST
 
-TEST_MAIN("reconfig", a_reachable_member_can_only_move_itself, a_reconfiguration_tells_the_failures_tolerated_after_it,
+START_TEST(a_server_takes_the_place_at_its_address_in_any_case)
+{
+    const struct service_reconfig expected = {.id = 8, .peer = "localhost:177"};
+    const struct service_reconfig server = {.id = 9, .client = "LocalHost:77", .peer = "LocalHost:177"};
+
+    a_leader_of(3, 3);
+    ck_assert_int_eq(judged(RECONFIG_EXPECT, "old", &expected), SERVICE_OK);
+    m.s.membership.latest = next;
+    ck_assert_int_eq(judged(RECONFIG_ADD, "new", &server), SERVICE_OK);
+    ck_assert_uint_eq(next.count, 4);
+    ck_assert_ptr_nonnull(member_find(&next, server.id));
+    member_destroy(&m);
+}
+END_TEST
+
+/* With member 3 down, a move of member 2 would also leave no quorum. */
+START_TEST(an_address_in_another_case_is_not_a_move)
+{
+    const struct service_reconfig update = {.client = "LocalHost:77", .peer = "LocalHost:177"};
+    struct member *running = NULL;
+
+    a_leader_of(3, 2);
+    running = members_by_id(&m.s.membership.latest, 2);
+    snprintf(running->client, sizeof running->client, "localhost:77");
+    snprintf(running->peer, sizeof running->peer, "localhost:177");
+    ck_assert_int_eq(judged(RECONFIG_UPDATE, "n2", &update), SERVICE_OK);
+    ck_assert_uint_eq(r.outlook.reachable, 2);
+    member_destroy(&m);
+}
+END_TEST
+
+TEST_MAIN("reconfig", a_server_takes_the_place_at_its_address_in_any_case, an_address_in_another_case_is_not_a_move,
+          a_reachable_member_can_only_move_itself, a_reconfiguration_tells_the_failures_tolerated_after_it,
           a_reconfiguration_must_leave_a_reachable_quorum, a_reconfiguration_to_the_current_state_is_none,
           names_and_addresses_are_unique, a_replaced_member_goes_once_its_successor_votes)

@@ -29,6 +29,20 @@ static bool is_gone(const struct members *m, const char *name_or_id)
     return members_gone(m, name_or_id, id) != NULL;
 }
 
+/* Host names are not case-sensitive. */
+static bool is_same_address(const char *a, const char *b)
+{
+    return strcasecmp(a, b) == 0;
+}
+
+static struct member *member_at(struct members *all, const char *peer)
+{
+    for (struct member *m = all->list; m < all->list + all->count; m++)
+        if (is_same_address(m->peer, peer))
+            return m;
+    return NULL;
+}
+
 bool reconfig_is_active(const struct shared *s, raft_time now, raft_id id)
 {
     struct raft_progress progress;
@@ -47,8 +61,8 @@ static bool is_unheard(const struct shared *s, raft_time now, raft_id id)
 static enum service_code check_unused(const struct shared *s, const struct member *wants, const struct member *other,
                                       struct service_result *r)
 {
-    const bool same_peer = strcasecmp(other->peer, wants->peer) == 0;
-    const bool same_client = strcmp(other->client, wants->client) == 0;
+    const bool same_peer = is_same_address(other->peer, wants->peer);
+    const bool same_client = is_same_address(other->client, wants->client);
 
     if (!same_peer && (!same_client || member_is_expected(wants)))
         return SERVICE_OK;
@@ -115,13 +129,11 @@ static enum service_code refuse_name(const struct member *m, struct service_resu
 static struct member *place_for(struct members *next, const struct service_reconfig *c)
 {
     struct member *namesake = members_by_name(next, c->name);
+    struct member *place = member_at(next, c->peer);
 
     if (namesake != NULL || c->kind != RECONFIG_ADD || c->waits)
         return namesake;
-    for (struct member *m = next->list; m < next->list + next->count; m++)
-        if (member_is_expected(m) && strcmp(m->peer, c->peer) == 0)
-            return m;
-    return NULL;
+    return place != NULL && member_is_expected(place) ? place : NULL;
 }
 
 /* A member that has ended counts as active for a moment, but not if another has its address. */
@@ -129,7 +141,7 @@ static bool has_made_way(const struct shared *s, raft_time now, const struct mem
 {
     if (old->id == s->self.id)
         return false;
-    return strcmp(old->peer, new_peer) == 0 || !reconfig_is_active(s, now, old->id);
+    return is_same_address(old->peer, new_peer) || !reconfig_is_active(s, now, old->id);
 }
 
 /* Names are unique, so the member in `place` cannot stay until the new one has its vote: the same
@@ -239,7 +251,7 @@ static enum service_code plan_expect(const struct shared *s, raft_time now, stru
 
     if (m == NULL)
         return plan_add(s, now, c);
-    if (!member_is_expected(m) && strcmp(m->peer, c->asked->peer) != 0)
+    if (!member_is_expected(m) && !is_same_address(m->peer, c->asked->peer))
         return reconfig_refuse(c->r, SERVICE_CONFLICT, "member %s already exists, at %s; remove it first", m->name,
                                m->peer);
     memcpy(m->peer, c->asked->peer, sizeof m->peer);
@@ -265,14 +277,6 @@ static enum service_code plan_vacate(const struct shared *s, raft_time now, stru
 }
 
 /* ---- claim ---- */
-
-static struct member *member_at(struct members *all, const char *peer)
-{
-    for (struct member *m = all->list; m < all->list + all->count; m++)
-        if (strcasecmp(m->peer, peer) == 0)
-            return m;
-    return NULL;
-}
 
 /* A server retries only until it has saved the response, and it can become a voter only later. */
 static bool is_repeated_claim(const struct member *place, const struct service_reconfig *asked)
@@ -334,7 +338,7 @@ static enum service_code check_move(const struct shared *s, raft_time now, struc
 {
     const struct member *known = membership_find(&s->membership, m->id);
 
-    if (strcmp(known->client, m->client) == 0 && strcmp(known->peer, m->peer) == 0)
+    if (is_same_address(known->client, m->client) && is_same_address(known->peer, m->peer))
         return SERVICE_OK;
     if (now < c->patience && is_unheard(s, now, m->id))
         return SERVICE_BUSY;
@@ -436,7 +440,7 @@ static struct votes count_votes(const struct shared *s, raft_time now, const str
 
     for (const struct member *m = next->list; m < next->list + next->count; m++) {
         const struct member *known = membership_find(&s->membership, m->id);
-        const bool stays = known != NULL && strcmp(known->peer, m->peer) == 0;
+        const bool stays = known != NULL && is_same_address(known->peer, m->peer);
 
         if (m->role != RAFT_VOTER)
             continue;
