@@ -51,16 +51,7 @@ static const char *peer_scheme(const struct rpc *r)
     return own != NULL && view_starts_with(view_of_text(own), view_of_text("https:")) ? "https" : "http";
 }
 
-/* The header of a forwarded request names the follower instead. */
-static bool is_this_member(const struct rpc *r, const struct service_member *m)
-{
-    struct service_stamp own;
-
-    service_stamp(r->api->node, &own);
-    return m->id == own.id;
-}
-
-static void append_member(struct rpc *r, const char *field, const struct service_member *m)
+static void append_member(struct rpc *r, const char *field, const struct service_member *m, uint64_t own_id)
 {
     struct etcd_member listed = {.ID = (int64_t)m->id, .isLearner = is_listed_as_learner(m)};
     char peer_url[URL_SIZE];
@@ -70,7 +61,7 @@ static void append_member(struct rpc *r, const char *field, const struct service
         listed.name = view_of_text(m->name);
     snprintf(peer_url, sizeof peer_url, "%s://%s", peer_scheme(r), m->peer);
     listed.peerURLs = view_of_text(peer_url);
-    if (r->api->options.peer_url != NULL && is_this_member(r, m))
+    if (r->api->options.peer_url != NULL && m->id == own_id)
         listed.peerURLs = view_of_text(r->api->options.peer_url);
     if (serves_etcd_clients(m)) {
         snprintf(client_url, sizeof client_url, "%s://%s", speaks_tls(r, m) ? "https" : "http", m->client);
@@ -82,16 +73,18 @@ static void append_member(struct rpc *r, const char *field, const struct service
 static void answer_change(struct rpc *r, uint64_t added, uint64_t removed)
 {
     struct service_cluster *cluster = xmalloc(sizeof *cluster);
+    struct service_stamp own; /* the header of a forwarded request names the follower instead */
 
+    service_stamp(r->api->node, &own);
     service_cluster(r->api->node, cluster);
     r->header.revision = 0; /* as in etcd */
     rpc_answer(r, NULL);
     for (unsigned i = 0; i < cluster->count; i++)
         if (cluster->members[i].id == added)
-            append_member(r, "member", &cluster->members[i]);
+            append_member(r, "member", &cluster->members[i], own.id);
     for (unsigned i = 0; i < cluster->count; i++)
         if (cluster->members[i].id != removed)
-            append_member(r, "members", &cluster->members[i]);
+            append_member(r, "members", &cluster->members[i], own.id);
     free(cluster);
 }
 
