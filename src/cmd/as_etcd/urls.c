@@ -29,15 +29,11 @@ static bool has_more(struct view list)
 static int take_url(struct view *list, const char *flag, struct address *out, struct why *why)
 {
     const struct view url = text_word(list, SEPARATORS);
-    struct view rest = url;
-    const bool is_tls = text_skip(&rest, "https://");
-    const bool has_scheme = is_tls || text_skip(&rest, "http://");
-    char text[ADDRESS_MAX];
+    char text[sizeof "https://" + ADDRESS_MAX];
 
-    if (!has_scheme || text_copy(text, sizeof text, rest) != 0 || address_parse(text, out) != 0)
+    if (text_copy(text, sizeof text, url) != 0 || strstr(text, "://") == NULL || address_parse_url(text, 0, out) != 0)
         return why_set(why, ERR_INVALID, "--%s: expected http://HOST:PORT or https://HOST:PORT, not \"%.*s\"", flag,
                        (int)url.size, (const char *)url.data);
-    out->tls = is_tls;
     return 0;
 }
 
