@@ -181,21 +181,10 @@ static int check_own(SSL_CTX *ssl, struct peer_tls_options *o, const char *peer,
     return 0;
 }
 
-static int load_ca(SSL_CTX *ssl, const char *path, struct why *why)
-{
-    if (SSL_CTX_load_verify_file(ssl, path) != 1)
-        return tls_load_failed("CA file (-peer-ca)", path, why);
-    if (tls_has_revocation_list(ssl))
-        return why_set(why, ERR_INVALID,
-                       "-peer-ca %s contains a revocation list, which raftd does not support: remove the list, and "
-                       "rotate the CA to revoke a certificate",
-                       path);
-    return 0;
-}
-
 int peer_tls_load(struct peer_tls_options *o, const char *peer, struct tls_context **out, struct validity *dates,
                   struct why *why)
 {
+    const struct tls_ca_option ca_option = {"CA file (-peer-ca)", "rotate the CA to revoke a certificate"};
     SSL_CTX *ssl = tls_new_ssl_context(TLS1_3_VERSION);
     int err = 0;
 
@@ -207,7 +196,7 @@ int peer_tls_load(struct peer_tls_options *o, const char *peer, struct tls_conte
     SSL_CTX_set_default_read_buffer_len(ssl, TLS_READ_AHEAD_BYTES);
     err = tls_load_pair(ssl, &(struct tls_files){.certificate = o->cert, .key = o->key}, "key (-peer-key)", why);
     if (err == 0)
-        err = load_ca(ssl, o->ca, why);
+        err = tls_load_ca(ssl, o->ca, ca_option, why);
     if (err == 0)
         err = check_own(ssl, o, peer, dates, why);
     if (err != 0) {

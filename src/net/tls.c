@@ -25,7 +25,7 @@
 /* ---- certificates and keys: a struct tls_context is OpenSSL's SSL_CTX ---- */
 
 /* The first error in OpenSSL's queue is the cause. Those of its decoders say little. */
-int tls_load_failed(const char *what, const char *path, struct why *why)
+static int load_failed(const char *what, const char *path, struct why *why)
 {
     const unsigned long error = ERR_peek_error();
     const char *reason = ERR_reason_error_string(error);
@@ -51,9 +51,9 @@ int tls_load_pair(SSL_CTX *ssl, const struct tls_files *f, const char *key_label
 
     SSL_CTX_set_default_passwd_cb_userdata(ssl, no_password);
     if (SSL_CTX_use_certificate_chain_file(ssl, f->certificate) != 1)
-        return tls_load_failed("certificate", f->certificate, why);
+        return load_failed("certificate", f->certificate, why);
     if (SSL_CTX_use_PrivateKey_file(ssl, key, SSL_FILETYPE_PEM) != 1 || SSL_CTX_check_private_key(ssl) != 1)
-        return tls_load_failed(key_label, key, why);
+        return load_failed(key_label, key, why);
     if (stat(key, &st) == 0 && (st.st_mode & (S_IWGRP | S_IRWXO)) != 0)
         return why_set(why, ERR_PERMISSION, "other users can read or change the key %s: chmod 600 %s", key, key);
     return 0;
@@ -127,27 +127,28 @@ static int require_anonymous_client(X509_STORE_CTX *chain, void *arg)
     return is_valid;
 }
 
-bool tls_has_revocation_list(const SSL_CTX *ssl)
+int tls_load_ca(SSL_CTX *ssl, const char *path, struct tls_ca_option option, struct why *why)
 {
-    const STACK_OF(X509_OBJECT) *all = X509_STORE_get0_objects(SSL_CTX_get_cert_store(ssl));
+    const STACK_OF(X509_OBJECT) *all = NULL;
 
+    if (SSL_CTX_load_verify_file(ssl, path) != 1)
+        return load_failed(option.label, path, why);
+    all = X509_STORE_get0_objects(SSL_CTX_get_cert_store(ssl));
     for (int i = 0; i < sk_X509_OBJECT_num(all); i++)
         if (X509_OBJECT_get_type(sk_X509_OBJECT_value(all, i)) == X509_LU_CRL)
-            return true;
-    return false;
+            return why_set(why, ERR_INVALID,
+                           "the %s \"%s\" contains a revocation list, which raftd does not support: remove the list, "
+                           "and %s",
+                           option.label, path, option.how_to_revoke);
+    return 0;
 }
 
 /* The request names no authorities. A client would else keep a certificate of another one to
  * itself, and could not be told what is wrong with it. */
 static int ask_for_certificates(SSL_CTX *ssl, const char *authorities, struct why *why)
 {
-    if (SSL_CTX_load_verify_file(ssl, authorities) != 1)
-        return tls_load_failed("CA file (-tls-client-ca)", authorities, why);
-    if (tls_has_revocation_list(ssl))
-        return why_set(why, ERR_INVALID,
-                       "-tls-client-ca %s contains a revocation list, which raftd does not support: remove the list, "
-                       "and omit the revoked names from -users",
-                       authorities);
+    const struct tls_ca_option option = {"CA file (-tls-client-ca)", "omit the revoked names from -users"};
+
     SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER, NULL);
     SSL_CTX_set_cert_verify_callback(ssl, judge_client, NULL);
     /* The authorities of clients are not to complete the server's own chain. */
@@ -155,7 +156,7 @@ static int ask_for_certificates(SSL_CTX *ssl, const char *authorities, struct wh
     /* No session is resumed: a ticket lacks the chain, and would outlive its certificates. */
     SSL_CTX_set_options(ssl, SSL_OP_NO_TICKET);
     SSL_CTX_set_num_tickets(ssl, 0);
-    return 0;
+    return tls_load_ca(ssl, authorities, option, why);
 }
 
 static int load_authorities(SSL_CTX *ssl, const struct tls_files *f, struct why *why)
@@ -167,7 +168,7 @@ static int load_authorities(SSL_CTX *ssl, const struct tls_files *f, struct why 
     if (f->ca == NULL)
         SSL_CTX_set_default_verify_paths(ssl);
     else if (SSL_CTX_load_verify_file(ssl, f->ca) != 1)
-        return tls_load_failed("CA file", f->ca, why);
+        return load_failed("CA file", f->ca, why);
     return 0;
 }
 

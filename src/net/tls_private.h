@@ -18,7 +18,10 @@ struct tls {
 SSL_CTX *tls_new_ssl_context(int lowest_version);
 /* Error messages call the key file `key_label`. */
 int tls_load_pair(SSL_CTX *ssl, const struct tls_files *f, const char *key_label, struct why *why);
-int tls_load_failed(const char *what, const char *path, struct why *why); /* returns ERR_INVALID */
-bool tls_has_revocation_list(const SSL_CTX *ssl);
+struct tls_ca_option {
+    const char *label, *how_to_revoke; /* for error messages */
+};
+/* ERR_INVALID, also if the file contains a revocation list. */
+int tls_load_ca(SSL_CTX *ssl, const char *path, struct tls_ca_option option, struct why *why);
 
 #endif
