@@ -285,6 +285,7 @@ static int open_member(struct run *r, struct why *why)
     r->join.name = datadir_identity(r->datadir)->name;
     first_start = datadir_identity(r->datadir)->joined == 0;
     log_info("%s: %s", first_start ? "Initializing Raft Server" : "Recovered from log", o->datadir);
+    mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES); /* the member may have been open before */
     if (first_start)
         err = bootstrap(r, why);
     if (err == 0)

@@ -73,6 +73,9 @@ equals "without the first there is no cluster" '"cluster":0' "$(cluster_id 2)"
 start 1 -cluster "$(list 2 1 3)" -name a
 eventually "three form one cluster" 10 are_one 1 2 3
 check "whose id is logged" grep -q "Initializing new cluster: id=$(cluster_id 1 | cut -d : -f 2) " "$dir/node.1.log"
+own_kb() { awk '/^RssAnon:/ { print $2 }' "/proc/${pids[$1]}/status"; }
+[ -n "$sanitized" ] || check "the founder reopens its stores without using much more memory than the others" \
+    test $(($(own_kb 1) - $(own_kb 2))) -lt 4096
 answers PUT 2 /db/x 201 -L -d y
 stop 1
 start 1 -cluster "$(list 1 2 3)"
