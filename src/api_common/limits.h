@@ -39,6 +39,8 @@
 #define FEED_HELD_BYTES (16u << 20)
 /* Size of holds after which the heap is trimmed, since its gaps would stay resident. */
 #define FEED_TRIMMED_MIN_BYTES (8u << 20)
+/* Drop in the number of watches after which the heap is also trimmed. They take about 2 MB. */
+#define WATCHES_TRIMMED_MIN 4096u
 /* Log entries that watches share for their values, and their total size. */
 #define FEED_ENTRIES          16u
 #define FEED_CACHED_MAX_BYTES (32u << 20)

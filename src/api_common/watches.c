@@ -1,6 +1,7 @@
 #include "api_common/watches.h"
 
 #include <malloc.h>
+#include <sys/param.h>
 
 #include "api_common/limits.h"
 #include "base/check.h"
@@ -96,14 +97,17 @@ static void serve_due(struct watches *all, uint64_t until_us)
     pushers_send(pushers);
 }
 
-/* Holds that have ended leave gaps in the heap, which free() does not return to the kernel. */
-static void trim_after_holds(struct watches *all)
+/* Holds and watches that have ended leave gaps in the heap, which free() does not return to the
+ * kernel. */
+static void trim_heap(struct watches *all)
 {
-    if (all->feed.held_bytes >= FEED_TRIMMED_MIN_BYTES)
+    all->most_watches = MAX(all->most_watches, all->feed.count);
+    if (all->feed.held_bytes >= FEED_TRIMMED_MIN_BYTES || all->most_watches - all->feed.count >= WATCHES_TRIMMED_MIN)
         all->has_held_much = true;
     if (!all->has_held_much || all->feed.held_bytes > 0 || all->feed.order != NULL)
         return;
     all->has_held_much = false;
+    all->most_watches = all->feed.count;
     (void)malloc_trim(0);
 }
 
@@ -122,7 +126,7 @@ static void turn(void *watches)
         serve_due(all, until_us);
         order_batch(all);
     }
-    trim_after_holds(all);
+    trim_heap(all);
 }
 
 static uint64_t due_us(const void *watches)

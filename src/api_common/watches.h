@@ -23,6 +23,7 @@ struct watches {
     unsigned fed_at;              /* the notifier's count when the feed was last up to date */
     uint64_t leaderless_since_ms; /* as ticks have seen it; 0: it has a leader */
     bool has_held_much;           /* the feed has, since the heap was last trimmed */
+    unsigned most_watches;        /* at one time, since then */
     atomic_uint count;            /* feed.count, for any thread */
 
     struct pool pool;

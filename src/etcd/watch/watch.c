@@ -29,7 +29,7 @@ static bool needs_a_turn(const struct range_watch *w)
 {
     if (!w->is_queued && w->stream->rpc->api->loop->now_ms >= w->notify_at_ms)
         return true;
-    return !watch_stream_may_read(w->stream, &w->range);
+    return !watch_stream_may_read(w->stream, w->in_feed.keys.span);
 }
 
 static void wake_watches(struct rpc *r)
@@ -169,7 +169,7 @@ static void create(struct watch_stream *s, const struct etcd_watch_create *q)
     struct meter *meter = NULL;
     const char *fault = NULL;
 
-    if (!watch_stream_may_read(s, &range)) {
+    if (!watch_stream_may_read(s, (struct key_span){range.key, range.end})) {
         if (rpc_end_for_login(r))
             return;
         rpc_log_refusal(r);

@@ -163,7 +163,7 @@ static bool is_denied(const struct range_watch *w)
 
     if (s->sender != NULL && s->sender != w)
         return false;
-    return !watch_stream_may_read(s, &w->range);
+    return !watch_stream_may_read(s, w->in_feed.keys.span);
 }
 
 static void continue_large(struct range_watch *w)

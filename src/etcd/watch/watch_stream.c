@@ -19,13 +19,13 @@ struct feed *watch_stream_feed(const struct watch_stream *s)
     return &s->rpc->api->watches.feed;
 }
 
-bool watch_stream_may_read(const struct watch_stream *s, const struct txn_step *range)
+bool watch_stream_may_read(const struct watch_stream *s, struct key_span range)
 {
     const struct user *user = &s->rpc->caller.user;
 
-    if (key_range_is_single(range))
-        return users_may_key(s->rpc->api->users, user, RIGHT_READ, range->key);
-    return users_may_range(s->rpc->api->users, user, RIGHT_READ, range->key, range->end);
+    if (key_span_is_single(range))
+        return users_may_key(s->rpc->api->users, user, RIGHT_READ, range.key);
+    return users_may_range(s->rpc->api->users, user, RIGHT_READ, range.key, range.end);
 }
 
 void watch_stream_respond(struct watch_stream *s, uint64_t revision, const struct etcd_watch_response *response)
@@ -109,17 +109,16 @@ static void schedule_notification(struct range_watch *w)
 }
 
 /* The views of the range are of the request, which the next one on the stream replaces. */
-static struct range_watch *new_watch(const struct txn_step *range)
+static struct watched_keys copy_keys(struct range_watch *w, const struct txn_step *range)
 {
-    struct range_watch *w = xcalloc(1, sizeof *w + range->key.size + range->end.size);
     uint8_t *key = w->bounds;
     uint8_t *end = w->bounds + range->key.size;
 
     memcpy(key, range->key.data, range->key.size);
     if (range->end.size > 0)
         memcpy(end, range->end.data, range->end.size);
-    w->range = key_range_step(TXN_READ, view_of(key, range->key.size), view_of(end, range->end.size));
-    return w;
+    return (struct watched_keys){.prefix = view_of(key, key_range_prefix(range).size),
+                                 .span = {view_of(key, range->key.size), view_of(end, range->end.size)}};
 }
 
 static struct watch_client client_of(const struct watch *in_feed)
@@ -134,7 +133,7 @@ struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_w
                                      const struct txn_step *range, raft_index index,
                                      void (*serve)(struct watch *w, uint64_t until_us))
 {
-    struct range_watch *w = new_watch(range);
+    struct range_watch *w = xcalloc(1, sizeof *w + range->key.size + range->end.size);
 
     w->stream = s;
     bytes_init(&w->partial, BYTES_NO_LIMIT);
@@ -145,7 +144,7 @@ struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_w
     w->takes_fragments = q->fragment;
     w->in_feed =
         (struct watch){.owner = w, .serve = serve, .client = client_of, .wants_previous = q->prev_kv, .index = index};
-    w->in_feed.keys = (struct watched_keys){key_range_prefix(&w->range), {w->range.key, w->range.end}};
+    w->in_feed.keys = copy_keys(w, range);
     schedule_notification(w);
 
     CHECK(watch_stream_find(s, w->id) == NULL);

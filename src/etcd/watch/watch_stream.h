@@ -33,11 +33,10 @@ struct range_watch {
 
     /* From the request that created it. */
     int64_t id;
-    struct txn_step range; /* with views of `bounds` */
     int64_t start_revision;
     int64_t filters; /* a bit for each enum etcd_watch_filter */
     bool wants_progress, takes_fragments;
-    uint8_t bounds[];
+    uint8_t bounds[]; /* in_feed.keys points here */
 };
 
 struct watch_stream {
@@ -82,7 +81,7 @@ bool watch_stream_event(const struct range_watch *w, const struct key_change *ch
 void watch_stream_note_response(struct range_watch *w);
 
 /* Whether the stream's user may read the range. That can change at any time. */
-bool watch_stream_may_read(const struct watch_stream *s, const struct txn_step *range);
+bool watch_stream_may_read(const struct watch_stream *s, struct key_span range);
 struct feed *watch_stream_feed(const struct watch_stream *s);
 /* Sends a response with the events that are in the rpc's `answer`, and this revision in its
  * header. */

@@ -239,6 +239,18 @@ def size_of_answer(port, method, path, body=None):
 # ---- the cases, of which each needs what the one before has left ----
 
 @case()
+def ended_watches_return_their_memory():
+    """This case comes first, while the heap has no gaps."""
+    port, count = leader(), 10000
+    with Grpc(port).stream("watch") as stream:
+        for i in range(count):
+            stream.send(create_request={"key": b"w/%d" % i})
+        assert not any(next(stream).canceled for _ in range(count))
+        with_watches = own_megabytes(PIDS[port])
+    until(lambda: own_megabytes(PIDS[port]) <= with_watches - 3)
+
+
+@case()
 def the_keys_are_written():
     client = Grpc(leader())
     for key in KEYS:
