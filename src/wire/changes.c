@@ -111,6 +111,8 @@ struct changes *changes_finish(struct changes *c)
     if (c->list.size > 0) {
         c->list.data = xrealloc(c->list.data, c->list.size);
         c->list.capacity = c->list.size;
+    } else {
+        bytes_clear(&c->list); /* space may have been reserved */
     }
     return c;
 }

@@ -1,7 +1,6 @@
 #include "server/state/space.h"
 
 #include <stdatomic.h>
-#include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/logger.h"
@@ -146,11 +145,12 @@ static struct disk_room follower_room(const struct shared *s, const struct peer 
     return (struct disk_room){spare + unreported, 2 * spare + SPACE_PEER_BALLAST_BYTES};
 }
 
-static int compare_most_room_first(const void *a, const void *b)
+/* Keeps the most room first. This runs for every write, and qsort is slow for so few items. */
+static void insert_room(struct disk_room *sorted, unsigned count, struct disk_room room)
 {
-    const struct disk_room *x = a, *y = b;
-
-    return (x->on_disk < y->on_disk) - (x->on_disk > y->on_disk);
+    for (; count > 0 && sorted[count - 1].on_disk < room.on_disk; count--)
+        sorted[count] = sorted[count - 1];
+    sorted[count] = room;
 }
 
 /* The least room among this leader and the followers that it needs for a majority. The disk of a
@@ -167,9 +167,8 @@ static struct disk_room majority_room(const struct shared *s)
         struct raft_progress state;
 
         if (p != NULL && raft_progress(s->raft, now, m->id, &state) && state.active)
-            followers[count++] = follower_room(s, p, &state);
+            insert_room(followers, count++, follower_room(s, p, &state));
     }
-    qsort(followers, count, sizeof *followers, compare_most_room_first);
     count = MIN(count, member_voters(all) / 2);
     for (unsigned i = 0; i < count; i++) {
         least.on_disk = MIN(least.on_disk, followers[i].on_disk);

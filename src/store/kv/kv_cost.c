@@ -380,6 +380,8 @@ void kv_cost_complete(struct kv_store *s, struct entry *e, uint64_t negligible)
     command_counter *count = NULL;
     struct command c;
 
+    if (command_op_of(e) == COMMAND_SET && s->env->page_size == COST_PAGE_BYTES)
+        return; /* the most frequent command has nothing to add, and need not be decoded */
     CHECK(command_decode(entry_payload(e), &c) == 0);
     if (s->env->page_size != COST_PAGE_BYTES)
         cost_count_records(&e->cost, &c, s->env->page_size);

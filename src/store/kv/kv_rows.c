@@ -80,20 +80,20 @@ static size_t encoded_size(const struct history_row *row)
     return FIXED_SIZE + of_first + row->key.size;
 }
 
-static void encode_row(struct history_row row, uint8_t *out, size_t size)
+static void encode_row(struct history_row *row, uint8_t *out, size_t size)
 {
     struct bytes rest = {.data = out, .size = FIXED_SIZE, .capacity = size, .limit = size};
     struct codec c = codec_encoder(&rest);
 
-    out[KIND_AT] = (uint8_t)row.kind;
-    codec_put_u64(out + OLD_REVISION_AT, row.old.revision);
-    codec_put_u64(out + OLD_AT_AT, row.old.at);
-    codec_put_u32(out + OLD_SIZE_AT, row.old.size);
-    if (row.place.number == 0)
-        walk_first_row(&c, &row);
-    CHECK(rest.size + row.key.size == size);
-    memcpy(out + rest.size, row.key.data, row.key.size);
-    codec_put_u64(out, checksum_of(row.place, out, size));
+    out[KIND_AT] = (uint8_t)row->kind;
+    codec_put_u64(out + OLD_REVISION_AT, row->old.revision);
+    codec_put_u64(out + OLD_AT_AT, row->old.at);
+    codec_put_u32(out + OLD_SIZE_AT, row->old.size);
+    if (row->place.number == 0)
+        walk_first_row(&c, row);
+    CHECK(rest.size + row->key.size == size);
+    memcpy(out + rest.size, row->key.data, row->key.size);
+    codec_put_u64(out, checksum_of(row->place, out, size));
 }
 
 static int decode_row(const MDB_val *key, const MDB_val *data, struct history_row *out)
@@ -251,7 +251,7 @@ void kv_rows_hold(struct kv_row_sink sink, const struct history_row *row, const 
     room = bytes_reserve(&w->held_rows, HELD_HEAD_SIZE + size);
     place_key(row->place, room);
     codec_put_u32(room + PLACE_SIZE, (uint32_t)size);
-    encode_row(placed, room + HELD_HEAD_SIZE, size);
+    encode_row(&placed, room + HELD_HEAD_SIZE, size);
     w->held_rows.size += HELD_HEAD_SIZE + size;
 }
 

@@ -307,6 +307,7 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
         return err;
     env_work_begin(s->env);
     list = changes_new(s->open.state.applied.index + 1);
+    (void)bytes_reserve(&list->list, (size_t)count * KV_CHANGE_RESERVED_BYTES);
     for (unsigned i = 0; err == 0 && i < count; i++) {
         struct bytes *output = awaited == NULL || awaited[i] ? &list->outputs : NULL;
 

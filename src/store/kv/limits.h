@@ -68,6 +68,9 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
 #define KV_RECENT_ENTRY_KEYS_MAX 1024u
 /* Hash buckets: as many as the small items that fit. */
 #define KV_RECENT_BUCKETS 16384u
+/* Initial capacity of a change list for each entry, so that the list of small writes is not copied
+ * as it grows. changes_finish frees the unused part. */
+#define KV_CHANGE_RESERVED_BYTES 512u
 /* Leading part of a change list that previous records may use, so that the rest remains for the
  * changes themselves. */
 #ifndef KV_PREVIOUS_BYTES_MAX /* the simulator's values are small */
