@@ -54,6 +54,9 @@ include tests/e2e/Makefile.inc
 include tests/nemesis/Makefile.inc
 include tests/bench/Makefile.inc
 
+check_PROGRAMS += tests/test_dev_network
+tests_test_dev_network_SOURCES = tests/test_dev_network.c src/cmd/dev/network.c
+tests_test_dev_network_LDADD = $(base_test_libs)
 check_PROGRAMS += tests/test_linear
 tests_test_linear_SOURCES = tests/test_linear.c tests/linear.c
 tests_test_linear_LDADD = $(base_test_libs)
