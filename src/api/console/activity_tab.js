@@ -2,6 +2,7 @@
 import {HOME, askJson, asFailure, pause} from './api.js';
 import {decode, shown} from './bytes.js';
 import {choice, el, emptyState, factList, fill, notice} from './dom.js';
+import {dots, isSensitive, revealButton} from './mask.js';
 import {go, link} from './route.js';
 import {user} from './session.js';
 import {table} from './table.js';
@@ -127,6 +128,16 @@ const watchSection = (a, most) => section({title: 'Watches', total: a.watch_coun
   ['Revisions behind', watch => number(watch.lag), 'number'],
 ], a.watches);
 
+/** @type {Set<string>} */
+const revealedLocks = new Set();
+
+/** @type {(lock: Lock) => Child[]} The holder is the value of the lock's key. */
+function holderOf(lock) {
+  const name = decode(lock.name), holder = shown(decode(lock.holder));
+  if (!isSensitive(name)) return [holder];
+  return [revealedLocks.has(name) ? holder : dots(), revealButton(name, revealedLocks, () => holderOf(lock))];
+}
+
 /** @type {(a: Activity, most: number) => HTMLElement[]} */
 function holdingSections(a, most) {
   /** @param {string} none */
@@ -134,7 +145,7 @@ function holdingSections(a, most) {
   return [
     section({title: 'Locks', total: a.lock_count, none: ifKnown('No lock is held.'), most}, [
       ['Lock', lock => el('span', 'mono', shown(decode(lock.name)))],
-      ['Holder', lock => el('span', 'mono', shown(decode(lock.holder)))],
+      ['Holder', lock => el('span', 'mono', ...holderOf(lock))],
       ['Waiting', lock => lock.waiting !== undefined && number(lock.waiting), 'number'], ['Time left', timeLeft],
     ], a.locks),
     section({title: 'Leases and keys with a TTL', total: a.lease_count, none: ifKnown('None.'), most}, [
