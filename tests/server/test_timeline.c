@@ -83,7 +83,7 @@ START_TEST(retries_of_a_transfer_are_one_event)
 }
 END_TEST
 
-START_TEST(the_oldest_events_are_dropped)
+START_TEST(a_flapping_condition_displaces_only_conditions)
 {
     const unsigned added = 10 * TIMELINE_EVENTS_KEPT;
     struct service_events *all = NULL;
@@ -97,12 +97,35 @@ START_TEST(the_oldest_events_are_dropped)
     all = timeline_copy(&m.s.timeline, m.now);
     ck_assert_uint_eq(all->count, TIMELINE_EVENTS_KEPT);
     ck_assert_uint_eq(all->dropped, 1 + added - TIMELINE_EVENTS_KEPT);
-    for (unsigned i = 0; i < all->count; i++)
+    ck_assert_str_eq(all->list[0].type, "started");
+    for (unsigned i = 1; i < all->count; i++)
         ck_assert_uint_eq(all->list[i].uptime_ms, all->dropped + i);
     free(all);
     member_destroy(&m);
 }
 END_TEST
 
+START_TEST(a_flapping_link_displaces_no_election)
+{
+    struct service_events *all = NULL;
+
+    member_open(&m, 1, 3, CLOSED_PORT);
+    deliver_append(&m, 3, 2, (struct raft_pos){1, 1}, 1, NULL, 0);
+    for (unsigned i = 0; i < TIMELINE_EVENTS_KEPT; i++) {
+        deliver_append(&m, 2, 3, (struct raft_pos){1, 1}, 1, NULL, 0);
+        m.now = raft_tick_due(m.s.raft);
+        raft_tick(m.s.raft, m.now);
+        assert_newest("leader_lost", "leader_silent");
+    }
+    all = timeline_copy(&m.s.timeline, m.now);
+    ck_assert_uint_gt(all->dropped, 0);
+    ck_assert_str_eq(all->list[1].type, "leader_found");
+    ck_assert_uint_eq(all->list[1].term, 2);
+    free(all);
+    member_destroy(&m);
+}
+END_TEST
+
 TEST_MAIN("timeline", a_hung_disk_is_the_cause, a_closed_connection_is_not_the_cause_after_a_heartbeat,
-          retries_of_a_transfer_are_one_event, the_oldest_events_are_dropped)
+          retries_of_a_transfer_are_one_event, a_flapping_condition_displaces_only_conditions,
+          a_flapping_link_displaces_no_election)

@@ -198,7 +198,8 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
 /* Poll interval for the members' formats. */
 #define CHANGEOVER_LOOK_MS 100
 
-/* Events that GET /events can return, at about 0.5 KB each. A new event replaces the oldest. */
+/* Events that GET /events can return, at about 0.5 KB each. A new event replaces the oldest
+ * event of the largest group (timeline.c). */
 #define TIMELINE_EVENTS_KEPT 200u
 
 _Static_assert(STALL_MS % STALL_LOOK_MS == 0, "a stall is counted in looks");

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "base/check.h"
 #include "server/state/shared.h"
@@ -30,20 +29,48 @@ static const struct {
     [TIMELINE_REPLACED] = {"replaced", "a new member replaces it"},
 };
 
-/* ---- the ring ---- */
+/* ---- the list ---- */
+
+/* GROUP_CONTACT: this member has lost its leader, or has found the same leader again. */
+enum group { GROUP_LEADERSHIP, GROUP_TRANSFERS, GROUP_CONTACT, GROUP_MEMBERSHIP, GROUP_CONDITIONS, GROUPS };
+
+struct timeline_item {
+    enum group group;
+    struct service_event event;
+};
+
+/* A flapping link or condition must not displace the elections and membership changes. */
+static void drop_oldest_of_largest_group(struct timeline *t)
+{
+    unsigned sizes[GROUPS] = {0}, oldest = 0;
+
+    for (unsigned i = 0; i < t->count; i++)
+        sizes[t->items[i]->group]++;
+    for (unsigned i = 1; i < t->count; i++)
+        if (sizes[t->items[i]->group] > sizes[t->items[oldest]->group])
+            oldest = i;
+    free(t->items[oldest]);
+    t->count--;
+    for (unsigned i = oldest; i < t->count; i++)
+        t->items[i] = t->items[i + 1];
+}
 
 /* The caller sets the message. */
-static struct service_event *add(struct shared *s, raft_time now, const char *type, const char *member)
+static struct service_event *add(struct shared *s, raft_time now, enum group group, const char *type,
+                                 const char *member)
 {
     struct timeline *t = &s->timeline;
-    struct service_event **slot = &t->ring[t->total++ % TIMELINE_EVENTS_KEPT];
+    struct timeline_item *item = xmalloc(sizeof *item);
 
-    if (*slot == NULL)
-        *slot = xmalloc(sizeof **slot);
-    **slot = (struct service_event){
+    if (t->count == TIMELINE_EVENTS_KEPT)
+        drop_oldest_of_largest_group(t);
+    t->items[t->count++] = item;
+    t->total++;
+    item->group = group;
+    item->event = (struct service_event){
         .uptime_ms = now - t->started_at, .term = raft_current_term(s->raft), .type = type, .condition = CONDITIONS};
-    snprintf((*slot)->member, sizeof(*slot)->member, "%s", member);
-    return *slot;
+    snprintf(item->event.member, sizeof item->event.member, "%s", member);
+    return &item->event;
 }
 
 static void append_cause(struct service_event *e, enum timeline_cause cause)
@@ -60,48 +87,49 @@ void timeline_init(struct shared *s, raft_time now, const struct members *applie
     s->timeline.vacancy = TIMELINE_START;
     s->timeline.applied = *applied;
     s->timeline.old_index = s->membership.latest_index;
-    why_set(&add(s, now, "started", s->self.name)->message, 0, "%s started; version " PACKAGE_VERSION, s->self.name);
+    why_set(&add(s, now, GROUP_MEMBERSHIP, "started", s->self.name)->message, 0, "%s started; version " PACKAGE_VERSION,
+            s->self.name);
 }
 
 void timeline_clear(struct timeline *t)
 {
-    for (unsigned i = 0; i < TIMELINE_EVENTS_KEPT; i++)
-        free(t->ring[i]);
+    for (unsigned i = 0; i < t->count; i++)
+        free(t->items[i]);
     memset(t, 0, sizeof *t);
 }
 
 struct service_events *timeline_copy(const struct timeline *t, raft_time now)
 {
-    const unsigned count = (unsigned)MIN(t->total, TIMELINE_EVENTS_KEPT);
-    struct service_events *copy = xmalloc(sizeof *copy + count * sizeof copy->list[0]);
+    struct service_events *copy = xmalloc(sizeof *copy + t->count * sizeof copy->list[0]);
 
     copy->uptime_ms = now - t->started_at;
-    copy->dropped = t->total - count;
-    copy->count = count;
-    for (unsigned i = 0; i < count; i++)
-        copy->list[i] = *t->ring[(copy->dropped + i) % TIMELINE_EVENTS_KEPT];
+    copy->dropped = t->total - t->count;
+    copy->count = t->count;
+    for (unsigned i = 0; i < t->count; i++)
+        copy->list[i] = t->items[i]->event;
     return copy;
 }
 
 /* ---- leadership ---- */
 
 /* A new or lagging member may hear from a leader that is not yet in its configuration. */
-static struct service_event *add_about(struct shared *s, raft_time now, const char *type, raft_id id)
+static struct service_event *add_about(struct shared *s, raft_time now, enum group group, const char *type, raft_id id)
 {
     const struct member *m = membership_find(&s->membership, id);
     char number[MEMBER_NAME_MAX];
 
     if (id == s->self.id)
-        return add(s, now, type, s->self.name);
+        return add(s, now, group, type, s->self.name);
     snprintf(number, sizeof number, "%" PRIu64, id);
-    return add(s, now, type, m != NULL ? m->name : number);
+    return add(s, now, group, type, m != NULL ? m->name : number);
 }
 
 static void gain_leader(struct shared *s, raft_time now, const struct raft_event *core)
 {
     struct timeline *t = &s->timeline;
     const bool has_won = core->type == RAFT_EVENT_LEADER;
-    struct service_event *e = add_about(s, now, has_won ? "elected" : "leader_found", core->peer);
+    const enum group group = core->term == t->leader_term ? GROUP_CONTACT : GROUP_LEADERSHIP;
+    struct service_event *e = add_about(s, now, group, has_won ? "elected" : "leader_found", core->peer);
 
     e->term = core->term;
     if (has_won) {
@@ -127,7 +155,8 @@ static void lose_leader(struct shared *s, raft_time now, enum timeline_cause cau
 {
     struct timeline *t = &s->timeline;
     const bool has_led = t->leader == s->self.id;
-    struct service_event *e = add_about(s, now, has_led ? "stepped_down" : "leader_lost", t->leader);
+    const enum group group = has_led ? GROUP_LEADERSHIP : GROUP_CONTACT;
+    struct service_event *e = add_about(s, now, group, has_led ? "stepped_down" : "leader_lost", t->leader);
 
     e->term = t->leader_term;
     why_set(&e->message, 0, "%s %s", e->member, has_led ? "stepped down" : "was lost as leader");
@@ -175,10 +204,10 @@ void timeline_note_link_lost(struct shared *s, raft_time now, raft_id peer)
         s->timeline.closed_at = now;
 }
 
-/* A leader retries a failing transfer indefinitely, which must not displace all other events. */
+/* A leader retries a failing transfer indefinitely, which is one event to the reader. */
 static bool is_retry(const struct timeline *t, enum timeline_cause cause)
 {
-    const struct service_event *last = t->ring[(t->total - 1) % TIMELINE_EVENTS_KEPT];
+    const struct service_event *last = &t->items[t->count - 1]->event;
 
     return cause != TIMELINE_REQUESTED && last->cause == causes[cause].code;
 }
@@ -189,7 +218,7 @@ void timeline_note_transfer(struct shared *s, raft_time now, enum timeline_cause
 
     if (is_retry(&s->timeline, cause))
         return;
-    e = add_about(s, now, "transfer_started", raft_transfer_target(s->raft));
+    e = add_about(s, now, GROUP_TRANSFERS, "transfer_started", raft_transfer_target(s->raft));
     why_set(&e->message, 0, "%s began a leadership transfer to %s", s->self.name, e->member);
     append_cause(e, cause);
 }
@@ -206,7 +235,7 @@ struct reconfiguration {
 static struct service_event *add_change(const struct reconfiguration *r, const char *type, const struct member *m,
                                         const char *predicate)
 {
-    struct service_event *e = add(r->s, r->now, type, m->name);
+    struct service_event *e = add(r->s, r->now, GROUP_MEMBERSHIP, type, m->name);
 
     e->index = r->index;
     why_set(&e->message, 0, "%s %s", m->name, predicate);
@@ -281,7 +310,7 @@ void timeline_note_conditions(struct shared *s, raft_time now, const struct cond
         if (holds == s->timeline.holds[c])
             continue;
         s->timeline.holds[c] = holds;
-        e = add(s, now, holds ? "condition_raised" : "condition_cleared", s->self.name);
+        e = add(s, now, GROUP_CONDITIONS, holds ? "condition_raised" : "condition_cleared", s->self.name);
         e->condition = c;
         e->message = all->messages[c];
     }

@@ -34,8 +34,9 @@ enum timeline_cause {
 };
 
 struct timeline {
-    struct service_event *ring[TIMELINE_EVENTS_KEPT]; /* each is allocated on first use */
-    uint64_t total;                                   /* events since the start */
+    struct timeline_item *items[TIMELINE_EVENTS_KEPT]; /* oldest first */
+    unsigned count;
+    uint64_t total; /* events since the start */
     raft_time started_at;
 
     /* As of the last event of the core, which may be behind the core's state. */
