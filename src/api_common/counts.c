@@ -131,6 +131,16 @@ static void add_times(struct type_counts *row, const struct ended_request *reque
         row->spent.us[use] += request->spent->us[use];
 }
 
+static void add_served(struct served_counts *served, const struct ended_request *request)
+{
+    if (request->type->kind == REQUEST_KIND_READ)
+        served->reads++;
+    if (request->type->kind == REQUEST_KIND_WRITE) {
+        served->writes++;
+        served->write_us += request->duration_us;
+    }
+}
+
 static void add_request(struct counts *counts, const struct ended_request *request)
 {
     struct type_counts *row = &counts->by_type[request->type->row];
@@ -139,6 +149,8 @@ static void add_request(struct counts *counts, const struct ended_request *reque
     add_load(counts->last_minute, request);
     if (ended_request_is_timed(request))
         add_times(row, request);
+    if (request->outcome != OUTCOME_REDIRECTED && !is_refused(request))
+        add_served(&counts->served, request);
     if (counts_deem_slow(counts, request)) {
         row->slow++;
         slow_requests_add(&counts->last_slow, request);

@@ -41,11 +41,17 @@ struct method_counts {
     struct histogram durations; /* histogram_own_scale */
 };
 
+/* Without redirects and rejections. They take almost no time, and would lower the mean latency. */
+struct served_counts {
+    uint64_t reads, writes, write_us;
+};
+
 struct counts {
     /* Since the start. */
     unsigned type_count;
     struct type_counts by_type[REQUEST_TYPES_MAX];
     struct method_counts by_method[METHODS];
+    struct served_counts served;
     /* Of etcd's messages in protobuf. A watch lasts for days, so they are added as they pass. */
     uint64_t message_bytes_in;
     _Atomic uint64_t message_bytes_out; /* threads of the pools add to it, too */

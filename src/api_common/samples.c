@@ -2,21 +2,9 @@
 
 #include <sys/param.h>
 
-#include "base/histogram.h"
-
 struct sample sample_take(struct node *node, const struct counts *counts)
 {
-    struct sample sample = {.load = service_load(node)};
-
-    for (const struct type_counts *row = counts->by_type; row < counts->by_type + counts->type_count; row++) {
-        if (row->type.kind == REQUEST_KIND_READ)
-            sample.reads += histogram_total(&row->durations);
-        if (row->type.kind == REQUEST_KIND_WRITE) {
-            sample.writes += histogram_total(&row->durations);
-            sample.write_us += row->durations.sum_us;
-        }
-    }
-    return sample;
+    return (struct sample){.load = service_load(node), .served = counts->served};
 }
 
 void samples_add_if_due(struct samples *all, struct node *node, const struct counts *counts, uint64_t now_ms)

@@ -13,7 +13,7 @@
 
 struct sample {
     struct service_load load;
-    uint64_t reads, writes, write_us; /* requests of both APIs, since the start */
+    struct served_counts served;
 };
 
 struct samples {

@@ -63,8 +63,8 @@ static void append_sample(struct bytes *out, const struct sample *s)
     bytes_printf(out,
                  "{\"uptime_ms\":%" PRIu64 ",\"reads\":%" PRIu64 ",\"writes\":%" PRIu64 ",\"write_us\":%" PRIu64
                  ",\"entries\":%" PRIu64 ",\"syncs\":%" PRIu64 ",\"sync_us\":%" PRIu64 ",\"store_used\":%" PRIu64,
-                 s->load.uptime_ms, s->reads, s->writes, s->write_us, s->load.entries, s->load.syncs, s->load.sync_us,
-                 s->load.store_used);
+                 s->load.uptime_ms, s->served.reads, s->served.writes, s->served.write_us, s->load.entries,
+                 s->load.syncs, s->load.sync_us, s->load.store_used);
     if (s->load.is_leader)
         bytes_printf(out, ",\"lag\":%" PRIu64, s->load.lag);
     bytes_append_char(out, '}');

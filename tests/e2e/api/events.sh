@@ -44,6 +44,7 @@ done >users
 root=(-H 'Authorization: Bearer token-of-root') web=(-H 'Authorization: Bearer token-of-web')
 run 5 -users users -secret secret
 http PUT 5 /db/app/k -d v "${root[@]}"
+answers PUT 5 /db/app/k 403 -d v "${web[@]}"
 http GET 5 /db/app/k "${web[@]}"
 http GET 5 /db/app/k "${web[@]}"
 
@@ -59,6 +60,9 @@ equals "a new member does not report earlier changes" "" "$(events 3 | grep -o '
 eventually "n2 leads" 10 lead 2
 reports 1 'transfer_started n2 requested;.*leader_found n2'
 reports 2 'elected n2 transfer'
+answers PUT 1 /db/k 307 -d v
+http GET 1 /samples
+matches "a redirect is not a write" '"writes":0,"write_us":0,[^}]*\}\]' "$body"
 
 kill -STOP "${pids[2]}"
 eventually "a paused leader is silent" 10 either_has 1 3 'leader_lost n2 leader_silent;.*elected n. leader_silent'
@@ -96,7 +100,7 @@ has_stored_sample() {
     http GET 5 /samples "${web[@]}"
     [[ $body =~ \"reads\":2,\"writes\":1,\"write_us\":[1-9][^}]*\"lag\":0\}, ]]
 }
-eventually "a stored sample counts the requests" 15 has_stored_sample
+eventually "a stored sample counts the permitted requests" 15 has_stored_sample
 
 cp users users.good
 echo 'mallory nonsense' >>users
