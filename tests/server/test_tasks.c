@@ -910,6 +910,29 @@ START_TEST(a_follower_does_not_retry_after_its_start)
 }
 END_TEST
 
+START_TEST(a_slow_greeting_leaves_time_for_messages)
+{
+    struct listener *e = listener_open();
+
+    member_open(&m, 1, 3, e->port);
+    make_leader(&m);
+    open_sender(2);
+    m.s.address.moved = true;
+    void *job = m.senders[slot_of(&m, 2)];
+
+    sender_ops.take(&m.s, m.now, job);
+    sender_ops.work(job);
+    m.now += SENDER_GREET_MS;
+    sender_ops.done(&m.s, m.now, job);
+    ck_assert(send_round(2));
+
+    ck_assert_uint_eq(atomic_load(&e->hellos), 1);
+    ck_assert_int_eq(received(e, 0)->type, RAFT_APPEND);
+    member_destroy(&m);
+    listener_close(e);
+}
+END_TEST
+
 START_TEST(entries_go_out_of_the_tail)
 {
     struct listener *e = listener_open();
@@ -1202,8 +1225,8 @@ TEST_MAIN("tasks", a_single_voter_leads_and_proposes_its_noop, the_timer_propose
           a_removed_user_does_not_come_back_with_a_rollback, a_small_store_has_space_for_all_accepted_writes,
           a_stop_leaves_the_backlog_in_the_log, the_applier_notices_our_removal,
           an_unreachable_peer_is_tried_again_later, a_follower_connects_once_after_its_start,
-          a_follower_does_not_retry_after_its_start, entries_go_out_of_the_tail,
-          blocking_work_of_a_sender_is_left_to_its_thread, a_closed_link_loses_no_message,
+          a_follower_does_not_retry_after_its_start, a_slow_greeting_leaves_time_for_messages,
+          entries_go_out_of_the_tail, blocking_work_of_a_sender_is_left_to_its_thread, a_closed_link_loses_no_message,
           old_entries_are_loaded_then_sent, entries_loaded_for_an_earlier_term_do_not_go_out,
           a_slot_gets_another_member_during_work, nothing_is_sent_while_joining_or_after_a_failure,
           stores_of_two_members_are_refused, a_restart_finds_the_last_two_configurations)

@@ -298,10 +298,8 @@ static enum sender_step take_step(struct shared *s, raft_time now, struct peer *
         surveys_clear_slot(s, j->c.which);
         return SENDER_CLOSE;
     }
-    if (!p->loaded && p->greet_at <= now && is_greeted(s, p)) {
-        p->greet_at = now + SENDER_GREET_MS;
+    if (!p->loaded && p->greet_at <= now && is_greeted(s, p))
         return SENDER_GREET;
-    }
     if (!p->loaded && is_turn_of_outbox(s, now, p, j))
         return take_forwarded(s, p, j);
     if (!p->loaded && is_turn_of_survey(s, now, p, j)) {
@@ -593,6 +591,7 @@ static void sender_done(struct shared *s, raft_time now, void *job)
         p->refused = 0; /* that was by the peer that had this slot before */
         break;
     case SENDER_GREET:
+        p->greet_at = now + SENDER_GREET_MS; /* from its end, since a handshake can take longer */
         note_link(s, now, p, j);
         if (j->err == 0)
             peers_note_leader(s, link_welcomed(j->link)->leader, link_welcomed(j->link)->leader_peer);
