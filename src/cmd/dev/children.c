@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/address.h"
+#include "cmd/options.h"
 #include "net/dev_channel.h"
 #include "net/socket.h"
 #include "store/disk/file.h"
@@ -182,6 +183,8 @@ static int start(const struct children *all, struct child *c, struct why *why)
 
     if (has_process(c))
         return why_set(why, ERR_INVALID, "is already running");
+    if (port_of(all, c) > UINT16_MAX - PEER_PORT_OFFSET)
+        return why_set(why, ERR_INVALID, "has no peer port: choose a lower -port");
     if (port_is_open(port_of(all, c)))
         return why_set(why, ERR_INVALID, "cannot start: port %u is in use", port_of(all, c));
     if (c->state == CHILD_ABSENT && has_file(all, c, ""))
@@ -212,10 +215,10 @@ int children_start(struct children *all, unsigned member, struct why *why)
     return err;
 }
 
-/* A data directory without a pid file belongs to a member that the user has started by hand. */
+/* A data directory without these files belongs to a member that the user has started by hand. */
 static bool was_added(const struct children *all, const struct child *c)
 {
-    return all->observer != NULL && has_file(all, c, "") && has_file(all, c, ".pid");
+    return has_file(all, c, "") && has_file(all, c, ".pid") && has_file(all, c, ".record");
 }
 
 /* A server at one of the ports must be this member, or the others would join a foreign cluster. */
@@ -262,8 +265,9 @@ static void await_port(const struct children *all, struct child *c)
 
 void children_await_ports(struct children *all)
 {
-    for (unsigned i = 0; i < DEV_MEMBERS_INITIAL; i++)
-        await_port(all, &all->list[i]);
+    for (unsigned i = 0; i < DEV_MEMBERS_MAX; i++)
+        if (all->list[i].state != CHILD_ABSENT)
+            await_port(all, &all->list[i]);
 }
 
 /* ---- stopping ---- */

@@ -10,7 +10,8 @@
 #include "net/http_call.h"
 #include "net/limits.h"
 
-#define HTTP_NOT_FOUND 404
+#define HTTP_UNAUTHORIZED 401
+#define HTTP_NOT_FOUND    404
 
 /* ---- requests to members ---- */
 
@@ -29,7 +30,9 @@ static int call_member(const struct children *all, unsigned member, struct http_
     call.until_ms = clock_now_ms() + DEV_CALL_MS;
     const int status = http_call(&call, view_of_text(body), &response, why);
 
-    if (status > 0) {
+    if (status == HTTP_UNAUTHORIZED) {
+        (void)why_set(why, ERR_INVALID, "authentication is enabled, and raftd dev has no token; use another -dir");
+    } else if (status > 0) {
         json_t *json = json_loadb((const char *)response.data, response.size, 0, NULL);
         const char *message = json_string_value(json_object_get(json, "message"));
 

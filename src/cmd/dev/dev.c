@@ -38,9 +38,10 @@ static void print_help(const struct children *all, const struct lesson_server *l
            lesson->port, all->first_port, all->terminal ? "> " : "");
 }
 
+/* civetweb ignores SIGPIPE, so a closed output only causes an error. */
 static void converse(struct children *all, const struct lesson_server *lesson)
 {
-    for (uint64_t turn = 0; !atomic_load(&quits); turn++) {
+    for (uint64_t turn = 0; !atomic_load(&quits) && !ferror(stdout); turn++) {
         char line[DEV_LINE_MAX];
         struct dev_result result;
 

@@ -86,11 +86,13 @@ static json_t *message_of(const struct raft_message *m)
     if (m->type == RAFT_VOTE) {
         set_flag(message, "pre", m->vote.pre);
         set_number(message, "index", m->vote.last.index);
+        set_number(message, "logTerm", m->vote.last.term);
     } else if (m->type == RAFT_VOTED) {
         set_flag(message, "pre", m->voted.pre);
         set_flag(message, "ok", m->voted.granted);
     } else if (m->type == RAFT_APPEND) {
         set_number(message, "index", m->append.prev.index);
+        set_number(message, "logTerm", m->append.prev.term);
         set_number(message, "count", m->append.count);
         set_number(message, "commit", m->append.commit);
     } else if (m->type == RAFT_APPENDED) {

@@ -17,7 +17,7 @@ open_prompt() {
 type_line() { echo "$1" >&"$keyboard"; }
 says() { eventually "it says '$1'" 10 grep -q "$1" dev.log; }
 all_ready() { ready 1 && ready 2 && ready 3; }
-all_gone() { is_gone "$(<node.1.pid)" && is_gone "$(<node.2.pid)" && is_gone "$(<node.3.pid)"; }
+all_gone() { for file in node.?.pid; do is_gone "$(<"$file")" || return 1; done; }
 ends() {
     eventually "$1 ends it" 20 ended dev
     equals "with status $2" "$2" "$exit_status"
@@ -90,20 +90,25 @@ equals "without colours, in a file" 0 "$(grep -c $'\033' dev.log)"
 
 open_prompt
 eventually "the data have stayed" 10 test_value 3 k 3
+type_line "add d"
+eventually "d has been added" 30 has_voters "$(port 4)" 4
 kill -INT "${pids[dev]}"
 ends SIGINT 0
 open_prompt
 kill -KILL "${pids[dev]}"
 ends SIGKILL 137
 check "the end of the input ends it" timeout "$patience" "${dev[@]}" </dev/null
+timeout "$patience" "${dev[@]}" <>keyboard | true
+matches "so does a closed output" '^(0|141)$' "${PIPESTATUS[0]}"
 echo quit | timeout "$patience" script -qec "${dev[*]@Q}" terminal >/dev/null
-equals "on a terminal each member has its colour" 3 "$(grep -o $'\033\[3.m' terminal | sort -u | wc -l)"
+equals "on a terminal each member has its colour" 4 "$(grep -o $'\033\[3.m' terminal | sort -u | wc -l)"
 
 RAFTD_THREADS=many refuses 'many.*has exited.*status 1$' -detach -dir failing
 detach() {
     check "-detach returns" "${dev[@]}" -detach
-    mapfile -t helpers < <(cat node.[123].pid)
-    eventually "and leaves three members" 20 all_ready
+    mapfile -t helpers < <(cat node.[1234].pid)
+    eventually "and leaves a, b and c running" 20 all_ready
+    eventually "and d, too" 20 ready 4
 }
 detach
 before=("${helpers[@]}")

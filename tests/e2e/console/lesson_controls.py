@@ -1,6 +1,7 @@
 """The buttons and the player of the lesson. Run by lesson.sh."""
-from harness import Cluster, browser, click, eventually, fits, has, press, refuses_markup, shows, text, visit
-from lesson_harness import assert_true_to_recordings, dev, displayed, in_page, with_role
+from harness import (Cluster, browser, click, driver, eventually, find, fits, has, press, refuses_markup, shows, text,
+                     visit)
+from lesson_harness import assert_true_to_recordings, dev, displayed, in_page, replayed_runs, with_role
 
 LEFT, RIGHT = "\ue012", "\ue014"
 members = Cluster()
@@ -33,6 +34,12 @@ def disturb():
     act("Resume", leader)
     eventually("the old leader follows", lambda: displayed()[leader]["role"] == "follower")
     act("Kill", leader)
+    await_roles(stopped=1)
+    runs = len(replayed_runs(leader))
+    act("Start", leader)
+    await_roles(leader=1, follower=2)
+    eventually("the new process has begun its recording", lambda: len(replayed_runs(leader)) > runs)
+    driver(find(f".server[data-name={leader}] .letter") + "/click")
     await_roles(stopped=1)
     act("Start", leader)
     await_roles(leader=1, follower=2)

@@ -89,6 +89,13 @@ def leaving_a_story_repairs_the_cluster():
     eventually("the links are restored", lambda: not has(".link.cut"))
 
 
+def reloading_repairs_the_cluster():
+    click("4. Partition")
+    await_step(1)
+    visit(address)
+    eventually("the links are restored", lambda: has(".link") and not has(".link.cut"))
+
+
 with dev() as address, browser():
     visit(address)
     election()
@@ -98,3 +105,4 @@ with dev() as address, browser():
     new_member()
     leaving_a_story_repairs_the_cluster()
     assert_true_to_recordings()
+    reloading_repairs_the_cluster()

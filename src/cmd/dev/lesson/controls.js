@@ -57,3 +57,12 @@ export function drawControls() {
       el('div', 'row links', ...linksOf(scene).map(link => linkButton(link, scene.cuts.includes(link))))),
     el('div', {role: 'status'}, result.text && notice(result.ok ? 'good' : 'bad', result.text)));
 }
+
+// A click in the ring is a shortcut for a button.
+byId('ring').onclick = event => {
+  const part = /** @type {Element} */ (event.target).closest('g');
+  if (!part || byId('controls').hidden) return;
+  const {name, link} = part.dataset, {scene} = lastStep();
+  if (link) run(`${scene.cuts.includes(link) ? 'restore' : 'cut'} ${link}`);
+  if (name) run(`${memberOf(scene, name)?.process === 'stopped' ? 'start' : 'kill'} ${name}`);
+};

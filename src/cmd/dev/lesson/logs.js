@@ -1,6 +1,6 @@
 // Draws the end of each member's log, coloured by term, and what the leader knows about it.
 import {byId, el, fill} from '../../../api/console/dom.js';
-import {colourOf, leaderOf, termAt} from './timeline.js';
+import {colourOf, leaderOf, termAt, timeline} from './timeline.js';
 
 /**
  * @typedef {import('./timeline.js').State} State
@@ -14,8 +14,9 @@ const COLUMNS = 12, SCROLL = 4;
 function cell(state, index) {
   if (!state || index > state.last) return el('i', 'cell');
   const term = termAt(state, index), kind = index <= state.commit ? 'committed' : 'uncommitted';
-  const title = `Entry ${index}: ${term ? `term ${term}, ${kind}` : 'compacted'}`;
-  return el('i', {class: `cell ${kind} ${colourOf(term)}`, title}, term ? String(term) : '·');
+  const type = timeline.entryTypes.get(`${index} ${term}`) ?? '';
+  const title = `Entry ${index}: ${term ? `term ${term}, ${kind} ${type}` : 'compacted'}`;
+  return el('i', {class: `cell ${kind} ${type} ${colourOf(term)}`, title}, term ? String(term) : '·');
 }
 
 /** @type {(peer: Peer | undefined, index: number) => string} */

@@ -49,7 +49,6 @@ function describeSending({message: m, verb, scene}) {
   const to = nameOf(scene, m.to);
   if (m.type === 'voted') return `${m.ok ? 'grants' : 'refuses'} @${to} its ${m.pre ? 'pre-vote' : 'vote'}`;
   if (m.type === 'append' && m.count > 0) return `sends ${entries(m.index + 1, m.index + m.count)} to @${to}`;
-  if (m.type === 'snapshot') return `offers @${to} a snapshot`;
   return m.type === 'timeout-now' ? `transfers leadership to @${to}` : '';
 }
 

@@ -2,7 +2,7 @@
 import {byId, fill, svg} from '../../../api/console/dom.js';
 import {count} from '../../../api/console/words.js';
 import {entries} from './narration.js';
-import {colourOf, isHeld, linksOf, majorityOf, memberOf, nameOf, termAt} from './timeline.js';
+import {colourOf, isHeld, linksOf, memberOf, nameOf, termAt, voterCount} from './timeline.js';
 
 /**
  * @typedef {import('./timeline.js').Scene} Scene
@@ -43,7 +43,7 @@ function detailOf(scene, {process, state}) {
   if (!state || process === 'stopped') return '';
   if (process === 'paused') return state.role === 'leader' ? 'was the leader' : '';
   const unit = state.role === 'candidate' ? 'vote' : 'pre-vote';
-  if (state.votes) return `${count(state.votes, unit)}, needs ${majorityOf(state)}`;
+  if (state.votes) return `has ${state.votes} of ${count(voterCount(state), unit)}`;
   if (state.leader) return '';
   return state.vote ? `voted for ${nameOf(scene, state.vote)}` : 'no leader';
 }
@@ -63,9 +63,9 @@ function drawMember(scene, member, time) {
 
 /** @type {(scene: Scene, link: string) => SVGElement} */
 function drawLink(scene, link) {
-  const [p, q] = link.split(' ').map(name => placeOf(scene, name));
-  return svg('g', {class: scene.cuts.includes(link) ? 'link cut' : 'link'},
-    svg('line', {x1: p.x, y1: p.y, x2: q.x, y2: q.y}),
+  const [p, q] = link.split(' ').map(name => placeOf(scene, name)), ends = {x1: p.x, y1: p.y, x2: q.x, y2: q.y};
+  return svg('g', {class: scene.cuts.includes(link) ? 'link cut' : 'link', 'data-link': link},
+    svg('line', ends), svg('line', {class: 'target', ...ends}),
     svg('path', {d: 'M-9-9 9 9M9-9-9 9', transform: at({x: (p.x + q.x) / 2, y: (p.y + q.y) / 2})}));
 }
 
@@ -88,11 +88,14 @@ function captionOf({message: m, origin}) {
 
 /** @type {(m: import('./timeline.js').Message) => string} In the terms of the paper. */
 function fieldsOf(m) {
-  if (m.type === 'vote') return `${m.pre ? 'PreVote' : 'RequestVote'}: term ${m.term}, lastLogIndex ${m.index}`;
+  if (m.type === 'vote') {
+    return `${m.pre ? 'PreVote' : 'RequestVote'}: term ${m.term}, lastLogIndex ${m.index}, lastLogTerm ${m.logTerm}`;
+  }
   if (m.type === 'voted') return `Response: term ${m.term}, voteGranted ${m.ok}`;
   if (m.type === 'appended') return `Response: term ${m.term}, success ${m.ok}, index ${m.index}`;
   if (m.type !== 'append') return `${m.type}: term ${m.term}`;
-  return `AppendEntries: term ${m.term}, prevLogIndex ${m.index}, entries ${m.count}, leaderCommit ${m.commit}`;
+  return `AppendEntries: term ${m.term}, prevLogIndex ${m.index}, prevLogTerm ${m.logTerm}, ` +
+    `entries ${m.count}, leaderCommit ${m.commit}`;
 }
 
 /** @type {(flight: Flight) => number} The term of its last entry, or else of the message. */

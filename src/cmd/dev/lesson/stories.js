@@ -25,8 +25,8 @@ const takesOffice = ({before, state}) => state.role === 'leader' && termAt(state
 async function election(run) {
   const {leader, followers, state} = await run.settle();
   await run.tell(await run.next(sends(leader, 'append')), RULES.heartbeat, 'Heartbeats keep the leader in office',
-    `@${leader} is the leader of term ${state.term}. The arc around each follower is its election timer. Every ` +
-    'heartbeat resets the timer before it can expire.');
+    `Raft divides time into numbered terms, each with at most one leader. @${leader} leads term ${state.term}. The ` +
+    'arc around each follower is its election timer, which every heartbeat resets before it can expire.');
   await run.tell(await run.act(`kill ${leader}`, 'exit'), RULES.timer, 'The leader crashes',
     `@${leader} has been killed with SIGKILL, so the timers of ${both(followers)} will run down. Each timeout is ` +
     'random, which makes it unlikely that two members start an election at the same time.');
@@ -75,8 +75,8 @@ async function write(run) {
     `@${acknowledged.member} acknowledges entry ${index} only after flushing it to disk, so the acknowledgement ` +
     'remains true after a power failure.');
   await run.tell(await run.next(commits(leader, index)), RULES.commit, 'A majority commits the entry',
-    `Entry ${index} is on two of three disks, so every future leader will have it. @${leader} commits it, applies ` +
-    'it to the store, and responds to the client without waiting for the third member.');
+    `Entry ${index} belongs to the current term and is on two of three disks, so every future leader will have it. ` +
+    `@${leader} commits it, applies it to the store, and responds to the client without waiting for the third member.`);
   await run.tell(await run.next(s => s.scene.members.every(m => m.state && m.state.commit >= index)),
     RULES.followCommit, 'The followers learn of the commit', 'The next message from the leader has carried the new ' +
     'commit index. The followers now apply the entry, too. All members apply the same entries in the same order.');
@@ -92,7 +92,8 @@ async function catchUp(run) {
   const committed = await run.next(commits(leader, state.last + 3)), last = committed.state.commit;
   await run.tell(committed, RULES.match, 'Three writes are committed without it',
     `@${late} lacks ${entries(state.last + 1, last)}. The leader keeps two positions for each follower: the last ` +
-    'entry known to be replicated (● matchIndex), and the next entry to send (▲ nextIndex).');
+    'entry known to be replicated (● matchIndex), and the next entry to send (▲ nextIndex). Unlike the paper, ' +
+    'raftd advances nextIndex as soon as it sends an entry, so that several can be in transit.');
   await run.act(`restore ${leader} ${late}`, 'restore');
   const missing = await run.next(s => s.member === late && s.events.missing);
   await run.tell(await run.next(sends(late, 'appended', m => !m.ok)), RULES.consistency, 'The follower finds a gap',

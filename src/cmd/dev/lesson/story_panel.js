@@ -3,7 +3,7 @@ import {button, byId, el, fill, notice} from '../../../api/console/dom.js';
 import {withNames} from './narration.js';
 import {goLive, moveTo, player, seek} from './player.js';
 import {STORIES} from './stories.js';
-import {StoryRun, repair} from './story_run.js';
+import {StoryRun, repair, repairs} from './story_run.js';
 import {lastStep, timeline} from './timeline.js';
 
 /**
@@ -17,16 +17,19 @@ import {lastStep, timeline} from './timeline.js';
  * @property {string} failure
  */
 
+const PREPARATION = 'The story begins when @a, @b and @c are voters with the same log, no client is writing, and ' +
+  'no other tab is running a story.';
+
 /** @type {Reading | undefined} */
 let reading;
-/** A story starts only after the previous story has stopped acting on the members. */
-let performances = Promise.resolve();
+let isPerforming = false;
 
 export const isReading = () => reading !== undefined;
 
 /** @param {Reading} r */
 async function perform(r) {
   if (r !== reading) return;
+  isPerforming = true;
   try {
     await r.story.perform(r.run);
     Object.assign(r, {isComplete: true});
@@ -34,6 +37,7 @@ async function perform(r) {
     Object.assign(r, {failure: /** @type {Error} */ (error).message});
     await repair();
   }
+  isPerforming = false;
 }
 
 /** @param {Story} [story] Without a story, returns to the controls. */
@@ -44,7 +48,8 @@ function choose(story) {
   goLive();
   if (!r) return;
   seek(timeline.now);
-  performances = performances.then(() => perform(r));
+  // Only one story acts on the members at a time, in all tabs together.
+  navigator.locks.request('story', () => perform(r));
 }
 
 /** @param {number} by 1 or -1. */
@@ -67,12 +72,12 @@ function showWanted(r) {
 }
 
 const introduction = () => [
-  el('h2', '', 'This is not a simulation'),
-  el('p', '', 'Each circle is a raftd process on this machine, with its own log on disk. The arc around a follower ' +
-    'is its election timer, and the small dots are heartbeats. Colours stand for terms. While this page is open, ' +
+  el('h2', '', 'Raft keeps one log on several servers, even if some fail'),
+  el('p', '', 'Each circle is a real raftd process on this machine, and the first log entries formed their cluster. ' +
+    'Arcs are election timers, small dots are heartbeats, and colours are terms of office. While this page is open, ' +
     `every message is delayed by ${lastStep().scene.latency} ms so that you can see it.`),
   el('div', 'row', button('Start with an election', () => choose(STORIES[0]), 'primary'),
-    el('span', 'soft', 'or disturb the cluster yourself below.')),
+    el('span', 'soft', 'or click a member or a link to make it fail.')),
 ];
 
 /** @param {Reading} r */
@@ -88,7 +93,7 @@ function page(r) {
   const moment = r.run.moments[r.shown], total = r.isComplete ? ` of ${r.run.moments.length}` : '';
   return [
     el('h2', '', moment?.title ?? 'Preparing three healthy members'),
-    el('p', 'told', ...withNames(moment?.text ?? '')),
+    el('p', 'told', ...withNames(moment?.text ?? PREPARATION)),
     el('p', 'rule soft', moment && `${moment.rule.section} · `,
       moment && el('kbd', '', `${moment.rule.name}()`)),
     el('div', 'row', el('button', {type: 'button', disabled: r.shown < 1, onclick: () => turnPage(-1)}, 'Back'),
@@ -122,3 +127,6 @@ export function drawStory() {
 }
 
 timeline.changes.addEventListener('open', () => choose());
+addEventListener('pagehide', () => {
+  if (isPerforming) for (const line of repairs()) navigator.sendBeacon('command', line);
+});

@@ -14,6 +14,9 @@ import {command, indexAt, isInput, lastStep, leaderOf, timeline} from './timelin
 /** The time to wait for a step: 20 election timeouts, which allows for several split votes. */
 const PATIENCE_LATENCIES = 160, PATIENCE_MIN_MS = 20000;
 
+const UNSETTLED = 'The members have not reached the same log. Stop any client that is writing, and check with ' +
+  'raftctl status that a, b and c are healthy voters; or start raftd dev with a new -dir.';
+
 /** @type {(scene: Scene) => boolean} Whether all members are voters, follow one leader, and have its log. */
 function isSettled(scene) {
   const leader = leaderOf(scene)?.state;
@@ -22,13 +25,15 @@ function isSettled(scene) {
     leader.config.some(p => p.id === state.id && p.voter && (p.match ?? leader.last) === leader.last));
 }
 
-/** Restores all links, and makes all members run. */
+/** The commands that restore all links and make all members run. */
+export function repairs() {
+  const {cuts, members} = lastStep().scene, idle = members.filter(m => m.process !== 'running');
+  return [...cuts.map(link => `restore ${link}`),
+    ...idle.map(m => `${m.process === 'paused' ? 'resume' : 'start'} ${m.name}`)];
+}
+
 export async function repair() {
-  const {cuts, members} = lastStep().scene;
-  for (const link of cuts) await command(`restore ${link}`);
-  for (const {name, process} of members) {
-    if (process !== 'running') await command(`${process === 'paused' ? 'resume' : 'start'} ${name}`);
-  }
+  for (const line of repairs()) await command(line);
 }
 
 export class StoryRun {
@@ -44,9 +49,10 @@ export class StoryRun {
    * Waits until `find` has a result, and returns it.
    * @template T
    * @param {() => T | false | undefined} find
+   * @param {string} failure
    * @returns {Promise<T>}
    */
-  until(find) {
+  until(find, failure = 'The members did not do what this story expects. Has something else disturbed them?') {
     const waiting = new AbortController(), {signal} = waiting;
     return new Promise((resolve, reject) => {
       const check = () => {
@@ -54,7 +60,7 @@ export class StoryRun {
         if (this.cancellation.signal.aborted) reject(new Error('The story was cancelled.'));
         else if (found) resolve(found);
       };
-      setTimeout(() => reject(new Error('The members did not do what this story expects.')),
+      setTimeout(() => reject(new Error(failure)),
         Math.max(PATIENCE_MIN_MS, PATIENCE_LATENCIES * lastStep().scene.latency));
       timeline.changes.addEventListener('step', check, {signal});
       this.cancellation.signal.addEventListener('abort', check, {signal});
@@ -102,10 +108,10 @@ export class StoryRun {
   async settle() {
     await repair();
     for (const {name} of lastStep().scene.members.slice(3)) {
-      await this.until(() => isSettled(lastStep().scene));
+      await this.until(() => leaderOf(lastStep().scene), UNSETTLED);
       await this.act(`remove ${name}`, 'remove');
     }
-    const start = await this.until(() => isSettled(lastStep().scene) && lastStep());
+    const start = await this.until(() => isSettled(lastStep().scene) && lastStep(), UNSETTLED);
     const {name: leader, state} = /** @type {Required<import('./timeline.js').Member>} */ (leaderOf(start.scene));
     if (state.config.length !== 3) throw new Error('The cluster has members that raftd dev did not start.');
     this.cursor = start.time;

@@ -26,6 +26,7 @@
  * @property {number} to
  * @property {number} term
  * @property {number} index
+ * @property {number} logTerm The term of the entry at `index`.
  * @property {number} count
  * @property {number} commit
  * @property {boolean} pre
@@ -55,6 +56,8 @@ const INSTANT_MS = 1 / 1024;
 export const timeline = {
   /** @type {Step[]} */
   steps: [],
+  /** @type {Map<string, string>} By "INDEX TERM": the no-ops and configurations that these steps have appended. */
+  entryTypes: new Map(),
   /** All steps up to this time have arrived. */
   now: 0,
   /** Why the stream has ended; empty while it is connected. */
@@ -146,6 +149,9 @@ function complete(step, {scene, time}) {
   if (isInput(step)) {
     const members = scene.members.map(m => m.name === step.member ? {...m, state: step.state} : m);
     step.before = /** @type {State} */ (memberOf(scene, step.member)?.state);
+    if (step.entry && step.entry !== 'command') {
+      timeline.entryTypes.set(`${step.state.last} ${step.state.term}`, step.entry);
+    }
     step.scene = {...scene, members, flights: flightsAfterInput(step, scene, flights)};
   } else {
     step.scene.flights = flights.map(f => flightAfterAction(step, f));
@@ -156,7 +162,7 @@ function complete(step, {scene, time}) {
 function add(step) {
   if (step.verb === 'open') {
     step.scene.flights = [];
-    Object.assign(timeline, {steps: [step], now: step.time, failure: ''});
+    Object.assign(timeline, {steps: [step], entryTypes: new Map(), now: step.time, failure: ''});
     timeline.changes.dispatchEvent(new Event('open'));
   } else if (step.verb) {
     complete(step, lastStep());
