@@ -38,7 +38,7 @@ struct viewer {
 };
 
 struct observed_member {
-    enum action_type last_action; /* on its process */
+    enum action_type last_action; /* on its process; initially ACTION_REMOVE, which is 0 */
     struct raft *core;            /* NULL: its state is unknown */
 };
 

@@ -67,9 +67,7 @@ json_t *step_state(const struct raft *r)
     set_number(state, "timeout", election.timeout_ms);
     set_number(state, "due", election.due);
     set_number(state, "last", status.last);
-    set_number(state, "durable", status.durable);
     set_number(state, "commit", status.commit);
-    set_number(state, "applied", status.applied);
     json_object_set_new(state, "terms", terms_of(r));
     json_object_set_new(state, "config", config_of(r));
     return state;

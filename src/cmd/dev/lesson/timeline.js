@@ -14,9 +14,7 @@
  * @property {number} timeout The shortest election timeout.
  * @property {number} due When the election timer expires; 0 if it does not run.
  * @property {number} last
- * @property {number} durable
  * @property {number} commit
- * @property {number} applied
  * @property {number[]} terms The terms of the last entries.
  * @property {Peer[]} config
  *
