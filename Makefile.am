@@ -55,6 +55,21 @@ uninstall-hook:
 	for name in $(profilenames); do rm -f '$(DESTDIR)$(profiledir)'/$$name; done
 	-rmdir '$(DESTDIR)$(profiledir)'
 
+# The service, its user and its directories. systemd searches these paths under /usr and /usr/local.
+unitdir = $(prefix)/lib/systemd/system
+sysusersdir = $(prefix)/lib/sysusers.d
+tmpfilesdir = $(prefix)/lib/tmpfiles.d
+install-data-local:
+	$(MKDIR_P) '$(DESTDIR)$(unitdir)' '$(DESTDIR)$(sysusersdir)' '$(DESTDIR)$(tmpfilesdir)'
+	sed 's|^ExecStart=/usr/bin|ExecStart=$(bindir)|' $(srcdir)/scripts/debian/raftd.service \
+		>'$(DESTDIR)$(unitdir)/raftd.service'
+	chmod 644 '$(DESTDIR)$(unitdir)/raftd.service'
+	$(INSTALL_DATA) $(srcdir)/scripts/debian/raftd.sysusers '$(DESTDIR)$(sysusersdir)/raftd.conf'
+	$(INSTALL_DATA) $(srcdir)/scripts/debian/raftd.tmpfiles '$(DESTDIR)$(tmpfilesdir)/raftd.conf'
+uninstall-local:
+	rm -f '$(DESTDIR)$(unitdir)/raftd.service' '$(DESTDIR)$(sysusersdir)/raftd.conf' \
+		'$(DESTDIR)$(tmpfilesdir)/raftd.conf'
+
 EXTRA_DIST += \
 	.ci/run \
 	.clang-format \

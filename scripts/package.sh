@@ -1,10 +1,13 @@
 #!/usr/bin/env bash
-# Builds the Debian packages raftd and raftd-client in the build tree, from a checkout or from an
-# unpacked "make dist" archive.
+# Builds the files of a release in the build tree, from a checkout or an unpacked tarball: the source
+# tarball, the Debian packages raftd and raftd-client, and SHA256SUMS.
+#
+# The same commit and the same versions of the build dependencies give the same bytes, regardless of
+# the directory, user, umask, locale and time.
 set -eu
 . "$(dirname "$0")/lib.sh"
 
-usage="usage: package.sh    install what is missing to build the packages, and build them
+usage="usage: package.sh    build the source tarball, the Debian packages and their checksums
 environment: RAFTD_BUILD (build), RAFTD_NO_INSTALL=1, DEB_BUILD_OPTIONS"
 
 # from_commit FORMAT: prints that of the last commit, as git log does; fails outside a checkout.
@@ -25,32 +28,34 @@ package_version() {
 }
 
 changelog() {
-    local commit seconds
+    local commit
     commit=$(from_commit %H) || commit="a release"
-    seconds=$(from_commit %ct) || seconds=$(stat -c %Y "$top/configure.ac")
     printf 'raftd (%s) unstable; urgency=medium\n\n  * Built from %s.\n\n' "$(package_version)" "$commit"
     printf ' -- %s  %s\n' "$(sed -n 's/^Maintainer: //p' "$top/scripts/debian/control")" \
-        "$(date -u -R -d "@$seconds")"
+        "$(date -u -R -d "@$SOURCE_DATE_EPOCH")"
 }
 
-# The files of "make dist", with debian/ at the top.
-make_source() {
-    rm -rf "$work"
-    mkdir -p "$work"
-    quietly "make distdir" make -C "$build" distdir
-    mv "$build/raftd-$version" "$work/source"
-    chmod -R u+w "$work/source"
-    cp -R "$top/scripts/debian" "$work/source/debian"
-    cp "$top/LICENSE" "$work/source/debian/copyright"
-    changelog >"$work/source/debian/changelog"
+# "make dist" would record the owners, times and directory order of this machine.
+build_tarball() {
+    quietly "make distdir" make -C "$build" distdir distdir="package/$name"
+    tar -C "$work" --create --file "$work/$name.tar" --format=ustar --sort=name --mtime="@$SOURCE_DATE_EPOCH" \
+        --owner=0 --group=0 --numeric-owner --mode=a=rX,u+w,a-s "$name"
+    gzip -9 --no-name "$work/$name.tar"
+    rm -rf "${work:?}/$name"
 }
 
-build_package() {
-    cd "$work/source"
+# From the tarball, which proves that it has all sources. The compiler flags are Debian's.
+build_packages() (
+    tar -C "$work" -xf "$work/$name.tar.gz"
+    cd "$work/$name"
+    cp -R scripts/debian debian
+    cp LICENSE debian/copyright
+    changelog >debian/changelog
+    unset CC CFLAGS CPPFLAGS LDFLAGS MAKEFLAGS
     quietly "dpkg-buildpackage" \
         env DEB_BUILD_OPTIONS="nocheck noautodbgsym parallel=$(nproc) ${DEB_BUILD_OPTIONS:-}" \
         dpkg-buildpackage -b -us -uc
-}
+)
 
 case ${1:-} in
 '') ;;
@@ -67,17 +72,30 @@ esac
 command -v dpkg-query >/dev/null || die "this machine has no dpkg: use make install instead"
 # shellcheck disable=SC2086 # a list of words
 install_packages $packages_to_build dpkg-dev debhelper
+umask 022
+SOURCE_DATE_EPOCH=$(from_commit %ct) || SOURCE_DATE_EPOCH=$(stat -c %Y "$top/configure.ac")
+export SOURCE_DATE_EPOCH LC_ALL=C.UTF-8
 configure_tree "$build"
+build=$(realpath "$build")
 work=$build/package
 version=$(sed -n 's/^AC_INIT(\[raftd\], \[\(.*\)\])$/\1/p' "$top/configure.ac")
 [ -n "$version" ] || die "configure.ac names no version"
-say "building the packages in $work"
-make_source
-(build_package)
+name=raftd-$version
+if from_commit %H >/dev/null && [ -n "$(git -C "$top" status --porcelain)" ]; then
+    say "warning: the checkout has uncommitted changes, so others may not be able to reproduce these files" >&2
+fi
+
+say "building the tarball and the packages in $work"
+rm -rf "$work"
+mkdir "$work"
+build_tarball
+build_packages
+(cd "$work" && sha256sum "$name.tar.gz" raftd{,-client}_*.deb >SHA256SUMS)
 rm -f "$build"/raftd{,-client}_*.deb
-mv "$work"/raftd{,-client}_*.deb "$build"
+mv "$work"/{"$name.tar.gz",raftd{,-client}_*.deb,SHA256SUMS} "$build"
 rm -rf "$work"
 packages=$(echo "$build"/raftd{,-client}_*.deb)
-say "built $packages
-To install them:  apt install $packages
+say "built in $build, and listed in SHA256SUMS:
+$(cat "$build/SHA256SUMS")
+To install the packages:  apt install $packages
 Then \"raftctl init HOST HOST HOST\" prints the commands that start a secured cluster."

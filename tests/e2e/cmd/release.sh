@@ -1,0 +1,35 @@
+#!/usr/bin/env bash
+# scripts/package.sh builds the same bytes from two clones of one commit, and its tarball is complete.
+. "$(dirname "$0")/../lib.sh"
+command -v dh >/dev/null || skip "debhelper is not installed"
+[ -e "$top/.git" ] || skip "this is not a git checkout"
+begin 1
+cd "$dir" || exit 1
+unset RAFTD_BUILD MAKEFLAGS
+export RAFTD_NO_INSTALL=1 DEB_BUILD_OPTIONS=noopt # cmd/package.sh tests the optimized packages
+
+# A repository of its own, so that the test covers uncommitted changes too.
+commit_sources() (
+    mkdir origin && cd origin && git init -q &&
+        git -C "$top" ls-files -z | tar -C "$top" --null -T - -c | tar -x --no-same-owner &&
+        git add -f . && git -c user.name=test -c user.email=test@example.org commit -q --no-gpg-sign -m test
+)
+
+# build_in DIRECTORY UMASK [VARIABLE=VALUE...]
+build_in() (
+    umask "$2"
+    git clone -q "file://$dir/origin" "$1" && env "${@:3}" "$1/scripts/package.sh"
+)
+
+check "the sources are committed" commit_sources
+check "a clone is packaged" build_in a 002 TZ=UTC0 LC_ALL=C
+check "and another, in a different environment" build_in other/clone 077 TZ=NZST-12 LC_ALL=C.UTF-8 CFLAGS=-O1
+matches "there are three checksums" ' raftd-[0-9.]+\.tar\.gz.* raftd_.*\.deb.* raftd-client_.*\.deb$' \
+    "$(cat a/build/SHA256SUMS)"
+check "which are correct" env -C a/build sha256sum --quiet --check SHA256SUMS
+check "also for the second build" env -C other/clone/build sha256sum --quiet --check "$dir/a/build/SHA256SUMS"
+
+tar -xf a/build/raftd-*.tar.gz
+equals "the tarball has exactly the committed files and those of autoreconf" "" \
+    "$(diff -rq -x .git -x .gitignore -x aclocal.m4 -x build-aux -x configure -x Makefile.in origin raftd-* 2>&1)"
+finish
