@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the files of a release in the build tree, from a checkout or an unpacked tarball: the source
-# tarball, the Debian packages raftd and raftd-client, and SHA256SUMS.
+# Builds the files of a release in the build tree, from a checkout or an unpacked tarball: the
+# source tarball, the Debian packages raftd and raftd-client, and SHA256SUMS.
 #
 # The same commit and the same versions of the build dependencies give the same bytes, regardless of
 # the directory, user, umask, locale and time.

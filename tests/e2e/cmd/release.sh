@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# scripts/package.sh builds the same bytes from two clones of one commit, and its tarball is complete.
+# scripts/package.sh builds the same bytes from two clones of a commit, and its tarball is complete.
 . "$(dirname "$0")/../lib.sh"
 command -v dh >/dev/null || skip "debhelper is not installed"
 [ -e "$top/.git" ] || skip "this is not a git checkout"
