@@ -11,6 +11,7 @@
 #include "api/limits.h"
 #include "api/page.h"
 #include "api/routes.h"
+#include "api_common/cors.h"
 #include "api_common/request_begin.h"
 #include "api_common/request_end.h"
 #include "api_common/screening.h"
@@ -71,6 +72,8 @@ static void refuse_path(struct exchange *x)
 {
     if (view_equal(x->head->path, view_of_text("*"))) /* only OPTIONS can have it */
         answer_other_method(x->request, "GET, HEAD, POST, PUT, DELETE, OPTIONS");
+    else if (cors_is_allowed_preflight(x->request)) /* so that the page can read the 404 */
+        answer_other_method(x->request, "OPTIONS");
     else if (x->port->routes == &raftd_routes && is_of_etcd_v2(x->head->path))
         answer_error(x->request, 404, "no_such_path", "etcd's API v2 is not served: use API v3; Patroni: etcd3");
     else if (x->port->routes == &raftd_routes)
@@ -227,6 +230,8 @@ static void serve(struct http_request *request)
     const struct route *route = request->head.fault.text == NULL ? find_route(x) : NULL;
     const bool is_of_member_page = route != NULL && page_admit(x, route->page);
 
+    if (!is_of_member_page)
+        cors_add_headers(request);
     if (!screen_head(request) || !screen_stopping(request))
         return;
     if (route == NULL) {

@@ -90,8 +90,6 @@ _Static_assert((LAST_USES_MAX + OLD_TOKEN_USES_MAX) * LAST_USE_BYTES < SURVEY_RE
 /* Timeout of the read barrier, so that a leader without a quorum replies in time, without
  * leases. */
 #define ACTIVITY_BARRIER_MS (SERVICE_SURVEY_MS / 2)
-/* Time for which a browser may cache a preflight response. */
-#define PAGE_PREFLIGHT_KEPT_S 600
 
 _Static_assert(SLOW_REQUESTS_KEPT <= ACTIVITY_ROWS_MAX, "the list has room for all slow requests of a member");
 

@@ -6,14 +6,11 @@
 #include <strings.h>
 
 #include "api/handlers.h"
-#include "api/limits.h"
 #include "api/page_file.h"
+#include "api_common/limits.h"
 #include "base/address.h"
 #include "base/check.h"
 #include "front/reply.h"
-
-#define HTTP_PORT  80
-#define HTTPS_PORT 443
 
 /* ---- its files ---- */
 

@@ -8,6 +8,8 @@ libapi_common_a_SOURCES = \
 	src/api_common/calls.h \
 	src/api_common/context.c \
 	src/api_common/context.h \
+	src/api_common/cors.c \
+	src/api_common/cors.h \
 	src/api_common/counts.c \
 	src/api_common/counts.h \
 	src/api_common/ended_request.c \

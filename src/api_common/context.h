@@ -23,6 +23,7 @@ struct api_options {
     unsigned max_txn_ops; /* items in each list of etcd's Txn */
     /* The server is for this machine alone, so browsers must use a local name (screening.c). */
     bool local_only;
+    const char *cors;            /* comma-separated origins, as browsers send them; NULL: none */
     bool as_etcd;                /* the server was started with etcd's flags */
     unsigned watch_progress_ms;  /* how often a watch without changes is told the revision */
     unsigned progress_notify_ms; /* the same for the etcd API */

@@ -80,6 +80,11 @@ _Static_assert(FEED_TRIMMED_MIN_BYTES <= FEED_HELD_BYTES, "holds can reach the s
 #define SAMPLE_INTERVAL_MS 10000u
 #define SAMPLES_KEPT       (3600000u / SAMPLE_INTERVAL_MS + 1)
 
+/* ---- browsers ---- */
+
+/* Time for which a browser may cache a preflight response. */
+#define PAGE_PREFLIGHT_KEPT_S 600
+
 _Static_assert(ACTIVITY_WINDOW_MS % TALLY_SLICES == 0, "the window consists of whole slices");
 
 #endif

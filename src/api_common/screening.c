@@ -5,7 +5,8 @@
  *   older ones in Origin, which must then be the host that the request is sent to. Programs send
  *   neither and are not affected. A page from another port of the same host belongs to another
  *   site. Such a page cannot read anything either, because it gets no Access-Control headers. The
- *   console of another member is the one exception, for some routes (api/page.c).
+ *   exceptions are the console of another member, for some routes (api/page.c), and the origins
+ *   that -cors lists (cors.c).
  * - DNS rebinding: a page can point its own host name at this machine after it was loaded, and then
  *   counts as the same site. So a server for this machine alone (api_options.local_only) answers
  *   browsers only if they use a name that no other person can own: localhost, an address, or a name
@@ -17,9 +18,22 @@
 
 #include "api_common/answer.h"
 #include "api_common/context.h"
+#include "api_common/cors.h"
 #include "base/site.h"
+#include "base/text.h"
 
 /* ---- pages of other sites ---- */
+
+/* A browser adds its user's cached password or client certificate to a form's POST, which needs no
+ * preflight. A token takes precedence over the certificate. */
+static bool may_have_visitor_credentials(const struct http_request *r)
+{
+    struct view authorization = r->head.fields.headers[HEADER_AUTHORIZATION];
+
+    if (authorization.size > 0)
+        return text_skip(&authorization, "Basic ");
+    return http_request_certificate(r) != NULL;
+}
 
 bool screen_site(struct http_request *r)
 {
@@ -29,7 +43,14 @@ bool screen_site(struct http_request *r)
 
     if (site_is_same(headers))
         return true;
-    answer_error(r, 403, "cross_site", "cross-origin requests are not allowed");
+    if (!cors_allows(r))
+        answer_error(r, 403, "cross_site", "cross-origin requests are not allowed");
+    else if (may_have_visitor_credentials(r))
+        answer_error(
+            r, 403, "cross_site",
+            "a cross-origin write cannot use a password or a client certificate: send \"Authorization: Bearer TOKEN\"");
+    else
+        return true;
     return false;
 }
 

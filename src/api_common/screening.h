@@ -15,7 +15,8 @@ bool screen_head(struct http_request *r);
  * without a handler, and etcd's probes. The second function is that answer. */
 bool screen_stopping(struct http_request *r);
 void screen_refuse_stopping(struct http_request *r);
-/* For a request that may change something: refuses it if a page of another site has sent it. */
+/* For a request that may change something: refuses it if a page of another site has sent it,
+ * unless -cors allows that. */
 bool screen_site(struct http_request *r);
 
 #endif

@@ -8,6 +8,8 @@
 
 #include "base/limits.h"
 
+#define HTTP_PORT        80
+#define HTTPS_PORT       443
 #define CLIENT_PORT      4001
 #define PEER_PORT_OFFSET 10000 /* the default peer port is so far above the client port */
 

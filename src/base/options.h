@@ -57,6 +57,7 @@ struct options {
     uint8_t users_hash[32];                  /* of that file as last read, and of tls_client_ca */
     const char *tls_cert, *tls_key, *tls_ca; /* paths; NULL: none, in tls_cert, the system's */
     const char *tls_client_ca;               /* a path; NULL: no certificates of clients */
+    const char *cors;                        /* ORIGIN[,...], normalized; NULL: none */
     struct peer_tls_options peer_tls;
     bool ignore_backup_auth;
     uint64_t threads, idle_timeout_ms;
@@ -93,6 +94,7 @@ struct options {
     enum log_format log_format;
     /* Buffers for the strings above. */
     char targets[OPTIONS_JOIN_MAX], list[OPTIONS_JOIN_MAX], own_host[256], own_client_bind[256], own_datadir[48];
+    char origins[OPTIONS_JOIN_MAX];
 };
 
 static inline bool options_authenticate_peers(const struct options *o)

@@ -247,6 +247,8 @@ static int read_option(const struct words *w, struct options *out, struct why *w
     char name[NAME_SIZE];
 
     if (w->option != NULL) {
+        if (strcmp(w->option->name, "cors") == 0 && out->cors != NULL)
+            return why_set(why, ERR_INVALID, "-cors is given twice: give it once, with commas between the origins");
         snprintf(name, sizeof name, "-%s", w->option->name);
         return set(w->option, out, name, w->value, why);
     }

@@ -1,4 +1,5 @@
 /* options_complete.c -- checks the options that were given, and derives the others from them. */
+#include <arpa/inet.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +11,7 @@
 #include "base/err.h"
 #include "base/options.h"
 #include "base/profile.h"
+#include "base/text.h"
 #include "cmd/limits.h"
 #include "cmd/options.h"
 #include "cmd/options_table.h"
@@ -237,6 +239,60 @@ static int take_metrics(struct options *o, struct why *why)
     return 0;
 }
 
+/* `origin` is in lower case. NULL: only its host and port remain to be checked. */
+static const char *advice_for_origin(const char *origin)
+{
+    struct view rest = view_of_text(origin);
+
+    if (strchr(origin, '*') != NULL)
+        return "wildcards are not supported: list each origin";
+    if (strcmp(origin, "null") == 0 || text_skip(&rest, "file:"))
+        return "any site can pose as this origin: serve the page over HTTP, and list that origin";
+    if (!text_skip(&rest, "https://") && !text_skip(&rest, "http://"))
+        return "begin the origin with https:// or http://";
+    (void)text_cut(&rest, '/');
+    return rest.size > 0 ? "an origin covers all pages of a host and port: remove the path" : NULL;
+}
+
+/* Appends it to o->origins in the form that browsers send [RFC 6454 6.2]. */
+static int take_origin(struct options *o, struct view typed, struct why *why)
+{
+    char text[ADDRESS_MAX + sizeof "https:///"];
+    struct in6_addr v6;
+    struct address a;
+
+    if (text_copy(text, sizeof text, typed) != 0)
+        return why_set(why, ERR_INVALID, "-cors lists an origin that is too long: use commas between the origins");
+    fold_case(text);
+    const char *advice = advice_for_origin(text);
+    const uint16_t default_port = strncmp(text, "https:", strlen("https:")) == 0 ? HTTPS_PORT : HTTP_PORT;
+
+    if (advice != NULL)
+        return why_set(why, ERR_INVALID, "-cors \"%.99s\": %s, as in https://app.example.com", text, advice);
+    if (address_parse_url(text, default_port, &a) != 0)
+        return why_set(why, ERR_INVALID, "-cors \"%.99s\": invalid host or port: use the page's location.origin", text);
+    if (inet_pton(AF_INET6, a.host, &v6) == 1)
+        inet_ntop(AF_INET6, &v6, a.host, sizeof a.host);
+    address_format(&a, text, sizeof text);
+    if (a.port == default_port)
+        *strrchr(text, ':') = '\0';
+    if (!append(o->origins, a.tls ? "https://" : "http://", text))
+        return why_set(why, ERR_INVALID, "-cors is too long: the limit is %d bytes", OPTIONS_JOIN_MAX - 1);
+    return 0;
+}
+
+static int take_origins(struct options *o, struct why *why)
+{
+    struct view rest = text_trim(view_of_text(o->cors), "," BLANKS);
+
+    do {
+        if (take_origin(o, text_word(&rest, "," BLANKS), why) != 0)
+            return ERR_INVALID;
+    } while (rest.size > 0);
+    o->cors = o->origins;
+    return 0;
+}
+
 /* An operator who gives one of the others believes that there are backups. */
 static int take_backups(struct options *o, struct why *why)
 {
@@ -453,6 +509,8 @@ int options_complete(struct options *o, struct why *why)
     else
         own_address(o, o->peer_port, o->peer);
     if (o->metrics != NULL && take_metrics(o, why) != 0)
+        return ERR_INVALID;
+    if (o->cors != NULL && take_origins(o, why) != 0)
         return ERR_INVALID;
     if (take_backups(o, why) != 0)
         return ERR_INVALID;

@@ -251,6 +251,7 @@ static int serve_clients(struct run *r, struct why *why)
         .api.max_value_size = o->max_value_size,
         .api.max_txn_ops = (unsigned)o->max_txn_ops,
         .api.local_only = is_local_only(o),
+        .api.cors = o->cors,
         .api.as_etcd = o->as_etcd,
         .api.peer_url = peer_url_of(r),
         .api.progress_notify_ms = (unsigned)o->progress_notify_ms,

@@ -12,9 +12,6 @@
 #include "net/socket.h"
 #include "net/tls.h"
 
-#define HTTP_PORT  80
-#define HTTPS_PORT 443
-
 /* A request, the connection for it, and its response. */
 struct transfer {
     struct http_call *asked;

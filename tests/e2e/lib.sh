@@ -144,6 +144,11 @@ finish() {
     exit
 }
 
+# named_example NAME: prints the block of the manual that follows the comment "example: NAME".
+named_example() {
+    sed -n "/^\.\\\\\" example: $1\$/,/^\.Ed/{ /^\./d; s/^\\\\&//; s/\\\\e/\\\\/g; p; }" "$top"/man/*.7
+}
+
 # ---- small disks ----
 
 may_mount() {

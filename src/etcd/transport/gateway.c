@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "api_common/answer.h"
+#include "api_common/cors.h"
 #include "api_common/request_end.h"
 #include "api_common/screening.h"
 #include "base/check.h"
@@ -460,6 +461,7 @@ static void serve(struct http_request *request)
 {
     struct view method_path;
 
+    cors_add_headers(request);
     if (!screen_head(request))
         return;
     if (split_method_path(request->head.path, &method_path))

@@ -28,7 +28,7 @@ refuses() { # PATTERN OPTION...
     matches "raftd dev ${*:2} is refused" "$1" "$("${dev[@]}" "${@:2}" 2>&1 </dev/null || echo "status $?")"
 }
 
-open_prompt
+RAFTD_CORS=https://app.test open_prompt
 says "http://localhost:$(port 1)/ui"
 check "a write is taken" write_until k 1 1 2 3
 refuses 'is in use.*status 1$'
@@ -44,7 +44,8 @@ lesson_says() { # STATUS PATH CURL-OPTION...
     equals "/${*:2} gets status $1" "$1" "$(curl -s -m "$patience" -o /dev/null -w '%{http_code}' "${@:3}" "$lesson$2")"
 }
 lesson_says 200 "" -H 'Sec-Fetch-Site: cross-site'
-for header in 'Sec-Fetch-Site: '{cross,same}-site "Origin: http://localhost:$(port 1)" 'Origin: null' 'Host: rebound.example'; do
+answers POST 1 /db/k 200 -L -d 1 -H 'Origin: https://app.test'
+for header in 'Sec-Fetch-Site: '{cross,same}-site "Origin: http://localhost:$(port 1)" 'Origin: '{null,https://app.test} 'Host: rebound.example'; do
     lesson_says 403 command -d 'kill a' -H "$header"
     lesson_says 403 steps -H "$header"
 done

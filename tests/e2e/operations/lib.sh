@@ -15,7 +15,7 @@ need_tools() {
 
 # example NAME: prints the block of the manual that has this name.
 example() {
-    sed -n "/^\.\\\\\" example: $1\$/,/^\.Ed/{ /^\./d; s/^\\\\&//; s/\\\\e/\\\\/g; p; }" "$top"/man/*.7
+    named_example "$1"
 }
 
 # save_example NAME [SED-SCRIPT]: as a file of that name.
