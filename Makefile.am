@@ -36,6 +36,8 @@ dist_man_MANS = man/raftd.8 man/raftd-console.7 man/raftd-containers.7 man/raftd
 	man/raftd-recipes.7 man/raftd-security.7 man/raftd-upgrading.7
 dist_doc_DATA = README LICENSE
 dist_pkgdata_DATA = scripts/alerts/raftd.rules.yml scripts/alerts/raftd.dashboard.json
+examplesdir = $(pkgdatadir)/examples
+dist_examples_DATA = scripts/examples/raftd_client.mjs scripts/examples/raftd_client.py
 
 # The walk-throughs of other systems call raftd by these names (raftd-profiles(7)).
 profilenames = raftexample raft

@@ -12,7 +12,7 @@ packages_to_build="gcc libc6-dev make autoconf automake pkg-config libcivetweb-d
 packages_to_run="curl"
 packages_to_test="mandoc openssl ca-certificates python3 libfuse3-dev zsh git"
 packages_to_test_package="debhelper lintian"
-packages_to_test_all="chromium-driver haproxy iproute2 nftables systemd tzdata"
+packages_to_test_all="chromium-driver haproxy iproute2 nftables nodejs systemd tzdata"
 packages_to_lint="clang libclang-rt-dev clang-format clang-tidy cppcheck shellcheck mandoc flake8 eslint node-typescript"
 
 say() {

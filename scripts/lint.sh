@@ -144,8 +144,8 @@ lint_flake8() {
 # each other, if any of them is to be checked.
 on_javascript() {
     local modules
-    [ -n "$(named '\.js$')" ] || return 0
-    mapfile -t modules < <(find "${folders[@]}" -type f -name '*.js' | sort)
+    [ -n "$(named '\.m?js$')" ] || return 0
+    mapfile -t modules < <(find "${folders[@]}" -type f \( -name '*.js' -o -name '*.mjs' \) | sort)
     debian_tool "$@" "${modules[@]}"
 }
 
