@@ -71,7 +71,7 @@ esac
 
 command -v dpkg-query >/dev/null || die "this machine has no dpkg: use make install instead"
 # shellcheck disable=SC2086 # a list of words
-install_packages $packages_to_build dpkg-dev debhelper
+install_packages $packages_to_build $packages_to_package
 umask 022
 SOURCE_DATE_EPOCH=$(from_commit %ct) || SOURCE_DATE_EPOCH=$(stat -c %Y "$top/configure.ac")
 export SOURCE_DATE_EPOCH LC_ALL=C.UTF-8
