@@ -9,6 +9,7 @@ type_of() {
     *.html) echo 'text/html; charset=utf-8' ;;
     *.css) echo 'text/css; charset=utf-8' ;;
     *.js) echo 'text/javascript; charset=utf-8' ;;
+    *.json) echo 'application/json' ;;
     *.c) echo 'text/plain; charset=utf-8' ;;
     *.svg) echo 'image/svg+xml' ;;
     *) echo "$1: embed-page.sh knows no type for this file" >&2 && return 1 ;;

@@ -10,7 +10,7 @@ build=${RAFTD_BUILD:-$top/build}
 # DEPENDENCIES in src/README and tests/README explains the purpose of these Debian packages.
 packages_to_build="gcc libc6-dev make autoconf automake pkg-config libcivetweb-dev liblmdb-dev libxxhash-dev libssl-dev libjansson-dev libcurl4-openssl-dev libnghttp2-dev libcrypt-dev libyaml-dev check"
 packages_to_run="curl"
-packages_to_test="mandoc openssl ca-certificates python3 libfuse3-dev zsh git"
+packages_to_test="mandoc openssl ca-certificates python3 python3-jsonschema openapi-specification libfuse3-dev zsh git"
 packages_to_package="build-essential debhelper"
 packages_to_test_package="$packages_to_package lintian"
 packages_to_test_all="chromium-driver haproxy iproute2 nftables nodejs systemd tzdata"

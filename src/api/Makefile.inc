@@ -125,4 +125,13 @@ CLEANFILES += page_files.c
 EXTRA_DIST += $(console_files) scripts/embed-page.sh
 page_files.c: $(console_files) $(srcdir)/scripts/embed-page.sh
 	$(AM_V_GEN)(cd $(srcdir) && scripts/embed-page.sh console_files $(console_files)) >$@.new && mv $@.new $@
+
+nodist_libapi_a_SOURCES += openapi_files.c
+CLEANFILES += openapi.json openapi_files.c
+EXTRA_DIST += src/api/openapi.json.in
+openapi.json: src/api/openapi.json.in Makefile
+	$(AM_V_GEN)sed 's/[@]PACKAGE_VERSION[@]/$(PACKAGE_VERSION)/' $(srcdir)/src/api/openapi.json.in >$@.new && mv $@.new $@
+openapi_files.c: openapi.json $(srcdir)/scripts/embed-page.sh
+	$(AM_V_GEN)$(srcdir)/scripts/embed-page.sh openapi_files openapi.json >$@.new && mv $@.new $@
+
 EXTRA_DIST += src/api/README

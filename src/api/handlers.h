@@ -29,6 +29,6 @@ exchange_step api_user_get;
 exchange_step api_users_list;
 exchange_step api_users_add, api_users_grant, api_users_revoke, api_users_rotate, api_users_limit, api_users_remove,
     api_users_checks; /* users_change.c */
-exchange_step api_page_get, api_page_get_file, api_page_redirect;
+exchange_step api_page_get, api_page_get_file, api_page_redirect, api_page_get_openapi;
 
 #endif

@@ -58,6 +58,11 @@ void api_page_get_file(struct exchange *x)
         send_file(x, file);
 }
 
+void api_page_get_openapi(struct exchange *x)
+{
+    send_file(x, &openapi_files[0]);
+}
+
 /* ---- its requests to other members ---- */
 
 static const char *host_of(const struct address *a)

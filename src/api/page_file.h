@@ -17,6 +17,7 @@ struct page_file {
 };
 
 extern const struct page_file console_files[];
+extern const struct page_file openapi_files[]; /* only openapi.json */
 
 /* NULL: the table has no such file. */
 const struct page_file *page_file_find(const struct page_file *files, struct view name);

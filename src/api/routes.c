@@ -125,6 +125,8 @@ static const struct route raftd_list[] = {
         {ON_POST, api_members_join, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_MEMBERS, .parameters = NONE}}},
     {"/user", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_user_get, FOR_USER, .place = IN_LOOP}}},
+    {"/openapi.json", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_page_get_openapi, FOR_ANYBODY, .place = IN_LOOP}}},
     {"/ui", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_page_get, FOR_ANYBODY, .place = IN_LOOP}}},
     {"/ui/", PATH_EXACTLY, ALLOW_READ, .actions = {

@@ -14,7 +14,7 @@ check-e2e: e2e-tools
 	$(MAKE) $(AM_MAKEFLAGS) -j$(E2E_JOBS) check-some SOME="$$(echo $(E2E_TESTS))"
 e2e-tools: all tests/e2e/tools/attack$(EXEEXT) tests/e2e/tools/iofault.so$(EXEEXT) tests/e2e/tools/slow_link$(EXEEXT) \
 	tests/e2e/tools/wrong_clock.so$(EXEEXT) \
-	tests/e2e/tools/ignore_case.so$(EXEEXT) \
+	tests/e2e/tools/ignore_case.so$(EXEEXT) tests/e2e/tools/print_routes$(EXEEXT) \
 	tests/e2e/tools/bad_key.so$(EXEEXT) tests/e2e/tools/spoil_map$(EXEEXT) $(POWER_DISK) $(nemesis_programs)
 .PHONY: check-e2e e2e-tools
 
@@ -65,6 +65,11 @@ tests_e2e_tools_power_disk_CFLAGS = $(AM_CFLAGS) $(FUSE_CFLAGS)
 tests_e2e_tools_power_disk_LDADD = $(FUSE_LIBS) libbase.a $(XXHASH_LIBS)
 endif
 tests/e2e/store/power-cut.log: $(POWER_DISK)
+
+# The route table, for comparison with the OpenAPI description.
+EXTRA_PROGRAMS += tests/e2e/tools/print_routes
+tests_e2e_tools_print_routes_LDADD = $(api_test_libs)
+tests/e2e/api/openapi.log: tests/e2e/tools/print_routes$(EXEEXT)
 
 # A link of little bandwidth.
 EXTRA_PROGRAMS += tests/e2e/tools/slow_link

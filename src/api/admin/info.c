@@ -134,7 +134,7 @@ void api_info_root(struct exchange *x)
         send_line(x,
                   "raftd: /db/KEY /db/?prefix= /db/?watch /ttl/KEY /txn /history/KEY /history/?prefix= /undo /cluster "
                   "/backup /backups /status /livez /readyz /leader /metrics /events /samples /activity /user "
-                  "/users /ui, see raftd-http(7)\n");
+                  "/users /ui /openapi.json, see raftd-http(7)\n");
 }
 
 void api_info_livez(struct exchange *x)

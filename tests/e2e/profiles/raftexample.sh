@@ -14,6 +14,8 @@ launch 1 env -C "$dir/single" "$raftexample" --id 1 --cluster "$(peer_url 1)" --
 eventually "a single node serves" 10 listens "$(port 1)"
 gives "curl -L /my-key -XPUT -d hello" 204 "" -L "$(kv 1)/my-key" -XPUT -d hello
 gives "curl -L /my-key" 200 "hello" -L "$(kv 1)/my-key"
+gives "/openapi.json is an ordinary key" 204 "" -L "$(kv 1)/openapi.json" -XPUT -d value
+gives "and returns its value" 200 "value" -L "$(kv 1)/openapi.json"
 check "its data is in raftexample-1 of the working directory" [ -d "$dir/single/raftexample-1" ]
 stop 1
 equals "it stops" 0 "$exit_status"
