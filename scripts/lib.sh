@@ -14,7 +14,7 @@ packages_to_test="mandoc openssl ca-certificates python3 python3-jsonschema open
 packages_to_package="build-essential debhelper"
 packages_to_test_package="$packages_to_package lintian"
 packages_to_test_all="chromium-driver haproxy iproute2 nftables nodejs systemd tzdata"
-packages_to_lint="clang libclang-rt-dev clang-format clang-tidy cppcheck shellcheck mandoc flake8 eslint node-typescript"
+packages_to_lint="clang libclang-rt-dev clang-format clang-tidy cppcheck shellcheck mandoc flake8 mypy eslint node-typescript"
 
 say() {
     printf '%s\n' "$*"

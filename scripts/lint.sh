@@ -2,8 +2,8 @@
 # Checks style and common errors with tools: make lint. Installs nothing; skips missing tools, and
 # names them at the end.
 #
-#   scripts/lint.sh [PART...]     format flake8 eslint tsc tidy cppcheck analyzer shell man comments
-#                                 wording paths (all)
+#   scripts/lint.sh [PART...]     format flake8 mypy eslint tsc tidy cppcheck analyzer shell man
+#                                 comments wording paths (all)
 #   scripts/lint.sh fast          all but paths, which takes minutes
 #   scripts/lint.sh changed [COMMIT]
 #                                 the same for the files that differ from COMMIT, and the subjects
@@ -140,6 +140,13 @@ lint_flake8() {
     debian_tool flake8 --config scripts/check/flake8.cfg "${pythons[@]}"
 }
 
+# Tests have no type annotations.
+lint_mypy() {
+    has mypy || return 0
+    [ -n "$(named '^scripts/examples/.*\.py$')" ] || return 0
+    debian_tool mypy --strict --no-error-summary --cache-dir=/dev/null scripts/examples/*.py
+}
+
 # on_javascript TOOL [ARGUMENT...]: runs it with the names of all JavaScript files, which import
 # each other, if any of them is to be checked.
 on_javascript() {
@@ -195,7 +202,7 @@ lint_subjects() {
     return "$status"
 }
 
-fast=(wording comments man eslint flake8 tsc format cppcheck tidy analyzer shell) # the cheapest first
+fast=(wording comments man eslint flake8 mypy tsc format cppcheck tidy analyzer shell) # the cheapest first
 [ $# -gt 0 ] || set -- "${fast[@]}" paths
 [ "$*" != fast ] || set -- "${fast[@]}"
 [ -z "$base" ] || set -- "${fast[@]}" subjects

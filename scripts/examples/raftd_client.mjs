@@ -1,4 +1,6 @@
-// A watch and a lock for raftd, for Node.js 20 or later. See raftd-recipes(7).
+// A watch and a lock for raftd, for Node.js 18 or later. See raftd-recipes(7).
+// @ts-ignore: tsc may lack the type declarations of Node.js
+import {randomUUID} from 'node:crypto';
 
 const REQUEST_MS = 7000; // a member responds within 5 seconds
 const SILENCE_MS = 15000; // an idle watch receives a line every 10 seconds
@@ -152,7 +154,7 @@ export class Client {
  * @param {(lock: {fence: number, held: () => boolean}) => Promise<T>} work
  */
 export async function withLock(client, key, ttl, work) {
-  const path = `/db/${encodeURIComponent(key)}`, me = crypto.randomUUID(), intervalMs = ttl * 1000 / 6;
+  const path = `/db/${encodeURIComponent(key)}`, me = randomUUID(), intervalMs = ttl * 1000 / 6;
   let fence = 0, deadline = 0, done = false, wake = () => {};
   const held = () => performance.now() < deadline;
 
