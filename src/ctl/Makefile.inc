@@ -53,6 +53,8 @@ raftctl_SOURCES = \
 	src/ctl/files/folder.h \
 	src/ctl/files/gitignore.c \
 	src/ctl/files/gitignore.h \
+	src/ctl/files/manifest.c \
+	src/ctl/files/manifest.h \
 	src/ctl/history/compact.c \
 	src/ctl/history/history.c \
 	src/ctl/history/history_table.c \
@@ -87,6 +89,10 @@ raftctl_SOURCES = \
 	src/ctl/io/spool.h \
 	src/ctl/io/visible.c \
 	src/ctl/io/visible.h \
+	src/ctl/jobs/environment.c \
+	src/ctl/jobs/environment.h \
+	src/ctl/jobs/follow.c \
+	src/ctl/jobs/follow.h \
 	src/ctl/jobs/job.c \
 	src/ctl/jobs/job.h \
 	src/ctl/jobs/lock.c \
@@ -94,7 +100,10 @@ raftctl_SOURCES = \
 	src/ctl/jobs/lock_guard.h \
 	src/ctl/jobs/process_tree.c \
 	src/ctl/jobs/process_tree.h \
+	src/ctl/jobs/run.c \
 	src/ctl/jobs/watch.c \
+	src/ctl/jobs/watch_stream.c \
+	src/ctl/jobs/watch_stream.h \
 	src/ctl/keys/difference.c \
 	src/ctl/keys/difference.h \
 	src/ctl/keys/keys.c \

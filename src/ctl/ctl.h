@@ -33,6 +33,7 @@ int run_undo_revision(struct ctl *ctl); /* undo.c */
 int run_undo_prefix(struct ctl *ctl);   /* undo.c */
 int run_compact(struct ctl *ctl);       /* compact.c */
 int run_watch(struct ctl *ctl);         /* watch.c */
+int run_program(struct ctl *ctl);       /* run.c */
 int run_lock(struct ctl *ctl);          /* lock.c */
 int run_members(struct ctl *ctl);       /* members.c */
 int run_members_list(struct ctl *ctl);  /* members.c */

@@ -146,6 +146,21 @@ _Static_assert(API_WATCH_PROGRESS_MS < WATCH_SILENCE_MAX_MS,
                "a member repeats the revision before the watch gives it up");
 _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the default time to live");
 
+/* ---- run and export -follow ---- */
+
+/* Delay between a change and the update, which combines a burst of writes. */
+#define FOLLOW_BATCH_MS 100
+/* Exponential backoff after a failed update. A change ends the wait. */
+#define FOLLOW_RETRY_MIN_MS 1000
+#define FOLLOW_RETRY_MAX_MS 30000
+/* Grace period of a restart, between SIGTERM and SIGKILL; the same as in Docker. */
+#define RUN_GRACE_MS 10000
+/* Linux's limits for one NAME=VALUE with 4 KiB pages, and for all of them with any stack size. */
+#define RUN_VARIABLE_MAX_BYTES    (128 << 10)
+#define RUN_ENVIRONMENT_MAX_BYTES (6u << 20)
+/* Space in the second limit for the paths of the program and its interpreter. */
+#define RUN_EXEC_RESERVE_BYTES 16384
+
 /* ---- raftctl init ---- */
 
 /* Default -ttl of a certificate. */

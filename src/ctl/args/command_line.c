@@ -193,8 +193,10 @@ static void refuse_wrong_option(const struct subcommand *table, const struct sub
 
 /* ---- the form of the subcommand ---- */
 
-static bool runs_command(const struct subcommand *s)
+static bool runs_command(const struct subcommand *s, const struct typed *typed)
 {
+    if (subcommand_takes(s, OPTION_FOLLOW))
+        return option_is_given(typed, OPTION_FOLLOW);
     return (s->traits & (ALLOWS_COMMAND | NEEDS_COMMAND)) != 0;
 }
 
@@ -219,7 +221,7 @@ static void take_operands(const struct subcommand *named, struct typed *typed, s
     typed->excludes = NULL;
     memmove(args->operands, args->operands + skipped, (size_t)args->operand_count * sizeof *args->operands);
     args->operands[args->operand_count] = NULL;
-    if (runs_command(named) && typed->after_dashes[0] != NULL)
+    if (runs_command(named, typed) && typed->after_dashes[0] != NULL)
         args->command = typed->after_dashes;
 }
 
@@ -481,6 +483,8 @@ static void replace_servers(const struct arguments *args, struct client_options 
 static void parse_flags(const struct typed *typed, struct arguments *args)
 {
     args->prune = option_is_given(typed, OPTION_PRUNE);
+    args->follow = option_is_given(typed, OPTION_FOLLOW);
+    args->restart = option_is_given(typed, OPTION_RESTART);
     args->missing = option_is_given(typed, OPTION_MISSING);
     args->in_parts = option_is_given(typed, OPTION_IN_PARTS);
     args->once = option_is_given(typed, OPTION_ONCE);
@@ -567,7 +571,7 @@ const struct subcommand *command_line_parse(int argc, char **argv, const struct 
         exit(EXIT_USAGE);
     }
 
-    if (!runs_command(named)) {
+    if (!runs_command(named, &typed)) {
         add_words_after_dashes(&typed);
         named = find_name(table, typed.words); /* the second word of the name may be among them */
     }

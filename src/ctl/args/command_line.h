@@ -41,7 +41,7 @@ struct arguments {
     uint64_t limit, revision;  /* 0: not given */
     const char *from;          /* NULL: not given */
     const char **excludes;     /* each -exclude; NULL ends them */
-    bool prune, missing, in_parts, gitignore, check, show_secrets;
+    bool prune, missing, in_parts, gitignore, check, show_secrets, follow, restart;
     /* The start of every command that is printed for pasting: "raftctl" with the settings that
      * select this cluster, quoted for a shell. Owned. */
     char *invocation;

@@ -12,7 +12,7 @@
 
 struct ctl;
 
-/* Without ALLOWS_COMMAND or NEEDS_COMMAND the words after "--" are further operands. */
+/* Without ALLOWS_COMMAND, NEEDS_COMMAND or -follow the words after "--" are further operands. */
 enum trait {
     ALLOWS_COMMAND = 1 << 0,
     NEEDS_COMMAND = 1 << 1,

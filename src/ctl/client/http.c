@@ -210,6 +210,7 @@ static void read_answer(const struct transfer *t, const char *address, struct ht
         /* The first of these headers asks for a token. */
         .offers_secret = nth_header(t->curl, "WWW-Authenticate", 1)[0] != '\0',
     };
+    (void)text_u64(header(t->curl, "Raftd-Index"), INT64_MAX, &answer->index);
     (void)text_u64(header(t->curl, "Raftd-At"), INT64_MAX, &answer->at);
     (void)text_u64(header(t->curl, "Raftd-Written"), INT64_MAX, &answer->lines_written);
     (void)text_u64(header(t->curl, "Raftd-Max-Value-Size"), INT64_MAX, &answer->max_value_size);

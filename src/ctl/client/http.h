@@ -81,6 +81,7 @@ struct http_answer {
     /* The rest is zero unless the contact is CONTACT_ANSWERED. */
     long status;
     uint64_t etag;
+    uint64_t index;            /* Raftd-Index: the revision of a listing of the present */
     uint64_t at;               /* Raftd-At: the revision of a read of the past */
     uint64_t lines_written;    /* Raftd-Written, of a bulk write */
     uint64_t retry_after_s;    /* Retry-After */

@@ -1,31 +1,50 @@
-/* The subcommand export. It checks all keys, and then the folder, before it writes a file. */
+/* The subcommand export. It checks all keys, and then the folder, before it writes a file.
+ * -follow repeats the whole export after each change. */
 #include <err.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/check.h"
 #include "ctl/ctl.h"
 #include "ctl/files/folder.h"
+#include "ctl/files/manifest.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/io/progress.h"
+#include "ctl/jobs/follow.h"
+#include "ctl/jobs/job.h"
 #include "ctl/keys/listing.h"
 #include "ctl/keys/preview.h"
 #include "ctl/limits.h"
 #include "wire/key.h"
 
+enum entry_state {
+    ENTRY_HAS_KEY,
+    ENTRY_OTHER,
+    ENTRY_OBSOLETE,  /* it was exported, and its key is gone */
+    ENTRY_IN_THE_WAY /* obsolete, and a new file needs its path */
+};
+
 struct exporting {
+    const struct arguments *args;
+    const struct follow *follow; /* NULL without -follow */
     struct operand prefix;
     struct listing listing;
     struct folder folder;
+    enum entry_state *states; /* for each entry of the folder */
+    struct manifest manifest; /* only with -prune */
+    bool has_changed_files;
     struct bytes shown; /* for `show` */
     uint64_t keys;      /* that become files */
     uint64_t with_time, without_name;
     uint64_t colliding;   /* keys whose path the file system takes for another */
     uint64_t replaced;    /* files that had another content */
     uint64_t other_files; /* that the folder has besides */
+    uint64_t pruned;
 };
 
 /* The names that have come, as far as they begin the last one. No other can begin a later one. */
@@ -115,6 +134,47 @@ static void check_no_file_is_a_folder(struct exporting *e)
     bytes_clear(&beginnings.last);
 }
 
+static void classify_entries(struct exporting *e)
+{
+    struct record r;
+
+    e->states = xcalloc(e->folder.count + 1, sizeof *e->states);
+    listing_rewind(&e->listing);
+    bool has_key = next_exported(e, &r);
+    for (size_t i = 0; i < e->folder.count; i++) {
+        const struct view name = view_of_text(e->folder.entries[i].name);
+
+        while (has_key && view_compare(name_of(e, &r), name) < 0)
+            has_key = next_exported(e, &r);
+        if (has_key && view_equal(name_of(e, &r), name))
+            e->states[i] = ENTRY_HAS_KEY;
+        else if (e->args->prune && manifest_has(&e->manifest, &e->folder.entries[i]))
+            e->states[i] = ENTRY_OBSOLETE;
+        else
+            e->states[i] = ENTRY_OTHER;
+    }
+}
+
+/* False: the obstacle is neither an obsolete file nor a directory of obsolete files. */
+static bool mark_for_removal(struct exporting *e, struct view obstacle)
+{
+    bool is_found = false;
+
+    for (size_t i = 0; i < e->folder.count; i++) {
+        const struct view name = view_of_text(e->folder.entries[i].name);
+
+        if (!view_starts_with(name, obstacle))
+            continue;
+        if (name.size > obstacle.size && name.data[obstacle.size] != '/')
+            continue;
+        if (e->states[i] != ENTRY_OBSOLETE && e->states[i] != ENTRY_IN_THE_WAY)
+            return false;
+        e->states[i] = ENTRY_IN_THE_WAY;
+        is_found = true;
+    }
+    return is_found;
+}
+
 static void check_folder(struct exporting *e)
 {
     struct record r;
@@ -123,7 +183,7 @@ static void check_folder(struct exporting *e)
     while (next_exported(e, &r)) {
         const struct view obstacle = folder_find_obstacle(&e->folder, name_of(e, &r));
 
-        if (obstacle.size > 0)
+        if (obstacle.size > 0 && !mark_for_removal(e, obstacle))
             errx(EXIT_REFUSED,
                  "nothing was written: %s conflicts with the key %s. Remove it: export does not follow symbolic links, "
                  "and replaces only files",
@@ -132,6 +192,33 @@ static void check_folder(struct exporting *e)
 }
 
 /* ---- the files ---- */
+
+static bool is_repetition(const struct exporting *e)
+{
+    return e->follow != NULL && e->follow->has_succeeded;
+}
+
+/* The parent is told immediately, because this export may still fail, and the next would find the
+ * file unchanged. */
+static void note_change(struct exporting *e)
+{
+    if (e->follow != NULL && !e->has_changed_files)
+        follow_output(e->follow, view_of_text("changed"));
+    e->has_changed_files = true;
+}
+
+/* Returns whether to warn that the file was overwritten. */
+static bool write_file(struct exporting *e, const struct record *r)
+{
+    const enum folder_change change = folder_write(&e->folder, name_of(e, r), r->value);
+
+    if (change != FOLDER_UNCHANGED)
+        note_change(e);
+    if (change != FOLDER_REPLACED)
+        return false;
+    e->replaced++;
+    return e->replaced <= PREVIEW_KEYS_MAX && !is_repetition(e);
+}
 
 static void write_files(struct exporting *e)
 {
@@ -147,7 +234,7 @@ static void write_files(struct exporting *e)
             warnx("%s is skipped: on this file system %s collides with a name in another case or spelling",
                   show(e, r.key), folder_show(&e->folder, alias));
         }
-        if (alias.size == 0 && folder_write(&e->folder, name_of(e, &r), r.value) && ++e->replaced <= PREVIEW_KEYS_MAX) {
+        if (alias.size == 0 && write_file(e, &r)) {
             progress_end(&progress);
             warnx("%s had different content, and was overwritten", folder_show(&e->folder, name_of(e, &r)));
         }
@@ -157,23 +244,39 @@ static void write_files(struct exporting *e)
     e->keys -= e->colliding;
 }
 
-/* They may be those of deleted keys, which an apply would bring back. */
-static void name_other_files(struct exporting *e)
+static void remove_files(struct exporting *e, enum entry_state state)
+{
+    for (size_t i = 0; i < e->folder.count; i++) {
+        if (e->states[i] != state)
+            continue;
+        folder_remove(&e->folder, view_of_text(e->folder.entries[i].name));
+        note_change(e);
+        e->pruned++;
+    }
+}
+
+/* Files are removed as late as possible, so that a full disk does not lose a renamed file. */
+static void write_and_prune_files(struct exporting *e)
 {
     struct record r;
 
     listing_rewind(&e->listing);
-    bool has_key = next_exported(e, &r);
-    for (size_t i = 0; i < e->folder.count; i++) {
-        const struct view name = view_of_text(e->folder.entries[i].name);
+    while (next_exported(e, &r))
+        manifest_add(&e->manifest, name_of(e, &r), r.value);
+    manifest_prepare(&e->manifest);
+    remove_files(e, ENTRY_IN_THE_WAY);
+    write_files(e);
+    remove_files(e, ENTRY_OBSOLETE);
+    manifest_commit(&e->manifest);
+}
 
-        while (has_key && view_compare(name_of(e, &r), name) < 0)
-            has_key = next_exported(e, &r);
-        if (has_key && view_equal(name_of(e, &r), name))
-            continue;
-        if (++e->other_files <= PREVIEW_KEYS_MAX)
-            warnx("%s matches no exported key, and is kept", folder_show(&e->folder, name));
-    }
+/* They may be those of deleted keys, which an apply would bring back. */
+static void name_other_files(struct exporting *e)
+{
+    for (size_t i = 0; i < e->folder.count; i++)
+        if (e->states[i] == ENTRY_OTHER && ++e->other_files <= PREVIEW_KEYS_MAX)
+            warnx("%s matches no exported key, and is kept",
+                  folder_show(&e->folder, view_of_text(e->folder.entries[i].name)));
 }
 
 static void print_result(const struct arguments *args, const struct exporting *e)
@@ -190,18 +293,22 @@ static void print_result(const struct arguments *args, const struct exporting *e
         printf(", and skipped %" PRIu64, skipped);
     if (e->replaced > 0)
         printf(". Files that had another content: %" PRIu64, e->replaced);
+    if (e->pruned > 0)
+        printf(". Files removed: %" PRIu64, e->pruned);
     if (e->other_files > 0)
         printf(". Other files in the directory, which apply would write as keys: %" PRIu64, e->other_files);
     puts(".");
 }
 
-int run_export(struct ctl *ctl)
+static void export_once(struct ctl *ctl, const struct follow *follow)
 {
     const struct arguments *args = &ctl->args;
-    struct exporting e = {.prefix = folder_parse_prefix(args), .shown.limit = BYTES_NO_LIMIT};
+    const bool allows_no_keys = args->follow && args->force;
+    struct exporting e = {
+        .args = args, .follow = follow, .prefix = folder_parse_prefix(args), .shown.limit = BYTES_NO_LIMIT};
 
     listing_open(&e.listing, ctl, &e.prefix);
-    if (e.listing.lines.content.size == 0)
+    if (e.listing.lines.content.size == 0 && !allows_no_keys)
         listing_exit_without_keys(&e.prefix);
     count_keys(&e);
     if (e.without_name > 0 && !args->force)
@@ -209,17 +316,24 @@ int run_export(struct ctl *ctl)
              "nothing was written, because %s cannot be used as file name%s: use another prefix, or skip such keys "
              "with -force",
              output_keys(e.without_name).text, e.without_name == 1 ? "" : "s");
-    if (e.keys == 0)
+    if (e.keys == 0 && !allows_no_keys)
         errx(EXIT_UNMET, "nothing was written: all keys are skipped");
     check_no_file_is_a_folder(&e);
 
     if (mkdir(args->operands[0], S_IRWXU) != 0 && errno != EEXIST)
         err(EXIT_LOCAL_ERROR, "%s", args->operands[0]);
     folder_open(&e.folder, args->operands[0], (struct folder_filter){0});
+    if (args->prune)
+        manifest_open(&e.manifest, &e.folder, &e.prefix);
+    classify_entries(&e);
     check_folder(&e);
-    write_files(&e);
+    if (args->prune)
+        write_and_prune_files(&e);
+    else
+        write_files(&e);
     name_other_files(&e);
-    print_result(args, &e);
+    if (e.has_changed_files || !is_repetition(&e))
+        print_result(args, &e);
     output_flush();
     if (e.colliding > 0 && !args->force)
         errx(EXIT_REFUSED,
@@ -227,9 +341,61 @@ int run_export(struct ctl *ctl)
              "or accept this with -force",
              output_keys(e.colliding).text);
 
+    free(e.states);
     folder_close(&e.folder);
     listing_close(&e.listing);
     bytes_clear(&e.shown);
     operand_clear(&e.prefix);
-    return EXIT_DONE;
+}
+
+/* ---- -follow ---- */
+
+static void update_files(struct follow *f)
+{
+    export_once(f->ctl, f);
+}
+
+static void run_command(char **command)
+{
+    const int status = job_run(command);
+
+    if (status != EXIT_DONE)
+        warnx("%s exited with status %d; it will run again after the next change", command[0], status);
+}
+
+static _Noreturn void export_until_signal(struct ctl *ctl)
+{
+    const char *prefix = ctl->args.all ? "" : ctl->args.prefix;
+    struct follow f = {
+        .ctl = ctl, .prefixes = &prefix, .prefix_count = 1, .update = update_files, .signals = job_signals()};
+    struct follow_event event;
+    bool is_command_due = true;
+
+    follow_open(&f);
+    while ((event = follow_next(&f)).kind != FOLLOW_SIGNAL) {
+        if (event.kind != FOLLOW_CHILD_EXITED && f.output.size > 0)
+            is_command_due = true;
+        if (event.kind == FOLLOW_UPDATED && is_command_due && ctl->args.command != NULL) {
+            run_command(ctl->args.command);
+            is_command_due = false;
+        }
+    }
+    follow_close(&f);
+    job_exit_by_signal(event.signal.si_signo);
+}
+
+int run_export(struct ctl *ctl)
+{
+    const struct arguments *args = &ctl->args;
+
+    if (args->prune && !args->follow)
+        errx(EXIT_USAGE, "export takes -prune only with -follow");
+    if (!args->follow) {
+        export_once(ctl, NULL);
+        return EXIT_DONE;
+    }
+    if (args->stale || args->at.text[0] != '\0')
+        errx(EXIT_USAGE, "-follow exports the current keys, and cannot be combined with -at or -stale");
+    ctl->client.options.suggests_stale = false;
+    export_until_signal(ctl);
 }

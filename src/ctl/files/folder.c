@@ -7,6 +7,7 @@
 #include <err.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -22,10 +23,11 @@
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
 
-#define OPEN_FOLDER   (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-#define PERMISSIONS   (S_IRWXU | S_IRWXG | S_IRWXO)
-#define DRAFT_PREFIX  ".raftctl-draft." /* of a temporary file; a number follows */
-#define ACL_ATTRIBUTE "system.posix_acl_access"
+#define OPEN_FOLDER     (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+#define PERMISSIONS     (S_IRWXU | S_IRWXG | S_IRWXO)
+#define DRAFT_PREFIX    ".raftctl-draft." /* of a temporary file; a number follows */
+#define MANIFEST_PREFIX ".raftctl-manifest."
+#define ACL_ATTRIBUTE   "system.posix_acl_access"
 
 /* ---- names ---- */
 
@@ -47,6 +49,11 @@ static bool is_of_git(struct view part)
     return text_equals_in_any_case(part, ".git");
 }
 
+static bool is_manifest(struct view part)
+{
+    return text_skip(&part, MANIFEST_PREFIX);
+}
+
 static const char *part_fault(struct view part)
 {
     if (part.size == 0)
@@ -55,6 +62,8 @@ static const char *part_fault(struct view part)
         return "its path has . or ..";
     if (is_of_git(part))
         return "its path has .git";
+    if (is_manifest(part))
+        return "its name is reserved for export -prune";
     if (part.size > NAME_MAX)
         return "a component of its path is longer than 255 bytes";
     if (memchr(part.data, '\0', part.size) != NULL)
@@ -123,7 +132,7 @@ static const char *next_part(struct folder *f, DIR *dir, struct view name)
         if (entry == NULL)
             return NULL;
         if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
-            !is_of_git(view_of_text(entry->d_name)))
+            !is_of_git(view_of_text(entry->d_name)) && !is_manifest(view_of_text(entry->d_name)))
             return entry->d_name;
     }
 }
@@ -471,7 +480,7 @@ static void replace_uninterrupted(struct folder *f, const struct place *p, struc
     sigprocmask(SIG_SETMASK, &before, NULL);
 }
 
-bool folder_write(struct folder *f, struct view name, struct view value)
+enum folder_change folder_write(struct folder *f, struct view name, struct view value)
 {
     const struct place p = find_place(f, name, ARE_MADE);
     struct stat old;
@@ -485,5 +494,60 @@ bool folder_write(struct folder *f, struct view name, struct view value)
     close(p.fd);
     bytes_reset(&f->last_written);
     bytes_append(&f->last_written, name.data, name.size);
-    return existed && differs;
+    if (!differs)
+        return FOLDER_UNCHANGED;
+    return existed ? FOLDER_REPLACED : FOLDER_CREATED;
+}
+
+/* Returns 0 or an errno. */
+static int remove_entry(struct folder *f, struct view name, int flags)
+{
+    const struct place p = find_place(f, name, ARE_AN_ERROR);
+
+    if (p.fd < 0)
+        return p.cause;
+    const int cause = unlinkat(p.fd, p.part, flags) == 0 ? 0 : errno;
+    close(p.fd);
+    return cause;
+}
+
+void folder_remove(struct folder *f, struct view name)
+{
+    errno = remove_entry(f, name, 0);
+    if (errno != 0 && errno != ENOENT)
+        fail(f, name);
+    for (size_t size = name.size - 1; size > 0; size--)
+        if (name.data[size] == '/' && remove_entry(f, view_of(name.data, size), AT_REMOVEDIR) != 0)
+            return;
+}
+
+/* ---- the manifest ---- */
+
+/* The place borrows the folder's descriptor. */
+static void find_manifest(const struct folder *f, uint64_t id, struct place *p)
+{
+    *p = (struct place){.fd = f->fd};
+    snprintf(p->part, sizeof p->part, MANIFEST_PREFIX "%016" PRIx64, id);
+    p->reached = view_of_text(p->part);
+}
+
+bool folder_read_manifest(struct folder *f, uint64_t id, struct bytes *text)
+{
+    struct place p;
+
+    find_manifest(f, id, &p);
+    if (read_file(&p, BYTES_NO_LIMIT, text))
+        return true;
+    if (errno != ENOENT)
+        fail(f, p.reached);
+    return false;
+}
+
+void folder_write_manifest(struct folder *f, uint64_t id, struct view text)
+{
+    struct place p;
+
+    find_manifest(f, id, &p);
+    if (!has_value(&p, text))
+        replace_uninterrupted(f, &p, text);
 }

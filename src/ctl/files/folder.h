@@ -31,7 +31,7 @@ struct folder {
     const char *path;
     int fd;
     struct folder_filter filter;
-    /* In key order. Directories, .git, temporary files and excluded names are not listed. */
+    /* In key order. Directories, .git, raftctl's own files and excluded names are not listed. */
     struct folder_entry *entries;
     size_t count, capacity;
     struct bytes shown;        /* for folder_show */
@@ -59,8 +59,15 @@ struct view folder_find_obstacle(struct folder *f, struct view name);
 /* The beginning of the name, or all of it, that the file system resolves to an entry with another
  * spelling, for example because it ignores case; empty: there is none. */
 struct view folder_find_alias(struct folder *f, struct view name);
-/* Makes the folders that are missing, and replaces the file at once, unless it has that value.
- * True: the file had another. */
-bool folder_write(struct folder *f, struct view name, struct view value);
+
+enum folder_change { FOLDER_UNCHANGED, FOLDER_CREATED, FOLDER_REPLACED };
+/* Makes the folders that are missing, and replaces the file at once, unless it has that value. */
+enum folder_change folder_write(struct folder *f, struct view name, struct view value);
+/* Removes a file, and the directories that this leaves empty. `entries` does not change. */
+void folder_remove(struct folder *f, struct view name);
+
+/* The file for manifest.h, whose name no key can have. False: it does not exist. */
+bool folder_read_manifest(struct folder *f, uint64_t id, struct bytes *text);
+void folder_write_manifest(struct folder *f, uint64_t id, struct view text);
 
 #endif

@@ -241,9 +241,7 @@ static int supervise(struct lock *lock, struct process_tree *family, const struc
         if (clock_now_ms() >= time_of(lock, RENEW_AT))
             is_held = keep(lock, family, guard);
     }
-    if (WIFEXITED(status))
-        return WEXITSTATUS(status);
-    return EXIT_SIGNAL_BASE + WTERMSIG(status);
+    return job_exit_status(status);
 }
 
 /* A failure does not change the exit status: scripts rely on getting the job's. */
@@ -280,7 +278,8 @@ int run_lock(struct ctl *ctl)
     block_signals();
     if (!renew_before_start(&lock))
         errx(EXIT_NOT_APPLIED, "%s was lost before the command began: %s", lock.key, ctl->client.answer.why.text);
-    pid_t job = job_start(ctl->args.command, lock.key, lock.etag, JOB_IN_OWN_SESSION);
+    job_set_key(lock.key, lock.etag);
+    pid_t job = job_start(ctl->args.command, environ, JOB_IN_OWN_SESSION);
     if (job == JOB_NOT_STARTED) {
         release(&lock);
         return EXIT_NO_COMMAND;

@@ -14,23 +14,36 @@
 
 void listing_open(struct listing *l, struct ctl *ctl, const struct operand *prefix)
 {
+    const enum outcome outcome = listing_open_at(l, ctl, prefix, &ctl->args.at);
+
+    if (outcome != OUTCOME_DONE)
+        client_exit(&ctl->client, outcome);
+}
+
+enum outcome listing_open_at(struct listing *l, struct ctl *ctl, const struct operand *prefix, const struct when *at)
+{
     struct request r = {
         .http = {.wants = WANTS_LINES, .take = spool_append, .context = &l->lines},
-        .reads_past = ctl->args.at.text[0] != '\0',
+        .reads_past = at->text[0] != '\0',
     };
 
     spool_open(&l->lines);
     r.http.limit_ms = MAX(ctl->client.options.timeout_ms, LISTING_SILENCE_MS);
     http_set_path(&r.http, "/db/?prefix=%s&stale=%d", prefix->encoded, ctl->args.stale);
     if (r.reads_past)
-        http_add_to_path(&r.http, "&at=%s", ctl->args.at.text);
-    client_ask_or_exit(&ctl->client, &r);
+        http_add_to_path(&r.http, "&at=%s", at->text);
+    const enum outcome outcome = client_ask(&ctl->client, &r);
     http_request_clear(&r.http);
+    if (outcome != OUTCOME_DONE) {
+        spool_close(&l->lines);
+        return outcome;
+    }
     if (ctl->client.answer.has_broken_off)
         errx(EXIT_NOT_APPLIED,
              "the listing was interrupted (listings time out after 30 seconds): try again, or use a longer prefix");
     spool_map(&l->lines);
     l->reader = reader_of_view(l->lines.content);
+    return OUTCOME_DONE;
 }
 
 bool listing_next(struct listing *l, struct record *out)

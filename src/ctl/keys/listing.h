@@ -17,6 +17,8 @@ struct listing {
 
 /* Fetches all of it, as -at and -stale say. */
 void listing_open(struct listing *l, struct ctl *ctl, const struct operand *prefix);
+/* The same with `at` in place of -at. The listing is open only after OUTCOME_DONE. */
+enum outcome listing_open_at(struct listing *l, struct ctl *ctl, const struct operand *prefix, const struct when *at);
 /* The keys come in their order, each valid until the next call. One with a lease has the time of
  * that as its ttl_ms. False: there is no other. */
 bool listing_next(struct listing *l, struct record *out);

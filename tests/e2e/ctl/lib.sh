@@ -59,3 +59,8 @@ start_named() {
 is_whole() {
     says '"can_lose":1.*("ready":true.*){3}' status -json
 }
+
+# holds FILE WORDS: whether the lines of the file are these words.
+holds() {
+    [ "$(paste -sd ' ' "$1" 2>/dev/null)" = "$2" ]
+}

@@ -1,0 +1,104 @@
+/* A manifest is a JSON object: {"ENCODED-NAME":{"CHECKSUM":true,...},...}. */
+#include "ctl/files/manifest.h"
+
+#include <err.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/checksum.h"
+#include "ctl/client/fields.h"
+#include "ctl/limits.h"
+#include "wire/key.h"
+
+struct digest {
+    char text[sizeof "0123456789abcdef"];
+};
+
+static struct digest digest_of(struct view value)
+{
+    struct digest d;
+
+    snprintf(d.text, sizeof d.text, "%016" PRIx64, checksum(value.data, value.size, 0));
+    return d;
+}
+
+/* The caller frees the result. */
+static char *encode(struct view name)
+{
+    struct bytes text = {.limit = BYTES_NO_LIMIT};
+
+    key_encode(&text, name);
+    bytes_append_char(&text, '\0');
+    return (char *)text.data;
+}
+
+void manifest_open(struct manifest *m, struct folder *folder, const struct operand *prefix)
+{
+    struct bytes text = {.limit = BYTES_NO_LIMIT};
+
+    *m = (struct manifest){
+        .folder = folder, .id = checksum(prefix->decoded, prefix->decoded_size, 0), .current = json_object()};
+    m->known = folder_read_manifest(folder, m->id, &text) ? fields_parse(&text) : json_object();
+    bytes_clear(&text);
+    if (json_is_object(m->known))
+        return;
+    warnx("the manifest in %s is corrupt, so files from earlier exports are not pruned", folder->path);
+    json_decref(m->known);
+    m->known = json_object();
+}
+
+bool manifest_has(const struct manifest *m, const struct folder_entry *entry)
+{
+    const struct view name = view_of_text(entry->name);
+    char *encoded = encode(name);
+    const json_t *digests = json_object_get(m->known, encoded);
+    struct bytes value = {.limit = BYTES_NO_LIMIT};
+
+    free(encoded);
+    if (digests == NULL || !entry->is_file || entry->size > OPTIONS_VALUE_SIZE_MAX)
+        return false;
+    folder_read(m->folder, name, &value);
+    const struct digest digest = digest_of(bytes_view(&value));
+    bytes_clear(&value);
+    return field_exists(digests, digest.text);
+}
+
+void manifest_add(struct manifest *m, struct view name, struct view value)
+{
+    char *encoded = encode(name);
+    const struct digest digest = digest_of(value);
+
+    json_object_set_new(m->current, encoded, json_pack("{s:b}", digest.text, true));
+    free(encoded);
+}
+
+static void save(const struct manifest *m, const json_t *files)
+{
+    char *text = json_dumps(files, JSON_COMPACT);
+
+    CHECK(text != NULL);
+    folder_write_manifest(m->folder, m->id, view_of_text(text));
+    free(text);
+}
+
+void manifest_prepare(const struct manifest *m)
+{
+    for (void *i = json_object_iter(m->current); i != NULL; i = json_object_iter_next(m->current, i)) {
+        json_t *old = json_object_get(m->known, json_object_iter_key(i));
+
+        if (json_is_object(old))
+            json_object_update(old, json_object_iter_value(i));
+        else
+            json_object_set(m->known, json_object_iter_key(i), json_object_iter_value(i));
+    }
+    save(m, m->known);
+}
+
+void manifest_commit(struct manifest *m)
+{
+    save(m, m->current);
+    json_decref(m->current);
+    json_decref(m->known);
+}

@@ -1,0 +1,29 @@
+/* manifest.h -- the record of exported files, which limits what export -prune may remove.
+ *
+ * Each prefix has its own manifest, so several exports can share a directory. A file is identified
+ * by its name and checksum, so a file that someone else has edited or replaced is not removed. */
+#ifndef CTL_FILES_MANIFEST_H
+#define CTL_FILES_MANIFEST_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "ctl/files/folder.h"
+
+struct manifest {
+    struct folder *folder;
+    uint64_t id;
+    json_t *known;   /* the files of this and earlier exports */
+    json_t *current; /* the files of this export */
+};
+
+void manifest_open(struct manifest *m, struct folder *folder, const struct operand *prefix);
+bool manifest_has(const struct manifest *m, const struct folder_entry *entry);
+void manifest_add(struct manifest *m, struct view name, struct view value);
+/* Call it before changing files. It records the old and the new files, in case the export fails. */
+void manifest_prepare(const struct manifest *m);
+/* Records only the added files, and frees the manifest. */
+void manifest_commit(struct manifest *m);
+
+#endif

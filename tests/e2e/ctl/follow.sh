@@ -1,0 +1,109 @@
+#!/usr/bin/env bash
+# raftctl export -follow: when the command runs, what -prune removes, and local errors.
+# shellcheck disable=SC2016,SC2119 # the commands expand their variables; no options are needed
+. "$(dirname "$0")/../lib.sh"
+begin 35
+use_memory
+. "$top/tests/e2e/ctl/lib.sh"
+exec </dev/null
+start_named
+
+publish() { # VERSION
+    echo "$1" >source/version
+    ctl apply -prefix app/ source -prune -yes >>raftctl.log
+}
+follow() { # DIRECTORY OPTION...
+    : >reloads
+    in_background out export -prefix app/ -follow "$@" -- sh -c 'cat "$0/version" >>reloads' "$1"
+}
+unfollow() {
+    kill -TERM "$job"
+    ends "SIGTERM stops the export" 143
+}
+reports() {
+    eventually "the export reports: $1" 5 grep -q "$1" out.log
+}
+
+mkdir -p source/many files outside
+echo value | tee source/{node,edited,linked,offline} files/foreign >outside/target
+publish 1
+gives 0 'Exported 5 keys' export -prefix app/ -- -plain
+gives 64 'only with -follow' export -prefix app/ files -prune
+gives 64 'cannot be combined' export -prefix app/ files -follow -at 1
+gives 1 'no key begins with typo/' export -prefix typo/ files -follow
+gives 127 'No such file' export -prefix app/ unused -follow -- ./none
+
+follow files -prune
+eventually "the command runs after the first export" 5 holds reloads 1
+ctl put app/version <source/version
+ctl put app/session 1 -ttl 1h
+reports 'app/session is skipped'
+ctl del app/session
+for ((n = 0; n < ${RAFTD_TEST_KEYS:-3000}; n++)); do echo $n >source/many/$n; done
+publish 2
+eventually "it runs once for an apply, and not for unchanged files" 10 holds reloads '1 2'
+check "all files are exported" diff -r source/many files/many
+
+rm -r source/{many,node}
+mkdir -p source/node/deep
+echo swapped | tee source/many >source/node/deep/leaf
+publish 3
+eventually "a file and a directory swap types" 10 holds reloads '1 2 3'
+check "and match the keys" diff -r -x foreign -x '.raftctl-*' source files
+gives 0 'Nothing to change' apply -prefix app/ files -exclude foreign -yes
+equals "a warning is not repeated" 1 "$(grep -c foreign out.log)"
+
+ln -s ../outside files/link
+ctl put app/link/target overwritten
+reports 'files/link conflicts'
+check "a symbolic link is not followed" holds outside/target value
+ctl put "app/$(basename files/.raftctl-manifest.*)" '{}'
+reports 'name is reserved'
+ctl del -prefix app/ -yes >/dev/null
+reports 'no key begins with'
+check "an empty prefix prunes nothing" test -e files/offline
+unfollow
+check "failed updates do not run the command" holds reloads '1 2 3'
+
+echo mine >files/edited
+ln -sf ../outside/target files/linked
+rm -r source/*
+publish 4
+follow files -prune -force
+eventually "the export is restarted" 5 holds reloads 4
+equals "it prunes only its own files" 'edited foreign link linked version' "$(cd files && echo *)"
+ctl del app/version
+reports 'sh exited with status 1'
+check "-force prunes the last file" test ! -e files/version
+unfollow
+
+touch source/kept
+publish 5
+follow files
+eventually "an export without -prune starts" 5 holds reloads 5
+rm source/kept
+publish 5
+reports 'kept matches no exported key'
+publish 6
+eventually "a deletion then runs no command" 5 holds reloads '5 6'
+unfollow
+
+if may_mount; then
+    small_disk "$dir/small" 1
+    echo old >source/zone
+    publish 6
+    follow small/files -prune
+    eventually "an export to a small disk starts" 5 holds reloads 6
+    head -c 800K /dev/zero >small/filler
+    head -c 500K /dev/zero >source/zone
+    publish 7
+    reports 'No space left'
+    check "the old file is intact" holds small/files/zone old
+    check "the command has not run" holds reloads 6
+    rm small/filler
+    eventually "the update is retried without another change" 10 holds reloads '6 7'
+    unfollow
+else
+    skip_part "a full disk needs a mount"
+fi
+finish

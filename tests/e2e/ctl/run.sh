@@ -1,0 +1,119 @@
+#!/usr/bin/env bash
+# raftctl run: names, values, limits, restarts, signals and the terminal.
+# shellcheck disable=SC2016,SC2119 # the commands expand their variables; no options are needed
+. "$(dirname "$0")/../lib.sh"
+begin 34
+use_memory
+. "$top/tests/e2e/ctl/lib.sh"
+exec </dev/null
+start_named
+
+# ---- variables ----
+
+ctl put app/db/host db1
+ctl put app/log-level.x $'$(touch pwned) \xff\n\n'
+ctl put app/empty '' -ttl 1h
+ctl put prod/db_host db2
+DB_HOST=inherited OTHER=kept gives 0 $'^db1\n\nkept$' run -prefix app/ -- printenv DB_HOST EMPTY OTHER
+gives 0 '^db2$' run -prefix app/ -prefix prod/ -- printenv DB_HOST
+gives 0 '^db1$' run -prefix prod/ -prefix app/ -- printenv DB_HOST
+equals "a value loses only one newline" $'$(touch pwned) \xff\n.' "$(ctl run -prefix app/ -- sh -c 'printf %s. "$LOG_LEVEL_X"')"
+for mode in -json -restart; do
+    gives 7 '^$' run $mode -prefix app/ -- sh -c 'exit 7'
+    gives 127 'No such file' run $mode -prefix app/ -- ./none
+    gives 1 'no key begins with prdo/' run $mode -prefix app/ -prefix prdo/ -- true
+    equals "no descriptor leaks" "$(ls /proc/self/fd)" "$(ctl run $mode -prefix app/ -- ls /proc/self/fd)"
+done
+gives 0 '^db1$' run -prefix app/ -prefix none/ -force -- printenv DB_HOST
+gives 2 'trailing slash' run -prefix app -- true
+gives 64 'missing -prefix' run -- true
+gives 64 'prefix is empty' run -prefix '' -- true
+
+rejects() { # NAME REGEX; the value is standard input
+    ctl put "bad/$1"
+    gives 2 "$2" run -prefix bad/ -force -- true
+    ctl del "bad/$1"
+}
+for name in path ld/preload LD_AUDIT bash-env ifs node.options pythonpath perl5opt https_proxy raftctl/servers; do
+    rejects $name "bad/$name would set [A-Z]"
+done
+for name in '' 1st a=b a%00b %C3%A4 _java_options; do rejects "$name" 'not a valid variable name'; done
+rejects nul 'NUL byte' < <(printf 'a\0b')
+ctl put bad/a/b 1
+rejects a-b 'would both set A_B'
+printf '%0131069d' 0 >largest
+rejects xx 'limit of 128 KiB' <largest
+ctl put big/x <largest
+gives 0 '^131069$' run -prefix big/ -- sh -c 'echo ${#X}'
+for n in {1..50}; do printf '{"key":"big/v%d","value":"%0130000d"}\n' "$n" 0; done | ctl import -
+gives 2 'environment exceeds' run -prefix big/ -- true
+
+# ---- one revision for all prefixes ----
+
+mkdir -p pair/{a,b}
+write_pair() {
+    echo "$1" | tee pair/a/a >pair/b/b
+    ctl apply -prefix pair/ pair -yes >/dev/null
+}
+write_pair 0
+for ((n = 1; n < 10000; n++)); do write_pair $n; done &
+helpers+=($!)
+for _ in {1..30}; do
+    ctl run -prefix pair/a/ -prefix app/ -prefix prod/ -prefix pair/b/ -- sh -c 'echo $A $B'
+done >pairs
+stop_writers
+equals "prefixes are consistent during writes" 30 "$(awk '$1 == $2' pairs | wc -l)"
+
+# ---- -restart ----
+
+in_background starts run -prefix app/ -prefix prod/ -restart -- sh -c \
+    'trap "echo usr1" USR1; trap "exit 9" TERM; sleep 600 & echo $! >child; echo $DB_HOST$K1$K5000; until wait; do :; done'
+eventually "the program starts" 5 holds starts db2
+child=$(<child)
+ctl put prod/db_host $'db2\n'
+ctl put app/db/host shadowed
+ctl put app/path /nowhere
+eventually "an invalid key is reported" 5 grep -q 'would set PATH' starts.log
+ctl del app/path
+eventually "so is the recovery" 5 grep -q 'current again' starts.log
+check "none of these writes has restarted the program" runs "$child"
+mkdir many
+for n in {1..5000}; do echo + >"many/k$n"; done
+gives 0 'create 5000 keys' apply -prefix app/ many -yes
+eventually "an apply restarts it once" 10 holds starts 'db2 db2++'
+check "its descendants have exited" is_gone "$child"
+ctl put prod/db_host db3
+eventually "the second prefix is watched too" 5 holds starts 'db2 db2++ db3++'
+kill -USR1 "$job"
+eventually "signals are forwarded" 5 grep -q usr1 starts
+kill -TERM "$job"
+ends "the exit status is the program's" 9
+
+stubborn='trap "echo term" TERM; echo $DB_HOST; while :; do sleep 0.1; done'
+in_background stopped run -prefix prod/ -restart -- sh -c "$stubborn"
+stopped=$job
+in_background killed run -prefix prod/ -restart -- sh -c "$stubborn"
+for name in stopped killed; do eventually "a program that survives SIGTERM starts" 5 holds $name db3; done
+ctl put prod/db_host db4
+eventually "a restart begins" 5 holds stopped 'db3 term'
+kill -TERM "$stopped"
+eventually "the program is killed and restarted" 15 holds killed 'db3 term db4'
+ends "SIGTERM cancels a restart" 137 "$stopped"
+kill -KILL "$job"
+eventually "the program gets SIGTERM if raftctl is killed" 5 holds killed 'db3 term db4 term'
+
+cat >interactive.py <<'END'
+import signal
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
+print("read", open("/dev/tty").readline(), flush=True)
+signal.sigwait([signal.SIGINT])
+print("twice" if signal.sigtimedwait([signal.SIGINT], 0.5) else "once")
+END
+{
+    echo typed
+    wait_for "$patience" grep -qs 'read typed' shown
+    printf '\003'
+    wait_for "$patience" grep -qE '^(\^C)?(once|twice)' shown
+} | timeout "$patience" script -qfec "exec $raftctl run -prefix prod/ -restart -- python3 interactive.py" shown >/dev/null
+matches "the program reads the terminal, and gets one SIGINT" 'read typed.*once' "$(<shown)"
+finish
