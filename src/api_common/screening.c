@@ -19,19 +19,22 @@
 #include "api_common/answer.h"
 #include "api_common/context.h"
 #include "api_common/cors.h"
+#include "auth/users.h"
 #include "base/site.h"
 #include "base/text.h"
 
 /* ---- pages of other sites ---- */
 
 /* A browser adds its user's cached password or client certificate to a form's POST, which needs no
- * preflight. A token takes precedence over the certificate. */
+ * preflight. A token takes precedence over the certificate only if authentication is enabled. */
 static bool may_have_visitor_credentials(const struct http_request *r)
 {
     struct view authorization = r->head.fields.headers[HEADER_AUTHORIZATION];
 
-    if (authorization.size > 0)
-        return text_skip(&authorization, "Basic ");
+    if (text_skip(&authorization, "Basic "))
+        return true;
+    if (authorization.size > 0 && users_auth_enabled(scratch_of(r)->api->users))
+        return false;
     return http_request_certificate(r) != NULL;
 }
 
