@@ -47,8 +47,9 @@ sleep 1
 equals "it caused no election" "$term" "$(term_of 2)"
 equals "and has that term itself" "$term" "$(term_of "$killed")"
 
-rss=$(awk '/^VmRSS/ { print $2 }' "/proc/${pids[2]}/status")
+# Shared libraries depend on the system: they take 6 MB more on Debian 12, and 7 MB on Debian 13.
+rss=$(awk '/^[0-9a-f]+-/ { own = $6 !~ /\.so/ } /^Rss:/ && own { kb += $2 } END { print kb }' "/proc/${pids[2]}/smaps")
 if [ -z "$sanitized" ]; then
-    check "resident memory is under 12 MB (it is $rss KB)" [ "$rss" -lt 12288 ]
+    check "resident memory without libraries is under 6 MB (it is $rss KB)" [ "$rss" -lt 6144 ]
 fi
 finish
