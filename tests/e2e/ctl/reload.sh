@@ -18,12 +18,11 @@ echo 'echo $DB_HOST' >app
 chmod +x app
 equals "the program gets the override" db1 "$(example run-app | timeout "$patience" sh)"
 
-# It starts and reloads HAProxy as the unit in Debian's package does.
+# It reloads with -sf, because a master process ignores SIGUSR2 until its last reload is complete.
 cat >bin/systemctl <<'END'
 #!/bin/sh
 echo "$1" >>reloads
-[ -s pid ] || exec haproxy -W -D -n 100 -p "$PWD/pid" -f "$PWD/haproxy.cfg"
-kill -USR2 "$(cat pid)"
+exec haproxy -D -n 100 -p "$PWD/pid" -f "$PWD/haproxy.cfg" -sf $(cat pid 2>/dev/null)
 END
 chmod +x bin/systemctl
 example reload-haproxy | sed "s|/etc/haproxy|$dir/etc|" >etc/reload
