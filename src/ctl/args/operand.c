@@ -1,6 +1,7 @@
 /* Keys, prefixes and names from the command line. */
 #include "ctl/args/operand.h"
 
+#include <ctype.h>
 #include <err.h>
 #include <stdlib.h>
 
@@ -37,6 +38,13 @@ struct operand operand_parse_prefix(const struct arguments *args)
     if (args->prefix[0] == '\0') /* it may be a variable that was not set */
         errx(EXIT_USAGE, "the prefix is empty: for all keys, write -all");
     return operand_parse(args->prefix);
+}
+
+bool operand_ends_within_word(const struct operand *prefix)
+{
+    const uint8_t last = prefix->decoded_size > 0 ? prefix->decoded[prefix->decoded_size - 1] : '/';
+
+    return isalnum(last) || !isascii(last);
 }
 
 void operand_add_prefixes(const struct arguments *args, struct http_request *r)

@@ -21,6 +21,8 @@ struct operand {
 struct operand operand_parse(const char *text);
 /* That of -prefix, or the empty one for -all. One of the two must be given. */
 struct operand operand_parse_prefix(const struct arguments *args);
+/* Such a prefix probably lacks its trailing slash. */
+bool operand_ends_within_word(const struct operand *prefix);
 /* Adds a parameter prefix= to the path for each -prefix. None of several may be empty. */
 void operand_add_prefixes(const struct arguments *args, struct http_request *r);
 /* Adds the parameter NAME=TEXT, unless the text is NULL or empty. */

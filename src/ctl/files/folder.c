@@ -2,7 +2,6 @@
  * nowhere, even if it is made while raftctl runs. */
 #include "ctl/files/folder.h"
 
-#include <ctype.h>
 #include <dirent.h>
 #include <err.h>
 #include <errno.h>
@@ -27,6 +26,7 @@
 #define PERMISSIONS     (S_IRWXU | S_IRWXG | S_IRWXO)
 #define DRAFT_PREFIX    ".raftctl-draft." /* of a temporary file; a number follows */
 #define MANIFEST_PREFIX ".raftctl-manifest."
+#define MANIFEST_DIGITS 16
 #define ACL_ATTRIBUTE   "system.posix_acl_access"
 
 /* ---- names ---- */
@@ -34,9 +34,8 @@
 struct operand folder_parse_prefix(const struct arguments *args)
 {
     const struct operand prefix = operand_parse_prefix(args);
-    const uint8_t last = prefix.decoded_size > 0 ? prefix.decoded[prefix.decoded_size - 1] : '/';
 
-    if (!args->force && (isalnum(last) || !isascii(last)))
+    if (!args->force && operand_ends_within_word(&prefix))
         errx(EXIT_USAGE,
              "with this prefix the file x maps to the key %sx: did you mean -prefix %s/? If not, add -force",
              prefix.encoded, prefix.encoded);
@@ -49,9 +48,12 @@ static bool is_of_git(struct view part)
     return text_equals_in_any_case(part, ".git");
 }
 
+/* It applies at any depth, because another export may own a subdirectory. */
 static bool is_manifest(struct view part)
 {
-    return text_skip(&part, MANIFEST_PREFIX);
+    if (!text_skip(&part, MANIFEST_PREFIX))
+        return false;
+    return part.size == MANIFEST_DIGITS && text_trim(part, "0123456789abcdefABCDEF").size == 0;
 }
 
 static const char *part_fault(struct view part)
@@ -383,6 +385,17 @@ static bool has_value(const struct place *p, struct view value)
     return is_equal;
 }
 
+bool folder_has_value(struct folder *f, struct view name, struct view value)
+{
+    const struct place p = find_place(f, name, ARE_AN_ERROR);
+
+    if (p.fd < 0)
+        return false;
+    const bool is_equal = has_value(&p, value);
+    close(p.fd);
+    return is_equal;
+}
+
 static bool write_all(int fd, struct view value)
 {
     while (value.size > 0) {
@@ -527,7 +540,7 @@ void folder_remove(struct folder *f, struct view name)
 static void find_manifest(const struct folder *f, uint64_t id, struct place *p)
 {
     *p = (struct place){.fd = f->fd};
-    snprintf(p->part, sizeof p->part, MANIFEST_PREFIX "%016" PRIx64, id);
+    snprintf(p->part, sizeof p->part, MANIFEST_PREFIX "%0*" PRIx64, MANIFEST_DIGITS, id);
     p->reached = view_of_text(p->part);
 }
 

@@ -51,6 +51,8 @@ const char *folder_show(struct folder *f, struct view name);
 
 /* The names have to be valid. The first replaces *value. */
 void folder_read(struct folder *f, struct view name, struct bytes *value);
+/* Whether folder_write would leave the file unchanged. */
+bool folder_has_value(struct folder *f, struct view name, struct view value);
 /* Ends the process with EXIT_REFUSED if no cluster accepts a value of this size. */
 void folder_check_size(struct folder *f, struct view name, uint64_t size);
 /* The beginning of the name, or all of it, at which something other than the folder or file that it

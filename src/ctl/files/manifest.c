@@ -69,8 +69,10 @@ void manifest_add(struct manifest *m, struct view name, struct view value)
 {
     char *encoded = encode(name);
     const struct digest digest = digest_of(value);
+    const bool was_written = field_exists(json_object_get(m->known, encoded), digest.text);
 
-    json_object_set_new(m->current, encoded, json_pack("{s:b}", digest.text, true));
+    if (was_written || !folder_has_value(m->folder, name, value))
+        json_object_set_new(m->current, encoded, json_pack("{s:b}", digest.text, true));
     free(encoded);
 }
 

@@ -20,6 +20,7 @@ struct manifest {
 
 void manifest_open(struct manifest *m, struct folder *folder, const struct operand *prefix);
 bool manifest_has(const struct manifest *m, const struct folder_entry *entry);
+/* Call it before writing the file. It omits a file to which someone else has given this value. */
 void manifest_add(struct manifest *m, struct view name, struct view value);
 /* Call it before changing files. It records the old and the new files, in case the export fails. */
 void manifest_prepare(const struct manifest *m);

@@ -105,17 +105,26 @@ static struct variable *add_variable(struct variables *all, int source)
     return &all->items[all->count++];
 }
 
+/* A file that was edited on Windows ends with CRLF. */
+static struct view without_newline(struct view value)
+{
+    if (value.size == 0 || value.data[value.size - 1] != '\n')
+        return value;
+    value.size--;
+    if (value.size > 0 && value.data[value.size - 1] == '\r')
+        value.size--;
+    return value;
+}
+
 static void set_from_key(struct variable *v, const struct record *r, size_t prefix_size)
 {
     struct bytes text = {.limit = BYTES_NO_LIMIT};
-    struct view value = r->value;
+    const struct view value = without_newline(r->value);
     char name[COMMAND_KEY_MAX + 1];
 
     key_encode(&text, r->key);
     v->key = take_text(&text);
     make_name(name, view_of(r->key.data + prefix_size, r->key.size - prefix_size), v->key);
-    if (value.size > 0 && value.data[value.size - 1] == '\n')
-        value.size--;
     if (value.size > 0 && memchr(value.data, '\0', value.size) != NULL)
         errx(EXIT_REFUSED, "the value of %s contains a NUL byte, which a variable cannot hold: use export", v->key);
     if (strlen(name) + sizeof "=" + value.size > RUN_VARIABLE_MAX_BYTES)

@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -103,6 +104,17 @@ static void list_all(struct bytes *all)
     closedir(proc);
 }
 
+/* A child of this process can be found without /proc. */
+static void list_child(struct bytes *all, pid_t child)
+{
+    siginfo_t info = {0};
+
+    if (waitid(P_PID, (id_t)child, &info, WEXITED | WNOHANG | WNOWAIT) != 0)
+        return;
+    const struct process p = {.id = child, .group = getpgid(child), .is_zombie = info.si_pid != 0};
+    bytes_append(all, &p, sizeof p);
+}
+
 /* ---- the family ---- */
 
 void process_tree_init(struct process_tree *f, pid_t job)
@@ -136,6 +148,8 @@ static void look(struct process_tree *f)
     bytes_init(&all, BYTES_NO_LIMIT);
     bytes_init(&found, BYTES_NO_LIMIT);
     list_all(&all);
+    if (find(&all, f->job) == NULL)
+        list_child(&all, f->job);
     do {
         count_before = count_of(&found);
         for (size_t i = 0; i < count_of(&all); i++) {

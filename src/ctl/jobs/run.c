@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "ctl/args/operand.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/jobs/environment.h"
@@ -56,7 +57,6 @@ static int stop(const struct program *p)
 
     if (!job_stop(p->job, SIGTERM, RUN_GRACE_MS))
         warnx("%s was killed, because it did not exit within %d seconds", p->command[0], RUN_GRACE_MS / 1000);
-    kill(p->job, SIGKILL); /* job_stop finds no process without /proc */
     waitpid(p->job, &status, 0);
     return job_exit_status(status);
 }
@@ -130,12 +130,24 @@ static int supervise(struct ctl *ctl)
     return status;
 }
 
+static void check_prefix(const struct arguments *args, const char *text)
+{
+    struct operand prefix = operand_parse(text);
+
+    if (prefix.decoded_size == 0) /* it may be a variable that was not set */
+        errx(EXIT_USAGE, "a prefix is empty, and would match all keys");
+    if (!args->force && operand_ends_within_word(&prefix))
+        errx(EXIT_USAGE,
+             "with this prefix the key %sx sets the variable X: did you mean -prefix %s/? If not, add -force",
+             prefix.encoded, prefix.encoded);
+    operand_clear(&prefix);
+}
+
 int run_program(struct ctl *ctl)
 {
     if (ctl->args.prefix_count == 0)
         errx(EXIT_USAGE, "run: missing -prefix");
     for (int i = 0; i < ctl->args.prefix_count; i++)
-        if (ctl->args.prefixes[i][0] == '\0') /* it may be a variable that was not set */
-            errx(EXIT_USAGE, "a prefix is empty, and would match all keys");
+        check_prefix(&ctl->args, ctl->args.prefixes[i]);
     return ctl->args.restart ? supervise(ctl) : execute(ctl);
 }

@@ -48,6 +48,13 @@ for n in 1 2 3; do
     gives 0 "^$n$" -servers "https://$(at $n)" -token-file web.token get web/key
 done
 gives 0 '^ran$' lock a -- echo ran
+# shellcheck disable=SC2016 # the command expands its variables
+in_background starts run -prefix web/ -restart -- sh -c 'echo $RAFTCTL_TOKEN_FILE$ADDED; exec sleep 600'
+eventually "run passes on the name of the token file" 10 holds starts admin.token
+ctl put web/added +
+eventually "and follows changes over TLS" 10 holds starts 'admin.token admin.token+'
+kill -TERM "$job"
+ends "until it is stopped" 143
 gives 0 '^$' backup all.dump
 gives 2 certificate put web/key x -ca other.pem
 gives 2 'subject name' put web/key x -servers "127.0.0.1:$(port 1)"

@@ -25,9 +25,9 @@ reports() {
 }
 
 mkdir -p source/many files outside
-echo value | tee source/{node,edited,linked,offline} files/foreign >outside/target
+echo value | tee source/{node,edited,linked,offline,equal,.raftctl-manifest.txt} files/{foreign,equal} >outside/target
 publish 1
-gives 0 'Exported 5 keys' export -prefix app/ -- -plain
+gives 0 'Exported 7 keys' export -prefix app/ -- -plain
 gives 64 'only with -follow' export -prefix app/ files -prune
 gives 64 'cannot be combined' export -prefix app/ files -follow -at 1
 gives 1 'no key begins with typo/' export -prefix typo/ files -follow
@@ -57,7 +57,7 @@ ln -s ../outside files/link
 ctl put app/link/target overwritten
 reports 'files/link conflicts'
 check "a symbolic link is not followed" holds outside/target value
-ctl put "app/$(basename files/.raftctl-manifest.*)" '{}'
+ctl put "app/$(basename files/.raftctl-manifest.[0-9a-f]*)" '{}'
 reports 'name is reserved'
 ctl del -prefix app/ -yes >/dev/null
 reports 'no key begins with'
@@ -67,11 +67,11 @@ check "failed updates do not run the command" holds reloads '1 2 3'
 
 echo mine >files/edited
 ln -sf ../outside/target files/linked
-rm -r source/*
+rm -r source/* source/.raftctl-manifest.txt
 publish 4
 follow files -prune -force
 eventually "the export is restarted" 5 holds reloads 4
-equals "it prunes only its own files" 'edited foreign link linked version' "$(cd files && echo *)"
+equals "it prunes only its own files" 'edited equal foreign link linked version' "$(cd files && echo *)"
 ctl del app/version
 reports 'sh exited with status 1'
 check "-force prunes the last file" test ! -e files/version

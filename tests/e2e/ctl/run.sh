@@ -18,6 +18,9 @@ DB_HOST=inherited OTHER=kept gives 0 $'^db1\n\nkept$' run -prefix app/ -- printe
 gives 0 '^db2$' run -prefix app/ -prefix prod/ -- printenv DB_HOST
 gives 0 '^db1$' run -prefix prod/ -prefix app/ -- printenv DB_HOST
 equals "a value loses only one newline" $'$(touch pwned) \xff\n.' "$(ctl run -prefix app/ -- sh -c 'printf %s. "$LOG_LEVEL_X"')"
+ctl put windows/lines $'a\r\nb\r\n'
+ctl put windows/return $'c\r'
+gives 0 $'^a\r\nb\nc\r$' run -prefix windows/ -- printenv LINES RETURN
 for mode in -json -restart; do
     gives 7 '^$' run $mode -prefix app/ -- sh -c 'exit 7'
     gives 127 'No such file' run $mode -prefix app/ -- ./none
@@ -25,7 +28,9 @@ for mode in -json -restart; do
     equals "no descriptor leaks" "$(ls /proc/self/fd)" "$(ctl run $mode -prefix app/ -- ls /proc/self/fd)"
 done
 gives 0 '^db1$' run -prefix app/ -prefix none/ -force -- printenv DB_HOST
-gives 2 'trailing slash' run -prefix app -- true
+gives 64 'did you mean -prefix pro/' run -prefix app/ -prefix pro -- true
+gives 0 '^db2$' run -prefix prod/db_ -- printenv HOST
+gives 2 'trailing slash' run -prefix app -force -- true
 gives 64 'missing -prefix' run -- true
 gives 64 'prefix is empty' run -prefix '' -- true
 
@@ -64,6 +69,32 @@ done >pairs
 stop_writers
 equals "prefixes are consistent during writes" 30 "$(awk '$1 == $2' pairs | wc -l)"
 
+# This proxy writes and compacts before the first read of a past revision.
+cat >proxy.py <<'END'
+import http.client, http.server, os, sys
+class Proxy(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        if "&at=" in self.path and not os.path.exists("compacted"):
+            os.system(sys.argv[3] + " >compacted")
+        member = http.client.HTTPConnection(sys.argv[2])
+        member.request("GET", self.path, headers=self.headers)
+        response = member.getresponse()
+        self.send_response(response.status)
+        for name, value in response.getheaders():
+            if name.lower() != "transfer-encoding":
+                self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(response.read())
+http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Proxy).serve_forever()
+END
+ctl put first/a old
+ctl put second/b old
+PATH=$build:$PATH python3 proxy.py "$(port 9)" "$(at 1)" \
+    'raftctl put first/a new; raftctl compact -yes $(raftctl put second/b new -json | tr -cd 0-9)' 2>proxy.log &
+helpers+=($!)
+eventually "the proxy listens" 10 curl -sf -m "$patience" -o /dev/null "$(at 9)/livez"
+gives 0 $'^new\nnew$' run -servers "$(at 9)" -prefix first/ -prefix second/ -- printenv A B
+
 # ---- -restart ----
 
 in_background starts run -prefix app/ -prefix prod/ -restart -- sh -c \
@@ -101,6 +132,24 @@ eventually "the program is killed and restarted" 15 holds killed 'db3 term db4'
 ends "SIGTERM cancels a restart" 137 "$stopped"
 kill -KILL "$job"
 eventually "the program gets SIGTERM if raftctl is killed" 5 holds killed 'db3 term db4 term'
+
+# As process 1 of a container, with and without its own /proc.
+if may_mount; then
+    for proc in --mount-proc --mount; do
+        ctl put prod/db_host db5
+        unshare --pid --kill-child $proc "$raftctl" run -prefix prod/ -restart -- sh -c \
+            'trap "echo term; exit 9" TERM; (true &); echo $DB_HOST; while :; do sleep 0.1; done' >init$proc 2>>init.log &
+        job=$!
+        helpers+=("$job")
+        eventually "process 1 starts the program ($proc)" 5 holds init$proc db5
+        ctl put prod/db_host db6
+        eventually "and restarts it with SIGTERM" 5 holds init$proc 'db5 term db6'
+        kill -TERM "$(grep -ls "^PPid:.$job$" /proc/[0-9]*/status | cut -d / -f 3)"
+        ends "and forwards SIGTERM" 9
+    done
+else
+    skip_part "process 1 needs a namespace"
+fi
 
 cat >interactive.py <<'END'
 import signal
