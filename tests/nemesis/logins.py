@@ -4,6 +4,7 @@ They follow the rules of etcd's Go client. It logs in again when a token is refu
 It gives up when a login fails, a permission is denied, or a watch is cancelled. None of these may happen to a client
 with valid credentials, at any member."""
 import collections
+from datetime import datetime, timezone
 import json
 import time
 
@@ -19,7 +20,7 @@ FATAL = ("authentication failed", "permission denied")
 LOG_IN_AGAIN = ("invalid auth token", "user name is empty")
 
 # An answer on which a client gives up.
-Refused = collections.namedtuple("Refused", "secret member text returned")
+Refused = collections.namedtuple("Refused", "secret member text returned user call")
 # A write under the lock. It shows that the secret was still valid when the write began.
 Written = collections.namedtuple("Written", "secret invoked")
 Lost = collections.namedtuple("Lost", "user text")
@@ -100,9 +101,9 @@ class Session(Caller):
     def header(self):
         return f"Authorization: {self.token or ''}\r\n"
 
-    def note_error(self, member, text):
+    def note_error(self, member, call, text):
         if any(fatal in text for fatal in FATAL):
-            self.history.append(Refused(self.secret, member.number, text, time.monotonic()))
+            self.history.append(Refused(self.secret, member.number, text, time.monotonic(), self.account.name, call))
         if any(stale in text for stale in LOG_IN_AGAIN):
             self.token = None
 
@@ -112,7 +113,7 @@ class Session(Caller):
         answer = json.loads(self.ask(member, "POST", "/v3/" + path, self.header(), gateway.encode(request), until).body)
         answer = answer.get("result", answer)
         if "header" not in answer:
-            self.note_error(member, str(answer))
+            self.note_error(member, path, str(answer))
         return answer
 
     def log_in(self, member):
@@ -186,7 +187,7 @@ class Follower(Session):
         """False: the watch has ended."""
         name, response = self.account.name, line.get("result")
         if response is None or (response.get("created") and response.get("canceled")):
-            self.note_error(member, str(line))
+            self.note_error(member, "watch", str(line))
             return False
         for event in response.get("events", []):
             self.history.append(Event(name, int(event["kv"]["version"])))
@@ -199,6 +200,13 @@ class Follower(Session):
         return not response.get("canceled")
 
 
+def describe(refused):
+    """The time is in UTC, as in the members' logs."""
+    when = datetime.fromtimestamp(time.time() - time.monotonic() + refused.returned, timezone.utc)
+    return (f"member {refused.member} refuses valid credentials of {refused.user} in {refused.call} "
+            f"at {when.time().isoformat('milliseconds')}Z: {refused.text}")
+
+
 class Check:
     """A secret that has ended never becomes valid again. So a refusal is wrong if the secret works later."""
 
@@ -206,7 +214,7 @@ class Check:
         last_use = {w.secret: w.invoked for w in history if isinstance(w, Written)}
         self.secrets, self.events = len(last_use), 0
         self.wrong = [("lost", f"{r.user}: {r.text}") for r in history if isinstance(r, Lost)]
-        self.wrong += [("refused", f"member {r.member} refuses valid credentials: {r.text}") for r in history
+        self.wrong += [("refused", describe(r)) for r in history
                        if isinstance(r, Refused) and (r.secret == PASSWORD or r.returned < last_use.get(r.secret, 0))]
         versions = collections.defaultdict(int)
         for user, version in (e for e in history if isinstance(e, Event)):

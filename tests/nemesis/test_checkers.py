@@ -363,9 +363,11 @@ class Logins(unittest.TestCase):
         return [rule for rule, _ in logins.Check(history).wrong]
 
     def test_a_refusal_is_wrong_while_the_secret_is_valid(self):
-        self.assertEqual(self.rules(logins.Refused("t", 1, "failed", 5), logins.Written("t", 6)), ["refused"])
-        self.assertEqual(self.rules(logins.Refused("t", 1, "failed", 5), logins.Written("t", 4)), [])
-        self.assertEqual(self.rules(logins.Refused(logins.PASSWORD, 1, "failed", 5)), ["refused"])
+        refused = logins.Refused("t", 1, "failed", 5, "web", "kv/txn")
+        self.assertRegex(logins.describe(refused), r"^member 1 .* of web in kv/txn at [\d:]{8}\.\d{3}Z: failed$")
+        self.assertEqual(self.rules(refused, logins.Written("t", 6)), ["refused"])
+        self.assertEqual(self.rules(refused, logins.Written("t", 4)), [])
+        self.assertEqual(self.rules(refused._replace(secret=logins.PASSWORD)), ["refused"])
 
     def test_a_lost_lock_is_wrong(self):
         self.assertEqual(self.rules(logins.Lost("web", "its lock is gone")), ["lost"])
