@@ -314,17 +314,38 @@ static bool may_without_users(struct users *users, const struct user *u)
     return !users->takes_certificates || u->is_certified;
 }
 
+/* Takes the lock only if authentication is enabled. It may be disabled during the wait for the
+ * lock, which also invalidates all login tokens. */
+static bool lock_if_enabled(struct users *users)
+{
+    if (!users_auth_enabled(users))
+        return false;
+    pthread_mutex_lock(&users->lock);
+    if (users_auth_enabled(users))
+        return true;
+    pthread_mutex_unlock(&users->lock);
+    return false;
+}
+
+bool users_is_authenticated(struct users *users, const struct user *u)
+{
+    if (!lock_if_enabled(users))
+        return false;
+    const bool has_account = account_of(users, u) != NULL;
+    pthread_mutex_unlock(&users->lock);
+    return has_account;
+}
+
 bool users_note_use(struct users *users, struct user *u)
 {
     struct account *a = NULL;
 
-    if (!users_auth_enabled(users))
+    if (!lock_if_enabled(users))
         return may_without_users(users, u);
     if (u->is_certified && u->has_token) { /* it was identified before tokens counted */
         u->is_certified = false;
         u->name[0] = '\0';
     }
-    pthread_mutex_lock(&users->lock);
     a = account_of(users, u);
     if (a != NULL) {
         a->last_use_s = time(NULL);
@@ -438,9 +459,8 @@ static bool may(struct users *users, const struct user *u, enum right right, str
 {
     bool has_right = false;
 
-    if (!users_auth_enabled(users))
+    if (!lock_if_enabled(users))
         return may_without_users(users, u);
-    pthread_mutex_lock(&users->lock);
     struct account *a = account_of(users, u);
     if (a != NULL) /* an open watch sends no requests, but is checked at each tick */
         accounts_note_token_use(a, u->token, time(NULL));

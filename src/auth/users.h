@@ -79,6 +79,9 @@ bool users_identify(struct users *users, struct view credentials, const struct c
 /* A request of the user begins. Gives it the name that its token has here, and notes the use.
  * False: it has no right at all. */
 bool users_note_use(struct users *users, struct user *u);
+/* Whether authentication is enabled and the credentials are valid. After a failed check, use this
+ * to choose the error: every client has RIGHT_STATUS if authentication has just been disabled. */
+bool users_is_authenticated(struct users *users, const struct user *u);
 /* Whether such a client would be an administrator if the switch were on, as far as tokens and
  * certificates tell. */
 bool users_would_administer(struct users *users, struct view credentials, const struct certificate *certificate);

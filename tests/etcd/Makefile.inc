@@ -7,6 +7,10 @@ etcd_test_libs = tests/etcd/libsupport.a tests/server/libsupport.a tests/store/l
 
 check_PROGRAMS += tests/etcd/test_auth
 tests_etcd_test_auth_LDADD = $(etcd_test_libs)
+check_PROGRAMS += tests/etcd/test_auth_races
+tests_etcd_test_auth_races_LDADD = $(etcd_test_libs)
+tests_etcd_test_auth_races_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=request_begin,--wrap=users_may_key \
+	-Wl,--wrap=service_auth_status,--wrap=pthread_mutex_lock
 check_PROGRAMS += tests/etcd/test_feed
 tests_etcd_test_feed_LDADD = $(etcd_test_libs)
 check_PROGRAMS += tests/etcd/test_forward

@@ -251,7 +251,7 @@ static void append_leased_keys(struct rpc *r)
     while (txn_output_take(&output, &item) && item.kind == TXN_ITEM_RECORD) {
         if (!users_may_key(r->api->users, &r->caller.user, RIGHT_READ, item.record.key)) {
             bytes_clear(&r->answer);
-            rpc_continue_in_loop(r, rpc_deny);
+            rpc_continue_in_loop(r, rpc_refuse);
             return;
         }
         /* In protobuf, a list grows by one item each time that its field is encoded. */

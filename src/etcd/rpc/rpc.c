@@ -379,12 +379,23 @@ static bool claim_request(struct rpc *r)
 
 /* ---- from one request to the next ---- */
 
+/* A token that was admitted before authentication was enabled lacks the name of its user, which
+ * determines the ownership of leases. */
+static void resolve_token(struct rpc *r)
+{
+    struct user *user = &r->caller.user;
+
+    if (user->has_token && (user->name[0] == '\0' || user->is_certified))
+        (void)users_note_use(r->api->users, user);
+}
+
 void rpc_handle(struct rpc *r)
 {
     CHECK(loop_is_this_thread(r->api->loop));
     CHECK(r->course.state == RPC_IDLE);
     bytes_reset(&r->txn_steps);
     r->course.users_version = users_version(r->api->users);
+    resolve_token(r);
     if (r->stats.excess.kind != LIMIT_NONE)
         r->method->handle_beyond_limit(r);
     else
@@ -520,10 +531,11 @@ static bool proceed(struct rpc *r)
 static void check_input(struct rpc *r)
 {
     const bool needs_user = r->course.is_admitted && !r->method->needs_no_token;
+    const bool is_stranger = needs_user && !users_may(r->api->users, &r->caller.user, RIGHT_STATUS, NO_KEY);
 
-    if (rpc_end_for_login(r))
+    if (is_stranger && rpc_end_for_login(r))
         return;
-    if (needs_user && !users_may(r->api->users, &r->caller.user, RIGHT_STATUS, NO_KEY) && !rpc_admits_stranger(r))
+    if (is_stranger && !rpc_admits_stranger(r))
         rpc_refuse_stranger(r);
     else
         (void)rpc_may_keep_input(r);

@@ -52,12 +52,13 @@ static void admit(struct rpc *r)
     r->course.is_admitted = rpc_may_keep_input(r);
 }
 
+/* The applier may have added the user, or disabled authentication, since request_begin. */
 static void admit_or_refuse(struct rpc *r)
 {
-    if (rpc_admits_stranger(r))
+    if (users_note_use(r->api->users, &r->caller.user) || rpc_admits_stranger(r))
         admit(r);
     else
-        rpc_refuse(r);
+        rpc_refuse_stranger(r);
 }
 
 static rpc_step begin_again;
@@ -77,8 +78,10 @@ static void take_verdict(struct rpc *r, const struct new_request *request, enum 
     case REFUSED_NO_LEADER:
         rpc_fail(r, GRPC_UNAVAILABLE, "no leader");
         break;
+    case REFUSED_NO_ADMIN: /* not requested by `begin`: handlers check this permission */
+        rpc_refuse(r);
+        break;
     case REFUSED_STRANGER:
-    case REFUSED_NO_ADMIN:
         if (!rpc_inquire(r, request, begin_again))
             admit_or_refuse(r);
         break;

@@ -52,7 +52,7 @@ void rpc_refuse_stranger(struct rpc *r)
 
 void rpc_refuse(struct rpc *r)
 {
-    if (users_may(r->api->users, &r->caller.user, RIGHT_STATUS, NO_KEY)) /* any known user */
+    if (users_is_authenticated(r->api->users, &r->caller.user))
         rpc_deny(r);
     else
         rpc_refuse_stranger(r);
@@ -68,7 +68,7 @@ void rpc_refuse_for_now(struct rpc *r)
 /* Until AuthEnable a file of users has streams refused as in release 0.3.0. */
 static bool refuses_as_etcd(const struct rpc *r)
 {
-    return service_auth_status(r->api->node).is_on;
+    return !users_have_file(r->api->users) || service_auth_status(r->api->node).is_on;
 }
 
 /* Only the status of a stream can say what is wrong with a certificate. */
@@ -88,7 +88,7 @@ const char *rpc_refusal_reason(const struct rpc *r)
 
     if (!refuses_as_etcd(r))
         return "etcdserver: " DENIED;
-    if (users_may(r->api->users, user, RIGHT_STATUS, NO_KEY) || user->is_certified)
+    if (users_is_authenticated(r->api->users, user) || user->is_certified)
         return "rpc error: code = PermissionDenied desc = etcdserver: " DENIED;
     if (user->has_token)
         return "rpc error: code = Unauthenticated desc = etcdserver: " INVALID_TOKEN;
@@ -99,7 +99,7 @@ bool rpc_end_for_login(struct rpc *r)
 {
     const struct user *user = &r->caller.user;
 
-    if (!r->course.is_resumable || users_may(r->api->users, user, RIGHT_STATUS, NO_KEY))
+    if (!r->course.is_resumable || users_is_authenticated(r->api->users, user))
         return false;
     if (!refuses_as_etcd(r) && users_source_of(r->api->users, view_of_text(user->name)) != USER_OF_STORE)
         return false;

@@ -39,7 +39,8 @@ bool rpc_admits_stranger(const struct rpc *r);
 const char *rpc_refusal_reason(const struct rpc *r);
 /* Fails a resumable stream with GRPC_UNAVAILABLE if its credentials have become invalid, and
  * returns whether it did. Clients then log in again and resume their watches, whereas they give up
- * a cancelled watch. A revoked client gets no watch on its next stream, so it retries only once. */
+ * a cancelled watch. A revoked client gets no watch on its next stream, so it retries only once.
+ * Call it only after a permission check has failed. */
 bool rpc_end_for_login(struct rpc *r);
 
 #endif
