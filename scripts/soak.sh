@@ -6,7 +6,8 @@
 # A part is a function soak_NAME below. It runs for some minutes, with other random choices each
 # time, and fails if it found a fault; its output then says how to repeat it, and that command
 # belongs in tests/SEEDS. To add a part, write the function and put its name into `parts`. A part
-# that still runs at the end of the time is stopped, and does not count.
+# that still runs at the end of the time is stopped, and does not count. Only the nemesis finishes
+# its current run, because it evaluates the history at the end.
 set -eu
 . "$(dirname "$0")/lib.sh"
 
@@ -130,7 +131,7 @@ run_part() {
     set +m
     group=$!
     trap 'end_part; exit 1' INT TERM HUP
-    while runs $group && [ $SECONDS -lt $end ]; do sleep 1; done
+    while runs $group && [[ $SECONDS -lt $end || $1 == nemesis* ]]; do sleep 1; done
     if runs $group; then
         end_part
         say "$1 was ended: the time is over"
