@@ -121,10 +121,10 @@ static void ask_for_secret(struct exchange *x, const char *challenge)
 /* Clears *reason. */
 static void forbid(struct exchange *x, struct bytes *reason)
 {
-    if (users_may(x->api->users, &x->user, RIGHT_STATUS, NO_KEY)) {
+    if (users_is_authenticated(x->api->users, &x->user)) {
         answer_error(x->request, 403, "forbidden", "%.*s", (int)reason->size, (const char *)reason->data);
         log_refusal(x, NULL);
-    } else { /* the user has been removed */
+    } else { /* the user has been removed, or authentication has just been disabled */
         access_ask_for_credentials(x);
     }
     bytes_clear(reason);
