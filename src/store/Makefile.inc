@@ -102,6 +102,7 @@ libstore_a_SOURCES = \
 	src/store/limits.h \
 	src/store/lmdb/env.c \
 	src/store/lmdb/env.h \
+	src/store/lmdb/env_check.c \
 	src/store/lmdb/env_open.c \
 	src/store/lmdb/env_private.h \
 	src/store/lmdb/env_shadow.c \

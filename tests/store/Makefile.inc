@@ -53,6 +53,9 @@ check_PROGRAMS += tests/store/test_library
 tests_store_test_library_LDADD = $(store_test_libs) -ldl
 check_PROGRAMS += tests/store/test_log_journal
 tests_store_test_log_journal_LDADD = $(store_test_libs) -ldl
+check_PROGRAMS += tests/store/test_hidden_data
+tests_store_test_hidden_data_LDADD = $(store_test_libs)
+
 check_PROGRAMS += tests/store/test_log_store
 tests_store_test_log_store_LDADD = $(store_test_libs)
 check_PROGRAMS += tests/store/test_long_keys

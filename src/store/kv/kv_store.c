@@ -37,6 +37,8 @@ const struct env_options kv_env_options = {
     .oldest = KV_STORE_OLDEST,
     .newest = KV_STORE_FORMAT,
     .flags = MDB_NOMETASYNC, /* after a power cut the log is applied again */
+    .records = (const char *const[]){"history", "installed", "members", "position", "restoring", "map.links",
+                                     "map.2.links", "leases.links", "leases.2.links", NULL},
     .table_count = 13,
     .tables =
         {

@@ -66,6 +66,9 @@ struct env_options {
     unsigned flags;            /* of mdb_env_open, besides MDB_NOTLS; MDB_RDONLY makes no file */
     unsigned readers;          /* how many env_readers there may be at once */
     struct guarded_file guard; /* its note, text and advice */
+    /* All names for env_meta_put, and then NULL. env_open treats any other name as corruption, so
+     * a new record needs a new format. NULL: names are not checked. */
+    const char *const *records;
     unsigned table_count;
     struct env_table tables[ENV_TABLES_MAX];
 };

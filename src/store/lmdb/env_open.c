@@ -20,10 +20,9 @@
 #include "store/lmdb/library.h"
 #include "store/lmdb/limits.h"
 
-#define SLOT_BYTES      64u           /* of a reader in LMDB's lock file */
-#define LOCK_HEAD_BYTES 1024u         /* more than precedes them */
-#define KIND_SIZE       8u            /* the record "format" has the kind, then the format */
-#define PAGE_HEADER     "page.header" /* a record; without it, that of LMDB 0.9 is assumed */
+#define SLOT_BYTES      64u   /* of a reader in LMDB's lock file */
+#define LOCK_HEAD_BYTES 1024u /* more than precedes them */
+#define KIND_SIZE       8u    /* the record "format" has the kind, then the format */
 
 int env_remove(const char *path)
 {
@@ -169,7 +168,7 @@ static int put_page_header(MDB_txn *txn)
     if (library_page_header() == LMDB_0_9_PAGE_HEADER)
         return 0;
     codec_put_u64(value, library_page_header());
-    return env_put_meta(txn, PAGE_HEADER, view_of(value, sizeof value));
+    return env_put_meta(txn, ENV_PAGE_HEADER, view_of(value, sizeof value));
 }
 
 /* Returns LMDB's code. */
@@ -283,8 +282,8 @@ static int read_page_header(struct env *e, struct env_file *f, MDB_txn *txn, str
 {
     uint64_t size = 0;
 
-    if (env_numbers_get(e, txn, PAGE_HEADER, &size, 1) != 0 || size > LMDB_1_0_PAGE_HEADER)
-        return why_set(why, ERR_CORRUPT, "%s is corrupt: its record " PAGE_HEADER " is invalid", e->path);
+    if (env_numbers_get(e, txn, ENV_PAGE_HEADER, &size, 1) != 0 || size > LMDB_1_0_PAGE_HEADER)
+        return why_set(why, ERR_CORRUPT, "%s is corrupt: its record " ENV_PAGE_HEADER " is invalid", e->path);
     f->page_header = MAX(size, LMDB_0_9_PAGE_HEADER);
     return 0;
 }
@@ -307,6 +306,8 @@ static int open_tables(struct env *e, struct env_file *f, struct why *why)
         err = read_page_header(e, f, txn, why);
     if (rc == 0 && err == 0)
         rc = open_handles(txn, o, e->format, 0);
+    if (rc == 0 && err == 0)
+        err = env_check(e, f, txn, why);
     if (rc != 0 || err != 0)
         mdb_txn_abort(txn);
     else

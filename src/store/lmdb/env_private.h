@@ -10,6 +10,8 @@
 #define ENV_LOCK   "/lock.mdb"
 #define ENV_REPEAT (MDB_KEYEXIST - 1) /* beside the codes of LMDB: it means ERR_AGAIN */
 
+#define ENV_PAGE_HEADER "page.header" /* a record; without it, that of LMDB 0.9 is assumed */
+
 /* env.c */
 int env_error_of(int rc);                     /* env_error without an environment */
 int env_write_failed(struct env *e, int err); /* returns err, and keeps it if it is permanent */
@@ -19,6 +21,10 @@ void env_file_release(struct env_file *f);
 void env_reader_clear(struct env_reader *r); /* ends its transaction for good */
 /* As env_meta_put, but it needs no open environment, and returns LMDB's code. */
 int env_put_meta(MDB_txn *txn, const char *name, struct view value);
+
+/* env_check.c */
+/* Once the format is known and the tables are open in txn. 0 or ERR_CORRUPT. */
+int env_check(const struct env *e, const struct env_file *f, MDB_txn *txn, struct why *why);
 
 /* env_open.c */
 struct env_file *env_file_new(void); /* with one user, and nothing open */

@@ -12,6 +12,7 @@
 #define LMDB_0_9_PAGE_HEADER 16u
 #define LMDB_1_0_PAGE_HEADER 24u
 uint64_t library_page_header(void);
+#define LMDB_META_TXN_ID 128u /* its offset in a meta page, after the header */
 
 /* Tests the undocumented behaviour that raftd relies on, in an environment in memory. ERR_INTERNAL:
  * the library cannot be used. If the system denies the resources for the test, it passes. */

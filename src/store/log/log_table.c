@@ -115,6 +115,8 @@ static int load(struct log_table *t, struct log_state *s)
         err = env_count(t->env, r->txn, ENTRIES, &t->use.entries);
     /* The entries must be base + 1 .. last without a gap, which their number proves. */
     s->last = s->base.index + t->use.entries;
+    if (err == 0 && t->use.entries == 0 && check_end(t->env, r, MDB_LAST, s->last) != ERR_NOT_FOUND)
+        err = ERR_CORRUPT;
     if (err == 0 && t->use.entries > 0)
         err = check_end(t->env, r, MDB_FIRST, s->base.index + 1);
     if (err == 0 && t->use.entries > 0)
@@ -159,6 +161,7 @@ const struct env_options log_env_options = {
     .flags = 0, /* every commit is synced: a vote or an acknowledged entry must never be lost */
     .readers = LOG_READERS,
     .guard.advice = "this member's log is corrupt: " LOG_ADVICE,
+    .records = (const char *const[]){"base", "hard", "journal", NULL},
     .table_count = LOG_TABLES,
     .tables = {[ENTRIES] = {"entries", MDB_INTEGERKEY, 0},
                [RUNS] = {"runs", MDB_INTEGERKEY, 0},
