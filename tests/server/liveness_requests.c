@@ -50,6 +50,12 @@ bool has_applied(enum command_op op)
     return applied[op] > 0;
 }
 
+void reset_applied(void)
+{
+    for (unsigned op = 0; op <= COMMAND_OP_LAST; op++)
+        applied[op] = 0;
+}
+
 /* ---- keys ---- */
 
 static unsigned one_of(const unsigned *choices, unsigned count)

@@ -27,7 +27,8 @@ struct shape draw_shape(uint64_t bytes);
 void use_shape(struct shape chosen);
 /* The n-th kind of request that logs this command; without a name if there are fewer. */
 struct request_kind request_kind_of(enum command_op op, unsigned n);
-/* Whether any store has applied such a command. */
+/* Whether any store has applied such a command since reset_applied(). */
 bool has_applied(enum command_op op);
+void reset_applied(void);
 
 #endif

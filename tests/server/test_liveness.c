@@ -39,6 +39,7 @@ static struct round {
 } rounds[ROUNDS_MAX], this;
 static unsigned seed = 1;
 static char context[300]; /* for the message of a failure */
+static char key_to_delete[] = "A";
 
 #define EXPECT(condition, what) ck_assert_msg(condition, "%s (code %d): %s", what, result.code, context)
 
@@ -78,6 +79,8 @@ static void start_members(void)
     const uint64_t until = clock_now_ms() + TIMEOUT_MS;
 
     begin_test();
+    reset_applied(); /* with CK_FORK=no, all rounds share one process */
+    key_to_delete[0] = 'A';
     ck_assert_int_eq(mkdir(disk_path(), 0700), 0);
     mount_disk(START_DISK_BYTES, 0);
     bootstrap(new_member(0));
@@ -217,13 +220,12 @@ static void expect_reads(void)
 
 static void expect_reads_and_deletes(void)
 {
-    static char key[] = "A";
-
     expect_reads();
-    service_write(find_leader()->node, &(struct service_write){.op = SERVICE_DELETE, .key = view_of_text(key)},
-                  TIMEOUT_MS, &result);
+    service_write(find_leader()->node,
+                  &(struct service_write){.op = SERVICE_DELETE, .key = view_of_text(key_to_delete)}, TIMEOUT_MS,
+                  &result);
     EXPECT(result.code == (has_applied(COMMAND_RESTORE_END) ? SERVICE_NOT_FOUND : SERVICE_OK), "a delete fails");
-    key[0]++;
+    key_to_delete[0]++;
     expect_reads();
 }
 
