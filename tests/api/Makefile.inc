@@ -39,6 +39,7 @@ check_PROGRAMS += tests/api/test_accounts
 tests_api_test_accounts_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=key_set_reach
 tests_api_test_accounts_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_inquiry
+tests_api_test_inquiry_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=users_explain
 tests_api_test_inquiry_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_request_begin
 tests_api_test_request_begin_LDADD = $(api_test_libs)

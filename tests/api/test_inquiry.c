@@ -148,6 +148,38 @@ START_TEST(a_member_catches_up_before_it_refuses)
 }
 END_TEST
 
+static void (*_Atomic change_before_refusal)(void);
+
+/* The linker redirects this call (Makefile.inc), which follows a failed permission check. */
+__typeof__(users_explain) real_users_explain __asm__("__real_users_explain");
+__typeof__(users_explain) wrap_users_explain __asm__("__wrap_users_explain");
+
+void wrap_users_explain(struct users *users, const struct user *u, enum right right, struct view key, struct bytes *out)
+{
+    void (*change)(void) = atomic_exchange(&change_before_refusal, NULL);
+
+    if (change != NULL)
+        change();
+    real_users_explain(users, u, right, key, out);
+}
+
+/* Clients do not retry after a 403. */
+START_TEST(disabling_authentication_does_not_turn_an_invalid_token_into_a_denial)
+{
+    start();
+    grant();
+    lag_behind(remove_user);
+    change_before_refusal = switch_off;
+    const struct answer *a = send_request(w, "GET", "/backup", WEB, NULL);
+
+    ck_assert_int_eq(a->status, 401);
+    ck_assert_msg(strstr(field(a, "WWW-Authenticate"), "Bearer") != NULL, "%s", a->head);
+    ck_assert_pstr_eq(field(a, "Raftd-Cause"), "needs_token");
+    ck_assert_int_eq(status_of("GET", "/backup", WEB, NULL), 200);
+    end_world(w);
+}
+END_TEST
+
 START_TEST(wrong_tokens_share_few_rounds)
 {
     struct client *clients[100];
@@ -526,8 +558,8 @@ START_TEST(a_server_stops_while_passwords_wait)
 END_TEST
 
 TEST_MAIN("inquiry", a_read_is_decided_after_its_barrier, scheduled_backups_are_given_out_after_a_barrier,
-          a_member_catches_up_before_it_refuses, wrong_tokens_share_few_rounds,
-          a_member_that_does_not_know_its_users_has_no_administrator,
+          a_member_catches_up_before_it_refuses, disabling_authentication_does_not_turn_an_invalid_token_into_a_denial,
+          wrong_tokens_share_few_rounds, a_member_that_does_not_know_its_users_has_no_administrator,
           a_member_that_does_not_know_its_users_calls_no_token_wrong, a_member_that_is_cut_off_calls_no_token_wrong,
           a_condition_needs_the_right_to_read, a_right_password_costs_one_bcrypt_and_each_wrong_one_another,
           a_new_password_counts_at_a_member_that_lags, a_body_may_come_while_its_password_is_checked,
