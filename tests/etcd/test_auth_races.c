@@ -48,6 +48,14 @@ static void disable(void)
     invalidate_token();
 }
 
+static void enable_during_each_check(void)
+{
+    status.is_on = true;
+    invalidate_token();
+    after_key_check = disable;
+    before_key_check = enable_during_each_check;
+}
+
 static void run_once(change *_Atomic *moment)
 {
     change *pending = atomic_exchange(moment, NULL);
@@ -215,10 +223,11 @@ START_TEST(disabling_authentication_does_not_cancel_an_open_watch)
     open_stream("/etcdserverpb.Watch/Watch");
     send_message("{'create_request':{'key':<k>}}");
     expect_message("{'created':true}");
-    after_key_check = disable;
-    before_key_check = invalidate_token;
-    put_with_ttl("k", "v", 600000);
+    /* The stream's periodic check fails and wakes the watch, which checks again. */
+    before_key_check = enable_during_each_check;
     receive_message();
+    before_key_check = NULL;
+    ck_assert(is_disabled);
     expect_error(UNAVAILABLE, "the credentials of this stream are no longer valid: log in and watch again");
     close_stream();
     stop_member();
