@@ -178,6 +178,11 @@ bool users_have_certificates(struct users *users)
     return users->takes_certificates;
 }
 
+bool users_have_only_certificates(struct users *users)
+{
+    return users_have_certificates(users) && !users_auth_enabled(users);
+}
+
 struct auth_outside users_outside(struct users *users)
 {
     struct auth_outside outside = {.has_file = users->has_file, .takes_certificates = users->takes_certificates};

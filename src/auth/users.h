@@ -59,6 +59,8 @@ bool users_need_credentials(struct users *users);
 bool users_have_passwords(struct users *users);    /* some user has one */
 bool users_have_file(struct users *users);         /* users_load has succeeded */
 bool users_have_certificates(struct users *users); /* users_take_certificates was called */
+/* Authentication is disabled, but clients need a certificate. A token cannot replace it. */
+bool users_have_only_certificates(struct users *users);
 /* For each change that this member proposes. */
 struct auth_outside users_outside(struct users *users);
 /* Whether the change takes the last administrator away, apart from users that the file hides. The

@@ -74,7 +74,7 @@ bool users_explain_certificate(struct users *users, const struct user *u, struct
     else if (u->is_certified)
         why_set(why, 0, "the client certificate has no common name: issue a certificate whose CN is %s",
                 users_have_file(users) ? "a name in -users" : "the name of a user");
-    else if (users_have_certificates(users) && !users_auth_enabled(users))
+    else if (users_have_only_certificates(users))
         why_set(why, 0,
                 "a client certificate signed by a CA in -tls-client-ca is required: give the client a certificate and "
                 "its key (--cert and --key)");

@@ -53,17 +53,11 @@ static bool certificate_would_do(const struct exchange *x)
     return users_have_certificates(x->api->users) && !x->user.has_token;
 }
 
-/* A member without client certificates also sends a 401 if authentication was just disabled. */
-static bool only_certificate_would_do(const struct exchange *x)
-{
-    return users_have_certificates(x->api->users) && !users_auth_enabled(x->api->users);
-}
-
 static const char *cause_of_challenge(const struct exchange *x)
 {
     if (x->user.fault != NULL || x->user.is_certified)
         return "bad_certificate";
-    if (only_certificate_would_do(x))
+    if (users_have_only_certificates(x->api->users))
         return "needs_certificate";
     return certificate_would_do(x) ? "needs_token_or_certificate" : "needs_token";
 }
@@ -74,7 +68,7 @@ static void add_challenge(struct exchange *x)
 {
     const char *challenge = "Basic realm=\"raftd\", Bearer realm=\"raftd\"";
 
-    if (only_certificate_would_do(x))
+    if (users_have_only_certificates(x->api->users))
         challenge = "Certificate realm=\"raftd\"";
     else if (is_from_console(x))
         challenge = "Bearer realm=\"raftd\"";

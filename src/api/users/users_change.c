@@ -234,7 +234,7 @@ static void ignore_facts(void *context, const struct user_facts *facts)
 /* The store takes limits for any name, but one that nobody has is probably misspelt. */
 static void limit(struct exchange *x, const struct user_request *r)
 {
-    const bool any_certificate_counts = users_have_certificates(x->api->users) && !users_auth_enabled(x->api->users);
+    const bool any_certificate_counts = users_have_only_certificates(x->api->users);
 
     if (any_certificate_counts || users_visit_one(x->api->users, view_of_text(r->name), ignore_facts, NULL))
         commit_and_answer(x, r, AUTH_SET_LIMITS);
