@@ -226,7 +226,7 @@ START_TEST(disabling_authentication_does_not_cancel_an_open_watch)
     /* The stream's periodic check fails and wakes the watch, which checks again. */
     before_key_check = enable_during_each_check;
     receive_message();
-    before_key_check = NULL;
+    before_key_check = (change *)0;
     ck_assert(is_disabled);
     expect_error(UNAVAILABLE, "the credentials of this stream are no longer valid: log in and watch again");
     close_stream();
