@@ -6,6 +6,8 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "cmd/limits.h"
+#include "store/log/log_store.h"
 #include "wire/metadata.h"
 
 #define NS_PER_MS 1000000
@@ -27,4 +29,19 @@ bool new_cluster_parse_above(const char *text, raft_index *above)
 raft_index new_cluster_first_index(raft_index last, raft_index above)
 {
     return metadata_index_above(MAX(last, above), clock_wall_ns() / NS_PER_MS);
+}
+
+int new_cluster_write_log(const char *path, struct raft_pos base, struct why *why)
+{
+    const struct log_write w = {.hard = {.term = base.term}, .reset = true, .base = base, .first = 1, .last = 0};
+    struct log_store *log = NULL;
+    int err = log_store_open(path, OFFLINE_MAX_SIZE, &log, why);
+
+    if (err != 0)
+        return err;
+    err = log_store_write(log, &w);
+    log_store_close(log);
+    if (err != 0)
+        return why_set(why, err, "the log cannot be written: %s", err_text(err));
+    return 0;
 }

@@ -1,6 +1,8 @@
 /* raftd recover: shows the DATADIR of a stopped server, and can make its member the only one of a
  * new cluster, after a majority was lost for good, or before an entry that no member can apply. */
 
+#include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,6 +21,7 @@
 #include "store/datadir.h"
 #include "store/disk/file.h"
 #include "store/kv/kv_store.h"
+#include "store/lmdb/env.h"
 #include "store/log/log_store.h"
 #include "wire/entry.h"
 #include "wire/members.h"
@@ -33,10 +36,20 @@ struct recovery {
     struct members members; /* of the latest configuration */
     raft_index config_index;
     struct kv_stats stats;
-    raft_index before; /* the first entry that is left out; 0: none is */
+    raft_index before;    /* the first entry that is left out; 0: none is */
+    bool has_corrupt_log; /* it is open only for reading */
 };
 
 /* ---- reading ---- */
+
+static int open_log(struct recovery *r, struct why *why)
+{
+    const char *path = datadir_path(r->datadir, DATADIR_LOG);
+    const int err = log_store_open(path, OFFLINE_MAX_SIZE, &r->log, why);
+
+    r->has_corrupt_log = err == ERR_CORRUPT;
+    return r->has_corrupt_log ? log_store_open_read_only(path, OFFLINE_MAX_SIZE, &r->log, why) : err;
+}
 
 static int open_all(const char *path, struct recovery *r, struct why *why)
 {
@@ -53,7 +66,7 @@ static int open_all(const char *path, struct recovery *r, struct why *why)
         return why_set(why, ERR_INVALID, "%s is not a member of a cluster yet: there is nothing to recover", path);
     err = datadir_check_log(r->datadir, why);
     if (err == 0)
-        err = log_store_open(datadir_path(r->datadir, DATADIR_LOG), OFFLINE_MAX_SIZE, &r->log, why);
+        err = open_log(r, why);
     if (err == 0 && r->before != 0)
         err = kv_store_take_back(datadir_path(r->datadir, DATADIR_KV), why);
     if (err == 0)
@@ -109,6 +122,8 @@ static void print_state(struct recovery *r)
                m->role == RAFT_VOTER ? "voter" : "learner", m->client, m->peer);
     }
     printf("\n");
+    if (r->has_corrupt_log)
+        printf("The log has a corrupt page, so this member cannot start. A new cluster gets a new log.\n");
 }
 
 /* The commit index is not stored. */
@@ -174,6 +189,32 @@ static int apply_log(struct recovery *r, struct why *why)
     return 0;
 }
 
+/* Replaces the corrupt log, whose entries have been applied, with an empty log. The exchange is
+ * atomic, so the command can be repeated after a crash. */
+static int replace_log(struct recovery *r, const char *scratch_dir, struct why *why)
+{
+    const char *path = datadir_path(r->datadir, DATADIR_LOG);
+    const struct path fresh = path_add(scratch_dir, "/new-log");
+    raft_index synced = 0;
+    int err = kv_store_sync(r->kv, &synced);
+
+    if (err != 0)
+        return why_set(why, err, "the store cannot be flushed: %s", err_text(err));
+    err = new_cluster_write_log(fresh.text, r->position.applied, why);
+    if (err != 0)
+        return err;
+    log_store_close(r->log);
+    r->log = NULL;
+    if (renameat2(AT_FDCWD, fresh.text, AT_FDCWD, path, RENAME_EXCHANGE) != 0)
+        return why_set(why, ERR_IO, "cannot replace the log: %s; move the files in %s to %s, and try again",
+                       strerror(errno), fresh.text, path);
+    err = dir_sync_parent(path);
+    if (err != 0)
+        return file_explain(why, err, "replace", path);
+    (void)env_remove(fresh.text); /* the corrupt log, of which there is a copy */
+    return log_store_open(path, OFFLINE_MAX_SIZE, &r->log, why);
+}
+
 /* Makes r->members the configuration of the new cluster, with this member as its only voter. */
 static void keep_only_self(struct recovery *r, const struct identity *identity)
 {
@@ -198,10 +239,8 @@ static int leap(struct recovery *r, raft_index index, struct why *why)
     raft_term term = MAX(r->state.hard.term, log_term(&r->state, r->state.last)) + 1;
     struct log_write w = {.hard = {.term = term}, .base = {index, term}, .first = index + 1, .last = index};
     struct kv_position *p = &r->position;
-    int err = apply_log(r, why);
+    int err = 0;
 
-    if (err != 0)
-        return err;
     p->applied = w.base;
     p->config_index = index;
     /* Clients may have seen changes that this member lacks, so no watch may go on from before. */
@@ -287,6 +326,10 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
     identity.is_old_copy = false;
     identity.is_restored = false;
     err = datadir_save(r->datadir, &identity, why);
+    if (err == 0)
+        err = apply_log(r, why);
+    if (err == 0 && r->has_corrupt_log)
+        err = replace_log(r, copy, why);
     if (err == 0)
         err = leap(r, identity.joined, why);
     if (err != 0)

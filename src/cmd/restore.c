@@ -32,7 +32,6 @@
 #include "store/datadir.h"
 #include "store/disk/dump_file.h"
 #include "store/kv/kv_store.h"
-#include "store/log/log_store.h"
 #include "wire/entry.h"
 #include "wire/members.h"
 #include "wire/reader.h"
@@ -103,22 +102,6 @@ static int write_store(struct restoration *r, struct why *why)
     return 0;
 }
 
-static int write_log(struct restoration *r, struct why *why)
-{
-    const struct raft_pos at = r->position.applied;
-    const struct log_write w = {.hard = {.term = at.term}, .reset = true, .base = at, .first = 1, .last = 0};
-    struct log_store *log = NULL;
-    int err = log_store_open(datadir_path(r->datadir, DATADIR_LOG), OFFLINE_MAX_SIZE, &log, why);
-
-    if (err != 0)
-        return err;
-    err = log_store_write(log, &w);
-    log_store_close(log);
-    if (err != 0)
-        return why_set(why, err, "the log cannot be written: %s", err_text(err));
-    return 0;
-}
-
 static int fill_datadir(struct restoration *r, struct why *why)
 {
     int err = 0;
@@ -126,7 +109,7 @@ static int fill_datadir(struct restoration *r, struct why *why)
     make_identity(r, r->backup->header.position);
     err = write_store(r, why);
     if (err == 0)
-        err = write_log(r, why);
+        err = new_cluster_write_log(datadir_path(r->datadir, DATADIR_LOG), r->position.applied, why);
     if (err == 0)
         err = datadir_save(r->datadir, &r->identity, why);
     return err;

@@ -55,6 +55,8 @@ static bool open_env(struct walk *w, const char *path, struct env_options o)
     o.flags |= MDB_RDONLY | MDB_NOLOCK; /* the caller makes sure that nothing writes */
     o.readers = VERIFY_READERS;
     err = env_open(path, &o, &w->env, &why);
+    if (err == 0 && env_check_pages(w->env, &why) != 0)
+        verify_fault(w->v, "%s", why.text); /* the records can still show what is affected */
     if (err == 0) {
         err = env_read_begin(w->env, &w->r);
         if (err != 0)

@@ -149,6 +149,9 @@ struct env {
  * format, or the other line of LMDB. ERR_NO_RESOURCES: address space. ERR_CORRUPT, ERR_NO_SPACE,
  * ERR_PERMISSION, ERR_IO. *why is filled. */
 int env_open(const char *path, const struct env_options *options, struct env **out, struct why *why);
+/* Checks that LMDB can safely modify every page. It reads most of the file, which must not change
+ * meanwhile. 0, ERR_CORRUPT or the error of a read; always 0 with LMDB 1.0. */
+int env_check_pages(const struct env *e, struct why *why);
 void env_close(struct env *e); /* NULL is fine; no reader may be open */
 /* This thread reads pages of e between the two calls, so a signal there is caused by the file
  * (guard.h). They do not nest: the first env_work_end ends the work. */

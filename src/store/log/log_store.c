@@ -203,7 +203,9 @@ static int replay(void *context, uint64_t number, const struct log_write *w, str
     return err;
 }
 
-int log_store_open(const char *path, uint64_t max_size, struct log_store **out, struct why *why)
+enum log_access { LOG_READ_ONLY, LOG_READ_WRITE };
+
+static int open_log(const char *path, uint64_t max_size, enum log_access mode, struct log_store **out, struct why *why)
 {
     struct log_store *s = xcalloc(1, sizeof *s);
     struct why what = {""};
@@ -212,12 +214,14 @@ int log_store_open(const char *path, uint64_t max_size, struct log_store **out, 
     pthread_mutex_init(&s->table_lock, NULL);
     pthread_mutex_init(&s->memory_lock, NULL);
     err = log_table_open(&s->table, path, max_size, &s->state, &what);
+    if (err == 0 && mode == LOG_READ_WRITE)
+        err = log_table_prepare_writes(&s->table, path, &what);
     s->table_use = s->table.use;
     if (err == 0)
         err = log_journal_replay(&s->journal, path, s->table.journal, replay, s, &what);
     /* If a damaged journal were opened, log_store_close would checkpoint the records before the
      * damage, and the next start would not notice it. */
-    if (err == 0)
+    if (err == 0 && mode == LOG_READ_WRITE)
         err = log_journal_open(&s->journal, path, &what);
     if (err != 0) {
         log_store_close(s);
@@ -228,6 +232,16 @@ int log_store_open(const char *path, uint64_t max_size, struct log_store **out, 
     note_use(s);
     *out = s;
     return 0;
+}
+
+int log_store_open(const char *path, uint64_t max_size, struct log_store **out, struct why *why)
+{
+    return open_log(path, max_size, LOG_READ_WRITE, out, why);
+}
+
+int log_store_open_read_only(const char *path, uint64_t max_size, struct log_store **out, struct why *why)
+{
+    return open_log(path, max_size, LOG_READ_ONLY, out, why);
 }
 
 void log_store_close(struct log_store *s)

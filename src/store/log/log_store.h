@@ -33,6 +33,8 @@ struct log_store;
  * ERR_FORMAT (newer format: *why has both numbers), ERR_CORRUPT, ERR_NO_RESOURCES (address space:
  * see ulimit -v), ERR_IO, ERR_NO_SPACE, ERR_PERMISSION. */
 int log_store_open(const char *path, uint64_t max_size, struct log_store **out, struct why *why);
+/* Also opens a log with an invalid page, to rescue its entries. Do not write to it. */
+int log_store_open_read_only(const char *path, uint64_t max_size, struct log_store **out, struct why *why);
 void log_store_close(struct log_store *s); /* NULL is fine */
 /* Before other threads use s. The ballast must live as long as s. */
 void log_store_use_ballast(struct log_store *s, struct ballast *b);

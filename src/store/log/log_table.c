@@ -188,6 +188,15 @@ int log_table_open(struct log_table *t, const char *path, uint64_t max_size, str
     env_work_end(t->env);
     if (err != 0)
         return why_set(why, err, "%s is inconsistent: %s", path, err_text(err));
+    return 0;
+}
+
+int log_table_prepare_writes(struct log_table *t, const char *path, struct why *why)
+{
+    const int err = env_check_pages(t->env, why);
+
+    if (err != 0)
+        return err;
     return t->journal.salt == 0 ? make_journal(t, path, why) : 0;
 }
 

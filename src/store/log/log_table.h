@@ -9,7 +9,9 @@
 #include "store/lmdb/env.h"
 #include "store/log/log_journal.h"
 
-#define LOG_ADVICE "remove the member from its cluster, and join again with another DATADIR"
+#define LOG_ADVICE                                                                                                     \
+    "remove the member from its cluster, and join again with another DATADIR; "                                        \
+    "for the only voter, see raftd-operations(7), DATA CORRUPTION"
 
 enum { ENTRIES, RUNS, CONFIGS, LOG_TABLES };
 extern const struct env_options log_env_options; /* sizes excepted */
@@ -29,9 +31,11 @@ struct log_table {
 
 /* Reads hard state, base and t->journal. Names the record that is wrong in *why. */
 int log_table_read_records(struct log_table *t, MDB_txn *txn, struct log_state *s, struct why *why);
-/* Fills *t and *s, which are zero, and makes the journal of a new log. The caller closes t->env and
- * clears *s, also after an error. Errors as log_store_open. */
+/* Fills *t and *s, which are zero. The caller closes t->env and clears *s, also after an error.
+ * Errors as log_store_open. */
 int log_table_open(struct log_table *t, const char *path, uint64_t max_size, struct log_state *s, struct why *why);
+/* Checks the pages, and makes the journal of a new log. Call it before the first write. */
+int log_table_prepare_writes(struct log_table *t, const char *path, struct why *why);
 int log_table_raise_format(struct log_table *t, unsigned format);
 
 /* One transaction: the write *w (except keep_from), the deletion of everything up to `base`, and

@@ -1,0 +1,226 @@
+/* env_check_pages accepts whatever LMDB writes, and finds each flipped bit in the structure of a
+ * page [CATALOGUE A12]. */
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "store/disk/file.h"
+#include "store/lmdb/env.h"
+#include "store/lmdb/library.h"
+#include "store_test.h"
+
+#define SKIPPED 77
+
+/* Offsets in a page, in a node and in the record of a tree. */
+enum { PAGE_TYPE = 10, PAGE_FREE_BEGIN = 12, PAGE_DATA = 16, META_FREE_LIST = 40 };
+enum { NODE_KEY = 8, NODE_VALUE = 16 };
+enum { TREE_ROOT = 40 };
+
+static struct env *env;
+static int fd;
+static uint8_t filler[1u << 20];
+
+static void setup(void)
+{
+    const struct env_options options = {.kind = "pagetest",
+                                        .map_size = 1u << 30,
+                                        .flags = MDB_NOSYNC,
+                                        .readers = 1,
+                                        .table_count = 1,
+                                        .tables = {{"table", MDB_INTEGERKEY, 0}}};
+
+    temp_make();
+    ck_assert_int_eq(env_open(temp_path("env"), &options, &env, NULL), 0);
+    fd = open(temp_path("env/data.mdb"), O_RDWR);
+    ck_assert_int_ge(fd, 0);
+}
+
+static void teardown(void)
+{
+    close(fd);
+    env_close(env);
+    temp_remove(temp_path(""));
+}
+
+static MDB_txn *begin(void)
+{
+    MDB_txn *txn = NULL;
+
+    ck_assert_int_eq(env_write_begin(env, &txn), 0);
+    return txn;
+}
+
+static void commit(MDB_txn *txn)
+{
+    struct why why = {""};
+
+    ck_assert_int_eq(env_write_end(env, txn, 0), 0);
+    ck_assert_msg(env_check_pages(env, &why) == 0, "%s", why.text);
+}
+
+static void put(MDB_txn *txn, uint64_t key, size_t size)
+{
+    ck_assert_int_eq(mdb_put(txn, env_table(env, 0), &(MDB_val){sizeof key, &key}, &(MDB_val){size, filler}, 0), 0);
+}
+
+static void fill(unsigned count, size_t size)
+{
+    MDB_txn *txn = begin();
+
+    for (unsigned i = 0; i < count; i++)
+        put(txn, i, size);
+    commit(txn);
+}
+
+static uint64_t read_u64(uint64_t at)
+{
+    uint64_t number = 0;
+
+    ck_assert_int_eq(file_read(fd, at, &number, sizeof number), 0);
+    return number;
+}
+
+static uint16_t read_u16(uint64_t at)
+{
+    uint16_t number = 0;
+
+    ck_assert_int_eq(file_read(fd, at, &number, sizeof number), 0);
+    return number;
+}
+
+/* These functions return offsets in the file. */
+
+static uint64_t table_root(void)
+{
+    MDB_txn *txn = begin();
+    char name[] = "table";
+    MDB_val tree;
+    MDB_dbi unnamed = 0;
+    uint64_t root = 0;
+
+    ck_assert_int_eq(mdb_dbi_open(txn, NULL, 0, &unnamed), 0);
+    ck_assert_int_eq(mdb_get(txn, unnamed, &(MDB_val){strlen(name), name}, &tree), 0);
+    memcpy(&root, (uint8_t *)tree.mv_data + TREE_ROOT, sizeof root);
+    commit(txn);
+    return root * env->page_size;
+}
+
+static uint64_t free_list_root(void)
+{
+    const uint64_t id = PAGE_DATA + LMDB_META_TXN_ID;
+    const uint64_t meta = read_u64(id) > read_u64(env->page_size + id) ? 0 : env->page_size;
+
+    return read_u64(meta + META_FREE_LIST + TREE_ROOT) * env->page_size;
+}
+
+static uint64_t first_node(uint64_t page)
+{
+    return page + read_u16(page + PAGE_DATA);
+}
+
+static void flip(uint64_t at, unsigned bit)
+{
+    uint8_t byte = 0;
+
+    ck_assert_int_eq(file_read(fd, at, &byte, 1), 0);
+    byte ^= (uint8_t)(1u << bit);
+    ck_assert_int_eq(pwrite(fd, &byte, 1, (off_t)at), 1);
+}
+
+static void expect_flips_found(uint64_t at, unsigned size)
+{
+    for (unsigned bit = 0; bit < size * 8; bit++) {
+        flip(at + bit / 8, bit % 8);
+        ck_assert_msg(env_check_pages(env, NULL) == ERR_CORRUPT, "bit %u after offset %lu", bit, (unsigned long)at);
+        flip(at + bit / 8, bit % 8);
+    }
+    ck_assert_int_eq(env_check_pages(env, NULL), 0);
+}
+
+static void expect_header_flips_found(uint64_t page)
+{
+    expect_flips_found(page, sizeof page);
+    expect_flips_found(page + PAGE_TYPE, PAGE_DATA - PAGE_TYPE);
+}
+
+START_TEST(a_corrupt_leaf_is_found)
+{
+    fill(10, 100);
+    const uint64_t page = table_root();
+
+    expect_header_flips_found(page);
+    expect_flips_found(page + PAGE_DATA, (unsigned)read_u16(page + PAGE_FREE_BEGIN) - PAGE_DATA);
+    expect_flips_found(first_node(page), NODE_KEY);
+}
+END_TEST
+
+START_TEST(a_corrupt_branch_is_found)
+{
+    fill(1000, 100);
+    expect_header_flips_found(table_root());
+    expect_flips_found(first_node(table_root()), NODE_KEY);
+}
+END_TEST
+
+START_TEST(a_corrupt_overflow_page_is_found)
+{
+    fill(2, 100000);
+    const uint64_t reference = first_node(table_root()) + NODE_VALUE;
+
+    expect_flips_found(reference, sizeof reference);
+    expect_header_flips_found(read_u64(reference) * env->page_size);
+}
+END_TEST
+
+/* LMDB would overwrite a page that is in use. */
+START_TEST(a_corrupt_free_list_is_found)
+{
+    fill(1000, 100);
+    const uint64_t count = first_node(free_list_root()) + NODE_VALUE;
+
+    expect_header_flips_found(free_list_root());
+    expect_flips_found(count + 1, sizeof count - 2); /* a lower count only leaks pages */
+    expect_flips_found(count + sizeof count, sizeof count);
+}
+END_TEST
+
+/* A false alarm would keep a healthy member from starting. commit does the check. */
+START_TEST(random_changes_leave_valid_pages)
+{
+    random_seed((uint32_t)_i + 1);
+    for (unsigned round = 0; round < 150; round++) {
+        MDB_txn *txn = begin();
+
+        if (random_below(40) == 0)
+            ck_assert_int_eq(mdb_drop(txn, env_table(env, 0), 0), 0);
+        for (unsigned i = random_below(200); i > 0; i--) {
+            uint64_t key = random_below(10u << (3 * _i));
+
+            if (random_below(3) == 0)
+                (void)mdb_del(txn, env_table(env, 0), &(MDB_val){sizeof key, &key}, NULL);
+            else
+                put(txn, key, random_below(random_below(20) == 0 ? 200000 : 500));
+        }
+        commit(txn);
+    }
+}
+END_TEST
+
+static void add(TCase *t)
+{
+    tcase_add_test(t, a_corrupt_leaf_is_found);
+    tcase_add_test(t, a_corrupt_branch_is_found);
+    tcase_add_test(t, a_corrupt_overflow_page_is_found);
+    tcase_add_test(t, a_corrupt_free_list_is_found);
+    tcase_add_loop_test(t, random_changes_leave_valid_pages, 0, 4);
+}
+
+int main(void)
+{
+    if (library_page_header() != LMDB_0_9_PAGE_HEADER) {
+        puts("skipped: pages are checked only with LMDB 0.9");
+        return SKIPPED;
+    }
+    return run_tests("page_check", setup, teardown, add);
+}
