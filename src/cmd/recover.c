@@ -22,6 +22,7 @@
 #include "store/disk/file.h"
 #include "store/kv/kv_store.h"
 #include "store/lmdb/env.h"
+#include "store/lmdb/guard.h"
 #include "store/log/log_store.h"
 #include "wire/entry.h"
 #include "wire/members.h"
@@ -392,6 +393,7 @@ int recover_main(int argc, char **argv)
                 above_text != NULL ? "-above" : "-before");
         return SUBCOMMAND_USAGE;
     }
+    guard_install();
     r = xcalloc(1, sizeof *r);
     r->before = before;
     err = open_all(datadir, r, &why);

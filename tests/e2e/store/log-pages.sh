@@ -75,4 +75,7 @@ done
 stop 1
 corrupt "$data/kv/data.mdb"
 matches "verify also checks the pages of the store" "kv $invalid.*status 1$" "$(offline verify)"
+
+truncate -s $((2 * $(number_at "$data/log/data.mdb" 40))) "$data/log/data.mdb"
+matches "recover explains a page that it cannot read" 'log cannot be used: .*status 1$' "$(offline recover)"
 finish
