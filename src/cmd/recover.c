@@ -206,6 +206,7 @@ static int replace_log(struct recovery *r, const char *scratch_dir, struct why *
         return err;
     log_store_close(r->log);
     r->log = NULL;
+    r->state = (struct log_state){0}; /* the log owned its arrays */
     if (renameat2(AT_FDCWD, fresh.text, AT_FDCWD, path, RENAME_EXCHANGE) != 0)
         return why_set(why, ERR_IO, "cannot replace the log: %s; move the files in %s to %s, and try again",
                        strerror(errno), fresh.text, path);
@@ -235,9 +236,8 @@ static void keep_only_self(struct recovery *r, const struct identity *identity)
 
 /* Moves the store to entry `index`, which is r->members, and then the log, as for a
  * snapshot: a start finishes what a crash interrupts between the two. The term is saved before. */
-static int leap(struct recovery *r, raft_index index, struct why *why)
+static int leap(struct recovery *r, raft_index index, raft_term term, struct why *why)
 {
-    raft_term term = MAX(r->state.hard.term, log_term(&r->state, r->state.last)) + 1;
     struct log_write w = {.hard = {.term = term}, .base = {index, term}, .first = index + 1, .last = index};
     struct kv_position *p = &r->position;
     int err = 0;
@@ -297,6 +297,7 @@ static int read_last_index(const struct recovery *r, raft_index *out, struct why
  * would leave a second leader in the old cluster. */
 static int force_new_cluster(struct recovery *r, raft_index above, struct why *why)
 {
+    const raft_term term = MAX(r->state.hard.term, log_term(&r->state, r->state.last)) + 1;
     struct identity identity = *datadir_identity(r->datadir);
     char copy[4096];
     raft_index last = 0;
@@ -332,7 +333,7 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
     if (err == 0 && r->has_corrupt_log)
         err = replace_log(r, copy, why);
     if (err == 0)
-        err = leap(r, identity.joined, why);
+        err = leap(r, identity.joined, term, why);
     if (err != 0)
         return err;
     printf("\n%s is the only member of the new cluster %" PRIu64 " as of entry %" PRIu64

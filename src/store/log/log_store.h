@@ -51,7 +51,7 @@ struct log_state {
     unsigned config_count;
     raft_index *configs; /* indexes of configuration entries after base, ascending */
 };
-/* The store owns the arrays; they are valid until the next write. */
+/* The store owns the arrays; they are valid until the next write or log_store_close. */
 int log_store_state(struct log_store *s, struct log_state *out);
 
 static inline raft_term log_term(const struct log_state *log, raft_index index)
