@@ -307,8 +307,8 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
     if (r->position.applied.index >= r->state.base.index && !log_holds(&r->state, r->position.applied))
         return why_set(why, ERR_INVALID,
                        "the store is ahead of the log, at entry %" PRIu64
-                       ": it was just received from another member; start "
-                       "the server once, stop it, and try again",
+                       ", because a snapshot installation or a recovery was interrupted: "
+                       "start the server once, stop it, and try again",
                        r->position.applied.index);
     if (r->position.applied.index < r->state.base.index)
         return why_set(why, ERR_INVALID, "the store is missing, and the log cannot rebuild it: recover another member");
