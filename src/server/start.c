@@ -169,6 +169,7 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
                    struct log_store *log, struct kv_store *kv, raft_time now, struct why *why)
 {
     struct kv_position *position = xmalloc(sizeof *position);
+    uint64_t page = 0;
     int err = 0;
 
     memset(s, 0, sizeof *s);
@@ -211,6 +212,8 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
         DIE("out of memory: raise the limits (ulimit -v, ulimit -d)");
     s->auth = auth_mirror_new();
     err = restore(s, log, kv, position, now, why);
+    if (err == 0 && kv_store_find_corrupt_page(kv, &page))
+        integrity_found_corrupt_page(s, page);
     if (err == 0)
         err = recover_users(s, kv, why);
     free(position);

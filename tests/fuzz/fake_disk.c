@@ -336,6 +336,22 @@ int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned most
     return ERR_NOT_FOUND;
 }
 
+/* This store has no pages. */
+bool kv_store_find_corrupt_page(struct kv_store *s, uint64_t *page)
+{
+    (void)s;
+    *page = 0;
+    return false;
+}
+
+int kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const atomic_bool *cancel)
+{
+    (void)s;
+    (void)pass;
+    (void)cancel;
+    return ERR_NOT_FOUND;
+}
+
 int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *looked)
 {
     (void)s;

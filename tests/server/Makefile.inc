@@ -30,6 +30,8 @@ check_PROGRAMS += tests/server/test_deliver
 tests_server_test_deliver_LDADD = $(server_test_libs)
 check_PROGRAMS += tests/server/test_integrity
 tests_server_test_integrity_LDADD = $(server_test_libs)
+check_PROGRAMS += tests/server/test_store_pages
+tests_server_test_store_pages_LDADD = $(server_test_libs)
 check_PROGRAMS += tests/server/test_liveness
 tests_server_test_liveness_SOURCES = tests/server/test_liveness.c \
 	tests/server/liveness_requests.c tests/server/liveness_requests.h

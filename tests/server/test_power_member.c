@@ -213,9 +213,11 @@ static enum start_result check_member(struct log_store *log, struct kv_store *kv
         result = check_hard_state(&status, &state, position.applied.index, why);
     }
     if (result == GOOD)
-        result = check_store(kv, position.applied.index, why);
-    if (result == GOOD)
         result = check_log(log, &status, why);
+    if (result == GOOD && integrity_is_quarantined(s)) /* it serves no reads */
+        result = refused(why, s->integrity.reason, ERR_CORRUPT);
+    if (result == GOOD)
+        result = check_store(kv, position.applied.index, why);
     shared_close(s);
     free(s);
     return result;

@@ -249,3 +249,24 @@ long spoil_file(const char *path, uint64_t one_in, uint64_t seed)
     }
     return fclose(f) == 0 ? count : -1;
 }
+
+long spoil_branches(const char *path)
+{
+    /* Positions in a page, in 16-bit words. A node begins with the 3 words of its child. */
+    enum { TYPE = 5, OFFSETS = 8, META_PAGE_SIZE = 20, BRANCH = 1 };
+    static uint16_t page[1u << 15];
+    FILE *f = fopen(path, "r+b");
+    long count = 0, size = 0;
+
+    if (f == NULL)
+        return -1;
+    if (fread(page, sizeof page[0], META_PAGE_SIZE + 1, f) > META_PAGE_SIZE)
+        size = page[META_PAGE_SIZE];
+    for (long n = 0; fseek(f, n * size, SEEK_SET) == 0 && fread(page, (size_t)size, 1, f) == 1; n++) {
+        if (memcmp(page, &n, sizeof n) != 0 || page[TYPE] != BRANCH)
+            continue;
+        if (fseek(f, n * size + page[OFFSETS], SEEK_SET) == 0)
+            count += (long)fwrite(&page[page[OFFSETS + 1] / 2], 3 * sizeof page[0], 1, f);
+    }
+    return fclose(f) == 0 ? count : -1;
+}

@@ -22,5 +22,8 @@ int spoil_format(const char *path);
 /* Inverts random bits of a file, on average one in `one_in`; `seed` determines which. Returns how
  * many, or -1. */
 long spoil_file(const char *path, uint64_t one_in, uint64_t seed);
+/* Makes the first child of each branch page in an LMDB 0.9 file the same as the second. The store
+ * may be open. Returns the number of changed pages, or -1. */
+long spoil_branches(const char *path);
 
 #endif

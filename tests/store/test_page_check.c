@@ -1,6 +1,7 @@
 /* env_check_pages accepts whatever LMDB writes, and finds each flipped bit in the structure of a
  * page [CATALOGUE A12]. */
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -26,7 +27,7 @@ static void setup(void)
     const struct env_options options = {.kind = "pagetest",
                                         .map_size = 1u << 30,
                                         .flags = MDB_NOSYNC,
-                                        .readers = 1,
+                                        .readers = 2,
                                         .table_count = 1,
                                         .tables = {{"table", MDB_INTEGERKEY, 0}}};
 
@@ -185,17 +186,59 @@ START_TEST(a_corrupt_free_list_is_found)
 }
 END_TEST
 
-/* A false alarm would keep a healthy member from starting. commit does the check. */
-START_TEST(random_changes_leave_valid_pages)
+static int check_range(uint64_t from, uint64_t to)
 {
-    random_seed((uint32_t)_i + 1);
+    uint64_t page = 0;
+
+    return env_check_page_range(env, &(struct env_page_check){.begin = from, .end = to}, &page);
+}
+
+/* The obsolete value is intact, so only the free list shows that the reference is wrong. */
+START_TEST(an_obsolete_value_is_found_in_the_range_of_its_leaf)
+{
+    fill(1, 100000);
+    const uint64_t obsolete = read_u64(first_node(table_root()) + NODE_VALUE);
+
+    fill(1, 100000);
+    const uint64_t leaf = table_root();
+
+    ck_assert_int_eq(file_write(fd, first_node(leaf) + NODE_VALUE, &obsolete, sizeof obsolete), 0);
+    ck_assert_int_eq(check_range(0, leaf), 0);
+    ck_assert_int_eq(check_range(leaf, leaf + 1), ERR_CORRUPT);
+    ck_assert_int_eq(check_range(leaf + 1, UINT64_MAX), 0);
+}
+END_TEST
+
+START_TEST(an_obsolete_leaf_is_found_in_any_range)
+{
+    fill(1000, 100);
+    const uint64_t obsolete = read_u64(first_node(table_root()));
+
+    fill(1, 100);
+    ck_assert_int_eq(file_write(fd, first_node(table_root()), &obsolete, sizeof obsolete), 0);
+    ck_assert_int_eq(check_range(0, 0), ERR_CORRUPT);
+}
+END_TEST
+
+START_TEST(a_cancelled_check_has_no_result)
+{
+    const atomic_bool cancel = true;
+    uint64_t page = 0;
+
+    ck_assert_int_eq(env_check_page_range(env, &(struct env_page_check){.cancel = &cancel}, &page), ERR_AGAIN);
+}
+END_TEST
+
+/* commit checks the pages after each transaction. */
+static void change_randomly(unsigned keys)
+{
     for (unsigned round = 0; round < 150; round++) {
         MDB_txn *txn = begin();
 
         if (random_below(40) == 0)
             ck_assert_int_eq(mdb_drop(txn, env_table(env, 0), 0), 0);
         for (unsigned i = random_below(200); i > 0; i--) {
-            uint64_t key = random_below(10u << (3 * _i));
+            uint64_t key = random_below(keys);
 
             if (random_below(3) == 0)
                 (void)mdb_del(txn, env_table(env, 0), &(MDB_val){sizeof key, &key}, NULL);
@@ -205,6 +248,38 @@ START_TEST(random_changes_leave_valid_pages)
         commit(txn);
     }
 }
+
+/* A false alarm would keep a healthy member from starting. */
+START_TEST(random_changes_leave_valid_pages)
+{
+    random_seed((uint32_t)_i + 1);
+    change_randomly(10u << (3 * _i));
+}
+END_TEST
+
+static atomic_bool is_written;
+
+static void *check_until_written(void *unused)
+{
+    int err = 0;
+
+    do {
+        err = check_range(0, UINT64_MAX);
+    } while (err == ERR_AGAIN || (err == 0 && !is_written));
+    ck_assert_int_eq(err, 0);
+    return unused;
+}
+
+START_TEST(concurrent_commits_cause_no_false_alarm)
+{
+    pthread_t checker;
+
+    random_seed(1);
+    ck_assert_int_eq(pthread_create(&checker, NULL, check_until_written, NULL), 0);
+    change_randomly(1000);
+    is_written = true;
+    ck_assert_int_eq(pthread_join(checker, NULL), 0);
+}
 END_TEST
 
 static void add(TCase *t)
@@ -213,6 +288,10 @@ static void add(TCase *t)
     tcase_add_test(t, a_corrupt_branch_is_found);
     tcase_add_test(t, a_corrupt_overflow_page_is_found);
     tcase_add_test(t, a_corrupt_free_list_is_found);
+    tcase_add_test(t, an_obsolete_value_is_found_in_the_range_of_its_leaf);
+    tcase_add_test(t, an_obsolete_leaf_is_found_in_any_range);
+    tcase_add_test(t, a_cancelled_check_has_no_result);
+    tcase_add_test(t, concurrent_commits_cause_no_false_alarm);
     tcase_add_loop_test(t, random_changes_leave_valid_pages, 0, 4);
 }
 

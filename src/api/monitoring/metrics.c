@@ -109,7 +109,7 @@ static void append_integrity(struct bytes *out, const struct service_status *s)
     metric_counter(out, "raftd_map_records_scrubbed_total", s->records_scrubbed, "Records checked by the scrubber.");
     metric_counter(out, "raftd_map_scrubs_total", s->scrub_passes, "Passes of the scrubber over all records.");
     metric_counter(out, "raftd_map_records_damaged_total", s->records_damaged,
-                   "Corrupt records found by the scrubber.");
+                   "Corrupt records and pages found by the scrubber.");
 }
 
 static void append_history(struct bytes *out, const struct service_status *s)

@@ -94,7 +94,7 @@ void integrity_quarantine(struct shared *s, const char *reason)
         requests_give_up(s);
     } else {
         log_error("the store is damaged, and there is no other voter to send a snapshot: reason=\"%s\" "
-                  "to-do=\"restore a backup, or write the keys again\"",
+                  "to-do=\"see raftd-operations(7), DATA CORRUPTION\"",
                   reason);
     }
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++) {
@@ -135,6 +135,14 @@ void integrity_found_user_damage(struct shared *s)
 {
     s->integrity.has_damaged_users = true;
     integrity_quarantine(s, "a user, role or rate limit record is corrupt");
+}
+
+void integrity_found_corrupt_page(struct shared *s, uint64_t page)
+{
+    char text[KV_REASON_MAX];
+
+    snprintf(text, sizeof text, "a page is corrupt: page=%llu", (unsigned long long)page);
+    integrity_quarantine(s, text);
 }
 
 /* ---- reports of others ---- */

@@ -88,6 +88,7 @@ struct why integrity_public_reason(const struct shared *s);
 void integrity_found_damage(struct shared *s, struct view key, char *text, size_t size);
 void integrity_found_history_damage(struct shared *s, raft_index revision); /* near that one */
 void integrity_found_user_damage(struct shared *s);
+void integrity_found_corrupt_page(struct shared *s, uint64_t page);
 /* Whether the store is quarantined and some other member has, or may have, a snapshot: nothing is
  * applied or read. */
 bool integrity_is_quarantined(const struct shared *s);

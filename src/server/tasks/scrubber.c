@@ -1,5 +1,5 @@
-/* scrubber.c -- the task that verifies all records of the store and then its history, slowly and
- * again and again, to find damage by the disk. It also notes on the disk that the store is
+/* scrubber.c -- the task that verifies the pages, records and history of the store, slowly and
+ * repeatedly, to find corruption by the disk. It also notes on the disk that the store is
  * quarantined (integrity.h).
  *
  * It verifies SCRUB_RECORDS records every scrub_ms: a store of ten million keys takes some three
@@ -21,7 +21,7 @@ enum scrubber_step {
 };
 
 /* The parts of a pass, in their order. */
-enum scrubber_part { PART_KEYS, PART_LEASES, PART_USERS, PART_HISTORY };
+enum scrubber_part { PART_PAGES, PART_KEYS, PART_LEASES, PART_USERS, PART_HISTORY };
 
 struct scrubber_job {
     struct task_context c;
@@ -29,9 +29,10 @@ struct scrubber_job {
     char reason[KV_REASON_MAX];
     enum scrubber_part part;
     struct bytes after; /* the last key or lease that was verified */
+    struct kv_page_pass pages;
     struct kv_history_pass history;
     unsigned looked;
-    bool damaged; /* this pass has found a damaged record */
+    bool damaged; /* this pass has found a corrupt page or record */
     int err;
 };
 
@@ -79,6 +80,8 @@ static void scrubber_take(struct shared *s, raft_time now, void *job)
 static int scrub_part(struct scrubber_job *j, unsigned *looked)
 {
     switch (j->part) {
+    case PART_PAGES:
+        return kv_store_scrub_pages(j->c.kv, &j->pages, j->c.cancel);
     case PART_KEYS:
         return kv_store_scrub(j->c.kv, &j->after, SCRUB_RECORDS, SCRUB_BYTES, looked);
     case PART_LEASES:
@@ -124,26 +127,42 @@ static void scrubber_work(void *job)
     }
 }
 
+/* The checks of pages and of users cannot resume after corruption, so those parts end here. */
+static void report_corruption(struct shared *s, struct scrubber_job *j)
+{
+    char reason[KV_REASON_MAX];
+
+    switch (j->part) {
+    case PART_PAGES:
+        integrity_found_corrupt_page(s, j->pages.page);
+        j->part++;
+        break;
+    case PART_KEYS:
+        integrity_found_damage(s, bytes_view(&j->after), reason, sizeof reason);
+        break;
+    case PART_LEASES:
+        integrity_quarantine(s, "a lease record is corrupt");
+        break;
+    case PART_USERS:
+        integrity_found_user_damage(s);
+        j->part++;
+        break;
+    case PART_HISTORY:
+        integrity_found_history_damage(s, j->history.damaged);
+        break;
+    }
+}
+
 static void scrubber_looked(struct shared *s, raft_time now, struct scrubber_job *j)
 {
     struct integrity *g = &s->integrity;
-    char reason[KV_REASON_MAX];
 
     g->scrub_at = now + s->scrub_ms;
     g->scrubbed += j->looked;
     if (j->err == ERR_CORRUPT) {
         j->damaged = true;
         g->damaged++;
-        if (j->part == PART_HISTORY)
-            integrity_found_history_damage(s, j->history.damaged);
-        else if (j->part == PART_LEASES)
-            integrity_quarantine(s, "a lease record is corrupt");
-        else if (j->part == PART_USERS)
-            integrity_found_user_damage(s);
-        else
-            integrity_found_damage(s, bytes_view(&j->after), reason, sizeof reason);
-        if (j->part == PART_USERS) /* they are verified in one step, which would be repeated */
-            j->part++;
+        report_corruption(s, j);
     }
     if (j->err != ERR_NOT_FOUND)
         return;
@@ -152,7 +171,8 @@ static void scrubber_looked(struct shared *s, raft_time now, struct scrubber_job
     g->scrub_at = now + (g->quarantined && g->whole ? 0 : SCRUB_PASS_FACTOR * s->scrub_ms);
     j->damaged = false;
     bytes_reset(&j->after);
-    j->part = PART_KEYS;
+    j->part = PART_PAGES;
+    j->pages = (struct kv_page_pass){.offset = 0};
     j->history = (struct kv_history_pass){.last = 0};
 }
 

@@ -1,5 +1,5 @@
 /* kv_quarantine.c -- the note on disk that a store is quarantined, and the scrub that finds damaged
- * records.
+ * pages and records.
  *
  * The note is the file PATH.doubt: a line "doubted" or "unreadable", and a line with the reason.
  * With an unreadable store LMDB may fail in any way (guard.h writes the same note), so it is not
@@ -8,6 +8,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/err.h"
@@ -111,6 +112,34 @@ int kv_store_remove(const char *path)
 }
 
 /* ---- the scrub ---- */
+
+/* An unreadable page counts as corrupt: LMDB would get SIGBUS there. */
+static int check_pages(struct kv_store *s, const struct env_page_check *check, uint64_t *page)
+{
+    const int err = env_check_page_range(s->env, check, page);
+
+    return err == ERR_IO ? ERR_CORRUPT : err;
+}
+
+bool kv_store_find_corrupt_page(struct kv_store *s, uint64_t *page)
+{
+    if (s->committed + s->history_committed > KV_STARTUP_CHECK_BYTES)
+        return false;
+    return check_pages(s, &(struct env_page_check){.end = UINT64_MAX}, page) == ERR_CORRUPT;
+}
+
+int kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const atomic_bool *cancel)
+{
+    const uint64_t size = env_file_size(s->env);
+    const uint64_t step = MAX(KV_PAGE_STEP_BYTES, size / KV_PAGE_STEPS_MAX);
+    const struct env_page_check check = {.begin = pass->offset, .end = pass->offset + step, .cancel = cancel};
+    const int err = check_pages(s, &check, &pass->page);
+
+    if (err != 0)
+        return err;
+    pass->offset = check.end;
+    return pass->offset < size ? 0 : ERR_NOT_FOUND;
+}
 
 int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *looked)
 {

@@ -183,6 +183,15 @@ int kv_store_set_aside(const char *path, const char *reason, struct why *why);
 /* The reverse, for a store that was set aside, or would be, because an entry crashed the process.
  * It stays quarantined. 0 if there is no such store. */
 int kv_store_take_back(const char *path, struct why *why);
+/* Checks the structure of all pages, unless the store exceeds KV_STARTUP_CHECK_BYTES. If it returns
+ * true, *page is invalid or unreadable. Call it before any other thread uses the store. */
+bool kv_store_find_corrupt_page(struct kv_store *s, uint64_t *page);
+/* One step of the same check for a store of any size, on any thread. A pass begins with all zero,
+ * and ends with ERR_NOT_FOUND, or with ERR_CORRUPT for pass->page. Other errors: retry later. */
+struct kv_page_pass {
+    uint64_t offset, page;
+};
+int kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const atomic_bool *cancel);
 /* Verifies the records after the key *after (empty: from the first): at most `most`, and not many
  * more than `bytes`. Sets *after to the last one checked. ERR_NOT_FOUND: the end of the store.
  * ERR_CORRUPT: the record of *after, or a page, is damaged (for a page *after is unchanged).

@@ -23,6 +23,14 @@
 #define KV_ADDRESS_MORE   ((uint64_t)256 << 30)
 /* Readers for raftd itself: positions, statistics and tasks. */
 #define KV_OWN_READERS 7u
+/* Largest store, in bytes of used pages, whose pages are checked at startup. A larger store is left
+ * to the scrubber, so that the startup time does not grow with the store. */
+#define KV_STARTUP_CHECK_BYTES (64u << 20)
+/* Bytes of the file per step of the scrubber's page check. Steps are short, because LMDB cannot
+ * reuse pages that are freed during one. Each step rereads all branch pages, so a large file gets
+ * larger steps instead of more. */
+#define KV_PAGE_STEP_BYTES (16u << 20)
+#define KV_PAGE_STEPS_MAX  256u
 /* Bytes of the reason for a quarantine. */
 #define KV_REASON_MAX 200
 

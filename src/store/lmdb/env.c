@@ -199,8 +199,7 @@ bool env_format_is_changing(struct env *e)
 
 /* ---- reading ---- */
 
-/* Whether nothing has been committed after the reader's transaction. */
-static bool is_newest(const struct env_reader *r)
+bool env_reader_is_newest(const struct env_reader *r)
 {
     MDB_envinfo info;
 
@@ -219,7 +218,7 @@ static int begin_or_renew(struct env_reader *r)
     }
     before = mdb_txn_id(r->txn);
     rc = mdb_txn_renew(r->txn);
-    if (rc != 0 || mdb_txn_id(r->txn) != before || !is_newest(r))
+    if (rc != 0 || mdb_txn_id(r->txn) != before || !env_reader_is_newest(r))
         r->state_number++;
     return rc;
 }

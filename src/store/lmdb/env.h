@@ -151,7 +151,15 @@ struct env {
 int env_open(const char *path, const struct env_options *options, struct env **out, struct why *why);
 /* Checks that LMDB can safely modify every page. It reads most of the file, which must not change
  * meanwhile. 0, ERR_CORRUPT or the error of a read; always 0 with LMDB 1.0. */
-int env_check_pages(const struct env *e, struct why *why);
+int env_check_pages(struct env *e, struct why *why);
+/* The same in a short read transaction, on any thread, while the file changes. It checks all branch
+ * pages and the free list, but only those leaves of the tables that begin in the range.
+ * ERR_AGAIN (a concurrent commit, or cancelled) and ERR_NO_RESOURCES: retry later. */
+struct env_page_check {
+    uint64_t begin, end;       /* offsets in the file */
+    const atomic_bool *cancel; /* may be NULL */
+};
+int env_check_page_range(struct env *e, const struct env_page_check *check, uint64_t *failed_page);
 void env_close(struct env *e); /* NULL is fine; no reader may be open */
 /* This thread reads pages of e between the two calls, so a signal there is caused by the file
  * (guard.h). They do not nest: the first env_work_end ends the work. */

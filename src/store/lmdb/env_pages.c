@@ -1,10 +1,13 @@
 /* env_pages.c -- validates the structure of every page that an environment uses.
  *
  * LMDB trusts the offsets, sizes and page numbers in its file. If one of them is corrupt, a write
- * overruns a heap buffer or overwrites a page that is in use. LMDB has no function that checks
- * them, so this file reads the format of LMDB 0.9 itself. It does not check keys or values. */
+ * overruns a heap buffer or overwrites a page that is in use, and a read misses a key or finds an
+ * obsolete record with a valid checksum. LMDB has no function that checks them, so this file reads
+ * the format of LMDB 0.9 itself. It does not check keys or values. */
+#include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <stdatomic.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -134,11 +137,12 @@ struct subtree {
 };
 
 struct scan {
+    const struct env_page_check *check;
     int fd;
     uint64_t page_size, last_page;
     uint64_t file_pages;  /* the last free pages can be beyond the end of the file */
     uint8_t *claimed;     /* one bit per page of the file */
-    struct bytes pending; /* a queue of struct subtree */
+    struct bytes pending; /* struct subtree: the next level of the trees */
     struct subtree current;
 };
 
@@ -155,11 +159,21 @@ static int claim(struct scan *s, uint64_t number)
     return 0;
 }
 
+static bool is_skipped(const struct scan *s, struct subtree t)
+{
+    const uint64_t offset = t.root * s->page_size;
+
+    if (t.content != TABLE || t.depth > 1)
+        return false;
+    return offset < s->check->begin || offset >= s->check->end;
+}
+
 static int add_subtree(struct scan *s, struct subtree t)
 {
     if (t.depth == 0 || t.depth > DEPTH_MAX || t.root >= s->file_pages)
         return ERR_CORRUPT;
-    bytes_append(&s->pending, &t, sizeof t);
+    if (!is_skipped(s, t))
+        bytes_append(&s->pending, &t, sizeof t);
     return claim(s, t.root);
 }
 
@@ -243,49 +257,96 @@ static int check_page(struct scan *s, struct page *p)
     return err;
 }
 
-static int check_meta_page(struct scan *s, uint64_t txn_id)
+/* The reader protects all pages of its transaction except the meta page, which the second commit
+ * after it overwrites. That cannot have begun while the transaction is still the newest. */
+static int check_meta_page(struct scan *s, const struct env_reader *r)
 {
     struct meta meta;
     int err = 0;
 
-    s->current.root = txn_id % META_PAGES;
+    s->current.root = mdb_txn_id(r->txn) % META_PAGES;
     err = file_read(s->fd, s->current.root * s->page_size + sizeof(struct page), &meta, sizeof meta);
     if (err != 0)
         return err;
+    if (!env_reader_is_newest(r))
+        return ERR_AGAIN;
     s->last_page = meta.last_page;
     err = add_tree(s, &meta.unnamed, UNNAMED);
     return err == 0 ? add_tree(s, &meta.free_list, FREE_LIST) : err;
 }
 
-int env_check_pages(const struct env *e, struct why *why)
+static int compare_roots(const void *a, const void *b)
 {
-    struct scan s = {.fd = e->file->sync_fd, .page_size = e->page_size};
-    struct page *page = NULL;
-    MDB_envinfo info;
+    const struct subtree *x = a, *y = b;
+
+    return (x->root > y->root) - (x->root < y->root);
+}
+
+/* Checks the pending pages in file order, so that the kernel reads ahead. */
+static int check_level(struct scan *s)
+{
+    struct bytes level = s->pending;
+    struct page *page = xmalloc(s->page_size);
+    int err = 0;
+
+    bytes_init(&s->pending, BYTES_NO_LIMIT);
+    qsort(level.data, level.size / sizeof s->current, sizeof s->current, compare_roots);
+    for (size_t next = 0; err == 0 && next < level.size; next += sizeof s->current) {
+        const bool is_cancelled = s->check->cancel != NULL && atomic_load(s->check->cancel);
+
+        memcpy(&s->current, level.data + next, sizeof s->current);
+        err = is_cancelled ? ERR_AGAIN : check_page(s, page);
+    }
+    free(page);
+    bytes_clear(&level);
+    return err;
+}
+
+static int check_transaction(struct scan *s, const struct env_reader *r)
+{
     struct stat st;
+    int err = 0;
+
+    if (s->page_size < sizeof(struct page) || s->page_size > UINT16_MAX)
+        return ERR_CORRUPT;
+    s->fd = r->file->sync_fd;
+    if (fstat(s->fd, &st) != 0)
+        return err_from_errno(errno);
+    s->file_pages = (uint64_t)st.st_size / s->page_size;
+    s->claimed = xcalloc(s->file_pages / CHAR_BIT + 1, 1);
+    bytes_init(&s->pending, BYTES_NO_LIMIT); /* each page is queued once */
+    err = check_meta_page(s, r);
+    while (err == 0 && s->pending.size > 0)
+        err = check_level(s);
+    bytes_clear(&s->pending);
+    free(s->claimed);
+    return err;
+}
+
+int env_check_page_range(struct env *e, const struct env_page_check *check, uint64_t *failed_page)
+{
+    struct scan s = {.check = check, .page_size = e->page_size};
+    struct env_reader *r = NULL;
     int err = 0;
 
     if (library_page_header() != LMDB_0_9_PAGE_HEADER)
         return 0;
-    if (s.page_size < sizeof *page || s.page_size > UINT16_MAX)
-        return why_set(why, ERR_CORRUPT, "%s is corrupt: its page size is invalid", e->path);
-    if (fstat(s.fd, &st) != 0)
-        return file_failed(why, "read", e->path);
-    s.file_pages = (uint64_t)st.st_size / s.page_size;
-    s.claimed = xcalloc(s.file_pages / CHAR_BIT + 1, 1);
-    bytes_init(&s.pending, BYTES_NO_LIMIT); /* each page is queued once */
-    page = xmalloc(s.page_size);
-    mdb_env_info(e->file->mdb, &info);
-    err = check_meta_page(&s, info.me_last_txnid);
-    for (size_t next = 0; err == 0 && next < s.pending.size; next += sizeof s.current) {
-        memcpy(&s.current, s.pending.data + next, sizeof s.current);
-        err = check_page(&s, page);
-    }
-    bytes_clear(&s.pending);
-    free(page);
-    free(s.claimed);
+    err = env_read_begin(e, &r);
+    if (err != 0)
+        return err;
+    err = check_transaction(&s, r);
+    env_read_end(e, r);
+    *failed_page = s.current.root;
+    return err;
+}
+
+int env_check_pages(struct env *e, struct why *why)
+{
+    uint64_t page = 0;
+    const int err = env_check_page_range(e, &(struct env_page_check){.end = UINT64_MAX}, &page);
+
     if (err == ERR_CORRUPT)
         return why_set(why, err, "%s is corrupt: page %" PRIu64 " is invalid or refers to an invalid page", e->path,
-                       s.current.root);
+                       page);
     return file_explain(why, err, "read", e->path);
 }

@@ -4,6 +4,7 @@
  *     spoil_map value STORE KEY VALUE   writes another value with a correct hash, as a fault of
  *                                       raftd could
  *     spoil_map sum STORE               changes the hash of the whole store
+ *     spoil_map branches FILE           makes each branch page refer to one child twice
  *     spoil_map flip FILE ONE_IN SEED   inverts random bits of the file, and prints how many */
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,9 +29,11 @@ int main(int argc, char **argv)
         return said(spoil_value(argv[2], argv[3], argv[4], strlen(argv[4])));
     if (argc == 3 && strcmp(argv[1], "sum") == 0)
         return said(spoil_sum(argv[2], 1));
+    if (argc == 3 && strcmp(argv[1], "branches") == 0)
+        return spoil_branches(argv[2]) > 0 ? 0 : 1;
     if (argc != 5 || strcmp(argv[1], "flip") != 0) {
-        fprintf(stderr,
-                "usage: spoil_map bit STORE KEY BIT | value STORE KEY VALUE | sum STORE | flip FILE ONE_IN SEED\n");
+        fprintf(stderr, "usage: spoil_map bit STORE KEY BIT | value STORE KEY VALUE | sum STORE | branches FILE | "
+                        "flip FILE ONE_IN SEED\n");
         return 64;
     }
     flipped = spoil_file(argv[2], strtoull(argv[3], NULL, 10), strtoull(argv[4], NULL, 10));
