@@ -97,6 +97,16 @@ static const char *name_of(struct recovery *r, raft_id id)
     return m != NULL ? m->name : "no member";
 }
 
+static bool has_corrupt_page(struct kv_store *kv)
+{
+    struct kv_page_pass pass = {.offset = 0};
+    int err = 0;
+
+    while (err == 0)
+        err = kv_store_scrub_pages(kv, &pass, NULL);
+    return err == ERR_CORRUPT;
+}
+
 static void print_state(struct recovery *r)
 {
     const struct identity *i = datadir_identity(r->datadir);
@@ -125,6 +135,9 @@ static void print_state(struct recovery *r)
     printf("\n");
     if (r->has_corrupt_log)
         printf("The log has a corrupt page, so this member cannot start. A new cluster gets a new log.\n");
+    if (has_corrupt_page(r->kv))
+        printf("WARNING: The store has a corrupt page, which a new cluster inherits. Keep the data directories of "
+               "the other members, and recover one of those or restore a backup instead.\n");
 }
 
 /* The commit index is not stored. */
@@ -211,6 +224,8 @@ static int replace_log(struct recovery *r, const char *scratch_dir, struct why *
         return why_set(why, ERR_IO, "cannot replace the log: %s; move the files in %s to %s, and try again",
                        strerror(errno), fresh.text, path);
     err = dir_sync_parent(path);
+    if (err == 0)
+        err = dir_sync(scratch_dir);
     if (err != 0)
         return file_explain(why, err, "replace", path);
     (void)env_remove(fresh.text); /* the corrupt log, of which there is a copy */

@@ -113,12 +113,14 @@ int kv_store_remove(const char *path)
 
 /* ---- the scrub ---- */
 
-/* An unreadable page counts as corrupt: LMDB would get SIGBUS there. */
+/* An unreadable page counts as corrupt: LMDB would get SIGBUS there. Other I/O errors do not. */
 static int check_pages(struct kv_store *s, const struct env_page_check *check, uint64_t *page)
 {
-    const int err = env_check_page_range(s->env, check, page);
+    int err = 0;
 
-    return err == ERR_IO ? ERR_CORRUPT : err;
+    *page = 0;
+    err = env_check_page_range(s->env, check, page);
+    return err == ERR_IO && *page != 0 ? ERR_CORRUPT : err;
 }
 
 bool kv_store_find_corrupt_page(struct kv_store *s, uint64_t *page)

@@ -24,7 +24,9 @@ equals "keys are written" 2000 "$(put_many 1 key 1 2000)"
 stop 1
 cp -a "$dir/node.1" "$dir/intact"
 
+equals "recover accepts the intact store" 0 "$("$raftd" recover "$dir/node.1" | grep -c WARNING)"
 corrupt 1
+matches "recover warns" 'WARNING: The store has a corrupt page' "$("$raftd" recover "$dir/node.1")"
 start 1
 expect_report 1
 eventually "the only voter still serves its other keys" 10 test_value 1 key-999 key-999
