@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "store/disk/file.h"
@@ -14,7 +15,7 @@
 #define SKIPPED 77
 
 /* Offsets in a page, in a node and in the record of a tree. */
-enum { PAGE_TYPE = 10, PAGE_FREE_BEGIN = 12, PAGE_DATA = 16, META_FREE_LIST = 40 };
+enum { PAGE_TYPE = 10, PAGE_FREE_BEGIN = 12, PAGE_DATA = 16, META_FREE_LIST = 40, META_PAGE_SIZE = 40 };
 enum { NODE_KEY = 8, NODE_VALUE = 16 };
 enum { TREE_ROOT = 40 };
 
@@ -282,6 +283,59 @@ START_TEST(concurrent_commits_cause_no_false_alarm)
 }
 END_TEST
 
+/* Replaces the environment's file with an empty one from a host that has other pages. */
+static void swap_in_page_size(uint32_t size)
+{
+    struct env *shadow = NULL;
+    MDB_env *mdb = NULL;
+    MDB_txn *txn = NULL, *own = begin();
+    MDB_dbi unnamed = 0, table = 0;
+    char name[] = "format";
+    MDB_val key = {strlen(name), name}, format;
+    uint8_t meta[256];
+
+    ck_assert_int_eq(mkdir(temp_path("moved"), 0700), 0);
+    ck_assert_int_eq(mdb_env_create(&mdb), 0);
+    ck_assert_int_eq(mdb_env_open(mdb, temp_path("moved"), 0, 0600), 0);
+    mdb_env_close(mdb);
+    close(fd);
+    fd = open(temp_path("moved/data.mdb"), O_RDWR);
+    ck_assert_int_eq(file_read(fd, 0, meta, sizeof meta), 0);
+    memcpy(meta + META_PAGE_SIZE, &size, sizeof size);
+    ck_assert_int_eq(file_write(fd, 0, meta, sizeof meta), 0);
+    ck_assert_int_eq(file_write(fd, size, meta, sizeof meta), 0);
+
+    ck_assert_int_eq(mdb_env_create(&mdb), 0);
+    ck_assert_int_eq(mdb_env_set_maxdbs(mdb, 1), 0);
+    ck_assert_int_eq(mdb_env_open(mdb, temp_path("moved"), 0, 0600), 0);
+    ck_assert_int_eq(mdb_txn_begin(mdb, NULL, 0, &txn), 0);
+    ck_assert_int_eq(mdb_dbi_open(txn, "table", MDB_CREATE | MDB_INTEGERKEY, &table), 0);
+    ck_assert_int_eq(mdb_dbi_open(txn, NULL, 0, &unnamed), 0);
+    ck_assert_int_eq(mdb_get(own, unnamed, &key, &format), 0);
+    ck_assert_int_eq(mdb_put(txn, unnamed, &key, &format, 0), 0);
+    ck_assert_int_eq(mdb_txn_commit(txn), 0);
+    mdb_env_close(mdb);
+    commit(own);
+
+    ck_assert_int_eq(env_open(temp_path("moved"), &env->options, &shadow, NULL), 0);
+    ck_assert_int_eq(env_swap(env, shadow), 0);
+    env_discard_shadow(env, shadow);
+}
+
+/* With the previous file's page size, holes would be punched in pages that are in use. */
+START_TEST(a_swap_can_change_the_page_size)
+{
+    const uint32_t size = env->page_size == 16384 ? 8192 : 16384;
+
+    swap_in_page_size(size);
+    for (unsigned i = 0; i < 3; i++)
+        fill(20000, 1000);
+    env_trim_all(env, 0, 0);
+    ck_assert_int_eq(env_check_pages(env, NULL), 0);
+    ck_assert_uint_eq(env->page_size, size);
+}
+END_TEST
+
 static void add(TCase *t)
 {
     tcase_add_test(t, a_corrupt_leaf_is_found);
@@ -292,6 +346,7 @@ static void add(TCase *t)
     tcase_add_test(t, an_obsolete_leaf_is_found_in_any_range);
     tcase_add_test(t, a_cancelled_check_has_no_result);
     tcase_add_test(t, concurrent_commits_cause_no_false_alarm);
+    tcase_add_test(t, a_swap_can_change_the_page_size);
     tcase_add_loop_test(t, random_changes_leave_valid_pages, 0, 4);
 }
 

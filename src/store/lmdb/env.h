@@ -112,7 +112,8 @@ struct env {
     char *path;
     struct env_options options; /* their guard finds it by the threads that work on it */
     uint64_t format;            /* of the file when it was opened */
-    uint64_t page_size;
+    /* env_swap changes it if the previous file came from a host with another page size */
+    _Atomic uint64_t page_size;
     /* bytes of the file that are allocated and written, maybe with zeros; writer only */
     uint64_t ready;
     /* where env_trim continues: a record of free pages, and the position in it; 0: at the start;

@@ -304,9 +304,12 @@ static int check_level(struct scan *s)
 
 static int check_transaction(struct scan *s, const struct env_reader *r)
 {
+    MDB_stat file;
     struct stat st;
     int err = 0;
 
+    mdb_env_stat(r->file->mdb, &file); /* env.page_size may already be that of the next file */
+    s->page_size = file.ms_psize;
     if (s->page_size < sizeof(struct page) || s->page_size > UINT16_MAX)
         return ERR_CORRUPT;
     s->fd = r->file->sync_fd;
@@ -325,7 +328,7 @@ static int check_transaction(struct scan *s, const struct env_reader *r)
 
 int env_check_page_range(struct env *e, const struct env_page_check *check, uint64_t *failed_page)
 {
-    struct scan s = {.check = check, .page_size = e->page_size};
+    struct scan s = {.check = check};
     struct env_reader *r = NULL;
     int err = 0;
 

@@ -74,6 +74,7 @@ int env_swap(struct env *e, struct env *shadow)
     env_adopt(e, shadow->file);
     pthread_mutex_lock(&e->lock);
     e->file = shadow->file;
+    e->page_size = shadow->page_size;
     for (struct env_reader *r = e->idle; r != NULL; r = r->next)
         env_reader_clear(r);
     pthread_mutex_unlock(&e->lock);
