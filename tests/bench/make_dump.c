@@ -35,6 +35,7 @@ int main(int argc, char **argv)
     memset(value, 'v', size);
     bytes_init(&out, 2 * PIECE + size);
     header->cluster = 1;
+    header->metadata.format = FORMAT_OLDEST;
     header->position = (struct raft_pos){.index = keys + 1, .term = 1};
     header->config_index = 1;
     header->members.count = 1;
