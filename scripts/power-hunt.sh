@@ -74,7 +74,7 @@ faults) hunt_faults "${2:-all}" ;;
 flips)
     RAFTD_CRASH_STATES=1 RAFTD_FLIPS=${2:-20000} \
         "$top/tests/timed.sh" "$build/tests/server/test_power_member" 2>"$work/flips" ||
-        { grep -v ' has an invalid page; ' "$work/flips" && die "wrong with SEED=$SEED"; }
+        { grep -vE ' has an invalid page; |a page is corrupt' "$work/flips" && die "wrong with SEED=$SEED"; }
     ;;
 *) die "usage: $0 cuts|journals|states|faults|flips [HOW-MANY]" ;;
 esac

@@ -94,7 +94,7 @@ static int refuse_stores(const struct log_state *log, struct raft_pos applied, s
                        first, last);
     return why_set(why, ERR_CORRUPT,
                    "the store is at entry %llu but the log has %llu to %llu: log and store belong to different "
-                   "servers; restore both, or remove DATADIR and join again",
+                   "servers, or one is outdated or corrupt; restore both, or remove DATADIR and join again",
                    (unsigned long long)applied.index, first, last);
 }
 
@@ -123,7 +123,7 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
         err = log_store_state(log, &state);
     if (err != 0)
         return why_set(why, err, "the stores cannot be read: %s", err_text(err));
-    if (position->installed && !log_holds(&state, position->applied)) {
+    if (position->installed && log_is_superseded(&state, position->applied)) {
         err = begin_log_anew(log, kv, position->applied, &state);
         if (err != 0)
             return why_set(why, err, "the log cannot be reset after an installed snapshot: %s", err_text(err));

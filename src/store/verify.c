@@ -372,6 +372,18 @@ static int look_at_write(void *context, uint64_t generation, const struct log_wr
     return 0;
 }
 
+static void check_store_position(struct verify *v, const struct log_state *s, const struct verify_store *store)
+{
+    /* A start resets the log to begin after a store that was just installed. */
+    const bool will_reset = store->installed && log_is_superseded(s, store->applied);
+
+    if (store->whole && !will_reset && !log_holds(s, store->applied))
+        verify_fault(v,
+                     "the store is at entry %" PRIu64 " of term %" PRIu64 ", which is not in the log of %" PRIu64
+                     " to %" PRIu64 ": log and store belong to different members, or one is outdated or corrupt",
+                     store->applied.index, store->applied.term, s->base.index + 1, s->last);
+}
+
 void verify_log(const char *path, const struct verify_store *store, struct verify *v, struct verify_log *out)
 {
     struct walk w = {.v = v};
@@ -398,12 +410,7 @@ void verify_log(const char *path, const struct verify_store *store, struct verif
     if (s->hard.term < log_term(s, s->last))
         verify_fault(v, "its hard state has term %" PRIu64 ", but its last entry %" PRIu64, s->hard.term,
                      log_term(s, s->last));
-    /* A start resets the log to begin after a store that was just installed. */
-    if (store->whole && !store->installed && !log_holds(s, store->applied))
-        verify_fault(v,
-                     "the store is at entry %" PRIu64 " of term %" PRIu64 ", which is not in the log of %" PRIu64
-                     " to %" PRIu64 ": log and store belong to different members",
-                     store->applied.index, store->applied.term, s->base.index + 1, s->last);
+    check_store_position(v, s, store);
     *out = (struct verify_log){.whole = true, .hard = s->hard, .base = s->base, .last = s->last};
 out:
     log_state_clear(s);

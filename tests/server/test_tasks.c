@@ -1181,6 +1181,32 @@ START_TEST(stores_of_two_members_are_refused)
 }
 END_TEST
 
+/* A corrupt meta page, or an old copy, returns the store to a snapshot that the log has passed. A
+ * reset of the log would discard acknowledged entries. */
+START_TEST(an_old_snapshot_does_not_reset_the_log)
+{
+    struct identity self = {.id = 1, .name = "n", .cluster = CLUSTER, .joined = 1};
+    struct options options = {.client = "a:1", .peer = "a:2", .election_ms = ELECTION_MS, .heartbeat_ms = HEARTBEAT_MS};
+    struct log_write compacted = {.hard = {.term = 9}, .reset = true, .base = {101, 9}, .first = 102, .last = 101};
+    struct kv_position position;
+    struct log_state state;
+    struct shared s;
+
+    member_open(&m, 1, 1, CLOSED_PORT);
+    make_leader(&m);
+    ck_assert_int_eq(kv_store_position(m.kv, &position), 0);
+    position.applied = (struct raft_pos){100, 9};
+    ck_assert_int_eq(kv_store_move(m.kv, &position), 0);
+    ck_assert_int_eq(log_store_write(m.log, &compacted), 0);
+
+    ck_assert_int_eq(shared_recover(&s, &options, &self, 0, m.log, m.kv, m.now, NULL), ERR_CORRUPT);
+
+    ck_assert_int_eq(log_store_state(m.log, &state), 0);
+    ck_assert_uint_eq(state.last, 101);
+    member_destroy(&m);
+}
+END_TEST
+
 /* The store knows the last configuration that it applied. The log has two newer ones, the second
  * uncommitted. */
 START_TEST(a_restart_finds_the_last_two_configurations)
@@ -1229,4 +1255,5 @@ TEST_MAIN("tasks", a_single_voter_leads_and_proposes_its_noop, the_timer_propose
           entries_go_out_of_the_tail, blocking_work_of_a_sender_is_left_to_its_thread, a_closed_link_loses_no_message,
           old_entries_are_loaded_then_sent, entries_loaded_for_an_earlier_term_do_not_go_out,
           a_slot_gets_another_member_during_work, nothing_is_sent_while_joining_or_after_a_failure,
-          stores_of_two_members_are_refused, a_restart_finds_the_last_two_configurations)
+          stores_of_two_members_are_refused, an_old_snapshot_does_not_reset_the_log,
+          a_restart_finds_the_last_two_configurations)

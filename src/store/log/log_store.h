@@ -69,6 +69,13 @@ static inline bool log_holds(const struct log_state *log, struct raft_pos pos)
     return pos.index >= log->base.index && pos.index <= log->last && log_term(log, pos.index) == pos.term;
 }
 
+/* Whether the log must be reset to follow a snapshot that was installed at that entry. A reset to
+ * an entry before the log would discard acknowledged entries. */
+static inline bool log_is_superseded(const struct log_state *log, struct raft_pos snapshot)
+{
+    return snapshot.index >= log->base.index && !log_holds(log, snapshot);
+}
+
 /* One atomic write, durable on return: sets the hard state; with reset deletes all entries, so that
  * the log begins after `base`; replaces everything from `first` on by entries first .. last (first
  * > last: no entries); deletes entries before keep_from, but only a limited number at once
