@@ -25,7 +25,7 @@ static EVP_MD *sha256; /* EVP_sha256 would have OpenSSL search its providers for
 static void fetch_sha256(void)
 {
     sha256 = EVP_MD_fetch(NULL, "SHA256", NULL);
-    CHECK(sha256 != NULL);
+    CHECK_ALLOC(sha256 != NULL);
 }
 
 void accounts_hash_token(struct view token, uint8_t hash[AUTH_TOKEN_HASH_SIZE])
@@ -33,7 +33,7 @@ void accounts_hash_token(struct view token, uint8_t hash[AUTH_TOKEN_HASH_SIZE])
     static pthread_once_t once = PTHREAD_ONCE_INIT;
 
     pthread_once(&once, fetch_sha256);
-    CHECK(EVP_Digest(token.data, token.size, hash, NULL, sha256, NULL) == 1);
+    CHECK_ALLOC(EVP_Digest(token.data, token.size, hash, NULL, sha256, NULL) == 1);
 }
 
 /* Only an import gives a user the first generation. */
@@ -56,7 +56,8 @@ bool accounts_login_token(const struct accounts *all, const struct account *user
     codec_put_u64(message, user->record.generation);
     codec_put_u64(message + 8, status->switched_off);
     memcpy(message + 16, name.data, name.size);
-    CHECK(HMAC(EVP_sha256(), status->login_key, sizeof status->login_key, message, 16 + name.size, mac, NULL) != NULL);
+    CHECK_ALLOC(HMAC(EVP_sha256(), status->login_key, sizeof status->login_key, message, 16 + name.size, mac, NULL) !=
+                NULL);
     text_hex(token, mac, AUTH_TOKEN_HASH_SIZE);
     return true;
 }
@@ -73,7 +74,7 @@ static void add_token(struct accounts *all, struct account *user, struct account
 {
     struct account_token *const *found = tsearch(token, &all->by_token, compare_tokens);
 
-    CHECK(found != NULL);
+    CHECK_ALLOC(found != NULL);
     token->account = *found == token ? user : NULL;
 }
 
@@ -185,7 +186,7 @@ struct account *accounts_find(const struct accounts *all, enum auth_kind kind, s
 
 static void add_account(struct accounts *all, struct account *a)
 {
-    CHECK(tsearch(a, &all->by_name, compare_records) != NULL);
+    CHECK_ALLOC(tsearch(a, &all->by_name, compare_records) != NULL);
     for (unsigned i = 0; i < a->token_count; i++)
         add_token(all, a, &a->tokens[i]);
     renew_login(all, a);

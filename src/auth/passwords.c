@@ -176,7 +176,7 @@ static struct source *source_of(struct passwords *all, const char *ip)
     source = xcalloc(1, sizeof *source);
     CHECK(text_copy(source->ip, sizeof source->ip, view_of_text(ip)) == 0);
     TAILQ_INIT(&source->queue);
-    CHECK(tsearch(source, &all->sources, compare_sources) != NULL);
+    CHECK_ALLOC(tsearch(source, &all->sources, compare_sources) != NULL);
     return source;
 }
 

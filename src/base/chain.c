@@ -84,12 +84,12 @@ static bool path_is_valid(struct search *s)
     STACK_OF(X509) *trusted = sk_X509_new_null();
     bool is_valid;
 
-    CHECK(trial != NULL);
-    CHECK(sk_X509_push(trusted, sk_X509_value(s->path, 0)) > 0);
-    CHECK(X509_STORE_CTX_init(trial, NULL, last_of(s->path), s->path) == 1);
+    CHECK_ALLOC(trial != NULL);
+    CHECK_ALLOC(sk_X509_push(trusted, sk_X509_value(s->path, 0)) > 0);
+    CHECK_ALLOC(X509_STORE_CTX_init(trial, NULL, last_of(s->path), s->path) == 1);
     X509_STORE_CTX_set0_trusted_stack(trial, trusted);
     /* The purpose, the host's name and the least strength of keys. */
-    CHECK(X509_VERIFY_PARAM_set1(X509_STORE_CTX_get0_param(trial), X509_STORE_CTX_get0_param(s->context)) == 1);
+    CHECK_ALLOC(X509_VERIFY_PARAM_set1(X509_STORE_CTX_get0_param(trial), X509_STORE_CTX_get0_param(s->context)) == 1);
     is_valid = X509_verify_cert(trial) == 1;
     if (is_valid) {
         X509_STORE_CTX_set0_verified_chain(s->context, X509_STORE_CTX_get1_chain(trial));
@@ -109,7 +109,7 @@ static bool try_next(struct search *s, X509 *x)
 
     if (!continues_path(s, x))
         return false;
-    CHECK(sk_X509_push(s->path, x) > 0);
+    CHECK_ALLOC(sk_X509_push(s->path, x) > 0);
     if (x == sk_X509_value(s->shown, 0)) {
         found = path_is_valid(s);
     } else {
@@ -127,7 +127,7 @@ static bool try_first(struct search *s, X509 *x)
     bool found = false;
 
     for (int i = 0; !found && i < sk_X509_num(authorities); i++) {
-        CHECK(sk_X509_push(s->path, sk_X509_value(authorities, i)) > 0);
+        CHECK_ALLOC(sk_X509_push(s->path, sk_X509_value(authorities, i)) > 0);
         found = try_next(s, x);
         (void)sk_X509_pop(s->path);
     }
@@ -140,9 +140,9 @@ static bool search_paths(X509_STORE_CTX *context)
     struct search s = {.context = context, .shown = sk_X509_new_null(), .path = sk_X509_new_null()};
     bool found = false;
 
-    CHECK(s.shown != NULL && s.path != NULL);
-    CHECK(X509_add_cert(s.shown, X509_STORE_CTX_get0_cert(context), X509_ADD_FLAG_DEFAULT) == 1);
-    CHECK(X509_add_certs(s.shown, X509_STORE_CTX_get0_untrusted(context), X509_ADD_FLAG_NO_DUP) == 1);
+    CHECK_ALLOC(s.shown != NULL && s.path != NULL);
+    CHECK_ALLOC(X509_add_cert(s.shown, X509_STORE_CTX_get0_cert(context), X509_ADD_FLAG_DEFAULT) == 1);
+    CHECK_ALLOC(X509_add_certs(s.shown, X509_STORE_CTX_get0_untrusted(context), X509_ADD_FLAG_NO_DUP) == 1);
     for (int i = 0; !found && i < sk_X509_num(s.shown); i++)
         found = try_first(&s, sk_X509_value(s.shown, i));
     sk_X509_free(s.shown);

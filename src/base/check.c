@@ -48,6 +48,13 @@ void check_die(const char *format, ...)
     _exit(1);
 }
 
+void check_alloc_failed(const char *condition)
+{
+    DIE("out of memory in a library call (%s): raise the limits (ulimit -v, ulimit -d); if memory is available, "
+        "check that the OpenSSL configuration permits SHA-256",
+        condition);
+}
+
 static void *or_die(void *memory, size_t size)
 {
     if (memory == NULL)

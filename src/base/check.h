@@ -23,6 +23,15 @@
  * memory). */
 #define DIE(...) check_die(__VA_ARGS__)
 
+/* For a library call that fails only if it cannot allocate or, in OpenSSL, if its algorithm is
+ * disabled. Neither is a programming error, so the process exits like DIE. */
+#define CHECK_ALLOC(condition)                                                                                         \
+    do {                                                                                                               \
+        if (!(condition))                                                                                              \
+            check_alloc_failed(#condition);                                                                            \
+    } while (0)
+
+_Noreturn void check_alloc_failed(const char *condition);
 _Noreturn void check_failed(const char *condition, const char *file, int line);
 _Noreturn void check_die(const char *format, ...) __attribute__((format(printf, 1, 2)));
 

@@ -32,7 +32,7 @@ static bool is_whole(struct view block)
     long size = 0;
     bool decodes;
 
-    CHECK(in != NULL);
+    CHECK_ALLOC(in != NULL);
     decodes = PEM_read_bio(in, &name, &header, &der, &size) == 1;
     if (decodes && strcmp(name, PEM_STRING_X509) == 0)
         decodes = is_certificate(der, size);

@@ -133,7 +133,7 @@ static struct validity dates_of(const X509_STORE_CTX *verified)
     STACK_OF(X509) *known = X509_STORE_get1_all_certs(X509_STORE_CTX_get0_store(verified));
     struct validity dates = validity_of(sk_X509_value(chain, 0), NULL);
 
-    CHECK(X509_add_certs(known, X509_STORE_CTX_get0_untrusted(verified), X509_ADD_FLAG_UP_REF) == 1);
+    CHECK_ALLOC(X509_add_certs(known, X509_STORE_CTX_get0_untrusted(verified), X509_ADD_FLAG_UP_REF) == 1);
     for (int i = 1; i < sk_X509_num(chain); i++) {
         const struct validity of_ca = validity_of(sk_X509_value(chain, i), known);
 
@@ -151,9 +151,10 @@ static int verify_own(SSL_CTX *ssl, struct peer_tls_options *o, unsigned long fl
     STACK_OF(X509) *intermediates = NULL;
     int error = X509_V_OK;
 
-    CHECK(chain != NULL);
+    CHECK_ALLOC(chain != NULL);
     SSL_CTX_get0_chain_certs(ssl, &intermediates);
-    CHECK(X509_STORE_CTX_init(chain, SSL_CTX_get_cert_store(ssl), SSL_CTX_get0_certificate(ssl), intermediates) == 1);
+    CHECK_ALLOC(X509_STORE_CTX_init(chain, SSL_CTX_get_cert_store(ssl), SSL_CTX_get0_certificate(ssl), intermediates) ==
+                1);
     X509_STORE_CTX_set_flags(chain, flags);
     X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(chain), SSL_CTX_get_security_level(ssl));
     if (verify_peer(chain, o) == 1)

@@ -85,7 +85,7 @@ static void sign(struct hash_key key, struct view message, uint8_t mac[EVP_MAX_M
     CHECK(hash_key_is_set(key));
     codec_put_u64(secret, key.low);
     codec_put_u64(secret + 8, key.high);
-    CHECK(HMAC(EVP_sha256(), secret, sizeof secret, message.data, message.size, mac, NULL) != NULL);
+    CHECK_ALLOC(HMAC(EVP_sha256(), secret, sizeof secret, message.data, message.size, mac, NULL) != NULL);
 }
 
 uint64_t content_hmac(struct hash_key key, struct content_hash hash)

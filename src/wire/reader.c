@@ -75,8 +75,8 @@ bool reader_begin_backup(struct reader *r)
     /* SHA-256 takes longer than all other checks, and most sizes rule a seal out. */
     if (r->size == 0 || r->size % DUMP_SEAL_BLOCK == DUMP_SEAL_SIZE) {
         r->seal = EVP_MD_CTX_new();
-        CHECK(r->seal != NULL);
-        CHECK(EVP_DigestInit(r->seal, EVP_sha256()) == 1);
+        CHECK_ALLOC(r->seal != NULL);
+        CHECK_ALLOC(EVP_DigestInit(r->seal, EVP_sha256()) == 1);
     }
     return dump_read_header(r);
 }

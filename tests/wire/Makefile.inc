@@ -4,6 +4,8 @@ wire_test_libs = libwire.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)
 
 check_PROGRAMS += tests/wire/test_command
 tests_wire_test_command_LDADD = $(wire_test_libs)
+check_PROGRAMS += tests/wire/test_content
+tests_wire_test_content_LDADD = $(wire_test_libs)
 check_PROGRAMS += tests/wire/test_dump
 tests_wire_test_dump_LDADD = $(wire_test_libs)
 check_PROGRAMS += tests/wire/test_entry

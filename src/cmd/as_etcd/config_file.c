@@ -146,7 +146,7 @@ int flags_read_file(struct flags *f, const char *path, struct why *why)
 
     if (file == NULL)
         return why_set(why, ERR_INVALID, "cannot read --config-file %s: %s", path, strerror(errno));
-    CHECK(yaml_parser_initialize(&parser));
+    CHECK_ALLOC(yaml_parser_initialize(&parser));
     yaml_parser_set_input_file(&parser, file);
     if (yaml_parser_load(&parser, &c.document)) {
         err = read_document(&c, &cause);

@@ -99,7 +99,7 @@ static void add_tracked(struct gitignore *g, char *name)
         const size_t size = strlen(name) + 1;
         char *slash = strrchr(name, '/');
 
-        CHECK(tsearch(memcpy(xcalloc(size, 1), name, size), &g->tracked, compare_names) != NULL);
+        CHECK_ALLOC(tsearch(memcpy(xcalloc(size, 1), name, size), &g->tracked, compare_names) != NULL);
         if (slash != NULL)
             *slash = '\0';
     }

@@ -304,8 +304,8 @@ static void open_backup(struct rpc *r)
         return;
     s->unsent_bytes = roundup(service_backup_info(s->backup)->size, DUMP_SEAL_BLOCK);
     s->sha256 = EVP_MD_CTX_new();
-    CHECK(s->sha256 != NULL);
-    CHECK(EVP_DigestInit(s->sha256, EVP_sha256()) == 1);
+    CHECK_ALLOC(s->sha256 != NULL);
+    CHECK_ALLOC(EVP_DigestInit(s->sha256, EVP_sha256()) == 1);
     rpc_offload_when_sent(r, send_next_blob);
 }
 

@@ -96,8 +96,8 @@ static bool sum_up(struct import *i, uint64_t size, uint8_t digest[DUMP_SEAL_SIZ
 {
     EVP_MD_CTX *sum = EVP_MD_CTX_new();
 
-    CHECK(sum != NULL);
-    CHECK(EVP_DigestInit(sum, EVP_sha256()) == 1);
+    CHECK_ALLOC(sum != NULL);
+    CHECK_ALLOC(EVP_DigestInit(sum, EVP_sha256()) == 1);
     for (uint64_t at = 0; at < size; at += IMPORT_PIECE_BYTES) {
         if (!bbolt_read(&i->file, (struct bbolt_extent){at, MIN(IMPORT_PIECE_BYTES, size - at)}, &i->read))
             break;
