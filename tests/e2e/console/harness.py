@@ -72,10 +72,17 @@ class Cluster:
 session = f"http://127.0.0.1:{first_port + 9}"
 
 
+class DriverError(Exception):
+    """WebDriver has rejected a command, or a script has failed."""
+
+
 def driver(path, **body):
     request = urllib.request.Request(session + path, json.dumps(body).encode())
-    with opener.open(request, timeout=20 * slow) as answer:
-        return json.load(answer)["value"]
+    try:
+        with opener.open(request, timeout=20 * slow) as answer:
+            return json.load(answer)["value"]
+    except urllib.error.HTTPError as error:
+        raise DriverError(path, json.load(error)["value"]["message"]) from None
 
 
 def succeeds(function):
@@ -83,7 +90,7 @@ def succeeds(function):
     try:
         function()
         return True
-    except urllib.error.HTTPError:
+    except DriverError:
         return False
 
 
@@ -190,7 +197,8 @@ def begin_session(flags):
              "--host-resolver-rules=MAP alias.localhost 127.0.0.1, MAP * ~NOTFOUND, "
              "EXCLUDE localhost, EXCLUDE 127.0.0.1",
              f"--user-data-dir={directory}/browser", *flags] + ["--no-sandbox"] * (os.geteuid() == 0)
-    options = {"goog:chromeOptions": {"binary": shutil.which("chromium"), "args": flags}}
+    options = {"goog:chromeOptions": {"binary": shutil.which("chromium"), "args": flags},
+               "timeouts": {"script": 15000 * slow}}
     session += "/session/" + driver("/session", capabilities={"alwaysMatch": options})["sessionId"]
 
 

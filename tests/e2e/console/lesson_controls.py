@@ -1,7 +1,7 @@
 """The buttons and the player of the lesson. Run by lesson.sh."""
 from harness import (Cluster, browser, click, driver, eventually, find, fits, has, press, refuses_markup, shows, text,
                      visit)
-from lesson_harness import assert_true_to_recordings, dev, displayed, in_page, replayed_runs, with_role
+from lesson_harness import assert_true_to_recordings, dev, displayed, in_page, open_lesson, replayed_runs, with_role
 
 LEFT, RIGHT = "\ue012", "\ue014"
 members = Cluster()
@@ -89,7 +89,7 @@ def slow_down():
 
 with browser():
     with dev() as address:
-        visit(address)
+        open_lesson(address)
         disturb()
         stop_step_and_rewind()
         slow_down()

@@ -1,11 +1,12 @@
 """For the tests of the lesson: raftd dev, what the page displays, and its comparison with raftd replay."""
 import collections
 import contextlib
+import json
 import pathlib
 import re
 import subprocess
 
-from harness import directory, driver, eventually, first_port, raftd
+from harness import directory, eventually, first_port, raftd, script, visit
 
 
 @contextlib.contextmanager
@@ -19,9 +20,17 @@ def dev():
 
 
 def in_page(body, *arguments):
-    return driver("/execute/async", args=arguments, script="""(async () => {
+    """WebDriver awaits the promise, and reports an exception at once."""
+    return script("""return (async () => {
         const {timeline} = await import('/timeline.js'), {player, seek} = await import('/player.js');
-        """ + body + "})().then(arguments[arguments.length - 1])")
+        """ + body + "})()", *arguments)
+
+
+def open_lesson(address):
+    """The page discards old steps after a few minutes. Here it keeps them, so that a slow test can rewind."""
+    visit(address)
+    eventually("the page is connected", lambda: in_page("return timeline.steps.length"))
+    in_page("timeline.steps.splice = () => [];")
 
 
 def displayed(time=None):
@@ -101,7 +110,7 @@ def assert_causal(steps):
                 link[str(message)] -= 1
             else:
                 assert step["time"] < steps[0]["time"] + 1000, ("only sent before the page was opened", step)
-        states = [member["state"] for member in step["members"] if "state" in member]
+        states = step["states"]
         for leader in (state for state in states if state["role"] == "leader"):
             for state in (state for state in states if state["term"] == leader["term"] and state is not leader):
                 assert state["role"] != "leader", step
@@ -112,8 +121,11 @@ def assert_causal(steps):
 
 
 def assert_true_to_recordings():
-    steps = in_page("""return JSON.parse(JSON.stringify(
-        timeline.steps.map(({scene, before, state, ...step}) => ({...step, members: scene.members}))));""")
+    # WebDriver copies one string much faster than megabytes of objects.
+    steps = json.loads(in_page("""seek(player.time);
+        const brief = ({state: {role, term, last, commit, terms}}) => ({role, term, last, commit, terms});
+        return JSON.stringify(timeline.steps.map(({scene, before, state, ...step}) =>
+            ({...step, states: scene.members.filter(member => member.state).map(brief)})));"""))
     counts = collections.Counter()
     assert_causal(steps)
     for name in {step["member"] for step in steps[1:]}:

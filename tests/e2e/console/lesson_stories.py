@@ -2,7 +2,7 @@
 import re
 
 from harness import Cluster, browser, click, eventually, fits, has, script, text, visit
-from lesson_harness import assert_true_to_recordings, dev, displayed, with_role
+from lesson_harness import assert_true_to_recordings, dev, displayed, open_lesson, with_role
 
 members = Cluster()
 
@@ -97,7 +97,7 @@ def reloading_repairs_the_cluster():
 
 
 with dev() as address, browser():
-    visit(address)
+    open_lesson(address)
     election()
     write()
     catching_up()
