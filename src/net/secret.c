@@ -21,11 +21,6 @@
 
 static const char mark[] = TEXT_BYTE_ORDER_MARK;
 
-static _Noreturn void hmac_failed(void)
-{
-    DIE("libcrypto cannot compute HMAC-SHA256: out of memory, or disabled in its configuration");
-}
-
 /* HMAC-SHA256 of `first` and the parts after it. */
 static void hmac(struct view key, struct view first, const struct iovec *parts, int count, uint8_t out[SECRET_KEY_SIZE])
 {
@@ -35,15 +30,11 @@ static void hmac(struct view key, struct view first, const struct iovec *parts, 
     EVP_MAC_CTX *ctx = method == NULL ? NULL : EVP_MAC_CTX_new(method);
     size_t made = 0;
 
-    if (ctx == NULL || EVP_MAC_init(ctx, key.data, key.size, params) != 1)
-        hmac_failed();
-    if (EVP_MAC_update(ctx, first.data, first.size) != 1)
-        hmac_failed();
+    CHECK_ALLOC(ctx != NULL && EVP_MAC_init(ctx, key.data, key.size, params) == 1);
+    CHECK_ALLOC(EVP_MAC_update(ctx, first.data, first.size) == 1);
     for (int i = 0; i < count; i++)
-        if (parts[i].iov_len > 0 && EVP_MAC_update(ctx, parts[i].iov_base, parts[i].iov_len) != 1)
-            hmac_failed();
-    if (EVP_MAC_final(ctx, out, &made, SECRET_KEY_SIZE) != 1)
-        hmac_failed();
+        CHECK_ALLOC(parts[i].iov_len == 0 || EVP_MAC_update(ctx, parts[i].iov_base, parts[i].iov_len) == 1);
+    CHECK_ALLOC(EVP_MAC_final(ctx, out, &made, SECRET_KEY_SIZE) == 1);
     CHECK(made == SECRET_KEY_SIZE);
     EVP_MAC_CTX_free(ctx);
     EVP_MAC_free(method);
