@@ -267,6 +267,33 @@ START_TEST(a_store_and_a_log_of_different_members_are_reported)
 }
 END_TEST
 
+static void install_snapshot_at(raft_index index)
+{
+    struct kv_store *kv = NULL;
+    struct kv_position position;
+
+    ck_assert_int_eq(kv_store_open(temp_path("kv"), MAP_SIZE, 4, &kv, NULL), 0);
+    ck_assert_int_eq(kv_store_position(kv, &position), 0);
+    position.applied.index = index;
+    ck_assert_int_eq(kv_store_move(kv, &position), 0);
+    kv_store_close(kv);
+}
+
+/* Startup resets the log to a newer snapshot, but not to one that the log has passed. */
+START_TEST(an_old_snapshot_is_reported)
+{
+    struct log_write compacted = {.hard = {.term = 9}, .reset = true, .base = {101, 9}, .first = 102, .last = 101};
+    struct log_store *log = NULL;
+
+    install_snapshot_at(100);
+    ck_assert_msg(look() == 0, "%s", reported);
+    ck_assert_int_eq(log_store_open(temp_path("log"), MAP_SIZE, &log, NULL), 0);
+    ck_assert_int_eq(log_store_write(log, &compacted), 0);
+    log_store_close(log);
+    expect("the store is at entry 100 of term 3, which is not in the log");
+}
+END_TEST
+
 /* After a kill the last writes are only in the journal. */
 static void write_and_be_killed(void)
 {
@@ -348,6 +375,7 @@ static void add(TCase *tc)
     tcase_add_test(tc, faults_in_records_besides_the_entries_are_reported);
     tcase_add_test(tc, faults_in_the_store_are_reported);
     tcase_add_test(tc, a_store_and_a_log_of_different_members_are_reported);
+    tcase_add_test(tc, an_old_snapshot_is_reported);
     tcase_add_test(tc, the_journal_is_verified_too);
     tcase_add_test(tc, a_damaged_file_ends_at_most_the_process_that_reads_it);
 }
