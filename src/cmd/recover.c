@@ -97,20 +97,11 @@ static const char *name_of(struct recovery *r, raft_id id)
     return m != NULL ? m->name : "no member";
 }
 
-static bool has_corrupt_page(struct kv_store *kv)
-{
-    struct kv_page_pass pass = {.offset = 0};
-    int err = 0;
-
-    while (err == 0)
-        err = kv_store_scrub_pages(kv, &pass, NULL);
-    return err == ERR_CORRUPT;
-}
-
 static void print_state(struct recovery *r)
 {
     const struct identity *i = datadir_identity(r->datadir);
     const struct log_state *s = &r->state;
+    uint64_t page = 0;
 
     printf("member         %s, id %" PRIu64 "%s\n", i->name, i->id, i->removed ? ", removed from its cluster" : "");
     printf("cluster        %" PRIu64 ", member since entry %" PRIu64 "\n", i->cluster, i->joined);
@@ -135,7 +126,7 @@ static void print_state(struct recovery *r)
     printf("\n");
     if (r->has_corrupt_log)
         printf("The log has a corrupt page, so this member cannot start. A new cluster gets a new log.\n");
-    if (has_corrupt_page(r->kv))
+    if (kv_store_find_corrupt_page(r->kv, UINT64_MAX, &page))
         printf("WARNING: The store has a corrupt page, which a new cluster inherits. Keep the data directories of "
                "the other members, and recover one of those or restore a backup instead.\n");
 }
@@ -319,7 +310,7 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
     bool has_store = false;
     int err = 0;
 
-    if (r->position.applied.index >= r->state.base.index && !log_holds(&r->state, r->position.applied))
+    if (log_is_superseded(&r->state, r->position.applied))
         return why_set(why, ERR_INVALID,
                        "the store is ahead of the log, at entry %" PRIu64
                        ", because a snapshot installation or a recovery was interrupted: "

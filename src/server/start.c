@@ -11,6 +11,7 @@
 #include "server/state/shared.h"
 #include "store/kv/auth_mirror.h"
 #include "store/kv/kv_store.h"
+#include "store/kv/limits.h"
 #include "store/log/log_store.h"
 
 /* The store's configuration is the newest one applied. Of those in the log only the last two
@@ -212,7 +213,7 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
         DIE("out of memory: raise the limits (ulimit -v, ulimit -d)");
     s->auth = auth_mirror_new();
     err = restore(s, log, kv, position, now, why);
-    if (err == 0 && kv_store_find_corrupt_page(kv, &page))
+    if (err == 0 && kv_store_find_corrupt_page(kv, KV_STARTUP_CHECK_BYTES, &page))
         integrity_found_corrupt_page(s, page);
     if (err == 0)
         err = recover_users(s, kv, why);

@@ -337,9 +337,10 @@ int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned most
 }
 
 /* This store has no pages. */
-bool kv_store_find_corrupt_page(struct kv_store *s, uint64_t *page)
+bool kv_store_find_corrupt_page(struct kv_store *s, uint64_t max_bytes, uint64_t *page)
 {
     (void)s;
+    (void)max_bytes;
     *page = 0;
     return false;
 }

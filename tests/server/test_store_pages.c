@@ -118,7 +118,8 @@ START_TEST(a_large_store_is_checked_in_steps)
     ck_assert_int_eq(scrub_pages(kv, &steps), ERR_NOT_FOUND);
     ck_assert_uint_gt(steps, KV_STARTUP_CHECK_BYTES / KV_PAGE_STEP_BYTES);
     ck_assert_int_gt(spoil_branches(STORE_FILE), 0);
-    ck_assert(!kv_store_find_corrupt_page(kv, &page)); /* the startup time is bounded */
+    ck_assert(!kv_store_find_corrupt_page(kv, KV_STARTUP_CHECK_BYTES, &page));
+    ck_assert(kv_store_find_corrupt_page(kv, UINT64_MAX, &page));
     ck_assert_int_eq(scrub_pages(kv, &steps), ERR_CORRUPT);
     ck_assert_uint_eq(steps, 1);
     kv_store_close(kv);

@@ -135,6 +135,11 @@ static inline void kv_count_step(struct kv_store *s)
     atomic_fetch_add_explicit(&s->steps, 1, memory_order_relaxed);
 }
 
+static inline uint64_t kv_all_committed(const struct kv_store *s)
+{
+    return s->committed + s->history_committed;
+}
+
 /* For the applier, before readers can see the store with that floor. */
 static inline void kv_note_floor(struct kv_store *s, raft_index floor)
 {

@@ -113,7 +113,8 @@ int kv_store_remove(const char *path)
 
 /* ---- the scrub ---- */
 
-/* An unreadable page counts as corrupt: LMDB would get SIGBUS there. Other I/O errors do not. */
+/* An unreadable page counts as corrupt: LMDB would get SIGBUS there. Other I/O errors do not,
+ * and leave *page at 0. Page 0 itself is readable, since LMDB has just used the meta pages. */
 static int check_pages(struct kv_store *s, const struct env_page_check *check, uint64_t *page)
 {
     int err = 0;
@@ -123,9 +124,9 @@ static int check_pages(struct kv_store *s, const struct env_page_check *check, u
     return err == ERR_IO && *page != 0 ? ERR_CORRUPT : err;
 }
 
-bool kv_store_find_corrupt_page(struct kv_store *s, uint64_t *page)
+bool kv_store_find_corrupt_page(struct kv_store *s, uint64_t max_bytes, uint64_t *page)
 {
-    if (s->committed + s->history_committed > KV_STARTUP_CHECK_BYTES)
+    if (kv_all_committed(s) > max_bytes)
         return false;
     return check_pages(s, &(struct env_page_check){.end = UINT64_MAX}, page) == ERR_CORRUPT;
 }

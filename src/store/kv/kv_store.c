@@ -279,11 +279,6 @@ static int apply_entry(struct kv_store *s, struct entry *e, struct changes *chan
     return ERR_CORRUPT;
 }
 
-static uint64_t all_committed(const struct kv_store *s)
-{
-    return s->committed + s->history_committed;
-}
-
 /* After a transaction that found no space: returns the pages that it has written, and those that
  * its predecessor has freed. Returns ERR_NO_SPACE, or a worse error. */
 static int reclaim_after_failure(struct kv_store *s)
@@ -294,7 +289,7 @@ static int reclaim_after_failure(struct kv_store *s)
     err = commit_empty(s);
     if (err != 0 && err != ERR_NO_SPACE)
         return err;
-    kv_return_pages(s, all_committed(s));
+    kv_return_pages(s, kv_all_committed(s));
     return ERR_NO_SPACE;
 }
 
@@ -385,14 +380,14 @@ bool kv_store_needs_trim(const struct kv_store *s)
  * may have taken the space that this entry needs to be admitted. */
 static bool needs_freed_pages(struct kv_store *s, uint64_t used_before)
 {
-    if (all_committed(s) + KV_EMPTY_COMMIT_MIN < used_before || kv_file_ends(s))
+    if (kv_all_committed(s) + KV_EMPTY_COMMIT_MIN < used_before || kv_file_ends(s))
         return true;
     return env_disk_free(s->env) < 2 * KV_DISK_RESERVE;
 }
 
 static int commit_and_return_pages(struct kv_store *s)
 {
-    const uint64_t before = all_committed(s);
+    const uint64_t before = kv_all_committed(s);
     int err = 0;
 
     env_work_begin(s->env);

@@ -183,9 +183,9 @@ int kv_store_set_aside(const char *path, const char *reason, struct why *why);
 /* The reverse, for a store that was set aside, or would be, because an entry crashed the process.
  * It stays quarantined. 0 if there is no such store. */
 int kv_store_take_back(const char *path, struct why *why);
-/* Checks the structure of all pages, unless the store exceeds KV_STARTUP_CHECK_BYTES. If it returns
+/* Checks the structure of all pages, unless the store uses more than max_bytes. If it returns
  * true, *page is invalid or unreadable. Call it before any other thread uses the store. */
-bool kv_store_find_corrupt_page(struct kv_store *s, uint64_t *page);
+bool kv_store_find_corrupt_page(struct kv_store *s, uint64_t max_bytes, uint64_t *page);
 /* One step of the same check for a store of any size, on any thread. A pass begins with all zero,
  * and ends with ERR_NOT_FOUND, or with ERR_CORRUPT for pass->page. Other errors: retry later. */
 struct kv_page_pass {
