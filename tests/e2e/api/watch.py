@@ -271,11 +271,12 @@ def behind_floor(url):
 
 def crowd(url):
     """So many stop within their values that the member does not keep those of the first."""
-    watches, lines = [], []
-    for i in range(40):
-        watches.append(Watch(url, f"crowd/{i:02}"))
-        lines.append(put(url, f"crowd/{i:02}", b"%02d" % i * 500000))
-        assert watches[i].answer.peek(1)
+    # The writes come first, because the member disconnects a reader that stalls for 30 seconds.
+    lines = [put(url, f"crowd/{i:02}", b"%02d" % i * 500000) for i in range(40)]
+    watches = []
+    for line in lines:
+        watches.append(Watch(url, line["key"], line["etag"] - 1))
+        assert watches[-1].answer.peek(1)
     compact_log(url, lines[-1]["etag"])
     watches[0].expect(lines[:1])
     raise_floor(url)
