@@ -121,8 +121,9 @@ end_by() {
 
 run_test() {
     local isolated=() niceness=0 status=0
-    # These only compute, and leave the processors to tests whose members have timers.
-    [[ $1 != *tests/@(raft|sim)/* ]] || niceness=10
+    # These only compute, and leave the processors to tests whose members have timers. They can
+    # therefore take ten times as long as they do alone.
+    [[ $1 != *tests/@(raft|sim)/* ]] || niceness=10 deadline=${RAFTD_TEST_DEADLINE:-45m}
     if [ "${RAFTD_TEST_NAMESPACES:-}" != no ] && "${namespaces[@]}" true 2>/dev/null; then
         isolated=("${namespaces[@]}" "$BASH" "$0" --init)
     fi
