@@ -16,6 +16,7 @@
 
 /* Offsets in a page, in a node and in the record of a tree. */
 enum { PAGE_TYPE = 10, PAGE_FREE_BEGIN = 12, PAGE_DATA = 16, META_FREE_LIST = 40, META_PAGE_SIZE = 40 };
+enum { META_TXN_ID = PAGE_DATA + LMDB_META_TXN_ID };
 enum { NODE_KEY = 8, NODE_VALUE = 16 };
 enum { TREE_ROOT = 40 };
 
@@ -108,12 +109,14 @@ static uint64_t table_root(void)
     return root * env->page_size;
 }
 
+static uint64_t newest_meta(void)
+{
+    return read_u64(META_TXN_ID) > read_u64(env->page_size + META_TXN_ID) ? 0 : env->page_size;
+}
+
 static uint64_t free_list_root(void)
 {
-    const uint64_t id = PAGE_DATA + LMDB_META_TXN_ID;
-    const uint64_t meta = read_u64(id) > read_u64(env->page_size + id) ? 0 : env->page_size;
-
-    return read_u64(meta + META_FREE_LIST + TREE_ROOT) * env->page_size;
+    return read_u64(newest_meta() + META_FREE_LIST + TREE_ROOT) * env->page_size;
 }
 
 static uint64_t first_node(uint64_t page)
@@ -184,6 +187,34 @@ START_TEST(a_corrupt_free_list_is_found)
     expect_header_flips_found(free_list_root());
     expect_flips_found(count + 1, sizeof count - 2); /* a lower count only leaks pages */
     expect_flips_found(count + sizeof count, sizeof count);
+}
+END_TEST
+
+/* If it were taken for a concurrent commit, the scrub of an idle store would retry forever. */
+START_TEST(a_corrupt_transaction_id_is_found)
+{
+    uint64_t page = UINT64_MAX;
+
+    for (int i = 0; i <= _i; i++)
+        fill(10, 100);
+    const uint64_t newest = newest_meta(), older = env->page_size - newest;
+
+    expect_flips_found(newest + META_TXN_ID, sizeof(uint64_t));
+    expect_flips_found(older + META_TXN_ID + 1, sizeof(uint64_t) - 1); /* LMDB ignores a lower ID */
+    flip(older + META_TXN_ID, 7);
+    ck_assert_int_eq(env_check_page_range(env, &(struct env_page_check){.end = 0}, &page), ERR_CORRUPT);
+    ck_assert_uint_eq(page, older / env->page_size);
+}
+END_TEST
+
+/* A commit writes its meta page before it becomes visible to readers. */
+START_TEST(a_commit_in_progress_does_not_stop_the_check)
+{
+    fill(10, 100);
+    const uint64_t root = table_root(), newest = newest_meta(), next_id = read_u64(newest + META_TXN_ID) + 1;
+
+    ck_assert_int_eq(file_write(fd, env->page_size - newest + META_TXN_ID, &next_id, sizeof next_id), 0);
+    expect_header_flips_found(root);
 }
 END_TEST
 
@@ -342,6 +373,8 @@ static void add(TCase *t)
     tcase_add_test(t, a_corrupt_branch_is_found);
     tcase_add_test(t, a_corrupt_overflow_page_is_found);
     tcase_add_test(t, a_corrupt_free_list_is_found);
+    tcase_add_loop_test(t, a_corrupt_transaction_id_is_found, 0, 2);
+    tcase_add_test(t, a_commit_in_progress_does_not_stop_the_check);
     tcase_add_test(t, an_obsolete_value_is_found_in_the_range_of_its_leaf);
     tcase_add_test(t, an_obsolete_leaf_is_found_in_any_range);
     tcase_add_test(t, a_cancelled_check_has_no_result);

@@ -199,7 +199,7 @@ bool env_format_is_changing(struct env *e)
 
 /* ---- reading ---- */
 
-bool env_reader_is_newest(const struct env_reader *r)
+static bool is_newest(const struct env_reader *r)
 {
     MDB_envinfo info;
 
@@ -218,7 +218,7 @@ static int begin_or_renew(struct env_reader *r)
     }
     before = mdb_txn_id(r->txn);
     rc = mdb_txn_renew(r->txn);
-    if (rc != 0 || mdb_txn_id(r->txn) != before || !env_reader_is_newest(r))
+    if (rc != 0 || mdb_txn_id(r->txn) != before || !is_newest(r))
         r->state_number++;
     return rc;
 }
@@ -273,6 +273,12 @@ int env_read_begin(struct env *e, struct env_reader **out)
     else
         env_read_end(e, r);
     return env_error(e, rc);
+}
+
+int env_reader_renew(struct env *e, struct env_reader *r)
+{
+    mdb_txn_reset(r->txn);
+    return env_error(e, begin_with_handles(e, r));
 }
 
 void env_read_end(struct env *e, struct env_reader *r)

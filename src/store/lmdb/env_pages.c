@@ -137,6 +137,7 @@ struct subtree {
 };
 
 struct scan {
+    struct env *env;
     const struct env_page_check *check;
     int fd;
     uint64_t page_size, last_page;
@@ -258,18 +259,30 @@ static int check_page(struct scan *s, struct page *p)
 }
 
 /* The reader protects all pages of its transaction except the meta page, which the second commit
- * after it overwrites. That cannot have begun while the transaction is still the newest. */
-static int check_meta_page(struct scan *s, const struct env_reader *r)
+ * after it overwrites. That cannot have begun if a renewal yields the same transaction. The renewal
+ * takes its ID from the lock file, so a corrupt ID in a meta page is not mistaken for a commit. */
+static int check_meta_page(struct scan *s, struct env_reader *r)
 {
+    const uint64_t id = mdb_txn_id(r->txn);
     struct meta meta;
+    MDB_envinfo info;
     int err = 0;
 
-    s->current.root = mdb_txn_id(r->txn) % META_PAGES;
+    mdb_env_info(r->file->mdb, &info);
+    s->current.root = id % META_PAGES;
     err = file_read(s->fd, s->current.root * s->page_size + sizeof(struct page), &meta, sizeof meta);
+    if (err == 0)
+        err = env_reader_renew(s->env, r);
     if (err != 0)
         return err;
-    if (!env_reader_is_newest(r))
+    if (mdb_txn_id(r->txn) != id)
         return ERR_AGAIN;
+    if (meta.txn_id != id)
+        return ERR_CORRUPT;
+    if (info.me_last_txnid > id + 1) { /* one commit can be written but not yet visible */
+        s->current.root = (id + 1) % META_PAGES;
+        return ERR_CORRUPT;
+    }
     s->last_page = meta.last_page;
     err = add_tree(s, &meta.unnamed, UNNAMED);
     return err == 0 ? add_tree(s, &meta.free_list, FREE_LIST) : err;
@@ -302,7 +315,7 @@ static int check_level(struct scan *s)
     return err;
 }
 
-static int check_transaction(struct scan *s, const struct env_reader *r)
+static int check_transaction(struct scan *s, struct env_reader *r)
 {
     MDB_stat file;
     struct stat st;
@@ -328,7 +341,7 @@ static int check_transaction(struct scan *s, const struct env_reader *r)
 
 int env_check_page_range(struct env *e, const struct env_page_check *check, uint64_t *failed_page)
 {
-    struct scan s = {.check = check};
+    struct scan s = {.env = e, .check = check};
     struct env_reader *r = NULL;
     int err = 0;
 

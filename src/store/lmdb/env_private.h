@@ -19,8 +19,9 @@ bool env_format_is_changing(struct env *e);   /* in the writer's open transactio
 struct env_file *env_file_use(struct env *e); /* keeps the file open until env_file_release */
 void env_file_release(struct env_file *f);
 void env_reader_clear(struct env_reader *r); /* ends its transaction for good */
-/* Whether nothing has been committed after the reader's transaction. */
-bool env_reader_is_newest(const struct env_reader *r);
+/* Moves an open reader without a cursor to the last visible commit of its file. After an error,
+ * only env_read_end may follow. */
+int env_reader_renew(struct env *e, struct env_reader *r);
 /* As env_meta_put, but it needs no open environment, and returns LMDB's code. */
 int env_put_meta(MDB_txn *txn, const char *name, struct view value);
 
