@@ -17,9 +17,10 @@ each() {
     }' | curl --fail-early -K -
 }
 
-# write_until_full N NAME: writes 256 KiB values until one is refused; prints how many were written.
+# write_until_full N NAME [FIRST]: writes the keys from NAME-FIRST on until one is refused; prints
+# how many were written.
 write_until_full() {
-    seq -f "$2-%g" 500 | each PUT "$1" >"$dir/codes"
+    seq -f "$2-%g" "${3:-1}" 500 | each PUT "$1" >"$dir/codes"
     grep -vE '^(20.|507)$' "$dir/codes" >&2
     grep -c '^20' "$dir/codes"
 }
@@ -37,13 +38,19 @@ overwrite() {
 
 # fill_and_check N NAME: fills the space of a member; reads and deletes must still succeed.
 fill_and_check() {
-    local n=$1 name=$2 taken i
+    local n=$1 name=$2 taken more i
     taken=$(write_until_full "$n" "$name")
+    # A refusal makes the log return its free pages in the background, so a retry can succeed.
+    for ((i = 0; i < 5; i++)); do
+        more=$(write_until_full "$n" "$name" $((taken + 1)))
+        [ "$more" -gt 0 ] || break
+        taken=$((taken + more))
+    done
     check "$name: some writes were taken ($taken)" [ "$taken" -gt 4 ]
-    answers PUT "$n" "/db/$name-more" 507 --data-binary "@$dir/value"
+    equals "$name: a retry of the refused write is refused too" 507 "$(cat "$dir/codes")"
     answers GET "$n" "/db/$name-1" 200
     check "$name: the value is whole" cmp -s "$dir/value" "$dir/body"
-    answers GET "$n" "/db/$name-more" 404
+    answers GET "$n" "/db/$name-$((taken + 1))" 404
     answers GET "$n" /livez 200
     for ((i = 1; i <= 4; i++)); do
         answers DELETE "$n" "/db/$name-$i" 204
