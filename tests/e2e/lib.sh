@@ -186,7 +186,7 @@ free_disk() {
 
 # ---- the released versions ----
 
-declare -A release_commits=([0.1.0]=7c6802a [0.2.0]=8ce99a3 [0.3.0]=7cc763d [0.4.0]=65c583c)
+declare -A release_commits=([0.1.0]=7c6802a [0.2.0]=8ce99a3 [0.3.0]=7cc763d [0.4.0]=65c583c [0.5.0]=2d2934f)
 
 has_release() {
     [ -e "$top/.git" ] && git -C "$top" cat-file -e "${release_commits[$1]}^{commit}" 2>/dev/null

@@ -2,10 +2,10 @@
 # A rolling upgrade from the previous release under load, and a rolling downgrade back to it. Each
 # release leads the other, and sends it a snapshot.
 . "$(dirname "$0")/lib.sh"
-has_release 0.4.0 || skip "the git history has no release 0.4.0"
+has_release 0.5.0 || skip "the git history has no release 0.5.0"
 begin 23
-build_release 0.4.0
-new=$raftd old=$build/released/0.4.0/raftd
+build_release 0.5.0
+new=$raftd old=$build/released/0.5.0/raftd
 (umask 077 && openssl rand -hex 32 >"$dir/secret")
 options+=(-secret "$dir/secret")
 
