@@ -79,6 +79,8 @@ struct options {
     /* Only cmd/as_etcd sets these. `cluster` and `join` then list peer addresses. */
     bool as_etcd;
     bool expects_data;                /* --initial-cluster was ignored: never bootstrap */
+    bool is_imported;                 /* the data came from etcd's own directory */
+    const char *initial_peers;        /* from --initial-cluster: HOST:PORT[,...] */
     const struct endpoint *endpoints; /* listened on instead of `port` */
     unsigned endpoint_count;
     const struct address *peer_address; /* advertised instead of `host` and `peer_port` */
@@ -90,6 +92,7 @@ struct options {
     const char *listen;                          /* `bind`, or its default */
     bool joins_anew;                             /* a member that was removed does */
     const char *forming;                         /* `cluster` in the profile raftd, else NULL */
+    uint64_t listen_ms;                          /* how long a new cluster listens for an old one */
     enum log_level log_level;
     enum log_format log_format;
     /* Buffers for the strings above. */

@@ -85,6 +85,8 @@ int apis_start(const struct apis_options *o, struct node *node, struct apis **ou
         err = listen_for_administrators(a, o, why);
     if (err == 0 && o->metrics.port != 0)
         err = listen_for_monitors(a, &o->metrics, "-metrics", why);
+    if (err == 0 && o->before_serving != NULL)
+        err = o->before_serving(node);
     if (err == 0)
         err = http_start(a->http, why);
     if (err != 0) {

@@ -29,6 +29,8 @@ struct apis_options {
     struct tls_context *tls; /* it is taken over, also if the start fails; NULL: plain HTTP */
     struct users *users;     /* it must outlast the APIs */
     struct api_options api;
+    /* Called when the ports are bound; connections wait until it returns 0. NULL: none. */
+    int (*before_serving)(struct node *node);
 };
 
 struct apis {

@@ -43,6 +43,9 @@ _Static_assert(OPTIONS_JOIN_MAX > RAFT_MEMBERS_MAX * ADDRESS_MAX, "a list has ro
 /* Time for a single member to elect itself before it listens, so that clients can write as soon as
  * the port is open. */
 #define START_LEAD_MS 2000
+/* Time for which a new cluster listens for an old one before it serves: five default heartbeats.
+ * A member that is started as etcd listens for an election timeout instead. */
+#define START_LISTEN_MS 500
 /* Delay that lets an invited server respond to the invitation before it stops to join. */
 #define START_INVITED_MS 50
 /* Maximum size of the -env-file, and of a variable name in it. */

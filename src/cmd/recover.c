@@ -333,6 +333,8 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
     identity.removed = false;
     identity.is_old_copy = false;
     identity.is_restored = false;
+    identity.is_fenced = false;
+    identity.bootstrap_size = 0;
     err = datadir_save(r->datadir, &identity, why);
     if (err == 0)
         err = apply_log(r, why);

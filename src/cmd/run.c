@@ -232,6 +232,11 @@ static const char *peer_url_of(struct run *r)
     return r->peer_url;
 }
 
+static int listen_for_old_cluster(struct node *node)
+{
+    return node_listen_for_old_cluster(node, stop_requested);
+}
+
 static int serve_clients(struct run *r, struct why *why)
 {
     const struct options *o = r->options;
@@ -257,6 +262,7 @@ static int serve_clients(struct run *r, struct why *why)
         .api.progress_notify_ms = (unsigned)o->progress_notify_ms,
         .api.watch_progress_ms = API_WATCH_PROGRESS_MS,
         .api.slow_request_ms = o->slow_request_ms,
+        .before_serving = listen_for_old_cluster,
     };
 
     r->files.tls = NULL;
@@ -293,6 +299,7 @@ static int open_member(struct run *r, struct why *why)
         err = node_open(o, r->datadir, &r->join.secret, &r->node, why);
     if (err != 0)
         return err;
+    r->join.node = r->node;
     mallopt(M_MMAP_THRESHOLD, MMAP_OPEN_BYTES);
     mallopt(M_TRIM_THRESHOLD, HEAP_KEPT_FREE_BYTES);
     if (!first_start && o->profile == PROFILE_RAFTEXAMPLE) { /* its lines for an existing log */
@@ -412,6 +419,7 @@ static void close_member(struct run *r, uint64_t until)
     log_limits_report(UINT64_MAX);
     r->apis = NULL;
     r->node = NULL;
+    r->join.node = NULL;
 }
 
 /* Opens a member that has been closed, and no longer needs to join. */
@@ -528,6 +536,7 @@ static enum node_news run_member(struct run *r, struct why *why)
         r->join.targets = r->invitation.leader;
         r->join.is_invited = true;
         r->join.claims = false;
+        r->join.claims_first = false;
         r->join.learner = r->join.learner || r->invitation.learner;
         r->join.replaces = r->invitation.replaces;
         nanosleep(&(struct timespec){.tv_nsec = START_INVITED_MS * 1000000L}, NULL);
@@ -561,6 +570,7 @@ bool run_server(struct options *o, struct why *why)
         .waits = o->profile == PROFILE_RAFTEXAMPLE,
         /* Otherwise a removed member would return when its supervisor restarts it without data. */
         .claims = o->as_etcd && o->join != NULL && o->cluster == NULL && !o->rejoin,
+        .claims_first = o->as_etcd && o->cluster != NULL && !o->rejoin,
         .rejoins = o->rejoin,
         .options = o,
         .timeout_ms = o->join_timeout_ms,
@@ -572,6 +582,7 @@ bool run_server(struct options *o, struct why *why)
     struct run r = {.options = o, .join = join};
     enum node_news ending = NODE_INVITED;
 
+    o->listen_ms = o->as_etcd ? o->election_ms : START_LISTEN_MS;
     /* First, since the error of some file would not tell how many descriptors are needed. */
     if (http_clients_max((unsigned)o->threads, &(unsigned){0}, why) != 0)
         return false;

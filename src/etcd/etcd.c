@@ -59,6 +59,7 @@ static void tick(void *etcd)
     struct rpc *r = LIST_FIRST(&e->clientless);
 
     look_for_leader(e);
+    e->is_outside_cluster = e->leaderless_since_ms != 0 && service_is_outside_cluster(e->api->node);
     internal_requests_tick(&e->internal_requests);
     while (r != NULL) {
         /* The tick may close the rpc, and with a part of a pipeline also the next ones. Those have

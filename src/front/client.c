@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "front/http1.h"
+#include "front/http2.h"
 #include "front/http2_private.h"
 #include "front/limits.h"
 #include "front/relay.h"
@@ -183,6 +184,12 @@ static void leave_http2(struct client *c)
 
 static void switch_to_http2(struct client *c)
 {
+    const struct http2_binding *binding = &c->listener->http2;
+
+    if (!binding->protocol->accepts(binding->context)) {
+        begin_lingering(c, c->loop->http->limits.linger_ms);
+        return;
+    }
     c->state = CLIENT_HTTP2;
     if (http2_begin(c, bytes_view(&c->request->input)))
         request_release(c);

@@ -25,8 +25,10 @@ enum http2_body {
     HTTP2_BODY_ENDS     /* the protocol has called http2_finish */
 };
 
-/* All but the first get the state that the first has returned. */
+/* `state` is what `open` has returned. */
 struct http2_protocol {
+    /* Whether to accept a new connection. If not, it is closed without the server's preface. */
+    bool (*accepts)(void *context);
     /* A client has opened a stream. */
     void *(*open)(void *context, struct http2_stream *stream);
     void (*header)(void *state, struct view name, struct view value);

@@ -31,6 +31,7 @@ static const char *const header_names[HEADERS] = {
     [HEADER_METADATA_TOKEN] = "Grpc-Metadata-Token",
     [HEADER_METADATA_AUTHORIZATION] = "Grpc-Metadata-Authorization",
     [HEADER_METADATA_HASLEADER] = "Grpc-Metadata-Hasleader",
+    [HEADER_PEER_URLS] = "X-PeerURLs",
     [HEADER_LOCATION] = "Location",
     [HEADER_WWW_AUTHENTICATE] = "WWW-Authenticate",
 };

@@ -33,6 +33,7 @@ enum http_header {
     HEADER_METADATA_TOKEN, /* these three have the metadata of gRPC, for etcd's gateway */
     HEADER_METADATA_AUTHORIZATION,
     HEADER_METADATA_HASLEADER,
+    HEADER_PEER_URLS, /* the sender's, in requests between etcd members */
     HEADER_LOCATION,
     HEADER_WWW_AUTHENTICATE /* of these only the one with the scheme "Raftd" (secret.h) */
 };

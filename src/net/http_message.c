@@ -68,6 +68,7 @@ int http_request_parse(struct view raw, struct http_peer_request *out)
     if (rest.size < head.content_length)
         return HTTP_INCOMPLETE;
     out->mac = credentials_in(head.headers[HEADER_AUTHORIZATION]);
+    out->etcd_urls = head.headers[HEADER_PEER_URLS];
     out->body = view_of(rest.data, head.content_length);
     return 0;
 }

@@ -16,8 +16,9 @@
 /* The views of these two point into the input; size 0: none. */
 struct http_peer_request {
     struct view method;
-    struct view target; /* "/" if it is no path, or not safe in a head */
-    struct view mac;    /* after "Raftd " in Authorization (secret.h) */
+    struct view target;    /* "/" if it is no path, or not safe in a head */
+    struct view mac;       /* after "Raftd " in Authorization (secret.h) */
+    struct view etcd_urls; /* the peer URLs of an etcd member that has sent the request */
     struct view body;
 };
 struct http_answer {

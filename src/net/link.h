@@ -22,6 +22,9 @@ bool link_is_open(const struct link *l);
 
 /* Sets the secret for later connections; it is copied. A new link has none. */
 void link_set_secret(struct link *l, const struct secret *secret);
+/* link_open sends the current contents of *e in response to REFUSAL_CLUSTER. *e is not copied, and
+ * must outlast the link. */
+void link_set_expectation(struct link *l, const struct expectation *e);
 
 /* Connects, sends the hello and awaits the welcome. Any error closes the link. ERR_REFUSED: see
  * *refusal.
@@ -56,6 +59,8 @@ int link_accept(struct link *l, int fd, const struct nonces *nonces, int timeout
 int link_accept_tls(struct link *l, int fd, struct tls *tls, int timeout_ms, struct hello *hello, struct why *why);
 int link_welcome(struct link *l, const struct welcome *w, int timeout_ms);
 void link_refuse(struct link *l, const struct refusal *r, int timeout_ms); /* and closes */
+/* Sends a REFUSAL_CLUSTER, reads the response and closes. *out is unchanged if there is none. */
+void link_refuse_cluster(struct link *l, const struct refusal *r, int timeout_ms, struct expectation *out);
 
 /* Receives the next frame; *payload is valid until the next call. timeout_ms is for its beginning
  * (< 0: no limit). The rest must come within LINK_FRAME_TIMEOUT_MS plus the time for its size at

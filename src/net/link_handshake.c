@@ -130,6 +130,21 @@ static int greet_over_tls(struct link *l, const char *host, const struct hello *
     return ERR_REFUSED;
 }
 
+void link_set_expectation(struct link *l, const struct expectation *e)
+{
+    l->expectation = e;
+}
+
+static void send_expectation(struct link *l, struct socket_wait w)
+{
+    struct bytes out = {.limit = FRAME_GREETING_MAX};
+
+    if (l->expectation == NULL || l->expectation->name[0] == '\0')
+        return;
+    expectation_encode(l->expectation, &out);
+    (void)send_greeting(l, FRAME_EXPECTATION, &out, w);
+}
+
 int link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
               struct refusal *refusal)
 {
@@ -146,6 +161,8 @@ int link_open(struct link *l, const struct address *to, const struct hello *hell
         err = peer_tls_is_enabled() ? greet_over_tls(l, to->host, hello, w, refusal) : greet(l, hello, w, refusal);
     if (err == ERR_REFUSED && refusal->reason == REFUSAL_SECRET)
         l->keys_refused++;
+    if (err == ERR_REFUSED && refusal->reason == REFUSAL_CLUSTER)
+        send_expectation(l, w);
     return link_close_on_error(l, err);
 }
 
@@ -235,13 +252,32 @@ int link_welcome(struct link *l, const struct welcome *w, int timeout_ms)
     return link_close_on_error(l, err);
 }
 
-void link_refuse(struct link *l, const struct refusal *r, int timeout_ms)
+static int send_refusal(struct link *l, const struct refusal *r, struct socket_wait w)
 {
     struct bytes out = {.limit = FRAME_GREETING_MAX};
-    int err;
 
     refusal_encode(r, &out);
-    err = send_greeting(l, FRAME_REFUSED, &out, link_wait(l, timeout_ms));
+    return send_greeting(l, FRAME_REFUSED, &out, w);
+}
+
+void link_refuse_cluster(struct link *l, const struct refusal *r, int timeout_ms, struct expectation *out)
+{
+    const struct socket_wait w = link_wait(l, timeout_ms);
+    struct view payload = {NULL, 0};
+    struct frame_header h = {0};
+    int err = send_refusal(l, r, w);
+
+    if (err == 0)
+        err = link_await_frame(l, FRAME_GREETING_MAX, w, &h);
+    if (err == 0 && h.type == FRAME_EXPECTATION && link_take_frame(l, &h, &payload) == 0)
+        (void)expectation_decode(payload, out);
+    link_close(l);
+}
+
+void link_refuse(struct link *l, const struct refusal *r, int timeout_ms)
+{
+    const int err = send_refusal(l, r, link_wait(l, timeout_ms));
+
     /* A close with unread input could destroy the refusal. Before the welcome there is none, for a
      * member sends nothing between its hello and the reply. */
     if (err == 0 && l->accepted)

@@ -33,6 +33,8 @@ struct link {
     uint32_t segments;             /* that had arrived at the end of the last period */
     bool has_read;                 /* since then */
 
+    const struct expectation *expectation; /* NULL: none */
+
     struct welcome welcomed; /* the last one that this end has received */
     struct checksum_stream *checksum;
     struct secret secret;  /* for the next connection */

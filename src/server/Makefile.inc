@@ -4,6 +4,8 @@ libserver_a_SOURCES = \
 	src/server/event.h \
 	src/server/incoming.c \
 	src/server/incoming.h \
+	src/server/join/etcd_peer.c \
+	src/server/join/etcd_peer.h \
 	src/server/join/join.c \
 	src/server/join/join.h \
 	src/server/join/limits.h \
@@ -52,8 +54,12 @@ libserver_a_SOURCES = \
 	src/server/service/service_undo.c \
 	src/server/start.c \
 	src/server/start.h \
+	src/server/state/admission.c \
+	src/server/state/admission.h \
 	src/server/state/backup_schedule.c \
 	src/server/state/backup_schedule.h \
+	src/server/state/bootstrap.c \
+	src/server/state/bootstrap.h \
 	src/server/state/change_lists.c \
 	src/server/state/change_lists.h \
 	src/server/state/changeover.c \
@@ -99,6 +105,8 @@ libserver_a_SOURCES = \
 	src/server/state/snapshot_transfer.h \
 	src/server/state/space.c \
 	src/server/state/space.h \
+	src/server/state/split_brain.c \
+	src/server/state/split_brain.h \
 	src/server/state/stall.c \
 	src/server/state/stall.h \
 	src/server/state/successor.c \

@@ -67,6 +67,8 @@ _Static_assert(SERVICE_RENEWAL_FREE_BYTES < KV_RESERVE_MIN, "the store's reserve
 #define NODE_APPLIER_WAIT_MAX_MS 300000u /* extra wait for a committed write, past its deadline */
 #define NODE_DRAIN_LOOK_MS       5       /* poll interval during a shutdown */
 #define NODE_LEAD_LOOK_MS        1       /* poll interval until a single member is leader */
+/* Poll interval for a shutdown while a new cluster listens for an old one. */
+#define NODE_LISTEN_POLL_MS 10
 /* Least interval between checks of the conditions. A briefer condition may leave no event. */
 #define NODE_CONDITIONS_LOOK_MS 1000
 

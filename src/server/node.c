@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/err.h"
+#include "base/log_limit.h"
 #include "base/logger.h"
 #include "base/text.h"
 #include "base/thread.h"
@@ -27,6 +28,8 @@
 
 #define NO_DESCRIPTORS "no more files can be opened: see ulimit -n"
 #define NO_THREADS     "no more threads can be started: see ulimit -u, and -v and -d for their stacks"
+
+#define BOOTSTRAP_ENTRIES 2 /* the configuration and the format */
 
 /* ---- start ---- */
 
@@ -190,6 +193,20 @@ static uint64_t read_wall_ms(const void *clock)
     return clock_wall_ns() / 1000000;
 }
 
+/* The first election, which precedes any client, appends an entry to the log. */
+static void begin_listening(struct node *n, struct shared *s)
+{
+    if (s->split_brain.is_fenced) {
+        log_error("this server is fenced: reason=\"%s\"", split_brain_explain(s).text);
+        return;
+    }
+    if (n->options.listen_ms == 0 || !split_brain_is_provisional(s))
+        return;
+    s->split_brain.listening =
+        raft_last_index(s->raft) == BOOTSTRAP_ENTRIES ? LISTENING_AFTER_BOOTSTRAP : LISTENING_AFTER_RESTART;
+    n->listen_until = clock_now_ms() + n->options.listen_ms;
+}
+
 int node_open(const struct options *o, struct datadir *d, const struct secret *secret, struct node **out,
               struct why *why)
 {
@@ -227,6 +244,8 @@ int node_open(const struct options *o, struct datadir *d, const struct secret *s
     if (err == 0)
         err = check_reach(s, why);
     if (err == 0)
+        begin_listening(n, s);
+    if (err == 0)
         err = start_threads(n, why);
     if (err == 0)
         *out = n;
@@ -250,6 +269,44 @@ void node_await_own_leadership(struct node *n, unsigned timeout_ms)
     while (is_lone_voter(s) && !raft_is_leader(s->raft) && s->lifecycle.failure == 0 && clock_now_ms() < until)
         node_pause(n, s, clock_now_ms() + NODE_LEAD_LOOK_MS);
     node_unlock(n, &s);
+}
+
+/* Records a fence, and the end of a bootstrap. After a failure the next call tries again. */
+static void update_identity(struct node *n)
+{
+    const struct identity *saved = datadir_identity(n->datadir);
+    struct identity identity = *saved;
+    struct shared *s = node_lock(n);
+    struct why why = {""};
+
+    if (bootstrap_is_complete(s) && raft_applied_index(s->raft) >= s->membership.latest_index)
+        s->self.bootstrap_size = 0;
+    identity.bootstrap_size = s->self.bootstrap_size;
+    identity.is_fenced = s->split_brain.is_fenced;
+    const bool is_usable = s->lifecycle.failure == 0 && !s->lifecycle.removed;
+    node_unlock_unchanged(n, &s);
+    if (identity.bootstrap_size == saved->bootstrap_size && identity.is_fenced == saved->is_fenced)
+        return;
+    if (is_usable && datadir_save(n->datadir, &identity, &why) != 0)
+        log_limited(LOG_LEVEL_WARN, "failed writes of the identity", "the identity cannot be saved: error=\"%s\"",
+                    why.text);
+}
+
+int node_listen_for_old_cluster(struct node *n, bool (*stop)(void))
+{
+    struct shared *s = node_lock(n);
+
+    while (clock_now_ms() < n->listen_until && split_brain_check_keys(s) == SERVICE_OK) {
+        if (stop()) {
+            node_unlock(n, &s);
+            return ERR_STOPPED;
+        }
+        node_pause(n, s, clock_now_ms() + NODE_LISTEN_POLL_MS);
+    }
+    s->split_brain.listening = LISTENING_NO;
+    node_unlock(n, &s);
+    update_identity(n);
+    return 0;
 }
 
 void node_begin_seeking(struct node *n)
@@ -318,6 +375,7 @@ void node_drain(struct node *n, unsigned timeout_ms)
     while (raft_is_transferring(s->raft) && s->lifecycle.failure == 0 && clock_now_ms() < until)
         node_pause(n, s, clock_now_ms() + NODE_DRAIN_LOOK_MS);
     node_unlock(n, &s);
+    update_identity(n);
 }
 
 /* A task ends when it is idle, so all that the writer took is written. Jobs are freed last, since
@@ -405,7 +463,7 @@ int node_bootstrap(const struct options *o, struct datadir *d, struct why *why)
 {
     struct identity identity = *datadir_identity(d);
     struct log_store *log = NULL;
-    struct entry *first[2];
+    struct entry *first[BOOTSTRAP_ENTRIES];
     int err = log_store_open(datadir_path(d, DATADIR_LOG), LOG_MAX_SIZE, &log, why);
 
     if (err != 0)
@@ -424,6 +482,8 @@ int node_bootstrap(const struct options *o, struct datadir *d, struct why *why)
     /* Below 2^53, so that every JSON reader can hold it. */
     identity.cluster = clock_random_id();
     identity.joined = 1;
+    if (o->forming != NULL && o->cluster_size > 1)
+        identity.bootstrap_size = (unsigned)o->cluster_size;
     return datadir_save(d, &identity, why);
 }
 
@@ -549,6 +609,7 @@ enum node_news node_news(struct node *n, struct why *failure, struct service_inv
         news = NODE_INVITED;
     }
     node_unlock(n, &s);
+    update_identity(n);
     if (has_changed_over)
         ballast_make(n->ballast);
     if (news == NODE_NOTHING && clock_now_ms() >= n->conditions_due_ms)

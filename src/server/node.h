@@ -69,6 +69,7 @@ struct node {
     struct kv_store *kv;
     struct ballast *ballast; /* of both */
     uint64_t started_ms;
+    raft_time listen_until;
     atomic_bool leaving;      /* stopping: long work without the lock ends soon */
     atomic_bool stopping;     /* the same for the work of tasks, which go on until node_close */
     atomic_bool inbox_filled; /* spares the event loop the lock */
@@ -116,6 +117,9 @@ int node_open(const struct options *o, struct datadir *d, const struct secret *s
 /* If this member is the only voter: returns once it leads and serves clients, or after timeout_ms.
  * Else returns at once, since an election takes other members. */
 void node_await_own_leadership(struct node *n, unsigned timeout_ms);
+/* Returns when a provisional cluster has listened for another (state/split_brain.h), for
+ * options.listen_ms. Clients must not be served before. ERR_STOPPED: `stop` has returned true. */
+int node_listen_for_old_cluster(struct node *n, bool (*stop)(void));
 /* Lets the seeker begin. Call it when the port for clients is open: of two servers that ask each
  * other, one at least then gets an answer. */
 void node_begin_seeking(struct node *n);

@@ -70,6 +70,20 @@ static bool admit_non_member(struct receiver *r, const struct shared *s)
     return r->non_member;
 }
 
+static void refuse_other_cluster(struct receiver *r, const struct refusal *refusal, int timeout_ms)
+{
+    /* As etcd, a client address need not identify a member. */
+    const char *from = r->node->options.as_etcd ? r->hello.peer : r->hello.client;
+    struct foreign_call call = {.member = r->hello.to};
+    struct shared *s = NULL;
+
+    snprintf(call.from, sizeof call.from, "%s", from[0] != '\0' ? from : "-");
+    link_refuse_cluster(r->link, refusal, timeout_ms, &call.expected);
+    s = node_lock(r->node);
+    split_brain_note_call(s, clock_now_ms(), &call);
+    node_unlock(r->node, &s);
+}
+
 /* Answers a hello. 0: *idle_ms is how long the link may be idle. ERR_REFUSED: the refusal was
  * sent. */
 static int greet(struct receiver *r, int timeout_ms, int *idle_ms)
@@ -101,12 +115,17 @@ static int greet(struct receiver *r, int timeout_ms, int *idle_ms)
         atomic_store(&r->heard_at, 0);
         *idle_ms = known ? RECEIVER_IDLE_MS : RECEIVER_NON_MEMBER_IDLE_MS;
     }
+    /* A hello for no particular member only tests the credentials, before an invitation. */
+    const bool is_call = err != 0 && refusal.reason == REFUSAL_CLUSTER && hello->to != 0 && admit_non_member(r, s);
     node_unlock(r->node, &s);
     if (err == 0)
         return link_welcome(r->link, &welcome, timeout_ms);
     log_limited(LOG_LEVEL_DEBUG, "refused peers", "peer refused: peer=%llu name=%s address=%s reason=\"%s\"",
                 (unsigned long long)hello->from, hello->name, hello->peer, refusal.text);
-    link_refuse(r->link, &refusal, timeout_ms);
+    if (is_call)
+        refuse_other_cluster(r, &refusal, timeout_ms);
+    else
+        link_refuse(r->link, &refusal, timeout_ms);
     return err;
 }
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/err.h"
@@ -194,6 +195,13 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->self.joined = self->joined;
     s->self.is_restored = self->is_restored;
     s->self.backup_auth = self->backup_auth;
+    s->self.bootstrap_size = self->bootstrap_size;
+    s->self.as_etcd = o->as_etcd;
+    s->self.is_imported = o->is_imported;
+    s->admission.initial_peers = o->initial_peers;
+    s->admission.options_need_credentials = auth_mode_of_options(o) != AUTH_MODE_NONE;
+    s->split_brain.is_fenced = self->is_fenced;
+    s->split_brain.recent_ms = MAX(CALL_RECENT_TIMEOUTS * o->election_ms, CALL_RECENT_MIN_MS);
     s->seeds = (struct seeds){.list = o->join, .are_peer_ports = options_list_peer_ports(o), .seek_at = RAFT_NEVER};
     s->leader.heard_at = now;
     s->log.max_entries = o->log_max_entries;

@@ -41,6 +41,9 @@ struct identity {
     bool is_restored; /* raftd restore has founded the cluster with this member */
     /* Of the backup from which the cluster was restored; AUTH_MODE_NONE once it is dropped. */
     enum auth_mode backup_auth;
+    bool is_fenced; /* it was started empty in place of another cluster's member */
+    /* The size of the -cluster list from which this member bootstraps; 0 once that is complete. */
+    unsigned bootstrap_size;
 };
 
 struct datadir;

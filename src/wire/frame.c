@@ -36,7 +36,7 @@ int frame_header_decode(const uint8_t in[FRAME_HEADER_SIZE], uint32_t limit, str
     uint16_t type = codec_get_u16(in + AT_TYPE);
     uint32_t size = codec_get_u32(in + AT_SIZE);
 
-    if (!frame_has_magic(in) || type < FRAME_HELLO || type > FRAME_APPEND_OF_PIECES)
+    if (!frame_has_magic(in) || type < FRAME_HELLO || type > FRAME_EXPECTATION)
         return ERR_MALFORMED;
     if (codec_get_u16(in + AT_RESERVED_16) != 0 || codec_get_u32(in + AT_RESERVED_32) != 0)
         return ERR_MALFORMED;
@@ -139,3 +139,14 @@ static void walk_refusal(struct codec *c, struct refusal *r)
     codec_require(c, reason >= REFUSAL_VERSION && reason <= REFUSAL_OLD_COPY);
 }
 CODEC_DEFINE(refusal, walk_refusal)
+
+static void walk_expectation(struct codec *c, struct expectation *e)
+{
+    codec_text(c, e->name, sizeof e->name);
+    codec_text(c, e->client, sizeof e->client);
+    codec_u64(c, &e->created_ns);
+    codec_bool(c, &e->is_from_leader);
+
+    codec_require(c, member_name_valid(e->name) && member_address_valid(e->client));
+}
+CODEC_DEFINE(expectation, walk_expectation)

@@ -59,7 +59,8 @@ enum frame_type {
     FRAME_SURVEY = 15, /* survey.h */
     FRAME_SURVEY_REPLY = 16,
     FRAME_ENTRY_PIECE = 17, /* entry_pieces.h; from the changeover to store format 6 on */
-    FRAME_APPEND_OF_PIECES = 18
+    FRAME_APPEND_OF_PIECES = 18,
+    FRAME_EXPECTATION = 19 /* the optional response to REFUSAL_CLUSTER */
 };
 
 struct frame_header {
@@ -137,5 +138,16 @@ struct refusal {
 };
 void refusal_encode(const struct refusal *in, struct bytes *out);
 int refusal_decode(struct view in, struct refusal *out);
+
+/* The member that a leader or candidate expected at an address where it found another cluster
+ * (server/state/split_brain.h). Releases before 0.6.0 neither send nor read it. */
+struct expectation {
+    char name[MEMBER_NAME_MAX]; /* "": there is no expectation */
+    char client[ADDRESS_MAX];   /* "": the member was added, but has not started */
+    uint64_t created_ns;        /* as in struct member */
+    bool is_from_leader;
+};
+void expectation_encode(const struct expectation *in, struct bytes *out);
+int expectation_decode(struct view in, struct expectation *out);
 
 #endif

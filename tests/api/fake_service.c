@@ -565,6 +565,12 @@ bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, stru
     return false;
 }
 
+bool service_is_outside_cluster(struct node *n)
+{
+    (void)n;
+    return false;
+}
+
 bool service_follows(struct node *n)
 {
     return !n->fake.no_leader;

@@ -27,12 +27,13 @@ static void fix_frames(uint8_t *data, size_t size)
     }
 }
 
-/* A hello or welcome that decodes encodes to the same bytes; an about or a refusal to one that
- * decodes to the same. */
+/* A hello, welcome or expectation that decodes encodes to the same bytes; an about or a refusal to
+ * one that decodes to the same. */
 static void check_greetings(struct view payload)
 {
     struct hello hello;
     struct welcome welcome;
+    struct expectation expectation;
     struct about about, about_again;
     struct refusal refusal, refusal_again;
     struct bytes again;
@@ -45,6 +46,11 @@ static void check_greetings(struct view payload)
     bytes_reset(&again);
     if (welcome_decode(payload, &welcome) == 0) {
         welcome_encode(&welcome, &again);
+        CHECK(view_equal(bytes_view(&again), payload));
+    }
+    bytes_reset(&again);
+    if (expectation_decode(payload, &expectation) == 0) {
+        expectation_encode(&expectation, &again);
         CHECK(view_equal(bytes_view(&again), payload));
     }
     bytes_reset(&again);

@@ -212,7 +212,38 @@ START_TEST(an_address_in_another_case_is_not_a_move)
 }
 END_TEST
 
-TEST_MAIN("reconfig", a_server_takes_the_place_at_its_address_in_any_case, an_address_in_another_case_is_not_a_move,
+START_TEST(etcd_members_on_several_machines_may_advertise_loopback)
+{
+    struct service_reconfig c = {.id = 5, .name = "new", .client = "127.0.0.1:2379", .peer = "beta:2380"};
+
+    a_leader_of(1, 1);
+    snprintf(m.s.membership.latest.list[0].peer, ADDRESS_MAX, "alpha:2380");
+    ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_CONFLICT);
+    m.s.self.as_etcd = true;
+    ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_OK);
+    member_destroy(&m);
+}
+END_TEST
+
+START_TEST(a_listed_server_is_not_admitted_once_removals_are_forgotten)
+{
+    struct service_reconfig c = a_server(5, "new", 4005);
+
+    a_leader_of(1, 1);
+    c.claims = true;
+    m.s.admission.initial_peers = "127.0.0.1:41050,127.0.0.1:410";
+    ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_NOT_FOUND);
+    m.s.admission.initial_peers = "other:1,127.0.0.1:4105,";
+    ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_OK);
+    m.s.membership.latest.gone_count = MEMBERS_GONE_MAX;
+    ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_NOT_FOUND);
+    member_destroy(&m);
+}
+END_TEST
+
+TEST_MAIN("reconfig", etcd_members_on_several_machines_may_advertise_loopback,
+          a_listed_server_is_not_admitted_once_removals_are_forgotten,
+          a_server_takes_the_place_at_its_address_in_any_case, an_address_in_another_case_is_not_a_move,
           a_reachable_member_can_only_move_itself, a_reconfiguration_tells_the_failures_tolerated_after_it,
           a_reconfiguration_must_leave_a_reachable_quorum, a_reconfiguration_to_the_current_state_is_none,
           names_and_addresses_are_unique, a_replaced_member_goes_once_its_successor_votes)

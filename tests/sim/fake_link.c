@@ -124,6 +124,12 @@ void link_set_secret(struct link *l, const struct secret *secret)
     (void)secret;
 }
 
+void link_set_expectation(struct link *l, const struct expectation *e)
+{
+    (void)l;
+    (void)e;
+}
+
 void link_interrupt(struct link *l)
 {
     (void)l; /* no task waits in the simulator */

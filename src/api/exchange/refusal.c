@@ -13,6 +13,9 @@
 
 #define APART_TEXT                                                                                                     \
     PREFIX "this member was restored while another cluster is running, and rejects key requests: see raftctl status"
+#define FENCED_TEXT                                                                                                    \
+    PREFIX "this server started without data in place of another cluster's member, and serves no keys: see raftctl "   \
+           "status"
 #define NOT_LEADER_TEXT "raft.Server: Not current leader" /* goraft's; scripts search for it */
 #define TOKEN_HINT      " (curl needs --location-trusted to send the token there)"
 #define PREFIX          "raftd: "
@@ -55,6 +58,7 @@ static const struct refusal {
     [SERVICE_CONFLICT] = {409, "conflict", FINAL, NULL, NULL},
     [SERVICE_QUARANTINED] = {503, "map_doubted", MAY_RETRY, NULL, NULL},
     [SERVICE_RESTORED_APART] = {503, "restored_apart", MAY_RETRY, APART_TEXT, APART_TEXT},
+    [SERVICE_FENCED] = {503, "fenced", MAY_RETRY, FENCED_TEXT, FENCED_TEXT},
     [SERVICE_NOT_READY] = {503, "not_ready", MAY_RETRY, NULL, NULL},
     [SERVICE_OLD_FORMAT] = {503, "old_format", MAY_RETRY, NULL, NULL},
     [SERVICE_GONE] = {410, "gone", FINAL, NULL, NULL},
@@ -132,11 +136,28 @@ static void explain_other_profile(const struct service_stamp *stamp, struct draf
                  stamp->leader, profile_name(stamp->leader_profile), host);
 }
 
+/* A redirect would then lead the client back to its own machine. */
+static bool advertises_only_loopback(const struct service_stamp *stamp)
+{
+    struct address client, peer;
+
+    if (address_parse(stamp->leader_client, &client) != 0 || address_parse(stamp->leader_peer, &peer) != 0)
+        return false;
+    return address_is_loopback(client.host) && !address_is_loopback(peer.host);
+}
+
 static void explain_not_leader(struct exchange *x, enum operation operation, struct draft *d)
 {
     const struct service_stamp *stamp = &x->scratch->result.stamp;
     const bool is_of_admin_port = operation == OPERATION_MEMBERS || x->type == PLAIN_USERS;
 
+    if (x->api->options.as_etcd && advertises_only_loopback(stamp)) {
+        bytes_printf(&d->text,
+                     "; the leader, %s, advertises only a loopback address: send the request on its machine, or use "
+                     "the etcd API",
+                     stamp->leader);
+        return;
+    }
     if (redirect(x, d))
         return;
     if (is_of_admin_port && x->port->profile == PROFILE_RAFTD && stamp->leader_profile != PROFILE_RAFTD)
@@ -290,6 +311,7 @@ static void add_details(struct exchange *x, enum operation operation, struct dra
     case SERVICE_INVALID:
     case SERVICE_QUARANTINED:
     case SERVICE_RESTORED_APART:
+    case SERVICE_FENCED:
     case SERVICE_NOT_READY:
     case SERVICE_TOO_LONG:
     case SERVICE_FAILED:

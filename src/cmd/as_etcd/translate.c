@@ -172,6 +172,7 @@ static int translate_directory(struct as_etcd *e, struct options *o, struct why 
     const bool is_ours = contains(e->etcd_dir, "/raftd") || contains(e->etcd_dir, "/kv");
     o->datadir = is_ours && !contains(e->datadir, "/raftd") ? e->etcd_dir : e->datadir;
     o->expects_data = has_data(e, o->datadir);
+    o->is_imported = contains(e->etcd_dir, "/member/snap/db") || contains(o->datadir, ETCD_TAKEOVER_FILE);
     return 0;
 }
 

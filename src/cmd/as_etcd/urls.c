@@ -243,13 +243,13 @@ static bool has_local_client_url(const struct as_etcd *e)
     return address_is_loopback(e->client.host) && !address_is_loopback(e->peer.host);
 }
 
-/* A member with data uses --initial-cluster only to rejoin, and after a restore to detect that each
- * member was restored separately, as is usual with etcd. The list may be outdated or invalid. */
+/* A member with data uses --initial-cluster only to admit the listed servers, to rejoin, and after
+ * a restore to detect other clusters. The list may be outdated or invalid. */
 static void list_seeds(struct as_etcd *e, struct options *o)
 {
     struct view list = list_of(e, "initial-cluster", "");
 
-    for (unsigned count = 0; (e->is_restored || o->rejoin) && count < RAFT_MEMBERS_MAX; count++) {
+    for (unsigned count = 0; count < RAFT_MEMBERS_MAX; count++) {
         struct view url = text_word(&list, SEPARATORS);
         const bool is_self = view_equal(text_cut(&url, '='), view_of_text(o->name));
         struct address peer = {.port = 0};
@@ -257,7 +257,7 @@ static void list_seeds(struct as_etcd *e, struct options *o)
         if (!is_self && take_url(&url, "initial-cluster", &peer, NULL) == 0 && !is_same(&peer, &e->peer))
             add_member(e, &peer);
     }
-    o->join = e->members[0] != '\0' ? e->members : NULL;
+    o->join = (e->is_restored || o->rejoin) && e->members[0] != '\0' ? e->members : NULL;
     o->rejoin = o->rejoin && o->join != NULL;
     o->learner = o->learner && o->join != NULL;
 }
@@ -337,9 +337,6 @@ int as_etcd_translate_urls(struct as_etcd *e, struct options *o, struct why *why
     if (o->expects_data)
         list_seeds(e, o);
     set_addresses(e, o);
-    if (!o->expects_data && e->members[0] != '\0' && has_local_client_url(e))
-        return why_set(why, ERR_INVALID,
-                       "--advertise-client-urls must not be a loopback address in a cluster of several machines: "
-                       "advertise and listen on this machine's address");
+    o->initial_peers = e->members;
     return translate_peer_tls(e, o, why);
 }

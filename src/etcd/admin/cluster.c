@@ -88,9 +88,12 @@ static void answer_change(struct rpc *r, uint64_t added, uint64_t removed)
     free(cluster);
 }
 
-/* The list does not come from the store, so it is given even if a read has failed. */
+/* The list does not come from the store, so it is given even if a read has failed. But
+ * clients replace their endpoints by it, so a server outside their cluster must not give its own. */
 static void answer_members(struct rpc *r)
 {
+    if (service_is_outside_cluster(r->api->node) && !rpc_check_result(r))
+        return;
     answer_change(r, NO_MEMBER, NO_MEMBER);
 }
 

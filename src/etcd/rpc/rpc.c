@@ -643,7 +643,9 @@ static bool must_yield_to_stop(const struct rpc *r)
 /* A write is left to its own deadline, because "no leader" would say that it was not applied. */
 static bool has_lost_leader(const struct rpc *r)
 {
-    return r->caller.needs_leader && !r->course.writes && rpc_is_cut_off(r);
+    const bool needs_leader = r->caller.needs_leader || r->etcd->is_outside_cluster;
+
+    return needs_leader && !r->course.writes && rpc_is_cut_off(r);
 }
 
 static void tick_running(struct rpc *r)

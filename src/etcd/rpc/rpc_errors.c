@@ -24,6 +24,8 @@ static const struct {
     /* Not etcd's "corrupt cluster": the client for Go takes that text for DataLoss, whatever the
      * status is, and asks no other member. */
     [SERVICE_QUARANTINED] = {GRPC_UNAVAILABLE, "the store of this member is quarantined: try another member"},
+    [SERVICE_FENCED] = {GRPC_UNAVAILABLE,
+                        "this server started without data in place of another cluster's member: see raftctl status"},
     [SERVICE_RESTORED_APART] = {GRPC_UNAVAILABLE,
                                 "this member was restored while another cluster is running: see raftctl status"},
 };

@@ -30,6 +30,7 @@ struct etcd {
     uint64_t last_number;                        /* of rpc_unique_number */
     size_t pipelined_bytes;                      /* of the parts of all pipelines (pipeline.h) */
     size_t partial_bytes;                        /* of all watches (watch_stream.h) */
+    bool is_outside_cluster;                     /* as of the last tick or gRPC connection */
     uint64_t leaderless_since_ms;                /* as ticks have seen it; 0: it has one */
     struct internal_requests internal_requests;
     const struct request_type *request_types[REQUEST_TYPES_MAX]; /* one for each row of `methods` */

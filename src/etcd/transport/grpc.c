@@ -152,6 +152,15 @@ static void ask_for_input(struct rpc *r)
     http2_ask_for_input(s->stream);
 }
 
+/* gRPC clients spread their calls over all connected endpoints, and do not retry a failed write. */
+static bool accepts(void *etcd)
+{
+    struct etcd *e = etcd;
+
+    e->is_outside_cluster = service_is_outside_cluster(e->api->node);
+    return !e->is_outside_cluster;
+}
+
 static void *on_open(void *etcd, struct http2_stream *stream)
 {
     static const struct rpc_transport transport = {.encode = encode, .wake = wake, .ask_for_input = ask_for_input};
@@ -208,6 +217,8 @@ static bool begin(struct grpc_stream *s)
     rpc_begin(s->rpc, bytes_view(&s->credentials), http2_certificate(s->stream));
     bytes_clear(&s->credentials);
     s->has_begun = true;
+    if (s->rpc->etcd->is_outside_cluster)
+        http2_ask_to_reconnect(s->stream);
     if (is_of_grpc)
         return true;
     s->rpc->stats.is_reset = true;
@@ -229,6 +240,8 @@ static bool on_tick(void *state)
 {
     struct grpc_stream *s = state;
 
+    if (s->rpc->etcd->is_outside_cluster)
+        http2_ask_to_reconnect(s->stream);
     return rpc_tick(s->rpc);
 }
 
@@ -242,6 +255,7 @@ static void on_close(void *state)
 }
 
 const struct http2_protocol etcd_grpc_protocol = {
+    .accepts = accepts,
     .open = on_open,
     .header = on_header,
     .data = on_data,

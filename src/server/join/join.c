@@ -16,7 +16,9 @@
 #include "base/text.h"
 #include "net/http_call.h"
 #include "net/peer_tls.h"
+#include "server/join/etcd_peer.h"
 #include "server/join/limits.h"
+#include "server/service/condition.h"
 #include "wire/frame.h"
 
 static uint64_t json_number(json_t *root, const char *name)
@@ -108,6 +110,14 @@ static json_t *request_to_join(const struct join_request *j)
     return request;
 }
 
+static void report_etcd(const struct join_request *j, const struct join_self *found)
+{
+    char at[ADDRESS_MAX];
+
+    if (found->is_etcd && j->node != NULL)
+        etcd_peer_report(j->node, address_format(&found->at, at, sizeof at));
+}
+
 /* The cluster of a release before the predecessor would add this server, which could never link to
  * its members. A restored one would add it whatever its authentication is. A server that does not
  * say who it is gets the request all the same, except with peer TLS, where *to is changed to
@@ -118,6 +128,9 @@ static int check_cluster(const struct join_request *j, struct address *to, raft_
     char at[ADDRESS_MAX];
 
     join_identify(*to, port_of_targets(j), MIN(clock_now_ms() + JOIN_ASK_MS, until), NULL, &member, why);
+    report_etcd(j, &member);
+    if (member.is_etcd) /* during a migration, other targets may already run raftd */
+        return j->options->as_etcd ? ERR_UNREACHABLE : ERR_REFUSED;
     if (peer_tls_is_enabled() && member.id == 0)
         return clock_now_ms() < until ? ERR_UNREACHABLE : ERR_TIMEOUT;
     if (peer_tls_is_enabled())
@@ -162,11 +175,29 @@ static json_t *claim_at_peer_port(const struct join_request *j, const struct htt
     return json_incref(answer);
 }
 
+/* A leader that runs an earlier release, runs under raftd's own name or has a cluster secret lets a
+ * server add itself. A claim also conflicts with such an addition if its response was lost. */
+static json_t *claim_or_add(const struct join_request *j, struct http_call *c, int *status, struct why *why)
+{
+    struct http_call claim = {"POST", "/cluster/claim", c->to, c->secret, c->until_ms};
+    json_auto_t *answer = call(&claim, request_to_join(j), status, why);
+    const bool may_add =
+        json_is_true(json_object_get(answer, "waits")) && !json_is_true(json_object_get(answer, "must_be_added"));
+
+    if (may_add || *status == 404)
+        return call(c, request_to_join(j), status, why);
+    if (*status == 409) /* the claim's error has the better advice */
+        return call(c, request_to_join(j), &(int){0}, NULL);
+    return json_incref(answer);
+}
+
 static json_t *call_to_join(const struct join_request *j, struct http_call *c, int *status, struct why *why)
 {
     json_t *answer = NULL;
 
     snprintf(c->target, sizeof c->target, "/cluster/%s", j->claims ? "claim" : "members");
+    if (j->claims_first)
+        return claim_or_add(j, c, status, why);
     answer = call(c, request_to_join(j), status, why);
     if (*status == 401 && j->secret.count == 0 && !j->claims)
         return claim_at_peer_port(j, c, status, why);
@@ -230,7 +261,7 @@ static void log_wait(const struct join_request *j, const struct why *reason, str
 {
     if (j->rejoins && strcmp(reason->text, told->text) != 0)
         log_info("waiting to rejoin the cluster: reason=\"%s\"", reason->text);
-    if (j->claims && told->text[0] == '\0')
+    if (!j->rejoins && !j->waits && told->text[0] == '\0')
         log_warn("waiting to be added to the cluster: reason=\"%s\"", reason->text);
     else if (!j->rejoins && told->text[0] == '\0')
         log_info("waiting to be added to the cluster: name=%s peer=%s", j->name, j->peer);
@@ -239,7 +270,8 @@ static void log_wait(const struct join_request *j, const struct why *reason, str
 
 int join_run(const struct join_request *j, struct joined *out, struct why *why)
 {
-    const raft_time backoff_max = j->waits || j->claims ? JOIN_BACKOFF_WAITING_MS : JOIN_BACKOFF_MAX_MS;
+    const raft_time backoff_max =
+        j->waits || j->claims || j->claims_first ? JOIN_BACKOFF_WAITING_MS : JOIN_BACKOFF_MAX_MS;
     struct why last = {""}, told = {""};
     raft_time until = clock_now_ms() + j->timeout_ms, backoff = JOIN_BACKOFF_FIRST_MS;
     struct view rest = {NULL, 0};
@@ -322,7 +354,11 @@ void join_identify(struct address to, enum join_port port, raft_time until, cons
         snprintf(out->name, sizeof out->name, "%s", name);
     (void)address_normalise(json_text(answer, "peer"), 0, out->peer);
     out->failed_peer_tls = status == ERR_PERMISSION || status == PEER_TLS_REQUIRED_STATUS;
-    if (status > 0 && answer == NULL && !out->failed_peer_tls)
+    out->is_etcd = status == 404 && etcd_peer_probe(c.to, port, until);
+    out->is_serving = json_is_true(json_object_get(answer, "serving"));
+    if (out->is_etcd)
+        why_set(why, 0, "%s runs etcd: " NO_MIXED_CLUSTER, address_format(&c.to, at, sizeof at));
+    else if (status > 0 && answer == NULL && !out->failed_peer_tls)
         why_set(why, 0, "%s did not report its identity: status %d", address_format(&c.to, at, sizeof at), status);
     if (!json_is_integer(json_object_get(answer, "cluster")) || out->cluster != 0)
         return;
@@ -446,6 +482,7 @@ static void ask_one(const struct join_request *j, struct address target, struct 
     char at[ADDRESS_MAX];
 
     join_identify(target, port_of_targets(j), clock_now_ms() + JOIN_ASK_MS, j->forming, one, why);
+    report_etcd(j, one);
     if (one->failed_peer_tls)
         log_limited(LOG_LEVEL_WARN, "failed peer authentications", "peer authentication failed: reason=\"%s\"",
                     why->text);

@@ -13,6 +13,7 @@
 struct join_request {
     /* Of this server, for auth_mode_check. */
     const struct options *options;
+    struct node *node; /* reports targets that run etcd; NULL: it is not open yet */
     struct secret secret;
     const char *targets;   /* HOST:PORT[,...]: ports for clients or members, of any members */
     bool lists_peer_ports; /* `targets` is known to contain no client port */
@@ -20,11 +21,12 @@ struct join_request {
     const char *name, *client, *peer;
     enum profile profile;
     bool learner;
-    bool waits;       /* until the cluster expects this name; only a CONFLICT is final then */
-    bool is_invited;  /* it keeps its id, for which the inviting leader waits */
-    bool claims;      /* it waits until its peer address is added; `targets` are peer ports */
-    bool rejoins;     /* it asks for the place of the member with its name */
-    raft_id replaces; /* the member whose place this one takes; 0: none */
+    bool waits;        /* until the cluster expects this name; only a CONFLICT is final then */
+    bool is_invited;   /* it keeps its id, for which the inviting leader waits */
+    bool claims;       /* it waits until its peer address is added; `targets` are peer ports */
+    bool claims_first; /* it claims, and adds itself only if the leader permits that */
+    bool rejoins;      /* it asks for the place of the member with its name */
+    raft_id replaces;  /* the member whose place this one takes; 0: none */
     raft_time timeout_ms;
     uint32_t cluster_token; /* join_ask_others disregards targets with a different value */
     const char *forming;    /* targets without a cluster must have this -cluster; NULL: any */
@@ -65,6 +67,8 @@ struct join_self {
     bool free;         /* in no cluster, and has the -cluster `forming` (NULL: any); or *why */
     bool refuses;      /* it says that it would take no invitation; earlier versions do not say */
     bool failed_peer_tls;
+    bool is_etcd;    /* `id` is 0 then */
+    bool is_serving; /* it has a leader; releases before 0.6.0 do not say */
     enum auth_mode backup_auth;
 };
 enum join_port { JOIN_PEER_PORT, JOIN_ANY_PORT };

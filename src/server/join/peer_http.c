@@ -13,6 +13,7 @@
 #include "net/http_message.h"
 #include "net/peer_tls.h"
 #include "net/tls.h"
+#include "server/join/etcd_peer.h"
 #include "server/join/limits.h"
 #include "server/service/service.h"
 #include "server/service/service_auth.h"
@@ -21,6 +22,7 @@
 #define HEADER_MAX (ADDRESS_MAX + HTTP_REQUEST_MAX + 80)
 
 #define NO_ID     "the request must contain a member id"
+#define NO_ROUTE  "this is the peer port"
 #define NO_OBJECT "the body is not a JSON object"
 
 /* NULL: the body is empty, no JSON, or may nest too deeply. */
@@ -74,7 +76,7 @@ static json_t *reconfigure_member(struct node *n, enum reconfig_kind kind, struc
 static json_t *add_member(struct node *n, bool claims, struct view body, struct service_result *r)
 {
     json_auto_t *object = object_of(body);
-    struct service_reconfig c = {.kind = RECONFIG_ADD, .claims = claims};
+    struct service_reconfig c = {.kind = RECONFIG_ADD, .claims = claims, .adds_itself = !claims};
     struct why why;
 
     if (!json_is_object(object))
@@ -116,7 +118,7 @@ static json_t *route(struct node *n, const struct http_peer_request *q, struct s
         return reconfigure_member(n, RECONFIG_UPDATE, member, q->body, r);
     if (is(q->method, "DELETE") && names_member)
         return reconfigure_member(n, RECONFIG_REMOVE, member, q->body, r);
-    return refuse(r, SERVICE_NOT_FOUND, "this is the peer port");
+    return refuse(r, SERVICE_NOT_FOUND, NO_ROUTE);
 }
 
 static int check_is_member(struct node *n, const struct tls *tls, struct why *why)
@@ -216,6 +218,10 @@ static void answer_result(struct answer *a, const struct service_result *r, stru
     case SERVICE_FAILED:
         set_answer(a, 500, r->text);
         break;
+    case SERVICE_RESTORED_APART:
+    case SERVICE_FENCED:
+        set_answer(a, 503, r->text);
+        break;
     case SERVICE_UNKNOWN:
         set_answer(a, 504, "timed out waiting for a quorum");
         break;
@@ -226,7 +232,6 @@ static void answer_result(struct answer *a, const struct service_result *r, stru
     case SERVICE_NO_SPACE:
     case SERVICE_STOPPING:
     case SERVICE_QUARANTINED:
-    case SERVICE_RESTORED_APART:
     case SERVICE_NOT_READY:
     case SERVICE_OLD_FORMAT:
         answer_not_possible(a);
@@ -292,7 +297,7 @@ static bool redirects(const struct node *n, const struct http_peer_request *q)
 {
     if (n->options.as_etcd || n->options.peer_tls.cert != NULL)
         return false;
-    return n->options.profile == PROFILE_RAFTD && !is_claim(q);
+    return n->options.profile == PROFILE_RAFTD && !is_claim(q) && !etcd_peer_has_route(q->target);
 }
 
 /* *q gets views of `raw`. False: the request is invalid or incomplete, and gets no answer. */
@@ -324,6 +329,12 @@ static void serve_request(struct node *n, const struct pending_connection *c, co
 
     if (redirects(n, q)) {
         answer_with_client_port(&a, n, q->target);
+    } else if (etcd_peer_has_route(q->target)) {
+        /* etcd takes 403 and 410 from a peer to mean that it was removed, and exits. */
+        etcd_peer_note_request(n, q);
+        set_answer(&a, 503, NO_MIXED_CLUSTER);
+    } else if (!view_starts_with(q->target, view_of_text("/cluster/"))) {
+        set_answer(&a, 404, NO_ROUTE);
     } else if (c->tls != NULL && check_certificate(n, c->tls, q, &why) != 0) {
         log_limited(LOG_LEVEL_WARN, "rejected peer requests", "peer request rejected: from=%s reason=\"%s\"",
                     c->from.address, why.text);

@@ -56,10 +56,13 @@ static void seeker_work(void *job)
 
 static void note_cluster(struct shared *s, struct seeker_job *j)
 {
+    const struct join_self *f = &j->found;
+    struct stranger seed = {.cluster = f->cluster, .is_etcd = f->is_etcd, .is_serving = f->is_serving || f->is_etcd};
     const struct stranger *stranger = NULL;
 
-    if (j->found.id != 0)
-        seeds_note_answer(s, j->position, j->found.cluster, &j->target);
+    address_format(&j->target, seed.address, sizeof seed.address);
+    if (f->id != 0 || f->is_etcd)
+        seeds_note_answer(s, j->position, &seed);
     else
         seeds_note_silence(s, j->position);
     if (j->rest.size == 0)
@@ -67,9 +70,12 @@ static void note_cluster(struct shared *s, struct seeker_job *j)
     stranger = seeds_stranger(s);
     if (stranger == NULL || j->told)
         return;
-    log_warn("-join or -cluster names a server of another cluster, and this server stays in its own: address=%s "
-             "cluster=%llu own-cluster=%llu to-do=\"to join that cluster, start this server with a new DATADIR\"",
-             stranger->address, (unsigned long long)stranger->cluster, (unsigned long long)s->self.cluster);
+    if (stranger->is_etcd)
+        log_error("a peer runs etcd: address=%s error=\"" NO_MIXED_CLUSTER "\"", stranger->address);
+    else
+        log_warn("-join or -cluster names a server of another cluster, and this server stays in its own: address=%s "
+                 "cluster=%llu own-cluster=%llu to-do=\"to join that cluster, start this server with a new DATADIR\"",
+                 stranger->address, (unsigned long long)stranger->cluster, (unsigned long long)s->self.cluster);
     j->told = true;
 }
 

@@ -2,7 +2,9 @@
 
 const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_CLUSTER_TOO_OLD] = {.code = "cluster_too_old", .is_critical = true},
+    [CONDITION_FENCED] = {.code = "fenced", .is_critical = true, .stops_writes = true},
     [CONDITION_RESTORED_APART] = {.code = "restored_apart", .is_critical = true, .stops_writes = true},
+    [CONDITION_BOOTSTRAP_INCOMPLETE] = {.code = "bootstrap_incomplete", .is_critical = true, .stops_writes = true},
     [CONDITION_STORE_QUARANTINED] = {.code = "store_quarantined", .is_critical = true},
     [CONDITION_STORES_DIFFER] = {.code = "stores_differ", .is_critical = true},
     [CONDITION_CERTIFICATE_INVALID] = {.code = "certificate_invalid", .is_critical = true},

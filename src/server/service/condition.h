@@ -10,10 +10,15 @@
 
 #include "base/err.h"
 
+/* The end of every message about a peer that runs etcd. */
+#define NO_MIXED_CLUSTER "raftd and etcd cannot form one cluster (see raftd-etcd(7), MIGRATING FROM ETCD)"
+
 /* In the order in which they are shown: the gravest first. */
 enum condition {
     CONDITION_CLUSTER_TOO_OLD,
+    CONDITION_FENCED,
     CONDITION_RESTORED_APART,
+    CONDITION_BOOTSTRAP_INCOMPLETE,
     CONDITION_STORE_QUARANTINED,
     CONDITION_STORES_DIFFER,
     CONDITION_CERTIFICATE_INVALID,

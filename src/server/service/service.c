@@ -104,11 +104,11 @@ enum service_code service_may_begin(const struct shared *s)
 {
     enum service_code code = service_leads(s);
 
+    if (code == SERVICE_OK)
+        code = split_brain_check_keys(s);
     if (code != SERVICE_OK)
         return code;
-    if (seeds_refuse_keys(s))
-        return SERVICE_RESTORED_APART;
-    if (s->lifecycle.hands_over || seeds_delay_keys(s))
+    if (s->lifecycle.hands_over || seeds_delay_keys(s) || !bootstrap_is_complete(s))
         return SERVICE_NO_LEADER;
     if (!service_serves_keys(s))
         return SERVICE_NO_LEADER; /* a leader changes over at once */

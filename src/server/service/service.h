@@ -43,6 +43,7 @@ enum service_code {
     SERVICE_CONFLICT,         /* the state forbids it, e.g. a reconfiguration: text says what */
     SERVICE_QUARANTINED,      /* this member's store is quarantined and not read: text says why */
     SERVICE_RESTORED_APART,   /* a restored member beside another cluster refuses keys */
+    SERVICE_FENCED,           /* it was started empty in place of another cluster's member */
     SERVICE_NOT_READY,        /* its store is empty or awaits its changeover: text says which */
     SERVICE_OLD_FORMAT,       /* it needs the changeover to the newest format; not applied */
     SERVICE_GONE,             /* the history does not reach back so far: see text and metadata */
@@ -86,6 +87,7 @@ struct service_result {
     uint64_t at;                    /* the revision as of which the past was read */
     struct metadata metadata;       /* of the store that a scan reads */
     uint64_t floor;                 /* of the history, as the read saw it */
+    bool must_be_added;             /* the server of a NOT_FOUND claim must not add itself */
     bool created;                   /* the key is new, or the member was added by this call */
     struct record found;            /* the key that was read; revision 0: none */
     struct command_result applied;  /* of a write, or of service_read_steps */
@@ -259,9 +261,12 @@ struct feed_source service_feed(struct node *n);
 /* Waits until the store has published e->needed, and fills the catch-up batch. False: it has not,
  * and a later try may work. */
 bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, struct catch_up_batch *e);
-/* Whether it can apply changes: it knows a leader, is not stalled, and its store is neither
- * quarantined nor full. */
+/* Whether it can apply changes: it knows a leader, is not stalled, has not yielded to another
+ * cluster, and its store is neither quarantined nor full. */
 bool service_follows(struct node *n);
+/* Whether clients that list several servers should use another: this server has not joined yet, or
+ * has yielded to another cluster that can serve them. */
+bool service_is_outside_cluster(struct node *n);
 
 /* ---- messages between the event loops of members ---- */
 
@@ -403,9 +408,10 @@ struct service_reconfig {
     /* it is to become the member that was expected by its name, and is NOT_FOUND until there is
      * one */
     bool waits;
-    bool rejoins;  /* it asks for the place of the member with its name (state/rejoin.h) */
-    bool takes_id; /* `id` is provisional: it adopts the id of an unnamed member at `peer` */
-    bool claims;   /* it only adopts an expected member's id, and is NOT_FOUND until there is one */
+    bool rejoins;     /* it asks for the place of the member with its name (state/rejoin.h) */
+    bool takes_id;    /* `id` is provisional: it adopts the id of an unnamed member at `peer` */
+    bool claims;      /* it only adopts an expected member's id, and is NOT_FOUND until there is one */
+    bool adds_itself; /* it came to the peer port, so state/admission.h applies */
     enum { SERVICE_ROLE_UNCHANGED, SERVICE_ROLE_VOTER, SERVICE_ROLE_LEARNER } role;
     /* of a new member: name or id of the member that it replaces; "": none */
     char replaces[MEMBER_NAME_MAX];

@@ -359,7 +359,7 @@ static enum service_code begin_local_read(struct shared *s, struct service_call 
 
 static enum service_code begin_linearizable_read(struct shared *s, struct service_call *c)
 {
-    if (seeds_delay_keys(s))
+    if (seeds_delay_keys(s) || !bootstrap_is_complete(s))
         return SERVICE_NO_QUORUM;
     if (s->lifecycle.phase == PHASE_DRAINING || s->lifecycle.phase == PHASE_INVITED || s->lifecycle.failure != 0)
         return SERVICE_STOPPING;
@@ -383,8 +383,8 @@ static enum service_code begin_read(struct shared *s, struct service_call *c)
         return may_begin(s, c);
     if (integrity_is_quarantined(s))
         return SERVICE_QUARANTINED;
-    if (seeds_refuse_keys(s))
-        return SERVICE_RESTORED_APART;
+    if (split_brain_check_keys(s) != SERVICE_OK)
+        return split_brain_check_keys(s);
     if (c->consistency == SERVICE_LINEARIZABLE)
         return begin_linearizable_read(s, c);
     return begin_local_read(s, c);

@@ -159,9 +159,10 @@ json_t *service_json_reconfig(struct node *n, struct service_reconfig *c, struct
         return json_pack("{s:o*, s:b, s:i, s:i, s:i, s:i, s:i}", "message", json_string(r->text), "changes",
                          o->reconfigures, "voters", o->voters, "learners", o->learners, "reachable", o->reachable,
                          "quorum", o->quorum, "can_lose", o->can_lose);
-    if (r->code == SERVICE_NOT_FOUND && (c->rejoins || c->claims)) {
+    if (r->code == SERVICE_NOT_FOUND && (c->rejoins || c->claims || r->must_be_added)) {
         r->code = SERVICE_OK;
-        return json_pack("{s:b, s:s}", "waits", 1, "message", r->text);
+        return json_pack("{s:b, s:s, s:o*}", "waits", 1, "message", r->text, "must_be_added",
+                         r->must_be_added ? json_true() : NULL);
     }
     if (r->code != SERVICE_OK || (c->kind != RECONFIG_ADD && c->kind != RECONFIG_VACATE))
         return NULL;
@@ -197,9 +198,10 @@ json_t *service_json_identity(struct node *n, struct service_stamp *stamp)
 
     service_status(n, &status);
     service_stamp(n, stamp);
-    return json_pack("{s:I, s:I, s:s, s:s*, s:s?, s:i, s:b, s:s*, s:o*}", "cluster", (json_int_t)status.cluster, "id",
-                     (json_int_t)status.id, "name", stamp->node, "peer", status.peer, "forming", status.forming,
+    return json_pack("{s:I, s:I, s:s, s:s*, s:s?, s:i, s:b, s:s*, s:o*, s:b}", "cluster", (json_int_t)status.cluster,
+                     "id", (json_int_t)status.id, "name", stamp->node, "peer", status.peer, "forming", status.forming,
                      "protocol", PROTOCOL_VERSION_MAX, "pristine", (int)is_pristine(n, &status), "backup_auth",
                      backup_auth_of(&status), "cluster_token",
-                     status.cluster_token != 0 ? json_integer(status.cluster_token) : NULL);
+                     status.cluster_token != 0 ? json_integer(status.cluster_token) : NULL, "serving",
+                     (int)service_follows(n));
 }

@@ -132,10 +132,24 @@ static enum service_code check_format(const struct shared *s, struct reconfig *c
     return SERVICE_OK;
 }
 
-static enum service_code plan(const struct shared *s, struct reconfig *c)
+/* A second member would establish a cluster that must not serve (state/split_brain.h). */
+static enum service_code check_split_brain(const struct shared *s, struct service_result *r)
 {
+    if (split_brain_is_contested(s, clock_now_ms()))
+        return reconfig_refuse(r, split_brain_check_keys(s), "%s", split_brain_explain(s).text);
+    if (s->split_brain.listening != LISTENING_NO || seeds_delay_keys(s))
+        return SERVICE_BUSY;
+    return SERVICE_OK;
+}
+
+static enum service_code plan(struct attempt *a)
+{
+    const struct shared *s = a->s;
+    struct reconfig *c = &a->reconfig;
     enum service_code code = service_leads(s);
 
+    if (code == SERVICE_OK)
+        code = check_split_brain(s, c->r);
     if (code == SERVICE_OK)
         code = check_format(s, c);
     if (code != SERVICE_OK)
@@ -174,7 +188,7 @@ static enum service_code propose(struct shared *s, struct reconfig *c)
 static enum service_code try_reconfig(struct attempt *a)
 {
     struct reconfig *c = &a->reconfig;
-    enum service_code code = plan(a->s, c);
+    enum service_code code = plan(a);
 
     if (code != SERVICE_OK || c->asked->dry_run)
         return code;
@@ -194,16 +208,22 @@ static enum service_code try_reconfig(struct attempt *a)
     return await_configuration(a);
 }
 
-static enum service_code reconfigure(struct attempt *a)
+/* Repeats `step` while it returns BUSY, until the deadline. */
+static enum service_code retry(struct attempt *a, enum service_code (*step)(struct attempt *a))
 {
     a->reconfig.patience = clock_now_ms() + a->n->options.election_ms;
     for (;;) {
-        enum service_code code = try_reconfig(a);
+        enum service_code code = step(a);
 
         if (code != SERVICE_BUSY || clock_now_ms() >= a->until)
             return code;
         node_pause(a->n, a->s, clock_now_ms() + SERVICE_RECONFIG_PAUSE_MS);
     }
+}
+
+static enum service_code reconfigure(struct attempt *a)
+{
+    return retry(a, try_reconfig);
 }
 
 /* ---- add ---- */
@@ -274,7 +294,7 @@ static enum service_code invite(struct attempt *a, struct service_reconfig *c, s
 {
     const struct member *old = members_by_name_or_id(&a->s->membership.latest, c->replaces);
     struct service_invitation i = {a->s->self.cluster, .learner = c->role == SERVICE_ROLE_LEARNER};
-    enum service_code code = plan(a->s, &a->reconfig);
+    enum service_code code = plan(a);
     struct why why = {""};
 
     i.backup_auth = a->s->self.backup_auth;
@@ -367,7 +387,10 @@ static enum service_code add_by_address(struct attempt *a, struct service_reconf
         memcpy(c->peer, self.peer, sizeof c->peer);
     }
     c->protocol = self.id != 0 ? MAX(self.protocol, 1) : 0; /* release 0.1.0 names none */
+    struct invitee invitee = {.peer = c->dry_run ? "" : self.peer};
+    LIST_INSERT_HEAD(&a->s->admission.invitees, &invitee, link);
     code = invite(a, c, a->s->self.has_peer_tls ? self.at : to);
+    LIST_REMOVE(&invitee, link);
     if (code == SERVICE_OK && c->dry_run)
         return foresee_invitation(a, &self, &unknown);
     return code;
@@ -403,8 +426,8 @@ static enum service_code run(struct attempt *a, struct service_reconfig *c)
         return reconfigure(a);
     if (c->id == 0)
         return add_by_address(a, c);
-    if (c->claims) /* it may be unauthenticated, so only an expected address is contacted */
-        code = plan(a->s, &a->reconfig);
+    if (admission_applies(a->s, c)) /* only an admitted address is contacted */
+        code = retry(a, plan);
     if (code == SERVICE_OK)
         code = check_credentials(a, c);
     return code == SERVICE_OK ? reconfigure(a) : code;

@@ -234,8 +234,17 @@ bool service_follows(struct node *n)
 {
     struct shared *s = node_lock(n);
     bool follows = raft_leader(s->raft) != 0 && !integrity_is_quarantined(s) && s->space.retry_apply_at == 0 &&
-                   !stall_is_noticed(s);
+                   !stall_is_noticed(s) && split_brain_check_keys(s) == SERVICE_OK;
 
     node_unlock(n, &s);
     return follows;
+}
+
+bool service_is_outside_cluster(struct node *n)
+{
+    struct shared *s = node_lock(n);
+    const bool is_outside = s->lifecycle.phase == PHASE_JOINING || split_brain_is_contested(s, clock_now_ms());
+
+    node_unlock_unchanged(n, &s);
+    return is_outside;
 }

@@ -154,8 +154,10 @@ bool service_ready(struct node *n, char *why, unsigned size)
         snprintf(why, size, "not yet a member of a cluster");
     else if (s->lifecycle.phase == PHASE_DRAINING || s->lifecycle.phase == PHASE_INVITED || s->lifecycle.hands_over)
         snprintf(why, size, "stopping");
-    else if (seeds_refuse_keys(s))
-        seeds_explain_refusal(s, why, size);
+    else if (split_brain_check_keys(s) != SERVICE_OK)
+        snprintf(why, size, "%s", split_brain_explain(s).text);
+    else if (!bootstrap_is_complete(s))
+        snprintf(why, size, "%s", bootstrap_explain(s).text);
     else if (seeds_delay_keys(s))
         snprintf(why, size, "it is checking whether the servers in -cluster or -join belong to other clusters");
     else if (s->integrity.quarantined)

@@ -45,7 +45,11 @@ const char *backup_schedule_obstacle(const struct shared *s)
 {
     if (s->lifecycle.phase != PHASE_SERVING)
         return "this server is not a member of a cluster yet";
-    if (seeds_refuse_keys(s))
+    if (s->split_brain.listening != LISTENING_NO || !bootstrap_is_complete(s))
+        return "the cluster is not serving yet";
+    if (split_brain_check_keys(s) == SERVICE_FENCED)
+        return "this server is fenced";
+    if (split_brain_check_keys(s) != SERVICE_OK)
         return "this member was restored while another cluster is running";
     if (s->integrity.quarantined)
         return "the store is quarantined";

@@ -179,13 +179,12 @@ static void add_old_copy(const struct shared *s, struct conditions *out)
 static void add_stranger(const struct shared *s, struct conditions *out)
 {
     const struct stranger *stranger = seeds_stranger(s);
-    struct why refusal;
 
     if (stranger == NULL)
         return;
-    if (seeds_refuse_keys(s)) {
-        seeds_explain_refusal(s, refusal.text, sizeof refusal.text);
-        conditions_raise(out, CONDITION_RESTORED_APART, "%s", refusal.text);
+    if (stranger->is_etcd) {
+        conditions_raise(out, CONDITION_OTHER_CLUSTER, "the peer %s runs etcd; " NO_MIXED_CLUSTER, stranger->address);
+        return;
     }
     conditions_raise(out, CONDITION_OTHER_CLUSTER,
                      "%s, in -cluster or -join, belongs to another cluster (%llu), so its clients see different keys; "
@@ -202,7 +201,7 @@ static void add_displaced(const struct shared *s, struct conditions *out)
         if (m != NULL && p->refused == REFUSAL_CLUSTER && raft_is_leader(s->raft))
             conditions_raise(out, CONDITION_OTHER_CLUSTER,
                              "a server of another cluster responded instead of member %s; empty its DATADIR, run "
-                             "\"raftctl members replace %s %s\", and start it again",
+                             "\"raftctl members replace %s %s\", and start it with -join or -cluster",
                              m->name, m->name, m->client);
     }
 }

@@ -198,6 +198,16 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
 /* Poll interval for the members' formats. */
 #define CHANGEOVER_LOOK_MS 100
 
+/* Age up to which a bootstrapped or imported cluster of one member can yield to another cluster
+ * (split_brain.h). It outlasts an outage of the other members. Later calls cause only a warning. */
+#define PROVISIONAL_MS (UINT64_C(24) * 3600 * 1000)
+/* A call from another cluster is recent for so many election timeouts, which bridges an election
+ * there, and for at least the minimum. */
+#define CALL_RECENT_TIMEOUTS 3
+#define CALL_RECENT_MIN_MS   3000
+/* Time after the start at which an incomplete bootstrap becomes a condition. */
+#define BOOTSTRAP_OVERDUE_MS 5000
+
 /* Events that GET /events can return, at about 0.5 KB each. A new event replaces the oldest
  * event of the largest group (timeline.c). */
 #define TIMELINE_EVENTS_KEPT 200u

@@ -62,7 +62,8 @@ static enum service_code check_unused(const struct shared *s, const struct membe
                                       struct service_result *r)
 {
     const bool same_peer = is_same_address(other->peer, wants->peer);
-    const bool same_client = is_same_address(other->client, wants->client);
+    /* etcd's members may share a client URL, such as that of a load balancer. */
+    const bool same_client = !s->self.as_etcd && is_same_address(other->client, wants->client);
 
     if (!same_peer && (!same_client || member_is_expected(wants)))
         return SERVICE_OK;
@@ -76,11 +77,11 @@ static enum service_code check_unused(const struct shared *s, const struct membe
 }
 
 /* "localhost" is a different machine for each member: either all are on one machine, or none has
- * such an address. */
-static enum service_code check_reachable(const struct member *wants, const struct member *other,
+ * such an address. etcd's members may advertise it to clients all the same. */
+static enum service_code check_reachable(const struct shared *s, const struct member *wants, const struct member *other,
                                          struct service_result *r)
 {
-    const char *wanted = member_is_local(wants->client) ? wants->client : wants->peer;
+    const char *wanted = !s->self.as_etcd && member_is_local(wants->client) ? wants->client : wants->peer;
 
     if (member_is_local(wanted) && !member_is_local(other->peer))
         return reconfig_refuse(r, SERVICE_CONFLICT,
@@ -107,7 +108,7 @@ static enum service_code check_addresses(const struct shared *s, const struct me
             continue;
         code = check_unused(s, wants, other, r);
         if (code == SERVICE_OK)
-            code = check_reachable(wants, other, r);
+            code = check_reachable(s, wants, other, r);
         if (code != SERVICE_OK)
             return code;
     }
@@ -168,6 +169,20 @@ static void forget_claim(struct members *all, raft_id provisional)
             m->replaces = 0;
 }
 
+static enum service_code append_learner(struct reconfig *c, raft_id id)
+{
+    if (c->next.count == RAFT_MEMBERS_MAX)
+        return reconfig_refuse(c->r, SERVICE_CONFLICT,
+                               "the cluster has %d members, which is the limit: remove one first", RAFT_MEMBERS_MAX);
+    c->next.list[c->next.count++] = (struct member){
+        .id = id,
+        .role = RAFT_LEARNER, /* it gets its vote when it has caught up [thesis 4.2.1] */
+        .stays_learner = c->asked->role == SERVICE_ROLE_LEARNER,
+        .created_ns = clock_wall_ns(),
+    };
+    return SERVICE_OK;
+}
+
 /* Gives a server that is no member yet an entry with its id, if it may become one. */
 static enum service_code admit(const struct shared *s, raft_time now, struct reconfig *c)
 {
@@ -183,16 +198,7 @@ static enum service_code admit(const struct shared *s, raft_time now, struct rec
     if (asked->waits)
         return reconfig_refuse(c->r, SERVICE_NOT_FOUND, "member %s has not been added to this cluster yet",
                                asked->name);
-    if (c->next.count == RAFT_MEMBERS_MAX)
-        return reconfig_refuse(c->r, SERVICE_CONFLICT,
-                               "the cluster has %d members, which is the limit: remove one first", RAFT_MEMBERS_MAX);
-    c->next.list[c->next.count++] = (struct member){
-        .id = asked->id,
-        .role = RAFT_LEARNER, /* it gets its vote when it has caught up [thesis 4.2.1] */
-        .stays_learner = asked->role == SERVICE_ROLE_LEARNER,
-        .created_ns = clock_wall_ns(),
-    };
-    return SERVICE_OK;
+    return append_learner(c, asked->id);
 }
 
 /* `m`: the entry of the server that is added; NULL: it has none yet. */
@@ -306,11 +312,13 @@ static enum service_code plan_claim(const struct shared *s, struct reconfig *c)
     if (member_find(&c->next, asked->id) != NULL)
         return reconfig_refuse(c->r, SERVICE_CONFLICT,
                                "this server has already joined as a member: remove that member, and add it again");
-    if (place == NULL)
-        return reconfig_refuse(c->r, SERVICE_NOT_FOUND,
-                               "no member was added with the peer address %s: run etcdctl member add, or correct the "
-                               "URL with etcdctl member update",
-                               asked->peer);
+    if (place == NULL) { /* plan_join has admitted the address */
+        const enum service_code code = append_learner(c, clock_random_id());
+
+        if (code != SERVICE_OK)
+            return code;
+        place = &c->next.list[c->next.count - 1];
+    }
     c->claimed = place->id;
     if (!member_is_expected(place) && is_repeated_claim(place, asked))
         return SERVICE_OK;
@@ -329,6 +337,20 @@ static enum service_code plan_claim(const struct shared *s, struct reconfig *c)
         place->stays_learner = true;
     describe(place, asked);
     return check_addresses(s, &c->next, place, c->r);
+}
+
+static enum service_code plan_join(const struct shared *s, raft_time now, struct reconfig *c)
+{
+    const struct service_reconfig *asked = c->asked;
+    const bool is_admitted = member_at(&c->next, asked->peer) != NULL || admission_expects(s, asked->peer);
+
+    if (is_admitted || !admission_applies(s, asked))
+        return is_claim(c) ? plan_claim(s, c) : plan_add(s, now, c);
+    c->r->must_be_added = admission_requires_add(s, asked->peer);
+    return reconfig_refuse(c->r, SERVICE_NOT_FOUND,
+                           "no member was added with the peer address %s: run etcdctl member add, or correct the "
+                           "URL with etcdctl member update",
+                           asked->peer);
 }
 
 /* ---- update, remove ---- */
@@ -403,7 +425,7 @@ static enum service_code apply(const struct shared *s, raft_time now, struct rec
 {
     switch (c->asked->kind) {
     case RECONFIG_ADD:
-        return is_claim(c) ? plan_claim(s, c) : plan_add(s, now, c);
+        return plan_join(s, now, c);
     case RECONFIG_EXPECT:
         return plan_expect(s, now, c);
     case RECONFIG_VACATE:

@@ -1,34 +1,33 @@
 #include "server/state/seeds.h"
 
-#include <stdio.h>
-
-#include "base/check.h"
 #include "server/state/shared.h"
 
-void seeds_note_answer(struct shared *s, unsigned position, uint64_t cluster, const struct address *at)
+static bool is_foreign(const struct shared *s, const struct stranger *seed)
 {
-    struct stranger *seed = NULL;
+    return seed->is_etcd || (seed->cluster != 0 && seed->cluster != s->self.cluster);
+}
 
-    if (position >= RAFT_MEMBERS_MAX)
-        return;
-    seed = &s->seeds.strangers[position];
-    seed->cluster = cluster != s->self.cluster ? cluster : 0;
-    address_format(at, seed->address, sizeof seed->address);
+void seeds_note_answer(struct shared *s, unsigned position, const struct stranger *found)
+{
+    if (position < RAFT_MEMBERS_MAX)
+        s->seeds.strangers[position] = is_foreign(s, found) ? *found : (struct stranger){.cluster = 0};
 }
 
 void seeds_note_silence(struct shared *s, unsigned position)
 {
-    /* Else a partition would let both sides take writes. */
-    if (seeds_is_restored_alone(s))
+    if (position >= RAFT_MEMBERS_MAX)
         return;
-    if (position < RAFT_MEMBERS_MAX)
-        s->seeds.strangers[position].cluster = 0;
+    /* A restored member remembers the seed, or a partition would let both sides take writes. */
+    if (seeds_is_restored_alone(s))
+        s->seeds.strangers[position].is_serving = false;
+    else
+        s->seeds.strangers[position] = (struct stranger){.cluster = 0};
 }
 
 const struct stranger *seeds_stranger(const struct shared *s)
 {
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
-        if (s->seeds.strangers[i].cluster != 0)
+        if (is_foreign(s, &s->seeds.strangers[i]))
             return &s->seeds.strangers[i];
     return NULL;
 }
@@ -50,13 +49,10 @@ bool seeds_refuse_keys(const struct shared *s)
     return seeds_is_restored_alone(s) && seeds_stranger(s) != NULL;
 }
 
-void seeds_explain_refusal(const struct shared *s, char *out, size_t size)
+bool seeds_other_cluster_serves(const struct shared *s)
 {
-    const struct stranger *stranger = seeds_stranger(s);
-
-    CHECK(stranger != NULL);
-    snprintf(out, size,
-             "this member was restored as a separate cluster, and rejects key requests because %.80s is in another "
-             "cluster; keep the DATADIR of one server, and start the others with an empty DATADIR",
-             stranger->address);
+    for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
+        if (s->seeds.strangers[i].is_serving)
+            return true;
+    return false;
 }

@@ -10,7 +10,6 @@
 #define SERVER_STATE_SEEDS_H
 
 #include <stdbool.h>
-#include <stddef.h>
 
 #include "base/address.h"
 #include "raft/raft.h"
@@ -18,7 +17,9 @@
 struct shared;
 
 struct stranger {
-    uint64_t cluster; /* 0: this seed is not known to belong to another cluster */
+    uint64_t cluster; /* 0: it is not known to belong to another raftd cluster */
+    bool is_etcd;
+    bool is_serving; /* as of the last query */
     char address[ADDRESS_MAX];
 };
 
@@ -32,8 +33,8 @@ struct seeds {
     struct stranger strangers[RAFT_MEMBERS_MAX];
 };
 
-/* The seed at `position` has told its cluster; 0: it has none. */
-void seeds_note_answer(struct shared *s, unsigned position, uint64_t cluster, const struct address *at);
+/* The seed at `position` has responded. It may belong to any cluster, or to none. */
+void seeds_note_answer(struct shared *s, unsigned position, const struct stranger *found);
 void seeds_note_silence(struct shared *s, unsigned position);
 
 const struct stranger *seeds_stranger(const struct shared *s); /* any of them; NULL: none */
@@ -43,7 +44,6 @@ bool seeds_is_restored_alone(const struct shared *s);
  * most ever takes a write. */
 bool seeds_delay_keys(const struct shared *s);
 bool seeds_refuse_keys(const struct shared *s);
-/* Only if it does: the cause and the way out. */
-void seeds_explain_refusal(const struct shared *s, char *out, size_t size);
+bool seeds_other_cluster_serves(const struct shared *s);
 
 #endif

@@ -15,7 +15,9 @@
 #include "net/secret.h"
 #include "raft/raft.h"
 #include "server/service/service.h"
+#include "server/state/admission.h"
 #include "server/state/backup_schedule.h"
+#include "server/state/bootstrap.h"
 #include "server/state/change_lists.h"
 #include "server/state/changeover.h"
 #include "server/state/clocks.h"
@@ -31,6 +33,7 @@
 #include "server/state/seeds.h"
 #include "server/state/snapshot_transfer.h"
 #include "server/state/space.h"
+#include "server/state/split_brain.h"
 #include "server/state/stall.h"
 #include "server/state/surveys.h"
 #include "server/state/tail.h"
@@ -68,6 +71,8 @@ struct shared {
         raft_index joined;
         bool is_restored;           /* as in its identity */
         enum auth_mode backup_auth; /* likewise */
+        unsigned bootstrap_size;    /* likewise; main clears it */
+        bool as_etcd, is_imported;  /* as in its options */
     } self;
 
     struct {
@@ -155,6 +160,8 @@ struct shared {
         bool moved, moved_lately;
     } address;
     struct seeds seeds;
+    struct split_brain split_brain; /* receivers and main */
+    struct admission admission;
 
     /* Snapshot transfers (snapshot_transfer.h). */
     struct {

@@ -30,7 +30,8 @@ enum duty { DUTY_NONE, DUTY_NOOP, DUTY_RECONFIGURE, DUTY_HAND_OVER };
 
 static bool may_be_promoted(const struct shared *s, const struct member *m)
 {
-    return m->role == RAFT_LEARNER && !m->stays_learner && raft_caught_up(s->raft, m->id);
+    return m->role == RAFT_LEARNER && !m->stays_learner && !bootstrap_lacks_members(s) &&
+           raft_caught_up(s->raft, m->id);
 }
 
 static bool has_moved(const struct shared *s, const struct member *m)

@@ -60,6 +60,7 @@ struct sender_job {
     struct link *link;
     char address[ADDRESS_MAX];
     struct hello hello;
+    struct expectation expectation;
     struct about about;
     bool about_owed; /* it has changed, and precedes the next frame */
     struct refusal refusal;
@@ -89,6 +90,7 @@ static void sender_init(void *job)
     struct sender_job *j = job;
 
     j->link = link_new();
+    link_set_expectation(j->link, &j->expectation);
     bytes_init(&j->frame, SEND_HEAD_BYTES_MAX + MAX(SNAPSHOT_CHUNK_BYTES_MAX, SURVEY_REPLY_MAX_BYTES));
 }
 
@@ -354,6 +356,9 @@ static void sender_take(struct shared *s, raft_time now, void *job)
     /* For the case that the link has to be opened. */
     memcpy(j->address, p->address, sizeof j->address);
     deliver_our_hello(s, p->id, &j->hello);
+    j->expectation.name[0] = '\0';
+    if (!link_is_open(j->link))
+        split_brain_expect(s, p->id, &j->expectation);
     if (memcmp(j->about.users, s->self.about.users, sizeof j->about.users) != 0)
         j->about_owed = true;
     j->about = s->self.about;

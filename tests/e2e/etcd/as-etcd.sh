@@ -66,7 +66,6 @@ refuses ':2: invalid YAML' --config-file <(printf 'name: a\n b: c\n')
 refuses ':1: expected YAML' --config-file <(echo ETCD_NAME=a)
 refuses ':2: unknown TLS setting' --config-file <(printf 'client-transport-security:\n  trusted-ca: a\n')
 refuses 'auto-tls is not supported' --config-file <(echo 'client-transport-security: {auto-tls: true}')
-refuses 'must not be a loopback' --initial-cluster default=http://192.0.2.1:2380,b=http://192.0.2.2:2380
 RAFTD_BACKUP_DIR=data/backups refuses 'is inside DATADIR' --data-dir data
 RAFTD_TLS_CERT=cert.pem refuses 'RAFTD_TLS_CERT requires an https' --name a
 matches "raftd's own settings keep etcd as a directory name" '^etcd: a start' \

@@ -1,0 +1,133 @@
+#include "server/join/etcd_peer.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/clock.h"
+#include "base/log_limit.h"
+#include "base/text.h"
+#include "net/http_call.h"
+#include "net/peer_tls.h"
+#include "server/join/limits.h"
+#include "server/node.h"
+
+/* NULL: there was no valid response. etcd's IDs exceed the range of jansson's integers. */
+static json_t *fetch(enum join_port port, struct http_call call)
+{
+    struct bytes body = {.limit = HTTP_ANSWER_BODY_MAX};
+    const struct view none = view_of_text("");
+    const bool uses_peer_tls = port == JOIN_PEER_PORT && peer_tls_is_enabled();
+    const int status = uses_peer_tls ? http_call_peer(&call, none, &body, NULL) : http_call(&call, none, &body, NULL);
+    json_t *json = NULL;
+
+    if (status == 200 && body.size > 0 && text_json_depth(bytes_view(&body)) <= PEER_HTTP_BRACKETS_MAX)
+        json = json_loadb((const char *)body.data, body.size, JSON_DECODE_INT_AS_REAL, NULL);
+    bytes_clear(&body);
+    return json;
+}
+
+bool etcd_peer_probe(struct address to, enum join_port port, raft_time until)
+{
+    json_auto_t *version = fetch(port, (struct http_call){"GET", "/version", to, NULL, until});
+
+    return json_is_string(json_object_get(version, "etcdserver"));
+}
+
+static void note_call(struct node *n, const struct foreign_call *call)
+{
+    struct shared *s = node_lock(n);
+    const raft_time now = clock_now_ms();
+    const bool is_new = now >= s->split_brain.called_until || !s->split_brain.last.is_etcd;
+
+    split_brain_note_call(s, now, call);
+    node_unlock(n, &s);
+    if (is_new)
+        log_limited(LOG_LEVEL_ERROR, "etcd peers", "a peer runs etcd: address=%s error=\"" NO_MIXED_CLUSTER "\"",
+                    call->from);
+}
+
+void etcd_peer_report(struct node *n, const char *address)
+{
+    struct foreign_call call = {.is_etcd = true};
+
+    snprintf(call.from, sizeof call.from, "%s", address);
+    note_call(n, &call);
+}
+
+/* /version is left out, because raftd's client port has that route, too. */
+bool etcd_peer_has_route(struct view target)
+{
+    static const char *const roots[] = {"raft", "members", "downgrade"};
+
+    if (!text_skip(&target, "/"))
+        return false;
+    const struct view root = text_cut(&target, '/');
+    for (size_t i = 0; i < sizeof roots / sizeof roots[0]; i++)
+        if (view_equal(root, view_of_text(roots[i])))
+            return true;
+    return false;
+}
+
+static bool has_peer_url(const json_t *member, const char *peer)
+{
+    const json_t *urls = json_object_get(member, "peerURLs");
+
+    for (size_t i = 0; i < json_array_size(urls); i++) {
+        const char *url = json_string_value(json_array_get(urls, i));
+        char text[ADDRESS_MAX];
+        struct address a;
+
+        if (url != NULL && address_parse_url(url, 0, &a) == 0 &&
+            strcasecmp(address_format(&a, text, sizeof text), peer) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* An added member has no name until it starts. */
+static bool has_started_member(struct address etcd, const char *peer)
+{
+    json_auto_t *members =
+        fetch(JOIN_PEER_PORT, (struct http_call){"GET", "/members", etcd, NULL, clock_now_ms() + JOIN_ASK_MS});
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+
+        if (has_peer_url(member, peer))
+            return json_string_length(json_object_get(member, "name")) > 0;
+    }
+    return false;
+}
+
+/* Each etcd member connects about twenty times a second. */
+static bool take_turn_to_verify(struct node *n)
+{
+    struct shared *s = node_lock(n);
+    const raft_time now = clock_now_ms();
+    const bool matters = split_brain_is_provisional(s) && split_brain_check_keys(s) == SERVICE_OK;
+    const bool has_turn = matters && now >= s->split_brain.verify_at;
+
+    if (has_turn)
+        s->split_brain.verify_at = now + JOIN_ASK_MS;
+    node_unlock_unchanged(n, &s);
+    return has_turn;
+}
+
+/* etcd sends no expectation, so one is derived from its member list. Any etcd member counts as a
+ * leader. With a cluster secret, the request is unauthenticated and is not believed. */
+void etcd_peer_note_request(struct node *n, const struct http_peer_request *q)
+{
+    const bool is_trusted = node_secret(n).count == 0;
+    struct foreign_call call = {.is_etcd = true, .expected.is_from_leader = is_trusted};
+    struct view urls = q->etcd_urls;
+    struct address sender;
+
+    if (urls.size == 0 || join_next_target(&urls, &sender) != 0)
+        return;
+    address_format(&sender, call.from, sizeof call.from);
+    if (is_trusted && take_turn_to_verify(n) && has_started_member(sender, n->options.peer))
+        memcpy(call.expected.client, n->options.client, sizeof call.expected.client);
+    note_call(n, &call);
+}

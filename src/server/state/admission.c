@@ -1,0 +1,57 @@
+#include "server/state/admission.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "base/text.h"
+#include "server/state/shared.h"
+
+/* -join works where anyone could call MemberAdd. Otherwise a peer certificate must not replace the
+ * credentials that MemberAdd requires. */
+bool admission_applies(const struct shared *s, const struct service_reconfig *join)
+{
+    if (join->claims)
+        return true;
+    if (!join->adds_itself || !s->self.as_etcd || s->self.secret.count > 0)
+        return false;
+    return s->admission.options_need_credentials || s->store.metadata.auth.is_on;
+}
+
+static bool was_removed(const struct members *all, const char *peer)
+{
+    for (unsigned i = 0; i < all->gone_count; i++)
+        if (strcasecmp(all->gone[i].peer, peer) == 0)
+            return true;
+    return false;
+}
+
+static bool is_listed(const char *list, const char *peer)
+{
+    for (struct view rest = view_of_text(list != NULL ? list : ""); rest.size > 0;) {
+        const struct view one = text_cut(&rest, ',');
+
+        if (one.size == strlen(peer) && strncasecmp((const char *)one.data, peer, one.size) == 0)
+            return true;
+    }
+    return false;
+}
+
+bool admission_expects(const struct shared *s, const char *peer)
+{
+    const struct members *all = &s->membership.latest;
+
+    for (const struct invitee *i = LIST_FIRST(&s->admission.invitees); i != NULL; i = LIST_NEXT(i, link))
+        if (strcasecmp(i->peer, peer) == 0)
+            return true;
+    if (all->gone_count == MEMBERS_GONE_MAX) /* its removal may have been forgotten */
+        return false;
+    return is_listed(s->admission.initial_peers, peer) && !was_removed(all, peer);
+}
+
+/* The cluster secret permits a join, but a supervisor's restart must not undo a removal. */
+bool admission_requires_add(const struct shared *s, const char *peer)
+{
+    if (!s->self.as_etcd)
+        return false;
+    return s->self.secret.count == 0 || was_removed(&s->membership.latest, peer);
+}

@@ -1,0 +1,36 @@
+#include "server/state/bootstrap.h"
+
+#include "server/state/shared.h"
+
+/* A member that an operator has removed in the meantime counts as having joined. */
+bool bootstrap_lacks_members(const struct shared *s)
+{
+    const struct members *all = &s->membership.latest;
+
+    return all->count + all->gone_count < s->self.bootstrap_size;
+}
+
+bool bootstrap_is_complete(const struct shared *s)
+{
+    const struct members *all = &s->membership.latest;
+    unsigned future_voters = 0;
+
+    if (s->self.bootstrap_size == 0)
+        return true;
+    if (bootstrap_lacks_members(s))
+        return false;
+    for (const struct member *m = all->list; m < all->list + all->count; m++)
+        future_voters += !m->stays_learner && !member_is_expected(m);
+    return member_voters(all) > future_voters / 2;
+}
+
+struct why bootstrap_explain(const struct shared *s)
+{
+    struct why why = {""};
+
+    why_set(&why, 0,
+            "the new cluster serves no keys until all %u members in %s have joined and most have caught up (joined: "
+            "%u); check the logs of the others, and start them again",
+            s->self.bootstrap_size, s->self.as_etcd ? "--initial-cluster" : "-cluster", s->membership.latest.count);
+    return why;
+}

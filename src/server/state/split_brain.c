@@ -1,0 +1,195 @@
+#include "server/state/split_brain.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "base/check.h"
+#include "base/logger.h"
+#include "server/state/limits.h"
+#include "server/state/shared.h"
+
+/* A follower says nothing, because its configuration may be outdated until it has caught up. */
+void split_brain_expect(const struct shared *s, raft_id id, struct expectation *out)
+{
+    const struct member *m = membership_find(&s->membership, id);
+
+    *out = (struct expectation){.is_from_leader = raft_is_leader(s->raft)};
+    if (m == NULL || raft_status(s->raft).role == RAFT_FOLLOWER)
+        return;
+    memcpy(out->name, m->name, sizeof out->name);
+    memcpy(out->client, m->client, sizeof out->client);
+    out->created_ns = m->created_ns;
+}
+
+/* ---- deciding ---- */
+
+/* For a cluster that has had only one member. */
+static uint64_t created_ns(const struct shared *s)
+{
+    CHECK(s->membership.latest.count == 1);
+    return s->membership.latest.list[0].created_ns;
+}
+
+static bool is_young(const struct shared *s)
+{
+    return s->envelopes.wall_ms(s->envelopes.clock) < created_ns(s) / 1000000 + PROVISIONAL_MS;
+}
+
+bool split_brain_is_provisional(const struct shared *s)
+{
+    if (seeds_is_restored_alone(s))
+        return !s->self.is_imported || is_young(s);
+    if (s->self.joined != 1 || s->membership.latest.count != 1)
+        return false;
+    /* A member that has moved did not begin at the address that is being called. */
+    if (s->membership.latest_index != 1 || s->address.moved)
+        return false;
+    return is_young(s);
+}
+
+static bool expects_predecessor(const struct shared *s, const struct expectation *e)
+{
+    return strcasecmp(e->client, s->self.client) == 0 && e->created_ns < created_ns(s);
+}
+
+static bool must_yield(const struct shared *s, const struct foreign_call *call)
+{
+    const enum listening listening = s->split_brain.listening;
+
+    if (!split_brain_is_provisional(s))
+        return false;
+    const bool has_predecessor = expects_predecessor(s, &call->expected);
+    if (!s->self.is_restored)
+        return has_predecessor || listening == LISTENING_AFTER_BOOTSTRAP;
+    if (!call->expected.is_from_leader)
+        return false;
+    if (s->self.is_imported) /* etcd had one member, so a calling etcd had been removed */
+        return has_predecessor && !call->is_etcd;
+    return has_predecessor || listening != LISTENING_NO;
+}
+
+static bool has_yielded(const struct shared *s)
+{
+    return s->split_brain.is_fenced || (s->split_brain.restore_has_yielded && seeds_is_restored_alone(s));
+}
+
+static bool is_repeated(const struct shared *s, const struct foreign_call *call)
+{
+    return has_yielded(s) && call->expected.is_from_leader;
+}
+
+void split_brain_note_call(struct shared *s, raft_time now, const struct foreign_call *call)
+{
+    struct split_brain *b = &s->split_brain;
+    const bool is_new = b->cause.from[0] == '\0';
+
+    CHECK(call->from[0] != '\0');
+    b->last = *call;
+    b->called_until = now + b->recent_ms;
+    if (!must_yield(s, call) && !is_repeated(s, call))
+        return;
+    b->cause = *call;
+    b->contested_until = b->called_until;
+    if (s->self.is_restored)
+        b->restore_has_yielded = true;
+    else
+        b->is_fenced = true;
+    if (is_new)
+        log_error("another cluster has a member at this address: reason=\"%s\"", split_brain_explain(s).text);
+}
+
+enum service_code split_brain_check_keys(const struct shared *s)
+{
+    if (s->split_brain.is_fenced)
+        return SERVICE_FENCED;
+    return has_yielded(s) || seeds_refuse_keys(s) ? SERVICE_RESTORED_APART : SERVICE_OK;
+}
+
+bool split_brain_is_contested(const struct shared *s, raft_time now)
+{
+    if (split_brain_check_keys(s) == SERVICE_OK)
+        return false;
+    return s->split_brain.is_fenced || now < s->split_brain.contested_until || seeds_other_cluster_serves(s);
+}
+
+/* ---- explaining ---- */
+
+#define FENCED "this server started without data in place of "
+#define MANUAL "see raftd-operations(7), SPLIT-BRAIN PROTECTION"
+
+static void explain_fence(const struct shared *s, struct why *out)
+{
+    const struct foreign_call *c = &s->split_brain.cause;
+
+    if (c->from[0] == '\0')
+        why_set(out, 0,
+                FENCED "a member of another cluster, and serves no keys; to rejoin, or to keep its data, " MANUAL);
+    else if (c->is_etcd)
+        why_set(out, 0, FENCED "a member of the etcd cluster at %s, and serves no keys; " NO_MIXED_CLUSTER, c->from);
+    else if (s->self.as_etcd)
+        why_set(out, 0,
+                FENCED
+                "a member of the cluster at %s, and serves no keys; to rejoin, stop it, move --data-dir away, run "
+                "etcdctl member remove %llx and member add on that cluster, and start it with the flags "
+                "that member add prints; " MANUAL,
+                c->from, (unsigned long long)c->member);
+    else
+        why_set(out, 0,
+                FENCED "a member of another cluster, and serves no keys; to rejoin, stop it, move DATADIR away, run "
+                       "raftctl -servers %s members replace %llu %s, and start it with -join %s; " MANUAL,
+                c->from, (unsigned long long)c->member, s->self.client, c->from);
+}
+
+#define RESTORED "this member was restored as a separate cluster, and rejects key requests because "
+
+static void explain_restore(const struct shared *s, struct why *out)
+{
+    const struct stranger *seed = seeds_stranger(s);
+    const struct foreign_call *c = &s->split_brain.cause;
+
+    if (seed != NULL ? seed->is_etcd : c->is_etcd)
+        why_set(out, 0, RESTORED "%.80s runs etcd; stop all etcd members, and restart this member: " NO_MIXED_CLUSTER,
+                seed != NULL ? seed->address : c->from);
+    else if (seed != NULL)
+        why_set(out, 0,
+                RESTORED "%.80s is in another cluster; keep the DATADIR of one server, and start the others with an "
+                         "empty DATADIR",
+                seed->address);
+    else
+        why_set(out, 0,
+                RESTORED "the cluster at %.80s has a member at this address; to use the restored data, stop that "
+                         "cluster and restart this member; to rejoin that cluster, " MANUAL,
+                c->from);
+}
+
+struct why split_brain_explain(const struct shared *s)
+{
+    struct why why = {""};
+
+    CHECK(split_brain_check_keys(s) != SERVICE_OK);
+    if (s->split_brain.is_fenced)
+        explain_fence(s, &why);
+    else
+        explain_restore(s, &why);
+    return why;
+}
+
+void split_brain_add_conditions(const struct shared *s, raft_time now, struct conditions *out)
+{
+    const struct split_brain *b = &s->split_brain;
+
+    if (split_brain_check_keys(s) != SERVICE_OK) {
+        conditions_raise(out, b->is_fenced ? CONDITION_FENCED : CONDITION_RESTORED_APART, "%s",
+                         split_brain_explain(s).text);
+        return;
+    }
+    if (now >= b->called_until || condition_holds(out, CONDITION_OTHER_CLUSTER))
+        return;
+    if (b->last.is_etcd)
+        conditions_raise(out, CONDITION_OTHER_CLUSTER, "the peer %s runs etcd; " NO_MIXED_CLUSTER, b->last.from);
+    else
+        conditions_raise(out, CONDITION_OTHER_CLUSTER,
+                         "%s belongs to another cluster, which has a member at this address, so its clients may see "
+                         "different keys; stop that server, or remove that member from its cluster",
+                         b->last.from);
+}

@@ -1,0 +1,70 @@
+/* split_brain.h -- keeps a new cluster from serving beside the cluster that its server belongs to.
+ *
+ * A member that is wiped and restarted without a list of other servers bootstraps a new cluster,
+ * and so does every raftd restore. Clients still take the server for a member of the old cluster,
+ * which may be raftd or etcd. The old cluster keeps connecting to the server's peer port. Such a
+ * connection is a "call".
+ *
+ * Only a provisional cluster yields to a call. A cluster is provisional if it has never had a
+ * second member, and was either restored, or bootstrapped or imported within PROVISIONAL_MS. It
+ * listens for calls at each start, before it serves clients. Any other cluster is established: it
+ * continues to serve, and reports calls as a warning.
+ *
+ * A call may result from a mistyped address. So once a cluster has served, it yields only if the
+ * caller's member at this address was running before this cluster was created.
+ *
+ *     bootstrapped   Yields to leaders and candidates, since even a minority has better data. The
+ *                    member is fenced until an operator empties or recovers its data directory.
+ *     restored       Yields only to a leader, since a restore is the remedy for a lost quorum. The
+ *                    member refuses keys until it restarts or is joined. It also polls its seeds
+ *                    (seeds.h).
+ *
+ * The end of the calls changes nothing, because it may be a network partition. */
+#ifndef SERVER_STATE_SPLIT_BRAIN_H
+#define SERVER_STATE_SPLIT_BRAIN_H
+
+#include <stdbool.h>
+
+#include "base/err.h"
+#include "server/service/service.h"
+#include "wire/frame.h"
+
+struct shared;
+
+enum listening { LISTENING_NO, LISTENING_AFTER_BOOTSTRAP, LISTENING_AFTER_RESTART };
+
+struct foreign_call {
+    bool is_etcd;
+    char from[ADDRESS_MAX];      /* an address of the caller, for the operator */
+    raft_id member;              /* the ID of the expected member; 0 for etcd */
+    struct expectation expected; /* all zero: the caller has not said */
+};
+
+struct split_brain {
+    enum listening listening;
+    bool is_fenced;            /* saved in the identity by node_news */
+    bool restore_has_yielded;  /* since this start */
+    struct foreign_call cause; /* of either; `from` is "" if it preceded this start */
+    struct foreign_call last;
+    raft_time recent_ms;       /* how long a call counts as recent */
+    raft_time called_until;    /* `last` is recent until then */
+    raft_time contested_until; /* `cause` is recent until then */
+    raft_time verify_at;       /* no etcd caller is asked for its members before then */
+};
+
+/* What this member tells another cluster's server that responds instead of member `id`. */
+void split_brain_expect(const struct shared *s, raft_id id, struct expectation *out);
+
+bool split_brain_is_provisional(const struct shared *s);
+void split_brain_note_call(struct shared *s, raft_time now, const struct foreign_call *call);
+
+/* Whether keys may be served: SERVICE_OK, SERVICE_FENCED or SERVICE_RESTORED_APART. */
+enum service_code split_brain_check_keys(const struct shared *s);
+/* Whether this member refuses keys, and must not gain a member either, which would establish its
+ * cluster: it is fenced, or the other cluster is still serving. */
+bool split_brain_is_contested(const struct shared *s, raft_time now);
+/* The cause and the remedy. Only if split_brain_check_keys fails. */
+struct why split_brain_explain(const struct shared *s);
+void split_brain_add_conditions(const struct shared *s, raft_time now, struct conditions *out);
+
+#endif
