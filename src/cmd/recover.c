@@ -305,6 +305,7 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
 {
     const raft_term term = MAX(r->state.hard.term, log_term(&r->state, r->state.last)) + 1;
     struct identity identity = *datadir_identity(r->datadir);
+    const bool was_fenced = identity.is_fenced;
     char copy[4096];
     raft_index last = 0;
     bool has_store = false;
@@ -353,8 +354,13 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
                "Clients with a password must log in again.\n");
     if (!r->position.metadata.auth.is_on)
         printf("Authentication is disabled in its store: keep -users and -tls-client-ca if it had them.\n");
-    printf("Start it as before. The other members do not belong to this cluster: start them with an empty DATADIR and "
-           "-join.\n");
+    if (was_fenced)
+        printf("This server was fenced, because an existing cluster has a member at its address. It has none of that "
+               "cluster's data. Start it on other ports, unless that cluster is no longer in use.\n");
+    else
+        printf(
+            "Start it as before. The other members do not belong to this cluster: start them with an empty DATADIR and "
+            "-join.\n");
     return 0;
 }
 

@@ -54,8 +54,6 @@ libserver_a_SOURCES = \
 	src/server/service/service_undo.c \
 	src/server/start.c \
 	src/server/start.h \
-	src/server/state/admission.c \
-	src/server/state/admission.h \
 	src/server/state/backup_schedule.c \
 	src/server/state/backup_schedule.h \
 	src/server/state/bootstrap.c \
@@ -80,6 +78,8 @@ libserver_a_SOURCES = \
 	src/server/state/history_conditions.h \
 	src/server/state/integrity.c \
 	src/server/state/integrity.h \
+	src/server/state/join_policy.c \
+	src/server/state/join_policy.h \
 	src/server/state/leap.c \
 	src/server/state/leap.h \
 	src/server/state/limits.h \

@@ -254,19 +254,12 @@ int node_open(const struct options *o, struct datadir *d, const struct secret *s
     return err;
 }
 
-static bool is_lone_voter(const struct shared *s)
-{
-    const struct member *self = membership_find(&s->membership, s->self.id);
-
-    return self != NULL && self->role == RAFT_VOTER && !shared_has_other_voter(s);
-}
-
 void node_await_own_leadership(struct node *n, unsigned timeout_ms)
 {
     struct shared *s = node_lock(n);
     raft_time until = clock_now_ms() + timeout_ms;
 
-    while (is_lone_voter(s) && !raft_is_leader(s->raft) && s->lifecycle.failure == 0 && clock_now_ms() < until)
+    while (shared_is_only_voter(s) && !raft_is_leader(s->raft) && s->lifecycle.failure == 0 && clock_now_ms() < until)
         node_pause(n, s, clock_now_ms() + NODE_LEAD_LOOK_MS);
     node_unlock(n, &s);
 }
@@ -344,7 +337,7 @@ bool node_hand_over(struct node *n, unsigned timeout_ms)
 {
     struct shared *s = node_lock(n);
     raft_time began = clock_now_ms();
-    bool led = raft_is_leader(s->raft) && !is_lone_voter(s) && hears_members(n, s);
+    bool led = raft_is_leader(s->raft) && !shared_is_only_voter(s) && hears_members(n, s);
 
     s->lifecycle.hands_over = led;
     while (led && has_long_writes(s) && clock_now_ms() < began + timeout_ms / 2)

@@ -72,8 +72,8 @@ static bool admit_non_member(struct receiver *r, const struct shared *s)
 
 static void refuse_other_cluster(struct receiver *r, const struct refusal *refusal, int timeout_ms)
 {
-    /* As etcd, a client address need not identify a member. */
-    const char *from = r->node->options.as_etcd ? r->hello.peer : r->hello.client;
+    /* A shared client address would not identify the caller. */
+    const char *from = strcmp(r->hello.client, r->node->options.client) == 0 ? r->hello.peer : r->hello.client;
     struct foreign_call call = {.member = r->hello.to};
     struct shared *s = NULL;
 

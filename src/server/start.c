@@ -198,8 +198,8 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->self.bootstrap_size = self->bootstrap_size;
     s->self.as_etcd = o->as_etcd;
     s->self.is_imported = o->is_imported;
-    s->admission.initial_peers = o->initial_peers;
-    s->admission.options_need_credentials = auth_mode_of_options(o) != AUTH_MODE_NONE;
+    s->join_policy.initial_peers = o->initial_peers;
+    s->join_policy.options_need_credentials = auth_mode_of_options(o) != AUTH_MODE_NONE;
     s->split_brain.is_fenced = self->is_fenced;
     s->split_brain.recent_ms = MAX(CALL_RECENT_TIMEOUTS * o->election_ms, CALL_RECENT_MIN_MS);
     s->seeds = (struct seeds){.list = o->join, .are_peer_ports = options_list_peer_ports(o), .seek_at = RAFT_NEVER};

@@ -231,9 +231,9 @@ START_TEST(a_listed_server_is_not_admitted_once_removals_are_forgotten)
 
     a_leader_of(1, 1);
     c.claims = true;
-    m.s.admission.initial_peers = "127.0.0.1:41050,127.0.0.1:410";
+    m.s.join_policy.initial_peers = "127.0.0.1:41050,127.0.0.1:410";
     ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_NOT_FOUND);
-    m.s.admission.initial_peers = "other:1,127.0.0.1:4105,";
+    m.s.join_policy.initial_peers = "other:1,127.0.0.1:4105,";
     ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_OK);
     m.s.membership.latest.gone_count = MEMBERS_GONE_MAX;
     ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_NOT_FOUND);

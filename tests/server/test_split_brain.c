@@ -59,6 +59,10 @@ START_TEST(a_late_call_must_expect_a_predecessor)
     expect_after_call(SERVICE_OK);
     open_cluster_of(1);
     snprintf(call.expected.client, sizeof call.expected.client, "elsewhere:1");
+    snprintf(call.expected.name, sizeof call.expected.name, "%s", m.s.self.name);
+    expect_after_call(SERVICE_FENCED);
+    open_cluster_of(1);
+    call.expected = (struct expectation){.name = "other", .client = "elsewhere:1"};
     expect_after_call(SERVICE_OK);
 }
 END_TEST
@@ -70,6 +74,19 @@ START_TEST(a_call_without_an_expectation_counts_only_at_the_first_start)
         call.expected = (struct expectation){.name = ""};
         m.s.split_brain.listening = l;
         expect_after_call(l == LISTENING_AFTER_BOOTSTRAP ? SERVICE_FENCED : SERVICE_OK);
+    }
+}
+END_TEST
+
+START_TEST(an_added_address_stops_a_restored_member_only_at_an_early_start)
+{
+    for (unsigned is_old = 0; is_old < 2; is_old++) {
+        open_cluster_of(1);
+        m.s.self.is_restored = true;
+        m.s.split_brain.listening = LISTENING_AFTER_RESTART;
+        call.expected.client[0] = '\0';
+        age_ms += is_old;
+        expect_after_call(is_old ? SERVICE_OK : SERVICE_RESTORED_APART);
     }
 }
 END_TEST
@@ -100,6 +117,7 @@ START_TEST(a_restored_member_can_be_joined_when_the_calls_end)
 }
 END_TEST
 
-TEST_MAIN("split brain", a_cluster_is_established_by_age_members_or_a_move, a_late_call_must_expect_a_predecessor,
+TEST_MAIN("split brain", an_added_address_stops_a_restored_member_only_at_an_early_start,
+          a_cluster_is_established_by_age_members_or_a_move, a_late_call_must_expect_a_predecessor,
           a_call_without_an_expectation_counts_only_at_the_first_start,
           an_imported_cluster_yields_to_raftd_but_not_to_etcd, a_restored_member_can_be_joined_when_the_calls_end)

@@ -76,7 +76,7 @@ SIM_TASKS = \
 	src/server/state/elapsed.c src/server/state/leap.c src/server/state/request_times.c \
 	src/server/state/conditions.c src/server/state/seeds.c src/server/state/stall.c src/server/state/surveys.c \
 	src/server/state/successor.c src/server/state/timeline.c src/server/state/split_brain.c \
-	src/server/state/admission.c src/server/state/bootstrap.c \
+	src/server/state/join_policy.c src/server/state/bootstrap.c \
 	src/server/tasks/audit.c src/server/tasks/sender.c \
 	src/server/incoming.c \
 	src/server/start.c \

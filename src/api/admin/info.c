@@ -81,7 +81,7 @@ void api_info_status(struct exchange *x)
 {
     struct service_status s;
     struct service_stamp stamp;
-    char why[300] = "", hash[17];
+    char why[sizeof(struct why)] = "", hash[17];
     bool ready = service_ready(x->api->node, why, sizeof why);
     json_t *object = json_object();
 
@@ -144,7 +144,7 @@ void api_info_livez(struct exchange *x)
 
 void api_info_readyz(struct exchange *x)
 {
-    char why[300] = "";
+    char why[sizeof(struct why)] = "";
 
     if (service_ready(x->api->node, why, sizeof why))
         send_line(x, "ready\n");

@@ -152,6 +152,7 @@ static void explain_not_leader(struct exchange *x, enum operation operation, str
     const bool is_of_admin_port = operation == OPERATION_MEMBERS || x->type == PLAIN_USERS;
 
     if (x->api->options.as_etcd && advertises_only_loopback(stamp)) {
+        d->cause = "loopback_leader";
         bytes_printf(&d->text,
                      "; the leader, %s, advertises only a loopback address: send the request on its machine, or use "
                      "the etcd API",

@@ -53,14 +53,22 @@ static json_t *ask_member(struct client *client, const json_t *member, const cha
     return fields_parse(&client->body);
 }
 
-static void add_status(struct client *client, json_t *member)
+static const char *explain_other_server(const json_t *members, const json_t *status)
+{
+    for (size_t i = 0; i < json_array_size(members); i++)
+        if (field_number(json_array_get(members, i), "id") == field_number(status, "id"))
+            return "its client address leads to another member";
+    return "another server responds at its address";
+}
+
+static void add_status(struct client *client, const json_t *members, json_t *member)
 {
     const struct http_answer *answer = &client->answer;
     json_auto_t *status = ask_member(client, member, "/status", client_probe_ms(client));
 
     /* A member that has lost its data may run again, even as the leader of a cluster of its own. */
     if (status != NULL && field_number(status, "id") != field_number(member, "id"))
-        json_object_set_new(member, "error", json_string("another server responds at its address"));
+        json_object_set_new(member, "error", json_string(explain_other_server(members, status)));
     else if (status != NULL)
         json_object_set(member, "status", status);
     else if (answer->contact == CONTACT_UNFIT || answer->status >= HTTP_BAD_REQUEST)
@@ -72,7 +80,7 @@ static void add_status(struct client *client, json_t *member)
 static void add_statuses(struct client *client, json_t *members)
 {
     for (size_t i = 0; i < json_array_size(members); i++)
-        add_status(client, json_array_get(members, i));
+        add_status(client, members, json_array_get(members, i));
 }
 
 static bool says_it_leads(const json_t *member)
@@ -236,7 +244,7 @@ static bool judge(struct bytes *verdict, struct client *client, const struct sur
     }
     if (!leader_answers && leader_is_known) {
         bytes_append_text(verdict, "nothing can be written from here: there is a leader, but it does not respond at "
-                                   "its address; try again, or from a member's machine");
+                                   "its address; try again, or from the leader's machine");
         return false;
     }
     if (votes.can_lose < 0) {

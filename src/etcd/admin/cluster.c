@@ -89,7 +89,7 @@ static void answer_change(struct rpc *r, uint64_t added, uint64_t removed)
 }
 
 /* The list does not come from the store, so it is given even if a read has failed. But
- * clients replace their endpoints by it, so a server outside their cluster must not give its own. */
+ * clients replace their endpoints by it, so a server outside their cluster gives none. */
 static void answer_members(struct rpc *r)
 {
     if (service_is_outside_cluster(r->api->node) && !rpc_check_result(r))

@@ -429,7 +429,7 @@ static void answer_version(struct http_request *request)
 static void answer_health(struct http_request *request)
 {
     const struct etcd *e = request->context;
-    char why[300] = "";
+    char why[sizeof(struct why)] = "";
     const bool ready = service_ready(e->api->node, why, sizeof why);
 
     answer_json(request, ready ? 200 : 503,

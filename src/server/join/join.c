@@ -18,7 +18,6 @@
 #include "net/peer_tls.h"
 #include "server/join/etcd_peer.h"
 #include "server/join/limits.h"
-#include "server/service/condition.h"
 #include "wire/frame.h"
 
 static uint64_t json_number(json_t *root, const char *name)

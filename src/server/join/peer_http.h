@@ -9,7 +9,7 @@
  *
  * POST /cluster/claim is never redirected to the client port. It is like POST /cluster/members, but
  * only takes the place of a member that was added with the server's peer address, or that the
- * leader's --initial-cluster lists (state/admission.h). Requests from etcd get 503 (etcd_peer.h).
+ * leader's --initial-cluster lists (state/join_policy.h). Requests from etcd get 503 (etcd_peer.h).
  *
  * With peer TLS nothing is redirected to the client port, which cannot authenticate a server. */
 #ifndef SERVER_JOIN_PEER_HTTP_H

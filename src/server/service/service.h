@@ -410,8 +410,8 @@ struct service_reconfig {
     bool waits;
     bool rejoins;     /* it asks for the place of the member with its name (state/rejoin.h) */
     bool takes_id;    /* `id` is provisional: it adopts the id of an unnamed member at `peer` */
-    bool claims;      /* it only adopts an expected member's id, and is NOT_FOUND until there is one */
-    bool adds_itself; /* it came to the peer port, so state/admission.h applies */
+    bool claims;      /* it adopts an id from the leader, and is NOT_FOUND until it is expected */
+    bool adds_itself; /* it came to the peer port, so state/join_policy.h applies */
     enum { SERVICE_ROLE_UNCHANGED, SERVICE_ROLE_VOTER, SERVICE_ROLE_LEARNER } role;
     /* of a new member: name or id of the member that it replaces; "": none */
     char replaces[MEMBER_NAME_MAX];

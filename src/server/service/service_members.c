@@ -348,6 +348,25 @@ static enum service_code vacate(struct attempt *a, struct service_reconfig *c, c
     return reconfigure(a);
 }
 
+static bool is_shared_client(const struct members *all, const char *client)
+{
+    unsigned count = 0;
+
+    for (const struct member *m = all->list; m < all->list + all->count; m++)
+        count += !member_is_expected(m) && strcmp(m->client, client) == 0;
+    return count > 1;
+}
+
+/* Such an address identifies no server, so a member can only be replaced in place. */
+static enum service_code add_at_shared_client(struct attempt *a, struct service_reconfig *c, const struct member *old)
+{
+    if (awaits_restart(c, old, &(struct join_self){.cluster = 0}))
+        return vacate(a, c, old);
+    return reconfig_refuse(a->reconfig.r, SERVICE_CONFLICT,
+                           "several members advertise %s: add the server by its peer URL, with etcdctl member add",
+                           c->client);
+}
+
 /* Adds a server of which only an address is known. If no active member has that, the server itself
  * is asked: it may have been added just now, or the address may be spelt in another way. It is also
  * asked if that member is to be replaced, which counts as active for a moment after its end. */
@@ -360,6 +379,8 @@ static enum service_code add_by_address(struct attempt *a, struct service_reconf
     struct why unknown = {""};
     enum service_code code = SERVICE_OK;
 
+    if (a->s->self.as_etcd && is_shared_client(&a->s->membership.latest, c->client))
+        return add_at_shared_client(a, c, replaced);
     if (there != replaced && complete_from(c, there))
         return reconfigure(a);
     const bool asks_peer_port = c->client[0] == '\0' || (a->s->self.has_peer_tls && c->peer[0] != '\0');
@@ -388,7 +409,7 @@ static enum service_code add_by_address(struct attempt *a, struct service_reconf
     }
     c->protocol = self.id != 0 ? MAX(self.protocol, 1) : 0; /* release 0.1.0 names none */
     struct invitee invitee = {.peer = c->dry_run ? "" : self.peer};
-    LIST_INSERT_HEAD(&a->s->admission.invitees, &invitee, link);
+    LIST_INSERT_HEAD(&a->s->join_policy.invitees, &invitee, link);
     code = invite(a, c, a->s->self.has_peer_tls ? self.at : to);
     LIST_REMOVE(&invitee, link);
     if (code == SERVICE_OK && c->dry_run)
@@ -426,7 +447,7 @@ static enum service_code run(struct attempt *a, struct service_reconfig *c)
         return reconfigure(a);
     if (c->id == 0)
         return add_by_address(a, c);
-    if (admission_applies(a->s, c)) /* only an admitted address is contacted */
+    if (join_policy_applies(a->s, c)) /* only an admitted address is contacted */
         code = retry(a, plan);
     if (code == SERVICE_OK)
         code = check_credentials(a, c);

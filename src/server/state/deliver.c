@@ -89,6 +89,15 @@ static uint16_t least_version(const struct shared *s)
     return changeover_least_protocol(s->changeover.format);
 }
 
+/* No configuration can be committed without the only voter. If the sender joined in a newer one,
+ * this member has lost entries, and would lead a second cluster with the same ID. */
+static bool proves_old_copy(const struct shared *s, const struct hello *h)
+{
+    if (h->to != s->self.id || h->config_index <= s->membership.latest_index)
+        return false;
+    return shared_is_only_voter(s) && membership_find(&s->membership, h->from) == NULL;
+}
+
 int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welcome, struct refusal *refusal)
 {
     uint16_t version = MIN(h->version_max, PROTOCOL_VERSION_MAX);
@@ -106,6 +115,11 @@ int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welco
     if (h->cluster != s->self.cluster)
         return refuse(s, REFUSAL_CLUSTER, refusal, "this is cluster %llu, not cluster %llu",
                       (unsigned long long)s->self.cluster, (unsigned long long)h->cluster);
+    if (proves_old_copy(s, h)) {
+        s->lifecycle.is_old_copy = true;
+        shared_fail(s, ERR_CORRUPT, "DATADIR is a copy from before other members joined");
+        return refuse(s, REFUSAL_NOT_READY, refusal, "stopping: its DATADIR is an older copy");
+    }
     /* Before the id is compared: all members that the sender knows may have been replaced. */
     if (h->from != s->self.id && was_removed(s, h))
         return refuse_removed(s, h, refusal);

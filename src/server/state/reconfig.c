@@ -342,11 +342,11 @@ static enum service_code plan_claim(const struct shared *s, struct reconfig *c)
 static enum service_code plan_join(const struct shared *s, raft_time now, struct reconfig *c)
 {
     const struct service_reconfig *asked = c->asked;
-    const bool is_admitted = member_at(&c->next, asked->peer) != NULL || admission_expects(s, asked->peer);
+    const bool is_admitted = member_at(&c->next, asked->peer) != NULL || join_policy_expects(s, asked->peer);
 
-    if (is_admitted || !admission_applies(s, asked))
+    if (is_admitted || !join_policy_applies(s, asked))
         return is_claim(c) ? plan_claim(s, c) : plan_add(s, now, c);
-    c->r->must_be_added = admission_requires_add(s, asked->peer);
+    c->r->must_be_added = join_policy_requires_add(s, asked->peer);
     return reconfig_refuse(c->r, SERVICE_NOT_FOUND,
                            "no member was added with the peer address %s: run etcdctl member add, or correct the "
                            "URL with etcdctl member update",

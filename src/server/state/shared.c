@@ -11,6 +11,13 @@ bool shared_is_ending(const struct shared *s)
     return s->lifecycle.stopping || s->lifecycle.failure != 0;
 }
 
+bool shared_is_only_voter(const struct shared *s)
+{
+    const struct member *self = membership_find(&s->membership, s->self.id);
+
+    return self != NULL && self->role == RAFT_VOTER && !shared_has_other_voter(s);
+}
+
 bool shared_has_other_voter(const struct shared *s)
 {
     const struct member *self = membership_find(&s->membership, s->self.id);

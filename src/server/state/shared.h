@@ -15,7 +15,6 @@
 #include "net/secret.h"
 #include "raft/raft.h"
 #include "server/service/service.h"
-#include "server/state/admission.h"
 #include "server/state/backup_schedule.h"
 #include "server/state/bootstrap.h"
 #include "server/state/change_lists.h"
@@ -25,6 +24,7 @@
 #include "server/state/countdowns.h"
 #include "server/state/envelopes.h"
 #include "server/state/integrity.h"
+#include "server/state/join_policy.h"
 #include "server/state/leap.h"
 #include "server/state/membership.h"
 #include "server/state/peers.h"
@@ -83,7 +83,7 @@ struct shared {
         bool removed;    /* no member any more: main stops it with status 0 */
         int failure;     /* not 0: the stores cannot go on: main stops it with status 1 */
         struct why failure_why;
-        bool is_old_copy; /* the cause of the failure, as the leader has told; senders */
+        bool is_old_copy; /* the cause of the failure, as a peer has shown; senders, receivers */
         /* Ready for clients once that is published; receivers (deliver.c). */
         raft_index catch_up_to;
         /* The wall clock at the moment 0 of the tasks' clock, as of this start. */
@@ -161,7 +161,7 @@ struct shared {
     } address;
     struct seeds seeds;
     struct split_brain split_brain; /* receivers and main */
-    struct admission admission;
+    struct join_policy join_policy;
 
     /* Snapshot transfers (snapshot_transfer.h). */
     struct {
@@ -216,6 +216,7 @@ raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, cons
 /* Whether this server stops or has failed, so that tasks begin no new work. */
 bool shared_is_ending(const struct shared *s);
 bool shared_has_other_voter(const struct shared *s); /* in the configuration in force */
+bool shared_is_only_voter(const struct shared *s);   /* in the configuration in force */
 /* Whether a reader waits for a commit of the store, as opposed to the apply of an entry. */
 bool shared_scan_waits(const struct shared *s);
 bool shared_expects_scan(const struct shared *s); /* during the open transaction */

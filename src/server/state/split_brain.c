@@ -49,7 +49,9 @@ bool split_brain_is_provisional(const struct shared *s)
 
 static bool expects_predecessor(const struct shared *s, const struct expectation *e)
 {
-    return strcasecmp(e->client, s->self.client) == 0 && e->created_ns < created_ns(s);
+    if (e->client[0] == '\0' || e->created_ns >= created_ns(s))
+        return false;
+    return strcasecmp(e->client, s->self.client) == 0 || strcmp(e->name, s->self.name) == 0;
 }
 
 static bool must_yield(const struct shared *s, const struct foreign_call *call)
@@ -65,7 +67,7 @@ static bool must_yield(const struct shared *s, const struct foreign_call *call)
         return false;
     if (s->self.is_imported) /* etcd had one member, so a calling etcd had been removed */
         return has_predecessor && !call->is_etcd;
-    return has_predecessor || listening != LISTENING_NO;
+    return has_predecessor || (listening != LISTENING_NO && is_young(s));
 }
 
 static bool has_yielded(const struct shared *s)
@@ -123,20 +125,21 @@ static void explain_fence(const struct shared *s, struct why *out)
 
     if (c->from[0] == '\0')
         why_set(out, 0,
-                FENCED "a member of another cluster, and serves no keys; to rejoin, or to keep its data, " MANUAL);
+                FENCED "a member of an existing cluster, and serves no keys; to rejoin, or to keep its data, " MANUAL);
     else if (c->is_etcd)
         why_set(out, 0, FENCED "a member of the etcd cluster at %s, and serves no keys; " NO_MIXED_CLUSTER, c->from);
     else if (s->self.as_etcd)
         why_set(out, 0,
                 FENCED
                 "a member of the cluster at %s, and serves no keys; to rejoin, stop it, move --data-dir away, run "
-                "etcdctl member remove %llx and member add on that cluster, and start it with the flags "
+                "etcdctl member remove %llx and member add on that cluster, and start it with the settings "
                 "that member add prints; " MANUAL,
                 c->from, (unsigned long long)c->member);
     else
         why_set(out, 0,
-                FENCED "a member of another cluster, and serves no keys; to rejoin, stop it, move DATADIR away, run "
-                       "raftctl -servers %s members replace %llu %s, and start it with -join %s; " MANUAL,
+                FENCED
+                "a member of an existing cluster, and serves no keys; to rejoin, stop it, move DATADIR away, run "
+                "raftctl -servers %s members replace %llu %s, and start it with -join %s; " MANUAL,
                 c->from, (unsigned long long)c->member, s->self.client, c->from);
 }
 
@@ -190,6 +193,6 @@ void split_brain_add_conditions(const struct shared *s, raft_time now, struct co
     else
         conditions_raise(out, CONDITION_OTHER_CLUSTER,
                          "%s belongs to another cluster, which has a member at this address, so its clients may see "
-                         "different keys; stop that server, or remove that member from its cluster",
+                         "different keys; " MANUAL,
                          b->last.from);
 }

@@ -52,7 +52,7 @@ struct split_brain {
     raft_time verify_at;       /* no etcd caller is asked for its members before then */
 };
 
-/* What this member tells another cluster's server that responds instead of member `id`. */
+/* Describes member `id`, in case another cluster's server responds at its address. */
 void split_brain_expect(const struct shared *s, raft_id id, struct expectation *out);
 
 bool split_brain_is_provisional(const struct shared *s);

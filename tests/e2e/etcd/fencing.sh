@@ -17,15 +17,26 @@ began=$(now_ms)
 native 1
 await 1
 check "a new cluster listens before it serves" [ $(($(now_ms) - began)) -ge 500 ]
+stop 1
+cp -a m1 copy
+native 1
 for n in 2 3; do native $n -join "$(url 1)"; done
 await 2 3
 check "the cluster accepts a write" write_until old 1 1
 curl -sf -m "$patience" -o backup "$(url 1)/backup"
 
-# ---- a call during the listening period ----
+# ---- a copy from the time when the first member was alone ----
 
 wipe 1
 check "the others continue" write_until new 1 2 3
+mv copy m1
+native 1
+eventually "an old copy of the only voter exits" 20 ended 1
+check "and names the cause" logs 1 'is an older copy'
+
+# ---- a call during the listening period ----
+
+wipe 1
 as_etcd 1 --election-timeout=60000
 eventually "the wiped member responds" 20 look 1 /livez
 refuses PUT /db/a -d 1
@@ -65,7 +76,7 @@ eventually "the fence outlasts the calls and a restart" 20 reports 1 fenced
 stop 1
 for n in 2 3; do native $n; done
 await 2 3
-check "recovery lifts it" "$raftd" recover -force-new-cluster m1
+matches "recovery lifts it, with a warning" 'was fenced.*other ports' "$("$raftd" recover -force-new-cluster m1)"
 native 1
 eventually "a recovered member only reports the calls" 20 reports 1 other_cluster
 check "and has kept its data" test_value 1 apart 1

@@ -1,4 +1,4 @@
-#include "server/state/admission.h"
+#include "server/state/join_policy.h"
 
 #include <string.h>
 #include <strings.h>
@@ -8,13 +8,13 @@
 
 /* -join works where anyone could call MemberAdd. Otherwise a peer certificate must not replace the
  * credentials that MemberAdd requires. */
-bool admission_applies(const struct shared *s, const struct service_reconfig *join)
+bool join_policy_applies(const struct shared *s, const struct service_reconfig *join)
 {
     if (join->claims)
         return true;
     if (!join->adds_itself || !s->self.as_etcd || s->self.secret.count > 0)
         return false;
-    return s->admission.options_need_credentials || s->store.metadata.auth.is_on;
+    return s->join_policy.options_need_credentials || s->store.metadata.auth.is_on;
 }
 
 static bool was_removed(const struct members *all, const char *peer)
@@ -36,20 +36,20 @@ static bool is_listed(const char *list, const char *peer)
     return false;
 }
 
-bool admission_expects(const struct shared *s, const char *peer)
+bool join_policy_expects(const struct shared *s, const char *peer)
 {
     const struct members *all = &s->membership.latest;
 
-    for (const struct invitee *i = LIST_FIRST(&s->admission.invitees); i != NULL; i = LIST_NEXT(i, link))
+    for (const struct invitee *i = LIST_FIRST(&s->join_policy.invitees); i != NULL; i = LIST_NEXT(i, link))
         if (strcasecmp(i->peer, peer) == 0)
             return true;
     if (all->gone_count == MEMBERS_GONE_MAX) /* its removal may have been forgotten */
         return false;
-    return is_listed(s->admission.initial_peers, peer) && !was_removed(all, peer);
+    return is_listed(s->join_policy.initial_peers, peer) && !was_removed(all, peer);
 }
 
 /* The cluster secret permits a join, but a supervisor's restart must not undo a removal. */
-bool admission_requires_add(const struct shared *s, const char *peer)
+bool join_policy_requires_add(const struct shared *s, const char *peer)
 {
     if (!s->self.as_etcd)
         return false;

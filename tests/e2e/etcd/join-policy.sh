@@ -43,6 +43,14 @@ await 1 2
 as_etcd 3 "$(listing_of 1 3)" --advertise-client-urls "$(url 9)"
 eventually "a server with the secret adds itself" 20 ready 3
 equals "members can share a client URL" 3 "$(at 1 member list | grep -c "$(url 9)")"
+wipe 3
+is_replaced() {
+    http POST "$(leader)" /cluster/members -d "{\"replaces\": \"m3\", \"client\": \"$(url 9)\"}"
+    [[ $status = 20? ]]
+}
+eventually "one of them is replaced by that URL" 20 is_replaced
+as_etcd 3 "$(listing_of 1 3)" --initial-cluster-state=existing
+eventually "and its place is kept" 20 ready 3
 remove 2
 as_etcd 2 "$(listing_of 1 2)"
 waits "a removed member" 2

@@ -1,10 +1,10 @@
-/* admission.h -- which servers may join a leader that was started as etcd.
+/* join_policy.h -- which servers may join a leader that was started as etcd.
  *
  * In etcd a server cannot add itself. Such a leader therefore admits a peer address only if an
  * administrator has added or invited it, or if the leader's own --initial-cluster lists it and it
  * has not been removed since. */
-#ifndef SERVER_STATE_ADMISSION_H
-#define SERVER_STATE_ADMISSION_H
+#ifndef SERVER_STATE_JOIN_POLICY_H
+#define SERVER_STATE_JOIN_POLICY_H
 
 #include <stdbool.h>
 #include <sys/queue.h>
@@ -18,18 +18,18 @@ struct invitee {
     LIST_ENTRY(invitee) link;
 };
 
-struct admission {
+struct join_policy {
     const char *initial_peers;     /* as in struct options */
     bool options_need_credentials; /* -users or -tls-client-ca */
     LIST_HEAD(invitees, invitee) invitees;
 };
 
 /* Whether this join request succeeds only for a member's address or an expected one. */
-bool admission_applies(const struct shared *s, const struct service_reconfig *join);
+bool join_policy_applies(const struct shared *s, const struct service_reconfig *join);
 /* Whether the server at `peer` may join although no member has its address. */
-bool admission_expects(const struct shared *s, const char *peer);
+bool join_policy_expects(const struct shared *s, const char *peer);
 /* Whether a server that was started as etcd, and is not expected, must wait to be added. Otherwise
  * it may add itself, as with -join. */
-bool admission_requires_add(const struct shared *s, const char *peer);
+bool join_policy_requires_add(const struct shared *s, const char *peer);
 
 #endif
