@@ -525,6 +525,12 @@ int link_send(struct link *l, enum frame_type type, struct iovec *parts, int cou
     return link_send_now(l, type, parts, count, refusal);
 }
 
+void link_set_expectation(struct link *l, const struct expectation *e)
+{
+    (void)l;
+    (void)e;
+}
+
 void link_interrupt(struct link *l)
 {
     (void)l;
