@@ -278,6 +278,8 @@ def crowd(url):
         watches.append(Watch(url, line["key"], line["etag"] - 1))
         assert watches[-1].answer.peek(1)
     compact_log(url, lines[-1]["etag"])
+    # Compacted entries stay readable until later writes have deleted them, a few at a time.
+    compact_log(url, put(url, "filler", b"")["etag"])
     watches[0].expect(lines[:1])
     raise_floor(url)
     watches[-1].expect(lines[-1:])
