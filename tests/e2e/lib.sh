@@ -434,6 +434,11 @@ look() {
     [ -n "$body" ]
 }
 
+# reports_condition N CODE
+reports_condition() {
+    look "$1" /status && [[ $body == *"\"code\":\"$2\""* ]]
+}
+
 term_of() {
     look "$1" /status
     number term

@@ -89,15 +89,6 @@ static uint16_t least_version(const struct shared *s)
     return changeover_least_protocol(s->changeover.format);
 }
 
-/* No configuration can be committed without the only voter. If the sender joined in a newer one,
- * this member has lost entries, and would lead a second cluster with the same ID. */
-static bool proves_old_copy(const struct shared *s, const struct hello *h)
-{
-    if (h->to != s->self.id || h->config_index <= s->membership.latest_index)
-        return false;
-    return shared_is_only_voter(s) && membership_find(&s->membership, h->from) == NULL;
-}
-
 int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welcome, struct refusal *refusal)
 {
     uint16_t version = MIN(h->version_max, PROTOCOL_VERSION_MAX);
@@ -115,11 +106,6 @@ int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welco
     if (h->cluster != s->self.cluster)
         return refuse(s, REFUSAL_CLUSTER, refusal, "this is cluster %llu, not cluster %llu",
                       (unsigned long long)s->self.cluster, (unsigned long long)h->cluster);
-    if (proves_old_copy(s, h)) {
-        s->lifecycle.is_old_copy = true;
-        shared_fail(s, ERR_CORRUPT, "DATADIR is a copy from before other members joined");
-        return refuse(s, REFUSAL_NOT_READY, refusal, "stopping: its DATADIR is an older copy");
-    }
     /* Before the id is compared: all members that the sender knows may have been replaced. */
     if (h->from != s->self.id && was_removed(s, h))
         return refuse_removed(s, h, refusal);
@@ -224,6 +210,18 @@ bool deliver_awaits_commit(const struct shared *s)
     return !is_of_this_term(s, s->store.published) && is_of_this_term(s, s->store.applied);
 }
 
+/* No configuration can be committed without the only voter. If the sender joined in a newer one,
+ * this member has lost entries, and would lead a second cluster with the same ID. An established
+ * cluster does not stop on the word of an unauthenticated server. */
+static bool proves_old_copy(const struct shared *s, const struct hello *h)
+{
+    if (h->config_index <= s->membership.latest_index)
+        return false;
+    if (!shared_is_only_voter(s) || membership_find(&s->membership, h->from) != NULL)
+        return false;
+    return shared_authenticates_peers(s) || split_brain_is_provisional(s);
+}
+
 int deliver_message(struct shared *s, raft_time now, const struct hello *h, struct incoming *in,
                     struct refusal *refusal)
 {
@@ -238,6 +236,11 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
         return refuse_removed(s, h, refusal);
     if (has_absurd_term(s, now, h, m))
         return ERR_MALFORMED;
+    if (proves_old_copy(s, h)) {
+        s->lifecycle.is_old_copy = true;
+        shared_fail(s, ERR_CORRUPT, "DATADIR is a copy from before other members joined");
+        return refuse(s, REFUSAL_NOT_READY, refusal, "stopping: its DATADIR is an older copy");
+    }
     /* A leader or candidate that this member does not know, for its log is shorter, needs an
      * answer [thesis 4.1]. */
     peers_add_non_member(s, h->from, h->peer);

@@ -69,7 +69,7 @@ equals "and has not taken itself for an intruder at its own address" 0 \
 
 lose_disk 2
 start 2 -name kv2
-eventually "a server with the name and address of a member runs alone" 20 ready 2
+eventually "a server with the name and address of a member is fenced" 20 reports_condition 2 fenced
 RAFTCTL_SERVERS=$(at 1),$(at 3)
 eventually "status has advice" 20 advises 2
 eventually "and does not take that server for the member" 10 says 'another server responds at its address' status -json

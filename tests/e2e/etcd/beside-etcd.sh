@@ -7,7 +7,7 @@ begin 21
 use_memory
 cd "$dir" || exit 1
 
-names_etcd() { reports "$1" "$2" && [[ $body == *'raftd and etcd cannot form one cluster'* ]]; }
+names_etcd() { reports_condition "$1" "$2" && [[ $body == *'raftd and etcd cannot form one cluster'* ]]; }
 
 stands_aside() { # WHAT CONDITION
     eventually "$peer_scheme: $1 names etcd" 20 names_etcd 3 "$2"

@@ -63,7 +63,7 @@ etcdctl --endpoints "$(url 1)" watch --rev 3 apart >watched 2>&1 &
 helpers+=($!)
 eventually "a client watches it" 20 grep -q apart watched
 native 2
-eventually "a single old member fences it, even after a restart" 20 reports 1 fenced
+eventually "a single old member fences it, even after a restart" 20 reports_condition 1 fenced
 refuses GET /db/old
 has_no_watch() { look 1 /metrics && grep -q '^raftd_watches 0' <<<"$body"; }
 eventually "and the watch ends" 20 has_no_watch
@@ -72,13 +72,13 @@ advice=$(ctl 1 status | grep -o 'raftctl -servers [^,]* replace [^,]*' | tail -n
 kill9 2
 stop 1
 native 1
-eventually "the fence outlasts the calls and a restart" 20 reports 1 fenced
+eventually "the fence outlasts the calls and a restart" 20 reports_condition 1 fenced
 stop 1
 for n in 2 3; do native $n; done
 await 2 3
 matches "recovery lifts it, with a warning" 'was fenced.*other ports' "$("$raftd" recover -force-new-cluster m1)"
 native 1
-eventually "a recovered member only reports the calls" 20 reports 1 other_cluster
+eventually "a recovered member only reports the calls" 20 reports_condition 1 other_cluster
 check "and has kept its data" test_value 1 apart 1
 wipe 1
 check "the advice works" env PATH="${raftd%/*}:$PATH" bash -c "$advice -yes"
@@ -91,7 +91,7 @@ check "the member has the cluster's data again" test_value 1 new 1
 wipe 1
 restore 1
 native 1
-eventually "a restored member yields to a leader" 20 reports 1 restored_apart
+eventually "a restored member yields to a leader" 20 reports_condition 1 restored_apart
 native 4 -join "$(url 1)"
 eventually "and cannot be joined meanwhile" 20 logs 4 'restored while another'
 wipe 3 4
@@ -99,7 +99,7 @@ kill9 2
 stop 1
 native 2
 native 1
-eventually "it only reports a member without a quorum" 20 reports 1 other_cluster
+eventually "it only reports a member without a quorum" 20 reports_condition 1 other_cluster
 answers PUT 1 /db/restored 201 -d 1
 wipe 2
 
@@ -108,9 +108,9 @@ wipe 2
 native 4
 await 4
 check "another cluster adds its address" at 1 member add typo --peer-urls "$(peer 4)"
-eventually "a cluster of one reports that" 20 reports 4 other_cluster
+eventually "a cluster of one reports that" 20 reports_condition 4 other_cluster
 stop 4
 native 4
-eventually "also after a restart" 20 reports 4 other_cluster
+eventually "also after a restart" 20 reports_condition 4 other_cluster
 answers PUT 4 /db/a 201 -d 1
 finish

@@ -27,7 +27,7 @@ kill9 1
 native 1 -cluster "$list"
 eventually "the first responds after a restart" 20 look 1 /livez
 answers PUT 1 /db/a 503 -d 1
-eventually "it reports the cause" 20 reports 1 bootstrap_incomplete
+eventually "it reports the cause" 20 reports_condition 1 bootstrap_incomplete
 answers GET 2 /readyz 503
 native 3 -cluster "$list"
 await 1 2 3

@@ -44,7 +44,7 @@ try_write() {
 
 has_settled() {
     try_write early
-    ended "$victim" || is_member || reports "$victim" fenced || reports "$victim" restored_apart ||
+    ended "$victim" || is_member || reports_condition "$victim" fenced || reports_condition "$victim" restored_apart ||
         logs "$victim" 'waiting to be added'
 }
 

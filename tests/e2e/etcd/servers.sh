@@ -11,7 +11,6 @@ peer() { echo "$peer_scheme://127.0.0.1:$(peer_port "$1")"; }
 at() { etcdctl --endpoints "$(url "$1")" "${@:2}" 2>&1; }
 ctl() { "${raftd%/*}/raftctl" -servers "$(url "$1")" "${@:2}" 2>&1; }
 logs() { grep -qs "$2" "node.$1.log"; }
-reports() { look "$1" /status && [[ $body == *"\"code\":\"$2\""* ]]; } # N CONDITION
 id_of() { at "$1" member list | grep -F "$(peer "$2")," | cut -d , -f 1; } # THROUGH N
 restore() { rm -rf "m$1" && "$raftd" restore -name "m$1" backup "m$1" >/dev/null; }
 

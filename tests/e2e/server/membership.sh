@@ -207,7 +207,7 @@ equals "nor at its old address" 1 $?
 matches "and that its old member has to go" "localhost:$(port 7).*DELETE.*cluster/members/m7" "$(grep '^raftd: ' "$dir/lost.log")"
 rm -rf "$dir/node.7"
 start 7 -name m7
-eventually "started without -join it is a cluster of its own" 5 ready 7
+eventually "started without -join it is fenced" 5 reports_condition 7 fenced
 eventually "the others log that" 5 logged 5 'another cluster'
 equals "and once" 1 "$(log_count 5 'another cluster')"
 matches "and what to do" "raftctl members replace m7 localhost:$(port 7)" "$(grep -i 'another cluster' "$dir/node.5.log")"
@@ -216,7 +216,7 @@ equals "no leader was changed" "$term" "$(term_of 5)"
 stop 7
 rm -rf "$dir/node.7"
 start 7 -name again7
-eventually "a new server at the old address" 5 ready 7
+eventually "a new server at the old address" 5 look 7 /livez
 answers POST 5 /cluster/members 201 -d "$(client 7 '"replaces":"m7"')"
 eventually "takes the place of what was lost" 10 cluster_has_not 5 '"m7"'
 eventually "with a vote" 10 has_voters "$(port 5)" 3
@@ -288,7 +288,7 @@ matches "which cannot replace itself" itself "$body"
 kill9 7
 rm -rf "$dir/node.7"
 start 7 -name found -election-timeout 60000
-eventually "a new server is at its address" 10 ready 7
+eventually "a new server is at its address" 10 look 7 /livez
 answers POST 5 /cluster/members 201 -d "$(client 7 '"replaces":"lost"')"
 eventually "and takes its place" 10 cluster_has_not 5 '"lost"'
 finish
