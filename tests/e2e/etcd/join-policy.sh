@@ -34,6 +34,20 @@ await 1 2 3
 check "the complete cluster accepts writes" write_until a 1 1
 wipe 1 2 3
 
+# ---- client URLs on loopback, as in k0s ----
+
+# raftd takes this spelling of 127.0.0.1 for another machine.
+remote() { echo "http://0x7f.0.0.1:$(peer_port "$1")"; }
+for n in 1 2; do
+    as_etcd $n --initial-advertise-peer-urls "$(remote $n)" --initial-cluster "m1=$(remote 1),m2=$(remote 2)" \
+        --election-timeout 2000
+done
+await 1 2
+equals "a follower accepts a write through the etcd API" OK "$(at 2 put a 1)"
+http PUT 2 /db/a -d 1
+equals "and redirects no client to loopback" "503 loopback_leader" "$status $(header Raftd-Cause)"
+wipe 1 2
+
 # ---- with a cluster secret ----
 
 (umask 077 && token members >secret)
