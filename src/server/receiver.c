@@ -116,13 +116,15 @@ static int greet(struct receiver *r, int timeout_ms, int *idle_ms)
         *idle_ms = known ? RECEIVER_IDLE_MS : RECEIVER_NON_MEMBER_IDLE_MS;
     }
     /* A hello for no particular member only tests the credentials, before an invitation. */
-    const bool is_call = err != 0 && refusal.reason == REFUSAL_CLUSTER && hello->to != 0 && admit_non_member(r, s);
+    const bool is_call = err != 0 && refusal.reason == REFUSAL_CLUSTER && hello->to != 0;
+    /* Waiting for the caller's expectation occupies this thread. */
+    const bool hears_call = is_call && admit_non_member(r, s);
     node_unlock(r->node, &s);
     if (err == 0)
         return link_welcome(r->link, &welcome, timeout_ms);
     log_limited(LOG_LEVEL_DEBUG, "refused peers", "peer refused: peer=%llu name=%s address=%s reason=\"%s\"",
                 (unsigned long long)hello->from, hello->name, hello->peer, refusal.text);
-    if (is_call)
+    if (hears_call)
         refuse_other_cluster(r, &refusal, timeout_ms);
     else
         link_refuse(r->link, &refusal, timeout_ms);

@@ -144,16 +144,14 @@ static bool contains(const char *directory, const char *file)
 }
 
 /* A directory that cannot be read counts as having data, and the start reports the error. */
-static bool has_data(struct as_etcd *e, const char *datadir)
+static bool has_data(struct as_etcd *e, const struct options *o)
 {
     struct datadir *d = NULL;
     struct why ignored;
 
-    if (contains(e->etcd_dir, "/member/snap/db"))
-        return true;
-    const int err = datadir_look(datadir, &d, &ignored);
+    const int err = datadir_look(o->datadir, &d, &ignored);
     const bool is_member = err == 0 ? datadir_identity(d)->joined != 0 : err != ERR_NOT_FOUND;
-    e->is_restored = err == 0 && datadir_identity(d)->is_restored && !contains(datadir, ETCD_TAKEOVER_FILE);
+    e->is_restored = err == 0 && datadir_identity(d)->is_restored && !o->is_imported;
     datadir_close(d);
     return is_member;
 }
@@ -171,8 +169,9 @@ static int translate_directory(struct as_etcd *e, struct options *o, struct why 
     /* raftd restore may have been given --data-dir itself, and may have been interrupted. */
     const bool is_ours = contains(e->etcd_dir, "/raftd") || contains(e->etcd_dir, "/kv");
     o->datadir = is_ours && !contains(e->datadir, "/raftd") ? e->etcd_dir : e->datadir;
-    o->expects_data = has_data(e, o->datadir);
-    o->is_imported = contains(e->etcd_dir, "/member/snap/db") || contains(o->datadir, ETCD_TAKEOVER_FILE);
+    const bool has_etcd_data = contains(e->etcd_dir, "/member/snap/db");
+    o->is_imported = has_etcd_data || contains(o->datadir, ETCD_TAKEOVER_FILE);
+    o->expects_data = has_etcd_data || has_data(e, o);
     return 0;
 }
 

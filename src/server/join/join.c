@@ -258,11 +258,13 @@ static bool pause_or_stop(const struct join_request *j, raft_time until)
 /* A server that waits for its place logs each new reason, and nothing else above DEBUG. */
 static void log_wait(const struct join_request *j, const struct why *reason, struct why *told)
 {
+    const bool begins_to_wait = !j->rejoins && told->text[0] == '\0';
+
     if (j->rejoins && strcmp(reason->text, told->text) != 0)
         log_info("waiting to rejoin the cluster: reason=\"%s\"", reason->text);
-    if (!j->rejoins && !j->waits && told->text[0] == '\0')
+    if (begins_to_wait && !j->waits)
         log_warn("waiting to be added to the cluster: reason=\"%s\"", reason->text);
-    else if (!j->rejoins && told->text[0] == '\0')
+    else if (begins_to_wait)
         log_info("waiting to be added to the cluster: name=%s peer=%s", j->name, j->peer);
     *told = *reason;
 }

@@ -1,6 +1,5 @@
 #include "server/state/join_policy.h"
 
-#include <string.h>
 #include <strings.h>
 
 #include "base/text.h"
@@ -27,12 +26,9 @@ static bool was_removed(const struct members *all, const char *peer)
 
 static bool is_listed(const char *list, const char *peer)
 {
-    for (struct view rest = view_of_text(list != NULL ? list : ""); rest.size > 0;) {
-        const struct view one = text_cut(&rest, ',');
-
-        if (one.size == strlen(peer) && strncasecmp((const char *)one.data, peer, one.size) == 0)
+    for (struct view rest = view_of_text(list != NULL ? list : ""); rest.size > 0;)
+        if (text_equals_in_any_case(text_cut(&rest, ','), peer))
             return true;
-    }
     return false;
 }
 

@@ -149,20 +149,22 @@ static void explain_restore(const struct shared *s, struct why *out)
 {
     const struct stranger *seed = seeds_stranger(s);
     const struct foreign_call *c = &s->split_brain.cause;
+    const bool is_etcd = seed != NULL ? seed->is_etcd : c->is_etcd;
+    const char *other = seed != NULL ? seed->address : c->from;
 
-    if (seed != NULL ? seed->is_etcd : c->is_etcd)
+    if (is_etcd)
         why_set(out, 0, RESTORED "%.80s runs etcd; stop all etcd members, and restart this member: " NO_MIXED_CLUSTER,
-                seed != NULL ? seed->address : c->from);
+                other);
     else if (seed != NULL)
         why_set(out, 0,
                 RESTORED "%.80s is in another cluster; keep the DATADIR of one server, and start the others with an "
                          "empty DATADIR",
-                seed->address);
+                other);
     else
         why_set(out, 0,
                 RESTORED "the cluster at %.80s has a member at this address; to use the restored data, stop that "
                          "cluster and restart this member; to rejoin that cluster, " MANUAL,
-                c->from);
+                other);
 }
 
 struct why split_brain_explain(const struct shared *s)

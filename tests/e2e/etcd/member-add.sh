@@ -1,37 +1,22 @@
 #!/usr/bin/env bash
 # MemberAdd and MemberUpdate: members that exist before their servers, and how servers claim them.
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/servers.sh"
 need_programs etcdctl jq
 begin 18
 cd "$dir" || exit 1
 
-url() { echo "http://127.0.0.1:$(port "$1")"; }
-peer() { echo "http://127.0.0.1:$(peer_port "$1")"; }
-at() { etcdctl --endpoints "$(url "$1")" "${@:2}" 2>&1; }
-ctl() { "${raftd%/*}/raftctl" -servers "$(url 1)" "$@"; }
 gateway() { curl -s -m "$patience" "$(url "$1")/v3/cluster/member/$2" -d "$3"; }
 add() { at "$1" member add "m$2" --peer-urls "$(peer "$2")" "${@:3}" | awk '/^Member/ { print $2 }'; }
 row() { at 1 member list | grep "^$1," | cut -d , -f 2- | tr -d , | xargs; }
 is_started() { [ "$(row "$1")" = "started m$2 $(peer "$2") $(url "$2") $3" ] || { pause 0.2 && false; }; }
-logs() { grep -qs "$2" "node.$1.log"; }
-
-launch() { # N ARGUMENT...
-    [ ! -e "node.$1.log" ] || mv "node.$1.log" "earlier.$oks.$1.log"
-    "$raftd" "${@:2}" >"node.$1.log" 2>&1 </dev/null &
-    pids[$1]=$!
-}
 
 member() { # N FLAG...
-    launch "$1" etcd --name "m$1" --listen-client-urls "$(url "$1")" --listen-peer-urls "$(peer "$1")" \
+    launch "$1" "$raftd" etcd --name "m$1" --listen-client-urls "$(url "$1")" --listen-peer-urls "$(peer "$1")" \
         --election-timeout 3000 "${@:2}"
 }
 
 joiner() { # N THROUGH
     member "$1" --initial-cluster "m$1=$(peer "$1"),m$2=$(peer "$2")" --initial-cluster-state existing
-}
-
-native() { # N OPTION...
-    launch "$1" -name "m$1" -host 127.0.0.1 -port "$(port "$1")" -peer-port "$(peer_port "$1")" "${@:2}" "m$1.etcd"
 }
 
 claim() { # ID N [NAME]: the request of server N
@@ -46,7 +31,7 @@ eventually "the first member is ready" 20 ready 1
 two=$(add 1 5)
 equals "an added member has no name and no client URL" "unstarted $(peer 5) false" "$(row "$two")"
 equals "the cluster still accepts writes" OK "$(at 1 put a 1)"
-advises() { [[ $(ctl status) = *"$1"* ]]; }
+advises() { [[ $(ctl 1 status) = *"$1"* ]]; }
 eventually "raftctl status names the missing server" 20 advises "server that was added at 127.0.0.1:$(peer_port 5)"
 equals "surveys leave it out" m1 "$(curl -s -m "$patience" "$(url 1)/activity" | jq -r '.members[].name')"
 kill9 1
@@ -102,12 +87,12 @@ matches "or its ID" 'already joined' "$(claim $((16#$two)) 4)"
 equals "a claim returns the ID of the place" $((16#$four)) "$(claim 7 4 | jq .id)"
 equals "and so does its retry" $((16#$four)) "$(claim 7 4 | jq .id)"
 matches "another server is rejected" 'already been bootstrapped' "$(claim 8 4)"
-ctl members replace m4 "127.0.0.1:$(port 4)" -yes >/dev/null
+ctl 1 members replace m4 "127.0.0.1:$(port 4)" -yes >/dev/null
 equals "a server that missed the response can replace that member" 7 "$(route=members claim 7 4 | jq .id)"
 check "and is removed" at 1 member remove 7
 
 four=$(add 1 5)
-move() { ctl members move $((16#$four)) "$@" -yes 2>&1; }
+move() { ctl 1 members move $((16#$four)) "$@" -yes 2>&1; }
 matches "raftctl moves an unstarted member only with a peer address" 'has not started' "$(move "127.0.0.1:$(port 4)")"
 check "which it changes" move "127.0.0.1:$(port 4)" "127.0.0.1:$(peer_port 4)"
 equals "the member can still be claimed" "unstarted $(peer 4) false" "$(row "$four")"
