@@ -1,6 +1,7 @@
 #include "store/lmdb/guard.h"
 
 #include <fcntl.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdint.h>
@@ -23,6 +24,22 @@ static void put(int fd, const char *text)
     (void)written; /* an error cannot be reported */
 }
 
+/* Uses a single write, so that the logger's thread cannot insert a line between the parts. */
+static void put_line(const char *const *parts, size_t count)
+{
+    char line[2 * PATH_MAX];
+    size_t used = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        const size_t size = strnlen(parts[i], sizeof line - 1 - used);
+
+        memcpy(line + used, parts[i], size);
+        used += size;
+    }
+    line[used] = '\0';
+    put(STDERR_FILENO, line);
+}
+
 void guard_end(const struct guarded_file *g, const char *what)
 {
     const char *const line[] = {"raftd: ", g->path, " cannot be used: ", what, "; ", g->advice, "\n"};
@@ -32,8 +49,7 @@ void guard_end(const struct guarded_file *g, const char *what)
         put(fd, g->text);
         (void)fsync(fd);
     }
-    for (unsigned i = 0; i < sizeof line / sizeof line[0]; i++)
-        put(STDERR_FILENO, line[i]);
+    put_line(line, sizeof line / sizeof line[0]);
     check_name_entry();
     _exit(EXIT_FAILURE);
 }
