@@ -116,6 +116,7 @@ libstore_a_SOURCES = \
 	src/store/lmdb/library.c \
 	src/store/lmdb/library.h \
 	src/store/lmdb/limits.h \
+	src/store/lmdb/page.h \
 	src/store/log/limits.h \
 	src/store/log/log_journal.c \
 	src/store/log/log_journal.h \

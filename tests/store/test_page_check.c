@@ -1,5 +1,6 @@
 /* env_check_pages accepts whatever LMDB writes, and finds each flipped bit in the structure of a
  * page [CATALOGUE A12]. */
+#include <endian.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -30,8 +31,8 @@ static void setup(void)
                                         .map_size = 1u << 30,
                                         .flags = MDB_NOSYNC,
                                         .readers = 2,
-                                        .table_count = 1,
-                                        .tables = {{"table", MDB_INTEGERKEY, 0}}};
+                                        .table_count = 2,
+                                        .tables = {{"table", MDB_INTEGERKEY, 0}, {"texts", 0, 0}}};
 
     temp_make();
     ck_assert_int_eq(env_open(temp_path("env"), &options, &env, NULL), 0);
@@ -94,19 +95,23 @@ static uint16_t read_u16(uint64_t at)
 
 /* These functions return offsets in the file. */
 
-static uint64_t table_root(void)
+static uint64_t root_of(const char *name)
 {
     MDB_txn *txn = begin();
-    char name[] = "table";
-    MDB_val tree;
+    MDB_val key = env_val(view_of_text(name)), tree;
     MDB_dbi unnamed = 0;
     uint64_t root = 0;
 
     ck_assert_int_eq(mdb_dbi_open(txn, NULL, 0, &unnamed), 0);
-    ck_assert_int_eq(mdb_get(txn, unnamed, &(MDB_val){strlen(name), name}, &tree), 0);
+    ck_assert_int_eq(mdb_get(txn, unnamed, &key, &tree), 0);
     memcpy(&root, (uint8_t *)tree.mv_data + TREE_ROOT, sizeof root);
     commit(txn);
     return root * env->page_size;
+}
+
+static uint64_t table_root(void)
+{
+    return root_of("table");
 }
 
 static uint64_t newest_meta(void)
@@ -165,6 +170,33 @@ START_TEST(a_corrupt_branch_is_found)
     fill(1000, 100);
     expect_header_flips_found(table_root());
     expect_flips_found(first_node(table_root()), NODE_KEY);
+}
+END_TEST
+
+static uint64_t second_key(uint64_t page)
+{
+    return page + read_u16(page + PAGE_DATA + 2) + NODE_KEY;
+}
+
+/* The keys are consecutive, so any other separator hides one of them. */
+START_TEST(a_corrupt_integer_separator_is_found)
+{
+    fill(_i == 0 ? 1000 : 40000, 100); /* two levels, and three */
+    expect_flips_found(second_key(table_root()), sizeof(uint64_t));
+}
+END_TEST
+
+START_TEST(a_corrupt_text_separator_is_found)
+{
+    MDB_txn *txn = begin();
+
+    for (uint64_t i = 0; i < (_i == 0 ? 1000 : 40000); i++) {
+        uint64_t key = htobe64(i);
+
+        ck_assert_int_eq(mdb_put(txn, env_table(env, 1), &(MDB_val){sizeof key, &key}, &(MDB_val){100, filler}, 0), 0);
+    }
+    commit(txn);
+    expect_flips_found(second_key(root_of("texts")), sizeof(uint64_t));
 }
 END_TEST
 
@@ -261,6 +293,20 @@ START_TEST(a_cancelled_check_has_no_result)
 }
 END_TEST
 
+/* Keys of all sizes, many of which are prefixes of others. */
+static void change_text(MDB_txn *txn, uint64_t number)
+{
+    uint8_t text[ENV_KEY_MAX];
+    MDB_val key = {1 + number * 37 % ENV_KEY_MAX, text};
+
+    memset(text, (int)(number % 3 * 127), sizeof text);
+    text[number % key.mv_size] = (uint8_t)(number / 7);
+    if (random_below(2) == 0)
+        (void)mdb_del(txn, env_table(env, 1), &key, NULL);
+    else
+        ck_assert_int_eq(mdb_put(txn, env_table(env, 1), &key, &(MDB_val){random_below(300), filler}, 0), 0);
+}
+
 /* commit checks the pages after each transaction. */
 static void change_randomly(unsigned keys)
 {
@@ -272,6 +318,7 @@ static void change_randomly(unsigned keys)
         for (unsigned i = random_below(200); i > 0; i--) {
             uint64_t key = random_below(keys);
 
+            change_text(txn, key);
             if (random_below(3) == 0)
                 (void)mdb_del(txn, env_table(env, 0), &(MDB_val){sizeof key, &key}, NULL);
             else
@@ -337,10 +384,11 @@ static void swap_in_page_size(uint32_t size)
     ck_assert_int_eq(file_write(fd, size, meta, sizeof meta), 0);
 
     ck_assert_int_eq(mdb_env_create(&mdb), 0);
-    ck_assert_int_eq(mdb_env_set_maxdbs(mdb, 1), 0);
+    ck_assert_int_eq(mdb_env_set_maxdbs(mdb, 2), 0);
     ck_assert_int_eq(mdb_env_open(mdb, temp_path("moved"), 0, 0600), 0);
     ck_assert_int_eq(mdb_txn_begin(mdb, NULL, 0, &txn), 0);
     ck_assert_int_eq(mdb_dbi_open(txn, "table", MDB_CREATE | MDB_INTEGERKEY, &table), 0);
+    ck_assert_int_eq(mdb_dbi_open(txn, "texts", MDB_CREATE, &table), 0);
     ck_assert_int_eq(mdb_dbi_open(txn, NULL, 0, &unnamed), 0);
     ck_assert_int_eq(mdb_get(own, unnamed, &key, &format), 0);
     ck_assert_int_eq(mdb_put(txn, unnamed, &key, &format, 0), 0);
@@ -371,6 +419,8 @@ static void add(TCase *t)
 {
     tcase_add_test(t, a_corrupt_leaf_is_found);
     tcase_add_test(t, a_corrupt_branch_is_found);
+    tcase_add_loop_test(t, a_corrupt_integer_separator_is_found, 0, 2);
+    tcase_add_loop_test(t, a_corrupt_text_separator_is_found, 0, 2);
     tcase_add_test(t, a_corrupt_overflow_page_is_found);
     tcase_add_test(t, a_corrupt_free_list_is_found);
     tcase_add_loop_test(t, a_corrupt_transaction_id_is_found, 0, 2);

@@ -3,7 +3,8 @@
  * LMDB trusts the offsets, sizes and page numbers in its file. If one of them is corrupt, a write
  * overruns a heap buffer or overwrites a page that is in use, and a read misses a key or finds an
  * obsolete record with a valid checksum. LMDB has no function that checks them, so this file reads
- * the format of LMDB 0.9 itself. It does not check keys or values. */
+ * the format of LMDB 0.9 itself. It also compares each leaf with the separators that lead to it,
+ * because the keys in branch pages have no checksum. Other keys and values are not checked. */
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -19,112 +20,7 @@
 #include "store/disk/file.h"
 #include "store/lmdb/env_private.h"
 #include "store/lmdb/library.h"
-
-/* ---- the file format, in the byte order of the host ---- */
-
-#define META_PAGES 2u
-#define NO_ROOT    UINT64_MAX
-#define DEPTH_MAX  32u /* the size of a cursor's stack */
-
-enum { PAGE_BRANCH = 1, PAGE_LEAF = 2, PAGE_OVERFLOW = 4 };
-enum { NODE_PLAIN = 0, NODE_OVERFLOW = 1, NODE_TABLE = 2 };
-
-struct page {
-    uint64_t number;
-    uint16_t unused, type;
-    uint16_t free_begin, free_end; /* the gap between the offsets and the nodes */
-    uint16_t offsets[];
-};
-
-struct overflow_header {
-    uint64_t number;
-    uint16_t unused, type;
-    uint32_t pages;
-};
-
-/* The key follows, and in a leaf then the value or the number of its first overflow page. In a
- * branch, `value_size` and `type` are the low and high bits of the child's page number. */
-struct node_header {
-    uint32_t value_size;
-    uint16_t type, key_size;
-};
-
-struct tree {
-    uint32_t unused;
-    uint16_t flags, depth;
-    uint64_t statistics[4], root;
-};
-
-struct meta {
-    uint64_t unused[3];
-    struct tree free_list, unnamed;
-    uint64_t last_page, txn_id;
-};
-
-_Static_assert(sizeof(struct page) == LMDB_0_9_PAGE_HEADER, "the page header matches LMDB's");
-_Static_assert(offsetof(struct meta, txn_id) == LMDB_META_TXN_ID, "the meta page matches LMDB's");
-
-/* ---- bitmaps ---- */
-
-static void set_bit(uint8_t *map, uint64_t i)
-{
-    map[i / CHAR_BIT] |= (uint8_t)(1u << i % CHAR_BIT);
-}
-
-static bool has_bit(const uint8_t *map, uint64_t i)
-{
-    return (map[i / CHAR_BIT] & 1u << i % CHAR_BIT) != 0;
-}
-
-/* ---- one page ---- */
-
-static size_t node_count(const struct page *p)
-{
-    return (p->free_begin - sizeof *p) / sizeof p->offsets[0];
-}
-
-static struct node_header node_at(const struct page *p, size_t offset)
-{
-    struct node_header n;
-
-    memcpy(&n, (const uint8_t *)p + offset, sizeof n);
-    return n;
-}
-
-static uint64_t node_size(const struct page *p, struct node_header n)
-{
-    uint64_t size = sizeof n + n.key_size;
-
-    if (p->type == PAGE_LEAF)
-        size += n.type == NODE_OVERFLOW ? sizeof p->number : n.value_size;
-    return size + size % 2;
-}
-
-static uint64_t number_at(const uint8_t *at)
-{
-    uint64_t number;
-
-    memcpy(&number, at, sizeof number);
-    return number;
-}
-
-/* Whether the nodes fill the end of the page, and each has exactly one offset. */
-static bool has_valid_layout(const struct page *p, uint64_t page_size)
-{
-    uint8_t starts[(UINT16_MAX + 1) / CHAR_BIT] = {0};
-    uint64_t at = p->free_end;
-
-    if (p->free_begin <= sizeof *p || p->free_begin % 2 != 0 || p->free_begin > at || at > page_size)
-        return false;
-    for (size_t i = 0; i < node_count(p); i++)
-        set_bit(starts, p->offsets[i]);
-    for (size_t i = 0; i < node_count(p); i++) {
-        if (at + sizeof(struct node_header) > page_size || !has_bit(starts, at))
-            return false;
-        at += node_size(p, node_at(p, at));
-    }
-    return at == page_size;
-}
+#include "store/lmdb/page.h"
 
 /* ---- the trees. These functions return 0, ERR_CORRUPT or the error of a read ---- */
 
@@ -134,6 +30,10 @@ struct subtree {
     uint64_t root;
     unsigned depth;
     enum content content;
+    bool has_integer_keys;
+    /* The file offsets of the branch nodes whose keys bound its own: lower <= key < upper. 0: no
+     * bound. Copies of the keys would take too much memory. */
+    uint64_t lower, upper;
 };
 
 struct scan {
@@ -184,7 +84,10 @@ static int add_tree(struct scan *s, const struct tree *t, enum content content)
         return ERR_CORRUPT;
     if (t->root == NO_ROOT && t->depth == 0)
         return 0;
-    return add_subtree(s, (struct subtree){.root = t->root, .depth = t->depth, .content = content});
+    return add_subtree(s, (struct subtree){.root = t->root,
+                                           .depth = t->depth,
+                                           .content = content,
+                                           .has_integer_keys = (t->flags & MDB_INTEGERKEY) != 0});
 }
 
 /* A value of the free list is a count followed by that many page numbers. */
@@ -223,16 +126,12 @@ static int check_overflow(struct scan *s, uint64_t first, uint32_t size)
     return err;
 }
 
-static int check_node(struct scan *s, const struct page *p, size_t offset)
+static int check_row(struct scan *s, const struct page *p, size_t offset)
 {
     const struct node_header n = node_at(p, offset);
     const uint8_t *value = (const uint8_t *)p + offset + sizeof n + n.key_size;
     struct tree table;
 
-    if (p->type == PAGE_BRANCH)
-        return add_subtree(s, (struct subtree){.root = (uint64_t)n.type << 32 | n.value_size,
-                                               .depth = s->current.depth - 1,
-                                               .content = s->current.content});
     if (n.type == NODE_OVERFLOW)
         return check_overflow(s, number_at(value), n.value_size);
     if (n.type == NODE_PLAIN)
@@ -241,6 +140,61 @@ static int check_node(struct scan *s, const struct page *p, size_t offset)
         return ERR_CORRUPT;
     memcpy(&table, value, sizeof table);
     return add_tree(s, &table, TABLE);
+}
+
+/* LMDB ignores the key of a branch's first node. */
+static int add_child(struct scan *s, const struct page *p, size_t i)
+{
+    const uint64_t page_at = s->current.root * s->page_size;
+    struct subtree child = s->current;
+
+    child.root = node_child(node_at(p, p->offsets[i]));
+    child.depth--;
+    if (i > 0)
+        child.lower = page_at + p->offsets[i];
+    if (i + 1 < node_count(p))
+        child.upper = page_at + p->offsets[i + 1];
+    return add_subtree(s, child);
+}
+
+/* Whether LMDB sorts `key` before the key of the branch node at that file offset. */
+static int is_before_separator(const struct scan *s, struct view key, uint64_t node, bool *out)
+{
+    uint8_t separator[ENV_KEY_MAX];
+    struct node_header n;
+    int err = file_read(s->fd, node, &n, sizeof n);
+
+    if (err == 0 && n.key_size > sizeof separator)
+        return ERR_CORRUPT;
+    if (err == 0)
+        err = file_read(s->fd, node + sizeof n, separator, n.key_size);
+    if (err != 0)
+        return err;
+    if (!s->current.has_integer_keys) {
+        *out = view_compare(key, view_of(separator, n.key_size)) < 0;
+        return 0;
+    }
+    if (key.size != sizeof(uint64_t) || n.key_size != sizeof(uint64_t))
+        return ERR_CORRUPT;
+    *out = number_at(key.data) < number_at(separator);
+    return 0;
+}
+
+/* Each separator, at any level, lies between two adjacent leaves, and is compared with both. */
+static int check_bounds(const struct scan *s, const struct page *leaf)
+{
+    const struct view first = node_key(leaf, leaf->offsets[0]);
+    const struct view last = node_key(leaf, leaf->offsets[node_count(leaf) - 1]);
+    bool is_before_lower = false, is_before_upper = true;
+    int err = 0;
+
+    if (s->current.lower != 0)
+        err = is_before_separator(s, first, s->current.lower, &is_before_lower);
+    if (err == 0 && s->current.upper != 0)
+        err = is_before_separator(s, last, s->current.upper, &is_before_upper);
+    if (err != 0)
+        return err;
+    return !is_before_lower && is_before_upper ? 0 : ERR_CORRUPT;
 }
 
 /* Reads the root of the current subtree into p, and queues its children. */
@@ -253,8 +207,10 @@ static int check_page(struct scan *s, struct page *p)
         return err;
     if (p->number != s->current.root || p->type != type || !has_valid_layout(p, s->page_size))
         return ERR_CORRUPT;
+    if (type == PAGE_LEAF)
+        err = check_bounds(s, p);
     for (size_t i = 0; err == 0 && i < node_count(p); i++)
-        err = check_node(s, p, p->offsets[i]);
+        err = type == PAGE_LEAF ? check_row(s, p, p->offsets[i]) : add_child(s, p, i);
     return err;
 }
 
