@@ -1,9 +1,11 @@
 /* test_countdowns.c -- the countdowns of a leader and its expirer, on the real store; and the limit
  * of the lists of changes. */
+#include <stdio.h>
 #include <sys/param.h>
 
 #include "../suite.h"
 #include "server_test.h"
+#include "wire/txn.h"
 
 static struct test_member m;
 static void *expirer;
@@ -247,6 +249,99 @@ START_TEST(a_restored_key_gets_a_countdown_although_its_revision_is_lower)
     commit();
     ck_assert(!kv_store_has_client_data(m.kv));
     bytes_clear(&part);
+    end();
+}
+END_TEST
+
+/* ---- countdowns end with their keys ---- */
+
+#define MANY (2 * COUNTDOWNS_ENDED_MAX + 1)
+
+/* Sets the keys "m0", "m1" and so on, with a TTL that outlasts the test. */
+static void set_many(unsigned count)
+{
+    struct bytes steps = {.limit = BYTES_NO_LIMIT};
+
+    if (m.s.changeover.format < FORMAT_LEAPS) /* for a transaction of this size */
+        write_command((struct command){.op = COMMAND_FORMAT, .format = FORMAT_LEAPS, .hash_key = {1, 2}});
+    for (unsigned i = 0; i < count; i++) {
+        char key[16];
+
+        snprintf(key, sizeof key, "m%u", i);
+        txn_append(&steps, &(struct txn_step){.kind = TXN_PUT, .key = view_of_text(key), .ttl_ms = 50000});
+    }
+    write_command((struct command){.op = COMMAND_TXN, .value = bytes_view(&steps)});
+    ck_assert_uint_ge(m.s.countdowns.count, count);
+    bytes_clear(&steps);
+}
+
+static void delete_all(void)
+{
+    struct bytes steps = {.limit = BYTES_NO_LIMIT};
+
+    txn_append(&steps, &(struct txn_step){.kind = TXN_DELETE, .key = view_of_text("a"), .end = view_of_text("z")});
+    write_command((struct command){.op = COMMAND_TXN, .value = bytes_view(&steps)});
+    bytes_clear(&steps);
+}
+
+static void expect_countdowns_soon(uint64_t count)
+{
+    for (unsigned i = 0; i < 4; i++)
+        ck_assert(!expires_at(m.now + COUNTDOWNS_SLOT_MS));
+    ck_assert_uint_eq(m.s.countdowns.count, count);
+    ck_assert_uint_eq(m.s.countdowns.deferred.capacity, 0);
+}
+
+START_TEST(a_large_deletion_ends_all_countdowns_except_those_of_new_keys)
+{
+    begin();
+    set_many(MANY);
+    delete_all();
+    expect_countdowns_soon(0);
+    set_many(MANY);
+    delete_all();
+    set_many(MANY - 1);
+    expect_countdowns_soon(MANY - 1);
+    end();
+}
+END_TEST
+
+START_TEST(a_restore_ends_the_countdowns_of_the_keys_that_it_lacks)
+{
+    struct bytes part = {.limit = 100};
+    raft_index restore;
+
+    begin();
+    /* The deletion of the last key is still deferred when the restore brings it back. */
+    command_part_append(&part, &(struct record){.key = view_of_text("m9999"), .ttl_ms = 50000});
+    m.s.store.client_restores = true;
+    restore = write_command((struct command){.op = COMMAND_RESTORE_BEGIN});
+    write_command((struct command){.op = COMMAND_RESTORE_PART, .restore_begin = restore, .value = bytes_view(&part)});
+    set_many(MANY);
+    m.s.countdowns.search_at = status_of(&m).applied;
+    delete_all();
+    set_many(10);
+    write_command((struct command){.op = COMMAND_RESTORE_END, .restore_begin = restore, .records = 1});
+    set(50000);
+    expect_countdowns_soon(2);
+    bytes_clear(&part);
+    end();
+}
+END_TEST
+
+START_TEST(a_key_that_is_deleted_during_the_search_keeps_no_countdown)
+{
+    struct bytes found = {.limit = BYTES_NO_LIMIT};
+    struct record r;
+
+    begin();
+    r = set(50000);
+    m.s.countdowns.search_at = r.revision;
+    record_append(&found, &r);
+    delete_all();
+    countdowns_found(&m.s, m.now, bytes_view(&found));
+    expect_countdowns_soon(0);
+    bytes_clear(&found);
     end();
 }
 END_TEST
@@ -565,9 +660,11 @@ TEST_MAIN("countdowns", a_key_outlives_turns_of_the_wheel, a_renewal_that_waits_
           a_countdown_knows_its_key_as_of_the_applied_index,
           the_countdown_of_a_search_knows_its_key_after_a_current_read, a_countdown_that_outlives_its_key_knows_nothing,
           a_restored_key_gets_a_countdown_although_its_revision_is_lower, a_long_time_goes_on_after_a_restart,
-          a_time_of_a_minute_is_given_anew_and_logs_nothing, an_older_key_counts_from_the_changeover,
-          a_logged_renewal_changes_nothing_but_the_start, a_renewal_is_logged_only_in_the_term_of_its_countdown,
-          a_restored_key_counts_from_the_end_of_the_restore, the_counter_makes_up_for_the_time_of_a_full_disk,
-          a_key_of_30_days_ends_although_the_member_restarts_daily,
+          a_large_deletion_ends_all_countdowns_except_those_of_new_keys,
+          a_restore_ends_the_countdowns_of_the_keys_that_it_lacks,
+          a_key_that_is_deleted_during_the_search_keeps_no_countdown, a_time_of_a_minute_is_given_anew_and_logs_nothing,
+          an_older_key_counts_from_the_changeover, a_logged_renewal_changes_nothing_but_the_start,
+          a_renewal_is_logged_only_in_the_term_of_its_countdown, a_restored_key_counts_from_the_end_of_the_restore,
+          the_counter_makes_up_for_the_time_of_a_full_disk, a_key_of_30_days_ends_although_the_member_restarts_daily,
           the_lists_of_changes_take_little_and_less_without_watches, a_long_list_of_changes_stays_until_another_comes,
           the_oldest_lists_of_changes_are_forgotten)

@@ -17,9 +17,12 @@ struct countdown {
     /* None of the entries before this one has replaced or deleted that revision. 0: this is not
      * known, since a search has found the key. */
     raft_index holds_before;
+    /* The revision of the last write, or countdowns.unlisted + 1 if a search has found the key. */
+    raft_index confirmed;
     raft_time end, ttl_ms;
     bool is_long;
     LIST_ENTRY(countdown) in_slot;
+    TAILQ_ENTRY(countdown) by_confirmation;
     uint8_t bytes[]; /* of the key */
 };
 
@@ -46,7 +49,10 @@ void **countdowns_reset(struct shared *s, raft_term term)
     void **old = s->countdowns.trees;
     const struct elapsed old_counter = s->countdowns.elapsed;
 
-    s->countdowns = (struct countdowns){.term = term, .renewals = s->countdowns.renewals};
+    bytes_clear(&s->countdowns.deferred);
+    s->countdowns =
+        (struct countdowns){.term = term, .deferred.limit = BYTES_NO_LIMIT, .renewals = s->countdowns.renewals};
+    TAILQ_INIT(&s->countdowns.all);
     if (BROKEN(ELAPSED_ACROSS_TERMS))
         s->countdowns.elapsed = old_counter;
     if (term != 0 && !BROKEN(NO_SEARCH))
@@ -101,6 +107,8 @@ static struct countdown *add(struct countdowns *c, raft_time now, struct record_
     struct countdown *k = xmalloc(sizeof *k + name.key.size);
 
     k->is_long = false;
+    k->confirmed = 0;
+    TAILQ_INSERT_HEAD(&c->all, k, by_confirmation);
     k->name = name;
     k->name.key.data = memcpy(k->bytes, name.key.data, name.key.size);
     if (tsearch(k, tree_of(c, k->name.key), compare_names) == NULL)
@@ -116,6 +124,13 @@ static void wind_up(struct countdowns *c, struct countdown *k, raft_time end)
 {
     k->end = end;
     LIST_INSERT_HEAD(slot_of(c, tick_after(k->end)), k, in_slot);
+}
+
+static void confirm(struct countdowns *c, struct countdown *k, raft_index index)
+{
+    k->confirmed = index;
+    TAILQ_REMOVE(&c->all, k, by_confirmation);
+    TAILQ_INSERT_TAIL(&c->all, k, by_confirmation);
 }
 
 static bool has_long_time(const struct shared *s, const struct record *r)
@@ -142,17 +157,20 @@ static struct countdown *assign(struct shared *s, struct countdown *k, raft_time
 }
 
 /* Gives the record its full time. */
-static void start(struct shared *s, struct countdown *k, raft_time now, const struct record *r, raft_index holds_before)
+static struct countdown *start(struct shared *s, struct countdown *k, raft_time now, const struct record *r,
+                               raft_index holds_before)
 {
     k = assign(s, k, now, r);
     k->holds_before = holds_before;
     wind_up(&s->countdowns, k, now + r->ttl_ms);
+    return k;
 }
 
 static void end(struct countdowns *c, struct countdown *k)
 {
     CHECK(c->count > 0);
     LIST_REMOVE(k, in_slot);
+    TAILQ_REMOVE(&c->all, k, by_confirmation);
     tdelete(k, tree_of(c, k->name.key), compare_names);
     c->count--;
     c->long_count -= k->is_long;
@@ -184,6 +202,60 @@ static uint64_t stored_left_ms(const struct shared *s, raft_time now, const stru
     return r->ttl_ms - MIN(counter_ms - started_ms, r->ttl_ms);
 }
 
+/* ---- countdowns that have outlived their keys ---- */
+
+/* The fixed part of an item of countdowns.deferred. The key precedes it. */
+struct deferred_end {
+    raft_index revision; /* of the change that deleted the key or removed its TTL */
+    uint32_t key_size;
+    uint32_t is_lease;
+};
+
+static void defer_end(struct countdowns *c, const struct record *r)
+{
+    const struct deferred_end item = {r->revision, (uint32_t)r->key.size, r->is_lease};
+
+    bytes_append(&c->deferred, r->key.data, r->key.size);
+    bytes_append(&c->deferred, &item, sizeof item);
+}
+
+/* Takes the last item. Their order does not matter, because each names its revision. */
+static void end_one_deferred(struct countdowns *c)
+{
+    struct deferred_end item;
+    struct countdown *k = NULL;
+
+    memcpy(&item, c->deferred.data + c->deferred.size - sizeof item, sizeof item);
+    c->deferred.size -= sizeof item + item.key_size;
+    if (item.revision <= c->unlisted) /* a restore may have brought back an older revision */
+        return;
+    k = find(c, (struct record_name){view_of(c->deferred.data + c->deferred.size, item.key_size), item.is_lease != 0});
+    if (k != NULL && k->revision < item.revision)
+        end(c, k);
+}
+
+/* Whether neither the search nor a write has shown the key since the last unlisted entry. */
+static bool is_unconfirmed(const struct countdowns *c, const struct countdown *k)
+{
+    return k != NULL && k->confirmed <= c->unlisted;
+}
+
+/* Ends a limited number of them. It waits for the search, which confirms the other countdowns, and
+ * may still find keys that are already deleted. */
+static void end_obsolete(struct countdowns *c)
+{
+    unsigned left = COUNTDOWNS_ENDED_MAX;
+
+    if (c->search_at != 0)
+        return;
+    for (; left > 0 && is_unconfirmed(c, TAILQ_FIRST(&c->all)); left--)
+        end(c, TAILQ_FIRST(&c->all));
+    for (; left > 0 && c->deferred.size > 0; left--)
+        end_one_deferred(c);
+    if (c->deferred.size == 0 || c->count == 0)
+        bytes_clear(&c->deferred);
+}
+
 /* ---- changes of keys ---- */
 
 /* Whether the record is a later state of its key than the one that countdown `k` is for. */
@@ -202,7 +274,8 @@ static void note_set(struct shared *s, raft_time now, const struct record *r, ra
     struct countdown *k = find(&s->countdowns, record_name_of(r));
 
     if (k == NULL || supersedes(&s->countdowns, r, k))
-        start(s, k, now, r, holds_before);
+        k = start(s, k, now, r, holds_before);
+    confirm(&s->countdowns, k, r->revision);
 }
 
 /* The key was deleted, or set without a time to live. */
@@ -223,6 +296,7 @@ void countdowns_note(struct shared *s, raft_time now, const struct changes *chan
 
     if (c->term == 0)
         return;
+    end_obsolete(c);
     if (changes->unlisted != 0 && !BROKEN(RESTORE_NO_SEARCH)) {
         c->unlisted = changes->unlisted;
         c->search_at = changes->unlisted;
@@ -234,6 +308,8 @@ void countdowns_note(struct shared *s, raft_time now, const struct changes *chan
             ends++;
             if (ends <= COUNTDOWNS_ENDED_MAX)
                 note_end(c, record_name_of(&change.record));
+            if (ends > COUNTDOWNS_ENDED_MAX || c->search_at != 0)
+                defer_end(c, &change.record);
         }
     }
     if (changes->unlisted != 0 || ends > COUNTDOWNS_ENDED_MAX)
@@ -247,14 +323,17 @@ void countdowns_found(struct shared *s, raft_time now, struct view records)
     struct record r;
 
     CHECK(c->term != 0);
+    if (s->store.published < c->unlisted) /* they are outdated, and the search begins again */
+        return;
     while (record_take(&records, &r)) {
         struct countdown *k = find(c, record_name_of(&r));
 
-        if (k != NULL && !supersedes(c, &r, k))
-            continue;
-        k = assign(s, k, now, &r);
-        k->holds_before = 0;
-        wind_up(c, k, now + stored_left_ms(s, now, &r));
+        if (k == NULL || supersedes(c, &r, k)) {
+            k = assign(s, k, now, &r);
+            k->holds_before = 0;
+            wind_up(c, k, now + stored_left_ms(s, now, &r));
+        }
+        confirm(c, k, c->unlisted + 1);
     }
     run_counter_if_needed(s, now);
 }
@@ -324,7 +403,7 @@ bool countdowns_renew(struct shared *s, raft_time now, raft_term term, const str
     if (k == NULL || k->revision != r->revision)
         return BROKEN(RENEW_WITHOUT_COUNTDOWN);
     if (!BROKEN(RENEWAL_IGNORED))
-        start(s, k, now, r, is_current ? as_of + 1 : k->holds_before);
+        (void)start(s, k, now, r, is_current ? as_of + 1 : k->holds_before);
     return true;
 }
 
@@ -391,6 +470,7 @@ void countdowns_expire(struct shared *s, raft_time now, unsigned most, struct by
     struct countdown *next = NULL;
     unsigned ended = 0;
 
+    end_obsolete(c);
     for (const struct renewal *r = LIST_FIRST(&c->renewals); r != NULL; r = LIST_NEXT(r, link))
         keep_key(c, now, r);
     while (c->count > 0 && c->next_tick * COUNTDOWNS_SLOT_MS <= now) {

@@ -21,6 +21,10 @@
  *   does not come back.
  * - A deletion takes effect only on the revision that its countdown was for.
  *
+ * A countdown ends with its key. After a large change, countdowns_note and countdowns_expire end
+ * them in pieces, so that the lock is held only briefly. If the changed keys are not known, as
+ * after a restore, they end the countdowns whose keys the search has not found.
+ *
  * A renewal reads its key, and so waits for the applier, which may be busy for longer than the key
  * has left. So no countdown ends while a renewal of it waits. */
 #ifndef SERVER_STATE_COUNTDOWNS_H
@@ -71,6 +75,9 @@ struct countdowns {
     raft_index unlisted;
     /* The entries up to this one may have changed keys without ending their countdowns. */
     raft_index missed;
+    /* All countdowns; those that no write or search has confirmed since `unlisted` come first. */
+    TAILQ_HEAD(countdown_queue, countdown) all;
+    struct bytes deferred; /* the keys whose countdowns are still to be ended */
 
     LIST_HEAD(renewal_list, renewal) renewals; /* that wait; they outlast a term */
 

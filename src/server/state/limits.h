@@ -69,8 +69,8 @@ _Static_assert(TAIL_WINDOW_BYTES + OPTIONS_VALUE_SIZE_MAX + RECORD_KEY_MAX < TAI
 #define COUNTDOWNS_SLOT_MS 100u
 /* Trees in the key table of countdowns: enough that it need not grow under the lock. */
 #define COUNTDOWNS_TREES 65536u
-/* Deletions per change list that cancel their countdowns immediately. More would hold the lock too
- * long. The other countdowns run out and cause a deletion that has no effect. */
+/* Countdowns of deleted keys that are ended at a time. More would hold the lock too long. The rest
+ * follow with the next change lists and ticks of the wheel. */
 #define COUNTDOWNS_ENDED_MAX 16384u
 /* Longest TTL that restarts under a new leader; a longer TTL continues. All members need the same
  * value. */
