@@ -212,6 +212,25 @@ static int finish_wipe(struct datadir *d, struct why *why)
 
 /* ---- opening ---- */
 
+/* The previous process may have been killed between a write or rename and its flush. This process
+ * would act on that change, for example by resetting the log to an installed snapshot, and a power
+ * failure would then undo the change. The log flushes its own files when it is opened. */
+static int flush_inherited_files(const struct datadir *d, struct why *why)
+{
+    static const char *const names[] = {("/" IDENTITY_FILE), ("/kv" ENV_DATA), "/kv.doubt", "/kv", "/log", ""};
+
+    for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++) {
+        const struct path path = path_add(d->path, names[i]);
+        const int err = file_sync(path.text);
+
+        /* The code that opens a file reports it if it is missing or inaccessible. */
+        if (err != 0 && err != ERR_NOT_FOUND && err != ERR_PERMISSION)
+            return file_explain(why, err, "flush", path.text);
+    }
+    (void)dir_sync_parent(d->path); /* it may be unreadable, or on a read-only file system */
+    return 0;
+}
+
 /* Each of the next three functions locks the directory for one purpose. */
 typedef int enter_function(struct datadir *d, struct why *why);
 
@@ -226,6 +245,8 @@ static int enter_to_serve(struct datadir *d, struct why *why)
         err = datadir_check_foreign(d->path, why);
     if (err == 0)
         err = lock_file(d, O_RDWR | O_CREAT, why);
+    if (err == 0)
+        err = flush_inherited_files(d, why);
     if (err != 0)
         return err;
     err = datadir_read_identity(d, why);

@@ -17,7 +17,8 @@
  *
  * A start removes dump, dump.new, kv.next and scratch.XXXXXX. The owner holds a flock on DATADIR
  * itself, which cannot be removed while it has files, and one on the file "lock". Directories are
- * synced after each file that is made or renamed in them, and so is the parent of a new DATADIR. */
+ * synced after each file that is made or renamed in them, and so is the parent of a new DATADIR.
+ * A start repeats these syncs, which a killed process may have left undone. */
 #ifndef STORE_DATADIR_H
 #define STORE_DATADIR_H
 

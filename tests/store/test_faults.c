@@ -10,12 +10,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #include "../records.h"
 #include "history.h"
+#include "store/disk/file.h"
 #include "store/disk/whole_write.h"
 #include "store_test.h"
 
@@ -204,12 +206,26 @@ static ssize_t faulty_writev(int fd, const struct iovec *iovec, int count)
     return fault.how == SHORT ? real(fd, iovec, 1) : strike();
 }
 
+static struct {
+    ino_t inode;
+    bool is_flushed;
+} watched;
+
+static void record_flush(int fd)
+{
+    struct stat st;
+
+    if (fstat(fd, &st) == 0 && st.st_ino == watched.inode)
+        watched.is_flushed = true;
+}
+
 /* For calls that cannot be done by half SHORT means success. */
 int fdatasync(int fildes)
 {
     int (*real)(int);
 
     find_real("fdatasync", &real);
+    record_flush(fildes);
     if (hears_of_loss(fildes)) {
         errno = EIO;
         return -1;
@@ -222,6 +238,7 @@ int fsync(int fd)
     int (*real)(int);
 
     find_real("fsync", &real);
+    record_flush(fd);
     return is_due() && fault.how != SHORT ? strike() : real(fd);
 }
 
@@ -638,6 +655,29 @@ START_TEST(a_start_reports_each_fault)
 }
 END_TEST
 
+static const char *const trusted_files[] = {
+    "", "d", "d/raftd", "d/log", "d/log/journal", "d/log/data.mdb", "d/kv", "d/kv/data.mdb", "d/kv.doubt"};
+
+/* The previous process may have been killed between a change and its flush. */
+START_TEST(a_start_flushes_each_file_that_it_trusts)
+{
+    struct datadir *d = NULL;
+    struct log_store *log = NULL;
+    struct stat st;
+
+    ck_assert_int_eq(start_all(1), 0);
+    ck_assert_int_eq(file_save(temp_path("d/kv.doubt"), "", 0), 0);
+    ck_assert_int_eq(stat(temp_path(trusted_files[_i]), &st), 0);
+    watched.inode = st.st_ino;
+    watched.is_flushed = false;
+    ck_assert_int_eq(datadir_open(temp_path("d"), "nobody", &d, NULL), 0);
+    ck_assert_int_eq(log_store_open(datadir_path(d, DATADIR_LOG), MAP_SIZE, &log, NULL), 0);
+    ck_assert_msg(watched.is_flushed, "./%s is not flushed", trusted_files[_i]);
+    log_store_close(log);
+    datadir_close(d);
+}
+END_TEST
+
 START_TEST(the_identity_is_old_or_new)
 {
     uint32_t step = 1;
@@ -681,6 +721,7 @@ static void add(TCase *t)
     tcase_add_test(t, a_hole_that_lacks_space_is_not_the_last);
     tcase_add_test(t, a_large_deletion_is_applied_once);
     tcase_add_test(t, a_start_reports_each_fault);
+    tcase_add_loop_test(t, a_start_flushes_each_file_that_it_trusts, 0, sizeof trusted_files / sizeof trusted_files[0]);
     tcase_add_test(t, the_identity_is_old_or_new);
 }
 

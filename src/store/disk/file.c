@@ -69,18 +69,28 @@ uint64_t dir_free(const char *path)
     return (uint64_t)fs.f_bavail * fs.f_frsize;
 }
 
-int dir_sync(const char *path)
+static int open_and_sync(const char *path, int flags)
 {
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int fd = open(path, flags | O_RDONLY | O_CLOEXEC);
     int err = 0;
 
     if (fd < 0)
         return err_from_errno(errno);
-    /* EINVAL: the file system cannot sync directories, so no more can be done. */
+    /* EINVAL: the file system cannot sync this type of file, so no more can be done. */
     if (fsync(fd) != 0 && errno != EINVAL)
         err = ERR_IO;
     close(fd);
     return err;
+}
+
+int file_sync(const char *path)
+{
+    return open_and_sync(path, O_NONBLOCK); /* a named pipe must not block */
+}
+
+int dir_sync(const char *path)
+{
+    return open_and_sync(path, O_DIRECTORY);
 }
 
 int dir_sync_parent(const char *path)

@@ -46,6 +46,8 @@ int file_remove_tree(const char *path, struct why *why);
 int file_load(const char *path, void *out, size_t size);
 /* Makes or overwrites a file, and syncs it, but not its directory. */
 int file_save(const char *path, const void *data, size_t size);
+/* Syncs a file or directory that another process may have written. */
+int file_sync(const char *path);
 /* Syncs a file that was written with the result `err`, and closes it in any case. */
 int file_finish(int fd, int err);
 

@@ -89,6 +89,21 @@ int log_journal_make(const char *directory, struct why *why)
     return file_explain(why, err, "make", path.text);
 }
 
+int log_journal_flush(const char *directory, struct why *why)
+{
+    const struct path path = path_add(directory, FILE_NAME);
+    const int fd = open(path.text, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    int err = 0;
+
+    if (fd < 0)
+        return errno == ENOENT ? 0 : file_failed(why, "read", path.text);
+    err = file_explain(why, file_result(fdatasync(fd)), "flush", path.text);
+    /* After a failed flush, Linux keeps the data in the page cache but never writes it. */
+    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+    close(fd);
+    return err;
+}
+
 /* Uses O_DIRECT if the file system can: a write is then one request to the disk and one flush. */
 int log_journal_open(struct log_journal *j, const char *directory, struct why *why)
 {

@@ -54,6 +54,10 @@ struct log_journal {
 /* Makes the file in the environment's directory, allocated and durable; replaces an existing one.
  * ERR_NO_SPACE, ERR_IO, ERR_PERMISSION. */
 int log_journal_make(const char *directory, struct why *why);
+/* Ensures that a replay finds only durable records. A member acknowledges the entries that it has
+ * replayed, but its previous process may have been killed between a write and its flush. A missing
+ * file is left for the replay to report. */
+int log_journal_flush(const char *directory, struct why *why);
 /* The state of the journal as noted in the tables. */
 struct log_journal_id {
     uint64_t checkpointed; /* they have everything up to this generation */

@@ -216,6 +216,8 @@ static int open_log(const char *path, uint64_t max_size, enum log_access mode, s
     err = log_table_open(&s->table, path, max_size, &s->state, &what);
     if (err == 0 && mode == LOG_READ_WRITE)
         err = log_table_prepare_writes(&s->table, path, &what);
+    if (err == 0 && mode == LOG_READ_WRITE)
+        err = log_journal_flush(path, &what);
     s->table_use = s->table.use;
     if (err == 0)
         err = log_journal_replay(&s->journal, path, s->table.journal, replay, s, &what);
