@@ -9,10 +9,10 @@ static void check_terms(const struct terms *t)
     raft_term before = t->base.term;
 
     assert(t->last >= t->base.index);
-    assert(t->count <= RAFT_TERM_RUNS_MAX);
+    assert(t->count <= most(RAFT_TERM_RUNS_MAX, t->heap_capacity));
     assert(t->count > 0 || t->last == t->base.index);
     for (unsigned i = 0; i < t->count; i++) {
-        const struct raft_pos *run = &t->runs[(t->head + i) % RAFT_TERM_RUNS_MAX];
+        const struct raft_pos *run = &TERMS_RUNS(t)[i];
 
         assert(run->index <= t->last);
         if (i == 0) {
@@ -20,7 +20,7 @@ static void check_terms(const struct terms *t)
             assert(run->term >= before);
         } else {
             assert(run->index > t->base.index + 1);
-            assert(run->index > t->runs[(t->head + i - 1) % RAFT_TERM_RUNS_MAX].index);
+            assert(run->index > TERMS_RUNS(t)[i - 1].index);
             assert(run->term > before);
         }
         before = run->term;

@@ -79,6 +79,8 @@ struct raft *raft_new(raft_id self, uint64_t seed, raft_time election_ms, raft_t
 
 void raft_free(struct raft *r)
 {
+    if (r != NULL)
+        free(r->terms.heap);
     free(r);
 }
 
@@ -95,14 +97,15 @@ void raft_recover(struct raft *r, struct raft_hard_state hard, struct raft_pos b
     r->latest = r->committed;
 }
 
-void raft_recover_run(struct raft *r, struct raft_pos first)
+bool raft_recover_run(struct raft *r, struct raft_pos first)
 {
     assert(first.index > r->terms.last);
     assert(first.index == r->terms.base.index + 1 || r->terms.count > 0);
+    if (!terms_reserve(&r->terms, first.term))
+        return false;
     r->terms.last = first.index - 1;
-    if (terms_full(&r->terms, first.term))
-        terms_forget_run(&r->terms);
     terms_append(&r->terms, first.term);
+    return true;
 }
 
 void raft_recover_config(struct raft *r, raft_index index, const struct raft_config *c)
@@ -121,6 +124,7 @@ void raft_start(struct raft *r, raft_time now, raft_index last, raft_index appli
     r->terms.last = last;
     assert(applied >= r->terms.base.index);
     assert(applied <= last);
+    terms_trim(&r->terms, applied, terms_last(&r->terms).term);
     if (terms_last(&r->terms).term > r->term)
         /* A crash came between an installed snapshot and its term. */
         term_raise(r, terms_last(&r->terms).term);
@@ -329,15 +333,9 @@ void raft_contact(struct raft *r, raft_time now, raft_id peer)
 
 bool log_room_for_term(struct raft *r, raft_term term)
 {
-    if (!terms_full(&r->terms, term))
-        return true;
-    /* The oldest run may be deleted once the store has it. A peer that needs those entries then
-     * gets a snapshot. */
-    if (terms_oldest_run_last(&r->terms) > r->applied)
-        return false;
-    terms_forget_run(&r->terms);
-    progress_compacted(r);
-    return true;
+    if (terms_trim(&r->terms, r->applied, term))
+        progress_compacted(r); /* a peer that needs those entries gets a snapshot */
+    return terms_reserve(&r->terms, term);
 }
 
 void log_truncate(struct raft *r, raft_index first, raft_id leader)

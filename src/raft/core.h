@@ -25,23 +25,26 @@
 /* ---- terms.c: the log as the core knows it ---- */
 
 /* Entries base.index + 1 .. last. A run is a sequence of entries of one term, stored as the
- * position of its first entry; the first run may begin at or before the base. `runs` is a ring
- * buffer: the oldest is at `head`. */
+ * position of its first entry; the first run may begin at or before the base. */
 struct terms {
     struct raft_pos base;
     raft_index last;
-    unsigned head, count;
+    unsigned count, heap_capacity;
+    struct raft_pos *heap; /* replaces `runs` once that has overflowed; usually NULL */
     struct raft_pos runs[RAFT_TERM_RUNS_MAX];
 };
+
+#define TERMS_RUNS(t) ((t)->heap != NULL ? (t)->heap : (t)->runs) /* oldest first */
 
 void terms_reset(struct terms *t, struct raft_pos base);
 raft_term terms_at(const struct terms *t, raft_index index); /* 0 where not known */
 struct raft_pos terms_last(const struct terms *t);
 bool terms_match(const struct terms *t, struct raft_pos pos);
-bool terms_full(const struct terms *t, raft_term term);  /* no run is left for an entry of `term` */
-raft_index terms_oldest_run_last(const struct terms *t); /* its last entry; needs two runs */
-void terms_forget_run(struct terms *t);                  /* deletes the entries of the oldest run */
-/* An entry at last + 1; not if terms_full. */
+/* Deletes the oldest runs that end at or before `applied`, as far as necessary to stay within
+ * RAFT_TERM_RUNS_MAX after an entry of `term`. Returns whether it has deleted any. */
+bool terms_trim(struct terms *t, raft_index applied, raft_term term);
+bool terms_reserve(struct terms *t, raft_term term); /* for one entry; false: out of memory */
+/* Appends an entry at last + 1, for which there must be space. */
 void terms_append(struct terms *t, raft_term term);
 void terms_truncate(struct terms *t, raft_index first); /* deletes the entries from `first` on */
 void terms_forget(struct terms *t, raft_index index);   /* deletes the entries up to `index` */
@@ -244,7 +247,7 @@ void become_follower(struct raft *r, raft_term term, raft_id leader);
 bool committed_in_this_term(const struct raft *r); /* whether any entry of the current term is */
 void commit_to(struct raft *r, raft_index index);  /* raises the commit index */
 void log_truncate(struct raft *r, raft_index first, raft_id leader);
-bool log_room_for_term(struct raft *r, raft_term term); /* deletes an applied run if it must */
+bool log_room_for_term(struct raft *r, raft_term term); /* false: out of memory */
 /* The leader's process has ended: the voters start elections one after another, the first at
  * `first`. `loser`, if not 0, had its turn. */
 void timer_in_turn(struct raft *r, raft_time first, raft_id loser);

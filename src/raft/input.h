@@ -92,7 +92,7 @@ struct raft_election raft_election(const struct raft *r);
 /* The state as numbers: all that decides the future behaviour, so neither the tap nor the
  * events.
  * Fills out[RAFT_STATE_MAX] and returns how many there are. names[i] (`names` may be NULL) is the
- * field of out[i]. */
+ * field of out[i]. Returns 0 while the log has more than RAFT_TERM_RUNS_MAX terms. */
 size_t raft_save(const struct raft *r, uint64_t *out, const char **names);
 /* Sets the state of r, which is new from raft_new. False: the numbers are invalid; r can then only
  * be freed. */

@@ -16,7 +16,8 @@
 #define RAFT_UNFINISHED_MAX 8192
 /* Fewest indexes that a revision bump (raft_leaped) skips. */
 #define RAFT_LEAP_MIN ((uint64_t)4 * RAFT_UNFINISHED_MAX)
-/* Runs of entries of the same term. */
+/* Runs of entries of the same term. Beyond this number, the oldest runs count as compacted if they
+ * are applied. Otherwise the table grows, and raft_save cannot save it. */
 #define RAFT_TERM_RUNS_MAX 1024
 /* Highest index. No log reaches it, and adding a count to a lower index cannot overflow. */
 #define RAFT_INDEX_MAX (UINT64_MAX / 2)

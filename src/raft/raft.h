@@ -140,7 +140,7 @@ void raft_free(struct raft *r); /* NULL is fine */
  * count 0: none is known. */
 void raft_recover(struct raft *r, struct raft_hard_state hard, struct raft_pos base, const struct raft_config *c,
                   raft_index config_index);
-void raft_recover_run(struct raft *r, struct raft_pos first);
+bool raft_recover_run(struct raft *r, struct raft_pos first); /* false: out of memory */
 void raft_recover_config(struct raft *r, raft_index index, const struct raft_config *c);
 
 /* `last` is the last entry on disk (base.index if there is none); `applied` is the position of the

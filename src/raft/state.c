@@ -106,7 +106,7 @@ static void walk(struct row *w, struct raft *r)
     walk_config(w, &r->latest.config);
     walk_fields(w, &r->terms, terms_fields);
     for (unsigned i = 0; i < r->terms.count; i++)
-        walk_fields(w, &r->terms.runs[(r->terms.head + i) % RAFT_TERM_RUNS_MAX], run_fields);
+        walk_fields(w, &TERMS_RUNS(&r->terms)[i], run_fields);
     for (unsigned i = 0; i < r->ready_count; i++)
         walk_fields(w, &r->ready[i], ready_fields);
     for (unsigned n = 0; n < r->peer_count; n++) {
@@ -123,6 +123,8 @@ size_t raft_save(const struct raft *r, uint64_t *out, const char **names)
 {
     struct row w = {.out = out, .names = names};
 
+    if (r->terms.count > RAFT_TERM_RUNS_MAX)
+        return 0;
     walk(&w, (struct raft *)(uintptr_t)r); /* saving only reads it */
     return (size_t)(w.out - out);
 }
@@ -131,7 +133,8 @@ bool raft_load(struct raft *r, const uint64_t *in, size_t count)
 {
     struct row w = {.in = in, .end = in + count};
 
-    r->terms.head = 0;
+    r->terms.heap = NULL;
+    r->terms.heap_capacity = 0;
     for (unsigned i = 0; i < RAFT_PEERS_MAX; i++)
         r->peers[i].window.head = 0;
     walk(&w, r);

@@ -1,18 +1,20 @@
 /* terms.c -- the log as a short list of runs of one term: index -> term by binary search. Terms
  * never decrease along a log, so the first position of a run is enough [paper 5.3]. */
+#include <stdlib.h>
+#include <string.h>
+
 #include "raft/core.h"
 #include "raft/limits.h"
 
 static const struct raft_pos *run_at(const struct terms *t, unsigned i)
 {
-    return &t->runs[(t->head + i) % RAFT_TERM_RUNS_MAX];
+    return &TERMS_RUNS(t)[i];
 }
 
 void terms_reset(struct terms *t, struct raft_pos base)
 {
     t->base = base;
     t->last = base.index;
-    t->head = 0;
     t->count = 0;
 }
 
@@ -54,31 +56,59 @@ bool terms_match(const struct terms *t, struct raft_pos pos)
     return pos.index >= t->base.index && pos.index <= t->last && terms_at(t, pos.index) == pos.term;
 }
 
-bool terms_full(const struct terms *t, raft_term term)
+static unsigned count_after(const struct terms *t, raft_term term)
 {
-    return t->count == RAFT_TERM_RUNS_MAX && run_at(t, t->count - 1)->term != term;
+    const bool begins_run = t->count == 0 || run_at(t, t->count - 1)->term != term;
+
+    return t->count + begins_run;
 }
 
-raft_index terms_oldest_run_last(const struct terms *t)
+static unsigned capacity(const struct terms *t)
 {
-    assert(t->count > 1);
-    return run_at(t, 1)->index - 1;
+    return t->heap != NULL ? t->heap_capacity : RAFT_TERM_RUNS_MAX;
 }
 
-void terms_forget_run(struct terms *t)
+bool terms_trim(struct terms *t, raft_index applied, raft_term term)
 {
-    terms_forget(t, terms_oldest_run_last(t));
+    const unsigned needed = count_after(t, term);
+    unsigned first_kept = 0;
+
+    if (needed <= RAFT_TERM_RUNS_MAX)
+        return false;
+    first_kept = (unsigned)least(needed - RAFT_TERM_RUNS_MAX, runs_until(t, applied + 1) - 1);
+    if (first_kept == 0)
+        return false;
+    terms_forget(t, run_at(t, first_kept)->index - 1);
+    return true;
+}
+
+/* No fixed size suffices. A crash loop adds a term at each start, and none of these entries can be
+ * committed or applied until a leader has appended one more [paper 5.4.2]. */
+bool terms_reserve(struct terms *t, raft_term term)
+{
+    struct raft_pos *larger = NULL;
+
+    if (count_after(t, term) <= capacity(t))
+        return true;
+    larger = calloc(2 * (size_t)capacity(t), sizeof *larger);
+    if (larger == NULL)
+        return false;
+    memcpy(larger, TERMS_RUNS(t), t->count * sizeof *larger);
+    t->heap_capacity = 2 * capacity(t);
+    free(t->heap);
+    t->heap = larger;
+    return true;
 }
 
 void terms_append(struct terms *t, raft_term term)
 {
-    assert(!terms_full(t, term));
+    const unsigned count = count_after(t, term);
+
+    assert(count <= capacity(t));
     assert(term >= terms_last(t).term);
     t->last++;
-    if (t->count == 0 || run_at(t, t->count - 1)->term != term) {
-        t->runs[(t->head + t->count) % RAFT_TERM_RUNS_MAX] = (struct raft_pos){.index = t->last, .term = term};
-        t->count++;
-    }
+    if (count > t->count)
+        TERMS_RUNS(t)[t->count++] = (struct raft_pos){.index = t->last, .term = term};
 }
 
 void terms_truncate(struct terms *t, raft_index first)
@@ -94,17 +124,17 @@ void terms_truncate(struct terms *t, raft_index first)
 
 void terms_forget(struct terms *t, raft_index index)
 {
+    unsigned deleted = 0;
+
     assert(index <= t->last);
     if (index <= t->base.index)
         return;
     t->base.term = terms_at(t, index);
     t->base.index = index;
-    if (index == t->last)
-        t->count = 0; /* the next entry may begin a term */
-    while (t->count > 1 && run_at(t, 1)->index <= index + 1) {
-        t->head = (t->head + 1) % RAFT_TERM_RUNS_MAX;
-        t->count--;
-    }
+    /* An empty log has no runs, because its next entry may begin a term. */
+    deleted = index == t->last ? t->count : runs_until(t, index + 1) - 1;
+    t->count -= deleted;
+    memmove(TERMS_RUNS(t), TERMS_RUNS(t) + deleted, t->count * sizeof t->runs[0]);
 }
 
 raft_index terms_find(const struct terms *t, raft_index limit, raft_term term)

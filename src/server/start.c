@@ -15,6 +15,8 @@
 #include "store/kv/limits.h"
 #include "store/log/log_store.h"
 
+#define NO_MEMORY "out of memory: raise the limits (ulimit -v, ulimit -d)"
+
 /* The store's configuration is the newest one applied. Of those in the log only the last two
  * matter: the latest, and the committed one before it. */
 static int restore_configs(struct shared *s, struct log_store *log, const struct log_state *state, struct why *why)
@@ -140,7 +142,8 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     membership_init(&s->membership, &position->members, position->config_index);
     raft_recover(s->raft, state.hard, state.base, &config, position->config_index);
     for (unsigned i = 0; i < state.run_count; i++)
-        raft_recover_run(s->raft, state.runs[i]);
+        if (!raft_recover_run(s->raft, state.runs[i]))
+            DIE(NO_MEMORY);
     err = restore_configs(s, log, &state, why);
     if (err == 0)
         err = recover_leap(s, log, &state, position->applied.index, why);
@@ -218,7 +221,7 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->lifecycle.phase = self->cluster == 0 ? PHASE_JOINING : PHASE_SERVING;
     s->raft = raft_new(self->id, seed, o->election_ms, o->heartbeat_ms);
     if (s->raft == NULL)
-        DIE("out of memory: raise the limits (ulimit -v, ulimit -d)");
+        DIE(NO_MEMORY);
     s->auth = auth_mirror_new();
     err = restore(s, log, kv, position, now, why);
     if (err == 0 && kv_store_find_corrupt_page(kv, KV_STARTUP_CHECK_BYTES, &page))

@@ -133,8 +133,7 @@ START_TEST(oldest_run_is_compacted)
 
     terms_reset(&t, (struct raft_pos){.index = 0});
     for (raft_term term = 1; term <= 3 * RAFT_TERM_RUNS_MAX; term++) {
-        if (terms_full(&t, term))
-            terms_forget_run(&t);
+        terms_trim(&t, t.last, term);
         terms_append(&t, term);
         terms_append(&t, term);
     }

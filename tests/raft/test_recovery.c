@@ -117,6 +117,40 @@ START_TEST(more_terms_than_runs)
 }
 END_TEST
 
+/* Each start of a crash loop has added an entry of a new term, and none was applied. */
+static void recover_from_crash_loop(raft_term terms)
+{
+    struct raft *r = raft_new(1, 0, ELECTION, HEARTBEAT);
+    struct raft_config c = config_of(1, 0);
+
+    raft_recover(r, (struct raft_hard_state){.term = terms}, at(0, 0), &c, 0);
+    for (raft_term term = 1; term <= terms; term++)
+        raft_recover_run(r, at(term, term));
+    raft_start(r, now, terms, 0);
+    now += 2 * ELECTION;
+    raft_tick(r, now);
+    write_all(r);
+    ck_assert(is_leader(r));
+    ck_assert_uint_eq(raft_propose(r, now, RAFT_NOOP, NULL), terms + 1);
+    write_all(r);
+    ck_assert_uint_eq(commit_of(r), terms + 1);
+    for (raft_index i = 1; i <= terms + 1; i++)
+        ck_assert_uint_eq(raft_term_at(r, i), i);
+
+    apply_all(r);
+    ck_assert_uint_eq(raft_propose(r, now, RAFT_COMMAND, NULL), terms + 2);
+    ck_assert_uint_eq(status(r).base.index, terms + 1 - 1024);
+    raft_check(r);
+    raft_free(r);
+}
+
+START_TEST(any_number_of_unapplied_terms_can_be_committed)
+{
+    recover_from_crash_loop(1024);
+    recover_from_crash_loop(5000);
+}
+END_TEST
+
 /* While a member runs, a run is deleted only once the store has its entries. */
 START_TEST(terms_overflow_while_running)
 {
@@ -134,16 +168,18 @@ START_TEST(terms_overflow_while_running)
     struct raft_message m = append(.from = 3, .term = 1025, .prev = at(1024, 1024), .commit = 1024);
     m.append.count = 1;
     m.append.heads = &head;
-    ck_assert_uint_eq(receive(r, m).count, 0); /* later: none of it is applied */
+    ck_assert_uint_eq(receive(r, m).count, 1);
+    ck_assert_uint_eq(status(r).base.index, 0);
     write_all(r);
     apply_all(r);
+    m.append.prev = at(1025, 1025);
     ck_assert_uint_eq(receive(r, m).count, 1);
 
-    ck_assert_uint_eq(last_of(r), 1025);
+    ck_assert_uint_eq(last_of(r), 1026);
     ck_assert_uint_eq(status(r).base.index, 1);
     ck_assert_uint_eq(raft_write_due(r), 0);
     write_all(r);
-    ck_assert_uint_eq(sent(r, 3).appended.index, 1025);
+    ck_assert_uint_eq(sent(r, 3).appended.index, 1026);
     raft_free(r);
 }
 END_TEST
@@ -438,10 +474,10 @@ START_TEST(append_before_the_base)
 END_TEST
 
 RUN("restore", vote_survives, log_is_recovered, empty_log_after_a_base, configurations_are_recovered,
-    uncommitted_configuration_survives, more_terms_than_runs, terms_overflow_while_running, newer_snapshot_is_accepted,
-    snapshot_of_known_entries_is_refused, installed_snapshot_replaces_the_log,
-    installed_snapshot_conflicts_with_acknowledged_entries, installed_snapshot_keeps_a_matching_suffix,
-    a_leader_installs_a_snapshot, a_leader_installs_the_snapshot_of_a_leap,
+    uncommitted_configuration_survives, more_terms_than_runs, any_number_of_unapplied_terms_can_be_committed,
+    terms_overflow_while_running, newer_snapshot_is_accepted, snapshot_of_known_entries_is_refused,
+    installed_snapshot_replaces_the_log, installed_snapshot_conflicts_with_acknowledged_entries,
+    installed_snapshot_keeps_a_matching_suffix, a_leader_installs_a_snapshot, a_leader_installs_the_snapshot_of_a_leap,
     entries_after_an_installed_snapshot_are_replaced, installed_snapshot_of_the_last_entry,
     snapshot_at_the_same_position_brings_its_configuration, late_snapshot_lowers_no_index, late_write_after_an_install,
     installed_snapshot_ahead_of_the_disk, snapshot_is_newer_than_the_term, append_before_the_base)

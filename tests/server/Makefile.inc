@@ -28,6 +28,7 @@ check_PROGRAMS += tests/server/test_timeline
 tests_server_test_timeline_LDADD = $(server_test_libs)
 check_PROGRAMS += tests/server/test_deliver
 tests_server_test_deliver_LDADD = $(server_test_libs)
+tests_server_test_deliver_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=terms_reserve
 check_PROGRAMS += tests/server/test_split_brain
 tests_server_test_split_brain_LDADD = $(server_test_libs)
 check_PROGRAMS += tests/server/test_integrity

@@ -512,9 +512,22 @@ START_TEST(configurations_come_and_go_with_their_entries)
 }
 END_TEST
 
-#define TERMS 1024 /* runs of terms that the core can store */
+#define TERMS 1024 /* runs of terms that the core can store without allocating memory */
 
-/* A log with so many terms that the core truncates it, but cannot take an entry of another term. */
+static bool lacks_memory;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
+struct terms;
+bool __real_terms_reserve(struct terms *t, raft_term term);
+bool __wrap_terms_reserve(struct terms *t, raft_term term);
+
+bool __wrap_terms_reserve(struct terms *t, raft_term term)
+{
+    return !lacks_memory && __real_terms_reserve(t, term);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
+/* The core truncates the log, but has no memory for an entry of another term. */
 START_TEST(a_truncation_that_appends_nothing_truncates_the_membership)
 {
     struct entry *e[TERMS + 2] = {NULL}, *late = noop_at(TERMS + 1, TERMS + 1);
@@ -533,7 +546,9 @@ START_TEST(a_truncation_that_appends_nothing_truncates_the_membership)
     ck_assert_uint_eq(status_of(&m).last, TERMS + 1);
     ck_assert_uint_eq(m.s.membership.latest.count, 4);
 
+    lacks_memory = true;
     deliver_append(&m, 3, TERMS + 1, (struct raft_pos){TERMS, TERMS}, 0, &late, 1);
+    lacks_memory = false;
 
     ck_assert_uint_eq(status_of(&m).last, TERMS);
     ck_assert_uint_eq(m.s.membership.latest.count, 3);

@@ -146,7 +146,7 @@ static void begin_block(struct recorder *c)
     }
     c->current = block_at(c, c->finished);
     recording_begin(c->current, &head, c->state);
-    c->wants_state = false;
+    c->wants_state = with_state && numbers == 0;
 }
 
 /* Hands the current block to the task and begins the other one, unless the task is still writing
