@@ -23,6 +23,7 @@
 #include "server/state/successor.h"
 #include "server/tasks/recorder.h"
 #include "store/disk/ballast.h"
+#include "store/disk/limits.h"
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
 
@@ -125,7 +126,7 @@ static int open_stores(struct node *n, struct why *why)
     struct why damage = {""};
     int err = datadir_check_log(n->datadir, why);
 
-    if (err == 0)
+    if (err == 0 && n->log == NULL)
         err = log_store_open(datadir_path(n->datadir, DATADIR_LOG), LOG_MAX_SIZE, &n->log, why);
     if (err != 0)
         return err;
@@ -138,9 +139,20 @@ static int open_stores(struct node *n, struct why *why)
     return err == 0 ? kv_store_open(path, n->options.max_db_size, readers, &n->kv, why) : err;
 }
 
+/* A start may need space, for example for LMDB's lock files after a copy or with more -threads. */
+static int open_stores_with_ballast(struct node *n, struct why *why)
+{
+    int err = open_stores(n, why);
+
+    n->ballast = ballast_open(datadir_path(n->datadir, DATADIR_BALLAST));
+    while (err == ERR_NO_SPACE && ballast_release(n->ballast, BALLAST_STEP_MAX))
+        err = open_stores(n, why);
+    ballast_fill(n->ballast);
+    return err;
+}
+
 static void set_up_disk_space(struct node *n)
 {
-    n->ballast = ballast_open(datadir_path(n->datadir, DATADIR_BALLAST));
     log_store_use_ballast(n->log, n->ballast);
     kv_store_use_ballast(n->kv, n->ballast);
     /* Large entries seldom fit into the pages of deleted ones. The usual overshoot between two
@@ -223,7 +235,7 @@ int node_open(const struct options *o, struct datadir *d, const struct secret *s
     pthread_mutex_init(&n->accept_mutex, NULL);
     err = open_descriptors(n, secret, why);
     if (err == 0)
-        err = open_stores(n, why);
+        err = open_stores_with_ballast(n, why);
     if (err == 0)
         set_up_disk_space(n);
     if (err == 0)

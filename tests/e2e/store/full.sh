@@ -124,6 +124,14 @@ if may_mount; then
         answers GET 2 "/db/?prefix=own-" 200
     done
     stop 2
+
+    # A copy of the directory may lack LMDB's lock files, for which the start needs the ballast.
+    rm "$dir"/node.2/{log,kv}/lock.mdb
+    fill_disk 2
+    start 2
+    eventually "it starts on a full disk without its lock files" 10 ready 2
+    answers DELETE 2 /db/own-31 204
+    stop 2
     rm -r "$dir"/node.2/*
 
     # Without a ballast a deletion might not be applied, and reads would wait for it.
