@@ -39,7 +39,7 @@ check_PROGRAMS += tests/server/test_liveness
 tests_server_test_liveness_SOURCES = tests/server/test_liveness.c \
 	tests/server/liveness_requests.c tests/server/liveness_requests.h
 tests_server_test_liveness_LDADD = $(server_test_libs)
-tests_server_test_liveness_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=audit_entry
+tests_server_test_liveness_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=audit_entry,--wrap=kv_cost_complete
 check_PROGRAMS += tests/server/test_long_entry
 tests_server_test_long_entry_LDADD = $(server_test_libs)
 tests_server_test_long_entry_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=entry_pieces_decode_append,--wrap=raft_long_write

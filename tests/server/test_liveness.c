@@ -1,5 +1,6 @@
 /* No request stops a cluster that is short of space: it is refused or applied, and afterwards reads
- * and deletes succeed, also after a restart.
+ * and deletes succeed, also after a restart. Once there is space again, every member catches up.
+ * tests/e2e/store/liveness.sh covers the obstacles to a snapshot.
  *
  * A round starts real members, and sends one request (liveness_requests.h) with almost no space.
  * After each refusal the members get a little more, so the request is admitted with the least space
@@ -20,7 +21,9 @@
 #include "base/clock.h"
 #include "liveness_requests.h"
 #include "server/state/shared.h"
+#include "server/tasks/limits.h"
 #include "store/disk/ballast.h"
+#include "wire/txn.h"
 
 #define MIB        (UINT64_C(1) << 20)
 #define DISK_BYTES (2048 * MIB)
@@ -121,14 +124,15 @@ static void restart(struct server *s)
 {
     struct why why = {""};
 
-    close_server(s);
+    if (s->node != NULL)
+        close_server(s);
     ck_assert_int_eq(datadir_open(temp_path(s->name), "test", &s->datadir, &why), 0);
     open_node(s);
 }
 
 static void stop_members(void)
 {
-    for (unsigned i = 0; i < 2 && servers[i].node != NULL; i++)
+    for (unsigned i = 0; i < 3 && servers[i].node != NULL; i++)
         close_server(&servers[i]);
     if (this.shortage != OF_QUOTA)
         ck_assert_int_eq(umount(disk_path()), 0);
@@ -208,7 +212,7 @@ static void expect_reads(void)
     const uint64_t until = clock_now_ms() + TIMEOUT_MS;
     char value[32];
 
-    for (unsigned i = 0; i < 2 && servers[i].node != NULL; i++) {
+    for (unsigned i = 0; i < 3 && servers[i].node != NULL; i++) {
         do
             service_scan_barrier(servers[i].node, SERVICE_LINEARIZABLE, TIMEOUT_MS, &result);
         while (result.code != SERVICE_OK && clock_now_ms() < until);
@@ -227,6 +231,14 @@ static void expect_reads_and_deletes(void)
     EXPECT(result.code == (has_applied(COMMAND_RESTORE_END) ? SERVICE_NOT_FOUND : SERVICE_OK), "a delete fails");
     key_to_delete[0]++;
     expect_reads();
+}
+
+/* The member that was down usually needs a snapshot. */
+static void expect_all_to_catch_up(void)
+{
+    limit_space(DISK_BYTES);
+    restart(&servers[2]);
+    expect_reads_and_deletes();
 }
 
 /* A short disk drops the history, so a request that needs it may be refused for good. */
@@ -287,6 +299,8 @@ START_TEST(a_request_is_refused_or_applied)
 
     restart(short_member());
     expect_reads_and_deletes();
+    if (this.shortage == OF_FOLLOWER_DISK)
+        expect_all_to_catch_up();
     stop_members();
     printf("%s: %s\n", has_applied(this.op) ? "applied" : "refused", context);
 }
@@ -353,29 +367,138 @@ START_TEST(conditional_deletes_do_not_count_as_adjacent)
 }
 END_TEST
 
-START_TEST(a_lease_that_does_not_fit_delays_no_other_expiry)
+/* ---- expiry ---- */
+
+static bool expiry_is_delayed(void)
+{
+    struct conditions now;
+
+    service_conditions(servers[0].node, &now);
+    return condition_holds(&now, CONDITION_EXPIRY_DELAYED);
+}
+
+static void await_expiry_delayed(bool is_delayed)
+{
+    const uint64_t until = clock_now_ms() + TIMEOUT_MS;
+
+    while (expiry_is_delayed() != is_delayed) {
+        ck_assert_uint_lt(clock_now_ms(), until);
+        sleep_ms(10);
+    }
+}
+
+static void expect_a_key_to_expire(void)
 {
     const struct service_write lock = {.op = SERVICE_SET, .key = view_of_text("lock"), .ttl_ms = RECORD_TTL_MIN_MS};
     const uint64_t until = clock_now_ms() + TIMEOUT_MS;
-    struct conditions now;
     char value[8];
 
-    begin_case("expiry of a lease", OF_DISK,
-               (struct shape){.count = 30000, .key_size = 16, .value_size = 900, .stride = 3});
-    leave_space(12 * MIB);
-    ck_assert_int_eq(this.request.send(), SERVICE_NO_SPACE);
     service_write(servers[0].node, &lock, TIMEOUT_MS, &result);
     ck_assert_int_eq(result.code, SERVICE_OK);
     while (get(&servers[0], "lock", SERVICE_LINEARIZABLE, value, sizeof value) == SERVICE_OK && clock_now_ms() < until)
         sleep_ms(10);
     ck_assert_int_eq(result.code, SERVICE_NOT_FOUND);
+}
+
+START_TEST(a_lease_that_does_not_fit_delays_no_other_expiry)
+{
+    begin_case("expiry of a lease", OF_DISK,
+               (struct shape){.count = 30000, .key_size = 16, .value_size = 900, .stride = 3});
+    leave_space(12 * MIB);
+    ck_assert_int_eq(this.request.send(), SERVICE_NO_SPACE);
+    expect_a_key_to_expire();
 
     leave_space(DISK_BYTES);
-    do {
-        sleep_ms(10);
-        service_conditions(servers[0].node, &now);
+    await_expiry_delayed(false);
+    stop_members();
+}
+END_TEST
+
+/* So many real leases that do not fit would need a million keys. */
+static atomic_bool leases_are_huge;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
+void __real_kv_cost_complete(struct kv_store *s, struct entry *e, uint64_t negligible);
+void __wrap_kv_cost_complete(struct kv_store *s, struct entry *e, uint64_t negligible);
+
+void __wrap_kv_cost_complete(struct kv_store *s, struct entry *e, uint64_t negligible)
+{
+    struct command command;
+    struct txn_step step;
+
+    __real_kv_cost_complete(s, e, negligible);
+    if (!leases_are_huge || command_op_of(e) != COMMAND_EXPIRE)
+        return;
+    CHECK(command_decode(entry_payload(e), &command) == 0);
+    while (txn_take(&command.value, &step))
+        if (step.is_lease)
+            e->cost.copied = DISK_BYTES * MIB;
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
+static void grant_short_leases(unsigned count)
+{
+    struct bytes steps = {.limit = BYTES_NO_LIMIT};
+    uint8_t key[RECORD_LEASE_KEY_SIZE];
+
+    for (unsigned id = 1; id <= count; id++)
+        txn_append(&steps, &(struct txn_step){.kind = TXN_PUT,
+                                              .key = record_lease_key(id, key),
+                                              .is_lease = true,
+                                              .ttl_ms = RECORD_TTL_MIN_MS});
+    service_write(servers[0].node, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&steps)}, TIMEOUT_MS,
+                  &result);
+    ck_assert_int_eq(result.code, SERVICE_OK);
+    bytes_clear(&steps);
+}
+
+/* The leader searches the store for TTLs, as it does after a restore. */
+static void await_search(void)
+{
+    const uint64_t until = clock_now_ms() + TIMEOUT_MS;
+    struct node *leader = servers[0].node;
+    struct shared *s = node_lock(leader);
+
+    s->countdowns.search_at = s->store.published;
+    while (s->countdowns.search_at != 0) {
+        node_unlock(leader, &s);
         ck_assert_uint_lt(clock_now_ms(), until);
-    } while (condition_holds(&now, CONDITION_EXPIRY_DELAYED));
+        sleep_ms(10);
+        s = node_lock(leader);
+    }
+    node_unlock(leader, &s);
+}
+
+static bool has_leases(void)
+{
+    struct kv_read_txn *t = NULL;
+    struct record lease;
+    int err = kv_read_txn_open(servers[0].node->kv, &t);
+
+    ck_assert_int_eq(err, 0);
+    err = kv_read_txn_next_lease(t, view_of(NULL, 0), &lease);
+    kv_read_txn_close(t);
+    return err != ERR_NOT_FOUND;
+}
+
+START_TEST(any_number_of_leases_that_do_not_fit_delay_no_other_expiry)
+{
+    uint64_t until = 0;
+
+    this.shortage = OF_QUOTA;
+    start_members();
+    leases_are_huge = true;
+    grant_short_leases(EXPIRER_KEYS_MAX + 10);
+    await_expiry_delayed(true);
+    expect_a_key_to_expire();
+    await_search();
+    await_expiry_delayed(true);
+    ck_assert(has_leases());
+
+    leases_are_huge = false;
+    await_expiry_delayed(false);
+    for (until = clock_now_ms() + TIMEOUT_MS; has_leases(); sleep_ms(10))
+        ck_assert_uint_lt(clock_now_ms(), until);
     stop_members();
 }
 END_TEST
@@ -401,6 +524,7 @@ static void add(TCase *t)
     if (only != NULL)
         return;
     tcase_add_test(t, the_quota_counts_pages);
+    tcase_add_test(t, any_number_of_leases_that_do_not_fit_delay_no_other_expiry);
     if (!may_mount)
         return;
     tcase_add_loop_test(t, a_full_disk_admits_deletes_of_adjacent_keys, 0, 5);

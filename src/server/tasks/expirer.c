@@ -3,8 +3,8 @@
  * counter of elapsed time when no other command has done so for a period (state/elapsed.h).
  *
  * It works in pieces, with one entry in flight, so that writes of clients come between them. A
- * piece that does not fit on the disk is halved. A single lease that does not fit waits behind the
- * others. */
+ * piece that does not fit on the disk is halved. A single deletion that does not fit, such as that
+ * of a large lease, is deferred: it waits in a separate queue, so that it delays no other. */
 #include <sys/param.h>
 
 #include "base/check.h"
@@ -38,9 +38,11 @@ struct expirer_job {
     bool among_leases;  /* it has found all keys */
     struct bytes found; /* by this round, as records without values */
     int err;
-    struct bytes steps; /* deletions that are not proposed yet */
-    unsigned most;      /* of them in the next piece */
-    struct piece piece; /* that the entry has */
+    struct bytes steps;    /* deletions that are not proposed yet */
+    unsigned most;         /* of them in the next piece */
+    struct piece piece;    /* that the entry has */
+    struct bytes deferred; /* deletions that did not fit, in the order of their next attempts */
+    unsigned retry_count;  /* how many of them are retried together; doubles while they fit */
     uint64_t negligible;
     struct kv_space space;
     struct entry *entry;
@@ -67,6 +69,7 @@ static void expirer_init(void *job)
     bytes_init(&j->from, RECORD_KEY_MAX + 1);
     bytes_init(&j->found, BYTES_NO_LIMIT);
     bytes_init(&j->steps, COMMAND_PART_MAX);
+    bytes_init(&j->deferred, BYTES_NO_LIMIT);
     j->most = EXPIRER_KEYS_MAX;
 }
 
@@ -77,6 +80,7 @@ static void expirer_clear(void *job)
     countdowns_free(j->old_trees);
     bytes_clear(&j->from);
     bytes_clear(&j->steps);
+    bytes_clear(&j->deferred);
     bytes_clear(&j->found);
     entry_unref(j->entry);
 }
@@ -119,6 +123,24 @@ static enum expirer_step next_step(const struct shared *s, raft_time now, const 
     return j->steps.size == 0 && s->countdowns.search_at != 0 ? EXPIRER_SEARCH : EXPIRER_DELETE;
 }
 
+static void move_piece(struct bytes *to, struct bytes *from, struct piece piece)
+{
+    bytes_append(to, from->data, piece.size);
+    bytes_consume(from, piece.size);
+}
+
+/* A part of each refill is left to deferred deletions, so that neither kind starves the other. */
+static void refill_steps(struct shared *s, raft_time now, struct expirer_job *j)
+{
+    const struct piece retried = piece_of(&j->deferred, j->retry_count);
+
+    countdowns_expire(s, now, EXPIRER_KEYS_MAX - retried.count, &j->steps);
+    if (retried.count == 0)
+        return;
+    move_piece(&j->steps, &j->deferred, retried);
+    j->retry_count = MIN(2 * j->retry_count, EXPIRER_KEYS_MAX / 2);
+}
+
 static void expirer_take(struct shared *s, raft_time now, void *job)
 {
     struct expirer_job *j = job;
@@ -130,6 +152,7 @@ static void expirer_take(struct shared *s, raft_time now, void *job)
         j->old_trees = countdowns_reset(s, countdowns_term(s));
         j->search = 0;
         bytes_clear(&j->steps);
+        bytes_clear(&j->deferred);
         break;
     case EXPIRER_LOG_TIME:
         break;
@@ -137,12 +160,14 @@ static void expirer_take(struct shared *s, raft_time now, void *job)
         if (j->search != s->countdowns.search_at) { /* a new search begins with the first key */
             bytes_reset(&j->from);
             j->among_leases = false;
+            bytes_clear(&j->deferred); /* it gives these keys and leases a countdown again */
+            s->countdowns.lacks_space = false;
         }
         j->search = s->countdowns.search_at;
         break;
     case EXPIRER_DELETE:
-        if (j->steps.size == 0 || s->countdowns.lacks_space)
-            countdowns_expire(s, now, EXPIRER_KEYS_MAX - piece_of(&j->steps, EXPIRER_KEYS_MAX).count, &j->steps);
+        if (j->steps.size == 0)
+            refill_steps(s, now, j);
         j->negligible = s->space.negligible;
         break;
     }
@@ -247,29 +272,21 @@ static void end_search(struct shared *s, raft_time now, struct expirer_job *j)
     c->retry_at = failed ? now + EXPIRER_RETRY_MS : 0;
 }
 
-/* Takes the piece from the front of the steps, and puts `last` at their end. */
-static void shift_steps(struct expirer_job *j, struct view last)
-{
-    struct bytes rest = {.limit = j->steps.limit};
-
-    bytes_append(&rest, j->steps.data + j->piece.size, j->steps.size - j->piece.size);
-    bytes_append(&rest, last.data, last.size);
-    bytes_clear(&j->steps);
-    j->steps = rest;
-}
-
-static void put_off_deletions(struct countdowns *c, raft_time now, struct expirer_job *j)
+/* The piece does not fit. Returns the delay until the next attempt. */
+static raft_time postpone_piece(struct shared *s, struct expirer_job *j)
 {
     entry_unref(j->entry);
     j->entry = NULL;
     if (j->piece.count > 1) {
         j->most = j->piece.count / 2;
-        c->retry_at = now + 1;
-        return;
+        return 1;
     }
-    shift_steps(j, view_of(j->steps.data, j->piece.size));
-    c->lacks_space = true;
-    c->retry_at = now + EXPIRER_RETRY_MS;
+    s->countdowns.lacks_space = true;
+    if (!space_budget(s).takes_deletes) /* no other deletion fits either */
+        return EXPIRER_RETRY_MS;
+    move_piece(&j->deferred, &j->steps, j->piece);
+    j->retry_count = 1;
+    return j->steps.size > 0 ? 1 : EXPIRER_RETRY_MS;
 }
 
 static void propose_deletions(struct shared *s, raft_time now, struct expirer_job *j)
@@ -279,7 +296,7 @@ static void propose_deletions(struct shared *s, raft_time now, struct expirer_jo
 
     space_note(s, &j->space);
     if (!space_has(s, j->entry->cost)) {
-        put_off_deletions(c, now, j);
+        c->retry_at = now + postpone_piece(s, j);
         return;
     }
     index = propose(s, now, j);
@@ -288,9 +305,9 @@ static void propose_deletions(struct shared *s, raft_time now, struct expirer_jo
         return;
     }
     c->proposed = index;
-    shift_steps(j, view_of(NULL, 0));
+    bytes_consume(&j->steps, j->piece.size);
     j->most = MIN(2 * j->most, EXPIRER_KEYS_MAX);
-    if (j->steps.size > 0)
+    if (j->steps.size > 0 || j->deferred.size > 0)
         c->retry_at = now + 1;
     else
         c->lacks_space = false;
