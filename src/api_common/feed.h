@@ -59,7 +59,6 @@ struct watch {
     LIST_ENTRY(watch) same_hold;
 
     bool prefers_store;     /* until a catch-up batch has brought it to the present */
-    bool store_is_damaged;  /* at its place */
     bool is_waiting;        /* for a catch-up batch */
     struct watch **ordered; /* its place in feed.order; NULL: it has none */
     TAILQ_ENTRY(watch) waiting;

@@ -27,7 +27,7 @@ bool feed_await_batch(struct feed *f, struct watch *w)
 
     CHECK(!w->is_waiting);
     CHECK(w->hold == NULL);
-    w->prefers_store = !w->store_is_damaged && metadata_can_follow(&reach.metadata, w->index);
+    w->prefers_store = metadata_can_follow(&reach.metadata, w->index);
     if (!w->prefers_store)
         return false;
     w->is_waiting = true;
@@ -188,10 +188,9 @@ void feed_take_batch(struct feed *f)
         if (w == NULL)
             continue;
         w->ordered = NULL;
-        w->store_is_damaged = e->is_damaged && history_place_compare(reader->from, e->begin) == 0;
         if (covers(e, reader->from))
             hand_over(f, e, reader, w);
-        else if (reader->from.revision < e->first || w->store_is_damaged)
+        else if (reader->from.revision < e->first)
             wake(f, w); /* it tries the lists in memory, and else is gone */
     }
     order_free(f->order);

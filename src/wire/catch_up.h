@@ -44,7 +44,6 @@ struct catch_up_batch {
     struct changes *list;     /* with whole values; NULL: nothing was read */
     struct history_place end; /* the list has all that the readers need before this place */
     bool is_at_present;       /* the store has no row from `end` on */
-    bool is_damaged;          /* the rows cannot be read, and no snapshot will replace them */
 };
 
 #endif

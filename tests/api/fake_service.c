@@ -571,6 +571,12 @@ bool service_is_outside_cluster(struct node *n)
     return false;
 }
 
+bool service_needs_salvage(struct node *n, struct why *why)
+{
+    (void)n, (void)why;
+    return false;
+}
+
 bool service_follows(struct node *n)
 {
     return !n->fake.no_leader;

@@ -59,7 +59,6 @@ void restart_member(void);
 void stop_member(void);
 /* Its user table, which lasts from the first use until stop_member. */
 struct users *member_users(void);
-/* Marks the store as damaged. The only voter of a cluster goes on reading it. */
 void quarantine_store(void);
 
 /* Waits until the member has so many watches in its feed. */

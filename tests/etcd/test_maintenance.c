@@ -136,6 +136,37 @@ START_TEST(a_quarantined_store_is_an_alarm)
 }
 END_TEST
 
+START_TEST(the_only_voter_refuses_with_the_cause_and_the_next_step)
+{
+    static const char *const requests[][2] = {
+        {"kv/range", "{'key':<a>}"},
+        {"kv/range", "{'key':<a>, 'range_end':<b>, 'serializable':true}"},
+        {"kv/put", "{'key':<a>, 'value':<1>}"},
+        {"kv/deleterange", "{'key':<a>}"},
+        {"kv/txn", "{'success':[{'request_put':{'key':<a>}}]}"},
+        {"kv/compaction", "{'revision':1}"},
+        {"watch", "{'create_request':{'key':<a>}}"},
+        {"lease/grant", "{'TTL':60}"},
+        {"lease/keepalive", "{'ID':7}"},
+        {"lease/timetolive", "{'ID':7}"},
+        {"lease/revoke", "{'ID':7}"},
+        {"lease/leases", "{}"},
+        {"maintenance/snapshot", "{}"},
+        {"maintenance/hash", "{}"},
+    };
+
+    start_member();
+    post("lease/grant", "{'ID':7, 'TTL':600}");
+    quarantine_store();
+    for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
+        post(requests[i][0], "%s", requests[i][1]);
+        expect_error(UNAVAILABLE, "the store is quarantined (a test says so); no other voter can repair it: stop raftd "
+                                  "and run raftd recover -salvage DATADIR, or restore a backup");
+    }
+    stop_member();
+}
+END_TEST
+
 /* A real follower would be repaired at once, so the test makes the report. */
 START_TEST(the_leader_lists_the_quarantine_that_another_member_has_reported)
 {
@@ -330,6 +361,7 @@ TEST_MAIN("etcd maintenance", the_list_of_members_has_their_urls, a_member_of_an
           the_status_tells_the_leader_and_the_log, a_client_cannot_set_alarms,
           defragmenting_and_disarming_succeed_and_end_no_alarm, a_change_of_members_needs_a_member_that_it_fits,
           a_follower_has_a_member_removed_but_does_not_move_the_lead, a_quarantined_store_is_an_alarm,
+          the_only_voter_refuses_with_the_cause_and_the_next_step,
           the_leader_lists_the_quarantine_that_another_member_has_reported, a_full_store_is_an_alarm,
           the_hash_is_that_of_the_present_content, snapshot_sends_a_backup_with_the_seal_that_etcdctl_checks,
           authenticate_fails_without_users, a_method_that_is_not_served_names_the_way_of_raftd,

@@ -581,32 +581,39 @@ START_TEST(a_snapshot_ends_the_quarantine)
 }
 END_TEST
 
-/* ---- the scrub ---- */
-
-START_TEST(a_single_voter_is_not_quarantined)
+/* No scrub ends the quarantine, because records that are missing leave no trace in the others. */
+START_TEST(the_only_voter_stays_quarantined_and_changes_nothing)
 {
+    struct kv_position before, after;
     struct request q = {0};
 
     a_leader_of(1);
+    propose_set(&m, "applied", "but not committed");
+    ck_assert(run_task(&m, &writer_ops, 0, m.writer));
+    ck_assert(run_task(&m, &applier_ops, 0, m.applier));
+    ck_assert_int_eq(kv_store_position(m.kv, &before), 0);
+    ck_assert_uint_gt(m.s.store.applied, before.applied.index);
     integrity_quarantine(&m.s, "a record is corrupt");
-    ck_assert(!integrity_is_quarantined(&m.s));
-    ck_assert(request_begin_read(&m.s, &q));
-    request_abandon(&m.s, &q);
-    propose_set(&m, "key", "again");
-    run_all(&m);
-    ck_assert_uint_eq(status_of(&m).applied, status_of(&m).last);
-    /* Two passes must find nothing: the first one may have begun before the damage was found. */
-    for (unsigned i = 0; i < 8 && m.s.integrity.quarantined; i++) {
+    ck_assert(integrity_needs_salvage(&m.s));
+    ck_assert(!request_begin_read(&m.s, &q));
+    ck_assert(run_task(&m, &scrubber_ops, 0, m.scrubber));
+    propose_set(&m, "only", "in the log");
+    for (unsigned i = 0; i < 8; i++) {
         m.now += 1000000;
-        while (run_task(&m, &scrubber_ops, 0, m.scrubber))
-            ;
+        run_all(&m);
+        ck_assert(!run_task(&m, &scrubber_ops, 0, m.scrubber));
     }
-    ck_assert(!m.s.integrity.quarantined);
     member_reopen(&m);
-    ck_assert(!m.s.integrity.quarantined);
+    run_all(&m);
+    ck_assert(integrity_needs_salvage(&m.s));
+    ck_assert_int_eq(kv_store_position(m.kv, &after), 0);
+    ck_assert_uint_eq(after.applied.index, before.applied.index);
+    ck_assert_uint_eq(m.s.store.applied, before.applied.index);
     member_destroy(&m);
 }
 END_TEST
+
+/* ---- the scrub ---- */
 
 /* Makes a whole pass, and returns how many records and rows it has verified. */
 static uint64_t scrub_once(void)
@@ -656,4 +663,4 @@ TEST_MAIN("integrity", the_same_hash_is_agreement, a_member_that_differs_from_a_
           a_member_that_differed_at_the_checkpoint_does_not_agree, only_comparable_hashes_are_compared,
           only_a_mismatch_of_the_leader_for_our_hash_counts, a_quarantined_member_applies_and_answers_nothing,
           a_quarantine_during_an_apply_asks_for_that_batch, a_snapshot_ends_the_quarantine,
-          a_single_voter_is_not_quarantined, a_pass_has_the_leases)
+          the_only_voter_stays_quarantined_and_changes_nothing, a_pass_has_the_leases)

@@ -176,9 +176,10 @@ START_TEST(a_member_with_a_damaged_user_gets_a_snapshot)
 }
 END_TEST
 
-/* No request may stop a cluster. */
-START_TEST(a_lone_member_with_a_damaged_user_goes_on)
+START_TEST(the_only_voter_with_a_corrupt_user_refuses_changes)
 {
+    struct why why;
+
     begin_test();
     new_server(0);
     start_one();
@@ -187,10 +188,9 @@ START_TEST(a_lone_member_with_a_damaged_user_goes_on)
     damage_user(&servers[0], "web");
     ck_assert(has_user(&servers[0], "ann"));
     ck_assert(!has_user(&servers[0], "web"));
-    set_until_accepted(&servers[0], "k", "w");
     ck_assert_int_eq(change(&servers[0], AUTH_USER_ADD, "web"), SERVICE_QUARANTINED);
-    ck_assert_ptr_nonnull(strstr(result.text, "raftd restore"));
-    ck_assert_value(&servers[0], "k", "w");
+    ck_assert(service_needs_salvage(servers[0].node, &why));
+    ck_assert_ptr_nonnull(strstr(why.text, "rate limit record is corrupt"));
     close_all();
 }
 END_TEST
@@ -239,4 +239,4 @@ END_TEST
 
 TEST_MAIN("node_users", a_change_counts_before_its_answer_and_before_a_later_read, a_refusal_has_its_reason,
           a_snapshot_replaces_the_users, a_member_with_a_damaged_user_gets_a_snapshot,
-          a_lone_member_with_a_damaged_user_goes_on, a_full_store_takes_revocations_and_some_new_users)
+          the_only_voter_with_a_corrupt_user_refuses_changes, a_full_store_takes_revocations_and_some_new_users)

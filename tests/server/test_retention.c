@@ -585,18 +585,13 @@ START_TEST(a_write_displaces_the_history_only_if_that_helps)
 }
 END_TEST
 
-START_TEST(a_lone_voter_drops_a_damaged_history)
+START_TEST(the_only_voter_does_not_compact_a_corrupt_history)
 {
-    raft_index damaged = 0;
-
     member_open(&m, 1, 1, CLOSED_PORT);
     make_leader(&m);
     change_over(0, SIZE);
-    damaged = set("key", VALUE);
-    integrity_found_history_damage(&m.s, damaged);
-    ck_assert_uint_eq(retain(100), 1);
-    ck_assert_uint_gt(metadata()->first, damaged);
-    ck_assert_uint_eq(overwrite(3), 0);
+    integrity_found_history_damage(&m.s, set("key", VALUE));
+    ck_assert_uint_eq(retain(100), 0);
     end();
 }
 END_TEST
@@ -717,7 +712,7 @@ TEST_MAIN("retention", a_large_entry_counts_after_it_has_left_the_tail,
           a_short_history_is_a_condition_unless_a_client_has_compacted_it,
           a_clock_that_is_ahead_for_some_minutes_makes_nothing_old, a_majority_outvotes_the_clock_of_the_leader,
           the_history_is_gone_before_a_member_is_full, entries_in_flight_share_the_growth_of_the_poorest_member,
-          a_write_displaces_the_history_only_if_that_helps, a_lone_voter_drops_a_damaged_history,
+          a_write_displaces_the_history_only_if_that_helps, the_only_voter_does_not_compact_a_corrupt_history,
           a_member_reports_news_at_once_and_else_now_and_then,
           long_keys_on_their_way_count_with_their_size_in_the_store, the_bound_of_an_undo_counts_until_it_is_applied,
           nothing_is_reported_or_proposed_before_the_changeover)

@@ -82,6 +82,16 @@ static void set_text(struct draft *d, const char *text)
     bytes_append_text(&d->text, text);
 }
 
+static void advise_salvage(const struct exchange *x, struct draft *d)
+{
+    struct why why;
+
+    if (!service_needs_salvage(x->api->node, &why))
+        return;
+    set_text(d, PREFIX);
+    bytes_append_text(&d->text, why.text);
+}
+
 /* For a client that passes the error on, in other terms than those of this request: the field
  * "fault" keeps the text as it is, before a line or a parameter is named in it. */
 static void keep_fault(struct draft *d)
@@ -303,6 +313,9 @@ static void add_details(struct exchange *x, enum operation operation, struct dra
     case SERVICE_OLD_FORMAT:
         explain_format(x, d);
         break;
+    case SERVICE_QUARANTINED:
+        advise_salvage(x, d);
+        break;
     case SERVICE_GONE:
         describe_floor(&result->metadata, d);
         break;
@@ -310,7 +323,6 @@ static void add_details(struct exchange *x, enum operation operation, struct dra
     case SERVICE_BUSY:
     case SERVICE_NO_SPACE:
     case SERVICE_INVALID:
-    case SERVICE_QUARANTINED:
     case SERVICE_RESTORED_APART:
     case SERVICE_FENCED:
     case SERVICE_NOT_READY:

@@ -34,6 +34,7 @@ bool rpc_check_result(struct rpc *r)
 {
     const enum service_code code = r->result->code;
     const bool came_from_member = r->caller.member != 0;
+    struct why why;
 
     if (code == SERVICE_OK || code == SERVICE_NOT_FOUND || code == SERVICE_CONDITION_FAILED)
         return true;
@@ -45,6 +46,8 @@ bool rpc_check_result(struct rpc *r)
         forward_request(r, r->result->stamp.leader_id);
     else if (code == SERVICE_NOT_READY)
         rpc_fail(r, GRPC_UNAVAILABLE, r->result->text);
+    else if (code == SERVICE_QUARANTINED && service_needs_salvage(r->api->node, &why))
+        rpc_fail(r, GRPC_UNAVAILABLE, why.text);
     else if (errors[code].text != NULL)
         rpc_fail(r, errors[code].status, errors[code].text);
     else

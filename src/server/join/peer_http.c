@@ -222,6 +222,9 @@ static void answer_result(struct answer *a, const struct service_result *r, stru
     case SERVICE_FENCED:
         set_answer(a, 503, r->text);
         break;
+    case SERVICE_QUARANTINED:
+        set_answer(a, 503, "the store of the only voter is quarantined: see raftctl status");
+        break;
     case SERVICE_UNKNOWN:
         set_answer(a, 504, "timed out waiting for a quorum");
         break;
@@ -231,7 +234,6 @@ static void answer_result(struct answer *a, const struct service_result *r, stru
     case SERVICE_BUSY:
     case SERVICE_NO_SPACE:
     case SERVICE_STOPPING:
-    case SERVICE_QUARANTINED:
     case SERVICE_NOT_READY:
     case SERVICE_OLD_FORMAT:
         answer_not_possible(a);

@@ -58,7 +58,7 @@ bool service_has_applied_own_term(const struct shared *s)
 static bool is_new_leader(struct node *n)
 {
     struct shared *s = node_lock(n);
-    const bool is_new = raft_is_leader(s->raft) && !service_has_applied_own_term(s);
+    const bool is_new = raft_is_leader(s->raft) && !service_has_applied_own_term(s) && !integrity_needs_salvage(s);
 
     node_unlock_unchanged(n, &s);
     return is_new;
@@ -81,6 +81,8 @@ enum service_code service_leads(const struct shared *s)
         return SERVICE_STOPPING;
     if (s->lifecycle.phase == PHASE_JOINING)
         return SERVICE_NO_LEADER;
+    if (integrity_needs_salvage(s))
+        return SERVICE_QUARANTINED;
     if (!raft_is_leader(s->raft))
         return raft_leader(s->raft) != 0 ? SERVICE_NOT_LEADER : SERVICE_NO_LEADER;
     if (integrity_is_quarantined(s))
@@ -94,9 +96,22 @@ enum service_code service_leads(const struct shared *s)
     return service_rights_are_outdated(s, service_vouched_version()) ? SERVICE_LOST : SERVICE_OK;
 }
 
+bool service_needs_salvage(struct node *n, struct why *why)
+{
+    struct shared *s = node_lock(n);
+    const bool is_needed = integrity_needs_salvage(s);
+
+    if (is_needed)
+        why_set(why, 0, "the store is quarantined (%s); %s", integrity_public_reason(s).text, integrity_advice(s));
+    node_unlock_unchanged(n, &s);
+    return is_needed;
+}
+
 /* A scan reads the published store, and a failed commit falls back to it. */
 bool service_serves_keys(const struct shared *s)
 {
+    if (integrity_is_quarantined(s))
+        return false;
     return s->store.published_format >= FORMAT_HISTORY && service_has_applied_join(s);
 }
 

@@ -267,6 +267,9 @@ bool service_follows(struct node *n);
 /* Whether clients that list several servers should use another: this server has not joined yet, or
  * has yielded to another cluster that can serve them. */
 bool service_is_outside_cluster(struct node *n);
+/* For SERVICE_QUARANTINED: whether this member is the only voter, so that only an operator can end
+ * the quarantine. If so, *why has the cause and the next step. */
+bool service_needs_salvage(struct node *n, struct why *why);
 
 /* ---- messages between the event loops of members ---- */
 

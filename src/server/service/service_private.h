@@ -21,9 +21,9 @@ bool service_rights_are_outdated(const struct shared *s, uint64_t version);
 enum service_code service_leads(const struct shared *s);
 /* The same for new writes of keys: while this member hands over, they wait for the next leader. */
 enum service_code service_may_begin(const struct shared *s);
-/* The gate before all requests for keys. It is closed while the store is empty, or has the format
- * of a release before 0.3.0, or is from before this member joined, when the switch for users may
- * have been off. So all code that serves clients may take for granted that there is a
+/* The gate before all requests for keys. It is closed while the store is empty or quarantined, has
+ * the format of a release before 0.3.0, or is from before this member joined, when authentication
+ * may have been disabled. So all code that serves clients may take for granted that there is a
  * history, and that commands have envelopes. */
 bool service_serves_keys(const struct shared *s);
 /* For a write that failed or was lost for want of a leader: pauses and returns true if it may be

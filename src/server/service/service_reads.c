@@ -225,9 +225,7 @@ bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, stru
     budget.is_cancelled = is_cancelled;
     if (long_read_open(&l, n, (struct read_need){.index = e->needed}, &budget, &result))
         end_read(&l, kv_catch_up_read(l.txn, &budget, e), &result);
-    /* The only voter of a cluster goes on with a damaged store. */
-    e->is_damaged = result.code == SERVICE_QUARANTINED && !is_quarantined(n);
-    return result.code == SERVICE_OK || e->is_damaged;
+    return result.code == SERVICE_OK;
 }
 
 bool service_follows(struct node *n)

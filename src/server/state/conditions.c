@@ -210,10 +210,8 @@ void conditions_now(const struct shared *s, struct conditions *out)
 {
     *out = s->conditions;
     if (s->integrity.quarantined)
-        conditions_raise(out, CONDITION_STORE_QUARANTINED,
-                         "the store is quarantined: %s; unless a leader replaces it soon, see raftd-operations(7), "
-                         "DATA CORRUPTION",
-                         integrity_public_reason(s).text);
+        conditions_raise(out, CONDITION_STORE_QUARANTINED, "the store is quarantined: %s; %s",
+                         integrity_public_reason(s).text, integrity_advice(s));
     if (stall_is_noticed(s))
         conditions_raise(out, CONDITION_STALLED, "%s; check the disk", s->stall.reason);
     if (raft_is_leader(s->raft)) {

@@ -34,6 +34,12 @@ static bool hash_at(const struct integrity *g, raft_index index, uint64_t *hash)
     return true;
 }
 
+static void log_quarantine(const struct shared *s)
+{
+    log_error("the store is quarantined: reason=\"%s\" applied=%llu to-do=\"%s\"", s->integrity.reason,
+              (unsigned long long)s->store.applied, integrity_advice(s));
+}
+
 void integrity_begin(struct shared *s, const struct kv_position *p)
 {
     struct integrity *g = &s->integrity;
@@ -44,8 +50,7 @@ void integrity_begin(struct shared *s, const struct kv_position *p)
     if (p->applied.index > 0 && !g->empty)
         note(g, p->applied.index, p->hash);
     if (g->quarantined)
-        log_error("the store is quarantined: reason=\"%s\" applied=%llu", g->reason,
-                  (unsigned long long)p->applied.index);
+        log_quarantine(s);
 }
 
 void integrity_applied(struct shared *s, raft_index first, unsigned count, const uint64_t *hashes)
@@ -66,7 +71,6 @@ void integrity_installed(struct shared *s, const struct kv_position *p)
     g->quarantined = false;
     g->noted = false;
     g->empty = false;
-    g->damaged_history = 0;
     g->has_damaged_users = false;
     memset(g->recent, 0, sizeof g->recent);
     memset(g->checkpoints, 0, sizeof g->checkpoints);
@@ -77,7 +81,22 @@ void integrity_installed(struct shared *s, const struct kv_position *p)
 
 bool integrity_is_quarantined(const struct shared *s)
 {
-    return s->integrity.quarantined && (s->integrity.empty || shared_has_other_voter(s));
+    return s->integrity.quarantined;
+}
+
+bool integrity_needs_salvage(const struct shared *s)
+{
+    return s->integrity.quarantined && shared_is_only_voter(s);
+}
+
+/* A member without a store may not know its configuration. */
+const char *integrity_advice(const struct shared *s)
+{
+    if (shared_is_only_voter(s))
+        return "no other voter can repair it: stop raftd and run raftd recover -salvage DATADIR, or restore a backup";
+    if (shared_has_other_voter(s))
+        return "unless a leader replaces it soon, see raftd-operations(7), DATA CORRUPTION";
+    return "if no other voter can replace it, stop raftd and run raftd recover -salvage DATADIR, or restore a backup";
 }
 
 void integrity_quarantine(struct shared *s, const char *reason)
@@ -89,14 +108,8 @@ void integrity_quarantine(struct shared *s, const char *reason)
     g->quarantined = true;
     g->noted = false;
     snprintf(g->reason, sizeof g->reason, "%s", reason);
-    if (integrity_is_quarantined(s)) {
-        log_error("the store is quarantined, no reads until a leader has sent a snapshot: reason=\"%s\"", reason);
-        requests_give_up(s);
-    } else {
-        log_error("the store is damaged, and there is no other voter to send a snapshot: reason=\"%s\" "
-                  "to-do=\"see raftd-operations(7), DATA CORRUPTION\"",
-                  reason);
-    }
+    log_quarantine(s);
+    requests_give_up(s);
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++) {
         s->peers[i].reported.report_at = 0;
         s->peers[i].reported.owed = false; /* what a wrong store found in others is void */
@@ -126,7 +139,6 @@ void integrity_found_history_damage(struct shared *s, raft_index revision)
 {
     char text[KV_REASON_MAX];
 
-    s->integrity.damaged_history = s->store.metadata.store_revision;
     snprintf(text, sizeof text, "the history is corrupt: revision=%llu", (unsigned long long)revision);
     integrity_quarantine(s, text);
 }

@@ -16,8 +16,8 @@
  *
  * A member with a quarantined store logs it, notes it on disk, applies nothing, serves no reads,
  * hands over leadership and reports it; the leader sends it a snapshot (snapshot_transfer.h),
- * which ends the quarantine. Its log is not affected: it goes on acknowledging and voting. A lone
- * voter, with nobody to send a snapshot, goes on with what it has. */
+ * which ends the quarantine. Its log is not affected: it goes on acknowledging and voting. The only
+ * voter has nobody to send a snapshot, and stays quarantined until raftd recover -salvage. */
 #ifndef SERVER_STATE_INTEGRITY_H
 #define SERVER_STATE_INTEGRITY_H
 
@@ -62,10 +62,7 @@ struct integrity {
     struct hash_at checkpoints[INTEGRITY_CHECKPOINTS], recent[INTEGRITY_RECENT];
     /* the scrubber's */
     raft_time scrub_at;
-    /* The history has damage in this revision or before it; 0: none was found. */
-    raft_index damaged_history;
     bool has_damaged_users; /* or roles or limits; the start and the applier find that, too */
-    bool whole;             /* the last complete pass found no damage */
     /* Records checked, complete passes and damaged records since the start. */
     uint64_t scrubbed, passes, damaged;
 };
@@ -89,9 +86,12 @@ void integrity_found_damage(struct shared *s, struct view key, char *text, size_
 void integrity_found_history_damage(struct shared *s, raft_index revision); /* near that one */
 void integrity_found_user_damage(struct shared *s);
 void integrity_found_corrupt_page(struct shared *s, uint64_t page);
-/* Whether the store is quarantined and some other member has, or may have, a snapshot: nothing is
- * applied or read. */
+/* Whether the store is quarantined: nothing is applied or read. */
 bool integrity_is_quarantined(const struct shared *s);
+/* Whether it is, and this member is the only voter, so that no snapshot will end that. */
+bool integrity_needs_salvage(const struct shared *s);
+/* The operator's next step for a quarantined store. */
+const char *integrity_advice(const struct shared *s);
 
 /* ---- comparing ---- */
 

@@ -397,9 +397,7 @@ void retention_note_floor(struct shared *s, const struct metadata *before)
     if (m->floor == before->floor)
         return;
     r->shortened_to = m->floor;
-    if (s->integrity.damaged_history >= before->first)
-        r->shortened = SHORTENED_NOT;
-    else if (r->size != 0 && bytes > r->size)
+    if (r->size != 0 && bytes > r->size)
         r->shortened = SHORTENED_FOR_SIZE;
     else
         r->shortened = SHORTENED_FOR_SPACE;

@@ -16,8 +16,6 @@
 #include "store/kv/kv_store.h"
 #include "wire/command.h"
 
-#define FLOOR_OF_ALL UINT64_MAX /* drops the whole history, without reading a row */
-
 struct retainer_job {
     struct task_context c;
     uint64_t now_ms;  /* the cluster's time */
@@ -46,12 +44,6 @@ static void retainer_clear(void *job)
 static bool lacks_last_revision(const struct metadata *m)
 {
     return m->first > m->store_revision;
-}
-
-/* Other members get a new store from their leader. A lone voter can only drop its history. */
-static bool must_drop_damage(const struct shared *s)
-{
-    return s->integrity.damaged_history >= s->store.metadata.first && !shared_has_other_voter(s);
 }
 
 static bool may_propose(const struct shared *s)
@@ -90,7 +82,7 @@ static raft_time retainer_due(const struct shared *s, unsigned which)
     (void)which;
     if (!may_propose(s))
         return RAFT_NEVER;
-    if (lacks_last_revision(m) || retention_is_displaced(s) || must_drop_damage(s))
+    if (lacks_last_revision(m) || retention_is_displaced(s))
         return r->next_at;
     if (m->kept.bytes == 0)
         return RAFT_NEVER;
@@ -126,10 +118,6 @@ static void retainer_take(struct shared *s, raft_time now, void *job)
     j->cause = (struct history_bound){.member = 0};
     j->wants_top_writer = now >= r->top_writer_at;
     j->has_top_writer = false;
-    if (must_drop_damage(s)) {
-        j->floor = FLOOR_OF_ALL;
-        j->is_wanted = true;
-    }
     r->looked = s->store.published;
     r->looked_capacity = j->capacity.bytes;
     r->looked_size = j->size.bytes;
@@ -231,7 +219,7 @@ static void retainer_work(void *job)
 {
     struct retainer_job *j = job;
 
-    j->err = j->floor != FLOOR_OF_ALL ? look(j) : 0;
+    j->err = look(j);
     if (j->is_wanted)
         j->entry = envelopes_entry(j->c.envelopes, &(struct command){.op = COMMAND_FLOOR, .floor = j->floor});
 }
@@ -262,9 +250,6 @@ static bool propose(struct shared *s, raft_time now, struct retainer_job *j)
     j->entry = NULL;
     r->proposed = index;
     r->proposed_in = raft_current_term(s->raft);
-    if (j->floor == FLOOR_OF_ALL)
-        log_warn("the history is dropped, since it is damaged and no other voter has a copy: index=%llu",
-                 (unsigned long long)index);
     if (j->has_top_writer) {
         r->top_writer = j->top_writer;
         r->top_writer_at = now + RETAINER_TOP_WRITER_MS;

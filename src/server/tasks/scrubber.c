@@ -14,10 +14,8 @@
 #include "store/kv/kv_store.h"
 
 enum scrubber_step {
-    SCRUBBER_NOTE,  /* notes on the disk that the store is quarantined */
-    SCRUBBER_SCRUB, /* verifies a few records */
-    /* ends the quarantine: no member could send a snapshot, but a whole pass found no damage */
-    SCRUBBER_TRUST
+    SCRUBBER_NOTE, /* notes on the disk that the store is quarantined */
+    SCRUBBER_SCRUB /* verifies a few records */
 };
 
 /* The parts of a pass, in their order. */
@@ -32,7 +30,6 @@ struct scrubber_job {
     struct kv_page_pass pages;
     struct kv_history_pass history;
     unsigned looked;
-    bool damaged; /* this pass has found a corrupt page or record */
     int err;
 };
 
@@ -55,11 +52,9 @@ static raft_time scrubber_due(const struct shared *s, unsigned which)
     const struct integrity *g = &s->integrity;
 
     (void)which;
-    if (shared_is_ending(s))
-        return RAFT_NEVER;
-    if (g->quarantined && !g->noted)
-        return 0;
-    return integrity_is_quarantined(s) ? RAFT_NEVER : g->scrub_at;
+    if (g->quarantined) /* also during a shutdown, so that the quarantine outlasts it */
+        return g->noted ? RAFT_NEVER : 0;
+    return shared_is_ending(s) ? RAFT_NEVER : g->scrub_at;
 }
 
 static void scrubber_take(struct shared *s, raft_time now, void *job)
@@ -69,12 +64,7 @@ static void scrubber_take(struct shared *s, raft_time now, void *job)
 
     (void)now;
     memcpy(j->reason, g->reason, sizeof j->reason);
-    if (g->quarantined && !g->noted)
-        j->step = SCRUBBER_NOTE;
-    else if (g->quarantined && g->whole)
-        j->step = SCRUBBER_TRUST;
-    else
-        j->step = SCRUBBER_SCRUB;
+    j->step = g->quarantined ? SCRUBBER_NOTE : SCRUBBER_SCRUB;
 }
 
 static int scrub_part(struct scrubber_job *j, unsigned *looked)
@@ -121,21 +111,16 @@ static void scrubber_work(void *job)
     case SCRUBBER_SCRUB:
         j->err = scrub(j);
         break;
-    case SCRUBBER_TRUST:
-        j->err = kv_store_end_quarantine(j->c.kv);
-        break;
     }
 }
 
-/* The checks of pages and of users cannot resume after corruption, so those parts end here. */
-static void report_corruption(struct shared *s, struct scrubber_job *j)
+static void report_corruption(struct shared *s, const struct scrubber_job *j)
 {
     char reason[KV_REASON_MAX];
 
     switch (j->part) {
     case PART_PAGES:
         integrity_found_corrupt_page(s, j->pages.page);
-        j->part++;
         break;
     case PART_KEYS:
         integrity_found_damage(s, bytes_view(&j->after), reason, sizeof reason);
@@ -145,12 +130,19 @@ static void report_corruption(struct shared *s, struct scrubber_job *j)
         break;
     case PART_USERS:
         integrity_found_user_damage(s);
-        j->part++;
         break;
     case PART_HISTORY:
         integrity_found_history_damage(s, j->history.damaged);
         break;
     }
+}
+
+static void begin_pass(struct scrubber_job *j)
+{
+    bytes_reset(&j->after);
+    j->part = PART_PAGES;
+    j->pages = (struct kv_page_pass){.offset = 0};
+    j->history = (struct kv_history_pass){.last = 0};
 }
 
 static void scrubber_looked(struct shared *s, raft_time now, struct scrubber_job *j)
@@ -160,20 +152,14 @@ static void scrubber_looked(struct shared *s, raft_time now, struct scrubber_job
     g->scrub_at = now + s->scrub_ms;
     g->scrubbed += j->looked;
     if (j->err == ERR_CORRUPT) {
-        j->damaged = true;
         g->damaged++;
         report_corruption(s, j);
     }
     if (j->err != ERR_NOT_FOUND)
         return;
     g->passes++;
-    g->whole = !j->damaged;
-    g->scrub_at = now + (g->quarantined && g->whole ? 0 : SCRUB_PASS_FACTOR * s->scrub_ms);
-    j->damaged = false;
-    bytes_reset(&j->after);
-    j->part = PART_PAGES;
-    j->pages = (struct kv_page_pass){.offset = 0};
-    j->history = (struct kv_history_pass){.last = 0};
+    g->scrub_at = now + SCRUB_PASS_FACTOR * s->scrub_ms;
+    begin_pass(j);
 }
 
 static void scrubber_done(struct shared *s, raft_time now, void *job)
@@ -184,20 +170,13 @@ static void scrubber_done(struct shared *s, raft_time now, void *job)
     switch (j->step) {
     case SCRUBBER_NOTE:
         g->noted = true;
-        g->whole = false;
-        j->damaged = true; /* the current pass must not end the quarantine */
+        begin_pass(j); /* for the store that replaces this one */
         if (j->err != 0)
             log_warn("the quarantine of the store cannot be noted on the disk, so a restart would end it: error=\"%s\"",
                      err_text(j->err));
         break;
     case SCRUBBER_SCRUB:
         scrubber_looked(s, now, j);
-        break;
-    case SCRUBBER_TRUST:
-        g->quarantined = j->err != 0;
-        g->scrub_at = now + SCRUB_PASS_FACTOR * s->scrub_ms;
-        if (j->err == 0)
-            log_info("no record of the store is damaged any more, and its quarantine ends");
         break;
     }
 }

@@ -276,7 +276,9 @@ static void snapshotter_dumped(struct shared *s, raft_time now, const struct sna
         s->log.compact_at = pinned_until(s);
         log_info("snapshot written for members that fell behind: index=%llu bytes=%llu",
                  (unsigned long long)j->id.pos.index, (unsigned long long)j->id.size);
-    } else if (j->err == ERR_IO || j->err == ERR_CORRUPT) {
+    } else if (j->err == ERR_CORRUPT) {
+        integrity_quarantine(s, "corruption was found while a snapshot was written");
+    } else if (j->err == ERR_IO) {
         shared_fail(s, j->err, "the snapshot file cannot be written");
     } else {
         if (j->err != ERR_STOPPED)

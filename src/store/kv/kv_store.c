@@ -96,7 +96,8 @@ static int open_env(struct kv_store *s, const char *path, unsigned readers, stru
     options.readers = readers + KV_OWN_READERS;
     options.guard.note = s->note.text;
     options.guard.text = "unreadable\nit has an invalid page\n";
-    options.guard.advice = "the next start replaces it with a copy of the leader's store";
+    options.guard.advice = "the next start replaces it with a copy of the leader's store; "
+                           "for the only voter, run raftd recover -salvage DATADIR";
     err = env_open(path, &options, &s->env, why);
     if (err != 0)
         return err;
@@ -406,10 +407,21 @@ static int commit_and_return_pages(struct kv_store *s)
     return err;
 }
 
+static int discard_open(struct kv_store *s)
+{
+    const int err = open_end(s, ERR_CORRUPT);
+
+    kv_note_pending(s);
+    return err;
+}
+
 int kv_store_commit(struct kv_store *s)
 {
     int err = 0;
 
+    /* A commit could spread the corruption. The log still has the entries. */
+    if (s->open.txn != NULL && atomic_load(&s->quarantined))
+        return discard_open(s);
     if (s->open.txn == NULL && kv_store_needs_trim(s))
         err = open_begin(s);
     if (s->open.txn != NULL)

@@ -81,7 +81,8 @@ struct metadata kv_store_metadata(const struct kv_store *s); /* after the last e
 int kv_store_read_auth(struct kv_store *s, struct bytes *records);
 /* Commits what was applied, with position and configuration, so that read transactions show it; 0
  * if there is nothing to commit. It also deletes some of the rows below the history's floor, even
- * if nothing was applied. Errors as for kv_store_apply; same thread. */
+ * if nothing was applied. Errors as for kv_store_apply, and ERR_CORRUPT if the store has been
+ * quarantined meanwhile; same thread. */
 int kv_store_commit(struct kv_store *s);
 /* For the error that one of these two has just returned: fills *why with the entry, and with the
  * error in LMDB's or the system's own words. Returns err; same thread. */
