@@ -47,6 +47,8 @@ raftd_SOURCES = \
 	src/cmd/restore.h \
 	src/cmd/run.c \
 	src/cmd/run.h \
+	src/cmd/salvage.c \
+	src/cmd/salvage.h \
 	src/cmd/security_files.c \
 	src/cmd/security_files.h \
 	src/cmd/skipped_entries.c \

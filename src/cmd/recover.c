@@ -1,5 +1,6 @@
 /* raftd recover: shows the DATADIR of a stopped server, and can make its member the only one of a
- * new cluster, after a majority was lost for good, or before an entry that no member can apply. */
+ * new cluster, after a majority was lost for good, before an entry that no member can apply, or
+ * with the records that can be salvaged from a corrupt store. */
 
 #include <errno.h>
 #include <fcntl.h>
@@ -8,14 +9,17 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "cmd/as_etcd/as_etcd.h"
 #include "cmd/limits.h"
 #include "cmd/new_cluster.h"
+#include "cmd/salvage.h"
 #include "cmd/skipped_entries.h"
 #include "cmd/subcommand.h"
 #include "store/datadir.h"
@@ -39,6 +43,13 @@ struct recovery {
     struct kv_stats stats;
     raft_index before;    /* the first entry that is left out; 0: none is */
     bool has_corrupt_log; /* it is open only for reading */
+    bool has_corrupt_store;
+
+    /* With -salvage, `kv` is the new store. */
+    bool salvages;
+    bool salvages_alone;        /* the cluster has no other member */
+    struct kv_salvage *corrupt; /* NULL: the log rebuilds the store from its first entry */
+    struct salvage_report report;
 };
 
 /* ---- reading ---- */
@@ -50,6 +61,64 @@ static int open_log(struct recovery *r, struct why *why)
 
     r->has_corrupt_log = err == ERR_CORRUPT;
     return r->has_corrupt_log ? log_store_open_read_only(path, OFFLINE_MAX_SIZE, &r->log, why) : err;
+}
+
+static int open_store(struct recovery *r, struct why *why)
+{
+    const char *path = datadir_path(r->datadir, DATADIR_KV);
+    uint64_t page = 0;
+    int err = r->before != 0 ? kv_store_take_back(path, why) : 0;
+
+    if (err == 0)
+        err = kv_store_open(path, OFFLINE_MAX_SIZE, OFFLINE_READERS, &r->kv, why);
+    r->has_corrupt_store = err == ERR_CORRUPT;
+    if (err != 0)
+        return err;
+    err = kv_store_position(r->kv, &r->position);
+    if (err == 0)
+        err = kv_store_stats(r->kv, &r->stats);
+    if (err != 0)
+        return why_set(why, err, "the store cannot be read: %s", err_text(err));
+    /* With -before, the quarantine was caused by the entry. The log may rebuild an empty store. */
+    if (r->position.quarantined && r->before == 0)
+        r->has_corrupt_store = r->position.applied.index > 0 || r->state.base.index > 0;
+    if (kv_store_find_corrupt_page(r->kv, UINT64_MAX, &page))
+        r->has_corrupt_store = true;
+    return 0;
+}
+
+/* Whether every entry since the first can be read. */
+static bool log_has_everything(const struct recovery *r)
+{
+    struct entry *entries[RECOVER_BATCH_ENTRIES];
+    raft_index next = 1;
+
+    if (r->state.base.index > 0)
+        return false;
+    while (next <= r->state.last) {
+        unsigned count = 0;
+
+        if (log_store_read(r->log, next, r->state.last, RECOVER_BATCH_BYTES, RECOVER_BATCH_ENTRIES, entries, &count) !=
+            0)
+            return false;
+        next += count;
+        while (count > 0)
+            entry_unref(entries[--count]);
+    }
+    return true;
+}
+
+static int open_corrupt_store(struct recovery *r, struct why *why)
+{
+    struct why cause = {""};
+    int err = 0;
+
+    if (log_has_everything(r))
+        return 0;
+    err = kv_salvage_open(datadir_path(r->datadir, DATADIR_KV), &r->corrupt, &r->position, &cause);
+    if (err == ERR_CORRUPT || err == ERR_FORMAT || err == ERR_NOT_FOUND)
+        return why_set(why, err, "%s; it cannot be salvaged: restore a backup with raftd restore", cause.text);
+    return why_set(why, err, "%s", cause.text);
 }
 
 static int open_all(const char *path, struct recovery *r, struct why *why)
@@ -68,19 +137,14 @@ static int open_all(const char *path, struct recovery *r, struct why *why)
     err = datadir_check_log(r->datadir, why);
     if (err == 0)
         err = open_log(r, why);
-    if (err == 0 && r->before != 0)
-        err = kv_store_take_back(datadir_path(r->datadir, DATADIR_KV), why);
-    if (err == 0)
-        err = kv_store_open(datadir_path(r->datadir, DATADIR_KV), OFFLINE_MAX_SIZE, OFFLINE_READERS, &r->kv, why);
     if (err != 0)
         return err;
     err = log_store_state(r->log, &r->state);
-    if (err == 0)
-        err = kv_store_position(r->kv, &r->position);
-    if (err == 0)
-        err = kv_store_stats(r->kv, &r->stats);
     if (err != 0)
-        return why_set(why, err, "the stores cannot be read: %s", err_text(err));
+        return why_set(why, err, "the log cannot be read: %s", err_text(err));
+    err = r->salvages ? open_corrupt_store(r, why) : open_store(r, why);
+    if (err != 0)
+        return err;
     r->members = r->position.members;
     r->config_index = MAX(r->position.config_index, s->config_count > 0 ? s->configs[s->config_count - 1] : 0);
     if (r->config_index > r->position.config_index)
@@ -101,7 +165,6 @@ static void print_state(struct recovery *r)
 {
     const struct identity *i = datadir_identity(r->datadir);
     const struct log_state *s = &r->state;
-    uint64_t page = 0;
 
     printf("member         %s, id %" PRIu64 "%s\n", i->name, i->id, i->removed ? ", removed from its cluster" : "");
     printf("cluster        %" PRIu64 ", member since entry %" PRIu64 "\n", i->cluster, i->joined);
@@ -126,9 +189,8 @@ static void print_state(struct recovery *r)
     printf("\n");
     if (r->has_corrupt_log)
         printf("The log has a corrupt page, so this member cannot start. A new cluster gets a new log.\n");
-    if (kv_store_find_corrupt_page(r->kv, UINT64_MAX, &page))
-        printf("WARNING: The store has a corrupt page, which a new cluster inherits. Keep the data directories of "
-               "the other members, and recover one of those or restore a backup instead.\n");
+    if (r->has_corrupt_store)
+        printf("WARNING: The store has a corrupt page, or is quarantined.\n");
 }
 
 /* The commit index is not stored. */
@@ -150,6 +212,17 @@ static void print_doubts(const struct recovery *r)
            s->last, log_term(s, s->last));
 }
 
+static void print_next_step(const struct recovery *r, const char *datadir)
+{
+    if (!r->has_corrupt_store)
+        printf("Only if a majority of these members is permanently lost: raftd recover -force-new-cluster %s\n",
+               datadir);
+    else if (r->members.count <= 1)
+        printf("To keep the records that verify: raftd recover -salvage %s\n", datadir);
+    else
+        printf("Only if no other member has an intact store: raftd recover -salvage -force-new-cluster %s\n", datadir);
+}
+
 /* ---- a new cluster ---- */
 
 static int apply_batch(struct recovery *r, raft_index last, struct why *why)
@@ -167,6 +240,8 @@ static int apply_batch(struct recovery *r, raft_index last, struct why *why)
         err = kv_store_commit(r->kv);
     if (err != 0)
         kv_store_explain(r->kv, err, why);
+    for (unsigned i = 0; err == 0 && r->corrupt != NULL && i < count; i++)
+        salvage_note_entry(&r->report, entries[i], &results[i]);
     while (count > 0)
         entry_unref(entries[--count]);
     if (err != 0)
@@ -179,10 +254,7 @@ static int apply_batch(struct recovery *r, raft_index last, struct why *why)
 static int apply_log(struct recovery *r, struct why *why)
 {
     const raft_index last = r->before != 0 ? r->before - 1 : r->state.last;
-    /* The log rebuilds a store that was set aside. With -before the entry is at fault, not the
-     * store. */
-    const bool is_trusted = r->position.applied.index == 0 || r->before != 0;
-    int err = r->position.quarantined && is_trusted ? kv_store_end_quarantine(r->kv) : 0;
+    int err = r->position.quarantined ? kv_store_end_quarantine(r->kv) : 0;
 
     if (err != 0)
         return why_set(why, err, "the quarantine of the store cannot be lifted: %s", err_text(err));
@@ -194,8 +266,59 @@ static int apply_log(struct recovery *r, struct why *why)
     return 0;
 }
 
-/* Replaces the corrupt log, whose entries have been applied, with an empty log. The exchange is
- * atomic, so the command can be repeated after a crash. */
+/* Exchanges two directories atomically, so the command can be repeated after a crash. */
+static int exchange(const char *fresh, const char *path, struct why *why)
+{
+    int err = 0;
+
+    if (renameat2(AT_FDCWD, fresh, AT_FDCWD, path, RENAME_EXCHANGE) != 0)
+        return why_set(why, ERR_IO,
+                       "cannot replace %s: %s; move its files elsewhere, move those in %s there, and try again", path,
+                       strerror(errno), fresh);
+    err = dir_sync_parent(path);
+    if (err == 0)
+        err = dir_sync_parent(fresh);
+    return file_explain(why, err, "replace", path);
+}
+
+static int build_new_store(struct recovery *r, const char *fresh, const char *directory, struct why *why)
+{
+    int err = kv_store_open(fresh, OFFLINE_MAX_SIZE, OFFLINE_READERS, &r->kv, why);
+
+    if (err == 0 && r->corrupt != NULL)
+        err = salvage_copy(&r->report, r->corrupt, r->kv, why);
+    if (err == 0)
+        err = apply_log(r, why);
+    if (err == 0)
+        err = salvage_finish(&r->report, r->kv, r->log, directory, why);
+    kv_store_close(r->kv);
+    r->kv = NULL;
+    if (err != 0)
+        (void)kv_store_remove(fresh); /* it only takes space */
+    return err;
+}
+
+/* Builds the new store in `directory`, and exchanges it with the corrupt store. It stays
+ * quarantined until the new cluster is complete: under the old revisions, clients would not notice
+ * that keys are gone. */
+static int salvage_store(struct recovery *r, const char *directory, struct why *why)
+{
+    const char *path = datadir_path(r->datadir, DATADIR_KV);
+    const struct path fresh = path_add(directory, "/kv");
+    int err = build_new_store(r, fresh.text, directory, why);
+
+    if (err == 0)
+        err = kv_store_take_back(path, why);
+    if (err == 0)
+        err = file_explain(why, kv_store_quarantine_closed(path, "a salvage was interrupted"), "quarantine", path);
+    if (err == 0 && mkdir(path, 0700) != 0 && errno != EEXIST) /* the store may be missing */
+        err = file_failed(why, "make", path);
+    if (err == 0)
+        err = exchange(fresh.text, path, why);
+    return err == 0 ? kv_store_open(path, OFFLINE_MAX_SIZE, OFFLINE_READERS, &r->kv, why) : err;
+}
+
+/* Replaces the corrupt log, whose entries have been applied, with an empty log. */
 static int replace_log(struct recovery *r, const char *scratch_dir, struct why *why)
 {
     const char *path = datadir_path(r->datadir, DATADIR_LOG);
@@ -211,14 +334,9 @@ static int replace_log(struct recovery *r, const char *scratch_dir, struct why *
     log_store_close(r->log);
     r->log = NULL;
     r->state = (struct log_state){0}; /* the log owned its arrays */
-    if (renameat2(AT_FDCWD, fresh.text, AT_FDCWD, path, RENAME_EXCHANGE) != 0)
-        return why_set(why, ERR_IO, "cannot replace the log: %s; move the files in %s to %s, and try again",
-                       strerror(errno), fresh.text, path);
-    err = dir_sync_parent(path);
-    if (err == 0)
-        err = dir_sync(scratch_dir);
+    err = exchange(fresh.text, path, why);
     if (err != 0)
-        return file_explain(why, err, "replace", path);
+        return err;
     (void)env_remove(fresh.text); /* the corrupt log, of which there is a copy */
     return log_store_open(path, OFFLINE_MAX_SIZE, &r->log, why);
 }
@@ -298,19 +416,48 @@ static int read_last_index(const struct recovery *r, raft_index *out, struct why
     return 0;
 }
 
+static void print_new_cluster(const struct recovery *r, const struct identity *old, const char *copy,
+                              const char *exception)
+{
+    const struct identity *i = datadir_identity(r->datadir);
+
+    printf("\n%s is the only member of the new cluster %" PRIu64 " as of entry %" PRIu64
+           ". The original files are saved in %s%s.\n",
+           i->name, i->cluster, i->joined, copy, exception);
+    if (auth_metadata_is_used(&r->position.metadata.auth) && r->salvages_alone)
+        printf("Clients with a password must log in again.\n");
+    else if (auth_metadata_is_used(&r->position.metadata.auth))
+        printf("The cluster has the users that this member knew: permissions revoked later are in effect again. "
+               "Clients with a password must log in again.\n");
+    if (!r->position.metadata.auth.is_on)
+        printf("Authentication is disabled in its store: keep -users and -tls-client-ca if it had them.\n");
+    if (old->is_fenced)
+        printf("This server was fenced, because an existing cluster has a member at its address. It has none of that "
+               "cluster's data. Start it on other ports, unless that cluster is no longer in use.\n");
+    else if (r->salvages_alone)
+        printf("Start it as before.\n");
+    else
+        printf(
+            "Start it as before. The other members do not belong to this cluster: start them with an empty DATADIR and "
+            "-join.\n");
+}
+
 /* The identity is written first. A crash after it leaves a member of a new cluster with the old
  * configuration: it reaches no other member, and the command can be repeated. In the other order it
  * would leave a second leader in the old cluster. */
 static int force_new_cluster(struct recovery *r, raft_index above, struct why *why)
 {
     const raft_term term = MAX(r->state.hard.term, log_term(&r->state, r->state.last)) + 1;
-    struct identity identity = *datadir_identity(r->datadir);
-    const bool was_fenced = identity.is_fenced;
+    const struct identity old = *datadir_identity(r->datadir);
+    struct identity identity = old;
     char copy[4096];
     raft_index last = 0;
-    bool has_store = false;
+    bool has_store = true;
     int err = 0;
 
+    if (r->has_corrupt_store)
+        return why_set(why, ERR_CORRUPT,
+                       "a new cluster would inherit the corrupt store: recover another member instead");
     if (log_is_superseded(&r->state, r->position.applied))
         return why_set(why, ERR_INVALID,
                        "the store is ahead of the log, at entry %" PRIu64
@@ -324,7 +471,9 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
     if (err == 0)
         err = read_last_index(r, &last, why);
     if (err == 0)
-        err = datadir_keep_copy(r->datadir, &has_store, copy, sizeof copy, why);
+        err = datadir_keep_log(r->datadir, copy, sizeof copy, why);
+    if (err == 0)
+        err = r->salvages ? salvage_store(r, copy, why) : datadir_keep_store(r->datadir, copy, &has_store, why);
     if (err == 0 && r->before != 0)
         err = skipped_entries_save(r->log, r->before, r->state.last, copy, why);
     if (err != 0)
@@ -345,22 +494,11 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
         err = leap(r, identity.joined, term, why);
     if (err != 0)
         return err;
-    printf("\n%s is the only member of the new cluster %" PRIu64 " as of entry %" PRIu64
-           ". The original files are saved in %s%s.\n",
-           identity.name, identity.cluster, identity.joined, copy,
-           has_store ? "" : ", except for the store: there is not enough disk space to copy it");
-    if (auth_metadata_is_used(&r->position.metadata.auth))
-        printf("The cluster has the users that this member knew: permissions revoked later are in effect again. "
-               "Clients with a password must log in again.\n");
-    if (!r->position.metadata.auth.is_on)
-        printf("Authentication is disabled in its store: keep -users and -tls-client-ca if it had them.\n");
-    if (was_fenced)
-        printf("This server was fenced, because an existing cluster has a member at its address. It has none of that "
-               "cluster's data. Start it on other ports, unless that cluster is no longer in use.\n");
-    else
-        printf(
-            "Start it as before. The other members do not belong to this cluster: start them with an empty DATADIR and "
-            "-join.\n");
+    err = r->salvages ? kv_store_end_quarantine(r->kv) : 0;
+    if (err != 0)
+        return why_set(why, err, "the quarantine of the store cannot be lifted: %s", err_text(err));
+    print_new_cluster(r, &old, copy,
+                      has_store ? "" : ", except for the store: there is not enough disk space to copy it");
     return 0;
 }
 
@@ -377,7 +515,7 @@ static bool parse_before(const char *text, raft_index *out)
 
 int recover_main(int argc, char **argv)
 {
-    bool forced = false;
+    bool forced = false, salvages = false;
     const char *above_text = NULL, *before_text = NULL;
     const struct subcommand command = {
         .name = "recover",
@@ -385,6 +523,7 @@ int recover_main(int argc, char **argv)
         .about = "Shows the contents of a stopped server's DATADIR.",
         .options = {{"force-new-cluster", NULL, "create a new cluster with this member as its only member", &forced,
                      NULL},
+                    {"salvage", NULL, "create it from the records that verify in a corrupt store", &salvages, NULL},
                     {"above", "REVISION", NEW_CLUSTER_ABOVE_HELP, NULL, &above_text},
                     {"before", "ENTRY", "discard this entry, which no member can apply, and all later entries", NULL,
                      &before_text}},
@@ -392,9 +531,10 @@ int recover_main(int argc, char **argv)
     };
     struct recovery *r = NULL;
     raft_index above = 0, before = 0;
-    const char *datadir = NULL;
+    const char *operand = NULL;
+    struct path datadir;
     struct why why = {""};
-    int status = subcommand_parse(&command, argc, argv, &datadir);
+    int status = subcommand_parse(&command, argc, argv, &operand);
     int err = 0;
 
     if (status != SUBCOMMAND_RUNS)
@@ -403,7 +543,7 @@ int recover_main(int argc, char **argv)
         return SUBCOMMAND_USAGE;
     if (!parse_before(before_text, &before))
         return SUBCOMMAND_USAGE;
-    if ((above_text != NULL || before_text != NULL) && !forced) {
+    if ((above_text != NULL || before_text != NULL) && !forced && !salvages) {
         fprintf(stderr, "raftd: %s has an effect only with -force-new-cluster\n",
                 above_text != NULL ? "-above" : "-before");
         return SUBCOMMAND_USAGE;
@@ -411,18 +551,26 @@ int recover_main(int argc, char **argv)
     guard_install();
     r = xcalloc(1, sizeof *r);
     r->before = before;
-    err = open_all(datadir, r, &why);
-    if (err == 0)
+    r->salvages = salvages;
+    salvage_report_init(&r->report);
+    datadir = as_etcd_find_datadir(operand);
+    err = open_all(datadir.text, r, &why);
+    r->salvages_alone = salvages && r->members.count == 1;
+    if (err == 0 && !salvages)
         print_state(r);
-    if (err == 0 && before == 0)
+    if (err == 0 && before == 0 && !r->salvages_alone)
         print_doubts(r);
-    if (err == 0 && forced)
+    if (err == 0 && (forced || r->salvages_alone))
         err = force_new_cluster(r, above, &why);
-    else if (err == 0)
-        printf("Only if a majority of these members is permanently lost: raftd recover -force-new-cluster %s\n",
-               datadir);
+    else if (err == 0 && salvages)
+        err = why_set(&why, ERR_INVALID,
+                      "this cluster has other members: if none of them has an intact store, add -force-new-cluster");
     if (err != 0)
         fprintf(stderr, "raftd: %s\n", why.text);
+    if (r->has_corrupt_store || (err == 0 && !forced && !salvages))
+        print_next_step(r, datadir.text);
+    salvage_report_clear(&r->report);
+    kv_salvage_close(r->corrupt);
     kv_store_close(r->kv);
     log_store_close(r->log);
     /* Even a look or a failure may have made files, such as a store in place of a missing one. */

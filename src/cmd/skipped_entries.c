@@ -12,8 +12,9 @@
 #include "wire/txn.h"
 
 struct saving {
-    raft_index index;   /* of the entry in hand */
-    struct bytes lines; /* of its keys */
+    raft_index index;       /* of the entry in hand */
+    const raft_index *only; /* the next entry of an ascending list; NULL: all are saved */
+    struct bytes lines;     /* of its keys */
     bool has_condition;
     uint64_t keys, conditional_keys; /* in the file so far */
 };
@@ -176,6 +177,8 @@ static int save_file(struct saving *s, struct log_store *log, raft_index last, c
         return file_failed(why, "make", path);
     s->lines = (struct bytes){.limit = BYTES_NO_LIMIT};
     for (; err == 0 && s->index <= last; s->index++) {
+        if (s->only != NULL)
+            s->index = *s->only++;
         err = read_entry(s, log);
         if (err == 0)
             err = file_write(fd, size, s->lines.data, s->lines.size);
@@ -206,4 +209,18 @@ int skipped_entries_save(struct log_store *log, raft_index failed, raft_index la
            " of them under a condition that may not have held. When the cluster runs:\n    raftctl import %s\n",
            later.keys, text_plural(later.keys), later.conditional_keys, later_path.text);
     return 0;
+}
+
+int skipped_entries_save_uncertain(struct log_store *log, const raft_index *indexes, size_t count,
+                                   const char *directory, struct why *why)
+{
+    const struct path path = path_add(directory, "/uncertain.jsonl");
+    struct saving s = {.only = indexes};
+    const int err = save_file(&s, log, indexes[count - 1], path.text, why);
+
+    if (err == 0)
+        printf("If their conditions hold, the uncertain entries set %" PRIu64
+               " key%s. Review %s, and write what is missing with raftctl import.\n",
+               s.keys, text_plural(s.keys), path.text);
+    return err;
 }

@@ -1,5 +1,5 @@
-/* skipped_entries.h -- for raftd recover -before: saves the keys and values of the entries that the
- * new cluster does not apply, as JSON Lines for raftctl import. */
+/* skipped_entries.h -- for raftd recover: saves the keys and values of the entries that the new
+ * cluster does not apply, or may apply differently, as JSON Lines for raftctl import. */
 #ifndef CMD_SKIPPED_ENTRIES_H
 #define CMD_SKIPPED_ENTRIES_H
 
@@ -11,5 +11,9 @@
  * met. Prints a line for each effect that the files cannot have, and the command to import. */
 int skipped_entries_save(struct log_store *log, raft_index failed, raft_index last, const char *directory,
                          struct why *why);
+/* Likewise writes those of the entries in a non-empty, ascending list to
+ * DIRECTORY/uncertain.jsonl. */
+int skipped_entries_save_uncertain(struct log_store *log, const raft_index *indexes, size_t count,
+                                   const char *directory, struct why *why);
 
 #endif

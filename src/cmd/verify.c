@@ -13,6 +13,7 @@
 
 #include "base/err.h"
 #include "base/text.h"
+#include "cmd/as_etcd/as_etcd.h"
 #include "cmd/etcd_file.h"
 #include "cmd/subcommand.h"
 #include "store/backup_folder.h"
@@ -258,11 +259,14 @@ int verify_main(int argc, char **argv)
     };
     const char *path = NULL;
     int status = subcommand_parse(&command, argc, argv, &path);
+    struct path found;
     struct stat st;
     bool sound;
 
     if (status != SUBCOMMAND_RUNS)
         return status;
+    found = as_etcd_find_datadir(path);
+    path = found.text;
     if (strcmp(path, "-") == 0)
         sound = verify_backup("standard input", stdin);
     else if (etcd_file_refuse_directory(path))

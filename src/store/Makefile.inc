@@ -84,6 +84,8 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_replay.c \
 	src/store/kv/kv_restore.c \
 	src/store/kv/kv_rows.c \
+	src/store/kv/kv_salvage.c \
+	src/store/kv/kv_salvage.h \
 	src/store/kv/kv_space.c \
 	src/store/kv/kv_state.c \
 	src/store/kv/kv_store.c \
@@ -106,6 +108,8 @@ libstore_a_SOURCES = \
 	src/store/lmdb/env_open.c \
 	src/store/lmdb/env_pages.c \
 	src/store/lmdb/env_private.h \
+	src/store/lmdb/env_salvage.c \
+	src/store/lmdb/env_salvage.h \
 	src/store/lmdb/env_shadow.c \
 	src/store/lmdb/env_space.c \
 	src/store/lmdb/env_spill.c \

@@ -100,10 +100,11 @@ int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *w
 /* Replaces the identity atomically and durably: a crash leaves the old one or the new one. A
  * change that only sets `removed` creates no file, and succeeds if the identity was deleted. */
 int datadir_save(struct datadir *d, const struct identity *identity, struct why *why);
-/* Copies identity, log and store durably to a new directory DATADIR/recover-TIME and its path to
- * `out`; the store only if it takes less than half of the free space. Nothing may write to them
- * meanwhile. ERR_NO_SPACE, ERR_IO. */
-int datadir_keep_copy(struct datadir *d, bool *has_store, char *out, size_t size, struct why *why);
+/* Copies identity and log durably to a new directory DATADIR/recover-TIME, and its path to `out`.
+ * Nothing may write to them meanwhile. ERR_NO_SPACE, ERR_IO. */
+int datadir_keep_log(struct datadir *d, char *out, size_t size, struct why *why);
+/* Adds the store to that copy, if it takes less than half of the free space. */
+int datadir_keep_store(struct datadir *d, const char *copy, bool *is_kept, struct why *why);
 /* For a command that root may run in the directory of a service: what belongs to root there gets
  * the user and group of the directory. It does nothing for any other user. *why names a remedy. */
 int datadir_give_to_owner(const struct datadir *d, struct why *why);

@@ -74,28 +74,40 @@ static int name_copy(const struct datadir *d, char *out, size_t size)
     }
 }
 
-int datadir_keep_copy(struct datadir *d, bool *has_store, char *out, size_t size, struct why *why)
+int datadir_keep_log(struct datadir *d, char *out, size_t size, struct why *why)
 {
-    struct path log, kv;
+    struct path log;
     int err;
 
-    *has_store = store_fits(d);
     if (name_copy(d, out, size) != 0)
         return why_set(why, ERR_TOO_LONG, "the name of the data directory is too long");
     log = path_add(out, "/log");
-    kv = path_add(out, "/kv");
-    if (mkdir(out, 0700) != 0 || mkdir(log.text, 0700) != 0 || mkdir(kv.text, 0700) != 0)
+    if (mkdir(out, 0700) != 0 || mkdir(log.text, 0700) != 0)
         return file_failed(why, "make", out);
     err = copy_part(d, out, "/" IDENTITY_FILE, why);
     if (err == 0)
         err = copy_part(d, out, "/log/data.mdb", why);
     if (err == 0)
         err = copy_part(d, out, "/log/journal", why);
-    if (err == 0 && *has_store)
-        err = copy_part(d, out, "/kv/data.mdb", why);
     if (err != 0)
         return err;
-    if (dir_sync(log.text) != 0 || dir_sync(kv.text) != 0 || dir_sync(out) != 0 || dir_sync(d->path) != 0)
+    if (dir_sync(log.text) != 0 || dir_sync(out) != 0 || dir_sync(d->path) != 0)
         return why_set(why, ERR_IO, "cannot sync %s", out);
     return 0;
+}
+
+int datadir_keep_store(struct datadir *d, const char *copy, bool *is_kept, struct why *why)
+{
+    const struct path kv = path_add(copy, "/kv");
+    int err = 0;
+
+    *is_kept = store_fits(d);
+    if (!*is_kept)
+        return 0;
+    if (mkdir(kv.text, 0700) != 0)
+        return file_failed(why, "make", kv.text);
+    err = copy_part(d, copy, "/kv/data.mdb", why);
+    if (err == 0 && (dir_sync(kv.text) != 0 || dir_sync(copy) != 0))
+        return why_set(why, ERR_IO, "cannot sync %s", copy);
+    return err;
 }

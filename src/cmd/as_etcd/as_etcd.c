@@ -156,3 +156,10 @@ int as_etcd_prepare(const struct as_etcd *e, const struct options *o, struct why
     log_names("unknown etcd settings ignored", &e->flags.unknown);
     return o->check ? 0 : etcd_takeover(&takeover, why);
 }
+
+struct path as_etcd_find_datadir(const char *path)
+{
+    const struct path inner = path_add(path, "/" AS_ETCD_SUBDIRECTORY);
+
+    return access(path_add(inner.text, "/raftd").text, F_OK) == 0 ? inner : path_add(path, "");
+}

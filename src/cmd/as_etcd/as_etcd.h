@@ -9,6 +9,7 @@
 
 #include "base/options.h"
 #include "cmd/as_etcd/flags.h"
+#include "store/disk/file.h"
 
 /* The options point into this, so it must outlast the server. */
 struct as_etcd {
@@ -37,5 +38,9 @@ int as_etcd_prepare(const struct as_etcd *e, const struct options *o, struct why
 /* The steps of as_etcd_parse, in translate.c and urls.c. */
 int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why);
 int as_etcd_translate_urls(struct as_etcd *e, struct options *o, struct why *why);
+
+#define AS_ETCD_SUBDIRECTORY "raftd-data" /* of --data-dir, for raftd's files */
+/* For the offline commands: raftd's data directory if `path` is such a --data-dir, else `path`. */
+struct path as_etcd_find_datadir(const char *path);
 
 #endif

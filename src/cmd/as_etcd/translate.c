@@ -164,7 +164,7 @@ static int translate_directory(struct as_etcd *e, struct options *o, struct why 
         snprintf(e->etcd_dir, sizeof e->etcd_dir, "%s", given);
     else
         snprintf(e->etcd_dir, sizeof e->etcd_dir, "%s.etcd", o->name);
-    if (path_join(e->datadir, sizeof e->datadir, e->etcd_dir, "raftd-data") != 0)
+    if (path_join(e->datadir, sizeof e->datadir, e->etcd_dir, AS_ETCD_SUBDIRECTORY) != 0)
         return why_set(why, ERR_INVALID, "--data-dir is too long");
     /* raftd restore may have been given --data-dir itself, and may have been interrupted. */
     const bool is_ours = contains(e->etcd_dir, "/raftd") || contains(e->etcd_dir, "/kv");

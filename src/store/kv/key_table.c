@@ -132,6 +132,35 @@ static bool is_intact(const struct key_cursor *c, const struct row *r)
     return codec_get_u64(r->value.mv_data) == checksum(r->key.data, r->key.size, links ? id_of(r) : 0);
 }
 
+bool key_row_decode_head_link(struct view key, struct view value, struct key_row *out)
+{
+    const struct row r = {key, env_val(value)};
+
+    if (key.size != HEAD_SEGMENT || value.size != LINK_SIZE)
+        return false;
+    *out = (struct key_row){
+        .segment = key, .link = id_of(&r), .is_intact = is_intact(&(struct key_cursor){.depth = 0}, &r)};
+    return true;
+}
+
+bool key_row_decode_tail(struct view key, struct view value, struct key_row *out)
+{
+    const struct key_cursor among_tails = {.depth = 1};
+    const struct row r = {key, env_val(value)};
+    const bool links = is_link(&among_tails, key);
+    uint64_t parent = 0;
+
+    if (key.size < ID_SIZE || key.size > ENV_KEY_MAX || value.size < (links ? LINK_SIZE : CHECKSUM_SIZE))
+        return false;
+    memcpy(&parent, key.data, ID_SIZE);
+    *out = (struct key_row){.parent = be64toh(parent),
+                            .segment = view_of(key.data + ID_SIZE, key.size - ID_SIZE),
+                            .link = links ? id_of(&r) : 0,
+                            .value = view_of(value.data + CHECKSUM_SIZE, value.size - CHECKSUM_SIZE),
+                            .is_intact = is_intact(&among_tails, &r)};
+    return true;
+}
+
 /* ---- one step, at the cursor's depth ---- */
 
 static MDB_cursor *level(const struct key_cursor *c)

@@ -71,4 +71,18 @@ int key_cursor_delete(struct key_cursor *c); /* the key at which it is */
 
 void key_cursor_close(struct key_cursor *c); /* it is then as a new one */
 
+/* ---- single rows of a table without a prefix, for a salvage. They may be corrupt ---- */
+
+struct key_row {
+    uint64_t parent;     /* the id of the link that leads to it; 0: it is a head */
+    struct view segment; /* its part of the key */
+    uint64_t link;       /* its own id; 0: it is no link, and has the key's value */
+    struct view value;
+    bool is_intact; /* the checksum of its key is valid */
+};
+/* False: it is not a link. */
+bool key_row_decode_head_link(struct view key, struct view value, struct key_row *out);
+/* False: its sizes are impossible. */
+bool key_row_decode_tail(struct view key, struct view value, struct key_row *out);
+
 #endif

@@ -274,6 +274,8 @@ struct kv_quarantine {
 };
 #define KV_NOTE ".doubt" /* the note is the file with this suffix */
 int kv_quarantine_read(const char *path, struct kv_quarantine *out);
+/* The place of the store that was at `path`: it may have been set aside. */
+struct path kv_quarantine_original(const char *path);
 
 /* ---- kv_state.c: records besides the key-value pairs, as of a transaction ---- */
 

@@ -53,6 +53,11 @@ int kv_store_quarantine(struct kv_store *s, const char *reason)
     return write_note(s->env->path, QUARANTINED, reason);
 }
 
+int kv_store_quarantine_closed(const char *path, const char *reason)
+{
+    return write_note(path, QUARANTINED, reason);
+}
+
 static int forget(const char *path)
 {
     int err = env_remove(path_add(path, ASIDE).text);
@@ -86,6 +91,14 @@ int kv_store_set_aside(const char *path, const char *reason, struct why *why)
     if (err == 0)
         err = write_note(path, QUARANTINED, reason);
     return err == 0 ? 0 : why_set(why, err, "%s is corrupt, and cannot be renamed: %s", path, err_text(err));
+}
+
+struct path kv_quarantine_original(const char *path)
+{
+    const struct path aside = path_add(path, ASIDE);
+    const bool is_aside = access(path_add(path, KV_NOTE).text, F_OK) == 0 && access(aside.text, F_OK) == 0;
+
+    return is_aside ? aside : path_add(path, "");
 }
 
 int kv_store_take_back(const char *path, struct why *why)

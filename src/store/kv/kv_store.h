@@ -175,6 +175,7 @@ void kv_dump_rest(uint64_t began, const atomic_bool *cancel);
  * Any thread. If the note cannot be written (ERR_NO_SPACE, ERR_IO) the quarantine lasts until the
  * process ends. */
 int kv_store_quarantine(struct kv_store *s, const char *reason);
+int kv_store_quarantine_closed(const char *path, const char *reason); /* the same by its path */
 /* Removes the note, for a store that is known to be valid; not during kv_store_quarantine or
  * _load. */
 int kv_store_end_quarantine(struct kv_store *s);

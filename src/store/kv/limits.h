@@ -83,6 +83,11 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
  * changes themselves. */
 #ifndef KV_PREVIOUS_BYTES_MAX /* the simulator's values are small */
 #define KV_PREVIOUS_BYTES_MAX (CHANGES_BYTES_MAX / 4)
+/* ---- salvage ---- */
+
+/* Records that are held in memory, and then written to the new store in one transaction. */
+#define KV_SALVAGE_BATCH_BYTES (8u << 20)
+
 #endif
 
 /* ---- writing the history ---- */

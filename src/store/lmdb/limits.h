@@ -49,4 +49,7 @@ _Static_assert(ENV_AHEAD_MAX >= ENV_AHEAD_MIN && ENV_AHEAD_MAX % ENV_AHEAD_MIN =
 #define SPLIT_TRIALS_A_SCALE   4u          /* trials until the filler's reach and size double */
 #define SPLIT_COMMIT_TRIES_MAX 3u          /* attempts of a commit that fails in the same way */
 
+/* A salvage takes a larger size for corrupt, and does not allocate it. No entry is that large. */
+#define ENV_SALVAGE_VALUE_MAX_BYTES (128u << 20)
+
 #endif

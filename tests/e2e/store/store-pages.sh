@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A branch page of the store that refers to another valid page hides keys (CATALOGUE A12). The
-# member must not report them as missing, and a snapshot repairs it. The only voter keeps its store.
+# member must not report them as missing, and a snapshot repairs it. The only voter is salvaged.
 . "$(dirname "$0")/../lib.sh"
 begin 15
 
@@ -19,25 +19,28 @@ expect_report() {
 
 start 1
 eventually "member 1 is ready" 10 ready 1
+stop 1
+check "the log no longer begins with its first entry" "$raftd" recover -force-new-cluster "$dir/node.1"
+start 1
+eventually "member 1 is ready" 10 ready 1
 [ "$(od -An -tx4 -j16 -N4 "$dir/node.1/kv/data.mdb")" = ' beefc0de' ] || skip "pages are checked only with LMDB 0.9"
 equals "keys are written" 2000 "$(put_many 1 key 1 2000)"
 stop 1
-cp -a "$dir/node.1" "$dir/intact"
 
 equals "recover accepts the intact store" 0 "$("$raftd" recover "$dir/node.1" | grep -c WARNING)"
 corrupt 1
 matches "recover warns" 'WARNING: The store has a corrupt page' "$("$raftd" recover "$dir/node.1")"
 start 1
 expect_report 1
-eventually "the only voter still serves its other keys" 10 test_value 1 key-999 key-999
+answers GET 1 /db/key-1 503
+answers PUT 1 /db/key-1 503 -H 'If-None-Match: *' -d new
 matches "raftctl status shows the corruption" 'a page is corrupt' \
     "$("$build/raftctl" -servers "localhost:$(port 1)" status 2>&1)"
 stop 1
-rm -r "$dir/node.1"
-mv "$dir/intact" "$dir/node.1"
+matches "a salvage finds the hidden keys" 'Salvaged 2000 of 2000 keys' "$("$raftd" recover -salvage "$dir/node.1")"
 
 start 1
-eventually "the intact copy is ready" 10 ready 1
+eventually "the salvaged member is ready" 10 ready 1
 start 2 -join "localhost:$(port 1)"
 eventually "a second voter joins" 20 has_voters "$(port 1)" 2
 eventually "and has the keys" 10 test_value 2 key-2000 key-2000

@@ -1,6 +1,7 @@
 /* spoil_map -- corrupts the files of a stopped member, as a failing disk or a fault of raftd would.
  *
  *     spoil_map bit STORE KEY BIT       inverts one bit of the record of KEY
+ *     spoil_map user STORE NAME BIT     the same for a user
  *     spoil_map value STORE KEY VALUE   writes another value with a correct hash, as a fault of
  *                                       raftd could
  *     spoil_map sum STORE               changes the hash of the whole store
@@ -25,6 +26,8 @@ int main(int argc, char **argv)
 
     if (argc == 5 && strcmp(argv[1], "bit") == 0)
         return said(spoil_record(argv[2], argv[3], strtoul(argv[4], NULL, 10)));
+    if (argc == 5 && strcmp(argv[1], "user") == 0)
+        return said(spoil_user(argv[2], argv[3], strtoul(argv[4], NULL, 10)));
     if (argc == 5 && strcmp(argv[1], "value") == 0)
         return said(spoil_value(argv[2], argv[3], argv[4], strlen(argv[4])));
     if (argc == 3 && strcmp(argv[1], "sum") == 0)

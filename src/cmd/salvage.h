@@ -1,0 +1,28 @@
+/* salvage.h -- for raftd recover -salvage: reports what a salvaged store has lost, and which of the
+ * log's remaining entries may therefore have had another result than their clients saw. */
+#ifndef CMD_SALVAGE_H
+#define CMD_SALVAGE_H
+
+#include "base/bytes.h"
+#include "store/kv/kv_salvage.h"
+#include "store/log/log_store.h"
+
+struct salvage_report {
+    struct bytes text;
+    struct bytes lost_keys; /* record_append: a key, or a range with its end as the value */
+    struct bytes uncertain; /* raft_index: entries whose result may differ */
+    unsigned kinds;         /* one bit for each enum kv_loss_kind that has occurred */
+    bool must_enable_auth;  /* an entry that enabled authentication may have failed */
+};
+void salvage_report_init(struct salvage_report *r);
+void salvage_report_clear(struct salvage_report *r);
+
+/* Copies the store `from` into the new store `to`, and notes what is lost. */
+int salvage_copy(struct salvage_report *r, struct kv_salvage *from, struct kv_store *to, struct why *why);
+/* Call it for each entry that is then applied to the new store, in order. */
+void salvage_note_entry(struct salvage_report *r, const struct entry *e, const struct command_result *result);
+/* Completes the new store. Prints the report, and saves it durably in `directory`. */
+int salvage_finish(struct salvage_report *r, struct kv_store *to, struct log_store *log, const char *directory,
+                   struct why *why);
+
+#endif

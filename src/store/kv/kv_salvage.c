@@ -1,0 +1,704 @@
+/* kv_salvage.c -- an obsolete record has a valid hash too, so the choice of pages matters
+ * (lmdb/env_salvage.h). The metadata has the sum of the hashes of all current records. Trial passes
+ * look for a choice that gives this sum, which proves that no record is missing or obsolete. If
+ * there is none, pages that may be obsolete are left out. */
+#include "store/kv/kv_salvage.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "store/kv/kv_private.h"
+#include "store/lmdb/env_salvage.h"
+#include "wire/old/old_lease.h"
+
+#define TABLE_BIT(table)   (UINT32_C(1) << (table))
+#define BOTH_TABLES(first) (TABLE_BIT(first) | TABLE_BIT((first) + 1))
+/* The sets of tables whose rows look alike. */
+#define LIKE_KEYS   (BOTH_TABLES(TABLE_1) | TABLE_BIT(AUTH_RECORDS))
+#define LIKE_TAILS  (BOTH_TABLES(TAILS) | BOTH_TABLES(TAILS + LEASES))
+#define LIKE_LEASES BOTH_TABLES(LEASE_RECORDS)
+
+struct kv_salvage {
+    struct kv_store from; /* has only its environment and its state */
+    struct env_reader *reader;
+    struct env_salvage *pages;
+    struct kv_position position;
+};
+
+/* The new store's totals for one group of tables. */
+struct written {
+    uint64_t keys, leases, sum;
+    struct auth_totals auth;
+};
+
+/* One pass over a group of tables whose hashes have a common sum. */
+struct pass {
+    const struct kv_salvage *salvage;
+    struct kv_store *to; /* NULL: a trial, which only adds up the hashes */
+    kv_loss_visitor *on_loss;
+    void *context;
+    unsigned table; /* TABLE_1 or TABLE_2 with their leases, AUTH_RECORDS, or one of the history */
+    enum env_pages pages;
+    bool is_complete;      /* all records were found, although some may be corrupt */
+    bool has_gap;          /* one was reported */
+    uint64_t corrupt_keys; /* that were reported */
+    uint64_t found_sum;    /* of the stored hashes */
+    struct bytes links;    /* struct link, of the long keys */
+    struct bytes batch;    /* record_append: verified, but not written yet */
+    struct written written, committed;
+};
+
+static void report(const struct pass *p, enum kv_loss_kind kind, struct view key)
+{
+    if (p->on_loss != NULL)
+        p->on_loss(p->context, &(struct kv_loss){.kind = kind, .key = key});
+}
+
+static unsigned format_of(const struct pass *p)
+{
+    return p->salvage->from.state.metadata.format;
+}
+
+/* ---- writing. A transaction may be repeated ---- */
+
+static int write_raw(const struct pass *p, MDB_txn *txn, const struct record *r)
+{
+    MDB_val key = env_val(r->key), value = env_val(r->value);
+    MDB_cursor *c = NULL;
+    int rc = mdb_cursor_open(txn, env_table(p->to->env, p->table), &c);
+
+    if (rc == 0)
+        rc = env_put(p->to->env, c, &key, &value, 0);
+    mdb_cursor_close(c);
+    return env_error(p->to->env, rc);
+}
+
+static int write_auth(struct pass *p, MDB_txn *txn, const struct record *r)
+{
+    MDB_cursor *c = NULL;
+    int rc = mdb_cursor_open(txn, env_table(p->to->env, AUTH_RECORDS), &c);
+
+    if (rc == 0)
+        rc = kv_record_put(p->to->env, c, env_val(r->key), r, MDB_NOOVERWRITE, &p->written.sum);
+    if (rc == 0)
+        auth_count_record(&p->written.auth, r);
+    mdb_cursor_close(c);
+    return rc == MDB_KEYEXIST ? 0 : env_error(p->to->env, rc);
+}
+
+static struct kv_leases new_leases(const struct pass *p, MDB_txn *txn)
+{
+    return (struct kv_leases){.env = p->to->env, .txn = txn, .table = p->table, .format = format_of(p)};
+}
+
+static int write_lease(struct pass *p, MDB_txn *txn, const struct record *r)
+{
+    const struct kv_leases leases = new_leases(p, txn);
+
+    p->written.leases++;
+    return kv_leases_write(&leases, &(struct key_change){.kind = KEY_SET, .record = *r}, &p->written.sum);
+}
+
+static int write_key(struct pass *p, MDB_txn *txn, const struct record *r)
+{
+    struct kv_cursors c;
+    int err = 0;
+
+    kv_cursors_open(&c, p->to->env, txn, p->table);
+    err = key_cursor_find(&c.records, r->key); /* so that a duplicate cannot falsify the sum */
+    if (err == ERR_NOT_FOUND) {
+        p->written.keys++;
+        err = kv_record_set(&c, r, &p->written.sum);
+        if (err == 0 && format_of(p) >= FORMAT_ATTRIBUTES)
+            err = kv_record_update_index(&c.index, &(struct record){.revision = 0}, r);
+    }
+    kv_cursors_close(&c);
+    return err;
+}
+
+static int write_record(struct pass *p, MDB_txn *txn, const struct record *r)
+{
+    if (p->table == AUTH_RECORDS)
+        return write_auth(p, txn, r);
+    if (p->table == HISTORY_ROWS || p->table == HISTORY_RECORDS)
+        return write_raw(p, txn, r);
+    return r->is_lease ? write_lease(p, txn, r) : write_key(p, txn, r);
+}
+
+static int write_batch(void *pass, MDB_txn *txn)
+{
+    struct pass *p = pass;
+    struct record r;
+    int err = 0;
+
+    p->written = p->committed;
+    for (struct view rest = bytes_view(&p->batch); err == 0 && record_take(&rest, &r);)
+        err = write_record(p, txn, &r);
+    return err;
+}
+
+static int flush(struct pass *p)
+{
+    const int err = p->batch.size > 0 ? env_write(p->to->env, write_batch, p) : 0;
+
+    p->committed = p->written;
+    bytes_reset(&p->batch);
+    return err;
+}
+
+static int keep(struct pass *p, const struct record *r)
+{
+    if (p->to == NULL)
+        return 0;
+    record_append(&p->batch, r);
+    return p->batch.size < KV_SALVAGE_BATCH_BYTES ? 0 : flush(p);
+}
+
+/* ---- reading ---- */
+
+static int visit(struct pass *p, struct env_salvage_visit v)
+{
+    int err = 0;
+
+    v.pages = p->pages;
+    v.context = p;
+    err = env_salvage_table(p->salvage->pages, &v);
+    return err == 0 ? flush(p) : err;
+}
+
+/* ERR_CORRUPT: the record does not verify. ERR_NOT_FOUND: likewise, but the row may be a valid one
+ * of another table. */
+static int verify(struct pass *p, struct record_name name, const struct env_row *row, struct record *out)
+{
+    const MDB_val value = env_val(row->value);
+    uint64_t hash = 0;
+    int err = record_name_is_valid(name) ? kv_record_head(name.key, &value, out, &hash) : ERR_CORRUPT;
+
+    out->is_lease = name.is_lease;
+    if (err == 0)
+        err = kv_record_verify(out, hash);
+    if (err != 0 && row->may_be_foreign)
+        return ERR_NOT_FOUND;
+    p->found_sum += hash;
+    return err;
+}
+
+static bool is_old_lease(const struct pass *p, const struct env_row *row)
+{
+    return format_of(p) < FORMAT_HISTORY && old_lease_is_key(row->key);
+}
+
+static int take_lease(void *pass, const struct env_row *row)
+{
+    struct pass *p = pass;
+    struct record_name name = {.key = row->key, .is_lease = true};
+    struct record r;
+    int err = 0;
+
+    if (is_old_lease(p, row))
+        name = old_lease_decode(row->key);
+    else if (format_of(p) < FORMAT_HISTORY)
+        return 0; /* a key */
+    err = verify(p, name, row, &r);
+    return err == 0 ? keep(p, &r) : 0; /* the count shows the loss */
+}
+
+/* The TTL of a missing lease is unknown, and a guess could make its keys expire early. */
+static int detach_if_lease_is_lost(const struct pass *p, struct record *r)
+{
+    uint8_t buffer[RECORD_LEASE_KEY_SIZE];
+    struct env_reader *reader = NULL;
+    struct kv_leases leases;
+    struct record lease;
+    int err = env_read_begin(p->to->env, &reader);
+
+    if (err != 0)
+        return err;
+    leases = new_leases(p, reader->txn);
+    err = kv_leases_find(&leases, record_lease_key(r->lease, buffer), 0, &lease);
+    env_read_end(p->to->env, reader);
+    if (err != ERR_NOT_FOUND)
+        return err;
+    r->lease = 0;
+    report(p, KV_LOSS_EXPIRY, r->key);
+    return 0;
+}
+
+static int take_key(struct pass *p, const struct env_row *row)
+{
+    struct record r;
+    int err = verify(p, (struct record_name){.key = row->key}, row, &r);
+
+    if (err == ERR_CORRUPT) {
+        p->corrupt_keys++;
+        report(p, KV_LOSS_KEY, row->key);
+    }
+    if (err != 0)
+        return 0;
+    if (r.lease != 0 && p->to != NULL)
+        err = detach_if_lease_is_lost(p, &r);
+    return err == 0 ? keep(p, &r) : err;
+}
+
+static void note_range_gap(void *pass, struct view from, struct view end)
+{
+    struct pass *p = pass;
+
+    if (p->is_complete || p->on_loss == NULL)
+        return;
+    p->has_gap = true;
+    p->on_loss(p->context, &(struct kv_loss){.kind = KV_LOSS_RANGE, .key = from, .end = end});
+}
+
+/* ---- long keys, which are reassembled from their rows (key_table.c) ---- */
+
+struct link {
+    uint64_t id, parent;
+    bool is_intact;
+    size_t size;
+    uint8_t segment[ENV_KEY_MAX];
+};
+
+/* A corrupt link is kept too, since the hash of each record verifies its whole key. */
+static void note_link(struct pass *p, const struct env_row *row, const struct key_row *decoded)
+{
+    struct link link = {decoded->link, decoded->parent, decoded->is_intact, decoded->segment.size, {0}};
+
+    if (row->may_be_foreign && !link.is_intact)
+        return;
+    memcpy(link.segment, decoded->segment.data, link.size);
+    bytes_append(&p->links, &link, sizeof link);
+}
+
+static int compare_links(const void *a, const void *b)
+{
+    const struct link *x = a, *y = b;
+
+    return x->id != y->id ? (x->id > y->id) - (x->id < y->id) : y->is_intact - x->is_intact;
+}
+
+/* Prefers an intact link. NULL: there is none. */
+static const struct link *find_link(const struct pass *p, uint64_t id)
+{
+    const struct link *links = (const void *)p->links.data;
+    const size_t count = p->links.size / sizeof *links;
+    size_t begin = 0, end = count;
+
+    while (begin < end) {
+        const size_t middle = (begin + end) / 2;
+
+        if (links[middle].id < id)
+            begin = middle + 1;
+        else
+            end = middle;
+    }
+    return begin < count && links[begin].id == id ? &links[begin] : NULL;
+}
+
+/* Fills `buffer` from its end. Empty: a link is missing. */
+static struct view assemble(const struct pass *p, const struct key_row *last, uint8_t buffer[COMMAND_KEY_MAX])
+{
+    size_t at = COMMAND_KEY_MAX - last->segment.size;
+
+    memcpy(buffer + at, last->segment.data, last->segment.size);
+    for (uint64_t id = last->parent; id != 0;) {
+        const struct link *link = find_link(p, id);
+
+        if (link == NULL || link->size > at)
+            return view_of(NULL, 0);
+        at -= link->size;
+        memcpy(buffer + at, link->segment, link->size);
+        id = link->parent;
+    }
+    return view_of(buffer + at, COMMAND_KEY_MAX - at);
+}
+
+static void note_tail_gap(void *pass, struct view from, struct view end)
+{
+    struct pass *p = pass;
+
+    (void)from, (void)end; /* they are not keys of clients */
+    if (p->is_complete)
+        return;
+    p->has_gap = true;
+    report(p, KV_LOSS_LONG_KEY, view_of(NULL, 0));
+}
+
+static int take_head(void *pass, const struct env_row *row)
+{
+    struct pass *p = pass;
+    struct key_row link;
+
+    if (is_old_lease(p, row))
+        return 0;
+    if (!key_row_decode_head_link(row->key, row->value, &link))
+        return take_key(p, row);
+    note_link(p, row, &link);
+    return 0;
+}
+
+static int take_tail_link(void *pass, const struct env_row *row)
+{
+    struct key_row decoded;
+
+    if (key_row_decode_tail(row->key, row->value, &decoded) && decoded.link != 0)
+        note_link(pass, row, &decoded);
+    return 0;
+}
+
+static int take_tail(void *pass, const struct env_row *row)
+{
+    uint8_t buffer[COMMAND_KEY_MAX];
+    struct env_row whole = {.may_be_foreign = row->may_be_foreign};
+    struct key_row decoded = {.link = 0};
+
+    if (key_row_decode_tail(row->key, row->value, &decoded) && decoded.link == 0) {
+        whole.key = assemble(pass, &decoded, buffer);
+        whole.value = decoded.value;
+    }
+    if (whole.key.size > 0)
+        return take_key(pass, &whole);
+    if (decoded.link == 0 && !row->may_be_foreign)
+        note_tail_gap(pass, whole.key, whole.key);
+    return 0;
+}
+
+/* ---- the groups of tables ---- */
+
+/* Leases come first, because their keys refer to them. */
+static int pass_over_keys(struct pass *p)
+{
+    const unsigned leases = format_of(p) >= FORMAT_HISTORY ? LEASE_RECORDS + p->table : p->table;
+    const unsigned tails = TAILS + p->table;
+    int err = visit(p, (struct env_salvage_visit){.table = leases, .lookalikes = LIKE_LEASES, .on_row = take_lease});
+
+    if (err == 0)
+        err = visit(p, (struct env_salvage_visit){
+                           .table = p->table, .lookalikes = LIKE_KEYS, .on_row = take_head, .on_gap = note_range_gap});
+    if (err == 0)
+        err = visit(p, (struct env_salvage_visit){.table = tails, .lookalikes = LIKE_TAILS, .on_row = take_tail_link});
+    if (p->links.size > 0)
+        qsort(p->links.data, p->links.size / sizeof(struct link), sizeof(struct link), compare_links);
+    if (err == 0)
+        err = visit(p, (struct env_salvage_visit){
+                           .table = tails, .lookalikes = LIKE_TAILS, .on_row = take_tail, .on_gap = note_tail_gap});
+    bytes_clear(&p->links);
+    return err;
+}
+
+/* Holders are derived from the users: without its holder, a user would keep a removed role. */
+static int take_auth(void *pass, const struct env_row *row)
+{
+    struct pass *p = pass;
+    struct auth_record decoded;
+    struct record r;
+    struct view role;
+    int err = verify(p, (struct record_name){.key = row->key}, row, &r);
+
+    if (err == ERR_CORRUPT)
+        report(p, KV_LOSS_AUTH, row->key);
+    if (err != 0 || auth_record_decode(r.key, r.value, &decoded) != 0 || decoded.kind == AUTH_HOLDER)
+        return 0;
+    err = keep(p, &r);
+    while (err == 0 && auth_names_take(&decoded.roles, &role)) {
+        const struct auth_key holder = auth_key_of_holder(role, decoded.name);
+
+        err = keep(p, &(struct record){.key = auth_key_view(&holder), .revision = r.revision});
+    }
+    return err;
+}
+
+static int pass_over(struct pass *p)
+{
+    int err = 0;
+
+    if (p->table == AUTH_RECORDS)
+        err = visit(p, (struct env_salvage_visit){.table = p->table, .lookalikes = LIKE_KEYS, .on_row = take_auth});
+    else
+        err = pass_over_keys(p);
+    bytes_clear(&p->batch);
+    return err;
+}
+
+static bool gives_sum(const struct pass *p, enum env_pages pages, uint64_t sum)
+{
+    struct pass trial = {.salvage = p->salvage, .table = p->table, .pages = pages, .links.limit = BYTES_NO_LIMIT};
+
+    return pass_over(&trial) == 0 && trial.found_sum == sum;
+}
+
+static void choose_pages(struct pass *p, uint64_t sum)
+{
+    p->pages = ENV_PAGES_LINKED;
+    p->is_complete = gives_sum(p, p->pages, sum);
+    if (p->is_complete)
+        return;
+    p->pages = ENV_PAGES_NOT_FREE;
+    p->is_complete = gives_sum(p, p->pages, sum);
+    if (!p->is_complete && !env_salvage_trusts_free_list(p->salvage->pages))
+        p->pages = ENV_PAGES_CERTAIN;
+}
+
+static int count_original(const struct kv_salvage *s, struct kv_salvage_counts *counts)
+{
+    const struct kv_leases leases = {.env = s->from.env,
+                                     .txn = s->reader->txn,
+                                     .table = s->from.state.restoring.live,
+                                     .format = s->from.state.metadata.format};
+    struct kv_cursors c;
+    int err = 0;
+
+    kv_cursors_open(&c, leases.env, leases.txn, leases.table);
+    err = key_table_count(&c.records.table, &counts->original_keys);
+    kv_cursors_close(&c);
+    if (leases.format < FORMAT_HISTORY) { /* leases count as keys */
+        counts->keys += counts->leases;
+        counts->leases = 0;
+    }
+    return err == 0 ? kv_leases_count(&leases, &counts->original_leases) : err;
+}
+
+/* Whether the sum is wrong, and neither a gap nor the corrupt records account for that. */
+static bool has_unexplained_loss(const struct pass *p, const struct kv_salvage_counts *counts)
+{
+    if (p->is_complete || p->has_gap)
+        return false;
+    if (counts->keys + p->corrupt_keys < counts->original_keys)
+        return true;
+    return p->corrupt_keys == 0 && counts->leases == counts->original_leases;
+}
+
+/* These four take a copy of a pass that has not begun. */
+static int copy_live(struct pass p, struct kv_state *state, struct kv_salvage_counts *counts)
+{
+    int err = 0;
+
+    p.table = state->restoring.live;
+    choose_pages(&p, state->records);
+    err = pass_over(&p);
+    state->records = p.written.sum;
+    *counts = (struct kv_salvage_counts){.keys = p.written.keys, .leases = p.written.leases};
+    if (err == 0)
+        err = count_original(p.salvage, counts);
+    if (err != 0)
+        return err;
+    if (counts->leases < counts->original_leases)
+        report(&p, KV_LOSS_LEASES, view_of(NULL, 0));
+    if (has_unexplained_loss(&p, counts))
+        report(&p, KV_LOSS_RANGE, view_of(NULL, 0));
+    return 0;
+}
+
+static int copy_staged(struct pass p, struct kv_restoring *restoring)
+{
+    const struct pass reporting = p;
+    int err = 0;
+
+    p.table = kv_staging_table(restoring);
+    p.on_loss = NULL; /* clients have never seen these keys */
+    choose_pages(&p, restoring->sum);
+    err = pass_over(&p);
+    if (err == 0 && p.written.sum != restoring->sum)
+        report(&reporting, KV_LOSS_RESTORE, view_of(NULL, 0));
+    restoring->sum = p.written.sum;
+    restoring->count = p.written.keys + p.written.leases;
+    return err;
+}
+
+static int copy_auth(struct pass p, struct auth_totals *totals)
+{
+    int err = 0;
+
+    p.table = AUTH_RECORDS;
+    choose_pages(&p, totals->sum);
+    err = pass_over(&p);
+    if (err == 0 && !p.is_complete)
+        report(&p, KV_LOSS_AUTH, view_of(NULL, 0));
+    *totals = p.written.auth;
+    return err;
+}
+
+/* The rows are verified later, all together. */
+static int take_history(void *pass, const struct env_row *row)
+{
+    const struct pass *p = pass;
+    const size_t key_size = (p->table == HISTORY_ROWS ? 2 : 1) * sizeof(uint64_t);
+
+    return row->key.size == key_size ? keep(pass, &(struct record){.key = row->key, .value = row->value}) : 0;
+}
+
+static int copy_history(struct pass p)
+{
+    int err = 0;
+
+    p.pages = ENV_PAGES_LINKED;
+    for (p.table = HISTORY_ROWS; err == 0 && p.table <= HISTORY_RECORDS; p.table++)
+        err = visit(&p, (struct env_salvage_visit){.table = p.table, .on_row = take_history});
+    bytes_clear(&p.batch);
+    return err;
+}
+
+/* ---- the new store's metadata ---- */
+
+struct placing {
+    struct kv_store *to;
+    struct kv_state state;
+    const struct kv_position *position;
+};
+
+static int write_format(void *placing, MDB_txn *txn)
+{
+    const struct placing *p = placing;
+
+    return env_put_format(p->to->env, txn, p->state.metadata.format);
+}
+
+static int write_position(void *placing, MDB_txn *txn)
+{
+    const struct placing *p = placing;
+    struct bytes members = {.limit = MEMBERS_SIZE_MAX};
+    int err = kv_put_state(p->to, txn, &p->state);
+
+    members_encode(&p->position->members, &members);
+    if (err == 0 && p->position->config_index != 0)
+        err = kv_put_members(p->to, txn, p->position->config_index, bytes_view(&members));
+    bytes_clear(&members);
+    return err;
+}
+
+static int write_without_history(void *placing, MDB_txn *txn)
+{
+    const struct placing *p = placing;
+    int err = kv_put_state(p->to, txn, &p->state);
+
+    for (unsigned table = HISTORY_ROWS; err == 0 && table <= HISTORY_RECORDS; table++)
+        err = env_error(p->to->env, mdb_drop(txn, env_table(p->to->env, table), 0));
+    return err;
+}
+
+static int delete_history(struct kv_store *to, struct metadata metadata)
+{
+    struct placing p = {.to = to, .state = to->state};
+    int err = 0;
+
+    if (!metadata_has_history(&metadata))
+        return 0;
+    metadata_restart(&metadata, metadata.store_revision, metadata.latest_ms);
+    metadata.dropped = (struct history_totals){0, 0};
+    p.state.metadata = metadata;
+    p.state.stream_end = 0;
+    err = env_write(to->env, write_without_history, &p);
+    if (err == 0)
+        to->state = p.state;
+    return err;
+}
+
+static int accept_row(void *context, const struct history_row *row, const struct record *old)
+{
+    (void)context, (void)row, (void)old;
+    return 0;
+}
+
+static int verify_history(const struct pass *p)
+{
+    struct kv_read_txn *t = NULL;
+    int err = kv_read_txn_open(p->to, &t);
+
+    if (err == 0)
+        err = kv_rows_visit_all(t, accept_row, NULL);
+    kv_read_txn_close(t);
+    if (err != ERR_CORRUPT)
+        return err;
+    report(p, KV_LOSS_HISTORY, view_of(NULL, 0));
+    return delete_history(p->to, p->to->state.metadata);
+}
+
+int kv_salvage_copy(struct kv_salvage *s, struct kv_store *to, kv_loss_visitor *on_loss, void *context,
+                    struct kv_salvage_counts *counts)
+{
+    const struct pass pass = {.salvage = s,
+                              .to = to,
+                              .on_loss = on_loss,
+                              .context = context,
+                              .links.limit = BYTES_NO_LIMIT,
+                              .batch.limit = BYTES_NO_LIMIT};
+    struct placing p = {.to = to, .state = s->from.state, .position = &s->position};
+    int err = env_write(to->env, write_format, &p);
+
+    p.state.config = content_config_hash(s->position.config_index, &s->position.members);
+    if (err == 0)
+        err = copy_live(pass, &p.state, counts);
+    if (err == 0 && p.state.restoring.begin != 0)
+        err = copy_staged(pass, &p.state.restoring);
+    if (err == 0)
+        err = copy_auth(pass, &p.state.metadata.auth.totals);
+    if (err == 0)
+        err = copy_history(pass);
+    if (err == 0)
+        err = env_write(to->env, write_position, &p);
+    if (err != 0)
+        return err;
+    to->state = p.state;
+    kv_recent_restart(to->recent, p.state.applied.index);
+    return verify_history(&pass);
+}
+
+int kv_salvage_finish(struct kv_store *to, struct metadata metadata)
+{
+    const int err = delete_history(to, metadata);
+
+    return err == 0 ? env_sync(to->env) : err;
+}
+
+/* ---- the corrupt store ---- */
+
+static int read_metadata(struct kv_salvage *s)
+{
+    struct env *e = s->from.env;
+    int err = env_read_begin(e, &s->reader);
+
+    env_work_begin(e);
+    if (err == 0)
+        err = kv_read_position(&s->from, s->reader->txn, &s->position);
+    if (err == 0)
+        err = kv_read_state(&s->from, s->reader->txn, &s->from.state);
+    env_work_end(e);
+    return err == 0 ? env_salvage_open(e, s->reader, &s->pages) : err;
+}
+
+int kv_salvage_open(const char *path, struct kv_salvage **out, struct kv_position *position, struct why *why)
+{
+    const struct path original = kv_quarantine_original(path);
+    struct kv_salvage *s = xcalloc(1, sizeof *s);
+    struct env_options o = kv_env_options;
+    int err = 0;
+
+    o.flags |= MDB_RDONLY | MDB_NOLOCK;
+    o.readers = 1;
+    o.guard.advice = "it cannot be salvaged: restore a backup with raftd restore";
+    err = env_open(original.text, &o, &s->from.env, why);
+    if (err == 0) {
+        err = read_metadata(s);
+        if (err != 0)
+            why_set(why, err, "the metadata of %s cannot be read: %s", original.text, err_text(err));
+    }
+    if (err != 0) {
+        kv_salvage_close(s);
+        return err;
+    }
+    *position = s->position;
+    *out = s;
+    return 0;
+}
+
+void kv_salvage_close(struct kv_salvage *s)
+{
+    if (s == NULL)
+        return;
+    env_salvage_close(s->pages);
+    if (s->reader != NULL)
+        env_read_end(s->from.env, s->reader);
+    env_close(s->from.env);
+    free(s);
+}
