@@ -6,7 +6,7 @@
  *         ballast         space for log and store on a full disk (ballast.h)
  *         log/            LMDB environment of the log (log_store.h)
  *         kv/             LMDB environment of the key-value store (kv_store.h)
- *         kv.doubt        why the store is quarantined, until a leader has sent a snapshot
+ *         kv.doubt        why the store is quarantined, until a snapshot or a salvage
  *         kv.damaged/     a store that cannot be read, until then
  *         dump, dump.new  a snapshot to be sent, and one being written (dump_file.h)
  *         kv.next/        the store being loaded from a snapshot (env.h)

@@ -2,7 +2,7 @@
  * store, and changes nothing.
  *
  * LMDB's pages have no checksums: reading a damaged one may end the process by a signal, so the
- * caller runs these functions in a separate process. LMDB's list of free pages is not checked. */
+ * caller runs these functions in a separate process. */
 #ifndef STORE_VERIFY_H
 #define STORE_VERIFY_H
 
