@@ -149,4 +149,9 @@ eventually "the member is ready" 10 ready 1
 answers GET 1 /db/key-1 401
 answers POST 1 /v3/auth/authenticate 200 -d '{"name":"ann","password":"secret-ann"}'
 stop 1
+echo "rescue admin sha256:$(printf token | sha256sum | cut -c -64)" >"$dir/users"
+start 1 -users "$dir/users"
+eventually "the member is ready" 10 ready 1
+answers GET 1 /db/key-1 200 -u :token
+stop 1
 finish
