@@ -44,7 +44,7 @@ struct changes *changes_new(raft_index first)
 {
     struct changes *c = xmalloc(sizeof *c);
 
-    *c = (struct changes){.refs = 1, .first = first, .last = first - 1, .outputs.limit = CHANGES_OUTPUTS_MAX};
+    *c = (struct changes){.refs = 1, .first = first, .last = first - 1};
     bytes_init(&c->list, BYTES_NO_LIMIT);
     bytes_init(&c->auth, CHANGES_AUTH_MAX);
     bytes_init(&c->search.index, BYTES_NO_LIMIT);
@@ -104,6 +104,17 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
         bytes_append(&c->list, r->value.data, r->value.size);
     if (change->had_ttl || r->ttl_ms != 0)
         c->has_ttl = true;
+}
+
+struct bytes *changes_begin_output(struct changes *c)
+{
+    c->outputs.limit = MIN(c->outputs.size, CHANGES_OUTPUTS_FULL) + TXN_WRITE_OUTPUT_MAX;
+    return &c->outputs;
+}
+
+bool changes_outputs_are_full(const struct changes *c)
+{
+    return c->outputs.size >= CHANGES_OUTPUTS_FULL;
 }
 
 struct changes *changes_finish(struct changes *c)

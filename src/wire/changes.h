@@ -57,6 +57,10 @@ struct changes {
 struct changes *changes_new(raft_index first); /* with one reference */
 /* The value is copied unless it is a view of `e`, which may be NULL. */
 void changes_add(struct changes *c, const struct key_change *change, const struct entry *e);
+/* The buffer for the output of the next entry. It has room for TXN_WRITE_OUTPUT_MAX more bytes
+ * unless the outputs are full, so a batch whose clients wait must end then. */
+struct bytes *changes_begin_output(struct changes *c);
+bool changes_outputs_are_full(const struct changes *c);
 struct changes *changes_finish(struct changes *c); /* frees unused memory; returns c */
 struct changes *changes_ref(struct changes *c);
 void changes_unref(struct changes *c); /* NULL is fine */

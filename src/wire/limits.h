@@ -111,8 +111,10 @@ _Static_assert(COMMAND_COMPARES_TOLD % 64 == 0, "a result has a bit for each com
 
 /* Maximum size of a change list: enough for the deletion of 300 000 keys. */
 #define CHANGES_BYTES_MAX (32u << 20)
-/* Bytes of the transaction outputs in a change list, which are copied under the lock. */
-#define CHANGES_OUTPUTS_MAX (64u << 20)
+/* Bytes of the records that one transaction with an entry reads. A longer output is dropped. */
+#define TXN_WRITE_OUTPUT_MAX (64u << 20)
+/* Bytes of transaction outputs at which a batch ends early. They are copied under the lock. */
+#define CHANGES_OUTPUTS_FULL (4u << 20)
 /* Bytes of the changed users and roles in a change list. Beyond this limit the applier reloads all
  * users and roles. */
 #define CHANGES_AUTH_MAX (8u << 20)

@@ -740,7 +740,8 @@ static bool wakes(struct request *r, const struct command *c)
     if (command_is_restore(c))
         changes->unlisted = 2;
     else
-        ck_assert_int_eq(kv_command_apply(&tables, e, c, &metadata, changes, &changes->outputs, &result), 0);
+        ck_assert_int_eq(kv_command_apply(&tables, e, c, &metadata, changes, changes_begin_output(changes), &result),
+                         0);
     requests_changed(&m.s, changes);
     changes_unref(changes);
     entry_unref(e);

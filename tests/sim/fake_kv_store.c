@@ -332,7 +332,7 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
     check_apply(s, entries, count);
     *changes = changes_new(entry_pos(entries[0]).index);
     for (unsigned i = 0; i < count; i++) {
-        struct bytes *output = awaited == NULL || awaited[i] ? &(*changes)->outputs : NULL;
+        struct bytes *output = awaited == NULL || awaited[i] ? changes_begin_output(*changes) : NULL;
 
         err = apply_one(s, entries[i], *changes, output, &results[i]);
         if (err != 0) {

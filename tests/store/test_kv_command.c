@@ -589,6 +589,36 @@ static int decide_and_apply(struct txn_step step)
     return (int)early.outcome;
 }
 
+/* Each transaction reads 40 MB, so the output of one fits, but not that of two. */
+START_TEST(a_batch_ends_before_its_outputs_would_overflow)
+{
+    static const uint8_t large[1000 * 1000];
+    struct txn_step reads[40];
+    struct command_result results[2];
+    struct changes *changes = NULL;
+    struct entry *e[2];
+
+    change_over();
+    TXN({.kind = TXN_PUT, .key = T("a"), .value = {large, sizeof large}});
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    for (size_t i = 0; i < 40; i++)
+        reads[i] = READ("a", "", 1);
+    e[0] = txn_entry(reads, 40);
+    e[1] = txn_entry(reads, 40);
+    ck_assert_uint_eq(kv_store_decide(s, 4, e, 2, results, &changes), 1);
+    ck_assert_uint_gt(results[0].output_size, 40 * sizeof large);
+    changes_unref(changes);
+    for (unsigned i = 0; i < 2; i++) {
+        ck_assert_int_eq(kv_store_apply_for(s, &e[i], 2 - i, (const bool[]){true, true}, results, NULL, &changes), 0);
+        ck_assert_uint_eq(changes->last, entry_pos(e[i]).index);
+        ck_assert_uint_gt(results[0].output_size, 40 * sizeof large);
+        changes_unref(changes);
+    }
+    entry_unref(e[0]);
+    entry_unref(e[1]);
+}
+END_TEST
+
 /* Else all writes would wait for each commit of the store as soon as one of them has a lease. */
 START_TEST(the_decider_knows_whether_the_lease_of_a_put_exists)
 {
@@ -676,7 +706,7 @@ END_TEST
 
 static uint64_t pieces_of_large_commit(void)
 {
-    static uint8_t large[1 << 20];
+    static uint8_t large[1000 * 1000];
 
     apply((struct command){.op = COMMAND_SET, .key = T("a"), .value = view_of(large, sizeof large)});
     const uint64_t before = kv_store_steps(s);
@@ -710,6 +740,7 @@ static void add(TCase *t)
     tcase_add_test(t, a_read_transaction_has_its_own_revision_and_the_keys_of_a_lease);
     tcase_add_test(t, the_decider_knows_whether_the_lease_of_a_put_exists);
     tcase_add_test(t, the_decider_answers_as_the_applier_does);
+    tcase_add_test(t, a_batch_ends_before_its_outputs_would_overflow);
     tcase_add_test(t, a_change_is_listed_with_its_number_and_the_previous_record);
     tcase_add_test(t, a_lease_raises_the_revision_only_by_its_keys);
     tcase_add_test(t, each_key_of_a_long_entry_counts_as_progress);

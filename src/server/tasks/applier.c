@@ -144,7 +144,7 @@ static bool is_awaited(const struct shared *s, const struct raft_status *status)
 {
     if (status->role == RAFT_LEADER || s->requests.waiting > 0)
         return true;
-    if (s->store.has_backlog) /* a batch also ends at APPLY_BYTES_MAX */
+    if (s->store.has_backlog) /* a batch also ends at APPLY_BYTES_MAX, or with full outputs */
         return true;
     return status->commit - status->applied >= APPLY_ENTRIES_MAX;
 }
@@ -273,6 +273,13 @@ static void audit_applied(struct applier_job *j)
     j->audited = MAX(j->audited, j->first + j->count - 1);
 }
 
+/* The next batch takes the other entries. */
+static void keep_entries(struct applier_job *j, unsigned count)
+{
+    while (j->count > count)
+        entry_unref(j->entries[--j->count]);
+}
+
 static void applier_apply(struct applier_job *j)
 {
     if (j->count == 0) {
@@ -294,6 +301,8 @@ static void applier_apply(struct applier_job *j)
         kv_store_explain(j->c.kv, j->err, &j->why);
         return;
     }
+    if (j->step == APPLIER_APPLY)
+        keep_entries(j, (unsigned)(j->changes->last + 1 - j->first));
     audit_applied(j);
     /* The decider takes no entry that changes users, so the mirror has those that come again. */
     if (j->step == APPLIER_APPLY && !j->again)
@@ -676,8 +685,7 @@ static void decider_work(void *job)
 
     if (j->count > 0) /* else the next entry has left the tail */
         decided = kv_store_decide(j->c.kv, j->format, j->entries, j->count, j->results, &j->changes);
-    while (j->count > decided)
-        entry_unref(j->entries[--j->count]);
+    keep_entries(j, decided);
     j->store_readable = kv_store_readable(j->c.kv);
 }
 

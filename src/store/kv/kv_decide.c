@@ -87,13 +87,15 @@ static bool decide_next(struct deciding *d, const struct entry *e, struct comman
     struct command c;
 
     d->changes->last++;
+    if (changes_outputs_are_full(d->changes))
+        return false;
     if (entry_type(e) != RAFT_COMMAND)
         return false;
     if (command_decode(entry_payload(e), &c) != 0)
         return false;
     if (!is_about_single_keys(c.op))
         return false;
-    if (kv_command_apply(&tables, e, &c, &d->metadata, d->changes, &d->changes->outputs, result) != 0)
+    if (kv_command_apply(&tables, e, &c, &d->metadata, d->changes, changes_begin_output(d->changes), result) != 0)
         return false;
     /* A client must not learn of a change that its next read would not show. */
     readable = kv_recent_add(kv_store_recent(d->store), d->entries, d->changes, offset);

@@ -307,7 +307,7 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
     list = changes_new(s->open.state.applied.index + 1);
     (void)bytes_reserve(&list->list, (size_t)count * KV_CHANGE_RESERVED_BYTES);
     for (unsigned i = 0; err == 0 && i < count; i++) {
-        struct bytes *output = awaited == NULL || awaited[i] ? &list->outputs : NULL;
+        struct bytes *output = awaited == NULL || awaited[i] ? changes_begin_output(list) : NULL;
 
         check_entry = entry_pos(entries[i]).index;
         err = apply_entry(s, entries[i], list, output, &results[i]);
@@ -318,6 +318,8 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
         check_entry = 0;
         if (hashes != NULL)
             hashes[i] = kv_state_hash(&s->open.state);
+        if (awaited != NULL && changes_outputs_are_full(list))
+            break;
     }
     if (err == 0) {
         struct kv_usage usage = kv_usage_of(s->env, s->open.txn);

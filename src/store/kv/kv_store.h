@@ -63,13 +63,14 @@ int kv_store_position(struct kv_store *s, struct kv_position *out);
  * (`hashes` may be NULL) is the hash of the store after entry i (kv_position). *changes (may be
  * NULL, too) gets a reference to what they changed. awaited[i] is false if no client of this member
  * waits for entry i: then nothing is read that only its answer needs (kv_command.h).
+ * It stops early if the outputs are full; (*changes)->last is the last entry that it has applied.
  *
  * Any error undoes everything uncommitted, earlier calls included; those entries must be applied
  * again. ERR_AGAIN: do so at once. ERR_NO_SPACE: when the disk has space. ERR_IO, ERR_CORRUPT (also
  * if a condition depends on a damaged record), and any other: the store cannot continue. */
 int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
                        struct command_result *results, uint64_t *hashes, struct changes **changes);
-/* The same, as if clients waited for all entries. */
+/* The same, as if clients waited for all entries, but it does not stop early. */
 static inline int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned count,
                                  struct command_result *results, uint64_t *hashes, struct changes **changes)
 {
@@ -94,7 +95,7 @@ uint64_t kv_store_history_pending(const struct kv_store *s);
 /* For another thread, during kv_store_commit or while entries are applied that readers see already:
  * gives results and changes as kv_store_apply will for a store of that format, and shows them to
  * kv_store_get. Returns for how many entries: it stops at the first that is not about single keys,
- * and at any error. */
+ * at any error, and when the outputs are full. */
 unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *const *entries, unsigned count,
                          struct command_result *results, struct changes **changes);
 

@@ -385,8 +385,8 @@ static int run_steps(struct kv_applying *a, struct view steps, const struct chos
     return err;
 }
 
-/* An output that is too long is dropped, but the transaction stands: its effect must not depend on
- * the other entries of its batch, which share the buffer and differ from member to member. */
+/* An output that is too long is dropped, but the transaction stands: its effect must be the same on
+ * members at which no client waits, and which therefore make no output. */
 static void close_output(struct kv_applying *a)
 {
     struct command_result *result = a->result;
