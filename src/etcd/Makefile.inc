@@ -94,6 +94,8 @@ libetcd_a_SOURCES = \
 	src/etcd/rpc/rpc_stats.h \
 	src/etcd/rpc/rpc_waits.c \
 	src/etcd/rpc/rpc_waits.h \
+	src/etcd/rpc/rpc_writes.c \
+	src/etcd/rpc/rpc_writes.h \
 	src/etcd/rpc/transport.h \
 	src/etcd/transport/gateway.c \
 	src/etcd/transport/grpc.c \

@@ -55,8 +55,8 @@ _Static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes th
 /* ---- memory of rpcs ---- */
 
 /* Amounts by which all rpcs together may exceed the memory budget, on which small rpcs and streams
- * make no claim. Beyond the first, large input without a claim is rejected; beyond the second, all
- * input is rejected. */
+ * make no claim. Beyond the first, large input and large responses to writes are rejected unless
+ * they have a claim; beyond the second, all input is rejected. */
 #define RPC_EXCESS_INPUT_BYTES (128u << 20)
 #define RPC_EXCESS_MAX_BYTES   (768u << 20)
 /* Copies of a response in memory: as read from the store, and encoded. */

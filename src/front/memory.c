@@ -126,6 +126,13 @@ bool memory_try(struct memory *m, struct memory_claim *c, uint64_t bytes)
     return is_granted;
 }
 
+bool memory_try_spare(struct memory *m, struct memory_claim *c, uint64_t bytes)
+{
+    if (bytes > c->bytes && atomic_load(&m->used_bytes) + bytes - c->bytes > m->limit_bytes / 2)
+        return false;
+    return memory_try(m, c, bytes);
+}
+
 bool memory_raise(struct memory *m, struct memory_claim *c, struct memory_wait wait)
 {
     bool is_granted = false;

@@ -61,7 +61,10 @@ void memory_clear(struct memory *m);
 
 /* Raises the claim to at least `bytes`, if that needs no wait. Any thread that owns the claim. */
 bool memory_try(struct memory *m, struct memory_claim *c, uint64_t bytes);
-/* The same for a worker, which blocks until `until_ms` at most. False: it is refused. */
+/* The same, but only while half of the budget stays free. It is for an upper bound that is cheaper
+ * to claim than the true size is to measure. */
+bool memory_try_spare(struct memory *m, struct memory_claim *c, uint64_t bytes);
+/* As memory_try, for a worker, which blocks until `until_ms` at most. False: it is refused. */
 bool memory_raise(struct memory *m, struct memory_claim *c, struct memory_wait wait);
 /* Releases the claim, and queues it. memory_serve calls wait.ended. */
 void memory_await(struct memory *m, struct memory_claim *c, struct memory_wait wait);

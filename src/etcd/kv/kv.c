@@ -21,6 +21,7 @@
 #include "etcd/rpc/rpc_reads.h"
 #include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/rpc_waits.h"
+#include "etcd/rpc/rpc_writes.h"
 #include "wire/command.h"
 #include "wire/record.h"
 #include "wire/txn.h"
@@ -35,17 +36,14 @@ static bool write_is_applied(struct rpc *r)
     return kv_response_check_absent(r);
 }
 
-/* For a write whose steps always have an output. If there is none, it was too long for the applier.
- * The client must not get "too many requests" here, which says that nothing was applied. */
+/* For a write whose steps always have an output. If there is none, it was too long. */
 static void respond_to_write(struct rpc *r, rpc_step *respond)
 {
-    if (r->fetched.size > RPC_UNSENT_MAX_BYTES && rpc_memory_is_spent(r))
+    if (r->fetched.size == 0)
+        rpc_fail(r, GRPC_INTERNAL, RPC_RESPONSE_DROPPED);
+    else if (!rpc_may_keep_write_response(r, r->fetched.size))
         bytes_clear(&r->fetched);
-    if (r->fetched.size == 0) {
-        rpc_fail(r, GRPC_INTERNAL, "raftd has applied this request, but its response is too large");
-        return;
-    }
-    if (r->fetched.size > RPC_LOOP_ANSWER_MAX_BYTES)
+    else if (r->fetched.size > RPC_LOOP_ANSWER_MAX_BYTES)
         rpc_offload(r, respond);
     else
         respond(r);
@@ -172,7 +170,7 @@ static void after_put(struct rpc *r)
 
 static void write_put(struct rpc *r)
 {
-    rpc_write_steps(r, after_put);
+    rpc_write_with_output(r, after_put);
 }
 
 static bool has_options(const struct etcd_put_request *q)
@@ -218,7 +216,7 @@ void kv_handle_delete_range(struct rpc *r)
 {
     if (!kv_plan_delete(r, &r->request.erase))
         return;
-    rpc_write_steps(r, after_delete);
+    rpc_write_with_output(r, after_delete);
 }
 
 /* ---- Txn ---- */
@@ -232,7 +230,7 @@ static void after_txn_write(struct rpc *r)
 
 static void write_txn(struct rpc *r)
 {
-    rpc_write_steps(r, after_txn_write);
+    rpc_write_with_output(r, after_txn_write);
 }
 
 static void read_txn_steps(struct rpc *r)

@@ -24,6 +24,7 @@
 #include "etcd/rpc/method_table.h"
 #include "etcd/rpc/offload.h"
 #include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_memory.h"
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/rpc_private.h"
 #include "etcd/rpc/rpc_rights.h"
@@ -87,8 +88,8 @@ static struct user decode_user(const struct etcd_envelope *request)
 /* ---- at the leader ---- */
 
 /* An answer that is not sent is lost, like one on a link that breaks. The follower's ticks deal
- * with both. */
-static void send_answer(struct rpc *r)
+ * with both. False: it is not sent. */
+static bool send_outcome(struct rpc *r)
 {
     const struct time_spent *spent = &r->stats.stopwatch.spent;
     const struct etcd_envelope answer = {
@@ -102,8 +103,19 @@ static void send_answer(struct rpc *r)
         .store_us = (int64_t)spent->us[TIME_STORE],
     };
 
+    return send_message(r, r->caller.member, &answer);
+}
+
+/* If the link's queue has no room for the response to a write, the client at least learns that the
+ * write was applied. */
+static void send_answer(struct rpc *r)
+{
     CHECK(rpc_has_ended(r));
-    (void)send_message(r, r->caller.member, &answer);
+    if (!send_outcome(r) && r->course.writes && r->status == GRPC_OK) {
+        bytes_clear(&r->answer);
+        rpc_fail(r, GRPC_INTERNAL, RPC_RESPONSE_DROPPED);
+        (void)send_outcome(r);
+    }
     rpc_close(r);
 }
 
@@ -347,6 +359,8 @@ static void after_barrier(struct rpc *r)
 /* The error is complete with its prefix, so it is copied and not made by rpc_fail. */
 static void take_outcome(struct rpc *r, const struct etcd_envelope *answer)
 {
+    if (r->course.writes && answer->status == GRPC_OK && !rpc_may_keep_write_response(r, answer->message.size))
+        return;
     r->status = (enum grpc_status)answer->status;
     if (answer->error.size > 0)
         (void)text_copy(r->error, sizeof r->error, answer->error);

@@ -590,13 +590,19 @@ uint64_t rpc_forwarded_time_left(const struct rpc *r)
     return deadline_ms > now_ms(r) ? deadline_ms - now_ms(r) : 0;
 }
 
+/* Whether others wait for the memory of a write's response. */
+static bool has_contended_response(const struct rpc *r)
+{
+    return r->course.writes && rpc_has_output(r) && memory_is_contended(&r->api->http->memory, &r->course.claim);
+}
+
 static bool reads_too_slowly(struct rpc *r)
 {
     struct rpc_output *output = &r->output;
     const size_t unread = output->queued.size + output->sending.size - output->sent;
     const bool holds_up_input = has_backlog(r) && !rpc_output_has_room(r);
 
-    if (unread < RPC_UNREAD_BYTES && !holds_up_input)
+    if (unread < RPC_UNREAD_BYTES && !holds_up_input && !has_contended_response(r))
         output->progress_ms = now_ms(r);
     return now_ms(r) >= output->progress_ms + r->api->http->limits.stream_stall_ms;
 }
@@ -628,7 +634,11 @@ static bool reader_holds_up_memory(struct rpc *r)
     const struct http *h = r->api->http;
     const uint64_t allowed_ms =
         h->limits.stream_stall_ms + (r->input.received + r->stats.bytes_out) / MEMORY_BYTES_A_MS;
+    /* The streams of a connection take turns, so one may pause although its client reads. */
+    const uint64_t progress_ms = MAX(r->output.progress_ms, r->output.connection_progress_ms);
 
+    if (has_contended_response(r) && now_ms(r) >= progress_ms + h->limits.pressed_ms)
+        return true;
     return rpc_has_output(r) && memory_is_overdue(&h->memory, &r->course.claim, allowed_ms, now_ms(r));
 }
 

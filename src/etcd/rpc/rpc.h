@@ -186,6 +186,8 @@ struct rpc_course {
     rpc_step *with_memory; /* after the wait for the claim */
     size_t wanted_bytes;   /* the offloaded step is to run again, with such a claim; 0: no */
     size_t read_bytes;     /* that rpc_read_steps has to claim for its output */
+    size_t output_bytes;   /* that rpc_write_with_output has measured */
+    rpc_step *after_write; /* its `next` */
     struct job job;
     enum rpc_pool pool;   /* of the offloaded step, or of the next one */
     struct budget budget; /* for all reads of that step together */
@@ -221,7 +223,8 @@ struct rpc_output {
     struct bytes queued;  /* rpc_send appends to it */
     struct bytes sending; /* the transport has taken `sent` bytes of it */
     size_t sent;
-    uint64_t progress_ms; /* when the client last took some, or had little to take */
+    uint64_t progress_ms;            /* when the client last took some, or had little to take */
+    uint64_t connection_progress_ms; /* when it last took output of any rpc; 0: there is no other */
 };
 
 /* A response that is sent in parts, each of which is whole fields of it. */

@@ -7,9 +7,14 @@
 #include "etcd/rpc/transport.h"
 #include "front/memory.h"
 
+size_t rpc_claim_bytes(const struct rpc *r, size_t response_size)
+{
+    return MEMORY_REQUEST_COPIES * r->request_bytes.size + RPC_RESPONSE_COPIES * response_size;
+}
+
 bool rpc_claim_response(struct rpc *r, size_t size)
 {
-    const size_t bytes = MEMORY_REQUEST_COPIES * r->request_bytes.size + RPC_RESPONSE_COPIES * size;
+    const size_t bytes = rpc_claim_bytes(r, size);
 
     if (size <= MEMORY_SMALL_BYTES || rpc_is_internal(r))
         return true;
@@ -25,7 +30,7 @@ static bool has_one_result(const struct rpc_method *method)
     return method->shape == RPC_UNARY || method->is_chunked;
 }
 
-/* The output of a write is not known in advance, so a claim can also grow here. */
+/* The output of a write may exceed its estimate, so a claim can also grow here. */
 static uint64_t claim_needed(const struct rpc *r, size_t response_bytes)
 {
     const bool is_large = MAX(r->request_bytes.size, response_bytes) > MEMORY_SMALL_BYTES;
@@ -62,6 +67,21 @@ static bool exceeds_budget_by(const struct rpc *r, size_t bytes)
 bool rpc_memory_is_spent(const struct rpc *r)
 {
     return exceeds_budget_by(r, RPC_EXCESS_MAX_BYTES);
+}
+
+static bool has_room_for_response(const struct rpc *r, size_t size)
+{
+    if (size <= RPC_UNSENT_MAX_BYTES || size <= r->course.claim.bytes)
+        return true;
+    return !exceeds_budget_by(r, size > MEMORY_SMALL_BYTES ? RPC_EXCESS_INPUT_BYTES : RPC_EXCESS_MAX_BYTES);
+}
+
+bool rpc_may_keep_write_response(struct rpc *r, size_t size)
+{
+    if (has_room_for_response(r, size))
+        return true;
+    rpc_fail(r, GRPC_INTERNAL, RPC_RESPONSE_DROPPED);
+    return false;
 }
 
 bool rpc_may_keep_input(struct rpc *r)

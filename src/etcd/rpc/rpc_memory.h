@@ -8,6 +8,11 @@
 
 #include "etcd/rpc/rpc.h"
 
+/* The text of GRPC_INTERNAL for a write without its response. The client must not get "too many
+ * requests", which says that nothing was applied. */
+#define RPC_RESPONSE_DROPPED "raftd has applied this request, but its response is too large"
+
+size_t rpc_claim_bytes(const struct rpc *r, size_t response_size); /* for request and response */
 /* Claims the memory for a response of this size. After false an offloaded step must return, and
  * runs again when the memory is granted. */
 bool rpc_claim_response(struct rpc *r, size_t size);
@@ -15,6 +20,9 @@ bool rpc_claim_response(struct rpc *r, size_t size);
 void rpc_count_bytes(struct rpc *r);
 /* Whether all rpcs together hold as much memory as they may. */
 bool rpc_memory_is_spent(const struct rpc *r);
+/* Whether a write that is applied may keep a response of this size. If not, it has failed. That
+ * happens only to a response that exceeds its claim, when the budget is far exceeded. */
+bool rpc_may_keep_write_response(struct rpc *r, size_t size);
 /* Whether the rpc may keep the input that it has received. If not, it has failed. */
 bool rpc_may_keep_input(struct rpc *r);
 

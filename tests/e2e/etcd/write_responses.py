@@ -1,0 +1,149 @@
+"""The cases of write-responses.sh."""
+import concurrent.futures
+import contextlib
+import json
+import os
+import re
+import socket
+import struct
+
+from cases import PIDS, PORTS, TIMEOUT, case, connect, follower, frozen, leader, own_megabytes, plain, run, same, until
+from client import MIB, Failure, Gateway, Grpc, below, encode, failure, fresh, grpc_path, to_json
+
+BUDGET_MB = int(os.environ["RAFTD_TEST_MEGABYTES"])
+CLIENTS = 80 + 4 * BUDGET_MB
+VALUE = b"v" * MIB
+READ_KEY = {"request_range": {"key": b"large/0"}}
+READ_PREFIX = {"request_range": below(b"large/")}
+
+
+def lost_swap(read, key):
+    """Its comparison fails. It then reads, and writes `key`."""
+    return {"compare": [{"key": b"large/0", "target": "MOD", "mod_revision": 1}],
+            "failure": [read, {"request_put": {"key": key}}]}
+
+
+def metric(name, port):
+    return int(re.search(rf"\nraftd_request_memory_{name} (\d+)", plain(port, "GET", "/metrics").body.decode())[1])
+
+
+def exists(key):
+    return bool(Grpc(leader()).range(key=key).count)
+
+
+def in_http1(request):
+    body = to_json(request)
+    return b"POST /v3/kv/txn HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body)
+
+
+def in_http2(request):
+    def frame(kind, flags, stream, payload):
+        return struct.pack(">I", len(payload))[1:] + struct.pack(">BBI", kind, flags, stream) + payload
+
+    fields = {":method": "POST", ":scheme": "http", ":authority": "localhost", ":path": grpc_path("txn"),
+              "content-type": "application/grpc"}
+    head = "".join(f"\0{chr(len(name))}{name}{chr(len(value))}{value}" for name, value in fields.items()).encode()
+    message = encode("Txn", request)
+    return (b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0, b"") + frame(1, 4, 1, head)
+            + frame(0, 1, 1, struct.pack(">BI", 0, len(message)) + message))
+
+
+def open_without_reading(port):
+    """With small segments the kernel buffers little of the response."""
+    client = socket.socket()
+    client.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1000)
+    client.settimeout(TIMEOUT)
+    client.connect(("127.0.0.1", port))
+    return client
+
+
+def is_served(client, read):
+    key = fresh()
+    try:
+        answer = client.txn(**lost_swap(read, key))
+    except Failure as error:
+        same(error.args, (8, "etcdserver: too many requests"))
+        assert not exists(key), "a write that is refused has no effect"
+        return False
+    same(answer.responses[0].response_range.kvs[0].value, VALUE)
+    return True
+
+
+def flood(port, framing, read):
+    def is_served_with_peaks():
+        reader = threads.submit(is_served, Grpc(port), read)
+        while not concurrent.futures.wait([reader], 0.02).done:
+            peaks[:] = map(max, peaks, map(own_megabytes, PIDS.values()))
+        return reader.result()
+
+    before = [own_megabytes(pid) for pid in PIDS.values()]
+    peaks = list(before)
+    with contextlib.ExitStack() as stack, concurrent.futures.ThreadPoolExecutor(1) as threads:
+        clients = [stack.enter_context(open_without_reading(port)) for _ in range(CLIENTS)]
+        with frozen(port):
+            for client in clients:
+                client.sendall(framing(lost_swap(read, b"flood")))
+        until(lambda: metric("bytes", port) > BUDGET_MB * MIB // 2)
+        assert Gateway(port).put(key=b"small", value=b"1", prev_kv=True).revision
+        assert Gateway(port).delete(**below(b"small"), prev_kv=True).revision
+        until(is_served_with_peaks)
+        peaks[:] = map(max, peaks, map(own_megabytes, PIDS.values()))
+    os.write(2, f"the members took {before} MB before, and {peaks} MB at most\n".encode())
+    until(lambda: all(metric("bytes", one) == 0 for one in PORTS))
+    if not os.environ["SANITIZED"]:  # a sanitizer keeps freed memory
+        # The margin is for gaps in the heap, and for the buffers between the members.
+        assert max(peak - base for peak, base in zip(peaks, before)) < 1.5 * BUDGET_MB + 32, (before, peaks)
+
+
+@case()
+def each_write_of_a_batch_gets_its_response():
+    def outcome(connection):
+        with contextlib.closing(connection):
+            answer = connection.getresponse()
+            body = answer.read()
+        assert answer.status in (200, 429), body
+        return answer.status == 200 and len(json.loads(body)["responses"][0]["response_range"]["kvs"][0]["value"]) > MIB
+
+    port, keys = leader(), [fresh() for _ in range(80)]
+    Grpc(port).put(key=b"large/0", value=VALUE)
+    connections = [connect(port) for _ in keys]
+    with concurrent.futures.ThreadPoolExecutor(len(keys)) as threads:
+        with frozen(port):
+            for connection, key in zip(connections, keys):
+                connection.request("POST", "/v3/kv/txn", to_json(lost_swap(READ_KEY, key)))
+            outcomes = threads.map(outcome, connections)
+        outcomes = list(outcomes)
+    assert any(outcomes)
+    same(outcomes, list(map(exists, keys)))
+
+
+@case()
+def a_write_with_any_kind_of_read_is_measured_and_served():
+    """The largest possible output of a range exceeds the spare budget, so all are measured."""
+    client, key = Grpc(follower()), fresh()
+    past = client.put(key=key, value=b"old").revision
+    client.put(key=key, value=b"new")
+    reads = [{"key": key, "revision": past}, {**below(key), "revision": past}, {"key": b"z", "range_end": b"a"},
+             {"key": b"large/", "range_end": b"\0", "limit": 1, "keys_only": True}, {"key": b"absent"}]
+    answer = client.txn(success=[*({"request_range": read} for read in reads), {"request_put": {"key": b"a"}}])
+    same([len(one.response_range.kvs or []) for one in answer.responses[:-1]], [1, 1, 0, 1, 0])
+    future = {"request_range": {**below(key), "revision": 1 << 50}}
+    same(failure(client.txn, **lost_swap(future, b"a"))[0], 11)
+
+
+@case()
+def unread_responses_of_the_gateway_stay_within_the_budget():
+    flood(leader(), in_http1, READ_KEY)
+
+
+@case()
+def unread_ranges_of_grpc_stay_within_the_budget():
+    flood(leader(), in_http2, READ_PREFIX)
+
+
+@case()
+def unread_responses_of_forwarded_writes_stay_within_the_budget():
+    flood(follower(), in_http2, READ_KEY)
+
+
+run()
