@@ -24,10 +24,15 @@ struct row {
 
 enum filling { PAGES_FULL = 1, PAGES_HALF_EMPTY = 2 };
 
+static bool needs_own_pages(struct row row, uint64_t page_size)
+{
+    return ROW_HEAD + row.key + row.value > (page_size - PAGE_HEAD) / 2;
+}
+
 static uint64_t bytes_of_row(struct row row, uint64_t page_size, enum filling filling)
 {
     const uint64_t usable = page_size - PAGE_HEAD, name = ROW_HEAD + row.key;
-    const bool overflows = name + row.value > usable / 2;
+    const bool overflows = needs_own_pages(row, page_size);
     const uint64_t in_leaf = name + (overflows ? NUMBER_BYTES : row.value);
     const uint64_t leaf = page_size + (filling == PAGES_FULL ? name : BRANCH_FACTOR * name);
 
@@ -46,10 +51,24 @@ static uint64_t bytes_of_key(struct row row, uint64_t page_size, enum filling fi
     return bytes + bytes_of_row(row, page_size, filling);
 }
 
+static struct row extended_row(const struct record *r)
+{
+    return (struct row){r->key.size, VALUE_HEAD + r->value.size + RECORD_EXTENSION_SIZE};
+}
+
+uint64_t cost_in_leaf(const struct record *r, uint64_t page_size)
+{
+    const struct row row = extended_row(r);
+
+    if (row.key > OLD_KEY_MAX || needs_own_pages(row, page_size))
+        return 0;
+    return bytes_of_row(row, page_size, PAGES_HALF_EMPTY);
+}
+
 static void count_record(struct cost *cost, const struct record *r, uint64_t page_size)
 {
     const struct row plain = {r->key.size, VALUE_HEAD + r->value.size};
-    const struct row extended = {plain.key, plain.value + RECORD_EXTENSION_SIZE};
+    const struct row extended = extended_row(r);
     const struct row in_index = {r->key.size, NUMBER_BYTES};
 
     /* A record that replaces another is extended, too, but does not add to the store. */

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 struct command;
+struct record;
 
 /* In bytes. The history has its own bound, in the envelope. */
 struct cost {
@@ -21,6 +22,8 @@ struct cost {
 
 /* Sets `stored` and `written`, for a store with pages of that size. */
 void cost_count_records(struct cost *cost, const struct command *c, uint64_t page_size);
+/* The bytes of `written` for a record's row, if one leaf holds its key and value; otherwise 0. */
+uint64_t cost_in_leaf(const struct record *r, uint64_t page_size);
 /* The cost of two entries. A store that is short of space commits them one by one, so only the
  * larger number of copies counts. */
 static inline struct cost cost_sum(struct cost a, struct cost b)

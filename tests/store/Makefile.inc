@@ -11,6 +11,8 @@ store_test_libs = tests/store/libsupport.a libstore.a libwire.a libbase.a \
 
 check_PROGRAMS += tests/store/test_backup_retention
 tests_store_test_backup_retention_LDADD = $(store_test_libs)
+check_PROGRAMS += tests/store/test_cost
+tests_store_test_cost_LDADD = $(store_test_libs)
 check_PROGRAMS += tests/store/test_crash
 tests_store_test_crash_LDADD = $(store_test_libs)
 check_PROGRAMS += tests/store/test_datadir

@@ -1,7 +1,11 @@
 /* kv_cost.c -- counts the places at which a command changes each table. A place costs a path from
  * the root to a leaf, twice: a put may split its pages, and a delete may change their neighbours.
  * Keys in one leaf are one place. So is a run of deleted keys, since LMDB reuses the pages that it
- * has emptied in the same transaction. Keys that are not looked up count with their worst case. */
+ * has emptied in the same transaction. Keys that are not looked up count with their worst case.
+ *
+ * The second page of a leaf is for the records that remain in it. A leaf in which the command
+ * replaces every record has none, and cost.written already counts the new ones in half-empty pages.
+ * Such a leaf costs only the bytes by which it may exceed that count. */
 #include "store/kv/kv_cost.h"
 
 #include <stdlib.h>
@@ -16,21 +20,34 @@
 #define AFTER_LAST_LEAF   UINTPTR_MAX
 #define PAGE_NUMBER_BYTES 8u
 
+/* The records that a run of puts to adjacent keys has replaced in its current leaf. */
+struct replaced_rows {
+    bool begin_leaf;  /* the run includes the leaf's first record */
+    uint64_t written; /* cost_in_leaf of the new records */
+    uint64_t peak;    /* of the larger of each old and new record, because a put may not run */
+};
+
 struct kv_copies {
     struct kv_read_txn *txn;
     struct kv_cursors cursors;
     uint64_t work_left;
 
     /* The last key. */
-    bool is_at_deleted; /* the cursor is at it, and the command deletes it */
-    uintptr_t leaf;     /* the last one that was counted */
-    uint64_t link;      /* of the last long key in this run of deletes; 0: none */
+    bool is_at_deleted;  /* the cursor is at it, and the command deletes it */
+    bool is_at_replaced; /* likewise, and the command replaces it within its leaf */
+    struct replaced_rows run;
+    uintptr_t leaf; /* the last one that was counted */
+    uint64_t link;  /* of the last long key in this run of deletes; 0: none */
     bool has_index_place;
     uint64_t lease; /* of that place */
 
     struct {
         uint64_t records, index, tails, leases;
     } places;
+    struct {
+        uint64_t count; /* they are among places.records */
+        uint64_t bytes; /* beyond cost.written */
+    } replaced_leaves;
     bool has_puts;
     uint64_t rewritten; /* bytes of values that the command keeps */
     uint64_t freed;     /* bytes, whose pages go into LMDB's list of free pages */
@@ -76,25 +93,39 @@ static void add_index_place(struct kv_copies *c, uint64_t lease)
     c->lease = lease;
 }
 
+/* The record at the cursor. False: it is corrupt. */
+static bool read_old_record(const struct kv_copies *c, struct record *old)
+{
+    const struct key_cursor *at = &c->cursors.records;
+    uint64_t hash = 0;
+
+    if (!env_holds(c->txn->reader, at->value.mv_data, at->value.mv_size))
+        return false;
+    return kv_record_head(at->key, &at->value, old, &hash) == 0;
+}
+
 /* For the record at the cursor, which is replaced or deleted. */
 static void add_old_record(struct kv_copies *c)
 {
     const struct key_cursor *at = &c->cursors.records;
     struct record old = {.revision = 0};
-    uint64_t hash = 0;
 
     c->freed += at->key.size + at->value.mv_size;
-    if (!env_holds(c->txn->reader, at->value.mv_data, at->value.mv_size))
-        return;
-    if (kv_record_head(at->key, &at->value, &old, &hash) == 0 && record_expires(&old))
+    if (read_old_record(c, &old) && record_expires(&old))
         add_index_place(c, old.lease);
 }
 
-/* For the result of a seek. A short key is a view of its leaf; that of a long key is not known. */
+/* A short key at the cursor is a view of its leaf. */
+static uintptr_t leaf_of(const struct kv_copies *c, struct view key)
+{
+    return (uintptr_t)key.data / page_size(c);
+}
+
+/* For the result of a seek. The leaf of a long key is not known. */
 static void add_leaf(struct kv_copies *c, int err)
 {
     const struct view key = c->cursors.records.key;
-    const uintptr_t leaf = err == 0 ? (uintptr_t)key.data / page_size(c) : AFTER_LAST_LEAF;
+    const uintptr_t leaf = err == 0 ? leaf_of(c, key) : AFTER_LAST_LEAF;
 
     if (leaf == c->leaf && (err != 0 || key.size <= OLD_KEY_MAX))
         return;
@@ -109,6 +140,8 @@ static int seek(struct kv_copies *c, struct view key)
     const int err = may_work(c, KV_FIND_WORK) ? key_cursor_seek(&c->cursors.records, key) : ERR_TIMEOUT;
 
     c->is_at_deleted = false;
+    c->is_at_replaced = false;
+    c->run = (struct replaced_rows){.begin_leaf = false};
     c->link = 0;
     if (err == 0 || err == ERR_NOT_FOUND)
         return err;
@@ -124,10 +157,48 @@ static int move_on(struct kv_copies *c, struct key_cursor *cursor)
     return may_work(c, KV_KEY_WORK) ? key_cursor_next(cursor) : ERR_TIMEOUT;
 }
 
+/* The run has moved on to the next leaf. Even a nearly empty leaf is copied to a whole page. */
+static void end_replaced_leaf(struct kv_copies *c)
+{
+    const uint64_t excess = MAX(c->run.peak, page_size(c)) - c->run.written;
+
+    if (c->run.begin_leaf && excess < 2 * page_size(c)) {
+        c->replaced_leaves.count++;
+        c->replaced_leaves.bytes += excess;
+    }
+    c->run = (struct replaced_rows){.begin_leaf = true};
+}
+
+/* Moves the cursor to the next key. False: there is no run, or the put is for another key. */
+static bool continue_replacing(struct kv_copies *c, struct view key)
+{
+    struct key_cursor *at = &c->cursors.records;
+
+    if (!c->is_at_replaced || key.size > OLD_KEY_MAX)
+        return false;
+    if (move_on(c, at) != 0 || !view_equal(at->key, key))
+        return false;
+    if (leaf_of(c, at->key) != c->leaf)
+        end_replaced_leaf(c);
+    return true;
+}
+
+/* For the record at the cursor. A long key or a value in its own pages ends the run. */
+static void add_replaced_row(struct kv_copies *c, const struct txn_step *put)
+{
+    const uint64_t of_new = cost_in_leaf(&(struct record){.key = put->key, .value = put->value}, page_size(c));
+    struct record old = {.revision = 0};
+    const uint64_t of_old = read_old_record(c, &old) ? cost_in_leaf(&old, page_size(c)) : 0;
+
+    c->is_at_replaced = of_new != 0 && of_old != 0;
+    c->run.written += of_new;
+    c->run.peak += MAX(of_new, of_old);
+}
+
 static void add_put(struct kv_copies *c, const struct txn_step *put)
 {
     const struct key_cursor *at = &c->cursors.records;
-    const int err = seek(c, put->key);
+    const int err = continue_replacing(c, put->key) ? 0 : seek(c, put->key);
 
     c->has_puts = true;
     add_tails(c, put->key);
@@ -137,6 +208,7 @@ static void add_put(struct kv_copies *c, const struct txn_step *put)
         c->rewritten += OPTIONS_VALUE_SIZE_MAX;
     if (err == 0 && view_equal(at->key, put->key)) {
         add_old_record(c);
+        add_replaced_row(c, put);
         if (put->keeps_value && at->value.mv_size > page_size(c) / 4) /* maybe in its own pages */
             c->rewritten += at->value.mv_size + page_size(c);
     }
@@ -147,6 +219,7 @@ static void add_put(struct kv_copies *c, const struct txn_step *put)
 void kv_copies_add_put(struct kv_copies *c, struct view key)
 {
     add_put(c, &(struct txn_step){.key = key});
+    c->is_at_replaced = false; /* the size of the new record is not known */
 }
 
 void kv_copies_add_delete(struct kv_copies *c, struct view key)
@@ -242,15 +315,17 @@ struct kv_copies *kv_copies_new(struct kv_read_txn *t)
     return c;
 }
 
-/* No page is copied more than once, or split more than once by small records. */
+/* No page is copied more than once, or split more than once by small records. The leaves in
+ * replaced_leaves have their own count, but their branch pages do not. */
 static uint64_t pages_of_places(const struct kv_copies *c, unsigned table, uint64_t places)
 {
     const uint64_t of_each = c->has_puts ? 2 : 1;
+    const uint64_t leaves = table == c->txn->table ? places - c->replaced_leaves.count : places;
     MDB_stat st;
 
     if (places == 0 || mdb_stat(c->txn->reader->txn, env_table(c->txn->store->env, table), &st) != 0)
         return 0; /* the format lacks the table */
-    return MIN(2 * places, of_each * st.ms_leaf_pages) + MIN(places * st.ms_depth, of_each * st.ms_branch_pages);
+    return MIN(2 * leaves, of_each * st.ms_leaf_pages) + MIN(places * st.ms_depth, of_each * st.ms_branch_pages);
 }
 
 uint64_t kv_copies_finish(struct kv_copies *c)
@@ -263,7 +338,7 @@ uint64_t kv_copies_finish(struct kv_copies *c)
                            pages_of_places(c, TAILS + LEASES + live, c->places.tails) +
                            pages_of_places(c, LEASE_RECORDS + live, c->places.leases);
     const uint64_t free_list = MIN(c->freed, used) / page_size(c) * PAGE_NUMBER_BYTES;
-    const uint64_t bytes = pages * page_size(c) + MIN(c->rewritten, used) + free_list;
+    const uint64_t bytes = pages * page_size(c) + c->replaced_leaves.bytes + MIN(c->rewritten, used) + free_list;
 
     kv_cursors_close(&c->cursors);
     free(c);
@@ -301,7 +376,7 @@ static void count_records(struct kv_copies *c, struct view records)
     struct record r;
 
     while (command_part_take(&records, &r) == 0)
-        add_put(c, &(struct txn_step){.key = r.key, .lease = r.lease, .ttl_ms = r.ttl_ms});
+        add_put(c, &(struct txn_step){.key = r.key, .value = r.value, .lease = r.lease, .ttl_ms = r.ttl_ms});
 }
 
 /* The removal of a role rewrites all its users. */
