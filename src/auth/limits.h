@@ -63,6 +63,11 @@ _Static_assert(USERS_BASIC_MAX_BYTES % 4 == 0, "longer credentials are cut betwe
 #define LOGIN_BUCKETS_OF_ADDRESS 64u
 #define LOGIN_NAME_BUCKETS       4096u
 
+/* ---- inactive users ---- */
+
+/* Names that fit into the message of users_lockout at their maximum length. It counts the rest. */
+#define LOCKOUT_NAMES_MAX 3u
+
 /* ---- inquiries: a member catches up before it rejects a client ---- */
 
 /* Minimum interval between the starts of rounds, so that unauthenticated clients cost the leader at

@@ -22,6 +22,8 @@ struct users {
     pthread_mutex_t lock;
     struct accounts of_file, of_store; /* guarded by `lock` */
     struct why doubt;                  /* likewise */
+    struct why lockout;                /* likewise; the result of users_lockout */
+    bool is_lockout_current;           /* likewise; no table has changed since then */
 
     /* Written with the lock, and read without it, so that a server without users takes no lock for
      * a request. */
@@ -113,6 +115,7 @@ int users_load(struct users *users, const char *path, uint8_t hash[USERS_HASH_SI
     replace(&users->of_file, &fresh);
     users->doubt = read.doubt;
     users->has_file = true;
+    users->is_lockout_current = false;
     pthread_mutex_unlock(&users->lock);
     accounts_clear(&fresh);
     users_file_clear(&read);
@@ -145,6 +148,7 @@ void users_follow_store(void *context, const struct auth_update *update)
         replace(&users->of_store, &fresh);
     else
         accounts_update(&users->of_store, update);
+    users->is_lockout_current = false;
     users->is_on = update->status.is_on;
     users->has_passwords = users->of_store.password_count > 0;
     users->has_limits = users->of_store.limits_count > 0;
@@ -235,6 +239,63 @@ static struct account *account_of(struct users *users, const struct user *u)
     return a;
 }
 
+/* ---- inactive users ---- */
+
+static bool is_locked_out(const struct users *users, const struct account *a)
+{
+    return accounts_is_inactive(&users->of_store, a) && a->token_count == 0;
+}
+
+static void append_shown_name(struct bytes *list, struct view name)
+{
+    char text[AUTH_NAME_MAX + 1];
+
+    CHECK(text_copy(text, sizeof text, name) == 0);
+    bytes_printf(list, "%s%s", list->size > 0 ? ", " : "", users_show_name(text).text);
+}
+
+/* With the lock. A user that the file shadows logs in with its token from the file. */
+static struct why describe_lockout(struct users *users)
+{
+    struct bytes array = {.limit = BYTES_NO_LIMIT}, names = {.limit = BYTES_NO_LIMIT};
+    struct why message = {""};
+    size_t count = 0;
+
+    accounts_list(&users->of_store, &array);
+    const struct account *const *accounts = (const void *)array.data;
+    for (size_t i = 0; i < array.size / sizeof(struct account *); i++) {
+        const struct account *a = accounts[i];
+
+        if (account_of_name(users, a->record.name) != a || !is_locked_out(users, a))
+            continue;
+        if (count++ < LOCKOUT_NAMES_MAX)
+            append_shown_name(&names, a->record.name);
+    }
+    if (count > 0)
+        why_set(&message, 0,
+                "inactive users from etcd cannot log in: %.*s%s (%zu in total); remove those that are not needed, then "
+                "run \"raftctl auth enable\"",
+                (int)names.size, (const char *)names.data, count > LOCKOUT_NAMES_MAX ? ", ..." : "", count);
+    bytes_clear(&names);
+    bytes_clear(&array);
+    return message;
+}
+
+struct why users_lockout(struct users *users)
+{
+    struct why copy;
+
+    if (!users->has_file) /* authentication is disabled, or the store has activated all users */
+        return (struct why){""};
+    pthread_mutex_lock(&users->lock);
+    if (!users->is_lockout_current)
+        users->lockout = describe_lockout(users);
+    users->is_lockout_current = true;
+    copy = users->lockout;
+    pthread_mutex_unlock(&users->lock);
+    return copy;
+}
+
 /* ---- the last administrator ---- */
 
 static bool can_administer(struct users *users, const struct account *a)
@@ -256,8 +317,7 @@ static bool others_are_hidden(struct users *users, const struct account *leaving
         if (accounts[i] == leaving || !can_administer(users, accounts[i]))
             continue;
         others++;
-        const bool is_locked_out = accounts_is_inactive(&users->of_store, accounts[i]) && accounts[i]->token_count == 0;
-        hidden += is_locked_out || account_of_name(users, accounts[i]->record.name) != accounts[i];
+        hidden += is_locked_out(users, accounts[i]) || account_of_name(users, accounts[i]->record.name) != accounts[i];
     }
     bytes_clear(&array);
     return others > 0 && hidden == others;

@@ -49,6 +49,8 @@ void users_take_certificates(struct users *users, uint8_t hash[USERS_HASH_SIZE])
 int users_load(struct users *users, const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why);
 /* FILE:LINE, cause and remedy for a right in the file that is hardly what was meant; "": none. */
 struct why users_doubt(struct users *users);
+/* The imported users that cannot log in because they are inactive, and the remedy; "": none. */
+struct why users_lockout(struct users *users);
 /* For service_auth_follow; its context is the table. */
 auth_follower users_follow_store;
 

@@ -378,6 +378,7 @@ static enum node_news wait_for_end(struct run *r, struct why *why)
         report_admission(r);
         follow_backup_auth(r);
         report_administrators(r);
+        node_set_condition(r->node, CONDITION_USERS_INACTIVE, users_lockout(r->files.users).text);
         report_memory(r);
         log_limits_report(clock_now_ms());
         if (signal == SIGTERM || signal == SIGINT)

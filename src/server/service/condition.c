@@ -49,6 +49,9 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
         {.code = "doubtful_right",
          .public_message =
              "a permission in the users file is probably a mistake; an administrator can see the details"},
+    [CONDITION_USERS_INACTIVE] = {.code = "users_inactive",
+                                  .public_message = "users that were imported from etcd are inactive and cannot log "
+                                                    "in; an administrator can see their names and activate them"},
     [CONDITION_SECRET_FILE_REFUSED] = {.code = "secret_file_refused"},
     [CONDITION_TLS_FILES_REFUSED] = {.code = "tls_files_refused"},
     [CONDITION_CERTIFICATE_HELD_BACK] = {.code = "certificate_held_back"},

@@ -199,16 +199,25 @@ stop 4
 matches "restore says that they are inactive" '3 users.*cannot log in.*auth enable' "$(said restore disabled node.6)"
 umask 077
 echo "boss admin sha256:$(printf token | sha256sum | cut -c -64)" >users
+echo "guest read sha256:$(printf guest | sha256sum | cut -c -64)" >>users
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=root -keyout key -out cert 2>/dev/null
 gets() { # STATUS PATH [CURL-OPTION...]
     [ "$(curl -sk -m "$patience" -o body -w '%{http_code}' "${@:3}" "https://localhost:$(port 6)$2")" = "$1" ]
 }
+status_matches() { # EXTENDED-REGEX USER:TOKEN
+    [[ $(curl -s -m "$patience" -u "$2" "http://localhost:$(port 6)/status") =~ $1 ]]
+}
+reports_inactive_users() { gets 200 /status -u boss:token && grep -q users_inactive body; }
+reports_no_inactive_users() { gets 200 /status -u boss:token && ! grep -q users_inactive body; }
 start 6 -users users
 eventually "member 6 is ready" 10 ready 6
 eventually "it logs the administrator" 2 grep -q 'administrator in the store: name=root .*active=no' node.6.log
 matches "who cannot log in" 'authentication failed' "$(at 6 --user root:secret get config 2>&1)"
+eventually "an administrator sees who is locked out" 10 status_matches ': certified, other, root \(3 in total.*raftctl auth enable' boss:token
+check "other users see no name" status_matches '"users_inactive"[^}]*an administrator can see their names' guest:guest
 check "a password is set" at 6 --user boss:token user passwd other --interactive=false <<<secret
 equals "which activates that user" OK "$(at 6 --user other:secret put app/k v 2>&1)"
+eventually "and removes it from the condition" 10 status_matches ': certified, root \(2 in total' boss:token
 stop 6
 start 6 -users users -tls-cert cert -tls-key key -tls-client-ca cert
 eventually "member 6 is ready" 10 gets 200 /readyz
@@ -217,9 +226,11 @@ check "and so is its certificate" gets 401 /db/app/k --cert cert --key key
 matches "with the cause" 'is inactive' "$(cat body)"
 check "the users are listed" gets 200 /users -u boss:token
 matches "root as inactive" '"name":"root"[^}]*"inactive":true' "$(cat body)"
+eventually "the condition outlasts a restart" 10 reports_inactive_users
 check "the operator enables authentication" gets 200 /users/checks -u boss:token -d '{"on":true}'
 check "then the password is accepted" gets 200 /db/app/k -u root:secret
 check "and the certificate" gets 200 /db/app/k --cert cert --key key
+eventually "and the condition clears" 10 reports_no_inactive_users
 stop 6
 kill_own "${helpers[-1]}"
 wait "${helpers[-1]}" 2>/dev/null
