@@ -20,6 +20,7 @@ static const struct {
     [ERR_FORMAT - ERR_IO] = {"unknown format", {0}},
     [ERR_TIMEOUT - ERR_IO] = {"timed out", {ETIMEDOUT}},
     [ERR_CLOSED - ERR_IO] = {"connection closed", {ECONNRESET, ECONNABORTED, ENOTCONN, ESHUTDOWN, EPIPE}},
+    [ERR_IN_TRANSIT - ERR_IO] = {"connection fault: data was altered in transit", {0}},
     [ERR_UNREACHABLE -
         ERR_IO] = {"unreachable", {ECONNREFUSED, EHOSTUNREACH, EHOSTDOWN, ENETUNREACH, ENETDOWN, EADDRNOTAVAIL}},
     [ERR_RESOLVE - ERR_IO] = {"host name not found", {0}},

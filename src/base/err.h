@@ -21,6 +21,7 @@ enum err {
     ERR_FORMAT,       /* written by a newer version, or not a file of raftd */
     ERR_TIMEOUT,      /* the deadline passed */
     ERR_CLOSED,       /* the other side closed or reset the connection */
+    ERR_IN_TRANSIT,   /* a connection delivered an invalid frame or TLS record, or a TLS alert */
     ERR_UNREACHABLE,  /* refused, no route, no such network */
     ERR_RESOLVE,      /* the host name cannot be resolved */
     ERR_IN_USE,       /* the address to listen on is in use */

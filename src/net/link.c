@@ -131,8 +131,8 @@ int link_io_error(const struct link *l, int err)
         return err;
     if (err == ERR_IO)
         return ERR_CLOSED; /* the connection ended without close_notify */
-    if (err == ERR_REFUSED)
-        return ERR_CORRUPT; /* an alert, or a record that does not decrypt */
+    if (err == ERR_REFUSED || err == ERR_MALFORMED)
+        return ERR_IN_TRANSIT; /* an alert, or a record that does not parse or decrypt */
     return err;
 }
 
@@ -248,7 +248,7 @@ int link_take_frame(struct link *l, const struct frame_header *h, struct view *p
     const size_t size = header_size(l, h->type);
 
     if (!is_intact(l, h))
-        return ERR_CORRUPT;
+        return ERR_IN_TRANSIT;
     *payload = view_of(l->data + l->begin + size, h->size);
     l->begin += size + h->size;
     return 0;
@@ -277,6 +277,8 @@ int link_receive(struct link *l, int timeout_ms, enum frame_type *type, struct v
     l->progress_at = clock_now_ms() + l->progress.period_ms;
     if (err == 0)
         err = link_await_frame(l, FRAME_PAYLOAD_MAX, link_wait(l, LINK_FRAME_TIMEOUT_MS), &h);
+    if (err == ERR_MALFORMED) /* the handshake has shown that the other end speaks this protocol */
+        err = ERR_IN_TRANSIT;
     if (err == 0)
         err = link_take_frame(l, &h, payload);
     if (err == 0)

@@ -64,7 +64,7 @@ void link_refuse_cluster(struct link *l, const struct refusal *r, int timeout_ms
 
 /* Receives the next frame; *payload is valid until the next call. timeout_ms is for its beginning
  * (< 0: no limit). The rest must come within LINK_FRAME_TIMEOUT_MS plus the time for its size at
- * LINK_RATE_MIN. ERR_CORRUPT, ERR_MALFORMED, ERR_CLOSED, ERR_TIMEOUT; all close the link. */
+ * LINK_RATE_MIN. ERR_IN_TRANSIT, ERR_CLOSED, ERR_TIMEOUT; all close the link. */
 int link_receive(struct link *l, int timeout_ms, enum frame_type *type, struct view *payload);
 
 /* While a frame is incomplete, link_receive calls `report` after each period in which bytes have

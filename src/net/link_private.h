@@ -58,8 +58,8 @@ int link_io_error(const struct link *l, int err); /* turns an error of TLS into 
 
 /* Reads until the frame at l->begin, whose payload has at most `limit` bytes, is complete. */
 int link_await_frame(struct link *l, uint32_t limit, struct socket_wait w, struct frame_header *h);
-/* Verifies that frame and moves past it; *payload is valid until the next read. After ERR_CORRUPT
- * the frame is still there, and can be tried with another key. */
+/* Verifies that frame and moves past it; *payload is valid until the next read. After
+ * ERR_IN_TRANSIT the frame is still there, and can be tried with another key. */
 int link_take_frame(struct link *l, const struct frame_header *h, struct view *payload);
 /* Reads a frame from the accepting end: one of the type `expected`, or a refusal (ERR_REFUSED).
  * After the welcome only FRAME_REFUSED can be expected. */

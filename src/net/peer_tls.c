@@ -276,6 +276,9 @@ const char *peer_tls_failure(const struct tls *t)
         return "it does not trust this server's CA: add the CA to its -peer-ca";
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
         return "it reports that this server's certificate or CA has expired: renew it, or check for clock skew";
+    case SSL_R_DECRYPTION_FAILED_OR_BAD_RECORD_MAC:
+    case SSL_R_SSLV3_ALERT_BAD_RECORD_MAC:
+        return NULL; /* a fault of the connection, not of a certificate */
     default:
         break;
     }

@@ -286,6 +286,8 @@ static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, 
         bytes_append(&r->forwarded, payload.data, payload.size);
     if (err == ERR_NOT_FOUND) /* the first pieces went with an earlier connection */
         return 0;
+    if (err == ERR_CORRUPT) /* an entry's checksum, which was valid when the peer read its log */
+        return ERR_IN_TRANSIT;
     if (err != 0)
         return err;
     if (type == FRAME_MESSAGE && in->message.type == RAFT_APPENDED) /* the peer leads no more */

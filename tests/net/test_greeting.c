@@ -114,7 +114,7 @@ START_TEST(a_connection_must_begin_with_a_hello)
     ck_assert_int_eq(accept_bytes(raw, size, WAIT), ERR_MALFORMED);
     size = raw_hello(raw);
     raw[size - 1] ^= 1;
-    ck_assert_int_eq(accept_bytes(raw, size, WAIT), ERR_CORRUPT);
+    ck_assert_int_eq(accept_bytes(raw, size, WAIT), ERR_IN_TRANSIT);
     ck_assert_int_eq(accept_bytes(raw, size - 1, 50), ERR_TIMEOUT);
     ck_assert_int_eq(accept_bytes(raw, 3, 50), ERR_TIMEOUT);
 }

@@ -173,11 +173,36 @@ START_TEST(a_damaged_frame_ends_the_link)
 
         raw[at] ^= 0x10;
         loopback_send(client, raw, size);
-        ck_assert_int_eq(receive(l, WAIT), ERR_CORRUPT);
+        ck_assert_int_eq(receive(l, WAIT), ERR_IN_TRANSIT);
         ck_assert(!link_is_open(l));
         ck_assert_int_eq(receive(l, WAIT), ERR_CLOSED);
         socket_close(client);
         link_free(l);
+    }
+}
+END_TEST
+
+/* Takes one frame or TLS record off the connection, and sends it again with one bit flipped: in its
+ * first or second byte, or in the last. */
+START_TEST(a_flipped_bit_is_a_fault_of_the_connection)
+{
+    for (int place = 0; place < 3; place++) {
+        struct host h;
+        struct link *l = a_pair(&h);
+        struct refusal refusal;
+        uint8_t raw[256];
+        size_t size = 0;
+
+        ck_assert_int_eq(send_text(l, "one", &refusal), 0);
+        ck_assert_int_eq(socket_read_some(h.link->fd, raw, sizeof raw, socket_wait_for(WAIT, -1), &size), 0);
+        raw[place < 2 ? (size_t)place : size - 1] ^= 0x10;
+        loopback_send(l->fd, raw, size);
+        ck_assert_int_eq(receive(h.link, WAIT), ERR_IN_TRANSIT);
+
+        /* With TLS the sender gets an alert. */
+        ck_assert_int_eq(socket_await(l->fd, POLLIN, socket_wait_for(WAIT, -1)), 0);
+        ck_assert_int_eq(send_text(l, "two", &refusal), protection == ENCRYPTED ? ERR_IN_TRANSIT : ERR_CLOSED);
+        end_pair(&h, l);
     }
 }
 END_TEST
@@ -194,7 +219,7 @@ START_TEST(an_invalid_or_too_large_frame_ends_the_link)
         if (i < sizeof sizes / sizeof *sizes)
             frame_header_encode(FRAME_MESSAGE, sizes[i], 0, header);
         loopback_send(client, header, sizeof header);
-        ck_assert_int_eq(receive(l, WAIT), ERR_MALFORMED);
+        ck_assert_int_eq(receive(l, WAIT), ERR_IN_TRANSIT);
         socket_close(client);
         link_free(l);
     }
@@ -425,7 +450,7 @@ START_TEST(invalid_replies_to_a_hello_end_the_link)
     socket_close(fd);
     size = raw_welcome(raw);
     raw[size - 1] ^= 1;
-    ck_assert_int_eq(open_to_strange(l, view_of(raw, size), &fd), ERR_CORRUPT);
+    ck_assert_int_eq(open_to_strange(l, view_of(raw, size), &fd), ERR_IN_TRANSIT);
     socket_close(fd);
     size = raw_welcome(raw);
     codec_put_u32(raw + 8, UINT32_MAX);
@@ -727,6 +752,7 @@ int main(void)
     const TTest *const pairs[] = {frames_arrive_complete_and_in_order,
                                   large_frames_in_many_parts_arrive_complete,
                                   the_end_of_the_other_process_is_no_fault,
+                                  a_flipped_bit_is_a_fault_of_the_connection,
                                   a_link_can_be_reopened,
                                   a_refusal_after_the_greeting_is_seen_before_the_next_send,
                                   a_send_fails_when_the_other_side_closed_or_refused,

@@ -101,6 +101,34 @@ START_TEST(unfinished_handshakes_do_not_block_a_member)
 }
 END_TEST
 
+/* Responds to the ClientHello with the alert bad_record_mac. */
+static void *report_bad_record(void *host)
+{
+    static const uint8_t alert[] = {21, 3, 3, 0, 2, 2, 20};
+    const struct host *h = host;
+    int fd = -1;
+
+    ck_assert_int_eq(loopback_accept(h->listener, WAIT, &fd), 0);
+    ck_assert_int_eq(socket_await(fd, POLLIN, socket_wait_for(WAIT, -1)), 0);
+    loopback_send(fd, alert, sizeof alert);
+    socket_drain(fd, -1);
+    socket_close(fd);
+    return NULL;
+}
+
+START_TEST(a_bad_record_in_the_handshake_does_not_blame_the_certificate)
+{
+    struct host h = {.link = NULL};
+    struct refusal refusal;
+
+    enable("DNS:alpha,IP:127.0.0.1", DAY_S);
+    h.listener = loopback_listen(&h.at);
+    h.queue = accept_queue_new(h.listener, ACCEPT_QUEUE_PLAIN);
+    ck_assert_int_eq(pthread_create(&h.thread, NULL, report_bad_record, &h), 0);
+    ck_assert_int_eq(greet(&h, "alpha:1", &refusal), ERR_IN_TRANSIT);
+}
+END_TEST
+
 START_TEST(the_certificate_must_name_the_host_in_the_hello)
 {
     enable("DNS:alpha,DNS:a.example.org,IP:127.0.0.1", DAY_S);
@@ -178,4 +206,4 @@ END_TEST
 TEST_MAIN("peer_tls", unfinished_handshakes_do_not_block_a_member, the_certificate_must_name_the_host_in_the_hello,
           the_certificate_must_name_the_dialled_host, an_expired_certificate_loads_but_does_not_connect,
           localhost_does_not_identify_another_machine, a_certificate_expires_with_its_ca,
-          allow_lists_restrict_certificates)
+          allow_lists_restrict_certificates, a_bad_record_in_the_handshake_does_not_blame_the_certificate)

@@ -167,7 +167,7 @@ static void save_present(struct ctl *ctl, const char *target)
     }
     if (!draft_is_whole(&draft, &ctl->args)) {
         unlink(draft.path);
-        errx(EXIT_NOT_APPLIED, "the backup is incomplete or corrupt: %s is unchanged", target);
+        errx(EXIT_NOT_APPLIED, "the backup was truncated or altered in transit: %s is unchanged", target);
     }
     draft_commit(&draft, target);
     warn_of_missing_users(ctl, target);

@@ -94,7 +94,7 @@ static bool print_page(struct history *h, struct client *client, uint64_t rows)
 
     json_auto_t *lines = fields_parse_lines(&client->body);
     if (lines == NULL)
-        errx(EXIT_NOT_APPLIED, "the response is corrupt: try again");
+        errx(EXIT_NOT_APPLIED, "the response is malformed: try again");
     const bool has_more = take_next(h, lines);
     if (h->args->json)
         print_as_json(lines);

@@ -278,7 +278,7 @@ static json_t *ask(struct ctl *ctl, const struct undoing *u, const struct reques
 
     json_t *answer = fields_parse(&client->body);
     if (!field_exists(answer, restored.count))
-        errx(r->at_most_once ? EXIT_UNKNOWN : EXIT_NOT_APPLIED, "the response is corrupt: see raftctl history");
+        errx(r->at_most_once ? EXIT_UNKNOWN : EXIT_NOT_APPLIED, "the response is malformed: see raftctl history");
     if (ctl->args.json)
         output_write(&client->body);
     return answer;

@@ -104,7 +104,7 @@ static void list_past(struct ctl *ctl, const struct operand *prefix)
         json_auto_t *page = fields_parse(&ctl->client.body);
         const json_t *items = json_object_get(page, "items");
         if (items == NULL)
-            errx(EXIT_NOT_APPLIED, "the listing is corrupt: try again");
+            errx(EXIT_NOT_APPLIED, "the response is malformed: try again");
         for (size_t i = 0; i < json_array_size(items); i++)
             print_item(&ctl->args, json_array_get(items, i), count++);
         output_flush();

@@ -51,7 +51,7 @@ bool listing_next(struct listing *l, struct record *out)
     if (pairs_read_listed(l->reader, out))
         return true;
     if (l->reader->err != 0)
-        errx(EXIT_NOT_APPLIED, "the listing is corrupt: try again");
+        errx(EXIT_NOT_APPLIED, "the response is malformed: try again");
     return false;
 }
 
