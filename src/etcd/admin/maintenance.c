@@ -86,6 +86,28 @@ static void add_alarm(struct rpc *r, uint64_t member, enum etcd_alarm_type type)
         pb_nest(&r->answer, pb_field(etcd_alarm_response, "alarms"), &alarm);
 }
 
+/* For the leader: whether it is full, or has no majority of responding voters with space. */
+static bool refuses_writes(const struct service_cluster *cluster, const struct service_status *own)
+{
+    unsigned voters = 0, with_space = 0;
+
+    for (const struct service_member *m = cluster->members; m < cluster->members + cluster->count; m++) {
+        voters += m->voter;
+        with_space += m->voter && m->active && !m->is_full;
+    }
+    return own->full || with_space <= voters / 2;
+}
+
+/* In etcd, NOSPACE means that the cluster refuses writes, and "etcdctl endpoint health" fails on
+ * it. So the leader omits it for a full follower that the majority does not need. */
+static enum etcd_alarm_type alarm_of_follower(const struct service_member *m, const struct service_cluster *cluster,
+                                              const struct service_status *own)
+{
+    const enum etcd_alarm_type type = alarm_of(m);
+
+    return type == ETCD_ALARM_NOSPACE && !refuses_writes(cluster, own) ? ETCD_ALARM_NONE : type;
+}
+
 /* r->fetched is the leader's response, or empty. This member's alarm comes from its status: a
  * leader of 0.4.0 omits it, and the member list may have been lost with a corrupt store. */
 static void answer_alarms(struct rpc *r)
@@ -98,9 +120,14 @@ static void answer_alarms(struct rpc *r)
     rpc_answer(r, NULL);
     add_alarm(r, own.id,
               alarm_of(&(struct service_member){.is_quarantined = own.store_quarantined, .is_full = own.full}));
-    for (const struct service_member *m = cluster->members; m < cluster->members + cluster->count; m++)
-        if (m->id != own.id)
-            add_alarm(r, m->id, m->tracked ? alarm_of(m) : alarm_in_response(bytes_view(&r->fetched), m->id));
+    for (const struct service_member *m = cluster->members; m < cluster->members + cluster->count; m++) {
+        if (m->id == own.id)
+            continue;
+        if (m->tracked)
+            add_alarm(r, m->id, alarm_of_follower(m, cluster, &own));
+        else
+            add_alarm(r, m->id, alarm_in_response(bytes_view(&r->fetched), m->id));
+    }
     free(cluster);
 }
 
