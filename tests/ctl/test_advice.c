@@ -44,9 +44,10 @@ END_TEST
 START_TEST(a_command_in_a_message_goes_to_the_same_cluster)
 {
     char *text = shell_adapt_message("run \"raftctl members replace a [::1]:1\" at [::1]; with raftctl, add -force",
-                                     "raftctl -servers b");
+                                     "RAFTCTL_SERVERS=b raftctl");
 
-    ck_assert_str_eq(text, "run \"raftctl -servers b members replace a '[::1]:1'\" at [::1]; with raftctl, add -force");
+    ck_assert_str_eq(
+        text, "run \"RAFTCTL_SERVERS=b raftctl members replace a '[::1]:1'\" at [::1]; with raftctl, add -force");
     free(text);
 }
 END_TEST

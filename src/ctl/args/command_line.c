@@ -410,25 +410,24 @@ static bool is_from_environment(const struct typed *typed, enum option_id id)
     return option_is_given(typed, id) && typed->values[id] == getenv(ctl_options[id].variable);
 }
 
-/* RAFTCTL_SERVERS is repeated, because it may have been set for this command only. The other
- * variables cannot select another cluster. */
+/* Options become variables, so that the subcommand directly follows "raftctl", where scripts look
+ * for it. RAFTCTL_SERVERS is repeated, because it may have been set for this command only. The
+ * other variables cannot select another cluster. */
 static char *quote_invocation(const struct typed *typed)
 {
     static const enum option_id ids[] = {OPTION_SERVERS, OPTION_TOKEN_FILE, OPTION_CA, OPTION_CERT, OPTION_KEY};
     struct bytes words = {.limit = BYTES_NO_LIMIT};
 
-    if (is_from_environment(typed, OPTION_SERVERS)) {
-        bytes_printf(&words, "%s=", ctl_options[OPTION_SERVERS].variable);
-        shell_quote(&words, typed->values[OPTION_SERVERS]);
+    for (size_t i = 0; i < sizeof ids / sizeof ids[0]; i++) {
+        if (!option_is_given(typed, ids[i]))
+            continue;
+        if (ids[i] != OPTION_SERVERS && is_from_environment(typed, ids[i]))
+            continue;
+        bytes_printf(&words, "%s=", ctl_options[ids[i]].variable);
+        shell_quote(&words, typed->values[ids[i]]);
         bytes_append_char(&words, ' ');
     }
     bytes_append_text(&words, "raftctl");
-    for (size_t i = 0; i < sizeof ids / sizeof ids[0]; i++) {
-        if (!option_is_given(typed, ids[i]) || is_from_environment(typed, ids[i]))
-            continue;
-        bytes_printf(&words, " -%s ", ctl_options[ids[i]].name);
-        shell_quote(&words, typed->values[ids[i]]);
-    }
     bytes_append_char(&words, '\0');
     return (char *)words.data;
 }

@@ -42,7 +42,7 @@ struct arguments {
     const char *from;          /* NULL: not given */
     const char **excludes;     /* each -exclude; NULL ends them */
     bool prune, missing, in_parts, gitignore, check, show_secrets, follow, restart;
-    /* The start of every command that is printed for pasting: "raftctl" with the settings that
+    /* The start of every command that is printed for pasting: "raftctl" after the variables that
      * select this cluster, quoted for a shell. Owned. */
     char *invocation;
     struct when at, to; /* "": not given */

@@ -172,8 +172,8 @@ for value in 1 2; do ctl put other $value; done
 ctl compact "$(ctl history -limit 1 2>/dev/null | awk 'NR == 2 { print $1 }')" -yes >/dev/null
 file=before-$deletion.dump
 gives 2 "
-  raftctl -servers 127.0.0.1:$(port 1) backup -before $deletion $file
-  raftctl -servers 127.0.0.1:$(port 1) restore -prefix app/ $file\$" \
+  RAFTCTL_SERVERS=127.0.0.1:$(port 1) raftctl backup -before $deletion $file
+  RAFTCTL_SERVERS=127.0.0.1:$(port 1) raftctl restore -prefix app/ $file\$" \
     undo -prefix app/ -to $((deletion - 1)) -servers "127.0.0.1:$(port 1)"
 gives 2 "backup -before $deletion $file
   RAFTCTL_SERVERS=$(at 1) raftctl restore -prefix PREFIX $file

@@ -335,10 +335,21 @@ RAFTCTL_SERVERS=$(at 4)
 export RAFTCTL_TOKEN_FILE='' RAFTCTL_CA=ca.pem RAFTCTL_CERT=jane.pem
 gives 0 '' ready
 gives 0 '' user limit joe -watches 1
-gives 0 'authentication is disabled.*raftctl -cert joe.pem auth enable' user add jane admin -cert joe.pem
+gives 0 'authentication is disabled.*RAFTCTL_CERT=joe.pem raftctl auth enable' user add jane admin -cert joe.pem
 gives 2 'would lock you out' user checks on -yes -cert joe.pem
 gives 0 'Every client will immediately need' user checks on -yes
 gives 2 'joe' ls -cert joe.pem
 gives 2 'would lock you out' user remove jane
+
+# An offered command has each connection option as a variable, and works in a shell without them.
+odd="it's \$(a) \`b\`;.pem"
+cp jane.pem "$odd"
+ctl user add deployer write -out "$odd.token" >/dev/null
+gives 0 '' put offered/k v
+gives 0 "back: RAFTCTL_SERVERS=.* RAFTCTL_TOKEN_FILE=.* RAFTCTL_CA=.* RAFTCTL_CERT=.* RAFTCTL_KEY=.* raftctl undo [0-9]+$" \
+    del -prefix offered/ -yes -servers "$(at 4)" -token-file "$odd.token" -ca ca.pem -cert "$odd" -key "$odd"
+check "it has no token" test "${said/$(<"$odd.token")/}" = "$said"
+check "it can be pasted" env -i PATH="$build" /bin/sh -c "${said#*back: } -yes -timeout $patience"
+gives 0 '^v$' get offered/k
 gives 0 'jane +store +token +[0-9ms]+ ago.*joe +none .*1 watch' user list
 finish
