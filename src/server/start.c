@@ -152,11 +152,10 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     tail_init(&s->tail, state.last);
     log_store_used(log, &s->log.bytes, &s->log.entries);
     s->store.applied = position->applied.index;
-    s->store.published = position->applied.index;
-    s->store.published_format = position->metadata.format;
     s->store.readable = position->applied.index;
     s->store.restoring = position->restoring;
     s->store.metadata = position->metadata;
+    shared_published(s);
     s->store.trim_at = position->metadata.dropped.bytes > 0 ? 0 : RAFT_NEVER;
     s->changeover = (struct changeover){.wait_ms = CHANGEOVER_WAIT_MS};
     changeover_note_format(s, position->metadata.format);

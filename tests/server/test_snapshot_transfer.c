@@ -466,7 +466,38 @@ START_TEST(a_chunk_that_comes_while_one_is_written_is_dropped)
 }
 END_TEST
 
-START_TEST(a_disk_that_is_full_gone_or_broken)
+static void run_out_of_space(void)
+{
+    struct hello h = hello_from(2, 1);
+    struct chunk one = a_chunk(0, "hello "), two = a_chunk(6, "world!");
+
+    ck_assert_int_eq(came(&one), SNAPSHOT_WRITE);
+    owes(6);
+    ck_assert_int_eq(snapshot_came(&m.s, m.now, &h, &two), SNAPSHOT_WRITE);
+    snapshot_wrote(&m.s, &two, ERR_NO_SPACE);
+    ck_assert_int_eq(came(&two), 0);
+    ck_assert(run_task(&m, &snapshotter_ops, 0, m.snapshotter));
+    ck_assert_int_ne(access(m.incoming, F_OK), 0);
+    ck_assert(space_budget(&m.s).lacks_room);
+    ck_assert_int_eq(came(&one), 0);
+    ck_assert(!peer(2)->answer_owed);
+}
+
+START_TEST(after_a_snapshot_that_did_not_fit_only_a_smaller_one_is_accepted_at_once)
+{
+    struct chunk smaller = a_chunk(0, "hello ");
+
+    member_open(&m, 1, 3, CLOSED_PORT);
+    run_out_of_space();
+    m.now += SNAPSHOT_RETRY_MIN_MS;
+    run_out_of_space();
+    smaller.dump.size--;
+    ck_assert_int_eq(came(&smaller), SNAPSHOT_WRITE);
+    member_destroy(&m);
+}
+END_TEST
+
+START_TEST(a_disk_that_is_gone_or_broken)
 {
     struct hello h = hello_from(2, 1);
     struct chunk one = a_chunk(0, "hello "), two = a_chunk(6, "world!");
@@ -474,10 +505,6 @@ START_TEST(a_disk_that_is_full_gone_or_broken)
     member_open(&m, 1, 3, CLOSED_PORT);
     ck_assert_int_eq(came(&one), SNAPSHOT_WRITE);
     owes(6);
-    ck_assert_int_eq(snapshot_came(&m.s, m.now, &h, &two), SNAPSHOT_WRITE);
-    snapshot_wrote(&m.s, &two, ERR_NO_SPACE); /* it waits for space, and will be asked again */
-    ck_assert(!peer(2)->answer_owed);
-    ck_assert_uint_eq(m.s.snapshot.incoming.have, 6);
     ck_assert_int_eq(snapshot_came(&m.s, m.now, &h, &two), SNAPSHOT_WRITE);
     snapshot_wrote(&m.s, &two, ERR_NOT_FOUND); /* somebody removed the file */
     owes(0);
@@ -608,4 +635,5 @@ TEST_MAIN("transfer", a_failed_send_is_followed_by_a_probe, a_paused_sender_does
           answers_of_others_change_nothing, chunks_become_a_file,
           a_newer_snapshot_restarts_the_transfer_and_an_older_one_does_not,
           a_chunk_that_comes_while_one_is_written_is_dropped, a_snapshot_that_was_not_offered_is_dropped,
-          a_disk_that_is_full_gone_or_broken, chunks_with_a_false_sender_are_malformed)
+          after_a_snapshot_that_did_not_fit_only_a_smaller_one_is_accepted_at_once, a_disk_that_is_gone_or_broken,
+          chunks_with_a_false_sender_are_malformed)

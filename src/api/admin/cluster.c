@@ -49,6 +49,8 @@ static json_t *member_object(const struct service_member *m)
     json_object_set_new(object, "active", json_boolean(m->active));
     if (m->is_full)
         json_object_set_new(object, "full", json_true());
+    if (m->needs_snapshot)
+        json_object_set_new(object, "needs_snapshot", json_true());
     return object;
 }
 

@@ -44,6 +44,7 @@ function healthByLeader(m, listed) {
     return {tone: 'bad', word: 'corrupt', reason: "Its store differs from the leader's store."};
   if (listed.users_agree === false)
     return {tone: 'warn', word: 'misconfigured', reason: "Its users or tokens differ from the leader's."};
+  if (listed.needs_snapshot) return {tone: 'warn', word: 'behind', reason: 'It needs a snapshot from the leader.'};
   // Under load a follower always lacks the entries that are on their way to it.
   if ((leadersOverview()?.commit ?? 0) - (listed.match ?? 0) > BEHIND_ENTRIES && listed.match)
     return {tone: 'warn', word: 'behind', reason: `It lags by ${count(listed.lag ?? 0, 'entry', 'entries')}.`};
@@ -75,6 +76,14 @@ export function healthOf(m) {
 
 const spareVoters = () => voters().filter(m => !['down', 'partitioned'].includes(healthOf(m).word)).length - majority();
 
+/** @type {(m: Member) => boolean} It responds to the leader, but adds no fault tolerance. */
+function cannotKeepUp(m) {
+  const listed = seenByLeader(m);
+  if (!listed?.active) return false;
+  const isStalled = isReached(m) && m.status.conditions?.some(c => c.code === 'stalled');
+  return Boolean(listed.full || listed.needs_snapshot || isStalled);
+}
+
 /** @returns {string} How many more voters may fail. */
 function reserve() {
   if (voters().some(m => healthOf(m).tone === 'plain')) return '';
@@ -82,9 +91,9 @@ function reserve() {
   if (head && conditionsOf(head).some(c => c.stops_writes)) return '';
   const spare = spareVoters();
   if (spare < 0) return `Writes fail because they need ${majority()} of ${count(voters().length, 'voter')}.`;
-  const withRoom = spare - voters().map(seenByLeader).filter(listed => listed?.active && listed.full).length;
-  if (withRoom <= 0) return 'Writes still succeed, but would stop if one more voter failed.';
-  return `The cluster can lose ${count(withRoom, 'voter')} and stay available.`;
+  const canLose = spare - voters().filter(cannotKeepUp).length;
+  if (canLose <= 0) return 'Writes still succeed, but would stop if one more voter failed.';
+  return `The cluster can lose ${count(canLose, 'voter')} and stay available.`;
 }
 
 /** @returns {Finding[]} One for the members in each state of health. */

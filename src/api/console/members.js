@@ -17,7 +17,8 @@ import {user} from './session.js';
  * @typedef {{cluster: number, term: number, commit: number, leader_id: number | null, members: Listed[]}} Overview
  * @typedef {{id: number, name: string, role: string, voter: boolean, client: string, version?: string,
  *   tls?: boolean, active?: boolean, match?: number, lag?: number, last_contact_ms?: number | null,
- *   unheard_ms?: number, map_agrees?: boolean, users_agree?: boolean, full?: boolean}} Listed
+ *   unheard_ms?: number, map_agrees?: boolean, users_agree?: boolean, full?: boolean,
+ *   needs_snapshot?: boolean}} Listed
  */
 /**
  * @typedef {object} Member

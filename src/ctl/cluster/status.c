@@ -25,7 +25,7 @@ struct survey {
 struct votes {
     int can_lose;          /* further voters; negative if those that respond are no majority */
     const json_t *missing; /* a member that does not respond, if possible a voter; NULL: all do */
-    const json_t *full;    /* a voter that responds, but lacks space; NULL: none */
+    const json_t *impeded; /* a voter that responds, but cannot keep up; NULL: none */
 };
 
 static json_t *members_of(const json_t *cluster)
@@ -152,13 +152,33 @@ static bool responds(const struct survey *survey, const json_t *member)
     return !field_exists(member, "error");
 }
 
+static bool has_condition(const json_t *member, const char *code)
+{
+    const json_t *conditions = json_object_get(json_object_get(member, "status"), "conditions");
+
+    for (size_t i = 0; i < json_array_size(conditions); i++)
+        if (strcmp(field_text(json_array_get(conditions, i), "code"), code) == 0)
+            return true;
+    return false;
+}
+
+/* Why a member that responds cannot keep up with the leader; NULL: it can. */
+static const char *find_impediment(const json_t *member)
+{
+    if (field_is_true(member, "full"))
+        return "waits for space";
+    if (field_is_true(member, "needs_snapshot"))
+        return "needs a snapshot";
+    return has_condition(member, "stalled") ? "is stalled" : NULL;
+}
+
 static struct votes count_votes(const struct survey *survey)
 {
     const json_t *members = survey_members(survey);
-    const json_t *missing = NULL, *full = NULL;
+    const json_t *missing = NULL, *impeded = NULL;
     int voters = 0;
     int responding = 0;
-    int without_space = 0;
+    int impeded_count = 0;
 
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *member = json_array_get(members, i);
@@ -173,14 +193,14 @@ static struct votes count_votes(const struct survey *survey)
             continue;
         }
         responding++;
-        if (field_is_true(member, "full")) {
-            without_space++;
-            full = member;
+        if (find_impediment(member) != NULL) {
+            impeded_count++;
+            impeded = member;
         }
     }
     const int spare = responding - (voters / 2 + 1);
-    const int can_lose = spare < 0 ? spare : MAX(spare - without_space, 0);
-    return (struct votes){.can_lose = can_lose, .missing = missing, .full = full};
+    const int can_lose = spare < 0 ? spare : MAX(spare - impeded_count, 0);
+    return (struct votes){.can_lose = can_lose, .missing = missing, .impeded = impeded};
 }
 
 /* Without a leader only the refusal of a read tells since when the other members are silent. */
@@ -265,9 +285,9 @@ static bool judge(struct bytes *verdict, struct client *client, const struct sur
         return false;
     }
     bytes_printf(verdict, "can lose %d more member%s", votes.can_lose, votes.can_lose == 1 ? "" : "s");
-    if (votes.full != NULL)
-        bytes_printf(verdict, "; %s waits for space, and does not count towards fault tolerance",
-                     field_text(votes.full, "name"));
+    if (votes.impeded != NULL)
+        bytes_printf(verdict, "; %s %s, and does not count towards fault tolerance", field_text(votes.impeded, "name"),
+                     find_impediment(votes.impeded));
     return true;
 }
 

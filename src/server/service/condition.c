@@ -11,6 +11,7 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_PEER_CERTIFICATE_INVALID] = {.code = "peer_certificate_invalid", .is_critical = true},
     [CONDITION_STALLED] = {.code = "stalled", .is_critical = true},
     [CONDITION_NO_SPACE] = {.code = "no_space", .is_critical = true, .stops_writes = true},
+    [CONDITION_SNAPSHOT_FAILS] = {.code = "snapshot_fails", .is_critical = true},
     [CONDITION_EXPIRY_DELAYED] = {.code = "expiry_delayed", .is_critical = true},
     [CONDITION_NO_THREADS] = {.code = "no_threads", .is_critical = true},
 

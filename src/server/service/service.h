@@ -364,6 +364,7 @@ struct service_member {
     bool active;
     bool is_full;        /* it is no part of a majority that sets keys; known with `tracked` */
     bool is_quarantined; /* known with `tracked` */
+    bool needs_snapshot; /* known only to the leader */
     bool delays_format;  /* the changeover waits for it */
     bool users_compared; /* its -users, with those of the leader */
     bool users_agree;

@@ -2,6 +2,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/text.h"
@@ -65,6 +66,11 @@ const char *conditions_quota_remedy(const struct shared *s)
     return "delete keys, or raise -max-db-size";
 }
 
+static unsigned long long mib_of(uint64_t bytes)
+{
+    return howmany(bytes, UINT64_C(1) << 20);
+}
+
 /* A full leader hands over if it can, so only its lack of space is that of the cluster. */
 static void add_follower_space(const struct shared *s, struct conditions *out)
 {
@@ -73,7 +79,12 @@ static void add_follower_space(const struct shared *s, struct conditions *out)
     const bool is_quota = b.is_at_limit && !is_disk_full;
     const bool has_none = is_disk_full || b.for_set == 0;
 
-    if (has_none || b.is_full)
+    if (snapshot_rejected_size(s) != 0)
+        conditions_raise(out, CONDITION_NO_SPACE,
+                         "no space on the disk for a snapshot of %llu MiB and the store that is built from it; free "
+                         "disk space, delete keys, or replace this member with an empty one",
+                         mib_of(snapshot_rejected_size(s)));
+    else if (has_none || b.is_full)
         conditions_raise(
             out, has_none ? CONDITION_NO_SPACE : CONDITION_LITTLE_SPACE,
             "%s space is left %s of this member; %s (the cluster accepts writes while a majority has space)",
@@ -108,6 +119,25 @@ static void add_leader_space(const struct shared *s, struct conditions *out)
         conditions_raise(out, CONDITION_EXPIRY_DELAYED,
                          "expired keys cannot be deleted, because a disk has no space for that change; free disk "
                          "space, or delete the keys in smaller groups");
+}
+
+static void add_snapshot_failure(const struct shared *s, struct conditions *out)
+{
+    const struct member *m = snapshot_blocked_member(s);
+    const struct dump *dump = &s->snapshot.dump;
+
+    if (m == NULL)
+        return;
+    if (dump->failure == ERR_NO_SPACE)
+        conditions_raise(out, CONDITION_SNAPSHOT_FAILS,
+                         "%s cannot catch up, because this leader's disk has no space for a snapshot of %llu MiB; "
+                         "free disk space here or on another up-to-date voter, or delete keys",
+                         m->name, mib_of(dump->required));
+    else
+        conditions_raise(out, CONDITION_SNAPSHOT_FAILS,
+                         "%s cannot catch up, because this leader cannot write a snapshot in its DATADIR: %s; "
+                         "correct that, or run \"raftctl members lead\" for another member",
+                         m->name, err_text(dump->failure));
 }
 
 /* Appends a value as the option accepts it, in the largest unit that keeps it exact. */
@@ -216,6 +246,7 @@ void conditions_now(const struct shared *s, struct conditions *out)
         conditions_raise(out, CONDITION_STALLED, "%s; check the disk", s->stall.reason);
     if (raft_is_leader(s->raft)) {
         add_leader_space(s, out);
+        add_snapshot_failure(s, out);
         add_differing_options(s, out);
     } else {
         add_follower_space(s, out);

@@ -157,6 +157,13 @@ _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is
 /* Response timeouts for which a snapshot file is kept for a silent receiver, which may be
  * restarting. */
 #define SNAPSHOT_AWAIT_FACTOR 50u
+/* Pause after a snapshot could not be written or did not fit, as a multiple of the attempt's
+ * duration, and its bounds. */
+#define SNAPSHOT_RETRY_FACTOR 4u
+#define SNAPSHOT_RETRY_MIN_MS 1000u
+#define SNAPSHOT_RETRY_MAX_MS 300000u
+/* A snapshot that does not fit at its receivers is replaced once the store has shrunk by 1/N. */
+#define SNAPSHOT_SHRUNK_PART 32u
 
 _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_FIRST <= SNAPSHOT_WINDOW_MAX,
                "the first window is within its bounds");

@@ -444,6 +444,7 @@ static enum service_code apply(const struct shared *s, raft_time now, struct rec
 struct votes {
     unsigned all, reachable, unheard;
     unsigned full;      /* are reachable, but lack room */
+    unsigned behind;    /* are reachable and have room, but need a snapshot */
     unsigned unchanged; /* have a vote now, at the same address */
 };
 
@@ -469,7 +470,10 @@ static struct votes count_votes(const struct shared *s, raft_time now, const str
         /* A voter that moves counts as unreachable until it has answered from its new address. */
         const bool is_reachable = m->id == s->self.id || (stays && reconfig_is_active(s, now, m->id));
         v.reachable += is_reachable;
-        v.full += is_reachable && is_full(s, now, m->id);
+        if (is_reachable && is_full(s, now, m->id))
+            v.full++;
+        else if (is_reachable && snapshot_is_needed(s, now, m->id))
+            v.behind++;
         v.unheard += is_unheard(s, now, m->id);
         v.unchanged += stays && known->role == RAFT_VOTER;
     }
@@ -487,23 +491,35 @@ static unsigned can_lose(unsigned voters, unsigned reachable)
     return reachable > quorum_of(voters) ? reachable - quorum_of(voters) : 0;
 }
 
-static bool has_quorum_with_room(struct votes v)
+/* The voters that can accept a write now. */
+static unsigned able_voters(struct votes v)
 {
-    return v.reachable - v.full >= quorum_of(v.all);
+    return v.reachable - v.full - v.behind;
 }
 
-static enum service_code check_room(const struct shared *s, raft_time now, struct votes next, struct service_result *r)
+static bool accepts_writes(struct votes v)
 {
-    if (has_quorum_with_room(next) || !has_quorum_with_room(count_votes(s, now, &s->membership.latest)))
+    return able_voters(v) >= quorum_of(v.all);
+}
+
+static enum service_code check_writes(const struct shared *s, raft_time now, struct votes next,
+                                      struct service_result *r)
+{
+    if (accepts_writes(next) || !accepts_writes(count_votes(s, now, &s->membership.latest)))
         return SERVICE_OK;
     r->conflict = SERVICE_CONFLICT_WOULD_STOP;
+    if (next.behind > 0)
+        return reconfig_refuse(r, SERVICE_CONFLICT,
+                               "after this: %u voter%s, only %u of them reachable and up to date now, which is not a "
+                               "majority: writes would stop; wait until the others have received a snapshot",
+                               next.all, text_plural(next.all), able_voters(next));
     return reconfig_refuse(r, SERVICE_CONFLICT,
                            "after this: %u voter%s, only %u of them reachable and with space now, which is not a "
                            "majority: writes would be rejected; free space on the other members",
-                           next.all, text_plural(next.all), next.reachable - next.full);
+                           next.all, text_plural(next.all), able_voters(next));
 }
 
-static void say_outlook(const struct reconfig *c, unsigned full, struct service_result *r)
+static void say_outlook(const struct reconfig *c, struct votes v, struct service_result *r)
 {
     const struct service_outlook *o = &r->outlook;
     size_t used =
@@ -514,8 +530,10 @@ static void say_outlook(const struct reconfig *c, unsigned full, struct service_
                                  o->learners == 1 ? "" : "s");
     if (o->reachable < o->voters)
         used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", %u of them reachable now", o->reachable);
-    if (full > 0)
-        used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", %u without space", full);
+    if (v.full > 0)
+        used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", %u without space", v.full);
+    if (v.behind > 0)
+        used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", %u waiting for a snapshot", v.behind);
     used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", can lose %u", o->can_lose);
     if (c->asked->kind == RECONFIG_VACATE)
         snprintf(r->text + used, sizeof r->text - used,
@@ -528,7 +546,7 @@ static void say_outlook(const struct reconfig *c, unsigned full, struct service_
     else
         snprintf(r->text + used, sizeof r->text - used,
                  "; when the new member has caught up it becomes a voter: %u voters, can lose %u", o->voters + 1,
-                 can_lose(o->voters + 1, o->reachable - full + 1));
+                 can_lose(o->voters + 1, able_voters(v) + 1));
 }
 
 enum service_code reconfig_plan(const struct shared *s, raft_time now, struct reconfig *c)
@@ -547,13 +565,13 @@ enum service_code reconfig_plan(const struct shared *s, raft_time now, struct re
     v = count_votes(s, now, &c->next);
     *o = (struct service_outlook){.voters = v.all, .learners = c->next.count - v.all, .reachable = v.reachable};
     o->quorum = quorum_of(v.all);
-    o->can_lose = can_lose(v.all, v.reachable - v.full);
+    o->can_lose = can_lose(v.all, able_voters(v));
     o->reconfigures = r->created || !reconfig_is_none(s, &c->next);
-    say_outlook(c, v.full, r);
+    say_outlook(c, v, r);
     if (c->asked->force)
         return SERVICE_OK;
     if (o->reachable >= o->quorum)
-        return c->asked->rejoins ? SERVICE_OK : check_room(s, now, v, r);
+        return c->asked->rejoins ? SERVICE_OK : check_writes(s, now, v, r);
     if (v.unchanged == v.all && v.all == member_voters(&s->membership.latest))
         return SERVICE_OK; /* the voters stay as they are, so nothing gets worse */
     if (now < c->patience && v.unheard > 0)

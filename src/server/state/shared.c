@@ -74,6 +74,13 @@ raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, cons
     return index;
 }
 
+void shared_published(struct shared *s)
+{
+    s->store.published = s->store.applied;
+    s->store.published_format = s->store.metadata.format;
+    s->store.published_bytes = s->store.bytes + s->store.metadata.kept.bytes;
+}
+
 void shared_installed(struct shared *s, raft_time now, const struct kv_position *p)
 {
     struct raft_config config;
@@ -99,12 +106,12 @@ void shared_installed(struct shared *s, raft_time now, const struct kv_position 
     peers_assign(s);
     s->timeline.applied = p->members;
     s->store.applied = p->applied.index;
-    s->store.published = p->applied.index;
-    s->store.published_format = p->metadata.format;
     s->store.readable = p->applied.index;
+    s->snapshot.rejected = (struct snapshot_rejected){.until = 0};
     integrity_installed(s, p);
     s->store.restoring = p->restoring;
     s->store.metadata = p->metadata;
+    shared_published(s);
     changeover_note_format(s, p->metadata.format);
     change_lists_reset(s, p->applied.index);
     requests_superseded(s, p->applied.index);

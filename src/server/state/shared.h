@@ -116,6 +116,8 @@ struct shared {
         raft_index published;
         /* As of that entry. */
         unsigned published_format;
+        /* The size of keys, values and history as of that entry. */
+        uint64_t published_bytes;
         raft_index wanted; /* a reader waits until this entry is published */
         bool may_decide;   /* the applier commits or catches up, so the decider may answer */
         bool deciding;     /* the decider does; the applier waits */
@@ -169,6 +171,8 @@ struct shared {
         uint32_t chunk_size;         /* SNAPSHOT_CHUNK_BYTES_MAX; in simulations less */
         struct dump dump;            /* this member's own file; the snapshotter */
         struct snapshot_in incoming; /* receivers, and from SNAPSHOT_COMPLETE on the applier */
+        /* The snapshotter. */
+        struct snapshot_rejected rejected;
     } snapshot;
 
     /* How often the store's hash is reported, and some records are checked. */
@@ -203,6 +207,8 @@ struct shared {
 
 void shared_close(struct shared *s);
 
+/* Read transactions now show all applied entries. */
+void shared_published(struct shared *s);
 /* The store was replaced by a snapshot and is on disk; *p is its position: core, membership, tail
  * and requests follow. */
 void shared_installed(struct shared *s, raft_time now, const struct kv_position *p);

@@ -22,6 +22,43 @@ static bool needs_snapshot(const struct shared *s, raft_time now, const struct p
     return status->state == RAFT_NEEDS_SNAPSHOT || integrity_needs_snapshot(s, p);
 }
 
+bool snapshot_is_needed(const struct shared *s, raft_time now, raft_id id)
+{
+    const struct peer *p = peer_find(s, id);
+    struct raft_progress status;
+
+    return p != NULL && needs_snapshot(s, now, p, &status);
+}
+
+const struct member *snapshot_blocked_member(const struct shared *s)
+{
+    if (s->snapshot.dump.failure == 0 || !raft_is_leader(s->raft))
+        return NULL;
+    for (const struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++)
+        if (p->out.wanted)
+            return membership_find(&s->membership, p->id);
+    return NULL;
+}
+
+/* Each replacement restarts the transfers. It requires a smaller store than the last one did, so
+ * this cannot go on forever. */
+bool snapshot_is_oversized(const struct shared *s)
+{
+    const uint64_t before = s->snapshot.dump.store_bytes;
+
+    if (s->store.published_bytes >= before - before / SNAPSHOT_SHRUNK_PART)
+        return false;
+    for (const struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++)
+        if (p->out.wanted && !p->out.is_full)
+            return false;
+    return true;
+}
+
+raft_time snapshot_retry_delay(raft_time took)
+{
+    return MAX(SNAPSHOT_RETRY_MIN_MS, MIN(SNAPSHOT_RETRY_FACTOR * took, SNAPSHOT_RETRY_MAX_MS));
+}
+
 void snapshot_look(struct shared *s, raft_time now, struct peer *p)
 {
     struct raft_progress status;
@@ -29,6 +66,7 @@ void snapshot_look(struct shared *s, raft_time now, struct peer *p)
 
     p->out.wanted = needed && status.active && !integrity_is_disputed(s);
     p->out.lacks_log = needed && status.state == RAFT_NEEDS_SNAPSHOT;
+    p->out.is_full = needed && status.full;
     if (!needed)
         p->out.begun = false;
     /* When the peer is back, the leader asks it again how many bytes it has. */
@@ -127,6 +165,7 @@ bool snapshot_next(struct shared *s, raft_time now, struct peer *p, struct chunk
     if (!sends_current(s, t))
         *t = (struct snapshot_out){.wanted = true,
                                    .lacks_log = t->lacks_log,
+                                   .is_full = t->is_full,
                                    .begun = true,
                                    .id = s->snapshot.dump.id,
                                    .window = SNAPSHOT_WINDOW_FIRST};
@@ -226,6 +265,34 @@ bool snapshot_is_news(const struct shared *s, const struct raft_status *status)
     return index > status->applied || (index == status->applied && integrity_is_quarantined(s));
 }
 
+void snapshot_dropped(struct shared *s, raft_time now)
+{
+    const struct snapshot_in dropped = s->snapshot.incoming;
+
+    s->snapshot.incoming = (struct snapshot_in){.state = SNAPSHOT_IDLE};
+    if (dropped.state != SNAPSHOT_TOO_LARGE)
+        return;
+    if (snapshot_rejected_size(s) != dropped.id.size)
+        log_error("no space for the snapshot from the leader: member=%s bytes=%llu", s->self.name,
+                  (unsigned long long)dropped.id.size);
+    s->snapshot.rejected =
+        (struct snapshot_rejected){.id = dropped.id, .until = now + snapshot_retry_delay(now - dropped.began_at)};
+    s->space.retry_apply_at = now; /* the member is full until its store advances */
+    space_changed(s);
+}
+
+uint64_t snapshot_rejected_size(const struct shared *s)
+{
+    const struct dump_id *id = &s->snapshot.rejected.id;
+
+    return s->space.retry_apply_at != 0 && id->pos.index >= s->store.applied ? id->size : 0;
+}
+
+static bool is_rejected(const struct shared *s, raft_time now, const struct dump_id *offered)
+{
+    return now < s->snapshot.rejected.until && offered->size >= s->snapshot.rejected.id.size;
+}
+
 /* Whether the snapshot is wanted although the log is as long. */
 static bool ends_quarantine(const struct shared *s, const struct chunk *c)
 {
@@ -248,7 +315,7 @@ int snapshot_came(struct shared *s, raft_time now, const struct hello *h, const 
     if (!raft_offered(s->raft, now, c->from, c->term, c->dump.pos) && !ends_quarantine(s, c))
         return 0; /* of an old leader, or a store that this member has: the core's own answers say
                    * so */
-    if (t->writing)
+    if (t->writing || t->state == SNAPSHOT_TOO_LARGE || is_rejected(s, now, &c->dump))
         return 0; /* the leader will ask again */
     if (t->state == SNAPSHOT_COMPLETE || t->state == SNAPSHOT_LOADING) {
         if (dump_id_equal(&t->id, &c->dump))
@@ -261,12 +328,13 @@ int snapshot_came(struct shared *s, raft_time now, const struct hello *h, const 
     if (t->state == SNAPSHOT_LEFT && t->id.pos.index == c->dump.pos.index && t->id.pos.term == c->dump.pos.term) {
         t->id = c->dump;
         t->offered_by = c->from;
+        t->began_at = now;
         return 0; /* snapshot_resumed answers */
     }
     if (t->state == SNAPSHOT_IDLE || !dump_id_equal(&t->id, &c->dump)) {
         log_info("snapshot transfer begins: from=%llu index=%llu bytes=%llu", (unsigned long long)c->from,
                  (unsigned long long)c->dump.pos.index, (unsigned long long)c->dump.size);
-        *t = (struct snapshot_in){.state = SNAPSHOT_RECEIVING, .id = c->dump};
+        *t = (struct snapshot_in){.state = SNAPSHOT_RECEIVING, .id = c->dump, .began_at = now};
     }
     if (c->bytes.size == 0 || c->offset != t->have) {
         owe_answer(s, c->from);
@@ -289,8 +357,8 @@ void snapshot_wrote(struct shared *s, const struct chunk *c, int err)
             t->state = SNAPSHOT_COMPLETE;
         break;
     case ERR_NO_SPACE:
-        log_warn("no space for the snapshot that a leader sends: from=%llu", (unsigned long long)c->from);
-        return; /* the leader asks again later, and then there may be space */
+        t->state = SNAPSHOT_TOO_LARGE;
+        return;
     case ERR_NOT_FOUND:
         t->have = 0;
         break;

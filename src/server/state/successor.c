@@ -1,6 +1,10 @@
 #include "server/state/successor.h"
 
+#include <sys/param.h>
+
+#include "base/err.h"
 #include "server/state/integrity.h"
+#include "server/state/limits.h"
 #include "server/state/peers.h"
 #include "server/state/shared.h"
 #include "wire/members.h"
@@ -64,6 +68,37 @@ raft_id successor_best(const struct shared *s, raft_time now)
             best = next;
     }
     return best.id;
+}
+
+/* The report leaves out the member's reserves, so the file fits there, and that member does not
+ * transfer leadership back. */
+static uint64_t free_bytes(const struct peer *p)
+{
+    return MIN(p->space.theirs.growth, UINT64_MAX / 8) * SPACE_PAGE_OVERHEAD * 2;
+}
+
+raft_id successor_for_snapshot(const struct shared *s)
+{
+    const struct members *all = &s->membership.latest;
+    const raft_time now = s->requests.clock.now_us / 1000;
+    const struct peer *best = NULL;
+
+    if (s->snapshot.dump.failure != ERR_NO_SPACE || snapshot_blocked_member(s) == NULL)
+        return 0;
+    for (const struct member *m = all->list; m < all->list + all->count; m++) {
+        const struct peer *p = peer_find(s, m->id);
+        struct raft_progress progress;
+
+        if (p == NULL || !may_succeed(s, m) || snapshot_is_needed(s, now, m->id))
+            continue;
+        if (!raft_progress(s->raft, now, m->id, &progress) || !progress.active || progress.full)
+            continue;
+        if (free_bytes(p) < s->snapshot.dump.required)
+            continue;
+        if (best == NULL || p->asked_to_lead_at < best->asked_to_lead_at)
+            best = p;
+    }
+    return best != NULL ? best->id : 0;
 }
 
 void successor_ask(struct shared *s, raft_time now, raft_id voter, enum timeline_cause cause)

@@ -13,6 +13,9 @@ struct shared;
 
 /* The active voter whose turn it is; 0: there is none that may succeed. */
 raft_id successor_best(const struct shared *s, raft_time now);
+/* A voter that has space for the snapshot file which this leader cannot write; 0: there is none, or
+ * no member waits for that file. */
+raft_id successor_for_snapshot(const struct shared *s);
 
 /* Asks that voter; with 0 the core chooses one. */
 void successor_ask(struct shared *s, raft_time now, raft_id voter, enum timeline_cause cause);

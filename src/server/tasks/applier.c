@@ -499,8 +499,7 @@ static void applier_failed(struct shared *s, raft_time now, const struct applier
  * twice as many entries. */
 static void applier_published(struct shared *s)
 {
-    s->store.published = s->store.applied;
-    s->store.published_format = s->store.metadata.format;
+    shared_published(s);
     s->space.apply_most *= 2;
     if (s->space.apply_most >= APPLY_ENTRIES_MAX)
         s->space.apply_most = 0; /* no limit */
@@ -546,12 +545,10 @@ static void applier_trimmed(struct shared *s, raft_time now, const struct applie
     space_note_freed(s);
 }
 
-/* Without space the snapshot is loaded again later; a file that is of no use is replaced by another
- * transfer. */
+/* A file that is of no use is replaced by another transfer. */
 static void applier_loaded(struct shared *s, raft_time now, const struct applier_job *j)
 {
-    s->snapshot.incoming =
-        (struct snapshot_in){.state = SNAPSHOT_IDLE, .id = s->snapshot.incoming.id, .have = s->snapshot.incoming.have};
+    s->snapshot.incoming.state = SNAPSHOT_IDLE;
     switch (j->err) {
     case 0:
         if (j->step != APPLIER_LOAD)
@@ -561,6 +558,8 @@ static void applier_loaded(struct shared *s, raft_time now, const struct applier
         space_changed(s);
         break;
     case ERR_NO_SPACE:
+        s->snapshot.incoming.state = SNAPSHOT_TOO_LARGE;
+        break;
     case ERR_STOPPED:
         s->snapshot.incoming.state = SNAPSHOT_COMPLETE;
         break;
@@ -575,12 +574,6 @@ static void applier_loaded(struct shared *s, raft_time now, const struct applier
         shared_fail(s, j->err, "the snapshot from the leader cannot be loaded");
         break;
     }
-    if (j->err != ERR_NO_SPACE)
-        return;
-    if (s->space.retry_apply_at == 0)
-        log_error("no space for the snapshot from the leader: member=%s", s->self.name);
-    s->space.retry_apply_at = now + NO_SPACE_RETRY_MS;
-    space_changed(s);
 }
 
 static void end_round(struct shared *s, struct applier_job *j)

@@ -110,7 +110,6 @@ _Static_assert(COMPACT_SHORT_MS <= COMPACT_MS, "want of space does not slow comp
 _Static_assert(COMPACT_MS < COMPACT_SPACE_MS, "sets wait through the pause between two compactions");
 
 #define SNAPSHOTTER_FILE_LOOK_MS  1000u /* interval of checks that the file is still needed */
-#define SNAPSHOTTER_RETRY_MS      1000u /* retry delay if the file cannot be written */
 #define SNAPSHOTTER_SPACE_LOOK_MS 1000u /* interval of free space checks */
 
 /* ---- timer and housekeeping ---- */

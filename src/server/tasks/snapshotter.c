@@ -19,7 +19,7 @@
 
 /* The most urgent first. */
 enum snapshotter_step {
-    SNAPSHOTTER_DROP,   /* an incoming snapshot: this member has caught up without it */
+    SNAPSHOTTER_DROP,   /* an incoming snapshot that is too large, or no longer needed */
     SNAPSHOTTER_RECALL, /* one from before the start: checks how much of it is intact */
     SNAPSHOTTER_REMOVE, /* the snapshot file: no member needs it any more */
     SNAPSHOTTER_DUMP,
@@ -31,6 +31,7 @@ struct snapshotter_job {
     struct task_context c;
     enum snapshotter_step step;
     uint64_t cluster;
+    raft_time began_at;
     raft_index target, synced;
     struct dump_id id;
     uint64_t good; /* intact bytes of an incoming snapshot */
@@ -165,7 +166,7 @@ static void find_steps(const struct shared *s, raft_time due[SNAPSHOTTER_NOTHING
     const struct raft_status status = raft_status(s->raft);
     const raft_index least = snapshot_least(s);
     const bool partial = (in->state == SNAPSHOT_RECEIVING || in->state == SNAPSHOT_LEFT) && !in->writing;
-    const bool serves = dump->ready && dump->id.pos.index >= least;
+    const bool serves = dump->ready && dump->id.pos.index >= least && !snapshot_is_oversized(s);
     raft_time awaited = 0; /* by members that fell silent during the transfer */
     bool needed = false;
 
@@ -176,7 +177,7 @@ static void find_steps(const struct shared *s, raft_time due[SNAPSHOTTER_NOTHING
     }
     for (unsigned step = 0; step < SNAPSHOTTER_NOTHING; step++)
         due[step] = RAFT_NEVER;
-    if (partial && !snapshot_is_news(s, &status))
+    if (in->state == SNAPSHOT_TOO_LARGE || (partial && !snapshot_is_news(s, &status)))
         due[SNAPSHOTTER_DROP] = 0;
     if (in->state == SNAPSHOT_LEFT && in->offered_by != 0)
         due[SNAPSHOTTER_RECALL] = 0;
@@ -210,6 +211,10 @@ static void snapshotter_take(struct shared *s, raft_time now, void *job)
 
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
         snapshot_look(s, now, &s->peers[i]);
+    if (s->snapshot.dump.failure != 0 && snapshot_blocked_member(s) == NULL) {
+        s->snapshot.dump.failure = 0;
+        s->snapshot.dump.retry_at = 0;
+    }
     j->looks = s->space.look_at <= now;
     s->snapshot.dump.look_at = now + SNAPSHOTTER_FILE_LOOK_MS;
     j->cluster = s->self.cluster;
@@ -219,8 +224,12 @@ static void snapshotter_take(struct shared *s, raft_time now, void *job)
         j->step++;
     if (j->step == SNAPSHOTTER_DROP || j->step == SNAPSHOTTER_RECALL) {
         s->snapshot.incoming.writing = true; /* no new transfer begins meanwhile */
-    } else if (j->step == SNAPSHOTTER_REMOVE || j->step == SNAPSHOTTER_DUMP) {
+    } else if (j->step == SNAPSHOTTER_REMOVE) {
         s->snapshot.dump.ready = false;
+    } else if (j->step == SNAPSHOTTER_DUMP) {
+        s->snapshot.dump.ready = false;
+        s->snapshot.dump.store_bytes = s->store.published_bytes;
+        j->began_at = now;
     } else if (j->step == SNAPSHOTTER_COMPACT) {
         const bool log_is_short = space_budget(s).log_is_short;
 
@@ -233,6 +242,14 @@ static void snapshotter_take(struct shared *s, raft_time now, void *job)
 }
 
 /* ---- work and its results ---- */
+
+static int write_snapshot(struct snapshotter_job *j)
+{
+    /* The disk may not have space for both the old file and the new one. */
+    (void)dump_file_remove(j->c.dump_path);
+    j->id.size = 0;
+    return kv_store_dump(j->c.kv, j->cluster, j->c.dump_fresh_path, j->c.dump_path, j->c.cancel, &j->id);
+}
 
 static void snapshotter_work(void *job)
 {
@@ -251,7 +268,7 @@ static void snapshotter_work(void *job)
             j->err = kv_store_sync(j->c.kv, &j->synced);
         break;
     case SNAPSHOTTER_DUMP:
-        j->err = kv_store_dump(j->c.kv, j->cluster, j->c.dump_fresh_path, j->c.dump_path, j->c.cancel, &j->id);
+        j->err = write_snapshot(j);
         break;
     case SNAPSHOTTER_REMOVE:
         j->err = dump_file_remove(j->c.dump_path);
@@ -265,12 +282,24 @@ static void snapshotter_work(void *job)
     }
 }
 
+static void snapshotter_dump_failed(struct dump *dump, raft_time now, const struct snapshotter_job *j)
+{
+    dump->retry_at = now + snapshot_retry_delay(now - j->began_at);
+    if (j->err == ERR_STOPPED)
+        return;
+    if (dump->failure != j->err)
+        log_warn("the snapshot for members that fell behind cannot be written: error=\"%s\"", err_text(j->err));
+    dump->failure = j->err;
+    dump->required = j->id.size != 0 ? j->id.size : dump->store_bytes;
+}
+
 static void snapshotter_dumped(struct shared *s, raft_time now, const struct snapshotter_job *j)
 {
     if (j->err == 0) {
         s->snapshot.dump.ready = true;
         s->snapshot.dump.id = j->id;
         s->snapshot.dump.retry_at = 0;
+        s->snapshot.dump.failure = 0;
         /* By then all members that answer have reported whether their stores differ. */
         s->snapshot.dump.offer_at = shared_has_other_voter(s) ? now + s->report_ms + s->report_ms / 4 : now;
         s->log.compact_at = pinned_until(s);
@@ -281,9 +310,7 @@ static void snapshotter_dumped(struct shared *s, raft_time now, const struct sna
     } else if (j->err == ERR_IO) {
         shared_fail(s, j->err, "the snapshot file cannot be written");
     } else {
-        if (j->err != ERR_STOPPED)
-            log_warn("the snapshot for members that fell behind cannot be written: error=\"%s\"", err_text(j->err));
-        s->snapshot.dump.retry_at = now + SNAPSHOTTER_RETRY_MS;
+        snapshotter_dump_failed(&s->snapshot.dump, now, j);
     }
 }
 
@@ -321,7 +348,7 @@ static void snapshotter_done(struct shared *s, raft_time now, void *job)
             log_warn("the snapshot file cannot be removed: error=\"%s\"", err_text(j->err));
         break;
     case SNAPSHOTTER_DROP:
-        s->snapshot.incoming = (struct snapshot_in){.state = SNAPSHOT_IDLE};
+        snapshot_dropped(s, now);
         break;
     case SNAPSHOTTER_RECALL:
         snapshot_resumed(s, j->good, j->err);

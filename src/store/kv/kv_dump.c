@@ -168,13 +168,35 @@ int kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scop
                    out);
 }
 
+/* A file that turns out not to fit would first fill the disk, and make the member reject writes and
+ * drop its history. So a snapshot that may not fit is measured first. */
+static int check_space(struct kv_store *s, uint64_t cluster, const atomic_bool *cancel, uint64_t *required)
+{
+    const uint64_t available = env_disk_free(s->env);
+    struct dump_file *counter = NULL;
+    struct dump_id id;
+    int err = 0;
+
+    if (available > 2 * (kv_store_used(s) + kv_store_history_used(s)) + DUMP_FILE_RESERVE)
+        return 0;
+    counter = dump_file_new_counter();
+    err = dump_to(s, cluster, counter, cancel, DUMP_OF_SNAPSHOT, AUTH_MODE_UNKNOWN, &id);
+    dump_file_free(counter);
+    if (err != 0 || available >= id.size + DUMP_FILE_RESERVE)
+        return err;
+    *required = id.size;
+    return ERR_NO_SPACE;
+}
+
 int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const char *path, const atomic_bool *cancel,
                   struct dump_id *out)
 {
     struct dump_file *file = dump_file_new(fresh);
     struct dump_id id;
-    int err = dump_file_create(file);
+    int err = check_space(s, cluster, cancel, &out->size);
 
+    if (err == 0)
+        err = dump_file_create(file);
     if (err == 0)
         err = dump_to(s, cluster, file, cancel, DUMP_OF_SNAPSHOT, AUTH_MODE_UNKNOWN, &id);
     if (err == 0)

@@ -136,7 +136,8 @@ bool kv_store_is_replaced(struct kv_store *s);
 
 /* Writes a snapshot of the present state to `fresh`, and renames it to `path` once it is durable.
  * Any thread. Pauses often, because the log needs the disk, too. ERR_STOPPED: *cancel became true.
- * ERR_NO_SPACE, ERR_IO, ERR_CORRUPT. An error leaves no file. */
+ * ERR_IO, ERR_CORRUPT. ERR_NO_SPACE sets out->size if the size is known. An error leaves no
+ * file. */
 int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const char *path, const atomic_bool *cancel,
                   struct dump_id *out);
 /* Writes a backup, which is a snapshot without a restore in progress, to `file`, which must be

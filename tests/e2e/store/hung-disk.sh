@@ -28,6 +28,9 @@ has_stepped_down() {
 follows() {
     look "$1" /status && [[ $body =~ \"role\":\ *\"follower\" ]]
 }
+status_omits_a_stalled_member() {
+    [[ $("$build/raftctl" -servers "localhost:$(port 1)" status) == *"can lose 0 more members; "*" is stalled"* ]]
+}
 all_agree() {
     local n first
     first=$(curl -s "localhost:$(port 1)/db/?stale" | md5sum)
@@ -70,6 +73,7 @@ hang "$slow_one"
 sleep 6 # more than five election timeouts, in which it might do harm
 eventually "with a follower's disk hung writes go on" 10 more_acked_than $(($(acked) + 50))
 equals "and the leader stays" "$term" "$(term_of "$(leader)")"
+eventually "status does not count that follower" 10 status_omits_a_stalled_member
 unhang "$slow_one"
 
 # All disks hang: nothing is acknowledged, nothing is lost.
