@@ -294,10 +294,6 @@ static enum service_code may_change_users(const struct shared *s, struct service
         c->entry->cost.stored = 0;
         c->entry->cost.written = 0;
     }
-    /* Only a lone voter leads with a damaged store, and a change that met the damage would stop
-     * it. */
-    if (s->integrity.has_damaged_users)
-        return SERVICE_QUARANTINED;
     return SERVICE_OK;
 }
 
@@ -562,12 +558,7 @@ static void explain(struct node *n, struct service_result *r)
     struct shared *s = node_lock(n);
 
     service_fill_stamp(s, &r->stamp);
-    if (r->code == SERVICE_QUARANTINED && s->integrity.has_damaged_users && !integrity_is_quarantined(s))
-        snprintf(r->text, sizeof r->text,
-                 "a user, role or rate limit record is corrupt, and no other voter can repair it, so these records "
-                 "cannot be changed: create a new cluster with raftd restore, from an earlier backup or from a backup "
-                 "made with -lines");
-    else if (r->code == SERVICE_QUARANTINED)
+    if (r->code == SERVICE_QUARANTINED)
         snprintf(
             r->text, sizeof r->text,
             "the store of this member is quarantined (%s) until a leader has sent it a snapshot: try another member",

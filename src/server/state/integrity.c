@@ -71,7 +71,6 @@ void integrity_installed(struct shared *s, const struct kv_position *p)
     g->quarantined = false;
     g->noted = false;
     g->empty = false;
-    g->has_damaged_users = false;
     memset(g->recent, 0, sizeof g->recent);
     memset(g->checkpoints, 0, sizeof g->checkpoints);
     note(g, p->applied.index, p->hash);
@@ -145,7 +144,6 @@ void integrity_found_history_damage(struct shared *s, raft_index revision)
 
 void integrity_found_user_damage(struct shared *s)
 {
-    s->integrity.has_damaged_users = true;
     integrity_quarantine(s, "a user, role or rate limit record is corrupt");
 }
 

@@ -62,7 +62,6 @@ struct integrity {
     struct hash_at checkpoints[INTEGRITY_CHECKPOINTS], recent[INTEGRITY_RECENT];
     /* the scrubber's */
     raft_time scrub_at;
-    bool has_damaged_users; /* or roles or limits; the start and the applier find that, too */
     /* Records checked, complete passes and damaged records since the start. */
     uint64_t scrubbed, passes, damaged;
 };

@@ -568,7 +568,7 @@ static void applier_loaded(struct shared *s, raft_time now, const struct applier
     case ERR_INVALID:
     case ERR_NOT_FOUND:
         log_error("the snapshot from the leader is invalid, and another one will be sent: error=\"%s\"",
-                  err_text(j->err));
+                  j->err == ERR_CORRUPT ? "the received file fails its checks" : err_text(j->err));
         break;
     default:
         shared_fail(s, j->err, "the snapshot from the leader cannot be loaded");
