@@ -103,8 +103,12 @@ int salvage_copy(struct salvage_report *r, struct kv_salvage *from, struct kv_st
 
     if (err != 0)
         return why_set(why, err, "the new store cannot be written: %s", err_text(err));
-    bytes_printf(&r->text, "Salvaged %" PRIu64 " of %" PRIu64 " key%s and %" PRIu64 " of %" PRIu64 " lease%s.\n",
-                 c.keys, c.original_keys, text_plural(c.original_keys), c.leases, c.original_leases,
+    if (c.original_keys == KV_SALVAGE_UNKNOWN)
+        bytes_printf(&r->text, "Salvaged %" PRIu64 " of an unknown number of keys", c.keys);
+    else
+        bytes_printf(&r->text, "Salvaged %" PRIu64 " of %" PRIu64 " key%s", c.keys, c.original_keys,
+                     text_plural(c.original_keys));
+    bytes_printf(&r->text, " and %" PRIu64 " of %" PRIu64 " lease%s.\n", c.leases, c.original_leases,
                  text_plural(c.original_leases));
     return 0;
 }

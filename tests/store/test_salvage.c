@@ -26,6 +26,7 @@ static raft_index revisions[KEYS]; /* 0: deleted */
 static uint8_t *image;             /* of the intact file */
 static uint64_t image_pages;
 static int fd;
+static bool has_corrupt_count;
 
 /* The result of the last salvage. */
 static bool is_reported[KEYS];
@@ -121,6 +122,7 @@ static void setup(void)
 {
     temp_make();
     last = 0;
+    has_corrupt_count = false;
     ck_assert_int_eq(kv_store_open(temp_path("kv"), 1u << 30, 1, &store, NULL), 0);
     fill();
     kv_store_close(store);
@@ -249,7 +251,7 @@ static void salvage(void)
     ck_assert_int_eq(kv_salvage_finish(store, kv_store_metadata(store)), 0);
     kv_salvage_close(from);
     compare_keys(counts.keys);
-    ck_assert_uint_eq(counts.keys + lost_keys, counts.original_keys);
+    ck_assert_uint_eq(counts.original_keys, has_corrupt_count ? KV_SALVAGE_UNKNOWN : counts.keys + lost_keys);
     kv_store_close(store);
     verify_store(temp_path("new"), &(struct verify){.on_fault = fail_at_fault}, &verified);
     kept_users = verified.census.users;
@@ -392,6 +394,17 @@ START_TEST(random_corruption_is_reported)
 }
 END_TEST
 
+START_TEST(a_corrupt_count_of_links_loses_nothing)
+{
+    const uint8_t *page = (const void *)page_at(newest_meta().unnamed.root);
+    const uint8_t *name = memmem(page, PAGE, ".links", strlen(".links"));
+
+    flip((uint64_t)(name - image) + strlen(".links") + 9, 0);
+    has_corrupt_count = true;
+    salvage_everything();
+}
+END_TEST
+
 START_TEST(a_store_without_metadata_is_refused)
 {
     static struct kv_position position;
@@ -419,6 +432,7 @@ static void add(TCase *t)
     tcase_add_loop_test(t, a_wrong_child_loses_and_revives_nothing, 0, 2);
     tcase_add_test(t, a_corrupt_free_list_loses_and_revives_nothing);
     tcase_add_loop_test(t, random_corruption_is_reported, 0, 8);
+    tcase_add_test(t, a_corrupt_count_of_links_loses_nothing);
     tcase_add_test(t, a_store_without_metadata_is_refused);
 }
 

@@ -452,6 +452,10 @@ static int count_original(const struct kv_salvage *s, struct kv_salvage_counts *
     kv_cursors_open(&c, leases.env, leases.txn, leases.table);
     err = key_table_count(&c.records.table, &counts->original_keys);
     kv_cursors_close(&c);
+    if (err == ERR_CORRUPT) { /* the count of links, which the copy does not need */
+        counts->original_keys = KV_SALVAGE_UNKNOWN;
+        err = 0;
+    }
     if (leases.format < FORMAT_HISTORY) { /* leases count as keys */
         counts->keys += counts->leases;
         counts->leases = 0;

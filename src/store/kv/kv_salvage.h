@@ -22,8 +22,10 @@ struct kv_loss {
 };
 typedef void kv_loss_visitor(void *context, const struct kv_loss *loss);
 
+#define KV_SALVAGE_UNKNOWN UINT64_MAX
+
 struct kv_salvage_counts {
-    uint64_t keys, original_keys;
+    uint64_t keys, original_keys; /* KV_SALVAGE_UNKNOWN: the original count is corrupt */
     uint64_t leases, original_leases;
 };
 
