@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/check.h"
@@ -108,13 +109,39 @@ static bool log_has_everything(const struct recovery *r)
     return true;
 }
 
+/* Whether the store has applied an entry that a rebuild from the log would omit. A child process
+ * reads the store, because LMDB may crash on it, and the log is then the only source. */
+static int is_store_ahead(struct recovery *r, bool *out, struct why *why)
+{
+    enum { EXIT_AHEAD = 3 }; /* the guard exits with 1 */
+    const pid_t pid = fork();
+    int status = 0;
+
+    if (pid == 0) {
+        const struct raft_pos *applied = &r->position.applied;
+
+        /* The guard's message would advise a restore. */
+        (void)dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDERR_FILENO);
+        if (kv_salvage_open(datadir_path(r->datadir, DATADIR_KV), &r->corrupt, &r->position, NULL) != 0)
+            _exit(EXIT_FAILURE);
+        if (r->before != 0 && r->before <= applied->index)
+            _exit(EXIT_AHEAD);
+        _exit(log_holds(&r->state, *applied) ? EXIT_SUCCESS : EXIT_AHEAD);
+    }
+    if (pid < 0 || waitpid(pid, &status, 0) != pid)
+        return why_set(why, ERR_IO, "cannot start a process to read the store: %s", strerror(errno));
+    *out = WIFEXITED(status) && WEXITSTATUS(status) == EXIT_AHEAD;
+    return 0;
+}
+
 static int open_corrupt_store(struct recovery *r, struct why *why)
 {
     struct why cause = {""};
-    int err = 0;
+    bool needs_store = !log_has_everything(r);
+    int err = needs_store ? 0 : is_store_ahead(r, &needs_store, why);
 
-    if (log_has_everything(r))
-        return 0;
+    if (err != 0 || !needs_store)
+        return err;
     err = kv_salvage_open(datadir_path(r->datadir, DATADIR_KV), &r->corrupt, &r->position, &cause);
     if (err == ERR_CORRUPT || err == ERR_FORMAT || err == ERR_NOT_FOUND)
         return why_set(why, err, "%s; it cannot be salvaged: restore a backup with raftd restore", cause.text);
@@ -293,8 +320,8 @@ static int build_new_store(struct recovery *r, const char *fresh, const char *di
         err = salvage_finish(&r->report, r->kv, r->log, directory, why);
     kv_store_close(r->kv);
     r->kv = NULL;
-    if (err != 0)
-        (void)kv_store_remove(fresh); /* it only takes space */
+    if (err != 0) /* nothing has changed yet, and the next attempt needs the space */
+        (void)file_remove_tree(directory, NULL);
     return err;
 }
 
@@ -567,6 +594,8 @@ int recover_main(int argc, char **argv)
                       "this cluster has other members: if none of them has an intact store, add -force-new-cluster");
     if (err != 0)
         fprintf(stderr, "raftd: %s\n", why.text);
+    if (err == ERR_NO_SPACE && salvages)
+        fprintf(stderr, "raftd: a salvage needs free space for a second copy of the store and the log\n");
     if (r->has_corrupt_store || (err == 0 && !forced && !salvages))
         print_next_step(r, datadir.text);
     salvage_report_clear(&r->report);

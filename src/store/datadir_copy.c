@@ -74,26 +74,37 @@ static int name_copy(const struct datadir *d, char *out, size_t size)
     }
 }
 
+static int copy_log(const struct datadir *d, const char *copy, struct why *why)
+{
+    const struct path log = path_add(copy, "/log");
+    int err;
+
+    if (mkdir(log.text, 0700) != 0)
+        return file_failed(why, "make", log.text);
+    err = copy_part(d, copy, "/" IDENTITY_FILE, why);
+    if (err == 0)
+        err = copy_part(d, copy, "/log/data.mdb", why);
+    if (err == 0)
+        err = copy_part(d, copy, "/log/journal", why);
+    if (err != 0)
+        return err;
+    if (dir_sync(log.text) != 0 || dir_sync(copy) != 0 || dir_sync(d->path) != 0)
+        return why_set(why, ERR_IO, "cannot sync %s", copy);
+    return 0;
+}
+
 int datadir_keep_log(struct datadir *d, char *out, size_t size, struct why *why)
 {
-    struct path log;
     int err;
 
     if (name_copy(d, out, size) != 0)
         return why_set(why, ERR_TOO_LONG, "the name of the data directory is too long");
-    log = path_add(out, "/log");
-    if (mkdir(out, 0700) != 0 || mkdir(log.text, 0700) != 0)
+    if (mkdir(out, 0700) != 0)
         return file_failed(why, "make", out);
-    err = copy_part(d, out, "/" IDENTITY_FILE, why);
-    if (err == 0)
-        err = copy_part(d, out, "/log/data.mdb", why);
-    if (err == 0)
-        err = copy_part(d, out, "/log/journal", why);
-    if (err != 0)
-        return err;
-    if (dir_sync(log.text) != 0 || dir_sync(out) != 0 || dir_sync(d->path) != 0)
-        return why_set(why, ERR_IO, "cannot sync %s", out);
-    return 0;
+    err = copy_log(d, out, why);
+    if (err != 0) /* a partial copy would keep the disk full */
+        (void)file_remove_tree(out, NULL);
+    return err;
 }
 
 int datadir_keep_store(struct datadir *d, const char *copy, bool *is_kept, struct why *why)

@@ -26,8 +26,25 @@ refuses() {
 
 start 1
 eventually "member 1 is ready" 10 ready 1
+stop 1
+cp -a "$data/log" "$dir/earlier-log"
+start 1
+eventually "member 1 is ready again" 10 ready 1
 equals "keys are written" 200 "$(put_many 1 key 1 200)"
 stop 1
+
+cp -a "$data" "$dir/copy"
+recover -salvage -before 5 "$dir/copy"
+matches "an entry that was applied is not discarded" 'has applied all of its entries' "$output"
+truncate -s $((2 * $(getconf PAGESIZE))) "$dir/copy/kv/data.mdb"
+check "a store that crashes its reader is salvaged" recover -salvage "$dir/copy"
+matches "from the log" ' 200 keys' "$("$raftd" verify "$dir/copy")"
+rm -r "$dir/copy"
+cp -a "$data" "$dir/copy"
+cp -a "$dir/earlier-log/." "$dir/copy/log"
+recover -salvage "$dir/copy"
+matches "a log that has lost entries does not replace the store" 'the store is ahead of the log' "$output"
+
 check "a record is corrupted" "$spoil_map" bit "$data/kv" key-7 150
 start 1
 eventually "the scrub finds it" 20 is_quarantined
@@ -85,6 +102,20 @@ recover -force-new-cluster "$data"
 equals "a new cluster does not inherit the corruption" 1 $?
 matches "and the command names the option" "raftd recover -salvage $data" "$output"
 rm -r "$data"/recover-*
+if may_mount; then
+    small_disk "$dir/node.3" 64
+    cp -a "$data/." "$dir/node.3"
+    log_kib=$(du -k --apparent-size "$data/log" | cut -f 1)
+    for free_kib in 100 $((log_kib + 8)); do # too little for the log, and for the store
+        fill_disk 3 "$free_kib"
+        recover -salvage "$dir/node.3"
+        matches "a salvage fails on a full disk" 'space for a second copy' "$output"
+        equals "and leaves no copy that takes more space" "" "$(find "$dir/node.3" -name 'recover-*')"
+        free_disk 3
+    done
+else
+    skip_part "a full disk needs root and namespaces"
+fi
 check "the store is salvaged" recover -salvage "$data"
 matches "the report names the lost key" 'Lost: key key-7' "$output"
 matches "escapes the other" 'Lost: key odd%0A%1Bkey' "$output"
