@@ -239,12 +239,19 @@ static void print_doubts(const struct recovery *r)
            s->last, log_term(s, s->last));
 }
 
-static void print_next_step(const struct recovery *r, const char *datadir)
+static bool has_other_members(struct recovery *r)
+{
+    const bool is_member = members_by_id(&r->members, datadir_identity(r->datadir)->id) != NULL;
+
+    return r->members.count > (is_member ? 1 : 0);
+}
+
+static void print_next_step(struct recovery *r, const char *datadir)
 {
     if (!r->has_corrupt_store)
         printf("Only if a majority of these members is permanently lost: raftd recover -force-new-cluster %s\n",
                datadir);
-    else if (r->members.count <= 1)
+    else if (!has_other_members(r))
         printf("To keep the records that verify: raftd recover -salvage %s\n", datadir);
     else
         printf("Only if no other member has an intact store: raftd recover -salvage -force-new-cluster %s\n", datadir);
@@ -582,7 +589,7 @@ int recover_main(int argc, char **argv)
     salvage_report_init(&r->report);
     datadir = as_etcd_find_datadir(operand);
     err = open_all(datadir.text, r, &why);
-    r->salvages_alone = salvages && r->members.count == 1;
+    r->salvages_alone = err == 0 && salvages && !has_other_members(r);
     if (err == 0 && !salvages)
         print_state(r);
     if (err == 0 && before == 0 && !r->salvages_alone)

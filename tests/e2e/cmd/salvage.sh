@@ -185,4 +185,15 @@ start 1 -users "$dir/users"
 eventually "the member is ready" 10 ready 1
 answers GET 1 /db/key-1 200 -u :token
 stop 1
+
+# ---- the only member of a removed member's configuration is another server ----
+
+start 4 -name removed
+eventually "member 4 is ready" 10 ready 4
+start 5 -join "localhost:$(port 4)"
+eventually "member 5 is a voter" 10 has_voters "$(port 4)" 2
+check "member 4 is removed" "$build/raftctl" -servers "localhost:$(port 4),localhost:$(port 5)" members remove removed -yes
+eventually "and exits" 10 ended 4
+recover -salvage "$dir/node.4"
+matches "its salvage needs a confirmation" 'add -force-new-cluster' "$output"
 finish
