@@ -48,7 +48,10 @@ struct client_socket {
     bool is_exhausted;   /* ... and all that it sent has been received */
     struct bytes output; /* the kernel has taken `sent` bytes of it */
     size_t sent;
-    uint64_t progress_ms; /* when the last byte went in either direction */
+    uint64_t progress_ms;      /* when the last byte went in either direction */
+    uint64_t written_bytes;    /* all that the kernel has taken ... */
+    uint64_t delivered_bytes;  /* ... and the part that was acknowledged at the last tick */
+    uint64_t reading_until_ms; /* until then, the client may be reading the delivered bytes */
 };
 
 /* How far the present request of HTTP/1.1 has arrived. */

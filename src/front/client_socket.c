@@ -137,6 +137,7 @@ static size_t send_some(struct client_socket *s, const uint8_t *data, size_t siz
     if (sent <= 0)
         return 0;
     s->progress_ms = now_ms;
+    s->written_bytes += (uint64_t)sent;
     return (size_t)sent;
 }
 

@@ -1,6 +1,7 @@
 /* Ends the connections of clients that are too slow, or idle for too long (struct http_limits),
  * or whose certificates have lapsed. */
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 
 #include "front/client.h"
@@ -47,6 +48,29 @@ static bool carries_streams(const struct client *c)
     if (c->state == CLIENT_HTTP2)
         return http2_has_streams(c);
     return c->state == CLIENT_STREAMING;
+}
+
+/* A successful send says little about the client, because the kernel buffers megabytes. Even
+ * acknowledgements pause for seconds while a slow client reads, because its receive window reopens
+ * only after much of its buffer is free. So the client gets the time to read all delivered bytes.
+ * With TLS the kernel's queue includes the overhead of records, which only delays the count. */
+static void note_delivery(struct client *c)
+{
+    const struct http_limits *limits = &c->loop->http->limits;
+    const uint64_t now_ms = c->loop->now_ms;
+    struct client_socket *s = &c->socket;
+    const uint64_t pending = s->written_bytes - s->delivered_bytes;
+    uint64_t queued, delivered, left_ms;
+
+    if (pending == 0)
+        return;
+    queued = socket_queued_bytes(s->fd);
+    if (queued >= pending)
+        return;
+    delivered = pending - queued;
+    s->delivered_bytes += delivered;
+    left_ms = MAX(s->reading_until_ms, now_ms) - now_ms + delivered / HTTP_READ_BYTES_A_MS;
+    s->reading_until_ms = now_ms + MIN(MAX(left_ms, limits->pressed_ms), limits->stream_stall_ms);
 }
 
 static bool has_stopped_reading(const struct client *c)
@@ -189,6 +213,8 @@ static void tick(struct client *c)
         disconnect(c);
         return;
     }
+    if (c->stream == NULL && c->socket.fd >= 0)
+        note_delivery(c);
     /* The kernel reports room only when a third of its buffer is free, which can take a slow reader
      * longer than stall_ms. So each tick tries to send. A stream has a small buffer (stream.c). */
     if (c->stream == NULL && c->socket.output.size > 0)

@@ -17,7 +17,6 @@ struct http2 {
     nghttp2_session *session;
     LIST_HEAD(http2_stream_list, http2_stream) streams;
     bool is_going_away;
-    uint64_t body_sent_ms;
 };
 
 /* It lives until the last frame of its answer is submitted. nghttp2's stream may last longer. */
@@ -52,9 +51,9 @@ const char *http2_address(const struct http2_stream *s)
     return s->connection->client->peer.address;
 }
 
-uint64_t http2_body_sent_ms(const struct http2_stream *s)
+uint64_t http2_reading_until_ms(const struct http2_stream *s)
 {
-    return s->connection->body_sent_ms;
+    return s->connection->client->socket.reading_until_ms;
 }
 
 const char *http2_ip(const struct http2_stream *s)
@@ -88,10 +87,9 @@ static void convert_fields(const struct http2_field *fields, size_t count, nghtt
 static ssize_t on_read(nghttp2_session *session, int32_t id, uint8_t *buffer, size_t size, uint32_t *flags,
                        UNUSED nghttp2_data_source *source, void *connection)
 {
-    struct http2 *h = connection;
+    const struct http2 *h = connection;
     size_t written = 0;
 
-    h->body_sent_ms = h->client->loop->now_ms;
     switch (h->protocol->read(stream_of(session, id)->state, buffer, size, &written)) {
     case HTTP2_BODY_PAUSES:
         CHECK(written == 0);

@@ -45,8 +45,8 @@ struct http2_protocol {
 /* As http_request_address and _ip. They last until the end of the turn that closes the stream. */
 const char *http2_address(const struct http2_stream *s);
 const char *http2_ip(const struct http2_stream *s);
-/* When the client last had room for the response body of any stream of this connection. */
-uint64_t http2_body_sent_ms(const struct http2_stream *s);
+/* As http_request_reading_until_ms. All streams of a connection share it. */
+uint64_t http2_reading_until_ms(const struct http2_stream *s);
 /* As http_request_certificate. It lasts as the stream does. */
 const struct certificate *http2_certificate(const struct http2_stream *s);
 /* Has the client make a new connection for its next streams. Those that are open go on. */

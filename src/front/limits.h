@@ -18,6 +18,9 @@
 #define HTTP_TICK_MS         250
 /* Bytes for which a request gets 1 ms in addition to HTTP_BODY_MS. */
 #define HTTP_BYTES_A_MS 64
+/* Delivered bytes for which a client is assumed to be reading for 1 ms (client_timeouts.c). The
+ * manual promises 30 KB/s; the rest is a margin for uneven readers. */
+#define HTTP_READ_BYTES_A_MS 25
 /* Poll interval during a shutdown, until the clients have finished. */
 #define HTTP_DRAIN_LOOK_MS 2
 

@@ -53,6 +53,11 @@ uint64_t http_request_received_bytes(const struct http_request *r)
     return MAX(r->client->arrival.bytes, r->head.text.size + r->body.received.size);
 }
 
+uint64_t http_request_reading_until_ms(const struct http_request *r)
+{
+    return r->client->socket.reading_until_ms;
+}
+
 /* A step in the event loop is running, and has not chosen how to go on. */
 static void check_step_is_open(const struct http_request *r)
 {

@@ -152,6 +152,9 @@ bool http_request_is_in_worker(const struct http_request *r);
 
 bool http_request_has_client(const struct http_request *r);         /* false: it has gone */
 uint64_t http_request_received_bytes(const struct http_request *r); /* so far, with the head */
+/* Until this time, a slow client may still be reading the output that its connection has delivered.
+ * Each tick updates it. */
+uint64_t http_request_reading_until_ms(const struct http_request *r);
 
 /* Ends the present step; `step` runs in a worker as soon as one is free. If no descriptor is left
  * for that, the protocol's `refuse_busy` runs in its place. */

@@ -590,10 +590,12 @@ uint64_t rpc_forwarded_time_left(const struct rpc *r)
     return deadline_ms > now_ms(r) ? deadline_ms - now_ms(r) : 0;
 }
 
-/* Whether others wait for the memory of a write's response. */
+/* Whether others wait for the memory of a write's large response. */
 static bool has_contended_response(const struct rpc *r)
 {
-    return r->course.writes && rpc_has_output(r) && memory_is_contended(&r->api->http->memory, &r->course.claim);
+    if (!r->course.writes || !rpc_has_output(r) || rpc_response_bytes(r) <= MEMORY_SMALL_BYTES)
+        return false;
+    return memory_is_contended(&r->api->http->memory, &r->course.claim);
 }
 
 static bool reads_too_slowly(struct rpc *r)
@@ -635,9 +637,9 @@ static bool reader_holds_up_memory(struct rpc *r)
     const uint64_t allowed_ms =
         h->limits.stream_stall_ms + (r->input.received + r->stats.bytes_out) / MEMORY_BYTES_A_MS;
     /* The streams of a connection take turns, so one may pause although its client reads. */
-    const uint64_t progress_ms = MAX(r->output.progress_ms, r->output.connection_progress_ms);
+    const uint64_t stalled_ms = MAX(r->output.progress_ms + h->limits.pressed_ms, r->output.reading_until_ms);
 
-    if (has_contended_response(r) && now_ms(r) >= progress_ms + h->limits.pressed_ms)
+    if (has_contended_response(r) && now_ms(r) >= stalled_ms)
         return true;
     return rpc_has_output(r) && memory_is_overdue(&h->memory, &r->course.claim, allowed_ms, now_ms(r));
 }

@@ -223,8 +223,8 @@ struct rpc_output {
     struct bytes queued;  /* rpc_send appends to it */
     struct bytes sending; /* the transport has taken `sent` bytes of it */
     size_t sent;
-    uint64_t progress_ms;            /* when the client last took some, or had little to take */
-    uint64_t connection_progress_ms; /* when it last took output of any rpc; 0: there is no other */
+    uint64_t progress_ms;      /* when the client last took some, or had little to take */
+    uint64_t reading_until_ms; /* of its connection (front/request.h); 0: it has none */
 };
 
 /* A response that is sent in parts, each of which is whole fields of it. */

@@ -45,13 +45,18 @@ static uint64_t claim_needed(const struct rpc *r, size_t response_bytes)
     return MAX(r->course.claim.bytes, is_large ? held : 0);
 }
 
+size_t rpc_response_bytes(const struct rpc *r)
+{
+    const size_t writer_bytes = r->parts.writer != NULL ? r->parts.size : 0;
+
+    return r->fetched.size + r->answer.size + writer_bytes + r->output.queued.size + r->output.sending.size;
+}
+
 void rpc_count_bytes(struct rpc *r)
 {
     const size_t before = r->course.held_bytes;
-    size_t response_bytes = r->fetched.size + r->answer.size + r->output.queued.size + r->output.sending.size;
+    const size_t response_bytes = rpc_response_bytes(r);
 
-    if (r->parts.writer != NULL)
-        response_bytes += r->parts.size;
     r->course.held_bytes = sizeof *r + r->input.frames.capacity + r->request_bytes.size + response_bytes;
     /* If it holds less than before, the difference wraps round, and so does the sum. */
     atomic_fetch_add(&r->etcd->held_bytes, r->course.held_bytes - before);

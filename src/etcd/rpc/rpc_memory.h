@@ -16,6 +16,8 @@ size_t rpc_claim_bytes(const struct rpc *r, size_t response_size); /* for reques
 /* Claims the memory for a response of this size. After false an offloaded step must return, and
  * runs again when the memory is granted. */
 bool rpc_claim_response(struct rpc *r, size_t size);
+/* The memory that its response holds, in all forms. Not while it is offloaded. */
+size_t rpc_response_bytes(const struct rpc *r);
 /* Brings its claim and its share of etcd.held_bytes up to date. Not while it is offloaded. */
 void rpc_count_bytes(struct rpc *r);
 /* Whether all rpcs together hold as much memory as they may. */

@@ -237,6 +237,7 @@ static bool tick(struct http_request *request)
 
     if (rpc_is_offloaded(r) && !has_begun(request)) /* a long read ends if its client has gone */
         http_reply_probe(request);
+    r->output.reading_until_ms = http_request_reading_until_ms(request);
     return rpc_tick(r);
 }
 

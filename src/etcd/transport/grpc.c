@@ -242,7 +242,7 @@ static bool on_tick(void *state)
 
     if (s->rpc->etcd->is_outside_cluster)
         http2_ask_to_reconnect(s->stream);
-    s->rpc->output.connection_progress_ms = http2_body_sent_ms(s->stream);
+    s->rpc->output.reading_until_ms = http2_reading_until_ms(s->stream);
     return rpc_tick(s->rpc);
 }
 

@@ -6,6 +6,7 @@ import os
 import re
 import socket
 import struct
+import time
 
 from cases import PIDS, PORTS, TIMEOUT, case, connect, follower, frozen, leader, own_megabytes, plain, run, same, until
 from client import MIB, Failure, Gateway, Grpc, below, encode, failure, fresh, grpc_path, to_json
@@ -15,6 +16,8 @@ CLIENTS = 80 + 4 * BUDGET_MB
 VALUE = b"v" * MIB
 READ_KEY = {"request_range": {"key": b"large/0"}}
 READ_PREFIX = {"request_range": below(b"large/")}
+DATA, HEADERS, SETTINGS, WINDOW_UPDATE = 0, 1, 4, 8
+SLOW_BYTES_A_SECOND = 30000
 
 
 def lost_swap(read, key):
@@ -36,16 +39,35 @@ def in_http1(request):
     return b"POST /v3/kv/txn HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body)
 
 
-def in_http2(request):
-    def frame(kind, flags, stream, payload):
-        return struct.pack(">I", len(payload))[1:] + struct.pack(">BBI", kind, flags, stream) + payload
+def frame(kind, flags, stream, payload):
+    return struct.pack(">I", len(payload))[1:] + struct.pack(">BBI", kind, flags, stream) + payload
 
+
+def await_frame(frames, kind):
+    """Skips to the next frame of this kind on stream 1."""
+    while True:
+        size, found, _, stream = struct.unpack(">IBBI", b"\0" + frames.read(9))
+        frames.read(size)
+        if (found, stream) == (kind, 1):
+            return
+
+
+def http2_head(window):
     fields = {":method": "POST", ":scheme": "http", ":authority": "localhost", ":path": grpc_path("txn"),
               "content-type": "application/grpc"}
     head = "".join(f"\0{chr(len(name))}{name}{chr(len(value))}{value}" for name, value in fields.items()).encode()
+    return (b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0, struct.pack(">HI", 4, window))
+            + frame(WINDOW_UPDATE, 0, 0, struct.pack(">I", 1 << 30)) + frame(HEADERS, 4, 1, head))
+
+
+def http2_body(request):
     message = encode("Txn", request)
-    return (b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0, b"") + frame(1, 4, 1, head)
-            + frame(0, 1, 1, struct.pack(">BI", 0, len(message)) + message))
+    body = struct.pack(">BI", 0, len(message)) + message
+    return [frame(DATA, at + 16384 >= len(body), 1, body[at:at + 16384]) for at in range(0, len(body), 16384)]
+
+
+def in_http2(request, window=65535):
+    return http2_head(window) + b"".join(http2_body(request))
 
 
 def open_without_reading(port):
@@ -145,5 +167,59 @@ def unread_ranges_of_grpc_stay_within_the_budget():
 def unread_responses_of_forwarded_writes_stay_within_the_budget():
     flood(follower(), in_http2, READ_KEY)
 
+
+def send_and_await_response(stack, port, request):
+    client = stack.enter_context(socket.create_connection(("127.0.0.1", port), TIMEOUT))
+    client.sendall(request)
+    until(lambda: len(client.recv(4096, socket.MSG_PEEK)) == 4096)
+    return client
+
+
+def read_slowly_until(future, client, size):
+    """The pace follows the clock, so the reader catches up after a delay."""
+    began, received = time.monotonic(), 0
+    while received < size:
+        concurrent.futures.wait([future], max(0, began + received / SLOW_BYTES_A_SECOND - time.monotonic()))
+        data = client.recv(4096)
+        assert data, "the member has closed the connection"
+        received += len(data)
+
+
+def hold_short_response_to_long_request(stack, port):
+    """Its window of 0 keeps the response pending."""
+    client = stack.enter_context(socket.create_connection(("127.0.0.1", port), TIMEOUT))
+    frames = stack.enter_context(client.makefile("rb"))
+    first, *rest = http2_body({"success": [{"request_put": {"key": fresh(), "value": VALUE[:100000]}}]})
+    client.sendall(http2_head(0) + first)
+    await_frame(frames, WINDOW_UPDATE)
+    client.sendall(b"".join(rest))
+    await_frame(frames, HEADERS)
+    return client, frames
+
+
+def wait_for_memory_in_vain(port):
+    """Two waits outlast the time that the first full receive buffer gives a reader."""
+    for _ in range(2):
+        same(failure(Grpc(port).txn, success=[READ_KEY] * BUDGET_MB)[0], 8)
+
+
+def slow_readers_and_short_responses_keep_their_connections():
+    """Each member has one slow reader. Its response exceeds the kernel's buffers."""
+    count = BUDGET_MB // 2
+    write = {"success": [READ_KEY] * count + [{"request_put": {"key": fresh()}}]}
+    requests = {follower(): in_http2(write, window=1 << 30), leader(): in_http1(write)}
+    Grpc(leader()).put(key=b"large/0", value=VALUE)
+    with concurrent.futures.ThreadPoolExecutor(4) as threads, contextlib.ExitStack() as stack:
+        clients = {port: send_and_await_response(stack, port, request) for port, request in requests.items()}
+        short, frames = hold_short_response_to_long_request(stack, leader())
+        waits = {port: threads.submit(wait_for_memory_in_vain, port) for port in clients}
+        readers = [threads.submit(read_slowly_until, waits[port], clients[port], count * MIB) for port in clients]
+        same([future.exception() for future in [*readers, *waits.values()]], [None] * 4)
+        short.sendall(frame(WINDOW_UPDATE, 0, 1, struct.pack(">I", 65535)))
+        await_frame(frames, DATA)
+
+
+if BUDGET_MB <= 64:  # in a larger budget, one response does not make others wait
+    case()(slow_readers_and_short_responses_keep_their_connections)
 
 run()
