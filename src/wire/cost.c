@@ -29,12 +29,17 @@ static bool needs_own_pages(struct row row, uint64_t page_size)
     return ROW_HEAD + row.key + row.value > (page_size - PAGE_HEAD) / 2;
 }
 
+uint64_t cost_of_leaf(uint64_t key_size, uint64_t page_size)
+{
+    return page_size + BRANCH_FACTOR * (ROW_HEAD + key_size);
+}
+
 static uint64_t bytes_of_row(struct row row, uint64_t page_size, enum filling filling)
 {
     const uint64_t usable = page_size - PAGE_HEAD, name = ROW_HEAD + row.key;
     const bool overflows = needs_own_pages(row, page_size);
     const uint64_t in_leaf = name + (overflows ? NUMBER_BYTES : row.value);
-    const uint64_t leaf = page_size + (filling == PAGES_FULL ? name : BRANCH_FACTOR * name);
+    const uint64_t leaf = filling == PAGES_FULL ? page_size + name : cost_of_leaf(row.key, page_size);
 
     return filling * leaf / (usable / in_leaf) + (overflows ? roundup(PAGE_HEAD + row.value, page_size) : 0);
 }

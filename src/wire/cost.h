@@ -24,6 +24,8 @@ struct cost {
 void cost_count_records(struct cost *cost, const struct command *c, uint64_t page_size);
 /* The bytes of `written` for a record's row, if one leaf holds its key and value; otherwise 0. */
 uint64_t cost_in_leaf(const struct record *r, uint64_t page_size);
+/* The bytes of a whole leaf and its share of the branch pages. No cost_in_leaf is larger. */
+uint64_t cost_of_leaf(uint64_t key_size, uint64_t page_size);
 /* The cost of two entries. A store that is short of space commits them one by one, so only the
  * larger number of copies counts. */
 static inline struct cost cost_sum(struct cost a, struct cost b)

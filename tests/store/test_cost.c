@@ -6,7 +6,7 @@
 #include "store_test.h"
 #include "wire/txn.h"
 
-#define KEYS       1500u
+#define KEYS       3000u
 #define VALUE_MAX  2100u
 #define SOME_PRIME 619u
 #define VIEWS      4u
@@ -20,6 +20,9 @@ struct puts {
     struct sizes values;
     unsigned stride;
     bool is_shuffled;
+    struct mix {
+        unsigned large, period; /* only the first `large` of every `period` values are not empty */
+    } mix;
 };
 
 static const char *directory;
@@ -43,9 +46,11 @@ static struct entry *entry_of_puts(struct puts puts)
     char key[16];
 
     for (unsigned i = 0; i < KEYS; i += puts.stride) {
-        const unsigned size = puts.values.least + random_below(puts.values.most - puts.values.least + 1);
+        const unsigned number = puts.is_shuffled ? i * SOME_PRIME % KEYS : i;
+        const bool is_empty = puts.mix.period != 0 && number % puts.mix.period >= puts.mix.large;
+        const unsigned size = is_empty ? 0 : puts.values.least + random_below(puts.values.most - puts.values.least + 1);
 
-        snprintf(key, sizeof key, "k/%06u", puts.is_shuffled ? i * SOME_PRIME % KEYS : i);
+        snprintf(key, sizeof key, "k/%06u", number);
         txn_append(&steps,
                    &(struct txn_step){.kind = TXN_PUT, .key = view_of_text(key), .value = view_of(zeros, size)});
     }
@@ -137,7 +142,29 @@ START_TEST(a_rewrite_takes_no_more_than_its_cost)
 }
 END_TEST
 
-START_TEST(a_replaced_record_is_not_counted_twice)
+/* The extension splits leaves with two large rows, and leaves pages that hold only tiny rows. */
+static const struct puts mixed_loads[] = {
+    {.values = {1950, 1950}, .stride = 1, .mix = {1, 2}, .is_shuffled = true},
+    {.values = {1950, 1950}, .stride = 1, .mix = {5, 8}},
+    {.values = {1950, 1950}, .stride = 1, .mix = {5, 13}},
+};
+
+START_TEST(a_rewrite_of_mixed_sizes_takes_no_more_than_its_cost)
+{
+    struct puts puts = mixed_loads[_i];
+
+    apply(entry_of_puts(puts));
+    puts.is_shuffled = false;
+
+    struct entry *e = entry_of_puts(puts);
+    const uint64_t cost = estimate(e);
+
+    ck_assert_uint_le(apply(e), cost);
+}
+END_TEST
+
+/* The second store has the same records, but each in its own leaf, since they were once larger. */
+START_TEST(the_cost_of_a_rewrite_holds_for_a_follower_with_emptier_leaves)
 {
     const struct puts puts = {.values = {1000, 1000}, .stride = 1};
 
@@ -146,7 +173,26 @@ START_TEST(a_replaced_record_is_not_counted_twice)
     struct entry *e = entry_of_puts(puts);
     const uint64_t cost = estimate(e);
 
-    ck_assert_uint_le(cost, apply(e) * 3 / 2);
+    unref_all(&e, 1);
+    teardown();
+    setup();
+    apply(entry_of_puts((struct puts){.values = {1950, 1950}, .stride = 1}));
+    apply(entry_of_puts(puts));
+    ck_assert_uint_le(apply(entry_of_puts(puts)), cost);
+}
+END_TEST
+
+/* It costs a leaf, and a little for branch pages. */
+START_TEST(a_replaced_record_is_not_counted_twice)
+{
+    const struct puts puts = {.values = {1000, 1000}, .stride = 1};
+
+    apply(entry_of_puts(puts));
+
+    struct entry *e = entry_of_puts(puts);
+
+    ck_assert_uint_le(estimate(e), (uint64_t)KEYS * s->env->page_size * 21 / 20);
+    unref_all(&e, 1);
 }
 END_TEST
 
@@ -185,6 +231,9 @@ END_TEST
 static void add(TCase *t)
 {
     tcase_add_loop_test(t, a_rewrite_takes_no_more_than_its_cost, 0, 4 * REWRITES);
+    tcase_add_loop_test(t, a_rewrite_of_mixed_sizes_takes_no_more_than_its_cost, 0,
+                        sizeof mixed_loads / sizeof mixed_loads[0]);
+    tcase_add_test(t, the_cost_of_a_rewrite_holds_for_a_follower_with_emptier_leaves);
     tcase_add_test(t, a_replaced_record_is_not_counted_twice);
     tcase_add_test(t, a_nearly_empty_leaf_costs_a_whole_page);
     tcase_add_test(t, the_cost_of_a_rewrite_holds_after_its_keys_are_deleted);

@@ -3,9 +3,11 @@
  * Keys in one leaf are one place. So is a run of deleted keys, since LMDB reuses the pages that it
  * has emptied in the same transaction. Keys that are not looked up count with their worst case.
  *
- * The second page of a leaf is for the records that remain in it. A leaf in which the command
- * replaces every record has none, and cost.written already counts the new ones in half-empty pages.
- * Such a leaf costs only the bytes by which it may exceed that count. */
+ * The leaves inside a run of replaced records have a second bound: no leaf is empty, so n records
+ * never occupy more than n leaves. This holds for any sizes, wherever LMDB splits, and on a
+ * follower whose leaves are filled differently. Half-empty pages are no such bound, since a split
+ * can leave a page with one tiny row. The leaves at both ends of a run may hold other records, and
+ * remain ordinary places. */
 #include "store/kv/kv_cost.h"
 
 #include <stdlib.h>
@@ -22,9 +24,8 @@
 
 /* The records that a run of puts to adjacent keys has replaced in its current leaf. */
 struct replaced_rows {
-    bool begin_leaf;  /* the run includes the leaf's first record */
-    uint64_t written; /* cost_in_leaf of the new records */
-    uint64_t peak;    /* of the larger of each old and new record, because a put may not run */
+    bool begin_leaf; /* the run includes the leaf's first record */
+    uint64_t excess; /* bytes beyond cost.written, if each record gets its own leaf */
 };
 
 struct kv_copies {
@@ -157,14 +158,12 @@ static int move_on(struct kv_copies *c, struct key_cursor *cursor)
     return may_work(c, KV_KEY_WORK) ? key_cursor_next(cursor) : ERR_TIMEOUT;
 }
 
-/* The run has moved on to the next leaf. Even a nearly empty leaf is copied to a whole page. */
+/* The run has moved on to the next leaf. */
 static void end_replaced_leaf(struct kv_copies *c)
 {
-    const uint64_t excess = MAX(c->run.peak, page_size(c)) - c->run.written;
-
-    if (c->run.begin_leaf && excess < 2 * page_size(c)) {
+    if (c->run.begin_leaf) {
         c->replaced_leaves.count++;
-        c->replaced_leaves.bytes += excess;
+        c->replaced_leaves.bytes += c->run.excess;
     }
     c->run = (struct replaced_rows){.begin_leaf = true};
 }
@@ -191,8 +190,7 @@ static void add_replaced_row(struct kv_copies *c, const struct txn_step *put)
     const uint64_t of_old = read_old_record(c, &old) ? cost_in_leaf(&old, page_size(c)) : 0;
 
     c->is_at_replaced = of_new != 0 && of_old != 0;
-    c->run.written += of_new;
-    c->run.peak += MAX(of_new, of_old);
+    c->run.excess += cost_of_leaf(put->key.size, page_size(c)) - of_new;
 }
 
 static void add_put(struct kv_copies *c, const struct txn_step *put)
@@ -328,8 +326,22 @@ static uint64_t pages_of_places(const struct kv_copies *c, unsigned table, uint6
     return MIN(2 * leaves, of_each * st.ms_leaf_pages) + MIN(places * st.ms_depth, of_each * st.ms_branch_pages);
 }
 
+/* The two bounds are not mixed, except at the ends of one run. Other places are counted in this
+ * member's leaves, and rely on the margin of the rest if a follower has more leaves. */
+static void choose_smaller_estimate(struct kv_copies *c)
+{
+    const bool is_one_run = c->places.records <= c->replaced_leaves.count + 2;
+
+    if (is_one_run && c->replaced_leaves.bytes < 2 * c->replaced_leaves.count * page_size(c))
+        return;
+    c->replaced_leaves.count = 0;
+    c->replaced_leaves.bytes = 0;
+}
+
 uint64_t kv_copies_finish(struct kv_copies *c)
 {
+    choose_smaller_estimate(c);
+
     const unsigned live = c->txn->table;
     const uint64_t used = kv_store_used(c->txn->store);
     const uint64_t pages = pages_of_places(c, live, c->places.records) +
