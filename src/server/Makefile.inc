@@ -120,13 +120,13 @@ libserver_a_SOURCES = \
 	src/server/task.c \
 	src/server/task.h \
 	src/server/tasks/applier.c \
-	src/server/tasks/archiver.c \
 	src/server/tasks/audit.c \
 	src/server/tasks/audit.h \
 	src/server/tasks/backup_command.c \
 	src/server/tasks/backup_command.h \
 	src/server/tasks/backup_queue.c \
 	src/server/tasks/backup_queue.h \
+	src/server/tasks/backup_task.c \
 	src/server/tasks/checkpointer.c \
 	src/server/tasks/expirer.c \
 	src/server/tasks/housekeeping.c \

@@ -64,7 +64,7 @@ static const struct {
     {.ops = &expirer_ops},
     {.ops = &retainer_ops},
     {.ops = &recorder_ops, .is_wanted = has_recording},
-    {.ops = &archiver_ops, .is_wanted = has_backup_dir},
+    {.ops = &backup_task_ops, .is_wanted = has_backup_dir},
     {.ops = &seeker_ops, .is_wanted = has_seeds},
 };
 #define SINGLE_TASKS (sizeof single_tasks / sizeof single_tasks[0])

@@ -76,7 +76,7 @@ extern const struct task_ops timer_ops, writer_ops, checkpointer_ops, applier_op
 /* One, if there is something to record (recorder.h). */
 extern const struct task_ops recorder_ops;
 /* One, with -backup-dir. */
-extern const struct task_ops archiver_ops;
+extern const struct task_ops backup_task_ops;
 /* One for each slot of shared.peers; `which` is the slot. */
 extern const struct task_ops sender_ops;
 

@@ -1,7 +1,7 @@
 /* backup_schedule.h -- when this member makes its next backup, and how the last ones went.
  *
  * The schedule is on the monotonic clock. The wall clock only tells, once after a start, how old
- * the newest file is. The archiver does the work (tasks/archiver.c). */
+ * the newest file is. The backup task does the work (tasks/backup_task.c). */
 #ifndef SERVER_STATE_BACKUP_SCHEDULE_H
 #define SERVER_STATE_BACKUP_SCHEDULE_H
 
@@ -27,7 +27,7 @@ struct backup_attempts {
     uint64_t failures;  /* since the start */
 };
 
-/* All zero without -backup-dir. The archiver writes it. */
+/* All zero without -backup-dir. The backup task writes it. */
 struct backup_schedule {
     raft_time every_ms;
     raft_time owed_from; /* when the next backup is or was due, whatever has failed since */

@@ -156,10 +156,10 @@ _Static_assert(RECORD_KEY_MAX < COMMAND_PART_MAX / EXPIRER_KEYS_MAX, "an entry h
 /* Pause after a full pass, as a multiple of the pause after a step. */
 #define SCRUB_PASS_FACTOR 120u
 
-/* ---- archiver ---- */
+/* ---- backup task ---- */
 
 /* Poll interval until the member is able to make a backup that is due. */
-#define ARCHIVER_WAIT_MS 250u
+#define BACKUP_TASK_WAIT_MS 250u
 /* Poll interval while -backup-command runs. */
 #define BACKUP_COMMAND_LOOK_MS 50u
 /* Minimum timeout of the command, which is otherwise killed after -backup-every. */

@@ -1,4 +1,4 @@
-/* archiver.c -- the task that makes backups by schedule (state/backup_schedule.h), removes the
+/* backup_task.c -- the task that makes scheduled backups (state/backup_schedule.h), removes the
  * expired, and hands each to -backup-command.
  *
  * The folder is its only memory across a start, and is listed anew for each step: an operator or
@@ -19,14 +19,14 @@
 #include "store/backup_folder.h"
 #include "store/kv/kv_store.h"
 
-enum archiver_step {
-    ARCHIVER_WAIT,   /* for a cluster, or for the end of an obstacle */
-    ARCHIVER_RESUME, /* finds the backups from before the start */
-    ARCHIVER_WRITE,
-    ARCHIVER_SEND /* starts the command, or looks at it */
+enum backup_task_step {
+    BACKUP_TASK_WAIT,   /* for a cluster, or for the end of an obstacle */
+    BACKUP_TASK_RESUME, /* finds the backups from before the start */
+    BACKUP_TASK_WRITE,
+    BACKUP_TASK_SEND /* starts the command, or looks at it */
 };
 
-struct archiver_job {
+struct backup_task_job {
     struct task_context c;
     struct backup_folder folder;
     bool has_resumed;
@@ -38,7 +38,7 @@ struct archiver_job {
     struct backup_command command;
     struct backup_upload *sending; /* in the queue; NULL: the last step found none */
 
-    enum archiver_step step;
+    enum backup_task_step step;
     raft_time began;
     uint64_t wall_ms;        /* at that moment */
     struct backup_files own; /* as of the last step that could list them */
@@ -48,9 +48,9 @@ struct archiver_job {
     struct why why;
 };
 
-static void archiver_init(void *job)
+static void backup_task_init(void *job)
 {
-    struct archiver_job *j = job;
+    struct backup_task_job *j = job;
     const struct options *o = j->c.options;
 
     j->folder = (struct backup_folder){.path = o->backup_dir, .cancel = j->c.cancel};
@@ -64,16 +64,16 @@ static void archiver_init(void *job)
     j->command.limit_ms = MAX(o->backup_every_ms, BACKUP_COMMAND_LIMIT_MIN_MS);
 }
 
-static void archiver_clear(void *job)
+static void backup_task_clear(void *job)
 {
-    struct archiver_job *j = job;
+    struct backup_task_job *j = job;
 
     backup_command_stop(&j->command);
     free(j->queue.all);
     free(j->own.all);
 }
 
-static raft_time archiver_due(const struct shared *s, unsigned which)
+static raft_time backup_task_due(const struct shared *s, unsigned which)
 {
     (void)which;
     if (shared_is_ending(s))
@@ -81,21 +81,21 @@ static raft_time archiver_due(const struct shared *s, unsigned which)
     return MIN(s->backups.writing.next_at, s->backups.sending.next_at);
 }
 
-static enum archiver_step choose_step(const struct shared *s, raft_time now, const struct archiver_job *j)
+static enum backup_task_step choose_step(const struct shared *s, raft_time now, const struct backup_task_job *j)
 {
     if (s->self.cluster == 0)
-        return ARCHIVER_WAIT;
+        return BACKUP_TASK_WAIT;
     if (!j->has_resumed)
-        return ARCHIVER_RESUME;
+        return BACKUP_TASK_RESUME;
     /* The one that has waited longer, so that neither keeps the other from its turn. */
     if (s->backups.sending.next_at <= MIN(now, s->backups.writing.next_at))
-        return ARCHIVER_SEND;
-    return backup_schedule_obstacle(s) == NULL ? ARCHIVER_WRITE : ARCHIVER_WAIT;
+        return BACKUP_TASK_SEND;
+    return backup_schedule_obstacle(s) == NULL ? BACKUP_TASK_WRITE : BACKUP_TASK_WAIT;
 }
 
-static void archiver_take(struct shared *s, raft_time now, void *job)
+static void backup_task_take(struct shared *s, raft_time now, void *job)
 {
-    struct archiver_job *j = job;
+    struct backup_task_job *j = job;
 
     j->step = choose_step(s, now, j);
     j->began = now;
@@ -106,7 +106,7 @@ static void archiver_take(struct shared *s, raft_time now, void *job)
 /* ---- work ---- */
 
 /* NULL: there is none. */
-static const struct backup_name *newest_of(const struct archiver_job *j)
+static const struct backup_name *newest_of(const struct backup_task_job *j)
 {
     const size_t end = backup_retention_end(&j->own, j->retention.revision);
 
@@ -116,7 +116,7 @@ static const struct backup_name *newest_of(const struct archiver_job *j)
 }
 
 /* The oldest with keys, or else the newest. */
-static const struct backup_name *oldest_of(const struct archiver_job *j)
+static const struct backup_name *oldest_of(const struct backup_task_job *j)
 {
     for (size_t i = 0; i < j->own.count; i++)
         if (j->own.all[i].name.keys > 0)
@@ -124,7 +124,7 @@ static const struct backup_name *oldest_of(const struct archiver_job *j)
     return newest_of(j);
 }
 
-static int list(struct archiver_job *j)
+static int list(struct backup_task_job *j)
 {
     struct backup_files own;
     const int err = backup_folder_list_own(&j->folder, &own, &j->why);
@@ -138,7 +138,7 @@ static int list(struct archiver_job *j)
     return 0;
 }
 
-static int resume(struct archiver_job *j)
+static int resume(struct backup_task_job *j)
 {
     const int err = backup_folder_prepare(&j->folder, &j->why);
 
@@ -151,7 +151,7 @@ static int resume(struct archiver_job *j)
 
 /* Once in an interval: if snapshots of the file system keep the space, or another program takes it,
  * the retries must not use up the backups. */
-static bool make_room(struct archiver_job *j, const struct backup_order *order)
+static bool make_room(struct backup_task_job *j, const struct backup_order *order)
 {
     size_t removed = 0;
 
@@ -166,7 +166,7 @@ static bool make_room(struct archiver_job *j, const struct backup_order *order)
     return true;
 }
 
-static int add_backup(struct archiver_job *j)
+static int add_backup(struct backup_task_job *j)
 {
     const struct options *o = j->c.options;
     struct backup_order order = {
@@ -193,7 +193,7 @@ static int add_backup(struct archiver_job *j)
     return list(j);
 }
 
-static bool needs_backup(const struct archiver_job *j)
+static bool needs_backup(const struct backup_task_job *j)
 {
     const struct backup_name *newest = newest_of(j);
 
@@ -205,7 +205,7 @@ static bool needs_backup(const struct archiver_job *j)
     return !backup_folder_is_current(&j->folder, newest, j->c.kv, auth_mode_of_options(j->c.options));
 }
 
-static int write_if_changed(struct archiver_job *j)
+static int write_if_changed(struct backup_task_job *j)
 {
     struct kv_position store;
     int err = backup_folder_prepare(&j->folder, &j->why);
@@ -226,7 +226,7 @@ static int write_if_changed(struct archiver_job *j)
 }
 
 /* 0: all are sent. ERR_AGAIN: the command runs. */
-static int start_command(struct archiver_job *j)
+static int start_command(struct backup_task_job *j)
 {
     int err = list(j);
 
@@ -242,7 +242,7 @@ static int start_command(struct archiver_job *j)
     return err == 0 ? ERR_AGAIN : err;
 }
 
-static int run_command(struct archiver_job *j)
+static int run_command(struct backup_task_job *j)
 {
     const int err = j->command.pid != 0 ? backup_command_look(&j->command, &j->why) : start_command(j);
 
@@ -259,23 +259,23 @@ static int run_command(struct archiver_job *j)
     return 0;
 }
 
-static void archiver_work(void *job)
+static void backup_task_work(void *job)
 {
-    struct archiver_job *j = job;
+    struct backup_task_job *j = job;
 
     j->wall_ms = clock_wall_ns() / 1000000;
     j->has_written = false;
     j->is_current = false;
     switch (j->step) {
-    case ARCHIVER_WAIT:
+    case BACKUP_TASK_WAIT:
         break;
-    case ARCHIVER_RESUME:
+    case BACKUP_TASK_RESUME:
         j->err = resume(j);
         break;
-    case ARCHIVER_WRITE:
+    case BACKUP_TASK_WRITE:
         j->err = write_if_changed(j);
         break;
-    case ARCHIVER_SEND:
+    case BACKUP_TASK_SEND:
         j->err = run_command(j);
         break;
     }
@@ -283,7 +283,7 @@ static void archiver_work(void *job)
 
 /* ---- results ---- */
 
-static void note_files(struct backup_schedule *b, const struct archiver_job *j)
+static void note_files(struct backup_schedule *b, const struct backup_task_job *j)
 {
     const struct backup_name *newest = newest_of(j), *oldest = oldest_of(j);
 
@@ -294,7 +294,7 @@ static void note_files(struct backup_schedule *b, const struct archiver_job *j)
     b->oldest_revision = oldest != NULL ? oldest->revision : 0;
 }
 
-static void wake_command(struct backup_schedule *b, raft_time now, const struct archiver_job *j)
+static void wake_command(struct backup_schedule *b, raft_time now, const struct backup_task_job *j)
 {
     if (j->command.program != NULL)
         b->sending.next_at = MIN(b->sending.next_at, now);
@@ -309,7 +309,7 @@ static const char *remedy_for(int err)
     return "check -backup-dir and its disk";
 }
 
-static void note_failure(struct shared *s, raft_time now, const struct archiver_job *j)
+static void note_failure(struct shared *s, raft_time now, const struct backup_task_job *j)
 {
     backup_schedule_failed(&s->backups, now, &s->backups.writing);
     conditions_raise(&s->conditions, CONDITION_BACKUP_FAILS, "%.300s; %s", j->why.text, remedy_for(j->err));
@@ -322,7 +322,7 @@ static void note_success(struct shared *s)
     conditions_clear(&s->conditions, CONDITION_BACKUP_FAILS);
 }
 
-static void archiver_resumed(struct shared *s, raft_time now, struct archiver_job *j)
+static void backup_task_resumed(struct shared *s, raft_time now, struct backup_task_job *j)
 {
     const struct backup_name *newest = newest_of(j);
     const uint64_t wall_ms = roundup(j->wall_ms, 1000); /* as in names */
@@ -339,7 +339,7 @@ static void archiver_resumed(struct shared *s, raft_time now, struct archiver_jo
         backup_schedule_resume(&s->backups, now, wall_ms - newest->time_ms);
 }
 
-static void archiver_wrote(struct shared *s, raft_time now, const struct archiver_job *j)
+static void backup_task_wrote(struct shared *s, raft_time now, const struct backup_task_job *j)
 {
     char reason[KV_REASON_MAX];
 
@@ -357,14 +357,14 @@ static void archiver_wrote(struct shared *s, raft_time now, const struct archive
         note_failure(s, now, j);
 }
 
-static bool has_untried_file(struct archiver_job *j)
+static bool has_untried_file(struct backup_task_job *j)
 {
     const struct backup_upload *next = backup_queue_next(&j->queue);
 
     return j->has_new_file || (next != NULL && next->failure == 0);
 }
 
-static void archiver_sent(struct shared *s, raft_time now, struct archiver_job *j)
+static void backup_task_sent(struct shared *s, raft_time now, struct backup_task_job *j)
 {
     struct backup_attempts *sending = &s->backups.sending;
 
@@ -386,34 +386,34 @@ static void archiver_sent(struct shared *s, raft_time now, struct archiver_job *
     }
 }
 
-static void archiver_done(struct shared *s, raft_time now, void *job)
+static void backup_task_done(struct shared *s, raft_time now, void *job)
 {
-    struct archiver_job *j = job;
+    struct backup_task_job *j = job;
 
     note_files(&s->backups, j);
     switch (j->step) {
-    case ARCHIVER_WAIT:
-        s->backups.writing.next_at = now + ARCHIVER_WAIT_MS;
+    case BACKUP_TASK_WAIT:
+        s->backups.writing.next_at = now + BACKUP_TASK_WAIT_MS;
         break;
-    case ARCHIVER_RESUME:
-        archiver_resumed(s, now, j);
+    case BACKUP_TASK_RESUME:
+        backup_task_resumed(s, now, j);
         break;
-    case ARCHIVER_WRITE:
-        archiver_wrote(s, now, j);
+    case BACKUP_TASK_WRITE:
+        backup_task_wrote(s, now, j);
         break;
-    case ARCHIVER_SEND:
-        archiver_sent(s, now, j);
+    case BACKUP_TASK_SEND:
+        backup_task_sent(s, now, j);
         break;
     }
 }
 
-const struct task_ops archiver_ops = {
-    .name = "archiver",
-    .job_size = sizeof(struct archiver_job),
-    .init = archiver_init,
-    .clear = archiver_clear,
-    .due = archiver_due,
-    .take = archiver_take,
-    .work = archiver_work,
-    .done = archiver_done,
+const struct task_ops backup_task_ops = {
+    .name = "backup",
+    .job_size = sizeof(struct backup_task_job),
+    .init = backup_task_init,
+    .clear = backup_task_clear,
+    .due = backup_task_due,
+    .take = backup_task_take,
+    .work = backup_task_work,
+    .done = backup_task_done,
 };
