@@ -29,10 +29,10 @@
     X(DOUBT_STAYS, "a member goes on doubting its map when a leader has sent another one")                             \
     X(DOUBT_READS, "a member goes on serving reads from a map that it knows to be wrong")                              \
     X(STALL_UNNOTICED, "a member whose store hangs does not notice")                                                   \
-    X(FORMAT_TOO_SOON, "the changeover is proposed without the wait")                                                  \
-    X(FORMAT_WAIT_KEPT, "the wait for the changeover does not begin again when a member is upgraded")                  \
-    X(FORMAT_WITH_OLDER, "the changeover is proposed although a member tells an older format")                         \
-    X(FORMAT_UNHEARD, "the changeover is proposed although a member does not answer")                                  \
+    X(FORMAT_TOO_SOON, "the format upgrade is proposed without the wait")                                              \
+    X(FORMAT_WAIT_KEPT, "the wait for the format upgrade does not begin again when a member is upgraded")              \
+    X(FORMAT_WITH_OLDER, "the format upgrade is proposed although a member tells an older format")                     \
+    X(FORMAT_UNHEARD, "the format upgrade is proposed although a member does not answer")                              \
     X(RENEWAL_IGNORED, "a renewal succeeds and leaves the countdown as it is")                                         \
     X(RENEWAL_KEEPS_NOTHING, "a key expires while its renewal waits")                                                  \
     X(RECALL_ANY_COUNTDOWN, "a renewal trusts a countdown that may have outlived its key")                             \

@@ -48,7 +48,7 @@ _Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < FRAME_QUEUE_
 /* Nesting depth of arrays and objects in a JSON request. */
 #define GATEWAY_DEPTH_MAX 400
 
-_Static_assert(ETCD_TXN_STEPS_LEAST <= TXN_OLD_STEPS_MAX, "by default a plan needs no changeover");
+_Static_assert(ETCD_TXN_STEPS_LEAST <= TXN_OLD_STEPS_MAX, "by default a plan needs no format upgrade");
 _Static_assert(TXN_STEPS_MAX >= ETCD_TXN_STEPS_AN_ITEM * OPTIONS_TXN_OPS_MAX, "the store takes every plan");
 _Static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes the deepest Txn, of three levels each");
 

@@ -60,8 +60,6 @@ libserver_a_SOURCES = \
 	src/server/state/bootstrap.h \
 	src/server/state/change_lists.c \
 	src/server/state/change_lists.h \
-	src/server/state/changeover.c \
-	src/server/state/changeover.h \
 	src/server/state/clocks.c \
 	src/server/state/clocks.h \
 	src/server/state/conditions.c \
@@ -74,6 +72,8 @@ libserver_a_SOURCES = \
 	src/server/state/elapsed.h \
 	src/server/state/envelopes.c \
 	src/server/state/envelopes.h \
+	src/server/state/format_upgrade.c \
+	src/server/state/format_upgrade.h \
 	src/server/state/history_conditions.c \
 	src/server/state/history_conditions.h \
 	src/server/state/integrity.c \

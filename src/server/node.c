@@ -240,12 +240,13 @@ int node_open(const struct options *o, struct datadir *d, const struct secret *s
         set_up_disk_space(n);
     if (err == 0)
         err = shared_recover(s, o, datadir_identity(d), clock_random(), n->log, n->kv, clock_now_ms(), why);
-    if (err == 0 && !changeover_has_old_store(s)) /* else its release may get the directory back */
+    /* An older release, which knows no ballast, may still get such a directory back. */
+    if (err == 0 && !format_upgrade_has_old_store(s))
         ballast_make(n->ballast);
     s->self.secret = *secret;
     s->timeline.started_at = n->started_ms; /* uptime includes the opening of the stores */
     s->envelopes.wall_ms = read_wall_ms;
-    s->changeover.hash_key = (struct hash_key){clock_random(), clock_random()};
+    s->format_upgrade.hash_key = (struct hash_key){clock_random(), clock_random()};
     s->lifecycle.wall_ns = clock_wall_ns() - clock_now_ms() * 1000000;
     if (has_backup_dir(o))
         backup_schedule_init(&s->backups, clock_now_ms(), o->backup_every_ms);
@@ -594,7 +595,7 @@ enum node_news node_news(struct node *n, struct why *failure, struct service_inv
 {
     int err = datadir_check_files(n->datadir, kv_store_is_replaced(n->kv), failure);
     struct shared *s = node_lock(n);
-    const bool has_changed_over = changeover_is_within_window(s);
+    const bool has_changed_over = format_upgrade_is_within_window(s);
     enum node_news news = NODE_NOTHING;
 
     n->main_told = false;

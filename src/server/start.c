@@ -157,8 +157,8 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     s->store.metadata = position->metadata;
     shared_published(s);
     s->store.trim_at = position->metadata.dropped.bytes > 0 ? 0 : RAFT_NEVER;
-    s->changeover = (struct changeover){.wait_ms = CHANGEOVER_WAIT_MS};
-    changeover_note_format(s, position->metadata.format);
+    s->format_upgrade = (struct format_upgrade){.wait_ms = FORMAT_UPGRADE_WAIT_MS};
+    format_upgrade_note_format(s, position->metadata.format);
     s->log.last_snapshot = state.base.index;
     change_lists_reset(s, position->applied.index);
     integrity_begin(s, position);

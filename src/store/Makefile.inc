@@ -55,7 +55,6 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_bookmarks.h \
 	src/store/kv/kv_catch_up.c \
 	src/store/kv/kv_catch_up.h \
-	src/store/kv/kv_changeover.c \
 	src/store/kv/kv_command.c \
 	src/store/kv/kv_command.h \
 	src/store/kv/kv_cost.c \
@@ -66,6 +65,7 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_dump.c \
 	src/store/kv/kv_floor.c \
 	src/store/kv/kv_floor.h \
+	src/store/kv/kv_format_upgrade.c \
 	src/store/kv/kv_history.h \
 	src/store/kv/kv_leases.c \
 	src/store/kv/kv_leases.h \

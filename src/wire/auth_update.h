@@ -22,7 +22,7 @@ struct auth_status {
     uint64_t revision;
     uint64_t switched_off; /* the auth revision that the last switching off made; 0: none */
     /* The cluster's secret for the tokens of logins. It is in no backup, and a restored cluster has
-     * another. There is none before the changeover. */
+     * another. There is none before the format upgrade. */
     bool has_login_key;
     uint8_t login_key[AUTH_LOGIN_KEY_SIZE];
 };

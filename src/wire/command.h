@@ -32,8 +32,8 @@ enum command_op {
     COMMAND_RESTORE_ABANDON = 6, /* the leader that handled the restore has failed */
     /* `value`: command_part_append; in one transaction, the last record of a key counts. */
     COMMAND_SET_MANY = 7,
-    /* The changeover to the store format `format`. Before one, the commands below have no effect,
-     * and records have no attributes. */
+    /* The upgrade to the store format `format`. Before one, the commands below have no
+     * effect, and records have no attributes. */
     COMMAND_FORMAT = 8,
     COMMAND_SET_TTL = 9, /* a SET of a key that lives `ttl_ms` */
     COMMAND_TXN = 10,    /* `value`: txn.h */
@@ -63,7 +63,8 @@ enum command_op {
 #define COMMAND_OP_LAST COMMAND_AUTH
 
 /* The leader adds this to each command. Those that earlier releases have left in the log may lack
- * it, also after the changeover to FORMAT_HISTORY. So does the changeover of a new cluster. */
+ * it, also after the format upgrade to FORMAT_HISTORY. So does the format upgrade of a new
+ * cluster. */
 struct envelope {
     struct origin origin;
     /* If a change of the entry would make metadata.kept.bytes more than this, the entry keeps no

@@ -13,7 +13,7 @@
 uint64_t content_record_hash(const struct record *r)
 {
     uint8_t extension[RECORD_EXTENSION_SIZE], buffer[OLD_LEASE_KEY_SIZE];
-    /* A lease has the same hash in all formats, so a changeover need not change the sum. */
+    /* A lease has the same hash in all formats, so a format upgrade need not change the sum. */
     const struct view key = old_lease_encode(record_name_of(r), buffer);
     const size_t extension_size = record_extension_size(record_encode(r, extension));
     uint64_t seed = r->revision;

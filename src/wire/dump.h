@@ -66,7 +66,7 @@ void dump_set_auth_mode(struct dump_header *h, enum auth_mode mode);
 enum auth_mode dump_auth_mode(const struct dump_header *h);
 
 /* A member writes the formats 2 and 3 only as snapshots of an old store: the majority for the
- * changeover may need a member that lags behind the log. */
+ * format upgrade may need a member that lags behind the log. */
 
 /* ---- encoding: header, rows, users, records, (dump_encode_staged, records,) end ---- */
 struct dump_encoder {

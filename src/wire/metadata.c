@@ -82,7 +82,8 @@ void metadata_note_restore(struct metadata *m, raft_index index)
         m->store_revision = index;
 }
 
-void metadata_change_over(struct metadata *m, unsigned format, raft_index index, uint64_t time_ms, struct hash_key key)
+void metadata_upgrade_format(struct metadata *m, unsigned format, raft_index index, uint64_t time_ms,
+                             struct hash_key key)
 {
     /* Format 3 does not know when a key was last changed, so that may be the entry before. */
     const raft_index last_change = m->format >= FORMAT_ATTRIBUTES ? m->store_revision : MAX(index, 2) - 1;

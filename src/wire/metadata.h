@@ -73,7 +73,7 @@ struct metadata {
 
     raft_index floor; /* the least revision that can be read */
     /* The least revision whose changes are kept: the floor, or the one after it if the floor is a
-     * restore, an entry without history, or the last change before the changeover. */
+     * restore, an entry without history, or the last change before the format upgrade. */
     raft_index first;
     raft_index compacted; /* the revision of the last COMMAND_COMPACT; 0: there was none */
     /* By the leaders' wall clocks, since 1970. */
@@ -104,9 +104,10 @@ bool metadata_can_follow(const struct metadata *m, raft_index index);
 void metadata_restart(struct metadata *m, raft_index revision, uint64_t time_ms);
 /* All keys have been replaced at this index, in a store of any format. */
 void metadata_note_restore(struct metadata *m, raft_index index);
-/* The changeover to a higher format is the entry `index`, which becomes an empty revision. `key`
- * is set from FORMAT_LEAPS on. */
-void metadata_change_over(struct metadata *m, unsigned format, raft_index index, uint64_t time_ms, struct hash_key key);
+/* The upgrade to a higher format is the entry `index`, which becomes an empty revision.
+ * `key` is set from FORMAT_LEAPS on. */
+void metadata_upgrade_format(struct metadata *m, unsigned format, raft_index index, uint64_t time_ms,
+                             struct hash_key key);
 /* Entries get their time before their place in the log, and the clocks of leaders differ a little.
  * Within this limit an earlier time counts as the latest one, so that times ascend with revisions.
  * Beyond it the clock was wrong, and must not mislabel what follows. */

@@ -124,7 +124,7 @@ static void start(void)
 
     CHECK(shared_recover(&w.s, &options, &self, choose_byte(&w.in), &w.log, &w.kv, w.now, &why) == 0);
     w.s.envelopes.wall_ms = read_wall_ms;
-    w.s.changeover.hash_key = (struct hash_key){1, 2};
+    w.s.format_upgrade.hash_key = (struct hash_key){1, 2};
     for (unsigned i = 0; i < TASKS; i++) {
         static const struct task_ops *const first[] = {&timer_ops, &writer_ops, &applier_ops, &snapshotter_ops};
 

@@ -67,8 +67,8 @@ static void open_shared(struct test_member *m)
     ck_assert_int_eq(shared_recover(&m->s, &options, &self, m->self, m->log, m->kv, m->now, &why), 0);
     m->s.envelopes.wall_ms = read_wall_ms;
     m->s.envelopes.clock = m;
-    m->s.changeover.hash_key = (struct hash_key){3, 4};
-    m->s.changeover.look_at = RAFT_NEVER; /* the test says which entries the log has */
+    m->s.format_upgrade.hash_key = (struct hash_key){3, 4};
+    m->s.format_upgrade.look_at = RAFT_NEVER; /* the test says which entries the log has */
     m->timer = task_job_new(&timer_ops, &context);
     m->writer = task_job_new(&writer_ops, &context);
     m->applier = task_job_new(&applier_ops, &context);

@@ -498,7 +498,7 @@ START_TEST(the_first_member_answers_a_stale_read_as_soon_as_it_leads)
 END_TEST
 
 /* The write gets a new entry for its second try, which must have the same origin. */
-START_TEST(calls_wait_for_the_changeover)
+START_TEST(calls_wait_for_the_format_upgrade)
 {
     const struct service_write w = {.op = SERVICE_SET,
                                     .key = view_of_text("other"),
@@ -779,7 +779,7 @@ TEST_MAIN("calls", many_calls_run_at_once, a_barrier_gives_the_revision_and_the_
           a_follower_refuses_calls_at_once, calls_without_a_quorum_end, calls_wait_for_a_leader,
           no_key_is_served_on_an_old_store, no_key_is_served_from_before_a_member_has_joined,
           an_empty_store_is_not_read, the_first_member_answers_a_stale_read_as_soon_as_it_leads,
-          calls_wait_for_the_changeover, a_call_says_why_the_store_is_not_read, a_limit_shortens_the_deadline_of_a_call,
-          an_abandoned_write_goes_on, a_wait_ends_when_its_key_changes, a_wait_ends_like_a_read,
-          a_member_without_a_quorum_ends_waits_when_their_time_is_over, a_stop_ends_waits,
+          calls_wait_for_the_format_upgrade, a_call_says_why_the_store_is_not_read,
+          a_limit_shortens_the_deadline_of_a_call, an_abandoned_write_goes_on, a_wait_ends_when_its_key_changes,
+          a_wait_ends_like_a_read, a_member_without_a_quorum_ends_waits_when_their_time_is_over, a_stop_ends_waits,
           waits_cost_nothing_while_other_keys_change)

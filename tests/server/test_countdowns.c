@@ -262,7 +262,7 @@ static void set_many(unsigned count)
 {
     struct bytes steps = {.limit = BYTES_NO_LIMIT};
 
-    if (m.s.changeover.format < FORMAT_LEAPS) /* for a transaction of this size */
+    if (m.s.format_upgrade.format < FORMAT_LEAPS) /* for a transaction of this size */
         write_command((struct command){.op = COMMAND_FORMAT, .format = FORMAT_LEAPS, .hash_key = {1, 2}});
     for (unsigned i = 0; i < count; i++) {
         char key[16];
@@ -473,7 +473,7 @@ START_TEST(a_time_of_a_minute_is_given_anew_and_logs_nothing)
 END_TEST
 
 /* Its renewals had no entry. */
-START_TEST(an_older_key_counts_from_the_changeover)
+START_TEST(an_older_key_counts_from_the_format_upgrade)
 {
     const struct command format_4 = {.op = COMMAND_FORMAT, .format = FORMAT_ATTRIBUTES};
     const struct command old_set = {.op = COMMAND_SET_TTL, .key = view_of_text("k"), .ttl_ms = HOUR_MS};
@@ -663,7 +663,7 @@ TEST_MAIN("countdowns", a_key_outlives_turns_of_the_wheel, a_renewal_that_waits_
           a_large_deletion_ends_all_countdowns_except_those_of_new_keys,
           a_restore_ends_the_countdowns_of_the_keys_that_it_lacks,
           a_key_that_is_deleted_during_the_search_keeps_no_countdown, a_time_of_a_minute_is_given_anew_and_logs_nothing,
-          an_older_key_counts_from_the_changeover, a_logged_renewal_changes_nothing_but_the_start,
+          an_older_key_counts_from_the_format_upgrade, a_logged_renewal_changes_nothing_but_the_start,
           a_renewal_is_logged_only_in_the_term_of_its_countdown, a_restored_key_counts_from_the_end_of_the_restore,
           the_counter_makes_up_for_the_time_of_a_full_disk, a_key_of_30_days_ends_although_the_member_restarts_daily,
           the_lists_of_changes_take_little_and_less_without_watches, a_long_list_of_changes_stays_until_another_comes,

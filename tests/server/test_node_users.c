@@ -110,9 +110,9 @@ START_TEST(a_refusal_has_its_reason)
     ck_assert_int_eq(result.applied.auth, AUTH_NO_ADMINISTRATOR);
 
     s = node_lock(servers[0].node);
-    s->changeover.format = FORMAT_HISTORY;
-    s->changeover.look_at = RAFT_NEVER;
-    s->changeover.proposed.term = 0;
+    s->format_upgrade.format = FORMAT_HISTORY;
+    s->format_upgrade.look_at = RAFT_NEVER;
+    s->format_upgrade.proposed.term = 0;
     node_unlock(servers[0].node, &s);
     ck_assert_int_eq(change(&servers[0], AUTH_USER_ADD, "web"), SERVICE_OLD_FORMAT);
     ck_assert(!has_user(&servers[0], "web"));

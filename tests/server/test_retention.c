@@ -124,7 +124,7 @@ static void note_disk(uint64_t room)
 }
 
 /* For a member that leads. */
-static void change_over(uint64_t time_ms, uint64_t size)
+static void upgrade_format(uint64_t time_ms, uint64_t size)
 {
     const struct command format = {.op = COMMAND_FORMAT, .format = FORMAT_HISTORY};
 
@@ -142,7 +142,7 @@ static void change_over(uint64_t time_ms, uint64_t size)
 static void begin(uint64_t time_ms, uint64_t size)
 {
     lead_with_entries(&m, 0);
-    change_over(time_ms, size);
+    upgrade_format(time_ms, size);
     (void)clocks_steady_ms(&m.s.clocks, m.now, right_time());
     retain(10 * MINUTE_MS);
     retention_review_reports(&m.s, m.now);
@@ -370,7 +370,7 @@ END_TEST
 START_TEST(a_new_leader_does_not_go_by_the_first_report_alone)
 {
     lead_with_entries(&m, 0);
-    change_over(0, 0);
+    upgrade_format(0, 0);
     set("key", VALUE);
     report(3, 0, 0);
     ck_assert_uint_eq(retain(100), 0);
@@ -589,7 +589,7 @@ START_TEST(the_only_voter_does_not_compact_a_corrupt_history)
 {
     member_open(&m, 1, 1, CLOSED_PORT);
     make_leader(&m);
-    change_over(0, SIZE);
+    upgrade_format(0, SIZE);
     integrity_found_history_damage(&m.s, set("key", VALUE));
     ck_assert_uint_eq(retain(100), 0);
     end();
@@ -688,7 +688,7 @@ START_TEST(the_bound_of_an_undo_counts_until_it_is_applied)
 }
 END_TEST
 
-START_TEST(nothing_is_reported_or_proposed_before_the_changeover)
+START_TEST(nothing_is_reported_or_proposed_before_the_format_upgrade)
 {
     lead_with_entries(&m, 3);
     note_disk(0);
@@ -715,4 +715,4 @@ TEST_MAIN("retention", a_large_entry_counts_after_it_has_left_the_tail,
           a_write_displaces_the_history_only_if_that_helps, the_only_voter_does_not_compact_a_corrupt_history,
           a_member_reports_news_at_once_and_else_now_and_then,
           long_keys_on_their_way_count_with_their_size_in_the_store, the_bound_of_an_undo_counts_until_it_is_applied,
-          nothing_is_reported_or_proposed_before_the_changeover)
+          nothing_is_reported_or_proposed_before_the_format_upgrade)

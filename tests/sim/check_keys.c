@@ -1,5 +1,5 @@
 /* check_keys.c -- results, expiry and watches, compared with the model (model.c); and the moment of
- * the changeover. */
+ * the format upgrade. */
 #include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>
@@ -209,7 +209,7 @@ void check_decided(const struct machine *m, const struct changes *list)
     check_revision(m->world, &s, list->last);
 }
 
-/* ---- the changeover ---- */
+/* ---- the format upgrade ---- */
 
 static void check_proposal(struct machine *m, unsigned format, unsigned common_format)
 {
@@ -223,32 +223,32 @@ static void check_proposal(struct machine *m, unsigned format, unsigned common_f
         if (member_is_expected(&members->list[i]))
             continue;
         if (slot < SIM_MACHINES && slot != m->slot && seen->heard[slot] < m->seen.term)
-            sim_fail(m->world, "changeover", "m%u proposes it, and has not heard m%u in its term", m->slot + 1,
+            sim_fail(m->world, "format upgrade", "m%u proposes it, and has not heard m%u in its term", m->slot + 1,
                      slot + 1);
     }
     if (format != common_format)
-        sim_fail(m->world, "changeover", "m%u proposes format %u, but the highest that all take is %u", m->slot + 1,
+        sim_fail(m->world, "format upgrade", "m%u proposes format %u, but the highest that all take is %u", m->slot + 1,
                  format, common_format);
-    if (waited_ms < m->shared.changeover.wait_ms)
-        sim_fail(m->world, "changeover", "m%u proposes it %" PRIu64 " ms after it was elected or saw an older member",
-                 m->slot + 1, waited_ms);
+    if (waited_ms < m->shared.format_upgrade.wait_ms)
+        sim_fail(m->world, "format upgrade",
+                 "m%u proposes it %" PRIu64 " ms after it was elected or saw an older member", m->slot + 1, waited_ms);
     if (m->seen.config_index > m->seen.commit)
-        sim_fail(m->world, "changeover", "m%u proposes it during a change of the members", m->slot + 1);
+        sim_fail(m->world, "format upgrade", "m%u proposes it during a change of the members", m->slot + 1);
 }
 
 /* A leader sees older members only when it looks, so the wait counts from such a look. */
-void check_changeover(struct machine *m)
+void check_format_upgrade(struct machine *m)
 {
-    const struct changeover *now = &m->shared.changeover;
+    const struct format_upgrade *now = &m->shared.format_upgrade;
     const struct members *members = &m->shared.membership.latest;
     struct formats_seen *seen = &m->formats;
-    const bool proposes = now->proposed.term != seen->changeover.proposed.term ||
-                          now->proposed.format != seen->changeover.proposed.format;
+    const bool proposes = now->proposed.term != seen->format_upgrade.proposed.term ||
+                          now->proposed.format != seen->format_upgrade.proposed.format;
     unsigned common_format = KV_STORE_FORMAT;
 
-    if (!proposes && now->look_at == seen->changeover.look_at)
+    if (!proposes && now->look_at == seen->format_upgrade.look_at)
         return;
-    seen->changeover = *now;
+    seen->format_upgrade = *now;
     for (unsigned i = 0; i < members->count; i++) {
         unsigned slot = (unsigned)members->list[i].id - 1;
 
@@ -264,5 +264,6 @@ void check_changeover(struct machine *m)
     if (m->world->config.formats_behind <= 1)
         check_proposal(m, now->proposed.format, common_format);
     else if (now->proposed.format != KV_STORE_FORMAT)
-        sim_fail(m->world, "changeover", "m%u proposes format %u, not the newest", m->slot + 1, now->proposed.format);
+        sim_fail(m->world, "format upgrade", "m%u proposes format %u, not the newest", m->slot + 1,
+                 now->proposed.format);
 }

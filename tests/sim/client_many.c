@@ -78,7 +78,7 @@ bool many_begin(struct world *w, struct client *c, struct machine *m, struct pen
  * each index. */
 static bool begins_with_leap(const struct world *w, const struct machine *m)
 {
-    return w->tally.leaps < w->config.leaps && m->shared.changeover.format >= FORMAT_LEAPS;
+    return w->tally.leaps < w->config.leaps && m->shared.format_upgrade.format >= FORMAT_LEAPS;
 }
 
 bool restore_begin(struct world *w, struct client *c, struct machine *m, struct pending *p)

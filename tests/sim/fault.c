@@ -91,7 +91,7 @@ static void draw_features(struct sim_config *c, struct world *r)
     if (sim_chance(r, 400))
         c->formats_behind = sim_chance(r, 700) ? 1 : sim_between(r, 2, KV_STORE_FORMAT - FORMAT_OLDEST);
     if (c->formats_behind == 1 && sim_chance(r, 850)) {
-        c->changeover_ms = sim_between(r, 1, longest_ms / 2);
+        c->format_upgrade_ms = sim_between(r, 1, longest_ms / 2);
         c->older = sim_below(r, 500);
     }
     if (sim_chance(r, 550)) {

@@ -397,7 +397,7 @@ void machine_touched(struct machine *m)
     report_events(m);
     raft_check(m->shared.raft);
     check_machine(m);
-    check_changeover(m);
+    check_format_upgrade(m);
     check_places(m);
     check_bounds(m);
     check_stall(m);
@@ -429,21 +429,21 @@ void machine_touched(struct machine *m)
 /* ---- starts and stops ---- */
 
 /* A member that is not upgraded yet, or has gone back, differs only in the format that it tells.
- * None goes back behind a changeover that was proposed. */
+ * None goes back behind a format upgrade that was proposed. */
 static void choose_format(struct machine *m)
 {
     struct world *w = m->world;
     const bool may_be_older = w->config.formats_behind == 1 && w->checker.format_proposed == 0;
 
-    m->shared.changeover.hash_key = (struct hash_key){m->slot + 1, m->generation};
-    if (w->config.changeover_ms != 0)
-        m->shared.changeover.wait_ms = w->config.changeover_ms;
+    m->shared.format_upgrade.hash_key = (struct hash_key){m->slot + 1, m->generation};
+    if (w->config.format_upgrade_ms != 0)
+        m->shared.format_upgrade.wait_ms = w->config.format_upgrade_ms;
     if (may_be_older && !w->healed && sim_chance(w, w->config.older)) {
         w->tally.older_starts++;
         m->shared.self.about.store_format = KV_STORE_FORMAT - 1;
         sim_push(w, sim_below(w, 5000 * w->config.election_ms), EVENT_UPGRADE, m->slot, m->generation, 0);
     }
-    m->formats = (struct formats_seen){.changeover = m->shared.changeover};
+    m->formats = (struct formats_seen){.format_upgrade = m->shared.format_upgrade};
     m->formats.told[m->slot] = m->shared.self.about.store_format;
 }
 

@@ -197,7 +197,7 @@ static void move_floor(struct turn *t, raft_index floor, raft_index first)
     }
 }
 
-static void change_over(struct turn *t, const struct command *c)
+static void upgrade_format(struct turn *t, const struct command *c)
 {
     struct metadata *m = &t->model->metadata;
     const raft_index last_change = m->store_revision != 0 ? m->store_revision : t->index - 1;
@@ -355,7 +355,8 @@ static void apply_command(struct turn *t, const struct command *c)
 
     t->result = (struct command_result){.outcome = COMMAND_DONE, .key_revision = t->index};
     if (c->op != COMMAND_FORMAT && format_needed(c) > t->model->metadata.format)
-        sim_fail(t->world, "changeover", "entry %llu needs a format that comes later", (unsigned long long)t->index);
+        sim_fail(t->world, "format upgrade", "entry %llu needs a format that comes later",
+                 (unsigned long long)t->index);
     if (c->envelope.elapsed_ms > t->model->metadata.elapsed_ms)
         t->model->metadata.elapsed_ms = c->envelope.elapsed_ms;
     switch (c->op) {
@@ -394,8 +395,8 @@ static void apply_command(struct turn *t, const struct command *c)
         apply_restore(t, c);
         break;
     case COMMAND_FORMAT:
-        tally->changeovers += t->world->checker.format_proposed != 0;
-        change_over(t, c);
+        tally->format_upgrades += t->world->checker.format_proposed != 0;
+        upgrade_format(t, c);
         break;
     case COMMAND_FLOOR:
         apply_floor(t, c->floor);

@@ -63,7 +63,7 @@ static const struct field {
     FIELD(whole_history, 0, 1),
     FIELD(commit_max, 0, 1000000000),
     FIELD(formats_behind, 0, KV_STORE_FORMAT - FORMAT_OLDEST),
-    FIELD(changeover_ms, 0, 1000),
+    FIELD(format_upgrade_ms, 0, 1000),
     FIELD(older, 0, 1000),
     FIELD(ttls, 0, 1000),
     FIELD(txns, 0, 1000),

@@ -535,7 +535,7 @@ static const char *world_not_idle(struct world *w)
     struct machine *leader = machine_leader(w);
     const struct members *latest = NULL;
     const char *why = world_unconverged(w);
-    const bool must_change_over = w->config.changeover_ms != 0 || w->config.formats_behind > 1;
+    const bool must_upgrade_format = w->config.format_upgrade_ms != 0 || w->config.formats_behind > 1;
     bool complete = true;
 
     if (why != NULL)
@@ -554,8 +554,8 @@ static const char *world_not_idle(struct world *w)
             why = "a request is forgotten";
         else if (watchers_lag(m))
             why = "a watch lacks a change";
-        else if (complete && must_change_over && m->shared.store.metadata.format < KV_STORE_FORMAT)
-            why = "the changeover has not come";
+        else if (complete && must_upgrade_format && m->shared.store.metadata.format < KV_STORE_FORMAT)
+            why = "the format upgrade has not come";
         else if (complete)
             why = member_keeps_too_much(m);
     }

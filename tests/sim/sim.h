@@ -125,9 +125,10 @@ struct sim_config {
     /* So many formats before the newest the log begins. 0: as that of a new cluster; 1: as one of
      * the predecessor; more: before the upgrade window. */
     uint64_t formats_behind;
-    uint64_t changeover_ms; /* a leader's wait before the changeover; 0: that of raftd */
-    uint64_t older;         /* per mille of starts tell an older format, while they may */
-    uint64_t ttls, txns;    /* per mille of sets have a time to live; of writes are transactions */
+    uint64_t format_upgrade_ms; /* a leader's wait before the format upgrade; 0: that of raftd */
+    uint64_t older;             /* per mille of starts tell an older format, while they may */
+    /* Per mille of sets have a time to live; of writes are transactions. */
+    uint64_t ttls, txns;
     uint64_t ttl_max_ms;
     uint64_t short_ttl_ms; /* a longer time is long, and half of it is the period; 0: raftd's */
     uint64_t watchers;
@@ -188,7 +189,7 @@ raft_term disk_term_at(const struct log_store *s, raft_index index); /* 0: no su
 /* `index` is that of the base or of an entry */
 uint64_t disk_chain_at(const struct log_store *s, raft_index index);
 struct entry *disk_entry_at(const struct log_store *s, raft_index index); /* NULL: none */
-/* writes entry 1, the first configuration, and the changeover to the format of the run */
+/* writes entry 1, the first configuration, and the format upgrade to the format of the run */
 void disk_log_form(struct log_store *s, const struct members *m);
 void disk_log_clear(struct log_store *s);
 /* deletes the entries after `last`, as an older copy of the disk does; the member must be down */
@@ -284,13 +285,13 @@ void disk_files_start(struct machine *m);
  * not synced. */
 void disk_store_crash(struct kv_store *s, unsigned transactions);
 
-/* A process's knowledge for the changeover, in times of its clock. */
+/* A process's knowledge for the format upgrade, in times of its clock. */
 struct formats_seen {
     unsigned told[SIM_MACHINES];   /* the store format; 0: none */
     raft_term heard[SIM_MACHINES]; /* the highest term of a message */
     raft_time elected_at;
     raft_time lacked_at[KV_STORE_FORMAT + 1]; /* its last look at a member that lacks the format */
-    struct changeover changeover;
+    struct format_upgrade format_upgrade;
 };
 
 /* A leader in one term, as check_time.c has seen it. */
@@ -631,7 +632,7 @@ struct watcher {
 
 /* Counts of operations in a run; raftsim --stats prints them. */
 #define SIM_TALLIES(X)                                                                                                 \
-    X(changeovers)                                                                                                     \
+    X(format_upgrades)                                                                                                 \
     X(leaps)                                                                                                           \
     X(places_added)                                                                                                    \
     X(places_started)                                                                                                  \
@@ -905,7 +906,7 @@ void check_previous(struct world *w, const struct key_change *change);
 void check_admission(const struct machine *m, raft_index revision, bool admits);
 void check_gone(const struct machine *m, raft_index revision);
 void check_decided(const struct machine *m, const struct changes *list);
-void check_changeover(struct machine *m);
+void check_format_upgrade(struct machine *m);
 const char *keys_unexpired(const struct world *w); /* NULL: no key has a time to live */
 /* check_time.c */
 bool time_is_long(const struct world *w, uint64_t ttl_ms);

@@ -639,7 +639,7 @@ START_TEST(no_progress_after_healing)
 }
 END_TEST
 
-/* ---- transactions, expiry, watches, changeover ---- */
+/* ---- transactions, expiry, watches, format upgrade ---- */
 
 #define TTL_MS 1000u
 
@@ -926,35 +926,35 @@ START_TEST(a_decider_that_leaves_out_changes)
 }
 END_TEST
 
-START_TEST(a_changeover_too_soon)
+START_TEST(a_format_upgrade_too_soon)
 {
     struct world *w = a_silent_world(1);
     struct machine *m = machine_leader(w);
 
-    m->shared.changeover.wait_ms = 1000;
-    m->shared.changeover.proposed.term = m->seen.term;
-    m->shared.changeover.proposed.format = KV_STORE_FORMAT;
-    check_changeover(m);
+    m->shared.format_upgrade.wait_ms = 1000;
+    m->shared.format_upgrade.proposed.term = m->seen.term;
+    m->shared.format_upgrade.proposed.format = KV_STORE_FORMAT;
+    check_format_upgrade(m);
     ck_assert(!w->failed);
-    m->formats.changeover.proposed.term = 0;
+    m->formats.format_upgrade.proposed.term = 0;
     if (_i == 0)
-        m->shared.changeover.wait_ms = 2000;
+        m->shared.format_upgrade.wait_ms = 2000;
     else if (_i == 1)
         m->formats.told[a_follower(w)->slot] = FORMAT_HISTORY;
     else if (_i == 2)
         m->formats.heard[a_follower(w)->slot]--;
     else if (_i == 3)
-        m->shared.changeover.proposed.format = FORMAT_HISTORY;
+        m->shared.format_upgrade.proposed.format = FORMAT_HISTORY;
     else if (_i == 4)
         m->formats.lacked_at[KV_STORE_FORMAT] = machine_ms(m);
     else
         m->seen.config_index = m->seen.commit + 1;
-    check_changeover(m);
-    objects(w, "changeover");
+    check_format_upgrade(m);
+    objects(w, "format upgrade");
 }
 END_TEST
 
-START_TEST(a_leap_before_the_changeover)
+START_TEST(a_leap_before_the_format_upgrade)
 {
     struct world *w = a_silent_world(1);
     struct machine *m = machine_leader(w);
@@ -963,7 +963,7 @@ START_TEST(a_leap_before_the_changeover)
                    envelopes_entry(&m->shared.envelopes, &(struct command){.op = COMMAND_LEAP}), NULL);
     machine_touched(m);
     world_run_for(w, 200000);
-    objects(w, "changeover");
+    objects(w, "format upgrade");
 }
 END_TEST
 
@@ -1014,8 +1014,8 @@ static void add_key_tests(TCase *tests)
     tcase_add_loop_test(tests, a_broken_stream, 0, sizeof streams / sizeof *streams);
     tcase_add_loop_test(tests, a_watch_that_lags_or_ends_without_need, 0, 3);
     tcase_add_test(tests, a_decider_that_leaves_out_changes);
-    tcase_add_loop_test(tests, a_changeover_too_soon, 0, 6);
-    tcase_add_test(tests, a_leap_before_the_changeover);
+    tcase_add_loop_test(tests, a_format_upgrade_too_soon, 0, 6);
+    tcase_add_test(tests, a_leap_before_the_format_upgrade);
     tcase_add_test(tests, drawn_runs_have_every_operation);
 }
 

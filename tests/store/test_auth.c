@@ -83,7 +83,7 @@ static void apply(struct command c)
     ck_assert_int_eq(try_command(c), 0);
 }
 
-static void change_over(void)
+static void upgrade_format(void)
 {
     apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_LEAPS, .hash_key = {1, 2}});
 }
@@ -238,12 +238,12 @@ static const char *names_of(enum auth_kind kind)
 
 /* ---- the rules ---- */
 
-START_TEST(nothing_changes_before_the_changeover)
+START_TEST(nothing_changes_before_the_format_upgrade)
 {
     ck_assert_int_eq(try_change((struct auth_change){.kind = AUTH_ROLE_ADD, .name = T("early")}), 0);
     ck_assert_int_eq(result.outcome, COMMAND_FAILED_CONDITION);
     ck_assert(!auth_mirror_status(mirror).has_login_key);
-    change_over();
+    upgrade_format();
     ck_assert(auth_mirror_status(mirror).has_login_key);
     ck_assert_str_eq(names_of(AUTH_ROLE), "");
     ck_assert_uint_eq(revision(), 1);
@@ -254,7 +254,7 @@ START_TEST(users_get_and_lose_roles_and_permissions)
 {
     raft_index store_revision = 0;
 
-    change_over();
+    upgrade_format();
     store_revision = kv_store_metadata(s).store_revision;
     REFUSED(AUTH_USER_ADD, "", AUTH_USER_NAME_EMPTY);
     with_role("ops");
@@ -300,7 +300,7 @@ END_TEST
 
 START_TEST(a_role_has_one_access_for_each_range)
 {
-    change_over();
+    upgrade_format();
     REFUSED(AUTH_ROLE_ADD, "", AUTH_ROLE_NAME_EMPTY);
     DONE(AUTH_ROLE_ADD, "r");
     REFUSED(AUTH_ROLE_ADD, "r", AUTH_ROLE_EXISTS);
@@ -331,7 +331,7 @@ END_TEST
 
 START_TEST(the_users_of_a_removed_role_lose_it)
 {
-    change_over();
+    upgrade_format();
     DONE(AUTH_ROLE_ADD, "r");
     DONE(AUTH_ROLE_ADD, "r2");
     for (const char *const *name = (const char *const[]){"b", "a", "a2", NULL}; *name != NULL; name++) {
@@ -372,7 +372,7 @@ START_TEST(secrets_are_replaced)
 {
     struct auth_change rotation = {.kind = AUTH_USER_ROTATE, .name = T("web"), .token = token(1)};
 
-    change_over();
+    upgrade_format();
     ck_assert_int_eq(submit((struct auth_change){.kind = AUTH_USER_ADD, .name = T("web"), .bars_password = true}), 0);
     DONE(AUTH_USER_SET_PASSWORD, "web");
     ck_assert_uint_eq(get(AUTH_USER, "web").password.size, 0);
@@ -401,7 +401,7 @@ END_TEST
 
 START_TEST(limits_belong_to_a_name)
 {
-    change_over();
+    upgrade_format();
     ck_assert_int_eq(set_limits("of-file", (struct auth_limits){1, 2, 3}), AUTH_DONE);
     ck_assert_int_eq(set_limits("of-file", (struct auth_limits){AUTH_LIMIT_UNCHANGED, 0, 9}), AUTH_DONE);
     ck_assert_uint_eq(get(AUTH_LIMITS, "of-file").limits.requests, 1);
@@ -420,7 +420,7 @@ END_TEST
 
 START_TEST(root_is_guarded_as_in_etcd)
 {
-    change_over();
+    upgrade_format();
     add_administrator("other");
     REFUSED(AUTH_ENABLE, "", AUTH_NO_ROOT_USER);
     DONE(AUTH_USER_ADD, AUTH_ROOT);
@@ -448,7 +448,7 @@ END_TEST
 
 START_TEST(the_last_administrator_stays)
 {
-    change_over();
+    upgrade_format();
     with_role(AUTH_ROOT);
     ck_assert_int_eq(submit((struct auth_change){.kind = AUTH_USER_ADD, .name = T(AUTH_ROOT)}), AUTH_DONE);
     REFUSED(AUTH_SWITCH_ON, "", AUTH_NO_ADMINISTRATOR); /* root has neither password nor token */
@@ -471,7 +471,7 @@ END_TEST
 
 START_TEST(a_file_of_users_counts_for_the_guard)
 {
-    change_over();
+    upgrade_format();
     DONE(AUTH_ROLE_ADD, AUTH_ROOT);
     add_administrator("ann");
     outside.has_file = true;
@@ -488,7 +488,7 @@ END_TEST
 
 static void fill(void)
 {
-    change_over();
+    upgrade_format();
     apply((struct command){.op = COMMAND_SET, .key = T("\1"), .value = T("a key below all users")});
     DONE(AUTH_ROLE_ADD, "ops");
     with_role("ops");
@@ -604,7 +604,7 @@ static void check_backup(unsigned store_format, uint64_t users)
 /* Without users it has the format of release 0.3.0. */
 START_TEST(only_a_backup_for_administrators_has_them)
 {
-    change_over();
+    upgrade_format();
     back_up(BACKUP_WITH_USERS);
     check_backup(FORMAT_HISTORY, 0);
     fill();
@@ -710,7 +710,7 @@ START_TEST(names_and_lists_have_bounds)
 {
     char name[AUTH_NAME_MAX + 2] = "";
 
-    change_over();
+    upgrade_format();
     memset(name, 'n', AUTH_NAME_MAX + 1);
     REFUSED(AUTH_USER_ADD, name, AUTH_INVALID_NAME);
     REFUSED(AUTH_ROLE_ADD, name, AUTH_INVALID_NAME);
@@ -735,7 +735,7 @@ START_TEST(all_together_have_a_bound)
 {
     unsigned count = 0;
 
-    change_over();
+    upgrade_format();
     DONE(AUTH_ROLE_ADD, "all");
     do {
         ck_assert_uint_le(count, AUTH_STATE_MAX_BYTES / AUTH_LIST_MAX_BYTES + 2);
@@ -785,7 +785,7 @@ START_TEST(the_cost_is_linear_in_the_number_of_users)
 {
     uint64_t few = 0;
 
-    change_over();
+    upgrade_format();
     add_administrator("zoe");
     DONE(AUTH_SWITCH_ON, "");
     few = add_and_remove(100);
@@ -796,7 +796,7 @@ END_TEST
 
 static void add(TCase *tests)
 {
-    tcase_add_test(tests, nothing_changes_before_the_changeover);
+    tcase_add_test(tests, nothing_changes_before_the_format_upgrade);
     tcase_add_test(tests, users_get_and_lose_roles_and_permissions);
     tcase_add_test(tests, a_role_has_one_access_for_each_range);
     tcase_add_test(tests, the_users_of_a_removed_role_lose_it);

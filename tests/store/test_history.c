@@ -511,7 +511,7 @@ START_TEST(a_new_cluster_has_its_history_from_revision_1)
 }
 END_TEST
 
-START_TEST(the_history_begins_after_the_last_change_before_the_changeover)
+START_TEST(the_history_begins_after_the_last_change_before_the_format_upgrade)
 {
     struct metadata m;
 
@@ -526,7 +526,7 @@ START_TEST(the_history_begins_after_the_last_change_before_the_changeover)
     ck_assert(m.floor == 3 && m.store_revision == 5 && m.floor_ms == time_of(5));
     ck_assert(metadata_can_follow(&m, 3) && !metadata_can_follow(&m, 2));
 
-    apply_entry(set_at(++last, 1, "a", "new", 3)); /* was made before the changeover */
+    apply_entry(set_at(++last, 1, "a", "new", 3)); /* was made before the format upgrade */
     ck_assert_str_eq(keys_at(3), "a=old ");
     ck_assert_uint_eq(kv_store_metadata(s).changed_ms, time_of(5));
 }
@@ -1042,7 +1042,7 @@ static void add(TCase *c)
 {
     tcase_add_test(c, the_history_agrees_with_the_model);
     tcase_add_test(c, a_new_cluster_has_its_history_from_revision_1);
-    tcase_add_test(c, the_history_begins_after_the_last_change_before_the_changeover);
+    tcase_add_test(c, the_history_begins_after_the_last_change_before_the_format_upgrade);
     tcase_add_test(c, a_compaction_fails_only_at_or_below_an_earlier_one);
     tcase_add_test(c, an_entry_without_room_keeps_no_history);
     tcase_add_test(c, a_restore_is_the_floor);

@@ -1,5 +1,5 @@
-/* test_kv_command.c -- store format 4: the changeover, attributes of keys, transactions, leases,
- * outputs, and the lists of changes. */
+/* test_kv_command.c -- store format 4: the format upgrade, attributes of keys, transactions,
+ * leases, outputs, and the lists of changes. */
 #include <stdio.h>
 #include <string.h>
 
@@ -143,7 +143,7 @@ static const char *txn(const struct txn_step *steps, size_t count)
     return apply((struct command){.op = COMMAND_TXN, .value = encode(steps, count)});
 }
 
-static void change_over(void)
+static void upgrade_format(void)
 {
     apply((struct command){.op = COMMAND_FORMAT, .format = 4});
 }
@@ -221,7 +221,7 @@ static unsigned transfer(void)
     return codec_get_u32(head + 8);
 }
 
-START_TEST(attributes_begin_with_the_changeover)
+START_TEST(attributes_begin_with_the_format_upgrade)
 {
     uint64_t hash;
 
@@ -231,12 +231,12 @@ START_TEST(attributes_begin_with_the_changeover)
     ck_assert_str_eq(TXN(PUT("a", "1")), "");
     ck_assert_uint_eq(transfer(), 2);
     hash = position()->hash;
-    change_over();
+    upgrade_format();
     ck_assert_uint_eq(position()->hash, hash);
     expect("a", (struct record){.revision = 2, .created = 2, .version = 1});
     set("a", 1500);
     expect("a", (struct record){.revision = 6, .created = 2, .version = 2, .ttl_ms = 1500});
-    change_over();
+    upgrade_format();
     ck_assert_uint_eq(position()->metadata.store_revision, 6);
     ck_assert_uint_eq(transfer(), 3);
     expect("a", (struct record){.revision = 6, .created = 2, .version = 2, .ttl_ms = 1500});
@@ -246,13 +246,13 @@ START_TEST(attributes_begin_with_the_changeover)
 }
 END_TEST
 
-START_TEST(a_changeover_that_is_rolled_back_can_be_repeated)
+START_TEST(a_format_upgrade_that_is_rolled_back_can_be_repeated)
 {
-    change_over();
+    upgrade_format();
     roll_back_for_space(s, (struct raft_pos){2, 1});
     ck_assert_uint_eq(position()->metadata.store_revision, 0);
     last = 0;
-    change_over();
+    upgrade_format();
     set("a", 1000);
     ck_assert_str_eq(keys_with_ttl(), "a");
 }
@@ -262,7 +262,7 @@ START_TEST(the_index_has_the_keys_with_a_time_to_live)
 {
     raft_index begin;
 
-    change_over();
+    upgrade_format();
     for (char key[] = "a"; key[0] <= 'd'; key[0]++)
         set(key, 1000);
     set("a", 2000);
@@ -284,7 +284,7 @@ END_TEST
 
 START_TEST(comparisons_choose_the_steps_before_any_runs)
 {
-    change_over();
+    upgrade_format();
     ck_assert_str_eq(TXN(IF("a", 0, 2), PUT("a", "then"), SKIP(1), PUT("a", "else")), "a=then ");
     ck_assert_int_eq(result.outcome, COMMAND_DONE);
     ck_assert_str_eq(TXN(IF("a", 0, 2), PUT("a", "then"), SKIP(1), PUT("a", "else")), "a=else ");
@@ -312,7 +312,7 @@ START_TEST(each_attribute_can_be_compared)
         {"x", "y", "", 0, TXN_CREATED, TXN_EQUAL, true},
     };
 
-    change_over();
+    upgrade_format();
     set("a", 0);
     set("a", 0);
     set("b", 1000);
@@ -337,7 +337,7 @@ static const char *delete_prefix(const char *prefix)
 
 START_TEST(a_prefix_is_deleted)
 {
-    change_over();
+    upgrade_format();
     TXN(PUT("a", ""), PUT("a\xff", ""), PUT("a\xff/", ""), PUT("b", ""), PUT("\xff\xff", ""));
     ck_assert_str_eq(delete_prefix("a\xff"), "-a\xff -a\xff/ ");
     ck_assert_uint_eq(result.deleted, 2);
@@ -352,7 +352,7 @@ START_TEST(too_many_changes_are_made_but_not_listed)
 {
     char key[COMMAND_KEY_MAX + 1];
 
-    change_over();
+    upgrade_format();
     for (unsigned i = 0; i < 70000; i++) {
         snprintf(key, sizeof key, "%0480u", i);
         set(key, 0);
@@ -367,7 +367,7 @@ END_TEST
 
 START_TEST(a_key_that_a_bulk_write_repeats_changes_once)
 {
-    change_over();
+    upgrade_format();
     command_part_append(&value, &(struct record){.key = T("a"), .value = T("1")});
     command_part_append(&value, &(struct record){.key = T("a"), .value = T("2"), .ttl_ms = 1000});
     command_part_append(&value, &(struct record){.key = T("b")});
@@ -382,7 +382,7 @@ START_TEST(a_lease_takes_its_keys_with_it)
     struct view lease = record_lease_key(77, buffer);
     struct txn_step attach = {.kind = TXN_PUT, .key = T("b"), .lease = 77, .keeps_value = true};
 
-    change_over();
+    upgrade_format();
     TXN(PUT("b", "kept"));
     ck_assert_str_eq(TXN(PUT("z", ""), attach), "");
     ck_assert_int_eq(result.outcome, COMMAND_ABSENT);
@@ -451,7 +451,7 @@ static struct kv_read_txn *begin_read(void)
 
 START_TEST(a_read_shows_what_the_steps_before_it_have_done)
 {
-    change_over();
+    upgrade_format();
     TXN(PUT("a", "1"), PUT("b", "2"));
     ck_assert_uint_eq(result.output_size, 0);
     TXN(READ("a", "", 9), PUT("a", "3"), DELETE("b"), READ("a", "z", 9), READ("b", "", 9));
@@ -478,7 +478,7 @@ START_TEST(entries_and_read_transactions_give_the_same_ranges)
     };
     struct kv_read_txn *v;
 
-    change_over();
+    upgrade_format();
     TXN(PUT("a", "1"), PUT("b", "2"), PUT("c", "3"), grant(77));
     v = begin_read();
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -499,7 +499,7 @@ START_TEST(a_transaction_that_lacks_something_says_what_and_does_nothing)
         [COMMAND_FUTURE_REVISION] = {.kind = TXN_READ, .key = T("a"), .store_revision = 3},
     };
 
-    change_over();
+    upgrade_format();
     set("a", 0);
     for (size_t i = 0; i < sizeof lacks / sizeof lacks[0]; i++) {
         ck_assert_str_eq(TXN(PUT("b", ""), lacks[i], READ("a", "", 9)), "");
@@ -516,7 +516,7 @@ START_TEST(a_read_transaction_has_its_own_revision_and_the_keys_of_a_lease)
 {
     struct kv_read_txn *v;
 
-    change_over();
+    upgrade_format();
     TXN(grant(77));
     TXN(grant(78));
     TXN({.kind = TXN_PUT, .key = T("a"), .lease = 77}, {.kind = TXN_PUT, .key = T("b"), .lease = 78},
@@ -544,7 +544,7 @@ START_TEST(the_decider_answers_as_the_applier_does)
     const struct txn_step writes[] = {PUT("a", "new"), DELETE("a")};
     static const char *const outputs[][2] = {{"0@1 ", "a=new@3 1@3 "}, {"a=new@3 1@3 ", "0@5 "}};
 
-    change_over();
+    upgrade_format();
     for (size_t i = 0; i < 2; i++) {
         struct command_result early[2], late[2];
         struct changes *decided = NULL, *applied = NULL;
@@ -598,7 +598,7 @@ START_TEST(a_batch_ends_before_its_outputs_would_overflow)
     struct changes *changes = NULL;
     struct entry *e[2];
 
-    change_over();
+    upgrade_format();
     TXN({.kind = TXN_PUT, .key = T("a"), .value = {large, sizeof large}});
     ck_assert_int_eq(kv_store_commit(s), 0);
     for (size_t i = 0; i < 40; i++)
@@ -625,7 +625,7 @@ START_TEST(the_decider_knows_whether_the_lease_of_a_put_exists)
     const struct txn_step put = {.kind = TXN_PUT, .key = T("a"), .lease = 77};
     int done = 0;
 
-    change_over();
+    upgrade_format();
     done = decide_and_apply(PUT("b", "1"));
     ck_assert_int_ne(done, -1);
     ck_assert_int_eq(decide_and_apply(put), COMMAND_ABSENT);
@@ -643,7 +643,7 @@ END_TEST
 
 START_TEST(a_change_is_listed_with_its_number_and_the_previous_record)
 {
-    change_over();
+    upgrade_format();
     TXN(PUT("a", "1"), PUT("b", "2"));
     tells_previous = true;
     ck_assert_str_eq(set("a", 0), "a=v #0 was 1@2 since 2 version 1 ");
@@ -675,7 +675,7 @@ static void expect_revision(raft_index revision)
 
 START_TEST(a_lease_raises_the_revision_only_by_its_keys)
 {
-    change_over();
+    upgrade_format();
     set("a", 0);
     transfer(); /* the recent changes do not know the revision then */
     TXN(grant(77));
@@ -696,7 +696,7 @@ START_TEST(each_key_of_a_long_entry_counts_as_progress)
 {
     uint64_t before = 0;
 
-    change_over();
+    upgrade_format();
     TXN(PUT("a", "1"), PUT("b", "2"), PUT("c", "3"), PUT("d", "4"));
     before = kv_store_steps(s);
     TXN((struct txn_step){.kind = TXN_DELETE, .key = T("a"), .end = T("z")});
@@ -716,7 +716,7 @@ static uint64_t pieces_of_large_commit(void)
 
 START_TEST(an_urgent_commit_is_not_flushed_in_small_pieces)
 {
-    change_over();
+    upgrade_format();
     ck_assert_uint_gt(pieces_of_large_commit(), 4);
     kv_store_set_urgent(s, true);
     ck_assert_uint_eq(pieces_of_large_commit(), 1);
@@ -725,8 +725,8 @@ END_TEST
 
 static void add(TCase *t)
 {
-    tcase_add_test(t, attributes_begin_with_the_changeover);
-    tcase_add_test(t, a_changeover_that_is_rolled_back_can_be_repeated);
+    tcase_add_test(t, attributes_begin_with_the_format_upgrade);
+    tcase_add_test(t, a_format_upgrade_that_is_rolled_back_can_be_repeated);
     tcase_add_test(t, the_index_has_the_keys_with_a_time_to_live);
     tcase_add_test(t, comparisons_choose_the_steps_before_any_runs);
     tcase_add_test(t, each_attribute_can_be_compared);

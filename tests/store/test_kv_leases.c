@@ -1,5 +1,5 @@
-/* test_kv_leases.c -- the place of leases in store formats 4 and 5, their move at the changeover,
- * and what a restore keeps of a key. */
+/* test_kv_leases.c -- the place of leases in store formats 4 and 5, their move at the format
+ * upgrade, and what a restore keeps of a key. */
 #include <stdio.h>
 #include <string.h>
 
@@ -72,7 +72,7 @@ static void begin_in_format_4(void)
     apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_ATTRIBUTES});
 }
 
-static void change_over(void)
+static void upgrade_format(void)
 {
     apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
     with_envelope = true;
@@ -298,7 +298,7 @@ static bool dump_contains(struct view part)
 
 /* ---- the two places ---- */
 
-START_TEST(before_the_changeover_a_lease_has_the_bytes_and_the_hash_of_a_long_key)
+START_TEST(before_the_format_upgrade_a_lease_has_the_bytes_and_the_hash_of_a_long_key)
 {
     const struct record as_key = {.key = old_key_of_7(), .value = T("ann"), .revision = 2, .ttl_ms = 5000};
 
@@ -313,7 +313,7 @@ END_TEST
 
 START_TEST(after_it_a_lease_is_small_and_has_no_history)
 {
-    change_over();
+    upgrade_format();
     grant(7);
     ck_assert_uint_lt(payload_size, 120);
     ck_assert_uint_eq(position()->metadata.kept.bytes, 0);
@@ -336,7 +336,7 @@ START_TEST(a_key_with_the_bytes_of_an_id_is_no_lease)
     struct record r;
 
     if (_i == 1)
-        change_over();
+        upgrade_format();
     grant(id);
     ck_assert_int_eq(kv_store_get(s, T("abcdefgh"), &value, &r, &as_of), ERR_NOT_FOUND);
     put(T("abcdefgh"), 0);
@@ -349,10 +349,10 @@ START_TEST(a_key_with_the_bytes_of_an_id_is_no_lease)
 END_TEST
 
 /* In a step, in a dump and in a part of a restore. */
-START_TEST(after_the_changeover_the_old_key_of_a_lease_is_a_key_like_any_other)
+START_TEST(after_the_format_upgrade_the_old_key_of_a_lease_is_a_key_like_any_other)
 {
     grant(7);
-    change_over();
+    upgrade_format();
     put(old_key_of_7(), 7);
     ck_assert_str_eq(content(), "\xff | 7 ");
     transfer();
@@ -382,7 +382,7 @@ START_TEST(a_damaged_lease_is_found_by_a_read_the_scrub_and_verify)
     struct record r;
     unsigned looked = 0;
 
-    change_over();
+    upgrade_format();
     for (unsigned i = 0; i < 3; i++)
         grant(codec_get_u64(ids[i]));
     close_and_verify();
@@ -401,9 +401,9 @@ START_TEST(a_damaged_lease_is_found_by_a_read_the_scrub_and_verify)
 }
 END_TEST
 
-/* ---- the changeover ---- */
+/* ---- the format upgrade ---- */
 
-START_TEST(the_changeover_moves_the_leases_and_keeps_their_hashes)
+START_TEST(the_format_upgrade_moves_the_leases_and_keeps_their_hashes)
 {
     const unsigned count = 2000;
     uint64_t hash = 0, used = 0;
@@ -414,7 +414,7 @@ START_TEST(the_changeover_moves_the_leases_and_keeps_their_hashes)
     put(T("b"), 8);
     hash = records_hash();
     used = stats().bytes_used;
-    change_over();
+    upgrade_format();
     ck_assert_uint_eq(records_hash(), hash);
     ck_assert_uint_eq(stats().keys, 2);
     ck_assert_uint_eq(stats().leases, count);
@@ -425,12 +425,12 @@ START_TEST(the_changeover_moves_the_leases_and_keeps_their_hashes)
 }
 END_TEST
 
-/* A leader may have made them before it applied the changeover. */
+/* A leader may have made them before it applied the format upgrade. */
 START_TEST(entries_without_an_envelope_find_the_leases_that_were_moved)
 {
     grant(7);
     put(T("a"), 7);
-    change_over();
+    upgrade_format();
     with_envelope = false;
     grant(8);
     put(T("b"), 8);
@@ -439,9 +439,9 @@ START_TEST(entries_without_an_envelope_find_the_leases_that_were_moved)
 }
 END_TEST
 
-/* The changeover falls into a restore. The member gets a snapshot after step `transfer_at`, if
+/* The format upgrade falls into a restore. The member gets a snapshot after step `transfer_at`, if
  * there is one. Returns its hash at the end. */
-static uint64_t restore_across_changeover(unsigned transfer_at)
+static uint64_t restore_across_format_upgrade(unsigned transfer_at)
 {
     grant(1);
     put(T("z"), 1);
@@ -450,7 +450,7 @@ static uint64_t restore_across_changeover(unsigned transfer_at)
     stage(lease_record(7));
     if (transfer_at == 1)
         transfer();
-    change_over();
+    upgrade_format();
     if (transfer_at == 2)
         transfer();
     ck_assert_str_eq(content(), "z | 1 ");
@@ -462,21 +462,21 @@ static uint64_t restore_across_changeover(unsigned transfer_at)
     return position()->hash;
 }
 
-START_TEST(a_restore_goes_on_through_the_changeover_whatever_the_snapshots_were)
+START_TEST(a_restore_goes_on_through_the_format_upgrade_whatever_the_snapshots_were)
 {
-    const uint64_t hash = restore_across_changeover(0);
+    const uint64_t hash = restore_across_format_upgrade(0);
 
     for (unsigned transfer_at = 1; transfer_at <= 2; transfer_at++) {
         begin_anew();
         begin_in_format_4();
-        ck_assert_uint_eq(restore_across_changeover(transfer_at), hash);
+        ck_assert_uint_eq(restore_across_format_upgrade(transfer_at), hash);
     }
 }
 END_TEST
 
 START_TEST(an_abandoned_restore_leaves_no_leases)
 {
-    change_over();
+    upgrade_format();
     begin_restore();
     stage(lease_record(8));
     stage(lease_record(7));
@@ -514,13 +514,13 @@ END_TEST
 /* ---- the lease that raised the revision ---- */
 
 /* A client may have asked for that id, so the lease does not end before its time. */
-START_TEST(the_raising_lease_is_like_any_other_after_the_changeover)
+START_TEST(the_raising_lease_is_like_any_other_after_the_format_upgrade)
 {
     raft_index revision = 0;
 
     grant(OLD_LEASE_RAISING_ID);
     ck_assert_uint_eq(result.store_revision, last);
-    change_over();
+    upgrade_format();
     ck_assert_str_eq(content(), "| -1 ");
     revision = position()->metadata.store_revision;
     with_envelope = _i == 1;
@@ -533,7 +533,7 @@ END_TEST
 
 START_TEST(a_restore_keeps_creation_and_version)
 {
-    change_over();
+    upgrade_format();
     begin_restore();
     stage((struct record){.key = T("a"), .created = 2, .version = 5000});
     stage((struct record){.key = T("b"), .created = 1, .version = 1});
@@ -582,17 +582,17 @@ END_TEST
 
 static void add(TCase *t)
 {
-    tcase_add_test(t, before_the_changeover_a_lease_has_the_bytes_and_the_hash_of_a_long_key);
+    tcase_add_test(t, before_the_format_upgrade_a_lease_has_the_bytes_and_the_hash_of_a_long_key);
     tcase_add_test(t, after_it_a_lease_is_small_and_has_no_history);
     tcase_add_loop_test(t, a_key_with_the_bytes_of_an_id_is_no_lease, 0, 2);
-    tcase_add_test(t, after_the_changeover_the_old_key_of_a_lease_is_a_key_like_any_other);
+    tcase_add_test(t, after_the_format_upgrade_the_old_key_of_a_lease_is_a_key_like_any_other);
     tcase_add_test(t, a_damaged_lease_is_found_by_a_read_the_scrub_and_verify);
-    tcase_add_test(t, the_changeover_moves_the_leases_and_keeps_their_hashes);
+    tcase_add_test(t, the_format_upgrade_moves_the_leases_and_keeps_their_hashes);
     tcase_add_test(t, entries_without_an_envelope_find_the_leases_that_were_moved);
-    tcase_add_test(t, a_restore_goes_on_through_the_changeover_whatever_the_snapshots_were);
+    tcase_add_test(t, a_restore_goes_on_through_the_format_upgrade_whatever_the_snapshots_were);
     tcase_add_test(t, an_abandoned_restore_leaves_no_leases);
     tcase_add_test(t, an_old_dump_is_loaded_into_the_table_of_leases);
-    tcase_add_loop_test(t, the_raising_lease_is_like_any_other_after_the_changeover, 0, 2);
+    tcase_add_loop_test(t, the_raising_lease_is_like_any_other_after_the_format_upgrade, 0, 2);
     tcase_add_test(t, a_restore_keeps_creation_and_version);
     tcase_add_test(t, a_part_without_an_envelope_creates_its_keys);
     tcase_add_test(t, an_entry_without_an_envelope_has_no_whole_record);

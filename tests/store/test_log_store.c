@@ -549,7 +549,7 @@ static int open_as_release(unsigned newest, struct why *why)
     return err;
 }
 
-START_TEST(the_entry_of_a_changeover_raises_the_format)
+START_TEST(the_entry_of_a_format_upgrade_raises_the_format)
 {
     struct entry *entries[] = {set_at(1, 1, "k", "v", 1),
                                command_at(2, 1, &(struct command){.op = COMMAND_FORMAT, .format = 4}),
@@ -762,7 +762,7 @@ static void add(TCase *t)
     tcase_add_test(t, random_histories_equal_a_model);
     tcase_add_test(t, a_flipped_bit_is_found);
     tcase_add_test(t, an_environment_of_another_kind_is_refused);
-    tcase_add_test(t, the_entry_of_a_changeover_raises_the_format);
+    tcase_add_test(t, the_entry_of_a_format_upgrade_raises_the_format);
     tcase_add_loop_test(t, another_format_is_refused_with_both_numbers, 0, 2);
     tcase_add_test(t, a_full_address_space_is_ERR_NO_SPACE_and_changes_nothing);
     tcase_add_test(t, a_lack_of_address_space_names_the_limit_to_raise);

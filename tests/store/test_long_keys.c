@@ -185,7 +185,7 @@ START_TEST(a_key_may_have_any_size)
 END_TEST
 
 /* In format 4 the tables of tails do not exist, and a lease has the bytes of a long key. */
-START_TEST(before_the_changeover_no_long_key_is_found)
+START_TEST(before_the_format_upgrade_no_long_key_is_found)
 {
     uint8_t id[RECORD_LEASE_KEY_SIZE], buffer[OLD_LEASE_KEY_SIZE];
     const struct record_name lease = {record_lease_key(7, id), true};
@@ -343,7 +343,7 @@ static void tests(TCase *c)
 {
     tcase_add_test(c, ranges_have_long_keys_in_their_order);
     tcase_add_test(c, a_key_may_have_any_size);
-    tcase_add_test(c, before_the_changeover_no_long_key_is_found);
+    tcase_add_test(c, before_the_format_upgrade_no_long_key_is_found);
     tcase_add_test(c, a_long_key_with_a_time_to_live_is_in_the_index);
     tcase_add_test(c, long_keys_are_deleted_with_their_lease);
     tcase_add_test(c, a_restore_of_long_keys_goes_on_after_a_snapshot);

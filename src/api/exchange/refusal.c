@@ -221,7 +221,7 @@ static void explain_quorum(struct exchange *x, struct draft *d)
 
 /* ---- an old format ---- */
 
-/* Names the members that the changeover waits for. */
+/* Names the members that the format upgrade waits for. */
 static void explain_format(struct exchange *x, struct draft *d)
 {
     struct service_cluster *c = xmalloc(sizeof *c);

@@ -58,7 +58,7 @@ static unsigned format_of_store(const struct rpc *r)
 }
 
 /* A request is not forwarded then, since the leader may be of release 0.3.0. */
-static bool awaits_changeover(const struct rpc *r)
+static bool awaits_format_upgrade(const struct rpc *r)
 {
     if (r->result->code != SERVICE_NOT_LEADER)
         return r->result->code == SERVICE_OLD_FORMAT;
@@ -69,7 +69,7 @@ static void after_write(struct rpc *r)
 {
     if (r->result->code == SERVICE_CONFLICT)
         auth_fail(r, r->result->applied.auth);
-    else if (awaits_changeover(r))
+    else if (awaits_format_upgrade(r))
         rpc_fail(
             r, GRPC_UNAVAILABLE,
             "users and roles need store format 6: the format upgrade starts a minute after all members are upgraded");

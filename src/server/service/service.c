@@ -126,7 +126,7 @@ enum service_code service_may_begin(const struct shared *s)
     if (s->lifecycle.hands_over || seeds_delay_keys(s) || !bootstrap_is_complete(s))
         return SERVICE_NO_LEADER;
     if (!service_serves_keys(s))
-        return SERVICE_NO_LEADER; /* a leader changes over at once */
+        return SERVICE_NO_LEADER; /* a leader upgrades the format at once */
     return SERVICE_OK;
 }
 

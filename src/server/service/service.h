@@ -44,8 +44,8 @@ enum service_code {
     SERVICE_QUARANTINED,      /* this member's store is quarantined and not read: text says why */
     SERVICE_RESTORED_APART,   /* a restored member beside another cluster refuses keys */
     SERVICE_FENCED,           /* it was started empty in place of another cluster's member */
-    SERVICE_NOT_READY,        /* its store is empty or awaits its changeover: text says which */
-    SERVICE_OLD_FORMAT,       /* it needs the changeover to the newest format; not applied */
+    SERVICE_NOT_READY,        /* its store is empty or awaits its format upgrade: text says which */
+    SERVICE_OLD_FORMAT,       /* it needs the format upgrade to the newest format; not applied */
     SERVICE_GONE,             /* the history does not reach back so far: see text and metadata */
     SERVICE_TOO_LONG,         /* the budget of a read allows no more work or time */
     SERVICE_FAILED            /* this server failed: text says what */
@@ -235,7 +235,8 @@ struct service_keys_hash {
 void service_read_keys_hash(struct node *n, uint64_t index, struct budget *budget, struct service_keys_hash *keys,
                             struct service_result *r);
 /* For a client that may not read all keys: replaces hash->value by its HMAC (wire/content.h).
- * False, and the value is 0, until the changeover to FORMAT_LEAPS has given the cluster a key. */
+ * False, and the value is 0, until the format upgrade to FORMAT_LEAPS has given the cluster a
+ * key. */
 bool service_hide_hash(struct node *n, struct content_hash *hash);
 
 /* Until a key that was read expires, at once. Errors as of a write: only a leader knows it. */
@@ -365,7 +366,7 @@ struct service_member {
     bool is_full;        /* it is no part of a majority that sets keys; known with `tracked` */
     bool is_quarantined; /* known with `tracked` */
     bool needs_snapshot; /* known only to the leader */
-    bool delays_format;  /* the changeover waits for it */
+    bool delays_format;  /* the format upgrade waits for it */
     bool users_compared; /* its -users, with those of the leader */
     bool users_agree;
     enum service_store store;  /* compared with the leader's; of this member: not quarantined */

@@ -3,7 +3,7 @@
  *
  * To change them, give service_write or service_call_write the op SERVICE_AUTH. That is a write
  * like any other, so a follower says NOT_LEADER. OK: r->applied.auth is AUTH_DONE. CONFLICT: it is
- * the reason, and r->text has auth_outcome_text. OLD_FORMAT: the cluster awaits its changeover.
+ * the reason, and r->text has auth_outcome_text. OLD_FORMAT: the cluster awaits its format upgrade.
  *
  * They are read from memory, at once, by any thread. A change is there before its write is
  * answered, and before any barrier (service_call_barrier) that follows it ends. */

@@ -324,7 +324,7 @@ static enum service_code begin_write(struct shared *s, struct service_call *c)
         code = may_change_users(s, c);
     if (code != SERVICE_OK)
         return code;
-    code = changeover_state(s, c->format);
+    code = format_upgrade_state(s, c->format);
     if (code != SERVICE_OK)
         return code;
     if (!space_allows(s, c->entry->cost))
@@ -337,9 +337,9 @@ static enum service_code begin_write(struct shared *s, struct service_call *c)
 static enum service_code begin_local_read(struct shared *s, struct service_call *c)
 {
     if (!service_serves_keys(s)) {
-        /* It waits only for a changeover that is at hand. A new cluster's first member leads, and
-         * opens its port, before it has applied anything. */
-        c->may_pause = raft_is_leader(s->raft) || s->changeover.format > s->store.published_format;
+        /* It waits only for a format upgrade that is at hand. A new cluster's first member leads,
+         * and opens its port, before it has applied anything. */
+        c->may_pause = raft_is_leader(s->raft) || s->format_upgrade.format > s->store.published_format;
         if (raft_leader(s->raft) != 0 && !service_has_applied_join(s)) /* so does a new member */
             c->may_pause = true;
         return SERVICE_NOT_READY;

@@ -102,7 +102,7 @@ void service_cluster(struct node *n, struct service_cluster *out)
     out->config_index = s->membership.latest_index;
     out->commit = status.commit;
     out->leader = status.leader;
-    out->format = s->changeover.format;
+    out->format = s->format_upgrade.format;
     out->count = s->membership.latest.count;
     for (unsigned i = 0; i < out->count; i++) {
         const struct member *m = &s->membership.latest.list[i];
@@ -111,7 +111,7 @@ void service_cluster(struct node *n, struct service_cluster *out)
         fill_identity(s, m, to);
         fill_progress(s, now, n->options.election_ms, to);
         fill_users(s, to);
-        to->delays_format = changeover_waits_for(s, now, m->id);
+        to->delays_format = format_upgrade_waits_for(s, now, m->id);
         to->store = integrity_of(s, m->id, &to->store_hash_index);
     }
     out->gone_count = s->membership.latest.gone_count;

@@ -82,8 +82,8 @@ struct service_undo_plan {
 };
 
 /* Works out what the undo would do now, and shows each key to `visit`. It sets r->store_revision,
- * and for a prefix r->at. OLD_FORMAT: several prefixes, and a user, need the changeover. After OK
- * *out has to be cleared. */
+ * and for a prefix r->at. OLD_FORMAT: several prefixes, and a user, need the format upgrade. After
+ * OK *out has to be cleared. */
 void service_undo_plan(struct node *n, const struct service_undo *undo, undo_visitor *visit, void *context,
                        struct service_undo_plan *out, struct service_result *r);
 void service_undo_plan_clear(struct service_undo_plan *plan);

@@ -118,7 +118,7 @@ static enum service_code await_configuration(struct attempt *a)
 /* Refuses a server that could not read the cluster's entries. */
 static enum service_code check_format(const struct shared *s, struct reconfig *c)
 {
-    const unsigned taken = changeover_format_of_protocol(c->asked->protocol), present = s->changeover.format;
+    const unsigned taken = format_upgrade_format_of_protocol(c->asked->protocol), present = s->format_upgrade.format;
 
     if (c->asked->protocol == 0 || taken >= KV_STORE_FORMAT)
         return SERVICE_OK;
@@ -126,8 +126,8 @@ static enum service_code check_format(const struct shared *s, struct reconfig *c
         return reconfig_refuse(
             c->r, SERVICE_CONFLICT,
             "this cluster has store format %u, which needs \"protocol\":%u: upgrade the joining server", present,
-            changeover_least_protocol(present));
-    if (changeover_state(s, taken + 1) == SERVICE_NO_LEADER) /* it is known in a moment */
+            format_upgrade_least_protocol(present));
+    if (format_upgrade_state(s, taken + 1) == SERVICE_NO_LEADER) /* it is known in a moment */
         return reconfig_refuse(c->r, SERVICE_BUSY, "a format upgrade may be in progress in this cluster");
     return SERVICE_OK;
 }

@@ -149,7 +149,7 @@ static raft_index leap_for(const struct dump_header *h, const struct service_sta
     return above > here->index ? above : 0;
 }
 
-/* OK if the store has the format for a leap. It waits for a changeover in flight. */
+/* OK if the store has the format for a leap. It waits for a format upgrade in flight. */
 static enum service_code await_leaps(struct node *n)
 {
     const raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
@@ -158,7 +158,7 @@ static enum service_code await_leaps(struct node *n)
     do {
         struct shared *s = node_lock(n);
 
-        code = changeover_state(s, FORMAT_LEAPS);
+        code = format_upgrade_state(s, FORMAT_LEAPS);
         node_unlock(n, &s);
     } while (service_try_again(n, code, until));
     return code;

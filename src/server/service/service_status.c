@@ -169,7 +169,7 @@ bool service_ready(struct node *n, char *why, unsigned size)
     else if (retention_waits_for_space(s, clock_now_ms()))
         snprintf(why, size,
                  "no space on the disk: it is waiting for space, and does not count towards fault tolerance");
-    else if (status.leader == 0 && changeover_has_old_store(s))
+    else if (status.leader == 0 && format_upgrade_has_old_store(s))
         snprintf(why, size,
                  "no leader is known, and the store has format %u, on which no keys are served: start a majority of "
                  "the members with this version to upgrade the format",

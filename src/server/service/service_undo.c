@@ -12,8 +12,8 @@
 #include "server/service/long_read.h"
 #include "server/service/service_history.h"
 #include "server/service/service_private.h"
-#include "server/state/changeover.h"
 #include "server/state/envelopes.h"
+#include "server/state/format_upgrade.h"
 #include "server/state/retention.h"
 #include "server/state/space.h"
 #include "store/kv/kv_cost.h"
@@ -37,7 +37,7 @@ static bool leads(struct node *n, const struct service_undo *undo, struct servic
 
         r->code = service_may_begin(s);
         if (r->code == SERVICE_OK && needs_plan_in_entry(undo))
-            r->code = changeover_state(s, FORMAT_LEAPS);
+            r->code = format_upgrade_state(s, FORMAT_LEAPS);
         service_fill_stamp(s, &r->stamp);
         node_unlock(n, &s);
     } while (service_try_again(n, r->code, until));
@@ -110,7 +110,8 @@ static void count_and_visit(void *context, enum undo_action action, const struct
         v->of_caller(v->context, action, key);
 }
 
-/* Before the changeover the entry has no plan, since members of release 0.3.0 have to apply it. */
+/* Before the format upgrade the entry has no plan, since members of release 0.3.0 have to apply
+ * it. */
 static bool find_rows(struct long_read *l, undo_visitor *visit, void *context, struct service_undo_plan *plan,
                       struct service_result *r)
 {
@@ -153,7 +154,7 @@ void service_undo_plan(struct node *n, const struct service_undo *undo, undo_vis
     else
         is_open = open_for_prefix(&l, n, undo, &plan.command, r);
     if (is_open && needs_plan_in_entry(undo) && r->metadata.format < FORMAT_LEAPS) {
-        r->code = SERVICE_OLD_FORMAT; /* the changeover is applied, but its commit has failed */
+        r->code = SERVICE_OLD_FORMAT; /* the format upgrade is applied, but its commit has failed */
         is_open = false;
     }
     if (is_open && find_rows(&l, visit, context, &plan, r))

@@ -32,7 +32,7 @@ raft_term countdowns_term(const struct shared *s)
 
     if (BROKEN(COUNTDOWNS_STAY) && s->countdowns.term != 0)
         return s->countdowns.term;
-    if (!raft_is_leader(s->raft) || !changeover_is_within_window(s))
+    if (!raft_is_leader(s->raft) || !format_upgrade_is_within_window(s))
         return 0;
     if (s->countdowns.term == term || BROKEN(SEARCH_TOO_SOON))
         return term;

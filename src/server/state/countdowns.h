@@ -12,7 +12,7 @@
  *   start was proposed after the client sent the set or renewal.
  * - The search shows all entries of earlier terms. A renewal of this term needs the countdown,
  *   starts it again, and is proposed in no other term. So no search misses one that succeeds.
- * - The counter begins at 0 after the changeover, and so after all renewals that had no entry.
+ * - The counter begins at 0 after the format upgrade, and so after all renewals that had no entry.
  *   Records from before it have the start 0.
  * - A backup, or the member of raftd recover, may lack renewals. So no time counts from
  *   before a restore (metadata.times_from_ms).

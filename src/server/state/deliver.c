@@ -83,17 +83,17 @@ static void name_leader(struct shared *s, struct welcome *w)
     w->leader = address[0] != '\0' ? id : 0;
 }
 
-/* After a changeover older members could decode neither entries nor snapshots. */
+/* After a format upgrade older members could decode neither entries nor snapshots. */
 static uint16_t least_version(const struct shared *s)
 {
-    return changeover_least_protocol(s->changeover.format);
+    return format_upgrade_least_protocol(s->format_upgrade.format);
 }
 
 int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welcome, struct refusal *refusal)
 {
     uint16_t version = MIN(h->version_max, PROTOCOL_VERSION_MAX);
 
-    if (changeover_refuses_as_too_old(s, h))
+    if (format_upgrade_refuses_as_too_old(s, h))
         return refuse(s, REFUSAL_VERSION, refusal,
                       "member %s runs raftd " PACKAGE_VERSION ", for which this cluster is too old: see its log",
                       s->self.name);

@@ -201,9 +201,9 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
 /* Minimum interval between log lines about a term that is too far ahead. */
 #define ABSURD_TERM_LOG_MS 10000
 /* Time for which all members must support a newer format before the leader proposes the upgrade. */
-#define CHANGEOVER_WAIT_MS 60000
+#define FORMAT_UPGRADE_WAIT_MS 60000
 /* Poll interval for the members' formats. */
-#define CHANGEOVER_LOOK_MS 100
+#define FORMAT_UPGRADE_LOOK_MS 100
 
 /* Age up to which a bootstrapped or imported cluster of one member can yield to another cluster
  * (split_brain.h). It outlasts an outage of the other members. Later calls cause only a warning. */

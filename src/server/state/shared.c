@@ -112,7 +112,7 @@ void shared_installed(struct shared *s, raft_time now, const struct kv_position 
     s->store.restoring = p->restoring;
     s->store.metadata = p->metadata;
     shared_published(s);
-    changeover_note_format(s, p->metadata.format);
+    format_upgrade_note_format(s, p->metadata.format);
     change_lists_reset(s, p->applied.index);
     requests_superseded(s, p->applied.index);
     if (p->config_index > s->self.joined && membership_find(&s->membership, s->self.id) == NULL)

@@ -18,11 +18,11 @@
 #include "server/state/backup_schedule.h"
 #include "server/state/bootstrap.h"
 #include "server/state/change_lists.h"
-#include "server/state/changeover.h"
 #include "server/state/clocks.h"
 #include "server/state/conditions.h"
 #include "server/state/countdowns.h"
 #include "server/state/envelopes.h"
+#include "server/state/format_upgrade.h"
 #include "server/state/integrity.h"
 #include "server/state/join_policy.h"
 #include "server/state/leap.h"
@@ -183,7 +183,7 @@ struct shared {
     struct integrity integrity;   /* the applier, the scrubber, receivers */
     struct stall stall;           /* the timer, and the threads that it watches */
     struct conditions conditions; /* those that were raised; any thread */
-    struct changeover changeover;
+    struct format_upgrade format_upgrade;
     struct leap leap;
     struct envelopes envelopes; /* also used without the lock */
     struct auth_mirror *auth;   /* likewise (store/kv/auth_mirror.h) */

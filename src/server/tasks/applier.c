@@ -362,7 +362,7 @@ static void note_config(struct shared *s, raft_time now, const struct entry *e)
     free(m);
 }
 
-/* Notes changes of users, the changeover, and whether a restore is under way: if its leader is
+/* Notes changes of users, the format upgrade, and whether a restore is under way: if its leader is
  * gone, the next leader's timer abandons it. */
 static void note_command(struct shared *s, const struct entry *e, const struct command_result *result)
 {
@@ -375,9 +375,9 @@ static void note_command(struct shared *s, const struct entry *e, const struct c
      * what else is committed. */
     if (command_op_of(e) == COMMAND_AUTH && result->outcome == COMMAND_DONE)
         s->store.wanted = MAX(s->store.wanted, entry_pos(e).index);
-    if (command_op_of(e) == COMMAND_FORMAT && command_format(e) > s->changeover.format) {
-        changeover_note_format(s, command_format(e));
-        log_info("store format raised: format=%u index=%llu", s->changeover.format,
+    if (command_op_of(e) == COMMAND_FORMAT && command_format(e) > s->format_upgrade.format) {
+        format_upgrade_note_format(s, command_format(e));
+        log_info("store format raised: format=%u index=%llu", s->format_upgrade.format,
                  (unsigned long long)entry_pos(e).index);
     }
 }
@@ -416,7 +416,7 @@ static void announce(struct shared *s, raft_time now, const struct applier_job *
 }
 
 /* Whether one of the entries had no room for its history. Such an entry is the floor and its
- * changes are not known, which otherwise holds only for a restore and the changeover. */
+ * changes are not known, which otherwise holds only for a restore and the format upgrade. */
 static bool has_lost_history(const struct applier_job *j)
 {
     const raft_index floor = j->metadata.floor;
@@ -665,7 +665,8 @@ static void decider_take(struct shared *s, raft_time now, void *job)
     CHECK(s->store.may_decide);
     stall_job_begins(s, STALL_DECIDER);
     s->store.deciding = true;
-    j->format = s->changeover.format; /* after a rollback the store may still lack a changeover */
+    /* After a rollback the store may still lack a format upgrade. */
+    j->format = s->format_upgrade.format;
     raft_next_apply(s->raft, &j->first, &j->last);
     j->last = MIN(j->last, j->first + APPLY_ENTRIES_MAX - 1);
     j->count = tail_borrow(&s->tail, j->first, (unsigned)(j->last - j->first + 1), APPLY_BYTES_MAX, j->entries, &bytes);

@@ -7,7 +7,7 @@
 #include "base/mutants.h"
 #include "raft/raft.h"
 #include "server/event.h"
-#include "server/state/changeover.h"
+#include "server/state/format_upgrade.h"
 #include "server/state/integrity.h"
 #include "server/state/peers.h"
 #include "server/state/reconfig.h"
@@ -24,7 +24,7 @@
 
 /* ---- what is to be done ---- */
 
-/* The duties that share leader.housekeeping_at. A restore and the changeover have their own
+/* The duties that share leader.housekeeping_at. A restore and the format upgrade have their own
  * times. */
 enum duty { DUTY_NONE, DUTY_NOOP, DUTY_RECONFIGURE, DUTY_HAND_OVER };
 
@@ -81,14 +81,14 @@ static bool must_abandon(const struct shared *s)
 {
     if (s->store.restoring == 0 || s->store.client_restores || BROKEN(NEVER_ABANDONS))
         return false;
-    if (!changeover_is_within_window(s))
+    if (!format_upgrade_is_within_window(s))
         return false;
     return raft_is_leader(s->raft) && !raft_is_transferring(s->raft);
 }
 
 raft_time housekeeping_due(const struct shared *s, raft_time latest)
 {
-    const raft_time due = MIN(changeover_due(s), latest);
+    const raft_time due = MIN(format_upgrade_due(s), latest);
 
     /* Each unlock asks this, so the times are compared before the members are looked at. */
     if (s->leader.housekeeping_at < due && most_urgent_duty(s) != DUTY_NONE)
@@ -209,10 +209,10 @@ void housekeeping_plan(struct shared *s, raft_time now, struct housekeeping *out
         out->restoring = s->store.restoring;
         s->store.abandon_at = now + HOUSEKEEPING_ABANDON_MS;
     }
-    if (changeover_due(s) <= now) {
+    if (format_upgrade_due(s) <= now) {
         /* The look also sets the time of the next one, so it is not left out for another entry. */
-        out->format = changeover_look(s, now);
-        out->hash_key = s->changeover.hash_key;
+        out->format = format_upgrade_look(s, now);
+        out->hash_key = s->format_upgrade.hash_key;
         if (out->format != 0 && out->kind == HOUSEKEEPING_NONE)
             out->kind = HOUSEKEEPING_FORMAT;
     }
@@ -266,7 +266,7 @@ static bool still_wanted(struct shared *s, raft_time now, const struct housekeep
     case HOUSEKEEPING_ABANDON:
         return must_abandon(s) && s->store.restoring == plan->restoring;
     case HOUSEKEEPING_FORMAT:
-        return changeover_look(s, now) == plan->format;
+        return format_upgrade_look(s, now) == plan->format;
     }
     return false;
 }
@@ -288,5 +288,5 @@ void housekeeping_propose(struct shared *s, raft_time now, const struct housekee
     if (plan->kind == HOUSEKEEPING_CONFIG)
         event_log_reconfig(&s->membership.previous, members, index);
     if (plan->kind == HOUSEKEEPING_FORMAT)
-        changeover_proposed(s, plan->format);
+        format_upgrade_proposed(s, plan->format);
 }

@@ -18,7 +18,7 @@ enum housekeeping_kind {
     HOUSEKEEPING_NOOP,    /* the first entry of a term */
     HOUSEKEEPING_CONFIG,  /* promotes a learner, removes a replaced member, has new addresses */
     HOUSEKEEPING_ABANDON, /* ends a restore whose leader is gone */
-    HOUSEKEEPING_FORMAT   /* state/changeover.h */
+    HOUSEKEEPING_FORMAT   /* state/format_upgrade.h */
 };
 
 /* The plan for one entry. */

@@ -208,7 +208,7 @@ static int look(struct retainer_job *j)
     struct kv_read_txn *t = NULL;
     int err = kv_read_txn_open(j->c.kv, &t);
 
-    /* The changeover may be applied, but not published yet. */
+    /* The format upgrade may be applied, but not published yet. */
     if (err == 0 && metadata_has_history(kv_read_txn_metadata(t)))
         err = choose_floor(j, t);
     kv_read_txn_close(t);

@@ -122,7 +122,7 @@ int auth_mirror_load(struct auth_mirror *m, struct kv_store *kv)
 
 static bool is_outdated(const struct auth_mirror *m, const struct metadata *metadata)
 {
-    if (metadata->format != m->source.format) /* a changeover may bring the key for logins */
+    if (metadata->format != m->source.format) /* a format upgrade may bring the key for logins */
         return true;
     return metadata->auth.revision != m->source.auth.revision || metadata->auth.is_on != m->source.auth.is_on;
 }

@@ -87,8 +87,9 @@ static int apply(struct kv_applying *a, const struct command *c)
     case COMMAND_SET_MANY:
         return apply_many(a, c->value);
     case COMMAND_FORMAT:
-        if (c->format > a->metadata->format) /* a second changeover has no effect */
-            metadata_change_over(a->metadata, (unsigned)c->format, a->index, c->envelope.origin.time_ms, c->hash_key);
+        if (c->format > a->metadata->format) /* a second format upgrade has no effect */
+            metadata_upgrade_format(a->metadata, (unsigned)c->format, a->index, c->envelope.origin.time_ms,
+                                    c->hash_key);
         return 0;
     case COMMAND_TXN:
     case COMMAND_EXPIRE:
@@ -116,8 +117,8 @@ static int apply(struct kv_applying *a, const struct command *c)
     return ERR_CORRUPT;
 }
 
-/* No leader proposes a command before the changeover to its format. If one is in the log all the
- * same, it has no effect. */
+/* No leader proposes a command before the format upgrade to its format. If one is in the log all
+ * the same, it has no effect. */
 static bool comes_too_early(const struct kv_applying *a, const struct command *c)
 {
     return c->op != COMMAND_FORMAT && command_format(a->entry) > a->metadata->format;

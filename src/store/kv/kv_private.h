@@ -234,7 +234,7 @@ int kv_auth_append(struct env *env, MDB_txn *txn, const struct record *r);
 typedef int kv_auth_visitor(void *context, const struct record *r);
 int kv_auth_visit_all(struct kv_read_txn *t, kv_auth_visitor *visit, void *context);
 
-/* ---- kv_changeover.c ---- */
+/* ---- kv_format_upgrade.c ---- */
 
 /* Gives the store the tables of a higher format, in the open transaction, before its metadata
  * follow. */

@@ -2,8 +2,8 @@
  * one.
  *
  * No member proposes a command for such a store. But it applies those that release 0.1.0 or 0.2.0
- * has left in the log, up to the changeover, and must come to the results and the hashes that the
- * release would have. Every function here is for such a store alone. */
+ * has left in the log, up to the format upgrade, and must come to the results and the hashes that
+ * the release would have. Every function here is for such a store alone. */
 #ifndef WIRE_OLD_OLD_RULES_H
 #define WIRE_OLD_OLD_RULES_H
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# A rolling upgrade from release 0.3.0 under load, in which one member goes back, and the changeover
-# from format 5 to 6. Until then nothing leaps, and a user without rights gets no hash.
+# A rolling upgrade from release 0.3.0 under load, in which one member goes back, and the format
+# upgrade from format 5 to 6. Until then nothing leaps, and a user without rights gets no hash.
 . "$(dirname "$0")/lib.sh"
 has_release 0.3.0 || skip "the history of git has no release 0.3.0 here"
 begin 23
@@ -57,7 +57,7 @@ answers PUT 1 /db/watched 201 -L -d before
 before=$(etag)
 start_writer a 1 2 3
 run "$new" 1
-eventually "a role of etcd waits for the changeover, whoever leads" 10 role_waits 1
+eventually "a role of etcd waits for the format upgrade, whoever leads" 10 role_waits 1
 run "$new" 2
 eventually "an upgraded member leads" 10 lead 1
 run "$old" 3 "${patient[@]}"
@@ -88,7 +88,7 @@ for n in 1 2 3; do
     eventually "member $n goes over to format 6" 70 shows $n '"format":6'
 done
 check "a key is written" write_until watched after 1
-eventually "a watch goes on over the changeover" 10 grep -qs '"value":"after"' "$dir/watch"
+eventually "a watch goes on over the format upgrade" 10 grep -qs '"value":"after"' "$dir/watch"
 answers GET 3 "/db/watched?at=$before" 200
 equals "and the history stays" before "$body"
 stop_writers
@@ -102,7 +102,7 @@ has_hash() {
     as_monitor POST /v3/maintenance/hashkv -d '{}'
     [ "$status" = 200 ]
 }
-eventually "with the changeover the user without rights gets a hash" 70 has_hash
+eventually "with the format upgrade the user without rights gets a hash" 70 has_hash
 stop 6
 every_acked_is_found_everywhere
 put_backup 1 "$dir/foreign"

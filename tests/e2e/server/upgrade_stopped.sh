@@ -92,7 +92,7 @@ for n in 1 3; do
     eventually "member $n is ready" 30 ready $n
     check "with the new format, although member 2 is down" shows $n '"format":6'
 done
-eventually "it makes its ballast after the changeover" 10 test -s "$dir/node.3/ballast"
+eventually "it makes its ballast after the format upgrade" 10 test -s "$dir/node.3/ballast"
 check "member 3 has got a snapshot" grep -q 'snapshot' "$dir/node.3.log"
 answers PUT 3 '/db/timed?ttl=1h' 201 -L -d 1
 run "$new" 2

@@ -1,5 +1,5 @@
-/* kv_changeover.c -- what a changeover does to the store's tables. metadata_change_over does the
- * rest. */
+/* kv_format_upgrade.c -- what a format upgrade does to the store's tables. metadata_upgrade_format
+ * does the rest. */
 #include "base/check.h"
 #include "base/err.h"
 #include "store/kv/kv_private.h"

@@ -1,4 +1,4 @@
-#include "server/state/changeover.h"
+#include "server/state/format_upgrade.h"
 
 #include <sys/param.h>
 
@@ -12,29 +12,31 @@
 
 /* ---- before the window ---- */
 
-bool changeover_is_within_window(const struct shared *s)
+bool format_upgrade_is_within_window(const struct shared *s)
 {
-    return s->changeover.format >= WINDOW_FORMAT_MIN;
+    return s->format_upgrade.format >= WINDOW_FORMAT_MIN;
 }
 
-bool changeover_has_old_store(const struct shared *s)
+bool format_upgrade_has_old_store(const struct shared *s)
 {
-    return !changeover_is_within_window(s) && s->store.published > 0;
+    return !format_upgrade_is_within_window(s) && s->store.published > 0;
 }
 
-/* A leader of 0.3.0 adds a new member before its changeover, too, and then waits for it in vain. */
+/* A leader of 0.3.0 adds a new member before its format upgrade, too, and then waits for it in
+ * vain. */
 static const char *way_back(const struct shared *s)
 {
-    if (!changeover_has_old_store(s))
+    if (!format_upgrade_has_old_store(s))
         return "remove this member, which blocks that format upgrade, and add it again afterwards";
     return "restart this member with its previous release and upgrade through 0.3.0";
 }
 
 /* An earlier release offers the versions of the protocol that go with its store's format. If this
- * store is within the window, the cluster has changed over, and the sender only lags or is new. */
-bool changeover_refuses_as_too_old(struct shared *s, const struct hello *h)
+ * store is within the window, the cluster has upgraded its format, and the sender only lags or is
+ * new. */
+bool format_upgrade_refuses_as_too_old(struct shared *s, const struct hello *h)
 {
-    if (changeover_is_within_window(s) || h->version_min >= PROTOCOL_VERSION_MIN)
+    if (format_upgrade_is_within_window(s) || h->version_min >= PROTOCOL_VERSION_MIN)
         return false;
     if (h->cluster != s->self.cluster)
         return false; /* it is refused for that */
@@ -77,9 +79,9 @@ static bool has_server(const struct shared *s, raft_id id)
     return m != NULL && !member_is_expected(m);
 }
 
-bool changeover_waits_for(const struct shared *s, raft_time now, raft_id id)
+bool format_upgrade_waits_for(const struct shared *s, raft_time now, raft_id id)
 {
-    if (s->changeover.format != WINDOW_FORMAT_MIN || !has_server(s, id))
+    if (s->format_upgrade.format != WINDOW_FORMAT_MIN || !has_server(s, id))
         return false;
     if (!raft_is_leader(s->raft) && id != raft_leader(s->raft))
         return false;
@@ -90,33 +92,33 @@ static bool may_be_in_log(const struct shared *s)
 {
     const raft_term term = raft_current_term(s->raft);
 
-    if (s->changeover.proposed.term == term && s->changeover.proposed.format > s->changeover.format)
+    if (s->format_upgrade.proposed.term == term && s->format_upgrade.proposed.format > s->format_upgrade.format)
         return true;
     /* A leader that has applied no entry of its term may have that of its predecessor in its
      * log. */
     return raft_term_at(s->raft, raft_applied_index(s->raft)) != term;
 }
 
-enum service_code changeover_state(const struct shared *s, unsigned format)
+enum service_code format_upgrade_state(const struct shared *s, unsigned format)
 {
-    if (s->changeover.format >= format)
+    if (s->format_upgrade.format >= format)
         return SERVICE_OK;
-    if (!changeover_is_within_window(s) || may_be_in_log(s))
+    if (!format_upgrade_is_within_window(s) || may_be_in_log(s))
         return SERVICE_NO_LEADER;
     return SERVICE_OLD_FORMAT;
 }
 
-raft_time changeover_due(const struct shared *s)
+raft_time format_upgrade_due(const struct shared *s)
 {
-    if (s->changeover.format >= KV_STORE_FORMAT || !raft_is_leader(s->raft) || may_be_in_log(s))
+    if (s->format_upgrade.format >= KV_STORE_FORMAT || !raft_is_leader(s->raft) || may_be_in_log(s))
         return RAFT_NEVER;
-    return s->changeover.look_at;
+    return s->format_upgrade.look_at;
 }
 
 /* The format that all members are ready for; 0: no higher one than the present. */
 static unsigned look_at_members(struct shared *s, raft_time now)
 {
-    struct changeover *c = &s->changeover;
+    struct format_upgrade *c = &s->format_upgrade;
     unsigned common = KV_STORE_FORMAT;
     bool all_answer = true;
 
@@ -133,7 +135,7 @@ static unsigned look_at_members(struct shared *s, raft_time now)
         c->ready_at = now + c->wait_ms;
     c->term = raft_current_term(s->raft);
     c->common_format = common;
-    if (common <= s->changeover.format)
+    if (common <= s->format_upgrade.format)
         return 0;
     if (!all_answer && !BROKEN(FORMAT_UNHEARD))
         return 0;
@@ -143,37 +145,37 @@ static unsigned look_at_members(struct shared *s, raft_time now)
     return raft_may_reconfigure(s->raft, raft_config_latest(s->raft)) == RAFT_RECONFIG_OK ? common : 0;
 }
 
-unsigned changeover_look(struct shared *s, raft_time now)
+unsigned format_upgrade_look(struct shared *s, raft_time now)
 {
-    s->changeover.look_at = now + CHANGEOVER_LOOK_MS;
-    if (changeover_is_within_window(s))
+    s->format_upgrade.look_at = now + FORMAT_UPGRADE_LOOK_MS;
+    if (format_upgrade_is_within_window(s))
         return look_at_members(s, now);
     /* Only members of this release have acknowledged the entry that this leader has applied. */
     return KV_STORE_FORMAT;
 }
 
-void changeover_proposed(struct shared *s, unsigned format)
+void format_upgrade_proposed(struct shared *s, unsigned format)
 {
-    CHECK(format > s->changeover.format);
-    s->changeover.proposed.term = raft_current_term(s->raft);
-    s->changeover.proposed.format = format;
+    CHECK(format > s->format_upgrade.format);
+    s->format_upgrade.proposed.term = raft_current_term(s->raft);
+    s->format_upgrade.proposed.format = format;
 }
 
-void changeover_note_format(struct shared *s, unsigned format)
+void format_upgrade_note_format(struct shared *s, unsigned format)
 {
-    s->changeover.format = MAX(s->changeover.format, format);
-    if (changeover_is_within_window(s))
+    s->format_upgrade.format = MAX(s->format_upgrade.format, format);
+    if (format_upgrade_is_within_window(s))
         conditions_clear(&s->conditions, CONDITION_CLUSTER_TOO_OLD);
 }
 
 /* ---- versions of the protocol ---- */
 
-uint16_t changeover_least_protocol(unsigned format)
+uint16_t format_upgrade_least_protocol(unsigned format)
 {
     return format >= FORMAT_LEAPS ? PROTOCOL_VERSION_FORMAT_6 : PROTOCOL_VERSION_MIN;
 }
 
-unsigned changeover_format_of_protocol(uint64_t version)
+unsigned format_upgrade_format_of_protocol(uint64_t version)
 {
     if (version < PROTOCOL_VERSION_MIN)
         return 0;

@@ -1,5 +1,5 @@
-/* The changeover of formats (state/changeover.h), the upgrade window, and envelopes. */
-#include "server/state/changeover.h"
+/* The format upgrade (state/format_upgrade.h), the upgrade window, and envelopes. */
+#include "server/state/format_upgrade.h"
 
 #include <string.h>
 
@@ -15,7 +15,7 @@ static struct test_member m;
 
 static unsigned format(void)
 {
-    return m.s.changeover.format;
+    return m.s.format_upgrade.format;
 }
 
 static void tell(raft_id id, uint16_t store_format)
@@ -43,8 +43,8 @@ static void lead_format(unsigned store_format, struct command last)
     shared_propose(&m.s, m.now, command_entry(&last), NULL);
     pass(5 * STEP_MS, 2);
     ck_assert_uint_eq(format(), store_format);
-    m.s.changeover.wait_ms = WAIT_MS;
-    m.s.changeover.look_at = 0;
+    m.s.format_upgrade.wait_ms = WAIT_MS;
+    m.s.format_upgrade.look_at = 0;
 }
 
 /* Of format 5, with other members that take these formats. */
@@ -74,21 +74,21 @@ static bool says_too_old(void)
 
 /* ---- within the window ---- */
 
-START_TEST(the_changeover_waits_until_all_take_the_format)
+START_TEST(the_format_upgrade_waits_until_all_take_the_format)
 {
     lead(7, 5); /* a later release, and the predecessor */
     pass(2 * WAIT_MS, 3);
     ck_assert_uint_eq(format(), 5);
-    ck_assert(!changeover_waits_for(&m.s, m.now, 2));
-    ck_assert(changeover_waits_for(&m.s, m.now, 3));
-    ck_assert_int_eq(changeover_state(&m.s, 5), SERVICE_OK);
-    ck_assert_int_eq(changeover_state(&m.s, 6), SERVICE_OLD_FORMAT);
+    ck_assert(!format_upgrade_waits_for(&m.s, m.now, 2));
+    ck_assert(format_upgrade_waits_for(&m.s, m.now, 3));
+    ck_assert_int_eq(format_upgrade_state(&m.s, 5), SERVICE_OK);
+    ck_assert_int_eq(format_upgrade_state(&m.s, 6), SERVICE_OLD_FORMAT);
     ck_assert(!hash_key_is_set(m.s.store.metadata.hash_key));
 
     tell(3, 6);
     pass(2 * WAIT_MS, 3);
     ck_assert_uint_eq(format(), 6);
-    ck_assert_uint_eq(changeover_due(&m.s), RAFT_NEVER);
+    ck_assert_uint_eq(format_upgrade_due(&m.s), RAFT_NEVER);
     member_reopen(&m);
     ck_assert_uint_eq(m.s.store.metadata.format, 6);
     ck_assert_uint_eq(m.s.store.metadata.hash_key.high, 4);
@@ -109,19 +109,19 @@ START_TEST(the_last_member_has_a_whole_wait_to_go_back)
 }
 END_TEST
 
-START_TEST(a_silent_member_delays_the_changeover)
+START_TEST(a_silent_member_delays_the_format_upgrade)
 {
     lead(6, 6);
     pass(2 * WAIT_MS, 2);
     ck_assert_uint_eq(format(), 5);
-    ck_assert(changeover_waits_for(&m.s, m.now, 3));
+    ck_assert(format_upgrade_waits_for(&m.s, m.now, 3));
     pass(WAIT_MS / 4, 3);
     ck_assert_uint_eq(format(), 6);
     member_destroy(&m);
 }
 END_TEST
 
-START_TEST(the_predecessor_is_welcome_until_the_changeover)
+START_TEST(the_predecessor_is_welcome_until_the_format_upgrade)
 {
     lead(6, 6);
     ck_assert_int_eq(refusal_of(4, 4), 0);
@@ -144,7 +144,7 @@ START_TEST(a_majority_changes_over_at_once_and_before_any_other_command)
     for (unsigned old = FORMAT_OLDEST; old < FORMAT_HISTORY; old++) {
         lead_format(old, (struct command){.op = COMMAND_RESTORE_BEGIN});
         ck_assert_uint_ne(m.s.store.restoring, 0);
-        ck_assert_int_eq(changeover_state(&m.s, 5), SERVICE_NO_LEADER);
+        ck_assert_int_eq(format_upgrade_state(&m.s, 5), SERVICE_NO_LEADER);
         pass(5 * STEP_MS, 2);
         ck_assert_uint_eq(format(), KV_STORE_FORMAT);
         ck_assert_uint_eq(m.s.store.restoring, 0);
@@ -153,11 +153,11 @@ START_TEST(a_majority_changes_over_at_once_and_before_any_other_command)
 }
 END_TEST
 
-START_TEST(no_earlier_release_is_welcome_before_its_changeover)
+START_TEST(no_earlier_release_is_welcome_before_its_format_upgrade)
 {
     lead_format(4, (struct command){.op = COMMAND_SET, .key = view_of_text("k")});
     ck_assert_int_eq(refusal_of(4, 5), 0);
-    ck_assert_int_eq(refusal_of(4, 4), 0); /* it has changed over, so this member lags */
+    ck_assert_int_eq(refusal_of(4, 4), 0); /* it has upgraded its format, so this member lags */
     ck_assert(!says_too_old());
     ck_assert_int_eq(refusal_of(3, 4), REFUSAL_VERSION);
     ck_assert(says_too_old());
@@ -200,9 +200,10 @@ START_TEST(each_command_has_an_envelope_with_the_time_of_its_making)
 }
 END_TEST
 
-TEST_MAIN("changeover", the_changeover_waits_until_all_take_the_format, the_last_member_has_a_whole_wait_to_go_back,
-          a_silent_member_delays_the_changeover, the_predecessor_is_welcome_until_the_changeover,
+TEST_MAIN("format upgrade", the_format_upgrade_waits_until_all_take_the_format,
+          the_last_member_has_a_whole_wait_to_go_back, a_silent_member_delays_the_format_upgrade,
+          the_predecessor_is_welcome_until_the_format_upgrade,
           a_majority_changes_over_at_once_and_before_any_other_command,
-          no_earlier_release_is_welcome_before_its_changeover,
+          no_earlier_release_is_welcome_before_its_format_upgrade,
           a_new_member_of_a_cluster_that_is_too_old_asks_for_its_removal,
           each_command_has_an_envelope_with_the_time_of_its_making)
