@@ -23,7 +23,7 @@
     X(HOUSEKEEPING_UNASKED, "a housekeeping's entry is proposed although its reason is gone")                          \
     X(DUMP_STAYS, "the file of the map stays when nobody is sent it any more")                                         \
     X(NEVER_ABANDONS, "what a restore has gathered stays when its leader is gone")                                     \
-    X(WRITE_AFTER_LEAP, "a leader appends commands after a leap that it has not made yet")                             \
+    X(WRITE_AFTER_BUMP, "a leader appends commands after a revision bump that it has not made yet")                    \
     X(NEVER_COMPARES, "a leader compares nobody's hash with its own")                                                  \
     X(LEADER_IS_RIGHT, "who differs from the leader is wrong, whatever the others say")                                \
     X(DOUBT_STAYS, "a member goes on doubting its map when a leader has sent another one")                             \

@@ -10,7 +10,7 @@
 #include "base/text.h"
 
 #define LAST_MS     UINT64_C(253402300799999) /* of the year 9999 */
-#define LEAP_SECOND 60
+#define BUMP_SECOND 60
 #define EXAMPLE     "2026-11-21T02:07:00Z"
 
 struct timestamp timestamp_of(uint64_t wall_ms)
@@ -145,8 +145,8 @@ int timestamp_parse(struct view text, uint64_t *wall_ms, struct why *why)
         return why_set(why, ERR_INVALID, "the time has no zone: end it with Z for UTC, or with an offset like +01:00");
     if (!parse_offset(rest, &f))
         return why_set(why, ERR_INVALID, "a time ends with Z for UTC, or with an offset like +01:00");
-    if (f.second == LEAP_SECOND) {
-        f.second = LEAP_SECOND - 1;
+    if (f.second == BUMP_SECOND) {
+        f.second = BUMP_SECOND - 1;
         f.ms = 999;
     }
     if (!to_seconds(&f, &seconds))

@@ -25,7 +25,8 @@ bool new_cluster_parse_above(const char *text, raft_index *above)
     return false;
 }
 
-/* The leap also starts from -above, so that any revision of an earlier cluster will do there. */
+/* The revision bump also starts from -above, so that any revision of an earlier cluster will do
+ * there. */
 raft_index new_cluster_first_index(raft_index last, raft_index above)
 {
     return metadata_index_above(MAX(last, above), clock_wall_ns() / NS_PER_MS);

@@ -394,7 +394,7 @@ static void keep_only_self(struct recovery *r, const struct identity *identity)
 
 /* Moves the store to entry `index`, which is r->members, and then the log, as for a
  * snapshot: a start finishes what a crash interrupts between the two. The term is saved before. */
-static int leap(struct recovery *r, raft_index index, raft_term term, struct why *why)
+static int bump(struct recovery *r, raft_index index, raft_term term, struct why *why)
 {
     struct log_write w = {.hard = {.term = term}, .base = {index, term}, .first = index + 1, .last = index};
     struct kv_position *p = &r->position;
@@ -436,16 +436,17 @@ static int check_before(const struct recovery *r, struct why *why)
                    first, last);
 }
 
-/* The last index that the log knows of: other members may have made a leap that is in it. */
+/* The last index that the log knows of: other members may have made a revision bump that is in
+ * it. */
 static int read_last_index(const struct recovery *r, raft_index *out, struct why *why)
 {
     struct entry *e = NULL;
-    const int err = log_read_leap(r->log, r->position.applied.index, r->state.last, &e, why);
+    const int err = log_read_bump(r->log, r->position.applied.index, r->state.last, &e, why);
 
     *out = r->state.last;
     if (e == NULL)
         return err;
-    *out = command_leap_of(e);
+    *out = command_bump_of(e);
     entry_unref(e);
     return 0;
 }
@@ -525,7 +526,7 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
     if (err == 0 && r->has_corrupt_log)
         err = replace_log(r, copy, why);
     if (err == 0)
-        err = leap(r, identity.joined, term, why);
+        err = bump(r, identity.joined, term, why);
     if (err != 0)
         return err;
     err = r->salvages ? kv_store_end_quarantine(r->kv) : 0;

@@ -140,7 +140,7 @@ static void save_command(struct saving *s, const struct command *c)
     case COMMAND_RENEW:
     case COMMAND_RENEW_LEASE:
     case COMMAND_ELAPSED:
-    case COMMAND_LEAP:
+    case COMMAND_BUMP:
         break;
     }
 }

@@ -330,7 +330,7 @@ void progress_refused(struct raft *r, struct progress *p, raft_index index, raft
 /* A refusal below p->match, in response to read round `round`. */
 void progress_contradicted(struct raft *r, struct progress *p, uint64_t round);
 void progress_compacted(struct raft *r); /* the log was compacted */
-void progress_leaped(struct raft *r);
+void progress_bumped(struct raft *r);
 void progress_message(const struct raft *r, const struct progress *p, struct raft_message *m);
 bool progress_sending(struct raft *r, struct progress *p, const struct raft_message *m, uint32_t bytes);
 raft_time progress_due(const struct raft *r, const struct progress *p);

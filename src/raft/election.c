@@ -119,8 +119,9 @@ static bool up_to_date(const struct raft *r, struct raft_pos last)
 
     if (MUTANT(VOTE_WITHOUT_LOG))
         return true;
-    /* A leap drops the no-ops of later terms, so a log that has leaped wins whatever the terms. */
-    if (most(last.index, ours.index) - least(last.index, ours.index) > RAFT_LEAP_MIN / 2)
+    /* A revision bump drops the no-ops of later terms, so a log that has jumped wins whatever the
+     * terms. */
+    if (most(last.index, ours.index) - least(last.index, ours.index) > RAFT_BUMP_MIN / 2)
         return last.index > ours.index;
     return last.term > ours.term || (last.term == ours.term && last.index >= ours.index);
 }

@@ -66,8 +66,8 @@ bool raft_repeat(struct raft *r, const struct raft_input *in)
     case RAFT_DO_COMPACT:
         raft_compact(r, in->index, in->keep_max);
         break;
-    case RAFT_DO_LEAPED:
-        raft_leaped(r, in->now, in->index);
+    case RAFT_DO_BUMPED:
+        raft_bumped(r, in->now, in->index);
         break;
     case RAFT_DO_LONG_WRITE:
         raft_long_write(r, in->more_ms);

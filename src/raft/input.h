@@ -31,7 +31,7 @@
     X(APPLIED, "applied", HAS_NOW | HAS_INDEX)                                                                         \
     X(INSTALLED, "installed", HAS_NOW | HAS_POS | HAS_CONFIG | HAS_INDEX)                                              \
     X(COMPACT, "compact", HAS_INDEX | HAS_AMOUNT)                                                                      \
-    X(LEAPED, "leaped", HAS_NOW | HAS_INDEX)                                                                           \
+    X(BUMPED, "leaped", HAS_NOW | HAS_INDEX)                                                                           \
     X(LONG_WRITE, "long-write", HAS_AMOUNT)                                                                            \
     X(CONTACT, "contact", HAS_NOW | HAS_PEER)
 

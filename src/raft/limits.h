@@ -14,8 +14,8 @@
 /* Entries that a leader accepts past its commit index, and a follower past its durable index.
  * Further entries are rejected. */
 #define RAFT_UNFINISHED_MAX 8192
-/* Fewest indexes that a revision bump (raft_leaped) skips. */
-#define RAFT_LEAP_MIN ((uint64_t)4 * RAFT_UNFINISHED_MAX)
+/* Fewest indexes that a revision bump (raft_bumped) skips. */
+#define RAFT_BUMP_MIN ((uint64_t)4 * RAFT_UNFINISHED_MAX)
 /* Runs of entries of the same term. Beyond this number, the oldest runs count as compacted if they
  * are applied. Otherwise the table grows, and raft_save cannot save it. */
 #define RAFT_TERM_RUNS_MAX 1024
@@ -24,7 +24,7 @@
 /* Largest term increase. A message whose term is further ahead is ignored. */
 #define RAFT_TERM_JUMP_MAX ((uint64_t)1 << 32)
 
-_Static_assert(RAFT_UNFINISHED_MAX < RAFT_LEAP_MIN / 2, "voters tell by its length that a log has leaped");
+_Static_assert(RAFT_UNFINISHED_MAX < RAFT_BUMP_MIN / 2, "voters tell by its length that a log has jumped");
 
 /* ---- replication ---- */
 

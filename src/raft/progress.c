@@ -118,8 +118,9 @@ void progress_compacted(struct raft *r)
             need_snapshot(r, &r->peers[i]);
 }
 
-/* A peer that has the leap's entry leaps by itself. The others refuse the probe. */
-void progress_leaped(struct raft *r)
+/* A peer that has the entry performs the revision bump by itself. The others refuse the
+ * probe. */
+void progress_bumped(struct raft *r)
 {
     for (unsigned i = 0; i < r->peer_count; i++)
         if (leader_serves(r, &r->peers[i]))

@@ -257,11 +257,11 @@ void raft_applied(struct raft *r, raft_time now, raft_index index);
  * resets the log to begin after `pos` and recovers from that. */
 void raft_installed(struct raft *r, raft_time now, struct raft_pos pos, const struct raft_config *c,
                     raft_index config_index);
-/* In place of raft_applied: the first entry of the batch was a leap, and the store has moved to
- * `index`, with that entry's term, and is synced to disk. The log begins anew there, as after a
- * snapshot; a leader goes on leading. The caller sees to it that only no-ops follow a leap in any
- * log, since they are dropped although they may be committed. */
-void raft_leaped(struct raft *r, raft_time now, raft_index index);
+/* In place of raft_applied: the first entry of the batch was a revision bump, and the store has
+ * moved to `index`, with that entry's term, and is synced to disk. The log begins anew there, as
+ * after a snapshot; a leader goes on leading. The caller sees to it that only no-ops follow a
+ * revision bump in any log, since they are dropped although they may be committed. */
+void raft_bumped(struct raft *r, raft_time now, raft_index index);
 /* Log compaction: the store is durable up to `index`, so older entries may be deleted. Kept are the
  * last 32, and those that a peer needs which is slow, receives a snapshot, or has not caught up
  * since it got one, but never more than keep_max: as many as are cheaper to send than another

@@ -1,5 +1,5 @@
 /* store.c -- the store as the core knows it: which entries it applies, a snapshot that replaces it,
- * a leap, and the compaction of the log that it allows. */
+ * a revision bump, and the compaction of the log that it allows. */
 #include "raft/core.h"
 #include "raft/limits.h"
 
@@ -94,10 +94,10 @@ void raft_installed(struct raft *r, raft_time now, struct raft_pos pos, const st
     if (log_continues_snapshot(r, pos)) {
         keep_log_after(r, pos);
     } else {
-        /* A leader's log has all committed entries, but the last of them may be a leap. */
-        assert(r->role != RAFT_LEADER || pos.index > r->terms.last + RAFT_LEAP_MIN / 2);
+        /* A leader's log has all committed entries, but the last of them may be a revision bump. */
+        assert(r->role != RAFT_LEADER || pos.index > r->terms.last + RAFT_BUMP_MIN / 2);
         discard_log(r, pos);
-        progress_leaped(r);
+        progress_bumped(r);
     }
     move_store(r, pos);
     if (!MUTANT(INSTALL_OLD_CONFIG))
@@ -106,21 +106,21 @@ void raft_installed(struct raft *r, raft_time now, struct raft_pos pos, const st
     follower_wrote(r);
 }
 
-/* ---- a leap ---- */
+/* ---- a revision bump ---- */
 
-void raft_leaped(struct raft *r, raft_time now, raft_index index)
+void raft_bumped(struct raft *r, raft_time now, raft_index index)
 {
     const raft_index entry = r->applied + 1;
     const struct raft_pos pos = {.index = index, .term = terms_at(&r->terms, entry)};
 
-    INPUT(r, .verb = RAFT_DO_LEAPED, .now = now, .index = index);
+    INPUT(r, .verb = RAFT_DO_BUMPED, .now = now, .index = index);
     assert(r->apply_in_flight);
-    assert(index >= entry + RAFT_LEAP_MIN);
+    assert(index >= entry + RAFT_BUMP_MIN);
     assert(r->latest.index < entry);
     r->apply_in_flight = false;
     discard_log(r, pos);
     move_store(r, pos);
-    progress_leaped(r);
+    progress_bumped(r);
     follower_wrote(r);
 }
 

@@ -80,8 +80,6 @@ libserver_a_SOURCES = \
 	src/server/state/integrity.h \
 	src/server/state/join_policy.c \
 	src/server/state/join_policy.h \
-	src/server/state/leap.c \
-	src/server/state/leap.h \
 	src/server/state/limits.h \
 	src/server/state/membership.c \
 	src/server/state/membership.h \
@@ -97,6 +95,8 @@ libserver_a_SOURCES = \
 	src/server/state/request_times.h \
 	src/server/state/retention.c \
 	src/server/state/retention.h \
+	src/server/state/revision_bump.c \
+	src/server/state/revision_bump.h \
 	src/server/state/seeds.c \
 	src/server/state/seeds.h \
 	src/server/state/shared.c \

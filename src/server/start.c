@@ -38,22 +38,22 @@ static int restore_configs(struct shared *s, struct log_store *log, const struct
     return 0;
 }
 
-static int recover_leap(struct shared *s, struct log_store *log, const struct log_state *state, raft_index applied,
+static int recover_bump(struct shared *s, struct log_store *log, const struct log_state *state, raft_index applied,
                         struct why *why)
 {
     struct entry *e = NULL;
-    const int err = log_read_leap(log, applied, state->last, &e, why);
+    const int err = log_read_bump(log, applied, state->last, &e, why);
 
     if (e == NULL)
         return err;
-    leap_note_entry(s, e);
+    revision_bump_note_entry(s, e);
     entry_unref(e);
     return 0;
 }
 
-/* A crash came after a snapshot or a leap moved the store, before the log was reset to follow it.
- * Nothing was acknowledged in between that the store lacks; it must be as durable as the log's new
- * beginning first. */
+/* A crash came after a snapshot or a revision bump moved the store, before the log was reset to
+ * follow it. Nothing was acknowledged in between that the store lacks; it must be as durable as the
+ * log's new beginning first. */
 static int begin_log_anew(struct log_store *log, struct kv_store *kv, struct raft_pos pos, struct log_state *state)
 {
     struct log_write write = {
@@ -146,7 +146,7 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
             DIE(NO_MEMORY);
     err = restore_configs(s, log, &state, why);
     if (err == 0)
-        err = recover_leap(s, log, &state, position->applied.index, why);
+        err = recover_bump(s, log, &state, position->applied.index, why);
     if (err != 0)
         return err;
     tail_init(&s->tail, state.last);

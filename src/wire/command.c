@@ -94,27 +94,27 @@ unsigned command_format(const struct entry *e)
 
     if (op == COMMAND_FORMAT && command_decode(payload, &c) == 0 && c.format > FORMAT_ATTRIBUTES)
         return (unsigned)c.format;
-    if (op == COMMAND_LEAP || op == COMMAND_AUTH)
-        return FORMAT_LEAPS;
-    if (has_steps(op) && command_decode(payload, &c) == 0 && txn_needs_format_leaps(c.value))
-        return FORMAT_LEAPS;
+    if (op == COMMAND_BUMP || op == COMMAND_AUTH)
+        return FORMAT_USERS;
+    if (has_steps(op) && command_decode(payload, &c) == 0 && txn_needs_format_users(c.value))
+        return FORMAT_USERS;
     if (op == COMMAND_UNDO && command_decode(payload, &c) == 0 && c.undo.planned != 0)
-        return FORMAT_LEAPS;
+        return FORMAT_USERS;
     if ((payload.data[0] & ENVELOPED) != 0)
         return FORMAT_HISTORY;
     return op >= COMMAND_FORMAT ? FORMAT_ATTRIBUTES : FORMAT_OLDEST;
 }
 
-raft_index command_leap_of(const struct entry *e)
+raft_index command_bump_of(const struct entry *e)
 {
     const struct view payload = entry_payload(e);
     struct command c;
 
-    if (entry_type(e) != RAFT_COMMAND || payload.size == 0 || command_op_of(e) != COMMAND_LEAP)
+    if (entry_type(e) != RAFT_COMMAND || payload.size == 0 || command_op_of(e) != COMMAND_BUMP)
         return 0;
     if (command_decode(payload, &c) != 0)
         return 0; /* the store refuses it */
-    return MAX(c.leap, entry_pos(e).index + RAFT_LEAP_MIN);
+    return MAX(c.bump, entry_pos(e).index + RAFT_BUMP_MIN);
 }
 
 /* ---- the bytes of a command ---- */
@@ -138,7 +138,7 @@ static bool may_have_value(enum command_op op)
 
 static bool has_hash_key(const struct command *c)
 {
-    return c->op == COMMAND_FORMAT && c->format >= FORMAT_LEAPS;
+    return c->op == COMMAND_FORMAT && c->format >= FORMAT_USERS;
 }
 
 /* Each encoded command has one number after its condition. This is the field that it stands for. */
@@ -150,8 +150,8 @@ static uint64_t *reference_of(struct command *c)
         return &c->format;
     if (c->op == COMMAND_FLOOR || c->op == COMMAND_COMPACT)
         return &c->floor;
-    if (c->op == COMMAND_LEAP)
-        return &c->leap;
+    if (c->op == COMMAND_BUMP)
+        return &c->bump;
     if (c->op == COMMAND_UNDO)
         return &c->undo.revision;
     return &c->expected;
@@ -244,8 +244,8 @@ static void walk_command(struct codec *c, struct command *command)
         codec_require(c, condition == COMMAND_ALWAYS);
     if (op == COMMAND_FORMAT)
         codec_require(c, command->format > FORMAT_OLDEST && command->format <= COMMAND_FORMAT_NEWEST);
-    if (op == COMMAND_LEAP)
-        codec_require(c, command->leap < ENTRY_POSITION_LIMIT / 2);
+    if (op == COMMAND_BUMP)
+        codec_require(c, command->bump < ENTRY_POSITION_LIMIT / 2);
     if (op == COMMAND_SET_TTL)
         codec_require(c, command->ttl_ms <= RECORD_TTL_MAX_MS);
     if (op == COMMAND_RENEW_LEASE && c->err == 0)

@@ -19,7 +19,7 @@
 #include "wire/metadata.h"
 #include "wire/record.h"
 
-#define COMMAND_FORMAT_NEWEST FORMAT_LEAPS /* of the store */
+#define COMMAND_FORMAT_NEWEST FORMAT_USERS /* of the store */
 
 enum command_op {
     COMMAND_SET = 1,
@@ -55,8 +55,9 @@ enum command_op {
     COMMAND_RENEW_LEASE = 16, /* the same; `key` is that of a lease */
     COMMAND_ELAPSED = 17,     /* has no effect but that of its envelope */
 
-    /* It needs FORMAT_LEAPS: store and log go on after the index `leap` (server/state/leap.h). */
-    COMMAND_LEAP = 18,
+    /* It needs FORMAT_USERS: store and log go on after the index `bump`
+     * (server/state/revision_bump.h). */
+    COMMAND_BUMP = 18,
     /* Likewise. `value`: auth_change.h. It changes no key, and so makes no revision. */
     COMMAND_AUTH = 19
 };
@@ -84,7 +85,7 @@ struct undo {
     raft_index seen;    /* UNDO_PREFIX: no key that it sets or deletes may be newer; 0: any may */
     uint64_t bytes_max; /* it fails if it needs more of the store (struct undo_plan) */
 
-    /* The plan, which needs FORMAT_LEAPS. Without it the applier reads all rows from `revision` on,
+    /* The plan, which needs FORMAT_USERS. Without it the applier reads all rows from `revision` on,
      * and the fields below are empty. */
     raft_index planned;        /* the store's revision at which it was made; 0: there is none */
     struct view runs;          /* the rows whose old records the keys get (row_runs.h) */
@@ -109,11 +110,11 @@ struct command {
     struct view value;        /* of a SET or SET_TTL, and as noted above */
     uint64_t ttl_ms;          /* SET_TTL */
     uint64_t format;          /* FORMAT */
-    struct hash_key hash_key; /* FORMAT, from FORMAT_LEAPS on */
+    struct hash_key hash_key; /* FORMAT, from FORMAT_USERS on */
     raft_index restore_begin; /* RESTORE_PART, _END, _ABANDON: the index of their _BEGIN */
     uint64_t records;         /* RESTORE_PART: how many came before it; RESTORE_END: all */
     raft_index floor;         /* FLOOR, COMPACT */
-    raft_index leap;          /* LEAP */
+    raft_index bump;          /* BUMP */
     struct undo undo;         /* UNDO */
     bool has_envelope;
     struct envelope envelope;
@@ -205,9 +206,9 @@ bool command_is_restore(const struct command *c);
 enum command_op command_op_of(const struct entry *e);
 /* The least store format that has this entry; of a COMMAND_FORMAT the one that it brings. */
 unsigned command_format(const struct entry *e);
-/* The index to which a COMMAND_LEAP leads, at least RAFT_LEAP_MIN above its own; 0 for any other
+/* The index to which a COMMAND_BUMP leads, at least RAFT_BUMP_MIN above its own; 0 for any other
  * entry. */
-raft_index command_leap_of(const struct entry *e);
+raft_index command_bump_of(const struct entry *e);
 
 /* Notes the times of its envelope, if it has one and the store has the format for it. */
 void command_note_time(const struct command *c, struct metadata *metadata);

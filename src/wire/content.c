@@ -60,7 +60,7 @@ uint64_t content_metadata_hash(const struct metadata *m)
     /* So damage to the key is found. XXH3 does not hide its seed, and the key signs logins. */
     uint64_t seed = (uint32_t)(halves ^ halves >> 32);
 
-    if (m->format >= FORMAT_LEAPS)
+    if (m->format >= FORMAT_USERS)
         seed = hash_auth(&m->auth, seed);
     return metadata_has_history(m) ? hash_numbers(numbers, sizeof numbers / sizeof *numbers, seed) : 0;
 }

@@ -137,7 +137,7 @@ void cost_count_records(struct cost *cost, const struct command *c, uint64_t pag
     case COMMAND_RENEW:
     case COMMAND_RENEW_LEASE:
     case COMMAND_ELAPSED:
-    case COMMAND_LEAP:
+    case COMMAND_BUMP:
         break; /* they add no record */
     }
 }

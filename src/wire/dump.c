@@ -71,7 +71,7 @@ static void walk_header(struct codec *c, struct dump_header *h, struct view *mem
         codec_u64(c, &h->metadata.store_revision);
     if (format >= FORMAT_HISTORY)
         metadata_walk_history(c, &h->metadata);
-    if (format >= FORMAT_LEAPS) {
+    if (format >= FORMAT_USERS) {
         codec_u64(c, &h->metadata.hash_key.low);
         codec_u64(c, &h->metadata.hash_key.high);
         auth_metadata_walk(c, &h->metadata.auth);

@@ -25,7 +25,7 @@
 #define HISTORY_PREFIXES_MAX 1024u
 /* Bytes of the row list in an undo. An isolated row takes 3 to 5. */
 #define UNDO_RUNS_MAX_BYTES (48u << 20)
-/* Steps per transaction, now and before FORMAT_LEAPS. */
+/* Steps per transaction, now and before FORMAT_USERS. */
 #define TXN_STEPS_MAX     (1u << 20)
 #define TXN_OLD_STEPS_MAX 16384u
 /* Size of an encoded step, excluding key, end and value. A long skip takes 2 more bytes. */

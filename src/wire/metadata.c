@@ -7,13 +7,13 @@
 
 #define DISORDER_OF_FORMAT_5_MS 60000u /* in the place of METADATA_DISORDER_MS */
 
-#define INDEX_LEAP UINT64_C(1000000000000)
+#define INDEX_BUMP UINT64_C(1000000000000)
 
 /* The same data may have made a cluster before, of which they have no trace. The clock puts this
  * cluster above that one, unless that has written more than one entry a millisecond since. */
 raft_index metadata_index_above(raft_index last, uint64_t wall_ms)
 {
-    return last + INDEX_LEAP + wall_ms;
+    return last + INDEX_BUMP + wall_ms;
 }
 
 bool hash_key_is_set(struct hash_key key)
@@ -90,7 +90,7 @@ void metadata_upgrade_format(struct metadata *m, unsigned format, raft_index ind
     const bool begins_history = format >= FORMAT_HISTORY && m->format < FORMAT_HISTORY;
 
     CHECK(format > m->format);
-    CHECK(hash_key_is_set(key) == (format >= FORMAT_LEAPS));
+    CHECK(hash_key_is_set(key) == (format >= FORMAT_USERS));
     m->format = format;
     if (begins_history) {
         metadata_restart(m, last_change, time_ms);
@@ -99,13 +99,13 @@ void metadata_upgrade_format(struct metadata *m, unsigned format, raft_index ind
     }
     m->store_revision = index;
     m->hash_key = key;
-    if (format >= FORMAT_LEAPS)
+    if (format >= FORMAT_USERS)
         m->auth.revision = AUTH_FIRST_REVISION;
 }
 
 void metadata_note_time(struct metadata *m, uint64_t time_ms, uint64_t elapsed_ms)
 {
-    const uint64_t disorder_ms = m->format >= FORMAT_LEAPS ? METADATA_DISORDER_MS : DISORDER_OF_FORMAT_5_MS;
+    const uint64_t disorder_ms = m->format >= FORMAT_USERS ? METADATA_DISORDER_MS : DISORDER_OF_FORMAT_5_MS;
     const bool is_out_of_order = time_ms < m->latest_ms && m->latest_ms - time_ms <= disorder_ms;
 
     if (time_ms != 0 && !is_out_of_order)

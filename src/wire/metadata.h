@@ -16,7 +16,7 @@
 #define FORMAT_OLDEST     3u
 #define FORMAT_ATTRIBUTES 4u /* versions, times to live, leases, transactions */
 #define FORMAT_HISTORY    5u /* the history, long keys, the envelope of commands */
-#define FORMAT_LEAPS      6u /* leaps of the log, the key for hashes, users */
+#define FORMAT_USERS      6u /* revision bumps, the key for hashes, users */
 
 /* The index after which a cluster goes on that takes the place of another, whose data end at
  * `last`: that one may have given out later revisions, which clients use as fencing tokens. */
@@ -82,7 +82,7 @@ struct metadata {
     uint64_t changed_ms;        /* of the last change of any key */
     struct history_totals kept; /* of the rows from `first` on */
 
-    /* From FORMAT_LEAPS on. */
+    /* From FORMAT_USERS on. */
     struct hash_key hash_key;
     struct auth_metadata auth;
 
@@ -105,7 +105,7 @@ void metadata_restart(struct metadata *m, raft_index revision, uint64_t time_ms)
 /* All keys have been replaced at this index, in a store of any format. */
 void metadata_note_restore(struct metadata *m, raft_index index);
 /* The upgrade to a higher format is the entry `index`, which becomes an empty revision.
- * `key` is set from FORMAT_LEAPS on. */
+ * `key` is set from FORMAT_USERS on. */
 void metadata_upgrade_format(struct metadata *m, unsigned format, raft_index index, uint64_t time_ms,
                              struct hash_key key);
 /* Entries get their time before their place in the log, and the clocks of leaders differ a little.

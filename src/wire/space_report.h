@@ -11,7 +11,7 @@
 struct space_report {
     uint64_t capacity; /* so much may stay; more would take space that keys and values may need */
     uint64_t growth;   /* so much more fits on the disk at once */
-    uint64_t wall_ms;  /* the sender's clock, since 1970; 0: not told, as before FORMAT_LEAPS */
+    uint64_t wall_ms;  /* the sender's clock, since 1970; 0: not told, as before FORMAT_USERS */
     uint64_t held;     /* by its keys, values and history; 0: not told, as without the clock */
 };
 void space_report_encode(const struct space_report *in, struct bytes *out);

@@ -171,7 +171,7 @@ bool txn_is_valid(struct view steps)
     return true;
 }
 
-bool txn_needs_format_leaps(struct view steps)
+bool txn_needs_format_users(struct view steps)
 {
     struct txn_step step;
 

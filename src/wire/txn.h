@@ -72,8 +72,8 @@ void txn_append(struct bytes *out, const struct txn_step *step);
 bool txn_take(struct view *rest, struct txn_step *step);
 /* Whether all steps decode, and are not too many. */
 bool txn_is_valid(struct view steps);
-/* Whether they are so many, or of such a kind, that only FORMAT_LEAPS has them. */
-bool txn_needs_format_leaps(struct view steps);
+/* Whether they are so many, or of such a kind, that only FORMAT_USERS has them. */
+bool txn_needs_format_users(struct view steps);
 /* Whether its key, or a bound of its range, is longer than store format 4 has them. */
 bool txn_step_is_long(const struct txn_step *step);
 

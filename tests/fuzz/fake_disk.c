@@ -206,11 +206,11 @@ raft_index kv_store_readable(const struct kv_store *s)
     return s->committed.applied.index;
 }
 
-int kv_store_leap(struct kv_store *s, const struct entry *e, uint64_t *hash)
+int kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash)
 {
     if (fake_faults.store != 0)
         return fake_faults.store;
-    s->now.applied = (struct raft_pos){command_leap_of(e), entry_pos(e).term};
+    s->now.applied = (struct raft_pos){command_bump_of(e), entry_pos(e).term};
     s->committed = s->now;
     *hash = 0;
     return 0;

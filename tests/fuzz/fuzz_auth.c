@@ -134,7 +134,7 @@ static void try_record(struct view key, struct view value)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct metadata metadata = {.format = FORMAT_LEAPS, .auth.revision = AUTH_FIRST_REVISION};
+    struct metadata metadata = {.format = FORMAT_USERS, .auth.revision = AUTH_FIRST_REVISION};
     struct table *t = xcalloc(1, sizeof *t);
 
     for (raft_index index = 1; index <= CHANGES_MAX && size > 0 && data[0] < size; index++) {

@@ -17,7 +17,7 @@
  * no-op) is part of the step before.
  *
  * Not included: snapshots, reads, configuration changes, leadership transfer, disks that are full
- * or hang, and revision bumps (raft_leaped) with their voting rule in election.c. */
+ * or hang, and revision bumps (raft_bumped) with their voting rule in election.c. */
 #ifndef TESTS_RAFT_EXPLORE_MEMBER_H
 #define TESTS_RAFT_EXPLORE_MEMBER_H
 

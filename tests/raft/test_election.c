@@ -80,8 +80,9 @@ START_TEST(a_voter_that_refuses_a_shorter_log_starts_an_election)
 }
 END_TEST
 
-/* A leap drops entries of later terms. The log that it has left behind may lack the leap itself. */
-START_TEST(a_log_that_has_leaped_is_newer_than_any_that_has_not)
+/* A revision bump drops entries of later terms. The log that it has left behind may lack the
+ * revision bump itself. */
+START_TEST(a_log_that_has_bumped_is_newer_than_any_that_has_not)
 {
     struct raft *r = a_follower(.self = 3, .voters = 3, .term = 4, .log = "12");
     raft_index first, last;
@@ -90,13 +91,13 @@ START_TEST(a_log_that_has_leaped_is_newer_than_any_that_has_not)
     raft_next_apply(r, &first, &last);
     raft_applied(r, now, 1);
     raft_next_apply(r, &first, &last);
-    raft_leaped(r, now, 2 + RAFT_LEAP_MIN);
+    raft_bumped(r, now, 2 + RAFT_BUMP_MIN);
     raft_link_lost(r, now, 2);
 
     receive(r, vote(.from = 1, .term = 5, .last = at(RAFT_UNFINISHED_MAX, 3)));
     write_all(r);
     ck_assert(!sent(r, 1).voted.granted);
-    receive(r, vote(.from = 2, .term = 5, .last = at(2 + 2 * RAFT_LEAP_MIN, 1)));
+    receive(r, vote(.from = 2, .term = 5, .last = at(2 + 2 * RAFT_BUMP_MIN, 1)));
     write_all(r);
     ck_assert(sent(r, 2).voted.granted);
     raft_free(r);
@@ -789,7 +790,7 @@ RUN("election", prevote_raises_no_term, quorum_of_prevotes_makes_a_candidate, an
     only_a_granted_vote_resets_the_timer, terms_far_ahead_are_ignored, responses_of_non_members_are_ignored,
     lost_connection_of_the_leader_starts_an_election, voters_start_elections_in_turn_after_the_leader_ended,
     a_voter_that_refuses_a_shorter_log_starts_an_election, voters_that_refuse_a_shorter_log_start_elections_in_turn,
-    an_election_is_soon_repeated_after_a_split_vote, a_log_that_has_leaped_is_newer_than_any_that_has_not,
+    an_election_is_soon_repeated_after_a_split_vote, a_log_that_has_bumped_is_newer_than_any_that_has_not,
     lost_connection_of_a_follower_changes_nothing, append_after_a_lost_connection_resets_the_election_timeout,
     contact_counts_for_the_quorum_check_but_confirms_nothing, contact_does_not_count_before_the_first_response,
     only_contact_with_the_leader_counts_as_a_heartbeat, contact_repeats_a_refusal)

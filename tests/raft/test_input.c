@@ -154,12 +154,12 @@ START_TEST(the_tap_sees_each_input_once)
     raft_unreachable(r, now, 2);
     raft_compact(r, 0, 0);
     raft_installed(r, now, (struct raft_pos){20, 9}, &config, 1);
-    raft_listen(r, NULL, NULL); /* while entry 21, a leap, comes to be applied */
+    raft_listen(r, NULL, NULL); /* while entry 21, a revision bump, comes to be applied */
     receive(r, append(.from = 2, .term = 9, .prev = at(20, 9), .terms = "9", .commit = 21));
     write_all(r);
     raft_next_apply(r, &first, &last);
     raft_listen(r, on_input, heard);
-    raft_leaped(r, now, last + RAFT_LEAP_MIN);
+    raft_bumped(r, now, last + RAFT_BUMP_MIN);
 
     for (unsigned i = 1; i < RAFT_VERB_END; i++)
         ck_assert_msg(heard[i] == 1 + (i == RAFT_DO_NEXT_WRITE), "verb %u was heard %u times", i, heard[i]);

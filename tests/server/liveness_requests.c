@@ -365,7 +365,7 @@ static enum service_code bulk_between(void)
     return write_in_bulk(view_of(NULL, 0), 'b', shape.stride);
 }
 
-/* The backup is of another cluster, so the log leaps first. */
+/* The backup is of another cluster, so the log jumps first. */
 static enum service_code restore_backup(void)
 {
     struct dump_header header = {.cluster = 7, .position = {100, 1}, .metadata.format = FORMAT_HISTORY};
@@ -552,7 +552,7 @@ struct request_kind request_kind_of(enum command_op op, unsigned n)
         return NTH(n, {"delete", with_one_key, delete_one});
     case COMMAND_RESTORE_BEGIN:
     case COMMAND_RESTORE_PART:
-    case COMMAND_LEAP:
+    case COMMAND_BUMP:
         return NTH(n, {"restore", NULL, restore_backup});
     case COMMAND_RESTORE_END:
         return NTH(n, {"restore over keys", with_keys, restore_backup});

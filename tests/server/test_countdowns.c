@@ -262,8 +262,8 @@ static void set_many(unsigned count)
 {
     struct bytes steps = {.limit = BYTES_NO_LIMIT};
 
-    if (m.s.format_upgrade.format < FORMAT_LEAPS) /* for a transaction of this size */
-        write_command((struct command){.op = COMMAND_FORMAT, .format = FORMAT_LEAPS, .hash_key = {1, 2}});
+    if (m.s.format_upgrade.format < FORMAT_USERS) /* for a transaction of this size */
+        write_command((struct command){.op = COMMAND_FORMAT, .format = FORMAT_USERS, .hash_key = {1, 2}});
     for (unsigned i = 0; i < count; i++) {
         char key[16];
 

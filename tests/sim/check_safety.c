@@ -206,8 +206,8 @@ static void check_reset(struct log_store *s, const struct log_write *write)
     check_truncation(s, write);
 }
 
-/* A leap drops the entries after it, so these must be no-ops. */
-static void check_after_leap(struct log_store *s, const struct log_write *write, raft_index index)
+/* A revision bump drops the entries after it, so these must be no-ops. */
+static void check_after_bump(struct log_store *s, const struct log_write *write, raft_index index)
 {
     const struct entry *before = NULL;
 
@@ -218,8 +218,9 @@ static void check_after_leap(struct log_store *s, const struct log_write *write,
             return;
         before = i >= write->first ? write->entries[i - write->first] : disk_entry_at(s, i);
     }
-    if (command_leap_of(before) != 0)
-        sim_fail(s->machine->world, "leap", "m%u writes entry %" PRIu64 " after a leap", N(s->machine), index);
+    if (command_bump_of(before) != 0)
+        sim_fail(s->machine->world, "revision bump", "m%u writes entry %" PRIu64 " after a revision bump",
+                 N(s->machine), index);
 }
 
 void check_log_write(struct log_store *s, const struct log_write *write)
@@ -253,7 +254,7 @@ void check_log_write(struct log_store *s, const struct log_write *write)
                      entry_pos(e).index, entry_pos(e).term, i);
         chain = sim_mix(chain, codec_get_u64(e->bytes));
         check_variant(s, e, chain, &config);
-        check_after_leap(s, write, i);
+        check_after_bump(s, write, i);
     }
 }
 
@@ -285,8 +286,8 @@ void check_applied(struct kv_store *s, const struct entry *e)
 
     if (pos.index > w->checker.committed)
         return; /* check_apply has reported it */
-    if (f->leap != 0 || command_leap_of(e) != 0)
-        sim_fail(w, "leap", "m%u applies entry %" PRIu64 " instead of leaping", N(m), pos.index);
+    if (f->bump != 0 || command_bump_of(e) != 0)
+        sim_fail(w, "revision bump", "m%u applies entry %" PRIu64 " instead of jumping", N(m), pos.index);
     else if (f->term != pos.term || (pos.index > m->log.base.index && f->chain != disk_chain_at(&m->log, pos.index)))
         sim_fail(w, "state machine safety", "m%u applies another entry %" PRIu64 " than was committed", N(m),
                  pos.index);
@@ -297,8 +298,9 @@ void check_applied(struct kv_store *s, const struct entry *e)
         w->checker.applied = pos.index;
 }
 
-/* The store leaps from the entry before a committed leap, and is the model's afterwards. */
-void check_leaped(struct kv_store *s, const struct entry *e)
+/* The store jumps from the entry before a committed revision bump, and is the model's
+ * afterwards. */
+void check_bumped(struct kv_store *s, const struct entry *e)
 {
     struct machine *m = s->machine;
     struct world *w = m->world;
@@ -306,12 +308,13 @@ void check_leaped(struct kv_store *s, const struct entry *e)
     const raft_index entry = entry_pos(e).index;
     const struct fact *f = fact(&w->checker, to.index);
 
-    if (to.index > w->checker.committed || f->leap != entry || f->term != to.term)
-        sim_fail(w, "leap", "m%u leaps to %" PRIu64 ", which is not committed", N(m), to.index);
+    if (to.index > w->checker.committed || f->bump != entry || f->term != to.term)
+        sim_fail(w, "revision bump", "m%u jumps to %" PRIu64 ", which is not committed", N(m), to.index);
     else if (s->committed.applied.index != entry - 1)
-        sim_fail(w, "leap", "m%u leaps by entry %" PRIu64 " from %" PRIu64, N(m), entry, s->committed.applied.index);
+        sim_fail(w, "revision bump", "m%u jumps by entry %" PRIu64 " from %" PRIu64, N(m), entry,
+                 s->committed.applied.index);
     else if (f->store_hash != (store_true_hash(&s->now) | 1))
-        sim_fail(w, "state machine safety", "m%u's store differs after the leap to %" PRIu64, N(m), to.index);
+        sim_fail(w, "state machine safety", "m%u's store differs after the revision bump to %" PRIu64, N(m), to.index);
     if (to.index > w->checker.applied)
         w->checker.applied = to.index;
 }
@@ -356,8 +359,8 @@ static void check_acknowledgement(struct machine *m, const struct raft_message *
     if (leader == NULL || !leader->up || leader->seen.role != RAFT_LEADER || leader->seen.term != out->term ||
         i < m->log.base.index || i < leader->seen.base.index)
         return;
-    if (i == m->log.base.index && i > leader->seen.last && leap_is_pending(&leader->shared))
-        return; /* m has leaped before its leader, and then lost its store */
+    if (i == m->log.base.index && i > leader->seen.last && revision_bump_is_pending(&leader->shared))
+        return; /* m has jumped before its leader, and then lost its store */
     if (i > leader->seen.last || raft_term_at(leader->shared.raft, i) != disk_term_at(&m->log, i))
         sim_fail(w, "durability", "m%u acknowledges %" PRIu64 ", which its leader m%u has not like this", N(m), i,
                  N(leader));
@@ -397,10 +400,10 @@ void check_message(struct machine *m, const struct raft_message *out)
 }
 
 /* The response may have been lost, so a candidate that repeats its request must get the same vote
- * again. This member's log has not grown meanwhile, because nobody leads, unless it has leaped. */
+ * again. This member's log has not grown meanwhile, because nobody leads, unless it has jumped. */
 bool check_repeats_vote(const struct machine *m, const struct raft_message *in)
 {
-    if (in->type == RAFT_VOTE && m->seen.last > in->vote.last.index + RAFT_LEAP_MIN / 2)
+    if (in->type == RAFT_VOTE && m->seen.last > in->vote.last.index + RAFT_BUMP_MIN / 2)
         return false;
     return in->type == RAFT_VOTE && !in->vote.pre && in->term == m->seen.term && in->term == m->log.hard.term &&
            in->from == m->log.hard.vote && term_fact(&m->world->checker, in->term)->leader == 0;
@@ -433,8 +436,8 @@ static void check_complete(struct machine *m, raft_term term)
 
     while (i > 0 && fact(c, i)->by >= term)
         i--;
-    if (fact(c, i)->leap != 0) /* the leap's entry stands for the indexes that it passes */
-        i = fact(c, i)->leap;
+    if (fact(c, i)->bump != 0) /* the revision bump's entry stands for the indexes that it passes */
+        i = fact(c, i)->bump;
     if (i > m->seen.base.index && raft_term_at(m->shared.raft, i) != fact(c, i)->term)
         sim_fail(m->world, "leader completeness", "m%u leads term %" PRIu64 " without the committed entry %" PRIu64,
                  N(m), term, i);
@@ -489,13 +492,14 @@ static raft_index apply_to_model(struct world *w, raft_index index, struct fact 
 
         if (e != NULL && entry_pos(e).term == f->term) {
             model_apply(w, e, f);
-            return command_leap_of(e) != 0 ? command_leap_of(e) : index;
+            return command_bump_of(e) != 0 ? command_bump_of(e) : index;
         }
     }
     return index;
 }
 
-/* The next entry of the leader m is committed, and with a leap all indexes that it passes. */
+/* The next entry of the leader m is committed, and with a revision bump all indexes that it
+ * passes. */
 static void commit_next(struct machine *m, raft_term by)
 {
     struct checker *c = &m->world->checker;
@@ -508,7 +512,7 @@ static void commit_next(struct machine *m, raft_term by)
     f->chain = variant(c, index, f->term)->chain;
     c->committed = apply_to_model(m->world, index, f);
     passed = *f;
-    passed.leap = index;
+    passed.bump = index;
     for (raft_index i = c->committed; i > index; i--)
         *fact(c, i) = passed;
 }
@@ -544,7 +548,7 @@ void check_commit(struct machine *m, const struct raft_status *old, const struct
                 check_complete(other, other->seen.term);
         }
     }
-    if (now->commit > now->base.index && fact(c, now->commit)->leap == 0 && fact(c, now->commit)->term != term)
+    if (now->commit > now->base.index && fact(c, now->commit)->bump == 0 && fact(c, now->commit)->term != term)
         sim_fail(w, "commit", "m%u commits another entry %" PRIu64 " than was committed", N(m), now->commit);
 }
 

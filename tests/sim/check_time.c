@@ -48,7 +48,7 @@ static void note_proposals(struct machine *m, uint32_t counting)
     struct checker *c = &m->world->checker;
     const raft_index last = raft_status(m->shared.raft).last;
 
-    m->times.last = MAX(m->times.last, m->seen.base.index); /* a leap proposes nothing */
+    m->times.last = MAX(m->times.last, m->seen.base.index); /* a revision bump proposes nothing */
     for (; m->times.last < last; m->times.last++) {
         if (c->proposal_count == c->proposal_capacity) {
             c->proposal_capacity = 2 * c->proposal_capacity + 256;

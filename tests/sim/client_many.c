@@ -74,21 +74,21 @@ bool many_begin(struct world *w, struct client *c, struct machine *m, struct pen
 
 /* ---- a backup ---- */
 
-/* As for a backup of another cluster. The leap is the shortest, since the checker has a fact for
- * each index. */
-static bool begins_with_leap(const struct world *w, const struct machine *m)
+/* As for a backup of another cluster. The revision bump is the shortest, since the checker has a
+ * fact for each index. */
+static bool begins_with_bump(const struct world *w, const struct machine *m)
 {
-    return w->tally.leaps < w->config.leaps && m->shared.format_upgrade.format >= FORMAT_LEAPS;
+    return w->tally.bumps < w->config.bumps && m->shared.format_upgrade.format >= FORMAT_USERS;
 }
 
 bool restore_begin(struct world *w, struct client *c, struct machine *m, struct pending *p)
 {
-    const struct command first = {.op = begins_with_leap(w, m) ? COMMAND_LEAP : COMMAND_RESTORE_BEGIN};
+    const struct command first = {.op = begins_with_bump(w, m) ? COMMAND_BUMP : COMMAND_RESTORE_BEGIN};
 
     if (m->shared.store.client_restores || w->quiet != 0 || !propose(m, &p->request, &first))
         return false;
     m->shared.store.client_restores = true;
-    c->restore = (struct restore){.goes_on = true, .leaps = first.op == COMMAND_LEAP};
+    c->restore = (struct restore){.goes_on = true, .bumps = first.op == COMMAND_BUMP};
     p->op = w->op_count;
     p->ops = (unsigned)w->config.keys;
     for (unsigned key = 0; key < p->ops; key++)
@@ -146,8 +146,8 @@ bool restore_goes_on(struct client *c, struct machine *m, struct pending *p)
     const struct request *q = &p->request;
     bool staged = q->state == REQUEST_DONE && q->result.outcome == COMMAND_STAGED;
 
-    if (c->restore.leaps && q->state == REQUEST_DONE) {
-        c->restore.leaps = false;
+    if (c->restore.bumps && q->state == REQUEST_DONE) {
+        c->restore.bumps = false;
         if (propose(m, &p->request, &(struct command){.op = COMMAND_RESTORE_BEGIN}))
             return true;
     }

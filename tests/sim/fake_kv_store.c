@@ -367,7 +367,7 @@ int kv_store_explain(const struct kv_store *s, int err, struct why *why)
 }
 
 /* The process may end between the commit and its sync. */
-int kv_store_leap(struct kv_store *s, const struct entry *e, uint64_t *hash)
+int kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash)
 {
     struct command c;
     int err = fails(s);
@@ -377,9 +377,9 @@ int kv_store_leap(struct kv_store *s, const struct entry *e, uint64_t *hash)
     CHECK(s->now.applied.index == s->committed.applied.index);
     CHECK(command_decode(entry_payload(e), &c) == 0);
     command_note_time(&c, &s->now.metadata);
-    s->now.applied = (struct raft_pos){command_leap_of(e), entry_pos(e).term};
+    s->now.applied = (struct raft_pos){command_bump_of(e), entry_pos(e).term};
     s->now.installed = s->now.applied.index;
-    check_leaped(s, e);
+    check_bumped(s, e);
     push_undo(s);
     state_replace(&s->committed, &s->now);
     kv_recent_restart(s->recent, s->now.applied.index);

@@ -150,7 +150,7 @@ void config_draw(struct sim_config *c, uint64_t seed)
     c->log_bytes = sim_chance(r, 600) ? c->log_max * SIM_ENTRY_COST : SIM_LOG_BYTES;
     draw_features(c, r);
     if (c->restores != 0 && sim_chance(r, 500))
-        c->leaps = sim_between(r, 1, 3);
+        c->bumps = sim_between(r, 1, 3);
     if (sim_chance(r, 100))
         c->repeats = sim_between(r, 1, 100);
     if (c->large != 0 && sim_chance(r, 500))
@@ -511,7 +511,7 @@ static void fault_diverge(struct world *w)
     uint64_t count = sim_between(w, 40, 300);
     uint64_t duration = sim_between(w, 4, 24) * w->config.election_ms * 1000;
 
-    if (m == NULL || m->paused || leap_is_pending(&m->shared))
+    if (m == NULL || m->paused || revision_bump_is_pending(&m->shared))
         return;
     net_heal(w);
     fault_partition(w, 1u << m->slot);

@@ -208,7 +208,7 @@ static void upgrade_format(struct turn *t, const struct command *c)
         move_floor(t, last_change, last_change == 1 ? 1 : last_change + 1);
     m->format = (unsigned)c->format;
     m->hash_key = c->hash_key;
-    m->auth.revision = m->format >= FORMAT_LEAPS ? AUTH_FIRST_REVISION : 0;
+    m->auth.revision = m->format >= FORMAT_USERS ? AUTH_FIRST_REVISION : 0;
     m->store_revision = t->index;
 }
 
@@ -345,7 +345,7 @@ static void apply_restore(struct turn *t, const struct command *c)
 
 static unsigned format_needed(const struct command *c)
 {
-    return c->op == COMMAND_LEAP || c->op == COMMAND_AUTH ? FORMAT_LEAPS : FORMAT_HISTORY;
+    return c->op == COMMAND_BUMP || c->op == COMMAND_AUTH ? FORMAT_USERS : FORMAT_HISTORY;
 }
 
 static void apply_command(struct turn *t, const struct command *c)
@@ -369,8 +369,8 @@ static void apply_command(struct turn *t, const struct command *c)
     case COMMAND_ELAPSED:
         tally->times_logged++;
         break;
-    case COMMAND_LEAP:
-        tally->leaps++;
+    case COMMAND_BUMP:
+        tally->bumps++;
         break;
     case COMMAND_AUTH:
         if (users_model_apply(t->model, c->value))

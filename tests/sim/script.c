@@ -71,7 +71,7 @@ static const struct field {
     FIELD(short_ttl_ms, 0, 1000),
     FIELD(watchers, 0, SIM_WATCHERS_MAX),
     FIELD(history_uses, 0, 1000),
-    FIELD(leaps, 0, 10),
+    FIELD(bumps, 0, 10),
     FIELD(repeats, 0, 500),
     FIELD(user_changes, 0, 1000),
     FIELD(places, 0, SIM_MACHINES),

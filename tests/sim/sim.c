@@ -503,15 +503,15 @@ const char *world_unconverged(struct world *w)
 void check_convergence(struct world *w)
 {
     uint64_t won = w->checker.leaders - w->leaders_at_heal;
-    uint64_t leaps = w->tally.leaps - w->leaps_at_heal;
+    uint64_t bumps = w->tally.bumps - w->bumps_at_heal;
 
     if (won > 3 + w->handed_over || w->handed_over > 5)
         sim_fail(w, "liveness", "%llu elections after the healing, %llu leadership transfers", (unsigned long long)won,
                  (unsigned long long)w->handed_over);
     /* A member that fell behind gets at most one snapshot from each leader, which keeps the
-     * following entries in its log while there is space for them, and until it leaps. */
+     * following entries in its log while there is space for them, and until it jumps. */
     for (unsigned i = 0; i < w->machine_count && w->config.log_bytes == SIM_LOG_BYTES; i++)
-        if (w->machines[i].snapshots_begun > 1 + won + leaps)
+        if (w->machines[i].snapshots_begun > 1 + won + bumps)
             sim_fail(w, "liveness", "m%u was sent %u snapshots after the healing, by %llu leaders", i + 1,
                      w->machines[i].snapshots_begun, (unsigned long long)won + 1);
 }
@@ -604,7 +604,7 @@ static void run_until_none(struct world *w, const char *(*missing)(struct world 
 static void run_until_idle(struct world *w)
 {
     w->leaders_at_heal = w->checker.leaders;
-    w->leaps_at_heal = w->tally.leaps;
+    w->bumps_at_heal = w->tally.bumps;
     w->handed_over = 0;
     run_until_none(w, world_unconverged, "the healing");
     if (!w->failed)

@@ -133,7 +133,8 @@ struct sim_config {
     uint64_t short_ttl_ms; /* a longer time is long, and half of it is the period; 0: raftd's */
     uint64_t watchers;
     uint64_t history_uses; /* per mille of a client's turns */
-    uint64_t leaps;        /* so many restores begin with a leap that is committed, if they can */
+    /* So many restores begin with a revision bump that is committed, if they can. */
+    uint64_t bumps;
     uint64_t repeats;      /* per mille of the applier's calls end in ERR_AGAIN */
     uint64_t user_changes; /* per mille of a client's turns */
     uint64_t places;       /* so many members are added before their servers exist */
@@ -486,9 +487,9 @@ struct fact { /* about one index of the committed log */
     struct command_result result; /* by the model */
     uint32_t changed;             /* bits of keys */
     bool is_txn;
-    /* Of an index that a leap passes or reaches: the leap's entry, whose term and hashes it has.
-     * A log that has not leaped may have a no-op there. */
-    raft_index leap;
+    /* Of an index that a revision bump passes or reaches: the revision bump's entry, whose term and
+     * hashes it has. A log that has not jumped may have a no-op there. */
+    raft_index bump;
 };
 struct variant { /* an entry that was on some disk; by log matching, (index, term) identify it */
     raft_index index;
@@ -593,7 +594,7 @@ struct pending {
 /* A restore of a backup, entry by entry (client_many.c). */
 struct restore {
     bool goes_on;
-    bool leaps, ends; /* the entry in progress is a leap; the last one */
+    bool bumps, ends; /* the entry in progress is a revision bump; the last one */
     raft_index begin;
     uint64_t count; /* records in the entries so far */
     unsigned next;  /* the next key */
@@ -633,7 +634,7 @@ struct watcher {
 /* Counts of operations in a run; raftsim --stats prints them. */
 #define SIM_TALLIES(X)                                                                                                 \
     X(format_upgrades)                                                                                                 \
-    X(leaps)                                                                                                           \
+    X(bumps)                                                                                                           \
     X(places_added)                                                                                                    \
     X(places_started)                                                                                                  \
     X(claims_repeated)                                                                                                 \
@@ -699,7 +700,7 @@ struct world {
     bool silent;           /* clients begin no more operations */
     unsigned quiet;        /* a key that is not written any more, plus one; 0: none */
     uint64_t overwrite_at; /* when an operator next overwrites the keys that differ */
-    uint64_t healed_at, leaders_at_heal, leaps_at_heal;
+    uint64_t healed_at, leaders_at_heal, bumps_at_heal;
     /* The candidate whose repeated vote request is being delivered; 0: none. */
     raft_id asks_again;
     uint64_t handed_over; /* leadership transfers since the healing */
@@ -878,7 +879,7 @@ void check_log_write(struct log_store *s, const struct log_write *write);
 void check_apply(struct kv_store *s, struct entry *const *entries, unsigned count);
 void check_applied(struct kv_store *s, const struct entry *e);
 void check_installed(struct kv_store *s);
-void check_leaped(struct kv_store *s, const struct entry *e);
+void check_bumped(struct kv_store *s, const struct entry *e);
 void check_mismatch(const struct machine *m, const struct machine *leader, const struct hash_mismatch *v);
 void check_message(struct machine *m, const struct raft_message *out);
 /* whether a candidate repeats a request for a vote that it has */

@@ -954,13 +954,13 @@ START_TEST(a_format_upgrade_too_soon)
 }
 END_TEST
 
-START_TEST(a_leap_before_the_format_upgrade)
+START_TEST(a_bump_before_the_format_upgrade)
 {
     struct world *w = a_silent_world(1);
     struct machine *m = machine_leader(w);
 
     shared_propose(&m->shared, machine_ms(m),
-                   envelopes_entry(&m->shared.envelopes, &(struct command){.op = COMMAND_LEAP}), NULL);
+                   envelopes_entry(&m->shared.envelopes, &(struct command){.op = COMMAND_BUMP}), NULL);
     machine_touched(m);
     world_run_for(w, 200000);
     objects(w, "format upgrade");
@@ -1015,7 +1015,7 @@ static void add_key_tests(TCase *tests)
     tcase_add_loop_test(tests, a_watch_that_lags_or_ends_without_need, 0, 3);
     tcase_add_test(tests, a_decider_that_leaves_out_changes);
     tcase_add_loop_test(tests, a_format_upgrade_too_soon, 0, 6);
-    tcase_add_test(tests, a_leap_before_the_format_upgrade);
+    tcase_add_test(tests, a_bump_before_the_format_upgrade);
     tcase_add_test(tests, drawn_runs_have_every_operation);
 }
 

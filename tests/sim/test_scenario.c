@@ -528,10 +528,10 @@ START_TEST(a_restore_ends_with_its_leader)
 }
 END_TEST
 
-/* The leader leaps, and is cut off before others know of the commit. Its successor appends a no-op
+/* The leader jumps, and is cut off before others know of the commit. Its successor appends a no-op
  * of a later term, and loses the third member. The two that are left must go on, although one has
  * no place for that no-op. */
-START_TEST(a_member_that_has_leaped_meets_a_later_term)
+START_TEST(a_member_that_has_bumped_meets_a_later_term)
 {
     for (uint64_t seed = 1; seed <= 5; seed++) {
         struct sim_config config;
@@ -539,12 +539,12 @@ START_TEST(a_member_that_has_leaped_meets_a_later_term)
         struct machine *first = NULL, *second = NULL;
 
         config_default(&config, seed);
-        config.leaps = 1;
+        config.bumps = 1;
         w = world_new(&config);
         run_ms(w, 2000);
         first = machine_leader(w);
         w->config.restores = 1000;
-        while (w->tally.leaps == 0)
+        while (w->tally.bumps == 0)
             ck_assert_msg(world_step(w), "%s", w->failure);
         w->config.restores = 0;
         fault_partition(w, 1u << first->slot);
@@ -553,11 +553,11 @@ START_TEST(a_member_that_has_leaped_meets_a_later_term)
             second = machine_leader(w);
         }
         machine_stop(&w->machines[3 - first->slot - second->slot], 0);
-        ck_assert_uint_gt(first->seen.applied, RAFT_LEAP_MIN);
-        ck_assert_uint_lt(second->seen.applied, RAFT_LEAP_MIN);
+        ck_assert_uint_gt(first->seen.applied, RAFT_BUMP_MIN);
+        ck_assert_uint_lt(second->seen.applied, RAFT_BUMP_MIN);
         net_heal(w);
         run_ms(w, 5000);
-        ck_assert_uint_gt(second->seen.applied, RAFT_LEAP_MIN);
+        ck_assert_uint_gt(second->seen.applied, RAFT_BUMP_MIN);
         ck_assert_uint_eq(w->installs, 0);
         goes_on(w, 2000, 0);
         world_free(w);
@@ -565,9 +565,9 @@ START_TEST(a_member_that_has_leaped_meets_a_later_term)
 }
 END_TEST
 
-/* The leader is quarantined before its leap, and one follower has made it. The other one needs a
- * snapshot, so it cannot take over, but its answers keep the leader in office. */
-START_TEST(a_leader_that_cannot_leap_hands_over)
+/* The leader is quarantined before its revision bump, and one follower has made it. The other one
+ * needs a snapshot, so it cannot take over, but its answers keep the leader in office. */
+START_TEST(a_leader_that_cannot_bump_hands_over)
 {
     for (uint64_t seed = 1; seed <= 5; seed++) {
         struct sim_config config;
@@ -575,7 +575,7 @@ START_TEST(a_leader_that_cannot_leap_hands_over)
         struct machine *leader = NULL, *behind = NULL, *ahead = NULL;
 
         config_default(&config, seed);
-        config.leaps = 1;
+        config.bumps = 1;
         w = world_new(&config);
         run_ms(w, 2000);
         leader = machine_leader(w);
@@ -585,21 +585,22 @@ START_TEST(a_leader_that_cannot_leap_hands_over)
         fault_partition(w, 1u << behind->slot);
         run_ms(w, 3000);
         w->config.restores = 1000;
-        while (!leap_is_next(&leader->shared) || leader->shared.store.deciding || leader->shared.store.may_decide)
+        while (!revision_bump_is_next(&leader->shared) || leader->shared.store.deciding ||
+               leader->shared.store.may_decide)
             ck_assert_msg(world_step(w), "%s", w->failure);
         w->config.restores = 0;
         leader->shared.store.deciding = true; /* the applier waits */
         net_heal(w);
-        while (ahead->seen.applied < RAFT_LEAP_MIN)
+        while (ahead->seen.applied < RAFT_BUMP_MIN)
             ck_assert_msg(world_step(w), "%s", w->failure);
         run_ms(w, 2 * ELECTION_MS);
         ck_assert_ptr_eq(machine_leader(w), leader);
-        ck_assert(leap_is_pending(&leader->shared));
+        ck_assert(revision_bump_is_pending(&leader->shared));
         integrity_quarantine(&leader->shared, "for this test");
         leader->shared.store.deciding = false;
         run_ms(w, 10000);
-        ck_assert_uint_gt(leader->seen.applied, RAFT_LEAP_MIN);
-        ck_assert_uint_gt(behind->seen.applied, RAFT_LEAP_MIN);
+        ck_assert_uint_gt(leader->seen.applied, RAFT_BUMP_MIN);
+        ck_assert_uint_gt(behind->seen.applied, RAFT_BUMP_MIN);
         goes_on(w, 2000, 0);
         world_free(w);
     }
@@ -755,8 +756,8 @@ int main(void)
     tcase_add_test(tests, a_member_joins_a_leader_that_moved);
     tcase_add_test(tests, a_member_that_moved_finds_an_unknown_leader);
     tcase_add_test(tests, a_restore_ends_with_its_leader);
-    tcase_add_test(tests, a_member_that_has_leaped_meets_a_later_term);
-    tcase_add_test(tests, a_leader_that_cannot_leap_hands_over);
+    tcase_add_test(tests, a_member_that_has_bumped_meets_a_later_term);
+    tcase_add_test(tests, a_leader_that_cannot_bump_hands_over);
     tcase_add_test(tests, a_snapshot_for_a_quarantined_member_outlives_the_leaders_log);
     tcase_add_test(tests, a_key_of_30_hours_ends_although_the_leader_changes_hourly);
     tcase_add_test(tests, the_history_waits_ten_minutes_for_a_full_follower);

@@ -85,7 +85,7 @@ static void apply(struct command c)
 
 static void upgrade_format(void)
 {
-    apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_LEAPS, .hash_key = {1, 2}});
+    apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_USERS, .hash_key = {1, 2}});
 }
 
 static void begin_in_format_5(void)
@@ -611,7 +611,7 @@ START_TEST(only_a_backup_for_administrators_has_them)
     back_up(BACKUP_OF_KEYS);
     check_backup(FORMAT_HISTORY, 0);
     back_up(BACKUP_WITH_USERS);
-    check_backup(FORMAT_LEAPS, 2);
+    check_backup(FORMAT_USERS, 2);
     for (size_t i = 0; i < buffer.size; i++) {
         struct reader *r = NULL;
 

@@ -101,7 +101,7 @@ static void fill(void)
 {
     uint8_t id[RECORD_LEASE_KEY_SIZE];
 
-    apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_LEAPS, .hash_key = {1, 2}});
+    apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_USERS, .hash_key = {1, 2}});
     apply_step(
         (struct txn_step){.kind = TXN_PUT, .key = record_lease_key(LEASE, id), .is_lease = true, .ttl_ms = 9000});
     for (unsigned i = 0; i < USERS; i++)

@@ -36,7 +36,7 @@ static void begin_store(uint64_t max_size)
     ck_assert_int_eq(kv_store_open(temp_path("kv"), max_size, 4, &s, NULL), 0);
     last = 1;
     apply_entry(config_at(1, 1, 1));
-    apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_LEAPS, .hash_key = {1, 2}});
+    apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_USERS, .hash_key = {1, 2}});
 }
 
 static void setup(void)

@@ -161,10 +161,10 @@ START_TEST(steps_that_release_0_3_0_cannot_read_need_the_newer_format)
     const struct txn_step compare = {.kind = TXN_COMPARE, .key = B("k"), .skip = TXN_SKIP_REST};
 
     ck_assert_uint_eq(format_of_steps(compare, 16384), FORMAT_HISTORY);
-    ck_assert_uint_eq(format_of_steps(compare, 16385), FORMAT_LEAPS);
-    ck_assert_uint_eq(format_of_steps((struct txn_step){.kind = TXN_SKIP, .skip = 65536}, 1), FORMAT_LEAPS);
+    ck_assert_uint_eq(format_of_steps(compare, 16385), FORMAT_USERS);
+    ck_assert_uint_eq(format_of_steps((struct txn_step){.kind = TXN_SKIP, .skip = 65536}, 1), FORMAT_USERS);
     ck_assert_uint_eq(format_of_steps((struct txn_step){.key = B("k"), .target = TXN_LASTING_REVISION}, 1),
-                      FORMAT_LEAPS);
+                      FORMAT_USERS);
 }
 END_TEST
 

@@ -87,7 +87,7 @@ enum service_code service_leads(const struct shared *s)
         return raft_leader(s->raft) != 0 ? SERVICE_NOT_LEADER : SERVICE_NO_LEADER;
     if (integrity_is_quarantined(s))
         return SERVICE_NO_LEADER; /* the timer hands over soon */
-    if (leap_is_pending(s))
+    if (revision_bump_is_pending(s))
         return SERVICE_NO_LEADER; /* for a moment */
     if (raft_is_transferring(s->raft))
         return SERVICE_NO_LEADER;

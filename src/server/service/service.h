@@ -235,7 +235,7 @@ struct service_keys_hash {
 void service_read_keys_hash(struct node *n, uint64_t index, struct budget *budget, struct service_keys_hash *keys,
                             struct service_result *r);
 /* For a client that may not read all keys: replaces hash->value by its HMAC (wire/content.h).
- * False, and the value is 0, until the format upgrade to FORMAT_LEAPS has given the cluster a
+ * False, and the value is 0, until the format upgrade to FORMAT_USERS has given the cluster a
  * key. */
 bool service_hide_hash(struct node *n, struct content_hash *hash);
 

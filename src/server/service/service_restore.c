@@ -7,8 +7,8 @@
  * Only the end makes them visible, all at once, and it has no effect if a part was lost with a
  * leader.
  *
- * If the backup is of another cluster, the log first leaps above its revisions (state/leap.h). So
- * the keys can keep their version and the revision of their creation.
+ * If the backup is of another cluster, the log first jumps above its revisions
+ * (state/revision_bump.h). So the keys can keep their version and the revision of their creation.
  *
  * If the restore breaks off, the gathered parts are useless, and the timer of the leader
  * abandons it (shared.store.restoring). */
@@ -42,7 +42,7 @@ struct upload {
     uint64_t indexed; /* bytes that the index of leases and times to live takes */
     uint64_t leases;
 
-    raft_index leap; /* the index to which the log leaps first; 0: it need not */
+    raft_index bump; /* the index to which the log jumps first; 0: it need not */
 
     raft_index begin; /* the entry that began the restore */
     uint64_t count;   /* records proposed before the current part */
@@ -136,9 +136,9 @@ static uint64_t bytes_in_store(const struct upload *u)
     return dump_file_size(u->file) + u->indexed;
 }
 
-/* The index to which the log must leap, since clients may know revisions of the backup's cluster
+/* The index to which the log must jump, since clients may know revisions of the backup's cluster
  * that this one has not reached; 0: they cannot. */
-static raft_index leap_for(const struct dump_header *h, const struct service_stamp *here)
+static raft_index bump_for(const struct dump_header *h, const struct service_stamp *here)
 {
     const raft_index above = metadata_index_above(h->position.index, clock_wall_ns() / NS_PER_MS);
 
@@ -149,8 +149,8 @@ static raft_index leap_for(const struct dump_header *h, const struct service_sta
     return above > here->index ? above : 0;
 }
 
-/* OK if the store has the format for a leap. It waits for a format upgrade in flight. */
-static enum service_code await_leaps(struct node *n)
+/* OK if the store has the format for a revision bump. It waits for a format upgrade in flight. */
+static enum service_code await_bumps(struct node *n)
 {
     const raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
     enum service_code code = SERVICE_OK;
@@ -158,7 +158,7 @@ static enum service_code await_leaps(struct node *n)
     do {
         struct shared *s = node_lock(n);
 
-        code = format_upgrade_state(s, FORMAT_LEAPS);
+        code = format_upgrade_state(s, FORMAT_USERS);
         node_unlock(n, &s);
     } while (service_try_again(n, code, until));
     return code;
@@ -168,8 +168,8 @@ static enum service_code await_leaps(struct node *n)
 static bool store_takes(struct upload *u, const struct dump_header *h, struct service_result *r)
 {
     service_stamp(u->node, &r->stamp);
-    u->leap = leap_for(h, &r->stamp);
-    r->code = u->leap != 0 ? await_leaps(u->node) : SERVICE_OK;
+    u->bump = bump_for(h, &r->stamp);
+    r->code = u->bump != 0 ? await_bumps(u->node) : SERVICE_OK;
     /* All records must fit beside the present store, in pages that they do not fill. */
     if (r->code == SERVICE_OK && !service_await_room(u->node, bytes_in_store(u) * 3 / 2))
         r->code = SERVICE_NO_SPACE;
@@ -241,9 +241,9 @@ static bool put_part(struct upload *u, uint64_t count, struct service_result *r)
     return true;
 }
 
-static bool put_leap(struct upload *u, struct service_result *r)
+static bool put_bump(struct upload *u, struct service_result *r)
 {
-    const struct command c = {.op = COMMAND_LEAP, .envelope.origin = u->origin, .leap = u->leap};
+    const struct command c = {.op = COMMAND_BUMP, .envelope.origin = u->origin, .bump = u->bump};
     struct request q = {0};
 
     r->code = propose_and_await(u->node, service_make_entry(u->node, &c), &q, &r->stamp);
@@ -294,7 +294,7 @@ void service_upload(struct node *n, struct origin origin, struct reader *backup,
         if (!service_try_again(n, r->code, until))
             return;
     u.file = dump_file_new(datadir_path(n->datadir, DATADIR_SCRATCH));
-    if (receive(&u, backup, r) && store_takes(&u, &backup->header, r) && (u.leap == 0 || put_leap(&u, r)))
+    if (receive(&u, backup, r) && store_takes(&u, &backup->header, r) && (u.bump == 0 || put_bump(&u, r)))
         put_all(&u, r);
     bytes_clear(&u.part);
     dump_file_free(u.file);

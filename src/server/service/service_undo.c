@@ -37,7 +37,7 @@ static bool leads(struct node *n, const struct service_undo *undo, struct servic
 
         r->code = service_may_begin(s);
         if (r->code == SERVICE_OK && needs_plan_in_entry(undo))
-            r->code = format_upgrade_state(s, FORMAT_LEAPS);
+            r->code = format_upgrade_state(s, FORMAT_USERS);
         service_fill_stamp(s, &r->stamp);
         node_unlock(n, &s);
     } while (service_try_again(n, r->code, until));
@@ -115,7 +115,7 @@ static void count_and_visit(void *context, enum undo_action action, const struct
 static bool find_rows(struct long_read *l, undo_visitor *visit, void *context, struct service_undo_plan *plan,
                       struct service_result *r)
 {
-    struct bytes *runs = r->metadata.format >= FORMAT_LEAPS ? &plan->runs : NULL;
+    struct bytes *runs = r->metadata.format >= FORMAT_USERS ? &plan->runs : NULL;
     struct visit v = {.of_caller = visit, .context = context};
     int err = 0;
 
@@ -153,7 +153,7 @@ void service_undo_plan(struct node *n, const struct service_undo *undo, undo_vis
         is_open = open_for_revision(&l, n, undo, &plan.command, r);
     else
         is_open = open_for_prefix(&l, n, undo, &plan.command, r);
-    if (is_open && needs_plan_in_entry(undo) && r->metadata.format < FORMAT_LEAPS) {
+    if (is_open && needs_plan_in_entry(undo) && r->metadata.format < FORMAT_USERS) {
         r->code = SERVICE_OLD_FORMAT; /* the format upgrade is applied, but its commit has failed */
         is_open = false;
     }

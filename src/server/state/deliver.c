@@ -146,7 +146,7 @@ static void keep_taken(struct shared *s, struct incoming *in, const struct raft_
         }
         in->entries[taken->skip + i] = NULL;
         space_promise(s, index, e->cost);
-        leap_note_entry(s, e);
+        revision_bump_note_entry(s, e);
         tail_put(&s->tail, index, e);
     }
     if (reconfigured)
@@ -226,7 +226,7 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
                     struct refusal *refusal)
 {
     struct raft_message *m = &in->message;
-    const struct raft_message for_core = leap_translate(s, m);
+    const struct raft_message for_core = revision_bump_translate(s, m);
     struct raft_taken taken = {0, 0, 0};
     const raft_id leader_before = raft_leader(s->raft);
 

@@ -172,12 +172,12 @@ void format_upgrade_note_format(struct shared *s, unsigned format)
 
 uint16_t format_upgrade_least_protocol(unsigned format)
 {
-    return format >= FORMAT_LEAPS ? PROTOCOL_VERSION_FORMAT_6 : PROTOCOL_VERSION_MIN;
+    return format >= FORMAT_USERS ? PROTOCOL_VERSION_FORMAT_6 : PROTOCOL_VERSION_MIN;
 }
 
 unsigned format_upgrade_format_of_protocol(uint64_t version)
 {
     if (version < PROTOCOL_VERSION_MIN)
         return 0;
-    return version >= PROTOCOL_VERSION_FORMAT_6 ? FORMAT_LEAPS : WINDOW_FORMAT_MIN;
+    return version >= PROTOCOL_VERSION_FORMAT_6 ? FORMAT_USERS : WINDOW_FORMAT_MIN;
 }

@@ -24,7 +24,7 @@ struct format_upgrade {
     /* Of the cluster, as far as this member has applied. Unlike the store's metadata it does not go
      * back when a commit fails for want of space. */
     unsigned format;
-    struct hash_key hash_key; /* random: the cluster's, if this member proposes FORMAT_LEAPS */
+    struct hash_key hash_key; /* random: the cluster's, if this member proposes FORMAT_USERS */
     raft_time wait_ms;        /* FORMAT_UPGRADE_WAIT_MS; in tests less */
     raft_time look_at;        /* when the timer looks at the members next */
     /* Of its last look. */

@@ -248,7 +248,7 @@ static void propose_batch(struct shared *s, uint64_t now_us)
     if (g->list.first == NULL)
         return;
     status = raft_status(s->raft);
-    if (status.role != RAFT_LEADER || status.transferring || leap_is_pending(s))
+    if (status.role != RAFT_LEADER || status.transferring || revision_bump_is_pending(s))
         end_all(s, &g->list, REQUEST_LOST);
     if (!is_due(g, now_us))
         return;

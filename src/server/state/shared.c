@@ -51,7 +51,7 @@ raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, cons
 
     if (!tail_has_room(&s->tail, status.durable, e->size))
         return 0;
-    if (type != RAFT_NOOP && leap_is_pending(s) && !BROKEN(WRITE_AFTER_LEAP))
+    if (type != RAFT_NOOP && revision_bump_is_pending(s) && !BROKEN(WRITE_AFTER_BUMP))
         return 0;
     if (members != NULL)
         members_config(members, &config);
@@ -64,7 +64,7 @@ raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, cons
                                         .time_ms = clocks_time(&s->clocks, now, command_time_of(e))});
     entry_stamp(e, (struct raft_pos){index, status.term});
     space_promise(s, index, e->cost);
-    leap_note_entry(s, e);
+    revision_bump_note_entry(s, e);
     tail_put(&s->tail, index, e);
     s->counters.proposals++;
     if (members != NULL) {

@@ -25,11 +25,11 @@
 #include "server/state/format_upgrade.h"
 #include "server/state/integrity.h"
 #include "server/state/join_policy.h"
-#include "server/state/leap.h"
 #include "server/state/membership.h"
 #include "server/state/peers.h"
 #include "server/state/request.h"
 #include "server/state/retention.h"
+#include "server/state/revision_bump.h"
 #include "server/state/seeds.h"
 #include "server/state/snapshot_transfer.h"
 #include "server/state/space.h"
@@ -184,7 +184,7 @@ struct shared {
     struct stall stall;           /* the timer, and the threads that it watches */
     struct conditions conditions; /* those that were raised; any thread */
     struct format_upgrade format_upgrade;
-    struct leap leap;
+    struct revision_bump bump;
     struct envelopes envelopes; /* also used without the lock */
     struct auth_mirror *auth;   /* likewise (store/kv/auth_mirror.h) */
     struct countdowns countdowns;

@@ -38,7 +38,7 @@
 
 enum applier_step {
     APPLIER_APPLY,
-    APPLIER_LEAP, /* one entry, with a commit of its own (state/leap.h) */
+    APPLIER_BUMP, /* one entry, with a commit of its own (state/revision_bump.h) */
     APPLIER_COMMIT,
     APPLIER_TRIM, /* a commit without entries */
     APPLIER_LOAD, /* a complete snapshot from a leader */
@@ -129,7 +129,7 @@ static raft_time commit_due(const struct shared *s)
     /* It has a limit of its own, since an earlier commit would write the same keys more often. */
     if (s->store.unpublished_history >= COMMIT_HISTORY_BYTES)
         return 0;
-    if (shared_is_ending(s) || snapshot_has_come(s) || leap_is_next(s))
+    if (shared_is_ending(s) || snapshot_has_come(s) || revision_bump_is_next(s))
         return 0;
     if (commit_is_awaited(s))
         return 0;
@@ -213,7 +213,7 @@ static void applier_take(struct shared *s, raft_time now, void *job)
         s->snapshot.incoming.state = SNAPSHOT_LOADING;
         return;
     }
-    j->step = leap_is_next(s) ? APPLIER_LEAP : APPLIER_APPLY;
+    j->step = revision_bump_is_next(s) ? APPLIER_BUMP : APPLIER_APPLY;
     j->again = s->store.applied < status.applied;
     if (j->again) {
         j->first = s->store.applied + 1;
@@ -225,8 +225,8 @@ static void applier_take(struct shared *s, raft_time now, void *job)
     }
     CHECK(j->first == s->store.applied + 1);
     CHECK(j->first <= j->last);
-    if (leap_is_pending(s))
-        j->last = MIN(j->last, j->step == APPLIER_LEAP ? j->first : s->leap.entry.index - 1);
+    if (revision_bump_is_pending(s))
+        j->last = MIN(j->last, j->step == APPLIER_BUMP ? j->first : s->bump.entry.index - 1);
     wanted = (unsigned)MIN(j->last - j->first + 1, APPLY_ENTRIES_MAX);
     if (s->space.apply_most != 0 && s->space.apply_most < wanted)
         wanted = s->space.apply_most;
@@ -291,9 +291,9 @@ static void applier_apply(struct applier_job *j)
                 (unsigned long long)j->first, err_text(j->err));
         return;
     }
-    if (j->step == APPLIER_LEAP) {
-        j->err = kv_store_leap(j->c.kv, j->entries[0], &j->hashes[0]);
-        FAILPOINT("store-leaped");
+    if (j->step == APPLIER_BUMP) {
+        j->err = kv_store_bump(j->c.kv, j->entries[0], &j->hashes[0]);
+        FAILPOINT("store-bumped");
     } else {
         j->err = kv_store_apply_for(j->c.kv, j->entries, j->count, j->awaited, j->results, j->hashes, &j->changes);
     }
@@ -328,7 +328,7 @@ static void applier_work(void *job)
     j->of_log = false;
     switch (j->step) {
     case APPLIER_APPLY:
-    case APPLIER_LEAP:
+    case APPLIER_BUMP:
         applier_apply(j);
         break;
     case APPLIER_COMMIT:
@@ -366,7 +366,7 @@ static void note_config(struct shared *s, raft_time now, const struct entry *e)
  * gone, the next leader's timer abandons it. */
 static void note_command(struct shared *s, const struct entry *e, const struct command_result *result)
 {
-    CHECK(command_op_of(e) != COMMAND_LEAP);
+    CHECK(command_op_of(e) != COMMAND_BUMP);
     if (result->outcome == COMMAND_STAGED)
         s->store.restoring = result->restore_begin;
     if (result->outcome == COMMAND_RESTORED || result->outcome == COMMAND_ABANDONED)
@@ -474,7 +474,7 @@ static void applier_failed(struct shared *s, raft_time now, const struct applier
 {
     if (!BROKEN(APPLY_ON))
         s->store.applied = s->store.published;
-    if ((j->step == APPLIER_APPLY || j->step == APPLIER_LEAP) && !j->again)
+    if ((j->step == APPLIER_APPLY || j->step == APPLIER_BUMP) && !j->again)
         raft_applied(s->raft, now, j->first - 1);
     if (j->err == ERR_AGAIN)
         return;
@@ -509,14 +509,14 @@ static void applier_published(struct shared *s)
 }
 
 /* No key has changed at the indexes that were passed, so watches go on. */
-static void applier_leaped(struct shared *s, raft_time now, struct applier_job *j)
+static void applier_bumped(struct shared *s, raft_time now, struct applier_job *j)
 {
     const struct raft_pos entry = entry_pos(j->entries[0]);
-    const raft_index to = command_leap_of(j->entries[0]);
+    const raft_index to = command_bump_of(j->entries[0]);
 
     log_info("the log leaps above the revisions of a backup: from=%llu to=%llu", (unsigned long long)entry.index,
              (unsigned long long)to);
-    raft_leaped(s->raft, now, to);
+    raft_bumped(s->raft, now, to);
     tail_reset(&s->tail, to);
     s->store.applied = to;
     s->store.has_backlog = false;
@@ -616,8 +616,8 @@ static void applier_done(struct shared *s, raft_time now, void *job)
         applier_failed(s, now, j);
     } else if (j->step == APPLIER_COMMIT) {
         applier_published(s);
-    } else if (j->step == APPLIER_LEAP) {
-        applier_leaped(s, now, j);
+    } else if (j->step == APPLIER_BUMP) {
+        applier_bumped(s, now, j);
     } else {
         if (j->metadata.floor != before.floor && has_floor_command(j))
             retention_note_floor(s, &before);

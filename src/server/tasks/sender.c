@@ -178,7 +178,7 @@ static bool has_long_entry_for(const struct sender_job *j, const struct raft_mes
 
 static bool has_entry_for_pieces(const struct shared *s, const struct sender_job *j)
 {
-    return j->count > 0 && j->entries[0]->size > SEND_WHOLE_ENTRY_MAX && s->format_upgrade.format >= FORMAT_LEAPS;
+    return j->count > 0 && j->entries[0]->size > SEND_WHOLE_ENTRY_MAX && s->format_upgrade.format >= FORMAT_USERS;
 }
 
 static void begin_long_entry(struct sender_job *j, raft_term term)

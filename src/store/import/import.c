@@ -348,7 +348,7 @@ static void begin_dump(struct import *i)
     h->position = (struct raft_pos){.index = i->facts.revision, .term = 1};
     h->metadata.format = FORMAT_HISTORY;
     if (auth_metadata_is_used(&i->facts.auth.metadata)) {
-        h->metadata.format = FORMAT_LEAPS;
+        h->metadata.format = FORMAT_USERS;
         h->metadata.auth = i->facts.auth.metadata;
     }
     metadata_restart(&h->metadata, i->facts.revision, 0);

@@ -6,7 +6,7 @@
  *
  *     key        u64 revision, "_", u64 number of the change in it, and "t" for a deletion
  *                -> the protobuf KeyValue of etcd's API; that of a deletion has only the key;
- *                nothing, for the revision that a restore of etcd has leapt to
+ *                nothing, for the revision that a restore of etcd has jumped to
  *     lease      u64 id -> protobuf: 1 id, 2 time to live in seconds
  *     meta       scheduledCompactRev, finishedCompactRev -> a revision as in `key`
  *     auth, authUsers, authRoles   see import_auth.h

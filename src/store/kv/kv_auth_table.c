@@ -107,7 +107,7 @@ static int walk(const struct walking *w, kv_auth_visitor *visit, void *context)
     uint64_t count = 0;
     int err = 0;
 
-    if (w->metadata->format < FORMAT_LEAPS)
+    if (w->metadata->format < FORMAT_USERS)
         return 0;
     err = env_count(w->env, w->txn, AUTH_RECORDS, &count);
     if (err == 0)

@@ -106,7 +106,8 @@ static int apply(struct kv_applying *a, const struct command *c)
     case COMMAND_AUTH:
         return kv_auth_apply(a, c->value);
     case COMMAND_ELAPSED:
-    case COMMAND_LEAP: /* a member calls kv_store_leap instead; raftd recover makes its own leap */
+    /* A member calls kv_store_bump instead; raftd recover makes its own revision bump. */
+    case COMMAND_BUMP:
         return 0;
     case COMMAND_RESTORE_BEGIN:
     case COMMAND_RESTORE_PART:

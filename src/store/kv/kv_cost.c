@@ -437,7 +437,7 @@ static command_counter *counter_of(const struct command *c)
     case COMMAND_FLOOR:
     case COMMAND_COMPACT:
     case COMMAND_ELAPSED:
-    case COMMAND_LEAP:
+    case COMMAND_BUMP:
         break;
     }
     return NULL;

@@ -60,7 +60,7 @@ static bool is_about_single_keys(enum command_op op)
     case COMMAND_COMPACT:
     case COMMAND_UNDO:
     case COMMAND_RENEW_LEASE:
-    case COMMAND_LEAP:
+    case COMMAND_BUMP:
     case COMMAND_AUTH:
         break;
     }

@@ -133,7 +133,7 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
     d.encoder = dump_encode_header(h, &piece);
     if (kind == DUMP_OF_SNAPSHOT)
         err = kv_rows_visit_all(t, write_row, &d);
-    if (err == 0 && h->metadata.format >= FORMAT_LEAPS)
+    if (err == 0 && h->metadata.format >= FORMAT_USERS)
         err = kv_auth_visit_all(t, write_auth, &d);
     if (err == 0)
         err = write_records(&d, t);
@@ -385,7 +385,7 @@ int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const 
         err = r->err;
     if (err == 0 && h->cluster != cluster)
         err = ERR_INVALID;
-    if (err == 0 && h->metadata.format >= FORMAT_LEAPS && !hash_key_is_set(h->metadata.hash_key))
+    if (err == 0 && h->metadata.format >= FORMAT_USERS && !hash_key_is_set(h->metadata.hash_key))
         err = ERR_FORMAT; /* a backup */
     if (err == 0) {
         const struct kv_position as = {
@@ -427,19 +427,19 @@ int kv_store_move(struct kv_store *s, const struct kv_position *as)
     return err == 0 ? env_sync(s->env) : err;
 }
 
-struct leaping {
+struct bumping {
     struct kv_store *store;
     const struct kv_state *state;
 };
 
-static int write_leap(void *context, MDB_txn *txn)
+static int write_bump(void *context, MDB_txn *txn)
 {
-    const struct leaping *l = context;
+    const struct bumping *l = context;
 
     return put_position(l->store, txn, l->state);
 }
 
-int kv_store_leap(struct kv_store *s, const struct entry *e, uint64_t *hash)
+int kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash)
 {
     struct kv_state state = s->state;
     struct command c;
@@ -448,9 +448,9 @@ int kv_store_leap(struct kv_store *s, const struct entry *e, uint64_t *hash)
     CHECK(s->open.txn == NULL);
     CHECK(command_decode(entry_payload(e), &c) == 0);
     command_note_time(&c, &state.metadata);
-    state.applied = (struct raft_pos){.index = command_leap_of(e), .term = entry_pos(e).term};
+    state.applied = (struct raft_pos){.index = command_bump_of(e), .term = entry_pos(e).term};
     env_work_begin(s->env);
-    err = env_write(s->env, write_leap, &(struct leaping){s, &state});
+    err = env_write(s->env, write_bump, &(struct bumping){s, &state});
     env_work_end(s->env);
     if (err != 0)
         return err;

@@ -30,7 +30,7 @@ static void walk_history_state(struct codec *c, struct kv_state *state)
     codec_u64(c, &state->metadata.dropped.bytes);
     codec_u64(c, &state->metadata.dropped.sum);
     codec_u64(c, &state->stream_end);
-    if (state->metadata.format >= FORMAT_LEAPS) {
+    if (state->metadata.format >= FORMAT_USERS) {
         hash_key_walk(c, &state->metadata.hash_key);
         auth_metadata_walk(c, &state->metadata.auth);
     }

@@ -163,9 +163,9 @@ int kv_store_restore(struct kv_store *s, struct reader *backup, const struct kv_
 /* Moves the store ahead to the position and members of *as, durably, as if it had been loaded from
  * a snapshot. Nothing may be uncommitted. Errors as for kv_store_apply. */
 int kv_store_move(struct kv_store *s, const struct kv_position *as);
-/* The same for the next entry, a COMMAND_LEAP: the position becomes that of command_leap_of, and
+/* The same for the next entry, a COMMAND_BUMP: the position becomes that of command_bump_of, and
  * keys and history stay. *hash is that of the store afterwards. After an error call it again. */
-int kv_store_leap(struct kv_store *s, const struct entry *e, uint64_t *hash);
+int kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash);
 
 /* Sleeps twice as long as the work took that began at `began` (ms), within limits, so that disk and
  * processor are free for others most of the time. `cancel` NULL: there are no others. */

@@ -132,9 +132,9 @@ static inline int log_read_members(struct log_store *log, raft_index index, stru
     return 0;
 }
 
-/* Reads the leap among the entries after `applied`; *out is NULL if there is none. Only no-ops can
- * follow one (server/state/leap.h). */
-static inline int log_read_leap(struct log_store *log, raft_index applied, raft_index last, struct entry **out,
+/* Reads the revision bump among the entries after `applied`; *out is NULL if there is none. Only
+ * no-ops can follow one (server/state/revision_bump.h). */
+static inline int log_read_bump(struct log_store *log, raft_index applied, raft_index last, struct entry **out,
                                 struct why *why)
 {
     bool is_noop = true;
@@ -150,7 +150,7 @@ static inline int log_read_leap(struct log_store *log, raft_index applied, raft_
                            "the log's entry %" PRIu64 " cannot be read: %s; see raftd-operations(7), DATA CORRUPTION",
                            i, err_text(err));
         is_noop = entry_type(e) == RAFT_NOOP;
-        if (command_leap_of(e) != 0)
+        if (command_bump_of(e) != 0)
             *out = e;
         else
             entry_unref(e);

@@ -69,7 +69,7 @@ for n in 1 2 3 4 5; do check "k$n is there" test_value 3 "k$n" "v$n"; done
 check "in another cluster" [ "$(cluster_id 3)" != "$id" ]
 answers PUT 3 /db/new 201 -d cluster
 new_etag=$(etag)
-check "ETags leap by 10^12 and the milliseconds since 1970" test $((new_etag - old_etag)) -gt $((10 ** 12 + began))
+check "ETags jump by 10^12 and the milliseconds since 1970" test $((new_etag - old_etag)) -gt $((10 ** 12 + began))
 answers GET 3 /db/k5 200
 equals "an old key keeps its ETag" "$old_etag" "$(etag)"
 answers GET 3 "/db/?watch&since=$old_etag" 410
@@ -105,7 +105,7 @@ check "and they are kept" test_value 3 uncommitted perhaps
 answers GET 3 /db/uncommitted 200
 equals "with the ETags of their entries" 0 $((($(etag) - new_etag) / 10 ** 6))
 answers PUT 3 /db/new 204 -d again
-check "later ones leap again" test $(($(etag) - new_etag)) -gt $((10 ** 12 + began))
+check "later ones jump again" test $(($(etag) - new_etag)) -gt $((10 ** 12 + began))
 answers PATCH 3 /db/timed 204
 stop 3
 check "the directory is sound" "$raftd" verify "$dir/node.3"

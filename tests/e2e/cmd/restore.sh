@@ -44,7 +44,7 @@ for command in restore recover; do
     above=$((10 ** 15))
     check "$command takes -above" make_cluster $command 2 -above $above
     first_revision 2
-    check "and leaps from there" test "$revision" -gt $((above + 10 ** 12))
+    check "and jumps from there" test "$revision" -gt $((above + 10 ** 12))
 
     for wrong in '' -1 1e3 '"7"' $((2 ** 52 + 1)); do
         make_cluster $command 2 -above "$wrong"

@@ -61,7 +61,7 @@ matches "the revision outlasts the compaction of its change" '0 keys .* revision
 
 # Of etcd 3.5.30: put a 1; snapshot save; etcdutl snapshot restore --bump-revision 1000000000
 # --mark-compacted; put b 2; put b 3; compact; defrag; snapshot save.
-matches "an etcd that was restored with a leap" '2 keys and 0 leases as of revision 1000000004 .*status 0$' \
+matches "an etcd that was restored with a revision bump" '2 keys and 0 leases as of revision 1000000004 .*status 0$' \
     "$(gunzip -c "$top/tests/e2e/etcd/bumped.db.gz" | said restore - bumped)"
 
 # ---- all kinds of keys ----

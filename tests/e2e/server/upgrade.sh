@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # A rolling upgrade from release 0.3.0 under load, in which one member goes back, and the format
-# upgrade from format 5 to 6. Until then nothing leaps, and a user without rights gets no hash.
+# upgrade from format 5 to 6. Until then no revision is bumped, and a user without rights gets no
+# hash.
 . "$(dirname "$0")/lib.sh"
 has_release 0.3.0 || skip "the history of git has no release 0.3.0 here"
 begin 23
@@ -107,6 +108,6 @@ stop 6
 every_acked_is_found_everywhere
 put_backup 1 "$dir/foreign"
 equals "the other cluster's backup is restored" 200 "$status"
-check "with a leap" test "$(number index)" -gt $((10 ** 12))
+check "with a revision bump" test "$(number index)" -gt $((10 ** 12))
 eventually "all stores are equal" 10 leader_shows "$all_agree"
 finish

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# PUT /backup of another cluster's backup: revisions leap above all that the other cluster gave out,
-# and no watch of that cluster goes on in silence. Members that have the leap's entry need no
-# snapshot; one that was away gets there by one.
+# PUT /backup of another cluster's backup: revisions jump above all that the other cluster gave out,
+# and no watch of that cluster goes on in silence. Members that have the revision bump's entry need
+# no snapshot; one that was away gets there by one.
 . "$(dirname "$0")/../lib.sh"
 begin 14
 use_memory
@@ -20,7 +20,7 @@ stores_agree() {
     n=$(leader) && look "$n" /cluster && [[ $body =~ (\"map_agrees\":true.*){3} ]]
 }
 
-leaps_at() {
+bumps_at() {
     grep -c 'the log leaps' "$dir/node.$1.log"
 }
 
@@ -54,12 +54,12 @@ began=$(now_ms)
 put_backup "$lead" "$dir/dump"
 equals "it takes the backup" 200 "$status"
 answers GET "$near" /db/k 200
-check "a restored key has an ETag above the leap" test $(($(etag) - token)) -gt $((10 ** 12 + began - 100))
+check "a restored key has an ETag above the revision bump" test $(($(etag) - token)) -gt $((10 ** 12 + began - 100))
 equals "and keeps the revision of its creation" "$created" "$(created_at "$near")"
 answers PUT "$lead" /db/k 204 -d new
 check "a new fencing token is higher than the lost ones" test "$(etag)" -gt $((token + 10 ** 12))
-equals "the leap took no election" "$term" "$(term_of "$lead")"
-equals "the follower leaps by itself" 1 "$(leaps_at "$near")"
+equals "the revision bump took no election" "$term" "$(term_of "$lead")"
+equals "the follower performs the bump by itself" 1 "$(bumps_at "$near")"
 equals "and installs no snapshot" 0 "$(grep -c 'installed snapshot' "$dir/node.$near.log")"
 
 eventually "a watch that waited for its revision is cancelled" 10 grep -q '"compact_revision"' "$dir/open"
@@ -72,20 +72,20 @@ start "$away"
 eventually "the member that was away catches up" 20 test_value "$away" 'k?stale' new
 eventually "all stores are equal" 10 stores_agree
 
-# ---- when it leaps, and when not ----
+# ---- when the revision is bumped, and when not ----
 
 curl -s -m "$patience" -o "$dir/own" "localhost:$(port "$lead")/backup"
 put_backup "$lead" "$dir/own"
-equals "its own backup needs no leap" "200 1" "$status $(leaps_at "$lead")"
+equals "its own backup needs no revision bump" "200 1" "$status $(bumps_at "$lead")"
 printf '{"raftd_backup":1}\n{"count":0}\n' >"$dir/plain"
 put_backup "$lead" "$dir/plain"
-equals "nor do lines of no cluster" "200 1" "$status $(leaps_at "$lead")"
+equals "nor do lines of no cluster" "200 1" "$status $(bumps_at "$lead")"
 printf '{"raftd_backup":1,"index":%d}\n{"count":0}\n' $((2 ** 52 + 1)) >"$dir/absurd"
 put_backup "$lead" "$dir/absurd"
 matches "a revision that leaves no room is refused" '^400 .*2\^52' "$status $body"
 began=$(now_ms)
 put_backup "$lead" "$dir/lines"
-equals "the other cluster's lines leap again" "200 2" "$status $(leaps_at "$lead")"
+equals "the other cluster's lines bump the revision again" "200 2" "$status $(bumps_at "$lead")"
 check "by the clock" test "$(number index)" -gt $((10 ** 12 + began))
 
 for n in 1 2 3; do kill9 "$n"; done
@@ -96,10 +96,10 @@ for n in 1 2 3; do
     check "and its directory is sound" "$raftd" verify "$dir/node.$n"
 done
 
-# ---- the end of a process between the leaps of store and log ----
+# ---- the end of a process between the jumps of store and log ----
 
-if grep -q failpoint:store-leaped "$raftd"; then
-    python3 -c 'import struct, sys; sys.stdout.buffer.write(struct.pack("60sI", b"failpoint:store-leaped", 1))' \
+if grep -q failpoint:store-bumped "$raftd"; then
+    python3 -c 'import struct, sys; sys.stdout.buffer.write(struct.pack("60sI", b"failpoint:store-bumped", 1))' \
         >"$dir/failpoint"
     FAILPOINT=$dir/failpoint start 4
     eventually "another cluster is ready" 10 ready 4
@@ -107,15 +107,15 @@ if grep -q failpoint:store-leaped "$raftd"; then
     high=$((10 ** 14))
     printf '{"raftd_backup":1,"index":%d}\n{"count":0}\n' $high >"$dir/high"
     put_backup 4 "$dir/high"
-    eventually "it ends when its store has leaped" 10 ended 4
+    eventually "it ends when its store has jumped" 10 ended 4
     check "its directory is sound" "$raftd" verify "$dir/node.4"
     cp -a "$dir/node.4" "$dir/unapplied"
     rm -r "$dir/unapplied/kv"
     joined=$("$raftd" recover -force-new-cluster "$dir/unapplied" | sed -n 's/.* as of entry \([0-9]*\).*/\1/p')
-    check "raftd recover goes on above a leap that only the log has" test "$joined" -gt $((high + 2 * 10 ** 12))
+    check "raftd recover goes on above a revision bump that only the log has" test "$joined" -gt $((high + 2 * 10 ** 12))
     start 4
     eventually "it starts again" 10 ready 4
     answers PUT 4 /db/kept 204 -d 2
-    check "with its keys, and above the leap" test "$(etag)" -gt $high
+    check "with its keys, and above the revision bump" test "$(etag)" -gt $high
 fi
 finish
