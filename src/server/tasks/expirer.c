@@ -85,6 +85,11 @@ static void expirer_clear(void *job)
     entry_unref(j->entry);
 }
 
+static raft_time next_slot_due(const struct countdowns *c)
+{
+    return c->count > 0 ? c->next_tick * COUNTDOWNS_SLOT_MS : RAFT_NEVER;
+}
+
 static raft_time keys_due(const struct shared *s)
 {
     const struct countdowns *c = &s->countdowns;
@@ -99,7 +104,7 @@ static raft_time keys_due(const struct shared *s)
     }
     if (c->retry_at != 0)
         return c->retry_at;
-    return c->count > 0 ? c->next_tick * COUNTDOWNS_SLOT_MS : RAFT_NEVER;
+    return next_slot_due(c);
 }
 
 static raft_time expirer_due(const struct shared *s, unsigned which)
@@ -273,7 +278,7 @@ static void end_search(struct shared *s, raft_time now, struct expirer_job *j)
 }
 
 /* The piece does not fit. Returns the delay until the next attempt. */
-static raft_time postpone_piece(struct shared *s, struct expirer_job *j)
+static raft_time postpone_piece(struct shared *s, raft_time now, struct expirer_job *j)
 {
     entry_unref(j->entry);
     j->entry = NULL;
@@ -286,7 +291,9 @@ static raft_time postpone_piece(struct shared *s, struct expirer_job *j)
         return EXPIRER_RETRY_MS;
     move_piece(&j->deferred, &j->steps, j->piece);
     j->retry_count = 1;
-    return j->steps.size > 0 ? 1 : EXPIRER_RETRY_MS;
+    if (j->steps.size > 0 || next_slot_due(&s->countdowns) <= now)
+        return 1;
+    return EXPIRER_RETRY_MS;
 }
 
 static void propose_deletions(struct shared *s, raft_time now, struct expirer_job *j)
@@ -296,7 +303,7 @@ static void propose_deletions(struct shared *s, raft_time now, struct expirer_jo
 
     space_note(s, &j->space);
     if (!space_has(s, j->entry->cost)) {
-        c->retry_at = now + postpone_piece(s, j);
+        c->retry_at = now + postpone_piece(s, now, j);
         return;
     }
     index = propose(s, now, j);
