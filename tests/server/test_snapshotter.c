@@ -10,7 +10,9 @@
 
 #include "../store/store_test.h"
 #include "../suite.h"
+#include "server/state/successor.h"
 #include "server_test.h"
+#include "store/disk/limits.h"
 
 static struct test_member m;
 
@@ -229,6 +231,34 @@ START_TEST(a_snapshot_is_written_for_a_member_that_needs_it)
     snapshotter_rounds();
     ck_assert(!m.s.snapshot.dump.ready);
     ck_assert(!path_exists(m.dump));
+    member_destroy(&m);
+}
+END_TEST
+
+/* Member 2 is active, and reports so much free disk space. */
+static raft_id successor_if_it_has(uint64_t bytes)
+{
+    request_times_note_now(&m.s, m.now * 1000);
+    deliver_ack(&m, 2, status_of(&m).last);
+    retention_reported(&m.s, m.now, 2, &(struct space_report){.growth = bytes / 2 / SPACE_PAGE_OVERHEAD});
+    return successor_for_snapshot(&m.s);
+}
+
+/* A voter may fail although it reports enough space, for example because of a disk quota. */
+START_TEST(a_leader_that_cannot_write_a_snapshot_does_not_keep_asking_the_same_voter)
+{
+    need_snapshot();
+    free_bytes(DUMP_FILE_RESERVE);
+    snapshotter_rounds();
+    ck_assert_int_eq(m.s.snapshot.dump.failure, ERR_NO_SPACE);
+    ck_assert_uint_eq(successor_if_it_has(DUMP_FILE_RESERVE), 0);
+    ck_assert_uint_eq(successor_if_it_has(2 * DUMP_FILE_RESERVE), 2);
+
+    successor_ask(&m.s, m.now, 2, TIMELINE_NO_SPACE);
+    m.now += SNAPSHOT_RETRY_MAX_MS - 1;
+    ck_assert_uint_eq(successor_if_it_has(2 * DUMP_FILE_RESERVE), 0);
+    m.now++;
+    ck_assert_uint_eq(successor_if_it_has(2 * DUMP_FILE_RESERVE), 2);
     member_destroy(&m);
 }
 END_TEST
@@ -532,9 +562,10 @@ TEST_MAIN("snapshotter", a_short_log_is_not_compacted, a_long_log_loses_its_firs
           the_log_stays_if_the_store_cannot_be_synced, only_entries_that_the_store_committed_are_compacted,
           a_snapshot_that_was_just_installed_is_not_counted_yet, a_snapshot_is_written_for_a_member_that_needs_it,
           no_snapshot_is_written_before_the_store_has_committed_enough, a_dump_does_not_fill_the_disk,
-          a_failed_dump_stops_the_member, a_partial_snapshot_goes_once_the_log_has_caught_up,
-          a_leader_without_space_hands_over, a_leader_stays_where_all_are_full,
-          a_full_member_needs_more_space_to_recover, an_idle_log_returns_its_free_pages_when_the_disk_runs_short,
+          a_leader_that_cannot_write_a_snapshot_does_not_keep_asking_the_same_voter, a_failed_dump_stops_the_member,
+          a_partial_snapshot_goes_once_the_log_has_caught_up, a_leader_without_space_hands_over,
+          a_leader_stays_where_all_are_full, a_full_member_needs_more_space_to_recover,
+          an_idle_log_returns_its_free_pages_when_the_disk_runs_short,
           few_large_entries_stay_within_the_size_of_the_log, a_log_far_beyond_its_size_returns_its_free_pages,
           a_burst_of_writes_ends_the_pause_between_compactions_on_a_small_disk,
           fullness_has_bounds_for_any_size_of_values, sets_wait_for_a_short_log_that_outruns_its_compaction)

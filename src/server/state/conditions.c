@@ -81,8 +81,8 @@ static void add_follower_space(const struct shared *s, struct conditions *out)
 
     if (snapshot_rejected_size(s) != 0)
         conditions_raise(out, CONDITION_NO_SPACE,
-                         "no space on the disk for a snapshot of %llu MiB and the store that is built from it; free "
-                         "disk space, delete keys, or replace this member with an empty one",
+                         "no space on the disk for a snapshot of %llu MiB and the store that is built from it, at the "
+                         "last attempt; free disk space, delete keys, or replace this member with an empty one",
                          mib_of(snapshot_rejected_size(s)));
     else if (has_none || b.is_full)
         conditions_raise(
@@ -129,10 +129,11 @@ static void add_snapshot_failure(const struct shared *s, struct conditions *out)
     if (m == NULL)
         return;
     if (dump->failure == ERR_NO_SPACE)
-        conditions_raise(out, CONDITION_SNAPSHOT_FAILS,
-                         "%s cannot catch up, because this leader's disk has no space for a snapshot of %llu MiB; "
-                         "free disk space here or on another up-to-date voter, or delete keys",
-                         m->name, mib_of(dump->required));
+        conditions_raise(
+            out, CONDITION_SNAPSHOT_FAILS,
+            "%s cannot catch up, because this leader lacks the %llu MiB of disk space that a snapshot needs; "
+            "free disk space here or on another up-to-date voter, or delete keys",
+            m->name, mib_of(dump->required));
     else
         conditions_raise(out, CONDITION_SNAPSHOT_FAILS,
                          "%s cannot catch up, because this leader cannot write a snapshot in its DATADIR: %s; "

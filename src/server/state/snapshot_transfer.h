@@ -34,7 +34,7 @@ struct dump {
     raft_time look_at;  /* when to check whether it is still needed */
     raft_time retry_at; /* the next try after a failure; 0: now */
     int failure;        /* the error of the last attempt to write it; 0: none */
-    uint64_t required;  /* its size in bytes, if the failure is ERR_NO_SPACE */
+    uint64_t required;  /* the free disk space that it needs, if the failure is ERR_NO_SPACE */
     /* store.published_bytes when it was written. */
     uint64_t store_bytes;
 };

@@ -70,11 +70,16 @@ raft_id successor_best(const struct shared *s, raft_time now)
     return best.id;
 }
 
-/* The report leaves out the member's reserves, so the file fits there, and that member does not
- * transfer leadership back. */
+/* The free disk space that the member's last report implies, without its reserves. */
 static uint64_t free_bytes(const struct peer *p)
 {
     return MIN(p->space.theirs.growth, UINT64_MAX / 8) * SPACE_PAGE_OVERHEAD * 2;
+}
+
+/* A report does not show a disk quota, so the member may fail too and transfer leadership back. */
+static bool was_asked_recently(const struct peer *p, raft_time now)
+{
+    return p->asked_to_lead_at != 0 && now < p->asked_to_lead_at + SNAPSHOT_RETRY_MAX_MS;
 }
 
 raft_id successor_for_snapshot(const struct shared *s)
@@ -93,9 +98,9 @@ raft_id successor_for_snapshot(const struct shared *s)
             continue;
         if (!raft_progress(s->raft, now, m->id, &progress) || !progress.active || progress.full)
             continue;
-        if (free_bytes(p) < s->snapshot.dump.required)
+        if (free_bytes(p) < s->snapshot.dump.required || was_asked_recently(p, now))
             continue;
-        if (best == NULL || p->asked_to_lead_at < best->asked_to_lead_at)
+        if (best == NULL || free_bytes(p) > free_bytes(best))
             best = p;
     }
     return best != NULL ? best->id : 0;

@@ -14,7 +14,7 @@ struct shared;
 /* The active voter whose turn it is; 0: there is none that may succeed. */
 raft_id successor_best(const struct shared *s, raft_time now);
 /* A voter that has space for the snapshot file which this leader cannot write; 0: there is none, or
- * no member waits for that file. */
+ * no member waits for that file. Each voter is chosen at most once in SNAPSHOT_RETRY_MAX_MS. */
 raft_id successor_for_snapshot(const struct shared *s);
 
 /* Asks that voter; with 0 the core chooses one. */

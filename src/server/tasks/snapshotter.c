@@ -15,6 +15,7 @@
 #include "server/task.h"
 #include "server/tasks/limits.h"
 #include "store/disk/dump_file.h"
+#include "store/disk/limits.h"
 #include "store/kv/kv_store.h"
 
 /* The most urgent first. */
@@ -290,7 +291,7 @@ static void snapshotter_dump_failed(struct dump *dump, raft_time now, const stru
     if (dump->failure != j->err)
         log_warn("the snapshot for members that fell behind cannot be written: error=\"%s\"", err_text(j->err));
     dump->failure = j->err;
-    dump->required = j->id.size != 0 ? j->id.size : dump->store_bytes;
+    dump->required = (j->id.size != 0 ? j->id.size : dump->store_bytes) + DUMP_FILE_RESERVE;
 }
 
 static void snapshotter_dumped(struct shared *s, raft_time now, const struct snapshotter_job *j)

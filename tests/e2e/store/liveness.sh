@@ -88,7 +88,7 @@ no_up_to_date_voter_has_space() {
     leave_no_space_for_snapshot 1
     leave_no_space_for_snapshot 2
     term=$(term_of 1)
-    expect_obstacle 'n3 cannot catch up, because .* no space for a snapshot of [0-9]+ MiB.*snapshot_fails'
+    expect_obstacle 'n3 cannot catch up, because .* lacks the 37 MiB of disk space.*snapshot_fails'
     matches "the last up-to-date follower cannot be removed" 'not a majority.*snapshot' "$(ctl members remove n2 -yes)"
     sleep 2 # time for a transfer that would not help
     equals "the leader stays" "$term" "$(term_of 1)"
