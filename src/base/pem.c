@@ -56,8 +56,8 @@ static struct view first_block(struct view text)
     return view_of(text.data, next != NULL ? (size_t)(next - text.data) : text.size);
 }
 
-/* The damage that begins in the first line of `text`; NULL: none. */
-static const char *damage_at(struct view text)
+/* The corruption that begins in the first line of `text`; NULL: none. */
+static const char *corruption_at(struct view text)
 {
     struct view rest = text;
     const struct view line = text_cut(&rest, '\n');
@@ -73,10 +73,10 @@ static bool search(struct view text, struct why *why)
 {
     (void)text_skip(&text, TEXT_BYTE_ORDER_MARK);
     for (unsigned line = 1; text.size > 0; line++) {
-        const char *damage = damage_at(text);
+        const char *corruption = corruption_at(text);
 
-        if (damage != NULL) {
-            why_set(why, 0, "line %u %s", line, damage);
+        if (corruption != NULL) {
+            why_set(why, 0, "line %u %s", line, corruption);
             return true;
         }
         (void)text_cut(&text, '\n');
@@ -84,12 +84,12 @@ static bool search(struct view text, struct why *why)
     return false;
 }
 
-bool pem_find_damage(const char *path, struct why *why)
+bool pem_find_corruption(const char *path, struct why *why)
 {
     struct stat st;
     FILE *file = NULL;
     uint8_t *text = NULL;
-    bool is_damaged;
+    bool is_corrupt;
 
     if (stat(path, &st) != 0 || !S_ISREG(st.st_mode) || st.st_size > PEM_SEARCHED_BYTES_MAX)
         return false;
@@ -97,9 +97,9 @@ bool pem_find_damage(const char *path, struct why *why)
     if (file == NULL)
         return false;
     text = xcalloc(1, (size_t)st.st_size + 1);
-    is_damaged = search(view_of(text, fread(text, 1, (size_t)st.st_size, file)), why);
+    is_corrupt = search(view_of(text, fread(text, 1, (size_t)st.st_size, file)), why);
     explicit_bzero(text, (size_t)st.st_size); /* it may have a key */
     free(text);
     fclose(file);
-    return is_damaged;
+    return is_corrupt;
 }

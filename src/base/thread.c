@@ -25,7 +25,7 @@ void thread_block_signals(sigset_t *before)
     sigset_t all;
 
     sigfillset(&all);
-    /* A damaged store raises these. If blocked, they end the process without their handler. */
+    /* A corrupt store raises these. If blocked, they end the process without their handler. */
     sigdelset(&all, SIGBUS);
     sigdelset(&all, SIGSEGV);
     sigdelset(&all, SIGFPE);

@@ -1,7 +1,7 @@
 /* start_check.c -- raftd -check: whether a start would succeed.
  *
  * The ports are opened for a moment, because there is no other way to know whether they are free.
- * The store is not read: a start replaces a damaged one, and reading a large one takes long. */
+ * The store is not read: a start replaces a corrupt one, and reading a large one takes long. */
 #include "base/err.h"
 #include "cmd/run.h"
 

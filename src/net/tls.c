@@ -29,12 +29,12 @@ static int load_failed(const char *what, const char *path, struct why *why)
 {
     const unsigned long error = ERR_peek_error();
     const char *reason = ERR_reason_error_string(error);
-    struct why damage;
+    struct why corruption;
 
     if (ERR_SYSTEM_ERROR(error))
         reason = err_text(err_from_errno(ERR_GET_REASON(error)));
-    else if (pem_find_damage(path, &damage))
-        reason = damage.text;
+    else if (pem_find_corruption(path, &corruption))
+        reason = corruption.text;
     else if (ERR_GET_LIB(error) == ERR_LIB_X509 && ERR_GET_REASON(error) == X509_R_NO_CERTIFICATE_OR_CRL_FOUND)
         reason = "it contains no PEM certificate: convert other formats with openssl x509";
     else if (ERR_GET_LIB(error) != ERR_LIB_X509 && ERR_GET_LIB(error) != ERR_LIB_SSL)

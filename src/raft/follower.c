@@ -96,7 +96,7 @@ void follower_contact(struct raft *r, raft_id from)
 
 /* ---- entries ---- */
 
-/* Checks what message_decode does not: no message of a peer may damage the log. */
+/* Checks what message_decode does not: no message of a peer may corrupt the log. */
 static bool is_valid(const struct raft_message *m)
 {
     raft_term term = m->append.prev.term;

@@ -123,19 +123,19 @@ static int open_stores(struct node *n, struct why *why)
 {
     const char *path = datadir_path(n->datadir, DATADIR_KV);
     const unsigned readers = (unsigned)n->options.threads + NODE_EXTRA_READERS + NODE_PAUSED_RANGES;
-    struct why damage = {""};
+    struct why corruption = {""};
     int err = datadir_check_log(n->datadir, why);
 
     if (err == 0 && n->log == NULL)
         err = log_store_open(datadir_path(n->datadir, DATADIR_LOG), LOG_MAX_SIZE, &n->log, why);
     if (err != 0)
         return err;
-    err = kv_store_open(path, n->options.max_db_size, readers, &n->kv, &damage);
+    err = kv_store_open(path, n->options.max_db_size, readers, &n->kv, &corruption);
     if (err != ERR_CORRUPT)
-        return why_set(why, err, "%s", damage.text);
+        return why_set(why, err, "%s", corruption.text);
     /* The log rebuilds it, or a leader sends a snapshot. */
-    log_error("the store is set aside: reason=\"%s\"", damage.text);
-    err = kv_store_set_aside(path, damage.text, why);
+    log_error("the store is set aside: reason=\"%s\"", corruption.text);
+    err = kv_store_set_aside(path, corruption.text, why);
     return err == 0 ? kv_store_open(path, n->options.max_db_size, readers, &n->kv, why) : err;
 }
 

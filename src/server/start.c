@@ -110,7 +110,7 @@ static int recover_users(struct shared *s, struct kv_store *kv, struct why *why)
         return 0;
     err = auth_mirror_load(s->auth, kv);
     if (err == ERR_CORRUPT)
-        integrity_found_user_damage(s);
+        integrity_found_user_corruption(s);
     else if (err != 0)
         return why_set(why, err, "the users cannot be read from the store: %s", err_text(err));
     return 0;

@@ -60,7 +60,7 @@ struct backup_order {
 };
 /* Writes a draft, reads it back from the disk as raftd verify would, and only then gives it its
  * name. On the disk of DATADIR it leaves the space that log and store may need (ERR_NO_SPACE).
- * ERR_CORRUPT: the store is damaged. An error leaves no draft. */
+ * ERR_CORRUPT: the store is corrupt. An error leaves no draft. */
 int backup_folder_add(const struct backup_folder *f, struct backup_order *order, struct backup_name *out,
                       struct why *why);
 

@@ -76,7 +76,7 @@ static int walk(struct walk *w, unsigned table, void (*look)(struct walk *, cons
     int err = env_count(w->env, w->r->txn, table, &w->listed);
 
     w->count = 0;
-    /* The count ends the walk, because a damaged tree may have cycles. */
+    /* The count ends the walk, because a corrupt tree may have cycles. */
     while (err == 0 && w->count <= w->listed) {
         err = env_step(w->env, w->r, table, MDB_NEXT, &key, &data);
         if (err != 0)
@@ -134,7 +134,7 @@ static int walk_keys(struct walk *w)
     struct key_cursor *c = &w->cursors.records;
     int err = key_cursor_seek(c, view_of(NULL, 0));
 
-    /* The count ends the walk, because a damaged tree may have cycles. */
+    /* The count ends the walk, because a corrupt tree may have cycles. */
     while (err == 0 && w->count <= w->listed) {
         w->count++;
         look_at_record(w, c->key, &c->value);

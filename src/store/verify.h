@@ -1,7 +1,7 @@
 /* verify.h -- checks everything that has a checksum or an order in a closed log and key-value
  * store, and changes nothing.
  *
- * LMDB's pages have no checksums: reading a damaged one may end the process by a signal, so the
+ * LMDB's pages have no checksums: reading a corrupt one may end the process by a signal, so the
  * caller runs these functions in a separate process. */
 #ifndef STORE_VERIFY_H
 #define STORE_VERIFY_H

@@ -52,7 +52,7 @@ START_TEST(signals_are_left_to_the_caller)
 END_TEST
 
 /* Those that store/lmdb/guard.c handles. */
-START_TEST(signals_of_a_damaged_store_are_not_blocked)
+START_TEST(signals_of_a_corrupt_store_are_not_blocked)
 {
     struct seen s;
 
@@ -63,4 +63,4 @@ START_TEST(signals_of_a_damaged_store_are_not_blocked)
 }
 END_TEST
 
-TEST_MAIN("thread", a_thread_has_its_name, signals_are_left_to_the_caller, signals_of_a_damaged_store_are_not_blocked)
+TEST_MAIN("thread", a_thread_has_its_name, signals_are_left_to_the_caller, signals_of_a_corrupt_store_are_not_blocked)

@@ -77,7 +77,7 @@ tests/e2e/server/long-entry.log tests/e2e/server/one-megabit.log tests/e2e/serve
 	tests/e2e/server/slow-link.log tests/e2e/server/stopped-receiver.log: \
 	tests/e2e/tools/slow_link$(EXEEXT)
 
-# Damage to the store of a stopped member.
+# Corruption of the store of a stopped member.
 EXTRA_PROGRAMS += tests/e2e/tools/spoil_map
 tests_e2e_tools_spoil_map_SOURCES = tests/e2e/tools/spoil_map.c tests/store/spoil.c tests/store/spoil.h
 tests_e2e_tools_spoil_map_LDADD = libbase.a $(LMDB_LIBS) $(XXHASH_LIBS)

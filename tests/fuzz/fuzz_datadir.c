@@ -1,4 +1,4 @@
-/* The identity file of a DATADIR, damaged or of another program: it is refused, or decodes to a
+/* The identity file of a DATADIR, corrupt or of another program: it is refused, or decodes to a
  * valid identity. If the first byte is odd the input gets a correct checksum, which no fuzzer would
  * guess. The input is also tried as the name of a file in -backup-dir. */
 #include <inttypes.h>

@@ -209,7 +209,7 @@ static void tear(void)
     CHECK(w.replayed == w.count);
 }
 
-static void damage(void)
+static void corrupt_data(void)
 {
     const struct journal_record *r = &w.records[choose_byte(&w.in) % w.count];
     off_t where = place(r->generation, r->at + (uint32_t)(choose_byte(&w.in) << 8 | choose_byte(&w.in)) % r->used);
@@ -259,7 +259,7 @@ static void step(void)
     } else if (what == 1 && w.count > 0) {
         tear();
     } else if (what == 2 && w.count > 0) {
-        damage();
+        corrupt_data();
     } else if (what == 3 && w.end > 0) {
         begin_generation();
     } else if (what == 4) {

@@ -163,7 +163,7 @@ START_TEST(a_partly_received_frame_is_completed)
 }
 END_TEST
 
-START_TEST(a_damaged_frame_ends_the_link)
+START_TEST(a_corrupt_frame_ends_the_link)
 {
     for (size_t at = 16; at < FRAME_HEADER_SIZE + 3; at++) {
         uint8_t raw[64];
@@ -744,7 +744,7 @@ int main(void)
     static const char *const names[PROTECTIONS] = {"pair", "encrypted pair"};
     const TTest *const links[] = {
         a_link_without_a_descriptor_reports_it,      a_frame_may_come_byte_by_byte,
-        a_partly_received_frame_is_completed,        a_damaged_frame_ends_the_link,
+        a_partly_received_frame_is_completed,        a_corrupt_frame_ends_the_link,
         an_invalid_or_too_large_frame_ends_the_link, a_close_and_a_reset_end_the_link_wherever_they_come,
         an_incomplete_refusal_is_not_reported,       a_refusal_together_with_the_welcome_is_seen,
         invalid_replies_to_a_hello_end_the_link,     any_frame_but_a_refusal_after_the_welcome_ends_the_link,

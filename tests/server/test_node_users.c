@@ -148,7 +148,7 @@ START_TEST(a_snapshot_replaces_the_users)
 }
 END_TEST
 
-static void damage_user(struct server *s, const char *name)
+static void corrupt_user(struct server *s, const char *name)
 {
     char path[MEMBER_NAME_MAX + 8];
 
@@ -158,14 +158,14 @@ static void damage_user(struct server *s, const char *name)
     reopen_at_new_port(s);
 }
 
-START_TEST(a_member_with_a_damaged_user_gets_a_snapshot)
+START_TEST(a_member_with_a_corrupt_user_gets_a_snapshot)
 {
     struct service_status status;
 
     start_three();
     ck_assert_int_eq(change(&servers[0], AUTH_USER_ADD, "web"), SERVICE_OK);
     await_user(&servers[2], "web");
-    damage_user(&servers[2], "web");
+    corrupt_user(&servers[2], "web");
     await_user(&servers[2], "web");
     service_status(servers[0].node, &status);
     for (const uint64_t until = clock_now_ms() + TIMEOUT_MS; status.counters.snapshots_sent == 0; sleep_ms(5)) {
@@ -185,7 +185,7 @@ START_TEST(the_only_voter_with_a_corrupt_user_refuses_changes)
     start_one();
     ck_assert_int_eq(change(&servers[0], AUTH_USER_ADD, "ann"), SERVICE_OK);
     ck_assert_int_eq(change(&servers[0], AUTH_USER_ADD, "web"), SERVICE_OK);
-    damage_user(&servers[0], "web");
+    corrupt_user(&servers[0], "web");
     ck_assert(has_user(&servers[0], "ann"));
     ck_assert(!has_user(&servers[0], "web"));
     ck_assert_int_eq(change(&servers[0], AUTH_USER_ADD, "web"), SERVICE_QUARANTINED);
@@ -238,5 +238,5 @@ START_TEST(a_full_store_takes_revocations_and_some_new_users)
 END_TEST
 
 TEST_MAIN("node_users", a_change_counts_before_its_answer_and_before_a_later_read, a_refusal_has_its_reason,
-          a_snapshot_replaces_the_users, a_member_with_a_damaged_user_gets_a_snapshot,
+          a_snapshot_replaces_the_users, a_member_with_a_corrupt_user_gets_a_snapshot,
           the_only_voter_with_a_corrupt_user_refuses_changes, a_full_store_takes_revocations_and_some_new_users)

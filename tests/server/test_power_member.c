@@ -95,7 +95,7 @@ static raft_index last_about(unsigned k, raft_index at)
     return at < 2 || index < 2 || index > at ? 0 : index;
 }
 
-/* The result of a start. REFUSED: it reports damage. */
+/* The result of a start. REFUSED: it reports corruption. */
 enum start_result { GOOD, REFUSED, WRONG };
 
 static enum start_result refused(struct why *why, const char *what, int err)
@@ -473,7 +473,7 @@ static void look_at_nothing(void)
 {
 }
 
-/* The member must have all that it had acknowledged, with correct content, or report damage
+/* The member must have all that it had acknowledged, with correct content, or report corruption
  * [CATALOGUE A12]. */
 START_TEST(flipped_bits_are_reported_or_harmless)
 {

@@ -590,7 +590,7 @@ START_TEST(the_only_voter_does_not_compact_a_corrupt_history)
     member_open(&m, 1, 1, CLOSED_PORT);
     make_leader(&m);
     upgrade_format(0, SIZE);
-    integrity_found_history_damage(&m.s, set("key", VALUE));
+    integrity_found_history_corruption(&m.s, set("key", VALUE));
     ck_assert_uint_eq(retain(100), 0);
     end();
 }

@@ -419,7 +419,7 @@ static void read_store(struct world *w, struct client *c, struct machine *m, str
         sim_fail(w, "integrity", "m%u is quarantined, but serves a read", m->slot + 1);
     if (err == ERR_CORRUPT || ((m->kv.now.wrong | m->kv.committed.wrong) & 1u << op->key) != 0) {
         if (err == ERR_CORRUPT)
-            integrity_quarantine(&m->shared, "a record is damaged that was read");
+            integrity_quarantine(&m->shared, "a record is corrupt that was read");
         op->outcome = OP_NEVER;
         return;
     }

@@ -65,7 +65,7 @@ static void schedule_turn(struct machine *m)
     schedule_turn_within(m, !m->world->healed && sim_chance(m->world, 100) ? 50000 : 1000);
 }
 
-/* As service_read_catch_up. It leaves the search for damage to the scrubber. */
+/* As service_read_catch_up. It leaves the search for corruption of the scrubber. */
 static bool read_batch(struct machine *m)
 {
     struct budget budget = {.work_max = BUDGET_NO_LIMIT, .until_ms = UINT64_MAX, .next_look_work = UINT64_MAX};

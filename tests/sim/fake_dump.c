@@ -246,7 +246,7 @@ int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const
     (void)cancel;
     if (m->disk_full && sim_chance(m->world, 500))
         return ERR_NO_SPACE;
-    if (s->committed.damaged != 0)
+    if (s->committed.corrupt != 0)
         return ERR_CORRUPT;
     bytes_reset(&m->dump);
     encode(s, cluster, &m->dump);

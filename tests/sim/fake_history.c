@@ -122,7 +122,7 @@ struct kv_rows sim_rows_committed(struct kv_store *s)
     return (struct kv_rows){.context = s, .find = find_committed, .read_old = read_old};
 }
 
-/* No fault damages a row. */
+/* No fault corrupts a row. */
 int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned most, uint64_t bytes,
                            unsigned *looked)
 {

@@ -13,7 +13,7 @@
 
 struct kv_read_txn {
     struct store_record records[SIM_KEYS_MAX];
-    uint32_t damaged;
+    uint32_t corrupt;
     raft_index applied;
     uint8_t value[8];
     struct kv_store *store; /* which does not change while it is open */
@@ -136,7 +136,7 @@ static unsigned first_from(const struct store_record *records, struct view from)
     return key;
 }
 
-/* As the real store: a condition on a damaged record is an error, and an overwritten record is
+/* As the real store: a condition on a corrupt record is an error, and an overwritten record is
  * intact again. */
 static int find(void *context, struct view key, unsigned flags, struct record *out)
 {
@@ -146,7 +146,7 @@ static int find(void *context, struct view key, unsigned flags, struct record *o
 
     if (number == SIM_KEYS_MAX)
         return ERR_NOT_FOUND;
-    if ((flags & KV_FIND_VERIFIED) != 0 && (s->now.damaged & 1u << number) != 0)
+    if ((flags & KV_FIND_VERIFIED) != 0 && (s->now.corrupt & 1u << number) != 0)
         return ERR_CORRUPT;
     *out = store_record_show(number, &s->now.records[number], value);
     return out->revision != 0 ? 0 : ERR_NOT_FOUND;
@@ -174,7 +174,7 @@ static int write_change(void *context, const struct key_change *change)
     unsigned key = key_number(r->key);
     struct store_record *slot = &s->now.records[key];
 
-    s->now.damaged &= ~(1u << key);
+    s->now.corrupt &= ~(1u << key);
     s->now.wrong &= ~(1u << key);
     s->now.hash -= store_record_hash(key, slot);
     *slot = change->kind == KEY_SET ? store_record_of(r) : (struct store_record){.revision = 0};
@@ -227,7 +227,7 @@ static void install_staged(struct store_state *s, raft_index index)
 {
     metadata_note_restore(&s->metadata, index);
     memcpy(s->records, s->staged.records, sizeof s->records);
-    s->damaged = s->wrong = 0;
+    s->corrupt = s->wrong = 0;
     s->hash = 0;
     for (unsigned key = 0; key < SIM_KEYS_MAX; key++)
         s->hash += store_record_hash(key, &s->records[key]);
@@ -432,7 +432,7 @@ int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
 {
     *out = xmalloc(sizeof **out);
     memcpy((*out)->records, s->committed.records, sizeof(*out)->records);
-    (*out)->damaged = s->committed.damaged;
+    (*out)->corrupt = s->committed.corrupt;
     (*out)->applied = s->committed.applied.index;
     (*out)->store = s;
     return 0;
@@ -455,7 +455,7 @@ int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out)
     if (number >= SIM_KEYS_MAX || t->records[number].revision == 0)
         return ERR_NOT_FOUND;
     *out = store_record_show(number, &t->records[number], t->value);
-    return (t->damaged & 1u << number) != 0 ? ERR_CORRUPT : 0;
+    return (t->corrupt & 1u << number) != 0 ? ERR_CORRUPT : 0;
 }
 
 const struct metadata *kv_read_txn_metadata(const struct kv_read_txn *t)
@@ -608,7 +608,7 @@ int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint6
             return ERR_NOT_FOUND;
         bytes_reset(after);
         bytes_append(after, key_name(next).data, key_name(next).size);
-        if ((s->now.damaged & 1u << next) != 0)
+        if ((s->now.corrupt & 1u << next) != 0)
             return ERR_CORRUPT;
     }
     return 0;
@@ -658,7 +658,7 @@ static void corrupt(struct store_state *state, unsigned key, bool wrong)
     struct store_record *slot = &state->records[key];
 
     if (!wrong) {
-        state->damaged |= 1u << key;
+        state->corrupt |= 1u << key;
         return;
     }
     state->hash -= store_record_hash(key, slot);
@@ -686,7 +686,7 @@ void disk_store_lose(struct kv_store *s)
 
 static bool is_intact(const struct store_state *state)
 {
-    return (state->damaged | state->wrong) == 0;
+    return (state->corrupt | state->wrong) == 0;
 }
 
 bool disk_store_is_correct(const struct kv_store *s)

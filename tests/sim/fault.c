@@ -485,7 +485,7 @@ bool fault_corrupt_for_good(struct world *w)
     struct machine *m = some_machine(w);
     unsigned key = (unsigned)sim_below(w, w->config.keys);
 
-    /* Entries applied later reveal the damage: there must be another key to write. */
+    /* Entries applied later reveal the corruption: there must be another key to write. */
     if ((w->config.faults & BIT(FAULT_CORRUPT)) == 0 || w->config.keys < 2 || !may_corrupt(w, m) ||
         !disk_store_corrupt(&m->kv, key, true))
         return false;

@@ -574,7 +574,7 @@ static void resolve_dispute(struct world *w)
     w->quiet = 0;
     w->overwrite_at = w->now + 1000 * w->config.election_ms;
     for (unsigned i = 0; i < w->machine_count; i++)
-        differ |= w->machines[i].kv.now.wrong | w->machines[i].kv.now.damaged;
+        differ |= w->machines[i].kv.now.wrong | w->machines[i].kv.now.corrupt;
     for (unsigned key = 0; key < w->config.keys; key++)
         if ((differ & 1u << key) != 0)
             client_overwrite(w, leader, key);

@@ -77,7 +77,7 @@ enum sim_fault {
     FAULT_MEMBERS,   /* members are added, removed, promoted and demoted */
     FAULT_TRANSFER,  /* leadership transfer */
     FAULT_MOVE,      /* a member restarts at another address */
-    /* A record of a store is damaged, has a wrong value, or the store is unreadable. */
+    /* A record of a store is corrupt, has a wrong value, or the store is unreadable. */
     FAULT_CORRUPT,
     FAULT_CHUNKS,       /* a member loses most chunks of a snapshot transfer */
     FAULT_DIVERGE,      /* an isolated leader appends many entries that are never replicated */
@@ -229,7 +229,7 @@ struct store_state {
     struct store_record records[SIM_KEYS_MAX];
     uint64_t hash;
     /* bits of keys: the checksum is wrong; the checksum is right, but not the value */
-    uint32_t damaged, wrong;
+    uint32_t corrupt, wrong;
     raft_index installed; /* the index of the installed snapshot; 0: none */
     struct staged_restore staged;
     struct store_users users;

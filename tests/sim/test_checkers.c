@@ -340,7 +340,7 @@ START_TEST(a_correct_store_replaced_by_a_corrupt_one)
 
     check_mismatch(m, leader, &v);
     ck_assert(!w->failed);
-    leader->kv.now.wrong = 1; /* the hash in the mismatch is older than the damage */
+    leader->kv.now.wrong = 1; /* the hash in the mismatch is older than the corruption */
     check_mismatch(m, leader, &v);
     ck_assert(!w->failed);
     v.ours++;

@@ -119,7 +119,7 @@ static void record_text(const struct trace_record *r, struct bytes *out)
         break;
     case TRACE_CORRUPT:
         bytes_printf(out, "its store is corrupted: k%llu %s", a,
-                     b == 0   ? "damaged"
+                     b == 0   ? "corrupt"
                      : b == 1 ? "wrong"
                               : "and all others unreadable");
         break;

@@ -139,7 +139,7 @@ int kv_store_read_auth(struct kv_store *s, struct bytes *records)
     return 0;
 }
 
-/* No fault damages these records. */
+/* No fault corrupts these records. */
 int kv_store_scrub_auth(struct kv_store *s, unsigned *looked)
 {
     (void)s;

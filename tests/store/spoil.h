@@ -1,4 +1,4 @@
-/* spoil.h -- damages a closed store, as a failing disk would. Uses only LMDB. */
+/* spoil.h -- corrupts a closed store, as a failing disk would. Uses only LMDB. */
 #ifndef STORE_SPOIL_H
 #define STORE_SPOIL_H
 

@@ -1,5 +1,5 @@
 /* test_auth.c -- users, roles, limits and the switch in the store: the rules of each change, the
- * mirror, snapshots and backups, damage, and the bounds. */
+ * mirror, snapshots and backups, corruption, and the bounds. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -661,7 +661,7 @@ START_TEST(a_restore_of_the_keys_leaves_them_alone)
 }
 END_TEST
 
-START_TEST(damage_is_found_and_gives_no_right)
+START_TEST(corruption_is_found_and_gives_no_right)
 {
     struct dump_id id;
     unsigned looked = 0;
@@ -811,7 +811,7 @@ static void add(TCase *tests)
     tcase_add_test(tests, only_a_backup_for_administrators_has_them);
     tcase_add_test(tests, a_new_store_takes_those_of_its_backup);
     tcase_add_test(tests, a_restore_of_the_keys_leaves_them_alone);
-    tcase_add_test(tests, damage_is_found_and_gives_no_right);
+    tcase_add_test(tests, corruption_is_found_and_gives_no_right);
     tcase_add_test(tests, names_and_lists_have_bounds);
     tcase_add_test(tests, all_together_have_a_bound);
     tcase_add_test(tests, the_cost_is_linear_in_the_number_of_users);

@@ -1,4 +1,4 @@
-/* The data directory: one owner, an identity that is replaced atomically, and no damage to
+/* The data directory: one owner, an identity that is replaced atomically, and no corruption of
  * directories of other programs. */
 #include <errno.h>
 #include <fcntl.h>
@@ -207,7 +207,7 @@ START_TEST(a_newer_format_is_refused_with_both_numbers)
 }
 END_TEST
 
-START_TEST(every_damaged_byte_is_found)
+START_TEST(every_corrupt_byte_is_found)
 {
     struct datadir *d = open_dir("d");
     char text[1000];
@@ -601,7 +601,7 @@ static void add(TCase *t)
     tcase_add_test(t, a_file_in_place_of_the_directory_is_refused);
     tcase_add_test(t, a_name_that_is_too_long_is_refused);
     tcase_add_test(t, a_newer_format_is_refused_with_both_numbers);
-    tcase_add_test(t, every_damaged_byte_is_found);
+    tcase_add_test(t, every_corrupt_byte_is_found);
     tcase_add_test(t, a_half_written_identity_is_ignored);
     tcase_add_test(t, wiping_removes_log_and_store);
     tcase_add_test(t, an_interrupted_wipe_is_finished);

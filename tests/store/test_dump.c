@@ -206,7 +206,7 @@ START_TEST(readers_keep_their_state_during_a_load)
 END_TEST
 
 /* CATALOGUE D8: position and data are always consistent. */
-START_TEST(a_damaged_snapshot_leaves_the_old_store)
+START_TEST(a_corrupt_snapshot_leaves_the_old_store)
 {
     struct dump_id id = dump();
     int fd = open(temp_path("dump"), O_RDWR);
@@ -429,7 +429,7 @@ static void add(TCase *tc)
     tcase_add_test(tc, the_snapshot_of_a_loaded_store_is_the_same);
     tcase_add_test(tc, a_store_is_installed_until_an_entry_is_applied);
     tcase_add_test(tc, readers_keep_their_state_during_a_load);
-    tcase_add_test(tc, a_damaged_snapshot_leaves_the_old_store);
+    tcase_add_test(tc, a_corrupt_snapshot_leaves_the_old_store);
     tcase_add_test(tc, dump_and_load_can_be_cancelled);
     tcase_add_test(tc, the_valid_part_of_an_incomplete_snapshot_is_known);
     tcase_add_test(tc, several_snapshots_can_be_loaded_one_after_the_other);

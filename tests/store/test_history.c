@@ -1,6 +1,6 @@
 /* test_history.c -- the store's history: reads of the past, the replay of changes, the floor and
  * undo, against a model that keeps all versions; also through restarts, snapshots, power cuts and
- * damage. */
+ * corruption. */
 #include <fcntl.h>
 #include <malloc.h>
 #include <stdio.h>
@@ -937,10 +937,10 @@ START_TEST(a_power_cut_during_an_undo_or_a_trim_leaves_a_whole_history)
 }
 END_TEST
 
-/* ---- damage ---- */
+/* ---- corruption ---- */
 
 /* Changes a byte in each place of the closed store's file that has this text. */
-static void damage(const char *text)
+static void corrupt_data(const char *text)
 {
     static char content[1 << 20];
     const int fd = open(temp_path("kv/data.mdb"), O_RDWR);
@@ -952,7 +952,7 @@ static void damage(const char *text)
     close(fd);
 }
 
-static void expect_damage_is_found(const char *text)
+static void expect_corruption_is_found(const char *text)
 {
     static const atomic_bool never;
     const raft_index old = set("a-key", "an old value");
@@ -968,7 +968,7 @@ static void expect_damage_is_found(const char *text)
     ck_assert_int_eq(kv_store_scrub_history(s, &pass, 10, 1000, &looked), ERR_NOT_FOUND);
     ck_assert_uint_eq(looked, 2);
     kv_store_close(s);
-    damage(text);
+    corrupt_data(text);
     ck_assert_ptr_nonnull(strstr(fault_of("kv"), "its history is corrupt"));
     s = open_store("kv");
 
@@ -983,15 +983,15 @@ static void expect_damage_is_found(const char *text)
     raise_floor(last + 1); /* after which the teardown finds no fault */
 }
 
-START_TEST(a_damaged_row_is_found_and_can_be_dropped)
+START_TEST(a_corrupt_row_is_found_and_can_be_dropped)
 {
-    expect_damage_is_found("a-key");
+    expect_corruption_is_found("a-key");
 }
 END_TEST
 
-START_TEST(a_damaged_old_record_is_found_and_can_be_dropped)
+START_TEST(a_corrupt_old_record_is_found_and_can_be_dropped)
 {
-    expect_damage_is_found("an old value");
+    expect_corruption_is_found("an old value");
 }
 END_TEST
 
@@ -1058,8 +1058,8 @@ static void add(TCase *c)
     tcase_add_test(c, many_changes_are_read_undone_and_deleted_in_pieces);
     tcase_add_test(c, a_power_cut_during_an_undo_or_a_trim_leaves_a_whole_history);
     tcase_add_test(c, a_value_outlasts_the_pages_that_it_is_read_from);
-    tcase_add_test(c, a_damaged_row_is_found_and_can_be_dropped);
-    tcase_add_test(c, a_damaged_old_record_is_found_and_can_be_dropped);
+    tcase_add_test(c, a_corrupt_row_is_found_and_can_be_dropped);
+    tcase_add_test(c, a_corrupt_old_record_is_found_and_can_be_dropped);
     tcase_add_test(c, the_hash_covers_the_history_from_the_floor_on);
 }
 

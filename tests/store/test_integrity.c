@@ -1,4 +1,5 @@
-/* The hashes of the store and of its records: damage on the disk is noticed [CATALOGUE A12, D8]. */
+/* The hashes of the store and of its records: corruption on the disk is noticed [CATALOGUE A12,
+ * D8]. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -239,7 +240,7 @@ START_TEST(a_flipped_bit_in_a_key_does_not_make_it_absent)
 }
 END_TEST
 
-START_TEST(a_scan_reports_a_damaged_key_and_continues)
+START_TEST(a_scan_reports_a_corrupt_key_and_continues)
 {
     struct view key, value;
     struct kv_read_txn *v = NULL;
@@ -261,9 +262,9 @@ START_TEST(a_scan_reports_a_damaged_key_and_continues)
 }
 END_TEST
 
-/* A condition must not depend on a damaged record. A write without condition replaces the record,
- * and the damage with it. */
-START_TEST(a_condition_on_a_damaged_record_is_an_error)
+/* A condition must not depend on a corrupt record. A write without condition replaces the record,
+ * and the corruption with it. */
+START_TEST(a_condition_on_a_corrupt_record_is_an_error)
 {
     struct command c = {.op = COMMAND_SET,
                         .condition = COMMAND_IF_REVISION,
@@ -333,8 +334,8 @@ START_TEST(an_installed_store_has_the_same_hash_as_its_source)
 }
 END_TEST
 
-/* A store with damaged records is not sent to other members. */
-START_TEST(no_snapshot_is_made_of_a_damaged_store)
+/* A store with corrupt records is not sent to other members. */
+START_TEST(no_snapshot_is_made_of_a_corrupt_store)
 {
     struct dump_id id;
 
@@ -570,7 +571,7 @@ START_TEST(a_page_size_of_zero_is_reported)
 END_TEST
 #endif
 
-START_TEST(a_scrub_finds_each_damaged_record)
+START_TEST(a_scrub_finds_each_corrupt_record)
 {
     struct bytes after;
     unsigned looked = 0, total = 0, bad = 0;
@@ -606,11 +607,11 @@ static void tests(TCase *c)
     tcase_add_test(c, each_entry_has_a_hash);
     tcase_add_test(c, a_flipped_bit_is_noticed_by_every_read);
     tcase_add_test(c, a_flipped_bit_in_a_key_does_not_make_it_absent);
-    tcase_add_test(c, a_scan_reports_a_damaged_key_and_continues);
-    tcase_add_test(c, a_condition_on_a_damaged_record_is_an_error);
+    tcase_add_test(c, a_scan_reports_a_corrupt_key_and_continues);
+    tcase_add_test(c, a_condition_on_a_corrupt_record_is_an_error);
     tcase_add_test(c, an_overwritten_record_is_valid_again);
     tcase_add_test(c, an_installed_store_has_the_same_hash_as_its_source);
-    tcase_add_test(c, no_snapshot_is_made_of_a_damaged_store);
+    tcase_add_test(c, no_snapshot_is_made_of_a_corrupt_store);
     tcase_add_test(c, no_snapshot_is_made_of_a_store_with_a_wrong_hash);
     tcase_add_test(c, another_value_gives_another_hash);
     tcase_add_test(c, a_store_of_format_1_is_refused);
@@ -623,7 +624,7 @@ static void tests(TCase *c)
     tcase_add_test(c, a_truncated_file_ends_the_process_with_a_message);
     tcase_add_test(c, a_page_size_of_zero_is_reported);
 #endif
-    tcase_add_test(c, a_scrub_finds_each_damaged_record);
+    tcase_add_test(c, a_scrub_finds_each_corrupt_record);
 }
 
 int main(void)

@@ -1,4 +1,4 @@
-/* Tables with long keys: they are a sorted list, leave nothing behind, and notice damage. */
+/* Tables with long keys: they are a sorted list, leave nothing behind, and notice corruption. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -360,12 +360,12 @@ START_TEST(a_lease_of_format_4_is_no_key_but_a_key_may_have_its_bytes)
 }
 END_TEST
 
-/* ---- damage ---- */
+/* ---- corruption ---- */
 
-#define DAMAGED_KEYS 9u
+#define CORRUPT_KEYS 9u
 
 /* Three links in the heads, each with one in the tails that has three keys. */
-static struct view damaged_key(unsigned i)
+static struct view corrupt_key(unsigned i)
 {
     static uint8_t key[HEAD + TAIL + 1];
 
@@ -374,25 +374,25 @@ static struct view damaged_key(unsigned i)
     return view_of(key, sizeof key);
 }
 
-/* No key is absent or has another's value, and a walk that meets no damage has all keys. */
-static void check_damage_is_noticed(void)
+/* No key is absent or has another's value, and a walk that meets no corruption has all keys. */
+static void check_corruption_is_noticed(void)
 {
     unsigned noticed = 0, walked = 0;
     int err = 0;
 
-    for (unsigned i = 0; i < DAMAGED_KEYS; i++) {
+    for (unsigned i = 0; i < CORRUPT_KEYS; i++) {
         MDB_val value;
 
-        err = get(damaged_key(i), &value);
+        err = get(corrupt_key(i), &value);
         CHECK(err == ERR_CORRUPT || (err == 0 && is_value(&value, i)));
         noticed += err == ERR_CORRUPT;
     }
     CHECK(noticed > 0);
     for (err = key_cursor_seek(&cursor, view_of(NULL, 0)); err == 0; err = key_cursor_next(&cursor))
-        CHECK(view_equal(cursor.key, damaged_key(walked++)));
+        CHECK(view_equal(cursor.key, corrupt_key(walked++)));
     CHECK(err == ERR_CORRUPT);
     for (unsigned steps = 0; err != ERR_NOT_FOUND; steps++) {
-        CHECK(steps < 4 * DAMAGED_KEYS); /* the walk goes on to an end */
+        CHECK(steps < 4 * CORRUPT_KEYS); /* the walk goes on to an end */
         err = key_cursor_next(&cursor);
     }
 }
@@ -402,7 +402,7 @@ static void flip_each_bit(uint8_t *bytes, size_t size)
 {
     for (size_t bit = 0; bit < 8 * size; bit++) {
         bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
-        check_damage_is_noticed();
+        check_corruption_is_noticed();
         bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
     }
 }
@@ -411,8 +411,8 @@ START_TEST(a_flipped_bit_in_a_segment_or_an_id_hides_no_key)
 {
     unsigned flipped = 0;
 
-    for (unsigned i = 0; i < DAMAGED_KEYS; i++)
-        put(damaged_key(i), i);
+    for (unsigned i = 0; i < CORRUPT_KEYS; i++)
+        put(corrupt_key(i), i);
     for (unsigned which = HEADS; which <= TAILS; which++) {
         MDB_cursor *raw = NULL;
         MDB_val key, value;
@@ -425,11 +425,11 @@ START_TEST(a_flipped_bit_in_a_segment_or_an_id_hides_no_key)
         }
         mdb_cursor_close(raw);
     }
-    ck_assert_uint_eq(flipped, 3 + 3 + DAMAGED_KEYS);
+    ck_assert_uint_eq(flipped, 3 + 3 + CORRUPT_KEYS);
 }
 END_TEST
 
-START_TEST(a_link_without_rows_is_damage)
+START_TEST(a_link_without_rows_is_corruption)
 {
     put(numbered(600, 1), 1);
     put(view_of_text("z"), 2);
@@ -448,7 +448,7 @@ static void tests(TCase *c)
     tcase_add_test(c, clearing_removes_all_rows);
     tcase_add_test(c, a_lease_of_format_4_is_no_key_but_a_key_may_have_its_bytes);
     tcase_add_test(c, a_flipped_bit_in_a_segment_or_an_id_hides_no_key);
-    tcase_add_test(c, a_link_without_rows_is_damage);
+    tcase_add_test(c, a_link_without_rows_is_corruption);
 }
 
 int main(void)

@@ -372,7 +372,7 @@ static void ignore_line(void *context, const char *line)
     (void)line;
 }
 
-START_TEST(a_damaged_lease_is_found_by_a_read_the_scrub_and_verify)
+START_TEST(a_corrupt_lease_is_found_by_a_read_the_scrub_and_verify)
 {
     static const char *const ids[] = {"lease-01", "lease-02", "lease-03"};
     struct bytes after = {.limit = RECORD_KEY_MAX}, value = {.limit = 100};
@@ -586,7 +586,7 @@ static void add(TCase *t)
     tcase_add_test(t, after_it_a_lease_is_small_and_has_no_history);
     tcase_add_loop_test(t, a_key_with_the_bytes_of_an_id_is_no_lease, 0, 2);
     tcase_add_test(t, after_the_format_upgrade_the_old_key_of_a_lease_is_a_key_like_any_other);
-    tcase_add_test(t, a_damaged_lease_is_found_by_a_read_the_scrub_and_verify);
+    tcase_add_test(t, a_corrupt_lease_is_found_by_a_read_the_scrub_and_verify);
     tcase_add_test(t, the_format_upgrade_moves_the_leases_and_keeps_their_hashes);
     tcase_add_test(t, entries_without_an_envelope_find_the_leases_that_were_moved);
     tcase_add_test(t, a_restore_goes_on_through_the_format_upgrade_whatever_the_snapshots_were);

@@ -1,6 +1,6 @@
 /* The log's journal: after a kill every acknowledged write is there, whether checkpointed or not.
- * An incomplete last record is not reported as damage, and damage is not taken for an incomplete
- * record. */
+ * An incomplete last record is not reported as corruption, and corruption is not taken for an
+ * incomplete record. */
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -329,7 +329,7 @@ START_TEST(an_incomplete_last_record_is_ignored)
 END_TEST
 
 /* The record may have been acknowledged: a member that has lost it must not start. */
-START_TEST(a_damaged_last_record_is_reported)
+START_TEST(a_corrupt_last_record_is_reported)
 {
     struct log_history before;
     unsigned last = write_a_large_record_at_last(&before);
@@ -361,7 +361,7 @@ START_TEST(the_log_continues_after_an_incomplete_record)
 }
 END_TEST
 
-START_TEST(damage_before_a_valid_record_is_reported)
+START_TEST(corruption_before_a_valid_record_is_reported)
 {
     write_records(10);
     for (unsigned i = 0; i < 9; i++) {
@@ -522,7 +522,7 @@ static void go_beyond_a_half(unsigned records)
 
 /* The last record of a generation is followed by the first of the next, so it cannot be
  * incomplete. */
-START_TEST(damage_at_the_end_of_a_generation_is_reported)
+START_TEST(corruption_at_the_end_of_a_generation_is_reported)
 {
     size_t offsets[JOURNAL_HALF_SIZE / BLOCK];
 
@@ -538,7 +538,7 @@ START_TEST(damage_at_the_end_of_a_generation_is_reported)
 END_TEST
 
 /* The record has only a hard state, which would fit to any log. */
-START_TEST(damage_between_generations_is_reported_whatever_follows)
+START_TEST(corruption_between_generations_is_reported_whatever_follows)
 {
     size_t offsets[JOURNAL_HALF_SIZE / BLOCK];
     struct log_write w = {.hard = {.term = 1}, .first = 1, .last = 0};
@@ -831,17 +831,17 @@ static void add(TCase *t)
     tcase_add_test(t, a_full_half_wants_a_checkpoint);
     tcase_add_test(t, writes_make_checkpoints_if_there_is_no_checkpointer);
     tcase_add_test(t, an_incomplete_last_record_is_ignored);
-    tcase_add_test(t, a_damaged_last_record_is_reported);
+    tcase_add_test(t, a_corrupt_last_record_is_reported);
     tcase_add_test(t, the_log_continues_after_an_incomplete_record);
-    tcase_add_test(t, damage_before_a_valid_record_is_reported);
+    tcase_add_test(t, corruption_before_a_valid_record_is_reported);
     tcase_add_test(t, a_missing_generation_is_reported);
     tcase_add_test(t, a_log_without_its_journal_is_refused);
     tcase_add_test(t, a_value_is_not_taken_for_a_record);
     tcase_add_test(t, large_writes_bypass_the_journal);
     tcase_add_test(t, large_batches_are_written_once_unless_space_is_short);
     tcase_add_test(t, a_reset_makes_the_journal_void);
-    tcase_add_test(t, damage_at_the_end_of_a_generation_is_reported);
-    tcase_add_test(t, damage_between_generations_is_reported_whatever_follows);
+    tcase_add_test(t, corruption_at_the_end_of_a_generation_is_reported);
+    tcase_add_test(t, corruption_between_generations_is_reported_whatever_follows);
     tcase_add_test(t, a_forged_record_of_a_future_generation_is_ignored);
     tcase_add_test(t, a_write_that_failed_does_not_come_back);
     tcase_add_test(t, a_write_that_failed_does_not_come_back_before_a_new_generation);

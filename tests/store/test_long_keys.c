@@ -1,4 +1,5 @@
-/* Long keys in the store: commands, scans, the index of leases, snapshots, restores and damage. */
+/* Long keys in the store: commands, scans, the index of leases, snapshots, restores and
+ * corruption. */
 #include <stdio.h>
 #include <string.h>
 
@@ -312,7 +313,7 @@ static void spoil_text(const char *text)
 }
 
 /* In the first segment, one in the middle, the last one, and the value. */
-START_TEST(damage_to_a_long_key_is_found_by_reads_scrub_and_verify)
+START_TEST(corruption_of_a_long_key_is_found_by_reads_scrub_and_verify)
 {
     static const char *const places[] = {"FIRST", "MIDDLE", "LAST", "VALUE"};
     struct bytes after = {.limit = RECORD_KEY_MAX};
@@ -348,7 +349,7 @@ static void tests(TCase *c)
     tcase_add_test(c, long_keys_are_deleted_with_their_lease);
     tcase_add_test(c, a_restore_of_long_keys_goes_on_after_a_snapshot);
     tcase_add_test(c, a_restore_of_long_keys_that_descend_is_abandoned);
-    tcase_add_loop_test(c, damage_to_a_long_key_is_found_by_reads_scrub_and_verify, 0, 4);
+    tcase_add_loop_test(c, corruption_of_a_long_key_is_found_by_reads_scrub_and_verify, 0, 4);
 }
 
 int main(void)

@@ -104,9 +104,9 @@ START_TEST(the_log_survives_a_power_cut_at_any_moment)
 }
 END_TEST
 
-/* Checks the test itself: with a disk that lies about flushes it must find damage. LMDB may then
- * crash, so each state is opened by a process of its own. */
-static void look_for_damage(void)
+/* Checks the test itself: with a disk that lies about flushes it must find corruption. LMDB may
+ * then crash, so each state is opened by a process of its own. */
+static void look_for_corruption(void)
 {
     int status;
     pid_t pid;
@@ -131,7 +131,7 @@ START_TEST(a_disk_that_lies_about_flushes_is_detected)
 {
     struct log_store *s = open_log();
 
-    crash_disk_record(temp_path("log"), look_for_damage);
+    crash_disk_record(temp_path("log"), look_for_corruption);
     crash_disk_lies(true);
     states = bad = 0;
     every = 40;

@@ -415,7 +415,7 @@ START_TEST(no_count_outlasts_a_snapshot_with_the_same_revisions)
 END_TEST
 
 /* Changes the first byte of the key wherever the closed store has it. */
-static void damage(struct view key, uint8_t byte)
+static void corrupt_data(struct view key, uint8_t byte)
 {
     const int fd = open(temp_path("kv/data.mdb"), O_RDWR | O_CLOEXEC);
     struct stat status;
@@ -430,7 +430,7 @@ static void damage(struct view key, uint8_t byte)
     close(fd);
 }
 
-START_TEST(a_damaged_key_does_not_end_a_count)
+START_TEST(a_corrupt_key_does_not_end_a_count)
 {
     const struct kv_range_query query = {.keys = {T("k"), T("l")}, .revision = 2 + 1000, .is_counted = true};
     struct kv_range *range = NULL;
@@ -439,7 +439,7 @@ START_TEST(a_damaged_key_does_not_end_a_count)
     fill(1000);
     ck_assert_int_eq(kv_store_commit(s), 0);
     kv_store_close(s);
-    damage(key_of(301), 'o');
+    corrupt_data(key_of(301), 'o');
     ck_assert_int_eq(kv_store_open(temp_path("kv"), 1u << 30, 4, &s, NULL), 0);
     t = read_txn();
     ck_assert_int_eq(kv_range_open(t, NULL, &query, &range), ERR_CORRUPT);
@@ -447,7 +447,7 @@ START_TEST(a_damaged_key_does_not_end_a_count)
 }
 END_TEST
 
-/* A search for the key after a damaged one would leave out others, or go back and never end. */
+/* A search for the key after a corrupt one would leave out others, or go back and never end. */
 START_TEST(nor_does_it_mislead_the_count_of_an_entry)
 {
     const struct txn_step read = {.kind = TXN_READ, .key = T("k"), .end = TXN_END_OF_KEYS, .limit = 0};
@@ -461,7 +461,7 @@ START_TEST(nor_does_it_mislead_the_count_of_an_entry)
     fill(1000);
     ck_assert_int_eq(kv_store_commit(s), 0);
     kv_store_close(s);
-    damage(key_of(301), 'o');
+    corrupt_data(key_of(301), 'o');
     ck_assert_int_eq(kv_store_open(temp_path("kv"), 1u << 30, 4, &s, NULL), 0);
     txn_append(&steps, &read);
     e = command_at(++last, 1, &(struct command){.op = COMMAND_TXN, .value = bytes_view(&steps)});
@@ -475,7 +475,7 @@ START_TEST(nor_does_it_mislead_the_count_of_an_entry)
 }
 END_TEST
 
-static bool names_damaged_key(struct view end)
+static bool names_corrupt_key(struct view end)
 {
     const struct kv_range_query query = {.keys = {T("k"), end}, .revision = last};
     struct kv_read_txn *t = read_txn();
@@ -496,10 +496,10 @@ START_TEST(an_error_names_no_key_beyond_the_range)
     fill(1000);
     ck_assert_int_eq(kv_store_commit(s), 0);
     kv_store_close(s);
-    damage(key_of(301), 'o');
+    corrupt_data(key_of(301), 'o');
     ck_assert_int_eq(kv_store_open(temp_path("kv"), 1u << 30, 4, &s, NULL), 0);
-    ck_assert(names_damaged_key(T("p")));
-    ck_assert(!names_damaged_key(T("l")));
+    ck_assert(names_corrupt_key(T("p")));
+    ck_assert(!names_corrupt_key(T("l")));
 }
 END_TEST
 
@@ -587,7 +587,7 @@ static void add(TCase *c)
     tcase_add_test(c, no_count_outlasts_its_history);
     tcase_add_test(c, no_count_outlasts_a_restore);
     tcase_add_test(c, no_count_outlasts_a_snapshot_with_the_same_revisions);
-    tcase_add_test(c, a_damaged_key_does_not_end_a_count);
+    tcase_add_test(c, a_corrupt_key_does_not_end_a_count);
     tcase_add_test(c, nor_does_it_mislead_the_count_of_an_entry);
     tcase_add_test(c, an_error_names_no_key_beyond_the_range);
     tcase_add_loop_test(c, a_read_counts_without_the_values, 0, 2);

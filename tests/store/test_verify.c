@@ -1,4 +1,4 @@
-/* Verify: reports nothing for valid files and every kind of fault; a damaged file ends at most the
+/* Verify: reports nothing for valid files and every kind of fault; a corrupt file ends at most the
  * process that reads it; nothing is changed. */
 #include <fcntl.h>
 #include <lmdb.h>
@@ -94,7 +94,7 @@ static void expect(const char *fault)
     ck_assert_msg(strstr(reported, fault) != NULL, "\"%s\" is not in:\n%s", fault, reported);
 }
 
-/* ---- damage ---- */
+/* ---- corruption ---- */
 
 static MDB_env *env;
 static MDB_txn *txn;
@@ -344,9 +344,9 @@ START_TEST(the_journal_is_verified_too)
 }
 END_TEST
 
-/* Whatever is damaged, the process that reads it ends; it may report something or nothing. LMDB
+/* Whatever is corrupt, the process that reads it ends; it may report something or nothing. LMDB
  * itself may end it. */
-START_TEST(a_damaged_file_ends_at_most_the_process_that_reads_it)
+START_TEST(a_corrupt_file_ends_at_most_the_process_that_reads_it)
 {
     for (unsigned seed = 1; seed <= 20; seed++) {
         pid_t pid = 0;
@@ -377,7 +377,7 @@ static void add(TCase *tc)
     tcase_add_test(tc, a_store_and_a_log_of_different_members_are_reported);
     tcase_add_test(tc, an_old_snapshot_is_reported);
     tcase_add_test(tc, the_journal_is_verified_too);
-    tcase_add_test(tc, a_damaged_file_ends_at_most_the_process_that_reads_it);
+    tcase_add_test(tc, a_corrupt_file_ends_at_most_the_process_that_reads_it);
 }
 
 int main(void)

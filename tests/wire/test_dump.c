@@ -242,7 +242,7 @@ START_TEST(errors_have_an_offset)
 }
 END_TEST
 
-START_TEST(another_format_is_not_called_damage)
+START_TEST(another_format_is_not_called_corruption)
 {
     struct bytes dump = a_dump(keys, 1);
     unsigned records = 0;
@@ -401,7 +401,7 @@ END_TEST
 TEST_MAIN("dump", decoding_gives_back_what_was_encoded_in_pieces_of_any_size, a_truncated_dump_is_never_complete,
           every_flipped_bit_is_found, order_and_limits_are_checked,
           the_start_of_a_time_to_live_is_hashed_and_not_after_the_counter, staged_records_follow_in_their_own_order,
-          errors_have_an_offset, another_format_is_not_called_damage,
+          errors_have_an_offset, another_format_is_not_called_corruption,
           a_backup_of_any_size_may_be_sealed_but_no_snapshot, nothing_but_a_whole_seal_may_follow_a_backup,
           a_chunk_arrives_as_it_was_sent, a_chunk_does_not_reach_beyond_its_dump,
           a_response_to_a_chunk_arrives_as_it_was_sent)

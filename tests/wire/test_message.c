@@ -338,7 +338,7 @@ START_TEST(a_command_must_decode)
 }
 END_TEST
 
-START_TEST(a_damaged_entry_is_corrupt_and_leaves_nothing)
+START_TEST(a_corrupt_entry_is_corrupt_and_leaves_nothing)
 {
     struct raft_message m = an_append(10, 2, 2);
 
@@ -451,5 +451,5 @@ TEST_MAIN("message", votes_come_back_as_they_were, responses_and_offers_come_bac
           reads_and_timeout_now_come_back_as_they_were, an_append_brings_its_entries,
           an_entry_in_pieces_comes_whole_or_not_at_all, an_append_may_be_empty_and_may_be_full,
           entries_follow_each_other, a_configuration_must_decode_and_have_a_voter, a_command_must_decode,
-          a_damaged_entry_is_corrupt_and_leaves_nothing, wrong_counts_are_malformed, ids_terms_and_indexes_have_limits,
+          a_corrupt_entry_is_corrupt_and_leaves_nothing, wrong_counts_are_malformed, ids_terms_and_indexes_have_limits,
           unknown_types_are_malformed, a_decoded_entry_outlives_the_message_if_referenced)

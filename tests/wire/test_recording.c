@@ -1,4 +1,4 @@
-/* test_recording.c -- inputs are read as they were written, even from a damaged file. */
+/* test_recording.c -- inputs are read as they were written, even from a corrupt file. */
 #include "wire/recording.h"
 
 #include <string.h>

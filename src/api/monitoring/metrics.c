@@ -108,7 +108,7 @@ static void append_integrity(struct bytes *out, const struct service_status *s)
                  "Whether the store is in use: 0 if it is quarantined, because it is corrupt or has diverged.");
     metric_counter(out, "raftd_map_records_scrubbed_total", s->records_scrubbed, "Records checked by the scrubber.");
     metric_counter(out, "raftd_map_scrubs_total", s->scrub_passes, "Passes of the scrubber over all records.");
-    metric_counter(out, "raftd_map_records_damaged_total", s->records_damaged,
+    metric_counter(out, "raftd_map_records_damaged_total", s->records_corrupt,
                    "Corrupt records and pages found by the scrubber.");
 }
 

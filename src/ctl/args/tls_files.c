@@ -36,12 +36,12 @@ static FILE *open_regular(const char *option, const char *path)
     return file;
 }
 
-static void check_undamaged(const char *option, const char *path)
+static void check_intact(const char *option, const char *path)
 {
-    struct why damage;
+    struct why corruption;
 
-    if (pem_find_damage(path, &damage))
-        errx(EXIT_LOCAL_ERROR, "%s %s: %s", option, path, damage.text);
+    if (pem_find_corruption(path, &corruption))
+        errx(EXIT_LOCAL_ERROR, "%s %s: %s", option, path, corruption.text);
 }
 
 static void check_pair(const char *cert_file, const char *key_file)
@@ -64,9 +64,9 @@ static void check_pair(const char *cert_file, const char *key_file)
     EVP_PKEY_free(key);
     fclose(file);
     if (!has_certificate || !has_key)
-        check_undamaged("-cert", cert_file);
+        check_intact("-cert", cert_file);
     if (!has_key && key_file != NULL)
-        check_undamaged("-key", key_file);
+        check_intact("-key", key_file);
     if (!has_certificate)
         errx(EXIT_LOCAL_ERROR, "-cert %s contains no PEM certificate: convert it with openssl x509", cert_file);
     if (!has_key && key_file == NULL)

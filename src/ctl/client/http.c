@@ -233,22 +233,22 @@ static enum contact contact_after(CURLcode failure)
     return CONTACT_LOST;
 }
 
-static bool is_damaged(const char *file, struct why *damage)
+static bool is_corrupt(const char *file, struct why *corruption)
 {
-    return file != NULL && pem_find_damage(file, damage);
+    return file != NULL && pem_find_corruption(file, corruption);
 }
 
 static void read_failure(const struct transfer *t, const struct http_server *server, CURLcode failure,
                          struct http_answer *answer)
 {
-    struct why damage;
+    struct why corruption;
 
     if (failure == CURLE_PEER_FAILED_VERIFICATION && server->ca_file == NULL)
         http_fail(answer, CONTACT_UNFIT, "%s: %s; specify the cluster's CA with -ca", server->address, t->error);
-    else if (failure == CURLE_SSL_CACERT_BADFILE && is_damaged(server->ca_file, &damage))
-        http_fail(answer, CONTACT_UNFIT, "-ca %s: %s", server->ca_file, damage.text);
-    else if (failure == CURLE_SSL_CERTPROBLEM && is_damaged(server->cert_file, &damage))
-        http_fail(answer, CONTACT_UNFIT, "-cert %s: %s", server->cert_file, damage.text);
+    else if (failure == CURLE_SSL_CACERT_BADFILE && is_corrupt(server->ca_file, &corruption))
+        http_fail(answer, CONTACT_UNFIT, "-ca %s: %s", server->ca_file, corruption.text);
+    else if (failure == CURLE_SSL_CERTPROBLEM && is_corrupt(server->cert_file, &corruption))
+        http_fail(answer, CONTACT_UNFIT, "-cert %s: %s", server->cert_file, corruption.text);
     else
         http_fail(answer, contact_after(failure), "%s: %s", server->address, t->error);
 }

@@ -33,7 +33,7 @@ void rpc_end_parts(struct rpc *r)
     r->parts.is_last = true;
 }
 
-/* Records that were measured and then read may differ if the store is damaged, or was replaced. */
+/* Records that were measured and then read may differ if the store is corrupt, or was replaced. */
 static void check_part(struct rpc *r)
 {
     const uint64_t end = r->parts.sent + r->answer.size;

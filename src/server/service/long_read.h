@@ -46,7 +46,7 @@ bool long_read_await(struct long_read *l, struct node *n, enum service_consisten
 void long_read_exchange(struct long_read *l, struct kv_read_txn *t);
 void long_read_close(struct long_read *l); /* also if it is not open */
 
-/* Whether `err` of a read is 0. A damaged record, of `key` if that is known, quarantines the
+/* Whether `err` of a read is 0. A corrupt record, of `key` if that is known, quarantines the
  * store. */
 bool long_read_check(struct long_read *l, int err, struct view key, struct service_result *r);
 

@@ -508,11 +508,11 @@ struct service_status {
     /* open read transactions of long_read.h, each of which keeps old pages from reuse */
     uint64_t scans, oldest_scan_ms;
     uint64_t store_hash, store_hash_index; /* the state hash after that entry; 0: unknown */
-    /* the store differs from a majority's, or is damaged */
+    /* the store differs from a majority's, or is corrupt */
     bool store_quarantined;
     bool full; /* there is no space for the largest value */
-    /* records verified, whole passes, damaged records found */
-    uint64_t records_scrubbed, scrub_passes, records_damaged;
+    /* records verified, whole passes, corrupt records found */
+    uint64_t records_scrubbed, scrub_passes, records_corrupt;
     struct service_backups backups;
     struct counters counters;
 };

@@ -40,7 +40,7 @@ struct shared *service_lock_with_space(struct node *n);
 void service_look_for_room(struct node *n, struct cost cost, unsigned *tries);
 /* Waits in that way until the store has space for so many bytes. False: it has not. */
 bool service_await_room(struct node *n, uint64_t size);
-/* The code for an error of a read from the store. A damaged record (of `key`, if that is known)
+/* The code for an error of a read from the store. A corrupt record (of `key`, if that is known)
  * quarantines the store. */
 enum service_code service_of_store(struct node *n, int err, struct view key, struct service_result *r);
 /* Proposes the entry without a batch, and begins to wait for it. OK: the reference is taken over;

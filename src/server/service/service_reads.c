@@ -27,7 +27,7 @@ enum service_code service_of_store(struct node *n, int err, struct view key, str
         struct shared *s = node_lock(n);
 
         /* The record cannot be repaired, but a leader can send a snapshot of the whole store. */
-        integrity_found_damage(s, key, r->text, sizeof r->text);
+        integrity_found_corruption(s, key, r->text, sizeof r->text);
         node_unlock(n, &s);
         return SERVICE_QUARANTINED;
     }

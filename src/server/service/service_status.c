@@ -63,7 +63,7 @@ void service_status(struct node *n, struct service_status *out)
     out->history_bytes = s->store.metadata.kept.bytes;
     out->records_scrubbed = s->integrity.scrubbed;
     out->scrub_passes = s->integrity.passes;
-    out->records_damaged = s->integrity.damaged;
+    out->records_corrupt = s->integrity.corrupt;
     out->counters = s->counters;
     out->backups = backup_schedule_status(&s->backups, clock_now_ms());
     node_unlock(n, &s);

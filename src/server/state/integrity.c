@@ -124,7 +124,7 @@ struct why integrity_public_reason(const struct shared *s)
     return shown;
 }
 
-void integrity_found_damage(struct shared *s, struct view key, char *text, size_t size)
+void integrity_found_corruption(struct shared *s, struct view key, char *text, size_t size)
 {
     struct bytes shown = {.limit = 3 * INTEGRITY_KEY_SHOWN};
 
@@ -134,7 +134,7 @@ void integrity_found_damage(struct shared *s, struct view key, char *text, size_
     integrity_quarantine(s, text);
 }
 
-void integrity_found_history_damage(struct shared *s, raft_index revision)
+void integrity_found_history_corruption(struct shared *s, raft_index revision)
 {
     char text[KV_REASON_MAX];
 
@@ -142,7 +142,7 @@ void integrity_found_history_damage(struct shared *s, raft_index revision)
     integrity_quarantine(s, text);
 }
 
-void integrity_found_user_damage(struct shared *s)
+void integrity_found_user_corruption(struct shared *s)
 {
     integrity_quarantine(s, "a user, role or rate limit record is corrupt");
 }

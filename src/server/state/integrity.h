@@ -12,7 +12,7 @@
  *   of a wrong store would count as a second opinion. For the same reason a new snapshot file is
  *   not sent before all members have reported.
  *
- * A store with damaged records or pages is quarantined without any comparison.
+ * A store with corrupt records or pages is quarantined without any comparison.
  *
  * A member with a quarantined store logs it, notes it on disk, applies nothing, serves no reads,
  * hands over leadership and reports it; the leader sends it a snapshot (snapshot_transfer.h),
@@ -52,7 +52,7 @@ struct reported_hash {
 };
 
 struct integrity {
-    bool quarantined; /* this member's store differs or is damaged */
+    bool quarantined; /* this member's store differs or is corrupt */
     bool noted;       /* the quarantine is noted on disk, or could not be; the scrubber */
     /* There is no store any more: it was set aside, and the log does not reach back to its
      * beginning. */
@@ -62,8 +62,8 @@ struct integrity {
     struct hash_at checkpoints[INTEGRITY_CHECKPOINTS], recent[INTEGRITY_RECENT];
     /* the scrubber's */
     raft_time scrub_at;
-    /* Records checked, complete passes and damaged records since the start. */
-    uint64_t scrubbed, passes, damaged;
+    /* Records checked, complete passes and corrupt records since the start. */
+    uint64_t scrubbed, passes, corrupt;
 };
 
 /* ---- this member's store ---- */
@@ -80,10 +80,10 @@ void integrity_quarantine(struct shared *s, const char *reason);
 /* The reason for clients: without the fields after its colon, which name hashes or a key and are
  * for the log alone. */
 struct why integrity_public_reason(const struct shared *s);
-/* The same for the damaged record of `key`; writes the reason to `text`, too. */
-void integrity_found_damage(struct shared *s, struct view key, char *text, size_t size);
-void integrity_found_history_damage(struct shared *s, raft_index revision); /* near that one */
-void integrity_found_user_damage(struct shared *s);
+/* The same for the corrupt record of `key`; writes the reason to `text`, too. */
+void integrity_found_corruption(struct shared *s, struct view key, char *text, size_t size);
+void integrity_found_history_corruption(struct shared *s, raft_index revision); /* near that one */
+void integrity_found_user_corruption(struct shared *s);
 void integrity_found_corrupt_page(struct shared *s, uint64_t page);
 /* Whether the store is quarantined: nothing is applied or read. */
 bool integrity_is_quarantined(const struct shared *s);

@@ -624,7 +624,7 @@ static void applier_done(struct shared *s, raft_time now, void *job)
         applier_applied(s, now, j);
     }
     if (j->mirror_err == ERR_CORRUPT)
-        integrity_found_user_damage(s);
+        integrity_found_user_corruption(s);
     else if (j->mirror_err != 0)
         shared_fail(s, j->mirror_err, "the users cannot be read from the store");
     end_round(s, j);

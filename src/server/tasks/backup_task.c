@@ -350,7 +350,7 @@ static void backup_task_wrote(struct shared *s, raft_time now, const struct back
     if (j->is_current)
         backup_schedule_met(&s->backups, j->began);
     if (j->err == ERR_CORRUPT)
-        integrity_found_damage(s, view_of(NULL, 0), reason, sizeof reason);
+        integrity_found_corruption(s, view_of(NULL, 0), reason, sizeof reason);
     if (j->err == 0)
         note_success(s);
     else if (j->err != ERR_STOPPED)

@@ -193,7 +193,7 @@ static int find_next(struct expirer_job *j, struct kv_read_txn *t, struct record
 }
 
 /* Lists the next records with a time to live. ERR_NOT_FOUND at the end. ERR_CORRUPT: the next
- * search goes on after the damaged record. */
+ * search goes on after the corrupt record. */
 static int search(struct expirer_job *j)
 {
     struct kv_read_txn *t = NULL;

@@ -268,7 +268,7 @@ static void retainer_done(struct shared *s, raft_time now, void *job)
     bool must_repeat = j->err != 0 && j->err != ERR_CORRUPT;
 
     if (j->err == ERR_CORRUPT)
-        integrity_found_history_damage(s, s->store.metadata.first);
+        integrity_found_history_corruption(s, s->store.metadata.first);
     if (j->entry != NULL && !propose(s, now, j))
         must_repeat = true;
     entry_unref(j->entry);

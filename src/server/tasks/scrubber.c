@@ -123,16 +123,16 @@ static void report_corruption(struct shared *s, const struct scrubber_job *j)
         integrity_found_corrupt_page(s, j->pages.page);
         break;
     case PART_KEYS:
-        integrity_found_damage(s, bytes_view(&j->after), reason, sizeof reason);
+        integrity_found_corruption(s, bytes_view(&j->after), reason, sizeof reason);
         break;
     case PART_LEASES:
         integrity_quarantine(s, "a lease record is corrupt");
         break;
     case PART_USERS:
-        integrity_found_user_damage(s);
+        integrity_found_user_corruption(s);
         break;
     case PART_HISTORY:
-        integrity_found_history_damage(s, j->history.damaged);
+        integrity_found_history_corruption(s, j->history.corrupt);
         break;
     }
 }
@@ -152,7 +152,7 @@ static void scrubber_looked(struct shared *s, raft_time now, struct scrubber_job
     g->scrub_at = now + s->scrub_ms;
     g->scrubbed += j->looked;
     if (j->err == ERR_CORRUPT) {
-        g->damaged++;
+        g->corrupt++;
         report_corruption(s, j);
     }
     if (j->err != ERR_NOT_FOUND)

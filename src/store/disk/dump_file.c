@@ -278,7 +278,7 @@ int dump_file_whole(const char *path, const atomic_bool *cancel, uint64_t *whole
         else
             valid = dump_read_row(r, &row, &record) || reader_next(r, &record);
     }
-    /* A file that ends early or in damage is no error: its transfer continues from there. */
+    /* A file that ends early or in corruption is no error: its transfer continues from there. */
     if (err == 0 && r->err != ERR_CORRUPT)
         err = r->err;
     if (err == 0)

@@ -34,7 +34,7 @@ bool bbolt_fail(struct bbolt *b, int err, const char *fault)
     return false;
 }
 
-bool bbolt_damaged(struct bbolt *b, uint64_t offset, const char *fault)
+bool bbolt_corrupt(struct bbolt *b, uint64_t offset, const char *fault)
 {
     if (b->err == 0)
         b->err = why_set(&b->fault, ERR_CORRUPT,
@@ -65,7 +65,7 @@ bool bbolt_read(struct bbolt *b, struct bbolt_extent part, struct bytes *out)
     bytes_reset(out);
     room = bytes_reserve(out, (size_t)part.size);
     if (out->overflow)
-        return bbolt_damaged(b, part.offset, "a size is over its limit");
+        return bbolt_corrupt(b, part.offset, "a size is over its limit");
     if (!read_into(b, part, room))
         return false;
     out->size = (size_t)part.size;
@@ -106,11 +106,11 @@ static bool read_head(struct bbolt *b, uint64_t offset, struct head *h)
     codec_u64(&c, &h->transaction);
     codec_u64(&c, &h->checksum);
     if (h->magic != READER_BBOLT_MAGIC || h->checksum != fnv(view_of(bytes + PAGE_HEAD_SIZE, HEAD_SUMMED)))
-        return bbolt_damaged(b, offset, "the checksum of a meta page is wrong");
+        return bbolt_corrupt(b, offset, "the checksum of a meta page is wrong");
     if (h->format != FORMAT)
         return bbolt_fail(b, ERR_FORMAT, "this version of raftd does not support its bbolt format");
     if (h->page_size < PAGE_SIZE_MIN || h->page_size > PAGE_SIZE_MAX || h->pages > UINT64_MAX / h->page_size)
-        return bbolt_damaged(b, offset, "the size or the number of its pages is invalid");
+        return bbolt_corrupt(b, offset, "the size or the number of its pages is invalid");
     return true;
 }
 
@@ -190,14 +190,14 @@ static bool check_elements(struct bbolt *b, struct tree_node *n)
     uint64_t next = n->extent.offset + table_size;
 
     if (table_size > n->extent.size)
-        return bbolt_damaged(b, n->extent.offset, "a page has more elements than fit into it");
+        return bbolt_corrupt(b, n->extent.offset, "a page has more elements than fit into it");
     if (table_size > n->front.size && !bbolt_read(b, (struct bbolt_extent){n->extent.offset, table_size}, &n->front))
         return false;
     for (unsigned i = 0; i < n->count; i++) {
         const struct element e = element_at(n, i);
 
         if (e.key.offset != next || e.key.size == 0 || e.key.size > KEY_MAX || end_of(e.value) > end_of(n->extent))
-            return bbolt_damaged(b, n->extent.offset, "the offset or the size of an element is wrong");
+            return bbolt_corrupt(b, n->extent.offset, "the offset or the size of an element is wrong");
         next = end_of(e.value);
     }
     return true;
@@ -208,13 +208,13 @@ static bool read_page(struct bbolt *b, uint64_t page, struct tree_node *n)
     uint64_t more = 0;
 
     if (page < HEADS || page >= b->pages)
-        return bbolt_damaged(b, n->extent.offset, "it refers to a page that does not exist");
+        return bbolt_corrupt(b, n->extent.offset, "it refers to a page that does not exist");
     n->extent = (struct bbolt_extent){page * b->page_size, b->page_size};
     if (!bbolt_read(b, n->extent, &n->front))
         return false;
     more = codec_get_u32(n->front.data + 12);
     if (codec_get_u64(n->front.data) != page || more >= b->pages - page)
-        return bbolt_damaged(b, n->extent.offset, "the number or the length of a page is wrong");
+        return bbolt_corrupt(b, n->extent.offset, "the number or the length of a page is wrong");
     n->extent.size += more * b->page_size;
     return true;
 }
@@ -222,7 +222,7 @@ static bool read_page(struct bbolt *b, uint64_t page, struct tree_node *n)
 static bool read_inner_leaf(struct bbolt *b, struct bbolt_extent leaf, struct tree_node *n)
 {
     if (leaf.size < PAGE_HEAD_SIZE)
-        return bbolt_damaged(b, leaf.offset, "a bucket has no page");
+        return bbolt_corrupt(b, leaf.offset, "a bucket has no page");
     n->extent = leaf;
     return bbolt_read(b, (struct bbolt_extent){leaf.offset, MIN(leaf.size, b->page_size)}, &n->front);
 }
@@ -239,7 +239,7 @@ static bool read_node(struct bbolt *b, struct bbolt_bucket tree, struct tree_nod
     n->count = codec_get_u16(n->front.data + 10);
     n->is_leaf = kind == KIND_LEAF;
     if (!n->is_leaf && (kind != KIND_BRANCH || is_inner || n->count == 0))
-        return bbolt_damaged(b, n->extent.offset, "a page is neither a branch nor a leaf");
+        return bbolt_corrupt(b, n->extent.offset, "a page is neither a branch nor a leaf");
     return check_elements(b, n);
 }
 
@@ -290,7 +290,7 @@ static bool descend(struct bbolt *b, struct bbolt_bucket tree, struct view key, 
             return fetch(b, n, out->key, &found) && view_equal(found, key);
         tree = (struct bbolt_bucket){.page = out->child};
     }
-    return bbolt_damaged(b, n->extent.offset, "its pages form a cycle");
+    return bbolt_corrupt(b, n->extent.offset, "its pages form a cycle");
 }
 
 static bool find_element(struct bbolt *b, struct bbolt_bucket tree, struct view key, struct element *out)
@@ -320,7 +320,7 @@ bool bbolt_find_bucket(struct bbolt *b, const char *name, struct bbolt_bucket *o
     if (!find_element(b, b->root, view_of_text(name), &e))
         return false;
     if (!e.is_bucket || e.value.size < sizeof bytes)
-        return bbolt_damaged(b, e.key.offset, "a value was found instead of a bucket");
+        return bbolt_corrupt(b, e.key.offset, "a value was found instead of a bucket");
     if (!read_into(b, (struct bbolt_extent){e.value.offset, sizeof bytes}, bytes))
         return false;
     *out = (struct bbolt_bucket){.page = codec_get_u64(bytes)};
@@ -338,7 +338,7 @@ uint64_t bbolt_find_number(struct bbolt *b, const char *bucket_name, const char 
     if (!bbolt_find_bucket(b, bucket_name, &bucket) || !bbolt_find(b, bucket, view_of_text(key), &value))
         return 0;
     if (value.size != sizeof number)
-        (void)bbolt_damaged(b, value.offset, "a number has the wrong size");
+        (void)bbolt_corrupt(b, value.offset, "a number has the wrong size");
     else
         (void)read_into(b, value, &number);
     return be64toh(number);
@@ -365,14 +365,14 @@ static bool enter(struct walk *w, struct bbolt_bucket tree)
     struct level *l = NULL;
 
     if (w->depth == BBOLT_DEPTH_MAX)
-        return bbolt_damaged(w->file, parent.offset, "its pages form a cycle");
+        return bbolt_corrupt(w->file, parent.offset, "its pages form a cycle");
     l = &w->levels[w->depth];
     l->next = 0;
     l->node.extent = parent;
     if (!read_node(w->file, tree, &l->node))
         return false;
     if (l->node.count == 0 && w->depth > 0)
-        return bbolt_damaged(w->file, l->node.extent.offset, "a page is empty");
+        return bbolt_corrupt(w->file, l->node.extent.offset, "a page is empty");
     w->file->pages_read += l->node.extent.size / w->file->page_size;
     w->depth++;
     return true;
@@ -388,7 +388,7 @@ static bool visit_element(struct walk *w, struct tree_node *leaf, struct element
     pair.key = view_of(both.data, (size_t)e.key.size);
     pair.value = view_of(both.data + e.key.size, (size_t)e.value.size);
     if (view_compare(bytes_view(&w->last_key), pair.key) >= 0)
-        return bbolt_damaged(w->file, e.key.offset, "its keys are out of order");
+        return bbolt_corrupt(w->file, e.key.offset, "its keys are out of order");
     bytes_reset(&w->last_key);
     bytes_append(&w->last_key, pair.key.data, pair.key.size);
     return w->visit(w->context, &pair);

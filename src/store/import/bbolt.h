@@ -59,6 +59,6 @@ bool bbolt_read(struct bbolt *b, struct bbolt_extent part, struct bytes *out);
 
 /* These set the error, and return false. */
 bool bbolt_fail(struct bbolt *b, int err, const char *fault);
-bool bbolt_damaged(struct bbolt *b, uint64_t offset, const char *fault);
+bool bbolt_corrupt(struct bbolt *b, uint64_t offset, const char *fault);
 
 #endif

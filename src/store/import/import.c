@@ -136,7 +136,7 @@ static bool check_checksum(struct import *i)
 static bool note_revision(struct import *i, struct view bytes, uint64_t offset)
 {
     if (bytes.size < REVISION_SIZE || bytes.data[8] != '_' || get_big_endian(bytes.data) >= RESTORED_POSITION_LIMIT)
-        return bbolt_damaged(&i->file, offset, "a revision is invalid");
+        return bbolt_corrupt(&i->file, offset, "a revision is invalid");
     i->facts.revision = MAX(i->facts.revision, get_big_endian(bytes.data));
     return true;
 }
@@ -198,13 +198,13 @@ static bool visit_change(void *context, const struct bbolt_pair *pair)
     if (is_bump(pair))
         return true;
     if (!decode_key_value(pair->value, &r))
-        return bbolt_damaged(&i->file, place.offset, "a change of a key cannot be decoded");
+        return bbolt_corrupt(&i->file, place.offset, "a change of a key cannot be decoded");
     i->facts.old_revisions++;
     report(i, IMPORT_REVISIONS, i->file.pages_read, i->file.pages);
     if (is_deletion)
         return sort(i, SORTED_KEY, r.key, view_of(NULL, 0));
     if (pair->key.size != REVISION_SIZE || r.revision != get_big_endian(pair->key.data) || !has_possible_numbers(i, &r))
-        return bbolt_damaged(&i->file, place.offset, "the revisions or the version of a key are invalid");
+        return bbolt_corrupt(&i->file, place.offset, "the revisions or the version of a key are invalid");
     return sort(i, SORTED_KEY, r.key, view_of(&place, sizeof place));
 }
 
@@ -217,10 +217,10 @@ static bool visit_lease(void *context, const struct bbolt_pair *pair)
     uint64_t ttl_ms = 0;
 
     if (pair->key.size != sizeof lease.id || !pb_decode(lease_fields, pair->value, &lease))
-        return bbolt_damaged(&i->file, pair->value_offset, "a lease cannot be decoded");
+        return bbolt_corrupt(&i->file, pair->value_offset, "a lease cannot be decoded");
     if (lease.id == 0 || (uint64_t)lease.id != get_big_endian(pair->key.data) ||
         lease.ttl_s > (int64_t)(RECORD_TTL_MAX_MS / MS_PER_S))
-        return bbolt_damaged(&i->file, pair->value_offset, "the id or the TTL of a lease is invalid");
+        return bbolt_corrupt(&i->file, pair->value_offset, "the id or the TTL of a lease is invalid");
     ttl_ms = (uint64_t)MAX(lease.ttl_s, RECORD_TTL_MIN_MS / MS_PER_S) * MS_PER_S;
     return sort(i, SORTED_LEASE, record_lease_key((uint64_t)lease.id, buffer), view_of(&ttl_ms, sizeof ttl_ms));
 }
@@ -277,7 +277,7 @@ static bool read_key(struct import *i, struct bbolt_extent place, struct redo_ro
     else
         return false;
     if (!decode_key_value(bytes, &r) || !has_possible_numbers(i, &r))
-        return bbolt_damaged(&i->file, place.offset, "it has changed while it was read");
+        return bbolt_corrupt(&i->file, place.offset, "it has changed while it was read");
     *row = (struct redo_row){.name.key = r.key,
                              .exists = true,
                              .value = r.value,

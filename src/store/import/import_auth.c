@@ -130,11 +130,11 @@ static bool visit_role(void *context, const struct bbolt_pair *pair)
     struct role role;
 
     if (!pb_decode(role_fields, pair->value, &role))
-        return bbolt_damaged(a->file, pair->value_offset, "a role cannot be decoded");
+        return bbolt_corrupt(a->file, pair->value_offset, "a role cannot be decoded");
     bytes_reset(&a->given);
     while (pb_take(&role.permissions, &encoded)) {
         if (!take_permission(a, encoded))
-            return bbolt_damaged(a->file, pair->value_offset, "a permission cannot be decoded");
+            return bbolt_corrupt(a->file, pair->value_offset, "a permission cannot be decoded");
     }
     r.permissions = sort_given(a, AUTH_LIST_OF_PERMISSIONS);
     if (auth_name_is_valid(r.name) && r.permissions.size <= AUTH_LIST_MAX_BYTES)
@@ -182,7 +182,7 @@ static bool visit_user(void *context, const struct bbolt_pair *pair)
     struct user user;
 
     if (!pb_decode(user_fields, pair->value, &user) || !pb_decode(user_options_fields, user.options, &options))
-        return bbolt_damaged(a->file, pair->value_offset, "a user cannot be decoded");
+        return bbolt_corrupt(a->file, pair->value_offset, "a user cannot be decoded");
     bytes_reset(&a->given);
     while (pb_take(&user.roles, &role)) {
         if (has_role(a, role))
@@ -222,7 +222,7 @@ static bool visit_setting(void *context, const struct bbolt_pair *pair)
     if (pair->value.size == sizeof number)
         memcpy(&number, pair->value.data, sizeof number);
     if (pair->value.size != sizeof number || be64toh(number) >= RESTORED_POSITION_LIMIT)
-        return bbolt_damaged(a->file, pair->value_offset, "the auth revision is invalid");
+        return bbolt_corrupt(a->file, pair->value_offset, "the auth revision is invalid");
     metadata->revision = MAX(be64toh(number), AUTH_FIRST_REVISION);
     return true;
 }

@@ -20,7 +20,7 @@ struct kv_store;
 struct auth_mirror *auth_mirror_new(void);    /* its status is not known */
 void auth_mirror_free(struct auth_mirror *m); /* NULL is fine */
 
-/* ---- for the applier, and for the start. ERR_CORRUPT: records are damaged, and the mirror lacks
+/* ---- for the applier, and for the start. ERR_CORRUPT: records are corrupt, and the mirror lacks
  * them; else as kv_store_read_auth ---- */
 
 /* Replaces all by what the store has. */

@@ -216,7 +216,7 @@ static inline int step(struct key_cursor *c, MDB_cursor_op op, struct row *r)
 }
 
 /* To the first row of the last link that leads to the cursor. It comes there from the row before,
- * since damage in that one may have led the search past some rows. */
+ * since corruption in that one may have led the search past some rows. */
 static int step_to_first(struct key_cursor *c, struct row *r)
 {
     const struct view least = row_key_of(c, view_of(c->path->key, segment_at(c)));
@@ -240,7 +240,7 @@ static int step_to_first(struct key_cursor *c, struct row *r)
 /* ---- from one depth to another ---- */
 
 /* Copies the row's segment behind those of the links, and returns all of them. The row may be
- * damaged, and may be a view of the copy. */
+ * corrupt, and may be a view of the copy. */
 static struct view assemble(struct key_cursor *c, struct view row_key)
 {
     const size_t at = segment_at(c), skipped = c->depth == 0 ? 0 : MIN(ID_SIZE, row_key.size);
@@ -269,7 +269,7 @@ static int enter(struct key_cursor *c, struct view link, uint64_t id)
     return 0;
 }
 
-/* Back to the last link that leads to the cursor. If damage hides that, back to the first one,
+/* Back to the last link that leads to the cursor. If corruption hides that, back to the first one,
  * where the cursor of the heads has stayed: so a walk never meets a row again. */
 static int leave(struct key_cursor *c, struct row *link)
 {
@@ -317,7 +317,7 @@ static inline int arrive(struct key_cursor *c, int err, const struct row *r)
     return err;
 }
 
-/* To the first row of a link. A link without any is damage, and the cursor stays at it. */
+/* To the first row of a link. A link without any is corruption, and the cursor stays at it. */
 static int enter_first(struct key_cursor *c, struct row *r)
 {
     int err = enter(c, r->key, id_of(r));
@@ -326,7 +326,7 @@ static int enter_first(struct key_cursor *c, struct row *r)
         err = step_to_first(c, r);
     if (err != ERR_NOT_FOUND)
         return err;
-    (void)leave(c, r); /* it fails only for more damage */
+    (void)leave(c, r); /* it fails only for more corruption */
     return ERR_CORRUPT;
 }
 
@@ -366,7 +366,7 @@ static int step_before(struct key_cursor *c, struct row *r)
     return step_back(c, err == 0 ? MDB_PREV : MDB_LAST, r);
 }
 
-/* To the last row of a link. A link without any is damage. */
+/* To the last row of a link. A link without any is corruption. */
 static int enter_last(struct key_cursor *c, struct row *r)
 {
     const uint64_t next_id = htobe64(id_of(r) + 1);

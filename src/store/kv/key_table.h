@@ -5,7 +5,7 @@
  * A long key also has rows in a table of tails, which exists from format 5 on (key_table.c).
  * The leases that format 4 has among the heads (wire/old/old_lease.h) are counted, but never found.
  *
- * Errors besides those named: as env_error gives them, and ERR_CORRUPT for a damaged row. Values
+ * Errors besides those named: as env_error gives them, and ERR_CORRUPT for a corrupt row. Values
  * are not checked here; they are valid until the next write, or the end of the transaction. */
 #ifndef STORE_KV_KEY_TABLE_H
 #define STORE_KV_KEY_TABLE_H
@@ -26,7 +26,7 @@ int key_table_get(const struct key_table *t, struct view key, MDB_val *value);
 
 /* Confirms that a key is absent: ERR_NOT_FOUND. LMDB has no checksums, so with a flipped bit in a
  * key on the search path it looks in the wrong place. Then one of the two neighbours of that place
- * is damaged or out of order: ERR_CORRUPT. If a neighbour is a short key, `check` gives 0 or
+ * is corrupt or out of order: ERR_CORRUPT. If a neighbour is a short key, `check` gives 0 or
  * ERR_CORRUPT for it. */
 typedef int key_table_check(void *context, struct view key, const MDB_val *value);
 int key_table_confirm_absent(const struct key_table *t, struct view key, key_table_check *check, void *context);
@@ -50,7 +50,7 @@ struct key_cursor {
 };
 
 /* After these three the cursor is at a key, unless they return ERR_NOT_FOUND. After ERR_CORRUPT its
- * key is as much of the damaged one as is known, and key_cursor_next goes on after that. */
+ * key is as much of the corrupt one as is known, and key_cursor_next goes on after that. */
 int key_cursor_find(struct key_cursor *c, struct view key);  /* as key_table_get */
 int key_cursor_seek(struct key_cursor *c, struct view from); /* to the least key that is not less */
 int key_cursor_next(struct key_cursor *c);                   /* it must be at a key */

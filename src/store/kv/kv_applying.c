@@ -99,7 +99,7 @@ static bool continues(const struct kv_applying *a, const struct record *old)
 {
     if (old->created == 0)
         return false; /* there is no such key */
-    /* A record that is older than the entry has smaller numbers, unless it is damaged. */
+    /* A record that is older than the entry has smaller numbers, unless it is corrupt. */
     if (old->created > a->index)
         return false;
     return old->version < RECORD_VERSION_MAX; /* a restore may have brought it from elsewhere */

@@ -112,7 +112,7 @@ static int walk(const struct walking *w, kv_auth_visitor *visit, void *context)
     err = env_count(w->env, w->txn, AUTH_RECORDS, &count);
     if (err == 0)
         err = open_cursor(w->env, w->txn, &c);
-    /* The count ends the walk, because a damaged tree may have cycles. */
+    /* The count ends the walk, because a corrupt tree may have cycles. */
     for (uint64_t i = 0; err == 0 && i < count; i++) {
         MDB_val key, data;
         struct record r;

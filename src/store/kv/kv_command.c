@@ -11,7 +11,7 @@
 /* A SET, SET_TTL or DELETE. */
 static int apply_one(struct kv_applying *a, const struct command *c)
 {
-    /* Without a condition a damaged record can be replaced or deleted. */
+    /* Without a condition a corrupt record can be replaced or deleted. */
     unsigned flags = c->condition != COMMAND_ALWAYS ? KV_FIND_VERIFIED : 0;
     struct record old;
     int err = kv_applying_find(a, c->key, flags, &old);
@@ -25,7 +25,7 @@ static int apply_one(struct kv_applying *a, const struct command *c)
     return kv_applying_set(a, &old, (struct record){.key = c->key, .value = c->value, .ttl_ms = c->ttl_ms});
 }
 
-/* The record gets a new hash, so damage to it must be found before. */
+/* The record gets a new hash, so corruption of it must be found before. */
 static int apply_renewal(struct kv_applying *a, const struct command *c)
 {
     const unsigned flags = KV_FIND_VERIFIED | (c->op == COMMAND_RENEW_LEASE ? KV_FIND_LEASE : 0);

@@ -7,7 +7,7 @@
 #include "base/err.h"
 #include "wire/txn.h"
 
-/* A key alone cannot be verified, and a damaged one may end a count too early or too late. So a
+/* A key alone cannot be verified, and a corrupt one may end a count too early or too late. So a
  * search, which verifies the records on both sides of the range's end, has to agree with the count
  * on the first key beyond the range. Empty: there is none. */
 static int confirm_end(const struct kv_tables *tables, struct view end, struct view beyond)

@@ -80,7 +80,7 @@ static int raise_floor(const struct kv_rows *rows, struct metadata *m, raft_inde
     return 0;
 }
 
-/* It reads no row, so it also rids a store of damaged ones. */
+/* It reads no row, so it also rids a store of corrupt ones. */
 static void drop_all(struct metadata *m)
 {
     m->dropped = history_totals_of_all(m);

@@ -4,8 +4,8 @@
 #include "base/err.h"
 #include "store/kv/kv_private.h"
 
-/* Moves the first lease of `from`. ERR_NOT_FOUND: none is left. A damaged one is ERR_CORRUPT, since
- * its new record would have a hash that fits the damage. */
+/* Moves the first lease of `from`. ERR_NOT_FOUND: none is left. A corrupt one is ERR_CORRUPT, since
+ * its new record would have a hash that fits the corruption. */
 static int transfer_first(const struct kv_leases *from, const struct kv_leases *to, struct bytes *copy)
 {
     struct key_change deletion = {.kind = KEY_DELETED};

@@ -75,7 +75,7 @@ static int move_verified(const struct kv_leases *l, MDB_cursor *c, MDB_val key, 
 }
 
 /* LMDB has no checksums, so with a flipped bit in a key it looks in the wrong place. Then one of
- * the two neighbours of that place is damaged or out of order. */
+ * the two neighbours of that place is corrupt or out of order. */
 static int confirm_absent(const struct kv_leases *l, MDB_cursor *c, struct view key)
 {
     uint8_t buffer[OLD_LEASE_KEY_SIZE];
@@ -160,7 +160,7 @@ static int update_index(const struct kv_leases *l, const struct record *old, con
     if (rc == 0 && next->ttl_ms != 0)
         rc = env_put(l->env, index, &key, &none, 0);
     else if (rc == 0)
-        rc = delete_if_there(l->env, index, key); /* a damaged record may show a wrong time */
+        rc = delete_if_there(l->env, index, key); /* a corrupt record may show a wrong time */
     mdb_cursor_close(index);
     return rc;
 }

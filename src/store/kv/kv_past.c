@@ -290,7 +290,7 @@ static void pass(struct kv_past *p, struct meeting m)
 }
 
 /* The reader may have no right to know a key beyond its range. */
-static struct view damaged_key(const struct kv_past *p)
+static struct view corrupt_key(const struct kv_past *p)
 {
     const bool is_of_live_record = p->live_state == LIVE_UNKNOWN;
 
@@ -309,7 +309,7 @@ static int take(struct kv_past *p, unsigned flags, struct record *out)
         if (err == 0 && m.former != NULL)
             err = kv_rows_old(&p->tables->rows, key_of(m.former), m.former->old, &p->buffer, out);
         if (err != 0) {
-            out->key = err == ERR_CORRUPT ? damaged_key(p) : view_of(NULL, 0);
+            out->key = err == ERR_CORRUPT ? corrupt_key(p) : view_of(NULL, 0);
             return err;
         }
         pass(p, m);

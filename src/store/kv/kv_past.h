@@ -18,9 +18,9 @@ void kv_past_keep_small(struct kv_past *p);
 void kv_past_close(struct kv_past *p); /* NULL is fine */
 
 /* The record is valid until the next call. ERR_NOT_FOUND at the end. After an error out->key is the
- * key of a damaged record, if that is known and in the range, and else empty. */
+ * key of a corrupt record, if that is known and in the range, and else empty. */
 int kv_past_next(struct kv_past *p, struct record *out);
-/* As kv_past_next, but the record may be damaged: its value is not read if that can be avoided. */
+/* As kv_past_next, but the record may be corrupt: its value is not read if that can be avoided. */
 int kv_past_skim(struct kv_past *p, struct record *out);
 
 /* The border between the keys that it has given and those to come: in ascending order the least

@@ -184,7 +184,7 @@ struct kv_head {
 void kv_record_encode_head(const struct record *r, uint64_t hash, struct kv_head *out);
 /* Reads a record without verifying its hash. ERR_CORRUPT: too short. */
 int kv_record_head(struct view key, const MDB_val *data, struct record *out, uint64_t *hash);
-/* ERR_CORRUPT if a record that was read so is damaged. */
+/* ERR_CORRUPT if a record that was read so is corrupt. */
 int kv_record_verify(const struct record *r, uint64_t hash);
 /* Both in one. */
 int kv_record_split(struct view key, const MDB_val *data, struct record *out);
@@ -219,7 +219,7 @@ void kv_rows_clear(struct kv_row_writer *w);
  * others are left. */
 int kv_rows_finish(struct kv_store *s, bool *has_more);
 /* Shows each row from the floor on, with its old record, until `visit` returns an error.
- * ERR_CORRUPT: one is damaged, or they do not add up to the metadata. */
+ * ERR_CORRUPT: one is corrupt, or they do not add up to the metadata. */
 typedef int kv_row_visitor(void *context, const struct history_row *row, const struct record *old);
 int kv_rows_visit_all(struct kv_read_txn *t, kv_row_visitor *visit, void *context);
 uint64_t kv_rows_used(struct env *e, MDB_txn *txn); /* bytes of both tables */

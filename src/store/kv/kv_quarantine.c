@@ -1,4 +1,4 @@
-/* kv_quarantine.c -- the note on disk that a store is quarantined, and the scrub that finds damaged
+/* kv_quarantine.c -- the note on disk that a store is quarantined, and the scrub that finds corrupt
  * pages and records.
  *
  * The note is the file PATH.doubt: a line "doubted" or "unreadable", and a line with the reason.
@@ -239,8 +239,8 @@ int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, uns
             (*looked)++;
     }
     if (err == ERR_CORRUPT) {
-        pass->damaged = pass->next.revision;
-        pass->next = (struct history_place){pass->damaged + 1, 0};
+        pass->corrupt = pass->next.revision;
+        pass->next = (struct history_place){pass->corrupt + 1, 0};
     }
     bytes_clear(&buffer);
     kv_read_txn_close(t);

@@ -179,7 +179,7 @@ static int seek_before(struct kv_read_txn *t, struct view end)
 
     env_work_begin(t->store->env);
     if (end.size > 0)
-        err = move_cursor(t, end, false); /* it notices damage on the way to that place */
+        err = move_cursor(t, end, false); /* it notices corruption on the way to that place */
     if (err == 0 || err == ERR_NOT_FOUND)
         err = key_cursor_seek_before(&t->cursors.records, end);
     env_work_end(t->store->env);

@@ -63,7 +63,7 @@ static int remove_from_index(struct key_cursor *index, uint64_t lease, struct vi
     struct index_key buffer;
     const int err = key_cursor_find(index, index_key(lease, key, &buffer));
 
-    if (err == ERR_NOT_FOUND) /* a damaged record may name a lease that it never had */
+    if (err == ERR_NOT_FOUND) /* a corrupt record may name a lease that it never had */
         return 0;
     return err == 0 ? key_cursor_delete(index) : err;
 }
@@ -210,7 +210,7 @@ int kv_record_head(struct view key, const MDB_val *data, struct record *out, uin
         return ERR_CORRUPT;
     encoded = codec_get_u64(bytes);
     size = RECORD_HEAD + record_extension_size(encoded);
-    if (data->mv_size < size) { /* the record is damaged, as its hash will show */
+    if (data->mv_size < size) { /* the record is corrupt, as its hash will show */
         encoded = REVISION_UNKNOWN;
         size = RECORD_HEAD;
     }
@@ -225,7 +225,8 @@ int kv_record_head(struct view key, const MDB_val *data, struct record *out, uin
 
 int kv_record_verify(const struct record *r, uint64_t hash)
 {
-    /* record_encode takes 0 for the default of these two, so the hash may not show this damage. */
+    /* record_encode takes 0 for the default of these two, so the hash may not show this
+     * corruption. */
     if (r->version == 0 || r->created == 0)
         return ERR_CORRUPT;
     return content_record_hash(r) == hash ? 0 : ERR_CORRUPT;

@@ -169,7 +169,7 @@ static int find_row(const struct source *from, struct kv_row_reader *r, struct h
     err = is_in_file(from, &data) ? decode_row(&key, &data, out) : ERR_CORRUPT;
     if (err != 0)
         return err;
-    /* A damaged tree may lead to the wrong side, and a walk would then never end. */
+    /* A corrupt tree may lead to the wrong side, and a walk would then never end. */
     if ((history_place_compare(out->place, place) < 0) != (side == ROW_BEFORE))
         return ERR_CORRUPT;
     r->is_at_row = true;
@@ -330,7 +330,7 @@ static int put_held_rows(struct kv_row_sink sink)
         at += HELD_HEAD_SIZE + size;
     }
     mdb_cursor_close(c);
-    /* With MDB_KEYEXIST the place of the last row is damaged. */
+    /* With MDB_KEYEXIST the place of the last row is corrupt. */
     return rc == MDB_KEYEXIST ? ERR_CORRUPT : env_error(sink.env, rc);
 }
 
@@ -387,7 +387,7 @@ static int read_old_in_store(void *context, struct view key, struct history_old 
     return read_old(&from, key, old, buffer, out);
 }
 
-/* The old record keeps its stored hash, so that damage stays damage. */
+/* The old record keeps its stored hash, so that corruption stays corruption. */
 static int append_in_store(void *context, const struct history_row *row, const struct record *old)
 {
     struct kv_store *s = context;

@@ -67,7 +67,7 @@ int kv_store_position(struct kv_store *s, struct kv_position *out);
  *
  * Any error undoes everything uncommitted, earlier calls included; those entries must be applied
  * again. ERR_AGAIN: do so at once. ERR_NO_SPACE: when the disk has space. ERR_IO, ERR_CORRUPT (also
- * if a condition depends on a damaged record), and any other: the store cannot continue. */
+ * if a condition depends on a corrupt record), and any other: the store cannot continue. */
 int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
                        struct command_result *results, uint64_t *hashes, struct changes **changes);
 /* The same, as if clients waited for all entries, but it does not stop early. */
@@ -78,7 +78,7 @@ static inline int kv_store_apply(struct kv_store *s, struct entry *const *entrie
 }
 struct metadata kv_store_metadata(const struct kv_store *s); /* after the last entry; same thread */
 /* Appends all users, roles and limits, with auth_update_add; likewise. ERR_CORRUPT: it has left out
- * some that are damaged. ERR_NO_RESOURCES as for read transactions. */
+ * some that are corrupt. ERR_NO_RESOURCES as for read transactions. */
 int kv_store_read_auth(struct kv_store *s, struct bytes *records);
 /* Commits what was applied, with position and configuration, so that read transactions show it; 0
  * if there is nothing to commit. It also deletes some of the rows below the history's floor, even
@@ -171,7 +171,7 @@ int kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash);
  * processor are free for others most of the time. `cancel` NULL: there are no others. */
 void kv_dump_rest(uint64_t began, const atomic_bool *cancel);
 
-/* ---- quarantine (kv_quarantine.c): a store that differs from others, or is damaged ---- */
+/* ---- quarantine (kv_quarantine.c): a store that differs from others, or is corrupt ---- */
 
 /* Notes on disk that the store may not be read, until a snapshot is loaded, also after a restart.
  * Any thread. If the note cannot be written (ERR_NO_SPACE, ERR_IO) the quarantine lasts until the
@@ -198,7 +198,7 @@ struct kv_page_pass {
 int kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const atomic_bool *cancel);
 /* Verifies the records after the key *after (empty: from the first): at most `most`, and not many
  * more than `bytes`. Sets *after to the last one checked. ERR_NOT_FOUND: the end of the store.
- * ERR_CORRUPT: the record of *after, or a page, is damaged (for a page *after is unchanged).
+ * ERR_CORRUPT: the record of *after, or a page, is corrupt (for a page *after is unchanged).
  * ERR_NO_RESOURCES: try later. Any thread. */
 int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *looked);
 /* The same for the leases. */
@@ -206,11 +206,12 @@ int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned most
 /* The same for all users, roles and limits at once, so it never returns 0. */
 int kv_store_scrub_auth(struct kv_store *s, unsigned *looked);
 /* The same for the rows of the history with their old records. A pass begins with all zero, and
- * ends with the revision that the store had then. After ERR_CORRUPT the damage is in the revision
- * pass->damaged or in the next one with changes; the next call goes on after the former. */
+ * ends with the revision that the store had then. After ERR_CORRUPT the corruption is in the
+ * revision pass->corrupt or in the next one with changes; the next call goes on after the
+ * former. */
 struct kv_history_pass {
     struct history_place next;
-    raft_index last, damaged;
+    raft_index last, corrupt;
 };
 int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned most, uint64_t bytes,
                            unsigned *looked);
@@ -267,7 +268,7 @@ const struct metadata *kv_read_txn_metadata(const struct kv_read_txn *t); /* see
 /* The sum of the hashes of all records. */
 uint64_t kv_read_txn_records_hash(const struct kv_read_txn *t);
 /* Reads one key; its value is valid until kv_read_txn_close. ERR_NOT_FOUND; ERR_CORRUPT: the record
- * is damaged. */
+ * is corrupt. */
 int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out);
 /* kv_read_txn_seek goes to the first key >= from, or > from if `after`. kv_read_txn_next then
  * returns key after key in the order of memcmp; ERR_NOT_FOUND at the end. ERR_CORRUPT as above: the

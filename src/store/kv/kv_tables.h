@@ -18,7 +18,7 @@
 
 /* Flags of `find`. */
 #define KV_FIND_FROM     1u /* the first record whose key is not less */
-#define KV_FIND_VERIFIED 2u /* a decision depends on it: ERR_CORRUPT if it is damaged */
+#define KV_FIND_VERIFIED 2u /* a decision depends on it: ERR_CORRUPT if it is corrupt */
 #define KV_FIND_NEXT     4u /* a hint with FROM: it follows the one that was found last */
 #define KV_FIND_LEASE    8u /* among the leases; without it, among the keys of clients */
 /* In a read transaction, in the place of FROM: the last record whose key is less; of all, if the
@@ -77,7 +77,7 @@ static inline int kv_rows_old(const struct kv_rows *rows, struct view key, struc
 #define KV_AUTH_AFTER 1u /* a flag of `find`: the first record whose key is greater */
 struct kv_auth_table {
     void *context;
-    /* ERR_NOT_FOUND; ERR_CORRUPT if it is damaged. Its views are valid until the next call. */
+    /* ERR_NOT_FOUND; ERR_CORRUPT if it is corrupt. Its views are valid until the next call. */
     int (*find)(void *context, struct view key, unsigned flags, struct record *out);
     /* A record with the revision 0 deletes the one with its key, which must exist. */
     int (*write)(void *context, const struct record *r);

@@ -3,7 +3,7 @@
 #include "store/kv/kv_private.h"
 
 /* A count verifies its first record, and then goes from row to row: a search for the key after a
- * damaged one would leave out others, or go back and never end. */
+ * corrupt one would leave out others, or go back and never end. */
 static bool is_step_of_count(unsigned flags)
 {
     return (flags & KV_FIND_KEY) != 0 && (flags & KV_FIND_NEXT) != 0;

@@ -166,7 +166,7 @@ void env_close(struct env *e); /* NULL is fine; no reader may be open */
  * (guard.h). They do not nest: the first env_work_end ends the work. */
 void env_work_begin(struct env *e);
 void env_work_end(struct env *e);
-/* Whether `size` bytes from `data` on are within the file that r reads. In a damaged page LMDB may
+/* Whether `size` bytes from `data` on are within the file that r reads. In a corrupt page LMDB may
  * find lengths that lead beyond it. */
 bool env_holds(struct env_reader *r, const void *data, size_t size);
 /* Removes a closed environment; 0 if there is none. An interrupted removal can be repeated. */

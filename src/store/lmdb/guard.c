@@ -73,7 +73,7 @@ static void on_fault(int number, siginfo_t *info, void *context)
     if (number != SIGBUS) {
         if (guard_at_work != NULL)
             guard_end(guard_at_work, "it has an invalid page");
-        /* Not caused by a damaged file: a bug ends as usual, with a core dump if enabled. */
+        /* Not caused by a corrupt file: a bug ends as usual, with a core dump if enabled. */
         (void)signal(number, SIG_DFL);
         return;
     }

@@ -1,4 +1,4 @@
-/* guard.h -- ends the process with a message when LMDB fails on a damaged file.
+/* guard.h -- ends the process with a message when LMDB fails on a corrupt file.
  *
  * LMDB checks no checksums and trusts the content of its pages: a flipped bit may cause an error
  * code, an assertion in LMDB, or a signal (SIGBUS also if a file was truncated or its disk cannot

@@ -141,7 +141,7 @@ enum found {
     FOUND_RECORD,
     /* older data, or a record that a crash left incomplete and that was never acknowledged */
     FOUND_NONE,
-    FOUND_DAMAGE /* data that raftd never wrote */
+    FOUND_CORRUPTION /* data that raftd never wrote */
 };
 
 static bool sector_is_sound(const struct log_journal *j, const uint8_t *sector)
@@ -174,10 +174,10 @@ static enum found find_record(struct replay *r, uint64_t generation, uint32_t at
 
     walk_header(&c, h);
     if (!header_belongs(r->j, h, generation, at))
-        return sector_is_sound(r->j, sector) ? FOUND_NONE : FOUND_DAMAGE;
+        return sector_is_sound(r->j, sector) ? FOUND_NONE : FOUND_CORRUPTION;
     for (uint32_t i = 0; i < sectors_of(h->size); i++, sector += SECTOR) {
         if (!sector_is_sound(r->j, sector))
-            return FOUND_DAMAGE;
+            return FOUND_CORRUPTION;
         memcpy(r->record + i * SECTOR_PAYLOAD, sector, SECTOR_PAYLOAD);
     }
     return record_checksum(r->record, h->size) == h->checksum ? FOUND_RECORD : FOUND_NONE;
@@ -241,7 +241,7 @@ static int replay_half(struct replay *r, uint64_t generation, struct why *why)
         at += record_size(r->h.size);
         *j = (struct log_journal){.salt = j->salt, .generation = generation, .sequence = r->h.sequence + 1, .end = at};
     }
-    if (err == 0 && (found == FOUND_DAMAGE || newer_record_follows(r, generation, at)))
+    if (err == 0 && (found == FOUND_CORRUPTION || newer_record_follows(r, generation, at)))
         err = ERR_CORRUPT;
     if (err != 0)
         why_set(why, err, "%s is corrupt: record %u of generation %llu: %s", r->path.text, number,

@@ -27,8 +27,8 @@
  *
  * One write is in flight at a time, so a crash can leave only the last record incomplete: some of
  * its sectors are older, but all are valid, and it was never acknowledged. An invalid sector is
- * damage, and so is an invalid record before a valid one. Damage is an error, because a member that
- * has lost entries or votes that it acknowledged must not vote.
+ * corruption, and so is an invalid record before a valid one. Corruption is an error, because a
+ * member that has lost entries or votes that it acknowledged must not vote.
  *
  * A write that failed for lack of space may still be in the file, in part or completely. A crash
  * may bring it back as long as it is the last one; the next append or a checkpoint of the
@@ -66,7 +66,7 @@ struct log_journal_id {
 
 /* Calls `take` for each record that is not checkpointed, in order: as a write with keep_from 0, its
  * base, and its generation. The entries are valid during the call, unless `take` takes references.
- * Initialises *j. ERR_CORRUPT: the file is missing or damaged; or the first error of `take`. */
+ * Initialises *j. ERR_CORRUPT: the file is missing or corrupt; or the first error of `take`. */
 typedef int log_journal_take(void *context, uint64_t generation, const struct log_write *w, struct raft_pos base);
 int log_journal_replay(struct log_journal *j, const char *directory, struct log_journal_id id, log_journal_take *take,
                        void *context, struct why *why);

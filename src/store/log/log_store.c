@@ -221,8 +221,8 @@ static int open_log(const char *path, uint64_t max_size, enum log_access mode, s
     s->table_use = s->table.use;
     if (err == 0)
         err = log_journal_replay(&s->journal, path, s->table.journal, replay, s, &what);
-    /* If a damaged journal were opened, log_store_close would checkpoint the records before the
-     * damage, and the next start would not notice it. */
+    /* If a corrupt journal were opened, log_store_close would checkpoint the records before the
+     * corruption, and the next start would not notice it. */
     if (err == 0 && mode == LOG_READ_WRITE)
         err = log_journal_open(&s->journal, path, &what);
     if (err != 0) {

@@ -239,7 +239,7 @@ static int put_entries(MDB_cursor *const c[LOG_TABLES], const struct log_write *
         uint8_t term[8];
 
         CHECK(pos.index == i);
-        if (pos.term < before) /* the table is damaged, for log_state_write checks the entries */
+        if (pos.term < before) /* the table is corrupt, for log_state_write checks the entries */
             return MDB_CORRUPTED;
         codec_put_u64(term, pos.term);
         key = (MDB_val){sizeof pos.index, &pos.index};

@@ -12,7 +12,7 @@ static void count_as_created(struct record *r)
 void old_rules_limit_record(const struct metadata *m, struct record *r)
 {
     CHECK(m->format < FORMAT_HISTORY);
-    /* No restore kept versions, so the record that it replaces was damaged. */
+    /* No restore kept versions, so the record that it replaces was corrupt. */
     if (r->version > r->revision + 1)
         count_as_created(r);
     if (m->format == FORMAT_ATTRIBUTES)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Backup, restore and verify with real members: the content of a backup, slow clients and killed
-# ones, damaged files, a restore that is killed, and a restored cluster that new members can join
+# ones, corrupt files, a restore that is killed, and a restored cluster that new members can join
 # and old ones cannot.
 . "$(dirname "$0")/../lib.sh"
 begin 12
@@ -112,7 +112,7 @@ stop_writers
 start 1
 eventually "and it is back" 10 ready 1
 
-# ---- damaged files ----
+# ---- corrupt files ----
 
 size=$(stat -c %s "$dir/all.dump")
 faults=0

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # PUT /backup replaces all data of a running cluster by a backup, under load. No read sees a
 # mixture. If the leader or another member is killed during the restore, if the client disconnects,
-# or if the file is damaged, the old data stay. A member that was stopped catches up with a snapshot
+# or if the file is corrupt, the old data stay. A member that was stopped catches up with a snapshot
 # taken during the restore.
 . "$(dirname "$0")/../lib.sh"
 begin 13

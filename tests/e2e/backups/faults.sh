@@ -77,11 +77,11 @@ gives 0 'backups: kv1 has 1, .*; [0-9]+ failures since its start' status
 
 # The disk takes a write, and has other bytes afterwards.
 echo 'sync:*:delay600000' >rules
-put 1 before-damage
+put 1 before-corruption
 eventually "a draft is complete" 10 has_whole_draft
-printf damage | dd of="$(echo "$folder"/.*.draft)" bs=1 seek=2000000 conv=notrunc status=none
+printf broken | dd of="$(echo "$folder"/.*.draft)" bs=1 seek=2000000 conv=notrunc status=none
 : >rules
-eventually "its damage is found" 10 grep -q 'a scheduled backup has failed.*draft is corrupt' node.1.log
+eventually "its corruption is found" 10 grep -q 'a scheduled backup has failed.*draft is corrupt' node.1.log
 eventually "and only a sound one gets a name" 10 has_only $((++serial)):$((++keys))
 check "as raftd verify confirms" "$raftd" verify "$folder"
 stop 1
@@ -133,7 +133,7 @@ head -c 7M /dev/zero >small/other
 put 1 counter "$SRANDOM"
 eventually "another program takes too much of the disk" 10 status_has 1 'backup_fails[^}]*no space for a backup in'
 check "none is removed in vain" has_serials 1 3 4
-printf damage | dd of="$folder/$(files '-n4-*')" bs=1 seek=2000000 conv=notrunc status=none
+printf broken | dd of="$folder/$(files '-n4-*')" bs=1 seek=2000000 conv=notrunc status=none
 truncate -s 3M small/other
 eventually "with room for two, the newest valid one stays" 10 has_serials 3 5
 stop 1

@@ -63,7 +63,7 @@ gives 64 'takes a revision' backup -before lately x.dump
 gives 64 'missing FILE' backup
 gives 64 'does not take -list' backup -list x.dump
 
-# ---- damage, and a member that is down ----
+# ---- corruption, and a member that is down ----
 
 # A later time has it tried first, whichever member has made more backups.
 for file in backups/2/*-k2-*; do

@@ -63,7 +63,7 @@ http POST 1 /v3/lease/grant -d '{"TTL":3600}'
 eventually "a lease is a change, though it has no revision" 10 has "3:2 4:3 5:3"
 
 printf X | dd of="$folder/$(files '-n5-*')" bs=1 seek=250 conv=notrunc status=none
-eventually "a damaged backup does not count as current" 10 has "4:3 5:3 6:3"
+eventually "a corrupt backup does not count as current" 10 has "4:3 5:3 6:3"
 "$raftd" verify "$folder" >verify.out
 equals "raftd verify finds it" "1 2" "$? $(grep -c 'a whole dump' verify.out)"
 
@@ -183,7 +183,7 @@ eventually "which ends the condition" 10 status_has 2 '"conditions":\[\]'
 
 stop 2
 stop 1
-check "a record of member 2 is damaged" "$build/tests/e2e/tools/spoil_map" bit node.2/kv first 70
+check "a record of member 2 is corrupt" "$build/tests/e2e/tools/spoil_map" bit node.2/kv first 70
 rm "$folder"/*-kv2.dump
 start 2 -backup-dir "$folder" -backup-every 1s
 eventually "it quarantines its store" 20 status_has 2 '"map_trusted":false'

@@ -82,7 +82,7 @@ check "and the branch of success" test_value 1 'then' 8
 answers PATCH 1 /db/bulk/2 204
 stop 1
 
-# ---- a crash, after which the store counts as damaged ----
+# ---- a crash, after which the store counts as corrupt ----
 
 : >"$dir/node.1.log"
 BAD_KEY=bad BAD_KEY_SIGNAL=$(kill -l SEGV) LD_PRELOAD=$bad_key start 1

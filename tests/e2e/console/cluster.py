@@ -58,7 +58,7 @@ def shows_problem_if(path, pattern, replacement, problem):
 
 
 def rare_faults():
-    """Real ones would need a damaged store, a full disk or another release."""
+    """Real ones would need a corrupt store, a full disk or another release."""
     silent = r'"last_contact_ms":\d+,"active":true'
     shows_problem_if("/cluster", silent, '"last_contact_ms":5000,"active":false', "are partitioned$")
     shows("#headline h1", "^The cluster has no quorum$")

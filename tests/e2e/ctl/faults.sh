@@ -7,7 +7,7 @@ begin 31
 . "$top/tests/e2e/ctl/lib.sh"
 start_named
 
-# ---- answers that are lost or damaged ----
+# ---- answers that are lost or corrupt ----
 
 # Passes requests on to a member, lists them in `relayed`, and spoils answers as `fault` says.
 python3 - "$(port 8)" "$(port "$(leader)")" "$(at 9)" <<'EOF' &

@@ -144,7 +144,7 @@ has_data 3 expected
 stop 3
 head -c -32 full >bare
 changed bare $(($(getconf PAGESIZE) + 50))
-refused "a damaged second head" changed 'corrupt at byte .*meta page'
+refused "a corrupt second head" changed 'corrupt at byte .*meta page'
 root=$(($(od -An -t u8 -j 32 -N 8 bare) * $(getconf PAGESIZE)))
 for offset in 0 8 10 20; do # its number, kind and count, and the place of its first key
     changed bare $((root + offset))
@@ -159,7 +159,7 @@ while IFS=: read -r offset _; do
     changed bare $((offset - 1)) # the size of that value; free pages may have copies of it
     mv changed bare
 done <offsets
-refused "a damaged key without a checksum" bare 'corrupt at byte [0-9]+: a change of a key'
+refused "a corrupt key without a checksum" bare 'corrupt at byte [0-9]+: a change of a key'
 
 # ---- limits, and users ----
 rm -r etcd node.?

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Authorities while they are rotated, for clients, members and raftctl; and files of them that are
-# damaged.
+# corrupt.
 . "$(dirname "$0")/../etcd/lib.sh"
 begin 29
 . "$top/tests/e2e/ctl/lib.sh"
@@ -89,7 +89,7 @@ start 3 -tls-cert cert.pem -tls-ca clients.pem -secret secret -learner -join "ht
 eventually "but not by an address that the certificate lacks" 20 logged 3 'IP address mismatch'
 stop 3
 
-# ---- damaged files ----
+# ---- corrupt files ----
 
 checked() { # OPTION...
     "$raftd" -check -p "$(port 3)" -tls-cert cert.pem "$@" unused 2>&1

@@ -94,7 +94,7 @@ watch guest
 put welcome
 eventually "its client watches" 10 has_seen guest welcome
 
-echo damaged >clients.pem
+echo corrupt >clients.pem
 kill -HUP "${pids[1]}"
 eventually "an invalid file is logged" 10 logged 1 'the old certificates stay in use'
 gets 200 '' guest GET 1 /db/k

@@ -97,7 +97,7 @@ corrupt_follower sum
 eventually "the member listens" 20 listens "$victim"
 eventually "again there is no majority" 30 disputed
 answers GET "$victim" '/backup?stale' 503
-eventually "a member with a damaged store finds that, and gets a snapshot" 30 says "$victim" 'the quarantined store was replaced by a snapshot'
+eventually "a member with a corrupt store finds that, and gets a snapshot" 30 says "$victim" 'the quarantined store was replaced by a snapshot'
 eventually "both are the same again" 20 same_hash 1 2
 
 start 3 "${limits[@]}" -join "localhost:$(port 1)"
