@@ -9,7 +9,7 @@ set -euo pipefail
 root=$1
 shift
 id=4001 # USER in the Containerfile
-authorities=/etc/ssl/certs/ca-certificates.crt
+ca_file=/etc/ssl/certs/ca-certificates.crt
 umask 022
 
 mkdir -p "$root"/{dev,etc/raftd,proc,sys,usr/bin,usr/lib/ssl,usr/local/bin,var/backups,var/lib/dpkg/status.d}
@@ -23,8 +23,8 @@ install "$@" "$root/usr/bin"
 ln -s ../../bin/raftd "$root/usr/local/bin/etcd"
 install -D -m 644 "$(dirname "$0")/../../LICENSE" "$root/usr/share/doc/raftd/copyright"
 mapfile -t libraries < <(ldd "$@" | grep -oP '/\S+(?= \(0x)' | sort -u)
-cp --dereference --parents "${libraries[@]}" $authorities /etc/os-release "$root"
-ln -s $authorities "$root/usr/lib/ssl/cert.pem"
+cp --dereference --parents "${libraries[@]}" $ca_file /etc/os-release "$root"
+ln -s $ca_file "$root/usr/lib/ssl/cert.pem"
 tar -C / -c --exclude={right,posix,localtime} usr/share/zoneinfo | tar -C "$root" -x
 
 # packages_of FILE...: dpkg knows some libraries below /lib and others below /usr/lib, so it is

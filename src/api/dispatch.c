@@ -131,14 +131,14 @@ static void handle(struct exchange *x)
     if (x->type == PLAIN_MEMBERS) /* its time is that of other members */
         (void)stopwatch_switch_thread(TIME_MAJORITY);
     x->action->handle(x);
-    access_log_authority(x);
+    access_log_privilege(x);
 }
 
 /* The right admin may have been taken away while the request waited for its worker.
  * A handler checks the rights to keys itself. */
 static void handle_in_worker(struct exchange *x)
 {
-    if (x->authority == AUTHORITY_ADMIN && !access_may(x, RIGHT_ADMIN, NO_KEY))
+    if (x->privilege == PRIVILEGE_ADMIN && !access_may(x, RIGHT_ADMIN, NO_KEY))
         return;
     handle(x);
 }

@@ -36,7 +36,7 @@ static bool is_token(const uint8_t token[USERS_HASH_SIZE])
     return memcmp(token, none, sizeof none) != 0;
 }
 
-/* The authority chooses it, so it may have any byte but NUL. */
+/* The CA chooses it, so it may have any byte but NUL. */
 static bool parse_common_name(const char *word, struct user *user)
 {
     uint8_t name[sizeof user->name];

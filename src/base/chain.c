@@ -1,4 +1,4 @@
-/* The search goes down from the authorities. So it uses no key that a stranger has chosen, whose
+/* The search goes down from the CAs. So it uses no key that a stranger has chosen, whose
  * signatures could take any time to check. OpenSSL judges each path that it finds. */
 #include "base/chain.h"
 
@@ -15,7 +15,7 @@
 struct search {
     X509_STORE_CTX *context; /* of the handshake; it gets the verdict */
     STACK_OF(X509) * shown;  /* by the other end: its own certificate, then the intermediate ones */
-    STACK_OF(X509) * path;   /* from an authority down */
+    STACK_OF(X509) * path;   /* from a CA down */
     unsigned signatures;
     bool has_verdict; /* on a path of this search */
 };
@@ -33,8 +33,8 @@ static bool contains(const STACK_OF(X509) * certificates, const X509 *x)
     return false;
 }
 
-/* Whether the file of authorities has the name and the key of `x` with a mark of
- * openssl x509 -addreject. A trial would miss that, as it knows only the authority of its path. */
+/* Whether the file of CAs has the name and the key of `x` with a mark of
+ * openssl x509 -addreject. A trial would miss that, as it knows only the CA of its path. */
 static bool is_distrusted(const struct search *s, const X509 *x)
 {
     STACK_OF(X509) *namesakes = X509_STORE_CTX_get1_certs(s->context, X509_get_subject_name(x));
@@ -66,7 +66,7 @@ static bool continues_path(struct search *s, X509 *x)
     return !is_distrusted(s, x);
 }
 
-/* OpenSSL checks from the authority down, so the path with the least depth came furthest. */
+/* OpenSSL checks from the CA down, so the path with the least depth came furthest. */
 static void note_failure(struct search *s, const X509_STORE_CTX *trial)
 {
     const int depth = X509_STORE_CTX_get_error_depth(trial);
@@ -120,18 +120,18 @@ static bool try_next(struct search *s, X509 *x)
     return found;
 }
 
-/* Whether a valid path begins with an authority and `x`. */
+/* Whether a valid path begins with a CA and `x`. */
 static bool try_first(struct search *s, X509 *x)
 {
-    STACK_OF(X509) *authorities = X509_STORE_CTX_get1_certs(s->context, X509_get_issuer_name(x));
+    STACK_OF(X509) *trusted = X509_STORE_CTX_get1_certs(s->context, X509_get_issuer_name(x));
     bool found = false;
 
-    for (int i = 0; !found && i < sk_X509_num(authorities); i++) {
-        CHECK_ALLOC(sk_X509_push(s->path, sk_X509_value(authorities, i)) > 0);
+    for (int i = 0; !found && i < sk_X509_num(trusted); i++) {
+        CHECK_ALLOC(sk_X509_push(s->path, sk_X509_value(trusted, i)) > 0);
         found = try_next(s, x);
         (void)sk_X509_pop(s->path);
     }
-    sk_X509_pop_free(authorities, X509_free);
+    sk_X509_pop_free(trusted, X509_free);
     return found;
 }
 

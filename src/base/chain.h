@@ -1,6 +1,6 @@
-/* chain.h -- links a certificate to a trusted authority, by whichever path is valid.
+/* chain.h -- links a certificate to a trusted CA, by whichever path is valid.
  *
- * OpenSSL follows the first issuer that has the right name. While authorities are rotated there are
+ * OpenSSL follows the first issuer that has the right name. While CAs are rotated there are
  * several: with different keys, or one that has ended beside its renewed form. */
 #ifndef BASE_CHAIN_H
 #define BASE_CHAIN_H

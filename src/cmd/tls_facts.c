@@ -16,9 +16,9 @@ struct tls_facts tls_facts_of(const struct options *o, struct tls_context *serve
         f.is_for_other_host = !tls_context_is_for(server, o->host);
     }
     if (o->tls_client_ca != NULL)
-        f.of_clients = tls_context_authorities(server);
+        f.of_clients = tls_context_ca_validity(server);
     if (trust != NULL)
-        f.of_members = tls_context_authorities(trust);
+        f.of_members = tls_context_ca_validity(trust);
     return f;
 }
 
@@ -60,8 +60,8 @@ static void report_certificate(const struct tls_facts *f, const struct options *
     node_set_condition(n, CONDITION_CERTIFICATE_OTHER_HOST, other_host.text);
 }
 
-/* Any authority in this file may be the only one of some client. */
-static void report_client_authority(const struct tls_authorities *a, const char *path, int64_t now_s, struct node *n)
+/* Any CA in this file may be the only one of some client. */
+static void report_client_ca(const struct tls_ca_validity *a, const char *path, int64_t now_s, struct node *n)
 {
     struct why message = {""};
 
@@ -70,20 +70,20 @@ static void report_client_authority(const struct tls_authorities *a, const char 
                 "the client CA %s %s at %s, which invalidates the certificates that it signed; renew it, or remove it "
                 "from %s if no client needs it",
                 a->first_name.text, verb_for(a->first_end_s, now_s), tls_facts_time(a->first_end_s).text, path);
-    if (node_set_condition(n, CONDITION_CLIENT_AUTHORITY_ENDS, message.text))
+    if (node_set_condition(n, CONDITION_CLIENT_CA_EXPIRES, message.text))
         log_warn("an authority of clients ends: file=%s name=%s end=%s", path, a->first_name.text,
                  tls_facts_time(a->first_end_s).text);
 }
 
-/* This file may be the system's bundle, in which some authority has always ended. */
-static void report_member_authority(const struct tls_authorities *a, const char *path, int64_t now_s, struct node *n)
+/* This file may be the system's bundle, in which some CA has always ended. */
+static void report_member_ca(const struct tls_ca_validity *a, const char *path, int64_t now_s, struct node *n)
 {
     struct why message = {""};
 
     if (ends_soon(a->last_end_s, now_s))
         why_set(&message, 0, "the last CA in -tls-ca %s at %s, and joining requires a valid CA; renew %s",
                 verb_for(a->last_end_s, now_s), tls_facts_time(a->last_end_s).text, path);
-    if (node_set_condition(n, CONDITION_MEMBER_AUTHORITY_ENDS, message.text))
+    if (node_set_condition(n, CONDITION_MEMBER_CA_EXPIRES, message.text))
         log_warn("the last authority of members ends: file=%s end=%s", path, tls_facts_time(a->last_end_s).text);
 }
 
@@ -92,9 +92,9 @@ void tls_facts_report(const struct tls_facts *f, const struct options *o, int64_
     if (o->tls_cert != NULL)
         report_certificate(f, o, now_s, n);
     if (o->tls_client_ca != NULL)
-        report_client_authority(&f->of_clients, o->tls_client_ca, now_s, n);
+        report_client_ca(&f->of_clients, o->tls_client_ca, now_s, n);
     if (o->tls_ca != NULL)
-        report_member_authority(&f->of_members, o->tls_ca, now_s, n);
+        report_member_ca(&f->of_members, o->tls_ca, now_s, n);
 }
 
 void tls_facts_report_peer(struct validity dates, const char *path, int64_t now_s, struct node *n)

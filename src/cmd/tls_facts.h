@@ -16,7 +16,7 @@
 struct tls_facts {
     struct validity dates; /* of the certificate with its chain */
     bool is_for_other_host;
-    struct tls_authorities of_clients, of_members;
+    struct tls_ca_validity of_clients, of_members;
 };
 
 /* `server` has -tls-cert and -tls-client-ca, `trust` has -tls-ca. Either may be NULL. */

@@ -63,8 +63,8 @@ raftctl_SOURCES = \
 	src/ctl/history/undo_offer.c \
 	src/ctl/history/undo_offer.h \
 	src/ctl/init/init.c \
-	src/ctl/init/init_authority.c \
-	src/ctl/init/init_authority.h \
+	src/ctl/init/init_ca.c \
+	src/ctl/init/init_ca.h \
 	src/ctl/init/init_draft.c \
 	src/ctl/init/init_draft.h \
 	src/ctl/init/init_layout.c \

@@ -166,7 +166,7 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
 /* Default -ttl of a certificate. */
 #define INIT_DEFAULT_TTL_S ((time_t)365 * 24 * 60 * 60)
 /* Validity of the CA. It is long because a new CA must be distributed to every client. */
-#define INIT_AUTHORITY_DAYS (30 * 365)
+#define INIT_CA_DAYS (30 * 365)
 /* Backdating of certificates, for machines whose clocks are behind. */
 #define INIT_BACKDATED_S (24L * 60 * 60)
 /* Additional names of the members. */
@@ -176,7 +176,6 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
 /* Directories that are open while a draft is removed. */
 #define INIT_OPEN_FOLDERS_MAX 8
 
-_Static_assert(INIT_DEFAULT_TTL_S < (time_t)INIT_AUTHORITY_DAYS * 24 * 60 * 60,
-               "a new authority outlasts its certificates");
+_Static_assert(INIT_DEFAULT_TTL_S < (time_t)INIT_CA_DAYS * 24 * 60 * 60, "a new CA outlasts its certificates");
 
 #endif

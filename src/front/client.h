@@ -88,7 +88,7 @@ struct client {
     struct socket_peer peer; /* never changes, so workers may read it */
     /* Set before the first request, and then kept as `peer` is. NULL: the client has shown none. */
     struct certificate *certificate;
-    unsigned tls_generation; /* of the authorities that were last seen to vouch for it */
+    unsigned tls_generation; /* of the CAs that were last seen to vouch for it */
 };
 
 /* The event loop's state for all of them. */
@@ -120,7 +120,7 @@ void client_close(struct client *c);
 
 /* Notes what epoll has reported. */
 void client_note_events(struct client *c, uint32_t events);
-/* Whether its certificate was valid, but has expired or lost its authority since. That is logged,
+/* Whether its certificate was valid, but has expired or lost its CA since. That is logged,
  * and the caller closes the connection, which ends all that the certificate has been let in for. */
 bool client_certificate_has_lapsed(struct client *c);
 /* Returns the number of bytes; 0: none at present; ERR_CLOSED. */

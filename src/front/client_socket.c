@@ -14,7 +14,7 @@
 
 /* ---- the client's certificate ---- */
 
-static bool has_lost_authority(struct client *c)
+static bool has_lost_ca(struct client *c)
 {
     struct http *h = c->loop->http;
     bool is_trusted;
@@ -37,7 +37,7 @@ bool client_certificate_has_lapsed(struct client *c)
         return false;
     if (time(NULL) > c->certificate->end_s)
         reason = "its certificate or a certificate in its chain has expired";
-    else if (has_lost_authority(c))
+    else if (has_lost_ca(c))
         reason = "the CA of its certificate was removed from -tls-client-ca";
     else
         return false;

@@ -116,8 +116,8 @@ int http_listen(struct http *h, const char *bind, const struct listener *listene
 /* Starts the threads, which block all signals but those of their own faults. ERR_NO_RESOURCES. */
 int http_start(struct http *h, struct why *why);
 
-/* New connections use *c, which the server takes over. Those whose client has a certificate of an
- * authority that *c lacks are closed. Only if the server began with TLS; any thread. */
+/* New connections use *c, which the server takes over. Those whose client has a certificate of a
+ * CA that *c lacks are closed. Only if the server began with TLS; any thread. */
 void http_set_tls(struct http *h, struct tls_context *c);
 /* When the certificate ends, in seconds since 1970; 0: there is none. Any thread. */
 int64_t http_tls_expiry(struct http *h);

@@ -27,7 +27,7 @@ static const char *fault_of_chain(const X509_STORE_CTX *chain)
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-    case X509_V_ERR_CERT_SIGNATURE_FAILURE: /* of another authority with the same name */
+    case X509_V_ERR_CERT_SIGNATURE_FAILURE: /* of another CA with the same name */
         return "is signed by an unknown CA: add the CA to -tls-client-ca, or append the intermediate certificates to "
                "the client's file";
     case X509_V_ERR_CERT_HAS_EXPIRED:
@@ -70,18 +70,18 @@ static void note_chain(struct certificate *c, const STACK_OF(X509) * verified)
     c->end_s = INT64_MAX;
     for (int i = 0; i < count; i++)
         c->end_s = MIN(c->end_s, certificate_end_of(sk_X509_value(verified, i)));
-    c->authority = sk_X509_value(verified, count - 1);
-    CHECK(X509_up_ref(c->authority) == 1);
+    c->ca = sk_X509_value(verified, count - 1);
+    CHECK(X509_up_ref(c->ca) == 1);
 }
 
-bool certificate_has_authority_in(const struct certificate *c, X509_STORE *authorities)
+bool certificate_has_ca_in(const struct certificate *c, X509_STORE *trusted)
 {
-    const STACK_OF(X509_OBJECT) *all = X509_STORE_get0_objects(authorities);
+    const STACK_OF(X509_OBJECT) *all = X509_STORE_get0_objects(trusted);
 
     for (int i = 0; i < sk_X509_OBJECT_num(all); i++) {
         const X509 *each = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(all, i));
 
-        if (each != NULL && X509_cmp(each, c->authority) == 0)
+        if (each != NULL && X509_cmp(each, c->ca) == 0)
             return true;
     }
     return false;
@@ -90,7 +90,7 @@ bool certificate_has_authority_in(const struct certificate *c, X509_STORE *autho
 /* ---- the name ---- */
 
 /* Programs differ in which of several names they take, and in whether a
- * name ends at a NUL, so the authority may have vouched for another user than the one meant. */
+ * name ends at a NUL, so the CA may have vouched for another user than the one meant. */
 const char *certificate_read_name(const X509 *x, char name[CERTIFICATE_NAME_SIZE])
 {
     const X509_NAME *subject = X509_get_subject_name(x);
@@ -157,7 +157,7 @@ struct certificate *certificate_new(X509_STORE_CTX *chain)
 void certificate_free(struct certificate *c)
 {
     if (c != NULL)
-        X509_free(c->authority);
+        X509_free(c->ca);
     free(c);
 }
 

@@ -20,15 +20,15 @@ struct certificate {
     /* The common name: any text, so see certificate_show_name. "": it has none that can be used. */
     char name[CERTIFICATE_NAME_SIZE];
     /* Only of a valid one. */
-    int64_t end_s;   /* when the first certificate of its chain ends, in seconds since 1970 */
-    X509 *authority; /* the end of the chain */
+    int64_t end_s; /* when the first certificate of its chain ends, in seconds since 1970 */
+    X509 *ca;      /* the end of the chain */
 };
 
 /* Verifies the chain that a handshake has put into `chain`. */
 struct certificate *certificate_new(X509_STORE_CTX *chain);
 void certificate_free(struct certificate *c); /* NULL is fine */
-/* Whether the authority of a valid certificate is one of these. */
-bool certificate_has_authority_in(const struct certificate *c, X509_STORE *authorities);
+/* Whether the CA of a valid certificate is one of these. */
+bool certificate_has_ca_in(const struct certificate *c, X509_STORE *trusted);
 
 /* Copies the common name, if there is one. Returns NULL, or a fault as in struct certificate. */
 const char *certificate_read_name(const X509 *x, char name[CERTIFICATE_NAME_SIZE]);

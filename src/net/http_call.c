@@ -44,7 +44,7 @@ static struct tls *start_tls(int fd, const char *host)
     struct tls *t;
 
     pthread_mutex_lock(&trust_lock);
-    if (trust == NULL) /* the system's authorities */
+    if (trust == NULL) /* the system's CAs */
         (void)tls_context_new(&(struct tls_files){.ca = NULL}, &trust, NULL);
     t = tls_connect(trust, fd, host);
     pthread_mutex_unlock(&trust_lock);

@@ -12,7 +12,7 @@
 #include "net/secret.h"
 #include "net/tls.h"
 
-/* Sets whose certificates are trusted, and takes over *c; before, the system's authorities. Any
+/* Sets whose certificates are trusted, and takes over *c; before, the system's CAs. Any
  * thread. */
 void http_call_trust(struct tls_context *c);
 

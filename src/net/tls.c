@@ -143,23 +143,23 @@ int tls_load_ca(SSL_CTX *ssl, const char *path, struct tls_ca_option option, str
     return 0;
 }
 
-/* The request names no authorities. A client would else keep a certificate of another one to
+/* The request names no CAs. A client would else keep a certificate of another one to
  * itself, and could not be told what is wrong with it. */
-static int ask_for_certificates(SSL_CTX *ssl, const char *authorities, struct why *why)
+static int ask_for_certificates(SSL_CTX *ssl, const char *ca_file, struct why *why)
 {
     const struct tls_ca_option option = {"CA file (-tls-client-ca)", "omit the revoked names from -users"};
 
     SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER, NULL);
     SSL_CTX_set_cert_verify_callback(ssl, judge_client, NULL);
-    /* The authorities of clients are not to complete the server's own chain. */
+    /* The CAs of clients are not to complete the server's own chain. */
     SSL_CTX_set_mode(ssl, SSL_MODE_NO_AUTO_CHAIN);
     /* No session is resumed: a ticket lacks the chain, and would outlive its certificates. */
     SSL_CTX_set_options(ssl, SSL_OP_NO_TICKET);
     SSL_CTX_set_num_tickets(ssl, 0);
-    return tls_load_ca(ssl, authorities, option, why);
+    return tls_load_ca(ssl, ca_file, option, why);
 }
 
-static int load_authorities(SSL_CTX *ssl, const struct tls_files *f, struct why *why)
+static int load_cas(SSL_CTX *ssl, const struct tls_files *f, struct why *why)
 {
     CHECK(f->ca == NULL || f->client_ca == NULL);
     if (f->client_ca != NULL)
@@ -213,12 +213,12 @@ int tls_context_new(const struct tls_files *f, struct tls_context **out, struct 
 
     ERR_clear_error();
     SSL_CTX_set_alpn_select_cb(ssl, choose_protocol, NULL);
-    /* An authority is trusted without its root, as by curl and by Go. */
+    /* A CA is trusted without its root, as by curl and by Go. */
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(ssl), X509_V_FLAG_PARTIAL_CHAIN);
     if (f->certificate != NULL)
         err = tls_load_pair(ssl, f, "key (-tls-key)", why);
     if (err == 0)
-        err = load_authorities(ssl, f, why);
+        err = load_cas(ssl, f, why);
     if (err == 0)
         err = apply_policy(ssl, &f->policy, why);
     if (err != 0) {
@@ -271,10 +271,10 @@ int64_t tls_context_begin(struct tls_context *c)
     return begin_s;
 }
 
-struct tls_authorities tls_context_authorities(const struct tls_context *c)
+struct tls_ca_validity tls_context_ca_validity(const struct tls_context *c)
 {
     STACK_OF(X509) *all = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store((const SSL_CTX *)c));
-    struct tls_authorities found = {.first_end_s = 0};
+    struct tls_ca_validity found = {.first_end_s = 0};
 
     for (int i = 0; i < sk_X509_num(all); i++) {
         const int64_t end_s = validity_of(sk_X509_value(all, i), all).end_s;
@@ -291,7 +291,7 @@ struct tls_authorities tls_context_authorities(const struct tls_context *c)
 
 bool tls_context_trusts(const struct tls_context *c, const struct certificate *client)
 {
-    return certificate_has_authority_in(client, SSL_CTX_get_cert_store((const SSL_CTX *)c));
+    return certificate_has_ca_in(client, SSL_CTX_get_cert_store((const SSL_CTX *)c));
 }
 
 /* ---- a shared key in place of certificates ---- */

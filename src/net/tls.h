@@ -16,7 +16,7 @@ struct tls_files {
     const char *key;         /* NULL: it is in `certificate` */
     const char *ca;          /* tls_connect trusts these, roots or not; NULL: the system's */
     /* In the place of `ca`, for tls_accept: clients are asked for a certificate of one of these
-     * authorities, roots or not. NULL: they are not asked. */
+     * CAs, roots or not. NULL: they are not asked. */
     const char *client_ca;
     struct tls_policy policy; /* for tls_accept */
 };
@@ -31,13 +31,13 @@ int64_t tls_context_expiry(struct tls_context *c);
 bool tls_context_is_for(const struct tls_context *c, const char *host);
 /* When the last certificate of the chain begins. There must be a certificate. */
 int64_t tls_context_begin(struct tls_context *c);
-/* When the authorities of `ca` or `client_ca` end (net/validity.h); 0: there is none. */
-struct tls_authorities {
+/* When the CAs of `ca` or `client_ca` end (net/validity.h); 0: there is none. */
+struct tls_ca_validity {
     int64_t first_end_s, last_end_s;
     struct shown_name first_name;
 };
-struct tls_authorities tls_context_authorities(const struct tls_context *c);
-/* Whether the authority of this valid certificate is one of `client_ca`. */
+struct tls_ca_validity tls_context_ca_validity(const struct tls_context *c);
+/* Whether the CA of this valid certificate is one of `client_ca`. */
 bool tls_context_trusts(const struct tls_context *c, const struct certificate *client);
 
 /* For members: both ends prove that they have `key`, and show no certificates. TLS 1.3 alone. */

@@ -1,6 +1,6 @@
-/* validity.h -- when the certificates of a chain, or the authorities of a file, begin and end.
+/* validity.h -- when the certificates of a chain, or the CAs of a file, begin and end.
  *
- * Certificates with the same name and key are forms of one authority, and any can stand for it. So
+ * Certificates with the same name and key are forms of one CA, and any can stand for it. So
  * it begins with the first of them and ends with the last. Times are in seconds since 1970. */
 #ifndef NET_VALIDITY_H
 #define NET_VALIDITY_H

@@ -22,21 +22,21 @@ static void extend(X509 *certificate, int nid, const char *value)
 
 static void sign(X509 *certificate, EVP_PKEY *own, const char *issuer)
 {
-    X509 *authority = NULL;
+    X509 *ca = NULL;
     EVP_PKEY *key = own;
 
     if (issuer != NULL) {
         FILE *f = fopen(issuer, "r");
 
         ck_assert_ptr_nonnull(f);
-        authority = PEM_read_X509(f, NULL, NULL, NULL);
+        ca = PEM_read_X509(f, NULL, NULL, NULL);
         key = PEM_read_PrivateKey(f, NULL, NULL, NULL);
-        ck_assert(authority != NULL && key != NULL);
+        ck_assert(ca != NULL && key != NULL);
         fclose(f);
     }
-    X509_set_issuer_name(certificate, X509_get_subject_name(authority != NULL ? authority : certificate));
+    X509_set_issuer_name(certificate, X509_get_subject_name(ca != NULL ? ca : certificate));
     ck_assert_int_ne(X509_sign(certificate, key, EVP_sha256()), 0);
-    X509_free(authority);
+    X509_free(ca);
     if (key != own)
         EVP_PKEY_free(key);
 }

@@ -32,23 +32,23 @@ static X509 *signed_with_name(int type, const char *name, size_t size)
 static void expect(int type, const char *name, size_t size, const char *fault, const char *user)
 {
     X509 *x = signed_with_name(type, name, size);
-    X509_STORE *authorities = X509_STORE_new(), *none = X509_STORE_new();
+    X509_STORE *trusted = X509_STORE_new(), *none = X509_STORE_new();
     X509_STORE_CTX *chain = X509_STORE_CTX_new();
     struct certificate *c = NULL;
 
-    ck_assert(X509_STORE_add_cert(authorities, x) && X509_STORE_CTX_init(chain, authorities, x, NULL));
+    ck_assert(X509_STORE_add_cert(trusted, x) && X509_STORE_CTX_init(chain, trusted, x, NULL));
     c = certificate_new(chain);
     if (fault != NULL) {
         ck_assert_msg(c->fault != NULL && strstr(c->fault, fault) != NULL, "not refused for %s", fault);
     } else {
         ck_assert_msg(c->fault == NULL, "%s", c->fault);
         ck_assert_int_eq(c->end_s, certificate_end_of(x));
-        ck_assert(certificate_has_authority_in(c, authorities) && !certificate_has_authority_in(c, none));
+        ck_assert(certificate_has_ca_in(c, trusted) && !certificate_has_ca_in(c, none));
     }
     ck_assert_str_eq(c->name, user);
     certificate_free(c);
     X509_STORE_CTX_free(chain);
-    X509_STORE_free(authorities);
+    X509_STORE_free(trusted);
     X509_STORE_free(none);
     X509_free(x);
 }

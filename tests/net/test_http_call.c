@@ -482,7 +482,7 @@ START_TEST(a_server_that_is_not_trusted_is_named_with_the_reason)
     struct result r;
 
     server_with_tls(&s);
-    http_call_trust(NULL); /* the system's authorities */
+    http_call_trust(NULL); /* the system's CAs */
     server_says(&s, "");
     server_run(&s);
     r = call(&s.at, "{}", WAIT);

@@ -1,5 +1,5 @@
 // Judges the members and the cluster. Only a member's word makes another one "down": a browser may
-// fail to reach a healthy member, for a firewall or an authority that it does not trust.
+// fail to reach a healthy member, for a firewall or a CA that it does not trust.
 import {cluster, isReached, leader, leadersOverview, majority, members, voters} from './members.js';
 import {age, count, list} from './words.js';
 

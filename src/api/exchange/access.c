@@ -148,7 +148,7 @@ void access_forbid_unnamed(struct exchange *x, enum right right, const char *key
 
 void access_note_right(struct exchange *x, enum right right)
 {
-    x->authority = right == RIGHT_ADMIN && users_need_credentials(x->api->users) ? AUTHORITY_ADMIN : AUTHORITY_NONE;
+    x->privilege = right == RIGHT_ADMIN && users_need_credentials(x->api->users) ? PRIVILEGE_ADMIN : PRIVILEGE_NONE;
 }
 
 /* ---- inquiries ---- */
@@ -311,7 +311,7 @@ bool access_has_secret(struct exchange *x)
     if (find_mac(x, &mac) && !body_receive(x, (struct body_limit){.bytes = SIGNED_BODY_MAX_BYTES}))
         return false;
     if (service_knows_secret(x->api->node, method, path_and_query, x->request->body.received, mac, challenge)) {
-        x->authority = AUTHORITY_SECRET;
+        x->privilege = PRIVILEGE_SECRET;
         return true;
     }
     ask_for_secret(x, challenge);
@@ -333,22 +333,22 @@ static bool may_have_changed_something(const struct exchange *x)
     return status / 100 == 2 || status == 504; /* the outcome of the latter is unknown */
 }
 
-void access_log_authority(const struct exchange *x)
+void access_log_privilege(const struct exchange *x)
 {
     static struct log_limit without_change = {.level = LOG_LEVEL_INFO, .subject = "administrative requests"};
     struct log_limit *limit = NULL;
 
-    if (x->authority != AUTHORITY_NONE && !may_have_changed_something(x))
+    if (x->privilege != PRIVILEGE_NONE && !may_have_changed_something(x))
         limit = &without_change;
     if (x->action->type == PLAIN_ACTIVITY) /* it changes nothing, and comes every two seconds */
         return;
-    switch (x->authority) {
-    case AUTHORITY_NONE:
+    switch (x->privilege) {
+    case PRIVILEGE_NONE:
         break;
-    case AUTHORITY_ADMIN:
+    case PRIVILEGE_ADMIN:
         log_request(x, limit, "request of an administrator", NULL);
         break;
-    case AUTHORITY_SECRET:
+    case PRIVILEGE_SECRET:
         log_request(x, limit, "request of a server", NULL);
         break;
     }

@@ -28,10 +28,10 @@ bool access_has_mac(const struct exchange *x); /* it claims to be a server */
  * if the first is true: it needs a signed body that is still pending. */
 bool access_awaits_body(const struct exchange *x);
 bool access_has_secret(struct exchange *x);
-/* Sets x->authority for a request that has been found to have this right. */
+/* Sets x->privilege for a request that has been found to have this right. */
 void access_note_right(struct exchange *x, enum right right);
 /* After the handler: logs a request that was let in to administer the cluster. */
-void access_log_authority(const struct exchange *x);
+void access_log_privilege(const struct exchange *x);
 
 /* ---- for handlers ---- */
 

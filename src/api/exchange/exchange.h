@@ -29,7 +29,7 @@ struct exchange;
 typedef void exchange_step(struct exchange *x);
 
 /* The reason why a request may administer the cluster, if users are checked. It is logged. */
-enum authority { AUTHORITY_NONE, AUTHORITY_ADMIN, AUTHORITY_SECRET };
+enum privilege { PRIVILEGE_NONE, PRIVILEGE_ADMIN, PRIVILEGE_SECRET };
 
 struct asked_right {
     enum right right;
@@ -56,7 +56,7 @@ struct exchange {
     enum plain_type type; /* that of the action, unless the handler knows better */
     struct view rest;     /* of the path, after that of the route, as received */
     struct user user;
-    enum authority authority;
+    enum privilege privilege;
     exchange_step *begin_again; /* from its admission on, because users have changed */
     uint64_t users_version;     /* as of which its rights were checked */
     struct asked_right asked;   /* the last one that it was found to have */

@@ -19,7 +19,7 @@ struct client_options {
     char servers[CLIENT_SERVERS_MAX][ADDRESS_MAX]; /* HOST:PORT */
     unsigned server_count;
     bool only_tls;                    /* nothing is sent to any member without TLS */
-    const char *ca_file;              /* NULL: the system's authorities are trusted */
+    const char *ca_file;              /* NULL: the system's CAs are trusted */
     const char *cert_file, *key_file; /* NULL: no certificate is shown; the key is with it */
     char token[TOKEN_SIZE];           /* "": there is none */
     const char *token_file;           /* it is read again when a member refuses the token */

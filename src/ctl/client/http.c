@@ -321,7 +321,7 @@ static void set_server(CURL *curl, const struct http_server *server, const char 
         curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, use_chain_verify);
     if (server->ca_file != NULL) {
         curl_easy_setopt(curl, CURLOPT_CAINFO, server->ca_file);
-        curl_easy_setopt(curl, CURLOPT_CAPATH, NULL); /* the system's authorities */
+        curl_easy_setopt(curl, CURLOPT_CAPATH, NULL); /* the system's CAs */
     }
     if (server->cert_file != NULL)
         set_certificate(curl, server);

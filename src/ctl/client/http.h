@@ -37,7 +37,7 @@ enum http_status {
 struct http_server {
     const char *address; /* HOST:PORT */
     bool tls;
-    const char *ca_file;   /* NULL: the system's authorities are trusted */
+    const char *ca_file;   /* NULL: the system's CAs are trusted */
     const char *cert_file; /* NULL: no certificate is shown */
     const char *key_file;  /* NULL: the key is in cert_file */
     const char *token;     /* NULL: none is sent */

@@ -14,7 +14,7 @@
 #include "base/text.h"
 #include "ctl/client/token.h"
 #include "ctl/ctl.h"
-#include "ctl/init/init_authority.h"
+#include "ctl/init/init_ca.h"
 #include "ctl/init/init_draft.h"
 #include "ctl/init/init_layout.h"
 #include "ctl/init/init_machines.h"
@@ -35,7 +35,7 @@ _Static_assert(1 + LOOPBACK_HOSTS + INIT_ALIASES_MAX <= INIT_SERVER_HOSTS_MAX,
 struct setup {
     char *dir;
     struct draft *draft;
-    struct authority authority;
+    struct ca ca;
     time_t end; /* of new certificates; 0: this run makes none */
     struct machines machines;
     struct machines gone; /* listed in LAYOUT_SERVERS, but without a folder */
@@ -45,8 +45,8 @@ struct setup {
 };
 
 /* The files that all machines have in common. */
-enum { COMMON_AUTHORITY, COMMON_SECRET, COMMON_USERS, COMMON_FILES };
-static const char *const common_names[COMMON_FILES] = {LAYOUT_AUTHORITY, LAYOUT_SECRET, LAYOUT_USERS};
+enum { COMMON_CA, COMMON_SECRET, COMMON_USERS, COMMON_FILES };
+static const char *const common_names[COMMON_FILES] = {LAYOUT_CA, LAYOUT_SECRET, LAYOUT_USERS};
 struct common {
     struct bytes files[COMMON_FILES];
     struct bytes added_options; /* by the operator, to LAYOUT_OPTIONS */
@@ -167,7 +167,7 @@ static struct setup *setup_new(const struct arguments *args, time_t end)
 /* Writes the files, prints the steps, and frees `s`. */
 static int setup_finish(struct setup *s, const struct arguments *args)
 {
-    if (s->end != 0 && !authority_lasts_until(&s->authority, s->end))
+    if (s->end != 0 && !ca_lasts_until(&s->ca, s->end))
         errx(EXIT_USAGE, "the certificates would expire after their CA: use a shorter -ttl");
     draft_commit(s->draft);
     if (args->json)
@@ -176,7 +176,7 @@ static int setup_finish(struct setup *s, const struct arguments *args)
         steps_print_text(&s->steps);
     steps_clear(&s->steps);
     bytes_clear(&s->clients);
-    authority_clear(&s->authority);
+    ca_clear(&s->ca);
     draft_free(s->draft);
     free(s->dir);
     free(s);
@@ -197,16 +197,15 @@ static struct view read_text(const struct setup *s, const char *name, struct byt
     return text;
 }
 
-static void load_authority(struct setup *s)
+static void load_ca(struct setup *s)
 {
     struct bytes key, certificate;
-    const struct view key_text = read_text(s, LAYOUT_AUTHORITY_KEY, &key);
-    const struct view certificate_text = read_text(s, LAYOUT_AUTHORITY, &certificate);
+    const struct view key_text = read_text(s, LAYOUT_CA_KEY, &key);
+    const struct view certificate_text = read_text(s, LAYOUT_CA, &certificate);
     struct why why;
 
-    if (authority_load(&s->authority, key_text, certificate_text, &why) != 0)
-        errx(EXIT_LOCAL_ERROR, "%s: %s; restore the original " LAYOUT_AUTHORITY_KEY " and " LAYOUT_AUTHORITY, s->dir,
-             why.text);
+    if (ca_load(&s->ca, key_text, certificate_text, &why) != 0)
+        errx(EXIT_LOCAL_ERROR, "%s: %s; restore the original " LAYOUT_CA_KEY " and " LAYOUT_CA, s->dir, why.text);
     bytes_clear(&key);
     bytes_clear(&certificate);
 }
@@ -270,7 +269,7 @@ static struct setup *setup_load(const struct arguments *args)
     struct setup *s = setup_new(args, end_of_new_certificates(args));
 
     s->draft = draft_open(s->dir);
-    load_authority(s);
+    load_ca(s);
     load_machines(s);
     load_aliases(s);
     load_clients(s);
@@ -293,7 +292,7 @@ static void certify_machine(const struct setup *s, const struct machine *m, stru
         add_host(&hosts, s->aliases.all[i].host);
     for (size_t i = 0; i < LOOPBACK_HOSTS; i++)
         add_host(&hosts, loopback_hosts[i]);
-    authority_certify_server(&s->authority, m->name, &hosts, s->end, out);
+    ca_certify_server(&s->ca, m->name, &hosts, s->end, out);
 }
 
 /* It clears `common`. */
@@ -329,8 +328,8 @@ static struct path absolute(const char *path)
 
 static void add_client_files(struct setup *s, const char *name)
 {
-    authority_write_certificate(&s->authority, add_file(s, name, LAYOUT_AUTHORITY));
-    authority_certify_client(&s->authority, name, s->end, add_file(s, name, LAYOUT_CERTIFICATE));
+    ca_write_certificate(&s->ca, add_file(s, name, LAYOUT_CA));
+    ca_certify_client(&s->ca, name, s->end, add_file(s, name, LAYOUT_CERTIFICATE));
     layout_write_servers(&s->machines, add_file(s, name, LAYOUT_SERVERS));
     layout_write_env(absolute(path_of(s->dir, name).text).text, add_file(s, name, LAYOUT_ENV));
 }
@@ -343,8 +342,8 @@ static void add_top_files(struct setup *s)
 
     for (unsigned i = 0; i < s->aliases.count; i++)
         bytes_printf(aliases, "%s\n", s->aliases.all[i].host);
-    authority_write_key(&s->authority, draft_add_file(s->draft, LAYOUT_AUTHORITY_KEY));
-    authority_write_certificate(&s->authority, draft_add_file(s->draft, LAYOUT_AUTHORITY));
+    ca_write_key(&s->ca, draft_add_file(s->draft, LAYOUT_CA_KEY));
+    ca_write_certificate(&s->ca, draft_add_file(s->draft, LAYOUT_CA));
     layout_write_servers(&s->machines, draft_add_file(s->draft, LAYOUT_SERVERS));
     /* In a checkout no key gets into a commit. */
     bytes_append_text(draft_add_file(s->draft, ".gitignore"), "*\n");
@@ -357,7 +356,7 @@ static struct common new_common(const struct setup *s, const struct token *admin
 
     for (int i = 0; i < COMMON_FILES; i++)
         bytes_init(&common.files[i], BYTES_NO_LIMIT);
-    authority_write_certificate(&s->authority, &common.files[COMMON_AUTHORITY]);
+    ca_write_certificate(&s->ca, &common.files[COMMON_CA]);
     bytes_printf(&common.files[COMMON_SECRET], "%s\n", token_new().text);
     bytes_printf(&common.files[COMMON_USERS], "# NAME PERMISSIONS TOKENS: see raftd-security(7).\n%s admin sha256:%s\n",
                  LAYOUT_ADMIN, admin->hash);
@@ -373,7 +372,7 @@ int run_init(struct ctl *ctl)
     if (ctl->args.alias != NULL)
         take_aliases(s, "-alias", view_of_text(ctl->args.alias));
     s->draft = draft_new(s->dir);
-    authority_create(&s->authority);
+    ca_create(&s->ca);
     struct common common = new_common(s, &admin);
 
     add_top_files(s);
@@ -382,7 +381,7 @@ int run_init(struct ctl *ctl)
     bytes_append_text(add_file(s, LAYOUT_ADMIN, LAYOUT_TOKEN), admin.text);
     steps_say(&s->steps,
               "Wrote %s, with a directory for each member and one for you.\n"
-              "Keep it safe: its " LAYOUT_AUTHORITY_KEY " signs certificates that the cluster trusts.",
+              "Keep it safe: its " LAYOUT_CA_KEY " signs certificates that the cluster trusts.",
               s->dir);
     steps_start(&s->steps, &added);
     return setup_finish(s, &ctl->args);
@@ -581,7 +580,7 @@ int run_init_client(struct ctl *ctl)
     add_client_files(s, user.name);
     steps_say(&s->steps,
               "Wrote %s/%s: give that directory to the client.\n"
-              "It contains the CA in " LAYOUT_AUTHORITY ", and both certificate and key in " LAYOUT_CERTIFICATE ".",
+              "It contains the CA in " LAYOUT_CA ", and both certificate and key in " LAYOUT_CERTIFICATE ".",
               s->dir, user.name);
     if (user.rights == NULL) {
         steps_say(&s->steps, "The users file is unchanged. Unless the user exists, add it:");
@@ -645,7 +644,7 @@ static void renew_clients(struct setup *s, const struct arguments *args)
 
     for (const char *name = next_client(&clients); name != NULL; name = next_client(&clients)) {
         if (is_chosen(args, name)) {
-            authority_certify_client(&s->authority, name, s->end, replace_certificate(s, name));
+            ca_certify_client(&s->ca, name, s->end, replace_certificate(s, name));
             bytes_printf(&renewed, " %s", name);
         }
     }

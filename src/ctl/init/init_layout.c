@@ -14,7 +14,7 @@
 bool layout_reserves(const char *name)
 {
     static const char *const names[] = {
-        LAYOUT_AUTHORITY_KEY, LAYOUT_AUTHORITY, LAYOUT_ALIASES, LAYOUT_SERVERS, LAYOUT_ADMIN, DRAFT_REPLACED,
+        LAYOUT_CA_KEY, LAYOUT_CA, LAYOUT_ALIASES, LAYOUT_SERVERS, LAYOUT_ADMIN, DRAFT_REPLACED,
     };
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
@@ -42,8 +42,8 @@ void layout_write_options(const struct machine *m, const struct machines *cluste
     bytes_printf(out, "RAFTD_SECRET=%s" LAYOUT_SECRET "\n", place);
     bytes_printf(out, "RAFTD_USERS=%s" LAYOUT_USERS "\n", place);
     bytes_printf(out, "RAFTD_TLS_CERT=%s" LAYOUT_CERTIFICATE "\n", place);
-    bytes_printf(out, "RAFTD_TLS_CA=%s" LAYOUT_AUTHORITY "\n", place);
-    bytes_printf(out, "RAFTD_TLS_CLIENT_CA=%s" LAYOUT_AUTHORITY "\n", place);
+    bytes_printf(out, "RAFTD_TLS_CA=%s" LAYOUT_CA "\n", place);
+    bytes_printf(out, "RAFTD_TLS_CLIENT_CA=%s" LAYOUT_CA "\n", place);
     bytes_printf(out, "RAFTD_BACKUP_DIR=%s\n", is_local ? "backups" : BACKUPS_ON_MACHINE);
     if (is_local) {
         bytes_printf(out, "RAFTD_BIND=%s\n", m->address.host);
@@ -195,7 +195,7 @@ static const char env_rest[] =
     "\n"
     "RAFTCTL_SERVERS=$(tr -d '\\r' <\"$raftd_folder/" LAYOUT_SERVERS "\")\n"
     "export RAFTCTL_SERVERS ETCDCTL_ENDPOINTS=\"$RAFTCTL_SERVERS\"\n"
-    "export RAFTCTL_CA=\"$raftd_folder/" LAYOUT_AUTHORITY "\" RAFTCTL_CERT=\"$raftd_folder/" LAYOUT_CERTIFICATE "\"\n"
+    "export RAFTCTL_CA=\"$raftd_folder/" LAYOUT_CA "\" RAFTCTL_CERT=\"$raftd_folder/" LAYOUT_CERTIFICATE "\"\n"
     "export ETCDCTL_CACERT=\"$RAFTCTL_CA\" ETCDCTL_CERT=\"$RAFTCTL_CERT\" ETCDCTL_KEY=\"$RAFTCTL_CERT\"\n"
     "unset RAFTCTL_KEY RAFTCTL_TOKEN_FILE raftd_env raftd_folder\n"
     "\n"

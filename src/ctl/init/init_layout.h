@@ -13,12 +13,12 @@
 #define LAYOUT_ON_MACHINE  "/etc/raftd" /* raftd.service reads LAYOUT_OPTIONS there */
 
 /* At the top. */
-#define LAYOUT_AUTHORITY_KEY "ca.key"
-#define LAYOUT_ALIASES       "aliases"
-#define LAYOUT_ADMIN         "admin"
+#define LAYOUT_CA_KEY  "ca.key"
+#define LAYOUT_ALIASES "aliases"
+#define LAYOUT_ADMIN   "admin"
 /* At the top, and in the folders. */
-#define LAYOUT_AUTHORITY "ca.pem"
-#define LAYOUT_SERVERS   "servers"
+#define LAYOUT_CA      "ca.pem"
+#define LAYOUT_SERVERS "servers"
 /* In the folders of machines and of clients. */
 #define LAYOUT_CERTIFICATE "cert.pem"
 /* In those of machines. */

@@ -58,8 +58,8 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_CERTIFICATE_HELD_BACK] = {.code = "certificate_held_back"},
     [CONDITION_CERTIFICATE_ENDS] = {.code = "certificate_ends"},
     [CONDITION_CERTIFICATE_OTHER_HOST] = {.code = "certificate_other_host"},
-    [CONDITION_CLIENT_AUTHORITY_ENDS] = {.code = "client_authority_ends"},
-    [CONDITION_MEMBER_AUTHORITY_ENDS] = {.code = "member_authority_ends"},
+    [CONDITION_CLIENT_CA_EXPIRES] = {.code = "client_authority_ends"},
+    [CONDITION_MEMBER_CA_EXPIRES] = {.code = "member_authority_ends"},
     [CONDITION_PEER_FILES_REJECTED] = {.code = "peer_files_rejected"},
     [CONDITION_PEER_CERTIFICATE_EXPIRES] = {.code = "peer_certificate_expires"},
 };

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The console in Chromium with tokens and a private authority, and its tab Activity. The browser
+# The console in Chromium with tokens and a private CA, and its tab Activity. The browser
 # trusts only the certificate of the learner b, as if its user had made an exception for that one.
 . "$(dirname "$0")/../lib.sh"
 begin 11
@@ -7,7 +7,7 @@ begin 11
 cd "$dir" || exit 1
 umask 077
 
-# certify NAME DAYS: NAME.crt and NAME.key. The certificate is its own authority.
+# certify NAME DAYS: NAME.crt and NAME.key. The certificate is its own CA.
 certify() {
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days "$2" -subj "/CN=$1" \
         -addext subjectAltName=DNS:localhost -keyout "$1.key" -out "$1.crt" 2>>openssl.out

@@ -91,20 +91,20 @@ mkdir build && touch build/raftd_1_all.deb
 gives 0 'tar -c build/raftd\*\.deb' init -dir in-sources alpha
 rm -r build in-sources
 
-authority_in() { # SHELL FOLDER
+ca_in() { # SHELL FOLDER
     env -i PATH="$PATH" "$1" -euc '. "$1/env" && echo "$RAFTCTL_CA"' "$1" "$2"
 }
-equals "sh sets itself up" "$PWD/second/admin/ca.pem" "$(authority_in sh second/admin)"
+equals "sh sets itself up" "$PWD/second/admin/ca.pem" "$(ca_in sh second/admin)"
 gives 0 Wrote init -dir "$PWD/absolute" alpha
 gives 0 Wrote init client -dir "$PWD/absolute" web read
 for name in admin web; do
-    equals "also after an absolute -dir" "$PWD/absolute/$name/ca.pem" "$(cd / && authority_in sh "$OLDPWD/absolute/$name")"
+    equals "also after an absolute -dir" "$PWD/absolute/$name/ca.pem" "$(cd / && ca_in sh "$OLDPWD/absolute/$name")"
 done
 gives 0 'quotation marks are part of the keys.*Wrote' init client -dir absolute quoted 'read:"a/"'
 rm -r absolute
 mv second/admin moved
 for shell in bash zsh; do
-    ! command -v $shell >/dev/null || equals "$shell finds a moved folder" "$PWD/moved/ca.pem" "$(authority_in $shell moved)"
+    ! command -v $shell >/dev/null || equals "$shell finds a moved folder" "$PWD/moved/ca.pem" "$(ca_in $shell moved)"
 done
 mv moved second/admin
 

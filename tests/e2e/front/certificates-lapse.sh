@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# -tls-client-ca while clients are connected: a certificate expires, an authority is replaced, a
+# -tls-client-ca while clients are connected: a certificate expires, a CA is replaced, a
 # name leaves -users.
 . "$(dirname "$0")/../etcd/lib.sh"
 need_programs etcdctl openssl
@@ -49,10 +49,10 @@ put() {
     eventually "the watches of admin get $1" 10 has_seen admin "$1"
 }
 
-authority first
+make_ca first
 for name in admin web; do issue $name first "/CN=$name" extendedKeyUsage=clientAuth; done
 cp first.crt clients.pem
-authority second
+make_ca second
 issue guest second
 printf '%s\n' 'admin admin' 'web read:k' 'guest read' 'brief read' >users
 
@@ -85,11 +85,11 @@ put unnamed
 check "with no further change" has_seen_nothing_of web unnamed
 gets 401 'web is not in -users' web GET 1 /db/k
 
-# ---- an authority comes and goes ----
+# ---- a CA comes and goes ----
 
 gets 401 'unknown CA' guest GET 1 /db/k
 cat first.crt second.crt >clients.pem
-eventually "a new authority counts without a signal" 10 has_status 200 guest GET 1 /db/k
+eventually "a new CA counts without a signal" 10 has_status 200 guest GET 1 /db/k
 watch guest
 put welcome
 eventually "its client watches" 10 has_seen guest welcome
@@ -101,7 +101,7 @@ gets 200 '' guest GET 1 /db/k
 gets 401 '' - GET 1 /db/k
 
 cp first.crt clients.pem
-eventually "the watches of an authority that is gone end" 10 have_ended guest
+eventually "the watches of a CA that is gone end" 10 have_ended guest
 check "the log says why" logged 1 'the CA of its certificate was removed from -tls-client-ca'
 put untrusted
 check "they got no further change" has_seen_nothing_of guest untrusted
@@ -111,7 +111,7 @@ check "etcdctl has come again, and was told the cause" grep -q 'unknown CA' gues
 
 cat first.crt ca.crt >clients.pem
 issue brief ca
-eventually "a third authority counts" 10 has_status 200 brief GET 1 /db/k
+eventually "a third CA counts" 10 has_status 200 brief GET 1 /db/k
 # A machine that stalls for longer than the certificate lasts gets one that lasts longer.
 for seconds in 3 12 48; do
     to="$seconds seconds" issue brief ca

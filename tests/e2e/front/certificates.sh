@@ -7,7 +7,7 @@ begin 27
 . "$top/tests/e2e/ctl/lib.sh"
 . "$top/tests/e2e/front/lib.sh"
 
-authority other
+make_ca other
 issue app ca /CN=app extendedKeyUsage=clientAuth
 issue root ca
 issue stranger other /CN=app

@@ -1,5 +1,5 @@
 # lib.sh -- for the tests of client certificates; sourced after `begin`. It makes the
-# authority `ca`, the members' certificate cert.pem and their secret in the present directory.
+# CA `ca`, the members' certificate cert.pem and their secret in the present directory.
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154 # variables are from lib.sh, and for the tests
 umask 077
@@ -19,19 +19,19 @@ END
 : >issued
 new_key=(-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -utf8)
 
-# authority NAME: NAME.crt and NAME.key of a root.
-authority() {
+# make_ca NAME: NAME.crt and NAME.key of a root.
+make_ca() {
     openssl req -x509 "${new_key[@]}" -days 30 -subj "/CN=$1" -keyout "$1.key" -out "$1.crt" 2>>openssl.out
 }
 
-# issue NAME AUTHORITY [SUBJECT [EXTENSION]]: NAME.crt and NAME.key, valid between the dates `from`
+# issue NAME CA [SUBJECT [EXTENSION]]: NAME.crt and NAME.key, valid between the dates `from`
 # and `to`.
 issue() {
     openssl req -new "${new_key[@]}" -subj "${3:-/CN=$1}" ${4:+-addext "$4"} -keyout "$1.key" -out request 2>>openssl.out
     sign "$1" "$2"
 }
 
-# sign NAME AUTHORITY: NAME.crt, with the subject and the key of the last `issue`.
+# sign NAME CA: NAME.crt, with the subject and the key of the last `issue`.
 sign() {
     openssl ca -config issue.conf -batch -notext -preserveDN -cert "$2.crt" -keyfile "$2.key" -in request -out "$1.crt" \
         -startdate "$(date -u -d "${from:-1 hour ago}" +%Y%m%d%H%M%SZ)" \
@@ -71,7 +71,7 @@ logged() { # N TEXT
     grep -qF -e "$2" "node.$1.log"
 }
 
-authority ca
+make_ca ca
 issue server ca /CN=localhost subjectAltName=DNS:localhost,IP:127.0.0.1
 cat server.crt server.key ca.crt >cert.pem
 cp ca.crt clients.pem

@@ -7,7 +7,7 @@ cd "$dir" || exit 1
 
 new=(openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc)
 
-# make_certificates: a new authority, and localhost.pem with certificate and key.
+# make_certificates: a new CA, and localhost.pem with certificate and key.
 make_certificates() {
     "${new[@]}" -days 3650 -subj /CN=raftd -keyout ca.key -out ca.pem &&
         "${new[@]}" -days 365 -CA ca.pem -CAkey ca.key -subj /CN=localhost -keyout localhost.pem -out localhost.pem \
@@ -78,7 +78,7 @@ check "a backup is whole" "$raftd" verify backup
 answers GET 1 /db/key 400
 matches "a plain request is told the https address" "https://localhost:$(port 1)" "$body"
 curl -s -m "$patience" "$(url 1 /livez)"
-equals "a client that does not know the authority refuses" 60 $?
+equals "a client that does not know the CA refuses" 60 $?
 curl -s -m "$patience" --cacert ca.pem --tls-max 1.1 --ciphers DEFAULT@SECLEVEL=0 "$(url 1 /livez)"
 equals "TLS 1.1 is refused" 35 $?
 
@@ -90,7 +90,7 @@ start 5 "${with_tls[@]}" -join "localhost:$(port 2)" -admin "$(port 8)"
 eventually "and one whose list has no https" 10 secure_ready 5
 check "its -admin port speaks TLS, too" secure -o /dev/null "https://localhost:$(port 8)/metrics"
 start 6 -join "https://localhost:$(port 1)" -join-timeout $((400 * slow))
-eventually "one that does not trust the authority ends" 10 ended 6
+eventually "one that does not trust the CA ends" 10 ended 6
 check "and logs what to do" logged 6 "-tls-ca"
 
 # ---- new files ----
@@ -120,7 +120,7 @@ cp localhost.pem old.pem
 make_certificates
 check "the files are read again" reloaded "certificates were read again"
 check "another certificate is shown" [ "$before" != "$(serial 1)" ]
-check "which the new authority vouches for" secure_ready 1
+check "which the new CA vouches for" secure_ready 1
 check "the connection stays" say_to_session
 ends=$(date -d "$(openssl x509 -in localhost.pem -noout -enddate | cut -d= -f2)" +%s)
 equals "a metric has its end" "$ends" \
@@ -143,7 +143,7 @@ stop 1
 start 1 "${with_tls[@]}"
 eventually "a certificate that ends in 13 days is reported" 10 logged 1 "clients refuse the certificate from its end on"
 
-# ---- files as Kubernetes mounts them, from an issuing authority that ends before its leaves ----
+# ---- files as Kubernetes mounts them, from an issuing CA that ends before its leaves ----
 
 for n in 1 2 3 4 5; do kill9 $n; done
 "${new[@]}" -days 10 -CA ca.pem -CAkey ca.key -subj /CN=issuer -keyout issuer.key -out issuer.pem 2>/dev/null

@@ -41,7 +41,7 @@ uses_all_clients() {
 }
 eventually "the manual's three clients agree" 20 uses_all_clients
 all_clients_work https://beta:4001
-equals "the service may read its files, and has no key of the authority" \
+equals "the service may read its files, and has no key of the CA" \
     "$(printf '%s root raftd 640\n' ca.pem cert.pem raftd.env secret users)" "$(files_of alpha | head -n 5)"
 equals "nor is that key in any file there" "" "$(grep -rlF "$(sed -n 2p raftd-cluster/ca.key)" raftd-cluster/*/)"
 equals "the member runs as its user" raftd "$(ssh root@alpha 'stat -c %U /proc/$(</run/raftd.pid)')"

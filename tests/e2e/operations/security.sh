@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # raftd-security(7): a plain cluster is secured, and gets other users, another secret
-# and an authority that raftctl init has not made.
+# and a CA that raftctl init has not made.
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
 begin_machines
@@ -72,7 +72,7 @@ done
 matches "one secret is left" '^[0-9a-f]{64}$' "$(<"$machines/gamma/etc/raftd/secret")"
 check "which is not the old one" [ "$old" != "$(<"$machines/gamma/etc/raftd/secret")" ]
 
-# ---- another authority ----
+# ---- another CA ----
 
 new=(openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 30)
 signed=(-CA own.pem -CAkey own.key -addext basicConstraints=CA:FALSE)
@@ -81,7 +81,7 @@ cp raftd-cluster/admin/cert.pem old-admin.pem
     "${new[@]}" -subj /CN=own -keyout own.key -out own.pem
     tee -a raftd-cluster/*/ca.pem <own.pem >/dev/null
     send ca.pem
-    eventually "all members trust both authorities" 20 all_have_logged 1 'the certificates were read again'
+    eventually "all members trust both CAs" 20 all_have_logged 1 'the certificates were read again'
     for host in "${hosts[@]}"; do
         "${new[@]}" "${signed[@]}" -subj "/CN=$host" -addext "subjectAltName=DNS:$host" -addext extendedKeyUsage=serverAuth \
             -keyout "raftd-cluster/$host/cert.pem" -out "raftd-cluster/$host/cert.pem"

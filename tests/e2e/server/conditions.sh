@@ -103,7 +103,7 @@ stop 1
 install tomorrow
 start 1 "${with_all[@]}" -tls-ca old.crt
 eventually "a start takes a certificate that has not begun, and says so" 10 has_at_address certificate_invalid
-check "and that the members' authority ends" has_at_address member_authority_ends
+check "and that the members' CA ends" has_at_address member_authority_ends
 stop 1
 
 # ---- a cluster whose stores fill up ----

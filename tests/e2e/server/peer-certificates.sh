@@ -35,7 +35,7 @@ reload_all() {
 
 # ---- the server's own certificate ----
 
-authority next
+make_ca next
 cp ca.crt peers.pem
 for n in 1 2 3 4; do certify m$n ca; done
 certify client ca localhost clientAuth

@@ -1,4 +1,4 @@
-#include "ctl/init/init_authority.h"
+#include "ctl/init/init_ca.h"
 
 #include <err.h>
 #include <inttypes.h>
@@ -36,7 +36,7 @@ static EVP_PKEY *new_key(void)
     return key;
 }
 
-/* It is random, so the authority keeps no counter. */
+/* It is random, so the CA keeps no counter. */
 static void set_serial(X509 *x)
 {
     BIGNUM *serial = BN_new();
@@ -64,7 +64,7 @@ static X509 *new_certificate(const char *name, EVP_PKEY *key)
 }
 
 /* `value` is in the language of x509v3_config(5). */
-static void extend(X509 *x, const struct authority *issuer, int nid, const char *value)
+static void extend(X509 *x, const struct ca *issuer, int nid, const char *value)
 {
     X509V3_CTX context = {0};
     X509_EXTENSION *extension = NULL;
@@ -77,7 +77,7 @@ static void extend(X509 *x, const struct authority *issuer, int nid, const char 
 }
 
 /* Strict clients, such as Python's, want the identifiers of both keys. */
-static void sign(X509 *x, const struct authority *issuer)
+static void sign(X509 *x, const struct ca *issuer)
 {
     require(X509_set_issuer_name(x, X509_get_subject_name(issuer->certificate)) == 1, "set the issuer");
     extend(x, issuer, NID_subject_key_identifier, "hash");
@@ -124,24 +124,23 @@ static BIO *new_reader(struct view text)
     return checked(BIO_new_mem_buf(text.size > 0 ? (const void *)text.data : "", (int)text.size));
 }
 
-/* ---- the authority ---- */
+/* ---- the CA ---- */
 
-void authority_create(struct authority *a)
+void ca_create(struct ca *a)
 {
     char name[sizeof "raftd authority 12345678"];
 
-    /* A client of two clusters finds each authority by its name. */
+    /* A client of two clusters finds each CA by its name. */
     snprintf(name, sizeof name, "raftd authority %08" PRIx32, (uint32_t)clock_random());
     a->key = new_key();
     a->certificate = new_certificate(name, a->key);
-    require(X509_time_adj_ex(X509_getm_notAfter(a->certificate), INIT_AUTHORITY_DAYS, 0, NULL) != NULL,
-            "set the expiry");
+    require(X509_time_adj_ex(X509_getm_notAfter(a->certificate), INIT_CA_DAYS, 0, NULL) != NULL, "set the expiry");
     extend(a->certificate, a, NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
     extend(a->certificate, a, NID_key_usage, "critical,keyCertSign");
     sign(a->certificate, a);
 }
 
-static int check_loaded(const struct authority *a, struct why *why)
+static int check_loaded(const struct ca *a, struct why *why)
 {
     if (a->key == NULL)
         return why_set(why, ERR_INVALID, "the CA key is not in PEM format, or is encrypted");
@@ -152,11 +151,11 @@ static int check_loaded(const struct authority *a, struct why *why)
     return 0;
 }
 
-int authority_load(struct authority *a, struct view key, struct view certificate, struct why *why)
+int ca_load(struct ca *a, struct view key, struct view certificate, struct why *why)
 {
     static char no_password[] = ""; /* OpenSSL would ask at the terminal */
     BIO *key_reader = new_reader(key), *certificate_reader = new_reader(certificate);
-    struct authority loaded = {
+    struct ca loaded = {
         .key = PEM_read_bio_PrivateKey(key_reader, NULL, NULL, no_password),
         .certificate = PEM_read_bio_X509(certificate_reader, NULL, NULL, no_password),
     };
@@ -164,31 +163,31 @@ int authority_load(struct authority *a, struct view key, struct view certificate
     BIO_free(key_reader);
     BIO_free(certificate_reader);
     if (check_loaded(&loaded, why) != 0) {
-        authority_clear(&loaded);
+        ca_clear(&loaded);
         return ERR_INVALID;
     }
     *a = loaded;
     return 0;
 }
 
-void authority_clear(struct authority *a)
+void ca_clear(struct ca *a)
 {
     X509_free(a->certificate);
     EVP_PKEY_free(a->key);
-    *a = (struct authority){.key = NULL};
+    *a = (struct ca){.key = NULL};
 }
 
-void authority_write_key(const struct authority *a, struct bytes *out)
+void ca_write_key(const struct ca *a, struct bytes *out)
 {
     write_key(a->key, out);
 }
 
-void authority_write_certificate(const struct authority *a, struct bytes *out)
+void ca_write_certificate(const struct ca *a, struct bytes *out)
 {
     write_certificate(a->certificate, out);
 }
 
-bool authority_lasts_until(const struct authority *a, time_t end)
+bool ca_lasts_until(const struct ca *a, time_t end)
 {
     return ASN1_TIME_cmp_time_t(X509_get0_notAfter(a->certificate), end) >= 0;
 }
@@ -201,7 +200,7 @@ struct subject {
     const char *hosts; /* NULL: it has none */
 };
 
-static void certify(const struct authority *a, const struct subject *s, time_t end, struct bytes *out)
+static void certify(const struct ca *a, const struct subject *s, time_t end, struct bytes *out)
 {
     EVP_PKEY *key = new_key();
     X509 *x = new_certificate(s->name, key);
@@ -219,8 +218,8 @@ static void certify(const struct authority *a, const struct subject *s, time_t e
     EVP_PKEY_free(key);
 }
 
-void authority_certify_server(const struct authority *a, const char *name, const struct server_hosts *hosts, time_t end,
-                              struct bytes *out)
+void ca_certify_server(const struct ca *a, const char *name, const struct server_hosts *hosts, time_t end,
+                       struct bytes *out)
 {
     struct bytes list = {.limit = BYTES_NO_LIMIT};
 
@@ -234,7 +233,7 @@ void authority_certify_server(const struct authority *a, const char *name, const
     bytes_clear(&list);
 }
 
-void authority_certify_client(const struct authority *a, const char *name, time_t end, struct bytes *out)
+void ca_certify_client(const struct ca *a, const char *name, time_t end, struct bytes *out)
 {
     certify(a, &(struct subject){.name = name, .purpose = "clientAuth"}, end, out);
 }

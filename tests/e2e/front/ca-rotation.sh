@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Authorities while they are rotated, for clients, members and raftctl; and files of them that are
+# CAs while they are rotated, for clients, members and raftctl; and files of them that are
 # corrupt.
 . "$(dirname "$0")/../etcd/lib.sh"
 begin 29
@@ -11,7 +11,7 @@ printf '%s\n' '[plain]' authorityKeyIdentifier=none subjectKeyIdentifier=none >>
 sed -i '/^\[any\]/a x509_extensions = plain' issue.conf
 
 for name in old new stranger; do
-    authority same
+    make_ca same
     mv same.crt $name.crt && mv same.key $name.key
     issue of-$name $name
 done
@@ -31,8 +31,8 @@ shows renewed middle.crt
 shows ended middle-ended.crt
 shows crossed middle-crossed.crt middle.crt
 
-# detour NAME AUTHORITY ISSUER-EXTENSION [EXTENSION]: a client whose first issuer leads to no
-# authority, so only the search finds its chain.
+# detour NAME CA ISSUER-EXTENSION [EXTENSION]: a client whose first issuer leads to no
+# CA, so only the search finds its chain.
 detour() {
     issue "$1-issuer" "$2" '' "basicConstraints=CA:TRUE"$'\n'"$3"
     sign decoy stranger
