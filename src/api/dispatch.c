@@ -161,7 +161,7 @@ static void handle_if_server(struct exchange *x)
         handle_admitted(x);
 }
 
-static void meet_stranger(struct exchange *x)
+static void handle_unauthenticated(struct exchange *x)
 {
     if (x->action->access != FOR_ADMIN_OR_SERVER)
         access_ask_for_credentials(x);
@@ -187,9 +187,9 @@ static void admit(struct exchange *x, struct new_request request)
     case REFUSED_STOPPING:
         screen_refuse_stopping(x->request);
         break;
-    case REFUSED_STRANGER:
+    case REFUSED_UNAUTHENTICATED:
         if (access_has_mac(x) || !access_inquire(x))
-            meet_stranger(x);
+            handle_unauthenticated(x);
         break;
     case REFUSED_NO_ADMIN:
         if (!access_inquire(x))

@@ -69,12 +69,13 @@ static bool has_credentials(const struct user *user)
 }
 
 /* A server that joins must still be asked for the secret. */
-static enum admission refuse_stranger(const struct api_context *api, enum audience access, const struct user *user)
+static enum admission refuse_unauthenticated(const struct api_context *api, enum audience access,
+                                             const struct user *user)
 {
     if (has_credentials(user) && users_auth_enabled(api->users) && access != FOR_ADMIN_OR_SERVER &&
         !request_may_reject_credentials(api))
         return REFUSED_UNKNOWN_USERS;
-    return REFUSED_STRANGER;
+    return REFUSED_UNAUTHENTICATED;
 }
 
 static enum admission admit_by_user(const struct api_context *api, const struct new_request *request,
@@ -96,7 +97,7 @@ enum admission request_begin(struct api_context *api, const struct new_request *
     if (request->access == FOR_ANYBODY)
         return ADMITTED;
     if (!is_known)
-        return refuse_stranger(api, request->access, user);
+        return refuse_unauthenticated(api, request->access, user);
     /* Others reach keys only through the service, which serves none then. */
     if (request->access == FOR_ADMIN && !users_auth_enabled(api->users) && !service_auth_is_known(api->node))
         return REFUSED_UNKNOWN_USERS;
@@ -119,9 +120,9 @@ struct inquiry *request_inquire(struct api_context *api, const struct new_reques
 {
     struct credentials parsed;
     struct login login;
-    const bool is_stranger = !users_may(api->users, user, RIGHT_STATUS, NO_KEY);
-    const bool must_confirm = is_stranger && has_credentials(user) && inquiry_barrier_must_confirm(api);
-    const bool has_login = find_login(request, &parsed, &login) && is_stranger;
+    const bool is_unauthenticated = !users_may(api->users, user, RIGHT_STATUS, NO_KEY);
+    const bool must_confirm = is_unauthenticated && has_credentials(user) && inquiry_barrier_must_confirm(api);
+    const bool has_login = find_login(request, &parsed, &login) && is_unauthenticated;
     const bool may_have_password = has_login && users_have_passwords(api->users) && users_auth_enabled(api->users);
 
     if (!must_confirm && !may_have_password && !(may_become_user(api, user) && service_auth_may_lag(api->node)))

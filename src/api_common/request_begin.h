@@ -21,8 +21,9 @@
 /* The clients that may reach a handler if clients are checked. */
 enum audience {
     FOR_ADMIN,
-    FOR_ADMIN_OR_SERVER, /* the plain API lets a stranger in that proves the members' -secret */
-    FOR_USER,            /* the handler checks the rights to keys */
+    /* The plain API lets an unauthenticated client in that proves the members' -secret. */
+    FOR_ADMIN_OR_SERVER,
+    FOR_USER, /* the handler checks the rights to keys */
     FOR_ANYBODY
 };
 
@@ -53,7 +54,7 @@ enum admission {
     REFUSED_OVERDUE,
     REFUSED_STOPPING,
     REFUSED_NO_LEADER,
-    REFUSED_STRANGER, /* no proof names a user with any right */
+    REFUSED_UNAUTHENTICATED, /* no proof names a user with any right */
     REFUSED_NO_ADMIN,
     REFUSED_UNKNOWN_USERS /* this member lacks the current users of the store */
 };
@@ -61,8 +62,8 @@ enum admission {
 struct api_context;
 /* Sets *user also for a request that is refused, since that is counted and logged, too. */
 enum admission request_begin(struct api_context *api, const struct new_request *request, struct user *user);
-/* For a request whose user is a stranger, or lacks a right: begins an inquiry (inquiry.h), with
- * its password if it has one. NULL: none could change that. */
+/* For a request whose user is unauthenticated, or lacks a right: begins an inquiry
+ * (inquiry.h), with its password if it has one. NULL: none could change that. */
 struct inquiry *request_inquire(struct api_context *api, const struct new_request *request, const struct user *user,
                                 password_ended *ended, void *owner);
 /* After an inquiry: whether this member's users are current enough to call credentials wrong.

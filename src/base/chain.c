@@ -1,4 +1,4 @@
-/* The search goes down from the CAs. So it uses no key that a stranger has chosen, whose
+/* The search goes down from the CAs. So it uses no key that an attacker has chosen, whose
  * signatures could take any time to check. OpenSSL judges each path that it finds. */
 #include "base/chain.h"
 

@@ -103,7 +103,7 @@ START_TEST(a_read_is_decided_after_its_barrier)
     start();
     expect_of_reads(grant, revoke_right, WEB, 403);
     expect_of_reads(grant, remove_user, WEB, 401);
-    expect_of_reads(switch_off, switch_on, "Authorization: Bearer stranger\r\n", 401);
+    expect_of_reads(switch_off, switch_on, "Authorization: Bearer unknown\r\n", 401);
     grant();
     expect_of_reads(switch_off, switch_on, WEB, 200);
     lag_behind(revoke_right);

@@ -55,9 +55,9 @@ START_TEST(a_handler_is_reached_by_the_clients_that_its_access_names)
     load(ROOT WEB);
 
     ck_assert_int_eq(begin_with("wrong", FOR_ANYBODY), ADMITTED);
-    ck_assert_int_eq(begin_with("", FOR_USER), REFUSED_STRANGER);
+    ck_assert_int_eq(begin_with("", FOR_USER), REFUSED_UNAUTHENTICATED);
     ck_assert(!user.has_token);
-    ck_assert_int_eq(begin_with("wrong", FOR_ADMIN_OR_SERVER), REFUSED_STRANGER);
+    ck_assert_int_eq(begin_with("wrong", FOR_ADMIN_OR_SERVER), REFUSED_UNAUTHENTICATED);
     ck_assert(user.has_token);
     ck_assert_int_eq(begin_with("w", FOR_USER), ADMITTED);
     ck_assert_int_eq(begin_with("w", FOR_ADMIN), REFUSED_NO_ADMIN);
@@ -104,7 +104,7 @@ START_TEST(a_request_on_behalf_of_a_user_outlasts_a_stop_but_not_its_user)
     ck_assert_int_eq(request_begin(&api, &request, &user), ADMITTED);
     ck_assert_str_eq(user.name, "web");
     load(ROOT);
-    ck_assert_int_eq(request_begin(&api, &request, &user), REFUSED_STRANGER);
+    ck_assert_int_eq(request_begin(&api, &request, &user), REFUSED_UNAUTHENTICATED);
     free_test_users();
 }
 END_TEST

@@ -345,7 +345,7 @@ START_TEST(a_forwarded_write_has_one_deadline_for_all_its_waits)
 }
 END_TEST
 
-START_TEST(the_watches_of_a_stranger_cost_the_leader_no_round)
+START_TEST(the_watches_of_an_unauthenticated_client_cost_the_leader_no_round)
 {
     start_member();
     post("auth/user/add", "{'name':'root', 'password':'root'}");
@@ -454,7 +454,8 @@ TEST_MAIN("etcd forward", alarms_are_listed_although_the_leader_fails_the_reques
           a_request_is_not_tried_again_for_a_client_that_is_shut_out,
           the_outcome_of_a_write_is_unknown_if_its_leader_is_lost,
           a_serializable_read_waits_for_a_write_that_the_member_lacks,
-          a_forwarded_write_has_one_deadline_for_all_its_waits, the_watches_of_a_stranger_cost_the_leader_no_round,
+          a_forwarded_write_has_one_deadline_for_all_its_waits,
+          the_watches_of_an_unauthenticated_client_cost_the_leader_no_round,
           a_large_write_has_as_much_more_time_as_at_the_leader,
           renewals_do_not_wait_for_each_other_and_are_answered_in_order,
           a_renewal_that_fails_ends_its_stream_after_the_earlier_answers)

@@ -44,7 +44,7 @@ const BALANCED_MS = 5000; // so long a member counts as reached while others ans
  * @typedef {object} Cluster
  * @property {import('./api.js').Failure | null} homeFailure Of the last request there.
  * @property {boolean} isDirect HOME is a member's own address. Seen from any other, such as a
- *   tunnel's, those of the members may belong to strangers, who must not get the token.
+ *   tunnel's, those of the members may belong to other servers, which must not get the token.
  * @property {Overview | null} newest
  * @property {Witness | null} witness Only while this browser does not reach the leader.
  */

@@ -208,7 +208,7 @@ bool access_inquire(struct exchange *x)
     return true;
 }
 
-/* Strangers do not get here, so these rounds need no pause. */
+/* Unauthenticated clients do not get here, so these rounds need no pause. */
 void access_catch_up(struct exchange *x)
 {
     struct service_result ignored; /* the handler may still need its own */

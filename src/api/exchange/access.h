@@ -21,11 +21,11 @@ struct new_request access_describe(const struct exchange *x);
 /* For a request that is about to be refused: it waits, and then begins again. False: it has had its
  * inquiry, or one is of no use. */
 bool access_inquire(struct exchange *x);
-/* The answer to a stranger. */
+/* The answer to an unauthenticated client. */
 void access_ask_for_credentials(struct exchange *x);
 bool access_has_mac(const struct exchange *x); /* it claims to be a server */
-/* Whether a stranger is a server that has the members' -secret. The second has to run in a worker
- * if the first is true: it needs a signed body that is still pending. */
+/* Whether an unauthenticated client is a server that has the members' -secret. The second has to
+ * run in a worker if the first is true: it needs a signed body that is still pending. */
 bool access_awaits_body(const struct exchange *x);
 bool access_has_secret(struct exchange *x);
 /* Sets x->privilege for a request that has been found to have this right. */

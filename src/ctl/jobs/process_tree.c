@@ -78,7 +78,8 @@ static bool read_process(const char *name, struct process *p)
     return parse_stat(line, p);
 }
 
-/* The /proc of another namespace has other ids, with which a signal would reach strangers. */
+/* The /proc of another namespace has other ids, with which a signal would reach unrelated
+ * processes. */
 static bool proc_has_our_ids(void)
 {
     char self[sizeof "2147483647"] = "";

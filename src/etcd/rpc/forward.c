@@ -69,7 +69,7 @@ static void encode_user(struct users *users, const struct user *user, struct byt
     bytes_append_text(out, user->name);
 }
 
-/* The user is a stranger unless the bytes have the size of one. */
+/* The user is unauthenticated unless the bytes have the size of one. */
 static struct user decode_user(const struct etcd_envelope *request)
 {
     static const uint8_t no_token[USERS_HASH_SIZE];

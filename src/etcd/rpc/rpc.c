@@ -416,7 +416,7 @@ void rpc_handle_again(struct rpc *r)
     if (users_note_use(r->api->users, &r->caller.user) || r->method->needs_no_token)
         rpc_handle(r);
     else
-        rpc_refuse_stranger(r);
+        rpc_refuse_unauthenticated(r);
 }
 
 void rpc_rewrite(struct rpc *r, const void *request)
@@ -531,12 +531,12 @@ static bool proceed(struct rpc *r)
 static void check_input(struct rpc *r)
 {
     const bool needs_user = r->course.is_admitted && !r->method->needs_no_token;
-    const bool is_stranger = needs_user && !users_may(r->api->users, &r->caller.user, RIGHT_STATUS, NO_KEY);
+    const bool is_unauthenticated = needs_user && !users_may(r->api->users, &r->caller.user, RIGHT_STATUS, NO_KEY);
 
-    if (is_stranger && rpc_end_for_login(r))
+    if (is_unauthenticated && rpc_end_for_login(r))
         return;
-    if (is_stranger && !rpc_admits_stranger(r))
-        rpc_refuse_stranger(r);
+    if (is_unauthenticated && !rpc_admits_unauthenticated(r))
+        rpc_refuse_unauthenticated(r);
     else
         (void)rpc_may_keep_input(r);
 }

@@ -83,7 +83,7 @@ struct rpc_method {
     bool needs_no_token;       /* even if clients are checked */
     bool is_renewal;           /* no limit of its user holds, or it would lose its locks */
     bool is_local;             /* each member answers it itself: a forwarded one is refused */
-    bool refuses_in_responses; /* see rpc_admits_stranger */
+    bool refuses_in_responses; /* see rpc_admits_unauthenticated */
     /* Its responses are the chunks of one result. The memory budget and the read timeout treat them
      * as the parts of one response. */
     bool is_chunked;

@@ -55,10 +55,10 @@ static void admit(struct rpc *r)
 /* The applier may have added the user, or disabled authentication, since request_begin. */
 static void admit_or_refuse(struct rpc *r)
 {
-    if (users_note_use(r->api->users, &r->caller.user) || rpc_admits_stranger(r))
+    if (users_note_use(r->api->users, &r->caller.user) || rpc_admits_unauthenticated(r))
         admit(r);
     else
-        rpc_refuse_stranger(r);
+        rpc_refuse_unauthenticated(r);
 }
 
 static rpc_step begin_again;
@@ -81,7 +81,7 @@ static void take_verdict(struct rpc *r, const struct new_request *request, enum 
     case REFUSED_NO_ADMIN: /* not requested by `begin`: handlers check this permission */
         rpc_refuse(r);
         break;
-    case REFUSED_STRANGER:
+    case REFUSED_UNAUTHENTICATED:
         if (!rpc_inquire(r, request, begin_again))
             admit_or_refuse(r);
         break;

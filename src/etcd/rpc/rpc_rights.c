@@ -35,7 +35,7 @@ bool rpc_needs_new_connection(const struct rpc *r)
     return r->status == GRPC_UNAUTHENTICATED && r->caller.user.fault != NULL;
 }
 
-void rpc_refuse_stranger(struct rpc *r)
+void rpc_refuse_unauthenticated(struct rpc *r)
 {
     struct why why;
 
@@ -55,7 +55,7 @@ void rpc_refuse(struct rpc *r)
     if (users_is_authenticated(r->api->users, &r->caller.user))
         rpc_deny(r);
     else
-        rpc_refuse_stranger(r);
+        rpc_refuse_unauthenticated(r);
 }
 
 void rpc_refuse_for_now(struct rpc *r)
@@ -72,7 +72,7 @@ static bool refuses_as_etcd(const struct rpc *r)
 }
 
 /* Only the status of a stream can say what is wrong with a certificate. */
-bool rpc_admits_stranger(const struct rpc *r)
+bool rpc_admits_unauthenticated(const struct rpc *r)
 {
     struct why why;
 

@@ -25,7 +25,7 @@ void rpc_log_refusal(const struct rpc *r);
 /* Both log the refusal, and end the rpc: for a user that lacks a right, and for a client that has
  * none at all. */
 void rpc_deny(struct rpc *r);
-void rpc_refuse_stranger(struct rpc *r);
+void rpc_refuse_unauthenticated(struct rpc *r);
 void rpc_refuse(struct rpc *r); /* whichever of the two applies */
 /* In their place, at a member that lacks the users of the store (service_auth_is_known). */
 void rpc_refuse_for_now(struct rpc *r);
@@ -34,7 +34,7 @@ bool rpc_needs_new_connection(const struct rpc *r);
 
 /* Whether a stream goes on although its client has no right at all, since its handler refuses each
  * request in a response. Some clients log in again only after such a one. */
-bool rpc_admits_stranger(const struct rpc *r);
+bool rpc_admits_unauthenticated(const struct rpc *r);
 /* The text for that response, also for a user that lacks a right. */
 const char *rpc_refusal_reason(const struct rpc *r);
 /* Fails a resumable stream with GRPC_UNAVAILABLE if its credentials have become invalid, and

@@ -287,7 +287,8 @@ static void after_linearizable_barrier(struct rpc *r)
  * that write, so the barrier is linearizable. But clients of etcd expect to get a watch even from a
  * member without a quorum, which begins it where its own store is.
  *
- * A stranger gets no watch, and has had its inquiry. Its requests must not cost the leader more. */
+ * An unauthenticated client gets no watch, and has had its inquiry. Its requests must not cost the
+ * leader more. */
 static void await_present(struct rpc *r)
 {
     if (!users_may(r->api->users, &r->caller.user, RIGHT_STATUS, NO_KEY)) {

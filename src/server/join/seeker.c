@@ -25,7 +25,7 @@ static raft_time seeker_due(const struct shared *s, unsigned which)
     (void)which;
     if (s->seeds.list == NULL || s->lifecycle.phase != PHASE_SERVING || shared_is_ending(s))
         return RAFT_NEVER;
-    if (!s->seeds.are_asked || seeds_is_restored_alone(s) || seeds_stranger(s) != NULL)
+    if (!s->seeds.are_asked || seeds_is_restored_alone(s) || seeds_find_foreign(s) != NULL)
         return s->seeds.seek_at;
     if (raft_leader(s->raft) != 0)
         return RAFT_NEVER;
@@ -57,8 +57,9 @@ static void seeker_work(void *job)
 static void note_cluster(struct shared *s, struct seeker_job *j)
 {
     const struct join_self *f = &j->found;
-    struct stranger seed = {.cluster = f->cluster, .is_etcd = f->is_etcd, .is_serving = f->is_serving || f->is_etcd};
-    const struct stranger *stranger = NULL;
+    struct foreign_seed seed = {
+        .cluster = f->cluster, .is_etcd = f->is_etcd, .is_serving = f->is_serving || f->is_etcd};
+    const struct foreign_seed *foreign = NULL;
 
     address_format(&j->target, seed.address, sizeof seed.address);
     if (f->id != 0 || f->is_etcd)
@@ -67,15 +68,15 @@ static void note_cluster(struct shared *s, struct seeker_job *j)
         seeds_note_silence(s, j->position);
     if (j->rest.size == 0)
         s->seeds.are_asked = true;
-    stranger = seeds_stranger(s);
-    if (stranger == NULL || j->told)
+    foreign = seeds_find_foreign(s);
+    if (foreign == NULL || j->told)
         return;
-    if (stranger->is_etcd)
-        log_error("a peer runs etcd: address=%s error=\"" NO_MIXED_CLUSTER "\"", stranger->address);
+    if (foreign->is_etcd)
+        log_error("a peer runs etcd: address=%s error=\"" NO_MIXED_CLUSTER "\"", foreign->address);
     else
         log_warn("-join or -cluster names a server of another cluster, and this server stays in its own: address=%s "
                  "cluster=%llu own-cluster=%llu to-do=\"to join that cluster, start this server with a new DATADIR\"",
-                 stranger->address, (unsigned long long)stranger->cluster, (unsigned long long)s->self.cluster);
+                 foreign->address, (unsigned long long)foreign->cluster, (unsigned long long)s->self.cluster);
     j->told = true;
 }
 

@@ -207,20 +207,20 @@ static void add_old_copy(const struct shared *s, struct conditions *out)
                              m->name, m->name, m->client);
 }
 
-static void add_stranger(const struct shared *s, struct conditions *out)
+static void add_foreign_seed(const struct shared *s, struct conditions *out)
 {
-    const struct stranger *stranger = seeds_stranger(s);
+    const struct foreign_seed *foreign = seeds_find_foreign(s);
 
-    if (stranger == NULL)
+    if (foreign == NULL)
         return;
-    if (stranger->is_etcd) {
-        conditions_raise(out, CONDITION_OTHER_CLUSTER, "the peer %s runs etcd; " NO_MIXED_CLUSTER, stranger->address);
+    if (foreign->is_etcd) {
+        conditions_raise(out, CONDITION_OTHER_CLUSTER, "the peer %s runs etcd; " NO_MIXED_CLUSTER, foreign->address);
         return;
     }
     conditions_raise(out, CONDITION_OTHER_CLUSTER,
                      "%s, in -cluster or -join, belongs to another cluster (%llu), so its clients see different keys; "
                      "correct the list, or empty the DATADIR of the server that is in the wrong cluster",
-                     stranger->address, (unsigned long long)stranger->cluster);
+                     foreign->address, (unsigned long long)foreign->cluster);
 }
 
 /* The seeker rests while all is well, but a leader keeps connecting to each member. */
@@ -257,6 +257,6 @@ void conditions_now(const struct shared *s, struct conditions *out)
         conditions_raise(out, CONDITION_NO_HOLES,
                          "the file system of DATADIR cannot punch holes, so the space of deleted keys never returns "
                          "to the disk; move DATADIR to ext4 or XFS");
-    add_stranger(s, out);
+    add_foreign_seed(s, out);
     add_displaced(s, out);
 }

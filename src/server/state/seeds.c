@@ -2,15 +2,15 @@
 
 #include "server/state/shared.h"
 
-static bool is_foreign(const struct shared *s, const struct stranger *seed)
+static bool is_foreign(const struct shared *s, const struct foreign_seed *seed)
 {
     return seed->is_etcd || (seed->cluster != 0 && seed->cluster != s->self.cluster);
 }
 
-void seeds_note_answer(struct shared *s, unsigned position, const struct stranger *found)
+void seeds_note_answer(struct shared *s, unsigned position, const struct foreign_seed *found)
 {
     if (position < RAFT_MEMBERS_MAX)
-        s->seeds.strangers[position] = is_foreign(s, found) ? *found : (struct stranger){.cluster = 0};
+        s->seeds.foreign[position] = is_foreign(s, found) ? *found : (struct foreign_seed){.cluster = 0};
 }
 
 void seeds_note_silence(struct shared *s, unsigned position)
@@ -19,16 +19,16 @@ void seeds_note_silence(struct shared *s, unsigned position)
         return;
     /* A restored member remembers the seed, or a partition would let both sides take writes. */
     if (seeds_is_restored_alone(s))
-        s->seeds.strangers[position].is_serving = false;
+        s->seeds.foreign[position].is_serving = false;
     else
-        s->seeds.strangers[position] = (struct stranger){.cluster = 0};
+        s->seeds.foreign[position] = (struct foreign_seed){.cluster = 0};
 }
 
-const struct stranger *seeds_stranger(const struct shared *s)
+const struct foreign_seed *seeds_find_foreign(const struct shared *s)
 {
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
-        if (is_foreign(s, &s->seeds.strangers[i]))
-            return &s->seeds.strangers[i];
+        if (is_foreign(s, &s->seeds.foreign[i]))
+            return &s->seeds.foreign[i];
     return NULL;
 }
 
@@ -46,13 +46,13 @@ bool seeds_delay_keys(const struct shared *s)
 
 bool seeds_refuse_keys(const struct shared *s)
 {
-    return seeds_is_restored_alone(s) && seeds_stranger(s) != NULL;
+    return seeds_is_restored_alone(s) && seeds_find_foreign(s) != NULL;
 }
 
 bool seeds_other_cluster_serves(const struct shared *s)
 {
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
-        if (s->seeds.strangers[i].is_serving)
+        if (s->seeds.foreign[i].is_serving)
             return true;
     return false;
 }

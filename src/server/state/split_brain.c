@@ -147,7 +147,7 @@ static void explain_fence(const struct shared *s, struct why *out)
 
 static void explain_restore(const struct shared *s, struct why *out)
 {
-    const struct stranger *seed = seeds_stranger(s);
+    const struct foreign_seed *seed = seeds_find_foreign(s);
     const struct foreign_call *c = &s->split_brain.cause;
     const bool is_etcd = seed != NULL ? seed->is_etcd : c->is_etcd;
     const char *other = seed != NULL ? seed->address : c->from;

@@ -75,7 +75,7 @@ equals "a new right counts for a forwarded write" 200 "$(on_waking "$web" POST /
 missed revoke "$right"
 equals "a revocation counts for etcd's Range" 403 "$(on_waking "$web" POST /v3/kv/range "{$key}")"
 missed remove '{"name":"web"}'
-equals "a removed user is a stranger" 401 "$(on_waking "$web" GET '/db/?prefix=other/')"
+equals "a removed user is an unauthenticated client" 401 "$(on_waking "$web" GET '/db/?prefix=other/')"
 
 # ---- a password, with the real bcrypt ----
 
@@ -165,7 +165,7 @@ has_refused() {
     as nobody GET 4 '/db/app/k?stale' >>"$dir/statuses"
     has statuses 401
 }
-eventually "a new member refuses a stranger" 20 has_refused
+eventually "a new member refuses an unauthenticated client" 20 has_refused
 equals "and has served it nothing before" "" "$(grep -vE '000|401|503' "$dir/statuses")"
 
 # ---- one with a file of users cannot tell a token of the store from a wrong one until then ----

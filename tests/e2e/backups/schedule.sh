@@ -46,17 +46,17 @@ check "it looks again" has_checked_again 1
 equals "and writes none, since nothing has changed" 1:0 "$(summary)"
 gives 0 'backups: kv1 has 1, the newest from [0-9ms]+ ago; nothing had changed [0-9]+s ago' status
 
-strangers=(notes.txt "$(files).gz" "$(files | sed 's/-c[0-9]*-/-c7-/')" "$(files | sed 's/kv1/kv1.copy/')"
+other_files=(notes.txt "$(files).gz" "$(files | sed 's/-c[0-9]*-/-c7-/')" "$(files | sed 's/kv1/kv1.copy/')"
     "$(files | sed 's/-n1-/-n01-/')")
-for name in "${strangers[@]}"; do echo mine >"$folder/$name"; done
+for name in "${other_files[@]}"; do echo mine >"$folder/$name"; done
 ln -s "$dir/link" "$folder/$(files 'c*[0-9][0-9]-n1-*kv1' | sed 's/-n1-/-n0-/')"
 own="c$(number_of 1 cluster)-n[1-9]*-kv1"
 put 1 a && eventually "a change brings the second" 10 has "1:0 2:1" "$own"
 put 1 b && eventually "and the third" 10 has "1:0 2:1 3:2" "$own"
 put 1 c && eventually "the fourth displaces the first" 10 has "2:1 3:2 4:3" "$own"
-equals "other people's files stay" "mine mine mine mine mine" "$(cd "$folder" && cat "${strangers[@]}" | xargs)"
+equals "other people's files stay" "mine mine mine mine mine" "$(cd "$folder" && cat "${other_files[@]}" | xargs)"
 check "and a link with such a name" [ -L "$(echo "$folder"/*-n0-*)" ]
-(cd "$folder" && rm "${strangers[@]}" ./*-n0-*)
+(cd "$folder" && rm "${other_files[@]}" ./*-n0-*)
 matches "raftd verify checks the folder" '^(.*: a whole dump of cluster [0-9]+: [123] keys? .*){3}$' "$("$raftd" verify "$folder")"
 
 http POST 1 /v3/lease/grant -d '{"TTL":3600}'

@@ -125,27 +125,27 @@ stop 4
 
 # ---- as root ----
 
-# strangers N: the files of member N that do not belong to the user and group of the service.
-strangers() {
+# other_files N: the files of member N that do not belong to the user and group of the service.
+other_files() {
     find "$dir/node.$1" \( ! -uid 4711 -o ! -gid 4712 \) -printf '%P\n' | sort | xargs
 }
 
 mkdir -m 700 "$dir/node.3" "$dir/node.3/lost+found"
 if [ "$(id -u)" = 0 ] && chown 4711:4712 "$dir/node.3"; then
     check "root restores into the directory of a service" "$raftd" restore "$dir/backup" "$dir/node.3"
-    equals "which owns the files" lost+found "$(strangers 3)"
+    equals "which owns the files" lost+found "$(other_files 3)"
 
     mkdir "$dir/elsewhere"
     touch "$dir/elsewhere/"{a,b}
     ln -s "$dir/elsewhere" "$dir/node.3/soft"
     ln "$dir/elsewhere/b" "$dir/node.3/hard"
     check "root recovers it" "$raftd" recover -force-new-cluster "$dir/node.3"
-    equals "the service owns those files, too" "hard lost+found soft" "$(strangers 3)"
+    equals "the service owns those files, too" "hard lost+found soft" "$(other_files 3)"
     equals "but none that a link leads to" "" "$(find "$dir/elsewhere" ! -uid 0)"
 
     rm -r "$dir/node.3/kv"
     "$raftd" recover "$dir/node.3" >"$dir/said"
-    equals "a look leaves no file of root either" "hard lost+found soft" "$(strangers 3)"
+    equals "a look leaves no file of root either" "hard lost+found soft" "$(other_files 3)"
 
     make_cluster restore 2
     matches "a directory that root has made comes with advice" 'belong to root.*chown -R' "$(cat "$dir/said")"

@@ -22,7 +22,7 @@ HAS_NO_PASSWORD = (2, "auth: authentication failed, password was given for no pa
 
 Session = collections.namedtuple("Session", "name etcd_token raftd_token")
 NOBODY = Session(None, None, None)
-STRANGER = Session(None, "unknown.1", "unknown.1")
+UNKNOWN = Session(None, "unknown.1", "unknown.1")
 
 
 def comparable(value, name=None):
@@ -76,7 +76,7 @@ class Servers:
 
     def ask_both(self, session, method, **request):
         expected, got = (outcome(getattr(client(session), method), **request) for client in (self.etcd, self.raftd))
-        if expected == HAS_NO_PASSWORD:  # raftd does not tell a stranger that the user exists
+        if expected == HAS_NO_PASSWORD:  # raftd does not tell an unauthenticated client that the user exists
             expected = LOGIN_FAILED
         self.require_same(session, method, request, expected, got)
         return expected, got
@@ -93,7 +93,7 @@ class Comparison:
         self.is_on = False
         self.passwords = {}  # of all users; None: it has none
         self.sessions = {}   # one for each user, since older etcds end only one of its tokens
-        self.ended = [STRANGER]
+        self.ended = [UNKNOWN]
 
     def chance(self, share):
         return self.random.random() < share

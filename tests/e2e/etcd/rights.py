@@ -46,11 +46,11 @@ def a_watch_without_the_right_counts_as_refused(client):
 
 @case(Grpc, Gateway)
 def calls_need_a_token(client):
-    nobody, stranger = client(follower()), client(follower(), token=token("stranger"))
+    nobody, unknown = client(follower()), client(follower(), token=token("unknown"))
     for name, password in [("web", token("admin")), ("web", ""), ("", ""), ("", token("web")), ("x", token("x"))]:
         fails(3, "authentication failed, invalid user ID or password",
               nobody.authenticate, name=name, password=password)
-    for c, code, text in [(nobody, 3, "user name is empty"), (stranger, 16, "invalid auth token")]:
+    for c, code, text in [(nobody, 3, "user name is empty"), (unknown, 16, "invalid auth token")]:
         for call in [c.range, c.put, c.delete, c.watch]:
             fails(code, text, call, key=b"own/a")
         for call in [c.txn, c.compact, c.grant, c.revoke, c.keepalive, c.timetolive, c.leases, c.status, c.alarm,
@@ -65,7 +65,7 @@ def calls_need_a_token(client):
 def the_gateway_takes_a_token_as_metadata():
     for name in ["Grpc-Metadata-Token", "grpc-metadata-authorization"]:
         same([plain(follower(), "POST", "/v3/maintenance/status", b"{}", {name: token(user)}).status
-              for user in ["monitor", "stranger"]], [200, 401])
+              for user in ["monitor", "unknown"]], [200, 401])
 
 
 @case(Grpc, Gateway)

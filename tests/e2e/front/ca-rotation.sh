@@ -10,7 +10,7 @@ begin 29
 printf '%s\n' '[plain]' authorityKeyIdentifier=none subjectKeyIdentifier=none >>issue.conf
 sed -i '/^\[any\]/a x509_extensions = plain' issue.conf
 
-for name in old new stranger; do
+for name in old new untrusted; do
     make_ca same
     mv same.crt $name.crt && mv same.key $name.key
     issue of-$name $name
@@ -22,7 +22,7 @@ issue by-leaf of-new && cat of-new.crt >>by-leaf.crt
 # One issuer in three forms: ended, renewed, and signed by a root that is not trusted.
 issue middle ca /CN=middle basicConstraints=CA:TRUE
 from='2 days ago' to='1 day ago' sign middle-ended ca
-sign middle-crossed stranger
+sign middle-crossed untrusted
 issue leaf middle
 shows() { # NAME CERTIFICATE...
     cat leaf.crt "${@:2}" >"$1.crt" && cp leaf.key "$1.key"
@@ -35,7 +35,7 @@ shows crossed middle-crossed.crt middle.crt
 # CA, so only the search finds its chain.
 detour() {
     issue "$1-issuer" "$2" '' "basicConstraints=CA:TRUE"$'\n'"$3"
-    sign decoy stranger
+    sign decoy untrusted
     issue "$1" "$1-issuer" '' "${4:-}"
     cat decoy.crt "$1-issuer.crt" "$2.crt" >>"$1.crt"
 }
@@ -44,7 +44,7 @@ detour within ca "$only_example" subjectAltName=DNS:app.example.org
 detour beyond ca "$only_example" subjectAltName=DNS:app.example.net
 detour of-web ca extendedKeyUsage=serverAuth
 detour of-signer ca keyUsage=digitalSignature
-detour with-root stranger ''
+detour with-root untrusted ''
 issue last ca /CN=last basicConstraints=CA:TRUE,pathlen:0
 detour too-deep last ''
 detour rejected ca ''
@@ -57,7 +57,7 @@ start 1 "${with_certificates[@]}" -secret secret
 eventually "the member is ready" 10 has_status 200 - GET 1 /readyz
 for name in of-old of-new renewed crossed within; do gets 200 '' $name GET 1 /status; done
 gets 200 '' of-new GET 1 /status --tls-max 1.2
-gets 401 'unknown CA' of-stranger GET 1 /status
+gets 401 'unknown CA' of-untrusted GET 1 /status
 gets 401 'has expired: renew it' expired GET 1 /status
 gets 401 'not valid for client authentication' web-server GET 1 /status
 gets 401 'not a CA' by-leaf GET 1 /status
@@ -81,7 +81,7 @@ eventually "a member takes a chain with an ended issuer beside its renewed form"
 RAFTCTL_SERVERS=https://$(at 1)
 export RAFTCTL_CERT=of-new.crt RAFTCTL_KEY=of-new.key
 gives 0 '' put a 1 -ca clients.pem
-gives 2 'certificate' put a 2 -ca stranger.crt
+gives 2 'certificate' put a 2 -ca untrusted.crt
 gives 2 '127.0.0.1' put a 2 -ca clients.pem -servers "https://127.0.0.1:$(port 1)"
 start 2 -tls-cert cert.pem -tls-ca clients.pem -tls-client-ca clients.pem -secret secret -learner -join "$RAFTCTL_SERVERS"
 eventually "a server that trusts the same file joins" 20 has_status 200 of-new GET 2 /db/a

@@ -10,7 +10,7 @@ begin 27
 make_ca other
 issue app ca /CN=app extendedKeyUsage=clientAuth
 issue root ca
-issue stranger other /CN=app
+issue untrusted other /CN=app
 issue web-server ca /CN=app extendedKeyUsage=serverAuth
 from='2 days ago' to='1 day ago' issue expired ca /CN=app
 from='1 day' issue early ca /CN=app
@@ -45,7 +45,7 @@ last_writer() { # KEY
 form_cluster https "${with_certificates[@]}"
 find_roles
 for path in /livez /readyz /health /version; do gets 200 '' - GET 1 $path; done
-gets 200 '' stranger GET 1 /readyz
+gets 200 '' untrusted GET 1 /readyz
 for path in /db/a /db/ '/db/?watch' /history/ /backup /status /metrics /cluster; do
     gets 401 'a client certificate signed by a CA' - GET "$leader" "$path"
 done
@@ -65,7 +65,7 @@ gets 201 '' app PUT "$leader" /db/large -T large
 as app GET "$follower" /backup 2>/dev/null
 check "a backup is whole" "$raftd" verify body
 
-gets 401 'of app is signed by an unknown CA.*-tls-client-ca' stranger GET 1 /db/a
+gets 401 'of app is signed by an unknown CA.*-tls-client-ca' untrusted GET 1 /db/a
 gets 401 'unknown CA.*intermediate' alone GET 1 /db/a
 gets 401 'not valid for client authentication.*clientAuth' web-server GET 1 /db/a
 gets 401 'not valid for client authentication' web-server GET 1 /db/a --tls-max 1.2
@@ -86,7 +86,7 @@ equals "in its name" app "$(last_writer b)"
 matches "and keeps a lease alive there" 'keepalived' \
     "$(etcdctl_as app "$follower" lease keep-alive --once "$(etcdctl_as app "$follower" lease grant 60 | cut -d' ' -f2)")"
 matches "it needs a certificate" 'Unauthenticated.*a client certificate signed by a CA' "$(etcdctl_as - "$follower" put b 2)"
-matches "and learns what is wrong with one" 'unknown CA' "$(etcdctl_as stranger "$follower" get b)"
+matches "and learns what is wrong with one" 'unknown CA' "$(etcdctl_as untrusted "$follower" get b)"
 
 # A program that keeps its channel must get the chance to show a renewed certificate.
 timeout "$patience" $python - "localhost:$(port 1)" >grpc.out 2>&1 <<'END'
@@ -143,7 +143,7 @@ gets 401 'a client certificate signed by a CA' - GET 14 /backup
 gets 200 '' - GET 14 /livez
 gets 200 '' app GET 14 /metrics
 
-# A member without the option is noticed, and passes no stranger on to the leader.
+# A member without the option is noticed, and passes no unauthenticated client on to the leader.
 stop 4
 start 4 -tls-cert cert.pem -secret secret
 eventually "the leader refuses what an open member forwards" 20 has_status 401 - POST 4 /v3/kv/put -d '{"key":"YQ=="}'
@@ -168,7 +168,7 @@ gets 200 '' odd GET 1 /db/odd
 gets 403 "$odd_shown may not read" odd GET 1 /db/a
 gets 401 'system:guest is not in -users' guest GET 1 /status
 gets 401 'no common name' nameless GET 1 /status
-gets 401 'unknown CA' stranger GET 1 /db/app/1
+gets 401 'unknown CA' untrusted GET 1 /db/app/1
 gets 401 'a client certificate, or a valid token' - GET 1 /status
 gets 200 '' - GET 1 /db/a "${bearer[@]}"
 gets 200 '' expired GET 1 /db/a "${bearer[@]}"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A backup that is restored at each member, as for etcd, makes several clusters. Each refuses keys
-# until the others have joined one of them. No stranger stops an established cluster.
+# until the others have joined one of them. No foreign seed stops an established cluster.
 . "$(dirname "$0")/../lib.sh"
 begin 14
 use_memory
@@ -69,7 +69,7 @@ eventually "a member joins it" 20 has_voters "$(port 1)" 2
 eventually "and then it serves" 10 ready 1
 check "what it had taken" test_value 2 early 1
 
-# ---- a stranger beside an established cluster ----
+# ---- a foreign seed beside an established cluster ----
 
 stop 2
 up 3
@@ -85,14 +85,14 @@ up 3
 eventually "emptied, the third joins" 20 has_voters "$(port 1)" 3
 for n in 1 2 3; do eventually "and member $n reports no other cluster" 10 has $n other_cluster 0; done
 
-leader_has_stranger() {
+leader_has_foreign_seed() {
     local n
     for n in 1 2; do has "$n" other_cluster 1 && return; done
 }
 kill9 3
 restore 3
 up 3
-eventually "the leader reports a member that was restored by itself" 10 leader_has_stranger
+eventually "the leader reports a member that was restored by itself" 10 leader_has_foreign_seed
 check "and goes on" write_until still 1 1 2
 
 # ---- a recovered member beside one of its former cluster ----

@@ -15,7 +15,7 @@ bearer() { # USER
     echo "Authorization: Bearer $(<"$1.token")"
 }
 
-# admits N STATUS-OF-WEB STATUS-OF-A-STRANGER
+# admits N STATUS-OF-WEB STATUS-WITHOUT-CREDENTIALS
 admits() {
     answers GET "$1" "/db/app/k?stale" "$2" -H "$(bearer web)"
     answers GET "$1" "/db/app/k?stale" "$3"
