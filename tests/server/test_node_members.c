@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "node_test.h"
 #include "server/join/join.h"
+#include "server/state/shared.h"
 
 /* A crash between the first entry and the identity: the cluster does not exist, and the next start
  * deletes the files. */
@@ -434,6 +435,35 @@ START_TEST(a_leader_can_remove_itself)
 }
 END_TEST
 
+/* The only other voter is quarantined, which the leader does not know yet. That voter transfers
+ * leadership back, and redirects the removal to the leader. */
+START_TEST(a_leader_without_a_working_successor_refuses_its_removal)
+{
+    const uint64_t until = clock_now_ms() + TIMEOUT_MS;
+    struct shared *s = NULL;
+
+    begin_test();
+    bootstrap(new_server(0));
+    set_until_accepted(&servers[0], "first", "1");
+    join(&servers[0], new_server(1));
+    while (voters_of(&servers[0]) < 2 && clock_now_ms() < until)
+        sleep_ms(5);
+    set_until_accepted(&servers[0], "second", "2");
+    s = node_lock(servers[1].node);
+    integrity_quarantine(s, "test");
+    peer_slot(s, 101)->reported.report_at = RAFT_NEVER;
+    node_unlock(servers[1].node, &s);
+
+    /* NO_LEADER: the request has reached the successor during its transfer. */
+    if (remove_member(&servers[0], "s0") != SERVICE_NO_LEADER)
+        ck_assert_int_eq(result.code, SERVICE_CONFLICT);
+    ck_assert_uint_eq(voters_of(&servers[0]), 2);
+    for (unsigned i = 0; i < 2; i++)
+        close_server(&servers[i]);
+    end_test();
+}
+END_TEST
+
 START_TEST(an_empty_server_accepts_an_invitation)
 {
     uint64_t self = 0;
@@ -542,5 +572,5 @@ TEST_MAIN("membership", an_interrupted_bootstrap_is_none, an_interrupted_join_is
           a_write_waits_for_a_leader, adding_a_member_twice_is_no_conflict,
           a_server_with_another_secret_is_made_no_member, a_removed_member_is_told,
           a_member_removed_while_stopped_is_told_at_its_start, a_leader_can_remove_itself,
-          an_empty_server_accepts_an_invitation, a_server_with_data_refuses_an_invitation,
-          members_that_all_moved_find_each_other)
+          a_leader_without_a_working_successor_refuses_its_removal, an_empty_server_accepts_an_invitation,
+          a_server_with_data_refuses_an_invitation, members_that_all_moved_find_each_other)

@@ -185,6 +185,17 @@ static enum service_code propose(struct shared *s, struct reconfig *c)
 
 /* Plans the reconfiguration, and makes it. BUSY: that is not possible yet. If no member takes over
  * from a leader that is to lose its vote, a forced one is made here. */
+/* The successor may be unable to lead. It then transfers leadership back and redirects the
+ * forwarded request here, where another transfer would repeat the cycle forever. */
+static enum service_code transfer_to_leave(struct attempt *a)
+{
+    if (a->s->leader.forwarded_changes > 0)
+        return reconfig_refuse(a->reconfig.r, SERVICE_CONFLICT,
+                               "nothing was changed, because no other member could take over leadership; see raftctl "
+                               "status");
+    return transfer(a->n, a->s, "", TIMELINE_LEAVING, a->until, a->reconfig.r);
+}
+
 static enum service_code try_reconfig(struct attempt *a)
 {
     struct reconfig *c = &a->reconfig;
@@ -193,7 +204,7 @@ static enum service_code try_reconfig(struct attempt *a)
     if (code != SERVICE_OK || c->asked->dry_run)
         return code;
     if (reconfig_deposes_us(a->s, &c->next)) {
-        code = transfer(a->n, a->s, "", TIMELINE_LEAVING, a->until, c->r);
+        code = transfer_to_leave(a);
         a->elsewhere = code == SERVICE_OK;
         if (code != SERVICE_CONFLICT)
             return code;
@@ -454,6 +465,16 @@ static enum service_code run(struct attempt *a, struct service_reconfig *c)
     return code == SERVICE_OK ? reconfigure(a) : code;
 }
 
+static void forward_to_successor(struct attempt *a, struct service_reconfig *c, struct service_result *r)
+{
+    c->id = a->s->self.id; /* the request may have named this member by its name */
+    a->s->leader.forwarded_changes++;
+    node_unlock(a->n, &a->s);
+    join_reconfigure(&a->secret, c, a->until, r);
+    a->s = node_lock(a->n);
+    a->s->leader.forwarded_changes--;
+}
+
 void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned deadline_ms, struct service_result *r)
 {
     struct attempt *a = xcalloc(1, sizeof *a);
@@ -478,11 +499,9 @@ void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned de
     if (r->code == SERVICE_OK && a->reconfig.claimed != 0)
         c->id = a->reconfig.claimed;
     c->cluster = a->s->self.cluster;
-    if (a->elsewhere) /* the request may have named this member by its name */
-        c->id = a->s->self.id;
-    node_unlock(n, &a->s);
     if (a->elsewhere)
-        join_reconfigure(&a->secret, c, a->until, r);
+        forward_to_successor(a, c, r);
+    node_unlock(n, &a->s);
     free(a);
 }
 

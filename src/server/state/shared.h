@@ -147,6 +147,8 @@ struct shared {
         /* This leader's housekeeping waits until then after a failed proposal; 0: now. */
         raft_time housekeeping_at;
         raft_term transfer_term; /* in which this member last began a transfer (successor.h) */
+        /* Requests to remove or demote this member that its successor has not answered yet. */
+        unsigned forwarded_changes;
         /* Grows with each voter that a greeted member is told of (deliver.c). */
         unsigned named;
         /* The term of the last applied entry, and the auth_version when that term began; the
