@@ -1,16 +1,30 @@
 #!/usr/bin/env bash
-# Reports retired terms in the documentation, with their replacements. Run by scripts/lint.sh.
+# Reports retired terms, with their replacements. Run by scripts/lint.sh.
 #
-#   scripts/check/wording.sh [FILE...]      by default the manual pages and all READMEs
+#   scripts/check/wording.sh [FILE...]      by default the manual pages and all READMEs, and for
+#                                           the terms that have no other meaning also the code
 #
 # Released names and identifiers are exempt. In a manual page, put them in a display or after a
 # literal macro such as Ql; in a README, in `backticks`. Words within a file name or a longer
 # identifier need no markup.
 set -eu
+
+# check_code: covers identifiers, comments and strings. Released names keep their spelling.
+check_code() {
+    local retired='archiver|changeover|damag|leap|stranger'
+    local released='(kv|PATH|")[.]damaged|records_damaged_total|the log leaps|"leaped"|leap second'
+
+    grep -rnIiE "$retired" src tests --exclude-dir=corpus | sed -E "s/$released//g" | grep -iE "$retired" || return 0
+    echo "replace these terms with: backup task, format upgrade, corrupt, revision bump, unauthenticated client"
+    return 1
+}
+
+status=0
 if [ $# -eq 0 ]; then
     cd "${top_srcdir:-$(dirname "$0")/../..}"
     mapfile -t files < <(find README man src tests -name README -o -name STYLE -o -name CATALOGUE -o -path 'man/*.[178]')
     set -- "${files[@]}"
+    check_code || status=1
 fi
 
 # Each line has a lower-case regular expression and its replacement.
@@ -80,4 +94,5 @@ awk '
         }
         previous = current
     }
-    END { exit bad }' "$@"
+    END { exit bad }' "$@" || status=1
+exit $status

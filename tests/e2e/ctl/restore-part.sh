@@ -67,7 +67,7 @@ ctl put app/new 1
 ctl put app/lock me -ttl 1h
 ctl put ap later
 ctl put app0 later
-ctl get -all >damaged
+ctl get -all >after-mistake
 same=$(ctl get app/same -json)
 
 gives 3 'The backup has 6 keys with the prefix app/, as of revision.*change app/color
@@ -83,7 +83,7 @@ This will create 1 key, change 2 and delete 1: 1 unchanged, 3 skipped.*give -yes
 gives 2 'cut.dump, at byte' restore -prefix app/ cut.dump -yes
 gives 1 'old.dump has no such keys' restore -prefix app/new old.dump -yes
 gives 64 'the prefix is empty' restore -prefix '' old.dump -yes
-check "these change nothing" cmp damaged <(ctl get -all)
+check "these change nothing" cmp after-mistake <(ctl get -all)
 
 for file in "${backups[@]}" -; do
     gives 0 'To take this back: RAFTCTL_SERVERS=[^ ]+ raftctl undo [0-9]+$' restore -prefix app/ "$file" -yes < <(cat old.dump)
@@ -91,7 +91,7 @@ for file in "${backups[@]}" -; do
     equals "other keys keep their values" later/later/me "$(ctl get ap)/$(ctl get app0)/$(ctl get app/lock)"
     equals "and an equal one its revision" "$same" "$(ctl get app/same -json)"
     gives 0 Done undo "${said##* }" -yes
-    check "the undo takes it back" cmp damaged <(ctl get -all)
+    check "the undo takes it back" cmp after-mistake <(ctl get -all)
 done
 gives 0 'change 4 and delete 1' restore -all old.dump -dry-run
 
