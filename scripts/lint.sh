@@ -12,7 +12,7 @@ set -eu
 . "$(dirname "$0")/lib.sh"
 cd "$top"
 
-folders=(src tests scripts man .ci)
+directories=(src tests scripts man .ci)
 base= # with "changed": the commit to compare with
 if [ "${1:-}" = changed ]; then
     base=$(git merge-base HEAD "${2:-@{upstream\}}") || die "name the commit to compare with: $0 changed COMMIT"
@@ -22,14 +22,14 @@ fi
 files_to_check() {
     local file
     if [ -z "$base" ]; then
-        find README "${folders[@]}" -type f
+        find README "${directories[@]}" -type f
         return
     fi
     while read -r file; do
         echo "$file"
         [[ $file != *.h || ! -e ${file%.h}.c ]] || echo "${file%.h}.c"
-    done < <(git diff --name-only --diff-filter=d "$base" -- README "${folders[@]}"
-        git ls-files --others --exclude-standard -- "${folders[@]}")
+    done < <(git diff --name-only --diff-filter=d "$base" -- README "${directories[@]}"
+        git ls-files --others --exclude-standard -- "${directories[@]}")
 }
 mapfile -t files < <(files_to_check | grep -v '^tests/fuzz/corpus/' | sort -u)
 
@@ -152,7 +152,7 @@ lint_mypy() {
 on_javascript() {
     local modules
     [ -n "$(named '\.m?js$')" ] || return 0
-    mapfile -t modules < <(find "${folders[@]}" -type f \( -name '*.js' -o -name '*.mjs' \) | sort)
+    mapfile -t modules < <(find "${directories[@]}" -type f \( -name '*.js' -o -name '*.mjs' \) | sort)
     debian_tool "$@" "${modules[@]}"
 }
 
@@ -185,13 +185,13 @@ lint_comments() {
     [ ${#texts[@]} -eq 0 ] || scripts/check/comments.sh "${texts[@]}"
 }
 
-# A subject begins with a folder, or a file at the top, that the commit changes (src/STYLE).
+# A subject begins with a directory, or a file at the top, that the commit changes (src/STYLE).
 lint_subjects() {
     local commit subject paths status=0
     while read -r commit subject; do
         paths=$(git show --format= --name-only --no-renames "$commit" | sed 's,.*,/&/,')
         if [[ $subject != *': '* || $paths != *"/${subject%%: *}/"* ]]; then
-            say "$commit: \"$subject\" does not begin with a folder that it changes, as in \"store: ...\""
+            say "$commit: \"$subject\" does not begin with a directory that it changes, as in \"store: ...\""
             status=1
         fi
         if [ ${#subject} -gt 72 ]; then

@@ -1,4 +1,4 @@
-# How tests are run, and the folders that have their rules. tests/README says how to add a test.
+# How tests are run, and the directories that have their rules. tests/README says how to add a test.
 
 check_PROGRAMS =
 check_LIBRARIES =

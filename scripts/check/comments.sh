@@ -2,7 +2,7 @@
 # Checks comments and documents: a comment ends before column 101, and no sentence begins with Who,
 # Whoever or What, unless it is a question. Prints each place that is wrong. Run by scripts/lint.sh.
 #
-#   scripts/check/comments.sh [FOLDER|FILE...]      all of src, tests, scripts and man without names
+#   scripts/check/comments.sh [DIRECTORY|FILE...]   all of src, tests, scripts and man by default
 set -eu
 cd "${top_srcdir:-$(dirname "$0")/../..}"
 

@@ -19,8 +19,8 @@ wire:   base/* raft/raft.h raft/field.h raft/input.h
 net:    base/* raft/raft.h wire/*
 store:  base/* raft/raft.h wire/*
 server/state:   base/* raft/raft.h wire/* net/secret.h store/kv/kv_store.h store/kv/auth_mirror.h server/service/service.h server/service/condition.h server/service/service_events.h
-server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/kv_history.h store/disk/dump_file.h store/disk/file.h store/backup_folder.h server/task.h server/event.h server/state/*
-server/service: base/* raft/raft.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/kv_history.h store/kv/kv_catch_up.h store/kv/kv_pages.h store/kv/kv_range.h store/disk/dump_file.h store/backup_folder.h store/datadir.h server/node.h server/event.h server/state/* server/join/join.h
+server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/kv_history.h store/disk/dump_file.h store/disk/file.h store/backup_directory.h server/task.h server/event.h server/state/*
+server/service: base/* raft/raft.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/kv_history.h store/kv/kv_catch_up.h store/kv/kv_pages.h store/kv/kv_range.h store/disk/dump_file.h store/backup_directory.h store/datadir.h server/node.h server/event.h server/state/* server/join/join.h
 server/join:    base/* raft/raft.h wire/* net/* store/datadir.h server/node.h server/task.h server/state/shared.h server/service/service.h server/service/service_auth.h server/service/service_json.h
 server: base/* raft/raft.h raft/input.h wire/* net/* store/disk/ballast.h store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/disk/dump_file.h store/datadir.h server/state/* server/tasks/recorder.h server/service/service.h server/join/*
 front:  base/* net/certificate.h net/http_head.h net/socket.h net/tls.h
@@ -98,12 +98,12 @@ matches() {
     return 1
 }
 
-# Sets `folder` to the layer of a path below src/. Only the subdirectories of server are separate
+# Sets `directory` to the layer of a path below src/. Only the subdirectories of server are separate
 # layers.
 find_layer() {
     case $1 in
-    wire/* | store/* | api/* | etcd/* | cmd/* | ctl/*) folder=${1%%/*} ;;
-    *) folder=${1%/*} ;;
+    wire/* | store/* | api/* | etcd/* | cmd/* | ctl/*) directory=${1%%/*} ;;
+    *) directory=${1%/*} ;;
     esac
 }
 
@@ -113,7 +113,7 @@ any_in_layer() {
     shift
     for header; do
         find_layer "$header"
-        [ "$folder" != "$wanted" ] || return 0
+        [ "$directory" != "$wanted" ] || return 0
     done
     return 1
 }
@@ -123,11 +123,11 @@ check_own() { # file line layer header
         refuse "$1:$2: a limits.h has only numbers, and must not include \"$4\""
     fi
     find_layer "$4"
-    [ "$3" = "$folder" ] && return
+    [ "$3" = "$directory" ] && return
     find_row "$edges" "$3"
     set -f
     # shellcheck disable=SC2086 # words are patterns
-    matches "$4" $row || { [[ $4 == */limits.h ]] && any_in_layer "$folder" $row; } ||
+    matches "$4" $row || { [[ $4 == */limits.h ]] && any_in_layer "$directory" $row; } ||
         refuse "$1:$2: $3 must not include \"$4\" (scripts/check/layers.sh has the table)"
     set +f
 }
@@ -187,7 +187,7 @@ for file in src/*.[ch] src/*/*.[ch] src/*/*/*.[ch]; do
     [ -e "$file" ] || continue
     seen=$((seen + 1))
     find_layer "${file#src/}"
-    layer=$folder
+    layer=$directory
     if ! find_row "$edges" "$layer"; then
         refuse "$file: no such layer as $layer (scripts/check/layers.sh has the table)"
         continue

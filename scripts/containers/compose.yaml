@@ -12,7 +12,7 @@ x-member: &member
   <<: *confined
   restart: unless-stopped
   # This group gives the member read access to its directory.
-  group_add: ["${OWNER_GID:?write the group of the folders into .env}"]
+  group_add: ["${OWNER_GID:?write the group of the directories into .env}"]
   environment:
     RAFTD_REJOIN: "1"
     RAFTD_JOIN_TIMEOUT: 10m
@@ -41,7 +41,7 @@ services:
     <<: *confined
     profiles: [tools]
     entrypoint: [raftctl]
-    user: "${OWNER_UID:?write the owner of the folders into .env}:${OWNER_GID}"
+    user: "${OWNER_UID:?write the owner of the directories into .env}:${OWNER_GID}"
     working_dir: /admin
     volumes: ["./admin:/admin:z"]
     environment:

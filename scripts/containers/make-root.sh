@@ -37,7 +37,7 @@ packages_of() {
 # Record the library versions where vulnerability scanners look for them, and the licences.
 mapfile -t packages < <(packages_of "${libraries[@]}")
 dpkg-query --status "${packages[@]}" |
-    awk -v RS= -v folder="$root/var/lib/dpkg/status.d" '{ print >(folder "/" $2) }'
+    awk -v RS= -v directory="$root/var/lib/dpkg/status.d" '{ print >(directory "/" $2) }'
 for package in "${packages[@]}"; do
     licence=/usr/share/doc/${package%:*}/copyright
     [ ! -e "$licence" ] || install -D -m 644 "$licence" "$root$licence"

@@ -23,7 +23,7 @@
 #include "net/secret.h"
 #include "net/socket.h"
 #include "net/tls.h"
-#include "store/backup_folder.h"
+#include "store/backup_directory.h"
 #include "store/datadir.h"
 #include "store/disk/file.h"
 #include "store/verify.h"
@@ -270,7 +270,7 @@ static void check_backups(const struct options *o, struct verify *v)
 
     if (o->backup_dir == NULL)
         return;
-    if (backup_folder_check_path(o->backup_dir, &why) != 0)
+    if (backup_directory_check_path(o->backup_dir, &why) != 0)
         verify_fault(v, "%s", why.text);
     else if (o->backup_dir[strcspn(o->backup_dir, ":/")] == ':')
         log_warn("-backup-dir looks like a remote location, but is a local directory: "

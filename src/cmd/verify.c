@@ -1,5 +1,5 @@
-/* raftd verify: checks the checksums and the order of everything in a backup, in a folder of them,
- * in a snapshot of etcd, or in a DATADIR that no server uses. Changes nothing. */
+/* raftd verify: checks the checksums and the order of everything in a backup, in a directory of
+ * them, in a snapshot of etcd, or in a DATADIR that no server uses. Changes nothing. */
 
 #include <errno.h>
 #include <inttypes.h>
@@ -16,7 +16,7 @@
 #include "cmd/as_etcd/as_etcd.h"
 #include "cmd/etcd_file.h"
 #include "cmd/subcommand.h"
-#include "store/backup_folder.h"
+#include "store/backup_directory.h"
 #include "store/datadir.h"
 #include "store/disk/dump_file.h"
 #include "store/disk/file.h"
@@ -121,7 +121,7 @@ static bool verify_file(const char *path)
     return whole;
 }
 
-/* ---- a folder of scheduled backups ---- */
+/* ---- a directory of scheduled backups ---- */
 
 static bool has_backups(const char *path)
 {
@@ -129,18 +129,18 @@ static bool has_backups(const char *path)
 
     if (access(path_add(path, "/raftd").text, F_OK) == 0) /* it is a DATADIR */
         return false;
-    (void)backup_folder_list(path, &files, NULL);
+    (void)backup_directory_list(path, &files, NULL);
     free(files.all);
     return files.count > 0;
 }
 
-static bool verify_folder(const char *path)
+static bool verify_directory(const char *path)
 {
     struct backup_files files = {.count = 0};
-    bool are_whole = backup_folder_list(path, &files, NULL) == 0;
+    bool are_whole = backup_directory_list(path, &files, NULL) == 0;
 
     for (size_t i = 0; i < files.count; i++)
-        if (!verify_file(backup_folder_path(path, &files.all[i].name).text))
+        if (!verify_file(backup_directory_path(path, &files.all[i].name).text))
             are_whole = false;
     free(files.all);
     return are_whole;
@@ -272,7 +272,7 @@ int verify_main(int argc, char **argv)
     else if (etcd_file_refuse_directory(path))
         sound = false;
     else if (has_backups(path))
-        sound = verify_folder(path);
+        sound = verify_directory(path);
     else if (stat(path, &st) == 0 && S_ISDIR(st.st_mode))
         sound = verify_datadir(path);
     else

@@ -48,9 +48,9 @@ raftctl_SOURCES = \
 	src/ctl/cluster/status_table.h \
 	src/ctl/ctl.h \
 	src/ctl/files/apply.c \
+	src/ctl/files/directory.c \
+	src/ctl/files/directory.h \
 	src/ctl/files/export.c \
-	src/ctl/files/folder.c \
-	src/ctl/files/folder.h \
 	src/ctl/files/gitignore.c \
 	src/ctl/files/gitignore.h \
 	src/ctl/files/manifest.c \

@@ -96,8 +96,8 @@ _Static_assert(HTTP_BODY_MS + IMPORT_PART_BYTES / HTTP_BYTES_A_MS + SERVICE_DEAD
 /* Write buffer for the temporary file of a large transaction. */
 #define LARGE_TXN_PENDING_BYTES 65536
 /* Directory depth for export and apply. Each level holds a descriptor while it is listed. */
-#define FOLDER_DEPTH_MAX  256
-#define FOLDER_READ_BYTES 65536 /* bytes read from a file at a time */
+#define DIRECTORY_DEPTH_MAX  256
+#define DIRECTORY_READ_BYTES 65536 /* bytes read from a file at a time */
 
 /* ---- pages and output ---- */
 
@@ -174,7 +174,7 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
 /* The names and addresses by which clients may know a member; init.c asserts that they suffice. */
 #define INIT_SERVER_HOSTS_MAX 36
 /* Directories that are open while a draft is removed. */
-#define INIT_OPEN_FOLDERS_MAX 8
+#define INIT_OPEN_DIRECTORIES_MAX 8
 
 _Static_assert(INIT_DEFAULT_TTL_S < (time_t)INIT_CA_DAYS * 24 * 60 * 60, "a new CA outlasts its certificates");
 

@@ -1,4 +1,4 @@
-/* core.h -- the definition of struct raft, private to this folder and its tests.
+/* core.h -- the definition of struct raft, private to this directory and its tests.
  *
  * The table in src/raft/README says which file has which part of it. */
 #ifndef RAFT_CORE_H

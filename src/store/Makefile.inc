@@ -1,7 +1,7 @@
 noinst_LIBRARIES += libstore.a
 libstore_a_SOURCES = \
-	src/store/backup_folder.c \
-	src/store/backup_folder.h \
+	src/store/backup_directory.c \
+	src/store/backup_directory.h \
 	src/store/backup_retention.c \
 	src/store/backup_retention.h \
 	src/store/datadir.c \

@@ -718,7 +718,7 @@ void service_backup_open(struct node *n, enum backup_scope scope, enum service_c
 /* The fake makes none by schedule: tests/e2e/server/backups.sh has those. */
 void service_scheduled_list(struct node *n, struct service_scheduled *out, struct service_result *r)
 {
-    *out = (struct service_scheduled){.has_folder = false};
+    *out = (struct service_scheduled){.has_directory = false};
     (void)begin(n, r);
     pthread_mutex_unlock(&n->lock);
 }

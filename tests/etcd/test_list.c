@@ -551,7 +551,7 @@ START_TEST(pages_of_the_past_walk_the_history_once)
 }
 END_TEST
 
-START_TEST(so_do_pages_of_folders)
+START_TEST(pages_of_past_folders_walk_the_history_once)
 {
     expect_cheap_pages("&folders", "/");
 }
@@ -575,5 +575,5 @@ TEST_MAIN("etcd lists", a_response_in_parts_is_one_message, a_response_in_parts_
           a_stream_waits_for_its_client_and_keeps_its_revision, a_chunk_continues_in_the_next_pool,
           an_incomplete_stream_ends_with_an_error, an_abandoned_stream_releases_its_range,
           a_range_needs_no_commit_for_writes_of_other_keys, a_range_shows_each_write_of_its_own_keys,
-          a_commit_wakes_the_reader_that_waits_for_it, pages_of_the_past_walk_the_history_once, so_do_pages_of_folders,
-          a_page_of_the_present_counts_no_keys)
+          a_commit_wakes_the_reader_that_waits_for_it, pages_of_the_past_walk_the_history_once,
+          pages_of_past_folders_walk_the_history_once, a_page_of_the_present_counts_no_keys)

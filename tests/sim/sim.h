@@ -3,7 +3,7 @@
  *
  * All runs in one thread with one random number generator, so a seed determines a run. src/raft and
  * src/server are linked unchanged; the linker replaces log_store.h, kv_store.h, link.h and the
- * output of the logger with the fakes of this folder. README has the fault model.
+ * output of the logger with the fakes of this directory. README has the fault model.
  *
  * Times are microseconds of virtual time unless they end in _ms; a member sees milliseconds of its
  * own simulated clock. */

@@ -221,7 +221,7 @@ void api_backup_list(struct exchange *x)
         return;
     answer_json(x->request, 200,
                 json_pack("{s:I, s:s, s:b, s:I, s:O, s:b}", "cluster", (json_int_t)result->stamp.cluster, "member",
-                          result->stamp.node, "scheduled", found.has_folder, "of_other_clusters",
+                          result->stamp.node, "scheduled", found.has_directory, "of_other_clusters",
                           (json_int_t)found.of_other_clusters, "backups", list, "incomplete", !is_complete),
                 &result->stamp);
 }

@@ -1,4 +1,4 @@
-/* The subcommand apply: the files of a folder are the wanted keys. */
+/* The subcommand apply: the files of a directory are the wanted keys. */
 #include <err.h>
 #include <fnmatch.h>
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "ctl/ctl.h"
-#include "ctl/files/folder.h"
+#include "ctl/files/directory.h"
 #include "ctl/files/gitignore.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/keys/difference.h"
@@ -19,7 +19,7 @@ struct files {
     struct gitignore *git; /* NULL without -gitignore */
     bool has_excluded;
     struct operand prefix;
-    struct folder folder;
+    struct directory directory;
     size_t next;             /* of its entries */
     struct bytes key, value; /* of the file that was read last */
 };
@@ -125,43 +125,43 @@ static bool excludes_entry(void *context, struct view name, mode_t type)
 /* ---- checks before any file is read ---- */
 
 /* Kubernetes makes each file a link into ..data, which is a link to the current version. */
-static void refuse_kubernetes_volume(struct folder *folder)
+static void refuse_kubernetes_volume(struct directory *directory)
 {
-    for (size_t i = 0; i < folder->count; i++) {
-        const struct folder_entry *entry = &folder->entries[i];
+    for (size_t i = 0; i < directory->count; i++) {
+        const struct directory_entry *entry = &directory->entries[i];
 
         if (!entry->is_file && strcmp(basename(entry->name), "..data") == 0)
             errx(EXIT_REFUSED,
                  "nothing was changed: a mounted ConfigMap or Secret consists of symbolic links. Apply the directory "
                  "%s instead",
-                 folder_show(folder, view_of_text(entry->name)));
+                 directory_show(directory, view_of_text(entry->name)));
     }
 }
 
 /* Also with -gitignore: git silently accepts a .gitignore that it cannot parse. */
-static void warn_of_local_file(struct folder *folder)
+static void warn_of_local_file(struct directory *directory)
 {
     static const char *const local[] = {".env", ".env.local", "*~", ".*.sw[op]", "#*#", ".DS_Store", NULL};
 
-    for (size_t i = 0; i < folder->count; i++) {
-        const struct view name = view_of_text(folder->entries[i].name);
+    for (size_t i = 0; i < directory->count; i++) {
+        const struct view name = view_of_text(directory->entries[i].name);
 
         if (any_glob_matches(local, name, S_IFREG)) {
             warnx("%s is included, but looks like a local file: skip it with -exclude, or with -gitignore and a rule "
                   "in .gitignore",
-                  folder_show(folder, name));
+                  directory_show(directory, name));
             return;
         }
     }
 }
 
-static bool has_only_placeholders(const struct folder *folder)
+static bool has_only_placeholders(const struct directory *directory)
 {
     static const char *const placeholders[] = {".gitkeep",  ".keep", ".placeholder", ".gitignore", ".gitattributes",
                                                ".DS_Store", NULL};
 
-    for (size_t i = 0; i < folder->count; i++)
-        if (!any_glob_matches(placeholders, view_of_text(folder->entries[i].name), S_IFREG))
+    for (size_t i = 0; i < directory->count; i++)
+        if (!any_glob_matches(placeholders, view_of_text(directory->entries[i].name), S_IFREG))
             return false;
     return true;
 }
@@ -169,19 +169,19 @@ static bool has_only_placeholders(const struct folder *folder)
 /* A link is not skipped, since -prune would then delete its key. */
 static void check_entries(struct files *files)
 {
-    struct folder *folder = &files->folder;
+    struct directory *directory = &files->directory;
 
-    for (size_t i = 0; i < folder->count; i++) {
-        const struct view name = view_of_text(folder->entries[i].name);
-        const char *fault = folder_name_fault(name);
+    for (size_t i = 0; i < directory->count; i++) {
+        const struct view name = view_of_text(directory->entries[i].name);
+        const char *fault = directory_name_fault(name);
 
-        if (!folder->entries[i].is_file)
+        if (!directory->entries[i].is_file)
             fault = "it is a symbolic link or a special file: replace it with a copy, or skip it with -exclude";
         if (files->prefix.decoded_size + name.size > COMMAND_KEY_MAX)
             fault = "its key would be too long";
         if (fault != NULL)
-            errx(EXIT_REFUSED, "nothing was changed: %s: %s", folder_show(folder, name), fault);
-        folder_check_size(folder, name, folder->entries[i].size);
+            errx(EXIT_REFUSED, "nothing was changed: %s: %s", directory_show(directory, name), fault);
+        directory_check_size(directory, name, directory->entries[i].size);
     }
 }
 
@@ -191,10 +191,10 @@ static bool next_file(void *context, struct record *out)
 {
     struct files *files = context;
 
-    if (files->next == files->folder.count)
+    if (files->next == files->directory.count)
         return false;
-    const char *name = files->folder.entries[files->next++].name;
-    folder_read(&files->folder, view_of_text(name), &files->value);
+    const char *name = files->directory.entries[files->next++].name;
+    directory_read(&files->directory, view_of_text(name), &files->value);
     bytes_reset(&files->key);
     bytes_append(&files->key, files->prefix.decoded, files->prefix.decoded_size);
     bytes_append_text(&files->key, name);
@@ -207,7 +207,7 @@ static const char *why_it_has_no_file(void *context, struct view key)
 {
     struct files *files = context;
     const struct view name = view_of(key.data + files->prefix.decoded_size, key.size - files->prefix.decoded_size);
-    const char *reason = folder_name_fault(name);
+    const char *reason = directory_name_fault(name);
 
     for (size_t size = 1; size < name.size && reason == NULL; size++)
         if (name.data[size] == '/')
@@ -218,34 +218,36 @@ static const char *why_it_has_no_file(void *context, struct view key)
 int run_apply(struct ctl *ctl)
 {
     const struct arguments *args = &ctl->args;
-    struct files files = {
-        .args = args, .prefix = folder_parse_prefix(args), .key.limit = BYTES_NO_LIMIT, .value.limit = BYTES_NO_LIMIT};
+    struct files files = {.args = args,
+                          .prefix = directory_parse_prefix(args),
+                          .key.limit = BYTES_NO_LIMIT,
+                          .value.limit = BYTES_NO_LIMIT};
 
     check_globs(args);
     if (args->gitignore)
         files.git = gitignore_open(args->operands[0]);
-    folder_open(&files.folder, args->operands[0], (struct folder_filter){excludes_entry, &files});
-    refuse_kubernetes_volume(&files.folder);
+    directory_open(&files.directory, args->operands[0], (struct directory_filter){excludes_entry, &files});
+    refuse_kubernetes_volume(&files.directory);
     check_entries(&files);
-    if (files.folder.count == 0 && !args->force)
-        errx(EXIT_REFUSED, "nothing was changed: %s has no files%s%s", files.folder.path,
+    if (files.directory.count == 0 && !args->force)
+        errx(EXIT_REFUSED, "nothing was changed: %s has no files%s%s", files.directory.path,
              files.has_excluded ? " that are not excluded" : "",
              args->prune ? ", so -prune would delete all keys of the prefix. Check the directory, or add -force" : "");
-    warn_of_local_file(&files.folder);
+    warn_of_local_file(&files.directory);
     difference_apply(ctl, &(struct wanted_keys){.prefix = &files.prefix,
-                                                .source = files.folder.path,
+                                                .source = files.directory.path,
                                                 .question = "Apply",
                                                 .next = next_file,
                                                 .context = &files,
                                                 .prunes = args->prune,
                                                 .cannot_have = why_it_has_no_file,
                                                 .must_share_a_key = true,
-                                                .has_only_placeholders = has_only_placeholders(&files.folder)});
+                                                .has_only_placeholders = has_only_placeholders(&files.directory)});
     if (files.git != NULL)
         gitignore_close(files.git);
     bytes_clear(&files.key);
     bytes_clear(&files.value);
-    folder_close(&files.folder);
+    directory_close(&files.directory);
     operand_clear(&files.prefix);
     return EXIT_DONE;
 }

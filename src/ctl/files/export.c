@@ -1,4 +1,4 @@
-/* The subcommand export. It checks all keys, and then the folder, before it writes a file.
+/* The subcommand export. It checks all keys, and then the directory, before it writes a file.
  * -follow repeats the whole export after each change. */
 #include <err.h>
 #include <errno.h>
@@ -10,7 +10,7 @@
 
 #include "base/check.h"
 #include "ctl/ctl.h"
-#include "ctl/files/folder.h"
+#include "ctl/files/directory.h"
 #include "ctl/files/manifest.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
@@ -34,8 +34,8 @@ struct exporting {
     const struct follow *follow; /* NULL without -follow */
     struct operand prefix;
     struct listing listing;
-    struct folder folder;
-    enum entry_state *states; /* for each entry of the folder */
+    struct directory directory;
+    enum entry_state *states; /* for each entry of the directory */
     struct manifest manifest; /* only with -prune */
     bool has_changed_files;
     struct bytes shown; /* for `show` */
@@ -43,7 +43,7 @@ struct exporting {
     uint64_t with_time, without_name;
     uint64_t colliding;   /* keys whose path the file system takes for another */
     uint64_t replaced;    /* files that had another content */
-    uint64_t other_files; /* that the folder has besides */
+    uint64_t other_files; /* that the directory has besides */
     uint64_t pruned;
 };
 
@@ -71,7 +71,7 @@ static const char *show(struct exporting *e, struct view key)
 static bool next_exported(struct exporting *e, struct record *out)
 {
     while (listing_next(&e->listing, out))
-        if (!record_expires(out) && folder_name_fault(name_of(e, out)) == NULL)
+        if (!record_expires(out) && directory_name_fault(name_of(e, out)) == NULL)
             return true;
     return false;
 }
@@ -83,7 +83,7 @@ static void count_keys(struct exporting *e)
     struct record r;
 
     while (listing_next(&e->listing, &r)) {
-        const char *fault = folder_name_fault(name_of(e, &r));
+        const char *fault = directory_name_fault(name_of(e, &r));
 
         if (record_expires(&r)) {
             if (++e->with_time <= PREVIEW_KEYS_MAX)
@@ -97,7 +97,7 @@ static void count_keys(struct exporting *e)
     }
 }
 
-/* Returns the size of an earlier name that would be a folder of this one; 0: there is none. */
+/* Returns the size of an earlier name that would be a directory of this one; 0: there is none. */
 static size_t add_name(struct beginnings *b, struct view name)
 {
     size_t common = 0;
@@ -114,7 +114,7 @@ static size_t add_name(struct beginnings *b, struct view name)
     return 0;
 }
 
-static void check_no_file_is_a_folder(struct exporting *e)
+static void check_no_file_is_a_directory(struct exporting *e)
 {
     struct beginnings beginnings = {.last.limit = BYTES_NO_LIMIT};
     struct record r;
@@ -138,17 +138,17 @@ static void classify_entries(struct exporting *e)
 {
     struct record r;
 
-    e->states = xcalloc(e->folder.count + 1, sizeof *e->states);
+    e->states = xcalloc(e->directory.count + 1, sizeof *e->states);
     listing_rewind(&e->listing);
     bool has_key = next_exported(e, &r);
-    for (size_t i = 0; i < e->folder.count; i++) {
-        const struct view name = view_of_text(e->folder.entries[i].name);
+    for (size_t i = 0; i < e->directory.count; i++) {
+        const struct view name = view_of_text(e->directory.entries[i].name);
 
         while (has_key && view_compare(name_of(e, &r), name) < 0)
             has_key = next_exported(e, &r);
         if (has_key && view_equal(name_of(e, &r), name))
             e->states[i] = ENTRY_HAS_KEY;
-        else if (e->args->prune && manifest_has(&e->manifest, &e->folder.entries[i]))
+        else if (e->args->prune && manifest_has(&e->manifest, &e->directory.entries[i]))
             e->states[i] = ENTRY_OBSOLETE;
         else
             e->states[i] = ENTRY_OTHER;
@@ -160,8 +160,8 @@ static bool mark_for_removal(struct exporting *e, struct view obstacle)
 {
     bool is_found = false;
 
-    for (size_t i = 0; i < e->folder.count; i++) {
-        const struct view name = view_of_text(e->folder.entries[i].name);
+    for (size_t i = 0; i < e->directory.count; i++) {
+        const struct view name = view_of_text(e->directory.entries[i].name);
 
         if (!view_starts_with(name, obstacle))
             continue;
@@ -175,19 +175,19 @@ static bool mark_for_removal(struct exporting *e, struct view obstacle)
     return is_found;
 }
 
-static void check_folder(struct exporting *e)
+static void check_directory(struct exporting *e)
 {
     struct record r;
 
     listing_rewind(&e->listing);
     while (next_exported(e, &r)) {
-        const struct view obstacle = folder_find_obstacle(&e->folder, name_of(e, &r));
+        const struct view obstacle = directory_find_obstacle(&e->directory, name_of(e, &r));
 
         if (obstacle.size > 0 && !mark_for_removal(e, obstacle))
             errx(EXIT_REFUSED,
                  "nothing was written: %s conflicts with the key %s. Remove it: export does not follow symbolic links, "
                  "and replaces only files",
-                 folder_show(&e->folder, obstacle), show(e, r.key));
+                 directory_show(&e->directory, obstacle), show(e, r.key));
     }
 }
 
@@ -210,11 +210,11 @@ static void note_change(struct exporting *e)
 /* Returns whether to warn that the file was overwritten. */
 static bool write_file(struct exporting *e, const struct record *r)
 {
-    const enum folder_change change = folder_write(&e->folder, name_of(e, r), r->value);
+    const enum directory_change change = directory_write(&e->directory, name_of(e, r), r->value);
 
-    if (change != FOLDER_UNCHANGED)
+    if (change != DIRECTORY_UNCHANGED)
         note_change(e);
-    if (change != FOLDER_REPLACED)
+    if (change != DIRECTORY_REPLACED)
         return false;
     e->replaced++;
     return e->replaced <= PREVIEW_KEYS_MAX && !is_repetition(e);
@@ -227,16 +227,16 @@ static void write_files(struct exporting *e)
 
     listing_rewind(&e->listing);
     for (uint64_t done = 1; next_exported(e, &r); done++) {
-        const struct view alias = folder_find_alias(&e->folder, name_of(e, &r));
+        const struct view alias = directory_find_alias(&e->directory, name_of(e, &r));
 
         if (alias.size > 0 && ++e->colliding <= PREVIEW_KEYS_MAX) {
             progress_end(&progress);
             warnx("%s is skipped: on this file system %s collides with a name in another case or spelling",
-                  show(e, r.key), folder_show(&e->folder, alias));
+                  show(e, r.key), directory_show(&e->directory, alias));
         }
         if (alias.size == 0 && write_file(e, &r)) {
             progress_end(&progress);
-            warnx("%s had different content, and was overwritten", folder_show(&e->folder, name_of(e, &r)));
+            warnx("%s had different content, and was overwritten", directory_show(&e->directory, name_of(e, &r)));
         }
         progress_note(&progress, (struct progress_count){done, e->keys});
     }
@@ -246,10 +246,10 @@ static void write_files(struct exporting *e)
 
 static void remove_files(struct exporting *e, enum entry_state state)
 {
-    for (size_t i = 0; i < e->folder.count; i++) {
+    for (size_t i = 0; i < e->directory.count; i++) {
         if (e->states[i] != state)
             continue;
-        folder_remove(&e->folder, view_of_text(e->folder.entries[i].name));
+        directory_remove(&e->directory, view_of_text(e->directory.entries[i].name));
         note_change(e);
         e->pruned++;
     }
@@ -273,10 +273,10 @@ static void write_and_prune_files(struct exporting *e)
 /* They may be those of deleted keys, which an apply would bring back. */
 static void name_other_files(struct exporting *e)
 {
-    for (size_t i = 0; i < e->folder.count; i++)
+    for (size_t i = 0; i < e->directory.count; i++)
         if (e->states[i] == ENTRY_OTHER && ++e->other_files <= PREVIEW_KEYS_MAX)
             warnx("%s matches no exported key, and is kept",
-                  folder_show(&e->folder, view_of_text(e->folder.entries[i].name)));
+                  directory_show(&e->directory, view_of_text(e->directory.entries[i].name)));
 }
 
 static void print_result(const struct arguments *args, const struct exporting *e)
@@ -305,7 +305,7 @@ static void export_once(struct ctl *ctl, const struct follow *follow)
     const struct arguments *args = &ctl->args;
     const bool allows_no_keys = args->follow && args->force;
     struct exporting e = {
-        .args = args, .follow = follow, .prefix = folder_parse_prefix(args), .shown.limit = BYTES_NO_LIMIT};
+        .args = args, .follow = follow, .prefix = directory_parse_prefix(args), .shown.limit = BYTES_NO_LIMIT};
 
     listing_open(&e.listing, ctl, &e.prefix);
     if (e.listing.lines.content.size == 0 && !allows_no_keys)
@@ -318,15 +318,15 @@ static void export_once(struct ctl *ctl, const struct follow *follow)
              output_keys(e.without_name).text, e.without_name == 1 ? "" : "s");
     if (e.keys == 0 && !allows_no_keys)
         errx(EXIT_UNMET, "nothing was written: all keys are skipped");
-    check_no_file_is_a_folder(&e);
+    check_no_file_is_a_directory(&e);
 
     if (mkdir(args->operands[0], S_IRWXU) != 0 && errno != EEXIST)
         err(EXIT_LOCAL_ERROR, "%s", args->operands[0]);
-    folder_open(&e.folder, args->operands[0], (struct folder_filter){0});
+    directory_open(&e.directory, args->operands[0], (struct directory_filter){0});
     if (args->prune)
-        manifest_open(&e.manifest, &e.folder, &e.prefix);
+        manifest_open(&e.manifest, &e.directory, &e.prefix);
     classify_entries(&e);
-    check_folder(&e);
+    check_directory(&e);
     if (args->prune)
         write_and_prune_files(&e);
     else
@@ -342,7 +342,7 @@ static void export_once(struct ctl *ctl, const struct follow *follow)
              output_keys(e.colliding).text);
 
     free(e.states);
-    folder_close(&e.folder);
+    directory_close(&e.directory);
     listing_close(&e.listing);
     bytes_clear(&e.shown);
     operand_clear(&e.prefix);

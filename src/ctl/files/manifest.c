@@ -34,22 +34,22 @@ static char *encode(struct view name)
     return (char *)text.data;
 }
 
-void manifest_open(struct manifest *m, struct folder *folder, const struct operand *prefix)
+void manifest_open(struct manifest *m, struct directory *directory, const struct operand *prefix)
 {
     struct bytes text = {.limit = BYTES_NO_LIMIT};
 
     *m = (struct manifest){
-        .folder = folder, .id = checksum(prefix->decoded, prefix->decoded_size, 0), .current = json_object()};
-    m->known = folder_read_manifest(folder, m->id, &text) ? fields_parse(&text) : json_object();
+        .directory = directory, .id = checksum(prefix->decoded, prefix->decoded_size, 0), .current = json_object()};
+    m->known = directory_read_manifest(directory, m->id, &text) ? fields_parse(&text) : json_object();
     bytes_clear(&text);
     if (json_is_object(m->known))
         return;
-    warnx("the manifest in %s is corrupt, so files from earlier exports are not pruned", folder->path);
+    warnx("the manifest in %s is corrupt, so files from earlier exports are not pruned", directory->path);
     json_decref(m->known);
     m->known = json_object();
 }
 
-bool manifest_has(const struct manifest *m, const struct folder_entry *entry)
+bool manifest_has(const struct manifest *m, const struct directory_entry *entry)
 {
     const struct view name = view_of_text(entry->name);
     char *encoded = encode(name);
@@ -59,7 +59,7 @@ bool manifest_has(const struct manifest *m, const struct folder_entry *entry)
     free(encoded);
     if (digests == NULL || !entry->is_file || entry->size > OPTIONS_VALUE_SIZE_MAX)
         return false;
-    folder_read(m->folder, name, &value);
+    directory_read(m->directory, name, &value);
     const struct digest digest = digest_of(bytes_view(&value));
     bytes_clear(&value);
     return field_exists(digests, digest.text);
@@ -71,7 +71,7 @@ void manifest_add(struct manifest *m, struct view name, struct view value)
     const struct digest digest = digest_of(value);
     const bool was_written = field_exists(json_object_get(m->known, encoded), digest.text);
 
-    if (was_written || !folder_has_value(m->folder, name, value))
+    if (was_written || !directory_has_value(m->directory, name, value))
         json_object_set_new(m->current, encoded, json_pack("{s:b}", digest.text, true));
     free(encoded);
 }
@@ -81,7 +81,7 @@ static void save(const struct manifest *m, const json_t *files)
     char *text = json_dumps(files, JSON_COMPACT);
 
     CHECK(text != NULL);
-    folder_write_manifest(m->folder, m->id, view_of_text(text));
+    directory_write_manifest(m->directory, m->id, view_of_text(text));
     free(text);
 }
 

@@ -9,17 +9,17 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "ctl/files/folder.h"
+#include "ctl/files/directory.h"
 
 struct manifest {
-    struct folder *folder;
+    struct directory *directory;
     uint64_t id;
     json_t *known;   /* the files of this and earlier exports */
     json_t *current; /* the files of this export */
 };
 
-void manifest_open(struct manifest *m, struct folder *folder, const struct operand *prefix);
-bool manifest_has(const struct manifest *m, const struct folder_entry *entry);
+void manifest_open(struct manifest *m, struct directory *directory, const struct operand *prefix);
+bool manifest_has(const struct manifest *m, const struct directory_entry *entry);
 /* Call it before writing the file. It omits a file to which someone else has given this value. */
 void manifest_add(struct manifest *m, struct view name, struct view value);
 /* Call it before changing files. It records the old and the new files, in case the export fails. */

@@ -1,4 +1,4 @@
-/* The subcommands init, init add, remove, client and renew: the folders of a secured cluster.
+/* The subcommands init, init add, remove, client and renew: the directories of a secured cluster.
  *
  * Each checks all that it is given, fills a draft, commits it, and prints the steps that remain.
  * None asks a server or looks up a name. */
@@ -38,9 +38,9 @@ struct setup {
     struct ca ca;
     time_t end; /* of new certificates; 0: this run makes none */
     struct machines machines;
-    struct machines gone; /* listed in LAYOUT_SERVERS, but without a folder */
+    struct machines gone; /* listed in LAYOUT_SERVERS, but without a directory */
     struct server_hosts aliases;
-    struct bytes clients; /* the names of their folders, each with a NUL */
+    struct bytes clients; /* the names of their directories, each with a NUL */
     struct steps steps;
 };
 
@@ -75,8 +75,8 @@ static struct machine parse_machine(const char *source, struct view word)
 
     if (machine_parse(word, &m, &why) != 0)
         refuse_word(source, word, &why);
-    if (layout_reserves(m.folder))
-        errx(EXIT_USAGE, "raftctl init reserves the name %s: give the machine's full name or its address", m.folder);
+    if (layout_reserves(m.directory))
+        errx(EXIT_USAGE, "raftctl init reserves the name %s: give the machine's full name or its address", m.directory);
     return m;
 }
 
@@ -183,7 +183,7 @@ static int setup_finish(struct setup *s, const struct arguments *args)
     return EXIT_DONE;
 }
 
-/* ---- a folder of an earlier run ---- */
+/* ---- a directory of an earlier run ---- */
 
 /* The result is in `buffer`, without the mark that an editor may have written. */
 static struct view read_text(const struct setup *s, const char *name, struct bytes *buffer)
@@ -210,7 +210,7 @@ static void load_ca(struct setup *s)
     bytes_clear(&certificate);
 }
 
-/* A machine whose folder was deleted has left the cluster. */
+/* A machine whose directory was deleted has left the cluster. */
 static void load_machines(struct setup *s)
 {
     const struct path source = path_of(s->dir, LAYOUT_SERVERS);
@@ -220,7 +220,7 @@ static void load_machines(struct setup *s)
     for (struct view word = text_word(&list, SEPARATORS); word.size > 0; word = text_word(&list, SEPARATORS)) {
         const struct machine m = parse_machine(source.text, word);
 
-        if (draft_finds(s->draft, m.folder))
+        if (draft_finds(s->draft, m.directory))
             add_machine(s, source.text, word, &m);
         else
             (void)machines_add(&s->gone, &m, NULL);
@@ -276,11 +276,11 @@ static struct setup *setup_load(const struct arguments *args)
     return s;
 }
 
-/* ---- new folders ---- */
+/* ---- new directories ---- */
 
-static struct bytes *add_file(struct setup *s, const char *folder, const char *name)
+static struct bytes *add_file(struct setup *s, const char *directory, const char *name)
 {
-    return draft_add_file(s->draft, path_of(folder, name).text);
+    return draft_add_file(s->draft, path_of(directory, name).text);
 }
 
 static void certify_machine(const struct setup *s, const struct machine *m, struct bytes *out)
@@ -299,16 +299,16 @@ static void certify_machine(const struct setup *s, const struct machine *m, stru
 static void add_machine_files(struct setup *s, const struct machines *added, struct common *common)
 {
     for (const struct machine *m = added->all; m < added->all + added->count; m++) {
-        struct bytes *options = add_file(s, m->folder, LAYOUT_OPTIONS);
+        struct bytes *options = add_file(s, m->directory, LAYOUT_OPTIONS);
 
         layout_write_options(m, &s->machines, options);
         if (common->added_options.size > 0) {
             bytes_append_text(options, "# Copied from the other members. These lines override those above.\n");
             bytes_append(options, common->added_options.data, common->added_options.size);
         }
-        certify_machine(s, m, add_file(s, m->folder, LAYOUT_CERTIFICATE));
+        certify_machine(s, m, add_file(s, m->directory, LAYOUT_CERTIFICATE));
         for (int i = 0; i < COMMON_FILES; i++)
-            bytes_append(add_file(s, m->folder, common_names[i]), common->files[i].data, common->files[i].size);
+            bytes_append(add_file(s, m->directory, common_names[i]), common->files[i].data, common->files[i].size);
     }
     for (int i = 0; i < COMMON_FILES; i++)
         bytes_clear(&common->files[i]);
@@ -392,12 +392,12 @@ int run_init(struct ctl *ctl)
 /* Of files that differ nobody can tell which one the cluster has. */
 static struct bytes read_common_file(const struct setup *s, const char *name)
 {
-    const struct path first = path_of(s->machines.all[0].folder, name);
+    const struct path first = path_of(s->machines.all[0].directory, name);
     struct bytes content = {.limit = BYTES_NO_LIMIT}, other = {.limit = BYTES_NO_LIMIT};
 
     draft_read(s->draft, first.text, &content);
     for (unsigned i = 1; i < s->machines.count; i++) {
-        const struct path path = path_of(s->machines.all[i].folder, name);
+        const struct path path = path_of(s->machines.all[i].directory, name);
 
         draft_read(s->draft, path.text, &other);
         if (!view_equal(bytes_view(&content), bytes_view(&other)))
@@ -414,7 +414,7 @@ static struct bytes read_added_options(const struct setup *s, const struct machi
     struct view files[RAFT_MEMBERS_MAX] = {{0}};
 
     for (unsigned i = 0; i < present->count; i++)
-        files[i] = read_text(s, path_of(present->all[i].folder, LAYOUT_OPTIONS).text, &buffers[i]);
+        files[i] = read_text(s, path_of(present->all[i].directory, LAYOUT_OPTIONS).text, &buffers[i]);
     layout_inherit_options(present, files, &added);
     for (unsigned i = 0; i < present->count; i++)
         bytes_clear(&buffers[i]);
@@ -425,7 +425,7 @@ static struct bytes read_added_options(const struct setup *s, const struct machi
  * list must name the new members, too. */
 static void update_options(struct setup *s, const struct machine *m)
 {
-    const struct path path = path_of(m->folder, LAYOUT_OPTIONS);
+    const struct path path = path_of(m->directory, LAYOUT_OPTIONS);
     struct bytes buffer;
     const struct view old = read_text(s, path.text, &buffer);
 
@@ -461,7 +461,7 @@ int run_init_add(struct ctl *ctl)
     common.added_options = read_added_options(s, present);
     update_lists(s, present);
     for (unsigned i = 0; i < added.count; i++)
-        draft_add_folder(s->draft, added.all[i].folder);
+        draft_add_directory(s->draft, added.all[i].directory);
     add_machine_files(s, &added, &common);
     steps_say(&s->steps,
               "Wrote a directory for each new member into %s, and updated the member list of the\n"
@@ -479,7 +479,7 @@ int run_init_add(struct ctl *ctl)
 
 /* ---- init remove ---- */
 
-/* The folder alone is left if an earlier run has crashed. */
+/* The directory alone is left if an earlier run has crashed. */
 /* A host alone stands for its machine, whatever port that has. */
 static struct machine parse_listed_machine(const struct setup *s, struct view word)
 {
@@ -496,18 +496,18 @@ static struct machine parse_listed_machine(const struct setup *s, struct view wo
 static void remove_machine(struct setup *s, struct view word)
 {
     const struct machine m = parse_listed_machine(s, word);
-    const bool has_folder = draft_finds(s->draft, path_of(m.folder, LAYOUT_OPTIONS).text);
+    const bool has_directory = draft_finds(s->draft, path_of(m.directory, LAYOUT_OPTIONS).text);
     const bool was_listed = machines_remove(&s->machines, &m) || machines_remove(&s->gone, &m);
     struct why why;
 
-    if (!was_listed && !has_folder) {
+    if (!was_listed && !has_directory) {
         why_set(&why, ERR_NOT_FOUND, "%s/" LAYOUT_SERVERS " lists no such machine", s->dir);
         refuse_word("the host", word, &why);
     }
     if (s->machines.count == 0)
         errx(EXIT_USAGE, "no machine would be left: add another one first, or delete %s", s->dir);
-    if (draft_finds(s->draft, m.folder))
-        draft_retire_folder(s->draft, m.folder);
+    if (draft_finds(s->draft, m.directory))
+        draft_retire_directory(s->draft, m.directory);
     steps_say(&s->steps, "If the cluster still has that member, remove it, and then disable its service:");
     steps_suggest(&s->steps, "members remove %s", m.name);
 }
@@ -544,10 +544,10 @@ int run_init_remove(struct ctl *ctl)
 
 /* ---- init client ---- */
 
-/* The line may be there already, after a crash or if the client's folder was given away. */
+/* The line may be there already, after a crash or if the client's directory was given away. */
 static void admit(struct setup *s, const struct machine *m, const struct new_user *user)
 {
-    const struct path path = path_of(m->folder, LAYOUT_USERS);
+    const struct path path = path_of(m->directory, LAYOUT_USERS);
     struct bytes users = {.limit = BYTES_NO_LIMIT};
 
     draft_read(s->draft, path.text, &users);
@@ -576,7 +576,7 @@ int run_init_client(struct ctl *ctl)
 
     for (unsigned i = 0; user.rights != NULL && i < s->machines.count; i++)
         admit(s, &s->machines.all[i], &user);
-    draft_add_folder(s->draft, user.name);
+    draft_add_directory(s->draft, user.name);
     add_client_files(s, user.name);
     steps_say(&s->steps,
               "Wrote %s/%s: give that directory to the client.\n"
@@ -597,20 +597,20 @@ int run_init_client(struct ctl *ctl)
 
 /* ---- init renew ---- */
 
-static bool is_chosen(const struct arguments *args, const char *folder)
+static bool is_chosen(const struct arguments *args, const char *directory)
 {
     for (int i = 0; i < args->operand_count; i++)
-        if (strcmp(args->operands[i], folder) == 0)
+        if (strcmp(args->operands[i], directory) == 0)
             return true;
     return args->operand_count == 0;
 }
 
-static void check_folder(const struct setup *s, const char *name)
+static void check_directory(const struct setup *s, const char *name)
 {
     struct why why;
 
     for (unsigned i = 0; i < s->machines.count; i++)
-        if (strcmp(s->machines.all[i].folder, name) == 0)
+        if (strcmp(s->machines.all[i].directory, name) == 0)
             return;
     if (is_client(s, name))
         return;
@@ -618,9 +618,9 @@ static void check_folder(const struct setup *s, const char *name)
     refuse_word("the name", view_of_text(name), &why);
 }
 
-static struct bytes *replace_certificate(struct setup *s, const char *folder)
+static struct bytes *replace_certificate(struct setup *s, const char *directory)
 {
-    return draft_replace_file(s->draft, path_of(folder, LAYOUT_CERTIFICATE).text);
+    return draft_replace_file(s->draft, path_of(directory, LAYOUT_CERTIFICATE).text);
 }
 
 static void renew_machines(struct setup *s, const struct arguments *args)
@@ -628,8 +628,8 @@ static void renew_machines(struct setup *s, const struct arguments *args)
     struct machines renewed = {.count = 0};
 
     for (const struct machine *m = s->machines.all; m < s->machines.all + s->machines.count; m++) {
-        if (is_chosen(args, m->folder)) {
-            certify_machine(s, m, replace_certificate(s, m->folder));
+        if (is_chosen(args, m->directory)) {
+            certify_machine(s, m, replace_certificate(s, m->directory));
             renewed.all[renewed.count++] = *m;
         }
     }
@@ -659,7 +659,7 @@ int run_init_renew(struct ctl *ctl)
     struct setup *s = setup_load(&ctl->args);
 
     for (int i = 0; i < ctl->args.operand_count; i++)
-        check_folder(s, ctl->args.operands[i]);
+        check_directory(s, ctl->args.operands[i]);
     steps_say(&s->steps,
               "Wrote new certificates and keys. The old certificates are valid until they expire,\n"
               "and are kept in %s/" DRAFT_REPLACED ".",

@@ -33,9 +33,9 @@ struct file {
 };
 
 enum move_kind {
-    MOVE_ADDS,     /* from the temporary folder */
+    MOVE_ADDS,     /* from the temporary directory */
     MOVE_REPLACES, /* from there, over a file */
-    MOVE_RETIRES   /* into this run's folder below DRAFT_REPLACED */
+    MOVE_RETIRES   /* into this run's directory below DRAFT_REPLACED */
 };
 
 /* One rename. */
@@ -49,16 +49,16 @@ struct draft {
     const char *dir;
     int lock;              /* NOT_OPEN: `dir` is new */
     struct path temporary; /* while it is committed */
-    struct path replaced;  /* this run's folder below DRAFT_REPLACED; "": it replaces nothing */
+    struct path replaced;  /* this run's directory below DRAFT_REPLACED; "": it replaces nothing */
     STAILQ_HEAD(files, file) files;
     TAILQ_HEAD(moves, move) moves;
 };
 
-struct path path_of(const char *folder, const char *name)
+struct path path_of(const char *directory, const char *name)
 {
     struct path path;
 
-    if (path_join(path.text, sizeof path.text, folder, name) != 0)
+    if (path_join(path.text, sizeof path.text, directory, name) != 0)
         errx(EXIT_LOCAL_ERROR, "the path of -dir is too long");
     return path;
 }
@@ -180,7 +180,7 @@ static struct move *new_move(const char *name, enum move_kind kind)
     return m;
 }
 
-void draft_add_folder(struct draft *d, const char *name)
+void draft_add_directory(struct draft *d, const char *name)
 {
     struct move *m = NULL;
 
@@ -192,23 +192,23 @@ void draft_add_folder(struct draft *d, const char *name)
     TAILQ_INSERT_TAIL(&d->moves, m, link);
 }
 
-/* Makes this run's folder below DRAFT_REPLACED, once. */
-static void add_replaced_folder(struct draft *d)
+/* Makes this run's directory below DRAFT_REPLACED, once. */
+static void add_replaced_directory(struct draft *d)
 {
     if (d->replaced.text[0] != '\0')
         return;
     d->replaced = path_of(DRAFT_REPLACED, timestamp_of(clock_wall_ns() / 1000000).text);
-    draft_add_folder(d, draft_finds(d, DRAFT_REPLACED) ? d->replaced.text : DRAFT_REPLACED);
+    draft_add_directory(d, draft_finds(d, DRAFT_REPLACED) ? d->replaced.text : DRAFT_REPLACED);
 }
 
-void draft_retire_folder(struct draft *d, const char *name)
+void draft_retire_directory(struct draft *d, const char *name)
 {
     struct move *m = NULL;
 
     for (m = TAILQ_FIRST(&d->moves); m != NULL; m = TAILQ_NEXT(m, link))
         if (strcmp(m->name, name) == 0) /* the user has named it twice */
             return;
-    add_replaced_folder(d);
+    add_replaced_directory(d);
     m = new_move(name, MOVE_RETIRES);
     TAILQ_INSERT_TAIL(&d->moves, m, link);
 }
@@ -233,14 +233,14 @@ struct bytes *draft_replace_file(struct draft *d, const char *name)
     struct move *m = new_move(name, MOVE_REPLACES);
 
     TAILQ_INSERT_HEAD(&d->moves, m, link);
-    add_replaced_folder(d);
+    add_replaced_directory(d);
     draft_read(d, name, add_file_like(d, path_of(d->replaced.text, name).text, &old));
     return add_file_like(d, name, &old);
 }
 
 /* ---- writing; these return false with errno set ---- */
 
-static bool sync_folder(const char *path)
+static bool sync_directory(const char *path)
 {
     const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
@@ -254,13 +254,13 @@ static bool sync_folder(const char *path)
 static bool sync_parent(const char *path)
 {
     char *copy = xstrdup(path);
-    const bool is_synced = sync_folder(dirname(copy));
+    const bool is_synced = sync_directory(dirname(copy));
 
     free(copy);
     return is_synced;
 }
 
-/* Makes the folders in `path` that follow its first `existing` bytes. */
+/* Makes the directories in `path` that follow its first `existing` bytes. */
 static bool make_parents(char *path, size_t existing)
 {
     for (char *slash = strchr(path + existing + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
@@ -325,7 +325,7 @@ static int remove_entry(const char *path, const struct stat *st, int kind, struc
 
 static void remove_temporary(const struct draft *d)
 {
-    if (nftw(d->temporary.text, remove_entry, INIT_OPEN_FOLDERS_MAX, FTW_DEPTH | FTW_PHYS) != 0)
+    if (nftw(d->temporary.text, remove_entry, INIT_OPEN_DIRECTORIES_MAX, FTW_DEPTH | FTW_PHYS) != 0)
         warn("%s is left over: delete it", d->temporary.text);
 }
 
@@ -337,7 +337,8 @@ static _Noreturn void give_up(const struct draft *d, const char *path)
     exit(EXIT_LOCAL_ERROR);
 }
 
-/* The place of a file or folder below DRAFT_REPLACED; `top` is d->dir or the temporary folder. */
+/* The place of a file or directory below DRAFT_REPLACED; `top` is d->dir or the temporary
+ * directory. */
 __attribute__((noinline)) /* its paths and those of its callers are too many for one frame */
 static struct path
 kept_in(const char *top, const struct draft *d, const struct move *m)
@@ -355,7 +356,7 @@ static struct path target_of(const struct draft *d, const struct move *m)
     return m->kind == MOVE_RETIRES ? kept_in(d->dir, d, m) : path_of(d->dir, m->name);
 }
 
-/* Takes back the moves before `failed`. That brings the old files back into the temporary folder
+/* Takes back the moves before `failed`. That brings the old files back into the temporary directory
  * before they are needed. */
 __attribute__((noinline)) /* as kept_in */
 static void
@@ -396,7 +397,7 @@ static void move_all(const struct draft *d)
     remove_temporary(d);
 }
 
-/* rename(2) replaces no folder that has files, so of two runs at the same time one fails. */
+/* rename(2) replaces no directory that has files, so of two runs at the same time one fails. */
 static void move_whole(const struct draft *d)
 {
     if (rename(d->temporary.text, d->dir) != 0)

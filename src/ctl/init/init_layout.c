@@ -167,7 +167,7 @@ void layout_inherit_options(const struct machines *present, const struct view *f
             if (!is_inherited(s, present, files))
                 warnx("%.*s in %s/" LAYOUT_OPTIONS " is specific to that member, and is not copied: add it by hand "
                       "if a new member needs it",
-                      (int)s.name.size, (const char *)s.name.data, present->all[i].folder);
+                      (int)s.name.size, (const char *)s.name.data, present->all[i].directory);
             else if (i == 0)
                 bytes_printf(out, "%.*s=%.*s\n", (int)s.name.size, (const char *)s.name.data, (int)s.value.size,
                              (const char *)s.value.data);
@@ -204,11 +204,11 @@ static const char env_rest[] =
     "    curl -L --cacert \"$RAFTCTL_CA\" --cert \"$(printf %s \"$RAFTCTL_CERT\" | sed 's/[\\\\:]/\\\\&/g')\" \"$@\"\n"
     "}\n";
 
-void layout_write_env(const char *absolute_folder, struct bytes *out)
+void layout_write_env(const char *absolute_directory, struct bytes *out)
 {
     bytes_append_text(out, env_head);
     bytes_append_text(out, "raftd_folder=");
-    shell_quote(out, absolute_folder);
+    shell_quote(out, absolute_directory);
     bytes_append_char(out, '\n');
     bytes_append_text(out, env_rest);
 }

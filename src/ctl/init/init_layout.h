@@ -1,8 +1,8 @@
 /* init_layout.h -- the files of raftctl init: their names, and the texts of those that are not
  * keys or certificates. raftctl(1) lists them for the user.
  *
- * The folder is all that later runs know. Each folder in it is complete by itself, so that any
- * tool can copy or mount it. */
+ * The directory is all that later runs know. Each directory in it is complete by itself, so that
+ * any tool can copy or mount it. */
 #ifndef CTL_INIT_INIT_LAYOUT_H
 #define CTL_INIT_INIT_LAYOUT_H
 
@@ -16,10 +16,10 @@
 #define LAYOUT_CA_KEY  "ca.key"
 #define LAYOUT_ALIASES "aliases"
 #define LAYOUT_ADMIN   "admin"
-/* At the top, and in the folders. */
+/* At the top, and in the directories. */
 #define LAYOUT_CA      "ca.pem"
 #define LAYOUT_SERVERS "servers"
-/* In the folders of machines and of clients. */
+/* In the directories of machines and of clients. */
 #define LAYOUT_CERTIFICATE "cert.pem"
 /* In those of machines. */
 #define LAYOUT_OPTIONS "raftd.env"
@@ -37,7 +37,7 @@ bool layout_reserves(const char *name);
 /* Each appends the text of a file. */
 void layout_write_options(const struct machine *m, const struct machines *cluster, struct bytes *out);
 void layout_write_servers(const struct machines *cluster, struct bytes *out);
-void layout_write_env(const char *absolute_folder, struct bytes *out);
+void layout_write_env(const char *absolute_directory, struct bytes *out);
 /* Appends the options `old`, with `cluster` as their list of members. False: they have no list. */
 bool layout_update_options(struct view old, const struct machines *cluster, struct bytes *out);
 /* `files` has the options of each member `present`. Appends the settings that were added to or

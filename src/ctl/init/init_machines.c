@@ -86,7 +86,7 @@ static void name_machine(struct machine *m)
         name[strcspn(name, ".")] = '\0';
     CHECK(text_copy(m->name, sizeof m->name, view_of_text(name)) == 0);
     CHECK(member_name_valid(m->name));
-    snprintf(m->folder, sizeof m->folder, "%s", is_local ? m->name : a->host);
+    snprintf(m->directory, sizeof m->directory, "%s", is_local ? m->name : a->host);
 }
 
 int machine_parse(struct view word, struct machine *out, struct why *why)
@@ -148,12 +148,12 @@ static int check_pair(const struct machine *m, const struct machine *other, stru
     if (is_local != address_is_loopback(other->address.host))
         return why_set(why, ERR_INVALID,
                        "it cannot be in a cluster with %s, since other machines do not reach a loopback address",
-                       other->folder);
+                       other->directory);
     if (is_local && share_a_port(&m->address, &other->address))
         return why_set(why, ERR_INVALID,
                        "%s already uses one of its ports: choose another port, as in localhost:4001 localhost:4002",
-                       other->folder);
-    if (strcmp(m->folder, other->folder) == 0)
+                       other->directory);
+    if (strcmp(m->directory, other->directory) == 0)
         return why_set(why, ERR_INVALID,
                        "that machine is already in the cluster, and the package runs one member per machine; for "
                        "several local members, use localhost:4001 localhost:4002");
@@ -176,7 +176,7 @@ int machines_add(struct machines *list, const struct machine *m, struct why *why
 const struct machine *machines_find(const struct machines *list, const struct machine *m)
 {
     for (unsigned i = 0; i < list->count; i++)
-        if (strcmp(list->all[i].folder, m->folder) == 0)
+        if (strcmp(list->all[i].directory, m->directory) == 0)
             return &list->all[i];
     return NULL;
 }

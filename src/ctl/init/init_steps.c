@@ -63,7 +63,7 @@ static struct bytes begin_loop(const struct machines *list)
 
     bytes_append_text(&command, "for h in");
     for (unsigned i = 0; i < list->count; i++)
-        bytes_printf(&command, " %s", list->all[i].folder);
+        bytes_printf(&command, " %s", list->all[i].directory);
     bytes_append_text(&command, "; do ");
     return command;
 }

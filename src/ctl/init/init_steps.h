@@ -1,6 +1,6 @@
 /* init_steps.h -- what raftctl init prints: the commands that remain, for a POSIX shell.
  *
- * They take the folders to machines with the Debian package, or run local members in place.
+ * They take the directories to machines with the Debian package, or run local members in place.
  * raftd-operations(7) shows them, and tests/e2e/operations/init.sh types them. */
 #ifndef CTL_INIT_INIT_STEPS_H
 #define CTL_INIT_INIT_STEPS_H
@@ -31,7 +31,7 @@ void steps_suggest(struct steps *s, const char *format, ...) __attribute__((form
 void steps_show_cluster(struct steps *s, const struct machines *list);
 /* Installs and starts the members, and shows the cluster. */
 void steps_start(struct steps *s, const struct machines *list);
-/* Takes one file of their folders to running members. */
+/* Takes one file of their directories to running members. */
 void steps_copy(struct steps *s, const struct machines *list, const char *file);
 /* Writes `cluster` into the options on the machines of `list`, and keeps all other lines there. */
 void steps_update_cluster(struct steps *s, const struct machines *list, const struct machines *cluster);

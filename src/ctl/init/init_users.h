@@ -12,7 +12,7 @@ struct new_user {
 
 enum user_presence { USER_ABSENT, USER_PRESENT, USER_HAS_OTHER_LINE };
 
-/* Ends the process with EXIT_USAGE unless members take the line, and the name fits a folder. */
+/* Ends the process with EXIT_USAGE unless members take the line, and the name fits a directory. */
 void init_users_check(const struct new_user *u);
 enum user_presence init_users_find(struct view file, const struct new_user *u);
 void init_users_append(struct bytes *file, const struct new_user *u);

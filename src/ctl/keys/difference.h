@@ -1,5 +1,5 @@
-/* difference.h -- makes the keys of a prefix equal to those of a backup or a folder: compares them
- * with the present ones, shows the difference, asks, and sends it as one transaction.
+/* difference.h -- makes the keys of a prefix equal to those of a backup or a directory: compares
+ * them with the present ones, shows the difference, asks, and sends it as one transaction.
  *
  * A key that has a time to live or a lease, on either side, is skipped and named, as in an undo. */
 #ifndef CTL_KEYS_DIFFERENCE_H

@@ -1,4 +1,4 @@
-/* rpc_private.h -- shared by the files of this folder, which run an rpc. */
+/* rpc_private.h -- shared by the files of this directory, which run an rpc. */
 #ifndef ETCD_RPC_RPC_PRIVATE_H
 #define ETCD_RPC_RPC_PRIVATE_H
 

@@ -314,7 +314,7 @@ void service_backup_close(struct service_backup *b);        /* NULL is fine */
 /* The backups in -backup-dir, by any member of this cluster. Those of other clusters are only
  * counted, since this one's administrators may have no right to them. */
 struct service_scheduled {
-    bool has_folder;
+    bool has_directory;
     struct backup_files files; /* in the order of their times */
     uint64_t of_other_clusters;
 };

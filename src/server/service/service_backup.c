@@ -11,7 +11,7 @@
 #include "base/err.h"
 #include "server/service/limits.h"
 #include "server/service/service_private.h"
-#include "store/backup_folder.h"
+#include "store/backup_directory.h"
 #include "store/disk/dump_file.h"
 #include "store/kv/kv_store.h"
 #include "wire/dump.h"
@@ -121,12 +121,12 @@ void service_scheduled_list(struct node *n, struct service_scheduled *out, struc
 
     *r = (struct service_result){.code = SERVICE_OK};
     service_stamp(n, &r->stamp);
-    if (n->options.backup_dir != NULL && backup_folder_list(n->options.backup_dir, &found, &why) != 0) {
+    if (n->options.backup_dir != NULL && backup_directory_list(n->options.backup_dir, &found, &why) != 0) {
         r->code = SERVICE_FAILED;
         snprintf(r->text, sizeof r->text, "%s", why.text);
         return;
     }
-    *out = (struct service_scheduled){.has_folder = n->options.backup_dir != NULL, .files.all = found.all};
+    *out = (struct service_scheduled){.has_directory = n->options.backup_dir != NULL, .files.all = found.all};
     for (size_t i = 0; i < found.count; i++)
         if (found.all[i].name.cluster == r->stamp.cluster)
             out->files.all[out->files.count++] = found.all[i];
@@ -144,7 +144,7 @@ bool service_scheduled_is_ahead(struct node *n, const struct backup_name *name)
     node_unlock_unchanged(n, &s);
     if (name->revision < revision)
         return false;
-    const struct path path = backup_folder_path(n->options.backup_dir, name);
+    const struct path path = backup_directory_path(n->options.backup_dir, name);
     struct dump_file *file = dump_file_new(path.text);
     if (dump_file_open(file, &id) == 0)
         is_ahead = id.pos.index > applied && info_of(file, name->cluster, id).auth != AUTH_MODE_NONE;
@@ -179,13 +179,13 @@ static void open_scheduled(struct service_backup *b, const char *path, struct se
 void service_scheduled_open(struct node *n, const struct backup_name *name, struct service_backup **out,
                             struct service_result *r)
 {
-    const char *folder = n->options.backup_dir;
-    const struct path path = backup_folder_path(folder != NULL ? folder : "", name);
+    const char *directory = n->options.backup_dir;
+    const struct path path = backup_directory_path(directory != NULL ? directory : "", name);
     struct service_backup *b = backup_new(n, path.text, r);
 
     if (b == NULL)
         return;
-    if (folder == NULL || name->cluster != r->stamp.cluster)
+    if (directory == NULL || name->cluster != r->stamp.cluster)
         r->code = SERVICE_NOT_FOUND;
     else
         open_scheduled(b, path.text, r);

@@ -16,7 +16,7 @@ static struct backup_upload upload_of(const struct backup_queue *q, const struct
     return (struct backup_upload){.name = *name};
 }
 
-void backup_queue_update(struct backup_queue *q, const struct backup_folder *f, const struct backup_files *own)
+void backup_queue_update(struct backup_queue *q, const struct backup_directory *f, const struct backup_files *own)
 {
     struct backup_upload *all = xcalloc(own->count + 1, sizeof *all);
     bool has_had_data = q->sent > 0;
@@ -26,7 +26,7 @@ void backup_queue_update(struct backup_queue *q, const struct backup_folder *f, 
         const struct backup_name *name = &own->all[i].name;
 
         if (!has_had_data)
-            has_had_data = backup_folder_has_data(f, name);
+            has_had_data = backup_directory_has_data(f, name);
         if (has_had_data && name->serial > q->sent)
             all[count++] = upload_of(q, name);
     }

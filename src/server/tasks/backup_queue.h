@@ -5,7 +5,7 @@
 #ifndef SERVER_TASKS_BACKUP_QUEUE_H
 #define SERVER_TASKS_BACKUP_QUEUE_H
 
-#include "store/backup_folder.h"
+#include "store/backup_directory.h"
 
 struct backup_upload {
     struct backup_name name;
@@ -24,7 +24,7 @@ struct backup_queue {
 
 /* Adds the new files of `own`, and drops those that are gone. It omits the empty backups from
  * before the first with data: after a reinstall they would pass for the newest in the bucket. */
-void backup_queue_update(struct backup_queue *q, const struct backup_folder *f, const struct backup_files *own);
+void backup_queue_update(struct backup_queue *q, const struct backup_directory *f, const struct backup_files *own);
 /* NULL: none is waiting. The pointer is valid until the next update. */
 struct backup_upload *backup_queue_next(struct backup_queue *q);
 void backup_queue_succeeded(struct backup_queue *q, struct backup_upload *upload);

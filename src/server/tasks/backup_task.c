@@ -1,7 +1,7 @@
 /* backup_task.c -- the task that makes scheduled backups (state/backup_schedule.h), removes the
  * expired, and hands each to -backup-command.
  *
- * The folder is its only memory across a start, and is listed anew for each step: an operator or
+ * The directory is its only memory across a start, and is listed anew for each step: an operator or
  * the command may remove files. The command runs beside the steps, for one file after the other
  * (backup_queue.h). */
 #include <inttypes.h>
@@ -16,7 +16,7 @@
 #include "server/tasks/backup_command.h"
 #include "server/tasks/backup_queue.h"
 #include "server/tasks/limits.h"
-#include "store/backup_folder.h"
+#include "store/backup_directory.h"
 #include "store/kv/kv_store.h"
 
 enum backup_task_step {
@@ -28,7 +28,7 @@ enum backup_task_step {
 
 struct backup_task_job {
     struct task_context c;
-    struct backup_folder folder;
+    struct backup_directory directory;
     bool has_resumed;
     uint64_t last_serial; /* the highest that was seen */
     struct backup_retention retention;
@@ -53,7 +53,7 @@ static void backup_task_init(void *job)
     struct backup_task_job *j = job;
     const struct options *o = j->c.options;
 
-    j->folder = (struct backup_folder){.path = o->backup_dir, .cancel = j->c.cancel};
+    j->directory = (struct backup_directory){.path = o->backup_dir, .cancel = j->c.cancel};
     j->retention = (struct backup_retention){.recent = o->backup_keep,
                                              .days = o->backup_keep_daily,
                                              .weeks = o->backup_keep_weekly,
@@ -99,8 +99,8 @@ static void backup_task_take(struct shared *s, raft_time now, void *job)
 
     j->step = choose_step(s, now, j);
     j->began = now;
-    j->folder.cluster = s->self.cluster;
-    memcpy(j->folder.member, s->self.name, sizeof j->folder.member);
+    j->directory.cluster = s->self.cluster;
+    memcpy(j->directory.member, s->self.name, sizeof j->directory.member);
 }
 
 /* ---- work ---- */
@@ -127,7 +127,7 @@ static const struct backup_name *oldest_of(const struct backup_task_job *j)
 static int list(struct backup_task_job *j)
 {
     struct backup_files own;
-    const int err = backup_folder_list_own(&j->folder, &own, &j->why);
+    const int err = backup_directory_list_own(&j->directory, &own, &j->why);
 
     if (err != 0)
         return err;
@@ -140,11 +140,11 @@ static int list(struct backup_task_job *j)
 
 static int resume(struct backup_task_job *j)
 {
-    const int err = backup_folder_prepare(&j->folder, &j->why);
+    const int err = backup_directory_prepare(&j->directory, &j->why);
 
     if (err != 0)
         return err;
-    j->queue.sent = backup_folder_sent(&j->folder);
+    j->queue.sent = backup_directory_sent(&j->directory);
     j->last_serial = j->queue.sent;
     return list(j);
 }
@@ -157,7 +157,7 @@ static bool make_room(struct backup_task_job *j, const struct backup_order *orde
 
     if (j->began < j->may_make_room_at)
         return false;
-    removed = backup_folder_make_room(&j->folder, order, &j->retention, &j->own);
+    removed = backup_directory_make_room(&j->directory, order, &j->retention, &j->own);
     if (removed == 0)
         return false;
     j->may_make_room_at = j->began + j->c.options->backup_every_ms;
@@ -178,10 +178,10 @@ static int add_backup(struct backup_task_job *j)
         .wall_ms = j->wall_ms,
     };
     struct backup_name name;
-    int err = backup_folder_add(&j->folder, &order, &name, &j->why);
+    int err = backup_directory_add(&j->directory, &order, &name, &j->why);
 
     if (err == ERR_NO_SPACE && make_room(j, &order))
-        err = backup_folder_add(&j->folder, &order, &name, &j->why);
+        err = backup_directory_add(&j->directory, &order, &name, &j->why);
     if (err != 0)
         return err;
     j->last_serial = name.serial;
@@ -202,13 +202,13 @@ static bool needs_backup(const struct backup_task_job *j)
     /* An old directory was copied back, and its note would pass this backup off as uploaded. */
     if (j->command.program != NULL && newest->serial < j->queue.sent)
         return true;
-    return !backup_folder_is_current(&j->folder, newest, j->c.kv, auth_mode_of_options(j->c.options));
+    return !backup_directory_is_current(&j->directory, newest, j->c.kv, auth_mode_of_options(j->c.options));
 }
 
 static int write_if_changed(struct backup_task_job *j)
 {
     struct kv_position store;
-    int err = backup_folder_prepare(&j->folder, &j->why);
+    int err = backup_directory_prepare(&j->directory, &j->why);
 
     if (err == 0)
         err = list(j);
@@ -222,7 +222,7 @@ static int write_if_changed(struct backup_task_job *j)
     if (err != 0)
         return err;
     j->is_current = true;
-    return backup_folder_prune(&j->folder, &j->retention, &j->own, &j->why);
+    return backup_directory_prune(&j->directory, &j->retention, &j->own, &j->why);
 }
 
 /* 0: all are sent. ERR_AGAIN: the command runs. */
@@ -233,12 +233,12 @@ static int start_command(struct backup_task_job *j)
     j->sending = NULL;
     if (err != 0)
         return err;
-    backup_queue_update(&j->queue, &j->folder, &j->own);
+    backup_queue_update(&j->queue, &j->directory, &j->own);
     j->has_new_file = false;
     j->sending = backup_queue_next(&j->queue);
     if (j->sending == NULL)
         return 0;
-    err = backup_command_start(&j->command, backup_folder_path(j->folder.path, &j->sending->name).text, &j->why);
+    err = backup_command_start(&j->command, backup_directory_path(j->directory.path, &j->sending->name).text, &j->why);
     return err == 0 ? ERR_AGAIN : err;
 }
 
@@ -254,7 +254,7 @@ static int run_command(struct backup_task_job *j)
     }
     backup_queue_succeeded(&j->queue, j->sending);
     log_info("-backup-command has taken a backup: file=%s", backup_name_format(&j->sending->name).text);
-    if (backup_folder_note_sent(&j->folder, j->queue.sent, &j->why) != 0)
+    if (backup_directory_note_sent(&j->directory, j->queue.sent, &j->why) != 0)
         log_warn("-backup-command will get that backup again after a restart: error=\"%s\"", j->why.text);
     return 0;
 }

@@ -6,7 +6,7 @@ begin 5
 . "$top/tests/e2e/backups/lib.sh"
 
 # No shell must see these names.
-folder="-a folder; \$(touch shell)"
+directory="-a directory; \$(touch shell)"
 command="$dir/up load"
 cat >"$command" <<'END'
 #!/bin/bash
@@ -30,7 +30,7 @@ start_sending() {
     start_saving 1 -backup-command "$command" "$@"
 }
 files() {
-    find "./$folder" -name 'raftd-*.dump' -printf '%f\n' 2>/dev/null | sort -t n -k 2n
+    find "./$directory" -name 'raftd-*.dump' -printf '%f\n' 2>/dev/null | sort -t n -k 2n
 }
 has_taken() { # SERIAL...
     pause 0.05
@@ -44,7 +44,7 @@ eventually "a new cluster has a backup" 10 has 1:0
 put 1 first
 eventually "the command gets only the first with data, which is whole" 10 has_taken 2
 equals "without raftd's RES_OPTIONS" none "$(<resolver)"
-equals "as its only argument, with an absolute path" "1:$dir/$folder" "$(<arguments)"
+equals "as its only argument, with an absolute path" "1:$dir/$directory" "$(<arguments)"
 check "no shell has read that" [ ! -e shell ]
 equals "it has no descriptor of the member; 3 is the list's" "0 1 2 3" "$(xargs <descriptors)"
 equals "and no signal is blocked or ignored" "" "$(grep -vE '(0{8}|[0-9a-f]{7}[08]0{7})$' signals)"
@@ -60,7 +60,7 @@ kill9 1
 echo work >mode
 RES_OPTIONS=ndots:2 start_sending
 eventually "after a restart it gets those that it has missed, and no other" 10 has_taken 2 3 4
-eventually "which is noted" 10 grep -qx 4 "./$folder"/.*.sent
+eventually "which is noted" 10 grep -qx 4 "./$directory"/.*.sent
 check "and all is well" status_has 1 '"conditions":\[\]'
 equals "the operator's RES_OPTIONS is passed on" ndots:2 "$(<resolver)"
 
@@ -72,7 +72,7 @@ eventually "one file fails" 10 status_has 1 'exited with status 5'
 gives 0 '' del -all -yes
 eventually "a newer one is uploaded, though the store was emptied" 10 has_taken 2 3 4 6
 check "the failure is still reported" status_has 1 backup_command_fails
-check "and a restart would retry the file" grep -qx 4 "./$folder"/.*.sent
+check "and a restart would retry the file" grep -qx 4 "./$directory"/.*.sent
 echo work >mode
 eventually "it is retried" 10 has_taken 2 3 4 6 5
 eventually "which ends the condition" 10 status_has 1 '"conditions":\[\]'
@@ -115,7 +115,7 @@ stop 1
 
 # ---- a command that removes its file, and fails ----
 
-rm "./$folder"/*.dump
+rm "./$directory"/*.dump
 echo gzip >mode
 with_clock start_sending -backup-every 1h
 eventually "the command fails" 10 status_has 1 'exited with status 4'
@@ -130,7 +130,7 @@ echo fail >mode
 start_sending
 eventually "an upload is pending" 10 status_has 1 'exited with status 3'
 stop 1
-echo 50 | tee "./$folder"/.*.sent >/dev/null
+echo 50 | tee "./$directory"/.*.sent >/dev/null
 echo work >mode
 start_sending
 eventually "its data are uploaded despite a note with a higher number" 10 grep -q -- -n51- taken
@@ -139,7 +139,7 @@ stop 1
 # ---- a command that cannot be started ----
 
 cannot_start() { # PROGRAM EXTENDED-REGEX
-    rm -f "./$folder"/.*.sent
+    rm -f "./$directory"/.*.sent
     start_saving 1 -backup-command "$1"
     eventually "$1 is explained" 10 status_has 1 "backup_command_fails.*cannot be started: $2"
     stop 1

@@ -7,16 +7,16 @@ begin 4
 export ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0
 
 start_faulty() {
-    LD_PRELOAD=$build/tests/e2e/tools/iofault.so IOF_PATH=$folder/ IOF_RULES=$dir/rules start_saving 1 -backup-keep 1
+    LD_PRELOAD=$build/tests/e2e/tools/iofault.so IOF_PATH=$directory/ IOF_RULES=$dir/rules start_saving 1 -backup-keep 1
 }
 
 has_draft() {
     pause 0.05
-    [ -e "$(echo "$folder"/.*.draft)" ]
+    [ -e "$(echo "$directory"/.*.draft)" ]
 }
 
 has_whole_draft() {
-    has_draft && "$raftd" verify "$folder"/.*.draft >/dev/null 2>&1
+    has_draft && "$raftd" verify "$directory"/.*.draft >/dev/null 2>&1
 }
 
 has_only() { # SUMMARY
@@ -52,7 +52,7 @@ eventually "a slow backup has begun" 10 has_draft
 stop 1
 equals "the member stops in an orderly way" 0 "$exit_status"
 check "and leaves no draft" eval '! has_draft'
-check "nor half a backup" "$raftd" verify "$folder"
+check "nor half a backup" "$raftd" verify "$directory"
 : >rules
 start_faulty
 eventually "the next start makes it" 10 has_only $((++serial)):$((++keys))
@@ -79,20 +79,20 @@ gives 0 'backups: kv1 has 1, .*; [0-9]+ failures since its start' status
 echo 'sync:*:delay600000' >rules
 put 1 before-corruption
 eventually "a draft is complete" 10 has_whole_draft
-printf broken | dd of="$(echo "$folder"/.*.draft)" bs=1 seek=2000000 conv=notrunc status=none
+printf broken | dd of="$(echo "$directory"/.*.draft)" bs=1 seek=2000000 conv=notrunc status=none
 : >rules
 eventually "its corruption is found" 10 grep -q 'a scheduled backup has failed.*draft is corrupt' node.1.log
 eventually "and only a sound one gets a name" 10 has_only $((++serial)):$((++keys))
-check "as raftd verify confirms" "$raftd" verify "$folder"
+check "as raftd verify confirms" "$raftd" verify "$directory"
 stop 1
 
-mv "$folder" aside && touch "$folder"
-matches "-check warns of a folder that is a file" 'backups will fail' \
-    "$("$raftd" -check -p "$(port 1)" -peer-port "$(peer_port 1)" -backup-dir "$folder" node.1 2>&1)"
+mv "$directory" aside && touch "$directory"
+matches "-check warns of a directory that is a file" 'backups will fail' \
+    "$("$raftd" -check -p "$(port 1)" -peer-port "$(peer_port 1)" -backup-dir "$directory" node.1 2>&1)"
 start_saving 1
 eventually "the member serves, and says so" 10 status_has 1 'backup_fails.*is a file, not a directory'
-rm "$folder"
-eventually "it makes the folder when it can" 10 has "1:$keys"
+rm "$directory"
+eventually "it makes the directory when it can" 10 has "1:$keys"
 stop 1
 
 # ---- real disks ----
@@ -121,7 +121,7 @@ has_serials() { # SERIAL...
 }
 
 small_disk small 18
-folder=$dir/small/backups
+directory=$dir/small/backups
 echo "1 $((86400 - EPOCHSECONDS % 86400))" >clock # so that the day does not change
 with_clock start_saving 1
 eventually "a disk for three backups has one" 10 has_serials 1
@@ -133,14 +133,14 @@ head -c 7M /dev/zero >small/other
 put 1 counter "$SRANDOM"
 eventually "another program takes too much of the disk" 10 status_has 1 'backup_fails[^}]*no space for a backup in'
 check "none is removed in vain" has_serials 1 3 4
-printf broken | dd of="$folder/$(files '-n4-*')" bs=1 seek=2000000 conv=notrunc status=none
+printf broken | dd of="$directory/$(files '-n4-*')" bs=1 seek=2000000 conv=notrunc status=none
 truncate -s 3M small/other
 eventually "with room for two, the newest valid one stays" 10 has_serials 3 5
 stop 1
 
 mkdir sizeless
 mount -t ramfs raftd-sizeless sizeless || abort "a file system without a size is mounted"
-folder=$dir/sizeless/backups
+directory=$dir/sizeless/backups
 rm -r node.1 && mkdir sizeless/data && ln -s sizeless/data node.1
 start_saving 1
 put 1 key
@@ -151,7 +151,7 @@ umount sizeless
 : >node.1.log
 small_disk shared 64
 rm -r node.1 && mkdir shared/data && ln -s shared/data node.1
-folder=$dir/shared/backups
+directory=$dir/shared/backups
 start_saving 1
 equals "a store on the disk of its backups has 3 MB" 3 "$(put_many 1 large 1 3 value)"
 eventually "old ones make room before the disk is full" 30 fill_with_backups

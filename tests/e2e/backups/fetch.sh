@@ -122,7 +122,7 @@ misses() {
     gives 0 '' "$@"
     eventually "member 1 has another backup" 10 has_newer
     stop 1
-    start 2 -backup-dir "$folder"
+    start 2 -backup-dir "$directory"
     eventually "member 2 listens" 10 look 2 /livez
 }
 

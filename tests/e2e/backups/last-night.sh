@@ -6,7 +6,7 @@ begin 10
 . "$top/tests/e2e/backups/lib.sh"
 PATH=$build:$PATH
 
-start_named -backup-dir "$folder" -backup-every 1s -backup-keep 1000 -history-size 64K
+start_named -backup-dir "$directory" -backup-every 1s -backup-keep 1000 -history-size 64K
 
 has_backup_by_now() {
     pause 0.1

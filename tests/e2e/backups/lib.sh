@@ -3,11 +3,11 @@
 # shellcheck disable=SC2034,SC2154 # variables are from lib.sh, and for the tests
 use_memory
 . "$top/tests/e2e/ctl/lib.sh"
-folder=$dir/backups
+directory=$dir/backups
 
 # start_saving N [OPTION...]: member kvN, which looks every second whether to make a backup.
 start_saving() {
-    start "$1" -name "kv$1" -backup-dir "$folder" -backup-every 1s "${@:2}"
+    start "$1" -name "kv$1" -backup-dir "$directory" -backup-every 1s "${@:2}"
     eventually "member $1 is ready" 10 ready "$1"
 }
 
@@ -24,7 +24,7 @@ put() { # N KEY [VALUE]
 
 # files [PATTERN]: prints the names of backups that end so, in the order of their serial numbers.
 files() {
-    find "$folder" -type f -name "raftd-*${1:-}.dump" -printf '%f\n' 2>/dev/null | sort -t n -k 2n
+    find "$directory" -type f -name "raftd-*${1:-}.dump" -printf '%f\n' 2>/dev/null | sort -t n -k 2n
 }
 
 # summary [PATTERN]: prints SERIAL:KEYS for each.

@@ -37,7 +37,7 @@ systemctl() { # start|stop raftd
         stop "${machines[$machine]}"
     else
         with_clock start "${machines[$machine]}" -name "$machine" -cluster "$RAFTCTL_SERVERS" -secret secret \
-            -backup-dir "$folder/$machine" -backup-every 1s -backup-command "$dir/upload"
+            -backup-dir "$directory/$machine" -backup-every 1s -backup-command "$dir/upload"
     fi
 }
 
@@ -92,14 +92,14 @@ equals "the members still have Friday's keys" blue "$(ctl get app/colour -from l
 # ---- Monday ----
 
 for n in 1 2 3; do kill9 $n; done
-rm -r node.[123] "$folder" local.dump app
+rm -r node.[123] "$directory" local.dump app
 set_clocks 87
 unset RAFTCTL_TOKEN_FILE
 install_machines
 for n in 1 2 3; do check "member $n has backed up the empty cluster" has_checked_again $n; done
 check "and has had time to upload" has_checked_again 3
 equals "the bucket has nothing of it" "" "$(find bucket -name "*-c$(number_of 1 cluster)-*")"
-empty=$folder/alpha/$(files alpha | tail -n 1)
+empty=$directory/alpha/$(files alpha | tail -n 1)
 matches "raftd restore warns of such a backup" 'warning: the backup is empty' "$(raftd restore "$empty" empty 2>&1)"
 cp "$empty" bucket # as 0.4.0 did
 

@@ -21,7 +21,7 @@ refused 'need -backup-dir' -backup-keep-daily 0
 refused 'need -backup-dir' -backup-keep-weekly 4
 refused 'with its unit' -backup-dir b -backup-every 3600
 refused 'from 1 to 10000' -backup-dir b -backup-keep 0
-check "a folder whose name only begins so is taken" "$raftd" -check -p "$(port 1)" -peer-port "$(peer_port 1)" -backup-dir data-backups data
+check "a directory whose name only begins so is taken" "$raftd" -check -p "$(port 1)" -peer-port "$(peer_port 1)" -backup-dir data-backups data
 check "and -check has not made it" [ ! -e data-backups ]
 
 matches "-check rejects a URL" 'is a URL.*-backup-command.*1$' "$("$raftd" -check -p "$(port 1)" -peer-port "$(peer_port 1)" -backup-dir s3://b/c data 2>&1; echo $?)"
@@ -41,30 +41,30 @@ rm -r node.1
 
 start_saving 1 -backup-keep 3
 eventually "the first backup is written at once" 10 has 1:0
-equals "for the member's user alone" "700 600" "$(stat -c %a "$folder" "$folder"/*.dump | xargs)"
+equals "for the member's user alone" "700 600" "$(stat -c %a "$directory" "$directory"/*.dump | xargs)"
 check "it looks again" has_checked_again 1
 equals "and writes none, since nothing has changed" 1:0 "$(summary)"
 gives 0 'backups: kv1 has 1, the newest from [0-9ms]+ ago; nothing had changed [0-9]+s ago' status
 
 other_files=(notes.txt "$(files).gz" "$(files | sed 's/-c[0-9]*-/-c7-/')" "$(files | sed 's/kv1/kv1.copy/')"
     "$(files | sed 's/-n1-/-n01-/')")
-for name in "${other_files[@]}"; do echo mine >"$folder/$name"; done
-ln -s "$dir/link" "$folder/$(files 'c*[0-9][0-9]-n1-*kv1' | sed 's/-n1-/-n0-/')"
+for name in "${other_files[@]}"; do echo mine >"$directory/$name"; done
+ln -s "$dir/link" "$directory/$(files 'c*[0-9][0-9]-n1-*kv1' | sed 's/-n1-/-n0-/')"
 own="c$(number_of 1 cluster)-n[1-9]*-kv1"
 put 1 a && eventually "a change brings the second" 10 has "1:0 2:1" "$own"
 put 1 b && eventually "and the third" 10 has "1:0 2:1 3:2" "$own"
 put 1 c && eventually "the fourth displaces the first" 10 has "2:1 3:2 4:3" "$own"
-equals "other people's files stay" "mine mine mine mine mine" "$(cd "$folder" && cat "${other_files[@]}" | xargs)"
-check "and a link with such a name" [ -L "$(echo "$folder"/*-n0-*)" ]
-(cd "$folder" && rm "${other_files[@]}" ./*-n0-*)
-matches "raftd verify checks the folder" '^(.*: a whole dump of cluster [0-9]+: [123] keys? .*){3}$' "$("$raftd" verify "$folder")"
+equals "other people's files stay" "mine mine mine mine mine" "$(cd "$directory" && cat "${other_files[@]}" | xargs)"
+check "and a link with such a name" [ -L "$(echo "$directory"/*-n0-*)" ]
+(cd "$directory" && rm "${other_files[@]}" ./*-n0-*)
+matches "raftd verify checks the directory" '^(.*: a whole dump of cluster [0-9]+: [123] keys? .*){3}$' "$("$raftd" verify "$directory")"
 
 http POST 1 /v3/lease/grant -d '{"TTL":3600}'
 eventually "a lease is a change, though it has no revision" 10 has "3:2 4:3 5:3"
 
-printf X | dd of="$folder/$(files '-n5-*')" bs=1 seek=250 conv=notrunc status=none
+printf X | dd of="$directory/$(files '-n5-*')" bs=1 seek=250 conv=notrunc status=none
 eventually "a corrupt backup does not count as current" 10 has "4:3 5:3 6:3"
-"$raftd" verify "$folder" >verify.out
+"$raftd" verify "$directory" >verify.out
 equals "raftd verify finds it" "1 2" "$? $(grep -c 'a whole dump' verify.out)"
 
 gives 0 '' del -all -yes
@@ -76,7 +76,7 @@ equals "and the metrics" "3 1 0" "$(for m in s _interval_seconds _failures_total
 
 gives 0 '' user add web-shop read
 eventually "a new user is a change" 10 has "7:0 8:1 9:1"
-check "and is in the backup" grep -q web-shop "$folder/$(files '-n9-*')"
+check "and is in the backup" grep -q web-shop "$directory/$(files '-n9-*')"
 check "it looks again" has_checked_again 1
 equals "and finds the users unchanged" "7:0 8:1 9:1" "$(summary)"
 
@@ -86,7 +86,7 @@ equals "and finds the users unchanged" "7:0 8:1 9:1" "$(summary)"
 redate() {
     local old
     old=$(files | tail -n 1)
-    mv "$folder/$old" "$folder/raftd-$(date -u -d "$1" +%Y%m%dT%H%M%SZ)-${old#raftd-*-}"
+    mv "$directory/$old" "$directory/raftd-$(date -u -d "$1" +%Y%m%dT%H%M%SZ)-${old#raftd-*-}"
 }
 
 stop 1
@@ -122,12 +122,12 @@ stop 1
 
 # ---- old files that are copied back ----
 
-mv "$folder" aside
+mv "$directory" aside
 start_saving 1 -backup-keep 2
 eventually "serial numbers begin again in a new directory" 10 has 1:4
 put 1 h && eventually "and go on" 10 has "1:4 2:5"
 stop 1
-cp aside/*.dump "$folder"
+cp aside/*.dump "$directory"
 start_saving 1 -backup-keep 1
 eventually "old files with higher numbers do not displace the newest" 10 has 2:5
 stop 1
@@ -139,9 +139,9 @@ for option in -backup-keep-daily -backup-keep-weekly; do
     put 1 h $option
     check "it checks again" has_checked_again 1
     check "and again" has_checked_again 1
-    check "$option keeps an older one" [ -e "$folder/$old" ]
+    check "$option keeps an older one" [ -e "$directory/$old" ]
     stop 1
-    rm "$folder/$old"
+    rm "$directory/$old"
 done
 
 # ---- a cluster that has formed anew, under the same name ----
@@ -157,9 +157,9 @@ gives 0 'also contains backups of other or earlier clusters' backup -list
 answers GET 1 "/backups/${before##*$'\n'}" 404
 stop 1
 
-# ---- members that share a folder, and do not know the present ----
+# ---- members that share a directory, and do not know the present ----
 
-rm -r "$folder" node.1
+rm -r "$directory" node.1
 start_saving 1 -backup-keep 1
 put 1 first
 start_saving 2 -backup-keep 1 -join "$(at 1)"
@@ -176,7 +176,7 @@ for n in 2 3; do
     eventually "member $n says that it makes none without a leader" 20 status_has $n \
         '"code":"backup_overdue","severity":"warning","stops_writes":false,"message":"a backup is overdue, because no leader'
 done
-rm "$folder"/*-kv2.dump
+rm "$directory"/*-kv2.dump
 start_saving 1 -backup-keep 1
 eventually "and makes one when there is a leader again" 10 each_has 2
 eventually "which ends the condition" 10 status_has 2 '"conditions":\[\]'
@@ -184,11 +184,11 @@ eventually "which ends the condition" 10 status_has 2 '"conditions":\[\]'
 stop 2
 stop 1
 check "a record of member 2 is corrupt" "$build/tests/e2e/tools/spoil_map" bit node.2/kv first 70
-rm "$folder"/*-kv2.dump
-start 2 -backup-dir "$folder" -backup-every 1s
+rm "$directory"/*-kv2.dump
+start 2 -backup-dir "$directory" -backup-every 1s
 eventually "it quarantines its store" 20 status_has 2 '"map_trusted":false'
 equals "and has made no backup of it" "" "$(files kv2)"
 start_saving 1 -backup-keep 1
 eventually "it makes one of the leader's snapshot" 30 each_has 2
-check "all are sound" "$raftd" verify "$folder"
+check "all are sound" "$raftd" verify "$directory"
 finish

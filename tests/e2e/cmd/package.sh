@@ -131,7 +131,7 @@ for n in 1 2 3; do
 done
 listen
 equals "the data directory belongs to the service" "raftd 700" "$(on 1 stat -c '%U %a' /var/lib/raftd)"
-equals "and so does the folder for backups" "raftd 700" "$(on 1 stat -c '%U %a' /var/backups/raftd)"
+equals "and so does the directory for backups" "raftd 700" "$(on 1 stat -c '%U %a' /var/backups/raftd)"
 wants=$machines/1/etc/systemd/system/multi-user.target.wants
 check "the service is not enabled" [ ! -e "$wants/raftd.service" ]
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # raftctl export and apply: the round trip, the preview and what it binds, and all that must not
-# lead out of the folder or delete keys by mistake.
+# lead out of the directory or delete keys by mistake.
 . "$(dirname "$0")/../lib.sh"
 begin 31
 . "$top/tests/e2e/ctl/lib.sh"
@@ -102,7 +102,7 @@ matches "without -prune another key does not matter" '^0 .*Done' "$said"
 meanwhile -prune put app/lock2 me -ttl 1h
 matches "nor does a key with a time" '^0 .*Done' "$said"
 
-# ---- folders and prefixes that are probably wrong ----
+# ---- directories and prefixes that are probably wrong ----
 
 pairs app/ >original
 mkdir -p bare/.git other
@@ -138,14 +138,14 @@ gives 0 'delete 10:.*Done' apply -prefix app/ bare -prune -yes -force
 
 ctl put odd/good 1
 mkdir jail
-for name in ../out a/../../out /root . a//b folder/ .git/config x/.GIT/hooks zero%00 '' "$(printf '%256s' '' | tr ' ' n)"; do
+for name in ../out a/../../out /root . a//b directory/ .git/config x/.GIT/hooks zero%00 '' "$(printf '%256s' '' | tr ' ' n)"; do
     ctl put "odd/$name" 1
 done
 gives 2 'odd%2F..%2Fout is not a valid file name: its path has \. or \.\..*11 keys cannot be used as file names' export -prefix odd/ jail/odd
 equals "nothing is written then" "" "$(ls -A jail)"
 gives 0 'Exported 1 key, and skipped 11' export -prefix odd/ jail/odd -force
 equals "-force writes only the others" "jail jail/odd jail/odd/good" "$(find jail | paste -sd " ")"
-gives 0 'skip odd/folder/: it ends with a slash.*Nothing to change: 1 unchanged, 11 skipped' \
+gives 0 'skip odd/directory/: it ends with a slash.*Nothing to change: 1 unchanged, 11 skipped' \
     apply -prefix odd/ jail/odd -prune -yes
 
 for key in a a-between a/b; do ctl put "both/$key" 1; done

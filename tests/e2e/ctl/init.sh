@@ -24,7 +24,7 @@ refuses() {
     equals "and changes nothing" "$before" "$(all_files)"
 }
 
-verifies() { # FOLDER OPENSSL-OPTION...
+verifies() { # DIRECTORY OPENSSL-OPTION...
     openssl verify -x509_strict -CAfile raftd-cluster/ca.pem "${@:2}" "raftd-cluster/$1/cert.pem" >/dev/null 2>&1
 }
 
@@ -32,7 +32,7 @@ fails() {
     ! "$@"
 }
 
-lasts_days() { # FOLDER DAYS
+lasts_days() { # DIRECTORY DAYS
     openssl x509 -in "raftd-cluster/$1/cert.pem" -noout -checkend $(($2 * 86400 - 43200)) >/dev/null &&
         ! openssl x509 -in "raftd-cluster/$1/cert.pem" -noout -checkend $(($2 * 86400 + 43200)) >/dev/null
 }
@@ -91,7 +91,7 @@ mkdir build && touch build/raftd_1_all.deb
 gives 0 'tar -c build/raftd\*\.deb' init -dir in-sources alpha
 rm -r build in-sources
 
-ca_in() { # SHELL FOLDER
+ca_in() { # SHELL DIRECTORY
     env -i PATH="$PATH" "$1" -euc '. "$1/env" && echo "$RAFTCTL_CA"' "$1" "$2"
 }
 equals "sh sets itself up" "$PWD/second/admin/ca.pem" "$(ca_in sh second/admin)"
@@ -104,7 +104,7 @@ gives 0 'quotation marks are part of the keys.*Wrote' init client -dir absolute 
 rm -r absolute
 mv second/admin moved
 for shell in bash zsh; do
-    ! command -v $shell >/dev/null || equals "$shell finds a moved folder" "$PWD/moved/ca.pem" "$(ca_in $shell moved)"
+    ! command -v $shell >/dev/null || equals "$shell finds a moved directory" "$PWD/moved/ca.pem" "$(ca_in $shell moved)"
 done
 mv moved second/admin
 
@@ -170,7 +170,7 @@ check "and the old one is kept" cmp users raftd-cluster/replaced/*/gamma/users
 check "the certificate has the time of -ttl" lasts_days web 30
 rm -r raftd-cluster/web
 gives 0 'Wrote raftd-cluster/web' init client web read:a,write:b
-equals "a folder that is made again adds no line" 1 "$(grep -c ^web raftd-cluster/beta/users)"
+equals "a directory that is made again adds no line" 1 "$(grep -c ^web raftd-cluster/beta/users)"
 
 for n in 1 2 3 4; do ctl init client "at-once-$n" - >/dev/null & done
 wait
@@ -182,7 +182,7 @@ expected=$(sed s/gamma/delta/ raftd-cluster/alpha/raftd.env)
 sed -i /^RAFTD_CLUSTER/d raftd-cluster/beta/raftd.env
 gives 0 'beta/raftd.env has no line.*for h in alpha beta; do ssh .*sed -i.*for h in delta; do' init add delta
 equals "another member gets the new list, and keeps its other options" "$expected" "$(<raftd-cluster/alpha/raftd.env)"
-equals "a machine without a folder has left" https://alpha:4001,https://beta:4001,https://delta:4001 \
+equals "a machine without a directory has left" https://alpha:4001,https://beta:4001,https://delta:4001 \
     "$(<raftd-cluster/web/servers)"
 check "the new one has the aliases" verifies delta -verify_hostname kv
 
@@ -205,10 +205,10 @@ gives 0 Wrote init add gamma epsilon
 rm -r raftd-cluster/epsilon
 gives 0 'members remove gamma.*for h in alpha beta delta; do ssh .*sed -i.*ready -timeout 1m alpha beta delta' \
     init remove Gamma epsilon gamma:4001
-equals "removed machines are in no list, whether they had a folder or not" \
+equals "removed machines are in no list, whether they had a directory or not" \
     https://alpha:4001,https://beta:4001,https://delta:4001 \
     "$(cat raftd-cluster/{.,admin,web}/servers <(sed -n s/^RAFTD_CLUSTER=//p raftd-cluster/*/raftd.env) | sort -u)"
-check "the folder is kept" test -f raftd-cluster/replaced/*/gamma/secret
+check "the directory is kept" test -f raftd-cluster/replaced/*/gamma/secret
 gives 0 Wrote init add gamma
 gives 0 '"expires":null' init remove gamma -json
 
@@ -248,7 +248,7 @@ type_local() {
 
 # The peer ports are 10000 above, where other tests have none.
 type_local "localhost:$(port 1)" "127.0.0.2:$(port 1)" "127.0.0.1:$(port 3)"
-for folder in local/*-*; do ln -s "$PWD/$folder/log" "$dir/node.${folder#*/}.log"; done
+for directory in local/*-*; do ln -s "$PWD/$directory/log" "$dir/node.${directory#*/}.log"; done
 eventually "three members form a cluster" 20 is_whole
 eventually "it takes a write" 20 ctl put k v
 type_local add "localhost:$(port 4)"

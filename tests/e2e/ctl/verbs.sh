@@ -75,7 +75,7 @@ done
 gives 0 $'^b/%20%2B%3F%23%26\nb%2F..%2Fc\nb/%FF%0A%00%25$' ls b/
 for key in . .. $said; do check "and read as $key" cmp large <(ctl get "$key"); done
 gives 2 1572864 put endless </dev/zero
-gives 74 'standard input' put folder <.
+gives 74 'standard input' put directory <.
 ctl get color >/dev/full
 equals "output that is lost is an error" 74 $?
 

@@ -92,7 +92,7 @@ use_certificates() {
     done < <(grep -E '^RAFTD_(SECRET|USERS|TLS_)' "$member/raftd.env")
 }
 
-# add_client NAME RIGHTS: its folder is raftd-cluster/NAME.
+# add_client NAME RIGHTS: its directory is raftd-cluster/NAME.
 add_client() {
     check "$1 gets a certificate" "${raftd%/*}/raftctl" init client "$@"
 }

@@ -64,8 +64,8 @@ func repeat(call func() error) {
 }
 
 func connect() *clientv3.Client {
-	const folder = "raftd-cluster/recipes/"
-	files := transport.TLSInfo{TrustedCAFile: folder + "ca.pem", CertFile: folder + "cert.pem", KeyFile: folder + "cert.pem"}
+	const directory = "raftd-cluster/recipes/"
+	files := transport.TLSInfo{TrustedCAFile: directory + "ca.pem", CertFile: directory + "cert.pem", KeyFile: directory + "cert.pem"}
 	config := clientv3.Config{Endpoints: strings.Split(os.Args[1], ","), TLS: must(files.ClientConfig())}
 	config.TLS.ServerName = "localhost"
 	return must(clientv3.New(config))

@@ -147,7 +147,7 @@ eventually "a certificate that ends in 13 days is reported" 10 logged 1 "clients
 
 for n in 1 2 3 4 5; do kill9 $n; done
 "${new[@]}" -days 10 -CA ca.pem -CAkey ca.key -subj /CN=issuer -keyout issuer.key -out issuer.pem 2>/dev/null
-# mount_files FOLDER HOST
+# mount_files DIRECTORY HOST
 mount_files() {
     mkdir "$1"
     "${new[@]}" -days 365 -CA issuer.pem -CAkey issuer.key -subj /CN=member -keyout "$1/key" -out "$1/cert" \

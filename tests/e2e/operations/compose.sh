@@ -40,7 +40,7 @@ equals "docker-compose has no complaint" "" "$(docker-compose --profile '*' conf
 await_cluster "three voters are ready"
 eventually "a key is written" 10 raftctl put first 1
 eventually "the service raftctl makes a backup" 10 raftctl backup today.dump
-check "which arrives in the folder admin" raftd verify admin/today.dump
+check "which arrives in the directory admin" raftd verify admin/today.dump
 eventually "a client without a certificate is kept out" 10 fails_in alpha 2 raftctl get -stale first
 alpha=$(wait_for "$patience" id_of alpha)
 
@@ -70,7 +70,7 @@ for member in alpha beta gamma; do eventually "$member has a backup" 10 has_back
 equals "that of alpha has outlived its data, and no restart has made another" "-n1-" \
     "$(echo /run/engine/volumes/raftd_alpha-backups/*.dump | grep -o -- '-n[0-9]*-' | xargs)"
 eventually "the service raftctl fetches one" 10 raftctl backup -before 1000000 scheduled.dump
-check "into the folder admin" raftd verify admin/scheduled.dump
+check "into the directory admin" raftd verify admin/scheduled.dump
 
 # ---- a first start in the opposite order ----
 

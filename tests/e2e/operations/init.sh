@@ -141,22 +141,22 @@ eventually "a client with its old certificate goes on" 20 prints x as_web get se
 check "a member starts with the new files" ssh root@beta systemctl restart raftd
 eventually "and is back" 30 has_ready_voters 4
 
-# ---- addresses and ports, in a folder with an awkward name ----
+# ---- addresses and ports, in a directory with an awkward name ----
 
 for host in alpha beta gamma delta; do
     check "$host is emptied" ssh root@$host 'systemctl stop raftd && rm -r /etc/raftd/* /var/lib/raftd/*'
 done
-folder="$dir/Anne's \$cluster: 2"
-set_up_cluster -dir "$folder" 192.0.2.1:4002 2001:db8::2 '[2001:DB8:0::3]:5001'
+directory="$dir/Anne's \$cluster: 2"
+set_up_cluster -dir "$directory" 192.0.2.1:4002 2001:db8::2 '[2001:DB8:0::3]:5001'
 equals "the members have names and addresses" \
     $'192.0.2.1 192.0.2.1:4002\n2001_db8__2 [2001:db8::2]:4001\n2001_db8__3 [2001:db8::3]:5001' \
     "$(raftctl members | awk '{ print $1, $3 }' | sort)"
 for url in https://192.0.2.1:4002 'https://[2001:db8::3]:5001'; do
     all_clients_work "$url"
 done
-raftctl init add -dir "$folder" '[2001:db8::5]:4005' >init.out
+raftctl init add -dir "$directory" '[2001:db8::5]:4005' >init.out
 type_printed init.out
 eventually "four voters are ready" 30 has_ready_voters 4
-equals "the others have the new list" "RAFTD_CLUSTER=$(<"$folder/servers")" \
+equals "the others have the new list" "RAFTD_CLUSTER=$(<"$directory/servers")" \
     "$(ssh root@alpha 'grep ^RAFTD_CLUSTER= /etc/raftd/raftd.env')"
 finish_machines

@@ -73,39 +73,39 @@ def environment_of(pod, container):
 
 
 def write_secret(api, pod, volume):
-    """Writes the present content, in a new folder behind the link "..data"."""
+    """Writes the present content, in a new directory behind the link "..data"."""
     secret = api.call("GET", path_of(pod, "secrets", volume["secret"]["secretName"]))
-    folder = STATE / "secrets" / pod["metadata"]["uid"] / volume["name"]
-    content = folder / f"..{secret['metadata']['resourceVersion']}"
+    directory = STATE / "secrets" / pod["metadata"]["uid"] / volume["name"]
+    content = directory / f"..{secret['metadata']['resourceVersion']}"
     if content.exists():
-        return folder
+        return directory
     for name, data in secret["data"].items():
         engine.write(content / name, base64.b64decode(data).decode())
         (content / name).chmod(volume["secret"]["defaultMode"])
         os.chown(content / name, 0, group_of(pod))
-        if not (folder / name).is_symlink():
-            (folder / name).symlink_to(f"..data/{name}")
-    (folder / "..next").symlink_to(content.name)
-    (folder / "..next").rename(folder / "..data")
-    return folder
+        if not (directory / name).is_symlink():
+            (directory / name).symlink_to(f"..data/{name}")
+    (directory / "..next").symlink_to(content.name)
+    (directory / "..next").rename(directory / "..data")
+    return directory
 
 
 def make_volume(api, pod, volume):
     if "secret" in volume:
         return write_secret(api, pod, volume)
     if "emptyDir" in volume:
-        folder = STATE / "empty" / pod["metadata"]["uid"] / volume["name"]
-        folder.mkdir(parents=True, exist_ok=True)
-        folder.chmod(0o777)
-        return folder
+        directory = STATE / "empty" / pod["metadata"]["uid"] / volume["name"]
+        directory.mkdir(parents=True, exist_ok=True)
+        directory.chmod(0o777)
+        return directory
     claim = api.call("GET", path_of(pod, "persistentvolumeclaims", volume["persistentVolumeClaim"]["claimName"]))
     if "deletionTimestamp" in claim["metadata"]:
         raise Refused(f"{claim['metadata']['name']} is being deleted")
-    folder = STATE / "volumes" / claim["metadata"]["uid"]
-    (folder / "lost+found").mkdir(parents=True, exist_ok=True)
-    os.chown(folder, 0, group_of(pod))
-    folder.chmod(0o2775)
-    return folder
+    directory = STATE / "volumes" / claim["metadata"]["uid"]
+    (directory / "lost+found").mkdir(parents=True, exist_ok=True)
+    os.chown(directory, 0, group_of(pod))
+    directory.chmod(0o2775)
+    return directory
 
 
 def start(api, pod):

@@ -50,7 +50,7 @@ eventually "with the right one the bucket gets those that it has missed" 20 buck
 eventually "and the condition ends" 10 status_has 1 '"conditions":\[\]'
 
 type_example download "$here"
-check "the download is the newest backup" cmp today.dump "$folder/$(files | tail -n 1)"
+check "the download is the newest backup" cmp today.dump "$directory/$(files | tail -n 1)"
 check "it makes a new cluster" "$raftd" restore today.dump node.2
 start 2
 eventually "which has the keys" 10 test_value 2 shape round

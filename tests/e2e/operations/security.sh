@@ -39,7 +39,7 @@ await_cluster "they form a cluster"
 eventually "it takes a write" 20 raftctl put k v
 members=$(raftctl members list | cut -f 1,3)
 
-check "the folders are copied" type_line "$(printed 1)"
+check "the directories are copied" type_line "$(printed 1)"
 type_example secure
 check "the shell is set up" type_line "$(printed 2)"
 await_cluster "the members find each other with the secret"

@@ -1,4 +1,4 @@
-#include "store/backup_folder.h"
+#include "store/backup_directory.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -25,22 +25,22 @@
 
 /* ---- names and lists ---- */
 
-int backup_folder_check_path(const char *folder, struct why *why)
+int backup_directory_check_path(const char *directory, struct why *why)
 {
-    const char *after_scheme = folder + strcspn(folder, ":/");
+    const char *after_scheme = directory + strcspn(directory, ":/");
     struct stat st;
 
-    if (strncmp(after_scheme, "://", strlen("://")) != 0 || stat(folder, &st) == 0)
+    if (strncmp(after_scheme, "://", strlen("://")) != 0 || stat(directory, &st) == 0)
         return 0;
     return why_set(why, ERR_INVALID, "-backup-dir is a URL: give a local directory, and upload with -backup-command");
 }
 
-struct path backup_folder_path(const char *folder, const struct backup_name *name)
+struct path backup_directory_path(const char *directory, const struct backup_name *name)
 {
-    return path_add(path_add(folder, "/").text, backup_name_format(name).text);
+    return path_add(path_add(directory, "/").text, backup_name_format(name).text);
 }
 
-static struct path hidden_path(const struct backup_folder *f, const char *ending)
+static struct path hidden_path(const struct backup_directory *f, const char *ending)
 {
     struct path path;
 
@@ -70,13 +70,13 @@ static int compare_names(const void *a, const void *b)
     return strcmp(backup_name_format(&one->name).text, backup_name_format(&other->name).text);
 }
 
-int backup_folder_list(const char *folder, struct backup_files *out, struct why *why)
+int backup_directory_list(const char *directory, struct backup_files *out, struct why *why)
 {
     struct bytes files = {.limit = BYTES_NO_LIMIT};
-    DIR *dir = opendir(folder);
+    DIR *dir = opendir(directory);
 
     if (dir == NULL && errno != ENOENT)
-        return file_failed(why, "read", folder);
+        return file_failed(why, "read", directory);
     if (dir != NULL) {
         for (const struct dirent *entry = readdir(dir); entry != NULL; entry = readdir(dir))
             append_if_backup(&files, dir, entry->d_name);
@@ -88,9 +88,9 @@ int backup_folder_list(const char *folder, struct backup_files *out, struct why 
     return 0;
 }
 
-int backup_folder_list_own(const struct backup_folder *f, struct backup_files *out, struct why *why)
+int backup_directory_list_own(const struct backup_directory *f, struct backup_files *out, struct why *why)
 {
-    const int err = backup_folder_list(f->path, out, why);
+    const int err = backup_directory_list(f->path, out, why);
     size_t own = 0;
 
     if (err != 0)
@@ -103,10 +103,10 @@ int backup_folder_list_own(const struct backup_folder *f, struct backup_files *o
     return 0;
 }
 
-int backup_folder_prepare(const struct backup_folder *f, struct why *why)
+int backup_directory_prepare(const struct backup_directory *f, struct why *why)
 {
     const struct path draft = hidden_path(f, "draft");
-    int err = backup_folder_check_path(f->path, why);
+    int err = backup_directory_check_path(f->path, why);
 
     if (err == 0)
         err = dir_make_with_parents(f->path, why);
@@ -147,13 +147,13 @@ static int read_content(const char *path, const atomic_bool *cancel, struct cont
     return err;
 }
 
-bool backup_folder_has_data(const struct backup_folder *f, const struct backup_name *name)
+bool backup_directory_has_data(const struct backup_directory *f, const struct backup_name *name)
 {
     struct content backup;
 
     if (name->keys > 0)
         return true;
-    if (read_content(backup_folder_path(f->path, name).text, f->cancel, &backup, NULL) != 0)
+    if (read_content(backup_directory_path(f->path, name).text, f->cancel, &backup, NULL) != 0)
         return false;
     return auth_metadata_is_used(&backup.metadata.auth);
 }
@@ -168,15 +168,15 @@ static bool is_same(const struct content *backup, const struct kv_position *stor
     return backup->hash + content_metadata_hash(&store->metadata) == store->hash;
 }
 
-bool backup_folder_is_current(const struct backup_folder *f, const struct backup_name *name, struct kv_store *kv,
-                              enum auth_mode auth)
+bool backup_directory_is_current(const struct backup_directory *f, const struct backup_name *name, struct kv_store *kv,
+                                 enum auth_mode auth)
 {
     struct kv_position store;
     struct content backup;
 
     if (kv_store_position(kv, &store) != 0 || store.metadata.store_revision != name->revision)
         return false;
-    if (read_content(backup_folder_path(f->path, name).text, f->cancel, &backup, NULL) != 0)
+    if (read_content(backup_directory_path(f->path, name).text, f->cancel, &backup, NULL) != 0)
         return false;
     if (!store.metadata.auth.is_on && auth_mode_needs_credentials(auth) && backup.auth != auth)
         return false;
@@ -198,7 +198,7 @@ static bool share_disk(const char *one, const char *other)
 }
 
 /* The bytes that a backup must leave free. */
-static uint64_t reserve_for(const struct backup_folder *f, const struct backup_order *order)
+static uint64_t reserve_for(const struct backup_directory *f, const struct backup_order *order)
 {
     const uint64_t used = kv_store_used(order->kv) + kv_store_history_used(order->kv);
     uint64_t to_grow = order->to_grow;
@@ -211,7 +211,7 @@ static uint64_t reserve_for(const struct backup_folder *f, const struct backup_o
     return DUMP_FILE_RESERVE + BACKUP_STORE_COPIES * used + to_grow;
 }
 
-static int explain_no_space(const struct backup_folder *f, uint64_t reserve, struct why *why)
+static int explain_no_space(const struct backup_directory *f, uint64_t reserve, struct why *why)
 {
     if (reserve == DUMP_FILE_RESERVE)
         return why_set(why, ERR_NO_SPACE, "there is no space for a backup in %s", f->path);
@@ -221,7 +221,7 @@ static int explain_no_space(const struct backup_folder *f, uint64_t reserve, str
                    f->path, reserve >> 20);
 }
 
-static int write_draft(const struct backup_folder *f, const struct backup_order *order, struct dump_file *draft,
+static int write_draft(const struct backup_directory *f, const struct backup_order *order, struct dump_file *draft,
                        struct why *why)
 {
     const uint64_t reserve = reserve_for(f, order);
@@ -243,7 +243,7 @@ static int write_draft(const struct backup_folder *f, const struct backup_order 
 
 /* A time of the history is by the leader's clock. If this member's is behind, the backup must not
  * claim to be older than a change that it has. */
-static struct backup_name name_of(const struct backup_folder *f, const struct backup_order *order,
+static struct backup_name name_of(const struct backup_directory *f, const struct backup_order *order,
                                   const struct content *content)
 {
     struct backup_name name = {
@@ -258,8 +258,8 @@ static struct backup_name name_of(const struct backup_folder *f, const struct ba
     return name;
 }
 
-int backup_folder_add(const struct backup_folder *f, struct backup_order *order, struct backup_name *out,
-                      struct why *why)
+int backup_directory_add(const struct backup_directory *f, struct backup_order *order, struct backup_name *out,
+                         struct why *why)
 {
     const struct path path = hidden_path(f, "draft");
     struct dump_file *draft = dump_file_new(path.text);
@@ -273,7 +273,8 @@ int backup_folder_add(const struct backup_folder *f, struct backup_order *order,
         err = read_content(path.text, f->cancel, &content, why);
     if (err == 0) {
         name = name_of(f, order, &content);
-        err = file_explain(why, dump_file_publish(draft, backup_folder_path(f->path, &name).text), "rename", path.text);
+        err = file_explain(why, dump_file_publish(draft, backup_directory_path(f->path, &name).text), "rename",
+                           path.text);
     }
     dump_file_free(draft);
     if (err == 0)
@@ -285,7 +286,7 @@ int backup_folder_add(const struct backup_folder *f, struct backup_order *order,
 
 /* ---- removing ---- */
 
-static int remove_expired(const struct backup_folder *f, const enum backup_rank *ranks, struct backup_files *own,
+static int remove_expired(const struct backup_directory *f, const enum backup_rank *ranks, struct backup_files *own,
                           struct why *why)
 {
     size_t left = 0;
@@ -293,7 +294,7 @@ static int remove_expired(const struct backup_folder *f, const enum backup_rank 
 
     for (size_t i = 0; i < own->count; i++) {
         if (ranks[i] == BACKUP_EXPIRED) {
-            const struct path path = backup_folder_path(f->path, &own->all[i].name);
+            const struct path path = backup_directory_path(f->path, &own->all[i].name);
             const int err = file_remove(path.text);
 
             if (err == 0)
@@ -307,8 +308,8 @@ static int remove_expired(const struct backup_folder *f, const enum backup_rank 
     return first_err;
 }
 
-int backup_folder_prune(const struct backup_folder *f, const struct backup_retention *rules, struct backup_files *own,
-                        struct why *why)
+int backup_directory_prune(const struct backup_directory *f, const struct backup_retention *rules,
+                           struct backup_files *own, struct why *why)
 {
     enum backup_rank *ranks = backup_retention_rank(own, rules);
     const int err = remove_expired(f, ranks, own, why);
@@ -319,13 +320,13 @@ int backup_folder_prune(const struct backup_folder *f, const struct backup_reten
 
 /* Reads the files before `end`, the newest first, and pins the valid ones up to the first that has
  * keys. False: there is no such file. */
-static bool pin_newest_valid(const struct backup_folder *f, const struct backup_files *own, size_t end,
+static bool pin_newest_valid(const struct backup_directory *f, const struct backup_files *own, size_t end,
                              enum backup_rank *ranks)
 {
     for (size_t i = end; i-- > 0;) {
         struct content content = {.keys = 0};
 
-        if (read_content(backup_folder_path(f->path, &own->all[i].name).text, f->cancel, &content, NULL) != 0)
+        if (read_content(backup_directory_path(f->path, &own->all[i].name).text, f->cancel, &content, NULL) != 0)
             continue;
         ranks[i] = BACKUP_PINNED;
         if (content.keys > 0)
@@ -336,7 +337,7 @@ static bool pin_newest_valid(const struct backup_folder *f, const struct backup_
 
 /* The bytes that must be freed for that backup; UINT64_MAX: unknown. The size is measured, since
  * the store may have grown or shrunk by any amount since the last backup. */
-static uint64_t shortfall_of(const struct backup_folder *f, const struct backup_order *order)
+static uint64_t shortfall_of(const struct backup_directory *f, const struct backup_order *order)
 {
     struct dump_file *counter = dump_file_new_counter();
     struct dump_id id = {.size = 0};
@@ -369,8 +370,8 @@ static bool expire_bytes(const struct backup_files *own, uint64_t bytes, enum ba
     return freed >= bytes;
 }
 
-size_t backup_folder_make_room(const struct backup_folder *f, const struct backup_order *order,
-                               const struct backup_retention *rules, struct backup_files *own)
+size_t backup_directory_make_room(const struct backup_directory *f, const struct backup_order *order,
+                                  const struct backup_retention *rules, struct backup_files *own)
 {
     const size_t count = own->count, end = backup_retention_end(own, rules->revision);
     enum backup_rank *ranks = backup_retention_rank(own, rules);
@@ -385,7 +386,7 @@ size_t backup_folder_make_room(const struct backup_folder *f, const struct backu
 
 /* ---- the note for -backup-command ---- */
 
-uint64_t backup_folder_sent(const struct backup_folder *f)
+uint64_t backup_directory_sent(const struct backup_directory *f)
 {
     char text[SERIAL_TEXT_SIZE] = "";
     uint64_t serial = 0;
@@ -396,7 +397,7 @@ uint64_t backup_folder_sent(const struct backup_folder *f)
 }
 
 /* By way of the draft, since a file that is overwritten may be a link that leads elsewhere. */
-int backup_folder_note_sent(const struct backup_folder *f, uint64_t serial, struct why *why)
+int backup_directory_note_sent(const struct backup_directory *f, uint64_t serial, struct why *why)
 {
     const struct path path = hidden_path(f, "sent"), fresh = hidden_path(f, "draft");
     struct dump_file *draft = dump_file_new(fresh.text);

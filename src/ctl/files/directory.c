@@ -1,6 +1,6 @@
-/* A path is opened part by part, from the folder's descriptor and with O_NOFOLLOW. So a link leads
- * nowhere, even if it is made while raftctl runs. */
-#include "ctl/files/folder.h"
+/* A path is opened part by part, from the directory's descriptor and with O_NOFOLLOW. So a link
+ * leads nowhere, even if it is made while raftctl runs. */
+#include "ctl/files/directory.h"
 
 #include <dirent.h>
 #include <err.h>
@@ -22,7 +22,7 @@
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
 
-#define OPEN_FOLDER     (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+#define OPEN_DIRECTORY  (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 #define PERMISSIONS     (S_IRWXU | S_IRWXG | S_IRWXO)
 #define DRAFT_PREFIX    ".raftctl-draft." /* of a temporary file; a number follows */
 #define MANIFEST_PREFIX ".raftctl-manifest."
@@ -31,7 +31,7 @@
 
 /* ---- names ---- */
 
-struct operand folder_parse_prefix(const struct arguments *args)
+struct operand directory_parse_prefix(const struct arguments *args)
 {
     const struct operand prefix = operand_parse_prefix(args);
 
@@ -73,7 +73,7 @@ static const char *part_fault(struct view part)
     return NULL;
 }
 
-const char *folder_name_fault(struct view name)
+const char *directory_name_fault(struct view name)
 {
     if (name.size == 0)
         return "it is the prefix itself";
@@ -84,13 +84,13 @@ const char *folder_name_fault(struct view name)
 
         if (fault != NULL)
             return fault;
-        if (depth > FOLDER_DEPTH_MAX)
+        if (depth > DIRECTORY_DEPTH_MAX)
             return "its path is nested too deeply";
     }
     return NULL;
 }
 
-const char *folder_show(struct folder *f, struct view name)
+const char *directory_show(struct directory *f, struct view name)
 {
     bytes_reset(&f->shown);
     visible_append(&f->shown, view_of_text(f->path));
@@ -101,16 +101,16 @@ const char *folder_show(struct folder *f, struct view name)
     return (const char *)f->shown.data;
 }
 
-static _Noreturn void fail(struct folder *f, struct view name)
+static _Noreturn void fail(struct directory *f, struct view name)
 {
     const int cause = errno;
 
-    errx(EXIT_LOCAL_ERROR, "%s: %s", folder_show(f, name), strerror(cause));
+    errx(EXIT_LOCAL_ERROR, "%s: %s", directory_show(f, name), strerror(cause));
 }
 
 /* ---- the list of its entries ---- */
 
-static void add_entry(struct folder *f, struct view name, const struct stat *about)
+static void add_entry(struct directory *f, struct view name, const struct stat *about)
 {
     char *copy = memcpy(xcalloc(name.size + 1, 1), name.data, name.size);
 
@@ -119,11 +119,11 @@ static void add_entry(struct folder *f, struct view name, const struct stat *abo
         f->entries = xrealloc(f->entries, f->capacity * sizeof *f->entries);
     }
     f->entries[f->count++] =
-        (struct folder_entry){.name = copy, .is_file = S_ISREG(about->st_mode), .size = (uint64_t)about->st_size};
+        (struct directory_entry){.name = copy, .is_file = S_ISREG(about->st_mode), .size = (uint64_t)about->st_size};
 }
 
 /* NULL: there is no other. */
-static const char *next_part(struct folder *f, DIR *dir, struct view name)
+static const char *next_part(struct directory *f, DIR *dir, struct view name)
 {
     for (;;) {
         errno = 0;
@@ -146,8 +146,8 @@ static bool is_draft(const char *part)
     return strncmp(part, DRAFT_PREFIX, length) == 0 && text_consists_of(part + length, "0123456789");
 }
 
-/* Takes over `fd`, which is that of the folder *name, or -1 after an error. */
-static void list(struct folder *f, int fd, struct bytes *name, unsigned depth)
+/* Takes over `fd`, which is that of the directory *name, or -1 after an error. */
+static void list(struct directory *f, int fd, struct bytes *name, unsigned depth)
 {
     DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
     const size_t own_size = name->size;
@@ -155,8 +155,8 @@ static void list(struct folder *f, int fd, struct bytes *name, unsigned depth)
 
     if (dir == NULL)
         fail(f, bytes_view(name));
-    if (depth > FOLDER_DEPTH_MAX)
-        errx(EXIT_REFUSED, "%s is nested more than %d directories deep", f->path, FOLDER_DEPTH_MAX);
+    if (depth > DIRECTORY_DEPTH_MAX)
+        errx(EXIT_REFUSED, "%s is nested more than %d directories deep", f->path, DIRECTORY_DEPTH_MAX);
     while ((part = next_part(f, dir, view_of(name->data, own_size))) != NULL) {
         struct stat about;
 
@@ -168,10 +168,10 @@ static void list(struct folder *f, int fd, struct bytes *name, unsigned depth)
             continue;
         if (S_ISDIR(about.st_mode)) {
             bytes_append_char(name, '/');
-            list(f, openat(dirfd(dir), part, OPEN_FOLDER), name, depth + 1);
+            list(f, openat(dirfd(dir), part, OPEN_DIRECTORY), name, depth + 1);
         } else if (is_draft(part)) {
             warnx("%s is skipped: it is a temporary file of an unfinished export, and can be deleted",
-                  folder_show(f, bytes_view(name)));
+                  directory_show(f, bytes_view(name)));
         } else {
             add_entry(f, bytes_view(name), &about);
         }
@@ -181,27 +181,27 @@ static void list(struct folder *f, int fd, struct bytes *name, unsigned depth)
 
 static int compare_entries(const void *first, const void *second)
 {
-    const struct folder_entry *a = first, *b = second;
+    const struct directory_entry *a = first, *b = second;
 
     return strcmp(a->name, b->name);
 }
 
-void folder_open(struct folder *f, const char *path, struct folder_filter filter)
+void directory_open(struct directory *f, const char *path, struct directory_filter filter)
 {
     struct bytes name = {.limit = BYTES_NO_LIMIT};
 
-    *f = (struct folder){
+    *f = (struct directory){
         .path = path, .filter = filter, .shown.limit = BYTES_NO_LIMIT, .last_written.limit = BYTES_NO_LIMIT};
     f->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (f->fd < 0)
         err(EXIT_LOCAL_ERROR, "%s", path);
-    list(f, openat(f->fd, ".", OPEN_FOLDER), &name, 0);
+    list(f, openat(f->fd, ".", OPEN_DIRECTORY), &name, 0);
     bytes_clear(&name);
     if (f->count > 0)
         qsort(f->entries, f->count, sizeof *f->entries, compare_entries);
 }
 
-void folder_close(struct folder *f)
+void directory_close(struct directory *f)
 {
     for (size_t i = 0; i < f->count; i++)
         free(f->entries[i].name);
@@ -213,33 +213,33 @@ void folder_close(struct folder *f)
 
 /* ---- the way to a file ---- */
 
-enum missing_folders { ARE_AN_ERROR, ARE_MADE };
+enum missing_directories { ARE_AN_ERROR, ARE_MADE };
 
 struct place {
-    int fd;                  /* of the folder that has the file; -1: see `cause` */
+    int fd;                  /* of the directory that has the file; -1: see `cause` */
     int cause;               /* an errno */
     char part[NAME_MAX + 1]; /* the last one that was reached ... */
     struct view reached;     /* ... and the name up to its end */
 };
 
-static void enter_part(struct place *p, enum missing_folders missing)
+static void enter_part(struct place *p, enum missing_directories missing)
 {
-    int fd = openat(p->fd, p->part, OPEN_FOLDER);
+    int fd = openat(p->fd, p->part, OPEN_DIRECTORY);
 
     if (fd < 0 && errno == ENOENT && missing == ARE_MADE && mkdirat(p->fd, p->part, S_IRWXU) == 0)
-        fd = openat(p->fd, p->part, OPEN_FOLDER);
+        fd = openat(p->fd, p->part, OPEN_DIRECTORY);
     p->cause = errno;
     close(p->fd);
     p->fd = fd;
 }
 
 /* The caller closes the descriptor. */
-static struct place find_place(struct folder *f, struct view name, enum missing_folders missing)
+static struct place find_place(struct directory *f, struct view name, enum missing_directories missing)
 {
     struct place p = {.fd = fcntl(f->fd, F_DUPFD_CLOEXEC, 0)};
     struct view rest = name;
 
-    CHECK(folder_name_fault(name) == NULL);
+    CHECK(directory_name_fault(name) == NULL);
     if (p.fd < 0)
         fail(f, name);
     while (p.fd >= 0 && rest.size > 0) {
@@ -253,13 +253,13 @@ static struct place find_place(struct folder *f, struct view name, enum missing_
     return p;
 }
 
-static _Noreturn void fail_on_the_way(struct folder *f, const struct place *p)
+static _Noreturn void fail_on_the_way(struct directory *f, const struct place *p)
 {
     errno = p->cause;
     fail(f, p->reached);
 }
 
-struct view folder_find_obstacle(struct folder *f, struct view name)
+struct view directory_find_obstacle(struct directory *f, struct view name)
 {
     const struct place p = find_place(f, name, ARE_AN_ERROR);
     const struct view none = view_of(NULL, 0);
@@ -282,7 +282,7 @@ struct view folder_find_obstacle(struct folder *f, struct view name)
 static int compare_beginning(const void *key, const void *item)
 {
     const struct view *beginning = key;
-    const struct view name = view_of_text(((const struct folder_entry *)item)->name);
+    const struct view name = view_of_text(((const struct directory_entry *)item)->name);
 
     if (beginning->data[beginning->size - 1] == '/' && view_starts_with(name, *beginning))
         return 0;
@@ -290,16 +290,16 @@ static int compare_beginning(const void *key, const void *item)
 }
 
 /* This avoids reading a directory again for each of its files. */
-static bool is_known_spelling(const struct folder *f, struct view beginning)
+static bool is_known_spelling(const struct directory *f, struct view beginning)
 {
     if (beginning.data[beginning.size - 1] == '/' && view_starts_with(bytes_view(&f->last_written), beginning))
         return true;
     return f->count > 0 && bsearch(&beginning, f->entries, f->count, sizeof *f->entries, compare_beginning) != NULL;
 }
 
-static bool is_in_directory(struct folder *f, const struct place *p)
+static bool is_in_directory(struct directory *f, const struct place *p)
 {
-    const int fd = openat(p->fd, ".", OPEN_FOLDER);
+    const int fd = openat(p->fd, ".", OPEN_DIRECTORY);
     DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
     const char *part = NULL;
     bool is_found = false;
@@ -313,7 +313,7 @@ static bool is_in_directory(struct folder *f, const struct place *p)
 }
 
 /* Only the file system knows its rules for case, Unicode normalisation and trailing dots. */
-static bool is_alias(struct folder *f, struct view name)
+static bool is_alias(struct directory *f, struct view name)
 {
     const struct place p = find_place(f, name, ARE_AN_ERROR);
     struct stat about;
@@ -325,7 +325,7 @@ static bool is_alias(struct folder *f, struct view name)
     return result;
 }
 
-struct view folder_find_alias(struct folder *f, struct view name)
+struct view directory_find_alias(struct directory *f, struct view name)
 {
     for (struct view rest = name; rest.size > 0;) {
         const struct view part = text_cut(&rest, '/');
@@ -349,7 +349,7 @@ static bool read_file(const struct place *p, size_t most, struct bytes *value)
     if (fd < 0)
         return false;
     while (size > 0 && value->size <= most) {
-        size = read(fd, bytes_reserve(value, FOLDER_READ_BYTES), FOLDER_READ_BYTES);
+        size = read(fd, bytes_reserve(value, DIRECTORY_READ_BYTES), DIRECTORY_READ_BYTES);
         if (size > 0)
             value->size += (size_t)size;
     }
@@ -357,7 +357,7 @@ static bool read_file(const struct place *p, size_t most, struct bytes *value)
     return size >= 0;
 }
 
-void folder_read(struct folder *f, struct view name, struct bytes *value)
+void directory_read(struct directory *f, struct view name, struct bytes *value)
 {
     const struct place p = find_place(f, name, ARE_AN_ERROR);
 
@@ -366,14 +366,14 @@ void folder_read(struct folder *f, struct view name, struct bytes *value)
     if (!read_file(&p, OPTIONS_VALUE_SIZE_MAX, value))
         fail(f, name);
     close(p.fd);
-    folder_check_size(f, name, value->size);
+    directory_check_size(f, name, value->size);
 }
 
-void folder_check_size(struct folder *f, struct view name, uint64_t size)
+void directory_check_size(struct directory *f, struct view name, uint64_t size)
 {
     if (size > OPTIONS_VALUE_SIZE_MAX)
         errx(EXIT_REFUSED, "nothing was changed: %s is larger than %u MiB, the largest supported value size",
-             folder_show(f, name), OPTIONS_VALUE_SIZE_MAX >> 20);
+             directory_show(f, name), OPTIONS_VALUE_SIZE_MAX >> 20);
 }
 
 static bool has_value(const struct place *p, struct view value)
@@ -385,7 +385,7 @@ static bool has_value(const struct place *p, struct view value)
     return is_equal;
 }
 
-bool folder_has_value(struct folder *f, struct view name, struct view value)
+bool directory_has_value(struct directory *f, struct view name, struct view value)
 {
     const struct place p = find_place(f, name, ARE_AN_ERROR);
 
@@ -409,7 +409,7 @@ static bool write_all(int fd, struct view value)
 }
 
 /* Only root can give a file away, but other users may still be able to keep its group. */
-static void copy_owner(struct folder *f, const struct place *p, const struct stat *old, int fd)
+static void copy_owner(struct directory *f, const struct place *p, const struct stat *old, int fd)
 {
     struct stat draft;
 
@@ -418,11 +418,11 @@ static void copy_owner(struct folder *f, const struct place *p, const struct sta
     if (fchown(fd, old->st_uid, old->st_gid) == 0)
         return;
     const bool keeps_group = fchown(fd, (uid_t)-1, old->st_gid) == 0;
-    warnx("%s cannot keep its %s: restore it as root with chown %lu:%lu", folder_show(f, p->reached),
+    warnx("%s cannot keep its %s: restore it as root with chown %lu:%lu", directory_show(f, p->reached),
           keeps_group ? "owner" : "ownership", (unsigned long)old->st_uid, (unsigned long)old->st_gid);
 }
 
-static void copy_acl(struct folder *f, const struct place *p, int fd)
+static void copy_acl(struct directory *f, const struct place *p, int fd)
 {
     static char acl[XATTR_SIZE_MAX];
     const int old = openat(p->fd, p->part, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
@@ -433,11 +433,11 @@ static void copy_acl(struct folder *f, const struct place *p, int fd)
     const ssize_t size = fgetxattr(old, ACL_ATTRIBUTE, acl, sizeof acl);
     close(old);
     if (size > 0 && fsetxattr(fd, ACL_ATTRIBUTE, acl, (size_t)size, 0) != 0)
-        warnx("%s cannot keep its ACL: restore it with setfacl", folder_show(f, p->reached));
+        warnx("%s cannot keep its ACL: restore it with setfacl", directory_show(f, p->reached));
 }
 
 /* A value may be a secret, so a new file is for its owner alone. */
-static void copy_permissions(struct folder *f, const struct place *p, int fd)
+static void copy_permissions(struct directory *f, const struct place *p, int fd)
 {
     mode_t mode = S_IRUSR | S_IWUSR;
     struct stat old;
@@ -463,8 +463,8 @@ static int create_draft(const struct place *p, char *name, size_t size)
 }
 
 /* A draft takes the place of the file. Writing into that could leave half a value for apply, and
- * would reach its other names outside the folder. False: see errno. */
-static bool replace_file(struct folder *f, const struct place *p, struct view value)
+ * would reach its other names outside the directory. False: see errno. */
+static bool replace_file(struct directory *f, const struct place *p, struct view value)
 {
     char draft[NAME_MAX + 1];
     const int fd = create_draft(p, draft, sizeof draft);
@@ -482,7 +482,7 @@ static bool replace_file(struct folder *f, const struct place *p, struct view va
 }
 
 /* A signal such as SIGINT waits until the draft is renamed or removed. */
-static void replace_uninterrupted(struct folder *f, const struct place *p, struct view value)
+static void replace_uninterrupted(struct directory *f, const struct place *p, struct view value)
 {
     sigset_t all, before;
 
@@ -493,7 +493,7 @@ static void replace_uninterrupted(struct folder *f, const struct place *p, struc
     sigprocmask(SIG_SETMASK, &before, NULL);
 }
 
-enum folder_change folder_write(struct folder *f, struct view name, struct view value)
+enum directory_change directory_write(struct directory *f, struct view name, struct view value)
 {
     const struct place p = find_place(f, name, ARE_MADE);
     struct stat old;
@@ -508,12 +508,12 @@ enum folder_change folder_write(struct folder *f, struct view name, struct view 
     bytes_reset(&f->last_written);
     bytes_append(&f->last_written, name.data, name.size);
     if (!differs)
-        return FOLDER_UNCHANGED;
-    return existed ? FOLDER_REPLACED : FOLDER_CREATED;
+        return DIRECTORY_UNCHANGED;
+    return existed ? DIRECTORY_REPLACED : DIRECTORY_CREATED;
 }
 
 /* Returns 0 or an errno. */
-static int remove_entry(struct folder *f, struct view name, int flags)
+static int remove_entry(struct directory *f, struct view name, int flags)
 {
     const struct place p = find_place(f, name, ARE_AN_ERROR);
 
@@ -524,7 +524,7 @@ static int remove_entry(struct folder *f, struct view name, int flags)
     return cause;
 }
 
-void folder_remove(struct folder *f, struct view name)
+void directory_remove(struct directory *f, struct view name)
 {
     errno = remove_entry(f, name, 0);
     if (errno != 0 && errno != ENOENT)
@@ -536,15 +536,15 @@ void folder_remove(struct folder *f, struct view name)
 
 /* ---- the manifest ---- */
 
-/* The place borrows the folder's descriptor. */
-static void find_manifest(const struct folder *f, uint64_t id, struct place *p)
+/* The place borrows the directory's descriptor. */
+static void find_manifest(const struct directory *f, uint64_t id, struct place *p)
 {
     *p = (struct place){.fd = f->fd};
     snprintf(p->part, sizeof p->part, MANIFEST_PREFIX "%0*" PRIx64, MANIFEST_DIGITS, id);
     p->reached = view_of_text(p->part);
 }
 
-bool folder_read_manifest(struct folder *f, uint64_t id, struct bytes *text)
+bool directory_read_manifest(struct directory *f, uint64_t id, struct bytes *text)
 {
     struct place p;
 
@@ -556,7 +556,7 @@ bool folder_read_manifest(struct folder *f, uint64_t id, struct bytes *text)
     return false;
 }
 
-void folder_write_manifest(struct folder *f, uint64_t id, struct view text)
+void directory_write_manifest(struct directory *f, uint64_t id, struct view text)
 {
     struct place p;
 
