@@ -60,23 +60,23 @@
     X(WATCH_REPEATS, "a watch gets changes from before its revision")                                                  \
     X(WATCH_OVER_GAP, "an idle watch goes on after a gap in the lists of changes")                                     \
     X(WATCH_OVER_RESTORE, "the lists of changes reach back beyond a restore")                                          \
-    X(WATCH_BELOW_FLOOR, "a watch may begin below the floor")                                                          \
+    X(WATCH_BELOW_COMPACT_REVISION, "a watch may begin below the compact revision")                                    \
     X(WATCH_SPLITS_REVISION, "the end of an excerpt counts as the end of a revision")                                  \
     X(WATCH_WITHOUT_PREVIOUS, "a watch that wants the previous record gets a change without it")                       \
-    X(CATCH_UP_BELOW_FLOOR, "an excerpt is read although the floor has passed its beginning")                          \
+    X(CATCH_UP_BELOW_COMPACT_REVISION, "an excerpt is read although the compact revision has passed its beginning")    \
     X(CATCH_UP_FIRST_ONLY, "an excerpt has only the first change for each watch")                                      \
     X(CATCH_UP_FOR_ALL, "a watch goes on with an excerpt that begins after its place")                                 \
     X(WATCH_SLEEPS, "the event loop is not told of new changes")                                                       \
     X(PAST_ANY_VERSION, "a read of the past takes old records that are later than its revision")                       \
     X(PAST_SKIPS_A_REVISION, "a read of the past overlooks the changes of the next revision")                          \
     X(REPLAY_LIVE_VALUE, "a change of the history is shown with the key's present value")                              \
-    X(FLOOR_DROPS_ITS_CHANGES, "the changes of the floor's own revision are not kept")                                 \
-    X(COMPACT_AT_ANY_FLOOR, "a Compact fails below a floor that the leader has raised")                                \
+    X(COMPACT_REVISION_DROPS_ITS_CHANGES, "the changes of the compact revision's own revision are not kept")           \
+    X(COMPACT_AT_ANY_COMPACT_REVISION, "a Compact fails below a compact revision that the leader has raised")          \
     X(ROOM_IGNORED, "an entry keeps its history beyond the room that it names")                                        \
     X(UNDO_OVER_CHANGES, "an undo overwrites a key that has changed since")                                            \
     X(UNDO_REVIVES_LOCKS, "an undo sets or deletes keys with a time to live")                                          \
     X(UNDO_DELETES_RECREATED, "an undo deletes a key that existed then, if it was created again since")                \
-    X(UNDO_BELOW_FLOOR, "an undo uses rows below the floor, which only some members have")                             \
+    X(UNDO_BELOW_COMPACT_REVISION, "an undo uses rows below the compact revision, which only some members have")       \
     X(UNDO_ONLY_AS_PLANNED, "an undo overlooks the keys that have changed after its plan")                             \
     X(UNDO_UNBOUNDED, "an undo takes more space than its entry allows")                                                \
     X(USERS_WITHOUT_SNAPSHOT, "a member keeps its old users when it loads a snapshot")                                 \

@@ -30,7 +30,7 @@ struct feed_reach feed_reach(const struct feed *f)
 
 bool feed_admits(const struct feed *f, raft_index index)
 {
-    return index + 1 >= feed_reach(f).first || BROKEN(WATCH_BELOW_FLOOR);
+    return index + 1 >= feed_reach(f).first || BROKEN(WATCH_BELOW_COMPACT_REVISION);
 }
 
 /* ---- the place of a watch ---- */

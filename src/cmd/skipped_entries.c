@@ -135,7 +135,7 @@ static void save_command(struct saving *s, const struct command *c)
     case COMMAND_RESTORE_PART:
     case COMMAND_RESTORE_ABANDON:
     case COMMAND_FORMAT:
-    case COMMAND_FLOOR:
+    case COMMAND_AUTO_COMPACT:
     case COMMAND_COMPACT:
     case COMMAND_RENEW:
     case COMMAND_RENEW_LEASE:

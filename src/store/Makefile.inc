@@ -57,14 +57,14 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_catch_up.h \
 	src/store/kv/kv_command.c \
 	src/store/kv/kv_command.h \
+	src/store/kv/kv_compact.c \
+	src/store/kv/kv_compact.h \
 	src/store/kv/kv_cost.c \
 	src/store/kv/kv_cost.h \
 	src/store/kv/kv_count.c \
 	src/store/kv/kv_count.h \
 	src/store/kv/kv_decide.c \
 	src/store/kv/kv_dump.c \
-	src/store/kv/kv_floor.c \
-	src/store/kv/kv_floor.h \
 	src/store/kv/kv_format_upgrade.c \
 	src/store/kv/kv_history.h \
 	src/store/kv/kv_leases.c \

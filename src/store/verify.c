@@ -214,7 +214,7 @@ static int look_at_row(void *last_revision, const struct history_row *row, const
 static void walk_history(struct walk *w)
 {
     struct kv_read_txn t = {.store = &w->kv, .reader = w->r, .state = w->kv.state};
-    raft_index last_revision = t.state.metadata.floor;
+    raft_index last_revision = t.state.metadata.compact_revision;
     int err = kv_rows_visit_all(&t, look_at_row, &last_revision);
 
     mdb_cursor_close(t.rows.cursor);

@@ -148,8 +148,8 @@ static uint64_t *reference_of(struct command *c)
         return &c->restore_begin;
     if (c->op == COMMAND_FORMAT)
         return &c->format;
-    if (c->op == COMMAND_FLOOR || c->op == COMMAND_COMPACT)
-        return &c->floor;
+    if (c->op == COMMAND_AUTO_COMPACT || c->op == COMMAND_COMPACT)
+        return &c->compact_revision;
     if (c->op == COMMAND_BUMP)
         return &c->bump;
     if (c->op == COMMAND_UNDO)

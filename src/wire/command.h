@@ -40,12 +40,12 @@ enum command_op {
     COMMAND_EXPIRE = 11, /* the same, by which a leader deletes keys whose time is over */
 
     /* These need FORMAT_HISTORY, and always have an envelope. */
-    /* A leader raises the floor of the history to `floor`, at most to the store's revision plus 1.
-     * If the changes of the store's revision are not kept afterwards, the entry becomes an empty
-     * revision, so that a watch can begin at the revision of a read. */
-    COMMAND_FLOOR = 12,
-    /* A client raises it. ABSENT: `floor` is above the store's revision, or not above that of an
-     * earlier COMPACT. */
+    /* A leader raises the compact revision to `compact_revision`, at most to the
+     * store's revision plus 1. If the changes of the store's revision are not kept afterwards, the
+     * entry becomes an empty revision, so that a watch can begin at the revision of a read. */
+    COMMAND_AUTO_COMPACT = 12,
+    /* A client raises it. ABSENT: `compact_revision` is above the store's revision, or not above
+     * that of an earlier COMPACT. */
     COMMAND_COMPACT = 13,
     /* `undo`. FAILED_CONDITION: a key has changed. ABSENT: see enum command_absence. */
     COMMAND_UNDO = 14,
@@ -69,7 +69,7 @@ enum command_op {
 struct envelope {
     struct origin origin;
     /* If a change of the entry would make metadata.kept.bytes more than this, the entry keeps no
-     * history, and the floor moves to it. So a deletion succeeds on a full disk. */
+     * history, and the compact revision moves to it. So a deletion succeeds on a full disk. */
     uint64_t history_room;
     uint64_t elapsed_ms; /* the leaders' counter of monotonic time; 0: not known */
 };
@@ -105,17 +105,17 @@ enum command_condition {
 struct command {
     enum command_op op;
     enum command_condition condition;
-    raft_index expected;      /* the revision of the two REVISION conditions */
-    struct view key;          /* 1 .. COMMAND_KEY_MAX bytes of a SET, SET_TTL, DELETE or RENEW */
-    struct view value;        /* of a SET or SET_TTL, and as noted above */
-    uint64_t ttl_ms;          /* SET_TTL */
-    uint64_t format;          /* FORMAT */
-    struct hash_key hash_key; /* FORMAT, from FORMAT_USERS on */
-    raft_index restore_begin; /* RESTORE_PART, _END, _ABANDON: the index of their _BEGIN */
-    uint64_t records;         /* RESTORE_PART: how many came before it; RESTORE_END: all */
-    raft_index floor;         /* FLOOR, COMPACT */
-    raft_index bump;          /* BUMP */
-    struct undo undo;         /* UNDO */
+    raft_index expected;         /* the revision of the two REVISION conditions */
+    struct view key;             /* 1 .. COMMAND_KEY_MAX bytes of a SET, SET_TTL, DELETE or RENEW */
+    struct view value;           /* of a SET or SET_TTL, and as noted above */
+    uint64_t ttl_ms;             /* SET_TTL */
+    uint64_t format;             /* FORMAT */
+    struct hash_key hash_key;    /* FORMAT, from FORMAT_USERS on */
+    raft_index restore_begin;    /* RESTORE_PART, _END, _ABANDON: the index of their _BEGIN */
+    uint64_t records;            /* RESTORE_PART: how many came before it; RESTORE_END: all */
+    raft_index compact_revision; /* AUTO_COMPACT, COMPACT */
+    raft_index bump;             /* BUMP */
+    struct undo undo;            /* UNDO */
     bool has_envelope;
     struct envelope envelope;
 };
@@ -137,7 +137,7 @@ enum command_outcome {
 enum command_absence {
     COMMAND_NO_KEY,        /* of which a PUT keeps the value or the lease */
     COMMAND_NO_LEASE,      /* that a PUT names */
-    COMMAND_PAST_REVISION, /* it names a revision that is below the floor */
+    COMMAND_PAST_REVISION, /* it names a revision that is below the compact revision */
     COMMAND_FUTURE_REVISION,
     COMMAND_NO_ROOM /* an UNDO needs more than its bytes_max */
 };

@@ -55,7 +55,8 @@ static uint64_t hash_auth(const struct auth_metadata *auth, uint64_t seed)
 
 uint64_t content_metadata_hash(const struct metadata *m)
 {
-    const uint64_t numbers[] = {m->floor, m->first, m->compacted, m->elapsed_ms, m->times_from_ms, m->kept.sum};
+    const uint64_t numbers[] = {m->compact_revision, m->first,         m->compacted,
+                                m->elapsed_ms,       m->times_from_ms, m->kept.sum};
     const uint64_t halves = m->hash_key.low ^ m->hash_key.high;
     /* So corruption of the key is found. XXH3 does not hide its seed, and the key signs logins. */
     uint64_t seed = (uint32_t)(halves ^ halves >> 32);

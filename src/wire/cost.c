@@ -132,7 +132,7 @@ void cost_count_records(struct cost *cost, const struct command *c, uint64_t pag
     case COMMAND_RESTORE_END:
     case COMMAND_RESTORE_ABANDON:
     case COMMAND_FORMAT:
-    case COMMAND_FLOOR:
+    case COMMAND_AUTO_COMPACT:
     case COMMAND_COMPACT:
     case COMMAND_RENEW:
     case COMMAND_RENEW_LEASE:

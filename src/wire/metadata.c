@@ -46,7 +46,7 @@ bool metadata_has_history(const struct metadata *m)
 
 bool metadata_can_read(const struct metadata *m, raft_index revision)
 {
-    return revision >= m->floor;
+    return revision >= m->compact_revision;
 }
 
 bool metadata_can_show(const struct metadata *m, raft_index revision)
@@ -63,9 +63,9 @@ void metadata_restart(struct metadata *m, raft_index revision, uint64_t time_ms)
 {
     CHECK(metadata_has_history(m));
     m->store_revision = revision;
-    m->floor = revision;
+    m->compact_revision = revision;
     m->first = revision + 1;
-    m->floor_ms = time_ms;
+    m->compact_time_ms = time_ms;
     m->latest_ms = time_ms;
     m->changed_ms = time_ms;
     m->dropped.bytes += m->kept.bytes;
@@ -117,17 +117,17 @@ void metadata_walk_history(struct codec *c, struct metadata *m)
 {
     codec_u64(c, &m->elapsed_ms);
     codec_u64(c, &m->times_from_ms);
-    codec_u64(c, &m->floor);
+    codec_u64(c, &m->compact_revision);
     codec_u64(c, &m->first);
     codec_u64(c, &m->compacted);
-    codec_u64(c, &m->floor_ms);
+    codec_u64(c, &m->compact_time_ms);
     codec_u64(c, &m->latest_ms);
     codec_u64(c, &m->changed_ms);
     codec_u64(c, &m->kept.bytes);
     codec_u64(c, &m->kept.sum);
 
     codec_require(c, m->times_from_ms <= m->elapsed_ms);
-    codec_require(c, m->floor > 0 && m->floor <= m->store_revision);
-    codec_require(c, m->first == m->floor || m->first == m->floor + 1);
-    codec_require(c, m->compacted <= m->floor);
+    codec_require(c, m->compact_revision > 0 && m->compact_revision <= m->store_revision);
+    codec_require(c, m->first == m->compact_revision || m->first == m->compact_revision + 1);
+    codec_require(c, m->compacted <= m->compact_revision);
 }

@@ -71,13 +71,15 @@ struct metadata {
      * may have had later renewals. */
     uint64_t times_from_ms;
 
-    raft_index floor; /* the least revision that can be read */
-    /* The least revision whose changes are kept: the floor, or the one after it if the floor is a
-     * restore, an entry without history, or the last change before the format upgrade. */
+    raft_index compact_revision; /* the least revision that can be read */
+    /* The least revision whose changes are kept: the compact revision, or the one after it if the
+     * compact revision is a restore, an entry without history, or the last change before the format
+     * upgrade. */
     raft_index first;
     raft_index compacted; /* the revision of the last COMMAND_COMPACT; 0: there was none */
     /* By the leaders' wall clocks, since 1970. */
-    uint64_t floor_ms;          /* the store was as of the floor from then on; 0: always */
+    /* The store was as of the compact revision from then on; 0: always. */
+    uint64_t compact_time_ms;
     uint64_t latest_ms;         /* of the last envelope */
     uint64_t changed_ms;        /* of the last change of any key */
     struct history_totals kept; /* of the rows from `first` on */
@@ -99,8 +101,8 @@ bool metadata_can_show(const struct metadata *m, raft_index revision);
 /* Whether the history has all changes after that index, so that a watch can go on from there. */
 bool metadata_can_follow(const struct metadata *m, raft_index index);
 
-/* Empties the history, and makes `revision` the floor and the store's revision. Its own changes are
- * not known. */
+/* Empties the history, and makes `revision` the compact revision and the store's revision. Its own
+ * changes are not known. */
 void metadata_restart(struct metadata *m, raft_index revision, uint64_t time_ms);
 /* All keys have been replaced at this index, in a store of any format. */
 void metadata_note_restore(struct metadata *m, raft_index index);

@@ -62,9 +62,10 @@ struct txn_step {
     bool keeps_value, keeps_lease; /* of the key, which must exist then */
 
     /* READ */
-    uint64_t store_revision; /* as of which it reads, from the floor on; 0: the present */
-    uint64_t limit;          /* of the records in the output; the others are only counted */
-    bool with_values;        /* false: the records in the output have empty values */
+    /* As of which it reads, from the compact revision on; 0: the present. */
+    uint64_t store_revision;
+    uint64_t limit;   /* of the records in the output; the others are only counted */
+    bool with_values; /* false: the records in the output have empty values */
 };
 
 void txn_append(struct bytes *out, const struct txn_step *step);

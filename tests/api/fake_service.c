@@ -1016,8 +1016,8 @@ void service_status(struct node *n, struct service_status *out)
         .log_first = 1,
         .log_last = 100,
         .keys = n->count,
-        .history_floor = 17,
-        .history_floor_ms = 86400123,
+        .compact_revision = 17,
+        .compact_time_ms = 86400123,
         .history_bytes = 4711,
         .uptime_ms = 1234,
     };

@@ -127,7 +127,7 @@ START_TEST(at_is_never_ignored)
 }
 END_TEST
 
-START_TEST(gone_names_the_floor_and_its_time)
+START_TEST(gone_names_the_compact_revision_and_its_time)
 {
     static const char *const requests[][2] = {
         {"GET", "/db/k?at=1"}, {"GET", "/db/?at=1"}, {"GET", "/history/?revision=1"}, {"POST", "/undo?revision=1"}};
@@ -136,7 +136,7 @@ START_TEST(gone_names_the_floor_and_its_time)
     begin();
     w->fake->answer = SERVICE_GONE;
     snprintf(w->fake->text, sizeof w->fake->text, "too old");
-    fake_history.metadata = (struct metadata){.floor = 50, .floor_ms = MOMENT_MS};
+    fake_history.metadata = (struct metadata){.compact_revision = 50, .compact_time_ms = MOMENT_MS};
     for (size_t i = 0; i < COUNT(requests); i++) {
         a = send_request(w, requests[i][0], requests[i][1], JSON, NULL);
         ck_assert_int_eq(a->status, 410);
@@ -144,7 +144,7 @@ START_TEST(gone_names_the_floor_and_its_time)
         ck_assert_str_eq(a->body, "{\"error\":\"gone\",\"message\":\"raftd: too old\",\"floor\":50,"
                                   "\"floor_time\":\"2026-11-21T02:07:00.000Z\"}\n");
     }
-    fake_history.metadata.floor_ms = 0;
+    fake_history.metadata.compact_time_ms = 0;
     expect_text(send_request(w, "GET", "/db/k?at=1", JSON, NULL), "\"floor\":50}");
     end_world(w);
 }
@@ -359,8 +359,8 @@ START_TEST(changed_keys_are_counted_and_the_first_are_named)
     ck_assert_ptr_null(strstr(a->body, "late"));
     expect_text(send_request(w, "POST", "/undo?revision=42", JSON, NULL), "],\"to\":41");
 
-    /* No undo leads back to before the floor, so none is advised. */
-    fake_history.metadata.floor = 42;
+    /* No undo leads back to before the compact revision, so none is advised. */
+    fake_history.metadata.compact_revision = 42;
     a = send_request(w, "POST", "/undo?revision=42", JSON, NULL);
     expect_text(
         a, "the history begins at that revision, and GET /history/?revision=42&previous returns the previous values");
@@ -420,11 +420,11 @@ START_TEST(a_follower_redirects_an_undo)
 END_TEST
 
 TEST_MAIN("history", an_answer_for_a_revision_names_it, a_time_survives_the_ways_into_a_query,
-          what_is_no_moment_is_refused_with_its_cause, at_is_never_ignored, gone_names_the_floor_and_its_time,
-          changes_are_the_lines_of_a_watch_with_their_origin, previous_adds_the_old_record_and_keys_leaves_values_out,
-          a_summary_has_a_line_for_each_revision, next_comes_only_if_more_changes_follow,
-          changes_that_end_early_do_not_pass_for_all, the_history_refuses_what_it_does_not_understand,
-          an_undo_counts_its_keys_and_names_those_that_it_skips, a_dry_run_names_all_keys_and_checks_the_space,
-          an_undo_with_nothing_to_do_makes_no_entry, changed_keys_are_counted_and_the_first_are_named,
-          an_outdated_plan_is_made_again_but_not_for_ever, an_undo_that_is_not_clear_is_refused,
-          a_follower_redirects_an_undo)
+          what_is_no_moment_is_refused_with_its_cause, at_is_never_ignored,
+          gone_names_the_compact_revision_and_its_time, changes_are_the_lines_of_a_watch_with_their_origin,
+          previous_adds_the_old_record_and_keys_leaves_values_out, a_summary_has_a_line_for_each_revision,
+          next_comes_only_if_more_changes_follow, changes_that_end_early_do_not_pass_for_all,
+          the_history_refuses_what_it_does_not_understand, an_undo_counts_its_keys_and_names_those_that_it_skips,
+          a_dry_run_names_all_keys_and_checks_the_space, an_undo_with_nothing_to_do_makes_no_entry,
+          changed_keys_are_counted_and_the_first_are_named, an_outdated_plan_is_made_again_but_not_for_ever,
+          an_undo_that_is_not_clear_is_refused, a_follower_redirects_an_undo)

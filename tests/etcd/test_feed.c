@@ -1,5 +1,5 @@
 /* The feed of watches on a real store, in one thread: what watches that are behind cost, and what
- * the floor does to them. The simulator checks the changes that they get. */
+ * the compact revision does to them. The simulator checks the changes that they get. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -120,9 +120,9 @@ static raft_index set_keys(const char *prefix, unsigned count, size_t value_size
     return revision;
 }
 
-static void raise_floor(raft_index floor)
+static void raise_compact_revision(raft_index compact_revision)
 {
-    apply((struct command){.op = COMMAND_FLOOR, .floor = floor});
+    apply((struct command){.op = COMMAND_AUTO_COMPACT, .compact_revision = compact_revision});
 }
 
 /* Watches the prefix "NUMBER/". */
@@ -267,7 +267,7 @@ START_TEST(a_slow_watch_does_not_read_a_large_entry_after_each_pause)
             ck_assert_uint_eq(change.number, c.changes++);
         if (c.step == FEED_WAITING) {
             if (_i == 1 && batches == 1)
-                raise_floor(last + 1);
+                raise_compact_revision(last + 1);
             fill(feed_order_batch(&feed));
             feed_take_batch(&feed);
         }
@@ -356,16 +356,16 @@ START_TEST(no_batch_is_ordered_in_the_place_of_one_that_is_not_yet_used)
 }
 END_TEST
 
-/* ---- the floor ---- */
+/* ---- the compact revision ---- */
 
-START_TEST(a_watch_that_is_up_to_date_loses_nothing_to_the_floor)
+START_TEST(a_watch_that_is_up_to_date_loses_nothing_to_the_compact_revision)
 {
     static struct client c;
 
     begin(&c, 0, last);
     run();
     set_keys("0/", 2, 10);
-    raise_floor(set_keys("0/", 2, 10) + 1);
+    raise_compact_revision(set_keys("0/", 2, 10) + 1);
     run();
     ck_assert_uint_eq(c.changes, 4);
     ck_assert_int_eq(c.step, FEED_IDLE);
@@ -374,25 +374,25 @@ START_TEST(a_watch_that_is_up_to_date_loses_nothing_to_the_floor)
 }
 END_TEST
 
-START_TEST(a_watch_that_is_behind_ends_only_when_the_floor_passes_it)
+START_TEST(a_watch_that_is_behind_ends_only_when_the_compact_revision_passes_it)
 {
-    static struct client passed, at_floor;
+    static struct client passed, at_compact_revision;
     struct catch_up_batch *e = NULL;
-    const raft_index old = set_keys("0/", 1, 0), floor = set_keys("0/", 1, 0);
+    const raft_index old = set_keys("0/", 1, 0), compact_revision = set_keys("0/", 1, 0);
 
     begin(&passed, 0, old - 1);
-    begin(&at_floor, 0, floor - 1);
+    begin(&at_compact_revision, 0, compact_revision - 1);
     forgotten = last;
     serve_due();
     e = feed_order_batch(&feed);
-    raise_floor(floor);
+    raise_compact_revision(compact_revision);
     fill(e);
     feed_take_batch(&feed);
     run();
     ck_assert_int_eq(passed.step, FEED_GONE);
     ck_assert_uint_eq(passed.changes, 0);
-    ck_assert_int_eq(at_floor.step, FEED_IDLE);
-    ck_assert_uint_eq(at_floor.changes, 1);
+    ck_assert_int_eq(at_compact_revision.step, FEED_IDLE);
+    ck_assert_uint_eq(at_compact_revision.changes, 1);
 }
 END_TEST
 
@@ -443,8 +443,8 @@ static void add(TCase *t)
     tcase_add_test(t, many_ranges_end_a_batch_early_and_lose_nothing);
     tcase_add_loop_test(t, stalled_watches_hold_little_together_and_lose_nothing, 0, 2);
     tcase_add_test(t, no_batch_is_ordered_in_the_place_of_one_that_is_not_yet_used);
-    tcase_add_test(t, a_watch_that_is_up_to_date_loses_nothing_to_the_floor);
-    tcase_add_test(t, a_watch_that_is_behind_ends_only_when_the_floor_passes_it);
+    tcase_add_test(t, a_watch_that_is_up_to_date_loses_nothing_to_the_compact_revision);
+    tcase_add_test(t, a_watch_that_is_behind_ends_only_when_the_compact_revision_passes_it);
     tcase_add_test(t, a_watch_may_end_while_its_batch_is_read);
     tcase_add_test(t, a_failed_read_is_tried_again);
 }

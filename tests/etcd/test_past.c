@@ -174,14 +174,14 @@ END_TEST
 
 START_TEST(compact_keeps_its_own_revision_and_none_before)
 {
-    long old = 0, floor = 0, present = 0;
+    long old = 0, compact_revision = 0, present = 0;
 
     start_member();
     old = put("kept", "1");
-    floor = put("a", "1");
+    compact_revision = put("a", "1");
     present = put("a", "2");
-    post("kv/range", "{" A_TO_Z "}"); /* the published store has the old floor */
-    post("kv/compaction", "{'revision':%ld}", floor);
+    post("kv/range", "{" A_TO_Z "}"); /* the published store has the old compact revision */
+    post("kv/compaction", "{'revision':%ld}", compact_revision);
     expect("{'header':{'revision':%ld}}", present);
 
     for (int start = 0; start < 2; start++) {
@@ -191,7 +191,7 @@ START_TEST(compact_keeps_its_own_revision_and_none_before)
         expect_error(OUT_OF_RANGE, COMPACTED);
         post("kv/range", "{'key':<kept>, 'revision':%ld}", old);
         expect_error(OUT_OF_RANGE, COMPACTED);
-        post("kv/range", "{'key':<a>, 'revision':%ld}", floor);
+        post("kv/range", "{'key':<a>, 'revision':%ld}", compact_revision);
         expect("{'kvs':[{'key':<a>, 'value':<1>}], 'count':1}");
         restart_member();
     }

@@ -238,26 +238,26 @@ START_TEST(no_other_response_comes_between_fragments)
 }
 END_TEST
 
-static long raise_floor(void)
+static long raise_compact_revision(void)
 {
-    const long floor = put("zz", "");
+    const long compact_revision = put("zz", "");
 
-    post("kv/compaction", "{'revision':%ld}", floor);
-    post("kv/range", "{" A_TO_Z "}"); /* it waits until the store shows the floor */
-    return floor;
+    post("kv/compaction", "{'revision':%ld}", compact_revision);
+    post("kv/range", "{" A_TO_Z "}"); /* it waits until the store shows the compact revision */
+    return compact_revision;
 }
 
-START_TEST(a_watch_is_cancelled_between_fragments_if_the_floor_passes_them)
+START_TEST(a_watch_is_cancelled_between_fragments_if_the_compact_revision_passes_them)
 {
-    long floor = 0;
+    long compact_revision = 0;
 
     start_member();
     (void)begin_fragments();
-    floor = raise_floor();
+    compact_revision = raise_compact_revision();
     do
         receive_message();
     while (json_is_true(field_at("fragment")));
-    expect("{'canceled':true, 'compact_revision':%ld}", floor);
+    expect("{'canceled':true, 'compact_revision':%ld}", compact_revision);
     stop_member();
 }
 END_TEST
@@ -276,7 +276,7 @@ static void read_until(int fd, struct bytes *in, const char *text)
 }
 
 /* Within a response the member cannot say that the watch is cancelled. */
-START_TEST(a_stream_is_broken_off_if_the_floor_passes_a_response_that_has_begun)
+START_TEST(a_stream_is_broken_off_if_the_compact_revision_passes_a_response_that_has_begun)
 {
     static const char body[] = "{\"create_request\":{\"key\":\"YQ==\",\"range_end\":\"eg==\",\"prev_kv\":true}}";
     struct bytes in = {.limit = BYTES_NO_LIMIT};
@@ -291,7 +291,7 @@ START_TEST(a_stream_is_broken_off_if_the_floor_passes_a_response_that_has_begun)
     read_until(fd, &in, "created");
     post("kv/deleterange", "{" A_TO_Z "}");
     read_until(fd, &in, "events");
-    (void)raise_floor();
+    (void)raise_compact_revision();
     read_until(fd, &in, NULL);
     ck_assert_uint_lt(in.size, LARGE_KEYS * VALUE_MAX);
     ck_assert_int_ne(in.data[in.size - 1], '\n'); /* neither a line nor the last chunk */
@@ -441,19 +441,19 @@ START_TEST(a_watch_begins_at_the_latest_change_after_a_restart)
 }
 END_TEST
 
-START_TEST(a_watch_below_the_floor_is_cancelled_although_memory_has_its_changes)
+START_TEST(a_watch_below_the_compact_revision_is_cancelled_although_memory_has_its_changes)
 {
-    long old = 0, floor = 0;
+    long old = 0, compact_revision = 0;
 
     start_member();
     old = put("a", "");
-    floor = put("b", "");
-    post("kv/compaction", "{'revision':%ld}", floor);
+    compact_revision = put("b", "");
+    post("kv/compaction", "{'revision':%ld}", compact_revision);
     watch(A_TO_Z ", 'start_revision':%ld", old);
-    expect_message("{'canceled':true, 'compact_revision':%ld}", floor);
+    expect_message("{'canceled':true, 'compact_revision':%ld}", compact_revision);
     ck_assert_int_eq(number_at("header.revision"), 0);
 
-    watch(A_TO_Z ", 'start_revision':%ld", floor);
+    watch(A_TO_Z ", 'start_revision':%ld", compact_revision);
     expect_message("{'events':[" EVENT("b") "]}");
     stop_member();
 }
@@ -656,11 +656,11 @@ TEST_MAIN("etcd watch", a_watch_gets_the_later_changes_of_its_key, a_watch_gets_
           a_watch_of_all_keys_does_not_show_leases, an_expiry_is_a_deletion, a_filter_leaves_out_deletions,
           an_event_has_the_previous_record_if_asked, a_revision_is_split_only_if_the_client_takes_fragments,
           a_revision_that_takes_many_turns_comes_whole_to_each_watch, no_other_response_comes_between_fragments,
-          a_watch_is_cancelled_between_fragments_if_the_floor_passes_them,
-          a_stream_is_broken_off_if_the_floor_passes_a_response_that_has_begun,
+          a_watch_is_cancelled_between_fragments_if_the_compact_revision_passes_them,
+          a_stream_is_broken_off_if_the_compact_revision_passes_a_response_that_has_begun,
           the_windows_of_an_event_add_up_to_it_in_both_encodings, a_watch_can_begin_in_the_history,
           a_long_history_comes_in_several_responses_without_a_gap, a_watch_can_begin_in_the_future,
-          a_watch_below_the_floor_is_cancelled_although_memory_has_its_changes,
+          a_watch_below_the_compact_revision_is_cancelled_although_memory_has_its_changes,
           a_watch_begins_in_the_history_after_a_restart, a_watch_begins_at_the_latest_change_after_a_restart,
           a_previous_record_is_known_although_no_watch_has_asked_for_it, a_watch_has_the_given_id_or_the_next_free_one,
           a_wrong_watch_is_refused_and_its_stream_goes_on, a_cancelled_watch_gets_no_more_events,

@@ -77,7 +77,7 @@ class Historian(User):
         self.expect(f"{method} at member {member.number}", gateway.failure(answer))
         return None
 
-    def ask_floor(self, member):
+    def ask_compact_revision(self, member):
         """By a linearizable read below it; /status would have that of the member's store. 0: no answer."""
         invoked = time.monotonic()
         answer = self.get(member, f"/db/?prefix={ALL}&at=1", JSON)
@@ -151,7 +151,7 @@ class Reader(Historian):
 
     def step(self):
         member = self.anybody()
-        floor = self.ask_floor(member)
+        floor = self.ask_compact_revision(member)
         if floor == 0 or not self.edited.revisions:
             return
         if floor > 1 and self.rng.random() < 0.1:
@@ -286,8 +286,9 @@ class Reader(Historian):
         return had >= last
 
     def has_all(self, member, last, seconds):
-        """Whether the member answers everything from the floor up to `last`. It may lack the floor's own changes."""
-        floor = self.ask_floor(member)
+        """Whether the member answers everything from the compact revision up to `last`.
+        It may lack the compact revision's own changes."""
+        floor = self.ask_compact_revision(member)
         return (floor > 0 and self.read_pages(ALL, floor, 100, lambda: member)
                 and self.read_range(member, ALL, end_of(ALL), floor) and self.read_history(member, ALL, last, 1000)
                 and any(self.watch(member, first, last, seconds) for first in (floor, floor + 1)))
@@ -301,7 +302,7 @@ class FinalReader(Reader):
 
 
 class Chronicler(Watcher):
-    """Has all changes, and begins anew only when the floor has passed it."""
+    """Has all changes, and begins anew only when the compact revision has passed it."""
 
     def step(self):
         if self.refusals:

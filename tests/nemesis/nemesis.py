@@ -30,8 +30,8 @@ Those of historians.py have keys of up to 4096 bytes. replay.py checks them agai
     changes       from /history and from etcd's Watch, with their previous values; all members give the same
                   time and client
     undo          makes the keys as they were, skipped ones apart, and spares later changes
-    the floor     rises by Compact, by a small -history, or when disks are full, and never falls. Nothing from
-                  the floor on is refused, to these clients or to the watches above.
+    compaction    the compact revision rises by Compact, by a small -history, or when disks are full, and never falls.
+                  Nothing from there on is refused, to these clients or to the watches above.
 
 A run with an odd seed, or in which members rejoin, has a secret and checks its clients. rights.py then adds users, and
 revokes their rights, tokens or the users themselves. No request that begins after an acknowledged revocation
@@ -372,7 +372,7 @@ class Run:
                 self.until(f"member {member.number} does not list {prefix}", lambda: inspector.list(prefix, member))
 
     def finish_historians(self):
-        """Every member has all from the floor on, an undo and a Compact work, and the replay has all that."""
+        """Every member has all uncompacted revisions, an undo and a Compact work, and the replay has all that."""
         editor, reader = self.last_editor, self.last_reader
         self.stop(self.historians)
         self.until("no undo succeeds", lambda: (revision := editor.edit()) and editor.undo(undone=revision))
@@ -384,7 +384,8 @@ class Run:
         self.stop([self.chronicler])
 
     def check_past(self):
-        self.until("the floor is not told", lambda: self.last_reader.ask_floor(self.last_reader.anybody()))
+        self.until("the compact revision is not told",
+                   lambda: self.last_reader.ask_compact_revision(self.last_reader.anybody()))
         history = [record for user in (*self.historians, self.chronicler, self.last_editor, self.last_reader)
                    for record in user.history]
         history += [record for user in (*self.watchers, self.inspector) for record in user.history
@@ -564,7 +565,7 @@ def parse():
     p.add_argument("-election", type=int, default=300, help="election timeout in milliseconds")
     p.add_argument("-log", type=int, default=2000,
                    help="entries that a log may hold: with a small one members need snapshots")
-    p.add_argument("-history", metavar="SIZE", help="-history-size of the members: with a small one the floor moves")
+    p.add_argument("-history", metavar="SIZE", help="-history-size of the members: a small one causes compactions")
     p.add_argument("-haste", type=int, default=1,
                    help="all clocks run so many times as fast, and -election is as much longer; not with sanitizers")
     p.add_argument("-build", default=os.environ.get("top_builddir", "build"), help="where raftd was built")

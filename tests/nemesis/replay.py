@@ -3,8 +3,8 @@
 
     replay.py FILE          checks the file "past" of a run again
 
-The replay is what one watch has had, and each acknowledged edit must be in it. Where the floor has passed
-that watch, the replay has a hole, and what reaches into one is only counted. The floor never falls, so each
+The replay is what one watch has had, and each acknowledged edit must be in it. Where the compact revision has passed
+that watch, the replay has a hole, and what reaches into one is only counted. The compact revision never falls, so each
 question for it bounds it from above for all earlier answers, and from below for all later ones."""
 import bisect
 import collections
@@ -110,7 +110,8 @@ class Check(Findings):
         self.origins = {}  # (revision, key): time, user and client
         self.counts["floors"] = len({floor.revision for floor in of[Floor]})
         for kind, check in ((Edit, self.check_edit), (Read, self.check_read), (Changes, self.check_changes),
-                            (Undo, self.check_undo), (Compact, self.check_compact), (Floor, self.check_floor),
+                            (Undo, self.check_undo), (Compact, self.check_compact),
+                            (Floor, self.check_compact_revision),
                             (Refusal, self.check_refusal)):
             for record in of[kind]:
                 check(record)
@@ -125,22 +126,23 @@ class Check(Findings):
         self.counts[what if found else "in a hole"] += 1
         return found
 
-    # ---- the floor ----
+    # ---- the compact revision ----
 
-    def floor_at_most(self, time):
+    def compact_revision_at_most(self, time):
         i = bisect.bisect_left(self.above, (time, 0))
         return self.above[i][1] if i < len(self.above) else math.inf
 
-    def floor_at_least(self, time):
+    def compact_revision_at_least(self, time):
         i = bisect.bisect_left(self.below, (time, 0))
         return self.below[i - 1][1] if i > 0 else 0
 
-    def check_floor(self, floor):
-        if floor.revision < self.floor_at_least(floor.invoked):
-            self.fail("the floor holds", f"{floor} after it was {self.floor_at_least(floor.invoked)}")
+    def check_compact_revision(self, floor):
+        if floor.revision < self.compact_revision_at_least(floor.invoked):
+            self.fail("the compact revision holds",
+                      f"{floor} after it was {self.compact_revision_at_least(floor.invoked)}")
         if self.only_compact and floor.revision > self.lowest and not any(
                 c.revision == floor.revision and c.invoked < floor.returned for c in self.compacts):
-            self.fail("the floor has a cause", f"nobody has compacted to {floor}")
+            self.fail("the compact revision has a cause", f"nobody has compacted to {floor}")
 
     def check_compact(self, compact):
         self.counts["compactions"] += compact.outcome == "done"
@@ -150,12 +152,12 @@ class Check(Findings):
             self.fail("never refused", f"{compact} follows no other")
 
     def check_refusal(self, refusal):
-        """The floor's own changes are kept, unless they lacked space."""
+        """The compact revision's own changes are kept, unless they lacked space."""
         self.counts["refusals"] += 1
-        floor = self.floor_at_most(refusal.returned)
+        floor = self.compact_revision_at_most(refusal.returned)
         may_lack_its_changes = refusal.of_changes and (not self.only_compact or floor == self.lowest)
         if refusal.needs >= floor + may_lack_its_changes:
-            self.fail("never refused", f"{refusal}, but the floor was at most {floor}")
+            self.fail("never refused", f"{refusal}, but the compact revision was at most {floor}")
 
     # ---- the replay ----
 
@@ -171,8 +173,8 @@ class Check(Findings):
 
     def check_read(self, read):
         where = f"the read of {read.begin[:20]} at {read.revision} by {read.api} of member {read.member}"
-        if read.revision < self.floor_at_least(read.invoked):
-            self.fail("the floor holds", f"{where} is below {self.floor_at_least(read.invoked)}")
+        if read.revision < self.compact_revision_at_least(read.invoked):
+            self.fail("the compact revision holds", f"{where} is below {self.compact_revision_at_least(read.invoked)}")
         span = self.span(f"reads by {read.api}", read.revision, read.revision)
         if span is None:
             return

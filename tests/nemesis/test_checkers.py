@@ -285,14 +285,14 @@ class Past(unittest.TestCase):
         self.passes(conflict=Undo(5, None, None, 409, {}))
         self.breaks("never refused", conflict=Undo(9, None, None, 409, {}))
 
-    def test_nothing_is_refused_from_the_floor_on(self):
+    def test_nothing_is_refused_from_the_compact_revision_on(self):
         self.breaks("never refused", refusal=Refusal("a read", 1, 5, False, 22))
         self.breaks("never refused", refusal=Refusal("a read", 1, 4, False, 10))
         self.breaks("never refused", refusal=Refusal("a watch", 1, 5, True, 22))
         self.passes(refusal=Refusal("a watch", 1, 5, True, 22), cause=None)
         self.breaks("never refused", refusal=Refusal("a watch", 1, 6, True, 22), cause=None)
 
-    def test_a_history_reaches_back_to_the_floor(self):
+    def test_a_history_reaches_back_to_the_compact_revision(self):
         short = changes(5, 5, "b-5<b=1 c=5", exhausted=True)
         self.breaks("never refused", changes=short)
         self.passes(changes=short._replace(returned=22))
@@ -302,12 +302,12 @@ class Past(unittest.TestCase):
         self.breaks("never refused", again=Compact(6, "compacted", 22, 23))
         self.breaks("never refused", again=Compact(4, "compacted", 18, 19))
 
-    def test_the_floor_holds(self):
-        self.breaks("the floor holds", read=read(4, "a=3 b=1 lock=3", invoked=21.5))
-        self.breaks("the floor holds", later=Floor(1, 25, 26), compact=Compact(5, "unknown", 20, 21))
+    def test_the_compact_revision_holds(self):
+        self.breaks("the compact revision holds", read=read(4, "a=3 b=1 lock=3", invoked=21.5))
+        self.breaks("the compact revision holds", later=Floor(1, 25, 26), compact=Compact(5, "unknown", 20, 21))
 
-    def test_the_floor_has_a_cause(self):
-        self.breaks("the floor has a cause", later=Floor(7, 25, 26))
+    def test_the_compact_revision_has_a_cause(self):
+        self.breaks("the compact revision has a cause", later=Floor(7, 25, 26))
         self.passes(later=Floor(7, 25, 26), cause=None)
 
 
@@ -385,7 +385,7 @@ class SlowMember(unittest.TestCase):
             return Answer(410, {}, b'{"floor": 5}')
         reader = historians.FinalReader(types.SimpleNamespace(slow=1), 1, 1, self.fail, historians.Edited())
         reader.ask = answer_after_7_seconds
-        self.assertEqual(reader.ask_floor(None), 5)
+        self.assertEqual(reader.ask_compact_revision(None), 5)
 
 
 if __name__ == "__main__":

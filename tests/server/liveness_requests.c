@@ -401,7 +401,7 @@ static enum service_code interrupt_restore(void)
 
 static enum service_code compact(void)
 {
-    return send_write((struct service_write){.op = SERVICE_COMPACT, .floor = prepared_revision});
+    return send_write((struct service_write){.op = SERVICE_COMPACT, .compact_revision = prepared_revision});
 }
 
 static void with_deleted_keys(void)
@@ -432,7 +432,7 @@ static enum service_code undo(void)
 
 /* ---- what a leader logs by itself ---- */
 
-static enum service_code await_floor(void)
+static enum service_code await_compact_revision(void)
 {
     struct node *n = find_leader()->node;
     struct shared *s = node_lock(n);
@@ -441,7 +441,7 @@ static enum service_code await_floor(void)
     s->retention.time_ms = 1;
     s->retention.ages_at = 0;
     node_unlock(n, &s);
-    return has_history ? await_command(COMMAND_FLOOR) : SERVICE_GONE;
+    return has_history ? await_command(COMMAND_AUTO_COMPACT) : SERVICE_GONE;
 }
 
 static enum service_code await_elapsed(void)
@@ -566,8 +566,8 @@ struct request_kind request_kind_of(enum command_op op, unsigned n)
         return request_of_txn(n);
     case COMMAND_EXPIRE:
         return NTH(n, {"expiry of a lease", with_expiring_lease, await_expiry});
-    case COMMAND_FLOOR:
-        return NTH(n, {"retention", with_deleted_keys, await_floor});
+    case COMMAND_AUTO_COMPACT:
+        return NTH(n, {"retention", with_deleted_keys, await_compact_revision});
     case COMMAND_COMPACT:
         return NTH(n, {"compaction", with_deleted_keys, compact});
     case COMMAND_UNDO:

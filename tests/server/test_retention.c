@@ -1,5 +1,6 @@
-/* test_retention.c -- how far a leader raises the floor of the history, on the real store; and the
- * reports of space by which it does so. Member 1 leads, and member 2 acknowledges all entries. */
+/* test_retention.c -- how far a leader raises the compact revision, on the real
+ * store; and the reports of space by which it does so. Member 1 leads, and member 2 acknowledges
+ * all entries. */
 #include <string.h>
 #include <sys/param.h>
 
@@ -98,13 +99,13 @@ static unsigned retain(raft_time ms)
 /* Returns how many entries the retainer has proposed meanwhile. */
 static unsigned overwrite(unsigned count)
 {
-    unsigned floors = 0;
+    unsigned compact_revisions = 0;
 
     for (unsigned i = 0; i < count; i++) {
         set("small", VALUE);
-        floors += retain(100);
+        compact_revisions += retain(100);
     }
-    return floors;
+    return compact_revisions;
 }
 
 static void report(raft_id from, uint64_t capacity, uint64_t growth)
@@ -173,7 +174,7 @@ START_TEST(what_is_too_old_is_dropped)
     old = set_aged("key", VALUE, 20 * MINUTE_MS);
     young = set_aged("key", VALUE, 5 * MINUTE_MS);
     ck_assert_uint_eq(retain(MINUTE_MS), 1);
-    ck_assert_uint_ge(metadata()->floor, old);
+    ck_assert_uint_ge(metadata()->compact_revision, old);
     ck_assert(metadata_can_read(metadata(), young - 1));
     ck_assert_uint_eq(retain(MINUTE_MS), 0);
     end();
@@ -196,16 +197,16 @@ END_TEST
 
 START_TEST(the_history_stays_just_within_its_size_with_few_entries)
 {
-    unsigned floors = 0;
+    unsigned compact_revisions = 0;
 
     begin(0, SIZE);
     ck_assert_uint_eq(overwrite(50), 0);
     for (unsigned i = 0; i < 100; i++) {
-        floors += overwrite(1);
+        compact_revisions += overwrite(1);
         ck_assert_uint_le(metadata()->kept.bytes, SIZE);
     }
     ck_assert_uint_ge(metadata()->kept.bytes, SIZE - SIZE / 16);
-    ck_assert_uint_le(floors, 100 / 3);
+    ck_assert_uint_le(compact_revisions, 100 / 3);
     end();
 }
 END_TEST
@@ -442,7 +443,7 @@ START_TEST(a_short_history_is_a_condition_unless_a_client_has_compacted_it)
     retain(10 * MINUTE_MS);
     ck_assert_str_eq(message_of(CONDITION_HISTORY_CUT_FOR_SIZE), "");
 
-    propose((struct command){.op = COMMAND_COMPACT, .floor = set("small", 1)}, 0);
+    propose((struct command){.op = COMMAND_COMPACT, .compact_revision = set("small", 1)}, 0);
     settle();
     ck_assert_str_eq(message_of(CONDITION_HISTORY_CUT_FOR_SIZE), "");
     ck_assert_str_eq(message_of(CONDITION_HISTORY_CUT_FOR_SPACE), "");
@@ -550,14 +551,14 @@ START_TEST(entries_in_flight_share_the_growth_of_the_poorest_member)
     propose_delete("one");
     second = propose_delete("two");
     settle();
-    ck_assert_uint_eq(metadata()->floor, second);
+    ck_assert_uint_eq(metadata()->compact_revision, second);
     ck_assert_uint_eq(metadata()->kept.bytes, 0);
     ck_assert_uint_gt(m.s.retention.loss_logged_until, m.now);
 
     /* A watch must be able to begin at the revision of a read. */
     ck_assert_uint_gt(metadata()->first, metadata()->store_revision);
     ck_assert_uint_eq(retain(100), 1);
-    ck_assert_uint_eq(metadata()->floor, second);
+    ck_assert_uint_eq(metadata()->compact_revision, second);
     ck_assert_uint_le(metadata()->first, metadata()->store_revision);
     end();
 }

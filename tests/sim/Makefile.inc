@@ -36,7 +36,7 @@ libsim_a_SOURCES = \
 	src/store/kv/kv_command.c src/store/kv/kv_command.h \
 	src/store/kv/kv_applying.c src/store/kv/kv_applying.h src/store/kv/kv_tables.h src/store/kv/kv_txn.c src/store/kv/kv_txn.h \
 	src/store/kv/kv_auth.c src/store/kv/kv_auth.h src/store/kv/kv_decide.c \
-	src/store/kv/kv_floor.c src/store/kv/kv_floor.h src/store/kv/kv_history.h src/store/kv/kv_past.c src/store/kv/kv_past.h \
+	src/store/kv/kv_compact.c src/store/kv/kv_compact.h src/store/kv/kv_history.h src/store/kv/kv_past.c src/store/kv/kv_past.h \
 	src/store/kv/kv_count.c src/store/kv/kv_count.h src/store/kv/kv_times.c src/store/kv/kv_top_writer.c \
 	src/store/kv/kv_replay.c src/store/kv/kv_undo.c src/store/kv/kv_undo.h \
 	src/store/kv/auth_mirror.c src/store/kv/auth_mirror.h \
@@ -90,7 +90,7 @@ SIM_TASKS = \
 	src/server/state/snapshot_transfer.c \
 	src/server/tasks/writer.c
 tests_sim_raftsim_mutant_SOURCES = tests/sim/raftsim.c tests/mutants.h \
-	src/store/kv/kv_floor.c src/store/kv/kv_past.c src/store/kv/kv_replay.c src/store/kv/kv_undo.c \
+	src/store/kv/kv_compact.c src/store/kv/kv_past.c src/store/kv/kv_replay.c src/store/kv/kv_undo.c \
 	src/store/kv/kv_applying.c src/store/kv/kv_command.c src/store/kv/kv_decide.c src/store/kv/kv_txn.c \
 	src/store/kv/kv_auth.c src/store/kv/kv_catch_up.c src/api_common/feed.c src/api_common/feed_store.c
 tests_sim_raftsim_mutant_CPPFLAGS = $(AM_CPPFLAGS) $(SIM_LIMITS) $(RAFT_MUTANT) $(SERVER_MUTANT)

@@ -174,7 +174,7 @@ void check_gone(const struct machine *m, raft_index revision)
                  revision);
 }
 
-/* Only the floor decides whether a watch may begin. */
+/* Only the compact revision decides whether a watch may begin. */
 void check_admission(const struct machine *m, raft_index revision, bool admits)
 {
     const struct metadata *metadata = &m->shared.store.metadata;

@@ -24,17 +24,17 @@ static struct version version_at(const struct key_fact *k, raft_index index)
     return v != NULL ? *v : (struct version){.since = 0};
 }
 
-static void raise_floor(struct key_fact *k, raft_index index)
+static void raise_compact_revision(struct key_fact *k, raft_index index)
 {
-    if (index > k->floor)
-        k->floor = index;
+    if (index > k->compact_revision)
+        k->compact_revision = index;
 }
 
 void check_read(struct world *w, struct op *op, raft_index applied, struct store_record found)
 {
     struct key_fact *k = &w->checker.keys[op->key];
     struct version seen = version_at(k, applied);
-    struct version needed = version_at(k, op->floor);
+    struct version needed = version_at(k, op->compact_revision);
 
     if (!store_records_look_alike(seen.record, found))
         sim_fail(w, "state machine safety",
@@ -44,7 +44,7 @@ void check_read(struct world *w, struct op *op, raft_index applied, struct store
         sim_fail(w, "linearizability",
                  "client %u reads k%u as entry %" PRIu64 " left it; entry %" PRIu64 " was known before it asked",
                  op->client, op->key, seen.since, needed.since);
-    raise_floor(k, seen.since);
+    raise_compact_revision(k, seen.since);
 }
 
 void check_write(struct world *w, struct op *op, const struct command_result *result)
@@ -57,16 +57,16 @@ void check_write(struct world *w, struct op *op, const struct command_result *re
         sim_fail(w, "linearizability",
                  "client %u has the answer that entry %" PRIu64 " is applied, which is not committed", op->client,
                  op->index);
-    else if (op->index <= op->floor)
+    else if (op->index <= op->compact_revision)
         sim_fail(w, "linearizability", "client %u's entry %" PRIu64 " is before %" PRIu64 ", which was known before",
-                 op->client, op->index, op->floor);
+                 op->client, op->index, op->compact_revision);
     else if (op->outcome == OP_OK && (made.record.value != op->value || (sets && made.since != op->index)))
         sim_fail(w, "linearizability",
                  "client %u has the answer that its value %" PRIu64 " is at %" PRIu64 ", where %" PRIu64 " is",
                  op->client, op->value, op->index, made.record.value);
     else if (op->outcome == OP_OK && op->kind != OP_DELETE && result->key_revision != op->index)
         sim_fail(w, "linearizability", "client %u has an answer with a wrong index", op->client);
-    raise_floor(k, op->index);
+    raise_compact_revision(k, op->index);
 }
 
 /* ---- by values and times alone (tests/linear.c) ---- */

@@ -46,7 +46,7 @@ struct op *op_new(struct world *w, const struct client *c, enum op_kind kind, un
     op->key = key;
     op->invoked = w->now;
     op->returned = SIM_NEVER;
-    op->floor = w->checker.keys[key].floor;
+    op->compact_revision = w->checker.keys[key].compact_revision;
     if (kind == OP_SET || kind == OP_SET_IF || kind == OP_PUT)
         op->value = w->next_value++;
     return op;

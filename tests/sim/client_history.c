@@ -45,7 +45,7 @@ static void read_past(struct machine *m, struct kv_read_txn *t)
 {
     struct world *w = m->world;
     const struct metadata *metadata = kv_read_txn_metadata(t);
-    const raft_index revision = revision_draw(w, metadata->floor, metadata->store_revision);
+    const raft_index revision = revision_draw(w, metadata->compact_revision, metadata->store_revision);
     uint8_t end[COMMAND_KEY_MAX];
     uint32_t keys = 0;
     struct kv_past *past = kv_past_new(kv_read_txn_tables(t, NULL), revision, span_draw(w, end, &keys));
@@ -116,10 +116,11 @@ static void propose(struct machine *leader, const struct command *c)
     machine_touched(leader);
 }
 
-/* Also some that are beyond the floor or the store. */
+/* Also some that are beyond the compact revision or the store. */
 static raft_index any_revision(struct world *w, const struct metadata *metadata)
 {
-    return revision_draw(w, metadata->floor > 2 ? metadata->floor - 2 : 1, metadata->store_revision + 1);
+    return revision_draw(w, metadata->compact_revision > 2 ? metadata->compact_revision - 2 : 1,
+                         metadata->store_revision + 1);
 }
 
 /* The plan is of the published store, so other entries come between it and its own. False: it has
@@ -184,7 +185,8 @@ void history_use(struct machine *m)
     if (!raft_is_leader(m->shared.raft))
         return;
     if (sim_chance(w, 100))
-        propose(m, &(struct command){.op = COMMAND_COMPACT, .floor = any_revision(w, &m->shared.store.metadata)});
+        propose(m, &(struct command){.op = COMMAND_COMPACT,
+                                     .compact_revision = any_revision(w, &m->shared.store.metadata)});
     else if (sim_chance(w, 500) && may_undo(w))
         undo(m);
 }

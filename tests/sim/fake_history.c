@@ -1,6 +1,6 @@
 /* fake_history.c -- the rows of a store's history (store/kv/kv_tables.h), in memory. A store has
  * one array of them, and each of its states knows how many are its own; so a rollback only takes
- * that number back. Rows below the floor stay until a snapshot is loaded. */
+ * that number back. Rows below the compact revision stay until a snapshot is loaded. */
 #include <stdlib.h>
 #include <string.h>
 

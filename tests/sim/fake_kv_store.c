@@ -640,7 +640,7 @@ uint64_t store_right_hash(const struct store_state *s)
 uint64_t store_true_hash(const struct store_state *s)
 {
     const struct metadata *m = &s->metadata;
-    const uint64_t of_history = sim_mix(sim_mix(m->floor, m->first), sim_mix(m->compacted, m->kept.bytes));
+    const uint64_t of_history = sim_mix(sim_mix(m->compact_revision, m->first), sim_mix(m->compacted, m->kept.bytes));
     uint64_t hash =
         store_right_hash(s) + 2 * m->store_revision + 2 * of_history + 2 * sim_mix(m->elapsed_ms, m->times_from_ms);
 

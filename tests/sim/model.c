@@ -182,11 +182,11 @@ static void refuse(struct turn *t, enum command_absence why)
     t->result.absent = why;
 }
 
-static void move_floor(struct turn *t, raft_index floor, raft_index first)
+static void move_compact_revision(struct turn *t, raft_index compact_revision, raft_index first)
 {
     struct metadata *m = &t->model->metadata;
 
-    m->floor = floor;
+    m->compact_revision = compact_revision;
     m->first = first;
     m->kept.bytes = 0;
     for (unsigned key = 0; key < SIM_KEYS_MAX; key++) {
@@ -205,37 +205,37 @@ static void upgrade_format(struct turn *t, const struct command *c)
     if (c->format <= m->format)
         return;
     if (c->format >= FORMAT_HISTORY && m->format < FORMAT_HISTORY)
-        move_floor(t, last_change, last_change == 1 ? 1 : last_change + 1);
+        move_compact_revision(t, last_change, last_change == 1 ? 1 : last_change + 1);
     m->format = (unsigned)c->format;
     m->hash_key = c->hash_key;
     m->auth.revision = m->format >= FORMAT_USERS ? AUTH_FIRST_REVISION : 0;
     m->store_revision = t->index;
 }
 
-static void apply_floor(struct turn *t, raft_index floor)
+static void apply_compact_revision(struct turn *t, raft_index compact_revision)
 {
     struct metadata *m = &t->model->metadata;
 
-    if (floor > m->store_revision + 1)
-        sim_fail(t->world, "floor", "entry %llu raises it beyond the store", (unsigned long long)t->index);
-    if (floor > m->floor)
-        move_floor(t, floor, floor);
+    if (compact_revision > m->store_revision + 1)
+        sim_fail(t->world, "compact revision", "entry %llu raises it beyond the store", (unsigned long long)t->index);
+    if (compact_revision > m->compact_revision)
+        move_compact_revision(t, compact_revision, compact_revision);
     if (m->first > m->store_revision)
         m->store_revision = t->index;
 }
 
-static void apply_compact(struct turn *t, raft_index floor)
+static void apply_compact(struct turn *t, raft_index compact_revision)
 {
     struct metadata *m = &t->model->metadata;
 
-    if (floor <= m->compacted) {
+    if (compact_revision <= m->compacted) {
         refuse(t, COMMAND_PAST_REVISION);
-    } else if (floor > m->store_revision) {
+    } else if (compact_revision > m->store_revision) {
         refuse(t, COMMAND_FUTURE_REVISION);
     } else {
-        m->compacted = floor;
-        if (floor > m->floor)
-            move_floor(t, floor, floor);
+        m->compacted = compact_revision;
+        if (compact_revision > m->compact_revision)
+            move_compact_revision(t, compact_revision, compact_revision);
     }
 }
 
@@ -292,7 +292,7 @@ static void undo_keys(struct turn *t, const struct undo *u)
 static void apply_undo(struct turn *t, const struct undo *u)
 {
     const struct metadata *m = &t->model->metadata;
-    const raft_index least = u->scope == UNDO_REVISION ? m->first : m->floor;
+    const raft_index least = u->scope == UNDO_REVISION ? m->first : m->compact_revision;
 
     if (u->revision > m->store_revision || u->seen > m->store_revision)
         refuse(t, COMMAND_FUTURE_REVISION);
@@ -398,11 +398,11 @@ static void apply_command(struct turn *t, const struct command *c)
         tally->format_upgrades += t->world->checker.format_proposed != 0;
         upgrade_format(t, c);
         break;
-    case COMMAND_FLOOR:
-        apply_floor(t, c->floor);
+    case COMMAND_AUTO_COMPACT:
+        apply_compact_revision(t, c->compact_revision);
         break;
     case COMMAND_COMPACT:
-        apply_compact(t, c->floor);
+        apply_compact(t, c->compact_revision);
         break;
     case COMMAND_UNDO:
         apply_undo(t, &c->undo);
@@ -477,7 +477,7 @@ void model_apply(struct world *w, const struct entry *e, struct fact *f)
         f->changed |= 1u << key;
     }
     if (keeps_no_history(&t, &c, f))
-        move_floor(&t, t.index, t.index + 1);
+        move_compact_revision(&t, t.index, t.index + 1);
     if (f->changed != 0 || t.result.outcome == COMMAND_RESTORED)
         model->metadata.store_revision = t.index;
     f->result = t.result;

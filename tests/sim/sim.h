@@ -528,7 +528,7 @@ struct key_fact {
     uint64_t count, capacity;
     struct version *versions; /* ordered by `since`; value 0: deleted */
     /* The newest version that a completed operation has read or written. */
-    raft_index floor;
+    raft_index compact_revision;
 };
 struct checker {
     struct fact *facts; /* facts[i] of index i */
@@ -567,8 +567,9 @@ struct op {
     uint64_t value;          /* written or read; 0: no such key */
     uint64_t expected_value; /* OP_SET_IF: takes effect if the key has this value */
     raft_index expected;     /* and this index */
-    raft_index floor;        /* the checker's floor for this key when the operation began */
-    raft_index index;        /* of the entry */
+    /* The checker's compact revision for this key when the operation began. */
+    raft_index compact_revision;
+    raft_index index; /* of the entry */
     uint64_t invoked, returned;
     bool existed; /* a completed set or delete: whether the key existed */
     /* In a transaction: it takes effect with this outcome of the command; 0: not in one. */

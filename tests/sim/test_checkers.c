@@ -462,10 +462,10 @@ START_TEST(a_stale_read_by_index)
 
     ck_assert_uint_ge(k->count, 2);
     old = k->versions[k->count - 2];
-    op.floor = old.since;
+    op.compact_revision = old.since;
     check_read(w, &op, old.since, old.record);
     ck_assert(!w->failed);
-    op.floor = k->versions[k->count - 1].since;
+    op.compact_revision = k->versions[k->count - 1].since;
     check_read(w, &op, old.since, old.record);
     objects(w, "linearizability");
 }

@@ -706,7 +706,7 @@ START_TEST(the_history_waits_ten_minutes_for_a_full_follower)
     run_ms(w, 20 * config.election_ms);
     const struct metadata *leaders = &machine_leader(w)->shared.store.metadata;
     struct machine *full = a_follower(w);
-    const raft_index floor = leaders->floor;
+    const raft_index compact_revision = leaders->compact_revision;
 
     set_a_key(w, 1);
     full->disk_full = true;
@@ -714,14 +714,14 @@ START_TEST(the_history_waits_ten_minutes_for_a_full_follower)
         set_a_key(w, 2 + minute);
         run_ms(w, 65000);
     }
-    ck_assert_uint_eq(leaders->floor, floor);
+    ck_assert_uint_eq(leaders->compact_revision, compact_revision);
     run_ms(w, 12000);
-    ck_assert_uint_gt(leaders->floor, floor);
+    ck_assert_uint_gt(leaders->compact_revision, compact_revision);
     ck_assert_uint_gt(leaders->kept.bytes, 0);
 
     full->disk_full = false;
     run_ms(w, 20000);
-    ck_assert_uint_eq(full->shared.store.metadata.floor, leaders->floor);
+    ck_assert_uint_eq(full->shared.store.metadata.compact_revision, leaders->compact_revision);
     ck_assert_uint_eq(full->shared.store.applied, machine_leader(w)->shared.store.applied);
     world_free(w);
 }

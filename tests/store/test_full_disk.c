@@ -216,7 +216,8 @@ START_TEST(a_dropped_history_returns_its_space_to_a_full_disk)
         commit_command(s, ++index, set);
     fill_disk(0);
     index++;
-    commit_command(s, index, (struct command){.op = COMMAND_FLOOR, .floor = index, .has_envelope = true});
+    commit_command(s, index,
+                   (struct command){.op = COMMAND_AUTO_COMPACT, .compact_revision = index, .has_envelope = true});
     for (unsigned commits = 0; kv_store_needs_trim(s); commits++) {
         const int err = kv_store_commit(s);
 

@@ -1,6 +1,6 @@
-/* test_history.c -- the store's history: reads of the past, the replay of changes, the floor and
- * undo, against a model that keeps all versions; also through restarts, snapshots, power cuts and
- * corruption. */
+/* test_history.c -- the store's history: reads of the past, the replay of changes, the compact
+ * revision and undo, against a model that keeps all versions; also through restarts, snapshots,
+ * power cuts and corruption. */
 #include <fcntl.h>
 #include <malloc.h>
 #include <stdio.h>
@@ -137,9 +137,9 @@ static raft_index erase_range(const char *key, const char *end)
     return run_step((struct txn_step){.kind = TXN_DELETE, .key = T(key), .end = T(end)});
 }
 
-static raft_index raise_floor(raft_index floor)
+static raft_index raise_compact_revision(raft_index compact_revision)
 {
-    return apply((struct command){.op = COMMAND_FLOOR, .floor = floor});
+    return apply((struct command){.op = COMMAND_AUTO_COMPACT, .compact_revision = compact_revision});
 }
 
 static raft_index undo(struct undo u)
@@ -335,8 +335,8 @@ static void compare_with_model(void)
     const unsigned first = random_below(KEYS);
     const unsigned last_key = random_below(3) == 0 ? first : (unsigned)random_from(first, KEYS - 1);
 
-    expect_past(t, m->floor, 0, KEYS - 1);
-    expect_past(t, random_from(m->floor, last), first, last_key);
+    expect_past(t, m->compact_revision, 0, KEYS - 1);
+    expect_past(t, random_from(m->compact_revision, last), first, last_key);
     expect_changes(t, random_from(MAX(m->first, 2), last + 1), first, last_key);
     kv_read_txn_close(t);
 }
@@ -404,8 +404,9 @@ static unsigned undos_done, undos_failed;
 static void random_undo(struct state *next)
 {
     const struct metadata m = kv_store_metadata(s);
-    const raft_index recent = m.store_revision - MIN(m.store_revision - m.floor, random_below(12));
-    struct undo u = {.scope = UNDO_PREFIX, .revision = random_from(m.floor, m.store_revision), .prefix = T("k/1")};
+    const raft_index recent = m.store_revision - MIN(m.store_revision - m.compact_revision, random_below(12));
+    struct undo u = {
+        .scope = UNDO_PREFIX, .revision = random_from(m.compact_revision, m.store_revision), .prefix = T("k/1")};
     uint64_t skipped = 0;
     bool fails = false;
 
@@ -437,7 +438,7 @@ static void random_entry(void)
     else if (choice < 199)
         random_undo(next);
     else
-        raise_floor(random_from(m.floor, m.store_revision + 1));
+        raise_compact_revision(random_from(m.compact_revision, m.store_revision + 1));
 }
 
 /* Replaces the store by a new one that has loaded its snapshot. */
@@ -499,7 +500,7 @@ START_TEST(the_history_agrees_with_the_model)
 }
 END_TEST
 
-/* ---- the floor ---- */
+/* ---- the compact revision ---- */
 
 START_TEST(a_new_cluster_has_its_history_from_revision_1)
 {
@@ -523,7 +524,7 @@ START_TEST(the_history_begins_after_the_last_change_before_the_format_upgrade)
     ck_assert_int_eq(result.outcome, COMMAND_FAILED_CONDITION);
     apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
     m = kv_store_metadata(s);
-    ck_assert(m.floor == 3 && m.store_revision == 5 && m.floor_ms == time_of(5));
+    ck_assert(m.compact_revision == 3 && m.store_revision == 5 && m.compact_time_ms == time_of(5));
     ck_assert(metadata_can_follow(&m, 3) && !metadata_can_follow(&m, 2));
 
     apply_entry(set_at(++last, 1, "a", "new", 3)); /* was made before the format upgrade */
@@ -532,9 +533,9 @@ START_TEST(the_history_begins_after_the_last_change_before_the_format_upgrade)
 }
 END_TEST
 
-static enum command_outcome compact(raft_index floor)
+static enum command_outcome compact(raft_index compact_revision)
 {
-    apply((struct command){.op = COMMAND_COMPACT, .floor = floor});
+    apply((struct command){.op = COMMAND_COMPACT, .compact_revision = compact_revision});
     return result.outcome;
 }
 
@@ -542,14 +543,15 @@ START_TEST(a_compaction_fails_only_at_or_below_an_earlier_one)
 {
     const raft_index one = set("a", "1"), two = set("a", "2"), three = set("a", "3");
 
-    raise_floor(two);
+    raise_compact_revision(two);
     ck_assert_int_eq(compact(one), COMMAND_DONE);
-    ck_assert_uint_eq(kv_store_metadata(s).floor, two);
+    ck_assert_uint_eq(kv_store_metadata(s).compact_revision, two);
     ck_assert(compact(one) == COMMAND_ABSENT && result.absent == COMMAND_PAST_REVISION);
     ck_assert(compact(three + 1) == COMMAND_ABSENT && result.absent == COMMAND_FUTURE_REVISION);
     ck_assert_int_eq(compact(three), COMMAND_DONE);
     ck_assert_uint_eq(result.store_revision, three);
-    undo((struct undo){.scope = UNDO_REVISION, .revision = three}); /* the floor's own changes */
+    /* The compact revision's own changes. */
+    undo((struct undo){.scope = UNDO_REVISION, .revision = three});
     ck_assert_str_eq(keys_at(last), "a=2 ");
 }
 END_TEST
@@ -565,28 +567,29 @@ START_TEST(an_entry_without_room_keeps_no_history)
     envelope.history_room = kv_store_metadata(s).kept.bytes + 200; /* for one of the two */
     deletion = erase_range("a", "c");
     m = kv_store_metadata(s);
-    ck_assert(result.deleted == 2 && m.floor == deletion && m.kept.bytes == 0);
+    ck_assert(result.deleted == 2 && m.compact_revision == deletion && m.kept.bytes == 0);
     ck_assert(!metadata_can_follow(&m, deletion - 1));
     undo((struct undo){.scope = UNDO_REVISION, .revision = deletion});
     ck_assert(result.outcome == COMMAND_ABSENT && result.absent == COMMAND_PAST_REVISION);
 
-    /* So that a watch can begin at the store's revision, the floor command makes an empty one. */
-    raise_floor(deletion);
+    /* So that a watch can begin at the store's revision, the compact revision command makes an
+     * empty one. */
+    raise_compact_revision(deletion);
     ck_assert_uint_eq(result.store_revision, last);
-    ck_assert_uint_eq(kv_store_metadata(s).floor, deletion);
-    raise_floor(deletion);
+    ck_assert_uint_eq(kv_store_metadata(s).compact_revision, deletion);
+    raise_compact_revision(deletion);
     ck_assert_uint_lt(result.store_revision, last);
     ck_assert_str_eq(keys_at(deletion), "c=1 ");
 }
 END_TEST
 
-START_TEST(a_restore_is_the_floor)
+START_TEST(a_restore_is_the_compact_revision)
 {
     const raft_index begin = (set("a", "1"), apply((struct command){.op = COMMAND_RESTORE_BEGIN}));
     const raft_index end = apply((struct command){.op = COMMAND_RESTORE_END, .restore_begin = begin});
     const struct metadata m = kv_store_metadata(s);
 
-    ck_assert(m.floor == end && m.floor_ms == time_of(end) && m.kept.bytes == 0);
+    ck_assert(m.compact_revision == end && m.compact_time_ms == time_of(end) && m.kept.bytes == 0);
     ck_assert(metadata_can_follow(&m, end) && !metadata_can_follow(&m, end - 1));
 }
 END_TEST
@@ -611,9 +614,10 @@ static int revision_at(struct kv_read_txn *t, uint64_t time_ms, raft_index *out)
 }
 
 /* The clock shows an hour later. */
-static int floor_for_time(struct kv_read_txn *t, uint64_t time_ms, raft_index *out)
+static int compact_revision_for_time(struct kv_read_txn *t, uint64_t time_ms, raft_index *out)
 {
-    return kv_history_floor_for_age(t, (struct history_age){.now_ms = time_ms + HOUR_MS, .most_ms = HOUR_MS}, out);
+    return kv_history_compact_revision_for_age(t, (struct history_age){.now_ms = time_ms + HOUR_MS, .most_ms = HOUR_MS},
+                                               out);
 }
 
 START_TEST(times_and_sizes_lead_to_revisions)
@@ -631,21 +635,21 @@ START_TEST(times_and_sizes_lead_to_revisions)
     ck_assert_uint_eq(found(revision_at, time_of(gap)), two);
     ck_assert_uint_eq(found(revision_at, UINT64_MAX), four);
 
-    ck_assert_uint_eq(found(floor_for_time, time_of(one) - 1), 1);
-    ck_assert_uint_eq(found(floor_for_time, time_of(one)), one);
-    ck_assert_uint_eq(found(floor_for_time, time_of(two)), gap);
-    ck_assert_uint_eq(found(floor_for_time, time_of(four)), four + 1);
+    ck_assert_uint_eq(found(compact_revision_for_time, time_of(one) - 1), 1);
+    ck_assert_uint_eq(found(compact_revision_for_time, time_of(one)), one);
+    ck_assert_uint_eq(found(compact_revision_for_time, time_of(two)), gap);
+    ck_assert_uint_eq(found(compact_revision_for_time, time_of(four)), four + 1);
 
-    ck_assert_uint_eq(found(kv_history_floor_for_size, kv_store_metadata(s).kept.bytes), 1);
-    ck_assert_uint_eq(found(kv_history_floor_for_size, 2 * described.bytes), two);
-    ck_assert_uint_eq(found(kv_history_floor_for_size, 2 * described.bytes - 1), gap);
-    ck_assert_uint_eq(found(kv_history_floor_for_size, 0), four + 1);
+    ck_assert_uint_eq(found(kv_history_compact_revision_for_size, kv_store_metadata(s).kept.bytes), 1);
+    ck_assert_uint_eq(found(kv_history_compact_revision_for_size, 2 * described.bytes), two);
+    ck_assert_uint_eq(found(kv_history_compact_revision_for_size, 2 * described.bytes - 1), gap);
+    ck_assert_uint_eq(found(kv_history_compact_revision_for_size, 0), four + 1);
 
-    raise_floor(gap);
+    raise_compact_revision(gap);
     ck_assert_uint_eq(found(revision_at, time_of(two)), gap);
     ck_assert_uint_eq(found(revision_at, time_of(two) - 1), 0);
-    raise_floor(four + 1);
-    ck_assert_uint_eq(kv_store_metadata(s).floor_ms, time_of(four));
+    raise_compact_revision(four + 1);
+    ck_assert_uint_eq(kv_store_metadata(s).compact_time_ms, time_of(four));
 }
 END_TEST
 
@@ -692,7 +696,7 @@ START_TEST(a_clock_that_was_ahead_hides_no_later_change)
     ck_assert_uint_eq(found(revision_at, clock_at(11, 0)), after);
     ck_assert_uint_eq(found(revision_at, clock_at(12, 5)), much_later);
 
-    raise_floor(after - 1);
+    raise_compact_revision(after - 1);
     ck_assert_uint_eq(found(revision_at, clock_at(10, 7)), after);
     ck_assert_uint_eq(found(revision_at, clock_at(10, 5)), 0);
 }
@@ -708,8 +712,8 @@ START_TEST(a_clock_that_was_behind_brings_no_change_forward)
     ck_assert_uint_eq(found(revision_at, clock_at(12, 3)), behind);
     ck_assert_uint_eq(found(revision_at, clock_at(12, 4)), right);
 
-    ck_assert_uint_eq(found(floor_for_time, clock_at(11, 5)), 1);
-    ck_assert_uint_eq(found(floor_for_time, clock_at(12, 0)), two - 1);
+    ck_assert_uint_eq(found(compact_revision_for_time, clock_at(11, 5)), 1);
+    ck_assert_uint_eq(found(compact_revision_for_time, clock_at(12, 0)), two - 1);
 }
 END_TEST
 
@@ -720,7 +724,7 @@ START_TEST(a_time_that_is_far_ahead_keeps_no_change_for_ever)
     const raft_index old = set_when(10, 1);
 
     set_when(11, 0);
-    ck_assert_uint_eq(found(floor_for_time, clock_at(10, 30)), old);
+    ck_assert_uint_eq(found(compact_revision_for_time, clock_at(10, 30)), old);
 }
 END_TEST
 
@@ -769,7 +773,7 @@ START_TEST(a_transaction_reads_the_past_beside_its_own_writes)
         ck_assert(txn_output_take(&items, &item) && item.record.revision == revision);
         ck_assert(txn_output_take(&items, &item) && item.count == 1);
     }
-    raise_floor(two);
+    raise_compact_revision(two);
     run_step((struct txn_step){.kind = TXN_READ, .key = T("a"), .store_revision = one});
     ck_assert(result.outcome == COMMAND_ABSENT && result.absent == COMMAND_PAST_REVISION);
 }
@@ -876,7 +880,7 @@ START_TEST(many_changes_are_read_undone_and_deleted_in_pieces)
     ck_assert_uint_eq(count_at(s, last, "old"), keys);
 
     ck_assert_uint_gt(kv_store_history_used(s), kv_store_metadata(s).kept.bytes / 2);
-    raise_floor(last + 1);
+    raise_compact_revision(last + 1);
     for (commit(); kv_store_needs_trim(s) && commits < 100; commits++)
         restart();
     ck_assert_uint_ge(commits, 2);
@@ -902,8 +906,9 @@ static void look_after_power_cut(void)
     cut = open_store("cut");
     ck_assert_int_eq(kv_store_position(cut, &position), 0);
     ck_assert_uint_eq(position.hash, hashes[position.applied.index]);
-    /* Revision 3 has all keys, and after it each deletion is followed by its undo and a floor. */
-    ck_assert_uint_eq(count_at(cut, position.metadata.floor, "v"), CUT_KEYS);
+    /* Revision 3 has all keys, and after it each deletion is followed by its undo and a compact
+     * revision. */
+    ck_assert_uint_eq(count_at(cut, position.metadata.compact_revision, "v"), CUT_KEYS);
     kv_store_close(cut);
     ck_assert_str_eq(fault_of("cut"), "");
     cuts++;
@@ -920,7 +925,7 @@ START_TEST(a_power_cut_during_an_undo_or_a_trim_leaves_a_whole_history)
     raft_index synced = 0;
 
     set_many(0, CUT_KEYS, "v");
-    raise_floor(last);
+    raise_compact_revision(last);
     note_and_commit();
     ck_assert_int_eq(kv_store_sync(s, &synced), 0);
     crash_disk_record(temp_path("kv"), look_after_power_cut);
@@ -929,7 +934,7 @@ START_TEST(a_power_cut_during_an_undo_or_a_trim_leaves_a_whole_history)
         note_and_commit();
         undo((struct undo){.scope = UNDO_REVISION, .revision = last});
         note_and_commit();
-        raise_floor(last);
+        raise_compact_revision(last);
         note_and_commit();
     }
     crash_disk_stop();
@@ -980,7 +985,7 @@ static void expect_corruption_is_found(const char *text)
     ck_assert_int_eq(kv_past_next(past, &r), ERR_CORRUPT);
     kv_past_close(past);
     kv_read_txn_close(t);
-    raise_floor(last + 1); /* after which the teardown finds no fault */
+    raise_compact_revision(last + 1); /* after which the teardown finds no fault */
 }
 
 START_TEST(a_corrupt_row_is_found_and_can_be_dropped)
@@ -995,7 +1000,7 @@ START_TEST(a_corrupt_old_record_is_found_and_can_be_dropped)
 }
 END_TEST
 
-START_TEST(the_hash_covers_the_history_from_the_floor_on)
+START_TEST(the_hash_covers_the_history_from_the_compact_revision_on)
 {
     uint64_t with_history[2], without[2];
 
@@ -1003,7 +1008,7 @@ START_TEST(the_hash_covers_the_history_from_the_floor_on)
         set("a", i == 0 ? "one value" : "another");
         set("a", "the same");
         with_history[i] = hash;
-        raise_floor(last + 1);
+        raise_compact_revision(last + 1);
         without[i] = hash;
         teardown();
         setup();
@@ -1045,7 +1050,7 @@ static void add(TCase *c)
     tcase_add_test(c, the_history_begins_after_the_last_change_before_the_format_upgrade);
     tcase_add_test(c, a_compaction_fails_only_at_or_below_an_earlier_one);
     tcase_add_test(c, an_entry_without_room_keeps_no_history);
-    tcase_add_test(c, a_restore_is_the_floor);
+    tcase_add_test(c, a_restore_is_the_compact_revision);
     tcase_add_test(c, times_and_sizes_lead_to_revisions);
     tcase_add_test(c, times_ascend_unless_a_clock_was_wrong);
     tcase_add_test(c, a_clock_that_was_ahead_hides_no_later_change);
@@ -1060,7 +1065,7 @@ static void add(TCase *c)
     tcase_add_test(c, a_value_outlasts_the_pages_that_it_is_read_from);
     tcase_add_test(c, a_corrupt_row_is_found_and_can_be_dropped);
     tcase_add_test(c, a_corrupt_old_record_is_found_and_can_be_dropped);
-    tcase_add_test(c, the_hash_covers_the_history_from_the_floor_on);
+    tcase_add_test(c, the_hash_covers_the_history_from_the_compact_revision_on);
 }
 
 int main(void)

@@ -324,7 +324,7 @@ START_TEST(corruption_of_a_long_key_is_found_by_reads_scrub_and_verify)
 
     snprintf(key, sizeof key, "FIRST%0700dMIDDLE%0700dLAST", 0, 0);
     run((struct txn_step){.kind = TXN_PUT, .key = view_of_text(key), .value = view_of_text("VALUE")});
-    apply((struct command){.op = COMMAND_FLOOR, .floor = last + 1});
+    apply((struct command){.op = COMMAND_AUTO_COMPACT, .compact_revision = last + 1});
     transfer(); /* so that the history does not have the key */
     ck_assert_uint_eq(faults(), 0);
     kv_store_close(s);

@@ -83,9 +83,11 @@ static raft_index set_keys(unsigned first, unsigned count)
 
 static void compact_some(void)
 {
-    const raft_index floor = kv_store_metadata(s).floor;
+    const raft_index compact_revision = kv_store_metadata(s).compact_revision;
 
-    apply((struct command){.op = COMMAND_FLOOR, .floor = floor + random_below((uint32_t)(last - floor) / 2 + 1)});
+    apply((struct command){.op = COMMAND_AUTO_COMPACT,
+                           .compact_revision =
+                               compact_revision + random_below((uint32_t)(last - compact_revision) / 2 + 1)});
 }
 
 struct page {
@@ -188,7 +190,7 @@ START_TEST(the_times_of_a_search_are_walked_to_once_despite_writes_and_compactio
     for (unsigned i = 0; i < ROWS; i++)
         set_keys(i, 1);
     for (unsigned page = 0; page < 20; page++) {
-        apply((struct command){.op = COMMAND_FLOOR, .floor = 10 + page});
+        apply((struct command){.op = COMMAND_AUTO_COMPACT, .compact_revision = 10 + page});
         set_keys(0, 1);
         ck_assert_uint_eq(revision_at(START_MS), 0);
         ck_assert_uint_eq(revision_at(START_MS + 100), 101);

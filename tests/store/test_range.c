@@ -320,7 +320,7 @@ START_TEST(pages_agree_with_the_model)
             goes_on[round % 4] = read_page(l, 1 + random_below(1000));
         change_some(random_below(50));
         if (round == 10) { /* the old records move to other places */
-            apply((struct command){.op = COMMAND_FLOOR, .floor = earlier.revision});
+            apply((struct command){.op = COMMAND_AUTO_COMPACT, .compact_revision = earlier.revision});
             dump();
             load();
         }
@@ -378,7 +378,7 @@ START_TEST(no_count_outlasts_its_history)
     expect_first_page(&now);
     erase(500);
     set(1);
-    apply((struct command){.op = COMMAND_FLOOR, .floor = last});
+    apply((struct command){.op = COMMAND_AUTO_COMPACT, .compact_revision = last});
     expect_first_page(&now);
 }
 END_TEST

@@ -141,7 +141,7 @@ static void begin_history(void)
 
 static void drop_history(void)
 {
-    commit_command((struct command){.op = COMMAND_FLOOR, .floor = applied + 1, .has_envelope = true});
+    commit_command((struct command){.op = COMMAND_AUTO_COMPACT, .compact_revision = applied + 1, .has_envelope = true});
 }
 
 static void expect_all(void)

@@ -24,12 +24,12 @@ static json_t *history_of(const struct service_status *s)
 {
     json_t *history = NULL;
 
-    if (s->history_floor == 0)
+    if (s->compact_revision == 0)
         return json_null();
     history = json_object();
-    json_add_number(history, "floor", s->history_floor);
+    json_add_number(history, "floor", s->compact_revision);
     json_object_set_new(history, "floor_time",
-                        s->history_floor_ms != 0 ? json_string(timestamp_of(s->history_floor_ms).text) : json_null());
+                        s->compact_time_ms != 0 ? json_string(timestamp_of(s->compact_time_ms).text) : json_null());
     json_add_number(history, "bytes", s->history_bytes);
     return history;
 }

@@ -262,13 +262,13 @@ static void explain_conflict(enum service_conflict conflict, struct draft *d)
     }
 }
 
-/* ---- the floor of the history ---- */
+/* ---- the compact revision ---- */
 
-static void describe_floor(const struct metadata *metadata, struct draft *d)
+static void describe_compact_revision(const struct metadata *metadata, struct draft *d)
 {
-    bytes_printf(&d->fields, ",\"floor\":%" PRIu64, metadata->floor);
-    if (metadata->floor_ms != 0)
-        bytes_printf(&d->fields, ",\"floor_time\":\"%s\"", timestamp_of(metadata->floor_ms).text);
+    bytes_printf(&d->fields, ",\"floor\":%" PRIu64, metadata->compact_revision);
+    if (metadata->compact_time_ms != 0)
+        bytes_printf(&d->fields, ",\"floor_time\":\"%s\"", timestamp_of(metadata->compact_time_ms).text);
 }
 
 /* ---- all codes ---- */
@@ -317,7 +317,7 @@ static void add_details(struct exchange *x, enum operation operation, struct dra
         advise_salvage(x, d);
         break;
     case SERVICE_GONE:
-        describe_floor(&result->metadata, d);
+        describe_compact_revision(&result->metadata, d);
         break;
     case SERVICE_OK:
     case SERVICE_BUSY:

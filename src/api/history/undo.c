@@ -115,8 +115,9 @@ static void refuse_changed(struct undo_request *u)
     const uint64_t changed = u->plan.effect.keys[UNDO_CHANGED];
     const uint64_t since = u->undo.scope == UNDO_PREFIX ? u->undo.seen : u->undo.revision;
     struct bytes text = {.limit = BYTES_NO_LIMIT}, fields = {.limit = BYTES_NO_LIMIT};
-    /* The floor's own changes are kept, but not the state of all keys before them. */
-    const bool reaches_before = u->undo.scope == UNDO_REVISION && since > u->x->scratch->result.metadata.floor;
+    /* The compact revision's own changes are kept, but not the state of all keys before them. */
+    const bool reaches_before =
+        u->undo.scope == UNDO_REVISION && since > u->x->scratch->result.metadata.compact_revision;
 
     bytes_printf(&text, "raftd: nothing was undone, as %" PRIu64 " %s changed since revision %" PRIu64 ": ", changed,
                  changed == 1 ? "key has" : "keys have", since);

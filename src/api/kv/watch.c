@@ -75,7 +75,7 @@ static void refuse_as_gone(struct exchange *x)
     snprintf(result->text, sizeof result->text,
              "the history does not contain all changes after revision %" PRIu64
              ", because the compact revision is %" PRIu64 ": retry without since",
-             x->watch_since, result->metadata.floor);
+             x->watch_since, result->metadata.compact_revision);
     refuse_result(x, OPERATION_READ);
 }
 

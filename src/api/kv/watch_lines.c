@@ -101,7 +101,7 @@ static void append_gone(struct watcher *w, struct bytes *out)
 
     w->has_ended = true;
     w->is_broken = is_within_line(w);
-    bytes_printf(out, "{\"gone\":true,\"floor\":%" PRIu64 "}\n", metadata.floor);
+    bytes_printf(out, "{\"gone\":true,\"floor\":%" PRIu64 "}\n", metadata.compact_revision);
 }
 
 static void note_waiting(struct watcher *w, struct bytes *out)

@@ -114,9 +114,9 @@ static void append_integrity(struct bytes *out, const struct service_status *s)
 
 static void append_history(struct bytes *out, const struct service_status *s)
 {
-    metric_gauge(out, "raftd_history_floor", s->history_floor,
+    metric_gauge(out, "raftd_history_floor", s->compact_revision,
                  "The compact revision: the oldest readable revision; 0 before the format upgrade.");
-    metric_gauge(out, "raftd_history_floor_timestamp_seconds", s->history_floor_ms / 1000,
+    metric_gauge(out, "raftd_history_floor_timestamp_seconds", s->compact_time_ms / 1000,
                  "Start of the retained history, as Unix time; 0 if it is complete since the cluster was created.");
     metric_gauge(out, "raftd_history_bytes", s->history_bytes, "Size of the history, as -history-size counts it.");
 }

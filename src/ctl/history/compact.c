@@ -1,4 +1,5 @@
-/* The subcommand compact: it raises the floor of the history, through the gateway of etcd's API. */
+/* The subcommand compact: it raises the compact revision, through the gateway of
+ * etcd's API. */
 #include <err.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,7 +13,7 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/limits.h"
 
-static uint64_t ask_for_floor(struct client *client)
+static uint64_t ask_for_compact_revision(struct client *client)
 {
     client_ask_or_exit(client, &(struct request){.http.path = "/status"});
     json_auto_t *status = fields_parse(&client->body);
@@ -48,17 +49,17 @@ static void send_compaction(struct client *client, uint64_t revision)
     client_ask_or_exit(client, &r);
 }
 
-/* The right may have been taken away since check_right, so only the floor tells. A follower shows
- * it a moment after the answer. */
-static uint64_t await_floor(struct client *client, uint64_t revision)
+/* The right may have been taken away since check_right, so only the compact revision tells. A
+ * follower shows it a moment after the answer. */
+static uint64_t await_compact_revision(struct client *client, uint64_t revision)
 {
     const uint64_t deadline_ms = clock_now_ms() + client->options.timeout_ms;
 
     do {
-        const uint64_t floor = ask_for_floor(client);
+        const uint64_t compact_revision = ask_for_compact_revision(client);
 
-        if (floor >= revision)
-            return floor;
+        if (compact_revision >= revision)
+            return compact_revision;
         usleep(CLIENT_POLL_PAUSE_US);
     } while (clock_now_ms() < deadline_ms);
     errx(EXIT_UNKNOWN, "the outcome is unknown: the compact revision has not advanced yet; raftctl info shows it");
@@ -71,19 +72,19 @@ int run_compact(struct ctl *ctl)
 
     if (text_u64(args->operands[0], INT64_MAX, &revision) != 0 || revision == 0)
         errx(EXIT_USAGE, "compact takes a revision, as raftctl history shows it; not \"%s\"", args->operands[0]);
-    uint64_t floor = ask_for_floor(&ctl->client);
-    if (floor < revision) {
+    uint64_t compact_revision = ask_for_compact_revision(&ctl->client);
+    if (compact_revision < revision) {
         check_right(&ctl->client);
         if (!args->json)
             printf("The changes before revision %" PRIu64 " will be discarded, and cannot be read or undone.\n",
                    revision);
         confirm_or_exit(args, "Compact");
         send_compaction(&ctl->client, revision);
-        floor = await_floor(&ctl->client, revision);
+        compact_revision = await_compact_revision(&ctl->client, revision);
     }
     if (args->json)
-        printf("{\"floor\":%" PRIu64 "}\n", floor);
+        printf("{\"floor\":%" PRIu64 "}\n", compact_revision);
     else
-        printf("The history begins with revision %" PRIu64 ".\n", floor);
+        printf("The history begins with revision %" PRIu64 ".\n", compact_revision);
     return EXIT_DONE;
 }

@@ -117,7 +117,7 @@ static void warn_of_no_changes(const struct history *h)
 }
 
 /* Both times are in UTC and have one form, so they compare as texts. No -since is before all. */
-static bool is_before_floor(const struct when *since, const json_t *history)
+static bool is_before_compact_revision(const struct when *since, const json_t *history)
 {
     uint64_t revision = 0;
 
@@ -136,7 +136,7 @@ static void warn_if_cut(struct ctl *ctl, const struct when *since)
     json_auto_t *status = fields_parse(&client->body);
     const json_t *history = json_object_get(status, "history");
 
-    if (field_has_text(history, "floor_time") && is_before_floor(since, history))
+    if (field_has_text(history, "floor_time") && is_before_compact_revision(since, history))
         warnx("the history begins with revision %ld of %s. For older keys, %s undo -prefix PREFIX -to WHEN shows how "
               "to restore from a backup",
               field_number(history, "floor"), when_with_zone(field_text(history, "floor_time")).text,

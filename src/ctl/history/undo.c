@@ -233,7 +233,7 @@ static void print_way_back(const struct arguments *args)
     free(prefixes);
 }
 
-static _Noreturn void exit_below_floor(const struct ctl *ctl, const struct undoing *u)
+static _Noreturn void exit_below_compact_revision(const struct ctl *ctl, const struct undoing *u)
 {
     warnx("%s", ctl->client.answer.why.text);
     if (u->revision != 0)
@@ -269,7 +269,7 @@ static json_t *ask(struct ctl *ctl, const struct undoing *u, const struct reques
     if (client->answer.status == HTTP_CONFLICT && strcmp(client->answer.code, "changed") == 0)
         exit_after_conflict(ctl, u);
     if (client->answer.status == HTTP_GONE)
-        exit_below_floor(ctl, u);
+        exit_below_compact_revision(ctl, u);
     if (outcome == OUTCOME_UNKNOWN)
         errx(EXIT_UNKNOWN, "the outcome is unknown: %s; raftctl history shows whether the undo has taken place",
              client->answer.why.text);

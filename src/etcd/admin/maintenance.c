@@ -207,10 +207,10 @@ void maintenance_handle_hash(struct rpc *r)
         rpc_barrier(r, SERVICE_LINEARIZABLE, after_hash_barrier);
 }
 
-/* No change has the revision 1, so with that floor nothing is lost. */
-static int64_t compact_revision_of(uint64_t floor)
+/* No change has the revision 1, so with that compact revision nothing is lost. */
+static int64_t compact_revision_of(uint64_t compact_revision)
 {
-    return floor > 1 ? (int64_t)floor : NEVER_COMPACTED;
+    return compact_revision > 1 ? (int64_t)compact_revision : NEVER_COMPACTED;
 }
 
 static void read_hash_kv(struct rpc *r)
@@ -230,8 +230,9 @@ static void read_hash_kv(struct rpc *r)
     hash.value = keys.hash;
     if (!fit_to_user(r, &hash))
         return;
-    rpc_answer(r, &(struct etcd_hash_kv_response){.hash = (uint32_t)hash.value,
-                                                  .compact_revision = compact_revision_of(r->result->floor)});
+    rpc_answer(r,
+               &(struct etcd_hash_kv_response){.hash = (uint32_t)hash.value,
+                                               .compact_revision = compact_revision_of(r->result->compact_revision)});
 }
 
 static void after_hash_kv_barrier(struct rpc *r)

@@ -82,8 +82,8 @@ static bool key_answers_request(const struct rpc *r, const struct etcd_range_req
     if (revision > read->store_revision)
         return false;
     /* This is more than a matter of the right error: a restore brings records with revisions at
-     * which the store did not have them, and the floor then moves to it. */
-    if (revision < read->floor)
+     * which the store did not have them, and the compact revision then moves to it. */
+    if (revision < read->compact_revision)
         return false;
     /* Only the history knows whether a key that is absent was there then. */
     return record_exists(&read->found) && read->found.revision <= revision;
@@ -291,7 +291,8 @@ static void after_compact_barrier(struct rpc *r)
     else if (!compact_takes_effect(r))
         rpc_answer(r, NULL);
     else
-        rpc_write(r, &(struct service_write){.op = SERVICE_COMPACT, .floor = (uint64_t)revision}, after_compact);
+        rpc_write(r, &(struct service_write){.op = SERVICE_COMPACT, .compact_revision = (uint64_t)revision},
+                  after_compact);
 }
 
 void kv_handle_compact(struct rpc *r)

@@ -155,7 +155,7 @@ static raft_index start_index(const struct rpc *r, int64_t start_revision)
     if (start_revision == 0)
         return r->read_index;
     /* The entries after the store's revision, up to the barrier, have changed no key. A watch that
-     * begins among them can pass over them, wherever the floor is. */
+     * begins among them can pass over them, wherever the compact revision is. */
     if (start_revision > r->header.revision && start <= r->read_index)
         return r->read_index;
     return start - 1;
@@ -303,9 +303,9 @@ static void await_present(struct rpc *r)
 }
 
 /* The request came before the last round to the majority began, so it needs no other. It still has
- * a stale barrier if the last one is old: the floor may have moved on while the client was slow. A
- * request for progress always has one. It visits every watch of the stream, and the barrier lets
- * other clients come between two such requests. */
+ * a stale barrier if the last one is old: the compact revision may have moved on while the client
+ * was slow. A request for progress always has one. It visits every watch of the stream, and the
+ * barrier lets other clients come between two such requests. */
 static void share_round(struct watch_stream *s)
 {
     const bool is_fresh = s->barrier_ms == s->rpc->api->loop->now_ms;

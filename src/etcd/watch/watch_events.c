@@ -37,7 +37,7 @@ void watch_events_cancel(struct range_watch *w, struct etcd_watch_response why)
 
 /* In etcd a watch from compact_revision works, so that is after the revision which the watch cannot
  * have. The header has no revision there. */
-static void cancel_with_floor(struct range_watch *w, struct view reason)
+static void cancel_with_compact_revision(struct range_watch *w, struct view reason)
 {
     const uint64_t first = MAX(feed_reach(watch_stream_feed(w->stream)).first, w->in_feed.index + 2);
     const struct etcd_watch_response response = {
@@ -50,7 +50,7 @@ static void cancel_with_floor(struct range_watch *w, struct view reason)
 
 void watch_events_cancel_as_compacted(struct range_watch *w)
 {
-    cancel_with_floor(w, view_of(NULL, 0));
+    cancel_with_compact_revision(w, view_of(NULL, 0));
 }
 
 /* ---- turns ---- */
@@ -178,7 +178,7 @@ static void continue_large(struct range_watch *w)
         watch_events_cancel_as_compacted(w);
         break;
     case LARGE_TOO_LARGE:
-        cancel_with_floor(w, view_of_text(REVISION_TOO_LARGE));
+        cancel_with_compact_revision(w, view_of_text(REVISION_TOO_LARGE));
         break;
     }
 }

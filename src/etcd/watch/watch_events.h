@@ -1,8 +1,8 @@
 /* watch_events.h -- turns the changes that the feed has for a watch into responses with events.
  *
  * A response is made only when the client has taken the earlier ones, so a slow client costs no
- * memory: its watch falls behind in the history, and is cancelled if the floor passes it. Only the
- * event loop's thread may call these functions. */
+ * memory: its watch falls behind in the history, and is cancelled if the compact revision passes
+ * it. Only the event loop's thread may call these functions. */
 #ifndef ETCD_WATCH_WATCH_EVENTS_H
 #define ETCD_WATCH_WATCH_EVENTS_H
 

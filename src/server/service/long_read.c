@@ -64,10 +64,10 @@ void long_reads_count(const struct shared *s, struct service_status *out)
 static bool is_kept(struct node *n, raft_index revision)
 {
     struct shared *s = node_lock(n);
-    const raft_index floor = s->store.metadata.floor;
+    const raft_index compact_revision = s->store.metadata.compact_revision;
 
     node_unlock_unchanged(n, &s);
-    return revision >= floor;
+    return revision >= compact_revision;
 }
 
 /* The past does not change, so a client that pages through a list causes no commits. */
@@ -151,7 +151,7 @@ bool long_read_open(struct long_read *l, struct node *n, struct read_need need, 
     r->stamp.index = kv_read_txn_applied(t);
     r->metadata = *kv_read_txn_metadata(t);
     r->store_revision = r->metadata.store_revision;
-    r->floor = r->metadata.floor;
+    r->compact_revision = r->metadata.compact_revision;
     return true;
 }
 
@@ -195,12 +195,12 @@ bool long_read_has_reached(const struct long_read *l, uint64_t index, struct ser
 /* `lacks` begins the sentence. */
 static void refuse_as_gone(const char *lacks, struct service_result *r)
 {
-    const bool has_time = r->metadata.floor_ms != 0;
+    const bool has_time = r->metadata.compact_time_ms != 0;
 
     r->code = SERVICE_GONE;
     snprintf(r->text, sizeof r->text, "%s: the oldest readable revision is %" PRIu64 "%s%s (see raftd-history(7))",
-             lacks, r->metadata.floor, has_time ? ", of " : "",
-             has_time ? timestamp_of(r->metadata.floor_ms).text : "");
+             lacks, r->metadata.compact_revision, has_time ? ", of " : "",
+             has_time ? timestamp_of(r->metadata.compact_time_ms).text : "");
 }
 
 bool long_read_has_changes_of(uint64_t revision, struct service_result *r)
@@ -212,7 +212,7 @@ bool long_read_has_changes_of(uint64_t revision, struct service_result *r)
     return false;
 }
 
-/* ERR_NOT_FOUND: it is below the floor. */
+/* ERR_NOT_FOUND: it is below the compact revision. */
 static int find_revision(struct long_read *l, struct service_moment at, struct service_result *r)
 {
     if (at.kind == MOMENT_TIME)

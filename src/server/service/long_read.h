@@ -35,7 +35,8 @@ struct read_need {
 };
 
 /* Waits for the applier's commit if the read needs one. Sets the index, metadata, store_revision
- * and floor of *r to those of the transaction. `budget` NULL: SERVICE_READ_MS from now on. */
+ * and compact revision of *r to those of the transaction. `budget` NULL: SERVICE_READ_MS from now
+ * on. */
 bool long_read_open(struct long_read *l, struct node *n, struct read_need need, struct budget *budget,
                     struct service_result *r);
 /* For a worker: first waits as service_scan_barrier does, and sets all of *r. INVALID: the cluster
@@ -53,7 +54,7 @@ bool long_read_check(struct long_read *l, int err, struct view key, struct servi
 /* These three are for one that is open, with *r as from its opening. */
 bool long_read_has_reached(const struct long_read *l, uint64_t index, struct service_result *r);
 bool long_read_has_changes_of(uint64_t revision, struct service_result *r);
-/* Sets r->at to the revision that the moment means. GONE: it is below the floor. */
+/* Sets r->at to the revision that the moment means. GONE: it is below the compact revision. */
 bool long_read_find_moment(struct long_read *l, struct service_moment at, struct service_result *r);
 
 /* Adds those that are open to the status, as scans. */

@@ -86,7 +86,7 @@ struct service_result {
     uint64_t store_revision;        /* that the read saw, or after the write */
     uint64_t at;                    /* the revision as of which the past was read */
     struct metadata metadata;       /* of the store that a scan reads */
-    uint64_t floor;                 /* of the history, as the read saw it */
+    uint64_t compact_revision;      /* of the history, as the read saw it */
     bool must_be_added;             /* the server of a NOT_FOUND claim must not add itself */
     bool created;                   /* the key is new, or the member was added by this call */
     struct record found;            /* the key that was read; revision 0: none */
@@ -104,7 +104,7 @@ enum service_op {
     SERVICE_SET,
     SERVICE_DELETE,
     SERVICE_RENEW,   /* gives the key its full time again; CONFLICT: it has none */
-    SERVICE_COMPACT, /* has only `floor`; NOT_FOUND as COMMAND_COMPACT is ABSENT */
+    SERVICE_COMPACT, /* has only `compact_revision`; NOT_FOUND as COMMAND_COMPACT is ABSENT */
     SERVICE_TXN,     /* has only `steps` */
     SERVICE_AUTH     /* has only `auth`; see service_auth.h */
 };
@@ -115,10 +115,10 @@ struct service_write {
     struct view key;   /* 1 .. COMMAND_KEY_MAX bytes */
     bool is_lease;     /* of a renewal: `key` is that of a lease (wire/record.h) */
     struct view value;
-    uint64_t ttl_ms;      /* of a set; 0: the key stays */
-    struct view steps;    /* of a transaction (wire/txn.h) */
-    struct origin origin; /* user and client, for the history; the service sets the time */
-    uint64_t floor;       /* of a compaction */
+    uint64_t ttl_ms;           /* of a set; 0: the key stays */
+    struct view steps;         /* of a transaction (wire/txn.h) */
+    struct origin origin;      /* user and client, for the history; the service sets the time */
+    uint64_t compact_revision; /* of a compaction */
     const struct auth_change *auth;
 };
 /* OK once committed and applied on this member. A delete of a missing key is NOT_FOUND. */
@@ -203,9 +203,9 @@ void service_call_look(struct node *n, struct service_call *c);
 void service_call_abandon(struct node *n, struct service_call *c);
 
 /* These five wait until the store has published the applied entry `index`, and then read it in one
- * read transaction. They set code, text, store_revision and floor of *r; TOO_LONG: the budget
- * allows no more, or the wait has lasted until SERVICE_DEADLINE_MS after the request. The first two
- * also set r->applied, and append to *output (wire/txn_output.h). */
+ * read transaction. They set code, text, store_revision and compact revision of *r; TOO_LONG: the
+ * budget allows no more, or the wait has lasted until SERVICE_DEADLINE_MS after the request. The
+ * first two also set r->applied, and append to *output (wire/txn_output.h). */
 /* Runs steps (wire/txn.h) that have no PUT and no DELETE. If they read only revisions that are
  * published already it does not wait, and the store's revisions in its result may be older. */
 void service_read_steps(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
@@ -497,10 +497,10 @@ struct service_status {
     uint64_t keys, store_used, store_file, store_max, log_file;
     uint64_t disk_free, disk_size; /* of the file system of DATADIR; size 0: not known */
     uint64_t store_quota;          /* the store_used at which sets are refused */
-    /* The history, which store_used does not count. The floor is 0 while there is none, its time
-     * if the history reaches back to the beginning of the cluster. */
+    /* The history, which store_used does not count. The compact revision is 0 while there is none,
+     * its time if the history reaches back to the beginning of the cluster. */
     enum auth_mode backup_auth; /* as in struct identity */
-    uint64_t history_floor, history_floor_ms, history_bytes;
+    uint64_t compact_revision, compact_time_ms, history_bytes;
     uint64_t uptime_ms;
     uint64_t requests_waiting;
     uint64_t writes_waiting; /* those of them that are calls with an entry */

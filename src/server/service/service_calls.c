@@ -218,7 +218,7 @@ void service_call_write(struct node *n, struct service_call *c, const struct ser
         break;
     case SERVICE_COMPACT:
         command.op = COMMAND_COMPACT;
-        command.floor = w->floor;
+        command.compact_revision = w->compact_revision;
         prepare_write(n, c, &command);
         break;
     case SERVICE_AUTH:
@@ -613,7 +613,7 @@ static void note_as_of(struct service_result *r, struct kv_as_of as_of)
 {
     r->stamp.index = as_of.applied;
     r->store_revision = as_of.store_revision;
-    r->floor = as_of.floor;
+    r->compact_revision = as_of.compact_revision;
     r->applied = (struct command_result){.deleted = 0};
 }
 

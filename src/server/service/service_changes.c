@@ -35,7 +35,8 @@ static void end_after(struct history_query *query, uint64_t revision)
         query->end = start_of(revision + 1);
 }
 
-/* A search may ask for more than the history has: "since yesterday" begins at the floor. */
+/* A search may ask for more than the history has: "since yesterday" begins at the compact
+ * revision. */
 static bool narrow_to_search(struct service_changes *c, struct history_query *query, struct service_result *r)
 {
     const struct service_changes_query *q = c->query;

@@ -7,8 +7,8 @@
  * history loses its revision does it keep the transaction, again for SERVICE_READ_MS.
  *
  * Codes: TOO_LONG if the budget allows no more, after which a range can go on with another budget;
- * GONE for a moment below the floor; INVALID for a revision that the cluster has not reached; and
- * those of any read. */
+ * GONE for a moment below the compact revision; INVALID for a revision that the cluster has not
+ * reached; and those of any read. */
 #ifndef SERVER_SERVICE_SERVICE_RANGE_H
 #define SERVER_SERVICE_SERVICE_RANGE_H
 

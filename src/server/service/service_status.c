@@ -57,8 +57,8 @@ void service_status(struct node *n, struct service_status *out)
     out->store_hash_index = s->integrity.last.index;
     out->store_quarantined = s->integrity.quarantined;
     out->full = space_budget(s).lacks_room;
-    out->history_floor = s->store.metadata.floor;
-    out->history_floor_ms = s->store.metadata.floor_ms;
+    out->compact_revision = s->store.metadata.compact_revision;
+    out->compact_time_ms = s->store.metadata.compact_time_ms;
     out->backup_auth = s->self.backup_auth;
     out->history_bytes = s->store.metadata.kept.bytes;
     out->records_scrubbed = s->integrity.scrubbed;

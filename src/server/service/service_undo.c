@@ -59,7 +59,7 @@ static void pause_for_room(void)
 }
 
 /* A dry run must not promise an undo whose rows the retainer is about to drop. */
-static void await_floor(struct node *n)
+static void await_compact_revision(struct node *n)
 {
     const raft_time until = clock_now_ms() + SERVICE_UNDO_ROOM_MS;
 
@@ -148,7 +148,7 @@ void service_undo_plan(struct node *n, const struct service_undo *undo, undo_vis
     if (!leads(n, undo, r))
         return;
     if (undo->is_dry_run)
-        await_floor(n);
+        await_compact_revision(n);
     if (undo->scope == UNDO_REVISION)
         is_open = open_for_revision(&l, n, undo, &plan.command, r);
     else

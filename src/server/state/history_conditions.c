@@ -51,7 +51,7 @@ static void add_shortening(const struct shared *s, uint64_t time_ms, struct cond
     if (why == SHORTENED_NOT)
         return;
     bytes_printf(&text, "history retention is %s instead of the %s set by -history-time, ",
-                 span_of(time_ms - MIN(s->store.metadata.floor_ms, time_ms)).text, span_of(r->time_ms).text);
+                 span_of(time_ms - MIN(s->store.metadata.compact_time_ms, time_ms)).text, span_of(r->time_ms).text);
     if (why == SHORTENED_FOR_SIZE)
         bytes_append_text(&text, "because the history has reached -history-size; raise -history-size, or write less");
     else

@@ -339,7 +339,7 @@ uint64_t retention_room(const struct shared *s, uint64_t cost)
     const uint64_t growth = reported - MIN(reported, excess);
 
     if (growth == 0)
-        return 0; /* not even in place of what a floor in flight drops */
+        return 0; /* not even in place of what a compact revision in flight drops */
     return plus(s->store.metadata.kept.bytes, growth);
 }
 
@@ -386,17 +386,17 @@ void retention_note_loss(struct shared *s, raft_time now, raft_index index)
 
 /* ---- a history that is short ---- */
 
-/* The entry does not say why, but every member can tell: so the next leader knows it, too. A floor
- * for -history-time passes for one of the others, and is never far too high. */
-void retention_note_floor(struct shared *s, const struct metadata *before)
+/* The entry does not say why, but every member can tell: so the next leader knows it, too. A
+ * compact revision for -history-time passes for one of the others, and is never far too high. */
+void retention_note_compact_revision(struct shared *s, const struct metadata *before)
 {
     struct retention *r = &s->retention;
     const struct metadata *m = &s->store.metadata;
     const uint64_t bytes = history_totals_of_all(m).bytes - before->dropped.bytes;
 
-    if (m->floor == before->floor)
+    if (m->compact_revision == before->compact_revision)
         return;
-    r->shortened_to = m->floor;
+    r->shortened_to = m->compact_revision;
     if (r->size != 0 && bytes > r->size)
         r->shortened = SHORTENED_FOR_SIZE;
     else
@@ -408,9 +408,10 @@ enum shortening retention_why_far_shorter(const struct shared *s, uint64_t time_
     const struct retention *r = &s->retention;
     const struct metadata *m = &s->store.metadata;
 
-    if (r->time_ms == 0 || m->floor_ms == 0 || m->floor_ms + r->time_ms / RETENTION_FAR_SHORTER_PART <= time_ms)
+    if (r->time_ms == 0 || m->compact_time_ms == 0 ||
+        m->compact_time_ms + r->time_ms / RETENTION_FAR_SHORTER_PART <= time_ms)
         return SHORTENED_NOT;
-    if (r->shortened_to == m->floor)
+    if (r->shortened_to == m->compact_revision)
         return r->shortened;
     /* It was a client or a restore, or it happened before this member's start. */
     return r->size != 0 && m->kept.bytes > r->size - r->size / 8 ? SHORTENED_FOR_SIZE : SHORTENED_NOT;

@@ -1,19 +1,20 @@
-/* retention.h -- how much history the members have room for. The task that raises the floor for
- * that, and for -history-time and -history-size, is tasks/retainer.c.
+/* retention.h -- how much history the members have room for. The task that raises the compact
+ * revision for that, and for -history-time and -history-size, is tasks/retainer.c.
  *
  * The history gives way to data. Each member works out from its free space how much history it
  * has room for, and by how much that may grow at once (wire/space_report.h). Both figures reach 0
  * before the member is full. Followers report them to their leader, and the leader its own to them,
  * since a leader that is full hands over. The leader goes by the figures that a majority of the
- * voters reach: it raises the floor to the first, and puts a bound from the second into each entry.
- * A member that has fallen silent does not count.
+ * voters reach: it raises the compact revision to the first, and puts a bound from the second into
+ * each entry. A member that has fallen silent does not count.
  *
  * Any other member that is short goes on as far as it can, and then waits for space. The history
  * gives way to it in two cases only:
  *
  * - It has been short for RETENTION_WAIT_MS.
  * - The history outgrows its ceiling, which is what it had room for before it became short.
- *   It applies the log in order, so a later floor would lie beyond entries that never fit. */
+ *   It applies the log in order, so a later compact revision would lie beyond entries that never
+ *   fit. */
 #ifndef SERVER_STATE_RETENTION_H
 #define SERVER_STATE_RETENTION_H
 
@@ -83,7 +84,7 @@ struct retention {
     raft_time freeing_until;
     raft_time loss_logged_until; /* no further line about an entry without history */
 
-    /* Why the floor last rose, if it was by a leader's doing; the applier. */
+    /* Why the compact revision last rose, if it was by a leader's doing; the applier. */
     enum shortening shortened;
     raft_index shortened_to;
 
@@ -101,7 +102,7 @@ struct retention {
     raft_time ages_at;        /* when it looks for what has become too old */
     raft_time space_logged_until;
 
-    /* The causes of the last rise of the floor for size or space. */
+    /* The causes of the last rise of the compact revision for size or space. */
     raft_id shortened_for; /* the member that lacked space; 0: not known */
     struct history_top_writer top_writer;
     raft_time top_writer_at; /* when it looks at that again */
@@ -120,9 +121,9 @@ void retention_begin_term(struct shared *s, raft_time now);
 /* Whether this follower lacks room while its leader has some, so that the others go on without
  * it. */
 bool retention_waits_for_space(const struct shared *s, raft_time now);
-/* The applier has found no space, and has so much `left`. No floor helps it past a deletion whose
- * old values do not fit. So after RETENTION_WAIT_MS it quarantines the store to get a snapshot, as
- * soon as one fits. */
+/* The applier has found no space, and has so much `left`. No compact revision helps it past a
+ * deletion whose old values do not fit. So after RETENTION_WAIT_MS it quarantines the store to get
+ * a snapshot, as soon as one fits. */
 void retention_note_stuck(struct shared *s, raft_time now, const struct kv_space *left);
 /* A step of the applier has deleted so many bytes of keys and values, which are history now. Call
  * it after space_note. */
@@ -145,7 +146,7 @@ raft_time retention_wait_left(const struct shared *s, raft_time now, raft_id id)
 uint64_t retention_room(const struct shared *s, uint64_t cost);
 /* The history begins to give way, for want of space. */
 void retention_begin_freeing(struct shared *s, raft_time now);
-/* The store has deleted rows below the floor, or returned their pages. */
+/* The store has deleted rows below the compact revision, or returned their pages. */
 void retention_note_freeing(struct shared *s, raft_time now);
 /* Whether the history is giving way, so that a write without space should wait. */
 bool retention_frees_space(const struct shared *s, raft_time now);
@@ -155,8 +156,8 @@ bool retention_displace(struct shared *s, uint64_t lacking);
 bool retention_is_displaced(const struct shared *s); /* until the retainer takes that up */
 /* The store has applied entry `index`, whose changes exceeded its history_room. */
 void retention_note_loss(struct shared *s, raft_time now, raft_index index);
-/* The store has applied a COMMAND_FLOOR, and had that metadata before its batch. */
-void retention_note_floor(struct shared *s, const struct metadata *before);
+/* The store has applied a COMMAND_AUTO_COMPACT, and had that metadata before its batch. */
+void retention_note_compact_revision(struct shared *s, const struct metadata *before);
 /* Why the history reaches back far less than -history-time, at that time of the cluster. */
 enum shortening retention_why_far_shorter(const struct shared *s, uint64_t time_ms);
 

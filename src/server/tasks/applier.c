@@ -169,8 +169,8 @@ static raft_time apply_due(const struct shared *s)
     return MAX(due, s->space.retry_apply_at);
 }
 
-/* Each commit deletes some rows below the history's floor. If no entry brings one, or the store
- * has no space for the next entry, a commit does only that. */
+/* Each commit deletes some rows below the history's compact revision. If no entry brings one, or
+ * the store has no space for the next entry, a commit does only that. */
 static raft_time trim_due(const struct shared *s)
 {
     if (shared_is_ending(s) || integrity_is_quarantined(s) || s->store.applied != s->store.published)
@@ -415,24 +415,24 @@ static void announce(struct shared *s, raft_time now, const struct applier_job *
     change_lists_add(s, j->changes);
 }
 
-/* Whether one of the entries had no room for its history. Such an entry is the floor and its
- * changes are not known, which otherwise holds only for a restore and the format upgrade. */
+/* Whether one of the entries had no room for its history. Such an entry is the compact revision and
+ * its changes are not known, which otherwise holds only for a restore and the format upgrade. */
 static bool has_lost_history(const struct applier_job *j)
 {
-    const raft_index floor = j->metadata.floor;
+    const raft_index compact_revision = j->metadata.compact_revision;
     const struct entry *e = NULL;
 
-    if (j->metadata.first == floor || floor < j->first || floor >= j->first + j->count)
+    if (j->metadata.first == compact_revision || compact_revision < j->first || compact_revision >= j->first + j->count)
         return false;
-    e = j->entries[floor - j->first];
+    e = j->entries[compact_revision - j->first];
     return entry_type(e) == RAFT_COMMAND && command_op_of(e) != COMMAND_RESTORE_END &&
            command_op_of(e) != COMMAND_FORMAT;
 }
 
-static bool has_floor_command(const struct applier_job *j)
+static bool has_auto_compaction(const struct applier_job *j)
 {
     for (unsigned i = 0; i < j->count; i++)
-        if (entry_type(j->entries[i]) == RAFT_COMMAND && command_op_of(j->entries[i]) == COMMAND_FLOOR)
+        if (entry_type(j->entries[i]) == RAFT_COMMAND && command_op_of(j->entries[i]) == COMMAND_AUTO_COMPACT)
             return true;
     return false;
 }
@@ -464,7 +464,7 @@ static void applier_applied(struct shared *s, raft_time now, struct applier_job 
     s->store.has_backlog = s->store.applied < j->last;
     integrity_applied(s, j->first, j->count, j->hashes);
     if (has_lost_history(j))
-        retention_note_loss(s, now, j->metadata.floor);
+        retention_note_loss(s, now, j->metadata.compact_revision);
     if (!j->again)
         announce(s, now, j);
 }
@@ -619,8 +619,8 @@ static void applier_done(struct shared *s, raft_time now, void *job)
     } else if (j->step == APPLIER_BUMP) {
         applier_bumped(s, now, j);
     } else {
-        if (j->metadata.floor != before.floor && has_floor_command(j))
-            retention_note_floor(s, &before);
+        if (j->metadata.compact_revision != before.compact_revision && has_auto_compaction(j))
+            retention_note_compact_revision(s, &before);
         applier_applied(s, now, j);
     }
     if (j->mirror_err == ERR_CORRUPT)

@@ -118,7 +118,7 @@ static void audit_compaction(const struct entry *e)
     const struct command c = command_of(e);
     struct bytes details = {.limit = BYTES_NO_LIMIT};
 
-    bytes_printf(&details, " floor=%" PRIu64, c.floor);
+    bytes_printf(&details, " floor=%" PRIu64, c.compact_revision);
     log_deed("history compacted", e, &c, &details);
 }
 

@@ -1,6 +1,6 @@
-/* retainer.c -- the task of a leader that raises the floor of the history, by COMMAND_FLOOR: for
- * what is older than -history-time, beyond -history-size, or more than the members have room for
- * (state/retention.h).
+/* retainer.c -- the task of a leader that raises the compact revision, by
+ * COMMAND_AUTO_COMPACT: for what is older than -history-time, beyond -history-size, or more than
+ * the members have room for (state/retention.h).
  *
  * It has one entry in flight, and proposes none while there is nothing to drop. It asks the store
  * as of the last commit; what was applied since is left to the next look. */
@@ -22,10 +22,10 @@ struct retainer_job {
     bool is_steady;   /* that is fit to tell the age of changes */
     uint64_t time_ms; /* -history-time; 0: no limit */
     struct history_bound size, capacity;
-    uint64_t oversize;          /* a revision of more bytes outlasts `size` for a while */
-    raft_index floor;           /* at first the present one */
-    bool is_wanted;             /* an entry with that floor */
-    struct history_bound cause; /* of that floor; no member: the options */
+    uint64_t oversize;           /* a revision of more bytes outlasts `size` for a while */
+    raft_index compact_revision; /* at first the present one */
+    bool is_wanted;              /* an entry with that compact revision */
+    struct history_bound cause;  /* of that compact revision; no member: the options */
     bool wants_top_writer, has_top_writer;
     struct history_top_writer top_writer;
     struct entry *entry;
@@ -40,7 +40,7 @@ static void retainer_clear(void *job)
 }
 
 /* Whether the changes of the store's revision are not kept, so that no watch can begin there. An
- * entry with the present floor then makes an empty revision. */
+ * entry with the present compact revision then makes an empty revision. */
 static bool lacks_last_revision(const struct metadata *m)
 {
     return m->first > m->store_revision;
@@ -113,7 +113,7 @@ static void retainer_take(struct shared *s, raft_time now, void *job)
     j->size = retention_size(s);
     j->oversize = r->size != 0 ? MIN(r->size, r->revision_max) : r->revision_max;
     j->capacity = retention_capacity(s);
-    j->floor = s->store.metadata.floor;
+    j->compact_revision = s->store.metadata.compact_revision;
     j->is_wanted = lacks_last_revision(&s->store.metadata);
     j->cause = (struct history_bound){.member = 0};
     j->wants_top_writer = now >= r->top_writer_at;
@@ -128,13 +128,14 @@ static void retainer_take(struct shared *s, raft_time now, void *job)
     r->displaced_in = 0;
 }
 
-/* ---- which floor ---- */
+/* ---- which compact revision ---- */
 
-/* A floor that leaves at most `bytes`. The slack costs no revision that reaches into it. */
-static int floor_within(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
+/* A compact revision that leaves at most `bytes`. The slack costs no revision that reaches into
+ * it. */
+static int compact_revision_within(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
 {
     struct history_revision overhang;
-    int err = kv_history_floor_for_size(t, bytes, out);
+    int err = kv_history_compact_revision_for_size(t, bytes, out);
 
     if (err != 0 || kv_read_txn_metadata(t)->kept.bytes <= bytes)
         return err;
@@ -170,31 +171,31 @@ static int find_oversize(const struct retainer_job *j, struct kv_read_txn *t, ra
     return ERR_NOT_FOUND;
 }
 
-static int floor_for_size(const struct retainer_job *j, struct kv_read_txn *t, raft_index *out)
+static int compact_revision_for_size(const struct retainer_job *j, struct kv_read_txn *t, raft_index *out)
 {
     int err = 0;
 
     if (kv_read_txn_metadata(t)->kept.bytes <= j->size.bytes)
         return 0;
     err = find_oversize(j, t, out);
-    return err == ERR_NOT_FOUND ? floor_within(t, j->size.bytes, out) : err;
+    return err == ERR_NOT_FOUND ? compact_revision_within(t, j->size.bytes, out) : err;
 }
 
-static int choose_floor(struct retainer_job *j, struct kv_read_txn *t)
+static int choose_compact_revision(struct retainer_job *j, struct kv_read_txn *t)
 {
     raft_index by_time = 0, by_size = 0, by_space = 0;
-    int err = floor_within(t, j->capacity.bytes, &by_space);
+    int err = compact_revision_within(t, j->capacity.bytes, &by_space);
 
     if (err == 0)
-        err = floor_for_size(j, t, &by_size);
+        err = compact_revision_for_size(j, t, &by_size);
     if (err == 0 && j->time_ms != 0 && j->is_steady)
-        err = kv_history_floor_for_age(t, (struct history_age){j->now_ms, j->time_ms}, &by_time);
+        err = kv_history_compact_revision_for_age(t, (struct history_age){j->now_ms, j->time_ms}, &by_time);
     if (err != 0)
         return err;
     const raft_index by_bytes = MAX(by_size, by_space);
-    if (MAX(by_time, by_bytes) <= j->floor)
+    if (MAX(by_time, by_bytes) <= j->compact_revision)
         return 0;
-    j->floor = MAX(by_time, by_bytes);
+    j->compact_revision = MAX(by_time, by_bytes);
     j->is_wanted = true;
     if (by_bytes <= by_time)
         return 0;
@@ -210,7 +211,7 @@ static int look(struct retainer_job *j)
 
     /* The format upgrade may be applied, but not published yet. */
     if (err == 0 && metadata_has_history(kv_read_txn_metadata(t)))
-        err = choose_floor(j, t);
+        err = choose_compact_revision(j, t);
     kv_read_txn_close(t);
     return err;
 }
@@ -221,7 +222,8 @@ static void retainer_work(void *job)
 
     j->err = look(j);
     if (j->is_wanted)
-        j->entry = envelopes_entry(j->c.envelopes, &(struct command){.op = COMMAND_FLOOR, .floor = j->floor});
+        j->entry = envelopes_entry(
+            j->c.envelopes, &(struct command){.op = COMMAND_AUTO_COMPACT, .compact_revision = j->compact_revision});
 }
 
 /* ---- the proposal ---- */
@@ -235,7 +237,7 @@ static void log_want_of_space(struct shared *s, raft_time now, const struct reta
         return;
     r->space_logged_until = now + RETAINER_SPACE_LOG_MS;
     log_warn("the history is shortened for want of space: member=%s floor=%llu affordable-bytes=%llu",
-             poorest != NULL ? poorest->name : s->self.name, (unsigned long long)j->floor,
+             poorest != NULL ? poorest->name : s->self.name, (unsigned long long)j->compact_revision,
              (unsigned long long)j->cause.bytes);
 }
 

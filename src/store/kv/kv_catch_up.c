@@ -198,7 +198,7 @@ int kv_catch_up_read(struct kv_read_txn *t, struct budget *budget, struct catch_
     CHECK(e->list == NULL);
     CHECK(e->bytes_max <= CHANGES_BYTES_MAX);
     e->first = metadata->first;
-    if (!metadata_can_follow(metadata, e->begin.revision - 1) && !BROKEN(CATCH_UP_BELOW_FLOOR))
+    if (!metadata_can_follow(metadata, e->begin.revision - 1) && !BROKEN(CATCH_UP_BELOW_COMPACT_REVISION))
         return 0;
     e->list = changes_new(e->begin.revision);
     err = walk_rows(t, budget, e);

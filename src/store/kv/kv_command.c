@@ -4,7 +4,7 @@
 #include "base/err.h"
 #include "store/kv/kv_applying.h"
 #include "store/kv/kv_auth.h"
-#include "store/kv/kv_floor.h"
+#include "store/kv/kv_compact.h"
 #include "store/kv/kv_txn.h"
 #include "store/kv/kv_undo.h"
 
@@ -94,10 +94,10 @@ static int apply(struct kv_applying *a, const struct command *c)
     case COMMAND_TXN:
     case COMMAND_EXPIRE:
         return kv_txn_apply(a, c->value);
-    case COMMAND_FLOOR:
-        return kv_floor_apply(a, c->floor);
+    case COMMAND_AUTO_COMPACT:
+        return kv_compact_by_retention(a, c->compact_revision);
     case COMMAND_COMPACT:
-        return kv_floor_compact(a, c->floor);
+        return kv_compact_by_request(a, c->compact_revision);
     case COMMAND_UNDO:
         return kv_undo_apply(a, &c->undo);
     case COMMAND_RENEW:

@@ -434,7 +434,7 @@ static command_counter *counter_of(const struct command *c)
     case COMMAND_RESTORE_PART:
     case COMMAND_RESTORE_ABANDON:
     case COMMAND_FORMAT:
-    case COMMAND_FLOOR:
+    case COMMAND_AUTO_COMPACT:
     case COMMAND_COMPACT:
     case COMMAND_ELAPSED:
     case COMMAND_BUMP:

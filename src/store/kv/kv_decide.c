@@ -56,7 +56,7 @@ static bool is_about_single_keys(enum command_op op)
     case COMMAND_RESTORE_PART:
     case COMMAND_RESTORE_END:
     case COMMAND_RESTORE_ABANDON:
-    case COMMAND_FLOOR:
+    case COMMAND_AUTO_COMPACT:
     case COMMAND_COMPACT:
     case COMMAND_UNDO:
     case COMMAND_RENEW_LEASE:

@@ -360,7 +360,7 @@ static int replace(struct loading *l)
     if (err == 0)
         err = load_all(l);
     if (err == 0) {
-        kv_note_floor(s, l->state.metadata.floor);
+        kv_note_compact_revision(s, l->state.metadata.compact_revision);
         err = env_swap(s->env, l->fresh);
     }
     env_discard_shadow(s->env, l->fresh);

@@ -37,16 +37,16 @@ int kv_history_search_time(struct kv_read_txn *t, struct budget *budget, uint64_
 struct history_age {
     uint64_t now_ms, most_ms;
 };
-/* The highest floor that keeps the first change of less than that age, and reads as of before it.
- * A change whose time is still to come goes with the next one that is too old. This and the next
- * may give the store's revision plus 1, which COMMAND_FLOOR takes. With nothing to drop they give
- * metadata.floor. */
-int kv_history_floor_for_age(struct kv_read_txn *t, struct history_age age, raft_index *out);
+/* The highest compact revision that keeps the first change of less than that age, and reads as of
+ * before it. A change whose time is still to come goes with the next one that is too old. This and
+ * the next may give the store's revision plus 1, which COMMAND_AUTO_COMPACT takes. With nothing to
+ * drop they give metadata.compact_revision. */
+int kv_history_compact_revision_for_age(struct kv_read_txn *t, struct history_age age, raft_index *out);
 
-/* ---- sizes (kv_floor.c, kv_top_writer.c): binary searches, which need no budget ---- */
+/* ---- sizes (kv_compact.c, kv_top_writer.c): binary searches, which need no budget ---- */
 
-/* The lowest floor with which metadata.kept.bytes is at most `bytes`. */
-int kv_history_floor_for_size(struct kv_read_txn *t, uint64_t bytes, raft_index *out);
+/* The lowest compact revision with which metadata.kept.bytes is at most `bytes`. */
+int kv_history_compact_revision_for_size(struct kv_read_txn *t, uint64_t bytes, raft_index *out);
 
 struct history_revision {
     raft_index revision;

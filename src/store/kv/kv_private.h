@@ -114,9 +114,10 @@ struct kv_store {
     /* The same two for the history, which those leave out. */
     atomic_ullong history_used;
     uint64_t history_committed;
-    bool needs_trim;         /* rows below the floor are left */
-    unsigned returns_left;   /* further commits that may return free pages to the disk */
-    atomic_ullong floor;     /* the highest that an applied entry has set, for struct kv_as_of */
+    bool needs_trim;       /* rows below the compact revision are left */
+    unsigned returns_left; /* further commits that may return free pages to the disk */
+    /* The highest that an applied entry has set, for struct kv_as_of. */
+    atomic_ullong compact_revision;
     atomic_ullong disk_free; /* bytes, at the time disk_looked_at (clock_now_ms) */
     atomic_ullong disk_looked_at;
     /* As of the last commit: bytes of the file that LMDB uses, by how many more it may grow under
@@ -140,11 +141,11 @@ static inline uint64_t kv_all_committed(const struct kv_store *s)
     return s->committed + s->history_committed;
 }
 
-/* For the applier, before readers can see the store with that floor. */
-static inline void kv_note_floor(struct kv_store *s, raft_index floor)
+/* For the applier, before readers can see the store with that compact revision. */
+static inline void kv_note_compact_revision(struct kv_store *s, raft_index compact_revision)
 {
-    if (floor > atomic_load(&s->floor))
-        atomic_store(&s->floor, floor);
+    if (compact_revision > atomic_load(&s->compact_revision))
+        atomic_store(&s->compact_revision, compact_revision);
 }
 
 /* The leases that belong to that table of keys, in the open transaction. */
@@ -215,10 +216,10 @@ uint64_t kv_rows_held_bytes(const struct kv_row_writer *w);
 int kv_rows_flush(struct kv_row_sink sink);    /* before the transaction commits */
 int kv_rows_flush_if_many(struct kv_store *s); /* after a write, when no view of a record is left */
 void kv_rows_clear(struct kv_row_writer *w);
-/* Flushes the rows of the open transaction, and deletes some of those below the floor. *has_more:
- * others are left. */
+/* Flushes the rows of the open transaction, and deletes some of those below the compact revision.
+ * *has_more: others are left. */
 int kv_rows_finish(struct kv_store *s, bool *has_more);
-/* Shows each row from the floor on, with its old record, until `visit` returns an error.
+/* Shows each row from the compact revision on, with its old record, until `visit` returns an error.
  * ERR_CORRUPT: one is corrupt, or they do not add up to the metadata. */
 typedef int kv_row_visitor(void *context, const struct history_row *row, const struct record *old);
 int kv_rows_visit_all(struct kv_read_txn *t, kv_row_visitor *visit, void *context);

@@ -325,7 +325,7 @@ static void include_committed(const struct kv_read_txn *t, struct kv_as_of *as_o
 {
     as_of->applied = MAX(as_of->applied, t->state.applied.index);
     as_of->store_revision = MAX(as_of->store_revision, t->state.metadata.store_revision);
-    as_of->floor = atomic_load(&t->store->floor);
+    as_of->compact_revision = atomic_load(&t->store->compact_revision);
 }
 
 int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of)
@@ -366,7 +366,7 @@ static int get_newest(struct kv_store *s, struct record_name name, struct bytes 
     /* A recent change of a key is later than all committed ones, so the list knows the store's
      * revision. With the change of a lease alone, that revision may be a committed one. */
     if (is_recent && !name.is_lease) {
-        as_of->floor = atomic_load(&s->floor);
+        as_of->compact_revision = atomic_load(&s->compact_revision);
         return record_exists(out) ? 0 : ERR_NOT_FOUND;
     }
     err = kv_read_txn_open(s, &t);

@@ -6,7 +6,7 @@
  * So a walk over the rows reads no values, and the history never needs adjacent free pages.
  *
  * A row has a checksum of its own bytes, and an old record its hash. Offsets in the stream, like
- * the rows that are left below the floor, differ between members. */
+ * the rows that are left below the compact revision, differ between members. */
 #include <endian.h>
 #include <string.h>
 #include <sys/param.h>
@@ -454,7 +454,7 @@ struct kv_rows kv_rows_of_read_txn(struct kv_read_txn *t)
     return (struct kv_rows){.context = t, .find = find_in_read_txn, .read_old = read_old_in_read_txn};
 }
 
-/* ---- deleting what is below the floor ---- */
+/* ---- deleting what is below the compact revision ---- */
 
 /* Deletes at most `most` pairs from the beginning of a table, as far as the number at the beginning
  * of their keys is less than `end`. Sets *has_more if such a pair is left. */
@@ -480,8 +480,8 @@ static int trim_table(struct kv_store *s, unsigned table, uint64_t end, uint64_t
     return rc == MDB_NOTFOUND ? 0 : env_error(s->env, rc);
 }
 
-/* The number of the first piece that a row from the floor on needs. If they need none, the stream
- * goes on with a new piece, so that no old value stays in the last one. */
+/* The number of the first piece that a row from the compact revision on needs. If they need none,
+ * the stream goes on with a new piece, so that no old value stays in the last one. */
 static int find_first_piece(struct kv_store *s, uint64_t *number)
 {
     struct kv_state *state = &s->open.state;

@@ -70,7 +70,7 @@ static int load(struct kv_store *s)
         s->state = t->state;
         s->state.config = content_config_hash(position.config_index, &position.members);
         kv_note_committed(s, kv_usage_of(s->env, t->reader->txn));
-        kv_note_floor(s, s->state.metadata.floor);
+        kv_note_compact_revision(s, s->state.metadata.compact_revision);
         s->needs_trim = s->state.metadata.dropped.bytes > 0; /* the first commit finds out */
     }
     kv_read_txn_close(t);
@@ -326,7 +326,7 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
 
         usage.history += kv_rows_held_bytes(&s->open.row_writer);
         kv_note_used(s, usage);
-        kv_note_floor(s, s->open.state.metadata.floor);
+        kv_note_compact_revision(s, s->open.state.metadata.compact_revision);
         list->last = s->open.state.applied.index;
         kv_recent_add(s->recent, entries, list, 0);
         if (changes != NULL)

@@ -81,9 +81,9 @@ struct metadata kv_store_metadata(const struct kv_store *s); /* after the last e
  * some that are corrupt. ERR_NO_RESOURCES as for read transactions. */
 int kv_store_read_auth(struct kv_store *s, struct bytes *records);
 /* Commits what was applied, with position and configuration, so that read transactions show it; 0
- * if there is nothing to commit. It also deletes some of the rows below the history's floor, even
- * if nothing was applied. Errors as for kv_store_apply, and ERR_CORRUPT if the store has been
- * quarantined meanwhile; same thread. */
+ * if there is nothing to commit. It also deletes some of the rows below the history's compact
+ * revision, even if nothing was applied. Errors as for kv_store_apply, and ERR_CORRUPT if the store
+ * has been quarantined meanwhile; same thread. */
 int kv_store_commit(struct kv_store *s);
 /* For the error that one of these two has just returned: fills *why with the entry, and with the
  * error in LMDB's or the system's own words. Returns err; same thread. */
@@ -100,9 +100,9 @@ unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *cons
                          struct command_result *results, struct changes **changes);
 
 struct kv_as_of {
-    raft_index applied;        /* the entry as of which a read holds */
-    raft_index store_revision; /* after that entry */
-    raft_index floor;          /* of the history then, or a little later; 0: the store has none */
+    raft_index applied;          /* the entry as of which a read holds */
+    raft_index store_revision;   /* after that entry */
+    raft_index compact_revision; /* of the history then, or a little later; 0: the store has none */
 };
 
 /* Reads the newest record of one key without waiting for a commit. Its value is appended to *value,
@@ -226,7 +226,8 @@ struct kv_stats {
 int kv_store_stats(struct kv_store *s, struct kv_stats *out);
 /* Only bytes_used, with what is applied but not committed. Any thread. */
 uint64_t kv_store_used(const struct kv_store *s);
-/* The same for the history, which bytes_used leaves out, with the rows below its floor. */
+/* The same for the history, which bytes_used leaves out, with the rows below its compact
+ * revision. */
 uint64_t kv_store_history_used(const struct kv_store *s);
 uint64_t kv_store_max_size(const struct kv_store *s); /* only bytes_max */
 bool kv_store_has_client_data(struct kv_store *s);    /* whether it has any key, lease or user */

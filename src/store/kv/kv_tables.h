@@ -34,8 +34,9 @@ enum row_side {
     ROW_BEFORE /* the last one whose place is less */
 };
 
-/* The rows of the history (wire/history.h), which may include some below the floor. A row's views
- * are valid until the next `find` or `append`. To go from a row to its neighbour is fast. */
+/* The rows of the history (wire/history.h), which may include some below the compact revision. A
+ * row's views are valid until the next `find` or `append`. To go from a row to its neighbour is
+ * fast. */
 struct kv_rows {
     void *context;
     int (*find)(void *context, struct history_place place, enum row_side side, struct history_row *out);

@@ -6,7 +6,7 @@
 #include <sys/param.h>
 
 #include "base/err.h"
-#include "store/kv/kv_floor.h"
+#include "store/kv/kv_compact.h"
 #include "store/kv/kv_history.h"
 #include "store/kv/limits.h"
 
@@ -40,7 +40,7 @@ static int step_back(const struct walk *w, struct neighbours *n)
     if (err == ERR_NOT_FOUND || (err == 0 && row.place.revision < w->first))
         return 0;
     if (err == 0 && row.place.number != 0)
-        err = kv_floor_find_revision(w->rows, row.place.revision, &row);
+        err = kv_compact_find_revision(w->rows, row.place.revision, &row);
     if (err == 0)
         n->earlier = (struct dated){row.place.revision, row.origin.time_ms};
     return err;
@@ -105,7 +105,8 @@ static int pass_clock_behind(const struct walk *w, uint64_t time_ms, struct neig
     }
 }
 
-/* A floor that has risen leaves the result as it is, until it passes the revision itself. */
+/* A compact revision that has risen leaves the result as it is, until it passes the revision
+ * itself. */
 static bool still_holds(const struct walk *w, const struct time_search *known)
 {
     return known->first <= w->first && (known->found == 0 || known->found >= w->first);
@@ -145,19 +146,19 @@ int kv_history_search_time(struct kv_read_txn *t, struct budget *budget, uint64_
         return err;
     if (has_later_change)
         *known = (struct time_search){.first = w.first, .last = metadata->store_revision, .found = found};
-    if (found == 0 && time_ms < metadata->floor_ms)
+    if (found == 0 && time_ms < metadata->compact_time_ms)
         return ERR_NOT_FOUND;
-    *out = has_later_change ? MAX(found, metadata->floor) : metadata->store_revision;
+    *out = has_later_change ? MAX(found, metadata->compact_revision) : metadata->store_revision;
     return 0;
 }
 
-int kv_history_floor_for_age(struct kv_read_txn *t, struct history_age age, raft_index *out)
+int kv_history_compact_revision_for_age(struct kv_read_txn *t, struct history_age age, raft_index *out)
 {
     const struct walk w = walk_of(t, NULL);
     struct history_row row;
     raft_index last_old = 0;
     bool is_followed = false; /* by a revision with the very next number */
-    int err = kv_floor_find_revision(w.rows, w.first, &row);
+    int err = kv_compact_find_revision(w.rows, w.first, &row);
 
     while (err == 0) {
         const bool is_old = row.origin.time_ms + age.most_ms <= age.now_ms;
@@ -171,12 +172,12 @@ int kv_history_floor_for_age(struct kv_read_txn *t, struct history_age age, raft
         }
         if (!is_old && !is_to_come)
             break;
-        err = kv_floor_find_revision(w.rows, row.place.revision + 1, &row);
+        err = kv_compact_find_revision(w.rows, row.place.revision + 1, &row);
     }
     if (err != 0 && err != ERR_NOT_FOUND)
         return err;
     if (last_old == 0)
-        *out = kv_read_txn_metadata(t)->floor;
+        *out = kv_read_txn_metadata(t)->compact_revision;
     else if (is_followed)
         *out = last_old; /* no other revision shows the keys as of that time */
     else

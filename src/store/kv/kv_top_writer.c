@@ -5,7 +5,7 @@
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "store/kv/kv_floor.h"
+#include "store/kv/kv_compact.h"
 #include "store/kv/kv_history.h"
 #include "store/kv/limits.h"
 
@@ -31,7 +31,7 @@ static int take_sample(struct kv_read_txn *t, unsigned which, struct sample *out
     int err = kv_history_overhang(t, bytes_after, &revision);
 
     if (err == 0)
-        err = kv_floor_find_revision(rows, revision.revision, &row);
+        err = kv_compact_find_revision(rows, revision.revision, &row);
     if (err != 0)
         return err;
     copy_name(&out->user, row.origin.user);

@@ -106,7 +106,7 @@ static int check_read(struct kv_applying *a, const struct txn_step *step)
         return 0;
     if (metadata_has_history(m) && a->tables->rows.find == NULL)
         return ERR_INVALID;
-    if (step->store_revision < (metadata_has_history(m) ? m->floor : old_rules_floor(m)))
+    if (step->store_revision < (metadata_has_history(m) ? m->compact_revision : old_rules_compact_revision(m)))
         return kv_applying_lacks(a, COMMAND_PAST_REVISION);
     if (step->store_revision > m->store_revision)
         return kv_applying_lacks(a, COMMAND_FUTURE_REVISION);

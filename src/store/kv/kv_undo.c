@@ -461,9 +461,9 @@ static bool is_in_future(const struct metadata *m, const struct undo *undo)
     return MAX(MAX(undo->revision, undo->seen), undo->planned) > m->store_revision;
 }
 
-static bool is_below_floor(const struct metadata *m, const struct undo *undo)
+static bool is_compacted(const struct metadata *m, const struct undo *undo)
 {
-    if (BROKEN(UNDO_BELOW_FLOOR))
+    if (BROKEN(UNDO_BELOW_COMPACT_REVISION))
         return false;
     if (undo->scope == UNDO_REVISION)
         return undo->revision < m->first;
@@ -478,7 +478,7 @@ int kv_undo_apply(struct kv_applying *a, const struct undo *undo)
     CHECK(a->result->outcome == COMMAND_DONE);
     if (is_in_future(a->metadata, undo))
         return kv_applying_lacks(a, COMMAND_FUTURE_REVISION);
-    if (is_below_floor(a->metadata, undo))
+    if (is_compacted(a->metadata, undo))
         return kv_applying_lacks(a, COMMAND_PAST_REVISION);
     err = kv_rows_settle(&a->tables->rows);
     if (err == 0)
@@ -514,7 +514,7 @@ int kv_history_plan_undo(struct kv_read_txn *t, struct budget *budget, const str
     CHECK(undo->planned == 0);
     if (is_in_future(&u.metadata, undo))
         return ERR_INVALID;
-    if (is_below_floor(&u.metadata, undo))
+    if (is_compacted(&u.metadata, undo))
         return ERR_NOT_FOUND;
     err = run_pass(&u);
     if (err != 0)

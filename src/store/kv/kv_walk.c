@@ -19,7 +19,8 @@ static int take_any(struct kv_walk *w, struct history_row *out)
     return 0;
 }
 
-/* It never goes back, whatever an entry lists: rows below the floor differ between members. */
+/* It never goes back, whatever an entry lists: rows below the compact revision differ between
+ * members. */
 static int take_listed(struct kv_walk *w, struct history_row *out)
 {
     if (w->run.count == 0) {

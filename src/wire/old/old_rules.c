@@ -31,7 +31,7 @@ bool old_rules_raise_revision(const struct metadata *m, const struct record *cha
 }
 
 /* Without a history there is only the present. */
-raft_index old_rules_floor(const struct metadata *m)
+raft_index old_rules_compact_revision(const struct metadata *m)
 {
     CHECK(m->format < FORMAT_HISTORY);
     return m->store_revision;

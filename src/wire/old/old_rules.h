@@ -18,6 +18,6 @@ void old_rules_limit_record(const struct metadata *m, struct record *r);
 /* Whether a change of this record raises the store's revision. */
 bool old_rules_raise_revision(const struct metadata *m, const struct record *changed);
 /* The least revision that a READ may name. */
-raft_index old_rules_floor(const struct metadata *m);
+raft_index old_rules_compact_revision(const struct metadata *m);
 
 #endif

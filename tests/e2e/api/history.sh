@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# at= and /history in a cluster: the past of keys, who changed them, pages, the floor, and that all
-# members have the same after a restart, a snapshot and a restore. Also the examples of the manual.
+# at= and /history in a cluster: the past of keys, who changed them, pages, the compact revision,
+# and that all members have the same after a restart, a snapshot and a restore. Also the examples of
+# the manual.
 # shellcheck disable=SC2317 # functions that `eventually` calls
 . "$(dirname "$0")/../lib.sh"
 begin 30
@@ -169,7 +170,7 @@ for n in 1 2 3; do
     equals "and the same past" two "$(get $n "/db/a/k?at=$moment")"
 done
 
-# ---- the floor ----
+# ---- the compact revision ----
 
 http GET 1 /backup
 cp "$dir/body" "$dir/backup"
@@ -180,7 +181,7 @@ for path in "/db/a/k?at=$((restore - 1))" "/db/?at=$moment" "/history/?revision=
     answers GET 2 "$path" 410 "${json[@]}"
     matches "a restore is the floor" "\"floor\":$restore,\"floor_time\":\"20[-0-9]+T[0-9:.]+Z\"" "$body"
 done
-equals "the floor itself can be read" three "$(get 3 "/db/a/k?at=$restore")"
+equals "the compact revision itself can be read" three "$(get 3 "/db/a/k?at=$restore")"
 equals "the history goes on after it" "{\"key\":\"a/k\",\"etag\":$later,\"value\":\"four\"}" "$(changes 3 /history/)"
 for n in 1 2 3; do stop $n; done
 

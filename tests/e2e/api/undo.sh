@@ -134,7 +134,7 @@ eventually "a follower that is killed after it is ready again" 60 ready 3
 for n in 1 2 3; do equals "member $n has them all" "$sum" "$(values $n big/ | cksum)"; done
 every_acked_is_found_everywhere
 
-# ---- the floor ----
+# ---- the compact revision ----
 
 http GET 1 /backup
 cp "$dir/body" "$dir/backup"

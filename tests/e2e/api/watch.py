@@ -244,7 +244,7 @@ def compact_log(url, index):
     eventually(is_compacted)
 
 
-def raise_floor(url):
+def raise_compact_revision(url):
     floor = put(url, "filler", b"")["etag"]
     same(200, send(url, "POST", "/v3/kv/compaction", b'{"revision":%d}' % floor).status)
     return floor
@@ -257,11 +257,11 @@ def behind_log(url):
     watch.expect(lines)
 
 
-def behind_floor(url):
+def behind_compact_revision(url):
     watch, idle = Watch(url, "floor/"), Watch(url, "idle")
     lines = backlog(url, "floor/")
     compact_log(url, lines[-1]["etag"])
-    floor = raise_floor(url)
+    floor = raise_compact_revision(url)
     same(410, send(url, "HEAD", f"/db/?watch&since={floor - 2}").status)
     same(200, send(url, "HEAD", f"/db/?watch&since={floor - 1}").status)
     got = [line for line in map(json.loads, watch.answer.read().splitlines()) if "revision" not in line]
@@ -281,7 +281,7 @@ def crowd(url):
     # Compacted entries stay readable until later writes have deleted them, a few at a time.
     compact_log(url, put(url, "filler", b"")["etag"])
     watches[0].expect(lines[:1])
-    raise_floor(url)
+    raise_compact_revision(url)
     watches[-1].expect(lines[-1:])
     try:
         watches[1].answer.read()

@@ -73,7 +73,7 @@ eventually "a member with a short log is ready" 10 ready 4
 check "large values come whole, also with HTTP/1.0" "${clients[@]}" large "$(url 4)"
 check "a reader that pauses misses nothing, and holds up no other" "${clients[@]}" paused "$(url 4)"
 check "one that falls behind the log goes on" "${clients[@]}" behind_log "$(url 4)"
-check "one that the floor passes is told so; an idle one goes on" "${clients[@]}" behind_floor "$(url 4)"
+check "one that the compact revision passes is told so; an idle one goes on" "${clients[@]}" behind_compact_revision "$(url 4)"
 check "values that many readers pause in are read again" "${clients[@]}" crowd "$(url 4)"
 
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost \

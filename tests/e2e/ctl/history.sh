@@ -212,7 +212,7 @@ equals "the undo was sent once" 1 "$(grep '^POST /undo?.*prefix=other' relayed |
 gives 0 '^newer$' get other
 stop_writers
 
-# ---- below the floor ----
+# ---- below the compact revision ----
 
 answers POST 1 /v3/kv/compaction 200 "${as_alice[@]}" -d "{\"revision\":$revision}"
 for words in "get app/config -at $first" "ls -at 1h" "undo $second -yes" "undo -prefix app/ -to $first -yes"; do

@@ -125,7 +125,7 @@ check "a lease is granted" curl -sf "$(at 1)/v3/lease/grant" -d '{"ID":255,"TTL"
 check "and gets a key" curl -sf "$(at 1)/v3/kv/put" -d '{"key":"bGVhc2Vk","lease":255}' -o /dev/null
 gives 0 '^1d[0-9hms]+ left of 1d1h, by lease 00000000000000ff$' ttl leased
 
-# ---- the floor ----
+# ---- the compact revision ----
 
 written=$(ctl put secret old -json | tr -cd 0-9)
 replaced=$(ctl put secret new -json | tr -cd 0-9)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A part of a backup: raftctl restore -prefix, get and ls with -from, and the commands that an undo
-# below the floor names.
+# below the compact revision names.
 # shellcheck disable=SC2088 # a tilde in a key must stay
 . "$(dirname "$0")/../lib.sh"
 begin 32
@@ -164,7 +164,7 @@ gives 0 'is valid until you run' user rotate -- -web
 check "an offered name may begin with a dash" paste_offer
 stop 2
 
-# ---- an undo below the floor ----
+# ---- an undo below the compact revision ----
 
 ctl del -prefix app/ -yes >deleted
 deletion=$(sed -n 's/.*raftctl undo //p' deleted)

@@ -135,7 +135,7 @@ if [ -z "$short" ]; then
     finds 'created web/c,deleted web/b,changed web/a' -user web
 fi
 
-# ---- below the floor ----
+# ---- below the compact revision ----
 
 put mark floor
 ctl compact "$revision" -yes >/dev/null

@@ -302,8 +302,8 @@ class Comparison:
         if translate(their_end, unchanged) != translate(our_end, self.to_theirs):
             differ("the end of the watch", request, their_end, our_end)
         if request.get("start_revision") == floor and not their_end:
-            # Of the floor's own revision etcd has lost prev_kv, and some versions the deletions. So
-            # raftd is compared with what etcd sent before its Compact.
+            # Of the compact revision's own revision etcd has lost prev_kv, and some versions the
+            # deletions. So raftd is compared with what etcd sent before its Compact.
             own = [seen for event in self.events[floor] for seen in as_watched(event, request)]
             expected = own + [event for event in expected if revision_of(event) > floor]
             self.counts["events at the floor"] += len(own)

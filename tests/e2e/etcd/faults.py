@@ -205,7 +205,7 @@ def streams_that_need_a_leader_survive_a_short_election():
 
 
 @case(Grpc, Gateway)
-def a_watch_is_cancelled_below_the_floor_and_not_below_the_log(client):
+def a_watch_is_cancelled_below_the_compact_revision_and_not_below_the_log(client):
     c, key = client(leader()), fresh()
     old, floor = c.set(key, b"old"), c.set(key, b"new")
     until(lambda: [c.set(fresh()) for _ in range(50)] and status(leader())["log_first"] > floor + 1)

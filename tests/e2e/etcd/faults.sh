@@ -19,7 +19,7 @@ hands_over() {
 
 start 4 -log-max-entries 200 -max-db-size $((16 << 20)) -idle-timeout 2000
 eventually "a member alone is ready" 10 ready 4
-run_cases faults.py a_watch_is_cancelled_below_the_floor_and_not_below_the_log streams_outlast_the_idle_timeout \
+run_cases faults.py a_watch_is_cancelled_below_the_compact_revision_and_not_below_the_log streams_outlast_the_idle_timeout \
     a_full_store_raises_an_alarm_until_keys_are_deleted
 stop 4
 equals "it stops in an orderly way" 0 "$exit_status"

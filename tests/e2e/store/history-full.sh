@@ -69,7 +69,7 @@ check "keys fill the disk ($fresh)" [ $((fresh > 50 && fresh < 500)) = 1 ]
 answers DELETE 4 "/db/?prefix=key-" 200
 deletion=$(number revision)
 eventually "a deletion on a full disk says that it keeps no history" 5 has_logged 4 "a change keeps no history"
-check "the floor has moved to it" [ "$(number_of 4 floor)" -ge "$deletion" ]
+check "the compact revision has moved to it" [ "$(number_of 4 floor)" -ge "$deletion" ]
 answers POST 4 "/undo?revision=$deletion" 410
 eventually "its pages return to the disk without another write" 10 has_free_mib 4 24
 

@@ -13,7 +13,7 @@ overwrite() {
     curl -s -L -m "$patience" -o /dev/null -w '%{http_code}\n' -X PUT --data-binary "@$dir/value" "${@:4}" \
         "http://$(at "$1")/db/$2#[1-$3]" | grep -c '^20'
 }
-has_floor() {
+has_compact_revision() {
     [ "$(number_of "$1" floor)" = "$2" ]
 }
 has_lost_history() {
@@ -51,10 +51,10 @@ matches "the removal of a member with room is refused" 'only 1 of them reachable
 equals "writes of more than its ballast are taken" 64 "$(overwrite "$first" large 64)"
 eventually "it waits" 20 says "critical: kv$follower: .*\[no_space\]" status
 answers GET "$follower" "/db/app/colour?stale" 404
-check "the floor has stayed" has_floor "$first" "$floor"
+check "the compact revision has stayed" has_compact_revision "$first" "$floor"
 free_disk "$follower"
 eventually "it catches up by itself" 30 is_whole
-check "with the whole history" has_floor "$follower" "$floor"
+check "with the whole history" has_compact_revision "$follower" "$floor"
 
 # ---- the leader ----
 
@@ -62,7 +62,7 @@ fill_disk "$first"
 check "a write at a full leader is taken" ctl put other value
 eventually "another member leads" 10 is_led_by_another "$first"
 gives 0 'Done: 1 restored' undo "$mistake" -yes
-check "the floor has stayed" has_floor "$(leader)" "$floor"
+check "the compact revision has stayed" has_compact_revision "$(leader)" "$floor"
 
 # ---- a majority ----
 

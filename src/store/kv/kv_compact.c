@@ -1,13 +1,13 @@
-/* kv_floor.c -- raises the floor, and finds the revisions that belong to a size. The
+/* kv_compact.c -- raises the compact revision, and finds the revisions that belong to a size. The
  * first row of each revision has the totals of all rows before it, so none of this
  * walks over rows. */
-#include "store/kv/kv_floor.h"
+#include "store/kv/kv_compact.h"
 
 #include "base/err.h"
 #include "base/mutants.h"
 #include "store/kv/kv_history.h"
 
-int kv_floor_find_revision(const struct kv_rows *rows, raft_index revision, struct history_row *out)
+int kv_compact_find_revision(const struct kv_rows *rows, raft_index revision, struct history_row *out)
 {
     int err = rows->find(rows->context, (struct history_place){revision, 0}, ROW_FROM, out);
 
@@ -21,7 +21,7 @@ static int totals_before(const struct kv_rows *rows, const struct metadata *meta
                          struct history_totals *out)
 {
     struct history_row row;
-    int err = kv_floor_find_revision(rows, revision, &row);
+    int err = kv_compact_find_revision(rows, revision, &row);
 
     if (err == 0)
         *out = row.before;
@@ -42,7 +42,7 @@ static int describe(const struct kv_rows *rows, const struct metadata *metadata,
     if (err == 0 && last.place.revision < metadata->first)
         return ERR_NOT_FOUND;
     if (err == 0)
-        err = kv_floor_find_revision(rows, last.place.revision, &first);
+        err = kv_compact_find_revision(rows, last.place.revision, &first);
     if (err == 0)
         err = totals_before(rows, metadata, last.place.revision + 1, &after);
     if (err != 0)
@@ -56,27 +56,27 @@ static int describe(const struct kv_rows *rows, const struct metadata *metadata,
 
 /* ---- the commands ---- */
 
-static int raise_floor(const struct kv_rows *rows, struct metadata *m, raft_index floor)
+static int raise_compact_revision(const struct kv_rows *rows, struct metadata *m, raft_index compact_revision)
 {
-    struct history_revision last = {.time_ms = m->floor_ms};
+    struct history_revision last = {.time_ms = m->compact_time_ms};
     struct history_totals dropped;
     int err = 0;
 
-    if (floor <= m->floor)
+    if (compact_revision <= m->compact_revision)
         return 0;
     err = kv_rows_settle(rows);
     if (err == 0)
-        err = describe(rows, m, floor, &last);
+        err = describe(rows, m, compact_revision, &last);
     if (err == 0 || err == ERR_NOT_FOUND)
-        err = totals_before(rows, m, floor, &dropped);
+        err = totals_before(rows, m, compact_revision, &dropped);
     if (err != 0)
         return err;
     m->kept.bytes -= dropped.bytes - m->dropped.bytes;
     m->kept.sum -= dropped.sum - m->dropped.sum;
     m->dropped = dropped;
-    m->floor = floor;
-    m->first = BROKEN(FLOOR_DROPS_ITS_CHANGES) ? floor + 1 : floor;
-    m->floor_ms = last.time_ms;
+    m->compact_revision = compact_revision;
+    m->first = BROKEN(COMPACT_REVISION_DROPS_ITS_CHANGES) ? compact_revision + 1 : compact_revision;
+    m->compact_time_ms = last.time_ms;
     return 0;
 }
 
@@ -85,35 +85,36 @@ static void drop_all(struct metadata *m)
 {
     m->dropped = history_totals_of_all(m);
     m->kept = (struct history_totals){0, 0};
-    m->floor = m->store_revision + 1;
-    m->first = m->floor;
-    m->floor_ms = m->changed_ms;
+    m->compact_revision = m->store_revision + 1;
+    m->first = m->compact_revision;
+    m->compact_time_ms = m->changed_ms;
 }
 
-int kv_floor_apply(struct kv_applying *a, raft_index floor)
+int kv_compact_by_retention(struct kv_applying *a, raft_index compact_revision)
 {
     struct metadata *m = a->metadata;
     int err = 0;
 
-    if (floor > m->store_revision)
+    if (compact_revision > m->store_revision)
         drop_all(m);
     else
-        err = raise_floor(&a->tables->rows, m, floor);
+        err = raise_compact_revision(&a->tables->rows, m, compact_revision);
     if (m->first > m->store_revision)
         m->store_revision = a->index;
     return err;
 }
 
-int kv_floor_compact(struct kv_applying *a, raft_index floor)
+int kv_compact_by_request(struct kv_applying *a, raft_index compact_revision)
 {
     struct metadata *m = a->metadata;
 
-    if (floor <= m->compacted || (floor < m->floor && BROKEN(COMPACT_AT_ANY_FLOOR)))
+    if (compact_revision <= m->compacted ||
+        (compact_revision < m->compact_revision && BROKEN(COMPACT_AT_ANY_COMPACT_REVISION)))
         return kv_applying_lacks(a, COMMAND_PAST_REVISION);
-    if (floor > m->store_revision)
+    if (compact_revision > m->store_revision)
         return kv_applying_lacks(a, COMMAND_FUTURE_REVISION);
-    m->compacted = floor;
-    return raise_floor(&a->tables->rows, m, floor);
+    m->compacted = compact_revision;
+    return raise_compact_revision(&a->tables->rows, m, compact_revision);
 }
 
 /* ---- searches ---- */
@@ -128,7 +129,7 @@ static int find_last_before(struct kv_read_txn *t, uint64_t bytes, raft_index *o
     while (begin < end) {
         const raft_index middle = begin + (end - begin) / 2;
         struct history_row row;
-        int err = kv_floor_find_revision(rows, middle, &row);
+        int err = kv_compact_find_revision(rows, middle, &row);
 
         if (err != 0 && err != ERR_NOT_FOUND)
             return err;
@@ -143,7 +144,7 @@ static int find_last_before(struct kv_read_txn *t, uint64_t bytes, raft_index *o
     return 0;
 }
 
-int kv_history_floor_for_size(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
+int kv_history_compact_revision_for_size(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
 {
     const struct metadata *metadata = kv_read_txn_metadata(t);
     raft_index last = 0;
@@ -152,16 +153,16 @@ int kv_history_floor_for_size(struct kv_read_txn *t, uint64_t bytes, raft_index 
     if (metadata->kept.bytes > bytes)
         err = find_last_before(t, history_totals_of_all(metadata).bytes - bytes, &last);
     if (err == 0)
-        *out = last != 0 ? last + 1 : metadata->floor;
+        *out = last != 0 ? last + 1 : metadata->compact_revision;
     return err;
 }
 
 int kv_history_overhang(struct kv_read_txn *t, uint64_t bytes, struct history_revision *out)
 {
-    raft_index floor = 0;
-    int err = kv_history_floor_for_size(t, bytes, &floor);
+    raft_index compact_revision = 0;
+    int err = kv_history_compact_revision_for_size(t, bytes, &compact_revision);
 
-    return err != 0 ? err : kv_history_describe(t, floor - 1, out);
+    return err != 0 ? err : kv_history_describe(t, compact_revision - 1, out);
 }
 
 int kv_history_describe(struct kv_read_txn *t, raft_index revision, struct history_revision *out)
