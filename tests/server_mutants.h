@@ -80,7 +80,7 @@
     X(UNDO_ONLY_AS_PLANNED, "an undo overlooks the keys that have changed after its plan")                             \
     X(UNDO_UNBOUNDED, "an undo takes more space than its entry allows")                                                \
     X(USERS_WITHOUT_SNAPSHOT, "a member keeps its old users when it loads a snapshot")                                 \
-    X(LAST_ADMINISTRATOR_GOES, "the last administrator can be removed while the switch is on")                         \
+    X(LAST_ADMINISTRATOR_GOES, "the last administrator can be removed while authentication is enabled")                \
     X(DECIDE_STALE, "the decider answers from a store that does not show all earlier entries")
 
 #define SERVER_MUTANT_NAME(name, text) SERVER_MUTANT_##name,

@@ -111,7 +111,7 @@ static bool may_become_user(const struct api_context *api, const struct user *us
         return false;
     if (has_credentials(user))
         return true;
-    /* the switch may be off */
+    /* authentication may be disabled */
     return !users_have_file(api->users) && !users_have_certificates(api->users);
 }
 

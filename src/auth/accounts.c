@@ -39,11 +39,11 @@ void accounts_hash_token(struct view token, uint8_t hash[AUTH_TOKEN_HASH_SIZE])
 /* Only an import gives a user the first generation. */
 bool accounts_is_inactive(const struct accounts *all, const struct account *user)
 {
-    return user->record.generation == AUTH_FIRST_REVISION && !all->status.is_on && all->status.switched_off == 0;
+    return user->record.generation == AUTH_FIRST_REVISION && !all->status.is_on && all->status.disabled_revision == 0;
 }
 
-/* The two numbers end it with a new password or a new user of the name, and when the switch goes
- * off. */
+/* The two numbers end it with a new password or a new user of the name, and when authentication
+ * is disabled. */
 bool accounts_login_token(const struct accounts *all, const struct account *user, char token[ACCOUNT_LOGIN_TOKEN_SIZE])
 {
     const struct auth_status *status = &all->status;
@@ -54,7 +54,7 @@ bool accounts_login_token(const struct accounts *all, const struct account *user
         return false;
     CHECK(name.size <= AUTH_NAME_MAX);
     codec_put_u64(message, user->record.generation);
-    codec_put_u64(message + 8, status->switched_off);
+    codec_put_u64(message + 8, status->disabled_revision);
     memcpy(message + 16, name.data, name.size);
     CHECK_ALLOC(HMAC(EVP_sha256(), status->login_key, sizeof status->login_key, message, 16 + name.size, mac, NULL) !=
                 NULL);
@@ -251,7 +251,7 @@ static bool changes_logins(const struct auth_status *old, const struct auth_stat
 {
     if (old->is_on != next->is_on) /* it activates imported users */
         return true;
-    if (old->switched_off != next->switched_off || old->has_login_key != next->has_login_key)
+    if (old->disabled_revision != next->disabled_revision || old->has_login_key != next->has_login_key)
         return true;
     return memcmp(old->login_key, next->login_key, sizeof old->login_key) != 0;
 }

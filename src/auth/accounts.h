@@ -65,8 +65,9 @@ void accounts_hash_token(struct view token, uint8_t hash[AUTH_TOKEN_HASH_SIZE]);
 /* Records a use of the token with this hash, if the user has it. */
 void accounts_note_token_use(struct account *user, const uint8_t hash[AUTH_TOKEN_HASH_SIZE], int64_t time_s);
 /* Whether a user of the store came from an etcd with authentication disabled, where it may have
- * been forgotten. Its password and its name in a certificate are not accepted until the switch is
- * first turned on, or it gets a new password. A token is, since only raftd can have issued it. */
+ * been forgotten. Its password and its name in a certificate are not accepted until
+ * authentication is first enabled, or it gets a new password. A token is, since only
+ * raftd can have issued it. */
 bool accounts_is_inactive(const struct accounts *all, const struct account *user);
 /* False: the user has no password or is inactive, or the cluster has no key for logins. */
 bool accounts_login_token(const struct accounts *all, const struct account *user, char token[ACCOUNT_LOGIN_TOKEN_SIZE]);

@@ -427,7 +427,8 @@ bool users_find(struct users *users, struct view credentials, struct user *out)
     return users_note_use(users, out);
 }
 
-/* A token is kept even while none counts: the switch may be on before the request is served. */
+/* A token is kept even while none counts: authentication may be enabled before the request is
+ * served. */
 bool users_identify(struct users *users, struct view credentials, const struct certificate *certificate,
                     struct user *out)
 {

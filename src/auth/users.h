@@ -1,7 +1,7 @@
 /* users.h -- the one table of users, which makes every decision for both APIs (raftd-security(7)).
  *
  * It has two sources: the file of -users, and the store. If both have a name, the file wins. Users
- * count if there is a file, or the store's switch is on. Otherwise every client has every right;
+ * count if there is a file, or authentication is enabled. Otherwise every client has every right;
  * or, with -tls-client-ca, every client that has a valid certificate.
  *
  * Any thread may call these functions. They answer as of what this member has applied; inquiry.h
@@ -86,8 +86,8 @@ bool users_note_use(struct users *users, struct user *u);
 /* Whether authentication is enabled and the credentials are valid. After a failed check, use this
  * to choose the error: every client has RIGHT_STATUS if authentication has just been disabled. */
 bool users_is_authenticated(struct users *users, const struct user *u);
-/* Whether such a client would be an administrator if the switch were on, as far as tokens and
- * certificates tell. */
+/* Whether such a client would be an administrator if authentication were enabled, as far as tokens
+ * and certificates tell. */
 bool users_would_administer(struct users *users, struct view credentials, const struct certificate *certificate);
 /* For a forwarded request: appends the hash of the user's token, but never that of a password. */
 void users_append_token_hash(struct users *users, const struct user *u, struct bytes *out);

@@ -62,7 +62,7 @@ static void make_identity(struct restoration *r, struct raft_pos last)
     r->identity.cluster = clock_random_id();
     r->identity.id = clock_random_id();
     r->identity.is_restored = true;
-    /* A switch that is on is restored with the store, and needs no option. */
+    /* Enabled authentication is restored with the store, and needs no option. */
     if (!r->order->ignores_auth && !r->backup->header.metadata.auth.is_on)
         r->identity.backup_auth = dump_auth_mode(&r->backup->header);
     if (name != NULL)

@@ -178,7 +178,7 @@ static void report_administrators(struct run *r)
                  inactive_count);
 }
 
-/* At the start, and whenever the switch for users has moved. */
+/* At the start, and whenever the authentication setting has changed. */
 static void report_admission(struct run *r)
 {
     const struct options *o = r->options;

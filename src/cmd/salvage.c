@@ -172,9 +172,9 @@ static void note_auth_change(struct salvage_report *r, const struct command *c)
     struct auth_change change;
 
     CHECK(auth_change_decode(c->value, &change) == 0);
-    if (change.kind == AUTH_ENABLE || change.kind == AUTH_SWITCH_ON)
+    if (change.kind == AUTH_ENABLE || change.kind == AUTH_ENABLE_ANY_ADMIN)
         r->must_enable_auth = true;
-    else if (change.kind == AUTH_SWITCH_OFF)
+    else if (change.kind == AUTH_DISABLE)
         r->must_enable_auth = false;
 }
 

@@ -1,8 +1,8 @@
 /* auth.h -- the records that say who may do what: users, roles and limits, and their bytes.
  *
  * They are replicated state, but no keys: they have no history, nobody lists or watches them, and
- * a restore into a running cluster leaves them alone. The switch and the auth revision are in
- * struct metadata. auth_change.h has the command that changes all of them. */
+ * a restore into a running cluster leaves them alone. The authentication setting and the auth
+ * revision are in struct metadata. auth_change.h has the command that changes all of them. */
 #ifndef WIRE_AUTH_H
 #define WIRE_AUTH_H
 
@@ -30,7 +30,7 @@ bool auth_is_root(struct view name);
 enum auth_mode {
     AUTH_MODE_NONE = 0,
     AUTH_MODE_CERTIFICATES = 1, /* -tls-client-ca alone */
-    AUTH_MODE_USERS = 2,        /* -users, or the store's switch */
+    AUTH_MODE_USERS = 2,        /* -users, or the store's authentication setting */
     AUTH_MODE_UNKNOWN           /* the backup does not record it */
 };
 struct options;

@@ -94,8 +94,8 @@ static enum auth_outcome check_subject(const struct auth_change *change)
 
     switch (change->kind) {
     case AUTH_ENABLE:
-    case AUTH_SWITCH_ON:
-    case AUTH_SWITCH_OFF:
+    case AUTH_ENABLE_ANY_ADMIN:
+    case AUTH_DISABLE:
         break;
     case AUTH_USER_ADD:
     case AUTH_SET_LIMITS:
@@ -143,8 +143,8 @@ bool auth_change_restricts(const struct auth_change *change)
     case AUTH_ROLE_GRANT:
         return false;
     case AUTH_ENABLE:
-    case AUTH_SWITCH_ON:
-    case AUTH_SWITCH_OFF:
+    case AUTH_ENABLE_ANY_ADMIN:
+    case AUTH_DISABLE:
     case AUTH_USER_REMOVE:
     case AUTH_USER_SET_PASSWORD:
     case AUTH_USER_REVOKE:

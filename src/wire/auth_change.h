@@ -1,5 +1,5 @@
-/* auth_change.h -- a change of users, roles, limits or the switch, which is the value of a
- * COMMAND_AUTH, and its outcomes. A change takes effect wholly or not at all.
+/* auth_change.h -- a change of users, roles, limits or the authentication setting, which is the
+ * value of a COMMAND_AUTH, and its outcomes. A change takes effect wholly or not at all.
  *
  * It has hashes, but never a password or a token: the member that is asked makes them. */
 #ifndef WIRE_AUTH_CHANGE_H
@@ -13,9 +13,9 @@
 
 /* With the fields that each uses. `name` is that of the user, or for AUTH_ROLE_ of the role. */
 enum auth_change_kind {
-    AUTH_ENABLE = 1,    /* etcd's AuthEnable: the user root must have the role root */
-    AUTH_SWITCH_ON = 2, /* the same, if there is any administrator who can log in */
-    AUTH_SWITCH_OFF = 3,
+    AUTH_ENABLE = 1,           /* etcd's AuthEnable: the user root must have the role root */
+    AUTH_ENABLE_ANY_ADMIN = 2, /* the same, if there is any administrator who can log in */
+    AUTH_DISABLE = 3,
 
     AUTH_USER_ADD = 4,          /* name; password, bars_password, token, roles, permissions */
     AUTH_USER_REMOVE = 5,       /* name. Its limits go with it */
@@ -43,7 +43,7 @@ enum auth_change_kind {
 /* From the options of the proposing member. The store needs these to guard the last
  * administrator, and must not depend on any option itself. */
 struct auth_outside {
-    bool has_file;           /* -users: clients are checked even if the switch is off */
+    bool has_file;           /* -users: clients are checked even if authentication is disabled */
     bool has_administrator;  /* that file has one */
     bool takes_certificates; /* so a user without password and token can log in */
 };
@@ -80,7 +80,7 @@ enum auth_outcome {
 
     /* etcd has none of these. */
     AUTH_INVALID_NAME,       /* too long, or with a byte 0 */
-    AUTH_NO_ADMINISTRATOR,   /* AUTH_SWITCH_ON: none can log in */
+    AUTH_NO_ADMINISTRATOR,   /* AUTH_ENABLE_ANY_ADMIN: none can log in */
     AUTH_LAST_ADMINISTRATOR, /* clients are checked, and none would be left who can log in */
     AUTH_ROTATING,           /* AUTH_USER_ROTATE: the last rotation is not finished */
     AUTH_NOT_ROTATING,       /* there is none to finish or to cancel */

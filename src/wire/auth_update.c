@@ -10,7 +10,7 @@ struct auth_status auth_status_of(const struct metadata *m)
     struct auth_status status = {.is_known = true,
                                  .is_on = m->auth.is_on,
                                  .revision = MAX(m->auth.revision, AUTH_FIRST_REVISION),
-                                 .switched_off = m->auth.switched_off,
+                                 .disabled_revision = m->auth.disabled_revision,
                                  .has_login_key = hash_key_is_set(m->hash_key)};
 
     if (status.has_login_key)

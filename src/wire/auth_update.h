@@ -1,5 +1,5 @@
 /* auth_update.h -- what some entries or a snapshot have done to users, roles, limits and the
- * switch. It stays in this process. */
+ * authentication setting. It stays in this process. */
 #ifndef WIRE_AUTH_UPDATE_H
 #define WIRE_AUTH_UPDATE_H
 
@@ -14,13 +14,14 @@
 
 struct auth_status {
     /* False: this member has lost its store, and waits for a snapshot. Until then it has no
-     * records, and does not know whether the switch is on. */
+     * records, and does not know whether authentication is enabled. */
     bool is_known;
-    bool is_on; /* the switch */
+    bool is_on; /* the authentication setting */
     /* The auth revision. As in etcd it begins at 1, and rises with each change but that of
-     * switching on. */
+     * enabling authentication. */
     uint64_t revision;
-    uint64_t switched_off; /* the auth revision that the last switching off made; 0: none */
+    /* The auth revision at which authentication was last disabled; 0: never. */
+    uint64_t disabled_revision;
     /* The cluster's secret for the tokens of logins. It is in no backup, and a restored cluster has
      * another. There is none before the format upgrade. */
     bool has_login_key;
@@ -28,7 +29,7 @@ struct auth_status {
 };
 struct auth_status auth_status_of(const struct metadata *m);
 
-/* Unlike the auth revision it rises with each change, also with that of switching on. */
+/* Unlike the auth revision it rises with each change, also with enabling authentication. */
 static inline uint64_t auth_version(uint64_t revision, bool is_on)
 {
     return 2 * revision + is_on;

@@ -48,7 +48,8 @@ uint64_t content_row_hash(const struct history_row *row, const struct record *ol
 
 static uint64_t hash_auth(const struct auth_metadata *auth, uint64_t seed)
 {
-    const uint64_t numbers[] = {auth->is_on, auth->revision, auth->switched_off, auth->totals.bytes, auth->totals.sum};
+    const uint64_t numbers[] = {auth->is_on, auth->revision, auth->disabled_revision, auth->totals.bytes,
+                                auth->totals.sum};
 
     return hash_numbers(numbers, sizeof numbers / sizeof *numbers, seed);
 }

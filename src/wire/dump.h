@@ -46,8 +46,9 @@
 
 /* A backup never has the history, or the key for hashes. */
 enum backup_scope {
-    BACKUP_OF_KEYS,   /* and leases */
-    BACKUP_WITH_USERS /* also roles, limits and the switch: for administrators alone */
+    BACKUP_OF_KEYS, /* and leases */
+    /* Also roles, limits and the authentication setting: for administrators alone. */
+    BACKUP_WITH_USERS
 };
 
 struct dump_header {
@@ -61,7 +62,8 @@ struct dump_header {
 
 /* A backup has no history, and so no use for metadata.changed_ms. That field holds the mode of its
  * cluster, so that releases which know no modes still read the file. Their own backups, and all
- * snapshots, have a time or 0 there, which is AUTH_MODE_UNKNOWN unless the switch is on. */
+ * snapshots, have a time or 0 there, which is AUTH_MODE_UNKNOWN unless authentication is
+ * enabled. */
 void dump_set_auth_mode(struct dump_header *h, enum auth_mode mode);
 enum auth_mode dump_auth_mode(const struct dump_header *h);
 

@@ -25,11 +25,11 @@ void auth_metadata_walk(struct codec *c, struct auth_metadata *auth)
 {
     codec_bool(c, &auth->is_on);
     codec_u64(c, &auth->revision);
-    codec_u64(c, &auth->switched_off);
+    codec_u64(c, &auth->disabled_revision);
     codec_u64(c, &auth->totals.bytes);
     codec_u64(c, &auth->totals.sum);
 
-    codec_require(c, auth->switched_off <= auth->revision && auth->revision < ENTRY_POSITION_LIMIT);
+    codec_require(c, auth->disabled_revision <= auth->revision && auth->revision < ENTRY_POSITION_LIMIT);
     codec_require(c, auth->totals.bytes <= AUTH_STATE_BOUND_BYTES);
     codec_require(c, auth->totals.bytes != 0 || auth->totals.sum == 0);
 }

@@ -1,6 +1,6 @@
 /* metadata.h -- the numbers that a store has besides its records: its revision, the extent of its
- * history, the leaders' counter of time, the cluster's key for hashes, and the switch for checks of
- * clients. Those that its format does not have are 0. Entries move them, so they are equal on all
+ * history, the leaders' counter of time, the cluster's key for hashes, and the authentication
+ * setting. Those that its format does not have are 0. Entries move them, so they are equal on all
  * members at each index. */
 #ifndef WIRE_METADATA_H
 #define WIRE_METADATA_H
@@ -55,12 +55,12 @@ struct auth_totals {
 /* The first three are as in struct auth_status (auth_update.h). */
 struct auth_metadata {
     bool is_on;
-    uint64_t revision, switched_off;
+    uint64_t revision, disabled_revision;
     struct auth_totals totals;
 };
 #define AUTH_METADATA_SIZE 33u
 void auth_metadata_walk(struct codec *c, struct auth_metadata *auth);
-/* Whether there is any user, role or limit, or the switch is on. */
+/* Whether there is any user, role or limit, or authentication is enabled. */
 bool auth_metadata_is_used(const struct auth_metadata *auth);
 
 struct metadata {

@@ -62,11 +62,11 @@ void stored_remove(enum auth_kind kind, const char *name)
     follow(&(struct record){.key = auth_key_view(&key), .value = view_of("", 0)}, false);
 }
 
-void stored_switch(bool is_on)
+void stored_auth_setting(bool is_on)
 {
     stored_status.is_on = is_on;
     if (!is_on)
-        stored_status.switched_off = ++stored_status.revision;
+        stored_status.disabled_revision = ++stored_status.revision;
     follow(NULL, false);
 }
 

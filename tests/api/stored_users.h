@@ -15,7 +15,7 @@ void free_test_users(void); /* not while a server runs */
 void stored_begin(void); /* the store has no users, and authentication is enabled */
 void stored_put(const struct auth_record *record);
 void stored_remove(enum auth_kind kind, const char *name);
-void stored_switch(bool is_on);
+void stored_auth_setting(bool is_on);
 
 /* `rights` has words such as r:a..c, w:k, rw:a.. (without an end) and @ROLE, each kind in ascending
  * order. A ~ in a key is a byte 0. A user's token is its name. */

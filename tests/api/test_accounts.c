@@ -194,7 +194,7 @@ static struct user_password login_of(const char *name)
     return login;
 }
 
-START_TEST(a_login_ends_with_its_password_its_user_or_the_switch)
+START_TEST(a_login_ends_with_its_password_its_user_or_the_auth_setting)
 {
     struct user_password login;
 
@@ -208,12 +208,12 @@ START_TEST(a_login_ends_with_its_password_its_user_or_the_switch)
     stored_put_user_with_password("web", "", HASH); /* a new generation */
     ck_assert(!is_known(login.login_token));
     login = login_of("web");
-    stored_switch(false);
-    stored_switch(true);
+    stored_auth_setting(false);
+    stored_auth_setting(true);
     ck_assert(!is_known(login.login_token) && is_known("web"));
     login = login_of("web");
     stored_status.login_key[0]++; /* as in a restored cluster */
-    stored_switch(true);
+    stored_auth_setting(true);
     ck_assert(!is_known(login.login_token));
     login = login_of("web");
     stored_remove(AUTH_USER, "web");
@@ -229,7 +229,7 @@ START_TEST(the_file_makes_clients_checked_and_wins_a_name)
     begin();
     stored_put_user_with_password("web", "@root", HASH);
     stored_put_user_with_password("job", "", HASH);
-    stored_switch(false);
+    stored_auth_setting(false);
     ck_assert(!users_need_credentials(test_users()) && is_known("anybody"));
     ck_assert(users_would_administer(test_users(), V("Bearer web"), NULL) &&
               !users_would_administer(test_users(), V("Bearer job"), NULL));
@@ -256,14 +256,14 @@ START_TEST(a_certificate_names_a_user_of_the_store)
     ck_assert(users_may(test_users(), &u, RIGHT_READ, V("a")) && !users_may(test_users(), &u, RIGHT_WRITE, V("a")));
     ck_assert(!users_identify(test_users(), V(""), &(struct certificate){.name = "job"}, &u));
     ck_assert(!users_identify(test_users(), V(""), &(struct certificate){.name = "web", .fault = "has expired"}, &u));
-    stored_switch(false);
+    stored_auth_setting(false);
     ck_assert(users_identify(test_users(), V(""), &(struct certificate){.name = "job"}, &u) &&
               users_may(test_users(), &u, RIGHT_ADMIN, NO_KEY));
     ck_assert(!users_identify(test_users(), V("web"), NULL, &u));
 }
 END_TEST
 
-START_TEST(a_token_from_before_the_switch_wins_over_its_certificate)
+START_TEST(a_token_from_before_the_auth_setting_wins_over_its_certificate)
 {
     uint8_t hash[USERS_HASH_SIZE];
     struct user known, unknown;
@@ -272,11 +272,11 @@ START_TEST(a_token_from_before_the_switch_wins_over_its_certificate)
     users_take_certificates(test_users(), hash);
     stored_put_user("ops", "@root");
     stored_put_user("web", "r:a..b");
-    stored_switch(false);
+    stored_auth_setting(false);
     ck_assert(users_identify(test_users(), V("web"), &(struct certificate){.name = "ops"}, &known));
     ck_assert(users_identify(test_users(), V("wrong"), &(struct certificate){.name = "ops"}, &unknown));
     ck_assert_str_eq(known.name, "ops");
-    stored_switch(true);
+    stored_auth_setting(true);
     ck_assert(users_may(test_users(), &known, RIGHT_READ, V("a")) &&
               !users_may(test_users(), &known, RIGHT_ADMIN, NO_KEY));
     ck_assert(users_note_use(test_users(), &known) && !users_note_use(test_users(), &unknown));
@@ -305,7 +305,7 @@ START_TEST(only_the_hash_of_a_token_is_forwarded)
 {
     begin();
     stored_put_user_with_password("web", "r:a..b", "$2b$hash");
-    stored_switch(false);
+    stored_auth_setting(false);
     ck_assert(!forwards_hash_of("secret", "Basic d2ViOnNlY3JldA==")); /* web:secret */
     ck_assert(forwards_hash_of("web", "Basic d2ViOndlYg=="));         /* web:web */
     ck_assert(forwards_hash_of("new", "Bearer new"));                 /* the leader may know it */
@@ -403,7 +403,7 @@ END_TEST
 TEST_MAIN("accounts", a_range_check_searches_each_role_once, write_does_not_include_read,
           the_right_to_a_key_is_none_to_its_prefix, roles_add_up_and_change_at_once,
           a_range_is_allowed_if_each_of_its_keys_is, a_refusal_names_the_ranges_that_are_allowed,
-          a_login_ends_with_its_password_its_user_or_the_switch, the_file_makes_clients_checked_and_wins_a_name,
-          a_certificate_names_a_user_of_the_store, a_token_from_before_the_switch_wins_over_its_certificate,
+          a_login_ends_with_its_password_its_user_or_the_auth_setting, the_file_makes_clients_checked_and_wins_a_name,
+          a_certificate_names_a_user_of_the_store, a_token_from_before_the_auth_setting_wins_over_its_certificate,
           only_the_hash_of_a_token_is_forwarded, the_list_has_each_name_once_with_its_last_use,
           many_users_come_one_by_one)

@@ -65,14 +65,14 @@ static void remove_user(void)
     stored_remove(AUTH_USER, "web");
 }
 
-static void switch_on(void)
+static void enable_auth(void)
 {
-    stored_switch(true);
+    stored_auth_setting(true);
 }
 
-static void switch_off(void)
+static void disable_auth(void)
 {
-    stored_switch(false);
+    stored_auth_setting(false);
 }
 
 static const struct {
@@ -103,9 +103,9 @@ START_TEST(a_read_is_decided_after_its_barrier)
     start();
     expect_of_reads(grant, revoke_right, WEB, 403);
     expect_of_reads(grant, remove_user, WEB, 401);
-    expect_of_reads(switch_off, switch_on, "Authorization: Bearer unknown\r\n", 401);
+    expect_of_reads(disable_auth, enable_auth, "Authorization: Bearer unknown\r\n", 401);
     grant();
-    expect_of_reads(switch_off, switch_on, WEB, 200);
+    expect_of_reads(disable_auth, enable_auth, WEB, 200);
     lag_behind(revoke_right);
     ck_assert_int_eq(status_of("GET", "/db/?prefix=k&watch", WEB, NULL), 403);
     end_world(w);
@@ -119,8 +119,8 @@ START_TEST(scheduled_backups_are_given_out_after_a_barrier)
     ck_assert_int_eq(status_of("GET", "/backups/none", WEB, NULL), 404);
     lag_behind(revoke_right);
     ck_assert_int_eq(status_of("GET", "/backups/none", WEB, NULL), 403);
-    switch_off();
-    lag_behind(switch_on);
+    disable_auth();
+    lag_behind(enable_auth);
     ck_assert_int_eq(status_of("GET", "/backups/none", NULL, NULL), 401);
     end_world(w);
 }
@@ -131,9 +131,9 @@ START_TEST(a_member_catches_up_before_it_refuses)
     start();
     expect_of_reads(revoke_right, grant, WEB, 200);
     expect_of_reads(remove_user, grant, WEB, 200);
-    expect_of_reads(switch_on, switch_off, NULL, 200);
+    expect_of_reads(enable_auth, disable_auth, NULL, 200);
 
-    switch_on();
+    enable_auth();
     revoke_right();
     lag_behind(grant);
     ck_assert_int_eq(status_of("PUT", "/db/k", WEB, "1"), 204);
@@ -169,7 +169,7 @@ START_TEST(disabling_authentication_does_not_turn_an_invalid_token_into_a_denial
     start();
     grant();
     lag_behind(remove_user);
-    change_before_refusal = switch_off;
+    change_before_refusal = disable_auth;
     const struct answer *a = send_request(w, "GET", "/backup", WEB, NULL);
 
     ck_assert_int_eq(a->status, 401);
@@ -209,7 +209,7 @@ END_TEST
 START_TEST(a_member_that_does_not_know_its_users_has_no_administrator)
 {
     start();
-    switch_off();
+    disable_auth();
     w->fake->knows_no_users = true;
     ck_assert_int_eq(status_of("GET", "/activity", NULL, NULL), 503);
     ck_assert_int_eq(status_of("GET", "/status", NULL, NULL), 200);
@@ -232,7 +232,7 @@ START_TEST(a_member_that_does_not_know_its_users_calls_no_token_wrong)
     remove_user();
     lag_behind(grant);
     ck_assert_int_eq(status_of("POST", "/v3/kv/put", WEB, "{\"key\":\"aw==\"}"), 200);
-    switch_off();
+    disable_auth();
     ck_assert_int_eq(status_of("POST", "/v3/auth/authenticate", NULL, "{\"name\":\"web\"}"), 503);
     end_world(w);
 }
@@ -386,8 +386,8 @@ START_TEST(a_new_password_counts_at_a_member_that_lags)
     stored_put_user_with_password("web", "rw:~..", HASH_OF("older"));
     lag_behind(change_password);
     ck_assert_int_eq(status_of("GET", "/db/k", basic("web:new"), NULL), 200);
-    switch_off();
-    lag_behind(switch_on);
+    disable_auth();
+    lag_behind(enable_auth);
     ck_assert_int_eq(status_of("GET", "/db/k", basic("web:new"), NULL), 200);
     end_world(w);
 }

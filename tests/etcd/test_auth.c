@@ -77,7 +77,7 @@ static void stop(void)
     use_token(NULL);
 }
 
-START_TEST(the_status_has_the_switch_and_counts_the_changes)
+START_TEST(the_status_has_the_auth_setting_and_counts_the_changes)
 {
     start_member();
     post("auth/status", "{}");
@@ -387,7 +387,7 @@ START_TEST(an_administrator_whom_the_file_hides_is_not_the_one_that_is_left)
 }
 END_TEST
 
-TEST_MAIN("etcd auth", the_status_has_the_switch_and_counts_the_changes,
+TEST_MAIN("etcd auth", the_status_has_the_auth_setting_and_counts_the_changes,
           a_permission_needs_a_type_and_a_range_with_a_key, a_name_or_a_password_that_cannot_be_kept_is_refused,
           a_user_without_a_password_gets_none_and_cannot_log_in, an_empty_new_password_locks_the_account,
           a_login_ignores_the_bytes_that_bcrypt_ignores, a_login_ignores_the_token_that_has_ended,

@@ -30,14 +30,14 @@ static void publish(void)
 
 static void invalidate_token(void)
 {
-    status.switched_off++;
+    status.disabled_revision++;
     publish();
 }
 
 /* As on a member that catches up with the member that issued the token. */
 static void learn_token(void)
 {
-    status.switched_off--;
+    status.disabled_revision--;
     status.is_on = true;
     publish();
 }

@@ -423,7 +423,7 @@ class Run:
         """False: the run cannot begin. The users come first, so no member has authentication without them."""
         if self.until("users cannot be added", self.administrator.prepare) is None:
             return False
-        if self.until("authentication cannot be enabled", lambda: rights.switch_on(self.cluster)) is None:
+        if self.until("authentication cannot be enabled", lambda: rights.enable_auth(self.cluster)) is None:
             return False
         for client in (self.administrator, *self.holders, *self.followers):
             client.start()

@@ -30,7 +30,7 @@ def bearer(token):
     return f"Authorization: Bearer {token}\r\n"
 
 
-def switch_on(cluster):
+def enable_auth(cluster):
     """Adds the administrator that all other clients are, and has clients checked. False: try again."""
     leader = cluster.leader()
     if leader is None:

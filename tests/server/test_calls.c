@@ -445,7 +445,8 @@ START_TEST(no_key_is_served_on_an_old_store)
 }
 END_TEST
 
-/* It applies the log from its beginning, when the switch for users may have been off. */
+/* It applies the log from its beginning, when the authentication setting for users may have been
+ * off. */
 START_TEST(no_key_is_served_from_before_a_member_has_joined)
 {
     struct bytes value = {.limit = 100};

@@ -1,4 +1,4 @@
-/* Users, roles, limits and the switch on whole nodes (service_auth.h). */
+/* Users, roles, limits and the authentication setting on whole nodes (service_auth.h). */
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
@@ -106,7 +106,7 @@ START_TEST(a_refusal_has_its_reason)
     ck_assert_int_eq(change(&servers[0], AUTH_USER_ADD, ""), SERVICE_CONFLICT);
     ck_assert_int_eq(result.applied.auth, AUTH_USER_NAME_EMPTY);
     ck_assert_str_eq(result.text, "the name of the user is empty");
-    ck_assert_int_eq(change(&servers[0], AUTH_SWITCH_ON, ""), SERVICE_CONFLICT);
+    ck_assert_int_eq(change(&servers[0], AUTH_ENABLE_ANY_ADMIN, ""), SERVICE_CONFLICT);
     ck_assert_int_eq(result.applied.auth, AUTH_NO_ADMINISTRATOR);
 
     s = node_lock(servers[0].node);

@@ -151,8 +151,9 @@ int kv_store_scrub_auth(struct kv_store *s, unsigned *looked)
 
 void users_change(struct machine *leader)
 {
-    static const enum auth_change_kind kinds[] = {AUTH_USER_ADD,    AUTH_USER_ADD,  AUTH_USER_REMOVE, AUTH_USER_GRANT,
-                                                  AUTH_USER_REVOKE, AUTH_SWITCH_ON, AUTH_SWITCH_ON,   AUTH_SWITCH_OFF};
+    static const enum auth_change_kind kinds[] = {AUTH_USER_ADD,         AUTH_USER_ADD,    AUTH_USER_REMOVE,
+                                                  AUTH_USER_GRANT,       AUTH_USER_REVOKE, AUTH_ENABLE_ANY_ADMIN,
+                                                  AUTH_ENABLE_ANY_ADMIN, AUTH_DISABLE};
     struct world *w = leader->world;
     struct auth_change change = {.kind = kinds[sim_below(w, sizeof kinds / sizeof *kinds)], .token = any_token()};
     struct bytes encoded = {.limit = BYTES_NO_LIMIT};
@@ -181,10 +182,10 @@ static bool is_possible(const struct auth_change *change, struct user_bits befor
         return (before.users & bit) == 0;
     if (change->kind == AUTH_USER_REVOKE)
         return (before.administrators & bit) != 0;
-    return change->kind == AUTH_SWITCH_ON || change->kind == AUTH_SWITCH_OFF || (before.users & bit) != 0;
+    return change->kind == AUTH_ENABLE_ANY_ADMIN || change->kind == AUTH_DISABLE || (before.users & bit) != 0;
 }
 
-/* Whatever the change is: with the switch on there is an administrator. */
+/* Whatever the change is: with authentication enabled there is an administrator. */
 bool users_model_apply(struct store_state *model, struct view encoded)
 {
     struct auth_metadata *auth = &model->metadata.auth;
@@ -194,8 +195,8 @@ bool users_model_apply(struct store_state *model, struct view encoded)
     bool is_on = auth->is_on;
 
     CHECK(auth_change_decode(encoded, &change) == 0);
-    if (change.kind == AUTH_SWITCH_ON || change.kind == AUTH_SWITCH_OFF) {
-        is_on = change.kind == AUTH_SWITCH_ON;
+    if (change.kind == AUTH_ENABLE_ANY_ADMIN || change.kind == AUTH_DISABLE) {
+        is_on = change.kind == AUTH_ENABLE_ANY_ADMIN;
     } else {
         const bool grants = change.kind == AUTH_USER_ADD || change.kind == AUTH_USER_GRANT;
 

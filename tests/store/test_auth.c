@@ -1,5 +1,5 @@
-/* test_auth.c -- users, roles, limits and the switch in the store: the rules of each change, the
- * mirror, snapshots and backups, corruption, and the bounds. */
+/* test_auth.c -- users, roles, limits and the authentication setting in the store: the rules of
+ * each change, the mirror, snapshots and backups, corruption, and the bounds. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -438,9 +438,9 @@ START_TEST(root_is_guarded_as_in_etcd)
     REFUSED(AUTH_USER_REVOKE, AUTH_ROOT, AUTH_ROOT_IS_GUARDED);
     DONE(AUTH_USER_REMOVE, "other");
 
-    DONE(AUTH_SWITCH_OFF, "");
-    DONE(AUTH_SWITCH_OFF, "");
-    ck_assert_uint_eq(auth_mirror_status(mirror).switched_off, 6);
+    DONE(AUTH_DISABLE, "");
+    DONE(AUTH_DISABLE, "");
+    ck_assert_uint_eq(auth_mirror_status(mirror).disabled_revision, 6);
     ck_assert_uint_eq(revision(), 6);
     DONE(AUTH_USER_REMOVE, AUTH_ROOT);
 }
@@ -451,11 +451,12 @@ START_TEST(the_last_administrator_stays)
     upgrade_format();
     with_role(AUTH_ROOT);
     ck_assert_int_eq(submit((struct auth_change){.kind = AUTH_USER_ADD, .name = T(AUTH_ROOT)}), AUTH_DONE);
-    REFUSED(AUTH_SWITCH_ON, "", AUTH_NO_ADMINISTRATOR); /* root has neither password nor token */
+    /* Root has neither password nor token. */
+    REFUSED(AUTH_ENABLE_ANY_ADMIN, "", AUTH_NO_ADMINISTRATOR);
     REFUSED(AUTH_ENABLE, "", AUTH_NO_ADMINISTRATOR);
     add_administrator("ann");
     add_administrator("bob");
-    DONE(AUTH_SWITCH_ON, "");
+    DONE(AUTH_ENABLE_ANY_ADMIN, "");
 
     DONE(AUTH_USER_REMOVE, "ann");
     REFUSED(AUTH_USER_REMOVE, "bob", AUTH_LAST_ADMINISTRATOR);
@@ -480,7 +481,7 @@ START_TEST(a_file_of_users_counts_for_the_guard)
     outside.has_administrator = true;
     DONE(AUTH_ROLE_REMOVE, AUTH_ROOT);
     ck_assert_str_eq(rights_of(AUTH_USER, "ann"), "");
-    DONE(AUTH_SWITCH_ON, "");
+    DONE(AUTH_ENABLE_ANY_ADMIN, "");
 }
 END_TEST
 
@@ -495,7 +496,7 @@ static void fill(void)
     DONE(AUTH_USER_ADD, "web");
     add_administrator("ann");
     ck_assert_int_eq(set_limits("web", (struct auth_limits){1, 2, 3}), AUTH_DONE);
-    DONE(AUTH_SWITCH_ON, "");
+    DONE(AUTH_ENABLE_ANY_ADMIN, "");
     ck_assert_int_eq(kv_store_commit(s), 0);
 }
 
@@ -529,10 +530,10 @@ START_TEST(each_change_moves_the_hash_of_the_store)
     before = hash_of_store();
     REFUSED(AUTH_ROLE_ADD, "ops", AUTH_ROLE_EXISTS);
     ck_assert_uint_eq(hash_of_store(), before);
-    DONE(AUTH_SWITCH_OFF, "");
+    DONE(AUTH_DISABLE, "");
     ck_assert_uint_ne(hash_of_store(), before);
     before = hash_of_store();
-    DONE(AUTH_SWITCH_ON, ""); /* which changes nothing else */
+    DONE(AUTH_ENABLE_ANY_ADMIN, ""); /* which changes nothing else */
     ck_assert_uint_ne(hash_of_store(), before);
 }
 END_TEST
@@ -787,7 +788,7 @@ START_TEST(the_cost_is_linear_in_the_number_of_users)
 
     upgrade_format();
     add_administrator("zoe");
-    DONE(AUTH_SWITCH_ON, "");
+    DONE(AUTH_ENABLE_ANY_ADMIN, "");
     few = add_and_remove(100);
     ck_assert_uint_le(add_and_remove(10000), 101 * few);
     ck_assert_str_eq(names_of(AUTH_USER), "zoe");

@@ -1,4 +1,4 @@
-// The dialogues that change users, and the one that switches the checks. The members judge names,
+// The dialogues that change users, and the one that enables or disables authentication. The members judge names,
 // rights and limits, so these send what was typed.
 import {asFailure} from './api.js';
 import {decode, encode, shown, typed} from './bytes.js';
@@ -148,9 +148,9 @@ export function removeUser({name}, changed) {
     "The user's tokens, password, permissions and rate limits are deleted immediately. This cannot be undone."));
 }
 
-// ---- the switch. Afterwards the page is loaded again, since its user is another ----
+// ---- the authentication setting. Afterwards the page is loaded again, since its user is another ----
 
-function switchChecksOn() {
+function enableAuthentication() {
   const dialog = openDialog('Enable authentication?', {label: 'Enable', kind: 'primary', run});
   const field = input('admin-token', '', {type: 'password', pattern: '\\s*[!-~]*\\s*'});
 
@@ -170,7 +170,7 @@ function switchChecksOn() {
     labelled('Administrator token', field, 'This verifies that you will keep access. A certificate also works.'));
 }
 
-function switchChecksOff() {
+function disableAuthentication() {
   const dialog = openDialog('Disable authentication?', {label: 'Disable', kind: 'danger', run});
 
   async function run() {
@@ -183,4 +183,4 @@ function switchChecksOff() {
 }
 
 /** @param {boolean} isOn As they are to be. */
-export const switchChecks = isOn => isOn ? switchChecksOn() : switchChecksOff();
+export const setAuthentication = isOn => isOn ? enableAuthentication() : disableAuthentication();

@@ -4,7 +4,7 @@ import {badge, button, el, emptyState, fill, notice} from './dom.js';
 import {leader} from './members.js';
 import {user as self} from './session.js';
 import {table} from './table.js';
-import {addUser, editLimits, editRights, endToken, nameOf, removeUser, rotate, switchChecks} from './user_dialogs.js';
+import {addUser, editLimits, editRights, endToken, nameOf, removeUser, rotate, setAuthentication} from './user_dialogs.js';
 import {age, count, list, number, size} from './words.js';
 
 /**
@@ -103,7 +103,7 @@ export function usersTab(root) {
     function draw(all) {
       const isOn = all.switch;
       search.oninput = () => draw(all);
-      fill(tools, !all.file && button(`${isOn ? 'Disable' : 'Enable'} authentication`, () => switchChecks(!isOn)),
+      fill(tools, !all.file && button(`${isOn ? 'Disable' : 'Enable'} authentication`, () => setAuthentication(!isOn)),
         button('Add user', () => addUser(load), 'primary'));
       fill(body, ...report(all, search.value.trim(), load));
     }

@@ -20,7 +20,7 @@ enum plain_type {
     PLAIN_RESTORE,
     PLAIN_RENEW,
     PLAIN_MEMBERS,  /* changes of the members or of the leader */
-    PLAIN_USERS,    /* changes of users or of the switch */
+    PLAIN_USERS,    /* changes of users or of the authentication setting */
     PLAIN_ACTIVITY, /* a survey waits for a member that hangs, which is no slowness of this one */
     PLAIN_WAIT,
     PLAIN_WATCH

@@ -121,7 +121,7 @@ static int read_limits(const json_t *body, struct user_request *r, struct why *w
     return 0;
 }
 
-static int read_switch(const json_t *body, struct user_request *r, struct why *why)
+static int read_auth_setting(const json_t *body, struct user_request *r, struct why *why)
 {
     return read_flag(body, "on", &r->on, why);
 }
@@ -136,7 +136,7 @@ static const struct form {
     [FIELDS_OF_ROTATION] = {"name, finish, cancel", true, read_rotation},
     [FIELDS_OF_LIMITS] = {"name, requests, write_bytes, watches", true, read_limits},
     [FIELDS_OF_REMOVAL] = {"name", true, NULL},
-    [FIELDS_OF_SWITCH] = {"on", false, read_switch},
+    [FIELDS_OF_AUTH_SETTING] = {"on", false, read_auth_setting},
 };
 
 static int read_body(const json_t *body, const struct form *form, struct user_request *r, struct why *why)

@@ -17,11 +17,11 @@ enum user_fields {
     FIELDS_OF_ROTATION,
     FIELDS_OF_LIMITS,
     FIELDS_OF_REMOVAL,
-    FIELDS_OF_SWITCH
+    FIELDS_OF_AUTH_SETTING
 };
 
 struct user_request {
-    char name[AUTH_NAME_MAX + 1];    /* "" for the switch */
+    char name[AUTH_NAME_MAX + 1];    /* "" for the authentication setting */
     struct shown_name shown;         /* the same for messages, in which a long one is cut */
     struct bytes roles, permissions; /* lists (wire/auth.h): its rights */
     struct auth_limits limits;       /* AUTH_LIMIT_UNCHANGED unless they are given */

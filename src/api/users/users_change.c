@@ -1,4 +1,4 @@
-/* POST /users/VERB: a change of one user, or of the switch.
+/* POST /users/VERB: a change of one user, or of the authentication setting.
  *
  * The store decides all that must hold even if two changes race, such as that an administrator is
  * left. This file refuses what the store cannot know: a user of the file, and a change that would
@@ -253,7 +253,7 @@ static void remove_user(struct exchange *x, const struct user_request *r)
         commit_and_answer(x, r, AUTH_USER_REMOVE);
 }
 
-/* ---- the switch ---- */
+/* ---- the authentication setting ---- */
 
 static void count_administrator(void *count, const struct user_facts *facts)
 {
@@ -261,7 +261,7 @@ static void count_administrator(void *count, const struct user_facts *facts)
         ++*(uint64_t *)count;
 }
 
-static bool may_switch_on(struct exchange *x, const struct user_request *r)
+static bool may_enable_auth(struct exchange *x, const struct user_request *r)
 {
     const struct view credentials = x->head->fields.headers[HEADER_AUTHORIZATION];
     uint64_t administrators = 0;
@@ -278,7 +278,7 @@ static bool may_switch_on(struct exchange *x, const struct user_request *r)
     return false;
 }
 
-static bool may_switch_off(struct exchange *x)
+static bool may_disable_auth(struct exchange *x)
 {
     if (!users_have_file(x->api->users))
         return true;
@@ -310,12 +310,12 @@ static const char *outlook_of(const struct exchange *x, const struct user_reques
     return "Every client that can connect will be able to read and change everything. The users are kept.";
 }
 
-static void switch_checks(struct exchange *x, const struct user_request *r)
+static void change_auth_setting(struct exchange *x, const struct user_request *r)
 {
-    if (!(r->on ? may_switch_on(x, r) : may_switch_off(x)))
+    if (!(r->on ? may_enable_auth(x, r) : may_disable_auth(x)))
         return;
     if (!r->dry_run) {
-        commit_and_answer(x, r, r->on ? AUTH_SWITCH_ON : AUTH_SWITCH_OFF);
+        commit_and_answer(x, r, r->on ? AUTH_ENABLE_ANY_ADMIN : AUTH_DISABLE);
         return;
     }
     json_t *answer = answer_of(x, r);
@@ -377,5 +377,5 @@ void api_users_remove(struct exchange *x)
 
 void api_users_checks(struct exchange *x)
 {
-    handle(x, FIELDS_OF_SWITCH, switch_checks);
+    handle(x, FIELDS_OF_AUTH_SETTING, change_auth_setting);
 }

@@ -9,7 +9,7 @@
 
 /* client_ask for /users and the paths below it, which older members lack. */
 enum outcome user_ask(struct client *client, const struct request *request);
-/* Names the command that switches checks on, unless the member's answer says that they are. */
+/* Names the command that enables authentication, unless the member's answer says that it is on. */
 void user_warn_if_unchecked(const struct arguments *args, const json_t *answer);
 
 #endif

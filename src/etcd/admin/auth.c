@@ -73,7 +73,7 @@ void auth_handle_enable(struct rpc *r)
     if (users_source_of(r->api->users, root) != USER_OF_FILE)
         auth_write(r, (struct auth_change){.kind = AUTH_ENABLE});
     else if (auth_user_has_role(r, root, root))
-        auth_write(r, (struct auth_change){.kind = AUTH_SWITCH_ON});
+        auth_write(r, (struct auth_change){.kind = AUTH_ENABLE_ANY_ADMIN});
     else
         auth_fail(r, AUTH_ROOT_LACKS_ROLE);
 }
@@ -87,7 +87,7 @@ void auth_handle_disable(struct rpc *r)
             r, GRPC_PRECONDITION,
             "authentication cannot be disabled while a users file is in use: first restart all members without -users");
     else
-        auth_write(r, (struct auth_change){.kind = AUTH_SWITCH_OFF});
+        auth_write(r, (struct auth_change){.kind = AUTH_DISABLE});
 }
 
 /* ---- AuthStatus ---- */

@@ -1,5 +1,5 @@
-/* auth_write.h -- makes a change of users, roles or the switch for a handler of Auth, and has
- * etcd's errors for its outcomes. */
+/* auth_write.h -- makes a change of users, roles or the authentication setting for a handler of
+ * Auth, and has etcd's errors for its outcomes. */
 #ifndef ETCD_ADMIN_AUTH_WRITE_H
 #define ETCD_ADMIN_AUTH_WRITE_H
 

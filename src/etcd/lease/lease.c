@@ -201,7 +201,8 @@ void lease_handle_revoke(struct rpc *r)
         rpc_fail(r, GRPC_NOT_FOUND, LEASE_NOT_FOUND);
         return;
     }
-    /* A stale read will do: a member that has applied the switch has the grants before it. */
+    /* A stale read will do: a member that has applied the authentication setting has the grants
+     * before it. */
     if (may_revoke_any_lease(r))
         revoke_own(r);
     else

@@ -18,8 +18,8 @@
 #include "etcd/rpc/rpc.h"
 #include "wire/record.h"
 
-/* Whether it was granted while nobody was checked, or has come from etcd. Until the switch is on, a
- * file of users guards such a lease as that of another user, as in release 0.3.0. */
+/* Whether it was granted while nobody was checked, or has come from etcd. Until authentication is
+ * enabled, a file of users guards such a lease as that of another user, as in release 0.3.0. */
 bool lease_rights_is_ownerless(const struct rpc *r, const struct record *lease);
 
 /* In the event loop. These three run `next`, at once or after waits, if the user may use the lease

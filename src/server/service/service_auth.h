@@ -34,7 +34,7 @@ void service_auth_list(struct node *n, enum auth_kind kind, struct bytes *record
 void service_auth_follow(struct node *n, auth_follower *follow, void *context);
 
 /* False: this member has lost its store, or has not applied the entry by which it has joined. The
- * switch may be on although it has not seen that. */
+ * authentication setting may have changed although it has not seen that. */
 bool service_auth_is_known(struct node *n);
 /* Whether a barrier could bring changes: a leader is known, and it is another member, or has yet to
  * apply the entries of earlier terms. */

@@ -29,7 +29,7 @@ static void add_forecasts(struct node *n, const char *quota_remedy, struct condi
                          "the disk of DATADIR has only %" PRIu64 " MiB free; free disk space", disk.free_bytes >> 20);
 }
 
-/* A member with -users does not start like this. But etcd's installers switch checks on at any
+/* A member with -users does not start like this. But etcd's installers enable authentication at any
  * time, and would fail at a refusal. */
 static void add_open_peer_port(struct node *n, struct conditions *out)
 {

@@ -137,8 +137,8 @@ static const struct {
     const char *subject; /* the field for the name; NULL: it has none */
 } auth_deeds[AUTH_CHANGE_KIND_LAST + 1] = {
     [AUTH_ENABLE] = {"checks of clients switched on", NULL},
-    [AUTH_SWITCH_ON] = {"checks of clients switched on", NULL},
-    [AUTH_SWITCH_OFF] = {"checks of clients switched off", NULL},
+    [AUTH_ENABLE_ANY_ADMIN] = {"checks of clients switched on", NULL},
+    [AUTH_DISABLE] = {"checks of clients switched off", NULL},
     [AUTH_USER_ADD] = {"user added", "name"},
     [AUTH_USER_REMOVE] = {"user removed", "name"},
     [AUTH_USER_SET_PASSWORD] = {"password changed", "name"},

@@ -1,5 +1,5 @@
-/* import_auth.h -- reads the users and roles of a snapshot of etcd, and its switch, as records of
- * wire/auth.h. They are held in memory, as every member will hold them.
+/* import_auth.h -- reads the users and roles of a snapshot of etcd, and its authentication setting,
+ * as records of wire/auth.h. They are held in memory, as every member will hold them.
  *
  *     auth       authEnabled -> one byte; authRevision -> u64, big-endian
  *     authRoles  name -> protobuf: 1 name, each 2 a permission: 1 type, 2 key, 3 end

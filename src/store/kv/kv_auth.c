@@ -225,7 +225,7 @@ static bool is_guarded_root(const struct changing *c)
     return c->metadata->is_on && auth_is_root(c->change.name);
 }
 
-/* ---- the switch ---- */
+/* ---- the authentication setting ---- */
 
 static int require_root_user(struct changing *c)
 {
@@ -238,7 +238,7 @@ static int require_root_user(struct changing *c)
     return has_root(&c->subject.record) ? 0 : refuse(c, AUTH_ROOT_LACKS_ROLE);
 }
 
-static int switch_on(struct changing *c)
+static int enable_auth(struct changing *c)
 {
     bool has_administrator = c->change.outside.has_administrator;
     int err = 0;
@@ -262,12 +262,12 @@ static uint64_t next_revision(const struct changing *c)
     return c->metadata->revision + 1;
 }
 
-static void switch_off(struct changing *c)
+static void disable_auth(struct changing *c)
 {
     if (!c->metadata->is_on)
         return;
     c->metadata->is_on = false;
-    c->metadata->switched_off = next_revision(c);
+    c->metadata->disabled_revision = next_revision(c);
     c->has_changed = true;
 }
 
@@ -564,10 +564,10 @@ static int apply(struct changing *c)
 {
     switch (c->change.kind) {
     case AUTH_ENABLE:
-    case AUTH_SWITCH_ON:
-        return switch_on(c);
-    case AUTH_SWITCH_OFF:
-        switch_off(c);
+    case AUTH_ENABLE_ANY_ADMIN:
+        return enable_auth(c);
+    case AUTH_DISABLE:
+        disable_auth(c);
         return 0;
     case AUTH_USER_ADD:
         return add_user(c);

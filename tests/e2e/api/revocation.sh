@@ -61,7 +61,7 @@ right='{"name":"web","rights":"write:app/"}'
 change add '{"name":"ops","rights":"admin"}'
 ops=$token
 missed checks '{"on":true}'
-equals "the switch counts" 401 "$(on_waking nobody GET /db/app/k)"
+equals "the authentication setting counts" 401 "$(on_waking nobody GET /db/app/k)"
 missed add '{"name":"web","rights":"read:other/"}'
 web=$token
 equals "a new user is known" 200 "$(on_waking "$web" GET /status)"
@@ -157,7 +157,7 @@ for write in put large-put etcd-put bulk; do
     equals "the new leader refuses the $write" 403 "$(<"$dir/$write")"
 done
 
-# ---- a member that joins applies the log from its beginning, when the switch was off ----
+# ---- a member that joins applies the log from its beginning, when authentication was disabled ----
 
 start_member 1
 start_member 4 -join "localhost:$(port 2)"

@@ -46,7 +46,7 @@ def etcds_users():
     etcd("user/grant", user=ODD_NAME, role="<i>r")
 
 
-def switching_on(web, ops):
+def enabling_auth(web, ops):
     click("Enable authentication")
     enter("#admin-token", web)
     submit("would lock you out")
@@ -106,6 +106,6 @@ with browser():
     fits("no-users")
     web_token, ops_token = add("web", "write:app/ read:config/"), add("ops", "admin")
     etcds_users()
-    switching_on(web_token, ops_token)
+    enabling_auth(web_token, ops_token)
     changes(web_token)
     own_user()

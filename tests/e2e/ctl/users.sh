@@ -49,7 +49,7 @@ start_named
 # ---- while authentication is disabled ----
 
 type_example user-add
-matches "the token is printed, and the command that switches checks on" \
+matches "the token is printed, and the command that enables authentication" \
     $'^[0-9a-f]{64}\nraftctl: authentication is disabled.*raftctl auth enable -token-file FILE$' "$typed"
 head -n 1 <<<"$typed" >old.token
 gives 2 'already exists.*user grant' user add web read -out second.token

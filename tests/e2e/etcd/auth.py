@@ -1,4 +1,4 @@
-"""What a comparison with etcd cannot show of the service Auth. tests/e2e/etcd/auth.sh has switched it on."""
+"""What a comparison with etcd cannot show of the service Auth. tests/e2e/etcd/auth.sh has enabled it."""
 import concurrent.futures
 import itertools
 
