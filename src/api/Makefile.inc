@@ -24,10 +24,10 @@ libapi_a_SOURCES = \
 	src/api/exchange/plain_types.h \
 	src/api/exchange/query.c \
 	src/api/exchange/query.h \
+	src/api/exchange/rate_limits.c \
+	src/api/exchange/rate_limits.h \
 	src/api/exchange/refusal.c \
 	src/api/exchange/refusal.h \
-	src/api/exchange/user_limits.c \
-	src/api/exchange/user_limits.h \
 	src/api/handlers.h \
 	src/api/history/filter_query.c \
 	src/api/history/filter_query.h \

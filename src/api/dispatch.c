@@ -6,8 +6,8 @@
 #include "api/exchange/access.h"
 #include "api/exchange/exchange.h"
 #include "api/exchange/query.h"
+#include "api/exchange/rate_limits.h"
 #include "api/exchange/refusal.h"
-#include "api/exchange/user_limits.h"
 #include "api/limits.h"
 #include "api/page.h"
 #include "api/routes.h"
@@ -181,7 +181,7 @@ static void admit(struct exchange *x, struct new_request request)
         if (access_needs_admin(request.access))
             x->asked.right = RIGHT_ADMIN;
         access_note_right(x, x->asked.right);
-        if (user_limits_admit(x))
+        if (rate_limits_admit(x))
             handle_admitted(x);
         break;
     case REFUSED_STOPPING:
@@ -273,7 +273,7 @@ static void end_request(struct http_request *request)
     ended.key = x->key;
     if (x->excess.kind != LIMIT_NONE)
         ended.outcome = OUTCOME_LIMITED;
-    user_limits_settle(x);
+    rate_limits_settle(x);
     request_ended(x->api, &ended);
 }
 

@@ -191,7 +191,7 @@ static void add_account(struct accounts *all, struct account *a)
         add_token(all, a, &a->tokens[i]);
     renew_login(all, a);
     all->password_count += a->record.password.size > 0;
-    all->limits_count += a->record.kind == AUTH_LIMITS;
+    all->rate_limits_count += a->record.kind == AUTH_RATE_LIMITS;
     all->admin_count += a->is_admin;
 }
 
@@ -200,7 +200,7 @@ static void remove_account(struct accounts *all, struct account *a)
     if (a == NULL)
         return;
     all->password_count -= a->record.password.size > 0;
-    all->limits_count -= a->record.kind == AUTH_LIMITS;
+    all->rate_limits_count -= a->record.kind == AUTH_RATE_LIMITS;
     all->admin_count -= a->is_admin;
     remove_token(all, &a->login);
     for (unsigned i = 0; i < a->token_count; i++)

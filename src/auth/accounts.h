@@ -1,5 +1,5 @@
-/* accounts.h -- the users, roles and limits of one source, by name and by token. users.c has one
- * such table for the file and one for the store, and guards them.
+/* accounts.h -- the users, roles and rate limits of one source, by name and by token. users.c has
+ * one such table for the file and one for the store, and guards them.
  *
  * A change costs the size of its record, and the logarithm of the number of records. */
 #ifndef AUTH_ACCOUNTS_H
@@ -41,7 +41,7 @@ struct account {
 struct accounts {
     struct auth_status status;
     size_t password_count; /* users that have one */
-    size_t limits_count;
+    size_t rate_limits_count;
     size_t admin_count;
     void *by_name;  /* of tsearch: by kind, then by name */
     void *by_token; /* likewise */

@@ -1,4 +1,4 @@
-/* throttle.h -- holds each user to its limits (struct auth_limits), at this member alone.
+/* throttle.h -- holds each user to its limits (struct rate_limits), at this member alone.
  *
  * A limit of a rate is a leaky bucket that takes the amount of one second. A request passes if the
  * bucket is not full, and is then added whole. So a write of any size can pass, and the later ones
@@ -35,12 +35,12 @@ struct why excess_explain(const struct excess *excess); /* in ASCII, without the
 
 struct throttled_user {
     const char *name; /* "": it is not known, and has no limits */
-    struct auth_limits limits;
+    struct rate_limits limits;
 };
 
 static inline struct throttled_user throttled_user_of(struct users *users, const struct user *u)
 {
-    return (struct throttled_user){users_proven_name(u), users_limits(users, u)};
+    return (struct throttled_user){users_proven_name(u), users_rate_limits(users, u)};
 }
 
 struct throttle;

@@ -27,7 +27,7 @@ struct users {
 
     /* Written with the lock, and read without it, so that a server without users takes no lock for
      * a request. */
-    _Atomic bool has_file, takes_certificates, is_on, has_passwords, has_limits;
+    _Atomic bool has_file, takes_certificates, is_on, has_passwords, has_rate_limits;
     _Atomic uint64_t version;
 };
 
@@ -151,7 +151,7 @@ void users_follow_store(void *context, const struct auth_update *update)
     users->is_lockout_current = false;
     users->is_on = update->status.is_on;
     users->has_passwords = users->of_store.password_count > 0;
-    users->has_limits = users->of_store.limits_count > 0;
+    users->has_rate_limits = users->of_store.rate_limits_count > 0;
     users->version = auth_version(update->status.revision, update->status.is_on); /* last of all */
     pthread_mutex_unlock(&users->lock);
     accounts_clear(&fresh);
@@ -578,21 +578,21 @@ void users_list_ranges(struct users *users, const struct user *u, enum right rig
 }
 
 /* With the lock. */
-static struct auth_limits limits_of(struct users *users, struct view name)
+static struct rate_limits rate_limits_of(struct users *users, struct view name)
 {
-    const struct account *a = accounts_find(&users->of_store, AUTH_LIMITS, name);
+    const struct account *a = accounts_find(&users->of_store, AUTH_RATE_LIMITS, name);
 
-    return a != NULL ? a->record.limits : (struct auth_limits){.requests = 0};
+    return a != NULL ? a->record.limits : (struct rate_limits){.requests = 0};
 }
 
-struct auth_limits users_limits(struct users *users, const struct user *u)
+struct rate_limits users_rate_limits(struct users *users, const struct user *u)
 {
-    struct auth_limits limits = {.requests = 0};
+    struct rate_limits limits = {.requests = 0};
 
-    if (!users->has_limits)
+    if (!users->has_rate_limits)
         return limits;
     pthread_mutex_lock(&users->lock);
-    limits = limits_of(users, view_of_text(users_proven_name(u)));
+    limits = rate_limits_of(users, view_of_text(users_proven_name(u)));
     pthread_mutex_unlock(&users->lock);
     return limits;
 }
@@ -611,9 +611,9 @@ static enum user_source source_of(struct users *users, struct view name)
 static bool visit_name(struct users *users, struct view name, users_visitor *visit, void *context)
 {
     const struct account *a = account_of_name(users, name);
-    struct user_facts facts = {.name = name, .source = source_of(users, name), .limits = limits_of(users, name)};
+    struct user_facts facts = {.name = name, .source = source_of(users, name), .limits = rate_limits_of(users, name)};
 
-    if (a == NULL && accounts_find(&users->of_store, AUTH_LIMITS, name) == NULL)
+    if (a == NULL && accounts_find(&users->of_store, AUTH_RATE_LIMITS, name) == NULL)
         return false;
     if (a != NULL) {
         facts.hides_stored = facts.source == USER_OF_FILE && accounts_find(&users->of_store, AUTH_USER, name) != NULL;

@@ -118,7 +118,7 @@ bool users_may_range(struct users *users, const struct user *u, enum right right
  * auth_permissions_take. */
 void users_list_ranges(struct users *users, const struct user *u, enum right right, struct bytes *list);
 /* Those of its name; all 0 if it has none. It takes no lock while no name has limits. */
-struct auth_limits users_limits(struct users *users, const struct user *u);
+struct rate_limits users_rate_limits(struct users *users, const struct user *u);
 
 /* For a client without any right. False: it needs a token, and certificates have no part in that.
  * Else *why has the cause and the next step, in at most 230 bytes of ASCII without quotes. */
@@ -147,7 +147,7 @@ struct user_facts {
     unsigned token_count; /* of the store: 2 during a rotation */
     bool has_password;
     bool is_inactive; /* accounts_is_inactive */
-    struct auth_limits limits;
+    struct rate_limits limits;
     int64_t last_use_s;      /* at this member, since 1970; 0: not since its start */
     bool is_rotating;        /* it is a user of the store with an old and a new token */
     int64_t old_token_use_s; /* during a rotation: as last_use_s, but open watches count too */

@@ -51,7 +51,7 @@ static void describe_range(struct salvage_report *r, const struct kv_loss *loss)
 static void describe_auth(struct salvage_report *r, struct view key)
 {
     static const char *const kinds[] = {
-        [AUTH_ROLE] = "Lost: role ", [AUTH_USER] = "Lost: user ", [AUTH_LIMITS] = "Lost: rate limits of "};
+        [AUTH_ROLE] = "Lost: role ", [AUTH_USER] = "Lost: user ", [AUTH_RATE_LIMITS] = "Lost: rate limits of "};
     struct auth_record record;
 
     if (key.size == 0 || auth_key_decode(key, &record) != 0)

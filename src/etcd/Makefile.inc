@@ -74,8 +74,6 @@ libetcd_a_SOURCES = \
 	src/etcd/rpc/rpc_errors.h \
 	src/etcd/rpc/rpc_fail.c \
 	src/etcd/rpc/rpc_fail.h \
-	src/etcd/rpc/rpc_limits.c \
-	src/etcd/rpc/rpc_limits.h \
 	src/etcd/rpc/rpc_may.c \
 	src/etcd/rpc/rpc_memory.c \
 	src/etcd/rpc/rpc_memory.h \
@@ -84,6 +82,8 @@ libetcd_a_SOURCES = \
 	src/etcd/rpc/rpc_passwords.c \
 	src/etcd/rpc/rpc_passwords.h \
 	src/etcd/rpc/rpc_private.h \
+	src/etcd/rpc/rpc_rate_limits.c \
+	src/etcd/rpc/rpc_rate_limits.h \
 	src/etcd/rpc/rpc_reads.c \
 	src/etcd/rpc/rpc_reads.h \
 	src/etcd/rpc/rpc_release.c \

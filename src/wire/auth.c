@@ -255,14 +255,14 @@ void auth_walk_token(struct codec *c, struct view *token)
     codec_require(c, token->size == 0 || token->size == AUTH_TOKEN_HASH_SIZE);
 }
 
-void auth_walk_limits(struct codec *c, struct auth_limits *limits)
+void auth_walk_rate_limits(struct codec *c, struct rate_limits *limits)
 {
     codec_u64(c, &limits->requests);
     codec_u64(c, &limits->write_bytes);
     codec_u64(c, &limits->watches);
 }
 
-bool auth_has_limits(const struct auth_limits *limits)
+bool auth_has_rate_limits(const struct rate_limits *limits)
 {
     return limits->requests != 0 || limits->write_bytes != 0 || limits->watches != 0;
 }
@@ -290,9 +290,9 @@ static void walk_value(struct codec *c, struct auth_record *r)
         codec_view(c, &r->permissions, AUTH_LIST_MAX_BYTES);
         codec_require(c, are_sorted_permissions(r->permissions));
     }
-    if (r->kind == AUTH_LIMITS) {
-        auth_walk_limits(c, &r->limits);
-        codec_require(c, auth_has_limits(&r->limits));
+    if (r->kind == AUTH_RATE_LIMITS) {
+        auth_walk_rate_limits(c, &r->limits);
+        codec_require(c, auth_has_rate_limits(&r->limits));
     }
 }
 
@@ -369,7 +369,7 @@ void auth_census_add(struct auth_census *census, enum auth_kind kind)
     case AUTH_USER:
         census->users++;
         break;
-    case AUTH_LIMITS:
+    case AUTH_RATE_LIMITS:
         census->limits++;
         break;
     case AUTH_HOLDER:

@@ -1,4 +1,4 @@
-/* auth.h -- the records that say who may do what: users, roles and limits, and their bytes.
+/* auth.h -- the records that say who may do what: users, roles and rate limits, and their bytes.
  *
  * They are replicated state, but no keys: they have no history, nobody lists or watches them, and
  * a restore into a running cluster leaves them alone. The authentication setting and the auth
@@ -78,17 +78,18 @@ bool auth_permissions_take(struct view *rest, struct auth_permission *out);
 enum auth_kind {
     AUTH_ROLE = 1,
     AUTH_USER = 2,
-    AUTH_LIMITS = 3, /* of a name, which may also be that of a user of -users or of a certificate */
+    /* Of a name, which may also be that of a user of -users or of a certificate. */
+    AUTH_RATE_LIMITS = 3,
     /* The store's own index of the users of each role. The service shows none. */
     AUTH_HOLDER = 4
 };
 
 /* At each member; 0: no limit. */
-struct auth_limits {
+struct rate_limits {
     uint64_t requests, write_bytes; /* a second */
     uint64_t watches;               /* that are open */
 };
-bool auth_has_limits(const struct auth_limits *limits);
+bool auth_has_rate_limits(const struct rate_limits *limits);
 
 /* Fields that its kind does not have are 0. The lists are sorted, and have no item twice. */
 struct auth_record {
@@ -104,7 +105,7 @@ struct auth_record {
     uint64_t generation;   /* the auth revision at which it was added, or last got a password */
     bool bars_password;    /* etcd's no_password: AUTH_USER_SET_PASSWORD gives it none */
 
-    struct auth_limits limits; /* AUTH_LIMITS; not all are 0 */
+    struct rate_limits limits; /* AUTH_RATE_LIMITS; not all are 0 */
 };
 
 /* In the store and in dumps it is a struct record. The key is its kind and its name, so records are
@@ -148,6 +149,6 @@ struct auth_summary auth_summarise(const struct auth_census *census, bool is_on)
 /* The parts of a record that a change has, too. */
 void auth_walk_password(struct codec *c, struct view *password);
 void auth_walk_token(struct codec *c, struct view *token);
-void auth_walk_limits(struct codec *c, struct auth_limits *limits);
+void auth_walk_rate_limits(struct codec *c, struct rate_limits *limits);
 
 #endif

@@ -98,7 +98,7 @@ static enum auth_outcome check_subject(const struct auth_change *change)
     case AUTH_DISABLE:
         break;
     case AUTH_USER_ADD:
-    case AUTH_SET_LIMITS:
+    case AUTH_SET_RATE_LIMITS:
         return check_new_name(change->name, AUTH_USER_NAME_EMPTY);
     case AUTH_USER_REMOVE:
     case AUTH_USER_SET_PASSWORD:
@@ -153,7 +153,7 @@ bool auth_change_restricts(const struct auth_change *change)
     case AUTH_USER_ROTATE_CANCEL:
     case AUTH_ROLE_REMOVE:
     case AUTH_ROLE_REVOKE:
-    case AUTH_SET_LIMITS:
+    case AUTH_SET_RATE_LIMITS:
         break;
     }
     return true;
@@ -195,7 +195,7 @@ static void walk_change(struct codec *c, struct auth_change *change)
     auth_walk_token(c, &change->token);
     codec_view(c, &change->roles, AUTH_LIST_MAX_BYTES);
     codec_view(c, &change->permissions, AUTH_LIST_MAX_BYTES);
-    auth_walk_limits(c, &change->limits);
+    auth_walk_rate_limits(c, &change->limits);
 
     codec_require(c, kind >= AUTH_ENABLE && kind <= AUTH_CHANGE_KIND_LAST);
     codec_require(c, kind != AUTH_USER_ROTATE || change->token.size > 0);

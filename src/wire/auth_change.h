@@ -1,5 +1,5 @@
-/* auth_change.h -- a change of users, roles, limits or the authentication setting, which is the
- * value of a COMMAND_AUTH, and its outcomes. A change takes effect wholly or not at all.
+/* auth_change.h -- a change of users, roles, rate limits or the authentication setting, which is
+ * the value of a COMMAND_AUTH, and its outcomes. A change takes effect wholly or not at all.
  *
  * It has hashes, but never a password or a token: the member that is asked makes them. */
 #ifndef WIRE_AUTH_CHANGE_H
@@ -18,7 +18,7 @@ enum auth_change_kind {
     AUTH_DISABLE = 3,
 
     AUTH_USER_ADD = 4,          /* name; password, bars_password, token, roles, permissions */
-    AUTH_USER_REMOVE = 5,       /* name. Its limits go with it */
+    AUTH_USER_REMOVE = 5,       /* name. Its rate limits go with it */
     AUTH_USER_SET_PASSWORD = 6, /* name, password */
     /* name; roles, permissions. It may have them already. An own permission is an access and a
      * range: a user may have READ and READWRITE for one range, and lose either. */
@@ -34,9 +34,9 @@ enum auth_change_kind {
     AUTH_ROLE_GRANT = 14,  /* name, one permission. It replaces the one with the same range */
     AUTH_ROLE_REVOKE = 15, /* name, one permission, whose access does not matter */
 
-    AUTH_SET_LIMITS = 16 /* name, which need not be that of a user of the store; limits */
+    AUTH_SET_RATE_LIMITS = 16 /* name, which need not be that of a user of the store; limits */
 };
-#define AUTH_CHANGE_KIND_LAST AUTH_SET_LIMITS
+#define AUTH_CHANGE_KIND_LAST AUTH_SET_RATE_LIMITS
 
 #define AUTH_LIMIT_UNCHANGED UINT64_MAX
 
@@ -55,7 +55,7 @@ struct auth_change {
     bool bars_password;
     struct view token;              /* AUTH_TOKEN_HASH_SIZE bytes; empty: none */
     struct view roles, permissions; /* lists (auth.h), in any order */
-    struct auth_limits limits;      /* each may be AUTH_LIMIT_UNCHANGED */
+    struct rate_limits limits;      /* each may be AUTH_LIMIT_UNCHANGED */
     struct auth_outside outside;
 };
 

@@ -1,4 +1,4 @@
-/* auth_update.h -- what some entries or a snapshot have done to users, roles, limits and the
+/* auth_update.h -- what some entries or a snapshot have done to users, roles, rate limits and the
  * authentication setting. It stays in this process. */
 #ifndef WIRE_AUTH_UPDATE_H
 #define WIRE_AUTH_UPDATE_H

@@ -48,8 +48,8 @@ struct changes {
     raft_index unlisted;
     struct bytes list;
     struct bytes outputs; /* of transactions (txn_output.h), until the applier has answered them */
-    /* The users, roles and limits that they have changed (auth_update.h), until the applier has
-     * passed them on. It may overflow. */
+    /* The users, roles and rate limits that they have changed (auth_update.h), until the applier
+     * has passed them on. It may overflow. */
     struct bytes auth;
     struct changes_search search;
 };

@@ -18,7 +18,7 @@ uint64_t content_config_hash(raft_index index, const struct members *members);
 /* Of a row of the history with its old record (all zero: none). metadata.kept has their sum. */
 uint64_t content_row_hash(const struct history_row *row, const struct record *old);
 /* Covers the compact revision and the history from there on, however far a member has deleted older
- * rows, and users, roles, limits and the authentication setting. 0 before FORMAT_HISTORY. */
+ * rows, and users, roles, rate limits and the authentication setting. 0 before FORMAT_HISTORY. */
 uint64_t content_metadata_hash(const struct metadata *m);
 
 /* These hashes are sums, so two of them tell the hash of one record, and with it a value that can

@@ -10,7 +10,8 @@
  *              u32 size of the rest; u64 revision, u64 number, u8 kind, the key (u32 size), the
  *              origin if the number is 0, u64 revision of the old record; unless that is 0, its
  *              extension and its value (u32 size)
- *     users    in format 5: users, roles and limits (auth.h) in the order of their keys, up to the
+ *     users in format 5: users, roles and rate limits (auth.h) in the order of their keys, up to
+ *     the
  *              bytes that the metadata names. u32 size of the rest; u64 revision, key and value
  *              (each with u32 size)
  *     records  u16 key size (not 0), u32 value size, u64 revision of the key, from format
@@ -47,7 +48,7 @@
 /* A backup never has the history, or the key for hashes. */
 enum backup_scope {
     BACKUP_OF_KEYS, /* and leases */
-    /* Also roles, limits and the authentication setting: for administrators alone. */
+    /* Also roles, rate limits and the authentication setting: for administrators alone. */
     BACKUP_WITH_USERS
 };
 

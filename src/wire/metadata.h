@@ -46,7 +46,7 @@ struct history_totals {
     uint64_t sum;   /* content_row_hash, modulo 2^64 */
 };
 
-/* Of the records of users, roles and limits (auth.h). */
+/* Of the records of users, roles and rate limits (auth.h). */
 struct auth_totals {
     uint64_t bytes; /* auth_record_bytes */
     uint64_t sum;   /* content_record_hash, modulo 2^64 */
@@ -60,7 +60,7 @@ struct auth_metadata {
 };
 #define AUTH_METADATA_SIZE 33u
 void auth_metadata_walk(struct codec *c, struct auth_metadata *auth);
-/* Whether there is any user, role or limit, or authentication is enabled. */
+/* Whether there is any user, role or rate limit, or authentication is enabled. */
 bool auth_metadata_is_used(const struct auth_metadata *auth);
 
 struct metadata {

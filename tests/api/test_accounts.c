@@ -330,10 +330,10 @@ START_TEST(the_list_has_each_name_once_with_its_last_use)
     stored_put_user("ops", "");
     stored_put_user("web", "");
     stored_put_user("idle", "");
-    stored_put(&(struct auth_record){.kind = AUTH_LIMITS, .name = V("gone"), .limits.requests = 1});
-    stored_put(&(struct auth_record){.kind = AUTH_LIMITS, .name = V("ops"), .limits.requests = 7});
+    stored_put(&(struct auth_record){.kind = AUTH_RATE_LIMITS, .name = V("gone"), .limits.requests = 1});
+    stored_put(&(struct auth_record){.kind = AUTH_RATE_LIMITS, .name = V("ops"), .limits.requests = 7});
     ck_assert(is_known("web") && users_find(test_users(), V("a"), &u));
-    ck_assert_uint_eq(users_limits(test_users(), &u).requests, 7);
+    ck_assert_uint_eq(users_rate_limits(test_users(), &u).requests, 7);
     load(FILE_LINE("ops admin"));
     stored_put_user("web", "@role");
 

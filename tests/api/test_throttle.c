@@ -1,4 +1,4 @@
-/* The limits of each user, on virtual time. */
+/* The rate limits of each user, on virtual time. */
 #include <stdio.h>
 
 #include "../suite.h"

@@ -1,6 +1,6 @@
-/* The decoders of users, roles and limits and of their changes, and the rules of those changes. The
- * input is a sequence of changes, each after one byte with its size. They are applied to a table in
- * memory, which must be consistent after each. */
+/* The decoders of users, roles and rate limits and of their changes, and the rules of those
+ * changes. The input is a sequence of changes, each after one byte with its size. They are applied
+ * to a table in memory, which must be consistent after each. */
 #include <stdlib.h>
 #include <string.h>
 

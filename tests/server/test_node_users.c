@@ -1,4 +1,4 @@
-/* Users, roles, limits and the authentication setting on whole nodes (service_auth.h). */
+/* Users, roles, rate limits and the authentication setting on whole nodes (service_auth.h). */
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
@@ -229,7 +229,7 @@ START_TEST(a_full_store_takes_revocations_and_some_new_users)
     ck_assert_int_eq(add_large_user("b"), SERVICE_OK);
     ck_assert_int_eq(add_large_user("c"), SERVICE_OK);
     ck_assert_int_eq(change(&servers[0], AUTH_USER_ADD, "d"), SERVICE_NO_SPACE);
-    ck_assert_int_eq(change(&servers[0], AUTH_SET_LIMITS, "a"), SERVICE_OK);
+    ck_assert_int_eq(change(&servers[0], AUTH_SET_RATE_LIMITS, "a"), SERVICE_OK);
     ck_assert_int_eq(change(&servers[0], AUTH_USER_SET_PASSWORD, "a"), SERVICE_OK);
     ck_assert_int_eq(change(&servers[0], AUTH_USER_REMOVE, "a"), SERVICE_OK);
     ck_assert(!has_user(&servers[0], "a"));

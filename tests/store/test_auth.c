@@ -1,5 +1,5 @@
-/* test_auth.c -- users, roles, limits and the authentication setting in the store: the rules of
- * each change, the mirror, snapshots and backups, corruption, and the bounds. */
+/* test_auth.c -- users, roles, rate limits and the authentication setting in the store: the rules
+ * of each change, the mirror, snapshots and backups, corruption, and the bounds. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -168,9 +168,9 @@ static enum auth_outcome change(enum auth_change_kind kind, const char *name)
     return submit((struct auth_change){.kind = kind, .name = T(name), .password = T(HASH)});
 }
 
-static enum auth_outcome set_limits(const char *name, struct auth_limits limits)
+static enum auth_outcome set_limits(const char *name, struct rate_limits limits)
 {
-    return submit((struct auth_change){.kind = AUTH_SET_LIMITS, .name = T(name), .limits = limits});
+    return submit((struct auth_change){.kind = AUTH_SET_RATE_LIMITS, .name = T(name), .limits = limits});
 }
 
 #define DONE(kind, name)             ck_assert_int_eq(change(kind, name), AUTH_DONE)
@@ -402,19 +402,19 @@ END_TEST
 START_TEST(limits_belong_to_a_name)
 {
     upgrade_format();
-    ck_assert_int_eq(set_limits("of-file", (struct auth_limits){1, 2, 3}), AUTH_DONE);
-    ck_assert_int_eq(set_limits("of-file", (struct auth_limits){AUTH_LIMIT_UNCHANGED, 0, 9}), AUTH_DONE);
-    ck_assert_uint_eq(get(AUTH_LIMITS, "of-file").limits.requests, 1);
-    ck_assert_uint_eq(get(AUTH_LIMITS, "of-file").limits.write_bytes, 0);
-    ck_assert_uint_eq(get(AUTH_LIMITS, "of-file").limits.watches, 9);
-    ck_assert_int_eq(set_limits("of-file", (struct auth_limits){0, 0, 0}), AUTH_DONE);
-    ck_assert(!exists(AUTH_LIMITS, "of-file"));
+    ck_assert_int_eq(set_limits("of-file", (struct rate_limits){1, 2, 3}), AUTH_DONE);
+    ck_assert_int_eq(set_limits("of-file", (struct rate_limits){AUTH_LIMIT_UNCHANGED, 0, 9}), AUTH_DONE);
+    ck_assert_uint_eq(get(AUTH_RATE_LIMITS, "of-file").limits.requests, 1);
+    ck_assert_uint_eq(get(AUTH_RATE_LIMITS, "of-file").limits.write_bytes, 0);
+    ck_assert_uint_eq(get(AUTH_RATE_LIMITS, "of-file").limits.watches, 9);
+    ck_assert_int_eq(set_limits("of-file", (struct rate_limits){0, 0, 0}), AUTH_DONE);
+    ck_assert(!exists(AUTH_RATE_LIMITS, "of-file"));
 
-    ck_assert_int_eq(set_limits("web", (struct auth_limits){1, 0, 0}), AUTH_DONE);
+    ck_assert_int_eq(set_limits("web", (struct rate_limits){1, 0, 0}), AUTH_DONE);
     DONE(AUTH_USER_ADD, "web");
-    ck_assert(exists(AUTH_LIMITS, "web"));
+    ck_assert(exists(AUTH_RATE_LIMITS, "web"));
     DONE(AUTH_USER_REMOVE, "web");
-    ck_assert(!exists(AUTH_LIMITS, "web"));
+    ck_assert(!exists(AUTH_RATE_LIMITS, "web"));
 }
 END_TEST
 
@@ -495,7 +495,7 @@ static void fill(void)
     with_role("ops");
     DONE(AUTH_USER_ADD, "web");
     add_administrator("ann");
-    ck_assert_int_eq(set_limits("web", (struct auth_limits){1, 2, 3}), AUTH_DONE);
+    ck_assert_int_eq(set_limits("web", (struct rate_limits){1, 2, 3}), AUTH_DONE);
     DONE(AUTH_ENABLE_ANY_ADMIN, "");
     ck_assert_int_eq(kv_store_commit(s), 0);
 }
@@ -517,7 +517,7 @@ static void check_filled(void)
     ck_assert_int_eq(auth_mirror_load(mirror, s), 0);
     ck_assert_str_eq(names_of(AUTH_USER), "ann web");
     ck_assert_str_eq(rights_of(AUTH_USER, "web"), "ops");
-    ck_assert_uint_eq(get(AUTH_LIMITS, "web").limits.watches, 3);
+    ck_assert_uint_eq(get(AUTH_RATE_LIMITS, "web").limits.watches, 3);
     ck_assert(auth_mirror_status(mirror).is_on);
     REFUSED(AUTH_USER_REMOVE, "ann", AUTH_LAST_ADMINISTRATOR);
 }

@@ -8,7 +8,7 @@
  * - Raftd-Index is the index of the last entry in the backup, Raftd-Cluster the cluster's id.
  *   Content-Disposition has the file name, raftd-CLUSTER-INDEX.dump or .ndjson. HEAD makes the
  *   backup, too, to get its length.
- * - An administrator's dump has the users, roles, limits and the authentication setting; lines
+ * - An administrator's dump has the users, roles, rate limits and the authentication setting; lines
  *   never have. If the cluster has any, Raftd-Users says "included" or "left-out".
  * - A member makes at most two backups at a time; others are 429.
  * - PUT replaces all keys and values by those of a backup in either form, and leaves the users

@@ -64,8 +64,8 @@ struct exchange {
     bool has_inquired;          /* it does so once */
     bool began_unchecked;       /* no user counted then, so no password was looked at */
 
-    /* For user_limits.c. */
-    bool is_within_limits;
+    /* For rate_limits.c. */
+    bool is_within_rate_limits;
     struct excess excess;
     uint64_t throttled_bytes;  /* of a write, that had come when it began */
     struct meter *watch_meter; /* until the stream of a watch takes it over */

@@ -105,7 +105,7 @@ static int read_rotation(const json_t *body, struct user_request *r, struct why 
     return has_cancel ? read_flag(body, "cancel", &r->cancel, why) : 0;
 }
 
-static int read_limits(const json_t *body, struct user_request *r, struct why *why)
+static int read_rate_limits(const json_t *body, struct user_request *r, struct why *why)
 {
     const json_t *requests = json_object_get(body, "requests"), *watches = json_object_get(body, "watches");
     const json_t *write_bytes = json_object_get(body, "write_bytes");
@@ -134,7 +134,7 @@ static const struct form {
     [FIELDS_OF_ADDITION] = {"name, rights", true, read_addition},
     [FIELDS_OF_RIGHTS] = {"name, rights", true, read_some_rights},
     [FIELDS_OF_ROTATION] = {"name, finish, cancel", true, read_rotation},
-    [FIELDS_OF_LIMITS] = {"name, requests, write_bytes, watches", true, read_limits},
+    [FIELDS_OF_RATE_LIMITS] = {"name, requests, write_bytes, watches", true, read_rate_limits},
     [FIELDS_OF_REMOVAL] = {"name", true, NULL},
     [FIELDS_OF_AUTH_SETTING] = {"on", false, read_auth_setting},
 };

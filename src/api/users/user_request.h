@@ -15,7 +15,7 @@ enum user_fields {
     FIELDS_OF_ADDITION, /* a name, and any number of rights */
     FIELDS_OF_RIGHTS,   /* a name, and at least one right */
     FIELDS_OF_ROTATION,
-    FIELDS_OF_LIMITS,
+    FIELDS_OF_RATE_LIMITS,
     FIELDS_OF_REMOVAL,
     FIELDS_OF_AUTH_SETTING
 };
@@ -24,7 +24,7 @@ struct user_request {
     char name[AUTH_NAME_MAX + 1];    /* "" for the authentication setting */
     struct shown_name shown;         /* the same for messages, in which a long one is cut */
     struct bytes roles, permissions; /* lists (wire/auth.h): its rights */
-    struct auth_limits limits;       /* AUTH_LIMIT_UNCHANGED unless they are given */
+    struct rate_limits limits;       /* AUTH_LIMIT_UNCHANGED unless they are given */
     bool finish, cancel;             /* of a rotation; at most one is true */
     bool on;
     bool force, dry_run;

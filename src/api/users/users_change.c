@@ -237,7 +237,7 @@ static void limit(struct exchange *x, const struct user_request *r)
     const bool any_certificate_counts = users_have_only_certificates(x->api->users);
 
     if (any_certificate_counts || users_visit_one(x->api->users, view_of_text(r->name), ignore_facts, NULL))
-        commit_and_answer(x, r, AUTH_SET_LIMITS);
+        commit_and_answer(x, r, AUTH_SET_RATE_LIMITS);
     else
         refuse_unknown_user(x, r);
 }
@@ -367,7 +367,7 @@ void api_users_rotate(struct exchange *x)
 
 void api_users_limit(struct exchange *x)
 {
-    handle(x, FIELDS_OF_LIMITS, limit);
+    handle(x, FIELDS_OF_RATE_LIMITS, limit);
 }
 
 void api_users_remove(struct exchange *x)

@@ -58,7 +58,7 @@ static json_t *names_of_roles(struct view roles)
     return names;
 }
 
-static json_t *limits_of(const struct auth_limits *limits)
+static json_t *rate_limits_of(const struct rate_limits *limits)
 {
     json_t *object = json_object();
 
@@ -82,7 +82,7 @@ static json_t *row_of(const struct user_facts *facts, json_t *last_use)
     json_object_set_new(row, "password", json_boolean(facts->has_password));
     if (facts->is_inactive)
         json_object_set_new(row, "inactive", json_true());
-    json_object_set_new(row, "limits", limits_of(&facts->limits));
+    json_object_set_new(row, "limits", rate_limits_of(&facts->limits));
     json_object_set_new(row, "last_use_ms", last_use);
     return row;
 }

@@ -14,7 +14,7 @@ struct backup_file {
     struct spool spool;
     uint64_t cluster, revision; /* 0: a backup from another tool does not name them */
     uint64_t keys, keys_of_prefix;
-    bool has_users; /* or roles or limits, or authentication is enabled */
+    bool has_users; /* or roles or rate limits, or authentication is enabled */
 
     struct view prefix;
     struct bytes leases;   /* their ids and times, sorted */

@@ -77,7 +77,7 @@ static void add_limit(struct bytes *cells, long limit, const char *one, const ch
     bytes_printf(cells, "%ld %s", limit, limit == 1 ? one : many);
 }
 
-static void add_limits(struct bytes *cells, const json_t *user)
+static void add_rate_limits(struct bytes *cells, const json_t *user)
 {
     const json_t *limits = json_object_get(user, "limits");
     const long write_bytes = field_number(limits, "write_bytes");
@@ -122,7 +122,7 @@ static void add_rights(struct bytes *cells, const json_t *user, const json_t *al
 static void add_row(struct bytes *cells, const json_t *user, const json_t *all_roles)
 {
     static void (*const columns[COLUMN_COUNT - 1])(struct bytes *, const json_t *) = {add_name, add_source, add_proof,
-                                                                                      add_last_use, add_limits};
+                                                                                      add_last_use, add_rate_limits};
 
     for (size_t i = 0; i < COLUMN_COUNT - 1; i++) {
         columns[i](cells, user);

@@ -1,5 +1,6 @@
-/* auth.h -- etcd's service Auth: logins and the switch (auth.c), users (auth_user.c) and roles
- * (auth_role.c). They read the table of auth/users.h, and change it by auth_write.h. */
+/* auth.h -- etcd's service Auth: logins and the authentication setting (auth.c), users
+ * (auth_user.c) and roles (auth_role.c). They read the table of auth/users.h, and change it by
+ * auth_write.h. */
 #ifndef ETCD_ADMIN_AUTH_H
 #define ETCD_ADMIN_AUTH_H
 

@@ -11,10 +11,10 @@
 #include "etcd/message/grpc_frame.h"
 #include "etcd/message/message_json.h"
 #include "etcd/rpc/rpc_fail.h"
-#include "etcd/rpc/rpc_limits.h"
 #include "etcd/rpc/rpc_memory.h"
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/rpc_private.h"
+#include "etcd/rpc/rpc_rate_limits.h"
 #include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/rpc_stats.h"
 #include "etcd/rpc/transport.h"
@@ -438,7 +438,7 @@ static void await_refusal(struct rpc *r)
     bytes_clear(&r->request_bytes);
     release_claim(r);
     rpc_switch_time(r, TIME_QUEUE);
-    rpc_begin_wait(r, &rpc_limits_wait);
+    rpc_begin_wait(r, &rpc_rate_limits_wait);
 }
 
 static void handle_taken(struct rpc *r)
@@ -459,7 +459,7 @@ static void handle_taken(struct rpc *r)
         r->method->pipeline(r);
         return;
     }
-    if (!rpc_takes_many_requests(r) && !rpc_limits_admit(r)) {
+    if (!rpc_takes_many_requests(r) && !rpc_rate_limits_admit(r)) {
         await_refusal(r);
         return;
     }
@@ -482,7 +482,7 @@ static bool waits_for_limit(struct rpc *r)
 {
     if (!rpc_takes_many_requests(r) || !has_backlog(r) || r->input.frames.overflow)
         return false;
-    return !rpc_limits_admit_next(r);
+    return !rpc_rate_limits_admit_next(r);
 }
 
 /* The client sends no more, and no whole request is left. */

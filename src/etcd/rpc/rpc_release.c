@@ -7,8 +7,8 @@
 #include "base/check.h"
 #include "etcd/message/kv_op.h"
 #include "etcd/rpc/rpc_errors.h"
-#include "etcd/rpc/rpc_limits.h"
 #include "etcd/rpc/rpc_private.h"
+#include "etcd/rpc/rpc_rate_limits.h"
 #include "etcd/rpc/rpc_waits.h"
 #include "etcd/rpc/transport.h"
 #include "server/service/service_auth.h"
@@ -167,7 +167,7 @@ static void refuse(struct rpc *r)
     bytes_clear(&r->request_bytes);
     bytes_clear(&r->fetched);
     rpc_switch_time(r, TIME_QUEUE);
-    rpc_begin_wait(r, &rpc_limits_wait);
+    rpc_begin_wait(r, &rpc_rate_limits_wait);
 }
 
 static void admit_if_release(struct rpc *r)

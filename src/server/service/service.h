@@ -291,7 +291,7 @@ struct service_backup;
 struct service_backup_info {
     uint64_t cluster, index, term; /* index and term of the last entry in it */
     uint64_t size;                 /* of the dump, in bytes */
-    bool cluster_has_users;        /* or roles or limits, or authentication is enabled */
+    bool cluster_has_users;        /* or roles or rate limits, or authentication is enabled */
     enum auth_mode auth;
 };
 /* Returns when the file is written, which may take longer than the deadline: that is for the read

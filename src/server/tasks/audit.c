@@ -151,7 +151,7 @@ static const struct {
     [AUTH_ROLE_REMOVE] = {"role removed", "role"},
     [AUTH_ROLE_GRANT] = {"rights granted", "role"},
     [AUTH_ROLE_REVOKE] = {"rights revoked", "role"},
-    [AUTH_SET_LIMITS] = {"limits set", "name"},
+    [AUTH_SET_RATE_LIMITS] = {"limits set", "name"},
 };
 
 static void append_permission(struct bytes *details, const struct auth_change *change, const struct auth_permission *p)
@@ -215,7 +215,7 @@ static void audit_auth(const struct entry *e)
         log_field_append(&details, auth_deeds[change.kind].subject, change.name);
     if (has_rights(change.kind))
         append_rights(&details, &change);
-    if (change.kind == AUTH_SET_LIMITS) {
+    if (change.kind == AUTH_SET_RATE_LIMITS) {
         append_limit(&details, "requests", change.limits.requests);
         append_limit(&details, "write_bytes", change.limits.write_bytes);
         append_limit(&details, "watches", change.limits.watches);

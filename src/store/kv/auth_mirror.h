@@ -1,6 +1,6 @@
-/* auth_mirror.h -- users, roles, limits and the authentication setting in memory, as of the last
- * entry that was answered. So they can be read at once, although the store shows them only after
- * its commit, and they never go back when that commit fails.
+/* auth_mirror.h -- users, roles, rate limits and the authentication setting in memory, as of the
+ * last entry that was answered. So they can be read at once, although the store shows them only
+ * after its commit, and they never go back when that commit fails.
  *
  * The applier writes it, without the member's mutex; any thread reads. It has a lock of its own,
  * under which it calls the follower. */

@@ -367,7 +367,7 @@ static int remove_user(struct changing *c)
         err = write_holders(c, c->subject.record.roles, 0);
     if (err == 0)
         err = erase(c, auth_key_of(AUTH_USER, c->change.name));
-    return err == 0 ? erase(c, auth_key_of(AUTH_LIMITS, c->change.name)) : err;
+    return err == 0 ? erase(c, auth_key_of(AUTH_RATE_LIMITS, c->change.name)) : err;
 }
 
 static int revoke_from_user(struct changing *c)
@@ -542,9 +542,9 @@ static void set_limit(uint64_t *limit, uint64_t value)
         *limit = value;
 }
 
-static int set_limits(struct changing *c)
+static int set_rate_limits(struct changing *c)
 {
-    int err = hold(c, AUTH_LIMITS, c->change.name, &c->subject);
+    int err = hold(c, AUTH_RATE_LIMITS, c->change.name, &c->subject);
     struct auth_record next = c->subject.record;
 
     if (err != 0)
@@ -552,8 +552,8 @@ static int set_limits(struct changing *c)
     set_limit(&next.limits.requests, c->change.limits.requests);
     set_limit(&next.limits.write_bytes, c->change.limits.write_bytes);
     set_limit(&next.limits.watches, c->change.limits.watches);
-    if (!auth_has_limits(&next.limits))
-        return erase(c, auth_key_of(AUTH_LIMITS, c->change.name));
+    if (!auth_has_rate_limits(&next.limits))
+        return erase(c, auth_key_of(AUTH_RATE_LIMITS, c->change.name));
     err = check_bounds(c, &next);
     return err == 0 ? put(c, &next) : err;
 }
@@ -592,8 +592,8 @@ static int apply(struct changing *c)
         return grant_to_role(c);
     case AUTH_ROLE_REVOKE:
         return revoke_from_role(c);
-    case AUTH_SET_LIMITS:
-        return set_limits(c);
+    case AUTH_SET_RATE_LIMITS:
+        return set_rate_limits(c);
     }
     return ERR_CORRUPT; /* auth_change_decode lets no other kind pass */
 }

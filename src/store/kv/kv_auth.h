@@ -1,5 +1,5 @@
-/* kv_auth.h -- the effect of a COMMAND_AUTH on users, roles, limits and the authentication setting.
- * For kv_command.c. */
+/* kv_auth.h -- the effect of a COMMAND_AUTH on users, roles, rate limits and the authentication
+ * setting. For kv_command.c. */
 #ifndef STORE_KV_KV_AUTH_H
 #define STORE_KV_KV_AUTH_H
 

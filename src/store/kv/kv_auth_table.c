@@ -1,5 +1,5 @@
-/* kv_auth_table.c -- the table "auth", which has users, roles and limits (wire/auth.h) from format
- * 6 on. Its rows are records as those of keys are (kv_record.c), but they add up to
+/* kv_auth_table.c -- the table "auth", which has users, roles and rate limits (wire/auth.h) from
+ * format 6 on. Its rows are records as those of keys are (kv_record.c), but they add up to
  * metadata.auth.totals. So a restore, which swaps the tables of keys, leaves them alone. */
 #include "base/err.h"
 #include "store/kv/kv_private.h"

@@ -280,7 +280,7 @@ static int load_rows(struct loading *l, MDB_txn *txn, uint64_t end)
     return err;
 }
 
-/* The same for users, roles and limits. */
+/* The same for users, roles and rate limits. */
 static int load_auth(struct loading *l, MDB_txn *txn, uint64_t end)
 {
     struct record r;

@@ -77,8 +77,8 @@ static inline int kv_store_apply(struct kv_store *s, struct entry *const *entrie
     return kv_store_apply_for(s, entries, count, NULL, results, hashes, changes);
 }
 struct metadata kv_store_metadata(const struct kv_store *s); /* after the last entry; same thread */
-/* Appends all users, roles and limits, with auth_update_add; likewise. ERR_CORRUPT: it has left out
- * some that are corrupt. ERR_NO_RESOURCES as for read transactions. */
+/* Appends all users, roles and rate limits, with auth_update_add; likewise. ERR_CORRUPT: it has
+ * left out some that are corrupt. ERR_NO_RESOURCES as for read transactions. */
 int kv_store_read_auth(struct kv_store *s, struct bytes *records);
 /* Commits what was applied, with position and configuration, so that read transactions show it; 0
  * if there is nothing to commit. It also deletes some of the rows below the history's compact
@@ -203,7 +203,7 @@ int kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const at
 int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *looked);
 /* The same for the leases. */
 int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned most, unsigned *looked);
-/* The same for all users, roles and limits at once, so it never returns 0. */
+/* The same for all users, roles and rate limits at once, so it never returns 0. */
 int kv_store_scrub_auth(struct kv_store *s, unsigned *looked);
 /* The same for the rows of the history with their old records. A pass begins with all zero, and
  * ends with the revision that the store had then. After ERR_CORRUPT the corruption is in the

@@ -1,7 +1,7 @@
-/* user_limits.h -- holds the requests of the plain API to their user's limits
+/* rate_limits.h -- holds the requests of the plain API to their user's rate limits
  * (auth/throttle.h). Only the event loop's thread may call these functions. */
-#ifndef API_EXCHANGE_USER_LIMITS_H
-#define API_EXCHANGE_USER_LIMITS_H
+#ifndef API_EXCHANGE_RATE_LIMITS_H
+#define API_EXCHANGE_RATE_LIMITS_H
 
 #include <stdbool.h>
 
@@ -9,8 +9,8 @@
 
 /* Before the handler. False: the request is deferred. It gets 429 at the next tick, or begins
  * again if it turns out to be a release. */
-bool user_limits_admit(struct exchange *x);
+bool rate_limits_admit(struct exchange *x);
 /* When the request has ended. */
-void user_limits_settle(struct exchange *x);
+void rate_limits_settle(struct exchange *x);
 
 #endif

@@ -1,4 +1,4 @@
-"""The limits of the users of tests/e2e/etcd/user_limits.sh. Each case has a user of its own."""
+"""The rate limits of the users of tests/e2e/etcd/rate_limits.sh. Each case has a user of its own."""
 import contextlib
 import hashlib
 import json

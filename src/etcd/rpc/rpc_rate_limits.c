@@ -1,4 +1,4 @@
-#include "etcd/rpc/rpc_limits.h"
+#include "etcd/rpc/rpc_rate_limits.h"
 
 #include "auth/throttle.h"
 #include "etcd/rpc/rpc_fail.h"
@@ -12,7 +12,7 @@ static bool is_exempt(const struct rpc *r)
     return r->method->needs_no_token || r->method->is_renewal;
 }
 
-bool rpc_limits_admit(struct rpc *r)
+bool rpc_rate_limits_admit(struct rpc *r)
 {
     struct throttle *t = r->api->throttle;
     const uint64_t now_ms = r->api->loop->now_ms;
@@ -32,9 +32,9 @@ static void refuse(struct rpc *r)
     rpc_fail(r, GRPC_EXHAUSTED, excess_explain(&r->stats.excess).text);
 }
 
-const struct rpc_wait rpc_limits_wait = {.tick = refuse};
+const struct rpc_wait rpc_rate_limits_wait = {.tick = refuse};
 
-bool rpc_limits_admit_next(struct rpc *r)
+bool rpc_rate_limits_admit_next(struct rpc *r)
 {
     struct excess excess;
 

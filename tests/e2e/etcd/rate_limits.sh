@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The limits of each user, in both APIs, as raftctl user limit sets them for users of the file.
+# The rate limits of each user, in both APIs, as raftctl user limit sets them for users of the file.
 . "$(dirname "$0")/lib.sh"
 need_modules grpc
 begin 12
@@ -12,6 +12,6 @@ done
 add_user deleter write:own/
 form_cluster http -users "$dir/users"
 token admin >"$dir/admin.token"
-ADMIN_TOKEN_FILE=$dir/admin.token RAFTCTL=$(dirname "$raftd")/raftctl run_cases user_limits.py
+ADMIN_TOKEN_FILE=$dir/admin.token RAFTCTL=$(dirname "$raftd")/raftctl run_cases rate_limits.py
 check "a refusal is logged with its user" grep -q 'request limited: call=.* user=reader-' "$dir"/node.*.log
 finish

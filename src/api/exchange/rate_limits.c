@@ -1,4 +1,4 @@
-#include "api/exchange/user_limits.h"
+#include "api/exchange/rate_limits.h"
 
 #include <stdio.h>
 
@@ -85,7 +85,7 @@ static void admit_if_release(struct http_request *request)
         return;
     }
     x->excess.kind = LIMIT_NONE;
-    x->is_within_limits = true;
+    x->is_within_rate_limits = true;
     x->begin_again(x);
 }
 
@@ -123,15 +123,15 @@ static bool take(struct exchange *x)
     return true;
 }
 
-bool user_limits_admit(struct exchange *x)
+bool rate_limits_admit(struct exchange *x)
 {
     if (x->action->access == FOR_ANYBODY)
         return true;
     if (x->action->type == PLAIN_RENEW) /* its client would lose a lock that it holds */
         return true;
-    if (!x->is_within_limits) /* a request that begins again counts once */
-        x->is_within_limits = take(x);
-    if (x->is_within_limits)
+    if (!x->is_within_rate_limits) /* a request that begins again counts once */
+        x->is_within_rate_limits = take(x);
+    if (x->is_within_rate_limits)
         return true;
     if (may_be_release(x))
         exchange_peek(x, x->key, SERVICE_LINEARIZABLE, admit_if_release);
@@ -140,11 +140,11 @@ bool user_limits_admit(struct exchange *x)
     return false;
 }
 
-void user_limits_settle(struct exchange *x)
+void rate_limits_settle(struct exchange *x)
 {
     const uint64_t received = http_request_received_bytes(x->request);
 
-    if (x->is_within_limits && may_write(x) && received > x->throttled_bytes)
+    if (x->is_within_rate_limits && may_write(x) && received > x->throttled_bytes)
         throttle_add_written(x->api->throttle, throttled_user_of(x->api->users, &x->user),
                              received - x->throttled_bytes, x->api->loop->now_ms);
 }
