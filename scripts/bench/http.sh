@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures the plain API of three members on this machine with 1, 8, 64 and 256 requests at a time
+# Measures the HTTP API of three members on this machine with 1, 8, 64 and 256 requests at a time
 # (PUT, GET, and nine GETs for each PUT): requests a second, latency, CPU time, memory. civetweb
 # alone is the reference for the machine. -zookeeper also measures three members of that system,
 # from Debian's packages. Each round measures all in turn; the table has medians. tests/bench/README

@@ -20,14 +20,14 @@ libapi_a_SOURCES = \
 	src/api/exchange/key_calls.c \
 	src/api/exchange/pieces.c \
 	src/api/exchange/pieces.h \
-	src/api/exchange/plain_types.c \
-	src/api/exchange/plain_types.h \
 	src/api/exchange/query.c \
 	src/api/exchange/query.h \
 	src/api/exchange/rate_limits.c \
 	src/api/exchange/rate_limits.h \
 	src/api/exchange/refusal.c \
 	src/api/exchange/refusal.h \
+	src/api/exchange/request_families.c \
+	src/api/exchange/request_families.h \
 	src/api/handlers.h \
 	src/api/history/filter_query.c \
 	src/api/history/filter_query.h \

@@ -1,9 +1,9 @@
-/* api.h -- the plain API, and the profiles that imitate other systems, as a protocol for a port of
+/* api.h -- the HTTP API, and the profiles that imitate other systems, as a protocol for a port of
  * the HTTP server. This is the only header of src/api that others include. */
 #ifndef API_API_H
 #define API_API_H
 
-#include "api/exchange/plain_types.h"
+#include "api/exchange/request_families.h"
 #include "api_common/context.h"
 #include "base/profile.h"
 #include "front/request.h"
@@ -13,7 +13,7 @@ struct api_port {
     struct api_context *api;
     enum profile profile;
     const struct route_table *routes;
-    const struct request_type *request_types[PLAIN_TYPES];
+    const struct request_type *request_types[REQUEST_FAMILIES];
 };
 struct api_port api_client_port(struct api_context *api, enum profile profile);
 /* These two have no keys, and raftd's profile. */

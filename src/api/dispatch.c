@@ -107,11 +107,11 @@ static bool needs_worker(const struct exchange *x)
 /* The most that the handler keeps of a body; 0: little, or it serves one request at a time. */
 static uint64_t kept_body_max(const struct exchange *x)
 {
-    if (x->type == PLAIN_TXN)
+    if (x->type == FAMILY_TXN)
         return TXN_BYTES_MAX;
-    if (x->type == PLAIN_BULK)
+    if (x->type == FAMILY_BULK)
         return (uint64_t)BULK_BATCHES * BULK_BATCH_BYTES + x->api->options.max_value_size;
-    return x->type == PLAIN_SET ? x->api->options.max_value_size : 0;
+    return x->type == FAMILY_SET ? x->api->options.max_value_size : 0;
 }
 
 static uint64_t memory_for_body(const struct exchange *x)
@@ -119,7 +119,7 @@ static uint64_t memory_for_body(const struct exchange *x)
     const uint64_t length = x->head->fields.is_chunked ? UINT64_MAX : x->head->fields.content_length;
     const uint64_t kept = MIN(length, kept_body_max(x));
 
-    if (x->type == PLAIN_TXN && x->head->fields.is_chunked) /* its worker claims in steps */
+    if (x->type == FAMILY_TXN && x->head->fields.is_chunked) /* its worker claims in steps */
         return 0;
     if (kept <= exchange_worker_allowance(x) || !http_body_is_pending(x->request))
         return 0;
@@ -128,7 +128,7 @@ static uint64_t memory_for_body(const struct exchange *x)
 
 static void handle(struct exchange *x)
 {
-    if (x->type == PLAIN_MEMBERS) /* its time is that of other members */
+    if (x->type == FAMILY_MEMBERS) /* its time is that of other members */
         (void)stopwatch_switch_thread(TIME_MAJORITY);
     x->action->handle(x);
     access_log_privilege(x);
@@ -203,7 +203,7 @@ static void admit(struct exchange *x, struct new_request request)
         break;
     case REFUSED_OVERDUE:
     case REFUSED_NO_LEADER:
-        DIE("a request of the plain API names no deadline, and requires no leader");
+        DIE("a request of the HTTP API names no deadline, and requires no leader");
     }
 }
 

@@ -33,22 +33,22 @@ static const struct route admin_list[] = {
         {ON_READ, api_cluster_get, FOR_USER, .place = IN_LOOP}}},
     {"/cluster/members", PATH_EXACTLY, "GET, HEAD, POST, OPTIONS", .actions = {
         {ON_READ, api_cluster_get_members, FOR_USER, .place = IN_LOOP},
-        {ON_POST, api_members_add, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .type = PLAIN_MEMBERS,
+        {ON_POST, api_members_add, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .type = FAMILY_MEMBERS,
          .parameters = RECONFIGURE}}},
     {"/cluster/members/", PATH_AND_REST, "PUT, DELETE, OPTIONS", .actions = {
-        {ON_PUT, api_members_update, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .type = PLAIN_MEMBERS,
+        {ON_PUT, api_members_update, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .type = FAMILY_MEMBERS,
          .parameters = RECONFIGURE},
-        {ON_DELETE, api_members_remove, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .type = PLAIN_MEMBERS,
+        {ON_DELETE, api_members_remove, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .type = FAMILY_MEMBERS,
          .parameters = RECONFIGURE}}},
     {"/cluster/leader", PATH_EXACTLY, ALLOW_POST, .actions = {
-        {ON_POST, api_cluster_transfer, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_MEMBERS, .parameters = NONE}}},
+        {ON_POST, api_cluster_transfer, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_MEMBERS, .parameters = NONE}}},
     {"/backup", PATH_EXACTLY, "GET, HEAD, PUT, OPTIONS", .actions = {
-        {ON_READ, api_backup_get, FOR_USER, .place = IN_WORKER, .type = PLAIN_BACKUP},
-        {ON_PUT, api_backup_put, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_RESTORE, .parameters = NONE}}},
+        {ON_READ, api_backup_get, FOR_USER, .place = IN_WORKER, .type = FAMILY_BACKUP},
+        {ON_PUT, api_backup_put, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_RESTORE, .parameters = NONE}}},
     {"/backups", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
-        {ON_READ, api_backup_list, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_BACKUP, .parameters = "before"}}},
+        {ON_READ, api_backup_list, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_BACKUP, .parameters = "before"}}},
     {"/backups/", PATH_AND_REST, ALLOW_READ, .page = PAGE_READS, .actions = {
-        {ON_READ, api_backup_get_scheduled, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_BACKUP, .parameters = NONE}}},
+        {ON_READ, api_backup_get_scheduled, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_BACKUP, .parameters = NONE}}},
     {"/status", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_info_status, FOR_USER, .place = IN_LOOP}}},
     {"/events", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
@@ -56,23 +56,23 @@ static const struct route admin_list[] = {
     {"/samples", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_samples_get, FOR_USER, .place = IN_LOOP, .parameters = NONE}}},
     {"/activity", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_activity_get, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_ACTIVITY, .parameters = NONE}}},
+        {ON_READ, api_activity_get, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_ACTIVITY, .parameters = NONE}}},
     {"/users", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_users_list, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_ACTIVITY, .parameters = "stale"}}},
+        {ON_READ, api_users_list, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_ACTIVITY, .parameters = "stale"}}},
     {"/users/add", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_users_add, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_USERS, .parameters = "force"}}},
+        {ON_POST, api_users_add, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_USERS, .parameters = "force"}}},
     {"/users/grant", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_users_grant, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_USERS, .parameters = "force"}}},
+        {ON_POST, api_users_grant, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_USERS, .parameters = "force"}}},
     {"/users/revoke", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_users_revoke, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_USERS, .parameters = "force"}}},
+        {ON_POST, api_users_revoke, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_USERS, .parameters = "force"}}},
     {"/users/rotate", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_users_rotate, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_USERS, .parameters = "force"}}},
+        {ON_POST, api_users_rotate, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_USERS, .parameters = "force"}}},
     {"/users/limit", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_users_limit, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_USERS, .parameters = "force"}}},
+        {ON_POST, api_users_limit, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_USERS, .parameters = "force"}}},
     {"/users/remove", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_users_remove, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_USERS, .parameters = "force"}}},
+        {ON_POST, api_users_remove, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_USERS, .parameters = "force"}}},
     {"/users/checks", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_users_checks, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_USERS, .parameters = RECONFIGURE}}},
+        {ON_POST, api_users_checks, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_USERS, .parameters = RECONFIGURE}}},
     {"/leader", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_info_leader, FOR_ANYBODY, .place = IN_LOOP}}},
     {"/metrics", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
@@ -86,43 +86,43 @@ static const struct route metrics_list[] = {
 
 static const struct route raftd_list[] = {
     {"/db/", PATH_AND_REST, "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS", .actions = {
-        {ON_READ, api_kv_get, FOR_USER, .place = IN_LOOP, .type = PLAIN_GET},
-        {ON_POST | ON_PUT, api_kv_write, FOR_USER, .place = IN_LOOP, .type = PLAIN_SET, .parameters = "ttl"},
-        {ON_PATCH, api_kv_write, FOR_USER, .place = IN_LOOP, .type = PLAIN_RENEW, .parameters = NONE},
-        {ON_DELETE, api_kv_write, FOR_USER, .place = IN_LOOP, .type = PLAIN_DELETE, .parameters = NONE}}},
+        {ON_READ, api_kv_get, FOR_USER, .place = IN_LOOP, .type = FAMILY_GET},
+        {ON_POST | ON_PUT, api_kv_write, FOR_USER, .place = IN_LOOP, .type = FAMILY_SET, .parameters = "ttl"},
+        {ON_PATCH, api_kv_write, FOR_USER, .place = IN_LOOP, .type = FAMILY_RENEW, .parameters = NONE},
+        {ON_DELETE, api_kv_write, FOR_USER, .place = IN_LOOP, .type = FAMILY_DELETE, .parameters = NONE}}},
     /* PUT only gets here to be told that the key is missing. */
     {"/db/", PATH_EXACTLY, "GET, HEAD, POST, DELETE, OPTIONS", .page = PAGE_READS, .actions = {
-        {ON_READ, api_watch_get, FOR_USER, .place = IN_LOOP, .type = PLAIN_WATCH, .parameters = WATCH,
+        {ON_READ, api_watch_get, FOR_USER, .place = IN_LOOP, .type = FAMILY_WATCH, .parameters = WATCH,
          .applies = watch_is_asked_for},
-        {ON_READ, api_listing_get, FOR_USER, .place = IN_WORKER, .type = PLAIN_LIST, .parameters = LISTING},
-        {ON_POST | ON_PUT, api_bulk_write, FOR_USER, .place = IN_WORKER, .type = PLAIN_BULK, .parameters = NONE},
-        {ON_DELETE, api_txn_delete_prefix, FOR_USER, .place = IN_WORKER, .type = PLAIN_DELETE_PREFIX,
+        {ON_READ, api_listing_get, FOR_USER, .place = IN_WORKER, .type = FAMILY_LIST, .parameters = LISTING},
+        {ON_POST | ON_PUT, api_bulk_write, FOR_USER, .place = IN_WORKER, .type = FAMILY_BULK, .parameters = NONE},
+        {ON_DELETE, api_txn_delete_prefix, FOR_USER, .place = IN_WORKER, .type = FAMILY_DELETE_PREFIX,
          .parameters = "prefix, all, dry-run"}}},
     {"/db", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_watch_get, FOR_USER, .place = IN_LOOP, .type = PLAIN_WATCH, .parameters = WATCH,
+        {ON_READ, api_watch_get, FOR_USER, .place = IN_LOOP, .type = FAMILY_WATCH, .parameters = WATCH,
          .applies = watch_is_asked_for},
-        {ON_READ, api_listing_get, FOR_USER, .place = IN_WORKER, .type = PLAIN_LIST, .parameters = LISTING}}},
+        {ON_READ, api_listing_get, FOR_USER, .place = IN_WORKER, .type = FAMILY_LIST, .parameters = LISTING}}},
     {"/ttl/", PATH_AND_REST, ALLOW_READ, .actions = {
-        {ON_READ, api_ttl_get, FOR_USER, .place = IN_WORKER, .type = PLAIN_GET, .parameters = NONE}}},
+        {ON_READ, api_ttl_get, FOR_USER, .place = IN_WORKER, .type = FAMILY_GET, .parameters = NONE}}},
     {"/txn", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_txn_post, FOR_USER, .place = IN_LOOP, .type = PLAIN_TXN, .parameters = "prefix, seen"}}},
+        {ON_POST, api_txn_post, FOR_USER, .place = IN_LOOP, .type = FAMILY_TXN, .parameters = "prefix, seen"}}},
     {"/history/", PATH_AND_REST, ALLOW_READ, .page = PAGE_READS, .actions = {
-        {ON_READ, api_history_get_key, FOR_USER, .place = IN_WORKER, .type = PLAIN_HISTORY, .parameters = HISTORY}}},
+        {ON_READ, api_history_get_key, FOR_USER, .place = IN_WORKER, .type = FAMILY_HISTORY, .parameters = HISTORY}}},
     {"/history/", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
-        {ON_READ, api_history_get_prefix, FOR_USER, .place = IN_WORKER, .type = PLAIN_HISTORY, .parameters = HISTORY,
+        {ON_READ, api_history_get_prefix, FOR_USER, .place = IN_WORKER, .type = FAMILY_HISTORY, .parameters = HISTORY,
          .repeated = "prefix"}}},
     {"/history", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_history_get_prefix, FOR_USER, .place = IN_WORKER, .type = PLAIN_HISTORY, .parameters = HISTORY,
+        {ON_READ, api_history_get_prefix, FOR_USER, .place = IN_WORKER, .type = FAMILY_HISTORY, .parameters = HISTORY,
          .repeated = "prefix"}}},
     {"/undo", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_undo_post, FOR_USER, .place = IN_WORKER, .type = PLAIN_UNDO, .parameters = UNDO,
+        {ON_POST, api_undo_post, FOR_USER, .place = IN_WORKER, .type = FAMILY_UNDO, .parameters = UNDO,
          .repeated = "prefix"}}},
     {"/cluster/identity", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_members_get_identity, FOR_ANYBODY, .place = IN_LOOP}}},
     {"/cluster/invitation", PATH_EXACTLY, ALLOW_POST, .actions = {
-        {ON_POST, api_members_invite, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .type = PLAIN_MEMBERS}}},
+        {ON_POST, api_members_invite, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .type = FAMILY_MEMBERS}}},
     {"/join", PATH_EXACTLY, ALLOW_POST, .actions = {
-        {ON_POST, api_members_join, FOR_ADMIN, .place = IN_WORKER, .type = PLAIN_MEMBERS, .parameters = NONE}}},
+        {ON_POST, api_members_join, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_MEMBERS, .parameters = NONE}}},
     {"/user", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_user_get, FOR_USER, .place = IN_LOOP}}},
     {"/openapi.json", PATH_EXACTLY, ALLOW_READ, .actions = {
@@ -146,7 +146,7 @@ static struct api_port make_port(struct api_context *api, enum profile profile, 
 {
     struct api_port port = {.api = api, .profile = profile, .routes = routes};
 
-    plain_types_define(api->counts, port.request_types);
+    request_families_define(api->counts, port.request_types);
     return port;
 }
 

@@ -31,7 +31,7 @@ struct action {
     exchange_step *handle;
     enum audience access; /* with FOR_ANYBODY x->user is not set */
     enum place place;
-    enum plain_type type;
+    enum request_family type;
     /* The parameters that it takes, with commas between. Any other is refused, because a client
      * that sends another system's condition would believe that it was checked. NULL: unknown
      * parameters are ignored. */

@@ -1,4 +1,4 @@
-/* answer.h -- raftd's answers in HTTP/1.1, for the plain API and for etcd's JSON gateway: the
+/* answer.h -- raftd's answers in HTTP/1.1, for the HTTP API and for etcd's JSON gateway: the
  * headers that all of them have, JSON, and errors.
  *
  * Every answer names the member that gives it and its leader (Raftd-*). Answers to GET and HEAD

@@ -20,7 +20,7 @@ enum request_kind {
     REQUEST_KIND_WAIT   /* it lasts for as long as its client likes, or until an event */
 };
 
-/* A method of etcd's API, or a family of requests of the plain API. Users see its name as `call`,
+/* A method of etcd's API, or a family of requests of the HTTP API. Users see its name as `call`,
  * in the log and in /metrics. In the code a call is one of the service (calls.h). */
 struct request_type {
     const char *api;

@@ -21,7 +21,7 @@
 /* The clients that may reach a handler if clients are checked. */
 enum audience {
     FOR_ADMIN,
-    /* The plain API lets an unauthenticated client in that proves the members' -secret. */
+    /* The HTTP API lets an unauthenticated client in that proves the members' -secret. */
     FOR_ADMIN_OR_SERVER,
     FOR_USER, /* the handler checks the rights to keys */
     FOR_ANYBODY

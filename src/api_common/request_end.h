@@ -3,7 +3,7 @@
  *
  * A request ends when the kernel has taken the last of its answer, or when its client has gone. It
  * ends once, in the event loop of the member that the client has asked, also if that member has
- * forwarded it. A watch of the plain API ends here when its stream of changes begins. */
+ * forwarded it. A watch of the HTTP API ends here when its stream of changes begins. */
 #ifndef API_COMMON_REQUEST_END_H
 #define API_COMMON_REQUEST_END_H
 

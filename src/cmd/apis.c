@@ -8,15 +8,15 @@
 static int listen_for_clients(struct apis *a, const struct apis_options *o, const char *bind, struct listener listener,
                               struct why *why)
 {
-    const struct http_binding plain = {&api_protocol, &a->client_port};
+    const struct http_binding http_api = {&api_protocol, &a->client_port};
 
     a->client_port = api_client_port(a->context, o->profile);
     if (o->profile == PROFILE_RAFTD) {
         listener.http1[0] = (struct http_binding){&etcd_gateway_protocol, a->etcd};
-        listener.http1[1] = plain;
+        listener.http1[1] = http_api;
         listener.http2 = (struct http2_binding){&etcd_grpc_protocol, a->etcd};
     } else {
-        listener.http1[0] = plain;
+        listener.http1[0] = http_api;
     }
     return http_listen(a->http, bind, &listener, why);
 }

@@ -1,4 +1,4 @@
-/* apis.h -- puts the plain API and etcd's API on the ports of one HTTP server. The three do not
+/* apis.h -- puts the HTTP API and etcd's API on the ports of one HTTP server. The three do not
  * know each other's insides, so this is the one place that names them all. */
 #ifndef CMD_APIS_H
 #define CMD_APIS_H

@@ -1,4 +1,4 @@
-# Unit tests of the plain API: raw sockets on one side, a service in memory on the other.
+# Unit tests of the HTTP API: raw sockets on one side, a service in memory on the other.
 
 check_LIBRARIES += tests/api/libsupport.a
 tests_api_libsupport_a_SOURCES = \

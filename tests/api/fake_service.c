@@ -471,7 +471,7 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
     return true;
 }
 
-/* ---- ranges of the plain API ---- */
+/* ---- ranges of the HTTP API ---- */
 
 struct service_range *service_range_open(struct node *n, enum service_consistency c,
                                          const struct service_range_query *query, struct service_result *r)

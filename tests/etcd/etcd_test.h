@@ -81,7 +81,7 @@ void post(const char *path, const char *format, ...) FORMAT(2);
 /* Both succeed, and return the store's revision. */
 long put(const char *key, const char *value);
 long erase(const char *key);
-/* Sets the key as the plain API does, with a time to live of its own. Returns its revision. */
+/* Sets the key as the HTTP API does, with a time to live of its own. Returns its revision. */
 long put_with_ttl(const char *key, const char *value, unsigned ttl_ms);
 
 /* The gateway takes one request for each call, so a stream with several needs gRPC. The client has

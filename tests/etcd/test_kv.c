@@ -220,7 +220,7 @@ START_TEST(a_wrong_range_is_refused)
 }
 END_TEST
 
-START_TEST(a_time_to_live_of_the_plain_api_shows_as_a_lease)
+START_TEST(a_time_to_live_of_the_http_api_shows_as_a_lease)
 {
     long revision = 0;
 
@@ -340,6 +340,6 @@ TEST_MAIN("etcd kv", a_key_has_its_revisions_and_version, a_put_returns_the_prev
           keys_and_values_have_limits, a_range_excludes_its_end, the_bounds_of_a_range_may_be_longer_than_any_key,
           a_range_counts_all_its_keys_whatever_its_limit, the_options_of_a_range_hold_for_a_single_key,
           a_range_is_sorted_before_its_limit_applies, a_range_is_filtered_before_its_limit_applies,
-          a_wrong_range_is_refused, a_time_to_live_of_the_plain_api_shows_as_a_lease,
+          a_wrong_range_is_refused, a_time_to_live_of_the_http_api_shows_as_a_lease,
           a_delete_counts_its_keys_and_returns_them_if_asked, a_serializable_read_sees_a_long_deletion,
           a_write_may_have_a_large_answer, a_long_answer_comes_whole, a_write_whose_answer_is_too_large_is_applied)

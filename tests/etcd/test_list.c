@@ -1,5 +1,5 @@
 /* Ranges of many keys: responses in parts, clients that read slowly, and the commits that a range
- * needs; also the pages of the plain API, which has the same reader. tests/store/test_range.c has
+ * needs; also the pages of the HTTP API, which has the same reader. tests/store/test_range.c has
  * pages and their work. */
 #include <errno.h>
 #include <stdio.h>
@@ -480,7 +480,7 @@ START_TEST(a_commit_wakes_the_reader_that_waits_for_it)
 }
 END_TEST
 
-/* ---- pages of the plain API ---- */
+/* ---- pages of the HTTP API ---- */
 
 #define FOLDERS 2000u
 #define PAGE    50u

@@ -1,4 +1,4 @@
-# Unit tests of connections, of HTTP/1.1 and of slow clients. The plain API of tests/api answers.
+# Unit tests of connections, of HTTP/1.1 and of slow clients. The HTTP API of tests/api answers.
 
 check_PROGRAMS += tests/front/test_connections
 tests_front_test_connections_LDADD = $(api_test_libs)

@@ -1,7 +1,7 @@
 // The reads of one key, and all writes. Each write has a condition, so none replaces what its user
 // has not seen.
 //
-// A follower answers a write of the plain API with a redirect to the leader, which the browser may
+// A follower answers a write of the HTTP API with a redirect to the leader, which the browser may
 // not reach or trust. It forwards one of etcd's API, so that is used wherever it will do. Only an
 // undo and a key's own time to live need the leader itself.
 import {Failure, HOME, LINES, NOT_LEADER, ask, askJson, asFailure, parseLines, sleep} from './api.js';
@@ -35,7 +35,7 @@ export async function readPair(key, signal) {
 }
 
 /**
- * A POST of the plain API. It is repeated after a redirect, which says that nothing was done: the
+ * A POST of the HTTP API. It is repeated after a redirect, which says that nothing was done: the
  * leader may just have changed, or a load balancer may choose it the next time.
  * @type {(path: string, body?: string) => Promise<any>} NOT_LEADER: the browser does not reach the leader.
  */

@@ -340,7 +340,7 @@ void access_log_privilege(const struct exchange *x)
 
     if (x->privilege != PRIVILEGE_NONE && !may_have_changed_something(x))
         limit = &without_change;
-    if (x->action->type == PLAIN_ACTIVITY) /* it changes nothing, and comes every two seconds */
+    if (x->action->type == FAMILY_ACTIVITY) /* it changes nothing, and comes every two seconds */
         return;
     switch (x->privilege) {
     case PRIVILEGE_NONE:

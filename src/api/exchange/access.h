@@ -1,4 +1,4 @@
-/* access.h -- checks the rights of the user who sends a request to the plain API, and answers 401
+/* access.h -- checks the rights of the user who sends a request to the HTTP API, and answers 401
  * or 403. Unless clients are checked, all is allowed.
  *
  * A function that returns false has answered the request, and logged the refusal. Or, in the event

@@ -1,4 +1,4 @@
-/* exchange.h -- one request of the plain API and its answer, as its handler sees it.
+/* exchange.h -- one request of the HTTP API and its answer, as its handler sees it.
  *
  * A handler is a chain of steps, and each step runs once. A step reads the request, and then
  * answers (api_common/answer.h, refusal.h) or names the next step: exchange_get, exchange_write,
@@ -53,8 +53,8 @@ struct exchange {
 
     /* Set before the handler runs (dispatch.c, access.c). */
     const struct action *action;
-    enum plain_type type; /* that of the action, unless the handler knows better */
-    struct view rest;     /* of the path, after that of the route, as received */
+    enum request_family type; /* that of the action, unless the handler knows better */
+    struct view rest;         /* of the path, after that of the route, as received */
     struct user user;
     enum privilege privilege;
     exchange_step *begin_again; /* from its admission on, because users have changed */

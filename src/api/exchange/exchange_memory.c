@@ -14,7 +14,7 @@ static void refuse(struct http_request *request)
 {
     const struct exchange *x = request->state;
 
-    if (x->type == PLAIN_BULK)
+    if (x->type == FAMILY_BULK)
         http_reply_number(request, "Raftd-Written", 0);
     answer_add_cause(request, "memory");
     http_reply_number(request, "Retry-After", ANSWER_RETRY_AFTER_S);

@@ -181,7 +181,7 @@ void exchange_wait(struct exchange *x, uint64_t revision, unsigned ms, exchange_
     static const struct http_deferral for_change = {.abandon = abandon, .tick = check_right, .ends_with_input = true};
     struct service_call *call = prepare_call(x, go_on_after_wait);
 
-    x->type = PLAIN_WAIT;
+    x->type = FAMILY_WAIT;
     x->consistency = SERVICE_LINEARIZABLE;
     x->after_call = next;
     /* A client that has closed its side could not show that it has gone, so it does not wait. */

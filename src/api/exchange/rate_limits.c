@@ -44,7 +44,7 @@ static bool may_be_release(struct exchange *x)
 {
     size_t size = 0;
 
-    if (x->action->handle != api_kv_write || x->action->type != PLAIN_DELETE)
+    if (x->action->handle != api_kv_write || x->action->type != FAMILY_DELETE)
         return false;
     if (text_percent_decode(x->rest, x->key_bytes, x->key_room, &size) != 0 || size == 0)
         return false;
@@ -96,7 +96,7 @@ static bool is_undo_dry_run(const struct exchange *x)
 {
     bool is_dry_run = false;
 
-    return x->action->type == PLAIN_UNDO && query_flag(x->head->query, "dry-run", &is_dry_run) == 0 && is_dry_run;
+    return x->action->type == FAMILY_UNDO && query_flag(x->head->query, "dry-run", &is_dry_run) == 0 && is_dry_run;
 }
 
 static bool may_write(const struct exchange *x)
@@ -118,7 +118,7 @@ static bool take(struct exchange *x)
     }
     if (!throttle_take_request(t, user, now_ms, &x->excess))
         return false;
-    if (x->action->type == PLAIN_WATCH)
+    if (x->action->type == FAMILY_WATCH)
         return throttle_open_watch(t, user, now_ms, &x->watch_meter, &x->excess);
     return true;
 }
@@ -127,7 +127,7 @@ bool rate_limits_admit(struct exchange *x)
 {
     if (x->action->access == FOR_ANYBODY)
         return true;
-    if (x->action->type == PLAIN_RENEW) /* its client would lose a lock that it holds */
+    if (x->action->type == FAMILY_RENEW) /* its client would lose a lock that it holds */
         return true;
     if (!x->is_within_rate_limits) /* a request that begins again counts once */
         x->is_within_rate_limits = take(x);

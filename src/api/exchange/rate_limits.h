@@ -1,4 +1,4 @@
-/* rate_limits.h -- holds the requests of the plain API to their user's rate limits
+/* rate_limits.h -- holds the requests of the HTTP API to their user's rate limits
  * (auth/throttle.h). Only the event loop's thread may call these functions. */
 #ifndef API_EXCHANGE_RATE_LIMITS_H
 #define API_EXCHANGE_RATE_LIMITS_H

@@ -159,7 +159,7 @@ static bool advertises_only_loopback(const struct service_stamp *stamp)
 static void explain_not_leader(struct exchange *x, enum operation operation, struct draft *d)
 {
     const struct service_stamp *stamp = &x->scratch->result.stamp;
-    const bool is_of_admin_port = operation == OPERATION_MEMBERS || x->type == PLAIN_USERS;
+    const bool is_of_admin_port = operation == OPERATION_MEMBERS || x->type == FAMILY_USERS;
 
     if (x->api->options.as_etcd && advertises_only_loopback(stamp)) {
         d->cause = "loopback_leader";

@@ -1,4 +1,4 @@
-/* watch_lines.h -- the lines of a watch of the plain API, after its head and its listing. */
+/* watch_lines.h -- the lines of a watch of the HTTP API, after its head and its listing. */
 #ifndef API_KV_WATCH_LINES_H
 #define API_KV_WATCH_LINES_H
 

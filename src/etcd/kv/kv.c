@@ -1,6 +1,6 @@
 /* The steps of a request run in one of two places. If they write, they go through the log, and the
  * applier runs them. If they only read, they run in a thread of the pool, after a barrier. The two
- * most frequent requests take the shorter way of the plain API: a Put without options is a set, and
+ * most frequent requests take the shorter way of the HTTP API: a Put without options is a set, and
  * the Range of one key is a get. A Range of many keys in their order is left to kv_list.c. */
 #include "etcd/kv/kv.h"
 

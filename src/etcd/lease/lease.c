@@ -58,7 +58,7 @@ static void after_grant(struct rpc *r)
     rpc_answer(r, &(struct etcd_lease_response){.ID = granted->ID, .TTL = granted->TTL});
 }
 
-/* A key that got its time to live from the plain API shows its revision as its lease. Revisions are
+/* A key that got its time to live from the HTTP API shows its revision as its lease. Revisions are
  * less than ENTRY_POSITION_LIMIT, 2^62, so the id is chosen from the 2^62 numbers above them. These
  * are all positive as an int64_t, as clients expect. */
 static int64_t choose_id(struct rpc *r)

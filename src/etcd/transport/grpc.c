@@ -1,6 +1,6 @@
 /* gRPC: each stream of HTTP/2 is one rpc. Its path names the method, its body has the messages in
  * frames, and its trailers have the status. A request that is not of gRPC is told to use HTTP/1.1,
- * where the plain API is. */
+ * where the HTTP API is. */
 #include "etcd/transport/grpc.h"
 
 #include <stdio.h>
@@ -280,7 +280,7 @@ bool grpc_is_path(struct view path)
     return false;
 }
 
-/* With TLS raftd chooses HTTP/1.1 if it is offered, because the plain API needs that. So a proxy
+/* With TLS raftd chooses HTTP/1.1 if it is offered, because the HTTP API needs that. So a proxy
  * that offers both protocols sends its calls here. */
 void grpc_refuse_http1(struct http_request *request)
 {

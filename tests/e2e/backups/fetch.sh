@@ -78,7 +78,7 @@ stop 1
 RAFTCTL_SERVERS=$(at 2)
 gives 0 ' 3 keys, by kv2' backup -before 1000000 x.dump
 
-# ---- the plain API ----
+# ---- the HTTP API ----
 
 name=$(files -k3-kv2 | tail -n 1)
 answers GET 2 "/backups?before=$second" 200 "${as_boss[@]}"

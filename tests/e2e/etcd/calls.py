@@ -24,7 +24,7 @@ def only_changes_raise_the_revision(client):
 
 
 @case(Grpc, Gateway)
-def the_plain_api_has_the_same_keys(client):
+def the_http_api_has_the_same_keys(client):
     c, key = client(follower()), b"/" + fresh() + b"k"
     revision = c.set(key, b"one")
     answer = plain(leader(), "GET", "/db/" + key.decode())

@@ -108,7 +108,7 @@ check "Patroni resumes" timeout "$patience" patronictl -c 0.yml resume --wait te
 equals "no server has restarted" "$servers" "$(head -qn 1 pg/?/postmaster.pid)"
 equals "or stepped down" "" "$(grep -i demot node.pg0.log)"
 
-eventually "the plain API shows that pg1 runs" 10 is_listed 1
+eventually "the HTTP API shows that pg1 runs" 10 is_listed 1
 timeout "$patience" patronictl -c 0.yml switchover test --leader pg0 --candidate pg1 --force
 replicates 1 0
 

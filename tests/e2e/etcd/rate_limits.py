@@ -91,7 +91,7 @@ def a_range_stream_counts_as_a_request():
 
 
 @case()
-def the_plain_api_answers_429_and_top_and_metrics_show_it():
+def the_http_api_answers_429_and_top_and_metrics_show_it():
     port = leader()
     limit("reader-plain", "-requests", "2")
     same(first_refusal(lambda: refusal_in(plain(port, "GET", "/db/k", headers=bearer("reader-plain"))), 2),

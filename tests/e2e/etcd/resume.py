@@ -71,7 +71,7 @@ def a_deletion_that_memory_does_not_list_comes_as_one_revision():
     since = c.set(other)
     with Grpc(port).watch(**below(prefix), prev_kv=True) as watch, Grpc(port).watch(key=keys[-1]) as single, \
             Grpc(port).watch(key=other) as quiet, plain_watch(port, prefix, since) as lines:
-        # The plain API waits for a long deletion, where a call of etcd's has a deadline.
+        # The HTTP API waits for a long deletion, where a call of etcd's has a deadline.
         revision = json.loads(plain(leader(), "DELETE", "/db/?prefix=" + prefix.decode()).body)["revision"]
         found, end = changes(lines, 1)
         same(([line["key"].encode() for line in found], end), (keys, revision))

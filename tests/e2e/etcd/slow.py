@@ -26,7 +26,7 @@ threads = concurrent.futures.ThreadPoolExecutor(4)
 # ---- clients ----
 
 class Plain:
-    """The plain API with the methods of the clients of etcd's."""
+    """The HTTP API with the methods of the clients of etcd's."""
 
     def __init__(self, port):
         self.port = port
