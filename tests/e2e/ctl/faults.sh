@@ -91,10 +91,10 @@ echo full >fault
 gives 3 '^raftctl: ' "${relayed[@]}" put key value
 echo older >all.dump
 echo cut >fault
-gives 3 'is incomplete' "${relayed[@]}" backup all.dump
+gives 3 'truncated.* in transit' "${relayed[@]}" backup all.dump
 echo flip >fault
-gives 3 corrupt "${relayed[@]}" backup all.dump
-gives 3 corrupt "${relayed[@]}" backup all.dump -lines
+gives 3 'altered in transit' "${relayed[@]}" backup all.dump
+gives 3 'altered in transit' "${relayed[@]}" backup all.dump -lines
 equals "only the older backup is there" older "$(cat all.dump*)"
 stop_writers
 
