@@ -1,6 +1,6 @@
 /* check.c -- the invariants of the core. They are checked after each event of the simulator and,
- * with --enable-invariants, at each unlock of a server. One fact for each assertion: its text is
- * the error message. */
+ * with --enable-invariants, each time a server releases its lock. Each assertion states one fact,
+ * because its text is the error message. */
 #include "raft/core.h"
 #include "raft/limits.h"
 
@@ -65,7 +65,8 @@ static void check_role(const struct raft *r)
     case RAFT_LEADER:
         assert(r->leader == r->self);
         assert(r->vote == r->self);
-        assert(hard_state_saved(r)); /* D1: its own vote counted */
+        /* The leader's own vote counted only once it was on disk (D1 in raft.h). */
+        assert(hard_state_saved(r));
         break;
     }
     assert(r->leader == 0 || r->term > 0);
@@ -132,7 +133,7 @@ static void check_peer(const struct raft *r, const struct progress *p)
         bytes += f->bytes;
     }
     assert(p->window.bytes == bytes);
-    if (p->window.count > 0) /* the newest one was sent while the window was open */
+    if (p->window.count > 0) /* the newest append was sent while the window was open */
         assert(bytes - p->window.ring[(p->window.head + p->window.count - 1) % RAFT_WINDOW_MESSAGES_MAX].bytes <
                RAFT_WINDOW_BYTES_MAX);
     if (p->state == RAFT_PROBE)
@@ -141,7 +142,7 @@ static void check_peer(const struct raft *r, const struct progress *p)
         assert(p->next == r->terms.base.index + 1);
 }
 
-/* Changes since the last call. */
+/* Checks how the state has changed since the previous raft_check. */
 static void check_changes(const struct raft *r)
 {
     const struct seen *s = r->seen;

@@ -1,9 +1,9 @@
-/* config.c -- configurations, quorums, and the table of peers that follows from them.
+/* config.c -- configurations, quorums, and the peer table that is derived from them.
  *
- * A configuration is in force as soon as its entry is in the log [thesis 4.1]. Two are kept:
- * `latest`, which is in force, and `committed`, the one before it or the same. A third is never
- * needed: a leader appends a configuration only when the previous one is committed, so when a
- * second one arrives at a member, the first is committed. */
+ * A configuration takes effect as soon as its entry is in the log [thesis 4.1]. The core keeps two
+ * configurations: `latest`, which is in effect, and `committed`, which is either the previous one
+ * or equal to `latest`. A third is never needed. A leader appends a configuration only after the
+ * previous one is committed, so when a member receives a second one, the first is committed. */
 #include <string.h>
 
 #include "raft/core.h"
@@ -74,9 +74,9 @@ bool config_is_committed(const struct raft *r)
     return r->latest.index <= r->commit;
 }
 
-/* A removed member may still have to lead until its removal is committed: it may be the only one
- * with that entry, and the others cannot win against its longer log. It does not count its own vote
- * [thesis 4.2.2]. */
+/* A removed member may still have to become leader until its removal is committed: it may be the
+ * only member with that entry, and the others cannot win an election against its longer log. Such a
+ * member does not count its own vote [thesis 4.2.2]. */
 bool may_lead(const struct raft *r)
 {
     if (is_voter(r))
@@ -95,7 +95,8 @@ uint64_t quorum_value(unsigned count, uint64_t *values)
 {
     if (count == 0)
         return 0;
-    /* Insertion sort, highest first: at most sixteen values. */
+    /* Sort in descending order. Insertion sort suffices, because there are at most sixteen
+     * values. */
     for (unsigned i = 1; i < count; i++) {
         uint64_t v = values[i];
         unsigned at = i;
@@ -146,8 +147,8 @@ struct progress *progress_find(struct raft *r, raft_id id)
     return (struct progress *)(uintptr_t)progress_look(r, id);
 }
 
-/* A full table has at least RAFT_PEERS_MAX - RAFT_MEMBERS_MAX non-members, so one slot can always
- * be reused. */
+/* Returns the least recently used slot of a non-member. There is always such a slot, because a full
+ * table has at least RAFT_PEERS_MAX - RAFT_MEMBERS_MAX non-members. */
 static struct progress *peer_to_forget(struct raft *r)
 {
     struct progress *oldest = NULL;
@@ -226,7 +227,8 @@ static void put_in_force(struct raft *r)
 void config_adopt(struct raft *r, raft_index index, const struct raft_config *c)
 {
     assert(index > r->latest.index);
-    r->committed = r->latest; /* it is committed, else the leader would not have proposed another */
+    /* The previous configuration is committed, or the leader would not have proposed another. */
+    r->committed = r->latest;
     r->latest = (struct placed_config){.config = *c, .index = index};
     put_in_force(r);
 }
@@ -253,8 +255,8 @@ void config_installed(struct raft *r, const struct raft_config *c, raft_index in
 {
     bool log_is_gone = r->terms.last == r->terms.base.index;
 
-    /* If the log was reset, the snapshot's configuration is the only valid one: those before it
-     * came from a leader that conflicts with it. */
+    /* If the log was reset, the snapshot's configuration is the only valid one, because the
+     * configurations held before came from a leader whose log conflicts with the snapshot. */
     if (log_is_gone || index >= r->committed.index)
         r->committed = (struct placed_config){.config = *c, .index = index};
     if (log_is_gone || r->latest.index < r->committed.index)
@@ -284,8 +286,9 @@ enum raft_reconfig raft_may_reconfigure(const struct raft *r, const struct raft_
 {
     if (!leader_takes_entries(r))
         return RAFT_RECONFIG_NOT_LEADER;
-    /* Otherwise a leader could use a majority of a configuration that its predecessor has replaced:
-     * the bug that Ongaro reported on raft-dev in July 2015, and his rule against it. */
+    /* A leader must commit an entry of its own term first. Otherwise it could use a majority of a
+     * configuration that its predecessor has replaced. Ongaro reported this bug, and this rule
+     * against it, on raft-dev in July 2015. */
     if (!committed_in_this_term(r) && !MUTANT(CHANGE_TOO_EARLY))
         return RAFT_RECONFIG_TOO_EARLY;
     if (!config_is_committed(r) && !MUTANT(TWO_CHANGES))

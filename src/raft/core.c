@@ -1,5 +1,5 @@
-/* core.c -- what all roles share: the start, the election timer, terms, the commit index, and the
- * dispatch of ticks and messages. */
+/* core.c -- the code that all roles share: startup, the election timer, terms, the commit index,
+ * and the dispatch of ticks and messages. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -33,7 +33,8 @@ void timer_reset(struct raft *r)
     r->election_at = r->now + r->election_ms + rng_next(r) % r->election_ms; /* [paper 5.2] */
 }
 
-/* Voters have their turns in the order of their ids; the lost leader and the loser have none. */
+/* Returns whether `m` starts an election before this member does. Voters take turns in ID order,
+ * except for the lost leader and for `loser`, which has had its turn. */
 static bool has_earlier_turn(const struct raft *r, const struct raft_member *m, raft_id loser)
 {
     if (m->role != RAFT_VOTER || m->id == r->leader || m->id == loser)
@@ -70,8 +71,8 @@ struct raft *raft_new(raft_id self, uint64_t seed, raft_time election_ms, raft_t
     r->role = RAFT_FOLLOWER;
     r->seen = &r->seen_before;
     rng_seed(r, seed);
-    /* Tickets differ from those before a restart: a late response to a read from before the crash
-     * must not match a read of this run. */
+    /* Read tickets start at a random number, so that a late response to a read from before a
+     * restart does not match a read from after it. */
     r->ticket = (uint64_t)rng_next(r) << 20 | 1;
     reads_lose(r);
     return r;
@@ -111,7 +112,7 @@ bool raft_recover_run(struct raft *r, struct raft_pos first)
 void raft_recover_config(struct raft *r, raft_index index, const struct raft_config *c)
 {
     if (index <= r->latest.index)
-        return; /* the store has it already */
+        return; /* the store already has this configuration or a later one */
     r->committed = r->latest;
     r->latest = (struct placed_config){.config = *c, .index = index};
 }
@@ -126,7 +127,7 @@ void raft_start(struct raft *r, raft_time now, raft_index last, raft_index appli
     assert(applied <= last);
     terms_trim(&r->terms, applied, terms_last(&r->terms).term);
     if (terms_last(&r->terms).term > r->term)
-        /* A crash came between an installed snapshot and its term. */
+        /* The member crashed after installing a snapshot, before it saved the snapshot's term. */
         term_raise(r, terms_last(&r->terms).term);
     r->durable = last;
     r->writing = last;
@@ -138,12 +139,12 @@ void raft_start(struct raft *r, raft_time now, raft_index last, raft_index appli
     config_committed(r);
     timer_reset(r);
     if (is_voter(r) && !has_other_voters(r))
-        election_timeout(r); /* no other member can lead: do not wait */
+        election_timeout(r); /* no other member can become leader, so do not wait */
 }
 
 /* ---- events ---- */
 
-/* A full ring loses its oldest event. */
+/* Queues an event. If the ring buffer is full, the oldest event is dropped. */
 static void push_event(struct raft *r, struct raft_event e)
 {
     r->events[(r->event_head + r->event_count) % RAFT_EVENTS_MAX] = e;
@@ -180,7 +181,7 @@ bool term_jumps_too_far(const struct raft *r, raft_term term)
     return term > r->term && term - r->term > RAFT_TERM_JUMP_MAX;
 }
 
-/* Pending responses belong to the old term. */
+/* Drops the unsent responses and TimeoutNow requests, which belong to the old term. */
 static void drop_pending_responses(struct raft *r)
 {
     for (unsigned i = 0; i < r->peer_count; i++) {
@@ -232,7 +233,8 @@ raft_time raft_tick_due(const struct raft *r)
 
     if (r->role == RAFT_LEADER)
         return least(due, leader_due(r));
-    /* A member that may not lead only notices that its leader is silent. */
+    /* A member that may not become leader needs its election timer only to notice that the current
+     * leader has gone silent. */
     if (may_lead(r) || r->leader != 0)
         due = least(due, r->election_at);
     return due;
@@ -248,7 +250,7 @@ void raft_tick(struct raft *r, raft_time now)
         election_timeout(r);
 }
 
-/* Whether `id` is a member, or was one until a moment ago and still gets appends. */
+/* Returns whether `id` is a member, or was removed recently and still receives appends. */
 static bool is_known_peer(const struct raft *r, raft_id id)
 {
     const struct progress *p = progress_look(r, id);
@@ -256,8 +258,9 @@ static bool is_known_peer(const struct raft *r, raft_id id)
     return p != NULL && (p->member || p->removed_at != 0);
 }
 
-/* Adopts a higher term, and refuses a leader of an older one. True: the message is to be handled,
- * because it is of the current term or exempt from that rule. */
+/* Applies the term rules to a message: adopts a higher term, and rejects a leader of an older term.
+ * Returns true if the message must be handled, because it has the current term or is exempt from
+ * these rules. */
 static bool of_our_term(struct raft *r, const struct raft_message *m)
 {
     const bool from_leader = m->type == RAFT_APPEND || m->type == RAFT_SNAPSHOT;
@@ -266,12 +269,12 @@ static bool of_our_term(struct raft *r, const struct raft_message *m)
     if (m->type == RAFT_VOTE)
         return true; /* election_asked has its own rules for terms */
     if (answers_prevote && m->voted.granted)
-        return true; /* a grant has the term that was asked for */
+        return true; /* a granted pre-vote carries the term that was requested */
     if (answers_prevote && m->term < r->term)
-        return true; /* a refusal may come from an older term */
+        return true; /* a denied pre-vote may come from an older term */
     if (m->term > r->term) {
         if (!from_leader && !is_known_peer(r, m->from))
-            return false; /* responses of non-members are ignored, and so is their term */
+            return false; /* ignore a non-member's response, including its term */
         if (MUTANT(KEEP_TERM) && !from_leader)
             return false;
         become_follower(r, m->term, 0);

@@ -1,6 +1,7 @@
 /* core.h -- the definition of struct raft, private to this directory and its tests.
  *
- * The table in src/raft/README says which file has which part of it. */
+ * The table in src/raft/README says which file implements which part of the core. "Append" is short
+ * for an AppendEntries request, and "the store" is the paper's state machine. */
 #ifndef RAFT_CORE_H
 #define RAFT_CORE_H
 
@@ -17,15 +18,17 @@
 #error "build without NDEBUG: the assertions stop a process whose state is wrong"
 #endif
 
-/* Marks a rule that a test build can break (tests/raft_mutants.h). */
+/* MUTANT marks a rule that a test build can break on purpose (tests/raft_mutants.h). It is false in
+ * all other builds. */
 #ifndef RAFT_MUTANT
 #define MUTANT(name) false
 #endif
 
 /* ---- terms.c: the log as the core knows it ---- */
 
-/* Entries base.index + 1 .. last. A run is a sequence of entries of one term, stored as the
- * position of its first entry; the first run may begin at or before the base. */
+/* The terms of the log entries base.index + 1 .. last. A run is a sequence of entries with the same
+ * term, and is stored as the position of its first entry. The first run may begin at or before the
+ * base. */
 struct terms {
     struct raft_pos base;
     raft_index last;
@@ -37,96 +40,124 @@ struct terms {
 #define TERMS_RUNS(t) ((t)->heap != NULL ? (t)->heap : (t)->runs) /* oldest first */
 
 void terms_reset(struct terms *t, struct raft_pos base);
-raft_term terms_at(const struct terms *t, raft_index index); /* 0 where not known */
+raft_term terms_at(const struct terms *t, raft_index index); /* returns 0 if the term is unknown */
 struct raft_pos terms_last(const struct terms *t);
 bool terms_match(const struct terms *t, struct raft_pos pos);
-/* Deletes the oldest runs that end at or before `applied`, as far as necessary to stay within
- * RAFT_TERM_RUNS_MAX after an entry of `term`. Returns whether it has deleted any. */
+/* Deletes as many of the oldest runs as necessary for an entry of `term` to fit within
+ * RAFT_TERM_RUNS_MAX runs, but only runs that end at or before `applied`. Returns whether it
+ * deleted any. */
 bool terms_trim(struct terms *t, raft_index applied, raft_term term);
-bool terms_reserve(struct terms *t, raft_term term); /* for one entry; false: out of memory */
-/* Appends an entry at last + 1, for which there must be space. */
+/* Reserves space for one more entry of `term`. Returns false if memory is exhausted. */
+bool terms_reserve(struct terms *t, raft_term term);
+/* Appends an entry at index last + 1. The table must have space for it (terms_reserve). */
 void terms_append(struct terms *t, raft_term term);
 void terms_truncate(struct terms *t, raft_index first); /* deletes the entries from `first` on */
 void terms_forget(struct terms *t, raft_index index);   /* deletes the entries up to `index` */
 
-/* The last index at or below `limit` whose term is at most `term`; base.index - 1 if even the
- * base's is higher. */
+/* Returns the last index at or below `limit` whose term is at most `term`, or base.index - 1 if
+ * even the base has a higher term. A `limit` below the base is returned unchanged. */
 raft_index terms_find(const struct terms *t, raft_index limit, raft_term term);
 
 /* ---- progress of a peer ---- */
 
+/* An append that the peer has not acknowledged yet. */
 struct in_flight {
-    raft_index last; /* of the entries of one append */
+    raft_index last; /* the index of the last entry in the append */
     uint32_t bytes;
 };
 
+/* The appends in flight to one peer, as a ring buffer whose oldest element is at `head`. */
 struct window {
     unsigned head, count;
     uint64_t bytes;
     struct in_flight ring[RAFT_WINDOW_MESSAGES_MAX];
 };
 
-/* The state of another server as this member knows it, and the messages that it must get. Each kind
- * of pending response has one slot: the newest one includes all that an older one said. */
+/* This member's record of another server, including the messages that are due to be sent to it.
+ * Each kind of response has a single slot, because a newer response supersedes an older one. */
 struct progress {
     raft_id id;
-    bool member;          /* in the latest configuration; else a non-member or being removed */
-    raft_time used;       /* when it last sent a message: the oldest non-member loses its slot */
-    raft_time not_before; /* a send failed: no message before that */
+    /* The peer is in the latest configuration. If false, it is a non-member or is being removed. */
+    bool member;
+    /* When this slot was last used. In a full table, the least recently used slot of a non-member
+     * is reused. */
+    raft_time used;
+    /* After a failed send, no message is sent to the peer before this time. */
+    raft_time not_before;
 
+    /* The RequestVote response for the peer, which is due if `pending` is set. */
     struct {
         bool pending, pre, granted;
-        raft_term term; /* of a grant: the term asked for */
+        raft_term term; /* the requested term for a granted pre-vote, else the current term */
     } voted;
+    /* The AppendEntries response for the peer, which is due if `pending` is set. */
     struct {
         bool pending, ok;
-        raft_index index; /* of a refusal: where to try next */
+        raft_index index; /* in a rejection, the prev.index that the leader should try next */
         raft_term hint;
-        uint64_t round;   /* the newest read round of its appends */
+        uint64_t round;   /* the newest read round in the peer's appends */
         raft_index acked; /* the highest index acknowledged in this term */
-        raft_time at;     /* when we last responded */
+        raft_time at;     /* when this member last responded */
     } ack;
-    bool timeout_now; /* TimeoutNow is due although we do not lead any more */
+    /* This member has stepped down as leader and still has to send TimeoutNow to the peer. */
+    bool timeout_now;
 
-    /* For a candidate (election.c). */
+    /* The following fields are used while this member is a candidate or precandidate
+     * (election.c). */
     bool granted, refused;
-    unsigned grants;   /* how often it granted; only for a mutant */
-    raft_time vote_at; /* when to ask (again) */
+    unsigned grants;   /* the number of grants received; only a MUTANT build counts them as votes */
+    raft_time vote_at; /* when to send or repeat the vote request */
 
-    /* For a leader (progress.c). match < next; entries match + 1 .. next - 1 are in flight. */
+    /* The following fields are used while this member is the leader (progress.c). match < next
+     * always holds. In state RAFT_REPLICATE, the entries match + 1 .. next - 1 are in flight. */
     enum raft_progress_state state;
     raft_index match, next;
-    uint64_t question;    /* the read round that checks a refusal below `match`; 0: none */
-    bool forgot;          /* it has lost entries that it had acknowledged, and is not counted */
-    raft_time since;      /* when replication to it began */
-    raft_time heard;      /* its last response or contact; 0: no response in this term */
-    bool full;            /* its disk has no space, by its last response */
-    raft_time append_at;  /* when the next append is due: heartbeat, or retry of a probe */
-    raft_time commit_at;  /* a commit index without entries waits until then */
-    bool thrifty;         /* a quorum does not need it (thrifty.c) */
-    raft_time thrifty_at; /* the earliest time of its next append, if thrifty */
+    /* The read round that checks whether a rejection below `match` was merely delayed, or 0 if no
+     * check is in progress (progress_contradicted). */
+    uint64_t question;
+    /* The peer has lost entries that it had acknowledged, and counts in no quorum. */
+    bool forgot;
+    raft_time since; /* when replication to the peer began */
+    /* The time of the peer's last response or contact (raft_contact), or 0 if the peer has not
+     * responded in this term. */
+    raft_time heard;
+    bool full;           /* the peer's last response reported a full disk */
+    raft_time append_at; /* when the next heartbeat, or retry of a probe, is due */
+    /* An append that would carry only a new commit index is delayed until this time. */
+    raft_time commit_at;
+    /* The quorum does not need the peer, so appends to it are delayed (thrifty.c). */
+    bool thrifty;
+    raft_time thrifty_at; /* the earliest time of the next append, if `thrifty` is set */
+    /* When to send or repeat TimeoutNow, if the peer is the target of a leadership transfer. */
     raft_time timeout_now_at;
-    bool probed; /* a probe with entries was sent: retries have none */
+    bool probed; /* the first probe was sent, so retries carry no entries */
     struct window window;
     raft_index commit_sent;
-    uint64_t round, round_sent; /* newest read round that it confirmed, and that was sent to it */
-    uint64_t read_ticket;       /* of its ReadIndex request; 0: none */
-    raft_index read_index;      /* the response; 0: own_ticket has it later */
-    uint64_t own_ticket;        /* of the read that the leader makes for that request */
-    struct raft_pos snapshot;   /* position of the snapshot that is sent to it */
-    bool recovering;            /* it got a snapshot, and has not caught up since */
-    raft_index removed_at;      /* index of the entry that removed it, until it knows; else 0 */
+    /* The newest read round that the peer has confirmed, and the newest that was sent to it. */
+    uint64_t round, round_sent;
+    uint64_t read_ticket; /* the ticket of the peer's pending ReadIndex request, or 0 */
+    /* The index for the ReadIndex response, or 0 if the read with own_ticket will supply it. */
+    raft_index read_index;
+    /* The ticket of the read that the leader performs for the peer's ReadIndex request. */
+    uint64_t own_ticket;
+    struct raft_pos snapshot; /* the position of the snapshot that is being sent to the peer */
+    bool recovering;          /* the peer received a snapshot and has not caught up since */
+    /* The index of the entry that removed the peer, while the leader is still informing the peer of
+     * its removal. Otherwise 0. */
+    raft_index removed_at;
     raft_time removed_until;
-    raft_index goal; /* a round of catching up ends when match reaches this index */
+    raft_index goal; /* the current catch-up round ends when `match` reaches this index */
     raft_time goal_since;
-    bool caught_up; /* the last round took less than an election timeout */
+    bool caught_up; /* the last catch-up round took less than an election timeout */
 };
 
 /* ---- the member ---- */
 
 struct placed_config {
     struct raft_config config;
-    raft_index index; /* of its entry; 0: the initial one, or none is known (count 0) */
+    /* The index of the configuration's entry. It is 0 for the initial configuration, and if no
+     * configuration is known (config.count is then 0). */
+    raft_index index;
 };
 
 /* Reads with tickets after + 1 .. until may be served once `index` is applied. */
@@ -135,7 +166,8 @@ struct ready {
     raft_index index;
 };
 
-/* The state at the last raft_check, for invariants about changes; zeros before the first. */
+/* The state at the previous raft_check, for the invariants that restrict how the state may change.
+ * All fields are 0 before the first check. */
 struct seen {
     raft_term term;
     raft_id vote;
@@ -153,54 +185,61 @@ struct raft {
     enum raft_role role;
     raft_term term;
     raft_id vote;
-    raft_id leader;        /* 0: none known */
+    raft_id leader;        /* 0 if no leader is known */
     raft_time election_at; /* when the election timeout ends */
-    raft_time heard;       /* the leader's last message or contact */
-    bool transfer;         /* a candidate because of TimeoutNow */
+    raft_time heard;       /* the time of the leader's last message or contact */
+    bool transfer;         /* this member became a candidate because of TimeoutNow */
 
     /* The log. */
     struct terms terms;
     raft_index commit, applied;
-    raft_index matched; /* follower: the log matches the leader's of this term up to here */
-    /* The term of a refused append with none accepted since: noted once. */
+    /* On a follower, the log is known to match that of the current term's leader up to this
+     * index. */
+    raft_index matched;
+    /* The term in which this member last rejected an append, or 0 if it has accepted one since.
+     * Consecutive rejections in that term produce only one event. */
     raft_term refused;
-    raft_index store_durable; /* the store is durable up to here */
+    raft_index store_durable; /* the store is durable up to this index */
 
     /* The disk. */
     struct raft_hard_state saved;
-    raft_index durable; /* the log on disk matches `terms` up to here */
-    raft_index writing; /* up to where the write in flight may make it durable (D4) */
+    raft_index durable; /* the log on disk matches `terms` up to this index */
+    raft_index writing; /* the highest index that the write in flight may make durable (D4) */
     bool write_in_flight;
-    bool write_failed;          /* the last write found no disk space */
-    bool full;                  /* the disk has no space for clients' data (raft_set_full) */
-    raft_time write_since;      /* later by the time of raft_long_write */
-    struct raft_pos keep;       /* entries up to here may be deleted on disk */
-    raft_index kept;            /* keep.index as of the last durable write */
-    bool reset;                 /* a snapshot was installed: the log on disk must be reset, */
-    struct raft_pos reset_base; /* and begin after this entry */
+    bool write_failed; /* the last write failed for lack of disk space */
+    bool full;         /* the disk is too full for client data (raft_set_full) */
+    /* When the write in flight began, plus any extra time allowed by raft_long_write. */
+    raft_time write_since;
+    struct raft_pos keep; /* entries up to this position may be deleted on disk */
+    raft_index kept;      /* keep.index as of the last durable write */
+    /* The log on disk must be reset, after an installed snapshot or a revision bump. */
+    bool reset;
+    struct raft_pos reset_base; /* the position after which the reset log begins */
 
     /* The store. */
     bool apply_in_flight;
     raft_index applying; /* the last entry of the batch in flight */
 
-    /* Configurations [thesis 4.1]. At most one is uncommitted, so a truncation restores
-     * `committed`. */
+    /* The committed and the latest configuration [thesis 4.1]. At most one configuration is
+     * uncommitted, so a truncation that removes `latest` restores `committed`. */
     struct placed_config committed, latest;
 
     /* Leadership transfer [thesis 3.10]. */
-    raft_id transfer_to;   /* 0: none is under way */
-    raft_time transfer_by; /* when it is given up */
+    raft_id transfer_to;   /* the target, or 0 if no transfer is in progress */
+    raft_time transfer_by; /* when the transfer is abandoned */
 
-    /* Reads [thesis 6.4], see reads.c. */
-    uint64_t ticket;    /* the newest one that was issued */
-    uint64_t round;     /* leader: the ticket of the last round that it began */
-    uint64_t confirmed; /* leader: the newest ticket that a quorum has returned */
-    uint64_t lost;      /* tickets up to here are lost, unless they are ready */
+    /* Linearizable reads [thesis 6.4]. Each read gets an increasing number, its ticket
+     * (reads.c). */
+    uint64_t ticket;    /* the newest ticket that was issued */
+    uint64_t round;     /* on a leader, the ticket of the last read round that it began */
+    uint64_t confirmed; /* on a leader, the newest ticket that a quorum has returned */
+    uint64_t lost;      /* reads up to this ticket have failed, unless they are in `ready` */
     unsigned ready_count;
     struct ready ready[RAFT_READY_MAX]; /* oldest first */
-    uint64_t expire_ticket;             /* tickets up to here are lost if they wait at expire_at */
+    /* Reads up to this ticket fail if they are still waiting at expire_at. */
+    uint64_t expire_ticket;
     raft_time expire_at;
-    uint64_t asked; /* follower: the ticket of the ReadIndex request in flight */
+    uint64_t asked; /* on a follower, the ticket of the ReadIndex request in flight */
     raft_time ask_at;
 
     unsigned peer_count;
@@ -208,9 +247,11 @@ struct raft {
 
     unsigned event_head, event_count;
     struct raft_event events[RAFT_EVENTS_MAX];
-    unsigned tries; /* elections since there was a leader: limits events only */
+    /* The number of pre-vote attempts since a leader was last known. It serves only to limit
+     * events. */
+    unsigned tries;
 
-    raft_tap *tap; /* NULL: none */
+    raft_tap *tap; /* the callback installed by raft_listen, or NULL */
     void *tap_context;
 
     struct seen *seen; /* points to seen_before, so that a const struct raft can be checked */
@@ -227,8 +268,8 @@ static inline uint64_t most(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-/* The first statement of each function that is a verb of input.h: passes the input to the tap, if
- * there is one, and advances the time. */
+/* Passes an input to the tap, if one is installed, and advances the core's time. Each function that
+ * has a verb in input.h calls this, through INPUT, before it changes any state. */
 static inline void input_begin(struct raft *r, const struct raft_input *in)
 {
     if (r->tap != NULL)
@@ -238,25 +279,30 @@ static inline void input_begin(struct raft *r, const struct raft_input *in)
 #define INPUT(r, ...) input_begin(r, &(struct raft_input){__VA_ARGS__})
 
 /* core.c */
+/* Queues an event for raft_next_event. */
 void raft_note(struct raft *r, enum raft_event_type type, raft_id peer, raft_index index);
 void raft_note_votes(struct raft *r, enum raft_event_type type, raft_id peer, unsigned votes);
 bool term_jumps_too_far(const struct raft *r, raft_term term); /* see RAFT_TERM_JUMP_MAX */
 void term_raise(struct raft *r, raft_term term);
-/* Also takes over a higher term, or steps down. */
+/* Makes this member a follower of `leader` (0 if unknown). It adopts `term` if that is higher, and
+ * a leader steps down. */
 void become_follower(struct raft *r, raft_term term, raft_id leader);
-bool committed_in_this_term(const struct raft *r); /* whether any entry of the current term is */
-void commit_to(struct raft *r, raft_index index);  /* raises the commit index */
+/* Returns whether an entry of the current term is committed. */
+bool committed_in_this_term(const struct raft *r);
+void commit_to(struct raft *r, raft_index index); /* raises the commit index */
 void log_truncate(struct raft *r, raft_index first, raft_id leader);
-bool log_room_for_term(struct raft *r, raft_term term); /* false: out of memory */
-/* The leader's process has ended: the voters start elections one after another, the first at
- * `first`. `loser`, if not 0, had its turn. */
+/* Makes space for one more entry of `term`. Returns false if memory is exhausted. */
+bool log_room_for_term(struct raft *r, raft_term term);
+/* Brings the election timer forward so that the voters start elections one after another, in ID
+ * order, beginning at time `first`. This is used when the leader's process has exited or a
+ * candidate cannot win. `loser`, unless it is 0, is a voter that has already had its turn. */
 void timer_in_turn(struct raft *r, raft_time first, raft_id loser);
-void timer_reset(struct raft *r); /* a new election timeout from now on */
+void timer_reset(struct raft *r); /* restarts the election timer with a new random timeout */
 
 /* disk.c */
 bool hard_state_saved(const struct raft *r); /* whether term and vote are on disk */
 bool disk_hangs(const struct raft *r);
-/* An installed snapshot is the new beginning of the log on disk. */
+/* Makes the next write reset the log on disk, so that it begins after `pos`. */
 void disk_reset_log(struct raft *r, struct raft_pos pos);
 
 /* config.c */
@@ -266,34 +312,40 @@ bool config_valid(const struct raft_config *c);
 unsigned config_voters(const struct raft_config *c);
 unsigned config_quorum(const struct raft_config *c); /* how many voters are a majority */
 const struct raft_config *config_in_force(const struct raft *r);
-bool config_is_committed(const struct raft *r); /* the latest one */
+/* Returns whether the latest configuration is committed. */
+bool config_is_committed(const struct raft *r);
 void config_adopt(struct raft *r, raft_index index, const struct raft_config *c);
-/* Call it when the commit index has changed. */
+/* Updates the committed configuration. Call it whenever the commit index has changed. */
 void config_committed(struct raft *r);
-/* Entries from `first` on were truncated. */
+/* Restores the committed configuration if truncating the log at `first` removed the latest one. */
 void config_truncated(struct raft *r, raft_index first);
 void config_installed(struct raft *r, const struct raft_config *c, raft_index index);
-/* The highest value that a majority has; sorts `values`. */
+/* Returns the highest value that a majority of `values` reaches or exceeds. Sorts `values`. */
 uint64_t quorum_value(unsigned count, uint64_t *values);
-/* The same for the voters in force: this member has the value `own`, each other one value(p). */
+/* Returns the highest value that a majority of the current voters reaches or exceeds. This member
+ * has the value `own`, and each other voter has value(p). */
 uint64_t quorum_of(const struct raft *r, uint64_t own, uint64_t (*value)(const struct progress *p));
-bool is_voter(const struct raft *r); /* in the configuration in force */
+/* Returns whether this member is a voter in the current configuration. */
+bool is_voter(const struct raft *r);
 bool peer_is_voter(const struct raft *r, const struct progress *p);
 bool may_lead(const struct raft *r);
 bool has_other_voters(const struct raft *r);
-/* NULL: the peer has no slot. */
+/* These two functions return the slot of peer `id` in the peer table, or NULL if it has none. */
 struct progress *progress_find(struct raft *r, raft_id id);
 const struct progress *progress_look(const struct raft *r, raft_id id);
-/* Never NULL: a non-member gets a slot, too. */
+/* Returns the slot of peer `id`, and creates one if necessary, even for a non-member. */
 struct progress *progress_slot(struct raft *r, raft_id id);
-void peers_sync(struct raft *r); /* makes the slots agree with the configuration in force */
+void peers_sync(struct raft *r); /* updates the peer table to match the current configuration */
 
 /* election.c */
 void election_timeout(struct raft *r);
-void election_start(struct raft *r); /* without a pre-vote */
+void election_start(struct raft *r); /* becomes a candidate at once, without a pre-vote */
+/* Handles a RequestVote request, which may be for a pre-vote. */
 void election_asked(struct raft *r, const struct raft_message *m);
+/* Handles a RequestVote response. */
 void election_answered(struct raft *r, const struct raft_message *m);
-void election_count(struct raft *r); /* handles a quorum of votes */
+/* Advances a precandidate to candidate, or a candidate to leader, if it has a quorum of votes. */
+void election_count(struct raft *r);
 raft_time election_due(const struct raft *r, const struct progress *p);
 void election_request(const struct raft *r, struct raft_message *m);
 
@@ -302,63 +354,76 @@ void leader_begin(struct raft *r);
 void leader_end(struct raft *r);
 void leader_tick(struct raft *r);
 raft_time leader_due(const struct raft *r);
+/* Handles an AppendEntries response. */
 void leader_answered(struct raft *r, const struct raft_message *m);
 void leader_contact(struct raft *r, raft_id from);
-/* Raises the commit index; resigns if the leader was removed. */
+/* Raises the commit index as far as a quorum allows, and confirms waiting reads. A leader whose own
+ * removal is committed steps down. */
 void leader_advance(struct raft *r);
-bool leader_takes_entries(const struct raft *r); /* this member leads, and is not handing over */
-/* Whether this member leads and sends appends to p: a member, or one that was just removed. */
+/* Returns whether this member is the leader and is not transferring leadership. */
+bool leader_takes_entries(const struct raft *r);
+/* Returns whether this member is the leader and sends appends to `p`, which is the case if `p` is a
+ * member or was recently removed. */
 bool leader_serves(const struct raft *r, const struct progress *p);
-bool leader_heard(const struct raft *r, const struct progress *p); /* within an election timeout */
+/* Returns whether the leader heard from `p`, or began to replicate to it, within the last election
+ * timeout. Returns false for a peer that has lost acknowledged entries. */
+bool leader_heard(const struct raft *r, const struct progress *p);
 raft_time leader_timeout_now_due(const struct raft *r, const struct progress *p);
 
 /* follower.c */
 void follower_append(struct raft *r, const struct raft_message *m, struct raft_taken *taken);
 void follower_timeout_now(struct raft *r, const struct raft_message *m);
-/* Tells a leader of an old term the current one. */
+/* Queues a rejection that tells `from`, the leader of an older term, the current term. */
 void follower_refuse_term(struct raft *r, raft_id from);
 void follower_contact(struct raft *r, raft_id from);
 void follower_wrote(struct raft *r);
-/* Does the work of raft_offered. */
+/* Handles a snapshot offer, as described at raft_offered in raft.h. */
 bool follower_offered(struct raft *r, raft_id from, raft_term term, struct raft_pos pos);
+/* Fills *m with the AppendEntries response for `p`. */
 void follower_answer(const struct raft *r, const struct progress *p, struct raft_message *m);
 
 /* progress.c */
 void progress_begin(struct raft *r, struct progress *p);
 void progress_acked(struct raft *r, struct progress *p, raft_index index);
 void progress_refused(struct raft *r, struct progress *p, raft_index index, raft_term hint);
-/* A refusal below p->match, in response to read round `round`. */
+/* Handles a rejection whose index is below p->match. `round` is the read round in that response. */
 void progress_contradicted(struct raft *r, struct progress *p, uint64_t round);
-void progress_compacted(struct raft *r); /* the log was compacted */
+/* Moves each peer whose next entry was compacted to state RAFT_NEEDS_SNAPSHOT. */
+void progress_compacted(struct raft *r);
 void progress_bumped(struct raft *r);
 void progress_message(const struct raft *r, const struct progress *p, struct raft_message *m);
 bool progress_sending(struct raft *r, struct progress *p, const struct raft_message *m, uint32_t bytes);
 raft_time progress_due(const struct raft *r, const struct progress *p);
 
 /* thrifty.c */
-/* An append is sent to p. */
+/* Records that an append is being sent to `p`. */
 void thrifty_sending(const struct raft *r, struct progress *p);
-/* Chooses the thrifty peers after a response of p. */
+/* Chooses the peers whose appends are delayed (the thrifty peers), after a response from `p`. */
 void thrifty_answered(struct raft *r, struct progress *p);
-/* A peer fails: no peer is thrifty. */
+/* Stops delaying appends to all peers, because replication to one peer has stalled or restarted. */
 void thrifty_suspend(struct raft *r);
-/* When the next append may be sent to p. */
+/* Returns the earliest time at which the next append may be sent to `p`. */
 raft_time thrifty_due(const struct progress *p);
 
 /* reads.c */
-void reads_lose(struct raft *r);    /* the leader has changed */
-void reads_confirm(struct raft *r); /* leader: after a response, or a new commit index */
-/* A ticket that no message has had yet; 0: no leader is known. */
+void reads_lose(struct raft *r); /* fails all waiting reads, because the leader has changed */
+/* Marks the reads that a quorum has confirmed as ready, and starts the next read round if one is
+ * needed. The leader calls this after a response or a change of the commit index. */
+void reads_confirm(struct raft *r);
+/* Issues a ticket that no message has carried yet. Returns 0 if no leader is known. */
 uint64_t reads_new_ticket(struct raft *r);
 void reads_tick(struct raft *r);
 raft_time reads_tick_due(const struct raft *r);
+/* Handles a ReadIndex request from `p` on the leader. */
 void reads_asked(struct raft *r, struct progress *p, uint64_t ticket);
+/* Handles a ReadIndex response on a follower. */
 void reads_answered(struct raft *r, const struct raft_message *m);
-/* Follower: when RAFT_READ_INDEX is due. */
+/* Returns when this follower must send a RAFT_READ_INDEX request to `p`. */
 raft_time reads_ask_due(const struct raft *r, const struct progress *p);
-/* Leader: when RAFT_READ_INDEX_RESPONSE is due. */
+/* Returns when this leader must send a RAFT_READ_INDEX_RESPONSE to `p`. */
 raft_time reads_answer_due(const struct raft *r, const struct progress *p);
-/* The state of the request of p, and the index of its response. */
+/* Returns the state of the ReadIndex request from `p`. If the request is ready, sets *index to the
+ * index for the response. */
 enum raft_read_state reads_answer(const struct raft *r, const struct progress *p, raft_index *index);
 
 #endif

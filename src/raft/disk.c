@@ -1,5 +1,5 @@
-/* disk.c -- what the writer has to make durable next, and what follows when it has (D1 to D4 in
- * raft.h) [thesis 3.8]. */
+/* disk.c -- decides what the caller must write to disk next, and updates the core when a write
+ * completes (D1 to D4 in raft.h) [thesis 3.8]. */
 #include "raft/core.h"
 #include "raft/limits.h"
 
@@ -67,8 +67,9 @@ void raft_wrote(struct raft *r, raft_time now, const struct raft_write *w)
     r->write_failed = false;
     r->saved = w->hard;
     r->kept = w->keep_from - 1;
+    /* The reset is complete, unless another snapshot was installed during the write. */
     if (w->reset && w->base.index == r->reset_base.index)
-        r->reset = false; /* unless another snapshot was installed meanwhile */
+        r->reset = false;
     if (MUTANT(LATE_WRITE_VOUCHES))
         r->durable = least(w->last, r->terms.last);
     else
@@ -95,8 +96,9 @@ void raft_set_full(struct raft *r, bool full)
     r->full = full;
 }
 
-/* The log on disk does not contain the snapshot's position, so the next entries cannot follow it
- * there. The write in flight makes nothing durable: the reset deletes its entries, too. */
+/* The log on disk does not contain the snapshot's position, so later entries cannot be appended to
+ * it. A write that is in flight makes no entry durable, because the reset also deletes its
+ * entries. */
 void disk_reset_log(struct raft *r, struct raft_pos pos)
 {
     r->durable = pos.index;

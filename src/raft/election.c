@@ -1,18 +1,19 @@
-/* election.c -- pre-votes, votes and their count [paper 5.2, 5.4.1; thesis 9.6].
+/* election.c -- requests, grants and counts pre-votes and votes
+ * [paper 5.2, 5.4.1; thesis 9.6].
  *
  *   follower --timeout--> precandidate --pre-votes--> candidate --votes--> leader
  *
- * A pre-vote changes no state on disk: a member that cannot win raises no term and disturbs no
- * leader. */
+ * A pre-vote changes no state on disk, so a member that cannot win does not increase its term and
+ * does not disrupt a leader. */
 #include "raft/core.h"
 #include "raft/limits.h"
 
-/* ---- the candidate begins ---- */
+/* ---- starting an election ---- */
 
 static bool may_start_election(const struct raft *r)
 {
-    /* While the term is not durable, no peer knows of this candidacy; another election would not be
-     * heard either. */
+    /* While the term is not durable, no messages are sent (D1 in raft.h). No peer knows of the
+     * current candidacy, and no peer would learn of another election either. */
     return may_lead(r) && hard_state_saved(r) && !disk_hangs(r);
 }
 
@@ -21,7 +22,7 @@ static uint64_t has_granted(const struct progress *p)
     return p->granted;
 }
 
-/* Whether a quorum of voters, with our own vote, has granted. */
+/* Returns whether a quorum of the voters has granted its vote. This member votes for itself. */
 static bool quorum_grants(const struct raft *r)
 {
     if (MUTANT(COUNT_VOTE_TWICE)) {
@@ -64,13 +65,14 @@ static bool is_power_of_two(unsigned n)
     return (n & (n - 1)) == 0;
 }
 
-/* `lost` is the leader that fell silent, or 0. */
+/* Becomes a precandidate. `lost` is the leader that went silent, or 0. */
 static void request_prevotes(struct raft *r, raft_id lost)
 {
     r->role = RAFT_PRECANDIDATE;
     reset_votes(r);
     r->tries++;
-    /* A partitioned member tries for hours, so ever fewer of its tries are noted. */
+    /* A partitioned member may retry for hours, so it reports exponentially fewer of its
+     * attempts. */
     if (is_power_of_two(r->tries))
         raft_note(r, RAFT_EVENT_PRECANDIDATE, lost, r->terms.last);
     election_count(r);
@@ -91,8 +93,8 @@ void election_count(struct raft *r)
 {
     if (r->role == RAFT_PRECANDIDATE && quorum_grants(r))
         election_start(r);
-    /* Our own vote counts only once it is on disk: after a crash it would be forgotten, and this
-     * member could vote again in the same term [thesis 3.8]. */
+    /* The candidate's own vote counts only once it is on disk. Otherwise a crash could erase it,
+     * and this member could vote again in the same term [thesis 3.8]. */
     if (r->role == RAFT_CANDIDATE && hard_state_saved(r) && quorum_grants(r))
         leader_begin(r);
 }
@@ -106,28 +108,31 @@ static void answer(struct raft *r, const struct raft_message *m, bool granted)
     p->voted.pending = true;
     p->voted.pre = m->vote.pre;
     p->voted.granted = granted;
-    /* A granted pre-vote has the term that was asked for, any other response the current one. */
+    /* A granted pre-vote carries the requested term. Any other response carries the current
+     * term. */
     p->voted.term = m->vote.pre && granted ? m->term : r->term;
     if (!granted)
         raft_note(r, RAFT_EVENT_REFUSED, m->from, 0);
 }
 
-/* Whether the candidate's log is at least as up to date as ours [paper 5.4.1]. */
+/* Returns whether the candidate's log is at least as up to date as this member's [paper 5.4.1]. */
 static bool up_to_date(const struct raft *r, struct raft_pos last)
 {
     struct raft_pos ours = terms_last(&r->terms);
 
     if (MUTANT(VOTE_WITHOUT_LOG))
         return true;
-    /* A revision bump drops the no-ops of later terms, so a log that has jumped wins whatever the
+    /* A revision bump drops the no-ops of later terms. A log that has jumped ahead through a
+     * revision bump is therefore more up to date than one that has not, regardless of their last
      * terms. */
     if (most(last.index, ours.index) - least(last.index, ours.index) > RAFT_BUMP_MIN / 2)
         return last.index > ours.index;
     return last.term > ours.term || (last.term == ours.term && last.index >= ours.index);
 }
 
-/* Whether a leader is alive, as far as is known: then the candidate is merely partitioned from it
- * [thesis 4.2.3]. Not if the leader itself asks. */
+/* Returns whether this member believes that a leader is alive, in which case the candidate is
+ * merely partitioned from that leader [thesis 4.2.3]. Returns false if the candidate is that
+ * leader. */
 static bool leader_is_alive(const struct raft *r, raft_id candidate)
 {
     if (r->role == RAFT_LEADER)
@@ -145,7 +150,7 @@ static bool free_to_vote(const struct raft *r, raft_id candidate)
     return r->vote == candidate && !MUTANT(REFUSE_AGAIN);
 }
 
-/* Whether this member would have a vote to give in the term that a pre-vote asks for. */
+/* Returns whether this member would be free to vote in the term that the pre-vote request names. */
 static bool could_vote_in_term(const struct raft *r, const struct raft_message *m)
 {
     if (m->term > r->term)
@@ -161,8 +166,8 @@ static void asked_for_prevote(struct raft *r, const struct raft_message *m)
     }
     if (!up_to_date(r, m->vote.last)) {
         answer(r, m, false);
-        /* There is no leader, and this candidate cannot win because its log lacks entries of ours,
-         * so it is the next voter's turn. */
+        /* There is no leader, and the candidate's log is behind this member's, so the turn to start
+         * an election passes to the next voter. */
         if (r->role == RAFT_FOLLOWER)
             timer_in_turn(r, r->now, m->from);
         return;
@@ -175,8 +180,8 @@ static bool may_grant_vote(const struct raft *r, const struct raft_message *m)
     return m->term == r->term && free_to_vote(r, m->from) && up_to_date(r, m->vote.last);
 }
 
-/* The candidate need not be in our configuration, nor must we be a voter in it: the candidate may
- * have a newer one [thesis 4.1, 4.2.2]. */
+/* The candidate need not be in this member's configuration, and this member need not be a voter in
+ * it, because the candidate may have a newer configuration [thesis 4.1, 4.2.2]. */
 void election_asked(struct raft *r, const struct raft_message *m)
 {
     if (m->vote.pre) {
@@ -185,7 +190,7 @@ void election_asked(struct raft *r, const struct raft_message *m)
     }
     if (m->term > r->term) {
         if (leader_is_alive(r, m->from) && !m->vote.transfer)
-            return; /* its term is ignored, too: it would depose a working leader */
+            return; /* ignore the request's term too, because it would depose a working leader */
         become_follower(r, m->term, 0);
     }
     if (!may_grant_vote(r, m)) {
@@ -200,15 +205,16 @@ void election_asked(struct raft *r, const struct raft_message *m)
     raft_note(r, RAFT_EVENT_GRANTED, m->from, 0);
 }
 
-/* ---- the candidate asks and counts ---- */
+/* ---- requesting and counting votes ---- */
 
-/* The term that a candidate asks for: a pre-vote is about the next one [thesis 9.6]. */
+/* Returns the term for which this member requests votes. A pre-vote is for the next term
+ * [thesis 9.6]. */
 static raft_term term_asked_for(const struct raft *r)
 {
     return r->role == RAFT_PRECANDIDATE ? r->term + 1 : r->term;
 }
 
-/* The candidate's own vote, and those that other voters have granted. */
+/* Counts the candidate's own vote and the votes that other voters have granted. */
 static unsigned votes_counted(const struct raft *r)
 {
     unsigned votes = 1;
@@ -219,7 +225,7 @@ static unsigned votes_counted(const struct raft *r)
     return votes;
 }
 
-/* A voter that has not answered may still grant, unless the last send to it failed. */
+/* A voter that has not responded may still grant its vote, unless a send to it failed recently. */
 static bool may_grant(const struct raft *r, const struct progress *p)
 {
     if (p->granted)
@@ -227,7 +233,7 @@ static bool may_grant(const struct raft *r, const struct progress *p)
     return !p->refused && p->not_before <= r->now;
 }
 
-/* Whether a quorum can still grant. */
+/* Returns whether this candidate can still receive a quorum of votes. */
 static bool may_win(const struct raft *r)
 {
     unsigned votes = 1;
@@ -247,7 +253,8 @@ void election_answered(struct raft *r, const struct raft_message *m)
         return;
     if (!m->voted.granted) {
         p->refused = true;
-        /* Split votes: if no other candidate announces soon that it has won, none has. */
+        /* The vote may be split. Unless another candidate announces its victory soon, assume that
+         * none has won, and retry early. */
         if (r->role == RAFT_CANDIDATE && !may_win(r))
             timer_in_turn(r, r->now + r->election_ms / RAFT_TURN_PART, 0);
         return;

@@ -1,4 +1,5 @@
-/* field.h -- the numbers of a struct as a table, which serves for reading and for writing them. */
+/* field.h -- tables that describe the numeric fields of a struct, so that one table serves for both
+ * reading and writing those fields. */
 #ifndef RAFT_FIELD_H
 #define RAFT_FIELD_H
 
@@ -6,9 +7,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A bool, an enum, or an unsigned integer of 32 or 64 bits. */
+/* Describes one field, which is a bool, an enum, or an unsigned integer of 32 or 64 bits. */
 struct raft_field {
-    const char *name; /* NULL: the end of a table */
+    const char *name; /* NULL marks the end of a table */
     size_t offset, size;
     uint64_t max; /* the largest valid value */
 };

@@ -1,9 +1,10 @@
-/* follower.c -- the follower: takes the leader's entries, and acknowledges what is durable. */
+/* follower.c -- the follower: appends the leader's entries, and acknowledges those that are
+ * durable. */
 #include "raft/core.h"
 #include "raft/limits.h"
 
-/* `from` leads the current term: follow it. False: another leader of this term is known, which is
- * impossible. */
+/* Follows `from`, the leader of the current term. Returns false if another leader of this term is
+ * known, which cannot happen among correct members. */
 static bool follow(struct raft *r, raft_id from)
 {
     if (r->role == RAFT_LEADER || (r->leader != 0 && r->leader != from))
@@ -14,7 +15,7 @@ static bool follow(struct raft *r, raft_id from)
     return true;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static void respond_ok(struct progress *p)
 {
@@ -22,8 +23,9 @@ static void respond_ok(struct progress *p)
     p->ack.ok = true;
 }
 
-/* The hint of a refusal [paper 5.3, end]: the last entry at or before `index` that can match the
- * leader's log, whose entry there is of `term`. Committed entries match in any case. */
+/* Queues a rejection with a hint [paper 5.3, end]. The hint is the last entry at or before `index`
+ * that can match the leader's log, whose terms up to `index` are at most `term`. Committed entries
+ * always match. */
 static void respond_refused(struct raft *r, struct progress *p, raft_index index, raft_term term)
 {
     p->ack.pending = true;
@@ -34,7 +36,8 @@ static void respond_refused(struct raft *r, struct progress *p, raft_index index
     p->ack.hint = terms_at(&r->terms, p->ack.index);
 }
 
-/* A leader of an old term steps down after any response of a newer one [paper 5.1]. */
+/* A leader of an old term steps down when it receives any response with a newer term
+ * [paper 5.1]. */
 void follower_refuse_term(struct raft *r, raft_id from)
 {
     struct progress *p = progress_slot(r, from);
@@ -43,7 +46,9 @@ void follower_refuse_term(struct raft *r, raft_id from)
     p->ack.ok = false;
     p->ack.index = 0;
     p->ack.hint = 0;
-    p->ack.round = 0; /* `from` may lead this term, too, and this is no answer to its question */
+    /* `from` may also be the leader of the current term, and must not take this rejection for a
+     * response to its check for lost entries (progress_contradicted). */
+    p->ack.round = 0;
 }
 
 static raft_index acknowledged(const struct raft *r)
@@ -70,13 +75,14 @@ void follower_wrote(struct raft *r)
     if (leader == NULL)
         return;
     if (leader->ack.pending && !leader->ack.ok)
-        return; /* a refusal goes first */
+        return; /* a pending rejection must be sent first */
     if (acknowledged(r) > leader->ack.acked)
         respond_ok(leader);
 }
 
-/* The leader needs responses for its quorum check. A refusal is repeated, because an
- * acknowledgement would end the leader's search for the matching entry. */
+/* The follower responds to contact, because the leader needs responses for its quorum check. If the
+ * last append was rejected, the rejection is repeated, because an acknowledgement would end the
+ * leader's search for the matching entry. */
 void follower_contact(struct raft *r, raft_id from)
 {
     struct progress *p;
@@ -96,7 +102,8 @@ void follower_contact(struct raft *r, raft_id from)
 
 /* ---- entries ---- */
 
-/* Checks what message_decode does not: no message of a peer may corrupt the log. */
+/* Checks the properties of an append that message_decode does not check, so that no message from a
+ * peer can corrupt the log. */
 static bool is_valid(const struct raft_message *m)
 {
     raft_term term = m->append.prev.term;
@@ -115,20 +122,20 @@ static bool is_valid(const struct raft_message *m)
     return true;
 }
 
-/* Only an entry with another term at the same index is a conflict; an old append truncates nothing
- * [paper 5.3, figure 2]. */
+/* Returns whether the log already has this entry. Only an entry with a different term at the same
+ * index is a conflict, so a delayed append truncates nothing [paper 5.3, figure 2]. */
 static bool holds_entry(const struct raft *r, raft_index index, raft_term term)
 {
     if (index > r->terms.last)
         return false;
     if (index <= r->terms.base.index)
-        return true; /* compacted entries were committed, so the leader has the same */
+        return true; /* compacted entries were committed, so they match the leader's */
     if (MUTANT(TRUNCATE_MATCHING) && index > r->commit)
         return false;
     return terms_at(&r->terms, index) == term;
 }
 
-/* How many entries at the beginning of an append the log has already. */
+/* Returns how many entries at the beginning of an append are already in the log. */
 static unsigned entries_known(const struct raft *r, const struct raft_message *m)
 {
     const raft_index first = m->append.prev.index + 1;
@@ -139,7 +146,8 @@ static unsigned entries_known(const struct raft *r, const struct raft_message *m
     return known;
 }
 
-/* Appends heads[skip] and those after it while there is capacity; returns how many. */
+/* Appends the entries from heads[skip] on while there is capacity, and returns how many it
+ * appended. */
 static unsigned take_entries(struct raft *r, const struct raft_message *m, unsigned skip)
 {
     unsigned taken = 0;
@@ -148,7 +156,7 @@ static unsigned take_entries(struct raft *r, const struct raft_message *m, unsig
         const struct raft_head *h = &m->append.heads[skip + taken];
 
         if (r->terms.last - r->durable >= RAFT_UNFINISHED_MAX || !log_room_for_term(r, h->term))
-            break; /* the leader's next append is refused, and it sends them again */
+            break; /* the next append will be rejected, and the leader will resend the rest */
         terms_append(&r->terms, h->term);
         if (h->type == RAFT_CONFIG)
             config_adopt(r, r->terms.last, h->config);
@@ -160,7 +168,7 @@ static unsigned take_entries(struct raft *r, const struct raft_message *m, unsig
 static bool holds_previous(const struct raft *r, struct raft_pos prev)
 {
     if (prev.index < r->terms.base.index)
-        return true; /* compacted entries were committed, so the leader has the same */
+        return true; /* compacted entries were committed, so they match the leader's */
     if (MUTANT(SKIP_PREVIOUS) && prev.index <= r->terms.last)
         return true;
     return terms_match(&r->terms, prev);
@@ -172,12 +180,13 @@ static void follow_commit(struct raft *r, raft_index commit)
     commit_to(r, least(commit, MUTANT(COMMIT_BEYOND) ? r->terms.last : r->matched));
 }
 
-/* An immediate response shows that this member is alive and confirms the read round. Otherwise one
- * response after the disk write is enough. */
+/* Returns whether to respond to an append before its entries are durable. An immediate response
+ * shows that this member is alive, and confirms the read round. If neither is needed, one response
+ * after the disk write is enough. */
 static bool answer_at_once(const struct raft *r, const struct raft_message *m, const struct progress *p, unsigned took)
 {
     if (p->ack.pending)
-        return true; /* a response is about to leave anyway */
+        return true; /* a response is about to be sent anyway */
     if (took == 0)
         return true; /* no disk write follows */
     if (m->append.round > p->ack.round)
@@ -185,8 +194,8 @@ static bool answer_at_once(const struct raft *r, const struct raft_message *m, c
     return r->now >= p->ack.at + r->heartbeat_ms;
 }
 
-/* No valid leader conflicts with a committed entry, nor with one that matched its own log
- * before. */
+/* Returns whether truncating the log at `first` would delete an entry that is committed, or that
+ * has already matched this leader's log. A correct leader never requires such a truncation. */
 static bool conflicts_with_committed(const struct raft *r, raft_index first)
 {
     if (MUTANT(TRUNCATE_MATCHING) || MUTANT(SKIP_PREVIOUS))
@@ -207,7 +216,8 @@ static void refuse(struct raft *r, const struct raft_message *m)
     respond_refused(r, p, m->append.prev.index - 1, m->append.prev.term);
 }
 
-/* `took`: how many entries of the append were new. */
+/* Acknowledges an accepted append, now or after the disk write. `took` is the number of new entries
+ * that it added to the log. */
 static void acknowledge(struct raft *r, const struct raft_message *m, unsigned took)
 {
     struct progress *p = progress_slot(r, m->from);
@@ -218,11 +228,11 @@ static void acknowledge(struct raft *r, const struct raft_message *m, unsigned t
     if (at_once)
         respond_ok(p);
     else
-        follower_wrote(r); /* durable already, but not acknowledged yet */
+        follower_wrote(r); /* acknowledge any entries that are already durable */
 }
 
-/* Terms never decrease along a log. Compacted entries cannot be compared, so entries after them may
- * have an invalid term if the sender is faulty. */
+/* Checks that the new entries keep the log's terms from decreasing. The consistency check cannot
+ * compare compacted entries, so a faulty sender could follow them with an entry of a lower term. */
 static bool terms_grow(const struct raft *r, const struct raft_message *m, unsigned known)
 {
     if (known == m->append.count)
@@ -273,7 +283,7 @@ bool follower_offered(struct raft *r, raft_id from, raft_term term, struct raft_
         return false;
     if (pos.index <= r->commit)
         return false;                  /* the snapshot has nothing new */
-    if (terms_match(&r->terms, pos)) { /* the log has its entries: commit them instead */
+    if (terms_match(&r->terms, pos)) { /* the log has the snapshot's entries, so commit them */
         r->matched = most(r->matched, pos.index);
         commit_to(r, pos.index);
         respond_ok(progress_slot(r, from));
@@ -288,7 +298,7 @@ bool raft_offered(struct raft *r, raft_time now, raft_id from, raft_term term, s
     return follower_offered(r, from, term, pos);
 }
 
-/* ---- the leader's process has ended ---- */
+/* ---- loss of the leader's connection ---- */
 
 void raft_link_lost(struct raft *r, raft_time now, raft_id peer)
 {

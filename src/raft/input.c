@@ -8,7 +8,8 @@ void raft_listen(struct raft *r, raft_tap *tap, void *context)
     r->tap_context = context;
 }
 
-/* Return values follow from the state, so a comparison of states covers them. */
+/* Only the return value of raft_sending is used. Return values follow from the state, so a replay
+ * that compares states also covers them. */
 bool raft_repeat(struct raft *r, const struct raft_input *in)
 {
     struct raft_taken taken;

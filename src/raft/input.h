@@ -1,9 +1,10 @@
-/* input.h -- the inputs of the core as values, and its state as an array of numbers: for recordings
- * (wire/recording.h) and their replay (server/replay.h).
+/* input.h -- represents the core's inputs as values and its state as an array of numbers, for
+ * recordings (wire/recording.h) and their replay (server/replay.h).
  *
- * Each function of raft.h that changes a member is a verb below. A tap sees every call before it
- * takes effect. The core is deterministic, with its random numbers part of the state: the same
- * inputs lead from the same state to the same state, bit by bit. */
+ * Each function of raft.h that changes a running member, except raft_next_event, has a "verb" in
+ * the list below. A "tap" is a callback that sees each such call before it takes effect. The core
+ * is deterministic, because its random number generator is part of the state: the same inputs
+ * applied to the same state give exactly the same result. */
 #ifndef RAFT_INPUT_H
 #define RAFT_INPUT_H
 
@@ -11,8 +12,8 @@
 
 #include "raft/raft.h"
 
-/* X(name, text, members of struct raft_input that it uses). Recording, replay and texts are
- * generated from this list. */
+/* Each line is X(name, display name, fields of struct raft_input that the verb uses). The code that
+ * records, replays and prints inputs is generated from this list. */
 #define RAFT_VERBS(X)                                                                                                  \
     X(TICK, "tick", HAS_NOW)                                                                                           \
     X(RECEIVE, "receive", HAS_NOW | HAS_MESSAGE | HAS_HEADS)                                                           \
@@ -43,7 +44,7 @@ enum raft_has {
     HAS_AMOUNT = 16,
     HAS_CONFIG = 32,
     HAS_MESSAGE = 64,
-    HAS_HEADS = 128, /* of the message, if it is an append with entries */
+    HAS_HEADS = 128, /* the message's entry headers, if it is an append with entries */
     HAS_WRITE = 256
 };
 
@@ -62,43 +63,48 @@ struct raft_input {
         uint64_t amount;
         uint64_t entry_type; /* PROPOSE */
         uint64_t full;       /* SET_FULL: 0 or 1 */
-        raft_term term;      /* OFFERED: the leader's */
+        raft_term term;      /* OFFERED: the leader's term */
         uint64_t bytes;      /* SENDING */
         uint64_t keep_max;   /* COMPACT */
         raft_time more_ms;   /* LONG_WRITE */
     };
-    const struct raft_config *config; /* NULL: none; all pointers are valid during the call only */
+    /* These pointers are NULL if the input has no such argument, and are valid only during the
+     * call. */
+    const struct raft_config *config;
     const struct raft_message *message;
     const struct raft_write *write;
 };
 
-/* Calls `tap` with each input just before it takes effect; `tap` may read r, but not change it.
- * NULL: no tap. */
+/* raft_listen installs `tap`, which the core calls with each input just before the input takes
+ * effect. The tap may read `r` but must not change it. Pass NULL to remove the tap. */
 typedef void raft_tap(void *context, const struct raft *r, const struct raft_input *in);
 void raft_listen(struct raft *r, raft_tap *tap, void *context);
 
-/* Calls the function of `in` with its arguments. False: raft_sending has dropped the message. */
+/* Replays an input by calling the function of raft.h that it represents. Returns false only if that
+ * function is raft_sending and it rejected the message. */
 bool raft_repeat(struct raft *r, const struct raft_input *in);
 
 /* The election state, for displaying a replay. */
 struct raft_election {
     raft_time timeout_ms; /* the shortest election timeout */
-    raft_time due;        /* when the timer expires; 0: this member leads, or may not lead */
-    raft_id vote;         /* in the current term; 0: none */
-    unsigned votes;       /* that a candidate or precandidate has collected, including its own */
+    /* When the election timer expires, or 0 if this member is the leader or may not become one. */
+    raft_time due;
+    raft_id vote; /* the vote cast in the current term, or 0 */
+    /* The votes that a candidate or precandidate has collected, including its own. */
+    unsigned votes;
 };
 struct raft_election raft_election(const struct raft *r);
 
-/* The state as numbers: all that decides the future behaviour, so neither the tap nor the
- * events.
- * Fills out[RAFT_STATE_MAX] and returns how many there are. names[i] (`names` may be NULL) is the
- * field of out[i]. Returns 0 while the log has more than RAFT_TERM_RUNS_MAX terms. */
+/* Encodes the state as an array of numbers. The array covers everything that determines future
+ * behaviour, which excludes the tap and the events. Writes at most RAFT_STATE_MAX numbers to `out`
+ * and returns their count. Unless `names` is NULL, names[i] is set to the name of the field in
+ * out[i]. Returns 0 while the log has more than RAFT_TERM_RUNS_MAX terms. */
 size_t raft_save(const struct raft *r, uint64_t *out, const char **names);
-/* Sets the state of r, which is new from raft_new. False: the numbers are invalid; r can then only
- * be freed. */
+/* Restores a state from raft_save into `r`, which must come directly from raft_new. Returns false
+ * if the numbers are invalid, and `r` can then only be freed. */
 bool raft_load(struct raft *r, const uint64_t *in, size_t count);
-/* A hash of 32 bits of term, vote, role, log, disk, reads, random numbers and the progress of
- * peers: cheap enough to compute for each input. */
+/* Returns a 32-bit hash of the term, vote, role, log, disk state, reads, random number generator
+ * and progress of the peers. The hash is cheap enough to compute for each input. */
 uint32_t raft_digest(const struct raft *r);
 
 #endif

@@ -16,7 +16,7 @@ void leader_begin(struct raft *r)
     raft_note(r, RAFT_EVENT_LEADER, r->self, r->terms.last);
 }
 
-/* Call it just before the role changes. */
+/* Clears the leader's state. Call it just before a leader changes its role. */
 void leader_end(struct raft *r)
 {
     r->transfer_to = 0;
@@ -41,8 +41,8 @@ raft_index raft_propose(struct raft *r, raft_time now, enum raft_entry_type type
     INPUT(r, .verb = RAFT_DO_PROPOSE, .now = now, .entry_type = type, .config = c);
     if (!leader_takes_entries(r))
         return 0;
-    /* A leader cannot commit anything without an entry of its term [paper 5.4.2], so the no-op is
-     * accepted even then. */
+    /* A leader cannot commit anything without an entry of its own term [paper 5.4.2], so a no-op is
+     * exempt from the limit on uncommitted entries. */
     if (r->terms.last - r->commit >= RAFT_UNFINISHED_MAX && type != RAFT_NOOP)
         return 0;
     if (!log_room_for_term(r, r->term))
@@ -56,15 +56,15 @@ raft_index raft_propose(struct raft *r, raft_time now, enum raft_entry_type type
     return r->terms.last;
 }
 
-/* ---- the successor ---- */
+/* ---- choosing the target of a leadership transfer ---- */
 
 static bool may_take_over(const struct raft *r, const struct progress *p)
 {
     return p->member && !p->forgot && peer_is_voter(r, p);
 }
 
-/* Whether `p` is a better transfer target than `q`: an active voter, then one with disk space, then
- * the longest log. */
+/* Returns whether `p` is a better transfer target than `q`. The criteria, in order, are recent
+ * contact, free disk space and the longer log. */
 static bool better_target(const struct raft *r, const struct progress *p, const struct progress *q)
 {
     if (leader_heard(r, p) != leader_heard(r, q))
@@ -74,7 +74,7 @@ static bool better_target(const struct raft *r, const struct progress *p, const 
     return p->match > q->match;
 }
 
-/* The best transfer target; NULL: there is no other voter. */
+/* Returns the best target for a leadership transfer, or NULL if no other voter is eligible. */
 static const struct progress *best_target(const struct raft *r)
 {
     const struct progress *best = NULL;
@@ -110,8 +110,8 @@ static uint64_t match_of(const struct progress *p)
     return p->forgot ? 0 : p->match;
 }
 
-/* Entries of earlier terms are committed only through a later one of this term [paper 5.4.2, figure
- * 8]. */
+/* The leader counts replicas only for entries of its own term. Entries of earlier terms are
+ * committed indirectly, with a later entry of this term [paper 5.4.2, figure 8]. */
 static bool may_count_replicas(const struct raft *r, raft_index index)
 {
     return terms_at(&r->terms, index) == r->term || MUTANT(COMMIT_OLD_TERM);
@@ -125,13 +125,13 @@ void leader_advance(struct raft *r)
     if (index > r->commit && may_count_replicas(r, index))
         commit_to(r, index);
     reads_confirm(r);
-    /* A leader that removes itself leads until that is committed, not counting itself [thesis
-     * 4.2.2]. */
+    /* A leader that removes itself remains the leader until the removal is committed, but does not
+     * count itself in quorums [thesis 4.2.2]. */
     if (config_is_committed(r) && !is_voter(r))
         resign(r);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 bool leader_serves(const struct raft *r, const struct progress *p)
 {
@@ -143,7 +143,8 @@ bool leader_heard(const struct raft *r, const struct progress *p)
     return !p->forgot && r->now < most(p->heard, p->since) + r->election_ms;
 }
 
-/* Whether a removed peer has the entry that removed it, and was told that it is committed. */
+/* Returns whether a removed peer has the entry that removed it, and was sent a commit index that
+ * covers that entry. */
 static bool knows_of_removal(const struct progress *p)
 {
     return p->match >= p->removed_at && p->commit_sent >= p->removed_at;
@@ -175,7 +176,8 @@ void leader_answered(struct raft *r, const struct raft_message *m)
     leader_advance(r);
 }
 
-/* Bytes have no term, so they count only from a peer that has responded in this one. */
+/* Incoming bytes carry no term, so they count as contact only if the peer has already responded in
+ * the current term. */
 void leader_contact(struct raft *r, raft_id from)
 {
     struct progress *p = progress_find(r, from);
@@ -191,7 +193,8 @@ static uint64_t last_contact(const struct progress *p)
     return most(p->heard, p->since);
 }
 
-/* An election timeout after the last time at which a quorum had answered [thesis 6.2]. */
+/* Returns when the leader must step down for lack of a quorum: one election timeout after it was
+ * last in contact with a quorum [thesis 6.2]. */
 static raft_time quorum_lost_at(const struct raft *r)
 {
     raft_time contact = quorum_of(r, RAFT_NEVER, last_contact);
@@ -228,7 +231,8 @@ void leader_tick(struct raft *r)
 
 /* ---- leadership transfer [thesis 3.10] ---- */
 
-/* The peer `to`, or with 0 the best one; NULL: there is none that may take over. */
+/* Returns peer `to`, or the best target if `to` is 0. Returns NULL if that peer is not an eligible
+ * voter, or if there is no target. */
 static struct progress *transfer_target(struct raft *r, raft_id to)
 {
     const struct progress *p = to != 0 ? progress_look(r, to) : best_target(r);
@@ -265,7 +269,7 @@ raft_id raft_target_with_room(const struct raft *r)
     if (best == NULL || best->full)
         return 0;
     if (best->heard == 0 || !leader_heard(r, best))
-        return 0; /* only a recent response shows that it has space */
+        return 0; /* only a recent response shows that the peer has space */
     return best->id;
 }
 
@@ -321,6 +325,7 @@ bool raft_caught_up(const struct raft *r, raft_id learner)
         return false;
     if (!p->caught_up || !leader_heard(r, p))
         return false;
-    /* The last round was short, and the present one must not be long already. */
+    /* The last catch-up round took less than an election timeout. The current round must not have
+     * exceeded that time either. */
     return r->now < p->goal_since + r->election_ms;
 }

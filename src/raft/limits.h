@@ -6,18 +6,20 @@
 
 /* ---- members ---- */
 
-#define RAFT_MEMBERS_MAX 16                     /* voters and learners together */
-#define RAFT_PEERS_MAX   (2 * RAFT_MEMBERS_MAX) /* members, and non-members that must get a reply */
+#define RAFT_MEMBERS_MAX 16 /* voters and learners together */
+/* Slots in the peer table, which holds members and the non-members that are owed a response. */
+#define RAFT_PEERS_MAX (2 * RAFT_MEMBERS_MAX)
 
 /* ---- the log ---- */
 
 /* Entries that a leader accepts past its commit index, and a follower past its durable index.
  * Further entries are rejected. */
 #define RAFT_UNFINISHED_MAX 8192
-/* Fewest indexes that a revision bump (raft_bumped) skips. */
+/* Minimum number of indexes that a revision bump (raft_bumped) skips. */
 #define RAFT_BUMP_MIN ((uint64_t)4 * RAFT_UNFINISHED_MAX)
-/* Runs of entries of the same term. Beyond this number, the oldest runs count as compacted if they
- * are applied. Otherwise the table grows, and raft_save cannot save it. */
+/* Size of the table of runs (a run is a sequence of entries with the same term). Beyond this
+ * number, the oldest runs are treated as compacted if they have been applied. Otherwise the table
+ * grows, and raft_save cannot save it. */
 #define RAFT_TERM_RUNS_MAX 1024
 /* Highest index. No log reaches it, and adding a count to a lower index cannot overflow. */
 #define RAFT_INDEX_MAX (UINT64_MAX / 2)
@@ -28,16 +30,18 @@ _Static_assert(RAFT_UNFINISHED_MAX < RAFT_BUMP_MIN / 2, "voters tell by its leng
 
 /* ---- replication ---- */
 
-/* Entries in one append message. */
+/* Maximum number of entries in one AppendEntries request. */
 #define RAFT_APPEND_MAX 512
-/* Appends in flight to one peer, and the bytes of their entries; one message may exceed these. */
+/* Maximum number of AppendEntries requests in flight to one peer, and maximum size of their entries
+ * in bytes. One request may exceed these limits. */
 #define RAFT_WINDOW_MESSAGES_MAX 64
 #define RAFT_WINDOW_BYTES_MAX    (4U << 20)
-/* Delay of a commit index without entries, so that entries can join it. Together with the sender's
- * poll after the same time, this gains about a tenth for a single writer. */
+/* Time for which the leader delays an append that would carry only a new commit index, so that
+ * entries can be sent with it. Together with the sender's poll after the same time, this improves
+ * the throughput of a single writer by about a tenth. */
 #define RAFT_COMMIT_DELAY_MS 2
 
-/* Interval between appends to a voter that the quorum does not need. */
+/* Interval between appends to a voter that the quorum does not need (thrifty.c). */
 #define THRIFTY_MS 5
 
 /* ---- compaction: entries that are kept although the store contains them (store.c) ---- */
@@ -49,22 +53,24 @@ _Static_assert(RAFT_KEEP_TAIL <= RAFT_KEEP_BEHIND_MAX, "a slow peer is kept no l
 
 /* ---- times, in election timeouts ---- */
 
-#define RAFT_HANG_TIMEOUTS     3   /* time until a disk write counts as hung */
-#define RAFT_REMOVED_TIMEOUTS  4   /* time for which a removed member still gets appends */
-#define RAFT_SNAPSHOT_TIMEOUTS 100 /* time that entries are kept for a silent snapshot receiver */
+#define RAFT_HANG_TIMEOUTS    3 /* time until a disk write counts as hung */
+#define RAFT_REMOVED_TIMEOUTS 4 /* time for which a removed member still gets appends */
+/* Time for which entries are kept for a peer that is receiving a snapshot and has gone silent. */
+#define RAFT_SNAPSHOT_TIMEOUTS 100
 
-/* Turns per election timeout. After the leader's process has exited, voters campaign in turn, so
- * that they do not split the vote. */
+/* Number of turns per election timeout. After the leader's process has exited, the voters start
+ * elections one turn apart, so that they do not split the vote. */
 #define RAFT_TURN_PART 20
 
 /* ---- the core's state ---- */
 
-/* Batches of confirmed reads with different indexes. With a single index for all reads, a reader
- * under load would wait for an index that rises with every later round. */
+/* Maximum number of batches of confirmed reads, each with its own read index. With a single index
+ * for all reads, a reader under load would wait for an index that rises with every later read
+ * round. */
 #define RAFT_READY_MAX 16
-/* Events queued for the caller. A further event drops the oldest. */
+/* Maximum number of events queued for the caller. A further event drops the oldest. */
 #define RAFT_EVENTS_MAX 64
-/* Numbers that encode the whole state (input.h). state.c asserts that they suffice. */
+/* Maximum length of the array that raft_save fills (input.h). state.c asserts that it suffices. */
 #define RAFT_STATE_MAX 8192
 
 #endif

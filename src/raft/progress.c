@@ -1,13 +1,15 @@
-/* progress.c -- what a leader knows of one peer's log, and what it sends there next (diagram in
- * README).
+/* progress.c -- tracks the leader's knowledge of one peer's log, and decides which append to send
+ * to that peer next. A peer is in one of three states (README has a diagram):
  *
- *   PROBE           finds where the logs match: one append at a time, again after a heartbeat
- *   REPLICATE       the logs match: several appends are in flight, `next` is ahead of responses
- *   NEEDS_SNAPSHOT  the next entry was compacted: only heartbeats, until the peer has a snapshot
- *                   at the leader's base or later
+ *   PROBE           The leader searches for the last matching entry. It sends one append at a time,
+ *                   and retries after a heartbeat interval.
+ *   REPLICATE       The logs match. Several appends may be in flight, so `next` advances without
+ *                   waiting for responses.
+ *   NEEDS_SNAPSHOT  The next entry was compacted. The leader sends only heartbeats until the peer
+ *                   has a snapshot at or after the base of the leader's log.
  *
- * Every append, also an empty one, names the entry before `next`. So a peer that lost an append
- * refuses the next heartbeat: this is how losses are detected. */
+ * Every append, even an empty one, identifies the entry before `next`. A peer that missed an append
+ * therefore rejects the next heartbeat, which is how the leader detects the loss. */
 #include "raft/core.h"
 #include "raft/limits.h"
 
@@ -27,7 +29,7 @@ static void window_clear(struct window *w)
 
 static void window_push(struct window *w, raft_index last, uint32_t bytes)
 {
-    /* A retry when the window is full joins its newest message. */
+    /* If the window is full, a retry is merged into the window's newest element. */
     if (w->count == RAFT_WINDOW_MESSAGES_MAX) {
         struct in_flight *newest = &w->ring[(w->head + w->count - 1) % RAFT_WINDOW_MESSAGES_MAX];
 
@@ -78,7 +80,7 @@ static void progress_probe(struct raft *r, struct progress *p, raft_index next)
     thrifty_suspend(r);
 }
 
-/* The logs match up to p->match, so appends need not wait for each other. */
+/* Enters RAFT_REPLICATE. The logs match up to p->match, so appends can be pipelined. */
 static void replicate(struct raft *r, struct progress *p)
 {
     if (p->snapshot.index != 0)
@@ -118,8 +120,8 @@ void progress_compacted(struct raft *r)
             need_snapshot(r, &r->peers[i]);
 }
 
-/* A peer that has the entry performs the revision bump by itself. The others refuse the
- * probe. */
+/* Probes all peers after the leader's log has restarted at a revision bump. A peer that has the
+ * revision bump entry performs the bump itself, and the other peers reject the probe. */
 void progress_bumped(struct raft *r)
 {
     for (unsigned i = 0; i < r->peer_count; i++)
@@ -127,8 +129,8 @@ void progress_bumped(struct raft *r)
             progress_probe(r, &r->peers[i], r->terms.last + 1);
 }
 
-/* Rounds of catching up [thesis 4.2.1]: a round ends when the peer has the entries that the log had
- * at its start. */
+/* Tracks catch-up rounds [thesis 4.2.1]. A round ends when the peer has all entries that the
+ * leader's log had when the round began. */
 static void catch_up_round(struct raft *r, struct progress *p)
 {
     if (p->match < p->goal)
@@ -143,14 +145,15 @@ static void catch_up_round(struct raft *r, struct progress *p)
 void progress_acked(struct raft *r, struct progress *p, raft_index index)
 {
     if (index < p->match)
-        return; /* an old response; or the peer has not made all entries durable yet */
+        return; /* the response is old, or the peer has not made all entries durable yet */
     p->match = index;
     p->question = 0;
     p->next = most(p->next, index + 1);
     catch_up_round(r, p);
     switch (p->state) {
     case RAFT_PROBE:
-        /* The probe was accepted with its entries, durable or not: go on after them. */
+        /* The peer accepted the probe's entries, even if they are not durable yet, so continue
+         * after them. */
         if (p->window.count > 0)
             p->next = most(p->next, p->window.ring[p->window.head].last + 1);
         replicate(r, p);
@@ -167,9 +170,10 @@ void progress_acked(struct raft *r, struct progress *p, raft_index index)
     window_pop(&p->window, p->match);
 }
 
-/* The peer's log does not have the entry before our append. Its hint is the last index where the
- * logs may match, so we skip a term at a time, not an entry [paper 5.3, end]. A late or repeated
- * refusal changes nothing. */
+/* Handles a rejection: the peer's log lacks the entry that precedes the append. `index` is the last
+ * index at which the logs may match, and `hint` is the peer's term there, so the leader skips a
+ * whole term at a time instead of one entry [paper 5.3, end]. A late or repeated rejection changes
+ * nothing. */
 void progress_refused(struct raft *r, struct progress *p, raft_index index, raft_term hint)
 {
     raft_index guess;
@@ -183,12 +187,13 @@ void progress_refused(struct raft *r, struct progress *p, raft_index index, raft
     raft_note(r, RAFT_EVENT_PROBE, p->id, guess);
 }
 
-/* Acknowledged entries are durable, so such a refusal is older than the acknowledgement, unless the
- * peer runs on an older copy of its disk. A read round tells which: a response that has the round
- * was made after the round began, and so after the acknowledgement.
+/* Acknowledged entries are durable, so a rejection below `match` must be older than the
+ * acknowledgement, unless the peer runs on an older copy of its disk. The leader starts a read
+ * round to tell the two cases apart: a response that carries this round was created after the round
+ * began, and therefore after the acknowledgement.
  *
- * A peer that has lost entries may have lost votes, too [thesis 3.8]. So `match` is not lowered to
- * let it catch up: it has to be replaced by a member with a new id. */
+ * A peer that has lost entries may also have lost votes [thesis 3.8]. The leader therefore does not
+ * lower `match` to let it catch up. The peer must be replaced by a member with a new ID. */
 void progress_contradicted(struct raft *r, struct progress *p, uint64_t round)
 {
     if (p->question == 0) {
@@ -230,7 +235,8 @@ void progress_message(const struct raft *r, const struct progress *p, struct raf
     m->append.prev.index = p->next - 1;
     m->append.prev.term = terms_at(&r->terms, p->next - 1);
     m->append.commit = r->commit;
-    m->append.round = r->ticket; /* the newest, so that one response confirms all waiting reads */
+    /* Send the newest ticket, so that one response confirms all waiting reads. */
+    m->append.round = r->ticket;
     m->append.count = entries_to_send(r, p);
 }
 
@@ -240,7 +246,8 @@ bool progress_sending(struct raft *r, struct progress *p, const struct raft_mess
 
     if (m->append.prev.index + 1 != p->next)
         return false; /* a response has moved `next` since the append was made */
-    /* A leader only appends to its log: an entry that was read there has not changed. */
+    /* A leader only appends to its log, so the entries that the caller read from it have not
+     * changed. */
     if (last > r->terms.last || m->append.prev.term != terms_at(&r->terms, m->append.prev.index))
         return false;
     if (p->state == RAFT_NEEDS_SNAPSHOT && m->append.count > 0)
@@ -251,7 +258,7 @@ bool progress_sending(struct raft *r, struct progress *p, const struct raft_mess
     p->round_sent = most(p->round_sent, m->append.round);
     if (p->state == RAFT_PROBE) {
         p->probed = true;
-        window_clear(&p->window); /* a response is to the newest probe */
+        window_clear(&p->window); /* a response is taken to refer to the newest probe */
     }
     if (m->append.count > 0)
         window_push(&p->window, last, bytes);
@@ -276,13 +283,14 @@ static bool lacks_commit(const struct raft *r, const struct progress *p)
     return p->commit_sent < least(r->commit, p->next - 1);
 }
 
-/* An append is due with the heartbeat (append_at), and earlier if it has something new to tell. */
+/* An append is due at the next heartbeat (append_at), or earlier if the peer lacks a read round,
+ * entries or the commit index. */
 raft_time progress_due(const struct raft *r, const struct progress *p)
 {
     if (!leader_serves(r, p))
         return RAFT_NEVER;
     if (p->forgot)
-        return p->append_at; /* heartbeats alone, which keep it from elections */
+        return p->append_at; /* send only heartbeats, which keep the peer from starting elections */
     if (lacks_read_round(r, p))
         return least(p->append_at, thrifty_due(p));
     if (p->state != RAFT_REPLICATE)

@@ -1,19 +1,22 @@
-/* reads.c -- linearizable reads without log entries (ReadIndex) [thesis 6.4]: a few integers,
- * however many reads wait.
+/* reads.c -- linearizable reads without log entries (ReadIndex) [thesis 6.4]. The state is a few
+ * integers, however many reads are waiting.
  *
- * Every read gets a ticket, a number that only grows. A leader sends its newest ticket in each
- * append as `round`, and a peer returns it. Once a quorum has returned ticket t, no other member
- * led at some time after t was issued, so the present commit index includes all that was committed
- * then. So every ticket up to t may be served at the present commit index. A follower sends one
- * ReadIndex request for all its tickets, and the response to the newest confirms them all.
+ * Every read gets a ticket, which is an increasing number. A leader sends its newest ticket in
+ * each append as `round`, and the peer returns it in its response. Once a quorum has returned
+ * ticket t, no later leader can have been elected before t was issued, so the current commit index
+ * covers every entry that was committed by then. Every read with a ticket up to t may therefore be
+ * served at the current commit index. A follower sends one ReadIndex request for all its tickets,
+ * and the response for the newest ticket confirms them all.
+ *
+ * A ticket is lost (its read has failed), ready (confirmed at an index), or waiting:
  *
  *     .... lost .... | ready at 90 | ready at 97 | .... waiting .... ticket
  *
  * Batches of ready tickets keep their own indexes until those are applied: if each later round
  * raised the index that a waiting read needs, the store would never reach it under load.
  *
- * Appends that are due anyway carry the newest ticket; an append only for reads is sent when no
- * round is in flight. */
+ * Appends that are due anyway carry the newest ticket. The leader sends an append just for reads
+ * only when no read round is in flight. */
 #include "raft/core.h"
 #include "raft/limits.h"
 
@@ -22,7 +25,7 @@ static uint64_t ready_until(const struct raft *r)
     return r->ready_count == 0 ? 0 : r->ready[r->ready_count - 1].until;
 }
 
-/* The newest ticket that is ready or lost. */
+/* Returns the newest ticket that is ready or lost. */
 static uint64_t resolved_until(const struct raft *r)
 {
     return most(ready_until(r), r->lost);
@@ -33,8 +36,8 @@ static bool waiting(const struct raft *r)
     return r->ticket > resolved_until(r);
 }
 
-/* Waiting tickets are lost, because the leader has changed. Ready tickets stay ready: their index
- * remains valid. */
+/* Marks the waiting tickets as lost, because the leader has changed. Ready tickets stay ready,
+ * because their indexes remain valid. */
 void reads_lose(struct raft *r)
 {
     r->lost = r->ticket;
@@ -64,7 +67,8 @@ static bool continues(const struct ready *batch, const struct ready *previous)
     return batch->index == previous->index && batch->after == previous->until;
 }
 
-/* The waiting tickets up to `until` may be served once `index` is applied. */
+/* Marks the waiting tickets up to `until` as ready: their reads may be served once `index` is
+ * applied. */
 static void ready(struct raft *r, uint64_t until, raft_index index)
 {
     struct ready batch = {.after = resolved_until(r), .until = until, .index = index};
@@ -124,9 +128,10 @@ static uint64_t answered_round(const struct progress *p)
     return p->round;
 }
 
-/* Whether this leader and p are a quorum. Then p's request is a read round of its own: p was in our
- * term when it asked, and we still are, so no later leader had won by then; all that was committed
- * when it asked is committed here by now. */
+/* Returns whether this leader and `p` together form a quorum. A ReadIndex request from `p` then
+ * serves as a read round by itself. The peer was in this term when it sent the request, and the
+ * leader still is, so no later leader had been elected by then. Every entry that was committed when
+ * the peer sent the request is therefore committed on this leader by now. */
 static bool is_quorum_with(const struct raft *r, const struct progress *p)
 {
     const struct raft_config *c = config_in_force(r);
@@ -147,7 +152,7 @@ void reads_confirm(struct raft *r)
 
     r->confirmed = most(r->confirmed, answered);
     if (r->confirmed >= r->round && r->ticket > r->confirmed)
-        r->round = r->ticket; /* no round is in flight: start the next one, for all waiting reads */
+        r->round = r->ticket; /* no round is in flight, so start one for all waiting reads */
     if (knows_commit(r))
         ready(r, r->confirmed, r->commit);
 }
@@ -160,7 +165,8 @@ enum raft_read_state reads_answer(const struct raft *r, const struct progress *p
     return RAFT_READ_READY;
 }
 
-/* A peer has one request in flight. A repeated request gets the response to the first. */
+/* The leader handles one ReadIndex request per peer at a time. If the peer repeats its request
+ * meanwhile, it receives the response to the first one. */
 void reads_asked(struct raft *r, struct progress *p, uint64_t ticket)
 {
     raft_index index;
@@ -193,7 +199,7 @@ raft_time reads_ask_due(const struct raft *r, const struct progress *p)
 {
     if (r->role == RAFT_LEADER || p->id != r->leader || !waiting(r))
         return RAFT_NEVER;
-    /* No response yet: ask again after a while. */
+    /* If a request is still in flight, repeat it only at ask_at. */
     return r->asked > resolved_until(r) ? r->ask_at : 0;
 }
 
@@ -206,8 +212,8 @@ void reads_answered(struct raft *r, const struct raft_message *m)
 
 /* ---- time ---- */
 
-/* A ticket waits for one to two election timeouts. Once in each timeout, the tickets that were
- * already waiting at the last check (up to expire_ticket) are lost. */
+/* A ticket waits for one to two election timeouts. Once per election timeout, the tickets that were
+ * already waiting at the previous check (up to expire_ticket) are marked as lost. */
 void reads_tick(struct raft *r)
 {
     if (!waiting(r) || r->now < r->expire_at)

@@ -1,6 +1,6 @@
-/* send.c -- which message a peer gets next, and that it was sent.
+/* send.c -- selects the next message for a peer, and records that it was sent.
  *
- * There is no queue: each message is made from the state when it is sent. */
+ * There is no queue: each message is built from the current state when it is sent. */
 #include "raft/core.h"
 
 /* Responses come before entries, because other members wait for them. */
@@ -33,13 +33,13 @@ static raft_time type_due(const struct raft *r, const struct progress *p, enum r
         return reads_ask_due(r, p);
     case RAFT_APPEND:
         return progress_due(r, p);
-    case RAFT_SNAPSHOT: /* the caller makes it, so by_priority does not have it */
+    case RAFT_SNAPSHOT: /* the caller builds this message, so it is not in by_priority */
         return snapshot_due(r, p);
     }
     return RAFT_NEVER;
 }
 
-/* No message leaves in a term, or with a vote, that a crash could forget (D1 in raft.h). */
+/* No message may be sent while a crash could forget the current term or vote (D1 in raft.h). */
 static bool may_speak(const struct raft *r)
 {
     return hard_state_saved(r) || MUTANT(SPEAK_BEFORE_SAVED);
@@ -103,7 +103,7 @@ void raft_next_message(const struct raft *r, raft_time now, raft_id peer, struct
     }
 }
 
-/* Whether we would still send this message, by the current state. */
+/* Returns whether this member would still send `m` in its current state. */
 static bool is_current(const struct raft *r, const struct progress *p, const struct raft_message *m)
 {
     struct raft_message now;
@@ -131,12 +131,15 @@ static bool is_current(const struct raft *r, const struct progress *p, const str
     case RAFT_APPEND:
         return true;
     case RAFT_SNAPSHOT:
-        return m->snapshot.pos.index >= r->terms.base.index; /* else later entries were compacted */
+        /* A snapshot before the base is useless, because the entries that follow it were
+         * compacted. */
+        return m->snapshot.pos.index >= r->terms.base.index;
     }
     return false;
 }
 
-/* False: an append is out of date after all (progress_sending). */
+/* Records that `m` is being sent. Returns false if `m` is an append that progress_sending finds to
+ * be out of date. */
 static bool mark_sent(struct raft *r, struct progress *p, const struct raft_message *m, uint32_t bytes)
 {
     switch (m->type) {
@@ -151,8 +154,8 @@ static bool mark_sent(struct raft *r, struct progress *p, const struct raft_mess
         break;
     case RAFT_READ_INDEX_RESPONSE:
         p->read_ticket = 0;
-        p->commit_at = 0;  /* the reader needs the commit index, too, */
-        p->thrifty_at = 0; /* and all entries before it */
+        p->commit_at = 0;  /* the peer's read also needs the commit index without delay */
+        p->thrifty_at = 0; /* the peer's read also needs all entries up to that index */
         break;
     case RAFT_TIMEOUT_NOW:
         p->timeout_now = false;
@@ -168,7 +171,8 @@ static bool mark_sent(struct raft *r, struct progress *p, const struct raft_mess
     case RAFT_APPEND:
         return progress_sending(r, p, m, bytes);
     case RAFT_SNAPSHOT:
-        p->snapshot = m->snapshot.pos; /* entries after it are kept until the peer has them */
+        /* The entries after the snapshot are retained for the peer (store.c). */
+        p->snapshot = m->snapshot.pos;
         break;
     }
     return true;
@@ -182,7 +186,7 @@ bool raft_sending(struct raft *r, raft_time now, const struct raft_message *m, u
     if (p == NULL || m->from != r->self || !may_speak(r))
         return false;
     if (p->removed_at != 0 && r->now >= p->removed_until)
-        p->removed_at = 0; /* it had enough time to learn of its removal */
+        p->removed_at = 0; /* the peer has had enough time to learn of its removal */
     if (!is_current(r, p, m))
         return false;
     return mark_sent(r, p, m, bytes);

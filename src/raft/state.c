@@ -1,9 +1,9 @@
-/* state.c -- the state of a member as an array of numbers: one function walks it in both
- * directions.
+/* state.c -- saves and loads the state of a member as an array of numbers. One function, walk, does
+ * both.
  *
  * Each new field of struct raft or struct progress that affects behaviour must be added here;
- * tests/raft/test_input.c finds a missing one. Ring buffers are written from their oldest element
- * on, so that equal members give equal numbers. */
+ * tests/raft/test_input.c detects a missing one. Ring buffers are saved starting with their oldest
+ * element, so that equal states give equal arrays. */
 #include "raft/core.h"
 #include "raft/field.h"
 #include "raft/limits.h"
@@ -44,7 +44,7 @@ static const struct raft_field window_fields[] =
     FIELDS(FIELD_UP_TO(window, count, RAFT_WINDOW_MESSAGES_MAX), FIELD(window, bytes));
 static const struct raft_field flight_fields[] = FIELDS(FIELD(in_flight, last), FIELD(in_flight, bytes));
 
-/* How many numbers each part of the state has at most. */
+/* The maximum number of array elements that each part of the state needs. */
 #define OWN_NUMBERS    (COUNT(constant_fields) + COUNT(changing_fields) + COUNT(count_fields))
 #define CONFIG_NUMBERS (COUNT(config_fields) + RAFT_MEMBERS_MAX * COUNT(member_fields))
 #define TERMS_NUMBERS  (COUNT(terms_fields) + RAFT_TERM_RUNS_MAX * COUNT(run_fields))
@@ -55,11 +55,12 @@ _Static_assert(OWN_NUMBERS + 2 * CONFIG_NUMBERS + TERMS_NUMBERS + READS_NUMBERS 
                    RAFT_STATE_MAX,
                "RAFT_STATE_MAX holds the state of any member");
 
+/* A cursor in the array that is being saved or loaded. */
 struct row {
-    uint64_t *out;      /* NULL: loading */
-    const char **names; /* saving: place of the next name, or NULL */
+    uint64_t *out;      /* NULL when loading */
+    const char **names; /* when saving, where to store the next field name, or NULL */
     const uint64_t *in, *end;
-    bool wrong; /* loading: too short, or a count over its limit */
+    bool wrong; /* when loading, the array is too short or a count exceeds its limit */
 };
 
 static void save_field(struct row *w, const void *object, const struct raft_field *f)
@@ -69,7 +70,7 @@ static void save_field(struct row *w, const void *object, const struct raft_fiel
     *w->out++ = field_get(f, object);
 }
 
-/* After the first wrong number all fields become 0, so no count leads beyond its array. */
+/* After the first invalid number, all fields are set to 0, so that no count exceeds its array. */
 static void load_field(struct row *w, void *object, const struct raft_field *f)
 {
     if (w->in == w->end || *w->in > f->max)
@@ -125,7 +126,7 @@ size_t raft_save(const struct raft *r, uint64_t *out, const char **names)
 
     if (r->terms.count > RAFT_TERM_RUNS_MAX)
         return 0;
-    walk(&w, (struct raft *)(uintptr_t)r); /* saving only reads it */
+    walk(&w, (struct raft *)(uintptr_t)r); /* saving does not modify `r` */
     return (size_t)(w.out - out);
 }
 
@@ -141,8 +142,8 @@ bool raft_load(struct raft *r, const uint64_t *in, size_t count)
     return !w.wrong && w.in == w.end;
 }
 
-/* A sum of products with odd constants: the processor computes many in parallel, and a change of
- * one number always changes the sum. */
+/* The digest is a sum of products with odd constants. The processor can compute many products in
+ * parallel, and a change to one number always changes the sum. */
 static uint64_t mix(uint64_t sum, uint64_t v, uint64_t *k)
 {
     *k += UINT64_C(0x9e3779b97f4a7c15);
@@ -153,7 +154,8 @@ uint32_t raft_digest(const struct raft *r)
 {
     uint64_t k = 0, sum = 0;
 
-#pragma GCC unroll 64 /* it runs for each input: offsets and factors become constants */
+    /* The digest is computed for each input. Unrolling makes the offsets and factors constants. */
+#pragma GCC unroll 64
     for (unsigned i = 0; i < COUNT(changing_fields); i++)
         sum = mix(sum, field_get(&changing_fields[i], r), &k);
     sum = mix(sum, r->ready_count, &k);

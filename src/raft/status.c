@@ -1,4 +1,4 @@
-/* status.c -- the state of a member, for callers that only look. */
+/* status.c -- read-only access to the state of a member. */
 #include "raft/core.h"
 
 struct raft_status raft_status(const struct raft *r)

@@ -1,5 +1,5 @@
-/* store.c -- the store as the core knows it: which entries it applies, a snapshot that replaces it,
- * a revision bump, and the compaction of the log that it allows. */
+/* store.c -- the core's view of the store (the paper's state machine): applying entries, installing
+ * snapshots, revision bumps and log compaction. */
 #include "raft/core.h"
 #include "raft/limits.h"
 
@@ -52,7 +52,8 @@ static bool log_continues_snapshot(const struct raft *r, struct raft_pos pos)
 static void keep_log_after(struct raft *r, struct raft_pos pos)
 {
     terms_forget(&r->terms, pos.index);
-    /* A member with a quarantined store may have become leader meanwhile. */
+    /* This member may be the leader: a member whose store is quarantined can win an election before
+     * its snapshot is installed. Its peers may then need the entries that were just deleted. */
     progress_compacted(r);
     if (r->durable < pos.index)
         disk_reset_log(r, pos);
@@ -62,15 +63,15 @@ static void discard_log(struct raft *r, struct raft_pos pos)
 {
     assert(r->commit <= pos.index);
     terms_reset(&r->terms, pos);
-    /* Acknowledgements are void if they went to a leader whose log conflicts with a committed
-     * snapshot. */
+    /* Earlier acknowledgements are void if they were sent to a leader whose log conflicts with the
+     * snapshot, which is committed. */
     r->matched = 0;
     for (unsigned i = 0; i < r->peer_count; i++)
         r->peers[i].ack.acked = least(r->peers[i].ack.acked, pos.index);
     disk_reset_log(r, pos);
 }
 
-/* The store is at `pos`, durably. */
+/* Records that the store is at `pos` and is durable. */
 static void move_store(struct raft *r, struct raft_pos pos)
 {
     r->keep = pos;
@@ -88,13 +89,15 @@ void raft_installed(struct raft *r, raft_time now, struct raft_pos pos, const st
     INPUT(r, .verb = RAFT_DO_INSTALLED, .now = now, .pos = pos, .config = c, .index = config_index);
     r->apply_in_flight = false;
     if (pos.index == r->applied && config_index > r->committed.index)
-        config_installed(r, c, config_index); /* only a lost store knew it */
+        /* The position is unchanged, but only a store that was lost had this configuration. */
+        config_installed(r, c, config_index);
     if (pos.index <= r->applied)
         return;
     if (log_continues_snapshot(r, pos)) {
         keep_log_after(r, pos);
     } else {
-        /* A leader's log has all committed entries, but the last of them may be a revision bump. */
+        /* A leader's log has all committed entries, so it can lack the snapshot's position only if
+         * the last of those entries is a revision bump. */
         assert(r->role != RAFT_LEADER || pos.index > r->terms.last + RAFT_BUMP_MIN / 2);
         discard_log(r, pos);
         progress_bumped(r);
@@ -126,9 +129,10 @@ void raft_bumped(struct raft *r, raft_time now, raft_index index)
 
 /* ---- log compaction ---- */
 
-/* How many entries are kept for a peer. A snapshot can take half an hour to arrive, and the peer
- * needs all entries after it; if they were deleted first, it would need a second snapshot, and a
- * third. A receiver that restarts continues its transfer, so it may be silent for a while. */
+/* Returns the maximum number of entries to retain for a peer. A snapshot can take half an hour to
+ * arrive, and the peer then needs all entries after it. If those were deleted first, the peer would
+ * need a second snapshot, and then a third. A receiver that restarts resumes its snapshot transfer,
+ * so it is allowed to be silent for a while. */
 static uint64_t entries_kept_for(const struct raft *r, const struct progress *p, uint64_t keep_max)
 {
     if (p->snapshot.index != 0 || p->recovering) {
@@ -141,8 +145,8 @@ static uint64_t entries_kept_for(const struct raft *r, const struct progress *p,
     return least(keep_max, RAFT_KEEP_BEHIND_MAX);
 }
 
-/* The first entry to keep: after what the store has on disk, but early enough that a peer which is
- * slightly behind or receives a snapshot needs no other one. */
+/* Returns the first entry to retain. The entries that are durable in the store may be deleted,
+ * except those that spare a peer another snapshot if it is slightly behind or is receiving one. */
 static raft_index log_begin(const struct raft *r, uint64_t keep_max)
 {
     const uint64_t tail = least(RAFT_KEEP_TAIL, keep_max);
@@ -172,7 +176,8 @@ void raft_compact(struct raft *r, raft_index index, uint64_t keep_max)
     if (before <= r->keep.index)
         return;
     if (before < r->terms.base.index)
-        return; /* its term is not known, and the log on disk needs the term of its base */
+        /* The term of that entry is unknown, and the log on disk needs the term of its base. */
+        return;
     r->keep = (struct raft_pos){.index = before, .term = terms_at(&r->terms, before)};
     terms_forget(&r->terms, before);
     progress_compacted(r);

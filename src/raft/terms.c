@@ -1,5 +1,6 @@
-/* terms.c -- the log as a short list of runs of one term: index -> term by binary search. Terms
- * never decrease along a log, so the first position of a run is enough [paper 5.3]. */
+/* terms.c -- stores the log's terms as a short list of runs, each a sequence of entries with the
+ * same term, and finds the term of an index by binary search. Terms never decrease along a log, so
+ * the first position of each run is enough [paper 5.3]. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,7 +19,7 @@ void terms_reset(struct terms *t, struct raft_pos base)
     t->count = 0;
 }
 
-/* How many runs begin at or before `index`. */
+/* Returns how many runs begin at or before `index`. */
 static unsigned runs_until(const struct terms *t, raft_index index)
 {
     unsigned low = 0, high = t->count;
@@ -82,8 +83,9 @@ bool terms_trim(struct terms *t, raft_index applied, raft_term term)
     return true;
 }
 
-/* No fixed size suffices. A crash loop adds a term at each start, and none of these entries can be
- * committed or applied until a leader has appended one more [paper 5.4.2]. */
+/* The table must be able to grow, because no fixed size suffices. A crash loop adds a term at each
+ * start, and none of these entries can be committed or applied until a leader has appended one more
+ * [paper 5.4.2]. */
 bool terms_reserve(struct terms *t, raft_term term)
 {
     struct raft_pos *larger = NULL;
@@ -142,10 +144,11 @@ raft_index terms_find(const struct terms *t, raft_index limit, raft_term term)
     raft_index index = least(limit, t->last);
 
     if (index < t->base.index)
-        return index; /* its term is not known */
+        return index; /* the term at this index is unknown */
     if (t->base.term > term)
         return t->base.index - 1;
-    /* Steps back run by run: only a refused append leads here, and few runs differ. */
+    /* A linear search over the runs suffices, because only a rejected append leads here and the
+     * logs differ in few runs. */
     for (unsigned runs = runs_until(t, index); index > t->base.index; runs--) {
         const struct raft_pos *run = run_at(t, runs - 1);
 

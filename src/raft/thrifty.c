@@ -1,27 +1,29 @@
-/* thrifty.c -- thrifty replication: the leader sends entries at once only to the voters that its
- * quorum needs.
+/* thrifty.c -- thrifty replication: the leader sends entries immediately only to the voters that
+ * its quorum needs.
  *
- * A leader needs only a majority. Of three members, two commit an entry or confirm a read; messages
- * and disk writes of the third are a third of all work, and matter only if one of the two is late.
- * So the leader sends at once to the voters that answer fastest, and to the others every THRIFTY_MS
- * in larger batches. The first append after a pause goes to all voters at once. Without this,
- * three members on one machine serve up to a sixth fewer requests.
+ * A leader needs only a majority. In a cluster of three, two members suffice to commit an entry or
+ * confirm a read. The messages and disk writes of the third member are a third of all work, and
+ * matter only if one of the other two is late. The leader therefore sends immediately to the voters
+ * that respond fastest, and sends larger batches every THRIFTY_MS to the other peers, which are
+ * called thrifty. The first append after a pause goes to all voters immediately. Without this
+ * optimization, three members on one machine serve up to a sixth fewer requests.
  *
- * A late voter costs that delay once: a thrifty voter that has acknowledged more takes its place.
- * After a failed send no voter is thrifty.
+ * A late voter causes that delay only once, because a thrifty voter that has acknowledged more
+ * replaces it. After a failed send, no voter is thrifty until responses arrive again.
  *
- * This changes when messages are sent, never which acknowledgements count. ("Thrifty" is the word
- * of the papers on EPaxos and its successors.) */
+ * Thrifty replication changes when messages are sent, but never which acknowledgements count. (The
+ * term "thrifty" comes from the papers on EPaxos and its successors.) */
 #include "raft/core.h"
 #include "raft/limits.h"
 
-/* A learner is always thrifty: no quorum needs it. */
+/* Returns whether `p` is one of the voters that the leader relies on for its quorum. A learner
+ * never is, because no quorum needs it. */
 static bool is_needed(const struct raft *r, const struct progress *p)
 {
     return !p->thrifty && p->state == RAFT_REPLICATE && peer_is_voter(r, p);
 }
 
-/* How many other voters the quorum needs. */
+/* Returns how many voters other than the leader a quorum needs. */
 static unsigned needed(const struct raft *r)
 {
     const unsigned quorum = config_quorum(config_in_force(r));
@@ -36,7 +38,8 @@ void thrifty_sending(const struct raft *r, struct progress *p)
         p->thrifty_at = 0;
 }
 
-/* Whether q has acknowledged more than p: entries, or else read rounds. */
+/* Returns whether `q` has acknowledged more entries than `p`, or the same entries and a later read
+ * round. */
 static bool is_behind(const struct progress *p, const struct progress *q)
 {
     if (p->match != q->match)
@@ -46,7 +49,7 @@ static bool is_behind(const struct progress *p, const struct progress *q)
 
 void thrifty_answered(struct raft *r, struct progress *p)
 {
-    struct progress *last = NULL; /* the slowest of those that are not thrifty */
+    struct progress *last = NULL; /* the slowest voter that is not thrifty */
     unsigned count = 0;
 
     if (p->state != RAFT_REPLICATE)
