@@ -1,11 +1,12 @@
-/* users.h -- the one table of users, which makes every decision for both APIs (raftd-security(7)).
+/* users.h -- the user table, which makes every access decision for both APIs (raftd-security(7)).
  *
- * It has two sources: the file of -users, and the store. If both have a name, the file wins. Users
- * count if there is a file, or authentication is enabled. Otherwise every client has every right;
- * or, with -tls-client-ca, every client that has a valid certificate.
+ * Users come from two sources: the users file (-users) and the store. A user in the file shadows a
+ * stored user of the same name. Authentication is enabled if the member has a users file, or if the
+ * store's authentication setting is on. While authentication is disabled, every client has every
+ * permission, except that with -tls-client-ca a client needs a valid certificate.
  *
- * Any thread may call these functions. They answer as of what this member has applied; inquiry.h
- * says how a request learns of a change that it has not. */
+ * Any thread may call these functions. Their results reflect the entries that this member has
+ * applied. inquiry.h describes how a request learns of a change that is not applied yet. */
 #ifndef AUTH_USERS_H
 #define AUTH_USERS_H
 
@@ -19,145 +20,183 @@
 #include "wire/auth_update.h"
 #include "wire/right.h"
 
-#define USERS_HASH_SIZE AUTH_TOKEN_HASH_SIZE /* SHA-256 */
+#define USERS_HASH_SIZE AUTH_TOKEN_HASH_SIZE /* the size of a SHA-256 hash */
 
-#define NO_KEY   view_of("", 0) /* for a right that needs none */
-#define ALL_KEYS view_of("", 0) /* as a prefix */
+#define NO_KEY   view_of("", 0) /* the key argument for a permission that needs no key */
+#define ALL_KEYS view_of("", 0) /* the prefix that matches all keys */
 
-/* A value that stays usable across changes: it has the rights that its token has at present, or
- * else the name in its certificate. A password stands here as the token of its login. */
+/* A client's credentials. The struct holds no permissions, so it remains valid when users change:
+ * each check looks up the current permissions of the token or, without a token, of the name in the
+ * certificate. A verified password is represented by the user's login token. */
 struct user {
-    uint8_t token[USERS_HASH_SIZE];   /* its hash; all zero: none */
-    char name[CERTIFICATE_NAME_SIZE]; /* of a known token, or in the certificate; else "" */
-    bool has_token;                   /* its client has sent one, known or not */
-    bool may_have_password;           /* `token` is of Basic, and must not leave this member */
-    bool is_certified;                /* it is known by a valid certificate, not by a token */
-    const char *fault;                /* of a refused certificate, unless a token counts */
+    uint8_t token[USERS_HASH_SIZE]; /* the hash of the token, or all zeros if there is none */
+    /* The user name of a known token, or the name in the certificate, or else "". */
+    char name[CERTIFICATE_NAME_SIZE];
+    bool has_token; /* the client has sent a token, whether valid or not */
+    /* `token` comes from Basic credentials and may be the hash of a password, which must not leave
+     * this member. */
+    bool may_have_password;
+    bool is_certified; /* the client is identified by a valid certificate, not by a token */
+    /* The reason why the client's certificate was rejected. It is NULL if no certificate was
+     * rejected, or if a token takes precedence over the certificate. */
+    const char *fault;
 };
 
-/* An empty table, which admits every client. */
+/* Returns an empty table, which admits every client. */
 struct users *users_new(void);
-void users_free(struct users *users); /* NULL is fine */
+void users_free(struct users *users); /* `users` may be NULL */
 
-/* ---- the sources ---- */
+/* ---- the sources of users ---- */
 
-/* From now on certificates name users. Call it before users_load. Both set `hash`, by which members
- * see whether their options admit the same clients. */
+/* Makes client certificates identify users from now on. Call it before users_load. Sets `hash`,
+ * which members compare to detect whether their options admit the same clients. */
 void users_take_certificates(struct users *users, uint8_t hash[USERS_HASH_SIZE]);
-/* Replaces the users of the file, unless it is invalid. `hash` ignores comments, blanks and
- * order. */
+/* Loads the users file, and replaces the users from the previous load. An invalid file changes
+ * nothing. Sets `hash`, which members compare to detect whether their options admit the same
+ * clients. The hash ignores the file's comments, white space and order. */
 int users_load(struct users *users, const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why);
-/* FILE:LINE, cause and remedy for a right in the file that is hardly what was meant; "": none. */
+/* Returns a warning about the first permission in the users file that is probably a mistake, with
+ * FILE:LINE, the cause and the remedy. The text is empty if there is no such permission. */
 struct why users_doubt(struct users *users);
-/* The imported users that cannot log in because they are inactive, and the remedy; "": none. */
+/* Returns a warning that names the users imported from etcd that cannot log in because they are
+ * inactive, with the remedy. The text is empty if there are no such users. */
 struct why users_lockout(struct users *users);
-/* For service_auth_follow; its context is the table. */
+/* Updates the table with the store's changes to users. Pass this callback to service_auth_follow,
+ * with the table as its context. */
 auth_follower users_follow_store;
 
-/* Whether the users file or the store enables authentication, so that tokens are checked. */
+/* Returns whether the users file or the store enables authentication, so tokens are checked. */
 bool users_auth_enabled(struct users *users);
-/* Whether a client needs credentials of any kind: a token, a password or a certificate. */
+/* Returns whether a client needs credentials of any kind: a token, a password or a certificate. */
 bool users_need_credentials(struct users *users);
-bool users_have_passwords(struct users *users);    /* some user has one */
-bool users_have_file(struct users *users);         /* users_load has succeeded */
-bool users_have_certificates(struct users *users); /* users_take_certificates was called */
-/* Authentication is disabled, but clients need a certificate. A token cannot replace it. */
+/* Returns whether any stored user has a password. */
+bool users_have_passwords(struct users *users);
+/* Returns whether users_load has ever succeeded. */
+bool users_have_file(struct users *users);
+/* Returns whether users_take_certificates has been called. */
+bool users_have_certificates(struct users *users);
+/* Returns whether authentication is disabled but clients need a certificate. In that mode, a token
+ * cannot replace the certificate. */
 bool users_have_only_certificates(struct users *users);
-/* For each change that this member proposes. */
+/* Returns the information about this member's options that the store needs in order to protect the
+ * last administrator. Include it in each user change that this member proposes. */
 struct auth_outside users_outside(struct users *users);
-/* Whether the change takes the last administrator away, apart from users that the file hides. The
- * store would count those. */
+/* Returns whether the change would leave only administrators that cannot log in, because the users
+ * file shadows them or because they are inactive. The store's own check for the last administrator
+ * would count such users. The result is false if this member has no users file. */
 bool users_leaves_only_hidden_administrators(struct users *users, const struct auth_change *change);
-/* Rises with each change that the store makes. A decision that was made before may be outdated. */
+/* Returns a number that increases with each user change that the store applies. An access decision
+ * that was made at an earlier version may be outdated. */
 uint64_t users_version(struct users *users);
 
-/* ---- who a client is ---- */
+/* ---- authentication ---- */
 
 void users_hash_token(struct view token, uint8_t hash[USERS_HASH_SIZE]);
-/* `credentials`: "Bearer TOKEN", "Basic ..." or a bare token. False: *out is without any right. */
+/* Identifies a client by `credentials`, which are "Bearer TOKEN", "Basic ..." or a bare token.
+ * Always sets *out. Returns false if the client has no permissions at all. */
 bool users_find(struct users *users, struct view credentials, struct user *out);
-/* The same for a client that may have sent credentials, and may have shown a certificate (NULL: it
- * has not). Where tokens count, credentials win, also if they are wrong. */
+/* Identifies a client by its credentials, which may be empty, or by its certificate, which is NULL
+ * if it has presented none. While authentication is enabled, credentials take precedence, even if
+ * they are wrong. Always sets *out. Returns false if the client has no permissions at all. */
 bool users_identify(struct users *users, struct view credentials, const struct certificate *certificate,
                     struct user *out);
-/* A request of the user begins. Gives it the name that its token has here, and notes the use.
- * False: it has no right at all. */
+/* Records that a request of the user begins: sets u->name to the name that the token has on this
+ * member, and updates the time of last use. Returns false if the user has no permissions at all. */
 bool users_note_use(struct users *users, struct user *u);
-/* Whether authentication is enabled and the credentials are valid. After a failed check, use this
- * to choose the error: every client has RIGHT_STATUS if authentication has just been disabled. */
+/* Returns whether authentication is enabled and the credentials are valid. After a failed check,
+ * use this function to choose the error. A check for RIGHT_STATUS would not do, because every
+ * client has that permission if authentication has just been disabled. */
 bool users_is_authenticated(struct users *users, const struct user *u);
-/* Whether such a client would be an administrator if authentication were enabled, as far as tokens
- * and certificates tell. */
+/* Returns whether a client with these credentials and this certificate would be an administrator if
+ * authentication were enabled. It considers tokens and certificates, but verifies no password. */
 bool users_would_administer(struct users *users, struct view credentials, const struct certificate *certificate);
-/* For a forwarded request: appends the hash of the user's token, but never that of a password. */
+/* Appends the hash of the user's token, for a forwarded request. If the hash may be that of a
+ * password, it appends an invalid hash instead. */
 void users_append_token_hash(struct users *users, const struct user *u, struct bytes *out);
-/* "" for NULL, an unknown user, and a refused certificate, in which anybody can have any name. */
+/* Returns the user's name. Returns "" if `u` is NULL, if the user is unknown, or if its certificate
+ * was rejected, because anybody can put any name in such a certificate. */
 const char *users_proven_name(const struct user *u);
-/* That name as log lines have it, and "-" for none. */
+/* Returns the result of users_proven_name, formatted for a log line, or "-" if it is empty. */
 struct shown_name users_log_name(const struct user *u);
-struct shown_name users_show_name(const char *name); /* any name in that form */
+/* Formats any user name for a log line. */
+struct shown_name users_show_name(const char *name);
 
-/* Of a user with a password, for passwords.h. */
+/* The data that passwords.h needs to log in a user that has a password. */
 struct user_password {
-    char hash[AUTH_PASSWORD_HASH_MAX + 1];     /* bcrypt */
-    char login_token[2 * USERS_HASH_SIZE + 1]; /* for a client that knows the password */
+    char hash[AUTH_PASSWORD_HASH_MAX + 1];     /* the bcrypt hash of the password */
+    char login_token[2 * USERS_HASH_SIZE + 1]; /* the token for a client that knows the password */
 };
-/* False: no user has that name, or it has no password. */
+/* Looks up the password hash and login token of the user `name`. Returns false if there is no such
+ * user, if the user has no password or is inactive, or if the store has no login key yet. */
 bool users_password_of(struct users *users, struct view name, struct user_password *out);
 
-/* ---- what a user may do. RIGHT_WRITE does not include RIGHT_READ ---- */
+/* ---- authorization. RIGHT_WRITE does not imply RIGHT_READ ---- */
 
-/* Whether the user has the right to all keys with that prefix. RIGHT_STATUS and RIGHT_ADMIN do not
- * depend on it. */
+/* Returns whether the user has the permission for all keys that begin with `prefix`. RIGHT_STATUS
+ * and RIGHT_ADMIN do not depend on the prefix. */
 bool users_may(struct users *users, const struct user *u, enum right right, struct view prefix);
-/* The same for one key. An empty one, which no key is, stands for all. */
+/* Returns whether the user has the permission for one key. An empty `key`, which is never a valid
+ * key, stands for all keys. */
 bool users_may_key(struct users *users, const struct user *u, enum right right, struct view key);
-/* The same for the keys begin..end. An `end` that is empty, or one byte 0, is no bound. */
+/* Returns whether the user has the permission for all keys from `begin` up to but excluding `end`.
+ * The range has no upper bound if `end` is empty or a single zero byte. */
 bool users_may_range(struct users *users, const struct user *u, enum right right, struct view begin, struct view end);
-/* Appends the ranges that the user may read, or write, itself or by its roles: a sorted list for
- * auth_permissions_take. */
+/* Appends the key ranges for which the user has RIGHT_READ or RIGHT_WRITE, directly or through its
+ * roles. The result is a sorted list, which auth_permissions_take reads. */
 void users_list_ranges(struct users *users, const struct user *u, enum right right, struct bytes *list);
-/* Those of its name; all 0 if it has none. It takes no lock while no name has limits. */
+/* Returns the rate limits that are set for the user's name, or all zeros if there are none. It
+ * takes no lock while no name has rate limits. */
 struct rate_limits users_rate_limits(struct users *users, const struct user *u);
 
-/* For a client without any right. False: it needs a token, and certificates have no part in that.
- * Else *why has the cause and the next step, in at most 230 bytes of ASCII without quotes. */
+/* Explains the rejection of a client that has no permissions at all. If a missing or unacceptable
+ * certificate is the cause, it returns true and sets *why to the cause and the remedy, in at most
+ * 230 bytes of ASCII without quotes. Otherwise it returns false, and the client needs a token. */
 bool users_explain_certificate(struct users *users, const struct user *u, struct why *why);
-/* Appends the reason for a refusal: web may not write "orders/7", only "session/" */
+/* Appends the reason why the user is denied the permission for `key`, for example:
+ *     web may not write "orders/7", only "session/" */
 void users_explain(struct users *users, const struct user *u, enum right right, struct view key, struct bytes *out);
-/* The same with the words `keys` in the place of a key. */
+/* Appends the reason why the user is denied a permission, without naming the affected keys. The
+ * message describes them with the phrase `keys` instead. */
 void users_explain_unnamed(struct users *users, const struct user *u, enum right right, const char *keys,
                            struct bytes *out);
 
-/* ---- for administrators ---- */
+/* ---- listing users, for administrators ---- */
 
 enum user_source {
-    USER_OF_NOWHERE, /* the name has only limits */
+    USER_OF_NOWHERE, /* no user has the name, although rate limits may be set for it */
     USER_OF_FILE,
     USER_OF_STORE
 };
 
+/* Information about a name that belongs to a user, or that has rate limits. */
 struct user_facts {
     struct view name;
     enum user_source source;
-    bool hides_stored; /* it is of the file, and the store has a user of that name, too */
-    /* Sorted lists (wire/auth.h). In the file `admin` is the role root, and `write` is
-     * AUTH_READWRITE. */
+    bool hides_stored; /* the user is in the users file and shadows a stored user */
+    /* The user's roles and permissions, as sorted lists (wire/auth.h). For a user from the users
+     * file, `admin` appears as the role root, and `write` appears as AUTH_READWRITE. */
     struct view roles, permissions;
-    unsigned token_count; /* of the store: 2 during a rotation */
+    unsigned token_count; /* a stored user has 2 tokens during a token rotation */
     bool has_password;
-    bool is_inactive; /* accounts_is_inactive */
+    bool is_inactive; /* the user was imported from etcd and is inactive (accounts_is_inactive) */
     struct rate_limits limits;
-    int64_t last_use_s;      /* at this member, since 1970; 0: not since its start */
-    bool is_rotating;        /* it is a user of the store with an old and a new token */
-    int64_t old_token_use_s; /* during a rotation: as last_use_s, but open watches count too */
+    /* The Unix time of the user's last request to this member, or 0 if there has been none since
+     * the member started. */
+    int64_t last_use_s;
+    bool is_rotating; /* the user is a stored user with both an old and a new token */
+    /* During a token rotation, the Unix time at which the old token was last used on this member,
+     * or 0 if it has not been used. Unlike in `last_use_s`, an open watch also counts as use. */
+    int64_t old_token_use_s;
 };
-/* It runs under a lock, so it must call no function of this file. The views end with the call. */
+/* A visitor runs while the table is locked, so it must not call any function in this header. The
+ * views in `facts` are valid only during the call. */
 typedef void users_visitor(void *context, const struct user_facts *facts);
-/* Visits all names in ascending order. */
+/* Calls `visit` for each name that belongs to a user or has rate limits, in ascending order. */
 void users_visit(struct users *users, users_visitor *visit, void *context);
-/* Visits that name. False: it is neither a user, nor has it limits. */
+/* Calls `visit` for one name. Returns false, without calling it, if the name neither belongs to a
+ * user nor has rate limits. */
 bool users_visit_one(struct users *users, struct view name, users_visitor *visit, void *context);
+/* Returns the source of the user `name`, which is USER_OF_FILE if both sources have that name. */
 enum user_source users_source_of(struct users *users, struct view name);
 
 #endif

@@ -1,7 +1,10 @@
-/* metadata.h -- the numbers that a store has besides its records: its revision, the extent of its
- * history, the leaders' counter of time, the cluster's key for hashes, and the authentication
- * setting. Those that its format does not have are 0. Entries move them, so they are equal on all
- * members at each index. */
+/* metadata.h -- the state that a store keeps besides its records: its revision, the extent of its
+ * history, the elapsed-time counter for TTLs, the cluster's hash key, and the authentication
+ * setting. A field is 0 if the store's format does not have it. The fields change when log entries
+ * are applied, so all of them except `dropped` are equal on all members at each index.
+ *
+ * An empty revision is an entry that becomes the store's revision without changing any key. An
+ * envelope holds the fields that the leader adds to a command, such as the time (command.h). */
 #ifndef WIRE_METADATA_H
 #define WIRE_METADATA_H
 
@@ -11,27 +14,31 @@
 #include "base/codec.h"
 #include "raft/raft.h"
 
-/* Formats of the store, by what they brought. An empty store has the oldest, since a log may begin
- * there. Clients are served from FORMAT_HISTORY on; wire/old has what differs before. */
+/* The store formats, named after the features that they introduced. An empty store has the oldest
+ * format, because a log may begin in that format. Clients are served only in FORMAT_HISTORY and
+ * later formats. wire/old implements the differences of the earlier formats. */
 #define FORMAT_OLDEST     3u
-#define FORMAT_ATTRIBUTES 4u /* versions, times to live, leases, transactions */
-#define FORMAT_HISTORY    5u /* the history, long keys, the envelope of commands */
-#define FORMAT_USERS      6u /* revision bumps, the key for hashes, users */
+#define FORMAT_ATTRIBUTES 4u /* adds key versions, TTLs, leases and transactions */
+#define FORMAT_HISTORY    5u /* adds the history, long keys and command envelopes */
+#define FORMAT_USERS      6u /* adds revision bumps, the hash key and users */
 
-/* The index after which a cluster goes on that takes the place of another, whose data end at
- * `last`: that one may have given out later revisions, which clients use as fencing tokens. */
+/* Returns the index after which a cluster continues when it replaces another cluster, whose data
+ * ends at the index `last`. The result is far above `last`, because the other cluster may have
+ * issued later revisions, which clients use as fencing tokens. */
 raft_index metadata_index_above(raft_index last, uint64_t wall_ms);
-/* The largest `last`: half of the range that every JSON parser represents exactly. */
+/* The largest `last` for metadata_index_above. It is half of the range of integers that every JSON
+ * parser represents exactly. */
 #define METADATA_INDEX_ABOVE_MAX (UINT64_C(1) << 52)
 
-/* A secret of the cluster, for the HMAC of a hash (content.h). All zero: none. */
+/* The cluster's secret key for computing the HMAC of a hash (content.h). A key of all zeros means
+ * that no key is set. */
 struct hash_key {
     uint64_t low, high;
 };
 #define HASH_KEY_SIZE 16u
 bool hash_key_is_set(struct hash_key key);
 
-/* The key must be set. */
+/* Encodes or decodes a hash key. A key that is not set is a codec error. */
 static inline void hash_key_walk(struct codec *c, struct hash_key *key)
 {
     codec_u64(c, &key->low);
@@ -40,19 +47,20 @@ static inline void hash_key_walk(struct codec *c, struct hash_key *key)
     codec_require(c, hash_key_is_set(*key));
 }
 
-/* Of some rows of the history (history.h). */
+/* The total size and hash of a set of history rows (history.h). */
 struct history_totals {
-    uint64_t bytes; /* history_row_bytes */
-    uint64_t sum;   /* content_row_hash, modulo 2^64 */
+    uint64_t bytes; /* the sum of history_row_bytes */
+    uint64_t sum;   /* the sum of content_row_hash, modulo 2^64 */
 };
 
-/* Of the records of users, roles and rate limits (auth.h). */
+/* The total size and hash of the records of users, roles and rate limits (auth.h). */
 struct auth_totals {
-    uint64_t bytes; /* auth_record_bytes */
-    uint64_t sum;   /* content_record_hash, modulo 2^64 */
+    uint64_t bytes; /* the sum of auth_record_bytes */
+    uint64_t sum;   /* the sum of content_record_hash, modulo 2^64 */
 };
 #define AUTH_FIRST_REVISION 1u
-/* The first three are as in struct auth_status (auth_update.h). */
+/* The store's authentication state. struct auth_status (auth_update.h) describes the fields
+ * `is_on`, `revision` and `disabled_revision`. */
 struct auth_metadata {
     bool is_on;
     uint64_t revision, disabled_revision;
@@ -60,64 +68,75 @@ struct auth_metadata {
 };
 #define AUTH_METADATA_SIZE 33u
 void auth_metadata_walk(struct codec *c, struct auth_metadata *auth);
-/* Whether there is any user, role or rate limit, or authentication is enabled. */
+/* Returns whether authentication is enabled, or the store has any user, role or rate limit. */
 bool auth_metadata_is_used(const struct auth_metadata *auth);
 
 struct metadata {
     unsigned format;
-    raft_index store_revision; /* of the last change of any key, or a later empty revision */
-    uint64_t elapsed_ms;       /* the greatest that an envelope had (command.h) */
-    /* Its value at the last restore. No time to live counts from before it, since the restored keys
-     * may have had later renewals. */
+    /* The revision of the last change to any key, or a later empty revision. */
+    raft_index store_revision;
+    /* The elapsed-time counter: the highest value that any applied envelope has carried. */
+    uint64_t elapsed_ms;
+    /* The value of `elapsed_ms` at the last restore. Earlier time does not count against any TTL,
+     * because the restored keys may have been renewed after the backup was taken. */
     uint64_t times_from_ms;
 
-    raft_index compact_revision; /* the least revision that can be read */
-    /* The least revision whose changes are kept: the compact revision, or the one after it if the
-     * compact revision is a restore, an entry without history, or the last change before the format
-     * upgrade. */
+    raft_index compact_revision; /* the oldest revision that can be read */
+    /* The oldest revision whose changes are in the history. It equals the compact revision, or is
+     * one higher if the compact revision is a restore, an entry that kept no history, or the last
+     * change before the upgrade to FORMAT_HISTORY. */
     raft_index first;
-    raft_index compacted; /* the revision of the last COMMAND_COMPACT; 0: there was none */
-    /* By the leaders' wall clocks, since 1970. */
-    /* The store was as of the compact revision from then on; 0: always. */
+    /* The revision that the last successful COMMAND_COMPACT specified, or 0 if there was none. */
+    raft_index compacted;
+    /* The time from which the store was in the state of the compact revision, or 0 if it always
+     * was. This time and the next two are Unix times from the leaders' wall clocks. */
     uint64_t compact_time_ms;
-    uint64_t latest_ms;         /* of the last envelope */
-    uint64_t changed_ms;        /* of the last change of any key */
-    struct history_totals kept; /* of the rows from `first` on */
+    uint64_t latest_ms;         /* the time of the last envelope (see metadata_note_time) */
+    uint64_t changed_ms;        /* the time of the last change to any key */
+    struct history_totals kept; /* the totals of the history rows from the revision `first` on */
 
-    /* From FORMAT_USERS on. */
+    /* These two fields exist in FORMAT_USERS and later formats. */
     struct hash_key hash_key;
     struct auth_metadata auth;
 
-    /* Of the rows before `first`. It counts from the last snapshot that this member has loaded, so
-     * unlike the others it differs between members, and is in no dump. */
+    /* The totals of the history rows before the revision `first`, counted since this member last
+     * loaded a snapshot. Unlike the other fields, this one differs between members, and no dump
+     * includes it. */
     struct history_totals dropped;
 };
 
+/* Returns whether the store's format has a history. */
 bool metadata_has_history(const struct metadata *m);
-/* Whether the keys can be read as of that revision, which is not above the store's. */
+/* Returns whether keys can be read as of `revision`, that is, whether it has not been compacted.
+ * `revision` must not be above the store's revision. */
 bool metadata_can_read(const struct metadata *m, raft_index revision);
-/* The same for any revision. */
+/* Returns whether keys can be read as of `revision`, which may have any value. The result is false
+ * for 0, for a compacted revision, and for a revision above the store's revision. */
 bool metadata_can_show(const struct metadata *m, raft_index revision);
-/* Whether the history has all changes after that index, so that a watch can go on from there. */
+/* Returns whether the history has all changes after `index`, so that a watch can resume there. */
 bool metadata_can_follow(const struct metadata *m, raft_index index);
 
-/* Empties the history, and makes `revision` the compact revision and the store's revision. Its own
- * changes are not known. */
+/* Marks the history as empty, and makes `revision` both the compact revision and the store's
+ * revision, with the time `time_ms`. The changes of `revision` itself are not in the history. */
 void metadata_restart(struct metadata *m, raft_index revision, uint64_t time_ms);
-/* All keys have been replaced at this index, in a store of any format. */
+/* Records that a restore has replaced all keys at `index`. The store may have any format. */
 void metadata_note_restore(struct metadata *m, raft_index index);
-/* The upgrade to a higher format is the entry `index`, which becomes an empty revision.
- * `key` is set from FORMAT_USERS on. */
+/* Records that the entry `index` upgrades the store to the higher format `format`. The entry
+ * becomes an empty revision. `key` must be set exactly if `format` is FORMAT_USERS or later. */
 void metadata_upgrade_format(struct metadata *m, unsigned format, raft_index index, uint64_t time_ms,
                              struct hash_key key);
-/* Entries get their time before their place in the log, and the clocks of leaders differ a little.
- * Within this limit an earlier time counts as the latest one, so that times ascend with revisions.
- * Beyond it the clock was wrong, and must not mislabel what follows. */
+/* The times of entries can be out of order, because an entry gets its time before its log index,
+ * and the clocks of leaders differ slightly. A time that precedes metadata.latest_ms by at most
+ * this limit counts as latest_ms, so that times ascend with revisions. A larger difference means
+ * that a clock was wrong, so latest_ms moves back, and later entries are not given the wrong time.
+ * Formats before FORMAT_USERS use a larger limit (metadata.c). */
 #define METADATA_DISORDER_MS 1000u
-/* Notes what the envelope of an entry says about the time; 0: it does not say. */
+/* Records the wall-clock time and the elapsed-time counter from an entry's envelope. Either value
+ * is 0 if the envelope does not have it. */
 void metadata_note_time(struct metadata *m, uint64_t time_ms, uint64_t elapsed_ms);
 
-/* Encodes or decodes the numbers that format 5 has added, but `dropped`. */
+/* metadata_walk_history encodes or decodes the fields that FORMAT_HISTORY added, except `dropped`.
+ * They occupy METADATA_HISTORY_SIZE bytes. */
 #define METADATA_HISTORY_SIZE 80u
 void metadata_walk_history(struct codec *c, struct metadata *m);
 

@@ -1,11 +1,13 @@
-/* exchange.h -- one request of the HTTP API and its answer, as its handler sees it.
+/* exchange.h -- one HTTP API request and its response, as the request's handler sees them.
  *
- * A handler is a chain of steps, and each step runs once. A step reads the request, and then
- * answers (api_common/answer.h, refusal.h) or names the next step: exchange_get, exchange_write,
- * exchange_in_worker. The first step runs in a worker if its route says so, or if the body has not
- * come yet; otherwise in the event loop, where it must not block.
+ * A handler is a chain of steps. A step is a function that runs once: it examines the request, and
+ * then either responds (api_common/answer.h, refusal.h) or schedules the next step, for example
+ * with exchange_get, exchange_write or exchange_in_worker. The first step runs in a worker thread
+ * if the route requires that, or if the request body has not arrived yet. Otherwise it runs in the
+ * event loop, where it must not block.
  *
- * A function here that returns false has answered with an error, so the step just returns. */
+ * Unless its comment says otherwise, a function in this header that returns false has already sent
+ * an error response, so the calling step only has to return. */
 #ifndef API_EXCHANGE_EXCHANGE_H
 #define API_EXCHANGE_EXCHANGE_H
 
@@ -22,23 +24,26 @@
 #include "server/service/service.h"
 #include "server/service/service_history.h"
 
-/* Ids and indexes stay below 2^53, so that JSON parsers in every language keep them exactly. */
+/* IDs and indexes stay below 2^53, so that JSON parsers in all languages represent them exactly. */
 #define JSON_NUMBER_MAX ((UINT64_C(1) << 53) - 1)
 
 struct exchange;
 typedef void exchange_step(struct exchange *x);
 
-/* The reason why a request may administer the cluster, if users are checked. It is logged. */
+/* The reason why a request may administer a cluster that requires credentials: its user has the
+ * admin permission, or its sender knows the cluster secret. Such requests are logged. */
 enum privilege { PRIVILEGE_NONE, PRIVILEGE_ADMIN, PRIVILEGE_SECRET };
 
+/* A permission that a request needs, for one key or for a prefix. */
 struct asked_right {
     enum right right;
     struct view key;
     bool is_prefix;
 };
 
+/* The state of a health request while it runs its checks. */
 struct health_progress {
-    unsigned selected; /* one bit per check */
+    unsigned selected; /* the checks to run, as one bit per check */
     unsigned current;
     bool has_failed;
     struct bytes report;
@@ -46,107 +51,145 @@ struct health_progress {
 
 struct exchange {
     struct http_request *request;
-    const struct request_head *head; /* of the request */
+    const struct request_head *head; /* the request's method, path, query and headers */
     struct api_context *api;
     const struct api_port *port;
-    struct scratch *scratch; /* of the thread that runs the present step */
+    struct scratch *scratch; /* the buffers of the thread that runs the current step */
 
-    /* Set before the handler runs (dispatch.c, access.c). */
+    /* dispatch.c and access.c set the fields of this group before the handler runs. Later
+     * permission checks update some of them. */
     const struct action *action;
-    enum request_family type; /* that of the action, unless the handler knows better */
-    struct view rest;         /* of the path, after that of the route, as received */
+    /* The request's family. It is the action's family, unless the handler sets another. */
+    enum request_family type;
+    /* The part of the path that follows the route's path, as received (not percent-decoded). */
+    struct view rest;
     struct user user;
     enum privilege privilege;
-    exchange_step *begin_again; /* from its admission on, because users have changed */
-    uint64_t users_version;     /* as of which its rights were checked */
-    struct asked_right asked;   /* the last one that it was found to have */
-    struct inquiry *inquiry;    /* that it waits for */
-    bool has_inquired;          /* it does so once */
-    bool began_unchecked;       /* no user counted then, so no password was looked at */
+    /* The step that restarts the request from its admission, for example after users changed. */
+    exchange_step *begin_again;
+    uint64_t users_version;   /* the version of the user table when the request was admitted */
+    struct asked_right asked; /* the last permission that the request was found to have */
+    struct inquiry *inquiry;  /* the inquiry (auth/inquiry.h) that the request is waiting for */
+    bool has_inquired;        /* the request has made its inquiry; it makes at most one */
+    /* Authentication was disabled when the request was admitted, so no password was verified. */
+    bool began_unchecked;
 
-    /* For rate_limits.c. */
+    /* rate_limits.c maintains the fields of this group. */
     bool is_within_rate_limits;
-    struct excess excess;
-    uint64_t throttled_bytes;  /* of a write, that had come when it began */
-    struct meter *watch_meter; /* until the stream of a watch takes it over */
+    struct excess excess; /* the rate limit that the request has exceeded, if any */
+    /* For a write, the number of bytes that had arrived when the rate limits were checked. */
+    uint64_t throttled_bytes;
+    /* For a watch, the meter that counts it against the user's limit. The exchange owns the meter
+     * until the watch's stream takes it over. */
+    struct meter *watch_meter;
 
-    /* Set by the handler: the key or prefix that the request is about. */
+    /* The key or prefix that the request refers to. The handler sets it. */
     struct view key;
 
-    /* Kept by a handler between its steps. */
-    struct service_moment at;           /* kv.c, listing.c: as of which keys are read */
-    unsigned write_tries;               /* kv.c */
-    uint64_t watch_since;               /* watch.c: it has had all changes up to this entry */
-    uint64_t txn_seen;                  /* txn.c: the parameter; 0: it is missing */
-    struct bytes txn_key;               /* txn.c: that of its first line, for `key` */
-    struct bytes txn_conditions;        /* txn.c: the COMPARE steps of its lines ... */
-    struct command_failures txn_failed; /* ... and those that did not hold */
-    struct health_progress health;      /* health_checks.c */
+    /* Handlers keep the fields of this group between their steps. */
+    /* The revision or time as of which keys are read (kv.c, listing.c). */
+    struct service_moment at;
+    /* The number of attempts at a conditional write that have found another revision (kv.c). */
+    unsigned write_tries;
+    /* The index up to which the client of a watch already has all changes (watch.c). */
+    uint64_t watch_since;
+    /* The query parameter `seen` of a transaction, or 0 if it is absent (txn.c). */
+    uint64_t txn_seen;
+    /* The key in the first line of a transaction, as storage for the field `key` (txn.c). */
+    struct bytes txn_key;
+    /* The TXN_COMPARE steps for the conditions in a transaction's lines (txn.c). */
+    struct bytes txn_conditions;
+    /* The conditions of a transaction that did not hold (txn.c). */
+    struct command_failures txn_failed;
+    struct health_progress health; /* used by health_checks.c */
 
-    /* For exchange.c and key_calls.c. */
-    exchange_step *worker_step; /* waits for a worker */
+    /* The fields of this group are internal to the functions in this header. */
+    exchange_step *worker_step; /* the step that is waiting for a worker */
     struct call *call;
-    http_step *on_resume;                 /* of key_calls.c, when the call has ended ... */
-    exchange_step *after_call;            /* ... and the handler's step after that */
-    enum service_consistency consistency; /* of the last read */
+    http_step *on_resume;                 /* the step that runs first when `call` has ended */
+    exchange_step *after_call;            /* the handler's step that follows the read or write */
+    enum service_consistency consistency; /* the consistency of the last read */
 
-    /* For `key`: room for any key that the head of this request can have. */
+    /* Storage for the field `key`. Its size, `key_room`, suffices for any key that the path or
+     * query of this request can contain. */
     size_t key_room;
     uint8_t key_bytes[];
 };
 
-/* ---- exchange.c ---- */
+/* ---- exchange.c and exchange_memory.c ---- */
 
 struct exchange *exchange_new(struct http_request *request);
-void exchange_reset(struct exchange *x); /* forgets what the handler has set */
+/* Prepares the exchange for a restart of its handler, by clearing the fields `key`, `at`, `txn_key`
+ * and `txn_conditions`. */
+void exchange_reset(struct exchange *x);
 void exchange_free(struct http_request *request);
 
-/* Names a step that may block. It runs at once if this is a worker. */
+/* Schedules a step that may block to run in a worker. If the caller is already in a worker, the
+ * step runs immediately. */
 void exchange_in_worker(struct exchange *x, exchange_step *step);
-/* The same with a claim on the memory budget, for which the request waits without a worker. If that
- * takes too long, it gets 429. In a worker `bytes` must be 0. */
+/* Reserves `bytes` of the request memory budget (front/memory.h), and then runs `step` in a worker.
+ * The request occupies no worker while it waits for the memory, and is rejected with status 429 if
+ * the wait takes too long. If the caller is already in a worker, `bytes` must be 0. */
 void exchange_in_worker_with_memory(struct exchange *x, uint64_t bytes, exchange_step *step);
-/* Claims the memory of the value that was just read. False: it is not available at present. */
+/* Reserves request memory for the value that has just been read. Returns false, without sending a
+ * response, if the memory is not available at present. */
 bool exchange_claim_value(struct exchange *x);
-/* The bytes of a body or value that a worker may hold without a claim. */
+/* Returns how many bytes of a body or value a worker may hold without reserving request memory. */
 uint64_t exchange_worker_allowance(const struct exchange *x);
-/* Raises the claim of a chunked transaction, in its worker, and may block. False: it is refused. */
+/* Increases the memory reservation of a chunked transaction to cover `received_bytes`. Call it in
+ * the request's worker, because it may block. Returns false, without sending a response, if the
+ * memory is not granted. */
 bool exchange_claim_txn(struct exchange *x, uint64_t received_bytes);
+/* Responds with status 429, because the request memory budget is exhausted. */
 void exchange_refuse_for_memory(struct exchange *x);
 
-/* User and client, for the history. The views last as the exchange does. */
+/* Returns the user name and the client address, which the history records for a write. The views
+ * are valid for the lifetime of the exchange. */
 struct origin exchange_origin(const struct exchange *x);
 
-/* A parameter that is true or false. */
+/* Parses the boolean query parameter `name`. */
 bool exchange_flag(struct exchange *x, const char *name, bool *out);
-/* The consistency that the parameter `stale` asks for. */
+/* Sets *out to the read consistency that the query parameter `stale` selects. */
 bool exchange_consistency(struct exchange *x, enum service_consistency *out);
-/* The parameter `limit`; without it *out is unchanged. */
+/* Parses the query parameter `limit`. Leaves *out unchanged if the parameter is absent. */
 bool exchange_limit(struct exchange *x, uint64_t *out);
-/* Whether it has If-Match or If-None-Match. This one never answers. */
+/* Returns whether the request has an If-Match or If-None-Match header. Never sends a response. */
 bool exchange_has_condition(const struct exchange *x);
-/* These two set x->key: to the rest of the path, and to the parameter `prefix`, or to nothing. */
+/* Sets x->key to the percent-decoded rest of the path (x->rest). */
 bool exchange_key_of_path(struct exchange *x);
+/* Sets x->key to the decoded query parameter `prefix`, or to an empty view if that is absent. */
 bool exchange_prefix(struct exchange *x);
-/* Another parameter that is a key; empty if it is missing. */
+/* Decodes the key in the query parameter `name` into `buffer`, and points *out at it. *out is empty
+ * if the parameter is absent. */
 bool exchange_key_parameter(struct exchange *x, const char *name, uint8_t buffer[COMMAND_KEY_MAX], struct view *out);
-/* The same for the value `raw` of a parameter that comes several times. */
+/* Decodes the key `raw` into `buffer`, and points *out at it. `raw` is one value of the query
+ * parameter `name`, which may occur several times. */
 bool exchange_decode_key(struct exchange *x, const char *name, struct view raw, uint8_t buffer[COMMAND_KEY_MAX],
                          struct view *out);
 
-/* ---- key_calls.c: `next` finds the outcome in x->scratch->result, and a value in ->value ---- */
+/* ---- key_calls.c ---- */
 
-/* The first reads x->key, as of x->at. A worker waits for these two; the event loop serves others
- * meanwhile. exchange_write sets the origin of the write. */
+/* Each of the following functions starts an operation, and runs the step `next` when it has ended.
+ * That step finds the outcome in x->scratch->result, and a value that was read in
+ * x->scratch->value. `next` does not run if the request is rejected or restarted in the meantime,
+ * for example because its user has lost a permission. */
+
+/* Reads x->key as of x->at. In a worker the call blocks, whereas the event loop serves other
+ * requests in the meantime. The read may move the request to a worker, where `next` then runs. */
 void exchange_get(struct exchange *x, enum service_consistency consistency, exchange_step *next);
+/* Performs the write `w`, with exchange_origin as its origin. In a worker the call blocks, whereas
+ * the event loop serves other requests in the meantime. */
 void exchange_write(struct exchange *x, const struct service_write *w, exchange_step *next);
-/* Reads a key for the member's own use: it checks no permission, and stays in the event loop. */
+/* Reads `key` for the member's own use, without checking any permission. Call it only in the event
+ * loop, where `next` also runs. */
 void exchange_peek(struct exchange *x, struct view key, enum service_consistency consistency, http_step *next);
 
-/* Only in the event loop. Reads x->key as soon as it has another revision, or else after `ms`. The
- * user must still have the right to read it then. */
+/* Reads x->key as soon as its revision differs from `revision`, or else after `ms` milliseconds.
+ * The request is rejected if the user has lost the permission to read the key by then. Call it only
+ * in the event loop. */
 void exchange_wait(struct exchange *x, uint64_t revision, unsigned ms, exchange_step *next);
-/* Only in the event loop. Reads nothing, but waits until scans are as new as `consistency` asks. */
+/* Waits until scans of the store are as recent as `consistency` requires, without reading any key.
+ * Call it only in the event loop. */
 void exchange_barrier(struct exchange *x, enum service_consistency consistency, exchange_step *next);
 
 #endif

@@ -1,32 +1,43 @@
-/* countdowns.h -- how much time each key with a time to live has left. Only the leader has
- * countdowns, in memory and for one term, so members need not agree on the time.
+/* countdowns.h -- tracks the remaining TTL of each key and lease, as a countdown. Only the leader
+ * has countdowns, in memory and for one term, so members need not agree on the time. In this file,
+ * "key" includes leases.
  *
- * A new leader gives a short time anew, so its renewal needs no entry. A long time goes on from
- * the start that its record notes, by the counter of elapsed time (elapsed.h). Its renewal is an
- * entry that moves that start. No wall clock has a part in either.
+ * A new leader searches its store for the keys that have a TTL, and gives each a countdown:
+ * - A short TTL (up to COUNTDOWNS_SHORT_MS) restarts in full, so its renewal needs no log entry.
+ * - A long TTL continues from the start time in the key's record. That time is a value of the
+ *   elapsed-time counter (elapsed.h). The renewal of a long TTL is a log entry that moves the start
+ *   time forward.
+ * Neither case uses a wall clock.
  *
- * No key expires early:
- * - A countdown starts when the leader applies the set, or finds the key in its store after its
- *   election. Both come after the client sent the set, or a renewal that a majority confirmed.
- * - A long time that is found has lost only what the counter has gained since its start, and that
- *   start was proposed after the client sent the set or renewal.
- * - The search shows all entries of earlier terms. A renewal of this term needs the countdown,
- *   starts it again, and is proposed in no other term. So no search misses one that succeeds.
- * - The counter begins at 0 after the format upgrade, and so after all renewals that had no entry.
- *   Records from before it have the start 0.
- * - A backup, or the member of raftd recover, may lack renewals. So no time counts from
- *   before a restore (metadata.times_from_ms).
- * - A countdown ends before the deletion of its key is proposed, and a key without a countdown
- *   cannot be renewed. The store is searched only when it shows that deletion, so the countdown
- *   does not come back.
- * - A deletion takes effect only on the revision that its countdown was for.
+ * No key expires early, that is, less than one TTL after a client sent its last successful write or
+ * renewal. This follows from these invariants:
+ * T1  A countdown starts when the leader applies the key's write, or when a new leader's search
+ *     finds the key. Both happen after the client sent the write, or sent any earlier renewal that
+ *     a majority confirmed.
+ * T2  When the search finds a long TTL, it deducts only the amount by which the elapsed-time
+ *     counter has advanced since the record's start time. The entry that set the start time was
+ *     proposed after the client sent the write or renewal.
+ * T3  The search misses no successful renewal. It sees all entries of earlier terms. A renewal in
+ *     the current term requires the key's countdown and restarts it, and the renewal's entry is
+ *     never proposed in another term.
+ * T4  The elapsed-time counter starts at 0 after the format upgrade that introduces it, and
+ *     therefore after all the renewals of long TTLs that had no log entry. Records from before that
+ *     upgrade have the start time 0.
+ * T5  Time before a restore never counts against a TTL (metadata.times_from_ms), because a backup,
+ *     or the member on which raftd recover runs, may lack renewals.
+ * T6  A key cannot be renewed once its expiry has been proposed. The leader ends the countdown
+ *     before it proposes the deletion, and a key without a countdown cannot be renewed. A search
+ *     waits until the store has published the deletion, so it does not recreate the countdown.
+ * T7  The deletion of an expired key takes effect only if the key still has the revision that its
+ *     countdown was for.
+ * T8  A key does not expire while a renewal of it is waiting, provided that the renewal's condition
+ *     holds. A renewal reads its key and therefore waits for the applier, which may be busy for
+ *     longer than the remaining TTL.
  *
- * A countdown ends with its key. After a large change, countdowns_note and countdowns_expire end
- * them in pieces, so that the lock is held only briefly. If the changed keys are not known, as
- * after a restore, they end the countdowns whose keys the search has not found.
- *
- * A renewal reads its key, and so waits for the applier, which may be busy for longer than the key
- * has left. So no countdown ends while a renewal of it waits. */
+ * A countdown also ends when its key is deleted or loses its TTL. After a large change,
+ * countdowns_note and countdowns_expire end such countdowns in batches, so that the mutex is held
+ * only briefly. If the changed keys are unknown, as after a restore, the store is searched again,
+ * and these functions end the countdowns whose keys the search has not found. */
 #ifndef SERVER_STATE_COUNTDOWNS_H
 #define SERVER_STATE_COUNTDOWNS_H
 
@@ -44,88 +55,105 @@
 
 struct shared;
 
-/* A renewal from its arrival until it has a result. It belongs to its caller. */
+/* A client's request to renew a TTL, from its arrival until it has a result. The caller owns it. */
 struct renewal {
     struct record_name name;
-    struct command command; /* has the condition */
-    bool waits;             /* it is in countdowns.renewals */
+    struct command command; /* holds the client's condition on the key's revision */
+    bool waits;             /* the renewal is in the list countdowns.renewals */
     LIST_ENTRY(renewal) link;
 };
 
 struct countdowns {
-    /* The term that they are for; 0: this member keeps none. The expirer drops them all when it
-     * differs from countdowns_term. */
+    /* The term that the countdowns belong to, or 0 if this member keeps none. The expirer discards
+     * all countdowns when this differs from the result of countdowns_term. */
     raft_term term;
     uint64_t count;
-    uint64_t long_count; /* those of them with a long time */
+    uint64_t long_count; /* the number of countdowns with a long TTL */
     struct elapsed elapsed;
-    /* A hash table that finds the countdown of a key. Each bucket is a tree of tsearch(3). NULL:
-     * the table has not been needed yet. */
+    /* A hash table that maps a key to its countdown. Each bucket is a tsearch(3) tree. The pointer
+     * is NULL until the table is first needed. */
     void **trees;
 
-    /* A timing wheel finds those whose time is over. Time is cut into ticks of COUNTDOWNS_SLOT_MS,
-     * and each countdown is in the slot of the first tick after its end. */
+    /* A timer wheel that finds the expired countdowns. Time is divided into ticks of
+     * COUNTDOWNS_SLOT_MS, and each countdown is in the slot of the first tick after its expiry. */
     LIST_HEAD(countdown_list, countdown) slots[COUNTDOWNS_SLOTS];
-    uint64_t next_tick; /* the first whose slot the expirer has not gone through */
+    uint64_t next_tick; /* the first tick whose slot the expirer has not finished */
 
-    /* After an election or a restore the store has keys without countdowns. The expirer searches
-     * for them once the store has published this entry; 0: no search is needed. */
+    /* After an election or a restore, the store has keys with a TTL but no countdown. The expirer
+     * searches for them once the store has published this index. 0 means no search is needed. */
     raft_index search_at;
-    /* The last entry whose changes were not listed (wire/changes.h), such as a restore. */
+    /* The last entry, such as a restore, whose changed keys were not listed (wire/changes.h). */
     raft_index unlisted;
-    /* The entries up to this one may have changed keys without ending their countdowns. */
+    /* Entries up to this index may have changed keys without ending their countdowns. */
     raft_index missed;
-    /* All countdowns; those that no write or search has confirmed since `unlisted` come first. */
+    /* A queue of all countdowns. It begins with those whose keys neither a write nor the search has
+     * confirmed since the entry `unlisted`. */
     TAILQ_HEAD(countdown_queue, countdown) all;
-    struct bytes deferred; /* the keys whose countdowns are still to be ended */
+    /* The keys that were deleted or lost their TTL, and whose countdowns have yet to be ended. */
+    struct bytes deferred;
 
-    LIST_HEAD(renewal_list, renewal) renewals; /* that wait; they outlast a term */
+    /* The renewals that are waiting for a result (T8). This list survives a change of term. */
+    LIST_HEAD(renewal_list, renewal) renewals;
 
-    raft_index proposed; /* the expirer's last entry with deletions */
-    raft_time retry_at;  /* when it goes on with unfinished work; 0: it has none */
-    bool lacks_space;    /* it has put off a deletion that does not fit on the disk */
+    raft_index proposed; /* the expirer's last entry that deletes expired keys */
+    raft_time retry_at;  /* when the expirer resumes unfinished work; 0 if it has none */
+    bool lacks_space;    /* the expirer has postponed a deletion that does not fit on the disk */
 };
 
-/* The term in which this member must keep countdowns: it leads, has applied all entries of earlier
- * terms, and its store's format has times to live. 0: none. */
+/* Returns the term in which this member must keep countdowns, or 0 if it must keep none. A member
+ * keeps countdowns if it is the leader, has applied all entries of earlier terms, and has a store
+ * format on which clients are served (format_upgrade_is_within_window). */
 raft_term countdowns_term(const struct shared *s);
-/* Begins that term without any. Returns the old trees, to be freed without the lock. */
+/* Discards all countdowns and, unless `term` is 0, schedules the search for that term. Returns the
+ * old hash table, which the caller passes to countdowns_free after releasing the mutex. */
 void **countdowns_reset(struct shared *s, raft_term term);
-void countdowns_free(void **trees); /* NULL is fine */
+/* Frees a hash table from countdowns_reset, with its countdowns. `trees` may be NULL. */
+void countdowns_free(void **trees);
 
-/* Starts and ends the countdowns of the keys that were changed. */
+/* Starts and ends the countdowns of the keys in a list of applied changes. */
 void countdowns_note(struct shared *s, raft_time now, const struct changes *changes);
-/* Starts those of records that a search has found in the store (record_append). */
+/* Starts countdowns for the records that the search has found in the store. `records` is a list
+ * built with record_append. */
 void countdowns_found(struct shared *s, raft_time now, struct view records);
-/* From this call on the renewal keeps its key, if its condition holds. It may wait already. */
+/* Registers a renewal as waiting. From now on its key does not expire, provided that the renewal's
+ * condition holds (T8). The call has no effect if the renewal is already waiting. */
 void countdowns_renewal_begins(struct shared *s, struct renewal *r);
-/* It has its result, from the key's record or from countdowns_renew. */
+/* Unregisters a waiting renewal that has obtained its result, either from the key's record or from
+ * countdowns_renew. */
 void countdowns_renewal_ends(struct shared *s, struct renewal *r);
-/* It has waited in vain, or its client has gone. The client was in time and may try again, so the
- * key gets its full time. */
+/* Unregisters a waiting renewal that has obtained no result, or whose client has disconnected. The
+ * request arrived in time and the client may retry, so the key's TTL restarts in full if the
+ * renewal's condition holds. */
 void countdowns_renewal_fails(struct shared *s, raft_time now, struct renewal *r);
-/* Gives the key's revision and time to live as of the applied index, for a read that needs `index`.
- * False: the caller must read the store, since the key has no countdown, or one that may have
- * outlived it. */
+/* Sets *out to the key's revision and TTL as of the applied index, without reading the store, for a
+ * read that must reflect the entry `index`. Returns false if the caller must read the store: that
+ * entry is not applied yet, the key has no countdown, or its countdown may be obsolete. */
 bool countdowns_recall(struct shared *s, raft_index index, struct view key, struct record *out);
-/* Gives its full time to a key that was read, as of that entry, after a majority confirmed this
- * leader in `term`. False: it has no countdown yet, or none any more; read it again in a moment. */
+/* Restarts the TTL of the record `r` in full. The caller has read the record as of the entry
+ * `as_of`, after a majority confirmed this member's leadership in `term`. Returns false if this
+ * member no longer leads in that term, or if the record's revision has no countdown (not yet, or no
+ * longer). The caller should then read the key again shortly. */
 bool countdowns_renew(struct shared *s, raft_time now, raft_term term, const struct record *r, raft_index as_of);
-/* Whether the renewal of this record succeeds only with an entry, after countdowns_renew. */
+/* Returns whether the record has a long TTL, so that its renewal succeeds only if a log entry
+ * follows countdowns_renew. */
 bool countdowns_renewal_needs_entry(const struct shared *s, const struct record *r);
-/* The command of that entry. It fails as a condition does if the key has changed meanwhile. */
+/* Returns the command that logs the renewal of the record. The command is conditional on the
+ * record's revision, so it fails if the key has changed in the meantime. */
 struct command countdowns_renewal_command(const struct record *r);
-/* Whether the entry may join the next batch; `term` is that of countdowns_renew. */
+/* Returns whether a renewal's entry may join the next batch (T3). `term` is the term that was
+ * passed to countdowns_renew. */
 bool countdowns_may_log_renewal(const struct shared *s, raft_term term);
+/* Returns the remaining TTL of the record, or 0 if the record has expired. */
 uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record *r);
 
-/* Shows `visit` the countdowns in one slot of the wheel, as records with name and time to live,
- * each with its end. Those of tick T end before T * COUNTDOWNS_SLOT_MS, or whole turns later. */
+/* countdowns_visit_slot calls `visit` for each countdown in the timer wheel's slot for `tick`. The
+ * visitor receives a record that has only a name and a TTL, and the expiry time `end`. That time is
+ * within the tick before tick * COUNTDOWNS_SLOT_MS, or whole turns of the wheel later. */
 typedef void countdown_visitor(void *context, const struct record *r, raft_time end);
 void countdowns_visit_slot(const struct shared *s, uint64_t tick, countdown_visitor *visit, void *context);
 
-/* Ends at most `most` countdowns whose time is over, and appends the steps (wire/txn.h) that delete
- * their keys. */
+/* Ends up to `most` expired countdowns, and appends to `steps` the transaction steps (wire/txn.h)
+ * that delete their keys (T6, T7). */
 void countdowns_expire(struct shared *s, raft_time now, unsigned most, struct bytes *steps);
 
 #endif

@@ -1,20 +1,26 @@
-/* retention.h -- how much history the members have room for. The task that raises the compact
- * revision for that, and for -history-time and -history-size, is tasks/retainer.c.
+/* retention.h -- decides how much history the members have free space for. The retainer task
+ * (tasks/retainer.c) raises the compact revision to enforce that limit, and also to enforce
+ * -history-time and -history-size.
  *
- * The history gives way to data. Each member works out from its free space how much history it
- * has room for, and by how much that may grow at once (wire/space_report.h). Both figures reach 0
- * before the member is full. Followers report them to their leader, and the leader its own to them,
- * since a leader that is full hands over. The leader goes by the figures that a majority of the
- * voters reach: it raises the compact revision to the first, and puts a bound from the second into
- * each entry. A member that has fallen silent does not count.
+ * Keys and values take priority over the history, which is trimmed when space is low. Each member
+ * computes two figures from its free space (wire/space_report.h):
+ * - Its capacity is the amount of history that it can keep.
+ * - Its growth is the amount by which the history may grow at once.
+ * Both figures reach 0 before the member is full. A member is short of space if its growth is 0, or
+ * if its capacity is less than the current size of the history.
  *
- * Any other member that is short goes on as far as it can, and then waits for space. The history
- * gives way to it in two cases only:
+ * Followers report their figures to the leader. The leader also reports its figures to the
+ * followers, because a leader that is full transfers its leadership. The leader uses the figures
+ * that a majority of the voters reach: it raises the compact revision until the history fits the
+ * capacity, and writes a limit derived from the growth into each entry. It ignores a member that
+ * has stopped reporting.
  *
- * - It has been short for RETENTION_WAIT_MS.
- * - The history outgrows its ceiling, which is what it had room for before it became short.
- *   It applies the log in order, so a later compact revision would lie beyond entries that never
- *   fit. */
+ * A member outside that majority that is short of space applies the log as far as it can, and then
+ * waits for free space. The history is trimmed for such a member in only two cases:
+ * - The member has been short of space for RETENTION_WAIT_MS.
+ * - The history outgrows the member's ceiling, which is derived from its capacity before it became
+ *   short of space (struct standing). This case cannot wait: the member applies the log in order,
+ *   so a later compaction would follow entries that never fit on its disk. */
 #ifndef SERVER_STATE_RETENTION_H
 #define SERVER_STATE_RETENTION_H
 
@@ -29,20 +35,24 @@ struct kv_space;
 struct peer;
 struct shared;
 
-/* A leader's record of the space of one member, or of its own, in its term. */
+/* The leader's record of the free space of one member, which may be the leader itself. The record
+ * is reset in each term. */
 struct standing {
-    raft_time short_since; /* 0: it has room for the history */
-    uint64_t ceiling;      /* the most history that it had room for lately; 0: it never had */
-    uint64_t ceiling_data; /* bytes of the store at that time */
+    raft_time short_since; /* when the member became short of space; 0 if it is not short */
+    /* The highest recent sum of the history's size and the member's capacity, in bytes, taken while
+     * the member was not short of space. It is 0 if the member has been short throughout. */
+    uint64_t ceiling;
+    uint64_t ceiling_data; /* the bytes of keys and values when `ceiling` was recorded */
     raft_time ceiling_at;
-    /* After its wait, and for as long as it stays near its limit, the history is kept within its
-     * allowance. */
+    /* Until this time, the history is kept within `allowance`. The period begins when the member
+     * has been short of space for RETENTION_WAIT_MS, and is extended while the member stays near
+     * its limit. */
     raft_time heeded_until;
-    uint64_t allowance;
-    raft_time step_at; /* the allowance does not fall before that */
+    uint64_t allowance; /* in bytes; it falls in steps towards the member's capacity */
+    raft_time step_at;  /* the earliest time at which `allowance` falls again */
 };
 
-/* A bound on the bytes of the history, and the member that sets it. */
+/* A limit on the size of the history, and the member that causes the limit. */
 struct history_bound {
     uint64_t bytes;
     raft_id member;
@@ -50,115 +60,144 @@ struct history_bound {
 
 enum shortening { SHORTENED_NOT, SHORTENED_FOR_SIZE, SHORTENED_FOR_SPACE };
 
-/* The reports that went each way between this member and a peer. */
+/* The space reports that this member and one peer have exchanged. */
 struct peer_space {
-    struct space_report theirs; /* receivers */
-    raft_time counts_until;
-    struct space_report ours; /* the sender */
-    raft_term told_in;
-    raft_time repeat_at;
+    struct space_report theirs; /* the peer's last report, stored by a receiver thread */
+    raft_time counts_until;     /* when `theirs` expires */
+    struct space_report ours;   /* the last report to the peer, stored by its sender task */
+    raft_term told_in;          /* the term in which `ours` was sent */
+    raft_time repeat_at;        /* when the next report is due even if nothing has changed */
     struct standing standing;
 };
 
 struct retention {
-    uint64_t time_ms, size; /* -history-time and -history-size; 0: no limit */
+    uint64_t time_ms, size; /* -history-time and -history-size; 0 means no limit */
 
-    struct space_report own; /* from the budget, as of the last space_note */
-    raft_time stuck_since;   /* when this member last began to find no space for an entry */
+    /* This member's capacity and growth, from its space budget at the last call of space_note. */
+    struct space_report own;
+    /* When the applier last began to lack the free space for an entry. */
+    raft_time stuck_since;
 
-    /* As of the last review. */
-    raft_term led_in; /* the term, if this member led; else 0 */
+    /* retention_review_reports computes the fields of this group. */
+    raft_term led_in; /* the term in which this member leads, or 0 if it is not the leader */
     raft_time led_since;
-    struct standing standing;
-    struct space_report with_self;    /* the figures that enough others reach for a majority */
-    struct space_report without_self; /* those that a majority of others reach */
-    raft_id poorest;                  /* the member with the capacity of `with_self` */
-    /* The least of all members. */
-    struct history_bound allowance;
-    struct history_bound ceiling; /* less what keys and values have grown since */
-    uint64_t revision_max;        /* dropping a larger revision would come too late */
+    struct standing standing; /* the leader's record of its own free space */
+    /* The figures reached by enough other voters to form a majority together with the leader. */
+    struct space_report with_self;
+    /* The figures reached by enough other voters to form a majority without the leader. */
+    struct space_report without_self;
+    raft_id poorest;                /* the member that reported with_self.capacity */
+    struct history_bound allowance; /* the lowest allowance that is in force for any member */
+    /* The lowest ceiling of any member, adjusted by the amount by which keys and values have grown
+     * or shrunk since that ceiling was recorded. */
+    struct history_bound ceiling;
+    /* A revision of more bytes than this exceeds a member's ceiling by itself. Trimming it would
+     * come too late to help that member, so the retainer keeps it for a while. */
+    uint64_t revision_max;
 
-    /* The term in which a write needs the history's space; cleared by the retainer. */
+    /* The term in which a write needs the space that the history occupies (retention_displace). The
+     * retainer resets it to 0. */
     raft_term displaced_in;
-    /* Until then the pages of a dropped history may still be on their way back to a disk. */
+    /* Until this time, members may still be releasing the disk pages of trimmed history. */
     raft_time freeing_until;
-    raft_time loss_logged_until; /* no further line about an entry without history */
+    /* Until this time, no further warning is logged about an entry that kept no history. */
+    raft_time loss_logged_until;
 
-    /* Why the compact revision last rose, if it was by a leader's doing; the applier. */
+    /* The reason why a leader last raised the compact revision on its own initiative, and the
+     * resulting compact revision. The applier sets both fields. */
     enum shortening shortened;
     raft_index shortened_to;
 
-    /* The largest recent deletion, which the others may not have applied when they reported. */
+    /* The size of the largest recent deletion. Until `deleted_until`, a peer's report may have been
+     * made before the peer applied that deletion. */
     uint64_t deleted_bytes;
     raft_time deleted_until;
 
-    /* The retainer's. */
-    raft_index proposed; /* its last entry */
+    /* The state of the retainer, which periodically checks the history for revisions to trim. */
+    raft_index proposed; /* the last entry that the retainer proposed */
     raft_term proposed_in;
-    raft_index looked;        /* store.published at its last look */
-    uint64_t looked_capacity; /* retention_capacity at that time */
-    uint64_t looked_size;     /* retention_size */
-    raft_time next_at;        /* the earliest time of the next look */
-    raft_time ages_at;        /* when it looks for what has become too old */
-    raft_time space_logged_until;
+    raft_index looked;            /* store.published at the last check */
+    uint64_t looked_capacity;     /* the result of retention_capacity at the last check */
+    uint64_t looked_size;         /* the result of retention_size at the last check */
+    raft_time next_at;            /* the earliest time of the next check */
+    raft_time ages_at;            /* when the retainer next checks for revisions that are too old */
+    raft_time space_logged_until; /* until then, trimming for lack of space is not logged again */
 
-    /* The causes of the last rise of the compact revision for size or space. */
-    raft_id shortened_for; /* the member that lacked space; 0: not known */
+    /* The member whose lack of space last caused the history to be trimmed, or 0 if unknown. */
+    raft_id shortened_for;
+    /* The user or client whose changes occupied most of the history when it was recently trimmed
+     * for size or space. */
     struct history_top_writer top_writer;
-    raft_time top_writer_at; /* when it looks at that again */
+    raft_time top_writer_at; /* the earliest time at which `top_writer` is determined again */
 };
 
 void retention_init(struct shared *s, uint64_t time_ms, uint64_t size);
 
-/* ---- this member's space, and that of the others ---- */
+/* ---- the free space of this member and its peers ---- */
 
+/* Records a space report from the member `from`, and calls retention_review_reports. */
 void retention_reported(struct shared *s, raft_time now, raft_id from, const struct space_report *r);
-/* Works out what the reports mean, without those of members that have fallen silent or have left.
- * Call it every second. */
+/* On the leader, recomputes the limits on the history from the space reports. It ignores members
+ * that have stopped reporting or have been removed. Call it every second. */
 void retention_review_reports(struct shared *s, raft_time now);
-/* The same, if this leader has not done so in its term. */
+/* Calls retention_review_reports, unless this leader has already done so in its current term. */
 void retention_begin_term(struct shared *s, raft_time now);
-/* Whether this follower lacks room while its leader has some, so that the others go on without
- * it. */
+/* Returns whether this member is a follower that lacks free space while its leader has some, so
+ * that the cluster continues without it. */
 bool retention_waits_for_space(const struct shared *s, raft_time now);
-/* The applier has found no space, and has so much `left`. No compact revision helps it past a
- * deletion whose old values do not fit. So after RETENTION_WAIT_MS it quarantines the store to get
- * a snapshot, as soon as one fits. */
+/* Records that the applier lacks the space to apply an entry. `left` is the remaining free space.
+ * No compaction gets the applier past a deletion whose old values do not fit on the disk. After
+ * RETENTION_WAIT_MS, this function therefore quarantines the store in order to receive a snapshot,
+ * as soon as there is enough free space for one. */
 void retention_note_stuck(struct shared *s, raft_time now, const struct kv_space *left);
-/* A step of the applier has deleted so many bytes of keys and values, which are history now. Call
- * it after space_note. */
+/* Records that one step of the applier has deleted `bytes` of keys and values, which are now part
+ * of the history. Call it after space_note. */
 void retention_note_deletion(struct shared *s, raft_time now, uint64_t bytes);
-/* When the sender has a report for p; RAFT_NEVER: none. */
+/* Returns when the next space report to the peer is due, or RAFT_NEVER if the peer gets none. */
 raft_time retention_report_due(const struct shared *s, const struct peer *p);
+/* Encodes this member's space report for the peer into `frame`, and records it as sent. */
 void retention_next_report(struct shared *s, raft_time now, uint64_t wall_ms, struct peer *p, struct bytes *frame);
 
-/* ---- what a leader makes of it ---- */
+/* ---- the leader's limits on the history ---- */
 
-/* Bytes of history that a majority has room for, and the members that have waited. */
+/* Returns the capacity that a majority of the voters reach, or the lowest allowance of a member
+ * that has waited for space, whichever is lower. The limit is 0 while retention_is_displaced. */
 struct history_bound retention_capacity(const struct shared *s);
-/* -history-size, which has no member, or the least ceiling. */
+/* Returns -history-size or the lowest ceiling of any member, whichever is lower. For -history-size,
+ * the result's `member` is 0. */
 struct history_bound retention_size(const struct shared *s);
-/* Whether this member is short, and a majority without it is not. */
+/* Returns whether this leader is short of space, while a majority that excludes it is not. */
 bool retention_is_short_alone(const struct shared *s);
-/* How long member `id`, which is short, has yet to wait; 0: it does not wait. */
+/* Returns how much longer the member `id` must remain short of space before the history is trimmed
+ * for it, or 0 if the member is not waiting for that. */
 raft_time retention_wait_left(const struct shared *s, raft_time now, raft_id id);
-/* For envelope.history_room of the next entry, whose cost_per_file is `cost`. */
+/* Returns envelope.history_room for the next entry: the largest size that the history may have
+ * after that entry. `cost` is the entry's cost_per_file. */
 uint64_t retention_room(const struct shared *s, uint64_t cost);
-/* The history begins to give way, for want of space. */
+/* Records that the history is about to be trimmed for lack of space. retention_frees_space then
+ * returns true for RETENTION_FREEING_MS. */
 void retention_begin_freeing(struct shared *s, raft_time now);
-/* The store has deleted rows below the compact revision, or returned their pages. */
+/* Records that the store has deleted history rows below the compact revision, or has released their
+ * pages. This extends the period that retention_begin_freeing started, unless it has ended. */
 void retention_note_freeing(struct shared *s, raft_time now);
-/* Whether the history is giving way, so that a write without space should wait. */
+/* Returns whether the history is being trimmed to free space, so that a write that does not fit
+ * should wait. */
 bool retention_frees_space(const struct shared *s, raft_time now);
-/* A write lacks so many bytes on this member's disk. If the history has as many, has all of it
- * dropped, and returns true. */
+/* Handles a write that needs `lacking` more bytes than this member's disk has free. If the history
+ * is at least that large, asks the retainer to discard the whole history, and returns true. */
 bool retention_displace(struct shared *s, uint64_t lacking);
-bool retention_is_displaced(const struct shared *s); /* until the retainer takes that up */
-/* The store has applied entry `index`, whose changes exceeded its history_room. */
+/* Returns whether retention_displace has made a request in this term that the retainer has not yet
+ * taken up. */
+bool retention_is_displaced(const struct shared *s);
+/* Records that the store has applied the entry `index` without keeping its history, because its
+ * changes exceeded its history_room. Logs a rate-limited warning. */
 void retention_note_loss(struct shared *s, raft_time now, raft_index index);
-/* The store has applied a COMMAND_AUTO_COMPACT, and had that metadata before its batch. */
+/* Records why the compact revision rose, after the store has applied a COMMAND_AUTO_COMPACT.
+ * `before` is the store's metadata before the batch that contained the command. */
 void retention_note_compact_revision(struct shared *s, const struct metadata *before);
-/* Why the history reaches back far less than -history-time, at that time of the cluster. */
+/* Returns the reason why the history covers far less time than -history-time, or SHORTENED_NOT if
+ * it does not, or if neither size nor space is known to be the cause. `time_ms` is the cluster's
+ * current time. */
 enum shortening retention_why_far_shorter(const struct shared *s, uint64_t time_ms);
 
 #endif

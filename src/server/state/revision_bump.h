@@ -3,8 +3,9 @@
  *
  * The leader proposes a COMMAND_BUMP. Instead of applying that entry, each member moves its store
  * to the entry's target index, and restarts its log there, as after a snapshot (raft_bumped). This
- * discards all entries after the COMMAND_BUMP, so a leader appends none except the no-op of its
- * term. A member that has not received the entry by then gets a snapshot. */
+ * discards all entries after the COMMAND_BUMP, so while the bump is pending, a leader appends no
+ * entry except the no-op of its term. A member that has not received the COMMAND_BUMP by the time
+ * the leader performs the bump receives a snapshot instead. */
 #ifndef SERVER_STATE_REVISION_BUMP_H
 #define SERVER_STATE_REVISION_BUMP_H
 
@@ -15,21 +16,25 @@
 
 struct shared;
 
-/* The last COMMAND_BUMP that came into this member's log. */
+/* The last COMMAND_BUMP that was appended to this member's log. */
 struct revision_bump {
-    struct raft_pos entry;
-    raft_index to;
+    struct raft_pos entry; /* the position of the COMMAND_BUMP in the log */
+    raft_index to;         /* the target index */
 };
 
-/* For each entry that is added to the log, and at the start for a revision bump that it has. */
+/* Records the entry if it is a COMMAND_BUMP. Call it for each entry that is appended to the log,
+ * and at startup for a COMMAND_BUMP that the log already contains. */
 void revision_bump_note_entry(struct shared *s, const struct entry *e);
-/* Whether the log has a revision bump that the store has not made. */
+/* Returns whether the log contains a revision bump that the store has not performed yet. */
 bool revision_bump_is_pending(const struct shared *s);
-/* Whether that revision bump is the next entry for the store. */
+/* Returns whether the entry after the store's applied index is a pending revision bump. */
 bool revision_bump_is_next(const struct shared *s);
-/* Translates a message from a member that has performed the revision bump, for a member that has
- * not. A leader's append becomes a heartbeat that commits the COMMAND_BUMP, which that leader no
- * longer has. A follower's response acknowledges the whole log. Other messages are unchanged. */
+/* Returns the message that the Raft core should receive instead of `m`. The two differ only if the
+ * sender has performed a revision bump that is still pending on this member:
+ * - An append from the leader becomes a heartbeat that commits the COMMAND_BUMP, which is no longer
+ *   in that leader's log.
+ * - A follower's successful append response becomes an acknowledgement of this member's whole log.
+ * All other messages are returned unchanged. */
 struct raft_message revision_bump_translate(const struct shared *s, const struct raft_message *m);
 
 #endif
