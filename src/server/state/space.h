@@ -1,11 +1,71 @@
-/* space.h -- the budget of disk space: what sets, deletes, the log and the history may take.
+/* space.h -- divides disk space among puts, deletes, the log and the history, and admits writes.
  *
- * The store measures (struct kv_space), the tasks note what has failed (struct space), and
- * space_budget works out from both what everything else goes by. As a disk fills, the history gives
- * way first (retention.h), then the log gets shorter, then sets are refused, and deletes last.
+ * Every member must apply a committed entry, so the leader has to reject a write that does not fit
+ * before it proposes the entry. As a disk fills, the history is trimmed first (retention.h), then
+ * the log is shortened, then puts are rejected, and finally deletes. space_allows admits or rejects
+ * a write, and the client gets status 507 if waiting for space does not help. Backups and restores
+ * check the space for their files themselves.
  *
- * Each reason for refusing a write of keys with 507 is in space_allows; backups and restores check
- * the space for their files themselves. */
+ * Terms:
+ * cost      The estimated bytes that an entry needs in the log and in the store (wire/cost.h).
+ * put       A write that adds records (cost.written > 0). Field names call it a set.
+ * delete    Any other write. Changes that restrict users count as deletes, and so do all user
+ *           changes while the user records total less than SERVICE_AUTH_FREE_BYTES.
+ * reserve   KV_DISK_RESERVE bytes of free disk space that are not offered to puts.
+ * ballast   A preallocated file whose blocks are released when the disk is full (disk/ballast.h).
+ * quota     The -max-db-size limit on keys and values.
+ *
+ * Why a committed entry fits on the leader and on enough followers to form a majority:
+ * S1  An entry's cost is known before admission. cost_count_records counts its new records in
+ *     half-empty pages, and kv_cost_complete adds the existing pages that LMDB will copy. An undo
+ *     takes both from its plan. The copies for a change of a few keys are left to the reserve.
+ * S2  The measurement understates the free space. kv_store_space subtracts the store's open
+ *     transaction and the reserve, and offers puts half of the rest, because a value is written to
+ *     both the log and the store. If the file system cannot punch holes, it may offer free pages of
+ *     the store's file instead.
+ * S3  An admitted write is counted until a measurement includes it. space_in_flight adds up the
+ *     batch that awaits proposal, the unapplied entries (space_promise), and the growth of the
+ *     store since the measurement. Only the largest number of copied pages counts (cost_sum),
+ *     because a store that is short of space commits early, which frees the original pages.
+ * S4  space_has admits a write only if its cost and the writes in flight fit on the leader, and on
+ *     the responsive followers with the most space that complete a majority (majority_room). A
+ *     put must also fit within the leader's quota. The caller queues or proposes the entry without
+ *     releasing the mutex, so two writes are never admitted against the same space.
+ * S5  Puts leave space for deletes. Only a delete is offered the reserve and the ballast, and it
+ *     may take at most half of what remains, so that a smaller delete still fits (disk_lacks).
+ *     Once the ballast is spent and the reserve is in use, no write is admitted (budget_writes).
+ * S6  The history has a separate bound, which is not part of the cost. shared_propose records that
+ *     bound in the entry (retention_room). If a change would exceed the bound, every member drops
+ *     its history instead of failing (store/kv/kv_applying.c).
+ * S7  The log is limited to a share of the disk (space_note_look, budget_log). If that share is
+ *     less than -log-max-size and the log exceeds the budget by half, no put is admitted until the
+ *     log has been compacted (budget_writes). A member with a quarantined store is exempt.
+ * S8  The quota applies only at admission (exceeds_limit). The store applies a committed entry even
+ *     if the entry takes it beyond the quota, so members may have different quotas.
+ *
+ * The argument rests on estimates, and it does not cover these cases:
+ * - Another program fills the disk after the measurement. Writes to the log and the store then take
+ *   blocks from the ballast (disk/whole_write.c), and fail when the ballast is empty.
+ * - A minority of members is short of space. The leader continues to admit writes, and these
+ *   members log and apply entries for as long as they can. retention.h describes when the history
+ *   is trimmed for them.
+ * - A follower's leaf pages are much emptier than the leader's. kv_cost_complete counts the leaves
+ *   of the leader's store, so the same keys can make that follower copy more pages than estimated.
+ *   Only the estimate for a single run of adjacent replaced records holds for any page layout.
+ * - The leader's information is incomplete. It derives a follower's space from the last report,
+ *   assumes a reserve and a ballast for it, and treats a follower that has never reported as having
+ *   space. Entries that were received from another leader are counted without their copied pages,
+ *   and entries that were logged before a restart are not counted.
+ * - Configuration changes, history compactions and the leader's housekeeping entries are proposed
+ *   without admission.
+ *
+ * If a write to the log or the store fails for lack of space, the member keeps running and skips no
+ * entry. The writer or the applier retries, the applier at first with one entry per transaction.
+ * Until the retry succeeds, the member admits no write, raises CONDITION_NO_SPACE and reports
+ * itself as full (space_changed). A full leader transfers leadership if another voter has space,
+ * and a leader rejects puts unless a majority has space. A follower that cannot apply an entry for
+ * RETENTION_WAIT_MS replaces its store with a snapshot, if one fits (retention_note_stuck).
+ * Otherwise the member waits until disk space is freed. */
 #ifndef SERVER_STATE_SPACE_H
 #define SERVER_STATE_SPACE_H
 
@@ -19,9 +79,10 @@
 
 struct shared;
 
-/* The cost of the entries that are in the log, and not applied yet. Each of the two sums counts
- * until its last entry is applied, and only the newer one grows. So an entry counts at most until
- * the next few are applied, too. Followers keep them as well, since each may lead next. */
+/* The cost of the entries that are in the log but not yet applied (S3), as two sums. New entries
+ * are added to `newer`, which replaces `older` once all entries in `older` have been applied. A sum
+ * counts in full until its entry `last` is applied, so the total errs on the high side. Followers
+ * also keep these sums, because any of them may become the leader. */
 struct space_promises {
     struct space_promise {
         struct cost cost;
@@ -29,88 +90,103 @@ struct space_promises {
     } older, newer;
 };
 
-/* The facts from which the budget is made, and the times of the next tries. */
+/* The inputs of space_budget, and the retry times of the tasks that have run out of space. */
 struct space {
     uint64_t largest;               /* bytes of the largest key and value that clients may send */
-    struct kv_space measured;       /* most recently, by any thread */
-    struct space_promises promises; /* the thread that adds an entry to the log */
-    raft_index first_promised;      /* since the start; 0: none */
-    /* Copies of fewer bytes are not worth a closer look (kv_cost.h). Read without the lock. */
+    struct kv_space measured;       /* the latest measurement, which any thread may have made */
+    struct space_promises promises; /* updated by the thread that adds an entry to the log */
+    raft_index first_promised;      /* the first entry added since startup; 0: none */
+    /* If the worst-case size of an entry's copied pages is at most this many bytes,
+     * kv_cost_complete does not read keys to refine the estimate. Read without the mutex. */
     _Atomic uint64_t negligible;
 
-    /* The snapshotter, which looks at the disk every second. */
-    raft_time look_at;          /* when it looks next */
-    bool was_full;              /* at its last look */
-    uint64_t log_share;         /* bytes of the disk for the log, as of that look */
-    uint64_t unmeasured;        /* the cost of the entries that a follower has got since */
-    raft_time compacting_until; /* entries are being deleted for want of space: sets wait */
+    /* The snapshotter checks the disk every second, and passes the result to space_note_look. */
+    raft_time look_at;          /* the time of the next disk check; 0: immediately */
+    bool was_full;              /* the last disk check found the member full */
+    uint64_t log_share;         /* bytes of the disk that the log may use, as of the last check */
+    uint64_t unmeasured;        /* the cost of the entries received since the last disk check */
+    raft_time compacting_until; /* until then, rejected writes wait for log compaction */
 
-    /* The writer. After a write that found no space, the time of the next try; 0: none did. */
+    /* When the writer retries a log write that found no space; 0: no write is failing. */
     raft_time retry_write_at;
-    raft_time retry_save_at; /* for a term or vote alone, which needs next to no space */
+    /* When the writer retries saving only the term and vote. That needs almost no space, so it is
+     * delayed only after a write without entries has failed. */
+    raft_time retry_save_at;
 
-    /* The applier. */
-    raft_time retry_apply_at; /* likewise */
-    unsigned apply_most;      /* entries in one transaction after that; 0: no limit */
-    bool txn_is_large;        /* as in struct kv_space, after its last step */
+    /* When the applier retries after the store, or a snapshot, found no space; 0: not failing. */
+    raft_time retry_apply_at;
+    /* The maximum number of entries in a store transaction; 0: no limit. It is 1 after the store
+     * has run out of space, and doubles with each successful commit. */
+    unsigned apply_most;
+    /* The applier's open transaction takes much of the remaining space (struct kv_space). */
+    bool txn_is_large;
 };
 
-/* Sizes are in bytes. */
+/* The division of the member's remaining space. Sizes are in bytes. */
 struct space_budget {
-    /* The member. With either of the first two the core counts it as full: as a leader it hands
-     * over, and it is no part of a quorum that has room. */
-    bool is_full;        /* the largest key and value do not fit; smaller writes go on */
-    bool is_exhausted;   /* a write of log or store has failed for want of space, and is repeated */
-    bool lacks_room;     /* either of them */
-    bool lacks_ballast;  /* the disk is full, and the space that was kept for that case is spent */
-    bool is_at_limit;    /* -max-db-size leaves less than the disk does */
-    uint64_t full_below; /* the next look finds it full with less than this `for_set` */
+    /* The state of the member. */
+    bool is_full;        /* the last disk check found little space; small writes may still fit */
+    bool is_exhausted;   /* a log or store write has failed for lack of space, and is retried */
+    bool lacks_room;     /* is_full or is_exhausted; the Raft core treats the member as full */
+    bool lacks_ballast;  /* less than the reserve is free, and the ballast is spent */
+    bool is_at_limit;    /* the quota leaves less space than the disk does */
+    uint64_t full_below; /* the next disk check sets is_full if less than this is left for puts */
 
     /* Writes. */
-    bool takes_deletes;
-    bool takes_sets;    /* as far as they fit */
-    uint64_t for_set;   /* pages that fit, on the disk and within -max-db-size */
-    uint64_t on_disk;   /* the same if there were no -max-db-size */
-    bool commits_early; /* the store's open transaction must not grow any more */
+    bool takes_deletes; /* deletes are admitted if they fit */
+    bool takes_sets;    /* puts are admitted if they fit */
+    uint64_t for_set;   /* the space for puts, both on the disk and within the quota */
+    uint64_t on_disk;   /* the space for puts on the disk, regardless of the quota */
+    bool commits_early; /* the applier must commit its open transaction instead of extending it */
 
     /* The log. */
-    uint64_t for_log;         /* -log-max-size, or less where the disk has no more */
-    bool log_is_short;        /* it is less */
-    uint64_t log_burst;       /* so much growth ends the pause between two compactions */
-    uint64_t entry_bytes;     /* of an entry on disk, on average; 0: not known */
-    bool log_deletes_at_once; /* compacted entries, and not a few with each write */
-    bool log_returns_pages;   /* to the disk, also while it is idle */
+    uint64_t for_log;         /* the log's size limit: -log-max-size, or less on a small disk */
+    bool log_is_short;        /* for_log is less than -log-max-size */
+    uint64_t log_burst;       /* the log growth that ends the pause between two compactions */
+    uint64_t entry_bytes;     /* the average size of an entry on disk; 0: unknown */
+    bool log_deletes_at_once; /* delete compacted entries at once, not a few with each write */
+    bool log_returns_pages;   /* return free log pages to the file system, even while idle */
 };
 
-/* It takes only arithmetic, and is as new as the last space_note. */
+/* Computes the budget from the measurement that was last passed to space_note. It does no I/O. */
 struct space_budget space_budget(const struct shared *s);
-/* The writes that the last measure does not show yet. */
+/* Returns the total cost of the writes that the last measurement does not include (S3). */
 struct cost space_in_flight(const struct shared *s);
 
-/* ---- the facts ---- */
+/* ---- recording measurements and entries ---- */
 
+/* Initializes s->space. `largest` is the size in bytes of the largest allowed key and value. */
 void space_init(struct shared *s, uint64_t largest);
-/* *measured is from kv_store_space, a moment ago. */
+/* Records a fresh result of kv_store_space, and recomputes the space for this member's history. */
 void space_note(struct shared *s, const struct kv_space *measured);
-/* The same for the snapshotter's look. Only that changes is_full and the log's share. */
+/* Records the snapshotter's periodic disk check. It calls space_note, and is the only function that
+ * updates whether the member is full and the log's share of the disk. */
 void space_note_look(struct shared *s, const struct kv_space *measured);
-/* Log or store have freed some space: a full member looks at once whether that is enough. */
+/* Call this when the log or the store may have freed space. If the member is full, the snapshotter
+ * checks the disk immediately. */
 void space_note_freed(struct shared *s);
-/* Tells the core whether this member lacks room, after a change of the times of the next tries. */
+/* Tells the Raft core whether this member lacks space. Call this after changing retry_write_at or
+ * retry_apply_at. */
 void space_changed(struct shared *s);
-/* The log has got entry `index`. */
+/* Counts entry `index`, which is being added to the log, as in flight until it is applied (S3). On
+ * a follower, it also requests a disk check if much has arrived since the last check. */
 void space_promise(struct shared *s, raft_index index, struct cost cost);
 
-/* ---- one write, after a space_note ---- */
+/* ---- admitting one write on the leader; call space_note first ---- */
 
-/* Whether it fits here and at a majority, after all that is on its way to the store. */
+/* Returns whether a write of this cost fits on this member and on a majority, in addition to the
+ * writes in flight (S4). */
 bool space_has(const struct shared *s, struct cost cost);
-/* The same, for a write that is to begin. False means 507, and the snapshotter looks at once. */
+/* Decides whether to admit a write, by calling space_has. If the write does not fit and the member
+ * is not yet known to be full, it also requests an immediate disk check. */
 bool space_allows(struct shared *s, struct cost cost);
-/* For one that was not allowed: whether it should wait, because only entries in flight are in its
- * way, the log or the history is being compacted, or a member with room will lead. */
+/* Returns whether a write that space_allows has rejected should wait and be retried. It should if
+ * it would fit without the writes in flight, if the log or the history is being compacted to free
+ * space, or if this leader is about to transfer leadership to a member with space. */
 bool space_is_coming(const struct shared *s, raft_time now, struct cost cost);
-/* The last resort for such a write: has the history dropped, if that makes space for it. */
+/* The last resort for a rejected write: has the retainer drop the whole history, if the history is
+ * at least as large as the disk space that the write lacks on this member. Returns whether it did
+ * so. It never does if the write exceeds the quota. */
 bool space_take_from_history(struct shared *s, struct cost cost);
 
 #endif
