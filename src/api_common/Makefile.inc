@@ -37,3 +37,4 @@ libapi_common_a_SOURCES = \
 	src/api_common/watches.c \
 	src/api_common/watches.h
 libapi_common_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
+EXTRA_DIST += src/api_common/README

@@ -91,6 +91,6 @@ lesson_files = \
 	src/raft/progress.c
 nodist_raftd_SOURCES = lesson_files.c
 CLEANFILES += lesson_files.c
-EXTRA_DIST += $(lesson_files) src/cmd/dev/README
+EXTRA_DIST += $(lesson_files) src/cmd/README src/cmd/as_etcd/README src/cmd/dev/README
 lesson_files.c: $(lesson_files) $(srcdir)/scripts/embed-page.sh
 	$(AM_V_GEN)(cd $(srcdir) && scripts/embed-page.sh lesson_files $(lesson_files)) >$@.new && mv $@.new $@

@@ -31,3 +31,4 @@ libnet_a_SOURCES = \
 	src/net/validity.c \
 	src/net/validity.h
 libnet_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
+EXTRA_DIST += src/net/README
