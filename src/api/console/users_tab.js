@@ -4,7 +4,8 @@ import {badge, button, el, emptyState, fill, notice} from './dom.js';
 import {leader} from './members.js';
 import {user as self} from './session.js';
 import {table} from './table.js';
-import {addUser, editLimits, editRights, endToken, nameOf, removeUser, rotate, setAuthentication} from './user_dialogs.js';
+import {addUser, editLimits, editRights, endToken, nameOf, removeUser, rotate,
+  setAuthentication} from './user_dialogs.js';
 import {age, count, list, number, size} from './words.js';
 
 /**

@@ -1,5 +1,6 @@
 """Sends the same random calls to a real etcd and to any member, through gRPC or the gateway, and compares the
-answers. A round changes users, roles and the authentication setting, and then uses keys, watches and leases as several users.
+answers. A round changes users, roles and the authentication setting, and then uses keys, watches and
+leases as several users.
 
 Each difference that raftd-etcd(7) lists under "Differences from etcd", and each fault of etcd, has a comment
 where it is avoided. Revisions are left to compare.py."""
