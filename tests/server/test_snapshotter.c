@@ -259,6 +259,7 @@ START_TEST(a_leader_that_cannot_write_a_snapshot_does_not_keep_asking_the_same_v
     ck_assert_uint_eq(successor_if_it_has(2 * DUMP_FILE_RESERVE), 0);
     m.now++;
     ck_assert_uint_eq(successor_if_it_has(2 * DUMP_FILE_RESERVE), 2);
+    disk.says_free = false;
     member_destroy(&m);
 }
 END_TEST
