@@ -6,7 +6,7 @@
  *         .raftd-CLUSTER-NAME.sent   the serial number up to which -backup-command is done
  *
  * Other members, clusters and programs may share the directory. A member changes only the files
- * that have its cluster's id and its name. A cluster that was restored, recovered or formed anew
+ * that have its cluster's id and its name. A cluster that was restored, recovered or re-created
  * has another id, so it leaves the backups of its predecessor alone. All calls may block for
  * long. */
 #ifndef STORE_BACKUP_DIRECTORY_H

@@ -1,7 +1,7 @@
 /* backup_task.c -- the task that makes scheduled backups (state/backup_schedule.h), removes the
  * expired, and hands each to -backup-command.
  *
- * The directory is its only memory across a start, and is listed anew for each step: an operator or
+ * The directory is its only memory across a start, and is reread for each step: an operator or
  * the command may remove files. The command runs beside the steps, for one file after the other
  * (backup_queue.h). */
 #include <inttypes.h>
