@@ -1,5 +1,5 @@
-/* etcd.h -- etcd's API as protocols for a port of the HTTP server. This is the only header of
- * src/etcd that others include. */
+/* etcd.h -- provides the etcd API as protocols for a port of the HTTP server. This is the only
+ * header of src/etcd that other directories include. */
 #ifndef ETCD_ETCD_H
 #define ETCD_ETCD_H
 
@@ -7,15 +7,15 @@
 #include "front/http2.h"
 #include "front/request.h"
 
-/* Adds a part to the event loop, which must not run yet. It serves the requests that other members
- * forward, so every member needs it, whatever its profile. It also defines its types of request in
- * the table of counts. */
+/* Adds the etcd API to the event loop, which must not be running yet, and defines the API's request
+ * types in the table of counters. Every member needs this, whatever its profile, because it also
+ * serves the requests that other members forward. */
 struct etcd *etcd_new(struct api_context *api);
-void etcd_free(struct etcd *e); /* after http_stop; NULL is fine */
+void etcd_free(struct etcd *e); /* call after http_stop; `e` may be NULL */
 
-/* The context of each is the struct etcd. */
+/* Each of these protocols takes the struct etcd as its context. */
 extern const struct http2_protocol etcd_grpc_protocol;
-extern const struct http_protocol etcd_gateway_protocol; /* claims /v3/..., /version and /health */
-extern const struct http_protocol etcd_health_protocol;  /* claims /health alone */
+extern const struct http_protocol etcd_gateway_protocol; /* /v3/..., /version and /health */
+extern const struct http_protocol etcd_health_protocol;  /* only /health */
 
 #endif

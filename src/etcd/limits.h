@@ -28,8 +28,9 @@ _Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < FRAME_QUEUE_
 
 /* Request bytes per item: the limit grows with -max-txn-ops, up to the largest value. */
 #define ETCD_REQUEST_BYTES_AN_ITEM (ETCD_REQUEST_BYTES / OPTIONS_TXN_OPS_DEFAULT)
-/* Steps allowed in a whole request: a minimum, or a number per item of -max-txn-ops. As in etcd,
- * that option limits each list of a Txn, and a nested Txn gets what the longest list leaves. */
+/* Txn steps allowed in a whole request: a minimum, or a number per item of -max-txn-ops. As in
+ * etcd, that option limits each list of a Txn, and a nested Txn may use only the items that the
+ * longest list of its parent leaves unused. */
 #define ETCD_TXN_STEPS_LEAST   2048u
 #define ETCD_TXN_STEPS_AN_ITEM 6u
 /* Costly steps in a Txn that writes. Their work depends on the store, not on the request: they
@@ -52,20 +53,20 @@ _Static_assert(ETCD_TXN_STEPS_LEAST <= TXN_OLD_STEPS_MAX, "by default a plan nee
 _Static_assert(TXN_STEPS_MAX >= ETCD_TXN_STEPS_AN_ITEM * OPTIONS_TXN_OPS_MAX, "the store takes every plan");
 _Static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes the deepest Txn, of three levels each");
 
-/* ---- memory of rpcs ---- */
+/* ---- memory of RPCs ---- */
 
-/* Amounts by which all rpcs together may exceed the memory budget, on which small rpcs and streams
- * make no claim. Beyond the first, large input and large responses to writes are rejected unless
- * they have a claim; beyond the second, all input is rejected. */
+/* Amounts by which all RPCs together may exceed the memory budget, on which small RPCs and streams
+ * make no claim. Beyond the first amount, large input and large responses to writes are rejected
+ * unless they have a claim. Beyond the second amount, all input is rejected. */
 #define RPC_EXCESS_INPUT_BYTES (128u << 20)
 #define RPC_EXCESS_MAX_BYTES   (768u << 20)
 /* Copies of a response in memory: as read from the store, and encoded. */
 #define RPC_RESPONSE_COPIES 2u
-/* Bytes that a read may return without a claim, since its size is not known in advance. If they do
- * not suffice, the read multiplies its claim by the growth factor and restarts. */
+/* Bytes that a read may return without a memory claim, since its size is not known in advance. If
+ * its output does not fit, the read multiplies its claim by the growth factor and restarts. */
 #define RPC_READ_FIRST_BYTES (1u << 20)
 #define RPC_READ_GROWTH      4u
-/* Unsent bytes at which an rpc stops producing responses. */
+/* Unsent bytes at which an RPC stops producing responses. */
 #define RPC_UNSENT_MAX_BYTES 16384u
 /* Output that a client may leave unread indefinitely. */
 #define RPC_UNREAD_BYTES (256u << 10)
@@ -85,8 +86,8 @@ _Static_assert(PIPELINE_STREAM_MAX_BYTES < PIPELINE_MEMBER_MAX_BYTES, "one strea
 #define RPC_LOOP_ANSWER_MAX_BYTES 65536u
 /* Maximum size of any protobuf message. */
 #define RPC_RESPONSE_MAX_BYTES INT32_MAX
-/* Size of a part of a list, which ends with the record that reaches it, and of the part's
- * buffer. */
+/* Size of one part of a streamed listing, and capacity of the part's buffer. A part ends with the
+ * first record that reaches the size. */
 #define LIST_PART_BYTES (256u << 10)
 #define LIST_PART_ROOM  (LIST_PART_BYTES + (16u << 10))
 /* Largest protobuf response that is converted to JSON whole, and the part size for larger
@@ -103,7 +104,8 @@ _Static_assert(PIPELINE_STREAM_MAX_BYTES < PIPELINE_MEMBER_MAX_BYTES, "one strea
 #define POOL_SHORT_THREADS  3
 #define POOL_MEDIUM_THREADS 2
 #define POOL_LONG_THREADS   2
-/* The work of one read, in bytes (base/budget.h): about 4000 small keys, and about 250 000. */
+/* Work limit of one read in the short and medium pools, in bytes (base/budget.h). The limits
+ * correspond to about 4000 and 250 000 small keys. */
 #define POOL_SHORT_WORK_MAX  (2u << 20)
 #define POOL_MEDIUM_WORK_MAX (128u << 20)
 /* Threads for membership calls. */
@@ -127,7 +129,7 @@ _Static_assert(POOL_BACKUP_THREADS <= POOL_THREADS_MAX, "a pool has room for the
 #define FORWARD_DEPOSED_MS 1000
 /* Time for which Alarm waits for the leader. Installers allow 2 s for the whole call. */
 #define FORWARD_CONSULT_MS 750
-/* Buckets in the table of rpcs that wait for the leader. */
+/* Buckets in the hash table of RPCs that wait for the leader. */
 #define FORWARD_BUCKETS 256
 
 _Static_assert(FORWARD_MEMORY_WAIT_MS + SERVICE_DEADLINE_MS < FORWARD_DEADLINE_MS,
@@ -146,12 +148,12 @@ _Static_assert(FORWARD_DEPOSED_MS < FORWARD_DEADLINE_MS, "a write learns of a ne
 /* Memory for the events of unfinished revisions, for all watches together. */
 #define WATCH_PARTIAL_BYTES_MAX (8u << 20)
 
-/* Work after which a turn yields to other clients: revisions or runs of unwatched keys, and changes
- * within one revision. */
+/* Work after which a watch ends its turn and yields to other clients. The first limit counts
+ * revisions and runs of unwatched keys, and the second counts changes within one revision. */
 #define WATCH_TURN_STEPS_MAX   64u
 #define WATCH_TURN_CHANGES_MAX 4096u
-/* Output per turn. A client that reads nothing holds the output of two turns, so turns are long
- * only while all rpcs together hold less than WATCH_AMPLE_HELD_BYTES. */
+/* Output of a watch per turn. The output of two turns stays in memory for a client that reads
+ * nothing, so turns are long only while all RPCs together hold less than WATCH_AMPLE_HELD_BYTES. */
 #define WATCH_LONG_TURN_BYTES  (1u << 20)
 #define WATCH_SHORT_TURN_BYTES RPC_UNSENT_MAX_BYTES
 #define WATCH_AMPLE_HELD_BYTES (8u << 20)
@@ -169,8 +171,8 @@ _Static_assert(WATCH_AMPLE_HELD_BYTES < RPC_EXCESS_INPUT_BYTES, "turns get short
 /* Keys of a lease whose permissions are checked individually. With more keys, the user's ranges are
  * listed first, and one key is read in each. */
 #define LEASE_SINGLE_KEYS_MAX 8
-/* Work limit of that check in the event loop (base/budget.h): 32 keys. A longer check is
- * offloaded. */
+/* Work limit for checking a lease's keys in the event loop (base/budget.h), enough for 32 keys. A
+ * longer check is offloaded. */
 #define LEASE_LOOP_WORK_MAX (16u << 10)
 /* Time from the start of an internal request after which it is no longer retried. */
 #define INTERNAL_REQUEST_PATIENCE_MS 10000
@@ -184,7 +186,7 @@ _Static_assert(1000 * LEASE_TTL_MIN_S >= RECORD_TTL_MIN_MS, "a lease has a valid
 _Static_assert(FORWARD_DEADLINE_MS < INTERNAL_REQUEST_PATIENCE_MS, "an internal request that times out is tried again");
 _Static_assert(INTERNAL_REQUEST_PATIENCE_MS <= LOCK_WITHDRAWAL_PATIENCE_MS, "a withdrawal adds to the usual patience");
 
-/* The etcd release that raftd reports. Clients choose their calls by it. */
+/* The etcd release that raftd reports. Clients use it to decide which calls to make. */
 #define ETCD_VERSION "3.5.30"
 
 #endif

@@ -1,7 +1,7 @@
-/* methods.h -- the methods of etcd's API that raftd serves, with their handlers.
+/* methods.h -- lists the methods of the etcd API that raftd serves, with their handlers.
  *
- * Only etcd.c names this table. All others find it in their struct etcd, so none of them depends on
- * the handlers. */
+ * Only etcd.c refers to this table by name. Other files reach it through struct etcd, so that they
+ * do not depend on the handlers. */
 #ifndef ETCD_METHODS_H
 #define ETCD_METHODS_H
 

@@ -1,6 +1,6 @@
-/* auth.h -- etcd's service Auth: logins and the authentication setting (auth.c), users
- * (auth_user.c) and roles (auth_role.c). They read the table of auth/users.h, and change it by
- * auth_write.h. */
+/* auth.h -- handlers for etcd's Auth service: logins and enabling authentication (auth.c), users
+ * (auth_user.c) and roles (auth_role.c). The handlers read the user table (auth/users.h), and
+ * change it through auth_write.h. */
 #ifndef ETCD_ADMIN_AUTH_H
 #define ETCD_ADMIN_AUTH_H
 
@@ -21,7 +21,7 @@ void auth_handle_user_grant_role(struct rpc *r);
 void auth_handle_user_revoke_role(struct rpc *r);
 void auth_handle_user_get(struct rpc *r);
 void auth_handle_user_list(struct rpc *r);
-/* Whether that user, of the file or the store, has the role. */
+/* Returns whether the named user, from the users file or the store, has the role. */
 bool auth_user_has_role(const struct rpc *r, struct view name, struct view role);
 
 void auth_handle_role_add(struct rpc *r);

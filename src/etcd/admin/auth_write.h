@@ -1,15 +1,16 @@
-/* auth_write.h -- makes a change of users, roles or the authentication setting for a handler of
- * Auth, and has etcd's errors for its outcomes. */
+/* auth_write.h -- changes users, roles or the authentication setting on behalf of an Auth handler,
+ * and maps the outcomes to etcd's errors. */
 #ifndef ETCD_ADMIN_AUTH_WRITE_H
 #define ETCD_ADMIN_AUTH_WRITE_H
 
 #include "etcd/rpc/rpc.h"
 #include "wire/auth_change.h"
 
-/* The last step of a handler that has checked the right: this answers or fails the rpc, or forwards
- * it to the leader. It fills in change.outside. */
+/* Writes the change, as the last step of a handler that has checked the user's permission. It fills
+ * in change.outside, and then responds, fails the RPC, or forwards the RPC to the leader. */
 void auth_write(struct rpc *r, struct auth_change change);
-/* For any outcome but AUTH_DONE. An offloaded step may call it, too. */
+/* Fails the RPC with etcd's error for `outcome`, which must not be AUTH_DONE. An offloaded step may
+ * also call this function. */
 void auth_fail(struct rpc *r, enum auth_outcome outcome);
 
 #endif

@@ -1,11 +1,12 @@
-/* cluster.h -- etcd's calls about members: the service Cluster, and MoveLeader of Maintenance. */
+/* cluster.h -- handlers for etcd's Cluster service, and for MoveLeader of the Maintenance
+ * service. */
 #ifndef ETCD_ADMIN_CLUSTER_H
 #define ETCD_ADMIN_CLUSTER_H
 
 #include "etcd/rpc/rpc.h"
 
 void cluster_handle_member_list(struct rpc *r);
-/* These require the admin permission. */
+/* The following calls require the admin permission. */
 void cluster_handle_member_add(struct rpc *r);
 void cluster_handle_member_update(struct rpc *r);
 void cluster_handle_member_remove(struct rpc *r);

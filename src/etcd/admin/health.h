@@ -1,4 +1,4 @@
-/* health.h -- gRPC's own service Health, which probes and load balancers call. */
+/* health.h -- handler for gRPC's standard Health service, which probes and load balancers call. */
 #ifndef ETCD_ADMIN_HEALTH_H
 #define ETCD_ADMIN_HEALTH_H
 

@@ -1,7 +1,8 @@
-/* kv.h -- etcd's service KV: reads, writes and transactions on keys.
+/* kv.h -- handlers for etcd's KV service: reads, writes and transactions on keys.
  *
- * A request is checked (kv_check.h) and becomes the steps of one transaction of the store
- * (kv_plan.h). kv.c has these run, and the response is made of their output (kv_response.h). */
+ * A request is validated (kv_check.h) and translated into the steps of one store transaction
+ * (kv_plan.h). kv.c submits the steps, and the response is built from their output
+ * (kv_response.h). */
 #ifndef ETCD_KV_KV_H
 #define ETCD_KV_KV_H
 

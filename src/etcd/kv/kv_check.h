@@ -1,7 +1,7 @@
-/* kv_check.h -- the faults that one operation of the service KV can have by itself.
+/* kv_check.h -- validates a single operation of the KV service, independently of other operations.
  *
- * If a function returns false, the rpc has failed. The texts are those of etcd where etcd has the
- * same rule, for clients compare them. */
+ * A function that returns false has failed the RPC. Where etcd has the same rule, the error message
+ * is etcd's, because clients compare the messages. */
 #ifndef ETCD_KV_KV_CHECK_H
 #define ETCD_KV_KV_CHECK_H
 
@@ -13,12 +13,13 @@
 
 #define KV_TOO_LARGE "request is too large"
 
-/* Whether the options are known, and agree with each other. */
+/* These check that the operation's options are known and consistent with each other. */
 bool kv_check_range(struct rpc *r, const struct etcd_range_request *q);
 bool kv_check_put(struct rpc *r, const struct etcd_put_request *q);
 bool kv_check_compare(struct rpc *r, const struct etcd_compare *q);
 
-/* For a step with a key, which is any but a SKIP. */
+/* These check the sizes of a txn step's key and value, and the user's permission for the step. The
+ * step must have a key, so it must not be a SKIP. */
 bool kv_check_sizes(struct rpc *r, const struct txn_step *step);
 bool kv_check_right(struct rpc *r, const struct txn_step *step);
 

@@ -1,7 +1,7 @@
-/* kv_duplicates.h -- whether a Txn could change a key twice in its revision.
+/* kv_duplicates.h -- detects whether a Txn could change a key twice in one revision.
  *
- * A key must not be put twice, or be put and deleted, unless the two steps are in different
- * branches of one Txn. It may be deleted twice, for the second time changes nothing. */
+ * A key must not be put twice, or be both put and deleted, unless the two steps are in different
+ * branches of one Txn. A key may be deleted twice, because the second deletion changes nothing. */
 #ifndef ETCD_KV_KV_DUPLICATES_H
 #define ETCD_KV_KV_DUPLICATES_H
 
@@ -11,12 +11,13 @@
 
 struct planned_txn_step {
     struct txn_step step;
-    /* Of the first step of a branch of success, else 0: the places at which the branch of failure
-     * begins and ends. */
+    /* In the first step of a success branch, the array indexes at which the matching failure branch
+     * begins and ends. Both are 0 in all other steps. */
     unsigned failure_begin, failure_end;
 };
 
-/* It takes time by count * log(count), for each level of nesting. */
+/* Returns whether the steps could change a key twice. Takes O(count * log(count)) time for each
+ * level of nesting. */
 bool kv_duplicates_exist(const struct planned_txn_step *steps, unsigned count);
 
 #endif

@@ -6,9 +6,10 @@
 
 #include "etcd/rpc/rpc.h"
 
-/* Both are for a request that kv_plan.h has accepted. */
+/* Returns whether kv_list_begin can serve the request. Both functions require a request that
+ * kv_plan.h has accepted. */
 bool kv_list_serves(const struct rpc *r);
-/* In the event loop, after a barrier that has succeeded. */
+/* Starts streaming the response. Call it in the event loop, after a successful rpc_barrier. */
 void kv_list_begin(struct rpc *r);
 
 #endif

@@ -1,18 +1,18 @@
-/* kv_plan.h -- turns a request of the service KV into the steps of one transaction (wire/txn.h).
+/* kv_plan.h -- translates a KV request into the steps of one transaction (wire/txn.h).
  *
- * Each function checks the whole request, with the user's rights, and appends the steps to
- * r->txn_steps. False: the rpc has failed. kv_response.c walks the request in the same order, and
- * expects the output of exactly these steps:
+ * Each function validates the whole request, checks the user's permissions, and appends the steps
+ * to r->txn_steps. On error, it fails the RPC and returns false. kv_response.c walks the request in
+ * the same order, and expects the output of exactly these steps:
  *
  *     Range          READ
- *     Put            READ if it asks for prev_kv, PUT
+ *     Put            READ if prev_kv is requested, PUT
  *     DeleteRange    READ, DELETE
- *     Txn            COMPARE ...                  each one that fails skips to the second branch
- *                    SKIP 0, which names the branch of success
- *                    the steps of its operations
- *                    SKIP over the second branch
- *                    SKIP 0, which names the branch of failure
- *                    the steps of its operations */
+ *     Txn            COMPARE ...                  a failed comparison skips to the failure branch
+ *                    SKIP 0, which marks the success branch
+ *                    the steps of the success operations
+ *                    SKIP over the failure branch
+ *                    SKIP 0, which marks the failure branch
+ *                    the steps of the failure operations */
 #ifndef ETCD_KV_KV_PLAN_H
 #define ETCD_KV_KV_PLAN_H
 
@@ -23,8 +23,8 @@
 
 /* How the steps of a Txn have to run, whichever branch they take. */
 struct kv_needs {
-    bool writes;       /* they go through the log */
-    bool linearizable; /* if they only read: a stale read will not do */
+    bool writes;       /* the steps must go through the log */
+    bool linearizable; /* for read-only steps: a stale read is not sufficient */
 };
 
 bool kv_plan_range(struct rpc *r, const struct etcd_range_request *q);

@@ -1,5 +1,5 @@
-/* kv_response.h -- makes the response to a request of the service KV from the output of its steps
- * (kv_plan.h, wire/txn_output.h). */
+/* kv_response.h -- builds the response to a KV request from the output of its txn steps (kv_plan.h,
+ * wire/txn_output.h). */
 #ifndef ETCD_KV_KV_RESPONSE_H
 #define ETCD_KV_KV_RESPONSE_H
 
@@ -11,26 +11,27 @@
 #include "wire/protobuf.h"
 #include "wire/record.h"
 
-/* The store runs no step if one of them lacks something. Then this fails the rpc, and returns
- * false. */
+/* Fails the RPC and returns false if a txn step needed a key, lease or revision that does not
+ * exist. In that case the store has run none of the steps. */
 bool kv_response_check_absent(struct rpc *r);
 
-/* Each is a step that appends the response for r->request to r->answer, in the event loop or
- * offloaded. r->fetched must have the whole output. */
+/* Each of these is a handler step that appends the response for r->request to r->answer. It may run
+ * in the event loop or be offloaded. r->fetched must hold the transaction's whole output. */
 void kv_response_to_range(struct rpc *r);
 void kv_response_to_put(struct rpc *r);
 void kv_response_to_delete(struct rpc *r);
 void kv_response_to_reading_txn(struct rpc *r);
 void kv_response_to_writing_txn(struct rpc *r);
 
-/* Whether the response leaves out some records of the range, and whether it has them in another
- * order than that of their keys. It does both before it applies the limit. */
+/* The first two return whether the response omits some records of the range, and whether its order
+ * differs from key order. Filters and sorting are applied before the request's limit. */
 bool kv_response_filters(const struct etcd_range_request *q);
 bool kv_response_sorts(const struct etcd_range_request *q);
 bool kv_response_passes_filters(const struct etcd_range_request *q, const struct record *record);
 
-struct etcd_key_value kv_response_key_value(const struct record *record); /* with views of it */
-/* Appends the record as that field, which is an etcd_key_value. */
+/* Converts a record to an etcd_key_value, whose views point to the record's data. */
+struct etcd_key_value kv_response_key_value(const struct record *record);
+/* Appends the record as `field`, whose type must be etcd_key_value. */
 void kv_response_append_record(struct bytes *out, const struct pb_field *field, const struct record *record);
 size_t kv_response_record_size(const struct pb_field *field, const struct record *record);
 

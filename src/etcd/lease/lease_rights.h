@@ -1,14 +1,16 @@
-/* lease_rights.h -- the users who may use a lease: renew it, attach a key to it, or see it listed.
+/* lease_rights.h -- decides which users may use a lease, that is, renew it, attach a key to it, or
+ * see it listed.
  *
- * These are its owner, who asked for it; the users who may write all keys; and, if it has keys, the
- * users who may write all of those. A lease without an owner follows etcd's rule: those who may
- * write all of its keys may also revoke it, and so every user may while it has none.
+ * A lease may be used by its owner (the user who requested it), by users who may write all keys,
+ * and, if the lease has keys, by users who may write all of those keys. A lease without an owner
+ * follows etcd's rule: users who may write all of its keys may also revoke it, so every user may
+ * while it has no keys.
  *
- * To renew or revoke a lease, its owner too needs write permission for all of its keys. So a user
- * who may not revoke it may not attach a key that would lock the owner out. For an owner from the
- * users file, any write permission is enough.
+ * To renew or revoke a lease, even its owner needs write permission for all of its keys. A user who
+ * may not revoke the lease therefore may not attach a key that would lock the owner out. For an
+ * owner from the users file, any write permission is enough.
  *
- * The right is checked before the use, not in the same entry. */
+ * The permission is checked before the lease is used, not atomically in the same log entry. */
 #ifndef ETCD_LEASE_LEASE_RIGHTS_H
 #define ETCD_LEASE_LEASE_RIGHTS_H
 
@@ -18,23 +20,27 @@
 #include "etcd/rpc/rpc.h"
 #include "wire/record.h"
 
-/* Whether it was granted while nobody was checked, or has come from etcd. Until authentication is
- * enabled, a file of users guards such a lease as that of another user, as in release 0.3.0. */
+/* Returns whether the lease has no owner, because it was granted while authentication was disabled
+ * or was imported from etcd. Until authentication is enabled in the store, the result is false, so
+ * a users file protects such a lease as if it were another user's, as in release 0.3.0. */
 bool lease_rights_is_ownerless(const struct rpc *r, const struct record *lease);
 
-/* In the event loop. These three run `next`, at once or after waits, if the user may use the lease
- * or it does not exist. Otherwise the rpc fails. */
+/* The next three functions must be called in the event loop. Each runs `next`, immediately or after
+ * waiting, if the user may use the lease or the lease does not exist. Otherwise it fails the
+ * RPC. */
 
-/* A renewal keeps its lease only once it has reached the service. So this first tries the keys that
- * the store has published, for which it need not wait however busy the applier is. A key that got
- * the lease a moment ago may then not count. */
+/* Checks a renewal. A renewal keeps its lease from expiring only once it has reached the service
+ * layer, so the check first uses the store's published keys, which it can read without waiting for
+ * a busy applier. It may therefore miss a key that was attached very recently. */
 void lease_rights_require_for_renewal(struct rpc *r, uint64_t id, rpc_step *next);
-/* For the owner the published keys suffice here, too. The caller must still check who owns it. */
+/* Checks a revocation. For the lease's owner, checking the published keys is sufficient. The caller
+ * must still check who owns the lease. */
 void lease_rights_require_for_revocation(struct rpc *r, uint64_t id, rpc_step *next);
-/* For each lease that a PUT in r->txn_steps names, in whichever branch. */
+/* Checks each lease that a PUT in r->txn_steps refers to, in any branch. */
 void lease_rights_require_for_steps(struct rpc *r, rpc_step *next);
 
-/* In an offloaded step: sets *may_use for the record of a lease. False: as for rpc_check_read. */
+/* Sets *may_use to whether the user may use the lease with this record. Call it in an offloaded
+ * step. Returns false in the same cases as rpc_check_read. */
 bool lease_rights_read(struct rpc *r, const struct record *lease, bool *may_use);
 
 #endif

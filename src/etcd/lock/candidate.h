@@ -1,5 +1,6 @@
-/* candidate.h -- a call of Lock or Campaign: it puts its key, and waits until that is the first of
- * its name (recipe.h). It waits in the event loop, at the member that was asked. */
+/* candidate.h -- runs a Lock or Campaign call. The candidate puts its key, and waits until that key
+ * is the oldest for the lock or election (recipe.h). It waits in the event loop of the member that
+ * received the call. */
 #ifndef ETCD_LOCK_CANDIDATE_H
 #define ETCD_LOCK_CANDIDATE_H
 
@@ -9,17 +10,18 @@
 #include "etcd/message/messages.h"
 #include "etcd/rpc/rpc.h"
 
-/* The views are those of the rpc's request. */
+/* The parameters of the call. The views point into the RPC's request. */
 struct candidacy {
     struct view name;
     struct view value;
-    int64_t lease; /* 0: a new one of 60 s, which nobody renews */
-    /* Answers the rpc when the candidate has won. */
+    int64_t lease; /* 0 requests a new lease of 60 s, which is never renewed */
+    /* Responds to the RPC when the candidate has won. */
     void (*respond)(struct rpc *r, const struct etcd_leader_key *won);
-    const char *error_without_key; /* its lease has ended, or somebody has deleted it */
+    /* The error message for a candidate whose key was deleted, explicitly or with its lease. */
+    const char *error_without_key;
 };
 
-/* A step: it suspends the rpc, or fails it. */
+/* Starts the candidacy, as a handler step. It either suspends or fails the RPC. */
 void candidate_begin(struct rpc *r, const struct candidacy *asked);
 
 #endif

@@ -1,5 +1,6 @@
-/* key_watch.h -- a watch that this member keeps for a client of Lock or Election, as a place in the
- * feed (api_common/feed.h). Only the event loop's thread may call these functions. */
+/* key_watch.h -- a watch that this member keeps on behalf of a Lock or Election client, as a
+ * position in the feed (api_common/feed.h). Only the event loop's thread may call these
+ * functions. */
 #ifndef ETCD_LOCK_KEY_WATCH_H
 #define ETCD_LOCK_KEY_WATCH_H
 
@@ -11,9 +12,9 @@
 #include "wire/record.h"
 
 struct key_watch {
-    /* Set by its owner, who zeroes the rest. */
+    /* The owner sets these three fields, and zeroes the others. */
     struct watches *watches;
-    void (*on_due)(struct key_watch *w); /* is to call key_watch_next */
+    void (*on_due)(struct key_watch *w); /* must call key_watch_next */
     void *owner;
 
     bool is_open;
@@ -23,18 +24,20 @@ struct key_watch {
 
 enum key_news {
     KEY_NEWS_NONE,
-    KEY_NEWS_SET, /* *out, until the next call of any function here; it is due again */
+    /* A key was set, and the watch is due again. The record in *out is valid until the next call of
+     * any key_watch function. */
+    KEY_NEWS_SET,
     KEY_NEWS_DELETED,
-    KEY_NEWS_UNKNOWN /* the next changes are not known, as after a restore */
+    KEY_NEWS_UNKNOWN /* the next changes are unknown, for example after a restore */
 };
 
-/* Watches the range (key_range.h) after that entry, in the place of what it watched before. The
- * views may be those of its last news. */
+/* Watches the range (key_range.h) for changes after the entry `index`, replacing any earlier range.
+ * The views may point into the last record from key_watch_next. */
 void key_watch_open(struct key_watch *w, struct view key, struct view range_end, raft_index index);
-void key_watch_close(struct key_watch *w); /* it need not be open */
-/* After KEY_NEWS_DELETED and KEY_NEWS_UNKNOWN the watch is closed. */
+void key_watch_close(struct key_watch *w); /* the watch need not be open */
+/* Returns the next change in the range. KEY_NEWS_DELETED and KEY_NEWS_UNKNOWN close the watch. */
 enum key_news key_watch_next(struct key_watch *w, struct record *out);
-/* For an owner that has let a turn pass. */
+/* Schedules another call of on_due, for an owner that skipped key_watch_next in an earlier call. */
 void key_watch_make_due(struct key_watch *w);
 
 #endif

@@ -1,4 +1,4 @@
-/* lock.h -- the service Lock (recipe.h). */
+/* lock.h -- handlers for etcd's Lock service (recipe.h). */
 #ifndef ETCD_LOCK_LOCK_H
 #define ETCD_LOCK_LOCK_H
 

@@ -1,9 +1,10 @@
-/* recipe.h -- what the services Lock and Election share.
+/* recipe.h -- code that the Lock and Election services share.
  *
- * Both follow the recipe of etcd's libraries, by internal requests (internal_request.h) on the same
- * keys, so that they and those libraries exclude each other. Each candidate for NAME has the key
- * NAME/LEASE, with the id of its lease in hexadecimal. The one whose key was created first holds
- * the lock, or leads. */
+ * Both services run the algorithm (the "recipe") of etcd's client libraries, through internal
+ * requests (internal_request.h) on the same keys, so mutual exclusion also holds against clients
+ * that use those libraries. Each candidate for NAME has the key NAME/LEASE, where LEASE is its
+ * lease ID in hexadecimal. The candidate whose key was created first holds the lock, or is the
+ * leader. */
 #ifndef ETCD_LOCK_RECIPE_H
 #define ETCD_LOCK_RECIPE_H
 
@@ -21,32 +22,35 @@
 #define PATH_OF_TXN    "/etcdserverpb.KV/Txn"
 #define PATH_OF_GRANT  "/etcdserverpb.Lease/LeaseGrant"
 
-/* The range of all candidates for one name: NAME/ to NAME0. */
+/* The key range of all candidates for one name: NAME/ to NAME0. */
 struct recipe_keys {
     struct bytes prefix, end;
 };
 
-/* False: the name is too long or the user lacks the right to its keys, and the rpc has failed. *out
- * then needs no clearing. */
+/* Sets *out to the key range for `name`. If the name is too long or the user lacks the permission
+ * for the range, it fails the RPC and returns false, and *out need not be cleared. */
 bool recipe_keys_init(struct recipe_keys *out, struct rpc *r, struct view name, enum right right);
-/* As rpc_may. A writer of these keys has to read them, too. */
+/* Calls rpc_may for the key range. Any permission also requires read permission. */
 bool recipe_may(struct rpc *r, const struct recipe_keys *keys, enum right right);
 void recipe_keys_clear(struct recipe_keys *keys);
 
-/* Encodes the Range that finds the first candidate. */
+/* Encodes the Range request that finds the oldest candidate. */
 void recipe_ask_for_first(struct bytes *request, const struct recipe_keys *keys);
-/* The first etcd_key_value in the response to a Range. Empty: there is none. */
+/* Returns the first etcd_key_value in a Range response, or an empty view if there is none. */
 struct view recipe_first_of(struct view range_response);
 
-/* These two append to the request of a Txn. `op` names a field of etcd_request_op. */
+/* These append a comparison or an operation to a Txn request. `op` names a field of
+ * etcd_request_op. */
 void recipe_if(struct bytes *txn, const struct etcd_compare *condition);
 void recipe_then(struct bytes *txn, const char *op, const void *request);
 
-/* Gives the rpc the header of the outcome. False: it has given it the error. */
+/* Copies the response header of a successful internal request to the RPC. If the internal request
+ * failed, it fails the RPC with that error and returns false. */
 bool recipe_check_outcome(struct rpc *r, const struct internal_request_outcome *outcome);
 
-/* For a method that is a single internal request: takes the bytes of its request, and suspends the
- * rpc. If the internal request succeeds, `respond` answers or fails the rpc. */
+/* recipe_relay serves a method that consists of one internal request. It takes ownership of the
+ * bytes in `request` and suspends the RPC. If the internal request succeeds, `respond` is called,
+ * and must respond to or fail the RPC. */
 typedef void recipe_respond(struct rpc *r, struct view response);
 void recipe_relay(struct rpc *r, const char *grpc_path, struct bytes *request, recipe_respond *respond);
 recipe_respond recipe_respond_with_header;

@@ -1,6 +1,7 @@
-/* json_numbers.h -- integers in each notation that protobuf's JSON allows: 1000, 1000.0 and 1e3.
+/* json_numbers.h -- parses integers in every notation that protobuf's JSON allows: 1000, 1000.0 and
+ * 1e3.
  *
- * They are read exactly. A double has 53 bits, and would turn the id of a lease into another. */
+ * Parsing is exact, because a double has only 53 bits and would turn one lease ID into another. */
 #ifndef ETCD_MESSAGE_JSON_NUMBERS_H
 #define ETCD_MESSAGE_JSON_NUMBERS_H
 
@@ -9,11 +10,12 @@
 
 #include "base/bytes.h"
 
-/* False: the text is no number, has a fraction, or does not fit. */
+/* Parses an integer. Returns false if the text is not a number, has a fraction, or is out of
+ * range. */
 bool json_numbers_parse(struct view text, int64_t *out);
 
-/* Appends the JSON text with each such integer in plain digits, and with 0.5 in the place of any
- * other number. jansson then neither rounds a number nor refuses it for its size. */
+/* Appends the JSON text to `out`, with each integer rewritten in plain digits and any other number
+ * replaced by 0.5. This keeps jansson from rounding a number or rejecting it as too large. */
 void json_numbers_simplify(struct view json, struct bytes *out);
 
 #endif

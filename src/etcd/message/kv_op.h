@@ -1,4 +1,4 @@
-/* kv_op.h -- one operation in a branch of a Txn: a request of the service KV, or a nested Txn. */
+/* kv_op.h -- one operation in a branch of a Txn: a KV request or a nested Txn. */
 #ifndef ETCD_MESSAGE_KV_OP_H
 #define ETCD_MESSAGE_KV_OP_H
 
@@ -18,11 +18,13 @@ struct kv_op {
     } request;
 };
 
-/* The `branch` of the step with which each branch of a Txn begins. It comes back in the output. */
+/* Values for the `branch` field of the txn step that begins each branch. The value reappears in the
+ * transaction's output, where it identifies the branch that ran. */
 enum kv_branch { KV_BRANCH_SUCCESS = 1, KV_BRANCH_FAILURE };
 
-/* Decodes an etcd_request_op and the request in it; *out has views of `message`. ERR_NOT_FOUND: no
- * request can be taken out of it. ERR_MALFORMED: that request does not decode. */
+/* Decodes an etcd_request_op and the request that it contains. The views in *out point into
+ * `message`. Returns ERR_NOT_FOUND if no request can be extracted, or ERR_MALFORMED if the request
+ * cannot be decoded. */
 int kv_op_decode(struct view message, struct kv_op *out);
 
 #endif

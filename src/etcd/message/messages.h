@@ -57,49 +57,49 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
 
 /* clang-format off */
 
-/* The first field of each response of etcd's own services. */
+/* The first field of every response of etcd's own services. */
 #define ETCD_HEADER(F) F(1, MESSAGE, header, .fields = etcd_header)
 
-/* `empty` is a response with nothing but the header, and a request without fields. */
+/* `empty` serves both as a response that has only the header and as a request without fields. */
 #define ETCD_COMMON_MESSAGES(M, F) \
     M(header, \
       F(1, INT, cluster_id, ) \
       F(2, INT, member_id, ) \
-      F(3, INT, revision, )                /* of the store */ \
+      F(3, INT, revision, )                /* the store's revision */ \
       F(4, INT, raft_term, )) \
     M(empty, \
       ETCD_HEADER(F)) \
     M(key_value, \
       F(1, BYTES, key, ) \
       F(2, INT, create_revision, ) \
-      F(3, INT, mod_revision, )            /* of its last change */ \
-      F(4, INT, version, )                 /* 1 at its creation, one more with each put */ \
+      F(3, INT, mod_revision, )            /* the revision of the key's last change */ \
+      F(4, INT, version, )                 /* 1 at creation; each put adds 1 */ \
       F(5, BYTES, value, ) \
       F(6, INT, lease, )) \
     M(revision_request, \
       F(1, INT, revision, ))
 
-/* A request_op has one of its four fields, and a response_op the one that answers it. */
+/* A request_op has one of its four fields, and a response_op has the corresponding field. */
 #define ETCD_KV_MESSAGES(M, F) \
     M(range_request, \
       F(1, BYTES, key, ) \
-      F(2, BYTES, range_end, )             /* key_range.h */ \
-      F(3, INT, limit, )                   /* 0: none */ \
-      F(4, INT, revision, )                /* read as of that one; 0: the present */ \
+      F(2, BYTES, range_end, )             /* see key_range.h */ \
+      F(3, INT, limit, )                   /* 0 means no limit */ \
+      F(4, INT, revision, )                /* the revision to read; 0 means the current one */ \
       F(5, ENUM, sort_order, .values = "NONE ASCEND DESCEND") \
       F(6, ENUM, sort_target, .values = "KEY VERSION CREATE MOD VALUE") \
-      F(7, BOOL, serializable, )           /* a stale read will do */ \
+      F(7, BOOL, serializable, )           /* allows a stale read */ \
       F(8, BOOL, keys_only, ) \
       F(9, BOOL, count_only, ) \
-      F(10, INT, min_mod_revision, )       /* these four filter the keys; 0: no bound */ \
+      F(10, INT, min_mod_revision, )       /* four filters on the keys; 0 means no bound */ \
       F(11, INT, max_mod_revision, ) \
       F(12, INT, min_create_revision, ) \
       F(13, INT, max_create_revision, )) \
     M(range_response, \
       ETCD_HEADER(F) \
       F(2, MESSAGE, kvs, .fields = etcd_key_value, .repeated = true) \
-      F(3, BOOL, more, )                   /* the limit has cut the list */ \
-      F(4, INT, count, ))                  /* of the range, before filters and limit */ \
+      F(3, BOOL, more, )                   /* the limit truncated the list */ \
+      F(4, INT, count, ))                  /* keys in the range, ignoring filters and limit */ \
     M(range_stream_response, \
       F(1, MESSAGE, range_response, .fields = etcd_range_response)) \
     M(put_request, \
@@ -124,7 +124,7 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(1, ENUM, result, .values = "EQUAL GREATER LESS NOT_EQUAL") \
       F(2, ENUM, target, .values = "VERSION CREATE MOD VALUE LEASE") \
       F(3, BYTES, key, ) \
-      F(4, INT, version, )                 /* `target` chooses among these five */ \
+      F(4, INT, version, )                 /* `target` selects one of these five fields */ \
       F(5, INT, create_revision, ) \
       F(6, INT, mod_revision, ) \
       F(7, BYTES, value, ) \
@@ -154,12 +154,12 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
     M(watch_create, \
       F(1, BYTES, key, ) \
       F(2, BYTES, range_end, ) \
-      F(3, INT, start_revision, )          /* of the first event; 0: the next change */ \
-      F(4, BOOL, progress_notify, )        /* tell the revision while there is no event */ \
+      F(3, INT, start_revision, )          /* 0 means from the next change on */ \
+      F(4, BOOL, progress_notify, )        /* report the revision while there are no events */ \
       F(5, ENUMS, filters, .values = "NOPUT NODELETE") \
-      F(6, BOOL, prev_kv, )                /* events have the record before the change */ \
-      F(7, INT, watch_id, )                /* 0: the server chooses */ \
-      F(8, BOOL, fragment, ))              /* a revision may come in several responses */ \
+      F(6, BOOL, prev_kv, )                /* events include the previous record */ \
+      F(7, INT, watch_id, )                /* 0 lets the server choose */ \
+      F(8, BOOL, fragment, ))              /* a revision may span several responses */ \
     M(watch_cancel, \
       F(1, INT, watch_id, )) \
     M(watch_request, \
@@ -175,25 +175,25 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(2, INT, watch_id, ) \
       F(3, BOOL, created, ) \
       F(4, BOOL, canceled, ) \
-      F(5, INT, compact_revision, )        /* not 0: cancelled as the changes are not known */ \
+      F(5, INT, compact_revision, )        /* if not 0, cancelled for lack of history */ \
       F(6, TEXT, cancel_reason, ) \
       F(7, BOOL, fragment, )               /* more events of this revision follow */ \
       F(11, MESSAGE, events, .fields = etcd_event, .repeated = true))
 
-/* A lease_request serves LeaseRevoke, LeaseKeepAlive and LeaseTimeToLive, and is an item of the
- * list of leases. Times to live are in seconds. */
+/* A lease_request serves LeaseRevoke, LeaseKeepAlive and LeaseTimeToLive, and is also an item in
+ * the list of leases. TTLs are in seconds. */
 #define ETCD_LEASE_MESSAGES(M, F) \
     M(grant_request, \
       F(1, INT, TTL, ) \
-      F(2, INT, ID, ))                     /* 0: the server chooses */ \
+      F(2, INT, ID, ))                     /* 0 lets the server choose */ \
     M(lease_request, \
       F(1, INT, ID, ) \
-      F(2, BOOL, keys, ))                  /* LeaseTimeToLive is to list them */ \
+      F(2, BOOL, keys, ))                  /* LeaseTimeToLive must list the keys */ \
     M(lease_response, \
       ETCD_HEADER(F) \
       F(2, INT, ID, ) \
       F(3, INT, TTL, ) \
-      F(4, INT, grantedTTL, )              /* these two only for LeaseTimeToLive */ \
+      F(4, INT, grantedTTL, )              /* this and `keys`: only for LeaseTimeToLive */ \
       F(5, BYTES, keys, .repeated = true)) \
     M(leases_response, \
       ETCD_HEADER(F) \
@@ -209,7 +209,7 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
     M(unlock_request, \
       F(1, BYTES, key, ))
 
-/* A proclaim_request also serves Resign, and a leader_request Observe. */
+/* A proclaim_request also serves Resign, and a leader_request also serves Observe. */
 #define ETCD_ELECTION_MESSAGES(M, F) \
     M(leader_key, \
       F(1, BYTES, name, ) \
@@ -292,8 +292,9 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(2, INT, remaining_bytes, ) \
       F(3, BYTES, blob, ))
 
-/* A name_request serves UserGet, UserDelete and RoleAdd, and a role_request RoleGet and RoleDelete.
- * Others, too, differ only in the name of a field, which matters in JSON. */
+/* A name_request serves UserGet, UserDelete and RoleAdd, and a role_request serves RoleGet and
+ * RoleDelete. Some messages differ only in a field's name, but are separate because JSON uses the
+ * name. */
 #define ETCD_AUTH_MESSAGES(M, F) \
     M(authenticate_request, \
       F(1, TEXT, name, ) \
@@ -351,7 +352,7 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
     M(health_response, \
       F(1, ENUM, status, .values = "UNKNOWN SERVING NOT_SERVING"))
 
-/* These are raftd's own, between members (forward.c). */
+/* These messages are specific to raftd, and are sent only between members (forward.c). */
 #define ETCD_FORWARD_MESSAGES(M, F) \
     M(envelope, \
       F(1, INT, id, ) \
@@ -363,7 +364,7 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(7, TEXT, error, ) \
       F(8, TEXT, client, ) \
       F(9, BOOL, is_certified, ) \
-      F(10, INT, queue_us, )               /* these four: where the leader's time has gone */ \
+      F(10, INT, queue_us, )               /* four fields: the time spent on the leader */ \
       F(11, INT, disk_us, ) \
       F(12, INT, majority_us, ) \
       F(13, INT, store_us, )) \
@@ -383,7 +384,7 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
     ETCD_HEALTH_MESSAGES(M, F) \
     ETCD_FORWARD_MESSAGES(M, F)
 
-/* The type of the member for each type of field. */
+/* The C type of the struct member for each field type. */
 #define ETCD_TYPE_INT     int64_t
 #define ETCD_TYPE_SMALL   int64_t
 #define ETCD_TYPE_BOOL    int64_t

@@ -1,4 +1,4 @@
-/* method_table.h -- finds the method of etcd's API that a path names. */
+/* method_table.h -- finds the etcd API method for a request path. */
 #ifndef ETCD_RPC_METHOD_TABLE_H
 #define ETCD_RPC_METHOD_TABLE_H
 
@@ -12,12 +12,13 @@ struct method_table {
     size_t count;
 };
 
-/* NULL: raftd does not serve it. The paths are like /etcdserverpb.KV/Put, and like kv/put. */
+/* These return the method for a gRPC path such as /etcdserverpb.KV/Put, or for a gateway path such
+ * as kv/put. They return NULL if raftd does not serve the path. */
 const struct rpc_method *method_of_grpc_path(const struct method_table *table, struct view path);
 const struct rpc_method *method_of_gateway_path(const struct method_table *table, struct view path);
 
-/* Writes the error for a path of either kind that names no method, with raftd's own way to do what
- * the client wants. */
+/* Writes the error message for a gRPC or gateway path that has no method. The message describes
+ * raftd's alternative to the call. */
 void method_explain_missing(struct view path, char *text, size_t size);
 
 #endif

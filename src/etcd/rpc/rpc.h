@@ -1,19 +1,19 @@
-/* rpc.h -- one call of etcd's API, as its handler sees it, whichever transport has brought it:
- * gRPC, the JSON gateway, another member that has forwarded it, or this member itself.
+/* rpc.h -- one etcd API call as its handler sees it. The call may come from gRPC, from the JSON
+ * gateway, from another member that forwarded it, or from this member itself.
  *
- * The event loop decodes the requests of an rpc one at a time, and calls the handler of its method
- * for each. A handler is a chain of steps. Each step does one of three things, and returns:
+ * The event loop decodes the requests of an RPC one at a time, and calls the method's handler for
+ * each. A handler is a chain of steps. Each step does one of three things, and returns:
  *
- *     it answers                  rpc_output.h
- *     it ends the rpc in error    rpc_fail.h, or a check of rpc_rights.h or rpc_errors.h
+ *     it responds                 rpc_output.h
+ *     it fails the RPC            rpc_fail.h, or a check in rpc_rights.h or rpc_errors.h
  *     it names the next step      rpc_waits.h, offload.h
  *
- * After a check that returns false the step has nothing left to do. A step that offloads may also
- * begin the answer, which the next step completes.
+ * When a check returns false, the step must return. A step that offloads may also begin the
+ * response, which the next step completes.
  *
- * Steps run in the event loop and must not block, except for those given to rpc_offload. A
- * transport takes the output when its client has room, so a slow client stops its own rpcs and
- * costs no more memory. transport.h has the functions for transports. */
+ * Steps run in the event loop and must not block, except for those passed to rpc_offload. A
+ * transport takes output only when its client can receive it, so a slow client stalls its own RPCs
+ * and uses no additional memory. transport.h declares the functions for transports. */
 #ifndef ETCD_RPC_RPC_H
 #define ETCD_RPC_RPC_H
 
@@ -35,10 +35,10 @@
 
 #define RPC_ERROR_SIZE 256
 
-/* The status codes of gRPC that raftd uses. */
+/* The gRPC status codes that raftd uses. */
 enum grpc_status {
     GRPC_OK = 0,
-    GRPC_CANCELLED = 1, /* only counted: its client has gone */
+    GRPC_CANCELLED = 1, /* the client disconnected; counted, but never sent */
     GRPC_UNKNOWN = 2,
     GRPC_INVALID = 3,
     GRPC_DEADLINE = 4,
@@ -51,12 +51,12 @@ enum grpc_status {
     GRPC_INTERNAL = 13,
     GRPC_UNAVAILABLE = 14,
     GRPC_UNAUTHENTICATED = 16,
-    /* Not of gRPC, and only between members: the member that got a forwarded request does not
-     * lead, and has done nothing. */
+    /* Not a gRPC code, and used only between members: the member that received a forwarded request
+     * is not the leader, and has done nothing. */
     GRPC_NOT_LEADER = -1
 };
 
-/* The texts of GRPC_OUT_OF_RANGE. Clients compare the whole text. */
+/* The error messages for GRPC_OUT_OF_RANGE. Clients compare the whole message. */
 #define ETCD_COMPACTED "mvcc: required revision has been compacted"
 #define ETCD_FUTURE    "mvcc: required revision is a future revision"
 
@@ -67,35 +67,37 @@ typedef void rpc_step(struct rpc *r);
 enum rpc_shape {
     RPC_UNARY,         /* one request, one response */
     RPC_SERVER_STREAM, /* one request, many responses */
-    RPC_BOTH_WAYS      /* many of each, for as long as the client likes */
+    RPC_BOTH_WAYS      /* many requests and responses, for as long as the client wants */
 };
 
 /* A row of the table in methods.c. */
 struct rpc_method {
     const char *grpc_path;
-    const char *gateway_path; /* after /v3/; NULL: gRPC only */
+    const char *gateway_path; /* the path after /v3/, or NULL for a gRPC-only method */
     const struct pb_field *request, *response;
     rpc_step *handle;
     enum rpc_shape shape;
-    enum request_kind kind; /* /metrics has REQUEST_KIND_WAIT if it may_wait_for_ever */
-    /* Gets a small write that exceeds a rate limit, instead of `handle`; NULL: it is refused. */
+    enum request_kind kind; /* /metrics reports REQUEST_KIND_WAIT if may_wait_for_ever is set */
+    /* Called instead of `handle` for a small write that exceeds a rate limit. If NULL, such a write
+     * is rejected. */
     rpc_step *handle_beyond_limit;
-    bool needs_no_token;       /* even if clients are checked */
-    bool is_renewal;           /* no limit of its user holds, or it would lose its locks */
-    bool is_local;             /* each member answers it itself: a forwarded one is refused */
+    bool needs_no_token;       /* no token is needed even if authentication is enabled */
+    bool is_renewal;           /* exempt from rate limits, so that users keep their locks */
+    bool is_local;             /* each member serves it itself; rejected if forwarded */
     bool refuses_in_responses; /* see rpc_admits_unauthenticated */
-    /* Its responses are the chunks of one result. The memory budget and the read timeout treat them
-     * as the parts of one response. */
+    /* The method's responses are the chunks of one result. The memory budget and the read timeout
+     * treat them as the parts of one response. */
     bool is_chunked;
-    /* It may wait without end. So the gateway ends it with its input, and a server that stops does
-     * not wait for it. */
+    /* The call may wait indefinitely. The gateway therefore ends the call when its input ends, and
+     * a stopping server does not wait for it. */
     bool may_wait_for_ever;
-    /* pipeline_add, if each request has one response and depends on no other; else NULL. It takes
-     * the requests of a client, undecoded, and `handle` those of the parts. */
+    /* pipeline_add if each request has one response and is independent of the others, otherwise
+     * NULL. This step receives the client's undecoded requests, and `handle` receives the request
+     * of each part (pipeline.h). */
     rpc_step *pipeline;
 };
 
-/* The fields are views of rpc.request_bytes. */
+/* A decoded request. Its views point into rpc.request_bytes. */
 union rpc_request {
     struct etcd_range_request range;
     struct etcd_put_request put;
@@ -127,177 +129,181 @@ union rpc_request {
     struct etcd_revoke_permission_request revoke_permission;
 };
 
-/* For a handler that keeps state beyond one step or request, such as the watches of a stream. The
- * event loop calls these, but never while a step is offloaded. All but `end` may be NULL. */
+/* Callbacks for a handler that keeps state beyond one step or request, such as the watches of a
+ * stream. The event loop calls them, but never while a step is offloaded. All but `end` may be
+ * NULL. */
 struct rpc_hooks {
-    rpc_step *tick;    /* a few times a second */
-    rpc_step *drained; /* the transport has taken all output */
-    /* Whether the rpc stays open although its client will send no more requests. */
+    rpc_step *tick;    /* called a few times per second */
+    rpc_step *drained; /* called when the transport has taken all output */
+    /* Returns whether the RPC stays open although its client will send no more requests. */
     bool (*goes_on)(const struct rpc *r);
-    bool (*is_full)(const struct rpc *r); /* the next request has to wait */
-    rpc_step *end;                        /* called once, when the rpc ends: frees r->kept */
+    bool (*is_full)(const struct rpc *r); /* returns true if the next request must wait */
+    rpc_step *end;                        /* called once, when the RPC ends; frees r->kept */
 };
 
-/* The sender of an rpc. The transport sets it. */
+/* The sender of an RPC. The transport fills in this struct. */
 struct rpc_caller {
     const struct rpc_transport *transport;
     void *connection;        /* the transport's own state */
-    const char *address;     /* of the client, for the log */
-    uint64_t member;         /* the member that has forwarded the rpc; 0: none has */
-    int64_t message_id;      /* that this member has given it */
-    uint64_t deadline_us;    /* by clock_now_us; 0: the client has named none */
-    struct user user;        /* from request_begin */
-    char ip[ADDRESS_IP_MAX]; /* of the client, for the history; also of a forwarded rpc */
-    bool needs_leader;       /* etcd's "hasleader": the rpc is to fail while there is no leader */
+    const char *address;     /* the client's address, for the log */
+    uint64_t member;         /* the member that forwarded the RPC, or 0 */
+    int64_t message_id;      /* the ID that the forwarding member gave the request */
+    uint64_t deadline_us;    /* a clock_now_us time, or 0 if the client set no deadline */
+    struct user user;        /* set by request_begin */
+    char ip[ADDRESS_IP_MAX]; /* the client's IP, for the history; also set if forwarded */
+    bool needs_leader;       /* etcd's "hasleader": fail the RPC while there is no leader */
 };
 
 enum rpc_state {
-    RPC_IDLE,      /* a step runs, or the rpc waits for input or for room for its output */
-    RPC_WAITING,   /* for a call of the service, for the leader, or for its handler */
-    RPC_OFFLOADED, /* a thread of the pool runs a step, and owns the fields for handlers */
-    RPC_ENDED      /* only its output is left to send */
+    RPC_IDLE,      /* a step is running, or the RPC waits for input or for output space */
+    RPC_WAITING,   /* waiting for a service call, for the leader, or for the handler to resume */
+    RPC_OFFLOADED, /* a pool thread is running a step, and owns the fields for handlers */
+    RPC_ENDED      /* only the remaining output has to be sent */
 };
 
-/* The file that makes an rpc wait tells rpc.c with these what that means. Both may be NULL. */
+/* Callbacks that the module which makes an RPC wait passes to rpc.c. Both may be NULL. */
 struct rpc_wait {
-    rpc_step *tick;   /* a few times a second */
-    rpc_step *cancel; /* the rpc ends; never while it is offloaded */
+    rpc_step *tick;   /* called a few times per second */
+    rpc_step *cancel; /* called if the RPC ends during the wait, but never while it is offloaded */
 };
 
-/* The pools for offloaded steps. A read that is too long for one begins again in the next. */
+/* The pools for offloaded steps. A read that is too long for one pool restarts in the next. */
 enum rpc_pool { RPC_POOL_SHORT, RPC_POOL_MEDIUM, RPC_POOL_LONG, RPC_POOL_MEMBERS, RPC_POOL_BACKUPS };
 #define RPC_POOLS (RPC_POOL_BACKUPS + 1)
 
-/* How far an rpc has come. rpc.c and the files that make it wait change it. */
+/* The execution state of an RPC. rpc.c and the modules that make an RPC wait update it. */
 struct rpc_course {
     enum rpc_state state;
-    const struct rpc_wait *wait;   /* in RPC_WAITING and RPC_OFFLOADED */
-    rpc_step *next;                /* the handler's, after the wait or in the pool */
-    rpc_step *when_sent;           /* in RPC_IDLE: it runs first, when the output has room */
-    rpc_step *next_in_loop;        /* after the step that is offloaded; mostly NULL */
+    const struct rpc_wait *wait;   /* valid in RPC_WAITING and RPC_OFFLOADED */
+    rpc_step *next;                /* the step to run after the wait, or in the pool */
+    rpc_step *when_sent;           /* in RPC_IDLE, the step to run once there is output space */
+    rpc_step *next_in_loop;        /* the step to run after the offloaded step; usually NULL */
     struct call *call;             /* NULL until the first read or write */
-    struct inquiry *inquiry;       /* that it waits for ... */
-    struct password_job *hash_job; /* ... or this */
-    uint64_t users_version;        /* as of which the handler has checked rights */
-    bool has_inquired;             /* before a refusal; it does so once */
+    struct inquiry *inquiry;       /* the inquiry that the RPC is waiting for, if any */
+    struct password_job *hash_job; /* the password hash that the RPC is waiting for, if any */
+    uint64_t users_version;        /* the user table version that the permission checks used */
+    bool has_inquired;             /* the RPC has made its one inquiry before a rejection */
     bool call_is_read, call_is_linearizable;
-    bool has_current_users; /* a linearizable read has ended before users_version was taken */
+    bool has_current_users; /* a linearizable read finished before users_version was set */
     struct memory_claim claim;
-    rpc_step *with_memory; /* after the wait for the claim */
-    size_t wanted_bytes;   /* the offloaded step is to run again, with such a claim; 0: no */
-    size_t read_bytes;     /* that rpc_read_steps has to claim for its output */
-    size_t output_bytes;   /* that rpc_write_with_output has measured */
-    rpc_step *after_write; /* its `next` */
+    rpc_step *with_memory; /* the step to run once the memory claim is granted */
+    size_t wanted_bytes;   /* if not 0, the offloaded step reruns with a claim of this size */
+    size_t read_bytes;     /* the memory that rpc_read_steps must claim for its output */
+    size_t output_bytes;   /* the output size that rpc_write_with_output has measured */
+    rpc_step *after_write; /* the `next` argument of rpc_write_with_output */
     struct job job;
-    enum rpc_pool pool;   /* of the offloaded step, or of the next one */
-    struct budget budget; /* for all reads of that step together */
-    bool outgrows_pool;   /* the offloaded step is to run again, in the next pool */
+    enum rpc_pool pool;   /* the pool of the current or next offloaded step */
+    struct budget budget; /* the work limit for all reads of the offloaded step */
+    bool outgrows_pool;   /* the offloaded step must run again, in the next pool */
     LIST_ENTRY(rpc) link; /* in etcd.clientless */
-    uint64_t began_us;    /* of the present request */
-    size_t held_bytes;    /* its share of etcd.held_bytes */
-    bool is_admitted;     /* by request_begin */
+    uint64_t began_us;    /* when the current request began */
+    size_t held_bytes;    /* this RPC's share of etcd.held_bytes */
+    bool is_admitted;     /* request_begin has admitted the RPC */
     bool has_request;     /* a request has reached the handler */
-    bool is_resumable;    /* a stream that has had a watch: see rpc_end_for_login */
+    bool is_resumable;    /* the stream has had a watch; see rpc_end_for_login */
     bool writes;          /* the request changes the store, so it must not be sent twice */
-    /* The transport has let go of the rpc. The alignment keeps the flag out of the wide loads by
+    /* The transport has released the RPC. The alignment keeps this flag out of the wide loads with
      * which compilers read the flags above. */
     _Alignas(8) atomic_bool is_closed;
 };
 
-/* The requests that have not reached the handler yet, each in a frame of gRPC. */
+/* The requests that have not reached the handler yet, each in a gRPC frame. */
 struct rpc_input {
     struct bytes frames;
-    size_t taken;         /* bytes at their front that have reached it */
-    uint64_t since_ms;    /* from when on the present request has been arriving */
-    uint64_t received;    /* bytes from the client so far */
-    uint64_t progress_ms; /* when the last of them came, or a wait ended */
-    size_t announced;     /* the size of the gateway's body, or its limit; 0: unknown */
-    size_t marked;        /* bytes after `taken` that had come at the last rpc_mark_input */
-    bool is_marked;       /* the present request had come whole by then */
-    bool has_ended;       /* the client sends no more */
+    size_t taken;         /* bytes at the start of `frames` that have reached the handler */
+    uint64_t since_ms;    /* when the current request began to arrive */
+    uint64_t received;    /* bytes received from the client so far */
+    uint64_t progress_ms; /* when input last arrived, or a wait last ended */
+    size_t announced;     /* the size of a gateway request's body, or its limit; 0 if unknown */
+    size_t marked;        /* bytes after `taken` that had arrived by the last rpc_mark_input */
+    bool is_marked;       /* the current request had arrived in full by the last rpc_mark_input */
+    bool has_ended;       /* the client will send no more input */
 };
 
-/* The responses, as the transport sends them. Two buffers, so that the transport can send from one
- * while an offloaded step appends to the other. */
+/* The encoded responses. There are two buffers, so that the transport can send from one while an
+ * offloaded step appends to the other. */
 struct rpc_output {
-    struct bytes queued;  /* rpc_send appends to it */
-    struct bytes sending; /* the transport has taken `sent` bytes of it */
+    struct bytes queued;  /* rpc_send appends to this buffer */
+    struct bytes sending; /* the transport has taken the first `sent` bytes of this buffer */
     size_t sent;
-    uint64_t progress_ms;      /* when the client last took some, or had little to take */
-    uint64_t reading_until_ms; /* of its connection (front/request.h); 0: it has none */
+    uint64_t progress_ms; /* when the client last read output, or had little left to read */
+    /* The connection's http_request_reading_until_ms (front/request.h), or 0 without a
+     * connection. */
+    uint64_t reading_until_ms;
 };
 
-/* A response that is sent in parts, each of which is whole fields of it. */
+/* A response that is sent in parts. Each part consists of whole fields. */
 struct rpc_parts {
-    uint64_t size;       /* of the whole response in protobuf; 0: it has no parts */
-    uint64_t sent;       /* of the parts or chunks before r->answer */
-    bool is_last;        /* r->answer ends it */
-    unsigned last_field; /* for the transport: the number of the last field in those parts */
-    /* For the gateway, which makes the parts of a long r->answer itself; NULL: it does not. */
+    uint64_t size;       /* the protobuf size of the whole response; 0 if it has no parts */
+    uint64_t sent;       /* the total size of the parts or chunks before r->answer */
+    bool is_last;        /* r->answer is the last part */
+    unsigned last_field; /* for the transport: the number of the last field sent so far */
+    /* The writer with which the gateway splits a long r->answer into parts itself, or NULL. */
     struct json_writer *writer;
 };
 
-/* The way of a request to the leader. forward.c owns it. */
+/* The state of a request that is forwarded to the leader. forward.c owns this struct. */
 struct rpc_forwarding {
-    LIST_ENTRY(rpc) same_bucket; /* in etcd.unanswered, while it waits for the answer */
-    uint64_t id;                 /* of the message, and of its answer */
-    uint64_t allowed_ms;         /* for the request with all its tries; 0: it was not forwarded */
+    LIST_ENTRY(rpc) same_bucket; /* in etcd.unanswered, while awaiting the response */
+    uint64_t id;                 /* identifies the message and its response */
+    uint64_t allowed_ms;         /* time limit for all attempts; 0 if not forwarded */
     uint64_t leader;             /* the member that the message was sent to */
-    uint64_t sent_ms;            /* when its last copy was sent */
-    uint64_t repeat_ms;          /* after that, until a request that writes nothing is sent again */
-    uint64_t leader_seen_ms;     /* when that member was last known to lead */
-    rpc_step *after_consulting;  /* see forward_consult_leader; NULL: the leader serves it */
-    bool has_met_non_leader;     /* a member has answered GRPC_NOT_LEADER to this request */
+    uint64_t sent_ms;            /* when the message was last sent */
+    uint64_t repeat_ms;          /* delay from sent_ms until a read-only request is resent */
+    uint64_t leader_seen_ms;     /* when `leader` was last known to be the leader */
+    /* The `next` argument of forward_consult_leader, or NULL if the leader serves the request. */
+    rpc_step *after_consulting;
+    bool has_met_non_leader; /* a member has returned GRPC_NOT_LEADER for this request */
 };
 
-/* The check of the user's right to a lease. lease_rights.c owns it. */
+/* The state of checking the user's permission for a lease. lease_rights.c owns this struct. */
 struct rpc_lease_check {
-    uint64_t id;         /* of the lease that is being checked */
-    bool needs_key;      /* that lease is another user's, as of the last read of its record */
-    bool is_own;         /* likewise */
-    struct bytes owner;  /* likewise */
-    struct bytes others; /* the ids of those that are still to be, as uint64_t and descending */
-    rpc_step *next;      /* when all leases of the request have passed */
+    uint64_t id;         /* the ID of the lease that is being checked */
+    bool needs_key;      /* the lease is another user's, as of the last read of its record */
+    bool is_own;         /* the lease is the caller's, as of that read */
+    struct bytes owner;  /* the lease's owner, as of that read */
+    struct bytes others; /* the lease IDs still to check, as uint64_t in descending order */
+    rpc_step *next;      /* the step to run when all leases of the request have passed */
 };
 
-/* For the log and the metrics, when the rpc is closed (rpc_stats.h). */
+/* Data for the log and the metrics, reported when the RPC is closed (rpc_stats.h). */
 struct rpc_stats {
-    struct stopwatch stopwatch; /* while a step is offloaded, its thread owns this */
+    struct stopwatch stopwatch; /* while a step is offloaded, the pool thread owns this field */
     uint64_t bytes_in, bytes_out;
-    enum grpc_status status; /* as it is counted, also if the client has gone */
+    enum grpc_status status; /* the status to count, even if the client has disconnected */
     bool is_decoded;         /* rpc.request is valid */
     bool is_answered;        /* the transport has sent all output, and the status */
-    bool is_reset;           /* the transport has refused it without a status */
-    bool is_part;            /* of a pipeline, and so a request of its client */
-    struct excess excess;    /* the limit of its user that has refused it */
+    bool is_reset;           /* the transport has rejected the RPC without a status */
+    bool is_part;            /* the RPC is part of a pipeline, and counts as a client's request */
+    struct excess excess;    /* the user's rate limit that rejected the RPC */
     struct bytes unknown_path;
-    /* For caller.address, if the client goes while a step is offloaded. */
+    /* Storage for caller.address, in case the client disconnects while a step is offloaded. */
     char address[sizeof "[]:65535" + ADDRESS_IP_MAX];
 };
 
 struct rpc {
-    /* Set when the rpc begins. */
-    struct api_context *api; /* with the node, the event loop and the feed of watches */
+    /* Fields that are set when the RPC begins. */
+    struct api_context *api; /* gives access to the node, the event loop and the watch feed */
     struct etcd *etcd;
-    const struct rpc_method *method; /* NULL: its path is not known, or has not come yet */
+    const struct rpc_method *method; /* NULL if the path is unknown or has not arrived yet */
     struct rpc_caller caller;
 
-    /* For handlers. */
+    /* Fields for handlers. */
     union rpc_request request;
-    struct bytes request_bytes;    /* as it came, in protobuf */
-    bool is_rewritten;             /* by rpc_rewrite, so these two are not the client's */
-    struct service_result *result; /* of the last wait; valid only within the step after it */
-    struct etcd_header header;     /* for the response, as of the last wait */
-    uint64_t read_index;           /* the entry as of which the last wait has read */
-    struct bytes txn_steps;        /* room for the steps of a transaction (wire/txn.h) */
+    struct bytes request_bytes;    /* the request in protobuf, as received */
+    bool is_rewritten;             /* rpc_rewrite has replaced the client's request */
+    struct service_result *result; /* the last wait's result; valid only in the following step */
+    struct etcd_header header;     /* the response header, as of the last wait */
+    uint64_t read_index;           /* the log index that the last wait's read reflects */
+    struct bytes txn_steps;        /* a buffer for the steps of a transaction (wire/txn.h) */
     struct bytes fetched;          /* the value that rpc_get read, or a transaction's output */
     struct bytes answer;           /* the next response, in protobuf */
-    const struct rpc_hooks *hooks; /* rpc_keep sets these two */
+    const struct rpc_hooks *hooks; /* rpc_keep sets `hooks` and `kept` */
     void *kept;
-    enum grpc_status status; /* rpc_fail sets these two */
+    enum grpc_status status; /* rpc_fail sets `status` and `error` */
     char error[RPC_ERROR_SIZE];
 
-    /* Not for handlers. */
+    /* Fields that handlers must not use. */
     struct rpc_course course;
     struct rpc_input input;
     struct rpc_output output;
@@ -313,31 +319,33 @@ static inline bool rpc_is_offloaded(const struct rpc *r)
     return r->course.state == RPC_OFFLOADED;
 }
 
-/* Whether no request waits for its next step, which would answer it. */
+/* Returns whether the RPC is idle, which means that no request is waiting for its next step. */
 static inline bool rpc_is_idle(const struct rpc *r)
 {
     return r->course.state == RPC_IDLE;
 }
 
-/* Then r->status is final. */
+/* Returns whether the RPC has ended, in which case r->status is final. */
 static inline bool rpc_has_ended(const struct rpc *r)
 {
     return r->course.state == RPC_ENDED;
 }
 
-/* Sets r->kept and r->hooks, once. */
+/* Sets r->kept and r->hooks. Call it at most once for an RPC. */
 void rpc_keep(struct rpc *r, const struct rpc_hooks *hooks, void *state);
-/* Replaces the only request of an rpc by this one, of the same method, and runs the handler again.
- * It may have views of the old one, and of r->fetched. */
+/* Replaces the RPC's only request with `request`, which must be for the same method, and runs the
+ * handler again. The new request may point into the old request and into r->fetched. */
 void rpc_rewrite(struct rpc *r, const void *request);
-/* Marks the requests that have come whole and wait for their turn. A wait that begins after this is
- * late enough for all of them, so their handler need not make one for each. */
+/* Marks the requests that have arrived in full but have not been handled yet. A wait that begins
+ * after this call is recent enough for all marked requests, so the handler need not wait for
+ * each. */
 void rpc_mark_input(struct rpc *r);
-bool rpc_request_is_marked(const struct rpc *r); /* the present one */
-/* Has the rpc go on as far as it can. After a step this happens by itself; call it after responses
- * or a failure that were made outside a step or hook. */
+bool rpc_request_is_marked(const struct rpc *r); /* tests the current request */
+/* Lets the RPC proceed as far as it can. This happens automatically after a step. Call it after
+ * sending responses or failing the RPC outside a step or hook. */
 void rpc_advance(struct rpc *r);
-/* A number that this process has not given out before. They begin at random. */
+/* Returns a number that this process has not returned before. The sequence starts at a random
+ * value. */
 uint64_t rpc_unique_number(struct rpc *r);
 
 #endif

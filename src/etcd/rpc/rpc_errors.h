@@ -1,4 +1,4 @@
-/* rpc_errors.h -- the errors of the service, with etcd's status and text for each. */
+/* rpc_errors.h -- maps the errors of the service layer to etcd's status codes and messages. */
 #ifndef ETCD_RPC_RPC_ERRORS_H
 #define ETCD_RPC_RPC_ERRORS_H
 
@@ -6,13 +6,13 @@
 
 #include "etcd/rpc/rpc.h"
 
-/* Deals with the errors of the last wait. True: the service has given its verdict, which is for the
- * handler to look at: r->result->code is SERVICE_OK, SERVICE_NOT_FOUND or SERVICE_CONDITION_FAILED.
- * If only the leader can give one, this forwards the request there, and the leader's handler
- * answers it. For any other code it fails the rpc. */
+/* Handles the errors of the last wait. Returns true if the handler should continue, which is when
+ * r->result->code is SERVICE_OK, SERVICE_NOT_FOUND or SERVICE_CONDITION_FAILED. If only the leader
+ * can serve the request, it forwards the request, and the leader's handler responds. For any other
+ * code, it fails the RPC. */
 bool rpc_check_result(struct rpc *r);
-/* After a wait, for a change that only the leader makes: whether this member leads. If not, this
- * forwards the request as it does a write. */
+/* Returns whether this member is the leader. If it is not, the request is forwarded like a write.
+ * Call it after a wait, for a change that only the leader makes. */
 bool rpc_check_lead(struct rpc *r);
 
 #endif

@@ -1,5 +1,5 @@
-/* rpc_passwords.h -- the waits of an rpc for an inquiry and for bcrypt (auth/inquiry.h,
- * passwords.h). If too many passwords wait, these fail the rpc. Only the event loop's thread may
+/* rpc_passwords.h -- makes an RPC wait for an inquiry or for bcrypt (auth/inquiry.h, passwords.h).
+ * These functions fail the RPC if too many passwords are queued. Only the event loop's thread may
  * call them. */
 #ifndef ETCD_RPC_RPC_PASSWORDS_H
 #define ETCD_RPC_RPC_PASSWORDS_H
@@ -10,14 +10,16 @@
 #include "base/bytes.h"
 #include "etcd/rpc/rpc.h"
 
-/* For an rpc that is about to be refused; see request_inquire. False: it has had its inquiry, or
- * one is of no use, and so it does not wait. */
+/* Starts an inquiry for an RPC that is about to be rejected (see request_inquire), and runs `next`
+ * afterwards. Returns false without waiting if the RPC has already made an inquiry, or if an
+ * inquiry would not help. */
 bool rpc_inquire(struct rpc *r, const struct new_request *request, rpc_step *next);
 
-/* The password may be a token of that name. `next` finds the token for the client in r->fetched,
- * and its user in r->caller.user. r->fetched is empty if name or password is wrong. */
+/* Verifies a login. The password may also be a token of the named user. `next` finds the client's
+ * new token in r->fetched, and the user in r->caller.user. r->fetched is empty if the name or the
+ * password is wrong. */
 void rpc_log_in(struct rpc *r, struct view name, struct view password, rpc_step *next);
-/* For a password that password_is_valid takes. `next` finds the hash in r->fetched. */
+/* Hashes a password that password_is_valid accepts. `next` finds the hash in r->fetched. */
 void rpc_hash_password(struct rpc *r, struct view password, rpc_step *next);
 
 #endif

@@ -1,4 +1,4 @@
-/* rpc_private.h -- shared by the files of this directory, which run an rpc. */
+/* rpc_private.h -- internal functions that the files of this directory share to run an RPC. */
 #ifndef ETCD_RPC_RPC_PRIVATE_H
 #define ETCD_RPC_RPC_PRIVATE_H
 
@@ -8,24 +8,27 @@
 #include "etcd/rpc/rpc.h"
 
 bool rpc_takes_many_requests(const struct rpc *r);
-/* Whether this member has been without a leader for longer than an election takes. */
+/* Returns whether this member has been without a leader for longer than an election takes. */
 bool rpc_is_cut_off(const struct rpc *r);
 
-/* Calls the handler for the request that is decoded in r->request. */
+/* Calls the handler for the decoded request in r->request. */
 void rpc_handle(struct rpc *r);
-/* The same once more, because users have changed. That is possible while the handler keeps nothing,
- * and has written nothing. */
+/* rpc_handle_again calls the handler again, after the users have changed. This is possible only if
+ * the handler has kept no state (rpc_keep) and has written nothing. */
 bool rpc_can_handle_again(const struct rpc *r);
 void rpc_handle_again(struct rpc *r);
-/* From RPC_IDLE to RPC_WAITING, and back. The second does not advance the rpc. */
+/* These move the RPC from RPC_IDLE to RPC_WAITING, and back. rpc_end_wait does not call
+ * rpc_advance. */
 void rpc_begin_wait(struct rpc *r, const struct rpc_wait *wait);
 void rpc_end_wait(struct rpc *r, const struct rpc_wait *wait);
-/* Milliseconds until a request that has been forwarded must end. UINT64_MAX: it has not been. */
+/* Returns the milliseconds until a forwarded request must end, or UINT64_MAX if the request has not
+ * been forwarded. */
 uint64_t rpc_forwarded_time_left(const struct rpc *r);
 
-/* Waits for a claim of so many bytes, or fails. `next` runs when it is granted; it may be NULL. */
+/* Waits for a memory claim of size `bytes`, or fails the RPC. `next`, which may be NULL, runs when
+ * the claim is granted. */
 void rpc_await_memory(struct rpc *r, uint64_t bytes, rpc_step *next);
-/* The time from now on is for this use. */
+/* Charges the RPC's time from now on to `use` in its stopwatch. */
 void rpc_switch_time(struct rpc *r, enum time_use use);
 
 #endif

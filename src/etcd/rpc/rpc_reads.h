@@ -1,4 +1,4 @@
-/* rpc_reads.h -- reads of the store by an offloaded step (offload.h), after a barrier. */
+/* rpc_reads.h -- reads the store from an offloaded step (offload.h), after rpc_barrier. */
 #ifndef ETCD_RPC_RPC_READS_H
 #define ETCD_RPC_RPC_READS_H
 
@@ -9,15 +9,16 @@
 #include "etcd/rpc/rpc.h"
 #include "server/service/service.h"
 
-/* These read the store as of r->read_index or later, and set the revision in r->header. False: the
- * rpc has failed, or the read is too long for this pool, or has to wait for memory. The step then
- * runs again from its start, so it must change nothing before its read. */
-bool rpc_read_steps(struct rpc *r);                  /* r->fetched: the output of r->txn_steps */
-bool rpc_read_leased(struct rpc *r, uint64_t lease); /* r->fetched: the keys that have the lease */
+/* These read the store as of r->read_index or later, and set the revision in r->header. They return
+ * false if the RPC has failed, or if the read is too long for this pool or must wait for memory. In
+ * the last two cases the step is restarted, so it must change nothing before its read. */
+bool rpc_read_steps(struct rpc *r);                  /* stores the txn output in r->fetched */
+bool rpc_read_leased(struct rpc *r, uint64_t lease); /* puts the lease's keys in r->fetched */
 bool rpc_read_hash(struct rpc *r, uint64_t *hash);
 bool rpc_read_keys_hash(struct rpc *r, struct service_keys_hash *keys);
-/* For a step that reads by other means: its budget, and the check of r->result after that read,
- * with `false` as above. r->answer is kept for the next pool. */
+/* A step that reads by other means takes its work limit from rpc_budget, and afterwards checks
+ * r->result with rpc_check_read, which returns false in the same cases as rpc_read_steps. r->answer
+ * is preserved if the step moves to the next pool. */
 struct budget *rpc_budget(struct rpc *r);
 bool rpc_check_read(struct rpc *r);
 

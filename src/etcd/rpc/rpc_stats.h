@@ -1,22 +1,25 @@
-/* rpc_stats.h -- describes rpcs for api_common: counts.h as they run, request_end.h at the end.
+/* rpc_stats.h -- reports RPCs to api_common: to counts.h while they run, and to request_end.h when
+ * they end.
  *
- * Each rpc of a client is counted, at the member that the client has asked. Of a pipelined stream
- * each request is counted in its place. */
+ * Each RPC of a client is counted on the member that received it from the client. For a pipelined
+ * stream, each request is counted instead of the stream. */
 #ifndef ETCD_RPC_RPC_STATS_H
 #define ETCD_RPC_RPC_STATS_H
 
 #include "etcd/rpc/rpc.h"
 
-/* For an rpc that has a client and a method. */
+/* These three require an RPC that has a client and a method. */
 void rpc_stats_note_start(const struct rpc *r);
-void rpc_stats_note_request(const struct rpc *r);                 /* r->request_bytes */
-void rpc_stats_note_response(const struct rpc *r, uint64_t size); /* also in an offloaded step */
+void rpc_stats_note_request(const struct rpc *r); /* counts r->request_bytes */
+/* An offloaded step may also call this function. */
+void rpc_stats_note_response(const struct rpc *r, uint64_t size);
 
-/* For any rpc, when it ends: sets the status by which it will be counted. */
+/* Sets the status under which the RPC will be counted. Call it for every RPC when the RPC ends. */
 void rpc_stats_note_status(struct rpc *r);
-/* For an rpc that is closed, and is not offloaded. */
+/* Reports an RPC that is closed and is not offloaded. */
 void rpc_stats_note_end(struct rpc *r);
-/* A watch of `key` is refused or limited, and its stream goes on. It counts as a request. */
+/* Counts, as a request, a watch of `key` that was denied or rate-limited while its stream stays
+ * open. */
 void rpc_stats_note_refused_watch(const struct rpc *r, struct view key, enum outcome outcome);
 
 #endif

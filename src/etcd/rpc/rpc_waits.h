@@ -1,7 +1,7 @@
-/* rpc_waits.h -- the reads and writes for which an rpc waits (api_common/calls.h).
+/* rpc_waits.h -- the reads and writes for which an RPC waits (api_common/calls.h).
  *
- * The step `next` finds the outcome in r->result, ->header, ->read_index and ->fetched. It begins
- * with rpc_check_result (rpc_errors.h). */
+ * The step `next` finds the outcome in r->result, r->header, r->read_index and r->fetched. It must
+ * begin with rpc_check_result (rpc_errors.h). */
 #ifndef ETCD_RPC_RPC_WAITS_H
 #define ETCD_RPC_RPC_WAITS_H
 
@@ -14,15 +14,17 @@
 
 void rpc_get(struct rpc *r, struct view key, enum service_consistency consistency, rpc_step *next);
 void rpc_get_lease(struct rpc *r, uint64_t id, enum service_consistency consistency, rpc_step *next);
-/* Waits as a read does, but reads no key: after it the store is as new as `consistency` demands. */
+/* Waits like a read, but reads no key. Afterwards the store is as current as `consistency`
+ * requires. */
 void rpc_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next);
 void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *next);
-void rpc_write_steps(struct rpc *r, rpc_step *next); /* the transaction in r->txn_steps */
-/* For a handler that waits by its own means (rpc_keep). It may send responses meanwhile. When it
- * has answered or failed the rpc it resumes it, which ends the rpc and frees what it keeps. */
+void rpc_write_steps(struct rpc *r, rpc_step *next); /* writes the transaction in r->txn_steps */
+/* rpc_suspend is for a handler that waits by its own means (rpc_keep), and may send responses in
+ * the meantime. After responding or failing the RPC, the handler calls rpc_resume, which ends the
+ * RPC and frees the kept state. */
 void rpc_suspend(struct rpc *r);
 void rpc_resume(struct rpc *r);
-/* Whether rpc_get would probably wait for the disk, and hold all clients up (calls.h). */
+/* Returns whether rpc_get would probably wait for the disk, and so delay all clients (calls.h). */
 bool rpc_reads_are_cold(const struct rpc *r);
 
 #endif

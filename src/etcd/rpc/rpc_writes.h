@@ -4,8 +4,8 @@
 
 #include "etcd/rpc/rpc.h"
 
-/* As rpc_write_steps, but it first claims the memory for the output of the steps. If that is not
- * granted, the rpc fails, and nothing is written. */
+/* Like rpc_write_steps, but first claims the memory for the output of the steps. If the claim is
+ * not granted, the RPC fails and nothing is written. */
 void rpc_write_with_output(struct rpc *r, rpc_step *next);
 
 #endif

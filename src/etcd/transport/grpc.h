@@ -1,4 +1,5 @@
-/* grpc.h -- what HTTP/1.1 needs to know of gRPC. The protocol itself is in etcd.h. */
+/* grpc.h -- recognizes and rejects gRPC requests that arrive over HTTP/1.1. etcd.h declares the
+ * gRPC protocol itself. */
 #ifndef ETCD_TRANSPORT_GRPC_H
 #define ETCD_TRANSPORT_GRPC_H
 
@@ -7,9 +8,10 @@
 #include "base/bytes.h"
 #include "front/request.h"
 
-/* Whether the path is of a service that etcd has, served by raftd or not. */
+/* Returns whether the path belongs to one of etcd's gRPC services, even one that raftd does not
+ * serve. */
 bool grpc_is_path(struct view path);
-/* Answers a request for such a path. */
+/* Rejects an HTTP/1.1 request for a gRPC path. */
 void grpc_refuse_http1(struct http_request *request);
 
 #endif

@@ -1,7 +1,7 @@
-/* watch_encoding.h -- the bytes of a watch's events, in protobuf or in the gateway's JSON.
+/* watch_encoding.h -- encodes the events of a watch in protobuf or in the gateway's JSON.
  *
- * A client may take an event in many parts, so any window of its bytes can be made, at a cost that
- * does not grow with the values outside the window. */
+ * A client may receive an event in many parts, so any byte range (window) of an event can be
+ * encoded separately. The cost does not grow with the size of the values outside the window. */
 #ifndef ETCD_WATCH_WATCH_ENCODING_H
 #define ETCD_WATCH_WATCH_ENCODING_H
 
@@ -16,29 +16,30 @@
 struct watch_event {
     enum etcd_event_type type;
     struct record record;
-    struct record previous; /* it may not exist */
+    struct record previous; /* the record before the change, which may not exist */
 };
 
-/* The bytes begin..end of an event are appended to `out`. */
+/* A request to append the bytes begin..end of an encoded event to `out`. */
 struct event_window {
     struct bytes *out;
     uint64_t begin, end;
-    bool is_first; /* the event is the first of its response */
+    bool is_first; /* the event is the first in its response */
 };
 
 struct watch_encoding {
-    /* A response is its head, one event or more, and the tail. `fields` has all of it but the
-     * events, in protobuf. */
+    /* Appends the head of a response. A response consists of the head, one or more events, and the
+     * tail. `fields` holds all fields of the response except the events, in protobuf. */
     void (*append_head)(struct view fields, struct bytes *out);
-    /* Returns the size of the whole event, which does not depend on the window. */
+    /* Appends a window of the event. Returns the size of the whole event, regardless of the
+     * window. */
     uint64_t (*append_event)(const struct watch_event *event, struct event_window window);
     const char *tail;
 };
 
 extern const struct watch_encoding watch_in_protobuf, watch_in_json;
 
-/* With views of the change. */
+/* Returns the event for a change. The event's views point to the change's data. */
 struct watch_event watch_event_of(const struct key_change *change);
-uint64_t watch_event_size(const struct watch_event *event); /* in protobuf */
+uint64_t watch_event_size(const struct watch_event *event); /* returns the size in protobuf */
 
 #endif

@@ -1,10 +1,11 @@
-/* watch_large.h -- sends a revision that is too large to be gathered in memory.
+/* watch_large.h -- sends a revision that is too large to be collected in memory.
  *
- * A revision is one response, or fragments between which no other response may come: the client for
- * Go would drop those that it has. And both transports put the size of a response before it. So
- * the watch reads the revision from the feed twice. First it measures the responses. Then it has
- * its stream to itself, and makes their bytes as the client takes them. Only the event loop's
- * thread may call these functions. */
+ * A revision is sent as one response, or as fragments with no other response in between, because
+ * the Go client would otherwise drop the fragments that it has received. Both transports also send
+ * the size of a response first. The watch therefore reads the revision from the feed twice. The
+ * first pass measures the responses. In the second pass, the watch has exclusive use of its stream,
+ * and encodes the responses as the client reads them. Only the event loop's thread may call these
+ * functions. */
 #ifndef ETCD_WATCH_WATCH_LARGE_H
 #define ETCD_WATCH_WATCH_LARGE_H
 
@@ -13,17 +14,18 @@
 #include "etcd/watch/watch_stream.h"
 
 enum large_result {
-    LARGE_GOES_ON,  /* the watch needs another turn, also after the last byte */
-    LARGE_WAITING,  /* the feed makes it due */
-    LARGE_GONE,     /* the feed does not have the rest of the revision */
-    LARGE_TOO_LARGE /* for one response; nothing of it was sent */
+    LARGE_GOES_ON,  /* the watch needs another turn, even after the last byte */
+    LARGE_WAITING,  /* the watch must wait until the feed makes it due */
+    LARGE_GONE,     /* the rest of the revision is no longer available from the feed */
+    LARGE_TOO_LARGE /* the revision does not fit in one response; nothing was sent */
 };
 
-/* Makes w->large for the open revision, of which the watch has sent nothing. */
+/* Creates w->large for the revision that the watch is reading. None of it may have been sent
+ * yet. */
 void watch_large_begin(struct range_watch *w);
-/* One turn, if the rpc has room. After the last byte w->large is NULL. */
+/* Runs one turn, if the RPC has output space. After the last byte, w->large is NULL. */
 enum large_result watch_large_continue(struct range_watch *w);
-/* Frees w->large, if there is one. Within a response that fails the rpc. */
+/* Frees w->large, if it exists. Fails the RPC if a response has been sent only in part. */
 void watch_large_end(struct range_watch *w);
 
 #endif
