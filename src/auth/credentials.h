@@ -1,5 +1,4 @@
-/* credentials.h -- what a client sends to prove who it is: "Bearer TOKEN", "Basic ...", or a bare
- * token. */
+/* credentials.h -- parses a client's credentials: "Bearer TOKEN", "Basic ...", or a bare token. */
 #ifndef AUTH_CREDENTIALS_H
 #define AUTH_CREDENTIALS_H
 
@@ -8,14 +7,14 @@
 #include "auth/limits.h"
 #include "base/bytes.h"
 
-/* It must not be copied, since it has views of itself, and of the text that was parsed. */
+/* Do not copy this struct: its views point into the struct itself, or into the parsed text. */
 struct credentials {
-    struct view name;   /* only Basic has one */
-    struct view secret; /* a token, or with a name perhaps a password */
+    struct view name;   /* the user name; empty except for Basic credentials */
+    struct view secret; /* a token or, if there is a name, possibly a password */
     uint8_t decoded[USERS_BASIC_MAX_BYTES];
 };
 
-/* Text that is valid in no other form is a bare token. */
+/* Parses `text`. Any text that is not valid in another form is treated as a bare token. */
 void credentials_parse(struct view text, struct credentials *out);
 
 #endif

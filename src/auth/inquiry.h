@@ -1,16 +1,17 @@
-/* inquiry.h -- what a member does before it refuses a client: it catches up with the leader, since
- * the user or its right may be new, and it checks a password.
+/* inquiry.h -- makes a second authorization attempt before a member rejects a client. The member
+ * catches up with the leader, because the user or its permission may be new, and verifies any
+ * password.
  *
- * A change of users counts at once, on every member, by three rules:
+ * Three rules make a user change take effect immediately on every member:
+ * - A request that would be rejected is authorized again after an inquiry.
+ * - A read is authorized again after its read barrier, if users_version has changed.
+ * - A write is authorized by the leader. A new leader accepts no write that was authorized before
+ *   it had applied the user changes of earlier terms (service_auth.h).
  *
- *     a refusal    is decided again after an inquiry
- *     a read       is decided again after its barrier, if users_version has moved
- *     a write      is decided by the leader. A new leader takes none that was decided before it had
- *                  applied the changes of earlier terms (service_auth.h)
- *
- * All inquiries that wait share one round to the leader, and rounds keep a distance. So wrong
- * tokens cost the leader little, however many there are. Without a leader a member decides by what
- * it has, but sends a client with unknown credentials to another member.
+ * All waiting inquiries share one round trip to the leader (a round), and there is a minimum
+ * interval between rounds. Wrong tokens therefore cost the leader little, however many there are. A
+ * member without a leader decides from its local state, but directs a client with unknown
+ * credentials to another member.
  *
  * Only the event loop's thread may use these functions. */
 #ifndef AUTH_INQUIRY_H
@@ -22,21 +23,22 @@
 #include "auth/users.h"
 #include "front/loop.h"
 
-/* Begins a round: a linearizable read of nothing. It must lead to inquiries_end_round, at once or
- * in a later turn, whether or not the leader answers. */
+/* Begins a round, which is a linearizable read of no key. The callback must ensure that
+ * inquiries_end_round is called, immediately or in a later turn, whether or not the leader
+ * responds. */
 typedef void inquiry_round(void *context);
 
-/* Adds itself to the event loop, which must not run yet. */
+/* Creates the queue of inquiries and adds it to the event loop, which must not be running yet. */
 struct inquiries *inquiries_new(struct loop *loop, struct users *users, struct passwords *passwords,
                                 inquiry_round *round, void *context);
-void inquiries_free(struct inquiries *all); /* after http_stop */
+void inquiries_free(struct inquiries *all); /* call it after http_stop */
 void inquiries_end_round(struct inquiries *all);
 
-/* Calls `ended` in a later turn. Without a login (NULL) the outcome is PASSWORD_WRONG. With one,
- * which is copied, it is that of password_check; but a token of that name is a right password, too,
- * and is given back. */
+/* Begins an inquiry, which calls `ended` in a later turn. If `login` is NULL, the outcome is
+ * PASSWORD_WRONG. Otherwise `login` is copied, and the outcome is that of password_check. A token
+ * of the named user is also accepted as the password, and is then passed to `ended`. */
 struct inquiry *inquiry_begin(struct inquiries *all, const struct login *login, password_ended *ended, void *owner);
-/* Ends it without `ended`. */
+/* Cancels the inquiry without calling `ended`. */
 void inquiry_abandon(struct inquiry *inquiry);
 
 #endif

@@ -1,5 +1,5 @@
-/* key_set.h -- the keys that a list of permissions lets one read, or write: sorted ranges, of which
- * no two overlap or adjoin. */
+/* key_set.h -- the set of keys that a list of permissions allows a user to read, or to write. The
+ * set consists of sorted ranges that neither overlap nor adjoin. */
 #ifndef AUTH_KEY_SET_H
 #define AUTH_KEY_SET_H
 
@@ -10,13 +10,13 @@
 #include "wire/auth.h"
 #include "wire/right.h"
 
-/* The end of a range: the first key that it does not have. */
+/* The exclusive end of a range, that is, the first key after the range. */
 struct key_bound {
     struct view key;
     enum {
-        BOUND_BEFORE, /* that is `key` */
-        BOUND_AFTER,  /* the next one, which has a byte 0 more */
-        BOUND_NONE    /* there is none */
+        BOUND_BEFORE, /* the bound is `key` itself */
+        BOUND_AFTER,  /* the bound is the successor of `key`: `key` followed by a zero byte */
+        BOUND_NONE    /* the range has no upper bound */
     } kind;
 };
 int key_bound_compare(struct key_bound a, struct key_bound b);
@@ -31,17 +31,18 @@ struct key_set {
     size_t count;
 };
 
-/* `right` is RIGHT_READ or RIGHT_WRITE. */
+/* Returns whether `access` includes the permission, which is RIGHT_READ or RIGHT_WRITE. */
 bool key_set_access_gives(enum auth_access access, enum right right);
-/* `permissions` is a sorted list (wire/auth.h). The set has views of it. */
+/* Builds the set from `permissions`, a sorted list (wire/auth.h). The set points into that list. */
 void key_set_init(struct key_set *set, struct view permissions, enum right right);
 void key_set_clear(struct key_set *set);
-/* The first key from `from` on that the set lacks. */
+/* Returns the first key at or after `from` that is not in the set. */
 struct key_bound key_set_reach(const struct key_set *set, struct key_bound from);
 
-/* For the union of several sets. Appends to an array the extents that may overlap `keys`. */
+/* Appends the set's extents that may overlap `keys` to the array `extents`. Call it for several
+ * sets to collect their union. */
 void key_set_collect(const struct key_set *set, struct key_extent keys, struct bytes *extents);
-/* Sorts such an array, and returns whether its extents together contain all of `keys`. */
+/* Sorts an array from key_set_collect, and returns whether its extents together cover `keys`. */
 bool key_extents_cover(struct bytes *extents, struct key_extent keys);
 
 #endif

@@ -10,10 +10,10 @@
 /* Maximum size of the users file. */
 #define USERS_FILE_MAX_MIB   4
 #define USERS_FILE_MAX_BYTES (USERS_FILE_MAX_MIB << 20)
-/* Permissions of all users together. */
+/* Maximum permissions in the users file, for all users together. */
 #define USERS_RIGHTS_MAX 10000
-/* Bytes of a token user's name, with the NUL. It affects the hash of the users file, which members
- * compare. */
+/* Maximum size of a token user's name, including the NUL. This size affects the hash of the users
+ * file, which members compare. */
 #define USER_NAME_SIZE 64
 /* Length up to which the base64 of "NAME:SECRET" is read. bcrypt would ignore the rest. */
 #define USERS_BASIC_MAX_BYTES 384
@@ -38,10 +38,10 @@ _Static_assert(AUTH_NAME_MAX < CERTIFICATE_NAME_SIZE, "so has the name of a user
 /* Maximum bcrypt threads. Below this limit, bcrypt gets half of the CPUs. */
 #define PASSWORD_THREADS_MAX 4
 /* Queued password checks, in total and per address. Further checks are rejected as busy, except for
- * the first from an address. */
+ * the first check from an address. */
 #define PASSWORDS_WAITING_MAX       8192
 #define PASSWORDS_WAITING_OF_IP_MAX 1024
-/* The longest wait for a thread, which checks about 2000 passwords in that time. */
+/* The longest wait for a bcrypt thread. A thread checks about 2000 passwords in that time. */
 #define PASSWORD_WAIT_MS 120000
 /* The longest wait of a throttled login. */
 #define PASSWORD_THROTTLED_MS 10000
@@ -58,14 +58,16 @@ _Static_assert(USERS_BASIC_MAX_BYTES % 4 == 0, "longer credentials are cut betwe
 /* Capacity of a leaky bucket of login failures, and the interval at which one failure drains. */
 #define LOGIN_FAILURES_BURST 10u
 #define LOGIN_FAILURE_MS     1000u
-/* Buckets for name and address pairs, buckets that one address can reach, and buckets for names. */
+/* Leaky buckets for combinations of name and address, how many of those buckets one address can
+ * reach, and leaky buckets for names. */
 #define LOGIN_ADDRESS_BUCKETS    32768u
 #define LOGIN_BUCKETS_OF_ADDRESS 64u
 #define LOGIN_NAME_BUCKETS       4096u
 
 /* ---- inactive users ---- */
 
-/* Names that fit into the message of users_lockout at their maximum length. It counts the rest. */
+/* User names that fit into the message of users_lockout at their maximum length. The message only
+ * counts any further users. */
 #define LOCKOUT_NAMES_MAX 3u
 
 /* ---- inquiries: a member catches up before it rejects a client ---- */
@@ -81,13 +83,14 @@ _Static_assert(USERS_BASIC_MAX_BYTES % 4 == 0, "longer credentials are cut betwe
 /* Slack before a sweep frees idle meters, which have no watches and empty buckets. A sweep runs
  * when the meters exceed twice the number left by the last sweep by this amount. */
 #define THROTTLE_IDLE_METERS 256u
-/* Attempts of the same release that may exceed a rate limit, and their time window. This allows for
- * retries. */
+/* Attempts at the same release (throttle.h) that may exceed a rate limit, and their time window.
+ * This allows for retries. */
 #define THROTTLE_RELEASE_TRIES 4u
 #define THROTTLE_RELEASE_MS    1000
-/* Releases that are remembered for that purpose. */
+/* Recent releases that are remembered in order to count those attempts. */
 #define THROTTLE_RECENT_RELEASES 1024u
-/* Retry-After for a rejected watch. It is unknown when another watch will end. */
+/* Retry-After for a rejected watch. It is a constant, because nothing predicts when another watch
+ * will end. */
 #define THROTTLE_WATCH_RETRY_S 1
 
 #endif

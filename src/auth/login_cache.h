@@ -1,18 +1,21 @@
-/* login_cache.h -- remembers correct passwords, and throttles wrong ones.
+/* login_cache.h -- caches correct passwords, and throttles wrong ones.
  *
- * The two belong together. A cached password is accepted at once, so a client that gets no
- * immediate answer has learnt that its guess was wrong, and need not wait for bcrypt. A password
- * therefore counts as a failure as soon as it misses the cache, until bcrypt confirms it. The same
- * password counts only once, so a client with an outdated configuration delays nobody.
+ * The cache and the throttling depend on each other. A cached password is accepted immediately, so
+ * a client that gets no immediate response has learnt that its guess was wrong, and need not wait
+ * for bcrypt. A password therefore counts as a failure as soon as it misses the cache, until bcrypt
+ * confirms it. The same password counts only once, so a client with an outdated configuration
+ * delays nobody.
  *
- * Failures are counted twice, each time in a leaky bucket:
+ * Each failure is counted in two leaky buckets:
+ * - One for the name at the client's address. While it is full, no password for that name from that
+ *   address is checked.
+ * - One for the name at all addresses. While it is full, each new address needs its own bcrypt
+ *   check.
  *
- *     for a name at one address    while the bucket is full, no password is looked at
- *     for a name at all addresses  while it is full, each new address needs its own bcrypt
+ * Failures at one address therefore lock out nobody at another address. An unknown name is treated
+ * like an existing user.
  *
- * So failures at one address lock nobody out at another. An unknown name is treated like a user.
- *
- * One thread uses a cache. Times are by clock_now_ms. */
+ * A single thread uses a cache. All times come from clock_now_ms. */
 #ifndef AUTH_LOGIN_CACHE_H
 #define AUTH_LOGIN_CACHE_H
 
@@ -28,7 +31,7 @@ struct login {
     const char *ip;
 };
 
-/* The place of a login in the cache. */
+/* The two cache keys of a login: one for the client's address, and one for all addresses. */
 struct login_key {
     struct login_slot {
         uint8_t digest[USERS_HASH_SIZE];
@@ -39,23 +42,25 @@ struct login_key {
 enum login_verdict {
     LOGIN_CORRECT,
     LOGIN_WRONG,
-    LOGIN_UNVERIFIED, /* bcrypt has to decide */
-    LOGIN_THROTTLED   /* ask again later */
+    LOGIN_UNVERIFIED, /* the password must be checked with bcrypt */
+    LOGIN_THROTTLED   /* too many failures; try again later */
 };
 
-/* With a random seed, no client can compute which address shares the bucket of another. */
+/* Returns an empty cache. `seed` should be random, so that no client can compute which addresses
+ * share a bucket. */
 struct login_cache *login_cache_new(uint64_t seed);
 void login_cache_free(struct login_cache *cache);
 
-/* `hash` is the user's bcrypt hash, or "". It has a salt, so a new password makes new keys. */
+/* Returns the cache keys of the login. `hash` is the user's bcrypt hash, or "". The hash is salted,
+ * so setting a password changes the keys. */
 struct login_key login_key_of(const struct login_cache *cache, const struct login *login, const char *hash);
 
 bool login_cache_is_throttled(const struct login_cache *cache, const struct login_key *key, uint64_t now_ms);
-/* Counts a failure if it returns LOGIN_UNVERIFIED for the first time. */
+/* Looks up a login. Counts a failure the first time that it returns LOGIN_UNVERIFIED for `key`. */
 enum login_verdict login_cache_ask(struct login_cache *cache, const struct login_key *key, uint64_t now_ms);
-/* The password is correct: remembers it, and takes its failure back. */
+/* Records that the password is correct, and cancels the failure that was counted for it. */
 void login_cache_confirm(struct login_cache *cache, const struct login_key *key);
-/* The password is wrong, so its address needs no further bcrypt for it. */
+/* Records that the password is wrong, so that it needs no further bcrypt check at this address. */
 void login_cache_reject(struct login_cache *cache, const struct login_key *key);
 
 #endif

@@ -1,8 +1,8 @@
 /* passwords.h -- hashes and checks passwords with bcrypt, for both APIs.
  *
- * That takes some 60 ms, so it is done in a pool, behind a bounded queue in which addresses take
- * turns. A name without a password costs the same time. login_cache.h spares most logins that work,
- * and makes a client wait after too many failures.
+ * bcrypt takes about 60 ms, so it runs in a thread pool, behind a bounded queue that serves client
+ * addresses in turn. A check takes equally long for a name that has no password. login_cache.h lets
+ * most logins skip bcrypt, and delays a client after too many failures.
  *
  * Only the event loop's thread may use these functions. */
 #ifndef AUTH_PASSWORDS_H
@@ -17,29 +17,31 @@
 
 enum password_outcome {
     PASSWORD_DONE,
-    PASSWORD_WRONG, /* or its name has none */
-    PASSWORD_BUSY   /* too many wait, or it has waited too long */
+    PASSWORD_WRONG, /* the password is wrong, or the name has no password */
+    PASSWORD_BUSY   /* too many jobs are waiting, or this job has waited too long */
 };
-/* `text` is the token of the login, or the hash that was asked for; "" unless it is done. The job
- * is gone. */
+/* The completion callback of a job, which the owner must no longer use. For PASSWORD_DONE, `text`
+ * is the login token or the requested hash. Otherwise it is "". */
 typedef void password_ended(void *owner, enum password_outcome outcome, const char *text);
 
-/* Adds itself to the event loop, which must not run yet. */
+/* Creates the password queue and adds it to the event loop, which must not be running yet. */
 struct passwords *passwords_new(struct loop *loop, struct users *users);
-void passwords_free(struct passwords *all); /* after http_stop */
+void passwords_free(struct passwords *all); /* call it after http_stop */
 
-/* At most PASSWORD_MAX_BYTES, none of which is 0. Any thread. */
+/* Returns whether the password has at most PASSWORD_MAX_BYTES and contains no zero byte. Any thread
+ * may call it. */
 bool password_is_valid(struct view password);
-/* Whether the cache accepts the password. If so, *out has the token of the login. */
+/* Returns whether the cache accepts the password. If so, *out contains the login token. */
 bool passwords_recall(struct passwords *all, const struct login *login, struct user_password *out);
 
-/* Both copy their arguments, and call `ended` in a later turn. The second takes a valid
- * password. */
+/* password_check starts a job that verifies a login, and password_hash starts one that hashes a
+ * password, which must satisfy password_is_valid. Both functions copy their arguments, and call
+ * `ended` in a later turn. */
 struct password_job *password_check(struct passwords *all, const struct login *login, password_ended *ended,
                                     void *owner);
 struct password_job *password_hash(struct passwords *all, struct view password, const char *ip, password_ended *ended,
                                    void *owner);
-/* Ends a job without `ended`. */
+/* Cancels a job without calling `ended`. */
 void password_abandon(struct password_job *job);
 
 #endif

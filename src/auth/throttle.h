@@ -1,17 +1,19 @@
-/* throttle.h -- holds each user to its limits (struct rate_limits), at this member alone.
+/* throttle.h -- enforces each user's rate limits (struct rate_limits), separately on each member.
  *
- * A limit of a rate is a leaky bucket that takes the amount of one second. A request passes if the
- * bucket is not full, and is then added whole. So a write of any size can pass, and the later ones
- * wait until it has leaked out.
+ * A rate limit is a leaky bucket that holds one second's allowance. A request is admitted if the
+ * bucket is not full, and is then added in full. A write of any size can therefore be admitted, and
+ * later writes wait until it has drained.
  *
- * An API answers a refused request at the event loop's next tick. Answered at once, a client that
- * repeats without a pause would keep the event loop as busy as without a limit.
+ * The APIs respond to a rejected request at the event loop's next tick. With an immediate response,
+ * a client that retries without a pause would keep the event loop as busy as it would without a
+ * limit.
  *
- * A release passes even beyond a limit, or other users would wait for a lock that nobody needs. A
- * request is a release if a read shows that it will delete one expiring key, or one lease. The
- * expiry would cost a log entry too, so releases give a user few additional writes.
+ * A release is admitted even beyond a limit, because other users would otherwise wait for a lock
+ * that nobody needs. A request is a release if a read shows that it will delete one key with a TTL,
+ * or one lease. The expiry would also cost a log entry, so releases give a user few additional
+ * writes.
  *
- * Only the event loop uses it. Times are by clock_now_ms. */
+ * Only the event loop may use these functions. All times come from clock_now_ms. */
 #ifndef AUTH_THROTTLE_H
 #define AUTH_THROTTLE_H
 
@@ -24,17 +26,19 @@
 
 enum limit_kind { LIMIT_NONE, LIMIT_REQUESTS, LIMIT_WRITE_BYTES, LIMIT_WATCHES };
 
-/* The limit that has refused a request. All zero: none has. */
+/* The rate limit that a request has exceeded. The struct is zeroed if no limit was exceeded. */
 struct excess {
     enum limit_kind kind;
     uint64_t limit;
     uint64_t retry_after_s; /* at least 1 */
 };
-const char *excess_cause(const struct excess *excess);  /* "requests", "write_bytes" or "watches" */
-struct why excess_explain(const struct excess *excess); /* in ASCII, without the user's name */
+/* Returns the error's cause: "requests", "write_bytes" or "watches". */
+const char *excess_cause(const struct excess *excess);
+/* Returns the error message, which is ASCII and does not contain the user's name. */
+struct why excess_explain(const struct excess *excess);
 
 struct throttled_user {
-    const char *name; /* "": it is not known, and has no limits */
+    const char *name; /* "" for an unknown user, which has no rate limits */
     struct rate_limits limits;
 };
 
@@ -45,34 +49,37 @@ static inline struct throttled_user throttled_user_of(struct users *users, const
 
 struct throttle;
 struct throttle *throttle_new(void);
-void throttle_free(struct throttle *t); /* after all watches are closed */
+void throttle_free(struct throttle *t); /* call it after all watches are closed */
 
-/* ---- each of these returns whether the request passes, and else sets *excess ---- */
+/* ---- admission: each function returns true, or sets *excess and returns false ---- */
 
 bool throttle_take_request(struct throttle *t, struct throttled_user user, uint64_t now_ms, struct excess *excess);
-/* A request that may write. A refused one counts for neither limit. */
+/* Admits a request that may write. A rejected request counts against neither the request limit nor
+ * the write limit. */
 bool throttle_take_write(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms,
                          struct excess *excess);
-/* A meter has all that one user has taken. Watches count also without a limit, which may be set
- * while they are open. *meter is for throttle_close_watch, and NULL for a user without a name. */
+/* A meter records one user's consumption. throttle_open_watch counts a watch even if the user has
+ * no limit, because a limit may be set while the watch is open. It sets *meter for
+ * throttle_close_watch, or to NULL for a user without a name. */
 struct meter;
 bool throttle_open_watch(struct throttle *t, struct throttled_user user, uint64_t now_ms, struct meter **meter,
                          struct excess *excess);
 
-/* ---- afterwards ---- */
+/* ---- after the admission decision ---- */
 
 struct throttled_release {
     struct view key;   /* empty for a lease */
-    uint64_t revision; /* of the key; or the id of the lease */
-    uint64_t bytes;    /* of the request */
+    uint64_t revision; /* the key's revision, or the lease's ID */
+    uint64_t bytes;    /* the size of the request */
 };
-/* Counts a release that throttle_take_write has refused. False: it stays refused, since several
- * copies of it have just passed. They all read the key before the first deletes it. */
+/* Admits and counts a release that throttle_take_write has rejected. Returns false if the release
+ * stays rejected because several copies of it have just been admitted. That can happen when all
+ * copies read the key before the first one deletes it. */
 bool throttle_take_release(struct throttle *t, struct throttled_user user, struct throttled_release release,
                            uint64_t now_ms);
-/* For the part of a body that has come after throttle_take_write. */
+/* Counts the part of a request body that has arrived after throttle_take_write. */
 void throttle_add_written(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms);
-void throttle_close_watch(struct meter *meter); /* NULL is fine */
+void throttle_close_watch(struct meter *meter); /* `meter` may be NULL */
 
 unsigned throttle_meter_count(const struct throttle *t); /* for tests */
 

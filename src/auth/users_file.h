@@ -1,5 +1,5 @@
-/* users_file.h -- reads the file of -users (raftd-security(7)) into a sorted list of permissions.
- * It keeps no state; users.c makes accounts of the list. */
+/* users_file.h -- parses the users file (-users, raftd-security(7)) into a sorted list of
+ * permissions. The module keeps no state; users.c turns the list into accounts. */
 #ifndef AUTH_USERS_FILE_H
 #define AUTH_USERS_FILE_H
 
@@ -12,38 +12,41 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
-/* One right of one holder: a token, or the name of a line that has no token. */
+/* One permission of one user. The user is identified by a token, or by name if its line has no
+ * token. */
 struct permission {
     struct user user;
     enum right right;
-    uint8_t *prefix; /* its own */
+    uint8_t *prefix; /* owned by this struct */
     size_t prefix_size;
 };
 
 struct permissions {
-    struct permission *items;          /* by token, then by name, then by prefix */
-    const struct permission **by_name; /* the same by name, and then in that order */
+    struct permission *items; /* sorted by token, then by name, then by prefix */
+    /* Pointers to `items`, sorted by name and then in the order of `items`. */
+    const struct permission **by_name;
     size_t count;
-    struct why doubt; /* about the first right that is hardly what was meant; "": there is none */
+    /* A warning about the first permission that is probably a mistake, or empty. */
+    struct why doubt;
 };
 
-/* A line needs no token where a certificate can name its user. */
+/* Whether each line needs a token. Tokens are optional if certificates can identify users. */
 enum tokens { TOKENS_NEEDED, TOKENS_OPTIONAL };
 
-/* Empty: the permission is for all keys. */
+/* Returns the permission's prefix, which is empty if the permission covers all keys. */
 static inline struct view permission_prefix(const struct permission *g)
 {
     return view_of(g->prefix, g->prefix_size);
 }
 
-/* *out gets at least one permission; the caller clears it. ERR_INVALID, or the error of
- * fopen. */
+/* Reads the users file. On success, *out has at least one permission, and the caller clears it with
+ * users_file_clear. Returns ERR_INVALID for an invalid file, or the error of fopen. */
 int users_file_read(const char *path, enum tokens tokens, struct permissions *out, struct why *why);
 void users_file_clear(struct permissions *p);
 /* Adds an account for each user. */
 void users_file_fill(const struct permissions *p, struct accounts *out);
-/* Appends what they mean. The bytes are a format: members compare their hash, also with members of
- * other releases. */
+/* Appends a canonical encoding of the permissions. The encoding must not change, because members
+ * compare its hash, even with members of other releases. */
 void users_file_encode(const struct permissions *p, struct bytes *out);
 
 #endif
