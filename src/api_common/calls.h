@@ -1,8 +1,8 @@
-/* calls.h -- the calls of the service (service.h) that the event loop has open, for both APIs.
+/* calls.h -- manages the event loop's pending calls to the service (service.h), for both APIs.
  *
- * A call reads or writes without blocking. The calls of one turn of the event loop begin together,
- * with one taking of the node's lock, and so their writes share a batch. Only the event loop's
- * thread may use these functions. */
+ * A call reads or writes without blocking. All calls from one turn of the event loop begin
+ * together, under a single acquisition of the node's mutex, so their writes share a batch. Only the
+ * event loop's thread may use these functions. */
 #ifndef API_COMMON_CALLS_H
 #define API_COMMON_CALLS_H
 
@@ -17,9 +17,10 @@
 
 struct call {
     struct calls *all;
-    struct service_call *service; /* say with service_call_get, _write ... what it is to do */
-    /* Called with the outcome in all->result, and in *value. It may free the call, or begin it
-     * again. */
+    /* The operation; set it up with service_call_get, service_call_write or a similar function. */
+    struct service_call *service;
+    /* The completion callback. It finds the outcome in all->result, and a value that was read in
+     * *value. It may free the call, or begin it again. */
     void (*ended)(void *owner);
     void *owner;
     struct bytes *value;
@@ -31,39 +32,41 @@ struct call {
 struct calls {
     struct node *node;
     struct loop *loop;
-    /* All calls share it. The stamp of a call that succeeds at its first try is the one that the
-     * service wrote here when calls last began, with the index of the call. */
+    /* The result buffer that all calls share. If a call succeeds at its first attempt, its stamp is
+     * the one that the service wrote here when calls last began, with the call's own index. */
     struct service_result *result;
     LIST_HEAD(call_list, call) open;
-    struct call_list waits; /* open, too, but there may be thousands: only ticks look at them */
-    uint64_t due_us;        /* when one of `open` has something to do, at the earliest */
+    /* The open calls from call_begin_wait. There may be thousands, so only ticks check them. */
+    struct call_list waits;
+    uint64_t due_us; /* the earliest time at which a call in `open` has work to do */
     unsigned unbegun_count;
     struct service_call *unbegun[CALLS_BEGUN_TOGETHER];
-    struct call_list spares; /* most requests need a call, so freed ones are kept for the next */
+    struct call_list spares; /* freed calls, kept for reuse because most requests need a call */
     unsigned spare_count;
 
-    bool has_read;          /* in this turn */
-    long disk_faults;       /* pages that this thread has waited for so far */
-    uint64_t cold_until_ms; /* for calls_store_is_cold */
+    bool has_read;          /* calls_note_read has been called in this turn */
+    long disk_faults;       /* the number of pages for which this thread has waited for the disk */
+    uint64_t cold_until_ms; /* the time until which calls_store_is_cold is true */
 };
 
 void calls_init(struct calls *all, struct node *node, struct loop *loop, struct service_result *result);
-void calls_free_spares(struct calls *all); /* after http_stop */
+void calls_free_spares(struct calls *all); /* call it after http_stop */
 
-/* The call notes its waits in the stopwatch. */
+/* Returns a new call, which records its waiting times in `stopwatch`. */
 struct call *call_new(struct calls *all, void (*ended)(void *owner), void *owner, struct bytes *value,
                       struct stopwatch *stopwatch);
-void call_free(struct call *call); /* not while it is open; NULL is fine */
+void call_free(struct call *call); /* the call must not be open; `call` may be NULL */
 
 void call_begin(struct call *call);
-/* For service_call_wait. Its time may end as much as a tick late. */
+/* Begins a call that was set up with service_call_wait. It may time out up to one tick late. */
 void call_begin_wait(struct call *call);
-/* Ends an open call without `ended`. A write may still be applied. */
+/* Ends an open call without calling `ended`. A write may still be applied. */
 void call_abandon(struct call *call);
 
-/* A read that waits for the disk delays all clients. After calls_note_read the event loop looks
- * whether that has happened. If so, the store is larger than the memory, and counts as cold for a
- * while: reads should then be left to workers. */
+/* Records that the event loop has read the store in this turn. A read that waits for the disk
+ * delays all clients, so the event loop then checks whether it has waited. If so, the store is
+ * larger than the memory, and calls_store_is_cold returns true for CALLS_COLD_MS. During that time,
+ * reads should run in workers. */
 void calls_note_read(struct calls *all);
 bool calls_store_is_cold(const struct calls *all);
 

@@ -1,6 +1,5 @@
-/* context.h -- what the handlers of both APIs work with: the node, the HTTP server, the calls of
- * the service that the event loop has open, the feed of watches, the counts, and the buffers of
- * each thread. */
+/* context.h -- the state that the handlers of both APIs share: the node, the HTTP server, the event
+ * loop's pending service calls, the watch feed, the counters, and each thread's buffers. */
 #ifndef API_COMMON_CONTEXT_H
 #define API_COMMON_CONTEXT_H
 
@@ -20,61 +19,66 @@
 
 struct api_options {
     uint64_t max_value_size;
-    unsigned max_txn_ops; /* items in each list of etcd's Txn */
-    /* The server is for this machine alone, so browsers must use a local name (screening.c). */
+    unsigned max_txn_ops; /* the maximum number of items in each list of etcd's Txn */
+    /* The server serves only this machine, so browsers must use a local host name (screening.c). */
     bool local_only;
-    const char *cors;            /* comma-separated origins, as browsers send them; NULL: none */
-    bool as_etcd;                /* the server was started with etcd's flags */
-    unsigned watch_progress_ms;  /* how often a watch without changes is told the revision */
-    unsigned progress_notify_ms; /* the same for the etcd API */
-    const char *peer_url;        /* reported by MemberList for this member; NULL: http://PEER */
-    uint64_t slow_request_ms;    /* 0: no request counts as slow */
+    const char *cors; /* comma-separated origins, as browsers send them, or NULL for none */
+    bool as_etcd;     /* the server was started with etcd's flags */
+    /* The interval at which an idle HTTP watch is sent the current revision. */
+    unsigned watch_progress_ms;
+    /* The interval of progress notifications for a watch of the etcd API. */
+    unsigned progress_notify_ms;
+    const char *peer_url; /* this member's URL in MemberList, or NULL for http://PEER */
+    /* The duration from which a request is slow; 0 means that no request is slow. */
+    uint64_t slow_request_ms;
 };
 
 struct api_context {
-    /* These never change, so any thread may read them. */
+    /* The fields of this group never change, so any thread may read them. */
     struct api_options options;
     struct node *node;
     struct users *users;
     struct http *http;
-    int64_t started_s; /* by the wall clock */
+    int64_t started_s; /* the start time, by the wall clock */
 
-    /* The event loop's thread alone uses these. */
+    /* Only the event loop's thread uses the fields of this group. */
     struct loop *loop;
     struct scratch *scratch;
     struct calls calls;
     struct passwords *passwords;
     struct inquiries *inquiries;
     struct inquiry_barrier *inquiry_barrier;
-    bool has_missed_leader; /* in the last round of inquiries */
+    bool has_missed_leader; /* the last round of inquiries did not reach the leader */
     struct watches watches;
     struct counts *counts;
     struct samples samples;
     struct throttle *throttle;
 
-    /* One for each thread that runs handlers: first the event loop, then the workers. */
+    /* The buffers of each thread that runs handlers: first the event loop, then the workers. */
     unsigned scratch_count;
     struct scratch *scratches;
 };
 
 /* The buffers of one thread that runs handlers. The event loop uses its buffers for all requests,
- * so their content lasts only until a step returns. */
+ * so their content is valid only until a handler's step returns. */
 struct scratch {
     struct api_context *api;
-    struct service_result result; /* of the last call of the service */
-    struct bytes value;           /* of the key that was read */
-    struct bytes text;            /* the body of an answer */
+    struct service_result result; /* the result of the last service call */
+    struct bytes value;           /* the value of the key that was read */
+    struct bytes text;            /* the body of a response */
 };
 
-/* Adds the calls, watches and sampling to the event loop of `http`, which must not run yet. Until
- * api_context_free the table of users follows the store of `node`. */
+/* Creates the context, and adds the calls, watches and sampling to the event loop of `http`, which
+ * must not be running yet. Until api_context_free, `users` is kept up to date with the store of
+ * `node`. */
 struct api_context *api_context_new(const struct api_options *o, struct node *node, struct users *users,
                                     struct http *http);
-void api_context_free(struct api_context *api); /* after http_stop; NULL is fine */
+void api_context_free(struct api_context *api); /* call it after http_stop; `api` may be NULL */
 
-/* That of the thread which runs the present step of the request. */
+/* Returns the buffers of the thread that runs the request's current step. */
 struct scratch *scratch_of(const struct http_request *request);
-/* The function `answered` of a protocol of HTTP/1.1: frees what a large request has left there. */
+/* Shrinks the thread's buffers if a large request has enlarged them. An HTTP/1.1 protocol uses this
+ * function as its `answered` callback. */
 void scratch_trim(struct http_request *request);
 
 #endif

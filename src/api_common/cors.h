@@ -6,10 +6,11 @@
 
 #include "front/request.h"
 
-/* Whether the request has an Origin header, and -cors lists it. */
+/* Returns whether the request has an Origin header that -cors lists. */
 bool cors_allows(const struct http_request *r);
 bool cors_is_allowed_preflight(const struct http_request *r);
-/* Call it once, before any check, so that errors have the headers too. */
+/* Adds the CORS headers to the response. Call it once, before any check of the request, so that
+ * error responses also have the headers. */
 void cors_add_headers(struct http_request *r);
 
 #endif

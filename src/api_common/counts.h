@@ -1,8 +1,8 @@
-/* counts.h -- the one table in which a member counts the requests of its clients, for both APIs.
- * /metrics, with raftd's names and with etcd's, and /activity are views of it.
+/* counts.h -- the table in which a member counts the client requests of both APIs. /activity and
+ * /metrics, with raftd's metric names and with etcd's, are views of this table.
  *
- * Only the event loop uses it, so it has no lock. A request counts once, at the member that its
- * client has asked. */
+ * Only the event loop uses the table, so it has no lock. A request is counted once, on the member
+ * to which its client sent it. */
 #ifndef API_COMMON_COUNTS_H
 #define API_COMMON_COUNTS_H
 
@@ -18,63 +18,67 @@
 #include "base/stopwatch.h"
 #include "front/request.h"
 
-#define STATUS_CLASSES 6 /* 1xx to 5xx, by their first digit */
+#define STATUS_CLASSES 6 /* 1xx to 5xx, indexed by their first digit */
 
 struct type_counts {
     struct request_type type;
 
-    /* Of each request. */
+    /* The fields of this group count individual requests. */
     uint64_t outcomes[OUTCOMES];
     uint64_t slow;
-    struct histogram durations; /* histogram_own_scale */
+    struct histogram durations; /* uses histogram_own_scale */
     struct time_spent spent;
 
-    /* As etcd counts, if the type has a grpc_path: with the JSON gateway, and a stream as one. */
+    /* The fields of this group count as etcd does, and only for a type with a grpc_path. They
+     * include requests to the JSON gateway, and count a stream once. */
     uint64_t started;
     uint64_t handled[GRPC_CODES];
-    struct histogram handling; /* histogram_call_scale */
+    struct histogram handling; /* uses histogram_call_scale */
 };
 
-/* Of the requests and streams whose client got a status. */
+/* The counters of one HTTP method, for the requests and streams whose client received a status. */
 struct method_counts {
     uint64_t answers[STATUS_CLASSES];
-    struct histogram durations; /* histogram_own_scale */
+    struct histogram durations; /* uses histogram_own_scale */
 };
 
-/* Without redirects and rejections. They take almost no time, and would lower the mean latency. */
+/* Counters that exclude redirected and rejected requests, which take almost no time and would lower
+ * the mean latency. */
 struct served_counts {
     uint64_t reads, writes, write_us;
 };
 
 struct counts {
-    /* Since the start. */
+    /* The counters of this group are totals since the member started. */
     unsigned type_count;
     struct type_counts by_type[REQUEST_TYPES_MAX];
     struct method_counts by_method[METHODS];
     struct served_counts served;
-    /* Of etcd's messages in protobuf. A watch lasts for days, so they are added as they pass. */
+    /* The total size of the etcd API's protobuf messages. A watch can last for days, so each
+     * message is added when it is received or sent. */
     uint64_t message_bytes_in;
-    _Atomic uint64_t message_bytes_out; /* threads of the pools add to it, too */
+    _Atomic uint64_t message_bytes_out; /* atomic because pool threads also add to it */
 
-    struct activity *last_minute; /* by client, user and prefix */
+    struct activity *last_minute; /* the load by client, user and prefix */
     struct slow_requests last_slow;
-    uint64_t slow_us; /* a request that takes so long is slow; 0: none is */
+    /* The duration from which a request is slow; 0 means that no request is slow. */
+    uint64_t slow_us;
 };
 
 struct counts *counts_new(uint64_t slow_ms);
 void counts_free(struct counts *counts);
 
-/* Before the event loop runs: returns the type with this name, and gives it a row if it is new. The
- * texts have to last. */
+/* Returns the request type that has the name of `type`, and adds a row for it if it is new. Call it
+ * before the event loop runs. The strings in `type` are not copied. */
 const struct request_type *counts_define(struct counts *counts, struct request_type type);
 
-/* A request or stream of a type with a grpc_path has begun. */
+/* Counts the start of a request or stream whose type has a grpc_path. */
 void counts_add_start(struct counts *counts, const struct request_type *type);
-/* For request_ended. */
+/* Counts a finished request. request_ended calls it. */
 void counts_add_end(struct counts *counts, const struct ended_request *request);
 
 bool counts_deem_slow(const struct counts *counts, const struct ended_request *request);
-/* Whether type_counts.handling is kept for this type. */
+/* Returns whether the histogram type_counts.handling is maintained for this type. */
 bool counts_have_handling(const struct request_type *type);
 
 #endif

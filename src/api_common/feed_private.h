@@ -6,42 +6,53 @@
 
 /* ---- feed.c ---- */
 
-struct history_place watch_place(const struct watch *w); /* of the first change that it may lack */
-/* The watch has had all its changes before that place. */
+/* Returns the position of the first change that the watch may not have received. */
+struct history_place watch_place(const struct watch *w);
+/* Records that the watch has received all its changes before the given position. */
 void watch_move_to(struct watch *w, struct history_place place);
-bool watch_has_had_all(const struct watch *w); /* that the feed has seen */
+/* Returns whether the watch has received all its changes that the feed has examined. */
+bool watch_has_had_all(const struct watch *w);
 
 /* ---- feed_memory.c ---- */
 
-/* Keeps a list in memory for the watches that are in the middle of it. The feed may drop a hold at
- * any time: its watches have their places, and read from there again. */
+/* A hold keeps a change list in memory for the watches that have read only part of it. The feed may
+ * drop a hold at any time, because its watches know their positions and can read from there
+ * again. */
 struct hold {
-    struct changes *list;     /* a catch-up batch, or one of the member's lists */
-    struct entry *entry;      /* with the value that they have put back; NULL: none */
-    struct history_place end; /* of the list */
+    struct changes *list; /* a catch-up batch, or one of the member's change lists */
+    /* The entry with the value that the watches have put back (feed_put_back), or NULL. */
+    struct entry *entry;
+    struct history_place end; /* the position at which `list` ends */
     uint64_t bytes;
     struct watch_list watches;
     TAILQ_ENTRY(hold) link;
 };
 
-/* Makes f->changes the list with the entry after `index`. False: the member does not have it. */
+/* Sets f->changes to the change list that contains the entry after `index`. Returns false if the
+ * member does not have that list. */
 bool feed_load_changes(struct feed *f, raft_index index);
-/* A view of that entry, until the next call; NULL: the log does not have it. */
+/* Returns the entry `index`, which is valid until the next call, or NULL if it is not in the
+ * log. */
 struct entry *feed_load_entry(struct feed *f, const struct watch *w, raft_index index);
 void feed_drop_cache(struct feed *f);
-bool feed_has_entry(const struct feed *f, raft_index index); /* in its cache */
+/* Returns whether the entry `index` is in the feed's cache. */
+bool feed_has_entry(const struct feed *f, raft_index index);
 
-/* The watch gets a hold of these, which may be that of other watches. It may end older holds. */
+/* Gives the watch a hold on `list` and `entry`, which it may share with other watches. The call may
+ * drop older holds. */
 void feed_hold(struct feed *f, struct watch *w, struct changes *list, struct entry *entry, struct history_place end);
 void feed_use_hold(struct feed *f, struct hold *h);
-void feed_release(struct feed *f, struct watch *w); /* its hold, if it has one */
-/* Drops old holds until so many more bytes fit. False: a due watch is about to use the oldest. */
+void feed_release(struct feed *f, struct watch *w); /* Releases the watch's hold, if it has one. */
+/* Drops old holds until `bytes` more bytes fit. Returns false if a due watch is about to use the
+ * oldest hold. */
 bool feed_make_room(struct feed *f, uint64_t bytes);
 
 /* ---- feed_store.c ---- */
 
-/* Has the watch wait for a catch-up batch. False: the store does not have its next changes. */
+/* Makes the watch wait for a catch-up batch. Returns false if the store does not have the watch's
+ * next changes. */
 bool feed_await_batch(struct feed *f, struct watch *w);
-void feed_stop_waiting(struct feed *f, struct watch *w); /* if it waits */
+/* Has no effect unless the watch is waiting. */
+void feed_stop_waiting(struct feed *f, struct watch *w);
 
 #endif

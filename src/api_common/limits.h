@@ -21,12 +21,13 @@
 
 /* ---- watches in one turn of the event loop ---- */
 
-/* Time for watches per turn, plus time per event of the last turn, to keep up with writers. */
+/* Time for watches per turn, and additional time for each event of the previous turn, so that
+ * watches keep up with writers. */
 #define WATCHES_TURN_US  200
 #define WATCHES_EVENT_US 20
 /* Time by which the last watch of a turn may overrun. */
 #define WATCHES_OVERRUN_US 200
-/* Change lists that the feed examines. */
+/* Change lists that the feed examines per turn. */
 #define WATCHES_LISTS_MAX 16
 /* Changes to unwatched keys that one call of feed_next skips. */
 #define FEED_SKIPPED_MAX 256u
@@ -35,11 +36,13 @@
 
 /* ---- memory for watches ---- */
 
-/* Memory for all holds together. */
+/* Memory for all holds (feed_private.h) together. */
 #define FEED_HELD_BYTES (16u << 20)
-/* Size of holds after which the heap is trimmed, since its gaps would stay resident. */
+/* If holds have reached this size, the heap is trimmed afterwards, because its gaps would otherwise
+ * stay resident. */
 #define FEED_TRIMMED_MIN_BYTES (8u << 20)
-/* Drop in the number of watches after which the heap is also trimmed. They take about 2 MB. */
+/* The heap is also trimmed after the number of watches has dropped by this amount. So many watches
+ * occupy about 2 MB. */
 #define WATCHES_TRIMMED_MIN 4096u
 /* Log entries that watches share for their values, and their total size. */
 #define FEED_ENTRIES          16u
@@ -63,15 +66,15 @@ _Static_assert(FEED_TRIMMED_MIN_BYTES <= FEED_HELD_BYTES, "holds can reach the s
 
 /* ---- activity: each member counts its last minute in fixed memory ---- */
 
-/* Length of the window, and its slices in addition to the current slice. */
+/* Length of the window, and the number of time slices that it has besides the current slice. */
 #define ACTIVITY_WINDOW_MS 60000u
 #define TALLY_SLICES       6u
-/* Size of a table: log2 of its buckets, and rows per bucket. */
+/* Size of a tally (tally.h): log2 of the number of buckets, and rows per bucket. */
 #define TALLY_BUCKET_BITS 6
 #define TALLY_WAYS        4u
 /* Leading bytes of a name that are kept. */
 #define TALLY_NAME_BYTES 64u
-/* Methods and route families, for both APIs together. */
+/* Maximum request types: etcd methods and HTTP request families together. */
 #define REQUEST_TYPES_MAX 112
 /* Recent slow requests that are kept, and the bytes kept of each key. */
 #define SLOW_REQUESTS_KEPT 32

@@ -1,12 +1,12 @@
-/* request_begin.h -- the one place where a request begins, in either API and on any transport: it
- * gets its user, and is admitted or refused. request_end.h is its counterpart.
+/* request_begin.h -- identifies the user of a request, and admits or rejects the request. Every
+ * request begins here, in either API and on any transport. request_end.h is the counterpart.
  *
- * A request begins in the event loop, when its head has come and its API has looked up the handler,
- * and once more after an inquiry. A stream of etcd's API is one request. Each API has its own words
- * for a refusal: api/dispatch.c and etcd/rpc/rpc_begin.c have a case for each.
+ * A request begins in the event loop, when its headers have arrived and its API has looked up the
+ * handler, and once more after an inquiry. A stream of the etcd API is one request. Each API has
+ * its own message for each reason to reject a request (api/dispatch.c, etcd/rpc/rpc_begin.c).
  *
- * Admission is no right to a key. Handlers ask for that (users.h), and ask again after a wait,
- * because a right can be taken away at any time. */
+ * Admission grants no permission for any key. Handlers check permissions (users.h), and check them
+ * again after a wait, because a permission can be revoked at any time. */
 #ifndef API_COMMON_REQUEST_BEGIN_H
 #define API_COMMON_REQUEST_BEGIN_H
 
@@ -18,12 +18,13 @@
 #include "base/bytes.h"
 #include "net/certificate.h"
 
-/* The clients that may reach a handler if clients are checked. */
+/* The clients that may reach a handler when credentials are required. */
 enum audience {
     FOR_ADMIN,
-    /* The HTTP API lets an unauthenticated client in that proves the members' -secret. */
+    /* Like FOR_ADMIN, but the HTTP API also admits an unauthenticated client that proves knowledge
+     * of the cluster secret (-secret). */
     FOR_ADMIN_OR_SERVER,
-    FOR_USER, /* the handler checks the rights to keys */
+    FOR_USER, /* any user; the handler checks the permissions for keys */
     FOR_ANYBODY
 };
 
@@ -32,42 +33,45 @@ static inline bool access_needs_admin(enum audience access)
     return access == FOR_ADMIN || access == FOR_ADMIN_OR_SERVER;
 }
 
-/* Its pointers and views have to last only within request_begin. */
+/* A request to be admitted. Its pointers and views need only be valid during request_begin. */
 struct new_request {
-    /* The proofs of a client. It may have none. */
+    /* The client's credentials and certificate. It may have neither. */
     struct view credentials;
     const struct certificate *certificate;
-    const char *ip; /* from which the credentials have come */
-    /* In their place, for a request that a member makes of a client's: a forwarded or an internal
-     * one, or a renewal of a stream. The client's own request has begun before it. Also for a
-     * request that begins again. */
+    const char *ip; /* the address from which the credentials were sent */
+    /* An already identified user, which replaces the credentials. It is set for a request that
+     * restarts, and for one that a member derives from a client's request that has already begun: a
+     * forwarded request, an internal request, or a renewal in a stream. */
     const struct user *on_behalf_of;
 
-    enum audience access; /* of its handler */
-    uint64_t deadline_us; /* by clock_now_us; 0: the client has named none */
-    bool needs_leader;    /* the client wants no service from a member without a leader */
+    enum audience access; /* the clients that the request's handler admits */
+    uint64_t deadline_us; /* by clock_now_us; 0 if the client has set no deadline */
+    bool needs_leader;    /* the client wants to be rejected if the member has no leader */
 };
 
-/* The first reason that applies counts, in this order. */
+/* If several reasons for rejection apply, the first one in this list is reported. */
 enum admission {
     ADMITTED,
     REFUSED_OVERDUE,
     REFUSED_STOPPING,
     REFUSED_NO_LEADER,
-    REFUSED_UNAUTHENTICATED, /* no proof names a user with any right */
+    REFUSED_UNAUTHENTICATED, /* the credentials identify no user that has any permission */
     REFUSED_NO_ADMIN,
-    REFUSED_UNKNOWN_USERS /* this member lacks the current users of the store */
+    REFUSED_UNKNOWN_USERS /* this member does not have the current stored users */
 };
 
 struct api_context;
-/* Sets *user also for a request that is refused, since that is counted and logged, too. */
+/* Identifies the request's user, and decides whether to admit the request. Sets *user even for a
+ * rejected request, because that request is also counted and logged. */
 enum admission request_begin(struct api_context *api, const struct new_request *request, struct user *user);
-/* For a request whose user is unauthenticated, or lacks a right: begins an inquiry
- * (inquiry.h), with its password if it has one. NULL: none could change that. */
+/* Begins an inquiry (inquiry.h) for a request whose user is unauthenticated or lacks a permission.
+ * The inquiry verifies the request's password, if it has one. Returns NULL if an inquiry could not
+ * change the decision. */
 struct inquiry *request_inquire(struct api_context *api, const struct new_request *request, const struct user *user,
                                 password_ended *ended, void *owner);
-/* After an inquiry: whether this member's users are current enough to call credentials wrong.
- * Clients give up on that answer, but ask another member if this one is unavailable. */
+/* Returns whether, after an inquiry, this member's users are current enough to reject credentials
+ * as wrong. Clients give up after that error, whereas they try another member if this one reports
+ * that it is unavailable. */
 bool request_may_reject_credentials(const struct api_context *api);
 
 #endif

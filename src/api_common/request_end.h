@@ -1,9 +1,10 @@
-/* request_end.h -- the one place where a client's request ends, in either API and on any transport:
- * it is counted (counts.h), and logged if it was slow or with -trace. raftd(8) explains the line.
+/* request_end.h -- counts a finished request (counts.h), and logs it if it was slow or if -trace is
+ * set. Every client request ends here, in either API and on any transport. raftd(8) describes the
+ * log line.
  *
- * A request ends when the kernel has taken the last of its answer, or when its client has gone. It
- * ends once, in the event loop of the member that the client has asked, also if that member has
- * forwarded it. A watch of the HTTP API ends here when its stream of changes begins. */
+ * A request ends when the kernel has accepted the last byte of its response, or when its client has
+ * disconnected. It ends once, in the event loop of the member to which the client sent it, even if
+ * that member forwarded it. A watch of the HTTP API ends here when its stream of changes begins. */
 #ifndef API_COMMON_REQUEST_END_H
 #define API_COMMON_REQUEST_END_H
 

@@ -1,7 +1,8 @@
-/* samples.h -- a few of this member's counters over the last hour, for the console's graphs.
+/* samples.h -- keeps an hour of samples of a few of this member's counters, for the console's
+ * graphs.
  *
- * Only the event loop uses them. It needs no timer for sampling, because the stall detector wakes
- * it regularly (service_note_turn). */
+ * Only the event loop uses the samples. Sampling needs no timer, because the stall detector wakes
+ * the event loop regularly (service_note_turn). */
 #ifndef API_COMMON_SAMPLES_H
 #define API_COMMON_SAMPLES_H
 
@@ -17,7 +18,7 @@ struct sample {
 };
 
 struct samples {
-    uint64_t total; /* taken since the start */
+    uint64_t total; /* the number of samples taken since the member started */
     uint64_t due_ms;
     struct sample ring[SAMPLES_KEPT];
 };
@@ -25,6 +26,7 @@ struct samples {
 struct sample sample_take(struct node *node, const struct counts *counts);
 void samples_add_if_due(struct samples *all, struct node *node, const struct counts *counts, uint64_t now_ms);
 unsigned samples_count(const struct samples *all);
-const struct sample *samples_at(const struct samples *all, unsigned position); /* 0: the oldest */
+/* Returns a sample. Position 0 is the oldest. */
+const struct sample *samples_at(const struct samples *all, unsigned position);
 
 #endif

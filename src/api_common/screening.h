@@ -1,6 +1,6 @@
-/* screening.h -- the checks that a request of HTTP/1.1 has to pass, whichever API it is for.
+/* screening.h -- the checks that every HTTP/1.1 request must pass, in either API.
  *
- * A function that returns false has answered the request with an error. */
+ * A function that returns false has already sent an error response. */
 #ifndef API_COMMON_SCREENING_H
 #define API_COMMON_SCREENING_H
 
@@ -8,15 +8,17 @@
 
 #include "front/request.h"
 
-/* The first check of every request: its head is valid and means one thing, it uses TLS if the
- * server does, and it is no case of DNS rebinding. */
+/* Checks that the request line and headers are valid and unambiguous, that the request uses TLS if
+ * the server does, and that it is not a DNS rebinding attack. This is the first check of every
+ * request. */
 bool screen_head(struct http_request *r);
-/* While the server stops, it refuses even the requests that never begin (request_begin.h): those
- * without a handler, and etcd's probes. The second function is that answer. */
+/* screen_stopping rejects the request if the server is stopping. It is for the requests that never
+ * reach request_begin: those without a handler, and etcd's probes. screen_refuse_stopping sends
+ * that rejection unconditionally. */
 bool screen_stopping(struct http_request *r);
 void screen_refuse_stopping(struct http_request *r);
-/* For a request that may change something: refuses it if a page of another site has sent it,
- * unless -cors allows that. */
+/* Rejects a request that a page of another site has sent, unless -cors allows that site. Call it
+ * for requests that may change something. */
 bool screen_site(struct http_request *r);
 
 #endif

@@ -1,4 +1,4 @@
-/* slow_requests.h -- keeps the last requests that took at least -slow-request. */
+/* slow_requests.h -- keeps the most recent requests that took at least -slow-request. */
 #ifndef API_COMMON_SLOW_REQUESTS_H
 #define API_COMMON_SLOW_REQUESTS_H
 
@@ -16,9 +16,9 @@ struct slow_key {
 
 /* A copy of a struct ended_request. */
 struct slow_request {
-    const char *api, *call; /* api and name of its struct request_type */
+    const char *api, *call; /* `api` and `name` of the request's type */
     char ip[ADDRESS_IP_MAX];
-    char user[CERTIFICATE_NAME_SIZE]; /* "": not known */
+    char user[CERTIFICATE_NAME_SIZE]; /* "" if the user is unknown */
     struct slow_key key, range_end;
     uint64_t bytes_in, bytes_out;
     enum outcome outcome;
@@ -27,15 +27,16 @@ struct slow_request {
     struct time_spent spent;
 };
 
-/* All zero is empty. It may be copied. */
+/* A zeroed struct is an empty list. The struct may be copied. */
 struct slow_requests {
-    uint64_t added; /* so far */
+    uint64_t added; /* the number of requests ever added */
     struct slow_request last[SLOW_REQUESTS_KEPT];
 };
 
 void slow_requests_add(struct slow_requests *all, const struct ended_request *request);
-unsigned slow_requests_count(const struct slow_requests *all); /* of those that are kept */
-/* The newest has the index 0. */
+/* Returns the number of requests that are currently kept. */
+unsigned slow_requests_count(const struct slow_requests *all);
+/* Returns one of the kept requests. Index 0 is the newest. */
 const struct slow_request *slow_requests_get(const struct slow_requests *all, unsigned index);
 
 #endif

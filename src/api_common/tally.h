@@ -1,12 +1,13 @@
-/* tally.h -- the load of the last minute by name, in fixed memory, however many names there are.
+/* tally.h -- counts the last minute's load by name, in fixed memory for any number of names.
  *
- * It is the algorithm Space-Saving of Metwally, Agrawal and El Abbadi, in buckets of four rows. A
- * name without a row takes the lightest row of its bucket and inherits its weight, but not its
- * counts. So counts are never too high, and a name that has more than a quarter of its bucket's
- * weight keeps its row: with the others spread evenly, that is 0.4 % of all. A request, a kilobyte
- * and a millisecond weigh the same, so a name may be heavy in any of the three.
+ * It uses the Space-Saving algorithm of Metwally, Agrawal and El Abbadi, in buckets of four rows. A
+ * name without a row takes over the lightest row of its bucket, and inherits that row's weight but
+ * not its counts. Counts are therefore never too high, and a name that has more than a quarter of
+ * its bucket's weight keeps its row. If the other names are spread evenly, that is 0.4% of the
+ * total weight. A request, a kilobyte and a millisecond weigh the same, so a name can be heavy by
+ * any of the three measures.
  *
- * Time is cut into slices. The owner has the clock. */
+ * Time is divided into slices. A tally has no clock, so its owner begins each slice. */
 #ifndef API_COMMON_TALLY_H
 #define API_COMMON_TALLY_H
 
@@ -21,7 +22,7 @@
 
 struct load {
     uint64_t requests, failed, refused, bytes_in, bytes_out, time_us;
-    uint64_t limited; /* some of the refused */
+    uint64_t limited; /* the rate-limited requests, which `refused` also includes */
 };
 
 static inline void load_add(struct load *restrict sum, const struct load *restrict more)
@@ -40,20 +41,24 @@ static inline uint64_t load_weight(const struct load *l)
     return l->requests * 1000 + l->bytes_in + l->bytes_out + l->time_us;
 }
 
-/* All zero is empty. */
+/* The load in each time slice. A zeroed struct is empty. */
 struct load_slices {
     struct load present;
-    unsigned past_count;            /* the others of `past` are to be taken as zero */
+    /* The number of valid items in `past`; the others count as zero. */
+    unsigned past_count;
     struct load past[TALLY_SLICES]; /* the newest first */
 };
 
 void load_slices_advance(struct load_slices *s); /* begins the next slice */
-/* The oldest slice has partly left the window, so only this share of it counts, from 0 to 1. */
+/* Returns the load of the whole window. The oldest slice has partly left the window, so only the
+ * fraction `oldest_share` of it, from 0 to 1, is included. */
 struct load load_slices_sum(const struct load_slices *s, double oldest_share);
 
 struct tally_bucket {
-    uint64_t hashes[TALLY_WAYS];  /* of the whole names; 0: the row is free */
-    uint64_t weights[TALLY_WAYS]; /* of the window, and what was inherited in this slice */
+    /* The hash of each row's untruncated name, or 0 if the row is free. */
+    uint64_t hashes[TALLY_WAYS];
+    /* Each row's weight in the window, plus the weight that it inherited in this slice. */
+    uint64_t weights[TALLY_WAYS];
     struct tally_row {
         size_t name_size;
         uint8_t name[TALLY_NAME_BYTES];
@@ -61,16 +66,16 @@ struct tally_bucket {
     } rows[TALLY_WAYS];
 };
 
-/* All zero is empty. */
+/* A zeroed struct is an empty tally. */
 struct tally {
     struct tally_bucket buckets[TALLY_BUCKETS];
 };
 
-/* For tally_count: gives a row to a name that has none, and counts the load there. */
+/* Gives a row to a name that has none, and adds the load to that row. tally_count calls it. */
 void tally_admit(struct tally_bucket *bucket, uint64_t hash, struct view name, const struct load *load);
 
-/* It is inline because each request calls it up to four times. `hash`, of the name, is not 0, and
- * its highest bits choose the bucket. */
+/* Adds the load to the name's row. `hash` is the name's hash, which must not be 0; its highest bits
+ * select the bucket. The function is inline because each request calls it up to four times. */
 static inline void tally_count(struct tally *t, uint64_t hash, struct view name, const struct load *load)
 {
     struct tally_bucket *bucket = &t->buckets[hash >> (64 - TALLY_BUCKET_BITS)];
@@ -96,7 +101,8 @@ struct tally_sums {
         struct load load;
     } list[TALLY_ROWS];
 };
-/* The names that have requests in the window, in no order. */
+/* Sets *out to the names that have requests in the window, with their loads, in no particular
+ * order. */
 void tally_sum_up(const struct tally *t, double oldest_share, struct tally_sums *out);
 
 #endif
