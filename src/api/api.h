@@ -1,5 +1,5 @@
-/* api.h -- the HTTP API, and the profiles that imitate other systems, as a protocol for a port of
- * the HTTP server. This is the only header of src/api that others include. */
+/* api.h -- provides the HTTP API, and the profiles that emulate other systems, as a protocol for a
+ * port of the HTTP server. Other directories include only this header of src/api. */
 #ifndef API_API_H
 #define API_API_H
 
@@ -8,7 +8,7 @@
 #include "base/profile.h"
 #include "front/request.h"
 
-/* The context of api_protocol in a listener. */
+/* The context that a listener passes to api_protocol. */
 struct api_port {
     struct api_context *api;
     enum profile profile;
@@ -16,16 +16,18 @@ struct api_port {
     const struct request_type *request_types[REQUEST_FAMILIES];
 };
 struct api_port api_client_port(struct api_context *api, enum profile profile);
-/* These two have no keys, and raftd's profile. */
+/* Return the contexts of the admin port and the metrics port. These ports serve no keys, and use
+ * raftd's own profile. */
 struct api_port api_admin_port(struct api_context *api);
 struct api_port api_metrics_port(struct api_context *api);
 
-extern const struct http_protocol api_protocol; /* it claims every path */
+extern const struct http_protocol api_protocol; /* accepts every path */
 
-/* Replies to the members' surveys for /activity. It adds a part to the event loop, which must not
- * run yet. */
+/* Responds to the surveys that members send for /activity. activity_replier_new adds the replier to
+ * the event loop, which must not be running yet. */
 struct activity_replier;
 struct activity_replier *activity_replier_new(struct api_context *api);
-void activity_replier_free(struct activity_replier *r); /* after http_stop; NULL is fine */
+/* Call it after http_stop; `r` may be NULL. */
+void activity_replier_free(struct activity_replier *r);
 
 #endif

@@ -1,4 +1,4 @@
-/* handlers.h -- the handlers that routes.c names. api_FILE_verb is in FILE.c. */
+/* handlers.h -- declares the handlers that routes.c refers to. api_FILE_verb is in FILE.c. */
 #ifndef API_HANDLERS_H
 #define API_HANDLERS_H
 
@@ -28,7 +28,7 @@ exchange_step api_activity_get;
 exchange_step api_user_get;
 exchange_step api_users_list;
 exchange_step api_users_add, api_users_grant, api_users_revoke, api_users_rotate, api_users_limit, api_users_remove,
-    api_users_checks; /* users_change.c */
+    api_users_checks; /* in users_change.c */
 exchange_step api_page_get, api_page_get_file, api_page_redirect, api_page_get_openapi;
 
 #endif

@@ -10,8 +10,8 @@
 
 /* Maximum size of a JSON body, such as a membership request. */
 #define JSON_BODY_MAX_BYTES 65536
-/* Nesting depth of arrays and objects. jansson recurses, and its own limit, 2048, would overflow a
- * worker's stack. */
+/* Nesting depth of arrays and objects. jansson is recursive, and its own limit, 2048, would
+ * overflow a worker's stack. */
 #define JSON_DEPTH_MAX 8
 /* Maximum size of a body with a MAC. */
 #define SIGNED_BODY_MAX_BYTES 65536
@@ -28,11 +28,12 @@ _Static_assert(JSON_BODY_MAX_BYTES <= SIGNED_BODY_MAX_BYTES, "each request about
 
 /* ---- keys and transactions ---- */
 
-/* Maximum value of wait=. */
+/* Maximum value of the parameter `wait`. */
 #define KEY_WAIT_MAX_MS 600000
 /* Attempts of a write with a list of ETags while other clients keep changing the key. */
 #define KEY_WRITE_TRIES_MAX 16
-/* Lines in POST /txn, and lines with a TTL: the leader starts countdowns under the lock. */
+/* Lines in POST /txn, and lines with a TTL. The second limit is lower because the leader starts
+ * their countdowns while it holds the mutex. */
 #define TXN_LINES_MAX     500000
 #define TXN_TTL_LINES_MAX 10000
 /* Maximum size of a transaction's steps. The rest of an entry is for the condition on a prefix. */
@@ -44,8 +45,8 @@ _Static_assert(JSON_BODY_MAX_BYTES <= SIGNED_BODY_MAX_BYTES, "each request about
 #define TXN_LOOP_BODY_MAX_BYTES 65536
 /* Largest body that is buffered. A larger body is parsed as it arrives. */
 #define TXN_SMALL_MAX_BYTES (9u << 20)
-/* Bytes of a chunked body for which memory is claimed at a time. Only the first claim can always
- * wait (front/memory.h), so it covers all but the largest transactions. */
+/* Bytes of a chunked body for which memory is reserved at a time. Only the first reservation can
+ * always wait (front/memory.h), so it covers all but the largest transactions. */
 #define TXN_CLAIM_STEP_BYTES TXN_SMALL_MAX_BYTES
 
 _Static_assert(2 * TXN_LINES_MAX < TXN_STEPS_MAX, "each line can be a comparison and a write, beside that of a prefix");
@@ -60,8 +61,9 @@ _Static_assert(TXN_BYTES_MAX + 3 * (size_t)RECORD_KEY_MAX < COMMAND_PART_MAX, "a
 
 #define UNDO_NAMED_MAX   100 /* keys in each list of a response */
 #define UNDO_IN_TEXT_MAX 5   /* keys named in an error message */
-#define UNDO_PLANS_MAX   4   /* plans per request while the keys keep changing */
-/* Keys whose values a dry run shows without limit=, and the size after which no key is added. */
+#define UNDO_PLANS_MAX   4   /* attempts to plan an undo while its keys keep changing */
+/* Keys whose values a dry run shows by default, and the response size after which no further key is
+ * added. */
 #define UNDO_DIFF_KEYS_DEFAULT 10000
 #define UNDO_DIFF_MAX_BYTES    (16u << 20)
 
@@ -71,7 +73,7 @@ _Static_assert(UNDO_IN_TEXT_MAX <= UNDO_NAMED_MAX, "the sentence names the first
 
 /* Bytes of an invalid permission that the error quotes. */
 #define USERS_WORD_SHOWN_BYTES 40
-/* Users whose last use a member reports in a survey, latest first, and the bytes per user. */
+/* Users whose last use a member reports in a survey, most recent first, and the bytes per user. */
 #define LAST_USES_MAX  10000
 #define LAST_USE_BYTES 40
 /* Token rotations for which a member reports the old token's last use. In further rotations, every
@@ -85,10 +87,11 @@ _Static_assert((LAST_USES_MAX + OLD_TOKEN_USES_MAX) * LAST_USE_BYTES < SURVEY_RE
 
 /* Rows in a list without load figures. */
 #define ACTIVITY_ROWS_MAX 100
-/* Rows in a list with load figures, for each of requests, bytes and time. */
+/* Rows that a list with load figures keeps for each of three rankings: by requests, by bytes and by
+ * time. */
 #define ACTIVITY_HEAVIEST_MAX 50
-/* Timeout of the read barrier, so that a leader without a quorum replies in time, without
- * leases. */
+/* Timeout of the read barrier. A leader without a quorum then still responds to the survey in time,
+ * but omits the leases. */
 #define ACTIVITY_BARRIER_MS (SERVICE_SURVEY_MS / 2)
 
 _Static_assert(SLOW_REQUESTS_KEPT <= ACTIVITY_ROWS_MAX, "the list has room for all slow requests of a member");

@@ -1,4 +1,5 @@
-/* page.h -- /ui: the files of the console, and the requests that it may send to other members. */
+/* page.h -- serves the console's files at /ui, and admits the console's requests to other
+ * members. */
 #ifndef API_PAGE_H
 #define API_PAGE_H
 
@@ -7,8 +8,8 @@
 #include "api/exchange/exchange.h"
 #include "api/routes.h"
 
-/* Whether the request is from a console that a member has served, and one that `access` allows. If
- * so, the browser is told to show the answer to it. */
+/* Returns whether the request comes from a console that a member has served, and `access` allows
+ * its method. If so, it adds the CORS headers that let the console read the response. */
 bool page_admit(struct exchange *x, enum page_access access);
 
 #endif

@@ -4,14 +4,15 @@
 
 #include "base/bytes.h"
 
-/* Members come and go while the console is open, so it may connect to any address. With the last
- * two directives a browser refuses to make HTML or a script of any text. */
+/* The console's Content-Security-Policy. The console may connect to any address, because the
+ * membership can change while it is open. The last two directives make a browser refuse to turn any
+ * string into HTML or a script. */
 #define PAGE_POLICY                                                                                                    \
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src *; base-uri 'none'; "        \
     "form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 
 struct page_file {
-    const char *name; /* NULL: the end of a table */
+    const char *name; /* NULL marks the end of a table */
     const char *type; /* Content-Type */
     struct view content;
 };
@@ -19,7 +20,7 @@ struct page_file {
 extern const struct page_file console_files[];
 extern const struct page_file openapi_files[]; /* only openapi.json */
 
-/* NULL: the table has no such file. */
+/* Returns the file `name` in the table `files`, or NULL if there is no such file. */
 const struct page_file *page_file_find(const struct page_file *files, struct view name);
 
 #endif

@@ -1,5 +1,5 @@
-/* routes.h -- the tables that say which handler answers which path and method, in which thread, and
- * for whom. dispatch.c follows them. */
+/* routes.h -- the route tables, which specify the handler for each path and method, the thread in
+ * which it runs, and the clients that may call it. dispatch.c interprets the tables. */
 #ifndef API_ROUTES_H
 #define API_ROUTES_H
 
@@ -19,11 +19,11 @@
 #define ON_PUT             METHOD_BIT(METHOD_PUT)
 #define ON_PATCH           METHOD_BIT(METHOD_PATCH)
 #define ON_DELETE          METHOD_BIT(METHOD_DELETE)
-#define ON_ANY             (METHOD_BIT(METHODS) - 1) /* also OPTIONS and unknown methods */
+#define ON_ANY             (METHOD_BIT(METHODS) - 1) /* includes OPTIONS and unknown methods */
 
 enum place {
-    IN_LOOP,  /* the handler never blocks; a worker runs it only if its body is pending */
-    IN_WORKER /* it may block */
+    IN_LOOP,  /* the handler never blocks; it runs in a worker only if the body has not arrived */
+    IN_WORKER /* the handler may block */
 };
 
 struct action {
@@ -32,17 +32,19 @@ struct action {
     enum audience access; /* with FOR_ANYBODY x->user is not set */
     enum place place;
     enum request_family type;
-    /* The parameters that it takes, with commas between. Any other is refused, because a client
-     * that sends another system's condition would believe that it was checked. NULL: unknown
-     * parameters are ignored. */
+    /* The comma-separated query parameters that the action accepts. Any other parameter is
+     * rejected, because a client that sends another system's condition would believe that the
+     * condition was checked. If the field is NULL, unknown parameters are ignored. */
     const char *parameters;
-    const char *repeated;                      /* one that may come several times; NULL: none */
-    bool (*applies)(const struct exchange *x); /* NULL: to all requests with those methods */
+    const char *repeated; /* a parameter that may occur several times, or NULL */
+    /* Selects the requests that the action handles. NULL selects all requests that match
+     * `methods`. */
+    bool (*applies)(const struct exchange *x);
 };
 
 enum path_match {
     PATH_EXACTLY,
-    PATH_AND_REST /* at least one more byte follows, in x->rest */
+    PATH_AND_REST /* at least one more byte follows the route's path; the remainder is in x->rest */
 };
 
 /* The requests that the console of another member may send to a route (page.c). */
@@ -51,15 +53,16 @@ enum page_access { PAGE_NEVER, PAGE_READS, PAGE_WRITES };
 struct route {
     const char *path;
     enum path_match match;
-    const char *allow;                        /* the header Allow, for OPTIONS and for 405 */
-    struct action actions[ROUTE_ACTIONS_MAX]; /* the first that applies handles the request */
+    const char *allow; /* the Allow header, for OPTIONS and for status 405 */
+    /* The first action that applies handles the request. */
+    struct action actions[ROUTE_ACTIONS_MAX];
     enum page_access page;
 };
 
 struct route_table {
     const struct route *routes;
     size_t count;
-    const struct route_table *more; /* searched after this one, or NULL */
+    const struct route_table *more; /* the table to search after this one, or NULL */
 };
 extern const struct route_table raftd_routes, admin_routes;                      /* routes.c */
 extern const struct route_table raftexample_routes, shaj13_routes, balsa_routes; /* profile_*.c */

@@ -1,9 +1,9 @@
-/* access.h -- checks the rights of the user who sends a request to the HTTP API, and answers 401
- * or 403. Unless clients are checked, all is allowed.
+/* access.h -- checks the permissions of a request's user in the HTTP API, and responds with status
+ * 401 or 403. If clients need no credentials, everything is allowed.
  *
- * A function that returns false has answered the request, and logged the refusal. Or, in the event
- * loop, it has the request begin again, after an inquiry (auth/inquiry.h). So a handler
- * checks rights before it does anything else. */
+ * A permission check that returns false has sent the error response and logged the rejection. In
+ * the event loop it may instead have scheduled a restart of the request after an inquiry
+ * (auth/inquiry.h). A handler must therefore check permissions before it does anything else. */
 #ifndef API_EXCHANGE_ACCESS_H
 #define API_EXCHANGE_ACCESS_H
 
@@ -16,38 +16,45 @@
 
 /* ---- for dispatch.c ---- */
 
-/* The proofs of the request, and the access of its route. */
+/* Returns the request's credentials and its route's audience, as input for request_begin. */
 struct new_request access_describe(const struct exchange *x);
-/* For a request that is about to be refused: it waits, and then begins again. False: it has had its
- * inquiry, or one is of no use. */
+/* Defers a request that is about to be rejected, and restarts it after an inquiry. Returns false,
+ * without sending a response, if the request has already made its inquiry or if an inquiry could
+ * not help. */
 bool access_inquire(struct exchange *x);
-/* The answer to an unauthenticated client. */
+/* Sends the error response for an unauthenticated client. */
 void access_ask_for_credentials(struct exchange *x);
-bool access_has_mac(const struct exchange *x); /* it claims to be a server */
-/* Whether an unauthenticated client is a server that has the members' -secret. The second has to
- * run in a worker if the first is true: it needs a signed body that is still pending. */
+/* Returns whether the request has a MAC, and thus claims to come from a server. */
+bool access_has_mac(const struct exchange *x);
+/* access_has_secret checks that an unauthenticated client is a server that knows the cluster secret
+ * (-secret), and otherwise sends an error response. It must run in a worker if access_awaits_body
+ * returns true, which means that the signed body has not arrived yet. */
 bool access_awaits_body(const struct exchange *x);
 bool access_has_secret(struct exchange *x);
-/* Sets x->privilege for a request that has been found to have this right. */
+/* Sets x->privilege for a request that has been found to have the given permission. */
 void access_note_right(struct exchange *x, enum right right);
-/* After the handler: logs a request that was let in to administer the cluster. */
+/* Logs the request if it was admitted to administer the cluster. Call it after the handler. */
 void access_log_privilege(const struct exchange *x);
 
 /* ---- for handlers ---- */
 
-/* Whether the user has the right to all keys with that prefix; and to one key. */
+/* Check that the user has the permission for all keys that begin with `prefix`, or for one key. */
 bool access_may(struct exchange *x, enum right right, struct view prefix);
 bool access_may_key(struct exchange *x, enum right right, struct view key);
-/* After a read, whose barrier may have brought a revocation: whether it still has the last right
- * that was asked for, or else that to its route. The view of that key must have lasted. */
+/* Checks that the user still has the last permission that was checked or, if there is none, the
+ * permission that the route requires. Call it after a read, because the read barrier may have
+ * applied a revocation. The key that was passed to the last check must still be valid. */
 bool access_still_holds(struct exchange *x);
-/* In a worker: the inquiry of a handler whose answer depends on rights that it does not demand. */
+/* Catches up with the leader's user changes, as an inquiry does. It is for a handler whose response
+ * depends on permissions that the request is not required to have. Call it only in a worker. */
 void access_catch_up(struct exchange *x);
-/* The refusal of access_may, for a handler that has asked users_may itself. */
+/* Rejects the request as access_may would, for a handler that has called users_may itself. */
 void access_forbid(struct exchange *x, enum right right, struct view key);
-/* The same for keys that the user may not know of; `keys` stands for them in the sentence. */
+/* Rejects the request without naming the affected keys, which the user may not be allowed to know.
+ * The message describes them with the phrase `keys` instead. */
 void access_forbid_unnamed(struct exchange *x, enum right right, const char *keys);
-/* Makes the hash of the store one that this client may see, or else unknown. */
+/* Masks the store hash in *status unless this client may read all keys. If the hash cannot be
+ * masked, it is reported as unknown. */
 void access_fit_hash(const struct exchange *x, struct service_status *status);
 
 #endif

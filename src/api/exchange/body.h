@@ -1,5 +1,5 @@
-/* body.h -- the body of a request for handlers, with the answers for one that is too long (413),
- * late (408) or malformed (400). */
+/* body.h -- receives request bodies for handlers, and sends the error response for a body that is
+ * too long (413), late (408) or malformed (400). */
 #ifndef API_EXCHANGE_BODY_H
 #define API_EXCHANGE_BODY_H
 
@@ -11,26 +11,29 @@
 
 struct body_limit {
     uint64_t bytes;
-    const char *option; /* that sets the limit, for the error; NULL: none does */
-    const char *hint;   /* more text for the error, or NULL */
+    const char *option; /* the option that sets the limit, for the error message; may be NULL */
+    const char *hint;   /* additional text for the error message, or NULL */
 };
 
-/* Whether the head of the request says that a body follows. */
+/* Returns whether the request's headers announce a body. */
 bool body_is_announced(const struct exchange *x);
 
-/* Makes x->request->body.received the whole body. False: the request is answered. */
+/* Receives the whole body into x->request->body.received. Returns false if it has sent an error
+ * response. */
 bool body_receive(struct exchange *x, struct body_limit limit);
-/* The same for the value of a key, up to -max-value-size. */
+/* Calls body_receive for the value of a key, with -max-value-size as the limit. */
 bool body_receive_value(struct exchange *x);
 
-/* A body that is too large to keep is read in pieces, by a worker. */
+/* A body that is too large to buffer. A worker reads it in pieces. */
 struct body_stream {
     struct exchange *x;
     struct body_limit limit;
-    bool (*claim)(struct exchange *x, uint64_t received_bytes); /* after each piece, or NULL */
-    int err; /* as of http_body_receive; ERR_NO_RESOURCES: the claim was refused */
+    /* Reserves request memory after each piece; may be NULL. */
+    bool (*claim)(struct exchange *x, uint64_t received_bytes);
+    int err; /* the result of http_body_receive, or ERR_NO_RESOURCES if `claim` failed */
 };
-/* If the reader ends with ERR_CLOSED, the handler has to answer with body_stream_refuse. */
+/* Returns a reader for the body. If the reader fails with ERR_CLOSED, the handler must respond with
+ * body_stream_refuse. */
 struct reader *body_stream_reader(struct body_stream *stream);
 void body_stream_refuse(const struct body_stream *stream);
 

@@ -1,6 +1,6 @@
-/* json_body.h -- JSON objects in the bodies of requests about members and users.
+/* json_body.h -- parses the JSON objects in the bodies of membership and user requests.
  *
- * Content-Type is ignored, because curl -d sends that of a form. */
+ * Content-Type is ignored, because curl -d sends the content type of a form. */
 #ifndef API_EXCHANGE_JSON_BODY_H
 #define API_EXCHANGE_JSON_BODY_H
 
@@ -10,11 +10,12 @@
 
 #include "api/exchange/exchange.h"
 
-/* The object in the body, to be released with json_decref. NULL: the request is answered. It
- * refuses misspellings of the names in `known`, which has commas between them, or is NULL. Other
- * fields are ignored, so that versions can differ. */
+/* Returns the object in the body, which the caller releases with json_decref, or NULL after sending
+ * an error response. `known` is a comma-separated list of field names, or NULL. A misspelling of
+ * one of those names is an error. Other unknown fields are ignored, so that client and server
+ * versions can differ. */
 json_t *json_body_object(struct exchange *x, const char *known);
 
-void json_add_number(json_t *object, const char *name, uint64_t number); /* for answers */
+void json_add_number(json_t *object, const char *name, uint64_t number); /* for responses */
 
 #endif

@@ -1,8 +1,8 @@
-/* pieces.h -- sends a 200 whose body is made in x->scratch->text while a scan is open. Only in a
- * worker, which may wait for the client.
+/* pieces.h -- sends a response with status 200 whose body is built in x->scratch->text while a scan
+ * is open. Call these functions only in a worker, because they may wait for the client.
  *
- * A body of up to 64 KiB has a Content-Length, a longer one is chunked. If that cannot be
- * completed, the connection ends without the last chunk. */
+ * A body of up to 64 KiB has a Content-Length, and a longer body is chunked. If a chunked body
+ * cannot be completed, the connection is closed without the last chunk. */
 #ifndef API_EXCHANGE_PIECES_H
 #define API_EXCHANGE_PIECES_H
 
@@ -10,12 +10,13 @@
 
 #include "api/exchange/exchange.h"
 
-/* Sends the text if it fills a piece, and begins the answer unless that has begun. Returns whether
- * the client wants more: it has not gone, and has not just asked for the head. */
+/* Sends the buffered text if it fills a piece, preceded by the headers if they have not been sent.
+ * Returns false if the client needs no more, because it has disconnected or the method is HEAD. */
 bool pieces_send_if_full(struct exchange *x, const char *type);
-/* Sends the rest. */
+/* Sends the remaining text, and completes the response. */
 void pieces_end(struct exchange *x, const char *type);
-/* For a body that is incomplete. If nothing was sent yet, the answer is 503 with that text. */
+/* Aborts a response whose body is incomplete. If nothing has been sent yet, it responds with status
+ * 503 and the message `text`. */
 void pieces_break_off(struct exchange *x, const char *text);
 
 #endif

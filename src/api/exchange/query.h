@@ -1,4 +1,4 @@
-/* query.h -- the parameters after the "?" of a request, and hints for misspelt names.
+/* query.h -- parses the query parameters of a request, and suggests corrections for misspelt names.
  *
  * These functions have no state and allocate nothing; tests/fuzz calls them with any input. */
 #ifndef API_EXCHANGE_QUERY_H
@@ -13,29 +13,37 @@
 #include "server/service/service_history.h"
 
 bool query_has(struct view query, const char *name);
-/* For a parameter that may come several times: takes its next value from *rest, which moves on. */
+/* Finds the next value of a repeatable parameter in *rest, and advances *rest past it. Returns
+ * false if there is no further value. */
 bool query_take(struct view *rest, const char *name, struct view *value);
-/* NAME, NAME=1, =true, =yes: true. Missing, =0, =false, =no: false. Else ERR_INVALID. */
+/* Parses a boolean parameter. It is true without a value or with 1, true or yes, and false if it is
+ * absent or has the value 0, false or no. Returns ERR_INVALID for any other value. */
 int query_flag(struct view query, const char *name, bool *out);
-/* NAME=N with N from 1 to `max`; if it is missing, *out is unchanged. ERR_INVALID, ERR_TOO_LONG. */
+/* Parses a parameter whose value is a number from 1 to `max`. Leaves *out unchanged if the
+ * parameter is absent. Fails with ERR_INVALID or ERR_TOO_LONG. */
 int query_number(struct view query, const char *name, uint64_t max, uint64_t *out);
 
-/* Percent-decodes a value once, strictly; "+" is a space, as in forms and curl --data-urlencode.
- * ERR_MALFORMED, ERR_TOO_LONG. */
+/* Percent-decodes a value once, strictly. "+" is a space, as in forms and curl --data-urlencode.
+ * Fails with ERR_MALFORMED or ERR_TOO_LONG. */
 int query_decode(struct view raw, uint8_t *out, size_t size, struct view *value);
-/* A time: digits and ms, s, m or h; without a unit it is in seconds. ERR_INVALID, ERR_TOO_LONG. */
+/* Parses a duration: digits followed by ms, s, m or h. The default unit is seconds. Fails with
+ * ERR_INVALID or ERR_TOO_LONG. */
 int query_time(struct view value, uint64_t max_ms, uint64_t *ms);
-/* A revision in digits, or a time (base/timestamp.h). ERR_INVALID: *why has the cause. */
+/* Parses a decimal revision or a timestamp (base/timestamp.h). Fails with ERR_INVALID, and then
+ * sets *why to the cause. */
 int query_moment(struct view value, struct service_moment *out, struct why *why);
-/* REVISION for the changes before that one, or REVISION.PASSED. ERR_INVALID. */
+/* Parses the start of a page of history: REVISION, for the changes before that revision, or
+ * REVISION.PASSED (struct service_page). Fails with ERR_INVALID. */
 int query_page(struct view value, struct service_page *out);
 
-/* Whether the query has only parameters from `known`, which has commas between them, and each at
- * most once. If not, *why says so, with a suggestion. */
+/* Returns whether all parameters of the query are in the comma-separated list `known`, and none is
+ * repeated. If not, it sets *why to the cause, with a suggestion. */
 bool query_has_only(struct view query, const char *known, struct why *why);
-/* The same, but the parameter `repeated` may come any number of times; NULL: none may. */
+/* Works like query_has_only, but allows the parameter `repeated` to occur any number of times.
+ * `repeated` may be NULL. */
 bool query_has_only_with(struct view query, const char *known, const char *repeated, struct why *why);
-/* The name from `known` that this one is a misspelling of; empty: it is right, or like none. */
+/* Returns the name in `known` of which `name` is a misspelling. The result is empty if `name` is in
+ * `known`, or resembles none of its names. */
 struct view query_name_meant(struct view name, const char *known);
 
 #endif

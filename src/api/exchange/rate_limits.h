@@ -1,5 +1,5 @@
-/* rate_limits.h -- holds the requests of the HTTP API to their user's rate limits
- * (auth/throttle.h). Only the event loop's thread may call these functions. */
+/* rate_limits.h -- applies users' rate limits (auth/throttle.h) to the requests of the HTTP API.
+ * Only the event loop's thread may call these functions. */
 #ifndef API_EXCHANGE_RATE_LIMITS_H
 #define API_EXCHANGE_RATE_LIMITS_H
 
@@ -7,10 +7,12 @@
 
 #include "api/exchange/exchange.h"
 
-/* Before the handler. False: the request is deferred. It gets 429 at the next tick, or begins
- * again if it turns out to be a release. */
+/* Checks the rate limits before the handler runs. Returns false if it has deferred the request.
+ * That request is rejected with status 429 at the next tick, or restarts if it turns out to release
+ * a key or lease (auth/throttle.h). */
 bool rate_limits_admit(struct exchange *x);
-/* When the request has ended. */
+/* Counts the bytes of a write that arrived after its admission. Call it when the request has
+ * ended. */
 void rate_limits_settle(struct exchange *x);
 
 #endif

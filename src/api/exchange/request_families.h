@@ -1,12 +1,12 @@
-/* request_families.h -- the families of requests of the HTTP API, by which /metrics counts them and
- * the log names them. A row of a table of routes says to which one its requests belong. */
+/* request_families.h -- the request families of the HTTP API, under which /metrics counts requests
+ * and the log names them. Each action in a route table specifies the family of its requests. */
 #ifndef API_EXCHANGE_REQUEST_FAMILIES_H
 #define API_EXCHANGE_REQUEST_FAMILIES_H
 
 #include "api_common/counts.h"
 
 enum request_family {
-    FAMILY_OTHER, /* status, metrics, the page, and paths that do not exist */
+    FAMILY_OTHER, /* status, metrics, the console, and paths that do not exist */
     FAMILY_GET,
     FAMILY_LIST,
     FAMILY_HISTORY,
@@ -19,15 +19,17 @@ enum request_family {
     FAMILY_UNDO,
     FAMILY_RESTORE,
     FAMILY_RENEW,
-    FAMILY_MEMBERS,  /* changes of the members or of the leader */
-    FAMILY_USERS,    /* changes of users or of the authentication setting */
-    FAMILY_ACTIVITY, /* a survey waits for a member that hangs, which is no slowness of this one */
+    FAMILY_MEMBERS, /* membership changes and leadership transfers */
+    FAMILY_USERS,   /* changes to users or to the authentication setting */
+    /* /activity. Its survey may wait for an unresponsive member, which does not mean that this
+     * member is slow. */
+    FAMILY_ACTIVITY,
     FAMILY_WAIT,
     FAMILY_WATCH
 };
 #define REQUEST_FAMILIES (FAMILY_WATCH + 1)
 
-/* Finds the type of each in `counts`, or adds it. */
+/* Sets `types` to the request type of each family, and adds any new type to `counts`. */
 void request_families_define(struct counts *counts, const struct request_type *types[REQUEST_FAMILIES]);
 
 #endif

@@ -1,6 +1,7 @@
-/* filter_query.h -- the parameters by which a search and an undo choose rows of the history.
+/* filter_query.h -- parses the query parameters with which a search or an undo selects history
+ * rows.
  *
- * A function that returns false has answered with an error. */
+ * A function that returns false has already sent an error response. */
 #ifndef API_HISTORY_FILTER_QUERY_H
 #define API_HISTORY_FILTER_QUERY_H
 
@@ -9,20 +10,20 @@
 #include "api/exchange/exchange.h"
 #include "wire/history_filter.h"
 
-/* All zero at first. It must stay at its address. */
+/* Zero the struct before use, and do not move or copy it. */
 struct filter_query {
     struct history_choice rows;
-    bool has_all_keys; /* a prefix is empty, or there is none */
+    bool has_all_keys; /* one of the prefixes is empty, or no prefix was given */
 
     struct bytes more_prefixes;
     uint8_t user[ORIGIN_TEXT_MAX];
 };
 
-/* Each prefix=. The first is x->key, too. */
+/* Parses all `prefix` parameters, and also sets x->key to the first one. */
 bool filter_query_take_prefixes(struct exchange *x, struct filter_query *c);
 bool filter_query_take_user(struct exchange *x, const char *name, struct filter_query *c);
 bool filter_query_take_kinds(struct exchange *x, struct filter_query *c);
-/* As access_may, for each prefix. */
+/* Checks the permission for each prefix, as access_may does. */
 bool filter_query_is_allowed(struct exchange *x, enum right right, const struct filter_query *c);
 void filter_query_clear(struct filter_query *c);
 

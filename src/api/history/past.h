@@ -1,6 +1,7 @@
-/* past.h -- the parameters that name a moment of the past, and the header that answers them.
+/* past.h -- parses the query parameters that specify a past revision or time, and reports the
+ * resulting revision in a response header.
  *
- * A function that returns false has answered with an error. */
+ * A function that returns false has already sent an error response. */
 #ifndef API_HISTORY_PAST_H
 #define API_HISTORY_PAST_H
 
@@ -9,11 +10,14 @@
 #include "api/exchange/exchange.h"
 #include "server/service/service_history.h"
 
-/* A revision, or a time by RFC 3339. Without the parameter it is MOMENT_PRESENT. */
+/* Parses the parameter `name` as a revision or an RFC 3339 time. If the parameter is absent, the
+ * result is MOMENT_PRESENT. */
 bool past_take_moment(struct exchange *x, const char *name, struct service_moment *out);
-/* A revision from 1. Without the parameter *out is unchanged. */
+/* Parses the parameter `name` as a revision of at least 1. Leaves *out unchanged if the parameter
+ * is absent. */
 bool past_take_revision(struct exchange *x, const char *name, uint64_t *out);
-/* Adds Raftd-At, if the read or the plan in x->scratch->result has found its revision. */
+/* Adds the Raftd-At header, if the read or undo plan in x->scratch->result has resolved its
+ * revision. */
 void past_add_header(struct exchange *x);
 
 #endif

@@ -1,10 +1,12 @@
-/* bulk.h -- the hint for a file of JSON lines that is written to one key by mistake. */
+/* bulk.h -- provides a hint for a client that writes a JSON Lines file to a single key by
+ * mistake. */
 #ifndef API_KV_BULK_H
 #define API_KV_BULK_H
 
 #include "base/bytes.h"
 
-/* Text to append to a message; "" unless the path ends as the name of such a file does. */
+/* Returns the hint to append to an error message, or "" unless `path` ends like the name of a JSON
+ * Lines file. */
 const char *bulk_hint(struct view path);
 
 #endif

@@ -1,5 +1,5 @@
-/* listing.h -- the keys with a prefix as the body of an answer, for listings and for the beginning
- * of a watch. Only in a worker, which may wait for the client. */
+/* listing.h -- writes the keys with a prefix to a response body, for listings and for the start of
+ * a watch. Call these functions only in a worker, because they may wait for the client. */
 #ifndef API_KV_LISTING_H
 #define API_KV_LISTING_H
 
@@ -15,20 +15,25 @@ enum listing_form { FORM_TEXT, FORM_JSON, FORM_PAIRS };
 
 struct listing_query {
     enum listing_form form;
-    uint64_t limit;         /* of keys and folders together */
-    struct view after;      /* only keys and folders that are greater; empty: all */
-    struct view contains;   /* only keys with this after their prefix, in either case of ASCII */
-    bool has_folders;       /* a folder stands for the keys with a slash after their prefix */
-    uint64_t preview_bytes; /* FORM_JSON has so much of each value, and its size; 0: neither */
+    uint64_t limit;    /* the maximum number of keys and folders together */
+    struct view after; /* lists only the keys and folders after this one; empty lists all */
+    /* Lists only the keys that contain this text after the prefix, ignoring ASCII case. */
+    struct view contains;
+    bool has_folders; /* keys that have a slash after the prefix are collapsed into folders */
+    /* With FORM_JSON, includes this many bytes of each value, and the value's size; 0 omits
+     * both. */
+    uint64_t preview_bytes;
 };
 
-/* Opens the range of the keys that begin with x->key, as of x->at. NULL: an error is answered. */
+/* Opens the range of the keys that begin with x->key, as of x->at. Returns NULL if it has sent an
+ * error response. */
 struct service_range *listing_open(struct exchange *x, const struct listing_query *query,
                                    enum service_consistency consistency);
 
-/* Lists the keys, and closes the range. A long listing is sent in pieces as it is made, and begins
- * the answer unless that has begun. The rest is left in x->scratch->text. False: the listing is
- * incomplete; x->scratch->result has the error, unless the client has gone. */
+/* Lists the keys, and closes the range. A long listing is sent in pieces as it is produced,
+ * preceded by the headers if they have not been sent. The unsent remainder is left in
+ * x->scratch->text. Returns false if the listing is incomplete; x->scratch->result then has the
+ * error, unless the client has disconnected. */
 bool listing_write(struct exchange *x, struct service_range *range, const struct listing_query *query);
 
 #endif

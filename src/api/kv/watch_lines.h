@@ -1,4 +1,5 @@
-/* watch_lines.h -- the lines of a watch of the HTTP API, after its head and its listing. */
+/* watch_lines.h -- produces the lines that an HTTP watch sends after its headers and its initial
+ * listing. */
 #ifndef API_KV_WATCH_LINES_H
 #define API_KV_WATCH_LINES_H
 
@@ -7,11 +8,12 @@
 #include "base/bytes.h"
 #include "front/stream.h"
 
-/* For http_reply_continue: streams the changes after x->watch_since of the keys that begin with
- * x->key, for as long as x->user may read them. */
+/* A protocol for http_reply_continue. It streams the changes after x->watch_since to the keys that
+ * begin with x->key, for as long as x->user may read those keys. */
 extern const struct stream_protocol watch_lines_protocol;
 
-/* The line that says that the client has had all changes up to that entry. */
+/* Appends the line that tells the client that it has received all changes up to the entry
+ * `index`. */
 void watch_lines_append_revision(struct bytes *out, uint64_t index);
 
 #endif

@@ -1,5 +1,6 @@
-/* activity_rows.h -- the lists in the JSON of /activity, which the reply of one member and the
- * answer for all have alike. A list is an array of objects, its rows. */
+/* activity_rows.h -- builds and reads the lists in the JSON of /activity. One member's survey
+ * response and the merged response use the same lists. A list is an array of objects, called
+ * rows. */
 #ifndef API_MONITORING_ACTIVITY_ROWS_H
 #define API_MONITORING_ACTIVITY_ROWS_H
 
@@ -10,22 +11,25 @@
 #include "base/bytes.h"
 
 struct service_reply;
-/* The object in a member's reply to a survey. NULL: there is none that can be read. */
+/* Returns the JSON object in a member's survey response, or NULL if there is no valid object. */
 json_t *rows_of_reply(const struct service_reply *reply);
 
-/* Keys are percent-encoded. Of a name only the beginning that is UTF-8 is taken. */
+/* Add a field to a row. A key is percent-encoded. A name is cut where it stops being valid
+ * UTF-8. */
 void row_add_key(json_t *row, const char *field, struct view key);
 void row_add_name(json_t *row, const char *field, struct view name);
 void row_add_load(json_t *row, const struct load *load);
 
-uint64_t row_number(const json_t *row, const char *field); /* 0 unless it has one */
+uint64_t row_number(const json_t *row, const char *field); /* returns 0 if the field is missing */
 struct load row_load(const json_t *row);
 
-/* The rank of a row in an order: the greatest comes first. */
+/* Returns the sort key of a row. The row with the greatest rank comes first. */
 typedef int64_t row_rank(const json_t *row);
-/* These two take the reference to `rows`, and return another list. Rows of one rank stay in their
- * order. */
+/* Sorts the rows by `rank`, and returns a list of at most `most` of them. Rows of equal rank keep
+ * their order. Consumes the reference to `rows`. */
 json_t *rows_keep_first(json_t *rows, row_rank *rank, size_t most);
-json_t *rows_keep_heaviest(json_t *rows); /* those with the most requests come first */
+/* Returns the top rows by requests, by bytes and by time, as one list in descending order of
+ * requests. Consumes the reference to `rows`. */
+json_t *rows_keep_heaviest(json_t *rows);
 
 #endif

@@ -1,4 +1,4 @@
-/* activity_watches.h -- the watches of this member's clients, for /activity. */
+/* activity_watches.h -- reports the watches of this member's clients, for /activity. */
 #ifndef API_MONITORING_ACTIVITY_WATCHES_H
 #define API_MONITORING_ACTIVITY_WATCHES_H
 
@@ -6,7 +6,8 @@
 
 #include "api_common/feed.h"
 
-/* Adds "watch_count", and as "watches" those with the greatest lag. In the thread of the feed. */
+/* Adds the fields "watch_count" and "watches", which lists the watches with the greatest lag. Call
+ * it in the feed's thread. */
 void activity_add_watches(json_t *reply, const struct feed *feed);
 
 #endif

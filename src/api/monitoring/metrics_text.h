@@ -1,6 +1,6 @@
-/* metrics_text.h -- writes metrics in the text exposition format 0.0.4 of Prometheus.
+/* metrics_text.h -- writes metrics in the Prometheus text exposition format 0.0.4.
  *
- * Nothing is escaped, so names, labels and descriptions must not have a client's text. */
+ * Nothing is escaped, so names, labels and descriptions must not contain text from a client. */
 #ifndef API_MONITORING_METRICS_TEXT_H
 #define API_MONITORING_METRICS_TEXT_H
 
@@ -16,14 +16,14 @@ struct metric_labels {
 };
 struct metric_labels metric_labels(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-/* The lines before all samples of a name. */
+/* Appends the HELP and TYPE lines that precede all samples of a metric. */
 void metric_family(struct bytes *out, const char *name, const char *type, const char *help);
-/* `labels`: such as a="1",b="2", or "". */
+/* Appends one sample. `labels` has the form a="1",b="2", or is empty. */
 void metric_sample(struct bytes *out, const char *name, const char *labels, uint64_t value);
 void metric_histogram(struct bytes *out, const char *name, const char *labels, const struct histogram *h,
                       const struct histogram_scale *scale);
 
-/* A family without labels. */
+/* Each of these functions appends a complete metric family that has no labels. */
 void metric_gauge(struct bytes *out, const char *name, uint64_t value, const char *help);
 void metric_counter(struct bytes *out, const char *name, uint64_t value, const char *help);
 void metric_durations(struct bytes *out, const char *name, const struct histogram *h,

@@ -1,5 +1,5 @@
-/* profile.h -- functions that the profiles of other systems share (raftd-profiles(7)). The profiles
- * are finished: they get no new feature. */
+/* profile.h -- functions shared by the profiles that emulate other systems (raftd-profiles(7)). The
+ * profiles are frozen, and get no new features. */
 #ifndef API_PROFILES_PROFILE_H
 #define API_PROFILES_PROFILE_H
 
@@ -10,18 +10,18 @@
 #include "auth/users.h"
 #include "base/bytes.h"
 
-/* Sets x->key to x->rest, percent-decoded once as under /db/. False, and answered, if it is
- * invalid, or if the user lacks that right to it. */
+/* Sets x->key to x->rest, percent-decoded once as under /db/. Returns false, after sending an error
+ * response, if the key is invalid or the user lacks the permission for it. */
 bool profile_take_key(struct exchange *x, enum right right);
-/* Reads that key; `next` answers. */
+/* Reads the key that profile_take_key finds in the path, and then runs `next`, which responds. */
 void profile_get(struct exchange *x, exchange_step *next);
-/* Answers with the value that was read, or with the error. */
+/* Responds with the value that was read, or with the error. */
 void profile_answer_read(struct exchange *x);
-/* Answers with an error in the words of the original, without "raftd: " before them. */
+/* Sends an error in the wording of the emulated system, without the prefix "raftd: ". */
 void profile_error(struct exchange *x, int status, const char *code, const char *text);
 
-/* An id from 0 to 2^53 - 1 as Go's ParseUint parses it with base 0: 10, 0x10, 0o10, 010, 0b10,
- * 1_000. ERR_INVALID, ERR_TOO_LONG. */
+/* Parses an ID from 0 to 2^53 - 1 as Go's ParseUint does with base 0: 10, 0x10, 0o10, 010, 0b10,
+ * 1_000. Fails with ERR_INVALID or ERR_TOO_LONG. */
 int profile_parse_id(struct view text, uint64_t *out);
 
 #endif

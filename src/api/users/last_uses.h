@@ -1,5 +1,5 @@
-/* last_uses.h -- when each user was last seen at any member. Each member knows only of its own
- * requests, and tells of them in its reply to a survey (activity_reply.c). */
+/* last_uses.h -- determines when each user last sent a request to any member. Each member knows
+ * only its own requests, and reports them in its survey response (activity_reply.c). */
 #ifndef API_USERS_LAST_USES_H
 #define API_USERS_LAST_USES_H
 
@@ -10,17 +10,20 @@
 
 struct node;
 
-/* Adds those of this member to its reply. */
+/* Adds the last uses on this member to its survey response. */
 void last_uses_add_to_reply(struct users *users, json_t *reply);
 
 struct last_uses {
-    json_t *ages, *old_token_ages; /* for last_uses_of */
-    /* The names of the members whose part of each is missing. */
+    /* The time since the last use of each user, and of its old token. Read them with
+     * last_uses_of. */
+    json_t *ages, *old_token_ages;
+    /* The names of the members whose data is missing from `ages` and from `old_token_ages`. */
     json_t *unheard, *old_token_unheard;
 };
-/* Surveys all members, and so blocks. */
+/* Surveys all members and merges their responses. The call blocks. */
 struct last_uses last_uses_gather(struct node *node);
-/* A new reference to the milliseconds since then, or to null. */
+/* Returns a new reference to the milliseconds since the user's last use, or to JSON null if `ages`
+ * does not have the user. */
 json_t *last_uses_of(const json_t *ages, struct view name);
 void last_uses_clear(struct last_uses *uses);
 

@@ -1,5 +1,6 @@
-/* revoke_message.h -- the sentences about a revocation that has failed, or has left the user some
- * of those keys. Both are due to other rights of the user, its own or those of its roles. */
+/* revoke_message.h -- explains a revocation that has failed, or that has left the user with access
+ * to some of the keys. The cause of both is another permission, which the user has directly or
+ * through a role. */
 #ifndef API_USERS_REVOKE_MESSAGE_H
 #define API_USERS_REVOKE_MESSAGE_H
 
@@ -8,10 +9,11 @@
 #include "api/users/user_request.h"
 #include "base/bytes.h"
 
-/* For a user that lacks one of the rights as its own. Appends the cause and the next step. True:
- * it has that right from a role. */
+/* Appends the cause and the remedy for a revocation that failed because the user does not have one
+ * of the permissions directly. Returns true if the user has that permission through a role. */
 bool revoke_message_failure(struct node *node, const struct user_request *r, struct bytes *out);
-/* After one that has succeeded. It appends nothing if the user has lost all those keys. */
+/* Appends a message about the access that remains after a successful revocation. Appends nothing if
+ * the user has lost access to all the keys concerned. */
 void revoke_message_remaining(struct node *node, const struct user_request *r, struct bytes *out);
 
 #endif

@@ -1,5 +1,5 @@
-/* rights_text.h -- the names and rights of /users as text. That is ASCII without blanks, whatever
- * bytes a client of etcd's API has chosen. */
+/* rights_text.h -- converts the user names and permissions of /users to and from text. The text is
+ * ASCII without spaces, whatever bytes a client of the etcd API has chosen. */
 #ifndef API_USERS_RIGHTS_TEXT_H
 #define API_USERS_RIGHTS_TEXT_H
 
@@ -10,21 +10,22 @@
 #include "wire/auth.h"
 #include "wire/limits.h"
 
-/* Percent-encoded. */
+/* A percent-encoded name. */
 struct name_text {
     char text[3 * AUTH_NAME_MAX + 1];
 };
 struct name_text name_text_of(struct view name);
 
-/* "write:app/", "read", and for what only a role can have "write-only:app/", "read:[key]",
- * "read:[from,before)" and "read:[from,)". */
+/* Appends a permission, such as "write:app/" or "read". Permissions that only a role can have are
+ * written as "write-only:app/", "read:[key]", "read:[from,before)" and "read:[from,)". */
 void rights_text_append(struct bytes *out, const struct auth_permission *p);
-/* A new list of texts for the lists of wire/auth.h: "admin" if AUTH_ROOT is among the roles, and
- * then the permissions. */
+/* Returns a new JSON array of strings: "admin" if `roles` contains AUTH_ROOT, followed by the
+ * permissions. Both arguments are lists as in wire/auth.h. */
 json_t *rights_text_list(struct view roles, struct view permissions);
 
-/* Appends the rights of `text`, which has blanks or commas between them, to those two lists.
- * ERR_INVALID: *why has the cause and the remedy. */
+/* Parses the permissions in `text`, which are separated by spaces or commas, and appends them to
+ * the lists `roles` and `permissions`. Fails with ERR_INVALID, and then sets *why to the cause and
+ * the remedy. */
 int rights_text_parse(struct view text, struct bytes *roles, struct bytes *permissions, struct why *why);
 
 #endif

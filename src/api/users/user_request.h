@@ -1,4 +1,4 @@
-/* user_request.h -- the body and the parameters of POST /users/VERB. */
+/* user_request.h -- parses the body and the parameters of POST /users/VERB. */
 #ifndef API_USERS_USER_REQUEST_H
 #define API_USERS_USER_REQUEST_H
 
@@ -12,8 +12,8 @@
 
 /* The fields that a verb takes. */
 enum user_fields {
-    FIELDS_OF_ADDITION, /* a name, and any number of rights */
-    FIELDS_OF_RIGHTS,   /* a name, and at least one right */
+    FIELDS_OF_ADDITION, /* a name, and any number of permissions */
+    FIELDS_OF_RIGHTS,   /* a name, and at least one permission */
     FIELDS_OF_ROTATION,
     FIELDS_OF_RATE_LIMITS,
     FIELDS_OF_REMOVAL,
@@ -21,17 +21,19 @@ enum user_fields {
 };
 
 struct user_request {
-    char name[AUTH_NAME_MAX + 1];    /* "" for the authentication setting */
-    struct shown_name shown;         /* the same for messages, in which a long one is cut */
-    struct bytes roles, permissions; /* lists (wire/auth.h): its rights */
-    struct rate_limits limits;       /* AUTH_LIMIT_UNCHANGED unless they are given */
-    bool finish, cancel;             /* of a rotation; at most one is true */
+    char name[AUTH_NAME_MAX + 1]; /* "" for the authentication setting */
+    struct shown_name shown;      /* `name` for messages, truncated if it is long */
+    /* The roles and permissions in the request, as lists (wire/auth.h). */
+    struct bytes roles, permissions;
+    struct rate_limits limits; /* each limit is AUTH_LIMIT_UNCHANGED unless the request sets it */
+    bool finish, cancel;       /* finish or cancel a token rotation; at most one is true */
     bool on;
     bool force, dry_run;
-    uint64_t deadline_ms; /* by clock_now_ms, for all of its calls of the service */
+    uint64_t deadline_ms; /* the deadline for all of the request's service calls, by clock_now_ms */
 };
 
-/* False: the request is answered. *out needs user_request_clear in any case. */
+/* Parses the request. Returns false if it has sent an error response. In either case, the caller
+ * must call user_request_clear on *out. */
 bool user_request_take(struct exchange *x, enum user_fields fields, struct user_request *out);
 void user_request_clear(struct user_request *r);
 
