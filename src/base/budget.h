@@ -1,4 +1,4 @@
-/* budget.h -- the limits of a long read: an amount of work, a time, and a flag that cancels it. */
+/* budget.h -- the limits of a long read: an amount of work, a deadline and a cancellation flag. */
 #ifndef BASE_BUDGET_H
 #define BASE_BUDGET_H
 
@@ -9,18 +9,25 @@
 #define BUDGET_NO_LIMIT UINT64_MAX
 
 struct budget {
-    uint64_t work_max;               /* in the time that it takes to read one byte */
-    uint64_t asked_ms, until_ms;     /* by clock_now_ms: when the request came, and its deadline */
-    const atomic_bool *is_cancelled; /* any thread may set it; NULL: none can */
+    /* One unit of work is the time that it takes to read one byte. */
+    uint64_t work_max;
+    /* The request's arrival time and its deadline, by clock_now_ms. */
+    uint64_t asked_ms, until_ms;
+    const atomic_bool *is_cancelled; /* any thread may set it; NULL: the read cannot be cancelled */
 
-    uint64_t work;           /* that has been done */
-    uint64_t next_look_work; /* when the clock and the flag are looked at again */
+    uint64_t work; /* the work done so far */
+    /* The value of `work` at which the clock and the flag are next checked. */
+    uint64_t next_look_work;
 };
 
-struct budget budget_unlimited(void); /* for a request that comes at this moment */
-/* Counts work. False: the read has to end, for one of the three reasons. */
+/* Returns a budget without limits, for a request that arrives now. */
+struct budget budget_unlimited(void);
+/* Adds `work` to the work done. Returns false if the read must end, because it has exceeded
+ * work_max, has reached its deadline or has been cancelled. */
 bool budget_spend(struct budget *b, uint64_t work);
-bool budget_is_exceeded(const struct budget *b); /* the work is more than work_max */
-bool budget_has_ended(const struct budget *b);   /* its time is over, or it is cancelled */
+/* Returns whether the work done exceeds work_max. */
+bool budget_is_exceeded(const struct budget *b);
+/* Returns whether the deadline has passed or the read has been cancelled. */
+bool budget_has_ended(const struct budget *b);
 
 #endif

@@ -21,7 +21,7 @@ static inline struct view view_of(const void *data, size_t size)
     return (struct view){.data = data, .size = size};
 }
 
-/* Without its NUL. */
+/* Returns a view of a C string, without its NUL. */
 static inline struct view view_of_text(const char *text)
 {
     return view_of(text, strlen(text));
@@ -39,7 +39,8 @@ static inline bool view_equal(struct view a, struct view b)
     return a.size == b.size && view_starts_with(a, b);
 }
 
-int view_compare(struct view a, struct view b); /* memcmp order; a prefix comes first */
+/* Compares in memcmp order. If one view is a prefix of the other, the shorter one sorts first. */
+int view_compare(struct view a, struct view b);
 
 /* A buffer that grows up to `limit`. `overflow` is sticky: append as often as you like, check it
  * once. Data that does not fit is not appended, nor is anything after it. */
@@ -49,15 +50,15 @@ struct bytes {
     bool overflow;
 };
 
-#define BYTES_NO_LIMIT (SIZE_MAX / 2) /* for a buffer whose user bounds it in another way */
+#define BYTES_NO_LIMIT (SIZE_MAX / 2) /* for a buffer whose size is bounded in another way */
 
-/* Allocates nothing yet. */
+/* Initializes an empty buffer, without allocating memory. */
 static inline void bytes_init(struct bytes *b, size_t limit)
 {
     *b = (struct bytes){.limit = limit};
 }
 
-/* Frees; usable again with the same limit. */
+/* Frees the buffer's memory. The buffer can be used again, with the same limit. */
 static inline void bytes_clear(struct bytes *b)
 {
     if (b->data != NULL) /* most buffers of a request are never used */
@@ -65,28 +66,30 @@ static inline void bytes_clear(struct bytes *b)
     bytes_init(b, b->limit);
 }
 
-/* Empty, without overflow; keeps its memory. */
+/* Empties the buffer and clears `overflow`, but keeps the memory. */
 static inline void bytes_reset(struct bytes *b)
 {
     b->size = 0;
     b->overflow = false;
 }
 
-void bytes_trim(struct bytes *b, size_t most); /* clears it if it has more memory than that */
+/* Calls bytes_clear if the buffer's capacity exceeds `most` bytes. */
+void bytes_trim(struct bytes *b, size_t most);
 void bytes_printf(struct bytes *b, const char *format, ...) __attribute__((format(printf, 2, 3)));
-void bytes_consume(struct bytes *b, size_t size);  /* removes bytes from the front */
-struct bytes bytes_move(struct bytes *b);          /* returns its memory, and leaves it empty */
+void bytes_consume(struct bytes *b, size_t size); /* removes bytes from the front */
+/* Returns a buffer that takes over the memory of *b, and leaves *b empty. */
+struct bytes bytes_move(struct bytes *b);
 uint8_t *bytes_grow(struct bytes *b, size_t size); /* the slow path of bytes_reserve */
 
-/* For a long buffer that is read once, so that it and the result do not both take memory: returns
- * its pages within begin..end to the kernel, unless they are few. Those bytes are lost. The result
- * is the `begin` of the next call. */
+/* Releases the memory pages within begin..end to the kernel, unless there are only a few. Their
+ * content is lost. Use it while reading a large buffer once, so that the input and the result do
+ * not occupy memory at the same time. Returns the `begin` for the next call. */
 const uint8_t *bytes_discard(const uint8_t *begin, const uint8_t *end);
-/* Appends a part of another buffer, and discards it there. */
+/* Appends `from`, which is part of another buffer, and releases its pages with bytes_discard. */
 void bytes_append_and_discard(struct bytes *b, struct view from);
 
-/* Space for `size` more bytes at the end; NULL on overflow. Add what you filled of it to
- * b->size. */
+/* Returns space for `size` more bytes at the end, or NULL on overflow. The caller adds the number
+ * of bytes that it has filled to b->size. */
 static inline uint8_t *bytes_reserve(struct bytes *b, size_t size)
 {
     if (b->overflow || size >= b->capacity - b->size)

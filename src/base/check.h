@@ -12,15 +12,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Ends the process (abort) with file, line and the condition if it is false. */
+/* Aborts the process if the condition is false, after printing the file, line and condition. */
 #define CHECK(condition)                                                                                               \
     do {                                                                                                               \
         if (!(condition))                                                                                              \
             check_failed(#condition, __FILE__, __LINE__);                                                              \
     } while (0)
 
-/* Ends the process with status 1 and this line on stderr: for errors that no caller can handle (no
- * memory). */
+/* Prints a line on stderr and exits with status 1. Use it for errors that no caller can handle,
+ * such as running out of memory. */
 #define DIE(...) check_die(__VA_ARGS__)
 
 /* For a library call that fails only if it cannot allocate or, in OpenSSL, if its algorithm is
@@ -35,18 +35,18 @@ _Noreturn void check_alloc_failed(const char *condition);
 _Noreturn void check_failed(const char *condition, const char *file, int line);
 _Noreturn void check_die(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-/* The index of the log entry that this thread applies; 0: none. If the process ends meanwhile, all
- * members may end there at each start, and the operator needs the index. */
+/* The index of the log entry that this thread is applying, or 0. If an entry makes the process
+ * crash, it may crash every member at every start, so the operator needs its index. */
 extern _Thread_local uint64_t check_entry;
 #define CHECK_ENTRY_ADVICE "if all members fail there, see raftd-operations(7) on: raftd recover -before "
-/* Writes a line with it to stderr, unless it is 0. Also for a signal handler. */
+/* Writes a line with check_entry to stderr, unless it is 0. A signal handler may call this. */
 void check_name_entry(void);
 
-/* Allocate memory or end the process. Free it with free(). */
+/* These functions allocate memory, or end the process if they cannot. Release it with free(). */
 void *xmalloc(size_t size);
 void *xcalloc(size_t count, size_t size);
 void *xrealloc(void *old, size_t size);
-/* The size is a multiple of the alignment. */
+/* `size` must be a multiple of `alignment`. */
 void *xaligned(size_t alignment, size_t size);
 char *xstrdup(const char *text);
 

@@ -9,11 +9,12 @@
 
 uint64_t checksum(const void *data, size_t size, uint64_t seed);
 
-/* In pieces, for streams; the result equals checksum() of all pieces with the same seed. */
+/* An incremental checksum. Its value equals checksum() of all added bytes, with the same seed. */
 struct checksum_stream;
 /* Free with checksum_stream_free. */
 struct checksum_stream *checksum_stream_new(uint64_t seed);
-void checksum_stream_reset(struct checksum_stream *s, uint64_t seed); /* as new */
+/* Restarts the checksum with a new seed. */
+void checksum_stream_reset(struct checksum_stream *s, uint64_t seed);
 void checksum_stream_add(struct checksum_stream *s, const void *data, size_t size);
 uint64_t checksum_stream_value(const struct checksum_stream *s);
 void checksum_stream_free(struct checksum_stream *s);

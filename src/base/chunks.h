@@ -1,5 +1,5 @@
-/* chunks.h -- decodes an HTTP body in chunks [RFC 9112 7.1] as it comes. Extensions and trailers
- * are ignored. */
+/* chunks.h -- an incremental decoder for HTTP's chunked transfer coding [RFC 9112 7.1]. Extensions
+ * and trailers are ignored. */
 #ifndef BASE_CHUNKS_H
 #define BASE_CHUNKS_H
 
@@ -15,20 +15,21 @@ struct chunks {
         CHUNKS_DATA,
         CHUNKS_DATA_CR,
         CHUNKS_DATA_LF,
-        CHUNKS_TRAILER_START, /* of a line after the last chunk */
+        CHUNKS_TRAILER_START, /* at the start of a line after the last chunk */
         CHUNKS_TRAILER,
         CHUNKS_TRAILER_END,
-        CHUNKS_LAST_LF, /* of the empty line that ends the body */
+        CHUNKS_LAST_LF, /* expects the LF of the empty line that ends the body */
         CHUNKS_DONE,
         CHUNKS_MALFORMED
     } state;
-    unsigned digits; /* of the size */
+    unsigned digits; /* digits of the chunk size read so far */
     unsigned extra;  /* bytes of extensions and trailers */
-    uint64_t left;   /* of this chunk */
+    uint64_t left;   /* bytes that remain in the current chunk */
 };
 
-/* Decodes `size` bytes in place: the result is how many bytes of the body stand at `data`. *used:
- * all bytes that were read; fewer than `size` only if the body has ended or is malformed. */
+/* Decodes `size` bytes in place, and returns the number of body bytes that are now at `data`. Sets
+ * *used to the number of input bytes consumed, which is less than `size` only if the body has ended
+ * or is malformed. */
 size_t chunks_decode(struct chunks *c, uint8_t *data, size_t size, size_t *used);
 
 #endif

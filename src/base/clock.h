@@ -7,11 +7,12 @@
 #include <time.h>
 
 uint64_t clock_now_ms(void);  /* CLOCK_MONOTONIC, never 0 */
-uint64_t clock_now_us(void);  /* the same clock in microseconds */
+uint64_t clock_now_us(void);  /* CLOCK_MONOTONIC in microseconds */
 uint64_t clock_wall_ns(void); /* nanoseconds since 1970 */
-/* 64 bits of getrandom(2): ids and seeds. */
+/* Returns 64 bits from getrandom(2), for IDs and seeds. */
 uint64_t clock_random(void);
-/* A new id of a member or a cluster: never 0, and below 2^53, so that JSON can hold it. */
+/* Returns a new member or cluster ID. It is never 0, and is below 2^53, so that JSON can hold
+ * it. */
 uint64_t clock_random_id(void);
 
 static inline struct timespec clock_timespec(uint64_t us)

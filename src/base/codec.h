@@ -21,11 +21,11 @@
 struct codec {
     bool decoding;
     int err;           /* 0 or the first error */
-    struct view in;    /* decoding: what is left */
-    struct bytes *out; /* encoding: where it goes */
+    struct view in;    /* when decoding: the remaining input */
+    struct bytes *out; /* when encoding: the output buffer */
 };
 
-/* Single integers of up to 8 bytes, without a cursor. */
+/* These functions read and write a single integer of up to 8 bytes, without a cursor. */
 static inline uint64_t codec_get(const void *p, size_t size)
 {
     uint64_t v = 0;
@@ -55,7 +55,7 @@ static inline void codec_fail(struct codec *c, int err)
         c->err = err;
 }
 
-/* The next `size` bytes of the input; empty after an error. */
+/* Consumes and returns the next `size` bytes of the input. Returns an empty view after an error. */
 static inline struct view codec_read(struct codec *c, size_t size)
 {
     const uint8_t *p = c->in.data;
@@ -103,7 +103,7 @@ static inline struct codec codec_decoder(struct view in)
     return (struct codec){.decoding = true, .in = in};
 }
 
-/* Appends; a full `out` is ERR_TOO_LONG. */
+/* Returns an encoder that appends to `out`. If `out` overflows, the error is ERR_TOO_LONG. */
 static inline struct codec codec_encoder(struct bytes *out)
 {
     return (struct codec){.out = out};
@@ -150,7 +150,7 @@ static inline void codec_u64(struct codec *c, uint64_t *v)
         codec_write_integer(c, *v, sizeof *v);
 }
 
-/* One byte; anything but 0 and 1 is malformed. */
+/* Encodes or decodes a boolean as one byte. Any value other than 0 and 1 is malformed. */
 static inline void codec_bool(struct codec *c, bool *v)
 {
     uint8_t byte = !c->decoding && *v;
@@ -160,7 +160,7 @@ static inline void codec_bool(struct codec *c, bool *v)
     *v = byte == 1;
 }
 
-/* `size` bytes without a length. When decoding, *v points into the input. */
+/* Encodes or decodes `size` bytes without a length. After decoding, *v points into the input. */
 static inline void codec_bytes(struct codec *c, struct view *v, size_t size)
 {
     if (c->decoding)
@@ -169,7 +169,7 @@ static inline void codec_bytes(struct codec *c, struct view *v, size_t size)
         codec_write(c, v->data, size);
 }
 
-/* A length (u32) and that many bytes, at most `max`. */
+/* Encodes or decodes a length (u32), which is at most `max`, followed by that many bytes. */
 static inline void codec_view(struct codec *c, struct view *v, size_t max)
 {
     uint32_t size = c->decoding ? 0 : (uint32_t)v->size;
@@ -181,11 +181,11 @@ static inline void codec_view(struct codec *c, struct view *v, size_t max)
     codec_bytes(c, v, size);
 }
 
-/* The same for a NUL-terminated text in a buffer of `size` bytes; malformed if it contains a NUL or
- * does not fit. */
+/* Encodes or decodes a C string in a buffer of `size` bytes, in the format of codec_view. The input
+ * is malformed if the string contains a NUL or does not fit. */
 void codec_text(struct codec *c, char *text, size_t size);
 
-/* 0, or the first error; when decoding also ERR_MALFORMED if bytes are left over. */
+/* Returns 0 or the first error. When decoding, it returns ERR_MALFORMED if input is left over. */
 static inline int codec_finish(const struct codec *c)
 {
     if (c->err == 0 && c->decoding && c->in.size > 0)
@@ -193,7 +193,7 @@ static inline int codec_finish(const struct codec *c)
     return c->err;
 }
 
-/* The same; if it is 0, copies the decoded structure to *out, which is else unchanged. */
+/* Returns the result of codec_finish, and copies `decoded` to *out only if that result is 0. */
 static inline int codec_finish_to(const struct codec *c, void *out, const void *decoded, size_t size)
 {
     int err = codec_finish(c);
@@ -203,8 +203,8 @@ static inline int codec_finish_to(const struct codec *c, void *out, const void *
     return err;
 }
 
-/* These define NAME_encode(const struct TAG *, struct bytes *) and NAME_decode(struct view, struct
- * NAME *) from the walk function of a structure. */
+/* These macros define NAME_encode(const struct TAG *, struct bytes *) and NAME_decode(struct view,
+ * struct NAME *) from the walk function of a structure. */
 #define CODEC_DEFINE_ENCODE(name, tag, walk)                                                                           \
     void name##_encode(const struct tag *in, struct bytes *out)                                                        \
     {                                                                                                                  \
@@ -222,7 +222,7 @@ static inline int codec_finish_to(const struct codec *c, void *out, const void *
     }
 #define CODEC_DEFINE(name, walk) CODEC_DEFINE_ENCODE(name, name, walk) CODEC_DEFINE_DECODE(name, walk)
 
-/* Varints: seven bits in a byte, the lowest first. */
+/* A varint stores seven bits in each byte, starting with the lowest bits. */
 #define VARINT_MAX 10 /* bytes */
 
 /* Returns the number of bytes written. */
@@ -236,7 +236,8 @@ static inline size_t codec_put_varint(uint8_t *out, uint64_t value)
     return size + 1;
 }
 
-/* False: it does not end within *rest, or within VARINT_MAX bytes. */
+/* Decodes a varint and advances *rest. Returns false if the varint does not end within *rest, or
+ * within VARINT_MAX bytes. */
 static inline bool codec_take_varint(struct view *rest, uint64_t *out)
 {
     *out = 0;

@@ -11,12 +11,12 @@ enum err {
     ERR_IO = -100, /* a read, write or sync failed; the state of the file is unknown */
     /* Disk full, quota, or size limit of the store: nothing was written; may be temporary. */
     ERR_NO_SPACE,
-    ERR_CORRUPT,      /* a wrong checksum or order in our own files */
+    ERR_CORRUPT,      /* a wrong checksum or order in one of raftd's files */
     ERR_MALFORMED,    /* input that does not decode */
     ERR_TOO_LONG,     /* a name, path, key or value over its limit */
     ERR_NOT_FOUND,    /* no such key, file, entry or member */
-    ERR_EXISTS,       /* it exists already */
-    ERR_LOCKED,       /* another process has locked it */
+    ERR_EXISTS,       /* the object already exists */
+    ERR_LOCKED,       /* another process holds the lock */
     ERR_PERMISSION,   /* EACCES, EPERM, read-only file system */
     ERR_FORMAT,       /* written by a newer version, or not a file of raftd */
     ERR_TIMEOUT,      /* the deadline passed */
@@ -28,21 +28,25 @@ enum err {
     ERR_NO_RESOURCES, /* out of descriptors, threads, reader slots, address space */
     ERR_REFUSED,      /* the other side refused the request */
     ERR_STOPPED,      /* this process is stopping */
-    ERR_AGAIN,        /* a transaction was undone; the same one will succeed if it is repeated */
+    ERR_AGAIN,        /* a transaction was aborted, and will succeed if it is repeated */
     ERR_INTERNAL,     /* a library has failed in a way that raftd did not foresee */
-    ERR_INVALID       /* an invalid argument of the user */
+    ERR_INVALID       /* the user has given an invalid argument */
 };
 
-const char *err_text(int err);       /* a static text without full stop; "ok" for 0 */
-int err_from_errno(int error);       /* ERR_IO if no other matches */
-bool err_lacks_resources(int error); /* an errno: no descriptor or no memory is left */
+/* Returns a static description without a full stop, or "ok" for 0. */
+const char *err_text(int err);
+/* Converts an errno value. Returns ERR_IO if no other error matches. */
+int err_from_errno(int error);
+/* Returns whether an errno value means that no file descriptor or no memory is left. */
+bool err_lacks_resources(int error);
 
 /* The error and its remedy as one sentence for the operator. Filled where the cause is known,
  * printed where the error is handled. */
 struct why {
     char text[400];
 };
-/* Fills *why (which may be NULL; a long text is cut) and returns err, for `return why_set(...)`. */
+/* Fills *why, which may be NULL, and truncates a long message. Returns `err`, so that the caller
+ * can write `return why_set(...)`. */
 int why_set(struct why *why, int err, const char *format, ...) __attribute__((format(printf, 3, 4)));
 
 #endif

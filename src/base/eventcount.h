@@ -3,10 +3,11 @@
  *
  * Read the counter, test your condition, then wait: the wait returns at once if the counter has
  * changed, so no wake-up is lost. The thread that wakes the others makes their conditions true
- * first, and touches only the eventcount afterwards: what they waited for may be gone by then.
+ * first, and touches only the eventcount afterwards: the objects that they waited for may have been
+ * freed by then.
  *
- * A semaphore for each thread would cost a system call for each, and on few processors each of them
- * lets the woken thread preempt the one that still has others to wake. */
+ * A semaphore per thread would cost a system call per thread. With few processors, each of those
+ * calls would also let the woken thread preempt the waker before it has woken the rest. */
 #ifndef BASE_EVENTCOUNT_H
 #define BASE_EVENTCOUNT_H
 
@@ -15,14 +16,14 @@
 #include <time.h>
 
 struct eventcount {
-    atomic_uint count; /* all zero is a valid start */
+    atomic_uint count; /* zero is a valid initial value */
 };
 
 unsigned eventcount_read(const struct eventcount *e);
-/* Returns once the counter is not `seen` any more; sometimes earlier, so test the condition again.
- * False: `until`, a time of CLOCK_MONOTONIC, has come. */
+/* Waits until the counter differs from `seen`. It may return earlier, so test the condition again.
+ * Returns false if the deadline `until`, a CLOCK_MONOTONIC time, has passed. */
 bool eventcount_wait(struct eventcount *e, unsigned seen, const struct timespec *until);
-/* Adds 1 and wakes all threads that wait. Any thread. */
+/* Increments the counter and wakes all waiting threads. Any thread may call it. */
 void eventcount_advance(struct eventcount *e);
 
 #endif

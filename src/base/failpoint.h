@@ -1,8 +1,8 @@
-/* failpoint.h -- places at which a test can end the process as by kill -9:
+/* failpoint.h -- named points at which a test can end the process as if by kill -9:
  * FAILPOINT("journal-written").
  *
- * Only a build with --enable-failpoints has them, and tests/failpoint.c; in every other build
- * FAILPOINT(x) does nothing. */
+ * Only a build with --enable-failpoints has failpoints, and links tests/failpoint.c. In every other
+ * build FAILPOINT(x) does nothing. */
 #ifndef BASE_FAILPOINT_H
 #define BASE_FAILPOINT_H
 

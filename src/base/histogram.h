@@ -6,15 +6,17 @@
 
 #include "base/limits.h"
 
-/* The upper bounds of the buckets. One more bucket counts all longer durations. A histogram is
- * counted and shown with the same scale. */
+/* The upper bounds of the buckets. One more bucket counts all longer durations. Use the same scale
+ * to update a histogram and to report it. */
 struct histogram_scale {
     unsigned count;
     uint64_t bounds_us[HISTOGRAM_BOUNDS_MAX];
 };
 
-extern const struct histogram_scale histogram_own_scale; /* of the metrics with raftd's names */
-/* Those of etcd. A query can add up the buckets of two servers only if their bounds are equal. */
+/* The scale of the metrics that have raftd's own names. */
+extern const struct histogram_scale histogram_own_scale;
+/* The scales of etcd's metrics. They match etcd's, because a query can add up the buckets of two
+ * servers only if their bounds are equal. */
 extern const struct histogram_scale histogram_call_scale, histogram_disk_scale, histogram_network_scale;
 
 struct histogram {

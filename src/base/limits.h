@@ -17,7 +17,8 @@
 #define ADDRESS_MAX 270
 /* Bytes of a list of addresses for the largest cluster, with the NUL. */
 #define OPTIONS_JOIN_MAX (16 * (ADDRESS_MAX + 16))
-/* Client and metrics URLs of a server that is started as etcd; more are a usage error. */
+/* Maximum number of client and metrics URLs of a server that is started as etcd. More are a usage
+ * error. */
 #define OPTIONS_ENDPOINTS_MAX 16
 
 _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT <= OPTIONS_VALUE_SIZE_MAX, "the default is a valid -max-value-size");
@@ -37,8 +38,8 @@ _Static_assert(2 * LOG_FIELD_MAX < LOG_MESSAGE_SIZE, "two fields leave room in a
 _Static_assert(6 * LOG_MESSAGE_SIZE < LOG_LINE_BYTES, "a message with each byte escaped fits into a line");
 _Static_assert(LOG_LINE_BYTES <= LOG_QUEUE_BYTES, "the longest line fits into the empty queue");
 
-/* Lines of one kind that clients can cause per period. One rejected client caused 400 per
- * second. */
+/* Maximum number of lines of one kind that clients can cause per period. Without a limit, one
+ * rejected client caused 400 lines per second. */
 #define LOG_LIMIT_LINES     20
 #define LOG_LIMIT_PERIOD_MS 5000
 
@@ -49,8 +50,8 @@ _Static_assert(LOG_LINE_BYTES <= LOG_QUEUE_BYTES, "the longest line fits into th
 /* ---- threads that cannot be started ---- */
 
 #define THREAD_RETRY_MS 100 /* retry delay after a thread fails to start */
-/* Time for which a failure is reported. It exceeds the retry delay of callers that need a
- * thread. */
+/* Time for which a failure to start a thread is reported. It exceeds the retry delay of callers
+ * that need a thread. */
 #define THREAD_FAILING_MS 2000
 
 _Static_assert(THREAD_RETRY_MS < THREAD_FAILING_MS, "a lasting shortage shows without a gap");
@@ -80,7 +81,7 @@ _Static_assert(SD_NOTIFY_SEND_MS < 1000, "it is given as tv_usec");
 #define BYTES_DISCARDED_MIN (256u << 10)
 /* Buckets in the prefix hash table. */
 #define PREFIX_TABLE_BUCKETS 4096u
-/* Upper bounds of the buckets of one histogram. */
+/* Maximum number of bucket bounds in one histogram. */
 #define HISTOGRAM_BOUNDS_MAX 16
 /* Work of a long read, in bytes, between checks of the clock and the cancellation flag. */
 #define BUDGET_WORK_PER_LOOK (256u << 10)

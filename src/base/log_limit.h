@@ -1,8 +1,8 @@
 /* log_limit.h -- limits the rate of the log lines that a client can cause.
  *
- * Of each kind only the first LOG_LIMIT_LINES in a period are written. One more line counts the
- * others when the period is over. Any thread may use a limit. Lines that record a change need none,
- * and with -trace, where each request has a line anyway, none holds. */
+ * Only the first LOG_LIMIT_LINES lines of each kind are written in a period. When the period ends,
+ * one more line reports how many were suppressed. Any thread may use a limit. Lines that record a
+ * change need no limit. With -trace, which logs every request anyway, no limit applies. */
 #ifndef BASE_LOG_LIMIT_H
 #define BASE_LOG_LIMIT_H
 
@@ -12,24 +12,27 @@
 #include "base/clock.h"
 #include "base/logger.h"
 
-/* It must be static. Its user sets the first two fields. */
+/* The limit for one kind of line. It must have static storage. The caller sets the first two
+ * fields. */
 struct log_limit {
     enum log_level level;
-    const char *subject; /* a plural, for "SUBJECT left out of the log" */
+    const char *subject; /* a plural noun, for the line "SUBJECT left out of the log" */
 
-    uint64_t ends_ms; /* of the present period */
+    uint64_t ends_ms; /* the end of the current period */
     unsigned lines;
     uint64_t left_out;
-    uint64_t longest_us;    /* of the events that were left out */
-    struct log_limit *next; /* among those that have left lines out */
+    uint64_t longest_us;    /* the longest duration among the suppressed events */
+    struct log_limit *next; /* the next limit that has suppressed lines to report */
 };
 
-/* Whether the line of an event is to be written. took_us is 0 if it has no duration. */
+/* Returns whether to write the line for an event. `took_us` is the event's duration, or 0. */
 bool log_limit_admits(struct log_limit *l, uint64_t now_ms, uint64_t took_us);
-/* Logs the counts of the periods that are over. To be called often, and with UINT64_MAX at last. */
+/* Logs the number of suppressed lines for each period that has ended. Call it regularly, and a last
+ * time with UINT64_MAX. */
 void log_limits_report(uint64_t now_ms);
 
-/* As log_at, with a limit for this place in the code. `at_level` is a constant. */
+/* Logs like log_at, with a separate rate limit for each call site. `at_level` must be a
+ * constant. */
 #define log_limited(at_level, of_subject, ...)                                                                         \
     do {                                                                                                               \
         static struct log_limit own_limit = {.level = (at_level), .subject = (of_subject)};                            \

@@ -1,8 +1,9 @@
 /* logger.h -- log lines to stderr, as text or JSON, without blocking the caller.
  *
- * Any thread may log. Lines go into a buffer, and a thread of the logger writes them, so a
- * blocked terminal or pipe costs lines (which are counted and reported), but no time. Before
- * logger_start and after logger_stop lines are written at once, and dropped after half a second.
+ * Any thread may log. Lines go into a buffer, and a thread of the logger writes them, so a blocked
+ * terminal or pipe never delays the caller. Lines that do not fit are dropped, counted and
+ * reported. Before logger_start and after logger_stop lines are written at once, and are dropped if
+ * the output blocks for half a second.
  *
  * One event is one line of text and key=value pairs:
  *     log_info("became leader: term=%llu", term)
@@ -23,18 +24,19 @@
 enum log_level { LOG_LEVEL_ERROR, LOG_LEVEL_WARN, LOG_LEVEL_INFO, LOG_LEVEL_DEBUG, LOG_LEVEL_TRACE };
 enum log_format { LOG_FORMAT_TEXT, LOG_FORMAT_JSON };
 
-/* May be called at any time. `name` is the name of this member; 63 bytes of it are copied. */
+/* Configures the logger, at any time. `name` is this member's name; up to 63 bytes are copied. */
 void logger_configure(enum log_level level, enum log_format format, const char *name);
-/* The prefix of a line that is printed to stderr by hand: its priority, or "" if stderr is not the
- * journal. */
+/* Returns the prefix for a line that the caller prints to stderr directly: the journal priority, or
+ * "" if stderr is not the journal. */
 const char *logger_priority(enum log_level level);
-/* Starts the writing thread, which handles no signals. ERR_NO_RESOURCES. Not while logger_stop
- * runs. */
+/* Starts the logger's thread, which handles no signals. Returns 0 or ERR_NO_RESOURCES. Do not call
+ * it while logger_stop is running. */
 int logger_start(void);
-/* Writes the remaining lines and ends the thread, in about half a second at most: lines that a
- * blocked output does not take are lost. */
+/* Writes the remaining lines and ends the thread, within about half a second. If the output is
+ * blocked, the unwritten lines are lost. */
 void logger_stop(void);
-unsigned long long logger_dropped(void); /* lines that the buffer had no room for */
+/* Returns the number of lines that were dropped because the buffer was full. */
+unsigned long long logger_dropped(void);
 bool logger_enabled(enum log_level level);
 void logger_write(enum log_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

@@ -1,4 +1,4 @@
-/* logger_message.h -- the message of a log line in the two formats. Private to logger.c. */
+/* logger_message.h -- formats the message of a log line as text or JSON. Private to logger.c. */
 #ifndef BASE_LOGGER_MESSAGE_H
 #define BASE_LOGGER_MESSAGE_H
 

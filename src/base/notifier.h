@@ -1,7 +1,7 @@
-/* notifier.h -- an eventcount (eventcount.h) for one thread that waits for file descriptors, too:
- * an eventfd.
+/* notifier.h -- an eventcount (eventcount.h) for a single thread that also waits for file
+ * descriptors. It is based on an eventfd.
  *
- * The thread reads the counter, handles all that is there, then arms the notifier and waits with
+ * The thread reads the counter, handles all pending work, then arms the notifier and waits with
  * epoll unless the counter has changed, so no notification is lost. notifier_notify makes a system
  * call only while the notifier is armed. */
 #ifndef BASE_NOTIFIER_H
@@ -11,19 +11,19 @@
 #include <stdbool.h>
 
 struct notifier {
-    int descriptor; /* an eventfd, for edge-triggered epoll: nobody has to read it */
+    int descriptor; /* an eventfd; with edge-triggered epoll, it never has to be read */
     atomic_uint count;
     atomic_bool armed;
 };
 
 int notifier_open(struct notifier *n); /* 0 or ERR_NO_RESOURCES */
 void notifier_close(struct notifier *n);
-/* Any thread. */
+/* Increments the counter, and wakes the thread if the notifier is armed. Any thread may call it. */
 void notifier_notify(struct notifier *n);
-/* The counter of notifications, for notifier_arm. */
+/* Returns the notification counter, to be passed to notifier_arm. */
 unsigned notifier_read(const struct notifier *n);
-/* True: the descriptor becomes readable with the next notification. False: there was one since the
- * counter was `seen`. */
+/* Arms the notifier, so that the next notification makes the descriptor readable. Returns false if
+ * there has been a notification since the counter was `seen`. */
 bool notifier_arm(struct notifier *n, unsigned seen);
 
 #endif

@@ -12,9 +12,9 @@ enum profile {
 };
 #define PROFILES (PROFILE_BALSA + 1)
 
-/* "raftd", "raftexample", "shaj13", "balsa". */
+/* Returns "raftd", "raftexample", "shaj13" or "balsa". */
 const char *profile_name(enum profile p);
-/* The profile of that name; PROFILES: none. */
+/* Returns the profile with that name, or PROFILES if there is none. */
 enum profile profile_of_name(const char *name);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-/* Whether there is a service manager: $NOTIFY_SOCKET names its socket. */
+/* Returns whether there is a service manager, that is, whether $NOTIFY_SOCKET names a socket. */
 bool sd_notify_wanted(void);
 /* Sends lines of NAME=VALUE, such as "READY=1\nSTATUS=joining", as one datagram; does nothing
  * without a service manager. Errors are ignored, because the manager has its own time limit. errno

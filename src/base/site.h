@@ -5,14 +5,15 @@
 
 #include <stdbool.h>
 
-/* The values of Sec-Fetch-Site, Origin and Host; NULL: the header is absent. */
+/* The values of the headers Sec-Fetch-Site, Origin and Host. An absent header is NULL. */
 struct site_headers {
     const char *fetch_site, *origin, *host;
 };
 
-/* True for a page of this server, and for a client that is not a browser. */
+/* Returns true if the request comes from a page of this server, or not from a browser. */
 bool site_is_same(struct site_headers h);
-/* Whether somebody else can own this name, and use it for DNS rebinding. It may have a port. */
+/* Returns whether somebody else could own the name `host`, and use it for DNS rebinding. `host` may
+ * include a port. */
 bool site_is_public_name(const char *host);
 
 #endif

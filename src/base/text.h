@@ -8,71 +8,78 @@
 
 #include "base/bytes.h"
 
-#define TEXT_BYTE_ORDER_MARK "\xef\xbb\xbf" /* of UTF-8; editors on Windows begin a file with it */
+#define TEXT_BYTE_ORDER_MARK "\xef\xbb\xbf" /* in UTF-8; Windows editors begin files with it */
 
-/* Returns the part of *rest before the first `c`, or all of it, and leaves the part after it. */
+/* Returns the part of *rest before the first `c`, or all of *rest if it has no `c`. Advances *rest
+ * past that `c`. */
 struct view text_cut(struct view *rest, char c);
-/* Takes the next word off *rest; any number of `separators` stand between words. It is empty if
- * there is none. */
+/* Removes the next word from *rest and returns it, or returns an empty view if there is none. Words
+ * are separated by any number of the characters in `separators`. */
 struct view text_word(struct view *rest, const char *separators);
-/* Removes `prefix`, in any case, from the front of *text. False: it is not there. */
+/* Removes `prefix` from the front of *text, ignoring case. Returns false if it is not there. */
 bool text_skip(struct view *text, const char *prefix);
 bool text_equals_in_any_case(struct view text, const char *other);
 /* Returns `text` without the characters of `blanks` at both ends. */
 struct view text_trim(struct view text, const char *blanks);
-/* Whether the text is not empty and has only these characters. */
+/* Returns whether `text` is not empty and contains only characters from `characters`. */
 bool text_consists_of(const char *text, const char *characters);
-/* Copies `text` and a NUL. ERR_TOO_LONG; ERR_INVALID: it has a NUL already. */
+/* Copies `text` and appends a NUL. Returns ERR_TOO_LONG if it does not fit in `size` bytes, and
+ * ERR_INVALID if it contains a NUL. */
 int text_copy(char *out, size_t size, struct view text);
 
-/* Decimal digits only, without sign or spaces; else ERR_INVALID. ERR_TOO_LONG: over `max` or
- * 2^64. */
+/* Parses decimal digits, without a sign or spaces. Returns ERR_INVALID for any other input, and
+ * ERR_TOO_LONG if the number exceeds `max` or 64 bits. */
 int text_u64(const char *text, uint64_t max, uint64_t *out);
-/* A size in bytes: digits and optionally K, M, G or T (powers of 1024), with or without "i", "B" or
- * both: 10m, 64Mi, 10 GB. Capitals make no difference, and spaces may surround the number. Errors
- * as of text_u64. */
+/* Parses a size in bytes: digits and optionally K, M, G or T (powers of 1024), with or without "i",
+ * "B" or both, as in 10m, 64Mi or 10 GB. Case is ignored, and spaces may surround the number.
+ * Returns the same errors as text_u64. */
 int text_size(const char *text, uint64_t max, uint64_t *out);
-/* A time, to milliseconds: numbers with the units w, d, h, m, s and ms in this order, such as 7d,
- * 1.5s or 1h30m. A part of a millisecond is rounded up. Capitals, spaces and errors as for a size.
- * One number alone is in milliseconds for text_ms, and in seconds for text_seconds_to_ms. */
+/* These functions parse a duration into milliseconds: numbers with the units w, d, h, m, s and ms
+ * in this order, such as 7d, 1.5s or 1h30m. A fraction of a millisecond is rounded up. Case, spaces
+ * and errors are handled as in text_size. A number without a unit means milliseconds for text_ms,
+ * and seconds for text_seconds_to_ms. */
 int text_ms(const char *text, uint64_t max, uint64_t *out);
 int text_seconds_to_ms(const char *text, uint64_t max, uint64_t *out);
 
-int text_hex_value(uint8_t c); /* of a hexadecimal digit; -1: it is none */
+/* Returns the value of a hexadecimal digit, or -1 for any other character. */
+int text_hex_value(uint8_t c);
 /* Writes two lower-case hexadecimal digits for each byte, and a NUL. */
 void text_hex(char *out, const uint8_t *bytes, size_t size);
-/* Percent-decodes once. ERR_MALFORMED: a "%" without two hex digits; ERR_TOO_LONG: more than `size`
- * bytes. Any byte may result, also NUL. "+" stays "+". On failure *length is unchanged, but `out`
- * is not. */
+/* Decodes one level of percent-encoding. Any byte may result, including NUL, and "+" stays "+".
+ * Returns ERR_MALFORMED for a "%" without two hex digits, and ERR_TOO_LONG if the result exceeds
+ * `size` bytes. On failure *length is unchanged, but `out` may have been modified. */
 int text_percent_decode(struct view in, uint8_t *out, size_t size, size_t *length);
-/* Encodes all characters except the unreserved ones of RFC 3986 and "/"; upper-case hex. */
+/* Percent-encodes all bytes except "/" and RFC 3986's unreserved characters, in upper-case hex. */
 void text_percent_encode(struct bytes *out, struct view in);
 
-/* The first value of NAME in "a=1&b&c=x", not decoded; empty for a name without "=". False: no such
- * name. */
+/* Finds the first value of the parameter `name` in a query such as "a=1&b&c=x", without decoding
+ * it. A name without "=" has an empty value. Returns false if there is no such parameter. */
 bool text_query(struct view query, const char *name, struct view *value);
 
-/* Whether two names differ only in case and in at most one letter that is missing, added, replaced
- * or swapped with its neighbour: for "did you mean". */
+/* Returns whether two names differ only in case and in at most one letter that is missing, added,
+ * replaced or swapped with its neighbour. Use it for "did you mean" suggestions. */
 bool text_is_almost(struct view a, struct view b);
 
-/* The length of the UTF-8 sequence at the start of `in` (1 to 4), or 0 if it is invalid. */
+/* Returns the length of the UTF-8 sequence at the start of `in` (1 to 4), or 0 if it is invalid. */
 size_t text_utf8_length(struct view in);
-bool text_is_utf8(struct view text); /* all of it */
+/* Returns whether all of `text` is valid UTF-8. */
+bool text_is_utf8(struct view text);
 
-/* The ending of a noun after this number: "s", or none. */
+/* Returns the suffix for a noun that follows the number `count`: "s" or "". */
 static inline const char *text_plural(uint64_t count)
 {
     return count == 1 ? "" : "s";
 }
 
-/* How many bytes at the start are printable ASCII that a JSON string takes as it is. */
+/* Returns the number of leading bytes that are printable ASCII and need no escaping in JSON. */
 size_t text_plain_length(struct view in);
 /* Appends an escaped JSON string without its quotes; each byte that is not UTF-8 becomes U+FFFD. */
 void text_json_escape(struct bytes *out, struct view in);
-/* How deep arrays and objects nest in a JSON text. Ask this first: jansson recurses. */
+/* Returns the nesting depth of arrays and objects in a JSON text. Check it before parsing with
+ * jansson, whose parser is recursive. */
 unsigned text_json_depth(struct view json);
 
-int path_join(char *out, size_t size, const char *dir, const char *name); /* ERR_TOO_LONG */
+/* Writes "dir/name" to `out`. Returns ERR_TOO_LONG if it does not fit. */
+int path_join(char *out, size_t size, const char *dir, const char *name);
 
 #endif

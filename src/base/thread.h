@@ -6,12 +6,14 @@
 #include <signal.h>
 #include <stdbool.h>
 
-/* For the threads that the caller starts until it restores the mask `before`. */
+/* Blocks signals in the calling thread, so that the threads that it starts inherit the mask. Saves
+ * the previous mask in `before`, for the caller to restore. */
 void thread_block_signals(sigset_t *before);
-/* `name` is shown by top -H, perf and gdb. `stack_bytes` 0: as ulimit -s says. ERR_NO_RESOURCES:
- * the caller may try again as often as it likes, since the kernel is asked only now and then. */
+/* Starts a thread. `name` is shown by top -H, perf and gdb. If `stack_bytes` is 0, ulimit -s
+ * determines the stack size. After ERR_NO_RESOURCES the caller may retry as often as it likes,
+ * because calls within THREAD_RETRY_MS of a failure fail without a system call. */
 int thread_start(pthread_t *t, const char *name, size_t stack_bytes, void *(*run)(void *), void *arg);
-/* Whether a start has failed in the last seconds, anywhere in this process. */
+/* Returns whether any thread of this process has failed to start within THREAD_FAILING_MS. */
 bool thread_starts_fail(void);
 
 #endif
