@@ -1,7 +1,7 @@
-/* ctl.h -- the context of one run of raftctl(1), and the functions of its subcommands.
+/* ctl.h -- the context of one run of raftctl(1), and the entry points of its subcommands.
  *
- * raftctl has one thread and runs one subcommand. A function that meets an error which the user
- * must hear of prints it and ends the process, with a status of exit_status.h. */
+ * raftctl has one thread and runs one subcommand. A function that encounters an error which must be
+ * reported to the user prints the error and exits, with a status from exit_status.h. */
 #ifndef CTL_CTL_H
 #define CTL_CTL_H
 
@@ -9,12 +9,12 @@
 #include "ctl/client/client.h"
 
 struct ctl {
-    struct arguments args; /* what the user has asked for */
-    struct client client;  /* the way to the cluster */
+    struct arguments args; /* the parsed command line */
+    struct client client;  /* sends requests to the cluster */
 };
 
-/* Each of these has a row in the table of raftctl.c, by which the number of its operands and its
- * options have been checked. It returns the exit status. */
+/* Each of these functions has a row in the table in raftctl.c, against which its options and the
+ * number of its operands have already been checked. Each returns the exit status. */
 int run_status(struct ctl *ctl);        /* status.c */
 int run_info(struct ctl *ctl);          /* info.c */
 int run_metrics(struct ctl *ctl);       /* info.c */
@@ -60,8 +60,8 @@ int run_init_remove(struct ctl *ctl);   /* init.c */
 int run_init_client(struct ctl *ctl);   /* init.c */
 int run_init_renew(struct ctl *ctl);    /* init.c */
 
-/* client_ask_or_exit for a path that lists the members. A server that waits to join knows none, so
- * then the others are asked. */
+/* Like client_ask_or_exit, for a path that lists the members. A server that is waiting to join
+ * knows no members, so in that case the other servers are tried. */
 void members_ask_or_exit(struct client *client, const char *path);
 
 #endif

@@ -17,7 +17,7 @@
 
 /* ---- servers ---- */
 
-/* Addresses that raftctl can be given. */
+/* Server addresses that raftctl accepts. */
 #define CLIENT_SERVERS_MAX 32
 /* Unresponsive members that can be tried within -timeout. */
 #define CLIENT_PROBES_PER_TIMEOUT 4
@@ -72,8 +72,8 @@ _Static_assert(SERVICE_DEADLINE_MS + NODE_APPLIER_WAIT_MAX_MS < UNDO_ANSWER_MS,
 #define INPUT_TIME_MAX_S (RECORD_TTL_MAX_MS / 1000)
 /* Characters of a user's name. */
 #define USER_NAME_MAX (USER_NAME_SIZE - 1)
-/* Fewest letters for "did you mean". Shorter words are a prefix of too many names, or one typo away
- * from too many. */
+/* Minimum length of a word for "did you mean". Shorter words are a prefix of too many names, or one
+ * typo away from too many. */
 #define SUGGEST_LETTERS_MIN 3
 /* Piped input that is kept in memory. raftctl may share a container's limit with a member. */
 #define SPOOL_MEMORY_MAX_MIB 256
@@ -84,8 +84,8 @@ _Static_assert(MEMBER_NAME_MAX + 2 * ADDRESS_MAX < MEMBERS_BODY_MAX_BYTES,
                "a request has room for a name and its addresses");
 _Static_assert(MEMBERS_BODY_MAX_BYTES <= JSON_BODY_MAX_BYTES, "a member takes each such request");
 
-/* Size of an import part: as much as a leader has in flight. A part ends with the line that exceeds
- * it. */
+/* Size of an import part, which equals the amount that a leader has in flight. A part ends with the
+ * line that exceeds this size. */
 #define IMPORT_PART_BYTES (BULK_BATCHES * BULK_BATCH_BYTES)
 /* Response timeout for one part. */
 #define IMPORT_PART_ANSWER_MS 120000
@@ -101,8 +101,8 @@ _Static_assert(HTTP_BODY_MS + IMPORT_PART_BYTES / HTTP_BYTES_A_MS + SERVICE_DEAD
 
 /* ---- pages and output ---- */
 
-/* Limits of a preview without -diff: the keys listed per kind of change, and the size of a key's
- * two values up to which their lines are shown. */
+/* Limits of a preview without -diff: the keys listed per kind of change, and the largest size of a
+ * key's old and new values for which the changed lines are shown. */
 #define PREVIEW_KEYS_MAX       20
 #define PREVIEW_DIFF_MAX_BYTES 65536
 
@@ -155,10 +155,12 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
 #define FOLLOW_RETRY_MAX_MS 30000
 /* Grace period of a restart, between SIGTERM and SIGKILL; the same as in Docker. */
 #define RUN_GRACE_MS 10000
-/* Linux's limits for one NAME=VALUE with 4 KiB pages, and for all of them with any stack size. */
+/* Linux's size limits for one NAME=VALUE with 4 KiB pages, and for the whole environment with any
+ * stack size. */
 #define RUN_VARIABLE_MAX_BYTES    (128 << 10)
 #define RUN_ENVIRONMENT_MAX_BYTES (6u << 20)
-/* Space in the second limit for the paths of the program and its interpreter. */
+/* Part of the environment limit that is reserved for the paths of the program and its
+ * interpreter. */
 #define RUN_EXEC_RESERVE_BYTES 16384
 
 /* ---- raftctl init ---- */
@@ -169,7 +171,7 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
 #define INIT_CA_DAYS (30 * 365)
 /* Backdating of certificates, for machines whose clocks are behind. */
 #define INIT_BACKDATED_S (24L * 60 * 60)
-/* Additional names of the members. */
+/* Additional host names (-alias) for the members. */
 #define INIT_ALIASES_MAX 32
 /* The names and addresses by which clients may know a member; init.c asserts that they suffice. */
 #define INIT_SERVER_HOSTS_MAX 36

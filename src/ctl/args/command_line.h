@@ -1,5 +1,5 @@
-/* command_line.h -- turns the command line and the environment into a subcommand with its
- * arguments. Wrong usage ends the process with EXIT_USAGE. */
+/* command_line.h -- parses the command line and the environment into a subcommand and its
+ * arguments. A usage error exits with EXIT_USAGE. */
 #ifndef CTL_ARGS_COMMAND_LINE_H
 #define CTL_ARGS_COMMAND_LINE_H
 
@@ -10,49 +10,49 @@
 #include "ctl/args/when.h"
 #include "ctl/client/client.h"
 
-#define ARGUMENT_BEFORE_SIZE 48 /* two numbers of 64 bits, a full stop and a NUL */
+#define ARGUMENT_BEFORE_SIZE 48 /* two 64-bit numbers, a full stop and a NUL */
 
-/* Of an option for which 0 has a meaning. */
+/* The value of a numeric option for which 0 is meaningful. */
 struct amount {
     bool is_given;
     uint64_t value;
 };
 
-/* The texts belong to argv. */
+/* The parsed arguments. The strings point into argv. */
 struct arguments {
-    const char *name; /* of the subcommand, as in the table */
-    char **operands;  /* after the name; NULL ends them */
+    const char *name; /* the subcommand's name, as in the table */
+    char **operands;  /* the words after the name; NULL-terminated */
     int operand_count;
-    char **command; /* the words after "--", which NULL ends; NULL: there is no command */
+    char **command; /* the NULL-terminated words after "--", or NULL if there is no command */
     bool json, stale, if_absent, yes, force, all, diff, dry_run, lines, once;
-    const char *out;         /* the file of -out; NULL: not given */
-    const char *dir, *alias; /* NULL: not given */
-    const char *sort;        /* NULL: not given */
-    uint64_t if_etag;        /* 0: not given */
-    uint64_t ttl_ms;         /* 0: not given */
-    const char *prefix;      /* NULL: not given */
-    const char **prefixes;   /* each -prefix, of which `prefix` is the last */
+    const char *out;         /* the -out file; NULL if not given */
+    const char *dir, *alias; /* NULL if not given */
+    const char *sort;        /* NULL if not given */
+    uint64_t if_etag;        /* 0 if not given */
+    uint64_t ttl_ms;         /* 0 if not given */
+    const char *prefix;      /* the last -prefix; NULL if not given */
+    const char **prefixes;   /* the value of every -prefix */
     int prefix_count;
-    const char *user, *by;     /* NULL: not given */
-    const char *kind;          /* NULL: not given */
-    struct when since, until;  /* "": not given */
-    const char *before;        /* REVISION or REVISION.NUMBER; NULL: not given */
-    struct when before_moment; /* in its place with BEFORE_IS_WHEN; "": not given */
-    uint64_t limit, revision;  /* 0: not given */
-    const char *from;          /* NULL: not given */
-    const char **excludes;     /* each -exclude; NULL ends them */
+    const char *user, *by;     /* NULL if not given */
+    const char *kind;          /* NULL if not given */
+    struct when since, until;  /* "" if not given */
+    const char *before;        /* REVISION or REVISION.NUMBER; NULL if not given */
+    struct when before_moment; /* replaces `before` for BEFORE_IS_WHEN; "" if not given */
+    uint64_t limit, revision;  /* 0 if not given */
+    const char *from;          /* NULL if not given */
+    const char **excludes;     /* the value of every -exclude; NULL-terminated */
     bool prune, missing, in_parts, gitignore, check, show_secrets, follow, restart;
-    /* The start of every command that is printed for pasting: "raftctl" after the variables that
-     * select this cluster, quoted for a shell. Owned. */
+    /* The start of every command that is printed for pasting: the environment variables that select
+     * this cluster, quoted for a shell, followed by "raftctl". This struct owns the string. */
     char *invocation;
-    struct when at, to; /* "": not given */
+    struct when at, to; /* "" if not given */
 
     bool finish, cancel;
     struct amount requests, write_bytes, watches;
 };
 
-/* Returns the row of `table` that fits. If the user asks for help or the version, it prints that
- * and ends the process. */
+/* Parses the arguments and returns the matching row of `table`. If the user requests help or the
+ * version, it prints that and exits. */
 const struct subcommand *command_line_parse(int argc, char **argv, const struct subcommand *table,
                                             struct arguments *args, struct client_options *client);
 void arguments_clear(struct arguments *args);

@@ -1,4 +1,5 @@
-/* help.h -- the texts that raftctl makes of its tables of subcommands and options. */
+/* help.h -- prints raftctl's help, which is generated from the tables of subcommands and
+ * options. */
 #ifndef CTL_ARGS_HELP_H
 #define CTL_ARGS_HELP_H
 
@@ -6,13 +7,14 @@
 
 #include "ctl/args/subcommand.h"
 
-/* Two lines that lead to the help. */
+/* Prints two lines that point to the full help. */
 void help_print_outline(FILE *out);
-/* The forms of the subcommand with this name; NULL: of all. */
+/* Prints the usage of each form of the named subcommand, or of all subcommands if `name` is
+ * NULL. */
 void help_print_usage(FILE *out, const struct subcommand *table, const char *name);
-/* Each subcommand with its sentence, and the options that all take. */
+/* Prints each subcommand with its summary, and the global options. */
 void help_print_overview(const struct subcommand *table);
-/* Each form with its sentence and example, and their options. */
+/* Prints each form of the named subcommand with its summary and example, and the options. */
 void help_print_subcommand(const struct subcommand *table, const char *name);
 
 #endif

@@ -1,5 +1,5 @@
-/* operand.h -- a key, prefix or name from the command line. The user's text is percent-decoded
- * once, so that a key can have any bytes, and is then encoded in full for the URL. */
+/* operand.h -- a key, prefix or name from the command line. The user's input is percent-decoded
+ * once, so that a key can contain any bytes, and is then fully encoded for the URL. */
 #ifndef CTL_ARGS_OPERAND_H
 #define CTL_ARGS_OPERAND_H
 
@@ -17,13 +17,16 @@ struct operand {
     char *encoded;
 };
 
-/* Ends the process with EXIT_USAGE if the text is too long or wrongly encoded. */
+/* Parses an operand. Exits with EXIT_USAGE if the text is too long or incorrectly encoded. */
 struct operand operand_parse(const char *text);
-/* That of -prefix, or the empty one for -all. One of the two must be given. */
+/* Returns the value of -prefix, or the empty prefix for -all. One of the two options must be
+ * given. */
 struct operand operand_parse_prefix(const struct arguments *args);
-/* Such a prefix probably lacks its trailing slash. */
+/* Returns whether the prefix ends in the middle of a word, and so probably lacks a trailing
+ * slash. */
 bool operand_ends_within_word(const struct operand *prefix);
-/* Adds a parameter prefix= to the path for each -prefix. None of several may be empty. */
+/* Adds a prefix= parameter to the path for each -prefix. If there are several, none may be
+ * empty. */
 void operand_add_prefixes(const struct arguments *args, struct http_request *r);
 /* Adds the parameter NAME=TEXT, unless the text is NULL or empty. */
 void operand_add_parameter(struct http_request *r, const char *name, const char *text);

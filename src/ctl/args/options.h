@@ -1,5 +1,5 @@
-/* options.h -- the options of raftctl, and the words of its command line and environment before
- * any of them is checked. command_line.h gives them their meaning. */
+/* options.h -- defines raftctl's options, and reads the command line and the environment without
+ * validating the values. command_line.h interprets them. */
 #ifndef CTL_ARGS_OPTIONS_H
 #define CTL_ARGS_OPTIONS_H
 
@@ -7,7 +7,8 @@
 
 #include "base/bytes.h"
 
-/* In the order of the help. The global options, which every subcommand takes, come first. */
+/* The options, in the order of the help. The global options, which every subcommand accepts, come
+ * first. */
 enum option_id {
     OPTION_SERVERS,
     OPTION_TOKEN_FILE,
@@ -71,10 +72,11 @@ static inline bool option_is_global(enum option_id id)
 
 struct ctl_option {
     const char *name;
-    const char *value;    /* its name in the help; NULL: the option takes none */
-    const char *text;     /* for the help */
-    const char *variable; /* of the environment, which stands for it; NULL: there is none */
-    /* An earlier release had it, so no later option may make one of its abbreviations ambiguous. */
+    const char *value;    /* the value's name in the help; NULL if the option takes no value */
+    const char *text;     /* the description in the help */
+    const char *variable; /* the equivalent environment variable, or NULL */
+    /* The option existed in an earlier release, so newer options must not make any of its
+     * abbreviations ambiguous. */
     bool keeps_abbreviations;
 };
 
@@ -82,28 +84,30 @@ extern const struct ctl_option ctl_options[OPTION_COUNT];
 
 enum option_fault { FAULT_NONE, FAULT_UNKNOWN, FAULT_LACKS_VALUE, FAULT_HAS_VALUE };
 
-/* The texts belong to argv and the environment. */
+/* The user's unvalidated input. The strings point into argv and the environment. */
 struct typed {
-    /* NULL: the option is not given. One that takes no value has "". */
+    /* The value of each option: NULL if the option is not given, and "" if it takes no value. */
     const char *values[OPTION_COUNT];
-    const char **prefixes; /* the value of each -prefix; free this array */
+    const char **prefixes; /* the value of each -prefix; the caller frees the array */
     int prefix_count;
-    const char **excludes; /* likewise of each -exclude */
+    const char **excludes; /* the value of each -exclude; the caller frees the array */
     int exclude_count;
-    char **words; /* those that are no options, which NULL ends; free this array */
+    char **words; /* the non-option words, NULL-terminated; the caller frees the array */
     int word_count;
-    char **after_dashes; /* the words after "--", which NULL ends */
+    char **after_dashes; /* the words after "--", NULL-terminated */
 
-    /* Reading ends at a wrong option. */
+    /* Parsing stops at an invalid option. `fault` is the error, and `wrong` is the option. */
     enum option_fault fault;
     const char *wrong;
-    /* A wrong or abbreviated option after the last word, which may be meant as another word. */
+    /* An invalid or abbreviated option after the last word, which may have been meant as an
+     * operand. */
     const char *doubtful;
 };
 
-/* Options may stand anywhere before "--", with one dash or two, and may be abbreviated. */
+/* Reads the command line. Options may appear anywhere before "--", with one or two dashes, and may
+ * be abbreviated. */
 void options_read(int argc, char **argv, struct typed *typed);
-/* Of -NAME or --NAME, perhaps with =VALUE. */
+/* Returns the NAME in -NAME or --NAME, without any =VALUE. */
 struct view option_name_in(const char *word);
 
 static inline bool option_is_given(const struct typed *typed, enum option_id id)

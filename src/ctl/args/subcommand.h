@@ -7,40 +7,42 @@
 
 #include "ctl/args/options.h"
 
-#define SUBCOMMAND_NAME_SIZE   64 /* more than any name has */
+#define SUBCOMMAND_NAME_SIZE   64 /* longer than any subcommand's name */
 #define SUBCOMMAND_OPTIONS_MAX 16 /* the compiler reports a longer list */
 
 struct ctl;
 
-/* Without ALLOWS_COMMAND, NEEDS_COMMAND or -follow the words after "--" are further operands. */
+/* Flags of a subcommand. Without ALLOWS_COMMAND, NEEDS_COMMAND or -follow, the words after "--" are
+ * additional operands. */
 enum trait {
     ALLOWS_COMMAND = 1 << 0,
     NEEDS_COMMAND = 1 << 1,
-    ALLOWS_EMPTY_OPERAND = 1 << 2, /* the first one, which is a prefix */
-    ASKS_NO_SERVER = 1 << 3,       /* so the files of the options need not exist */
-    READS_INPUT = 1 << 4,          /* in place of its last operand, the value, if that is missing */
-    NEEDS_PREFIX = 1 << 5,         /* -prefix or -all */
-    NAMES_SERVERS = 1 << 6,        /* its operands, if it has any, take the place of -servers */
-    BEFORE_IS_WHEN = 1 << 7,       /* -before takes what -at does */
+    ALLOWS_EMPTY_OPERAND = 1 << 2, /* the first operand is a prefix, and may be empty */
+    ASKS_NO_SERVER = 1 << 3,       /* works offline, so connection files need not exist */
+    READS_INPUT = 1 << 4,          /* reads the value from standard input if it is omitted */
+    NEEDS_PREFIX = 1 << 5,         /* requires -prefix or -all */
+    NAMES_SERVERS = 1 << 6,        /* the operands, if there are any, replace -servers */
+    BEFORE_IS_WHEN = 1 << 7,       /* -before takes the same values as -at */
     REPEATS_PREFIX = 1 << 8        /* -prefix may be given several times */
 };
 
-/* A row without a name ends the table. Rows with the same name are neighbours, and differ in their
+/* A row without a name ends the table. Rows with the same name are adjacent, and differ in their
  * number of operands. */
 struct subcommand {
     const char *group; /* the heading in the help; set only in the first row of a group */
     const char *name;  /* one word, or two: "members add" */
     int (*run)(struct ctl *ctl);
     int least_operands, most_operands;
-    /* In addition to the global options. Unused elements are 0, which is a global option. */
+    /* The options accepted besides the global ones. Unused elements are 0, which is a global
+     * option. */
     enum option_id options[SUBCOMMAND_OPTIONS_MAX];
-    unsigned traits;     /* of enum trait */
-    const char *usage;   /* follows the name; NULL: nothing does */
+    unsigned traits;     /* a set of enum trait flags */
+    const char *usage;   /* the synopsis that follows the name, or NULL */
     const char *summary; /* a sentence of at most 60 characters */
-    const char *example; /* a line for the shell; tests/e2e/ctl/help.sh runs it */
+    const char *example; /* a shell command line; tests/e2e/ctl/help.sh runs it */
 };
 
-/* Whether `name` is the name of the row, or the first word of that. */
+/* Returns whether `name` is the row's name, or the first word of the row's name. */
 static inline bool subcommand_belongs_to(const struct subcommand *s, const char *name)
 {
     const size_t length = strlen(name);
@@ -56,7 +58,7 @@ static inline bool subcommand_takes(const struct subcommand *s, enum option_id i
     return option_is_global(id);
 }
 
-/* Whether any row from `s` on that belongs to `name` takes the option. */
+/* Returns whether any row from `s` onwards belongs to `name` and accepts the option. */
 static inline bool subcommand_any_takes(const struct subcommand *s, const char *name, enum option_id id)
 {
     for (; s->name != NULL; s++)

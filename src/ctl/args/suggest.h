@@ -1,5 +1,5 @@
-/* suggest.h -- the name that the user probably meant: by a slip of the fingers, or from the habit
- * of etcdctl, consul or the shell. raftctl only suggests it, since a guess must not change keys. */
+/* suggest.h -- finds the name that the user probably meant, after a typo or a habit from etcdctl,
+ * consul or the shell. raftctl only suggests the name, because a guess must not change keys. */
 #ifndef CTL_ARGS_SUGGEST_H
 #define CTL_ARGS_SUGGEST_H
 
@@ -7,12 +7,14 @@
 #include "ctl/args/options.h"
 #include "ctl/args/subcommand.h"
 
-/* `second` is the word after `first`, or NULL. Returns a name of the table, or NULL. */
+/* Returns a similar subcommand name from the table, or NULL. `second` is the word after `first`, or
+ * NULL. */
 const char *suggest_subcommand(const struct subcommand *table, const char *first, const char *second);
-/* Prefers the options that the subcommand takes; `s` is NULL if that is unknown. Returns
- * OPTION_NONE if no option is similar. */
+/* Returns an option with a similar name, or OPTION_NONE. Options that the subcommand `s` accepts
+ * are preferred. `s` is NULL if the subcommand is unknown. */
 enum option_id suggest_option(struct view name, const struct subcommand *s);
-/* The same for an option that only other subcommands take. */
+/* Returns the option of `s` that the user probably meant by an option that only other subcommands
+ * accept, or OPTION_NONE. */
 enum option_id suggest_replacement(enum option_id typed, const struct subcommand *s);
 
 #endif

@@ -1,6 +1,6 @@
-/* zone.h -- the time zone of this machine, and the zone that a typed time names.
+/* zone.h -- this machine's time zone, and the zones that the user names in a time.
  *
- * A "reading" is what a clock showed, in ms since 1970 as if that clock were in UTC. */
+ * A "reading" is the time that a clock shows, in ms since 1970 as if that clock were in UTC. */
 #ifndef CTL_ARGS_ZONE_H
 #define CTL_ARGS_ZONE_H
 
@@ -10,13 +10,16 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
-/* Whether TZ is unset, or names a zone. Of any other the C library silently makes UTC. */
+/* Returns whether TZ is unset or names a known zone. The C library silently treats any other value
+ * as UTC. */
 bool zone_is_found(void);
 
-/* The last word of the text that looks like a zone: "CET", "utc", "-03", "+05:30". Empty: none. */
+/* Returns the last word of the text that looks like a zone ("CET", "utc", "-03", "+05:30"), or an
+ * empty view. */
 struct view zone_find_word(const char *text);
 
-/* In both, an empty `word` is the zone of this machine. ERR_INVALID: *why is as in when_parse. */
+/* These convert a reading in the zone `word` to wall-clock time, and back. An empty `word` means
+ * this machine's zone. On ERR_INVALID, *why is set as in when_parse. */
 int zone_moment_of(struct view word, uint64_t reading_ms, uint64_t *wall_ms, struct why *why);
 uint64_t zone_reading_of(struct view word, uint64_t wall_ms);
 

@@ -1,4 +1,4 @@
-/* backup_file.h -- a backup in either form that the user names, and the keys in it. */
+/* backup_file.h -- reads the keys from a backup file, in either of the two backup formats. */
 #ifndef CTL_BACKUP_BACKUP_FILE_H
 #define CTL_BACKUP_BACKUP_FILE_H
 
@@ -12,24 +12,24 @@
 
 struct backup_file {
     struct spool spool;
-    uint64_t cluster, revision; /* 0: a backup from another tool does not name them */
+    uint64_t cluster, revision; /* 0 in a backup from another tool, which lacks these values */
     uint64_t keys, keys_of_prefix;
-    bool has_users; /* or roles or rate limits, or authentication is enabled */
+    bool has_users; /* there are users, roles or rate limits, or authentication is enabled */
 
     struct view prefix;
-    struct bytes leases;   /* their ids and times, sorted */
-    struct reader *reader; /* NULL: no key has been asked for */
+    struct bytes leases;   /* the IDs and TTLs of the leases, sorted */
+    struct reader *reader; /* NULL until the first key is requested */
 };
 
 enum backup_use { BACKUP_TO_READ, BACKUP_TO_RESTORE };
 
-/* Reads and checks the whole file; "-" is standard input. If it is no valid backup, the process
- * ends with EXIT_REFUSED. `prefix` has to last until backup_file_close. */
+/* Reads and validates the whole file, or standard input for "-". Exits with EXIT_REFUSED if it is
+ * not a valid backup. `prefix` must stay valid until backup_file_close. */
 void backup_file_open(struct backup_file *f, const char *path, struct view prefix, enum backup_use use);
-/* The keys of the prefix, in their order, each valid until the next call. False: there is no
- * other. */
+/* Sets *out to the prefix's next key, in key order, or returns false at the end. The record is
+ * valid until the next call. */
 bool backup_file_next(struct backup_file *f, struct record *out);
-/* The full time of a lease; 0: the backup has none with this id. */
+/* Returns the full TTL of a lease, or 0 if the backup has no lease with this ID. */
 uint64_t backup_file_lease_ttl_ms(const struct backup_file *f, uint64_t lease);
 void backup_file_close(struct backup_file *f);
 

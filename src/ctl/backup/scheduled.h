@@ -1,4 +1,4 @@
-/* scheduled.h -- finds the backups that the members have made by schedule. */
+/* scheduled.h -- finds the scheduled backups that the members have made. */
 #ifndef CTL_BACKUP_SCHEDULED_H
 #define CTL_BACKUP_SCHEDULED_H
 
@@ -6,10 +6,10 @@
 
 #include "ctl/ctl.h"
 
-/* Those that -before and -revision allow, the newest first, for the caller to release. Each is an
- * item of GET /backups, with the "client" and "tls" of a server that has it; a file in a shared
- * directory may come several times. It warns of members that do not answer, and ends the process if
- * none does. */
+/* Returns the backups that match -before and -revision, newest first, in an array that the caller
+ * releases. Each element is an item of GET /backups, plus the "client" and "tls" fields of a server
+ * that has the backup. A file in a shared directory may appear several times. Warns about members
+ * that do not respond, and exits if none responds. */
 json_t *scheduled_find(struct ctl *ctl);
 struct member_address scheduled_server(const json_t *backup);
 

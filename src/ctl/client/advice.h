@@ -1,5 +1,5 @@
-/* advice.h -- what raftctl tells its user of a member's error. A member's advice is for users of
- * curl ("add ?stale"), so for some error codes raftctl has a sentence of its own. */
+/* advice.h -- turns a member's error into a message for the raftctl user. A member's advice is
+ * meant for curl users ("add ?stale"), so raftctl has its own wording for some error codes. */
 #ifndef CTL_CLIENT_ADVICE_H
 #define CTL_CLIENT_ADVICE_H
 
@@ -7,14 +7,14 @@
 
 #include "ctl/client/http.h"
 
-/* The request that has failed. */
+/* Describes the request that failed. */
 struct advice_context {
     bool is_read;
-    bool suggests_stale; /* the subcommand has the option -stale */
+    bool suggests_stale; /* the subcommand accepts -stale */
     bool has_token;
 };
 
-/* The whole message for an error that a member has answered, with its Raftd-Reason. */
+/* Returns the complete message for a member's error response, including its Raftd-Reason. */
 struct why advice_for(const struct http_answer *answer, struct advice_context context);
 
 #endif

@@ -1,5 +1,5 @@
-/* http.h -- one request to one server, on libcurl. It repeats nothing and follows no redirection:
- * client.h does that. */
+/* http.h -- sends one request to one server, using libcurl. Retries and redirects are left to
+ * client.h. */
 #ifndef CTL_CLIENT_HTTP_H
 #define CTL_CLIENT_HTTP_H
 
@@ -33,83 +33,86 @@ enum http_status {
     HTTP_INSUFFICIENT_STORAGE = 507
 };
 
-/* A server, and how to speak to it. */
+/* A server, and the settings for connecting to it. */
 struct http_server {
     const char *address; /* HOST:PORT */
     bool tls;
-    const char *ca_file;   /* NULL: the system's CAs are trusted */
-    const char *cert_file; /* NULL: no certificate is shown */
-    const char *key_file;  /* NULL: the key is in cert_file */
-    const char *token;     /* NULL: none is sent */
+    const char *ca_file;   /* if NULL, the system's CAs are trusted */
+    const char *cert_file; /* the client certificate, or NULL */
+    const char *key_file;  /* if NULL, the key is in cert_file */
+    const char *token;     /* if NULL, no token is sent */
 };
 
 enum http_wish {
     WANTS_JSON,
     WANTS_TEXT,
-    WANTS_LINES /* of JSON */
+    WANTS_LINES /* JSON Lines */
 };
 
 struct http_request {
-    const char *method;              /* NULL: GET */
-    const char *path;                /* with the query: a constant, or ... */
-    char *own_path;                  /* ... this, which http_set_path has made */
-    char condition[HTTP_HEADER_MAX]; /* a line If-Match or If-None-Match, or "" */
+    const char *method;              /* NULL means GET */
+    const char *path;                /* the path and query, if they are a constant */
+    char *own_path;                  /* the path and query that http_set_path has built */
+    char condition[HTTP_HEADER_MAX]; /* an If-Match or If-None-Match header line, or "" */
     struct view body;
-    const char *body_type; /* NULL: the route does not ask for it */
+    const char *body_type; /* the Content-Type, or NULL if the route does not require one */
     enum http_wish wants;
-    struct progress *progress; /* of the body, or else of a stream; NULL: none is shown */
-    uint64_t limit_ms;         /* of the whole request, or of the silence in a stream; 0: none */
-    /* If it is set, the body of a 200 is a stream: this function gets it piece by piece, and it
-     * may end at any byte with no other sign than `has_broken_off`. */
+    /* Shows the upload of `body`, or else the download of a stream; may be NULL. */
+    struct progress *progress;
+    uint64_t limit_ms; /* the request's timeout, or a stream's idle timeout; 0 for none */
+    /* If set, the body of a 200 response is streamed to this callback piece by piece. The stream
+     * may end at any byte, and only `has_broken_off` indicates that it is incomplete. */
     void (*take)(void *context, struct view piece);
     void *context;
 };
 
-/* How far a request has come, from the least telling to the most. */
+/* How far a request got, ordered from the least to the most informative. */
 enum contact {
-    CONTACT_NOT_SENT, /* so it has had no effect */
-    CONTACT_UNFIT,    /* not sent either: the server is not trusted, or lacks raftd's API */
-    CONTACT_LOST,     /* it may have arrived, but no answer of raftd came back */
+    CONTACT_NOT_SENT, /* the request was not sent, so it had no effect */
+    CONTACT_UNFIT,    /* not sent, because the server is untrusted or lacks raftd's API */
+    CONTACT_LOST,     /* the request may have arrived, but no response came from raftd */
     CONTACT_ANSWERED
 };
 
 struct http_answer {
     enum contact contact;
-    /* For the user: the message of an error, or why there is no answer. */
+    /* The message for the user: the server's error, or the reason why there is no response. */
     struct why why;
 
-    /* The rest is zero unless the contact is CONTACT_ANSWERED. */
+    /* The remaining fields are zero unless `contact` is CONTACT_ANSWERED. */
     long status;
     uint64_t etag;
-    uint64_t index;            /* Raftd-Index: the revision of a listing of the present */
-    uint64_t at;               /* Raftd-At: the revision of a read of the past */
-    uint64_t lines_written;    /* Raftd-Written, of a bulk write */
+    uint64_t index;            /* Raftd-Index: the revision of a listing of the current keys */
+    uint64_t at;               /* Raftd-At: the revision of a historical read */
+    uint64_t lines_written;    /* Raftd-Written: the lines that a bulk write has written */
     uint64_t retry_after_s;    /* Retry-After */
-    uint64_t max_value_size;   /* Raftd-Max-Value-Size, of a listing */
-    bool leaves_out_users;     /* Raftd-Users, of a backup */
-    bool has_broken_off;       /* a stream has ended before its last byte */
-    char code[HTTP_CODE_MAX];  /* of an error, such as "no_leader" */
-    char cause[HTTP_CODE_MAX]; /* Raftd-Cause; "": the code says all */
+    uint64_t max_value_size;   /* Raftd-Max-Value-Size, which is sent with a listing */
+    bool leaves_out_users;     /* Raftd-Users says that a backup omits the users */
+    bool has_broken_off;       /* a stream ended before its last byte */
+    char code[HTTP_CODE_MAX];  /* the error code, such as "no_leader" */
+    char cause[HTTP_CODE_MAX]; /* Raftd-Cause, or "" if the code needs no detail */
     struct why reason;         /* Raftd-Reason: which voters cannot be reached */
-    bool offers_secret;        /* a 401 says that the members' secret would do, too */
-    char leader[ADDRESS_MAX];  /* of a 307: HOST:PORT */
+    bool offers_secret;        /* a 401 response says that the cluster secret is also accepted */
+    char leader[ADDRESS_MAX];  /* the HOST:PORT to which a 307 response redirects */
     bool leader_speaks_tls;
 };
 
-/* After these two the request needs http_request_clear. */
+/* After either of these calls, the request must be freed with http_request_clear. */
 void http_set_path(struct http_request *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void http_add_to_path(struct http_request *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void http_request_clear(struct http_request *r);
-/* The condition that the key has this ETag, or that it has not. */
+/* These make the request conditional on the key's having this ETag, not having it, or not
+ * existing. */
 void http_set_if_match(struct http_request *r, uint64_t etag);
 void http_set_if_none_match(struct http_request *r, uint64_t etag);
 void http_set_if_absent(struct http_request *r);
 
-/* Blocks until the answer has ended. Its body replaces *body, unless it is a stream. */
+/* Sends the request, and blocks until the response has ended. The response body replaces *body,
+ * unless it is streamed. */
 void http_ask(const struct http_server *server, const struct http_request *r, struct http_answer *answer,
               struct bytes *body);
 
-/* Makes *answer one that has no more than this contact and this sentence. */
+/* Resets *answer to a failure that has only this `contact` and this message. */
 void http_fail(struct http_answer *answer, enum contact contact, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 

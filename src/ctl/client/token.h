@@ -1,4 +1,4 @@
-/* token.h -- the token by which a cluster knows its user: 32 random bytes in hexadecimal. */
+/* token.h -- the token that identifies a user to a cluster: 32 random bytes in hexadecimal. */
 #ifndef CTL_CLIENT_TOKEN_H
 #define CTL_CLIENT_TOKEN_H
 
@@ -10,27 +10,27 @@
 
 struct token {
     char text[TOKEN_SIZE];
-    char hash[TOKEN_HASH_SIZE]; /* for the file of -users */
+    char hash[TOKEN_HASH_SIZE]; /* the form that goes in the users file */
 };
 
 struct token token_new(void);
-/* Whether a user with a token may have this name. */
+/* Returns whether the name is valid for a user with a token. */
 bool token_is_user_name(const char *name);
 
-/* Reads the first word of a file. Ends the process with EXIT_LOCAL_ERROR if the file cannot be
- * read, and with EXIT_USAGE if the word is no token. */
+/* Reads a token from the first word of a file. Exits with EXIT_LOCAL_ERROR if the file cannot be
+ * read, or with EXIT_USAGE if the word is not a token. */
 void token_read(const char *path, char token[TOKEN_SIZE]);
 
 enum token_change {
     TOKEN_CHANGED,
-    TOKEN_UNCHANGED, /* or the file is not a regular file, and so cannot be read twice */
+    TOKEN_UNCHANGED, /* also for a file that is not regular, and so cannot be read twice */
     TOKEN_MISSING    /* the file is unreadable or has no token, as while it is being replaced */
 };
 /* Replaces `token` if the file now has a different one. */
 enum token_change token_reread(const char *path, char token[TOKEN_SIZE]);
 
-/* The file of -out: the first makes it, for its owner alone, and the second writes and closes it.
- * Both end the process if they fail. */
+/* token_file_create creates the -out file, accessible only to its owner. token_file_fill writes the
+ * token and closes the file. Both exit on failure. */
 int token_file_create(const char *path);
 void token_file_fill(const char *path, int fd, const char *token);
 

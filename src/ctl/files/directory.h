@@ -1,8 +1,8 @@
-/* directory.h -- a directory whose files stand for the keys of a prefix. The name of a key is its
- * part after the prefix, and is the path of its file in the directory, byte for byte.
+/* directory.h -- a directory whose files represent the keys of a prefix. A key's "name" is the part
+ * after the prefix, and is also the relative path of its file, byte for byte.
  *
- * No symbolic link below the directory is followed, and no valid name leads out of it. A failure
- * ends the process with EXIT_LOCAL_ERROR. */
+ * Symbolic links below the directory are never followed, and no valid name leads out of the
+ * directory. On failure, these functions exit with EXIT_LOCAL_ERROR. */
 #ifndef CTL_FILES_DIRECTORY_H
 #define CTL_FILES_DIRECTORY_H
 
@@ -17,12 +17,13 @@
 
 struct directory_entry {
     char *name;
-    bool is_file; /* else it is a link, a pipe or the like */
+    bool is_file; /* false for a link, a pipe or another special file */
     uint64_t size;
 };
 
 struct directory_filter {
-    /* A directory that it excludes is not opened. Its name has no slash at the end. */
+    /* Returns whether to exclude the entry. An excluded directory is not opened. A directory's name
+     * has no trailing slash. */
     bool (*excludes)(void *context, struct view name, mode_t type);
     void *context;
 };
@@ -31,45 +32,50 @@ struct directory {
     const char *path;
     int fd;
     struct directory_filter filter;
-    /* In key order. Directories, .git, raftctl's own files and excluded names are not listed. */
+    /* The entries, in key order. Directories, .git, raftctl's own files and excluded names are not
+     * listed. */
     struct directory_entry *entries;
     size_t count, capacity;
-    struct bytes shown;        /* for directory_show */
-    struct bytes last_written; /* a name */
+    struct bytes shown;        /* the buffer for directory_show */
+    struct bytes last_written; /* the name of the file that was written last */
 };
 
-/* The prefix of the command line. One that ends within a word is refused, unless it is forced. */
+/* Returns the prefix from the command line. A prefix that ends in the middle of a word is rejected
+ * unless -force is given. */
 struct operand directory_parse_prefix(const struct arguments *args);
-/* Why no file can have this name; NULL: it is valid. */
+/* Returns the reason why no file can have this name, or NULL if the name is valid. */
 const char *directory_name_fault(struct view name);
 
 /* `filter` may be all zero. */
 void directory_open(struct directory *f, const char *path, struct directory_filter filter);
 void directory_close(struct directory *f);
-/* The whole path, safe on a terminal, until the next call. */
+/* Returns the file's full path, escaped for a terminal. The result is valid until the next call. */
 const char *directory_show(struct directory *f, struct view name);
 
-/* The names have to be valid. The first replaces *value. */
+/* Replaces *value with the file's contents. This and the following functions require a valid
+ * name. */
 void directory_read(struct directory *f, struct view name, struct bytes *value);
-/* Whether directory_write would leave the file unchanged. */
+/* Returns whether directory_write would leave the file unchanged. */
 bool directory_has_value(struct directory *f, struct view name, struct view value);
-/* Ends the process with EXIT_REFUSED if no cluster accepts a value of this size. */
+/* Exits with EXIT_REFUSED if no cluster accepts a value of this size. */
 void directory_check_size(struct directory *f, struct view name, uint64_t size);
-/* The beginning of the name, or all of it, at which something other than the directory or file that
- * it needs stands; empty: the file can be written. */
+/* Returns the leading part of `name`, or all of it, that exists but is not the directory or regular
+ * file that the name requires. Returns an empty view if the file can be written. */
 struct view directory_find_obstacle(struct directory *f, struct view name);
-/* The beginning of the name, or all of it, that the file system resolves to an entry with another
- * spelling, for example because it ignores case; empty: there is none. */
+/* Returns the leading part of `name`, or all of it, that the file system resolves to an entry with
+ * a different spelling, for example because it ignores case. Returns an empty view if there is
+ * none. */
 struct view directory_find_alias(struct directory *f, struct view name);
 
 enum directory_change { DIRECTORY_UNCHANGED, DIRECTORY_CREATED, DIRECTORY_REPLACED };
-/* Makes the directories that are missing, and replaces the file at once, unless it has that
+/* Creates any missing directories, and replaces the file atomically unless it already has this
  * value. */
 enum directory_change directory_write(struct directory *f, struct view name, struct view value);
-/* Removes a file, and the directories that this leaves empty. `entries` does not change. */
+/* Removes a file, and any directories that become empty. `entries` does not change. */
 void directory_remove(struct directory *f, struct view name);
 
-/* The file for manifest.h, whose name no key can have. False: it does not exist. */
+/* These read and write the manifest file (manifest.h), whose name no key can have. Reading returns
+ * false if the file does not exist. */
 bool directory_read_manifest(struct directory *f, uint64_t id, struct bytes *text);
 void directory_write_manifest(struct directory *f, uint64_t id, struct view text);
 

@@ -20,11 +20,13 @@ struct manifest {
 
 void manifest_open(struct manifest *m, struct directory *directory, const struct operand *prefix);
 bool manifest_has(const struct manifest *m, const struct directory_entry *entry);
-/* Call it before writing the file. It omits a file to which someone else has given this value. */
+/* Adds a file to this export. Call it before writing the file. A file to which someone else has
+ * already given this value is not added. */
 void manifest_add(struct manifest *m, struct view name, struct view value);
-/* Call it before changing files. It records the old and the new files, in case the export fails. */
+/* Saves both the old and the new files in the manifest, in case the export fails. Call it before
+ * changing any file. */
 void manifest_prepare(const struct manifest *m);
-/* Records only the added files, and frees the manifest. */
+/* Saves only the files of this export, and frees the manifest. */
 void manifest_commit(struct manifest *m);
 
 #endif

@@ -1,4 +1,4 @@
-/* undo_offer.h -- tells the user how to take a change back, after a dry run has shown that this
+/* undo_offer.h -- tells the user how to undo a change, after a dry run has shown that the undo
  * works. */
 #ifndef CTL_HISTORY_UNDO_OFFER_H
 #define CTL_HISTORY_UNDO_OFFER_H
@@ -6,9 +6,9 @@
 #include "ctl/args/operand.h"
 #include "ctl/ctl.h"
 
-/* Prints the sentence `done` about the change of that revision, and after it the command, or why
- * there is none. The change is done, so no answer is an error. `prefix` is that of all its keys,
- * and may be NULL. */
+/* Prints `done`, a sentence about the change at `revision`, followed by the undo command or the
+ * reason why there is none. The change has already succeeded, so a failed dry run is not an error.
+ * `prefix` is the common prefix of the changed keys, and may be NULL. */
 void undo_offer(struct ctl *ctl, const char *done, long revision, const struct operand *prefix);
 
 #endif

@@ -1,8 +1,9 @@
-/* init_ca.h -- the certificate authority of raftctl init, and the certificates that it
- * signs. All texts are PEM. A failure of OpenSSL ends the process.
+/* init_ca.h -- the CA of raftctl init, and the certificates that it signs. All keys and
+ * certificates are written as PEM. If OpenSSL fails, raftctl exits.
  *
- * One CA signs for members and for clients. The purpose in a certificate keeps them apart:
- * a member's key admits nobody as a client, and a client's cannot pass for a member. */
+ * One CA signs both member and client certificates. A certificate's purpose keeps the two apart: a
+ * member's certificate is not accepted from a client, and a client's is not accepted from a
+ * member. */
 #ifndef CTL_INIT_INIT_CA_H
 #define CTL_INIT_INIT_CA_H
 
@@ -22,12 +23,12 @@ struct ca {
 
 /* The names and addresses by which clients may know a member. */
 struct server_hosts {
-    struct address all[INIT_SERVER_HOSTS_MAX]; /* the ports do not count */
+    struct address all[INIT_SERVER_HOSTS_MAX]; /* the ports are ignored */
     unsigned count;
 };
 
 void ca_create(struct ca *a);
-/* ERR_INVALID: *why says which of the two is wrong. */
+/* Loads an existing CA. On ERR_INVALID, *why says whether the key or the certificate is invalid. */
 int ca_load(struct ca *a, struct view key, struct view certificate, struct why *why);
 void ca_clear(struct ca *a);
 
@@ -35,8 +36,8 @@ void ca_write_key(const struct ca *a, struct bytes *out);
 void ca_write_certificate(const struct ca *a, struct bytes *out);
 bool ca_lasts_until(const struct ca *a, time_t end);
 
-/* Each appends a certificate for a new key, and then that key: in one file the two are replaced at
- * the same moment. */
+/* Each of these generates a key, and appends its certificate followed by the key. Keeping both in
+ * one file lets them be replaced atomically. */
 void ca_certify_server(const struct ca *a, const char *name, const struct server_hosts *hosts, time_t end,
                        struct bytes *out);
 void ca_certify_client(const struct ca *a, const char *name, time_t end, struct bytes *out);

@@ -1,8 +1,8 @@
-/* init_layout.h -- the files of raftctl init: their names, and the texts of those that are not
- * keys or certificates. raftctl(1) lists them for the user.
+/* init_layout.h -- the names of the files that raftctl init writes, and the contents of those that
+ * are not keys or certificates. raftctl(1) lists the files for the user.
  *
- * The directory is all that later runs know. Each directory in it is complete by itself, so that
- * any tool can copy or mount it. */
+ * The output directory is the only state that later runs have. Each of its subdirectories is
+ * self-contained, so that any tool can copy or mount it. */
 #ifndef CTL_INIT_INIT_LAYOUT_H
 #define CTL_INIT_INIT_LAYOUT_H
 
@@ -12,36 +12,38 @@
 #define LAYOUT_DEFAULT_DIR "raftd-cluster"
 #define LAYOUT_ON_MACHINE  "/etc/raftd" /* raftd.service reads LAYOUT_OPTIONS there */
 
-/* At the top. */
+/* Names in the top directory. */
 #define LAYOUT_CA_KEY  "ca.key"
 #define LAYOUT_ALIASES "aliases"
 #define LAYOUT_ADMIN   "admin"
-/* At the top, and in the directories. */
+/* Files in both the top directory and the subdirectories. */
 #define LAYOUT_CA      "ca.pem"
 #define LAYOUT_SERVERS "servers"
-/* In the directories of machines and of clients. */
+/* A file in both machine and client directories. */
 #define LAYOUT_CERTIFICATE "cert.pem"
-/* In those of machines. */
+/* Files in machine directories. */
 #define LAYOUT_OPTIONS "raftd.env"
 #define LAYOUT_SECRET  "secret"
 #define LAYOUT_USERS   "users"
-/* In those of clients. */
+/* Files in client directories. */
 #define LAYOUT_ENV   "env"
-#define LAYOUT_TOKEN "token" /* the administrator's alone */
+#define LAYOUT_TOKEN "token" /* only in the administrator's directory */
 
 #define LAYOUT_CLUSTER_IS "RAFTD_CLUSTER=" /* begins the list of members in LAYOUT_OPTIONS */
 
-/* Whether the top has a use of its own for this name. */
+/* Returns whether the name is reserved in the top directory. */
 bool layout_reserves(const char *name);
 
-/* Each appends the text of a file. */
+/* Each of these appends the contents of one file. */
 void layout_write_options(const struct machine *m, const struct machines *cluster, struct bytes *out);
 void layout_write_servers(const struct machines *cluster, struct bytes *out);
 void layout_write_env(const char *absolute_directory, struct bytes *out);
-/* Appends the options `old`, with `cluster` as their list of members. False: they have no list. */
+/* Appends the options file `old`, with its member list replaced by `cluster`. Returns false if
+ * `old` has no member list. */
 bool layout_update_options(struct view old, const struct machines *cluster, struct bytes *out);
-/* `files` has the options of each member `present`. Appends the settings that were added to or
- * changed in all of them, for a new member, and warns of the others. */
+/* Appends, for a new member, the settings that were added or changed on all existing members, and
+ * warns about those that were not changed on all. `files` holds the options file of each member in
+ * `present`. */
 void layout_inherit_options(const struct machines *present, const struct view *files, struct bytes *out);
 
 #endif

@@ -1,7 +1,8 @@
-/* init_machines.h -- the hosts that raftctl init is given: checked, and in one spelling.
+/* init_machines.h -- validates and normalizes the hosts that are passed to raftctl init.
  *
- * A host consists of letters, digits and "-_.:", and begins with no dash or dot. So it needs no
- * quotes in a shell, in a file of options or in a certificate, and it can name a directory. */
+ * A host consists of letters, digits and "-_.:", and does not begin with a dash or a dot. It
+ * therefore needs no quoting in a shell, an options file or a certificate, and can be a directory
+ * name. */
 #ifndef CTL_INIT_INIT_MACHINES_H
 #define CTL_INIT_INIT_MACHINES_H
 
@@ -13,9 +14,9 @@
 #include "wire/members.h"
 
 struct machine {
-    struct address address;      /* of its client port */
-    char directory[ADDRESS_MAX]; /* its host, which ssh takes; its name if it is local */
-    char name[MEMBER_NAME_MAX];  /* of its member */
+    struct address address;      /* the address of the client port */
+    char directory[ADDRESS_MAX]; /* the host, as ssh accepts it; the member's name if local */
+    char name[MEMBER_NAME_MAX];  /* the member's name */
 };
 
 struct machines {
@@ -23,20 +24,21 @@ struct machines {
     unsigned count;
 };
 
-/* HOST or HOST:PORT, perhaps as a URL. An IPv6 address needs brackets only before a port. */
+/* Parses HOST or HOST:PORT, optionally as a URL. An IPv6 address needs brackets only before a
+ * port. */
 int machine_parse(struct view word, struct machine *out, struct why *why);
-/* A further host in a certificate. A name may begin with "*.". */
+/* Parses an additional host for a certificate. A name may begin with "*.". */
 int machine_parse_alias(struct view word, struct address *out, struct why *why);
 bool machine_is_numeric(const char *host);
 
-/* ERR_INVALID: it cannot be in one cluster with the others. */
+/* Adds a machine. Returns ERR_INVALID if it cannot be in the same cluster as the others. */
 int machines_add(struct machines *list, const struct machine *m, struct why *why);
-/* The one with the directory of `m`; NULL: there is none. */
+/* Returns the machine in the list that has the same `directory` as `m`, or NULL. */
 const struct machine *machines_find(const struct machines *list, const struct machine *m);
-/* Removes that one. False: there is none. */
+/* Removes the machine that machines_find would return. Returns false if there is none. */
 bool machines_remove(struct machines *list, const struct machine *m);
-/* Local members have loopback addresses, and run in their directories without the package. Either
- * all of a list are local, or none. */
+/* Returns whether the members are local: they have loopback addresses, and run in their directories
+ * without the Debian package. A list never mixes local and remote members. */
 bool machines_are_local(const struct machines *list);
 /* Appends "https://HOST:PORT,...". */
 void machines_format(const struct machines *list, struct bytes *out);

@@ -1,7 +1,7 @@
-/* init_steps.h -- what raftctl init prints: the commands that remain, for a POSIX shell.
+/* init_steps.h -- prints the POSIX shell commands that the user must run after raftctl init.
  *
- * They take the directories to machines with the Debian package, or run local members in place.
- * raftd-operations(7) shows them, and tests/e2e/operations/init.sh types them. */
+ * The commands copy the directories to machines that have the Debian package, or run local members
+ * in place. raftd-operations(7) shows the commands, and tests/e2e/operations/init.sh runs them. */
 #ifndef CTL_INIT_INIT_STEPS_H
 #define CTL_INIT_INIT_STEPS_H
 
@@ -14,26 +14,27 @@
 
 struct steps {
     const char *dir;
-    time_t end;        /* of the new certificates; 0: there are none */
-    struct bytes text; /* for people */
-    json_t *commands;  /* for -json */
+    time_t end;        /* when the new certificates expire; 0 if there are none */
+    struct bytes text; /* the human-readable output */
+    json_t *commands;  /* the output for -json */
 };
 
 void steps_init(struct steps *s, const char *dir, time_t end);
 void steps_clear(struct steps *s);
 /* Adds a paragraph. */
 void steps_say(struct steps *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* Adds an optional raftctl command, which goes to this cluster however the shell is set up. Its
- * words must need no quotes. It is not among the commands of -json. */
+/* Adds an optional raftctl command that addresses this cluster regardless of the shell's
+ * environment. Its words must not need quoting. The command is omitted from the -json output. */
 void steps_suggest(struct steps *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* Sets up the shell, and waits for these members. */
+/* Adds commands that set up the shell, wait for the listed members, and show their status. */
 void steps_show_cluster(struct steps *s, const struct machines *list);
-/* Installs and starts the members, and shows the cluster. */
+/* Adds commands that install and start the members, and show the cluster's status. */
 void steps_start(struct steps *s, const struct machines *list);
-/* Takes one file of their directories to running members. */
+/* Adds commands that copy one file from each machine's directory to its running member. */
 void steps_copy(struct steps *s, const struct machines *list, const char *file);
-/* Writes `cluster` into the options on the machines of `list`, and keeps all other lines there. */
+/* Adds commands that write `cluster` to the options file on each machine in `list`, and keep the
+ * file's other lines. */
 void steps_update_cluster(struct steps *s, const struct machines *list, const struct machines *cluster);
 
 void steps_print_text(const struct steps *s);

@@ -1,18 +1,19 @@
-/* init_users.h -- the lines that raftctl init writes into the file of -users. */
+/* init_users.h -- the lines that raftctl init writes to the users file. */
 #ifndef CTL_INIT_INIT_USERS_H
 #define CTL_INIT_INIT_USERS_H
 
 #include "base/bytes.h"
 
-/* A client that its certificate names. */
+/* A user who is identified by a client certificate. */
 struct new_user {
     const char *name;
-    const char *rights; /* NULL: it is a user of the store, and gets no line in the users file */
+    const char *rights; /* NULL for a stored user, who gets no line in the users file */
 };
 
 enum user_presence { USER_ABSENT, USER_PRESENT, USER_HAS_OTHER_LINE };
 
-/* Ends the process with EXIT_USAGE unless members take the line, and the name fits a directory. */
+/* Exits with EXIT_USAGE unless members would accept the user's line, and the name is usable as a
+ * directory name. */
 void init_users_check(const struct new_user *u);
 enum user_presence init_users_find(struct view file, const struct new_user *u);
 void init_users_append(struct bytes *file, const struct new_user *u);

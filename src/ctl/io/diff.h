@@ -8,10 +8,10 @@ struct diff_texts {
     struct view before, after;
 };
 
-/* Each line is indented, and is safe on a terminal (visible.h). */
+/* Prints the diff. Each line is indented, and escaped for a terminal (visible.h). */
 void diff_print(struct diff_texts texts);
-/* Only its notes on a byte-order mark (UTF-8 or UTF-16) and on CR LF, which editors and git on
- * Windows add silently. The values may be binary. */
+/* Prints only the remarks about a byte-order mark (UTF-8 or UTF-16) and about CR LF, which editors
+ * and git on Windows add silently. The values may be binary. */
 void diff_print_encoding(struct diff_texts texts);
 
 #endif

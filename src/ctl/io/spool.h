@@ -1,6 +1,6 @@
-/* spool.h -- data of any size as one view: a file that is mapped, or a stream that is first kept in
- * a nameless file in TMPDIR. So raftctl can check all of it before it acts on any, and can send it
- * again to another member. A failure ends the process with EXIT_LOCAL_ERROR. */
+/* spool.h -- presents data of any size as one view. A file is mapped, and a stream is first copied
+ * to an unnamed file in TMPDIR. raftctl can thus validate all the data before acting on it, and can
+ * resend it to another member. On failure, these functions exit with EXIT_LOCAL_ERROR. */
 #ifndef CTL_IO_SPOOL_H
 #define CTL_IO_SPOOL_H
 
@@ -8,25 +8,26 @@
 #include "wire/reader.h"
 
 struct spool {
-    const char *name; /* for messages */
+    const char *name; /* the name to use in messages */
     int fd;
-    int stream;          /* that is still to be copied to `fd`; -1: none */
-    uint64_t appended;   /* bytes */
-    bool is_in_memory;   /* for want of a directory */
-    struct view content; /* of a regular file at once; else after spool_map */
+    int stream;          /* the descriptor that is still to be copied to `fd`, or -1 */
+    uint64_t appended;   /* bytes appended so far */
+    bool is_in_memory;   /* `fd` is in memory because no directory was usable */
+    struct view content; /* set on opening for a regular file, otherwise by spool_map */
 };
 
-/* The user's file; "-" is standard input. */
+/* Opens the user's file, or standard input for "-". */
 void spool_open_file(struct spool *s, const char *path);
-/* Reads that file from its beginning; the caller frees the reader. A stream is copied only as far
- * as it is read, so an invalid one need not end. */
+/* Returns a reader, which the caller frees, from the start of the user's file. A stream is copied
+ * only as far as it is read, so invalid input is detected even if the stream never ends. */
 struct reader *spool_reader(struct spool *s);
 
-/* An empty one, for a stream. spool_append fits `take` of struct http_request. */
+/* Opens an empty spool. spool_append can serve as the `take` callback of struct http_request. */
 void spool_open(struct spool *s);
 void spool_append(void *spool, struct view piece);
 
-/* Makes `content` all of the data. A reader must have come to the end of the user's stream. */
+/* Sets `content` to all the data. If the user's input is a stream, a reader must have reached its
+ * end. */
 void spool_map(struct spool *s);
 void spool_close(struct spool *s);
 

@@ -1,8 +1,8 @@
-/* visible.h -- prints the text of other users so that it stays text on a terminal.
+/* visible.h -- escapes text from other users, so that a terminal displays it as plain text.
  *
- * A character that moves the cursor, begins an escape sequence or turns the direction of writing
- * could make the history seem to say something else. Each of its bytes is printed as \xNN, and so
- * is a byte that is not UTF-8. */
+ * A character that moves the cursor, begins an escape sequence or changes the writing direction
+ * could falsify the displayed history. Each byte of such a character is printed as \xNN, and so is
+ * any byte that is not valid UTF-8. */
 #ifndef CTL_IO_VISIBLE_H
 #define CTL_IO_VISIBLE_H
 
@@ -10,11 +10,11 @@
 
 #include "base/bytes.h"
 
-void visible_print(struct view text);                     /* within a line: a tab stays */
-void visible_print_text(const char *text);                /* the same */
-void visible_append(struct bytes *out, struct view text); /* for a column: no tab stays */
-/* In quotes, with \n, \t, \" and \\. Of a text with more characters than `most` it prints the
- * beginning, and then the size. */
+void visible_print(struct view text);                     /* prints part of a line; keeps tabs */
+void visible_print_text(const char *text);                /* like visible_print, for a C string */
+void visible_append(struct bytes *out, struct view text); /* for a column; also escapes tabs */
+/* Prints the text in quotes, escaping newlines, tabs, quotes and backslashes as in C. If the text
+ * has more than `most` characters, it prints only the beginning, followed by the size. */
 void visible_print_quoted(struct view text, size_t most);
 
 #endif

@@ -9,7 +9,7 @@
  * NAME=VALUE strings with their NULs, sorted by name, so equal environments have equal bytes. Ends
  * the process unless the kernel would accept the result. */
 struct bytes environment_read(struct ctl *ctl);
-/* An array for execve that points into `environment`. The caller frees the array. */
+/* Returns an array for execve that points into `environment`. The caller frees the array. */
 char **environment_split(const struct bytes *environment);
 
 #endif

@@ -18,34 +18,34 @@
 struct follow {
     /* The caller sets these fields, and zeroes the others. */
     struct ctl *ctl;
-    const char *const *prefixes; /* as typed */
+    const char *const *prefixes; /* as the user entered them */
     int prefix_count;
     void (*update)(struct follow *f);
-    sigset_t signals; /* to be returned as events; they remain blocked after follow_close */
+    sigset_t signals; /* signals to report as events; they remain blocked after follow_close */
 
-    bool has_succeeded;  /* at least once */
-    struct bytes output; /* from follow_output in the last update, even if that failed */
+    bool has_succeeded;  /* at least one update has succeeded */
+    struct bytes output; /* the data from follow_output in the last update, even a failed one */
 
-    pid_t *watchers; /* one per prefix; 0: not running */
-    pid_t updater;   /* 0: not running */
+    pid_t *watchers; /* one process per prefix; 0 if it is not running */
+    pid_t updater;   /* the process that runs the update; 0 if none is running */
     int output_fd, messages_fd;
     struct bytes messages; /* standard error of the last update */
     int last_status;
-    uint64_t due_ms; /* start of the next update; UINT64_MAX: none is needed */
+    uint64_t due_ms; /* when the next update starts; UINT64_MAX if none is needed */
     uint64_t retry_ms;
 };
 
 struct follow_event {
     enum { FOLLOW_UPDATED, FOLLOW_FAILED, FOLLOW_SIGNAL, FOLLOW_CHILD_EXITED } kind;
-    siginfo_t signal; /* FOLLOW_SIGNAL */
-    pid_t child;      /* FOLLOW_CHILD_EXITED: a job, or an orphan if raftctl is process 1 */
-    int exit_status;  /* of that child */
+    siginfo_t signal; /* set for FOLLOW_SIGNAL */
+    pid_t child;      /* for FOLLOW_CHILD_EXITED: a job, or an orphan if raftctl is process 1 */
+    int exit_status;  /* the exit status of `child` */
 };
 
 void follow_open(struct follow *f);
 /* Waits for an event. After FOLLOW_UPDATED or FOLLOW_FAILED, no update runs until the next call. */
 struct follow_event follow_next(struct follow *f);
-/* For the update: sends data to `output` in the parent process. */
+/* Sends data to `output` in the parent process. Call it from the `update` callback. */
 void follow_output(const struct follow *f, struct view data);
 void follow_close(struct follow *f);
 

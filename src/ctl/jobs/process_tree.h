@@ -1,9 +1,9 @@
-/* process_tree.h -- a job and the processes that it has started, which have to end together.
+/* process_tree.h -- a job and the processes that it has started, which must terminate together.
  *
- * A process group does not hold them: timeout(1) and shells with job control make groups of their
- * own, and sudo makes a session. So the family is found in /proc. It is the job, the session that
- * the job leads, and all their descendants. A daemon, which has both left the session and lost its
- * parent, is outside it. */
+ * A process group is not sufficient: timeout(1) and shells with job control create their own
+ * groups, and sudo creates a session. The processes are therefore found in /proc. The tree consists
+ * of the job, the session that the job leads, and all their descendants. It excludes a daemon,
+ * which has both left the session and lost its parent. */
 #ifndef CTL_JOBS_PROCESS_TREE_H
 #define CTL_JOBS_PROCESS_TREE_H
 
@@ -15,7 +15,8 @@
 
 struct process_tree {
     pid_t job;
-    /* The processes that the last look found. They stay in the family if their parents end. */
+    /* The processes that the last scan of /proc found. They stay in the tree if their parents
+     * exit. */
     struct bytes processes;
 };
 
@@ -24,11 +25,11 @@ void process_tree_clear(struct process_tree *f);
 
 /* Sends the signal to each process, once. */
 void process_tree_signal(struct process_tree *f, int signal);
-/* Waits until all processes have ended, but for those that this user may not signal. False: some
- * still run after `limit_ms`. */
+/* Waits until all processes have exited, except those that this user may not signal. Returns false
+ * if any are still running after `limit_ms`. */
 bool process_tree_await_end(struct process_tree *f, uint64_t limit_ms);
-/* Sends SIGKILL until all have ended. False: some are still there after seconds, as in a read from
- * a disk that hangs. */
+/* Sends SIGKILL until all processes have exited. Returns false if any remain after
+ * FAMILY_KILL_LIMIT_MS, for example because they are reading from a hung disk. */
 bool process_tree_kill(struct process_tree *f);
 
 #endif

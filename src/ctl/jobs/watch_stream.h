@@ -10,14 +10,15 @@
 
 struct watch_stream {
     struct operand prefix;
-    bool resumes;  /* false: the stream begins with the keys that exist */
-    long revision; /* if it resumes: the stream begins after this revision */
+    bool resumes;  /* if false, the stream begins with the existing keys */
+    long revision; /* if `resumes` is set, the stream begins after this revision */
 
-    void (*take_line)(void *context, json_t *line); /* it borrows the line */
+    void (*take_line)(void *context, json_t *line); /* must not keep or release `line` */
     void *context;
 };
 
-/* Returns OUTCOME_DONE when a stream has begun and has broken. An incomplete line is dropped. */
+/* Reads the stream until it ends. Returns OUTCOME_DONE if the stream was established and later
+ * interrupted. An incomplete line is dropped. */
 enum outcome watch_stream_read(const struct watch_stream *stream, struct client *client);
 
 #endif

@@ -1,7 +1,8 @@
-/* difference.h -- makes the keys of a prefix equal to those of a backup or a directory: compares
- * them with the present ones, shows the difference, asks, and sends it as one transaction.
+/* difference.h -- makes the keys of a prefix equal to those of a backup or a directory. It compares
+ * the wanted keys with the current keys, shows the difference, asks for confirmation, and sends the
+ * changes as one transaction.
  *
- * A key that has a time to live or a lease, on either side, is skipped and named, as in an undo. */
+ * A key that has a TTL or a lease on either side is skipped and reported, as in an undo. */
 #ifndef CTL_KEYS_DIFFERENCE_H
 #define CTL_KEYS_DIFFERENCE_H
 
@@ -14,27 +15,29 @@
 
 struct wanted_keys {
     const struct operand *prefix;
-    const char *source;   /* its name, for messages */
-    const char *question; /* before they are written */
+    const char *source;   /* the name of the backup or directory, for messages */
+    const char *question; /* the confirmation prompt before the keys are written */
 
-    /* Gives the keys in their order, each valid until the next call. False: there is no other. */
+    /* Sets *out to the next wanted key, in key order, or returns false at the end. The record is
+     * valid until the next call. */
     bool (*next)(void *context, struct record *out);
     void *context;
 
     enum txn_conditions conditions;
     bool only_missing; /* existing keys are neither written nor checked */
     bool prunes;       /* the other keys of the prefix are deleted */
-    /* Why the source cannot have this key, which is then not deleted; NULL: it can. The function
-     * may be NULL, too. */
+    /* Returns the reason why the source cannot contain this key, or NULL if it can. A key that the
+     * source cannot contain is not deleted. The callback itself may be NULL. */
     const char *(*cannot_have)(void *context, struct view key);
-    /* If it prunes and has none of the present keys, it may be the wrong source, and needs
-     * -force. */
+    /* Pruning requires -force if the source has none of the current keys, because it may be the
+     * wrong source. */
     bool must_share_a_key;
-    bool has_only_placeholders; /* such as .gitkeep, so any deletion needs -force */
+    /* The source has only files such as .gitkeep, so any deletion needs -force. */
+    bool has_only_placeholders;
 };
 
-/* Heeds -diff, -json, -yes, -dry-run, -check, -force and -in-parts. It returns if the keys are as
- * wanted, and else ends the process. */
+/* Applies the difference, honouring -diff, -json, -yes, -dry-run, -check, -force and -in-parts.
+ * Returns if the keys end up as wanted, and otherwise exits. */
 void difference_apply(struct ctl *ctl, const struct wanted_keys *wanted);
 
 #endif

@@ -1,7 +1,8 @@
-/* large_txn.h -- changes of any number of keys for POST /txn, kept in a temporary file. Each has
- * the condition that its key still has the revision of the record (0: it does not exist).
+/* large_txn.h -- collects changes to any number of keys in a temporary file, for POST /txn. Each
+ * change is conditional on its key still having the record's revision (0 if the key does not
+ * exist).
  *
- * Changes beyond the limits of one transaction begin another part. */
+ * Changes that exceed the limits of one transaction start a new part. */
 #ifndef CTL_KEYS_LARGE_TXN_H
 #define CTL_KEYS_LARGE_TXN_H
 
@@ -15,45 +16,48 @@
 #include "ctl/io/spool.h"
 #include "wire/record.h"
 
-/* As a member counts it, for its limits. */
+/* The size of a transaction, as a member counts it against its limits. */
 struct txn_size {
     uint64_t lines, bytes;
 };
 
 struct txn_lines {
     struct spool spool;
-    struct bytes pending; /* not in the spool yet */
-    struct txn_size size; /* of the last part */
+    struct bytes pending; /* data that has not been written to the spool yet */
+    struct txn_size size; /* the size of the last part */
 };
 
 enum txn_conditions {
     TXN_CONDITIONAL,
-    TXN_FORCEABLE, /* the same, and a conflict suggests -force and -missing */
+    TXN_FORCEABLE, /* like TXN_CONDITIONAL, but a conflict suggests -force and -missing */
     TXN_FORCED     /* no condition is sent */
 };
 
 struct large_txn {
     enum txn_conditions conditions;
     struct txn_lines changes, checks;
-    struct bytes part_ends; /* a uint64_t for each part: its end in `changes` */
-    /* For the message if a member refuses a value. */
-    struct bytes key_of_longest; /* encoded */
+    struct bytes part_ends; /* the end offset of each part in `changes`, as uint64_t */
+    /* The longest value's key and size, for the message if a member rejects a value. */
+    struct bytes key_of_longest; /* percent-encoded */
     size_t longest;
 };
 
 void large_txn_open(struct large_txn *t, enum txn_conditions conditions);
 void large_txn_set(struct large_txn *t, const struct record *r);
 void large_txn_delete(struct large_txn *t, const struct record *r);
-/* A condition without a change. These are sent only if one part has room for everything. */
+/* Adds a condition without a change. Such conditions are sent only if everything fits in one
+ * part. */
 void large_txn_check(struct large_txn *t, const struct record *r);
-/* Whether the changes so far exceed one transaction. */
+/* Returns whether the changes so far exceed one transaction. */
 bool large_txn_needs_parts(const struct large_txn *t);
-/* Names the longest value on standard error, if there is one. */
+/* Reports the longest value, if there is one, on standard error. */
 void large_txn_report_longest(const struct large_txn *t);
-/* After the last key. Returns the number of parts; 0: there is no change. */
+/* Finishes the transaction after the last key. Returns the number of parts, or 0 if nothing
+ * changes. */
 size_t large_txn_finish(struct large_txn *t);
-/* Prints the revision of each part, and ends the process if one fails. Unless `prefix` is NULL, the
- * first has the condition that no key of it has been written after the revision `seen`. */
+/* Sends the parts and prints the revision of each. Exits if a part fails. Unless `prefix` is NULL,
+ * the first part requires that no key with the prefix has been written after the revision
+ * `seen`. */
 void large_txn_send(const struct large_txn *t, struct ctl *ctl, const struct operand *prefix, uint64_t seen);
 void large_txn_close(struct large_txn *t);
 

@@ -1,4 +1,4 @@
-/* listing.h -- the keys of a prefix with their values, as the cluster has them at one revision. */
+/* listing.h -- fetches the keys and values of a prefix from the cluster, as of one revision. */
 #ifndef CTL_KEYS_LISTING_H
 #define CTL_KEYS_LISTING_H
 
@@ -11,23 +11,23 @@
 #include "wire/record.h"
 
 struct listing {
-    struct spool lines; /* wire/pairs.h */
+    struct spool lines; /* the keys as JSON Lines (wire/pairs.h) */
     struct reader *reader;
 };
 
-/* Fetches all of it, as -at and -stale say. */
+/* Fetches the whole listing, honouring -at and -stale. */
 void listing_open(struct listing *l, struct ctl *ctl, const struct operand *prefix);
-/* The same with `at` in place of -at. The listing is open only after OUTCOME_DONE. */
+/* Like listing_open, but uses `at` instead of -at. The listing is open only after OUTCOME_DONE. */
 enum outcome listing_open_at(struct listing *l, struct ctl *ctl, const struct operand *prefix, const struct when *at);
-/* The keys come in their order, each valid until the next call. One with a lease has the time of
- * that as its ttl_ms. False: there is no other. */
+/* Sets *out to the next key, in key order, or returns false at the end. The record is valid until
+ * the next call. For a key with a lease, ttl_ms is the lease's TTL. */
 bool listing_next(struct listing *l, struct record *out);
 void listing_rewind(struct listing *l);
 void listing_close(struct listing *l);
 
-/* A line with the encoded key, and the whole value in quotes. */
+/* Prints a line with the encoded key, and the whole value in quotes. */
 void listing_print_pair(const struct record *pair);
-/* Ends the process with EXIT_UNMET. */
+/* Reports that no key has the prefix, and exits with EXIT_UNMET. */
 _Noreturn void listing_exit_without_keys(const struct operand *prefix);
 
 #endif

@@ -1,5 +1,5 @@
-/* preview.h -- shows what will happen to each key, as the keys come, and then the sums. Without
- * -diff it shows only the first keys, and no long value. */
+/* preview.h -- prints the planned change of each key as the key is processed, and then the totals.
+ * Without -diff, it prints only the first keys, and no long values. */
 #ifndef CTL_KEYS_PREVIEW_H
 #define CTL_KEYS_PREVIEW_H
 
@@ -18,23 +18,24 @@ enum fate {
     FATE_CHANGED,
     FATE_DELETED,
     FATE_SKIPPED,
-    FATE_UNCHANGED, /* the keys of this fate and the next are not named */
-    FATE_KEPT,      /* -prune would delete it */
+    FATE_UNCHANGED, /* these keys and FATE_KEPT keys are only counted, not listed */
+    FATE_KEPT,      /* the key stays, but -prune would delete it */
     FATES
 };
 
 struct preview {
     const struct arguments *args;
     uint64_t counts[FATES];
-    struct bytes named[FATE_UNCHANGED]; /* with -json: the items of an array */
-    struct bytes key;                   /* encoded */
+    struct bytes named[FATE_UNCHANGED]; /* for -json: the array items of each listed fate */
+    struct bytes key;                   /* a buffer for the percent-encoded key */
 };
 
-/* Whether a preview must hide the value of this key, which may be percent-encoded. */
+/* Returns whether a preview must mask the value of this key, which may be percent-encoded. */
 bool preview_masks(const struct arguments *args, struct view key);
 
 void preview_init(struct preview *p, const struct arguments *args);
-/* `present` is all zero if the key is new. */
+/* Shows a created or changed key. `present` is its current record, or all zero if the key is
+ * new. */
 void preview_set(struct preview *p, const struct record *next, const struct record *present);
 void preview_delete(struct preview *p, const struct record *present);
 void preview_skip(struct preview *p, struct view key, const char *reason);

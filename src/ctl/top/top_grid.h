@@ -1,4 +1,4 @@
-/* top_grid.h -- lays the cells of a table out in columns, within the width of a terminal. */
+/* top_grid.h -- lays out the cells of a table in columns, within the width of a terminal. */
 #ifndef CTL_TOP_TOP_GRID_H
 #define CTL_TOP_TOP_GRID_H
 
@@ -12,25 +12,26 @@
 #define GRID_ANY_WIDTH   UINT_MAX
 
 enum alignment {
-    ALIGN_TEXT,  /* to the left; it is cut if the table is too wide */
-    ALIGN_NUMBER /* to the right */
+    ALIGN_TEXT,  /* left-aligned, and truncated if the table is too wide */
+    ALIGN_NUMBER /* right-aligned */
 };
 
 struct grid_column {
     enum alignment alignment;
-    unsigned least_width; /* as long as there is room */
+    unsigned least_width; /* the minimum width, as long as the table fits */
 };
 
 struct grid {
     unsigned column_count;
     struct grid_column columns[GRID_COLUMNS_MAX];
-    /* Row after row. A tab ends each cell, which has UTF-8 without controls (visible.h). */
+    /* The cells, row by row. Each is UTF-8 without control characters (visible.h), and ends with a
+     * tab. */
     struct bytes cells;
 };
 
-/* Appends a line for each row, of at most `width` columns of a terminal. */
+/* Appends a line for each row, at most `width` terminal columns wide. */
 void grid_append(struct bytes *out, const struct grid *grid, unsigned width);
-/* The same for one line of such text. */
+/* Appends one line of UTF-8 without control characters, at most `width` terminal columns wide. */
 void grid_append_line(struct bytes *out, struct view text, unsigned width);
 
 #endif

@@ -1,4 +1,4 @@
-/* top_tables.h -- the answer of GET /activity as the text that raftctl top shows. */
+/* top_tables.h -- formats the GET /activity response as the tables of raftctl top. */
 #ifndef CTL_TOP_TOP_TABLES_H
 #define CTL_TOP_TOP_TABLES_H
 
@@ -18,11 +18,11 @@ enum top_table { TOP_MEMBERS, TOP_CLIENTS, TOP_USERS, TOP_PREFIXES, TOP_WATCHES,
 #define TOP_TABLES (TOP_SLOW + 1)
 
 struct top_view {
-    enum top_order order; /* of clients, users and prefixes */
-    unsigned tables;      /* those that are shown: a bit for each enum top_table */
-    size_t rows_max;      /* of each table but that of the members */
-    unsigned width;       /* in columns of a terminal, or GRID_ANY_WIDTH */
-    unsigned height;      /* the tables share so many lines, if they can; or TOP_ANY_HEIGHT */
+    enum top_order order; /* the sort order of clients, users and prefixes */
+    unsigned tables;      /* the tables to show, as one bit for each enum top_table */
+    size_t rows_max;      /* the row limit of each table except the members table */
+    unsigned width;       /* in terminal columns, or GRID_ANY_WIDTH */
+    unsigned height;      /* lines for all tables together, if possible; or TOP_ANY_HEIGHT */
 };
 
 void top_tables_append(struct bytes *out, const json_t *activity, const struct top_view *view);

@@ -1,4 +1,4 @@
-/* user.h -- what the subcommands of "user" share. */
+/* user.h -- code that the subcommands of raftctl user share. */
 #ifndef CTL_USERS_USER_H
 #define CTL_USERS_USER_H
 
@@ -7,9 +7,11 @@
 #include "ctl/args/command_line.h"
 #include "ctl/client/client.h"
 
-/* client_ask for /users and the paths below it, which older members lack. */
+/* Like client_ask, for /users and the paths below it. If the member is too old to have these paths,
+ * the error message says so. */
 enum outcome user_ask(struct client *client, const struct request *request);
-/* Names the command that enables authentication, unless the member's answer says that it is on. */
+/* Prints a warning with the command that enables authentication, unless the member's response says
+ * that authentication is enabled. */
 void user_warn_if_unchecked(const struct arguments *args, const json_t *answer);
 
 #endif
