@@ -24,6 +24,7 @@ include src/front/Makefile.inc
 include src/auth/Makefile.inc
 include src/api_common/Makefile.inc
 include src/api/Makefile.inc
+include src/console/Makefile.inc
 include src/etcd/Makefile.inc
 include src/cmd/Makefile.inc
 include src/ctl/Makefile.inc

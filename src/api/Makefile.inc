@@ -82,51 +82,7 @@ libapi_a_SOURCES = \
 	src/api/users/users_list.c
 libapi_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 
-console_files = \
-	src/api/console/activity_tab.js \
-	src/api/console/api.js \
-	src/api/console/backups_tab.js \
-	src/api/console/bytes.js \
-	src/api/console/cluster_tab.js \
-	src/api/console/console.css \
-	src/api/console/deletion.js \
-	src/api/console/dialog.js \
-	src/api/console/diff.js \
-	src/api/console/dom.js \
-	src/api/console/download.js \
-	src/api/console/editor.js \
-	src/api/console/events_tab.js \
-	src/api/console/graphs.js \
-	src/api/console/health.js \
-	src/api/console/history_search.js \
-	src/api/console/history_tab.js \
-	src/api/console/icon.svg \
-	src/api/console/index.html \
-	src/api/console/json_fault.js \
-	src/api/console/key_panel.js \
-	src/api/console/keys_tab.js \
-	src/api/console/live.js \
-	src/api/console/main.js \
-	src/api/console/mask.js \
-	src/api/console/members.js \
-	src/api/console/recent.js \
-	src/api/console/route.js \
-	src/api/console/samples.js \
-	src/api/console/session.js \
-	src/api/console/table.js \
-	src/api/console/undo.js \
-	src/api/console/user_dialogs.js \
-	src/api/console/users_tab.js \
-	src/api/console/value.js \
-	src/api/console/words.js \
-	src/api/console/writes.js
-nodist_libapi_a_SOURCES = page_files.c
-CLEANFILES += page_files.c
-EXTRA_DIST += $(console_files) scripts/embed-page.sh
-page_files.c: $(console_files) $(srcdir)/scripts/embed-page.sh
-	$(AM_V_GEN)(cd $(srcdir) && scripts/embed-page.sh console_files $(console_files)) >$@.new && mv $@.new $@
-
-nodist_libapi_a_SOURCES += openapi_files.c
+nodist_libapi_a_SOURCES = openapi_files.c
 CLEANFILES += openapi.json openapi_files.c
 EXTRA_DIST += src/api/openapi.json.in
 openapi.json: src/api/openapi.json.in Makefile

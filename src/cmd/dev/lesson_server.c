@@ -11,7 +11,7 @@
 #include "cmd/dev/command.h"
 
 /* The lesson imports modules of the console by their relative paths in the source tree. */
-#define CONSOLE_PATH "/api/console/"
+#define CONSOLE_PATH "/console/"
 
 /* ---- responses: each returns its status, and the body ends with the connection ---- */
 

@@ -6,10 +6,10 @@ begin 9
 
 start_cluster 2
 answers GET 1 /ui 200
-check "it is the file" cmp "$dir/body" "$top/src/api/console/index.html"
+check "it is the file" cmp "$dir/body" "$top/src/console/index.html"
 matches "its policy allows only its own scripts and styles" "^default-src 'none'; script-src 'self'; style-src 'self';" \
     "$(header Content-Security-Policy)"
-for file in "$top"/src/api/console/*.{js,css,svg}; do
+for file in "$top"/src/console/*.{js,css,svg}; do
     http GET 1 "/ui/${file##*/}"
     check "${file##*/} is in the program" cmp "$dir/body" "$file"
 done
