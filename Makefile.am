@@ -27,6 +27,7 @@ include src/api/Makefile.inc
 include src/console/Makefile.inc
 include src/etcd/Makefile.inc
 include src/cmd/Makefile.inc
+include src/dev/Makefile.inc
 include src/ctl/Makefile.inc
 include tests/Makefile.inc
 

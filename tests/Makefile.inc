@@ -47,6 +47,7 @@ include tests/server/Makefile.inc
 include tests/api/Makefile.inc
 include tests/front/Makefile.inc
 include tests/etcd/Makefile.inc
+include tests/dev/Makefile.inc
 include tests/ctl/Makefile.inc
 include tests/sim/Makefile.inc
 include tests/fuzz/Makefile.inc
@@ -54,9 +55,6 @@ include tests/e2e/Makefile.inc
 include tests/nemesis/Makefile.inc
 include tests/bench/Makefile.inc
 
-check_PROGRAMS += tests/test_dev_network
-tests_test_dev_network_SOURCES = tests/test_dev_network.c src/cmd/dev/network.c
-tests_test_dev_network_LDADD = $(base_test_libs)
 check_PROGRAMS += tests/test_linear
 tests_test_linear_SOURCES = tests/test_linear.c tests/linear.c
 tests_test_linear_LDADD = $(base_test_libs)

@@ -10,19 +10,6 @@ raftd_SOURCES = \
 	src/cmd/as_etcd/flags_table.c \
 	src/cmd/as_etcd/translate.c \
 	src/cmd/as_etcd/urls.c \
-	src/cmd/dev/children.c \
-	src/cmd/dev/children.h \
-	src/cmd/dev/command.c \
-	src/cmd/dev/command.h \
-	src/cmd/dev/dev.c \
-	src/cmd/dev/lesson_server.c \
-	src/cmd/dev/lesson_server.h \
-	src/cmd/dev/network.c \
-	src/cmd/dev/network.h \
-	src/cmd/dev/observer.c \
-	src/cmd/dev/observer.h \
-	src/cmd/dev/step.c \
-	src/cmd/dev/step.h \
 	src/cmd/env_file.c \
 	src/cmd/env_file.h \
 	src/cmd/etcd_file.c \
@@ -67,30 +54,4 @@ api_layers = libetcd.a libapi.a libapi_common.a libauth.a libfront.a
 raftd_LDADD = $(api_layers) libserver.a libstore.a libnet.a libwire.a libraft.a libbase.a \
 	$(CIVETWEB_LIBS) $(NGHTTP2_LIBS) $(CRYPT_LIBS) $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS) \
 	$(YAML_LIBS)
-
-# The stories quote functions from the files of src/raft.
-lesson_files = \
-	src/cmd/dev/lesson/controls.js \
-	src/cmd/dev/lesson/index.html \
-	src/cmd/dev/lesson/lesson.css \
-	src/cmd/dev/lesson/logs.js \
-	src/cmd/dev/lesson/main.js \
-	src/cmd/dev/lesson/narration.js \
-	src/cmd/dev/lesson/player.js \
-	src/cmd/dev/lesson/ring.js \
-	src/cmd/dev/lesson/rules.js \
-	src/cmd/dev/lesson/stories.js \
-	src/cmd/dev/lesson/story_panel.js \
-	src/cmd/dev/lesson/story_run.js \
-	src/cmd/dev/lesson/timeline.js \
-	src/raft/config.c \
-	src/raft/core.c \
-	src/raft/election.c \
-	src/raft/follower.c \
-	src/raft/leader.c \
-	src/raft/progress.c
-nodist_raftd_SOURCES = lesson_files.c
-CLEANFILES += lesson_files.c
-EXTRA_DIST += $(lesson_files) src/cmd/README src/cmd/as_etcd/README src/cmd/dev/README
-lesson_files.c: $(lesson_files) $(srcdir)/scripts/embed-page.sh
-	$(AM_V_GEN)(cd $(srcdir) && scripts/embed-page.sh lesson_files $(lesson_files)) >$@.new && mv $@.new $@
+EXTRA_DIST += src/cmd/README src/cmd/as_etcd/README

@@ -1,7 +1,7 @@
 /* dev_channel.h -- the socket on which the members of raftd dev report to their parent process.
  *
  * All members share one socket, so its packets have one order. A member that raftd dev has not
- * started is not attached. See cmd/dev/README. */
+ * started is not attached. See dev/README. */
 #ifndef NET_DEV_CHANNEL_H
 #define NET_DEV_CHANNEL_H
 

@@ -1,4 +1,4 @@
-#include "cmd/dev/observer.h"
+#include "dev/observer.h"
 
 #include <errno.h>
 #include <error.h>
@@ -14,10 +14,10 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/thread.h"
-#include "cmd/dev/network.h"
-#include "cmd/dev/step.h"
 #include "cmd/limits.h"
 #include "cmd/options.h"
+#include "dev/network.h"
+#include "dev/step.h"
 #include "net/dev_channel.h"
 #include "wire/limits.h"
 #include "wire/recording.h"

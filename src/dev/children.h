@@ -12,8 +12,8 @@
 #include <sys/types.h>
 
 #include "base/err.h"
-#include "cmd/dev/observer.h"
 #include "cmd/limits.h"
+#include "dev/observer.h"
 
 #define CLEAR_LINE "\r\033[K"
 

@@ -1,5 +1,5 @@
 // The buttons that act on the members. They always reflect the present, whatever time is displayed.
-import {byId, el, fill, notice} from '../../../console/dom.js';
+import {byId, el, fill, notice} from '../../console/dom.js';
 import {playFromNow} from './player.js';
 import {command, lastStep, leaderOf, linksOf, memberOf} from './timeline.js';
 

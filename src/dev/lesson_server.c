@@ -1,4 +1,4 @@
-#include "cmd/dev/lesson_server.h"
+#include "dev/lesson_server.h"
 
 #include <civetweb.h>
 #include <error.h>
@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/site.h"
-#include "cmd/dev/command.h"
+#include "dev/command.h"
 
 /* The lesson imports modules of the console by their relative paths in the source tree. */
 #define CONSOLE_PATH "/console/"

@@ -1,4 +1,4 @@
-#include "cmd/dev/step.h"
+#include "dev/step.h"
 
 #include <sys/param.h>
 

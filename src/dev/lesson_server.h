@@ -6,7 +6,7 @@
 #include <stdatomic.h>
 
 #include "api/page_file.h"
-#include "cmd/dev/children.h"
+#include "dev/children.h"
 
 extern const struct page_file lesson_files[];
 

@@ -1,5 +1,5 @@
 // Draws the end of each member's log, coloured by term, and what the leader knows about it.
-import {byId, el, fill} from '../../../console/dom.js';
+import {byId, el, fill} from '../../console/dom.js';
 import {colourOf, leaderOf, termAt, timeline} from './timeline.js';
 
 /**

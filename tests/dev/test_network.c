@@ -1,11 +1,11 @@
 /* The network of raftd dev, with one connection from a to b, in virtual time. */
-#include "cmd/dev/network.h"
+#include "dev/network.h"
 
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "suite.h"
+#include "../suite.h"
 
 #define LATENCY_MS 250
 #define CLOSE_MS   (LATENCY_MS * LESSON_CLOSE_LATENCIES)

@@ -1,5 +1,5 @@
 // The displayed time, and its controls. They affect only the display: the members keep running.
-import {byId, choice, el, fill} from '../../../console/dom.js';
+import {byId, choice, el, fill} from '../../console/dom.js';
 import {happenings, withNames} from './narration.js';
 import {indexAt, timeline} from './timeline.js';
 

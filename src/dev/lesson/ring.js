@@ -1,6 +1,6 @@
 // Draws the members in a ring, with their election timers, their links and the messages in transit.
-import {byId, fill, svg} from '../../../console/dom.js';
-import {count} from '../../../console/words.js';
+import {byId, fill, svg} from '../../console/dom.js';
+import {count} from '../../console/words.js';
 import {entries} from './narration.js';
 import {colourOf, isHeld, linksOf, memberOf, nameOf, termAt, voterCount} from './timeline.js';
 

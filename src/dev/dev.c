@@ -13,13 +13,13 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "cmd/dev/children.h"
-#include "cmd/dev/command.h"
-#include "cmd/dev/lesson_server.h"
-#include "cmd/dev/observer.h"
 #include "cmd/limits.h"
 #include "cmd/options.h"
 #include "cmd/subcommand.h"
+#include "dev/children.h"
+#include "dev/command.h"
+#include "dev/lesson_server.h"
+#include "dev/observer.h"
 
 /* The peer port of member c must be a port, too. */
 #define FIRST_PORT_MAX (UINT16_MAX - PEER_PORT_OFFSET - (DEV_MEMBERS_INITIAL - 1))

@@ -1,4 +1,4 @@
-#include "cmd/dev/command.h"
+#include "dev/command.h"
 
 #include <inttypes.h>
 #include <jansson.h>

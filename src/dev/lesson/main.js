@@ -1,5 +1,5 @@
 // The lesson of raftd dev: draws the scene at the player's time, once per frame.
-import {byId, fill, notice} from '../../../console/dom.js';
+import {byId, fill, notice} from '../../console/dom.js';
 import {drawControls} from './controls.js';
 import {drawLogs} from './logs.js';
 import {advance, drawPlayer, player, stepBack, stepForward, togglePlaying} from './player.js';

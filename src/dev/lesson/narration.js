@@ -1,12 +1,12 @@
 // The steps that are worth a sentence. Heartbeats and routine disk writes are not.
-import {el} from '../../../console/dom.js';
-import {count} from '../../../console/words.js';
+import {el} from '../../console/dom.js';
+import {count} from '../../console/words.js';
 import {indexAt, isInput, lastStep, nameOf, timeline, voterCount} from './timeline.js';
 
 /**
  * @typedef {import('./timeline.js').Step} Step
  * @typedef {import('./timeline.js').Input} Input
- * @typedef {{time: number, text: string, tone: import('../../../console/dom.js').Tone}} Happening
+ * @typedef {{time: number, text: string, tone: import('../../console/dom.js').Tone}} Happening
  */
 
 /** @type {Happening[]} The oldest is first. */

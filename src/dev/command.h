@@ -3,7 +3,7 @@
 #define CMD_DEV_COMMAND_H
 
 #include "base/err.h"
-#include "cmd/dev/children.h"
+#include "dev/children.h"
 
 #define DEV_COMMANDS                                                                                                   \
     "stop b (graceful), kill b (crash), start b, pause b, resume b, write b,\n"                                        \

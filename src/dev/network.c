@@ -1,6 +1,6 @@
 /* A connection carries messages in one direction (wire/frame.h), and only that direction is delayed
  * or cut. The network does not parse frames, so it also works with encrypted links. */
-#include "cmd/dev/network.h"
+#include "dev/network.h"
 
 #include <errno.h>
 #include <stdlib.h>

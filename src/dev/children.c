@@ -1,4 +1,4 @@
-#include "cmd/dev/children.h"
+#include "dev/children.h"
 
 #include <errno.h>
 #include <error.h>

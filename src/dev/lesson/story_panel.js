@@ -1,5 +1,5 @@
 // Choosing a story, and moving through its moments.
-import {button, byId, el, fill, notice} from '../../../console/dom.js';
+import {button, byId, el, fill, notice} from '../../console/dom.js';
 import {withNames} from './narration.js';
 import {goLive, moveTo, player, seek} from './player.js';
 import {STORIES} from './stories.js';
