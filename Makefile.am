@@ -18,6 +18,7 @@ include src/base/Makefile.inc
 include src/raft/Makefile.inc
 include src/wire/Makefile.inc
 include src/store/Makefile.inc
+include src/etcd_files/Makefile.inc
 include src/net/Makefile.inc
 include src/server/Makefile.inc
 include src/front/Makefile.inc

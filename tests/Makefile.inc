@@ -42,6 +42,7 @@ include tests/base/Makefile.inc
 include tests/raft/Makefile.inc
 include tests/wire/Makefile.inc
 include tests/store/Makefile.inc
+include tests/etcd_files/Makefile.inc
 include tests/net/Makefile.inc
 include tests/server/Makefile.inc
 include tests/api/Makefile.inc

@@ -18,6 +18,7 @@ base:
 wire:   base/* raft/raft.h raft/field.h raft/input.h
 net:    base/* raft/raft.h wire/*
 store:  base/* raft/raft.h wire/*
+etcd_files: base/* wire/* store/disk/file.h
 server/state:   base/* raft/raft.h wire/* net/secret.h store/kv/kv_store.h store/kv/auth_mirror.h server/service/service.h server/service/condition.h server/service/service_events.h
 server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/kv_history.h store/disk/dump_file.h store/disk/file.h store/backup_directory.h server/task.h server/event.h server/state/*
 server/service: base/* raft/raft.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/kv_history.h store/kv/kv_catch_up.h store/kv/kv_pages.h store/kv/kv_range.h store/disk/dump_file.h store/backup_directory.h store/datadir.h server/node.h server/event.h server/state/* server/join/join.h
@@ -28,7 +29,7 @@ auth:   base/* wire/* net/certificate.h front/loop.h front/pool.h
 api_common: base/* wire/* '"$of_auth"' net/certificate.h net/http_list.h server/service/service.h server/service/service_auth.h '"$of_front"'
 api:    base/* wire/* net/http_list.h server/service/service.h server/service/service_auth.h server/service/service_events.h server/service/service_history.h server/service/service_json.h server/service/service_leases.h server/service/service_range.h server/service/service_survey.h api_common/* '"$of_auth $of_front"'
 etcd:   base/* wire/* server/service/service.h server/service/service_auth.h server/service/service_range.h api_common/* '"$of_auth $of_front"'
-cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h net/peer_tls.h net/validity.h front/http.h api_common/context.h auth/users.h api/api.h etcd/etcd.h server/node.h server/event.h server/replay.h server/service/service.h server/service/service_auth.h server/join/join.h
+cmd:    base/* raft/raft.h raft/input.h wire/* store/* etcd_files/* net/secret.h net/socket.h net/tls.h net/http_call.h net/peer_tls.h net/validity.h front/http.h api_common/context.h auth/users.h api/api.h etcd/etcd.h server/node.h server/event.h server/replay.h server/service/service.h server/service/service_auth.h server/join/join.h
 dev:    base/* raft/input.h wire/limits.h wire/recording.h store/disk/file.h net/dev_channel.h net/http_call.h net/socket.h api/page_file.h server/replay.h cmd/options.h cmd/subcommand.h
 ctl:    */limits.h base/* wire/base64.h wire/command.h wire/dump.h wire/key.h wire/pairs.h wire/reader.h wire/record.h wire/members.h wire/right.h
 '
@@ -43,7 +44,7 @@ curl/curl.h: src/ctl/*
 yaml.h:     src/cmd/as_etcd/config_file.c
 lmdb.h:     src/store/*
 xxhash.h:   src/base/checksum.c
-openssl/evp.h: src/etcd/admin/maintenance.c src/net/secret.c src/store/import/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/auth/accounts.c src/auth/credentials.c src/ctl/init/init_ca.c src/wire/content.c src/base/chain.c
+openssl/evp.h: src/etcd/admin/maintenance.c src/net/secret.c src/etcd_files/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/auth/accounts.c src/auth/credentials.c src/ctl/init/init_ca.c src/wire/content.c src/base/chain.c
 openssl/crypto.h: src/net/secret.c src/auth/users_file.c src/auth/login_cache.c src/auth/passwords.c
 openssl/ssl.h: src/net/tls.c src/net/tls_private.h src/net/peer_tls.c src/ctl/client/http.c
 openssl/err.h: src/base/chain.c src/net/tls.c src/net/peer_tls.c src/net/certificate.c src/ctl/init/init_ca.c
@@ -59,6 +60,7 @@ base:
 wire:       base raft
 net:        base wire
 store:      base raft wire
+etcd_files: base raft wire store
 server:     base raft wire net store
 front:      base net
 auth:       base wire net front
@@ -68,7 +70,7 @@ etcd:       base wire net server front auth api_common
 '
 
 # The files of these libraries use each other's symbols in no circle.
-without_circles='store etcd'
+without_circles='store etcd_files etcd'
 
 # The core may use no more of libc than this: no clock, no file, no output.
 core_libc=' assert.h limits.h stdbool.h stddef.h stdint.h stdlib.h string.h '
@@ -149,7 +151,7 @@ check_outside() { # file line layer header
 # in for a function of libc, which any layer may call.
 list_definitions() {
     local file layer
-    for file in "$top_builddir"/lib{raft,base,wire,net,store,server,front,auth,api_common,api,etcd}.a "$top_builddir"/src/{cmd,cmd/*,dev}/raftd-*.o; do
+    for file in "$top_builddir"/lib{raft,base,wire,net,store,etcd_files,server,front,auth,api_common,api,etcd}.a "$top_builddir"/src/{cmd,cmd/*,dev}/raftd-*.o; do
         layer=$(basename "$file" .a)
         [[ $layer == lib* ]] || layer=libcmd
         "${NM:-nm}" -P --defined-only --extern-only "$file" |

@@ -12,8 +12,8 @@
 #include "base/options.h"
 #include "base/text.h"
 #include "cmd/limits.h"
+#include "etcd_files/bbolt.h"
 #include "store/disk/file.h"
-#include "store/import/bbolt.h"
 
 struct etcd_file {
     const char *name;

@@ -1,12 +1,12 @@
 /* etcd_file.h -- what raftd restore and raftd verify share for a snapshot of etcd
- * (store/import/import.h): getting at the file, the lines of progress, and the report of what is
+ * (etcd_files/import.h): getting at the file, the lines of progress, and the report of what is
  * left out. */
 #ifndef CMD_ETCD_FILE_H
 #define CMD_ETCD_FILE_H
 
 #include <stdio.h>
 
-#include "store/import/import.h"
+#include "etcd_files/import.h"
 
 struct etcd_file_source {
     const char *name; /* for messages */

@@ -18,8 +18,8 @@
 #include "base/logger.h"
 #include "cmd/limits.h"
 #include "cmd/restore.h"
-#include "store/import/etcd_dir.h"
-#include "store/import/import.h"
+#include "etcd_files/etcd_dir.h"
+#include "etcd_files/import.h"
 #include "store/limits.h"
 
 struct checksum_line {

@@ -6,10 +6,10 @@
 #include <stdint.h>
 
 #include "base/limits.h"
+#include "etcd_files/limits.h"
 #include "front/limits.h"
 #include "raft/limits.h"
 #include "server/join/limits.h"
-#include "store/import/limits.h"
 
 /* ---- defaults that several options, or profiles, share ---- */
 

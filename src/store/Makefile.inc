@@ -20,26 +20,6 @@ libstore_a_SOURCES = \
 	src/store/disk/limits.h \
 	src/store/disk/whole_write.c \
 	src/store/disk/whole_write.h \
-	src/store/import/bbolt.c \
-	src/store/import/bbolt.h \
-	src/store/import/etcd_dir.c \
-	src/store/import/etcd_dir.h \
-	src/store/import/fields.h \
-	src/store/import/import.c \
-	src/store/import/import.h \
-	src/store/import/import_auth.c \
-	src/store/import/import_auth.h \
-	src/store/import/limits.h \
-	src/store/import/redo.c \
-	src/store/import/redo.h \
-	src/store/import/redo_auth.c \
-	src/store/import/redo_auth.h \
-	src/store/import/redo_table.c \
-	src/store/import/redo_table.h \
-	src/store/import/sorter.c \
-	src/store/import/sorter.h \
-	src/store/import/wal.c \
-	src/store/import/wal.h \
 	src/store/kv/auth_mirror.c \
 	src/store/kv/auth_mirror.h \
 	src/store/kv/key_notes.c \

@@ -50,7 +50,7 @@ struct reader *reader_new(reader_source *source, void *context, uint64_t size);
 struct reader *reader_of_view(struct view all); /* does not copy it */
 void reader_free(struct reader *r);
 
-/* Whether the input is a file of bbolt, as etcd's snapshots are (store/import/import.h). It takes
+/* Whether the input is a file of bbolt, as etcd's snapshots are (etcd_files/import.h). It takes
  * nothing. */
 #define READER_BBOLT_MAGIC 0xed0cdaedu
 bool reader_has_bbolt(struct reader *r);

@@ -39,7 +39,7 @@ tests_fuzz_fuzz_http_call_LDADD = $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_http_parse
 tests_fuzz_fuzz_http_parse_LDADD = libapi.a $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_import
-tests_fuzz_fuzz_import_LDADD = libstore.a $(fuzz_libs) $(LMDB_LIBS)
+tests_fuzz_fuzz_import_LDADD = libetcd_files.a libstore.a $(fuzz_libs) $(LMDB_LIBS)
 FUZZ_TARGETS += tests/fuzz/fuzz_linear
 tests_fuzz_fuzz_linear_SOURCES = tests/fuzz/fuzz_linear.c tests/linear.c
 tests_fuzz_fuzz_linear_LDADD = $(fuzz_libs)
@@ -58,7 +58,7 @@ tests_fuzz_fuzz_recording_LDADD = libraft.a $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_users
 tests_fuzz_fuzz_users_LDADD = libauth.a $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_wal
-tests_fuzz_fuzz_wal_LDADD = libstore.a $(fuzz_libs) $(LMDB_LIBS)
+tests_fuzz_fuzz_wal_LDADD = libetcd_files.a libstore.a $(fuzz_libs) $(LMDB_LIBS)
 
 # These are slow, and compile a runner of their own that varies fewer bytes of each input.
 FUZZ_TARGETS += tests/fuzz/fuzz_deliver

@@ -4,10 +4,10 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "etcd_files/import.h"
 #include "fuzz.h"
 #include "scratch.h"
 #include "store/disk/file.h"
-#include "store/import/import.h"
 
 #define HEAD_BEGIN   16u
 #define PAGE_SIZE_AT 24u

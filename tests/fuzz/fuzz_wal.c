@@ -1,11 +1,11 @@
 /* The reader of etcd's WAL, and the code that applies its entries. The input is used twice: as a
  * segment, and as protobuf fields from which the target writes a segment with correct checksums.
  * A field's number is the record type, or NEXT_REQUEST. */
-#include "../store/wal_writer.h"
+#include "../etcd_files/wal_writer.h"
 #include "base/check.h"
+#include "etcd_files/redo.h"
 #include "fuzz.h"
 #include "scratch.h"
-#include "store/import/redo.h"
 
 #define NEXT_REQUEST 6u
 

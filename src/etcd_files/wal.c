@@ -1,4 +1,4 @@
-#include "store/import/wal.h"
+#include "etcd_files/wal.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
-#include "store/import/fields.h"
+#include "etcd_files/fields.h"
 
 #define LENGTH_SIZE    8u
 #define LENGTH_BITS    56u

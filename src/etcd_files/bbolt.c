@@ -1,4 +1,4 @@
-#include "store/import/bbolt.h"
+#include "etcd_files/bbolt.h"
 
 #include <endian.h>
 #include <errno.h>
@@ -7,8 +7,8 @@
 #include <sys/param.h>
 
 #include "base/codec.h"
+#include "etcd_files/limits.h"
 #include "store/disk/file.h"
-#include "store/import/limits.h"
 #include "wire/reader.h"
 
 #define FORMAT         2u

@@ -1,11 +1,11 @@
-#include "store/import/redo_auth.h"
+#include "etcd_files/redo_auth.h"
 
 #include <endian.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "store/import/fields.h"
+#include "etcd_files/fields.h"
 #include "wire/base64.h"
 
 /* Field numbers of the stored messages. */

@@ -1,10 +1,10 @@
-/* wal_writer.h -- encodes segments of etcd's WAL (store/import/wal.h). */
+/* wal_writer.h -- encodes segments of etcd's WAL (etcd_files/wal.h). */
 #ifndef TESTS_STORE_WAL_WRITER_H
 #define TESTS_STORE_WAL_WRITER_H
 
 #include "base/codec.h"
-#include "store/import/fields.h"
-#include "store/import/wal.h"
+#include "etcd_files/fields.h"
+#include "etcd_files/wal.h"
 
 #define WAL_WRITER_MEMBER 7
 

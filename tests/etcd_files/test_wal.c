@@ -1,8 +1,8 @@
 /* The reader of etcd's WAL accepts what a crash can leave, and rejects other corruption.
  * tests/e2e/etcd/takeover.sh checks the effects of the entries against a real etcd. */
+#include "../store/store_test.h"
+#include "etcd_files/redo.h"
 #include "store/disk/file.h"
-#include "store/import/redo.h"
-#include "store_test.h"
 #include "wal_writer.h"
 
 #define SECTOR 512u

@@ -9,8 +9,8 @@
 #ifndef STORE_IMPORT_IMPORT_AUTH_H
 #define STORE_IMPORT_IMPORT_AUTH_H
 
-#include "store/import/bbolt.h"
-#include "store/import/redo_auth.h"
+#include "etcd_files/bbolt.h"
+#include "etcd_files/redo_auth.h"
 #include "wire/auth.h"
 #include "wire/dump.h"
 

@@ -9,8 +9,8 @@
 #ifndef STORE_IMPORT_ETCD_DIR_H
 #define STORE_IMPORT_ETCD_DIR_H
 
+#include "etcd_files/wal.h"
 #include "store/disk/file.h"
-#include "store/import/wal.h"
 
 struct etcd_dir {
     struct path member_path, db_path, wal_path;

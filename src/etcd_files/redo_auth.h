@@ -3,7 +3,7 @@
 #ifndef STORE_IMPORT_REDO_AUTH_H
 #define STORE_IMPORT_REDO_AUTH_H
 
-#include "store/import/bbolt.h"
+#include "etcd_files/bbolt.h"
 #include "wire/auth.h"
 #include "wire/protobuf.h"
 

@@ -1,4 +1,4 @@
-#include "store/import/import_auth.h"
+#include "etcd_files/import_auth.h"
 
 #include <endian.h>
 #include <stdlib.h>

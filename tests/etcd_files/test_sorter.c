@@ -2,11 +2,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../store/store_test.h"
 #include "base/codec.h"
 #include "base/err.h"
-#include "store/import/limits.h"
-#include "store/import/sorter.h"
-#include "store_test.h"
+#include "etcd_files/limits.h"
+#include "etcd_files/sorter.h"
 
 #define KEYS 3000u
 

@@ -1,4 +1,4 @@
-#include "store/import/import.h"
+#include "etcd_files/import.h"
 
 #include <endian.h>
 #include <errno.h>
@@ -11,10 +11,10 @@
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/options.h"
+#include "etcd_files/bbolt.h"
+#include "etcd_files/limits.h"
+#include "etcd_files/sorter.h"
 #include "store/disk/file.h"
-#include "store/import/bbolt.h"
-#include "store/import/limits.h"
-#include "store/import/sorter.h"
 #include "wire/entry.h"
 #include "wire/protobuf.h"
 

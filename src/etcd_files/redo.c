@@ -1,4 +1,4 @@
-#include "store/import/redo.h"
+#include "etcd_files/redo.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -6,8 +6,8 @@
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "store/import/fields.h"
-#include "store/import/limits.h"
+#include "etcd_files/fields.h"
+#include "etcd_files/limits.h"
 
 #define MS_PER_S 1000
 

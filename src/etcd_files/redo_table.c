@@ -1,4 +1,4 @@
-#include "store/import/redo_table.h"
+#include "etcd_files/redo_table.h"
 
 #include <byteswap.h>
 #include <errno.h>
@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "etcd_files/limits.h"
 #include "store/disk/file.h"
-#include "store/import/limits.h"
 
 #define FIRST_LEASE (UINT64_C(1) << 56) /* in the sort order */
 

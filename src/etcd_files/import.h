@@ -16,8 +16,8 @@
 #ifndef STORE_IMPORT_IMPORT_H
 #define STORE_IMPORT_IMPORT_H
 
-#include "store/import/import_auth.h"
-#include "store/import/redo.h"
+#include "etcd_files/import_auth.h"
+#include "etcd_files/redo.h"
 #include "wire/reader.h"
 
 enum import_step { IMPORT_CHECKSUM, IMPORT_REVISIONS, IMPORT_KEYS };

@@ -1,4 +1,4 @@
-#include "store/import/etcd_dir.h"
+#include "etcd_files/etcd_dir.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -14,10 +14,10 @@
 
 #include "base/check.h"
 #include "base/checksum.h"
-#include "store/import/bbolt.h"
-#include "store/import/fields.h"
-#include "store/import/limits.h"
-#include "store/import/redo.h"
+#include "etcd_files/bbolt.h"
+#include "etcd_files/fields.h"
+#include "etcd_files/limits.h"
+#include "etcd_files/redo.h"
 
 #define NAME_DIGITS 16u /* hexadecimal, of each number in a file name */
 #define MIGRATE     "see raftd-etcd(7), MIGRATING FROM ETCD"

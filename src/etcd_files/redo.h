@@ -6,9 +6,9 @@
 #ifndef STORE_IMPORT_REDO_H
 #define STORE_IMPORT_REDO_H
 
-#include "store/import/redo_auth.h"
-#include "store/import/redo_table.h"
-#include "store/import/wal.h"
+#include "etcd_files/redo_auth.h"
+#include "etcd_files/redo_table.h"
+#include "etcd_files/wal.h"
 
 /* Brings the database up to date. etcd 3.4 records its applied index only with a write. */
 #define REDO_REMEDY "start etcd, write any key, and stop etcd with SIGTERM"

@@ -1,7 +1,7 @@
 /* A merge sort. The file is a queue of runs: each is u64 size, and items in the order of their
  * keys, without a key twice. The first runs are merged into one at the end, until one merge takes
  * all. */
-#include "store/import/sorter.h"
+#include "etcd_files/sorter.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -10,8 +10,8 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/err.h"
+#include "etcd_files/limits.h"
 #include "store/disk/file.h"
-#include "store/import/limits.h"
 
 #define RUN_HEAD_SIZE 8u
 /* An item is u64 count of the pairs that were added before it, u16 key size, u16 value size, key,

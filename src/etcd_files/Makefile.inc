@@ -1,0 +1,24 @@
+noinst_LIBRARIES += libetcd_files.a
+libetcd_files_a_SOURCES = \
+	src/etcd_files/bbolt.c \
+	src/etcd_files/bbolt.h \
+	src/etcd_files/etcd_dir.c \
+	src/etcd_files/etcd_dir.h \
+	src/etcd_files/fields.h \
+	src/etcd_files/import.c \
+	src/etcd_files/import.h \
+	src/etcd_files/import_auth.c \
+	src/etcd_files/import_auth.h \
+	src/etcd_files/limits.h \
+	src/etcd_files/redo.c \
+	src/etcd_files/redo.h \
+	src/etcd_files/redo_auth.c \
+	src/etcd_files/redo_auth.h \
+	src/etcd_files/redo_table.c \
+	src/etcd_files/redo_table.h \
+	src/etcd_files/sorter.c \
+	src/etcd_files/sorter.h \
+	src/etcd_files/wal.c \
+	src/etcd_files/wal.h
+libetcd_files_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
+EXTRA_DIST += src/etcd_files/README

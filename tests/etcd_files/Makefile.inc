@@ -1,0 +1,7 @@
+# Unit tests of src/etcd_files.
+
+check_PROGRAMS += tests/etcd_files/test_wal
+tests_etcd_files_test_wal_SOURCES = tests/etcd_files/test_wal.c tests/etcd_files/wal_writer.h
+tests_etcd_files_test_wal_LDADD = libetcd_files.a $(store_test_libs)
+check_PROGRAMS += tests/etcd_files/test_sorter
+tests_etcd_files_test_sorter_LDADD = libetcd_files.a $(store_test_libs)
