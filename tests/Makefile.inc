@@ -48,6 +48,7 @@ include tests/server/Makefile.inc
 include tests/api/Makefile.inc
 include tests/front/Makefile.inc
 include tests/etcd/Makefile.inc
+include tests/cmd/Makefile.inc
 include tests/dev/Makefile.inc
 include tests/ctl/Makefile.inc
 include tests/sim/Makefile.inc
@@ -59,10 +60,6 @@ include tests/bench/Makefile.inc
 check_PROGRAMS += tests/test_linear
 tests_test_linear_SOURCES = tests/test_linear.c tests/linear.c
 tests_test_linear_LDADD = $(base_test_libs)
-check_PROGRAMS += tests/test_options
-tests_test_options_SOURCES = tests/test_options.c src/cmd/options.c src/cmd/options_complete.c \
-	src/cmd/options_help.c src/cmd/options_table.c src/cmd/env_file.c
-tests_test_options_LDADD = libwire.a libraft.a libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
 
 dist_check_SCRIPTS += tests/isolation.sh tests/seeds.sh
 tests/seeds.log: tests/sim/raftsim$(EXEEXT)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Compares the options that "raftd -help" prints (from the table in src/cmd/options_table.c) with
-# those documented in man/raftd.8, both ways; and those of the other profiles with
+# Compares the options that "raftd -help" prints (from the table in src/cmd/options/options_table.c)
+# with those documented in man/raftd.8, both ways; and those of the other profiles with
 # man/raftd-profiles.7. Run by make check, from the build tree.
 set -eu
 source=${top_srcdir:-$(dirname "$0")/../..}

@@ -1,4 +1,5 @@
-/* options.h -- the options of a server, as cmd/options.h finds them; raftd(8) explains each. */
+/* options.h -- the options of a server, as cmd/options/options.h finds them; raftd(8) explains
+ * each. */
 #ifndef BASE_OPTIONS_H
 #define BASE_OPTIONS_H
 

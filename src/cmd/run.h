@@ -3,7 +3,7 @@
 #define CMD_RUN_H
 
 #include "auth/users.h"
-#include "cmd/options.h"
+#include "cmd/options/options.h"
 #include "net/tls.h"
 #include "store/datadir.h"
 

@@ -14,7 +14,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "cmd/limits.h"
-#include "cmd/options.h"
+#include "cmd/options/options.h"
 #include "cmd/subcommand.h"
 #include "dev/children.h"
 #include "dev/command.h"

@@ -15,7 +15,7 @@
 #include "base/err.h"
 #include "base/thread.h"
 #include "cmd/limits.h"
-#include "cmd/options.h"
+#include "cmd/options/options.h"
 #include "dev/network.h"
 #include "dev/step.h"
 #include "net/dev_channel.h"

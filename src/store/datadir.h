@@ -12,7 +12,7 @@
  *         kv.next/        the store being loaded from a snapshot (env.h)
  *         scratch.XXXXXX  a backup, or one to be restored, until its name is removed
  *         incoming        a snapshot being received; a start continues its transfer
- *         etcd-checksum   of the etcd files that were imported (cmd/etcd_takeover.c)
+ *         etcd-checksum   of the etcd files that were imported (cmd/as_etcd/etcd_takeover.c)
  *         recover-TIME/   copy of what raftd recover changed; never removed by raftd
  *
  * A start removes dump, dump.new, kv.next and scratch.XXXXXX. The owner holds a flock on DATADIR

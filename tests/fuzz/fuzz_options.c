@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
-#include "cmd/options.h"
+#include "cmd/options/options.h"
 #include "fuzz.h"
 
 #define WORDS_MAX 64

@@ -7,9 +7,9 @@
 
 #include "base/check.h"
 #include "base/logger.h"
-#include "cmd/env_file.h"
-#include "cmd/etcd_takeover.h"
-#include "cmd/options.h"
+#include "cmd/as_etcd/etcd_takeover.h"
+#include "cmd/options/env_file.h"
+#include "cmd/options/options.h"
 #include "etcd/limits.h"
 
 static bool any_starts_with(char *const *words, const char *prefix)

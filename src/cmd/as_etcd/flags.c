@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "cmd/limits.h"
-#include "cmd/options.h"
+#include "cmd/options/options.h"
 
 static size_t row_count(void)
 {

@@ -8,9 +8,9 @@
 #include "base/checksum.h"
 #include "base/text.h"
 #include "cmd/as_etcd/as_etcd.h"
-#include "cmd/etcd_takeover.h"
+#include "cmd/as_etcd/etcd_takeover.h"
 #include "cmd/limits.h"
-#include "cmd/options.h"
+#include "cmd/options/options.h"
 #include "store/datadir.h"
 #include "store/disk/file.h"
 

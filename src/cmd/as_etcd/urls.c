@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "cmd/as_etcd/as_etcd.h"
-#include "cmd/options.h"
+#include "cmd/options/options.h"
 #include "raft/raft.h"
 
 #define SEPARATORS         ", \t\r\n"

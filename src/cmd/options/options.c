@@ -1,4 +1,4 @@
-#include "cmd/options.h"
+#include "cmd/options/options.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -12,7 +12,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
-#include "cmd/options_table.h"
+#include "cmd/options/options_table.h"
 
 #define VARIABLE_PREFIX  "RAFTD_"
 #define DATADIR_VARIABLE "RAFTD_DATADIR"

@@ -1,4 +1,4 @@
-#include "cmd/env_file.h"
+#include "cmd/options/env_file.h"
 
 #include <ctype.h>
 #include <errno.h>

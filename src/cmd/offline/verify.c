@@ -14,7 +14,7 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "cmd/as_etcd/as_etcd.h"
-#include "cmd/etcd_file.h"
+#include "cmd/offline/etcd_file.h"
 #include "cmd/subcommand.h"
 #include "store/backup_directory.h"
 #include "store/datadir.h"

@@ -1,4 +1,4 @@
-#include "cmd/skipped_entries.h"
+#include "cmd/offline/skipped_entries.h"
 
 #include <fcntl.h>
 #include <inttypes.h>

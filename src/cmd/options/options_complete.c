@@ -13,8 +13,8 @@
 #include "base/profile.h"
 #include "base/text.h"
 #include "cmd/limits.h"
-#include "cmd/options.h"
-#include "cmd/options_table.h"
+#include "cmd/options/options.h"
+#include "cmd/options/options_table.h"
 #include "raft/raft.h"
 #include "wire/members.h"
 

@@ -1,5 +1,5 @@
 /* The table of options: defaults, the environment, the command line, and the error lines. */
-#include "cmd/options.h"
+#include "cmd/options/options.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -8,8 +8,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "cmd/env_file.h"
-#include "suite.h"
+#include "../suite.h"
+#include "cmd/options/env_file.h"
 
 static struct options o;
 static struct why why;

@@ -2,8 +2,8 @@
 #include <stdio.h>
 
 #include "base/profile.h"
-#include "cmd/options.h"
-#include "cmd/options_table.h"
+#include "cmd/options/options.h"
+#include "cmd/options/options_table.h"
 
 static const char *const abouts[PROFILES] = {
     [PROFILE_RAFTD] = ("raftd [options] DATADIR\n\n"

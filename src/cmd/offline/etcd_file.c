@@ -1,4 +1,4 @@
-#include "cmd/etcd_file.h"
+#include "cmd/offline/etcd_file.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -1,11 +1,11 @@
-#include "cmd/salvage.h"
+#include "cmd/offline/salvage.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "base/check.h"
 #include "base/text.h"
-#include "cmd/skipped_entries.h"
+#include "cmd/offline/skipped_entries.h"
 #include "store/disk/file.h"
 #include "wire/auth_change.h"
 #include "wire/txn.h"

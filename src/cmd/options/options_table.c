@@ -1,9 +1,9 @@
-#include "cmd/options_table.h"
+#include "cmd/options/options_table.h"
 
 #include "api_common/limits.h"
 #include "base/address.h"
 #include "cmd/limits.h"
-#include "cmd/options.h"
+#include "cmd/options/options.h"
 #include "front/limits.h"
 #include "raft/raft.h"
 

@@ -1,4 +1,4 @@
-#include "cmd/new_cluster.h"
+#include "cmd/offline/new_cluster.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* The import builds DATADIR.import and renames it to DATADIR, so an interrupted import is simply
  * repeated. The checksum of etcd's files is inside that directory, and appears with it. */
-#include "cmd/etcd_takeover.h"
+#include "cmd/as_etcd/etcd_takeover.h"
 
 #include <crypt.h>
 #include <errno.h>
@@ -17,7 +17,7 @@
 #include "base/log_field.h"
 #include "base/logger.h"
 #include "cmd/limits.h"
-#include "cmd/restore.h"
+#include "cmd/offline/restore.h"
 #include "etcd_files/etcd_dir.h"
 #include "etcd_files/import.h"
 #include "store/limits.h"

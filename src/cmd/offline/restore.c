@@ -14,7 +14,7 @@
  *
  * The identity is written last: a DATADIR that a crash has left incomplete does not start
  * (datadir_create). */
-#include "cmd/restore.h"
+#include "cmd/offline/restore.h"
 #include "cmd/subcommand.h"
 
 #include <errno.h>
@@ -26,9 +26,9 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "cmd/etcd_file.h"
 #include "cmd/limits.h"
-#include "cmd/new_cluster.h"
+#include "cmd/offline/etcd_file.h"
+#include "cmd/offline/new_cluster.h"
 #include "store/datadir.h"
 #include "store/disk/dump_file.h"
 #include "store/kv/kv_store.h"
