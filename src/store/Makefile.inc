@@ -22,8 +22,25 @@ libstore_a_SOURCES = \
 	src/store/disk/whole_write.h \
 	src/store/kv/auth_mirror.c \
 	src/store/kv/auth_mirror.h \
-	src/store/kv/key_notes.c \
-	src/store/kv/key_notes.h \
+	src/store/kv/history/key_notes.c \
+	src/store/kv/history/key_notes.h \
+	src/store/kv/history/kv_catch_up.c \
+	src/store/kv/history/kv_catch_up.h \
+	src/store/kv/history/kv_compact.c \
+	src/store/kv/history/kv_compact.h \
+	src/store/kv/history/kv_history.h \
+	src/store/kv/history/kv_pages.c \
+	src/store/kv/history/kv_pages.h \
+	src/store/kv/history/kv_past.c \
+	src/store/kv/history/kv_past.h \
+	src/store/kv/history/kv_replay.c \
+	src/store/kv/history/kv_rows.c \
+	src/store/kv/history/kv_times.c \
+	src/store/kv/history/kv_top_writer.c \
+	src/store/kv/history/kv_undo.c \
+	src/store/kv/history/kv_undo.h \
+	src/store/kv/history/kv_walk.c \
+	src/store/kv/history/kv_walk.h \
 	src/store/kv/key_table.c \
 	src/store/kv/key_table.h \
 	src/store/kv/kv_applying.c \
@@ -33,12 +50,8 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_auth_table.c \
 	src/store/kv/kv_bookmarks.c \
 	src/store/kv/kv_bookmarks.h \
-	src/store/kv/kv_catch_up.c \
-	src/store/kv/kv_catch_up.h \
 	src/store/kv/kv_command.c \
 	src/store/kv/kv_command.h \
-	src/store/kv/kv_compact.c \
-	src/store/kv/kv_compact.h \
 	src/store/kv/kv_cost.c \
 	src/store/kv/kv_cost.h \
 	src/store/kv/kv_count.c \
@@ -46,13 +59,8 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_decide.c \
 	src/store/kv/kv_dump.c \
 	src/store/kv/kv_format_upgrade.c \
-	src/store/kv/kv_history.h \
 	src/store/kv/kv_leases.c \
 	src/store/kv/kv_leases.h \
-	src/store/kv/kv_pages.c \
-	src/store/kv/kv_pages.h \
-	src/store/kv/kv_past.c \
-	src/store/kv/kv_past.h \
 	src/store/kv/kv_private.h \
 	src/store/kv/kv_quarantine.c \
 	src/store/kv/kv_range.c \
@@ -61,9 +69,7 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_recent.c \
 	src/store/kv/kv_recent.h \
 	src/store/kv/kv_record.c \
-	src/store/kv/kv_replay.c \
 	src/store/kv/kv_restore.c \
-	src/store/kv/kv_rows.c \
 	src/store/kv/kv_salvage.c \
 	src/store/kv/kv_salvage.h \
 	src/store/kv/kv_space.c \
@@ -71,14 +77,8 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_store.c \
 	src/store/kv/kv_store.h \
 	src/store/kv/kv_tables.h \
-	src/store/kv/kv_times.c \
-	src/store/kv/kv_top_writer.c \
 	src/store/kv/kv_txn.c \
 	src/store/kv/kv_txn.h \
-	src/store/kv/kv_undo.c \
-	src/store/kv/kv_undo.h \
-	src/store/kv/kv_walk.c \
-	src/store/kv/kv_walk.h \
 	src/store/kv/kv_write_txn.c \
 	src/store/kv/limits.h \
 	src/store/limits.h \

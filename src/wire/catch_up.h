@@ -1,7 +1,7 @@
 /* catch_up.h -- a part of the store's history, with the changes that some watches need next.
  *
  * One walk over the rows serves all readers of a catch-up batch, however many they are. The feed
- * orders it (api_common/feed.h), and another thread fills it (store/kv/kv_catch_up.h). */
+ * orders it (api_common/feed.h), and another thread fills it (store/kv/history/kv_catch_up.h). */
 #ifndef WIRE_CATCH_UP_H
 #define WIRE_CATCH_UP_H
 

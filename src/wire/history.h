@@ -83,7 +83,7 @@ bool key_span_has(struct key_span span, struct view key);
 /* Returns the span with views of *room, whose content it replaces. */
 struct key_span key_span_copy(struct key_span span, struct bytes *room);
 
-/* ---- what the store makes of its rows (store/kv/kv_history.h) ---- */
+/* ---- what the store makes of its rows (store/kv/history/kv_history.h) ---- */
 
 struct history_change {
     struct history_place place;

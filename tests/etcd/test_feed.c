@@ -7,7 +7,7 @@
 #include "../store/store_test.h"
 #include "api_common/feed.h"
 #include "base/check.h"
-#include "store/kv/kv_catch_up.h"
+#include "store/kv/history/kv_catch_up.h"
 
 #define ENTRIES_MAX 1000u
 #define STEPS_MAX   10000000u

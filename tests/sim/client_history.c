@@ -6,8 +6,8 @@
 
 #include "base/check.h"
 #include "sim.h"
-#include "store/kv/kv_history.h"
-#include "store/kv/kv_past.h"
+#include "store/kv/history/kv_history.h"
+#include "store/kv/history/kv_past.h"
 #include "wire/txn.h"
 
 #define RECENT_REVISIONS 20u

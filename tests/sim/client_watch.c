@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "sim.h"
-#include "store/kv/kv_catch_up.h"
+#include "store/kv/history/kv_catch_up.h"
 
 #define POLL_US 20000 /* while a catch-up batch cannot be read */
 

@@ -11,8 +11,8 @@
 
 #include "base/codec.h"
 #include "crash_disk.h"
-#include "store/kv/kv_history.h"
-#include "store/kv/kv_past.h"
+#include "store/kv/history/kv_history.h"
+#include "store/kv/history/kv_past.h"
 #include "store/verify.h"
 #include "store_test.h"
 #include "wire/txn.h"

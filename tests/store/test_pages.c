@@ -2,8 +2,8 @@
 #include <stdio.h>
 
 #include "base/checksum.h"
+#include "store/kv/history/kv_pages.h"
 #include "store/kv/kv_bookmarks.h"
-#include "store/kv/kv_pages.h"
 #include "store/kv/kv_private.h"
 #include "store/kv/limits.h"
 #include "store_test.h"

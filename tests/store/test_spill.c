@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "crash_disk.h"
-#include "store/kv/kv_history.h"
+#include "store/kv/history/kv_history.h"
 #include "store/verify.h"
 #include "store_test.h"
 #include "wire/txn.h"

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "store/kv/kv_history.h"
+#include "store/kv/history/kv_history.h"
 #include "store/kv/kv_tables.h"
 #include "store_test.h"
 #include "wire/txn.h"

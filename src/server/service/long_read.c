@@ -10,7 +10,7 @@
 #include "base/timestamp.h"
 #include "server/service/limits.h"
 #include "server/service/service_private.h"
-#include "store/kv/kv_history.h"
+#include "store/kv/history/kv_history.h"
 #include "store/kv/kv_range.h"
 #include "store/kv/kv_store.h"
 

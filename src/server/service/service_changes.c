@@ -8,7 +8,7 @@
 #include "server/service/limits.h"
 #include "server/service/long_read.h"
 #include "server/service/service_history.h"
-#include "store/kv/kv_pages.h"
+#include "store/kv/history/kv_pages.h"
 
 struct service_changes {
     struct long_read read;

@@ -7,7 +7,7 @@
 #include "base/err.h"
 #include "server/service/long_read.h"
 #include "server/service/service_private.h"
-#include "store/kv/kv_catch_up.h"
+#include "store/kv/history/kv_catch_up.h"
 #include "store/kv/kv_range.h"
 #include "store/kv/kv_store.h"
 #include "store/kv/limits.h"

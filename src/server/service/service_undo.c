@@ -16,8 +16,8 @@
 #include "server/state/format_upgrade.h"
 #include "server/state/retention.h"
 #include "server/state/space.h"
+#include "store/kv/history/kv_history.h"
 #include "store/kv/kv_cost.h"
-#include "store/kv/kv_history.h"
 
 /* ---- the plan ---- */
 

@@ -12,7 +12,7 @@
 #include "server/state/shared.h"
 #include "server/task.h"
 #include "server/tasks/limits.h"
-#include "store/kv/kv_history.h"
+#include "store/kv/history/kv_history.h"
 #include "store/kv/kv_store.h"
 #include "wire/command.h"
 

@@ -10,9 +10,9 @@
 
 #include <stdbool.h>
 
+#include "store/kv/history/kv_history.h"
+#include "store/kv/history/kv_past.h"
 #include "store/kv/kv_count.h"
-#include "store/kv/kv_history.h"
-#include "store/kv/kv_past.h"
 #include "wire/metadata.h"
 
 /* One state of the store, as a read transaction has it. */

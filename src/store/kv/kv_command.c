@@ -2,11 +2,11 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "store/kv/history/kv_compact.h"
+#include "store/kv/history/kv_undo.h"
 #include "store/kv/kv_applying.h"
 #include "store/kv/kv_auth.h"
-#include "store/kv/kv_compact.h"
 #include "store/kv/kv_txn.h"
-#include "store/kv/kv_undo.h"
 
 /* A SET, SET_TTL or DELETE. */
 static int apply_one(struct kv_applying *a, const struct command *c)

@@ -5,9 +5,9 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "store/kv/history/kv_past.h"
 #include "store/kv/kv_bookmarks.h"
 #include "store/kv/kv_count.h"
-#include "store/kv/kv_past.h"
 #include "store/kv/kv_private.h"
 #include "store/kv/limits.h"
 

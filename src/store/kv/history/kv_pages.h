@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "store/kv/kv_history.h"
+#include "store/kv/history/kv_history.h"
 
 /* A page begins in that revision, after so many of the changes that the query shows. */
 struct page_start {

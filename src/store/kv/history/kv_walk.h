@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "store/kv/key_notes.h"
+#include "store/kv/history/key_notes.h"
 #include "store/kv/kv_tables.h"
 #include "wire/history_filter.h"
 #include "wire/row_runs.h"

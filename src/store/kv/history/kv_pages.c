@@ -1,4 +1,4 @@
-#include "store/kv/kv_pages.h"
+#include "store/kv/history/kv_pages.h"
 
 #include <stdlib.h>
 

@@ -5,7 +5,7 @@
  *
  * The cursor merges the two. Rows are not in the order of keys, so it walks them all, and sorts the
  * first of the former keys that it finds. When these are used up it walks again. */
-#include "store/kv/kv_past.h"
+#include "store/kv/history/kv_past.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -11,7 +11,7 @@
 #include "base/checksum.h"
 #include "base/err.h"
 #include "base/mutants.h"
-#include "store/kv/kv_history.h"
+#include "store/kv/history/kv_history.h"
 #include "store/kv/kv_tables.h"
 #include "store/kv/limits.h"
 

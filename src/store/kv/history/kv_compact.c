@@ -1,11 +1,11 @@
 /* kv_compact.c -- raises the compact revision, and finds the revisions that belong to a size. The
  * first row of each revision has the totals of all rows before it, so none of this
  * walks over rows. */
-#include "store/kv/kv_compact.h"
+#include "store/kv/history/kv_compact.h"
 
 #include "base/err.h"
 #include "base/mutants.h"
-#include "store/kv/kv_history.h"
+#include "store/kv/history/kv_history.h"
 
 int kv_compact_find_revision(const struct kv_rows *rows, raft_index revision, struct history_row *out)
 {

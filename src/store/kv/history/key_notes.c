@@ -1,6 +1,6 @@
 /* key_notes.c -- open addressing in a power of two of slots, of which at most three quarters are
  * taken. */
-#include "store/kv/key_notes.h"
+#include "store/kv/history/key_notes.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

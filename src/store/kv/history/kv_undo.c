@@ -13,7 +13,7 @@
  *
  * As a transaction does, the applier takes two passes over the keys: only if the first finds that
  * all can be changed, the second changes them. */
-#include "store/kv/kv_undo.h"
+#include "store/kv/history/kv_undo.h"
 
 #include <sys/param.h>
 
@@ -21,8 +21,8 @@
 #include "base/err.h"
 #include "base/mutants.h"
 #include "base/options.h"
-#include "store/kv/kv_history.h"
-#include "store/kv/kv_walk.h"
+#include "store/kv/history/kv_history.h"
+#include "store/kv/history/kv_walk.h"
 #include "store/kv/limits.h"
 
 /* For the space that a record takes. Entries name bounds in these bytes, so they belong to the

@@ -2,7 +2,7 @@
  * the walk reaches its place, and moves to a second table with its first change. There the walk
  * asks only whether any reader wants a key, so a thousand watches of one prefix cost as much as
  * one. */
-#include "store/kv/kv_catch_up.h"
+#include "store/kv/history/kv_catch_up.h"
 
 #include <stdlib.h>
 
@@ -10,7 +10,7 @@
 #include "base/err.h"
 #include "base/mutants.h"
 #include "base/prefix_table.h"
-#include "store/kv/kv_history.h"
+#include "store/kv/history/kv_history.h"
 #include "store/kv/limits.h"
 
 struct walker {

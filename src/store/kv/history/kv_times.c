@@ -6,8 +6,8 @@
 #include <sys/param.h>
 
 #include "base/err.h"
-#include "store/kv/kv_compact.h"
-#include "store/kv/kv_history.h"
+#include "store/kv/history/kv_compact.h"
+#include "store/kv/history/kv_history.h"
 #include "store/kv/limits.h"
 
 struct dated {

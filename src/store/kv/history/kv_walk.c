@@ -1,4 +1,4 @@
-#include "store/kv/kv_walk.h"
+#include "store/kv/history/kv_walk.h"
 
 #include "base/err.h"
 #include "store/kv/limits.h"

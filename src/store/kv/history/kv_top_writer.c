@@ -5,8 +5,8 @@
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "store/kv/kv_compact.h"
-#include "store/kv/kv_history.h"
+#include "store/kv/history/kv_compact.h"
+#include "store/kv/history/kv_history.h"
 #include "store/kv/limits.h"
 
 #define SEPARATOR '/'
