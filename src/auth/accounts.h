@@ -12,8 +12,8 @@
 
 #include "auth/key_set.h"
 #include "base/bytes.h"
-#include "wire/auth.h"
-#include "wire/auth_update.h"
+#include "wire/auth/auth.h"
+#include "wire/auth/auth_update.h"
 
 #define ACCOUNT_LOGIN_TOKEN_SIZE (2 * AUTH_TOKEN_HASH_SIZE + 1) /* including the NUL */
 

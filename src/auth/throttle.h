@@ -22,7 +22,7 @@
 
 #include "auth/users.h"
 #include "base/err.h"
-#include "wire/auth.h"
+#include "wire/auth/auth.h"
 
 enum limit_kind { LIMIT_NONE, LIMIT_REQUESTS, LIMIT_WRITE_BYTES, LIMIT_WATCHES };
 

@@ -16,9 +16,9 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "net/certificate.h"
-#include "wire/auth_change.h"
-#include "wire/auth_update.h"
-#include "wire/right.h"
+#include "wire/auth/auth_change.h"
+#include "wire/auth/auth_update.h"
+#include "wire/auth/right.h"
 
 #define USERS_HASH_SIZE AUTH_TOKEN_HASH_SIZE /* the size of a SHA-256 hash */
 
@@ -173,8 +173,8 @@ struct user_facts {
     struct view name;
     enum user_source source;
     bool hides_stored; /* the user is in the users file and shadows a stored user */
-    /* The user's roles and permissions, as sorted lists (wire/auth.h). For a user from the users
-     * file, `admin` appears as the role root, and `write` appears as AUTH_READWRITE. */
+    /* The user's roles and permissions, as sorted lists (wire/auth/auth.h). For a user from the
+     * users file, `admin` appears as the role root, and `write` appears as AUTH_READWRITE. */
     struct view roles, permissions;
     unsigned token_count; /* a stored user has 2 tokens during a token rotation */
     bool has_password;

@@ -18,9 +18,9 @@
 #include "base/log_field.h"
 #include "base/logger.h"
 #include "base/text.h"
+#include "wire/auth/right.h"
 #include "wire/old/old_lease.h"
 #include "wire/record.h"
-#include "wire/right.h"
 
 #define BLANKS      " \t\r\n"
 #define LINE_ENDS   "\r\n"

@@ -6,7 +6,7 @@
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "wire/auth_lists.h"
+#include "wire/auth/auth_lists.h"
 #include "wire/protobuf.h"
 
 #define RECORD_REVISION 1u /* no dump has a lower index */

@@ -1,5 +1,5 @@
 /* import_auth.h -- reads the users and roles of a snapshot of etcd, and its authentication setting,
- * as records of wire/auth.h. They are held in memory, as every member will hold them.
+ * as records of wire/auth/auth.h. They are held in memory, as every member will hold them.
  *
  *     auth       authEnabled -> one byte; authRevision -> u64, big-endian
  *     authRoles  name -> protobuf: 1 name, each 2 a permission: 1 type, 2 key, 3 end
@@ -11,7 +11,7 @@
 
 #include "etcd_files/bbolt.h"
 #include "etcd_files/redo_auth.h"
-#include "wire/auth.h"
+#include "wire/auth/auth.h"
 #include "wire/dump.h"
 
 struct import_auth_facts {

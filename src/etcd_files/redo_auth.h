@@ -4,7 +4,7 @@
 #define STORE_IMPORT_REDO_AUTH_H
 
 #include "etcd_files/bbolt.h"
-#include "wire/auth.h"
+#include "wire/auth/auth.h"
 #include "wire/protobuf.h"
 
 /* How etcd treats a request. The verdict of several checks is their maximum. REDO_UNKNOWN means

@@ -17,7 +17,7 @@
 #include "store/disk/limits.h"
 #include "store/kv/kv_store.h"
 #include "store/limits.h"
-#include "wire/auth.h"
+#include "wire/auth/auth.h"
 #include "wire/content.h"
 #include "wire/reader.h"
 

@@ -17,7 +17,7 @@
 #include "base/err.h"
 #include "store/backup_retention.h"
 #include "store/disk/file.h"
-#include "wire/auth.h"
+#include "wire/auth/auth.h"
 #include "wire/backup_name.h"
 
 struct kv_store;

@@ -24,7 +24,7 @@
 
 #include "base/err.h"
 #include "raft/raft.h"
-#include "wire/auth.h"
+#include "wire/auth/auth.h"
 #include "wire/members.h"
 
 #define DATADIR_FORMAT 1

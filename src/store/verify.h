@@ -7,7 +7,7 @@
 #define STORE_VERIFY_H
 
 #include "raft/raft.h"
-#include "wire/auth.h"
+#include "wire/auth/auth.h"
 
 /* Receives each fault as one line, without newline or full stop. */
 struct verify {

@@ -1,13 +1,15 @@
 noinst_LIBRARIES += libwire.a
 libwire_a_SOURCES = \
-	src/wire/auth.c \
-	src/wire/auth.h \
-	src/wire/auth_change.c \
-	src/wire/auth_change.h \
-	src/wire/auth_lists.c \
-	src/wire/auth_lists.h \
-	src/wire/auth_update.c \
-	src/wire/auth_update.h \
+	src/wire/auth/auth.c \
+	src/wire/auth/auth.h \
+	src/wire/auth/auth_change.c \
+	src/wire/auth/auth_change.h \
+	src/wire/auth/auth_lists.c \
+	src/wire/auth/auth_lists.h \
+	src/wire/auth/auth_update.c \
+	src/wire/auth/auth_update.h \
+	src/wire/auth/right.c \
+	src/wire/auth/right.h \
 	src/wire/backup_name.c \
 	src/wire/backup_name.h \
 	src/wire/base64.c \
@@ -35,8 +37,11 @@ libwire_a_SOURCES = \
 	src/wire/history_filter.h \
 	src/wire/integrity.c \
 	src/wire/integrity.h \
-	src/wire/json_line.c \
-	src/wire/json_line.h \
+	src/wire/jsonl/json_line.c \
+	src/wire/jsonl/json_line.h \
+	src/wire/jsonl/pairs.c \
+	src/wire/jsonl/pairs.h \
+	src/wire/jsonl/pairs_read.c \
 	src/wire/key.c \
 	src/wire/key.h \
 	src/wire/limits.h \
@@ -52,9 +57,6 @@ libwire_a_SOURCES = \
 	src/wire/old/old_lease.h \
 	src/wire/old/old_rules.c \
 	src/wire/old/old_rules.h \
-	src/wire/pairs.c \
-	src/wire/pairs.h \
-	src/wire/pairs_read.c \
 	src/wire/protobuf.c \
 	src/wire/protobuf.h \
 	src/wire/reader.c \
@@ -63,8 +65,6 @@ libwire_a_SOURCES = \
 	src/wire/record.h \
 	src/wire/recording.c \
 	src/wire/recording.h \
-	src/wire/right.c \
-	src/wire/right.h \
 	src/wire/row_runs.c \
 	src/wire/row_runs.h \
 	src/wire/snapshot_transfer.c \

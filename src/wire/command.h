@@ -12,7 +12,7 @@
 
 #include "base/bytes.h"
 #include "raft/raft.h"
-#include "wire/auth_change.h"
+#include "wire/auth/auth_change.h"
 #include "wire/entry.h"
 #include "wire/history.h"
 #include "wire/limits.h"

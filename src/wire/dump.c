@@ -6,7 +6,7 @@
 #include "base/checksum.h"
 #include "base/codec.h"
 #include "base/err.h"
-#include "wire/auth.h"
+#include "wire/auth/auth.h"
 #include "wire/content.h"
 #include "wire/entry.h"
 #include "wire/limits.h"

@@ -30,7 +30,7 @@
 #ifndef WIRE_DUMP_H
 #define WIRE_DUMP_H
 
-#include "wire/auth.h"
+#include "wire/auth/auth.h"
 #include "wire/history.h"
 #include "wire/members.h"
 #include "wire/metadata.h"

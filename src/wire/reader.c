@@ -11,9 +11,9 @@
 #include "base/codec.h"
 #include "base/err.h"
 #include "base/text.h"
-#include "wire/json_line.h"
+#include "wire/jsonl/json_line.h"
+#include "wire/jsonl/pairs.h"
 #include "wire/limits.h"
-#include "wire/pairs.h"
 
 #define BBOLT_MAGIC_AT 16u
 

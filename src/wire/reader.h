@@ -7,7 +7,7 @@
 #define WIRE_READER_H
 
 #include "base/err.h"
-#include "wire/auth.h"
+#include "wire/auth/auth.h"
 #include "wire/dump.h"
 
 /* Gets at most `size` bytes, from r->received on. 0: the end, or an error, which it sets in *r. */

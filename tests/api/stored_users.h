@@ -1,4 +1,4 @@
-/* stored_users.h -- changes the table of users as the store does (wire/auth_update.h). */
+/* stored_users.h -- changes the table of users as the store does (wire/auth/auth_update.h). */
 #ifndef TESTS_API_STORED_USERS_H
 #define TESTS_API_STORED_USERS_H
 

@@ -9,7 +9,7 @@
 #include "base/checksum.h"
 #include "base/err.h"
 #include "client.h"
-#include "wire/pairs.h"
+#include "wire/jsonl/pairs.h"
 
 static void fill(struct world *w, unsigned count)
 {

@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "client.h"
-#include "wire/json_line.h"
+#include "wire/jsonl/json_line.h"
 
 #define LINES "Content-Type: application/x-ndjson\r\n"
 

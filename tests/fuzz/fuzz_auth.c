@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "fuzz.h"
 #include "store/kv/kv_auth.h"
-#include "wire/auth_change.h"
+#include "wire/auth/auth_change.h"
 
 #define RECORDS_MAX 2048u
 #define CHANGES_MAX 32u /* each adds fewer than 64 records */

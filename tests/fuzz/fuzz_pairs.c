@@ -5,7 +5,7 @@
 #include "../pieces.h"
 #include "base/check.h"
 #include "fuzz.h"
-#include "wire/pairs.h"
+#include "wire/jsonl/pairs.h"
 
 #define VALUE_MAX (1u << 20)
 

@@ -22,7 +22,7 @@
 #include "store/kv/kv_recent.h"
 #include "store/kv/kv_tables.h"
 #include "store/log/log_store.h"
-#include "wire/auth_update.h"
+#include "wire/auth/auth_update.h"
 
 #define SIM_NEVER        UINT64_MAX
 #define WORLD_BEGINS     1000000u

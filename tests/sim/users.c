@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "sim.h"
 #include "store/kv/auth_mirror.h"
-#include "wire/auth_change.h"
+#include "wire/auth/auth_change.h"
 
 static struct view user_name(unsigned user)
 {

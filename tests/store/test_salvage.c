@@ -12,7 +12,7 @@
 #include "store/lmdb/page.h"
 #include "store/verify.h"
 #include "store_test.h"
-#include "wire/auth_change.h"
+#include "wire/auth/auth_change.h"
 #include "wire/txn.h"
 
 #define KEYS  600u

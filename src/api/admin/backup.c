@@ -35,7 +35,7 @@
 #include "base/timestamp.h"
 #include "front/reply.h"
 #include "server/service/limits.h"
-#include "wire/pairs.h"
+#include "wire/jsonl/pairs.h"
 #include "wire/reader.h"
 
 /* ---- GET ---- */

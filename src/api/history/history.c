@@ -17,8 +17,8 @@
 #include "base/text.h"
 #include "base/timestamp.h"
 #include "server/service/service_history.h"
+#include "wire/jsonl/pairs.h"
 #include "wire/key.h"
-#include "wire/pairs.h"
 #include "wire/txn.h"
 
 struct history_answer {

@@ -14,8 +14,8 @@
 #include "api/history/past.h"
 #include "api/limits.h"
 #include "server/service/service_history.h"
+#include "wire/jsonl/pairs.h"
 #include "wire/key.h"
-#include "wire/pairs.h"
 
 /* The first keys of one action, as the items of a JSON array. */
 struct named_keys {

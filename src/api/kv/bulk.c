@@ -21,7 +21,7 @@
 #include "front/reply.h"
 #include "net/http_list.h"
 #include "server/service/limits.h"
-#include "wire/pairs.h"
+#include "wire/jsonl/pairs.h"
 #include "wire/reader.h"
 
 #define COMMAND "curl -L -H 'Content-Type: application/x-ndjson' --data-binary @FILE .../db/"

@@ -25,8 +25,8 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "front/reply.h"
+#include "wire/jsonl/pairs.h"
 #include "wire/key.h"
-#include "wire/pairs.h"
 #include "wire/txn.h"
 
 static const char *const form_types[] = {[FORM_TEXT] = TYPE_TEXT, [FORM_JSON] = TYPE_JSON, [FORM_PAIRS] = TYPE_NDJSON};

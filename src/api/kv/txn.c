@@ -13,7 +13,7 @@
 #include "front/reply.h"
 #include "server/service/limits.h"
 #include "server/service/service_range.h"
-#include "wire/pairs.h"
+#include "wire/jsonl/pairs.h"
 #include "wire/reader.h"
 #include "wire/txn.h"
 

@@ -12,7 +12,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "wire/changes.h"
-#include "wire/pairs.h"
+#include "wire/jsonl/pairs.h"
 
 struct watcher {
     struct watch watch;

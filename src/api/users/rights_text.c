@@ -6,8 +6,8 @@
 #include "api/limits.h"
 #include "base/check.h"
 #include "base/text.h"
+#include "wire/auth/right.h"
 #include "wire/key.h"
-#include "wire/right.h"
 
 #define SEPARATORS " ,\t\r\n"
 

@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
-#include "wire/auth.h"
+#include "wire/auth/auth.h"
 #include "wire/limits.h"
 
 /* A percent-encoded name. */
@@ -20,7 +20,7 @@ struct name_text name_text_of(struct view name);
  * written as "write-only:app/", "read:[key]", "read:[from,before)" and "read:[from,)". */
 void rights_text_append(struct bytes *out, const struct auth_permission *p);
 /* Returns a new JSON array of strings: "admin" if `roles` contains AUTH_ROOT, followed by the
- * permissions. Both arguments are lists as in wire/auth.h. */
+ * permissions. Both arguments are lists as in wire/auth/auth.h. */
 json_t *rights_text_list(struct view roles, struct view permissions);
 
 /* Parses the permissions in `text`, which are separated by spaces or commas, and appends them to

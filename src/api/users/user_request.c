@@ -5,7 +5,7 @@
 #include "api/users/rights_text.h"
 #include "base/clock.h"
 #include "base/text.h"
-#include "wire/auth_change.h"
+#include "wire/auth/auth_change.h"
 
 static struct view text_of(const json_t *value)
 {

@@ -8,7 +8,7 @@
 #include "api/exchange/exchange.h"
 #include "auth/users.h"
 #include "base/bytes.h"
-#include "wire/auth.h"
+#include "wire/auth/auth.h"
 
 /* The fields that a verb takes. */
 enum user_fields {
@@ -23,7 +23,7 @@ enum user_fields {
 struct user_request {
     char name[AUTH_NAME_MAX + 1]; /* "" for the authentication setting */
     struct shown_name shown;      /* `name` for messages, truncated if it is long */
-    /* The roles and permissions in the request, as lists (wire/auth.h). */
+    /* The roles and permissions in the request, as lists (wire/auth/auth.h). */
     struct bytes roles, permissions;
     struct rate_limits limits; /* each limit is AUTH_LIMIT_UNCHANGED unless the request sets it */
     bool finish, cancel;       /* finish or cancel a token rotation; at most one is true */

@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "cmd/offline/skipped_entries.h"
 #include "store/disk/file.h"
-#include "wire/auth_change.h"
+#include "wire/auth/auth_change.h"
 #include "wire/txn.h"
 
 #define KIND_BIT(kind) (1u << (kind))

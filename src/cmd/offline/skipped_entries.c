@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "store/disk/file.h"
 #include "wire/command.h"
-#include "wire/pairs.h"
+#include "wire/jsonl/pairs.h"
 #include "wire/txn.h"
 
 struct saving {

@@ -7,7 +7,7 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/io/progress.h"
 #include "ctl/limits.h"
-#include "wire/pairs.h"
+#include "wire/jsonl/pairs.h"
 
 struct lease_time {
     uint64_t id, ttl_ms;

@@ -7,8 +7,8 @@
 #include "ctl/backup/backup_file.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/keys/listing.h"
+#include "wire/jsonl/pairs.h"
 #include "wire/key.h"
-#include "wire/pairs.h"
 
 static struct view view_of_operand(const struct operand *operand)
 {

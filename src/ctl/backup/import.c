@@ -12,7 +12,7 @@
 #include "ctl/io/progress.h"
 #include "ctl/io/spool.h"
 #include "ctl/limits.h"
-#include "wire/pairs.h"
+#include "wire/jsonl/pairs.h"
 #include "wire/reader.h"
 
 struct part {

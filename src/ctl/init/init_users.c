@@ -10,7 +10,7 @@
 #include "ctl/init/init_layout.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/limits.h"
-#include "wire/right.h"
+#include "wire/auth/right.h"
 
 #define BLANKS " \t\r"
 

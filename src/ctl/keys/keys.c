@@ -12,7 +12,7 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/limits.h"
-#include "wire/pairs.h"
+#include "wire/jsonl/pairs.h"
 #include "wire/record.h"
 
 #define JSON_LIST_BEGIN "{\"items\":["

@@ -14,8 +14,8 @@
 #include "ctl/io/progress.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
+#include "wire/jsonl/pairs.h"
 #include "wire/key.h"
-#include "wire/pairs.h"
 
 /* ---- the lines ---- */
 

@@ -9,8 +9,8 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
+#include "wire/jsonl/pairs.h"
 #include "wire/key.h"
-#include "wire/pairs.h"
 
 void listing_open(struct listing *l, struct ctl *ctl, const struct operand *prefix)
 {

@@ -4,7 +4,7 @@
 #define ETCD_ADMIN_AUTH_WRITE_H
 
 #include "etcd/rpc/rpc.h"
-#include "wire/auth_change.h"
+#include "wire/auth/auth_change.h"
 
 /* Writes the change, as the last step of a handler that has checked the user's permission. It fills
  * in change.outside, and then responds, fails the RPC, or forwards the RPC to the leader. */

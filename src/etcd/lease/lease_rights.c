@@ -20,7 +20,7 @@
 #include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/rpc_waits.h"
 #include "server/service/service_auth.h"
-#include "wire/auth.h"
+#include "wire/auth/auth.h"
 #include "wire/txn.h"
 
 #define NO_LEASE 0

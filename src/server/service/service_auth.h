@@ -1,5 +1,5 @@
-/* service_auth.h -- users, roles, rate limits and the authentication setting (wire/auth.h), as this
- * member has applied them.
+/* service_auth.h -- users, roles, rate limits and the authentication setting (wire/auth/auth.h), as
+ * this member has applied them.
  *
  * To change them, give service_write or service_call_write the op SERVICE_AUTH. That is a write
  * like any other, so a follower says NOT_LEADER. OK: r->applied.auth is AUTH_DONE. CONFLICT: it is
@@ -14,8 +14,8 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "wire/auth_change.h"
-#include "wire/auth_update.h"
+#include "wire/auth/auth_change.h"
+#include "wire/auth/auth_update.h"
 
 struct node;
 struct service_call;

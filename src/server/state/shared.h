@@ -39,7 +39,7 @@
 #include "server/state/tail.h"
 #include "server/state/timeline.h"
 #include "store/kv/kv_store.h"
-#include "wire/auth.h"
+#include "wire/auth/auth.h"
 #include "wire/frame.h"
 
 enum phase {

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 
 #include "base/bytes.h"
-#include "wire/auth_update.h"
+#include "wire/auth/auth_update.h"
 #include "wire/changes.h"
 #include "wire/metadata.h"
 

@@ -10,9 +10,9 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/mutants.h"
-#include "wire/auth_change.h"
-#include "wire/auth_lists.h"
-#include "wire/auth_update.h"
+#include "wire/auth/auth_change.h"
+#include "wire/auth/auth_lists.h"
+#include "wire/auth/auth_update.h"
 
 #define ERR_REFUSED ERR_INVALID /* the result has the outcome; no table returns this */
 

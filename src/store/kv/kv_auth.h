@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "store/kv/kv_applying.h"
 
-/* `encoded`: wire/auth_change.h. Sets a->result->auth, and adds the records that it writes to
+/* `encoded`: wire/auth/auth_change.h. Sets a->result->auth, and adds the records that it writes to
  * a->changes->auth. Errors are those of the tables; ERR_CORRUPT also if it does not decode. */
 int kv_auth_apply(struct kv_applying *a, struct view encoded);
 

@@ -1,9 +1,9 @@
-/* kv_auth_table.c -- the table "auth", which has users, roles and rate limits (wire/auth.h) from
- * format 6 on. Its rows are records as those of keys are (kv_record.c), but they add up to
+/* kv_auth_table.c -- the table "auth", which has users, roles and rate limits (wire/auth/auth.h)
+ * from format 6 on. Its rows are records as those of keys are (kv_record.c), but they add up to
  * metadata.auth.totals. So a restore, which swaps the tables of keys, leaves them alone. */
 #include "base/err.h"
 #include "store/kv/kv_private.h"
-#include "wire/auth_update.h"
+#include "wire/auth/auth_update.h"
 
 static int open_cursor(struct env *env, MDB_txn *txn, MDB_cursor **out)
 {

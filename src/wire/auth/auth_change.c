@@ -1,4 +1,4 @@
-#include "wire/auth_change.h"
+#include "wire/auth/auth_change.h"
 
 #include "base/codec.h"
 #include "base/err.h"

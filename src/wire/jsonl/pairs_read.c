@@ -9,10 +9,10 @@
 #include "base/text.h"
 #include "wire/base64.h"
 #include "wire/entry.h"
-#include "wire/json_line.h"
+#include "wire/jsonl/json_line.h"
+#include "wire/jsonl/pairs.h"
 #include "wire/limits.h"
 #include "wire/old/old_lease.h"
-#include "wire/pairs.h"
 
 #define NO_HEADER "it does not begin with {\"raftd_backup\":1}, as a backup does"
 #define CUT_OFF   "it ends before the last line of a backup, {\"count\":..}: the file is truncated, so fetch it again"

@@ -1,5 +1,5 @@
 /* pairs.c -- writes the lines of pairs.h; pairs_read.c reads them. */
-#include "wire/pairs.h"
+#include "wire/jsonl/pairs.h"
 
 #include <inttypes.h>
 

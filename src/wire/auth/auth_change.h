@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "wire/auth.h"
+#include "wire/auth/auth.h"
 
 /* With the fields that each uses. `name` is that of the user, or for AUTH_ROLE_ of the role. */
 enum auth_change_kind {

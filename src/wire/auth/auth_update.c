@@ -1,4 +1,4 @@
-#include "wire/auth_update.h"
+#include "wire/auth/auth_update.h"
 
 #include <sys/param.h>
 

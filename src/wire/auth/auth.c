@@ -1,4 +1,4 @@
-#include "wire/auth.h"
+#include "wire/auth/auth.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-#include "wire/json_line.h"
+#include "wire/jsonl/json_line.h"
 
 #include <string.h>
 #include <sys/param.h>

@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "wire/auth.h"
+#include "wire/auth/auth.h"
 #include "wire/content.h"
 
 #define AUTH_LOGIN_KEY_SIZE CONTENT_LOGIN_KEY_SIZE

@@ -1,4 +1,4 @@
-#include "wire/right.h"
+#include "wire/auth/right.h"
 
 #include <ctype.h>
 #include <stddef.h>

@@ -1,9 +1,9 @@
-#include "wire/auth_lists.h"
+#include "wire/auth/auth_lists.h"
 
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "wire/auth.h"
+#include "wire/auth/auth.h"
 
 /* A name is ordered as a permission with that key would be. */
 struct item {
