@@ -46,6 +46,7 @@ include tests/etcd_files/Makefile.inc
 include tests/net/Makefile.inc
 include tests/server/Makefile.inc
 include tests/api/Makefile.inc
+include tests/auth/Makefile.inc
 include tests/front/Makefile.inc
 include tests/etcd/Makefile.inc
 include tests/cmd/Makefile.inc

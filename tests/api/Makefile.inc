@@ -29,27 +29,15 @@ check_PROGRAMS += tests/api/test_history
 tests_api_test_history_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_kv
 tests_api_test_kv_LDADD = $(api_test_libs)
-check_PROGRAMS += tests/api/test_login_cache
-tests_api_test_login_cache_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_loop_calls
 tests_api_test_loop_calls_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_profiles
 tests_api_test_profiles_LDADD = $(api_test_libs)
-check_PROGRAMS += tests/api/test_accounts
-tests_api_test_accounts_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=key_set_reach
-tests_api_test_accounts_LDADD = $(api_test_libs)
-check_PROGRAMS += tests/api/test_inquiry
-tests_api_test_inquiry_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=users_explain
-tests_api_test_inquiry_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_request_begin
 tests_api_test_request_begin_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_samples
 tests_api_test_samples_LDADD = libapi_common.a libbase.a $(CHECK_LIBS)
 check_PROGRAMS += tests/api/test_slow_requests
 tests_api_test_slow_requests_LDADD = $(api_test_libs)
-check_PROGRAMS += tests/api/test_throttle
-tests_api_test_throttle_LDADD = $(api_test_libs)
-check_PROGRAMS += tests/api/test_users
-tests_api_test_users_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_watches
 tests_api_test_watches_LDADD = $(api_test_libs)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # -users in a cluster: joining by the secret, redirections, transactions and bulk writes, and what a
-# reload does to waits, watches and users_agree. tests/api/test_users.c has the other routes.
+# reload does to waits, watches and users_agree. tests/auth/test_users.c has the other routes.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../profiles/lib.sh"
 begin 21

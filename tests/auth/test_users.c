@@ -4,13 +4,13 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "../api/client.h"
+#include "../api/fake_history.h"
+#include "../api/stored_users.h"
 #include "../suite.h"
 #include "auth/users.h"
 #include "base/log_limit.h"
 #include "base/text.h"
-#include "client.h"
-#include "fake_history.h"
-#include "stored_users.h"
 
 /* The hashes of the tokens "a", "m", "r", "w" and "". */
 #define A     " sha256:ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb"

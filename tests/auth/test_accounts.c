@@ -5,9 +5,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "../api/stored_users.h"
 #include "../suite.h"
 #include "auth/key_set.h"
-#include "stored_users.h"
 
 #define V(text) view_of(text, sizeof(text) - 1)
 #define HASH    "$2b$04$only.its.presence.matters"

@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../api/client.h"
+#include "../api/stored_users.h"
 #include "../suite.h"
 #include "auth/limits.h"
-#include "client.h"
-#include "stored_users.h"
 #include "wire/base64.h"
 
 #define WEB "Authorization: Bearer web\r\n"
