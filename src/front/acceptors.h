@@ -1,7 +1,7 @@
-/* acceptors.h -- private to src/front: takes new connections from the listeners' queues.
+/* acceptors.h -- private to src/front: accepts new connections from the listeners' queues.
  *
- * If no descriptor is left for one, the connections that have been idle for the longest time are
- * closed. If none is idle, new ones wait in the kernel's queue until the next tick. */
+ * If no descriptor is left for a new connection, the connections that have been idle longest are
+ * closed. If none is idle, new connections wait in the kernel's queue until the next tick. */
 #ifndef FRONT_ACCEPTORS_H
 #define FRONT_ACCEPTORS_H
 
@@ -10,13 +10,14 @@
 #include "front/loop.h"
 
 struct acceptors *acceptors_new(struct loop *l);
-bool acceptors_start(struct acceptors *all); /* adds the listeners to epoll; false: it failed */
+bool acceptors_start(struct acceptors *all); /* adds the listeners to epoll; false on failure */
 void acceptors_free(struct acceptors *all);
 
 /* Accepts a limited number of connections, so that requests are served between them. */
 void acceptors_accept(struct acceptors *all);
-bool acceptors_have_more(const struct acceptors *all); /* that could be accepted at once */
-/* Whether they have stopped for want of descriptors, until acceptors_resume. */
+/* Returns whether more connections could be accepted immediately. */
+bool acceptors_have_more(const struct acceptors *all);
+/* Returns whether accepting is paused for lack of descriptors. acceptors_resume ends the pause. */
 bool acceptors_are_paused(const struct acceptors *all);
 void acceptors_resume(struct acceptors *all);
 

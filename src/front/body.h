@@ -1,9 +1,10 @@
-/* body.h -- the body of a request, for its steps.
+/* body.h -- gives the steps of a request access to its body.
  *
- * The event loop has received most bodies before the first step. The rest of a pending one is
- * received in a worker, or gathered by a deferred request. "100 Continue" is sent when a step asks
- * for the body, so a client does not send one that is refused for its length or its path. After an
- * answer without the whole body the connection is closed, as the rest may still come. */
+ * The event loop receives most bodies before the first step. The rest of a pending body is received
+ * in a worker, or gathered by a deferred request. "100 Continue" is sent only when a step requests
+ * the body, so a client does not send a body that is rejected for its length or its path. If a
+ * response is sent before the whole body has arrived, the connection is closed, because the rest
+ * may still follow. */
 #ifndef FRONT_BODY_H
 #define FRONT_BODY_H
 
@@ -13,21 +14,23 @@
 
 #include "front/request.h"
 
-/* Whether more of the body is to come. */
+/* Returns whether more of the body has yet to arrive. */
 bool http_body_is_pending(const struct http_request *r);
-/* Whether it is known by now that the body has more than so many bytes. */
+/* Returns whether the body is already known to be longer than `limit` bytes. */
 bool http_body_exceeds(const struct http_request *r, uint64_t limit);
 
-/* Makes r->body.received the whole body. ERR_TOO_LONG: it has more than `limit` bytes. ERR_CLOSED:
- * it is malformed, incomplete or late, as r->shared.body_end tells. */
+/* Receives the whole body into r->body.received. Returns ERR_TOO_LONG if it is longer than `limit`
+ * bytes, or ERR_CLOSED if it is malformed, incomplete or late (see r->shared.body_end). */
 int http_body_receive(struct http_request *r, uint64_t limit);
 
-/* For a body that is too large to keep: reads at most `size` bytes from `offset` on, which is the
- * number of bytes read so far. *got is 0 at the end. ERR_CLOSED as above. Only in a worker. */
+/* Reads up to `size` bytes of a body that is too large to keep in memory. `offset` must be the
+ * number of bytes read so far. *got is 0 at the end. Returns ERR_CLOSED like http_body_receive.
+ * Only a worker may call this function. */
 int http_body_read(struct http_request *r, uint64_t offset, void *out, size_t size, size_t *got);
 
-/* For a deferred request with a pending body. After the first, `advance` calls the second, which
- * returns true once: when the body is no longer pending, or exceeds the limit. */
+/* These receive the pending body of a deferred request. After http_body_ask, the `advance` callback
+ * calls http_body_gather, which returns true once: when the body is no longer pending, or exceeds
+ * the limit. */
 void http_body_ask(struct http_request *r);
 bool http_body_gather(struct http_request *r, uint64_t limit);
 

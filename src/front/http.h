@@ -1,11 +1,11 @@
-/* http.h -- the HTTP server for clients: its ports, limits, start and stop.
+/* http.h -- the HTTP server for clients: its ports, limits, startup and shutdown.
  *
- * src/front knows connections, TLS, HTTP/1.1 and HTTP/2, but no path and no key. A protocol gives
- * it a table of callbacks for a port (request.h, http2.h), and keeps its own state behind a
- * pointer.
+ * src/front handles connections, TLS, HTTP/1.1 and HTTP/2, but knows nothing of paths or keys. A
+ * protocol registers a table of callbacks for a port (request.h, http2.h), and keeps its own state
+ * behind a pointer.
  *
- * One thread, the event loop (loop.h), owns the connections of all clients and runs the handlers
- * that never block. The others run in a fixed number of workers, the threads of civetweb.
+ * One thread, the event loop (loop.h), owns all client connections and runs the handlers that never
+ * block. Other handlers run in a fixed number of workers, which are civetweb's threads.
  *
  * Order of use: http_new, http_listen, loop_add_part, http_start; http_stop, http_free. */
 #ifndef FRONT_HTTP_H
@@ -25,76 +25,78 @@
 
 #define HTTP_DATE_SIZE 32
 
-/* The times after which a slow or silent client is cut off, and the memory for clients. */
+/* The timeouts after which a slow or silent client is disconnected, and the memory limit for
+ * clients. */
 struct http_limits {
-    unsigned stall_ms;        /* without a byte in the middle of a request or answer */
-    unsigned pressed_ms;      /* replaces stall_ms while workers, descriptors or memory are short */
-    unsigned stream_stall_ms; /* replaces stall_ms for an answer without end */
-    unsigned keep_alive_ms;   /* between two requests */
-    unsigned body_ms;         /* for a whole request, plus 1 ms for each HTTP_BYTES_A_MS */
-    unsigned leaderless_ms;   /* a stream that needs a leader lasts so long without one */
-    unsigned linger_ms;       /* without a byte after the last answer; in all, body_ms */
-    unsigned tick_ms;         /* how often the event loop checks all these */
-    uint64_t memory_bytes;    /* the budget of memory.h; 0: no limit */
+    unsigned stall_ms;        /* longest pause in the middle of a request or response */
+    unsigned pressed_ms;      /* replaces stall_ms when workers, descriptors or memory run low */
+    unsigned stream_stall_ms; /* replaces stall_ms for an open-ended response */
+    unsigned keep_alive_ms;   /* longest pause between two requests */
+    unsigned body_ms;         /* time for a whole request, plus 1 ms per HTTP_BYTES_A_MS bytes */
+    unsigned leaderless_ms;   /* how long a stream that needs a leader survives without one */
+    /* Longest pause in input after the last response; body_ms limits the total time. */
+    unsigned linger_ms;
+    unsigned tick_ms;      /* the interval at which the event loop checks the timeouts */
+    uint64_t memory_bytes; /* the memory budget (memory.h); 0 means no limit */
 };
 extern const struct http_limits http_limits_default;
 
 struct http_options {
     unsigned workers; /* -threads */
     struct http_limits limits;
-    struct tls_context *tls;   /* the server takes it over; NULL: plain HTTP */
-    struct notifier *notifier; /* other threads wake the event loop with it */
+    struct tls_context *tls;   /* the server takes ownership; NULL disables TLS */
+    struct notifier *notifier; /* lets other threads wake the event loop */
 };
 
-/* A port, and the protocols that are spoken on it. Each `context` is handed to their callbacks. */
+/* A port and its protocols. Each `context` is passed to the callbacks of its protocol. */
 struct listener {
     uint16_t port;
-    const char *option; /* that chooses the port, for the advice in errors */
-    bool is_plain;      /* it has no TLS, even if the server has */
-    /* The first one that claims a request gets it. */
+    const char *option; /* the option that sets the port, for error messages */
+    bool is_plain;      /* the port has no TLS, even if the server has a TLS context */
+    /* A request goes to the first protocol that claims it. */
     struct http_binding {
         const struct http_protocol *protocol;
         void *context;
     } http1[HTTP_PROTOCOLS_MAX];
     struct http2_binding {
-        const struct http2_protocol *protocol; /* NULL: the port does not speak HTTP/2 */
+        const struct http2_protocol *protocol; /* NULL if the port does not serve HTTP/2 */
         void *context;
     } http2;
-    /* Set by http_listen. */
+    /* http_listen sets these fields. */
     int fd;
     bool speaks_tls;
 };
 
 /* The buffers of one thread that runs handlers. */
 struct http_thread {
-    void *state;               /* of the protocols, which set it before http_start */
-    struct bytes out;          /* on the way to a client */
-    struct bytes body;         /* of a request that a worker has received */
-    int64_t date_s;            /* the second that `date` is for */
+    void *state;               /* the protocols' per-thread state, set before http_start */
+    struct bytes out;          /* output that is being prepared for a client */
+    struct bytes body;         /* the request body that a worker has received */
+    int64_t date_s;            /* the second that `date` represents */
     char date[HTTP_DATE_SIZE]; /* "Sat, 21 Nov 2026 02:07:00 GMT" */
 };
 
 enum http_stage {
     HTTP_SERVING,
-    HTTP_RETIRING, /* requests are answered, but each connection closes after its answer */
-    HTTP_STOPPING  /* the protocols refuse new requests */
+    HTTP_RETIRING, /* requests are served, but each connection closes after its response */
+    HTTP_STOPPING  /* the protocols reject new requests */
 };
 
 struct http {
-    /* These do not change after http_start. */
+    /* These fields do not change after http_start. */
     struct http_limits limits;
     struct listener listeners[HTTP_LISTENERS_MAX];
     unsigned listener_count;
-    unsigned clients_max; /* connections at a time, by the limit of descriptors */
+    unsigned clients_max; /* the connection limit, derived from the descriptor limit */
     bool speaks_tls;
     struct loop *loop;
     struct workers *workers;
     unsigned worker_count;
-    struct http_thread *threads; /* first the event loop's, then one for each worker */
+    struct http_thread *threads; /* the event loop's buffers, followed by each worker's */
 
-    /* Any thread may read these. */
+    /* Any thread may read these fields. */
     _Atomic enum http_stage stage;
-    _Atomic uint64_t last_arrival_ms; /* of a request */
+    _Atomic uint64_t last_arrival_ms; /* when the last request arrived */
     _Atomic unsigned clients;         /* open connections */
     _Atomic unsigned in_flight;       /* requests that http_drain waits for */
     _Atomic unsigned busy_workers;
@@ -104,32 +106,37 @@ struct http {
 
     pthread_mutex_t tls_lock; /* guards `tls` */
     struct tls_context *tls;
-    _Atomic unsigned tls_generation; /* how often it was replaced */
+    _Atomic unsigned tls_generation; /* the number of times that `tls` has been replaced */
 };
 
-/* How many connections the limit of descriptors allows. ERR_NO_RESOURCES: too few. */
+/* Sets *out to the number of connections that the descriptor limit allows. Returns ERR_NO_RESOURCES
+ * if that is too few. */
 int http_clients_max(unsigned workers, unsigned *out, struct why *why);
 
 struct http *http_new(const struct http_options *o);
-/* Opens a port on the address `bind` ("": on all). ERR_IN_USE and other errors, with *why. */
+/* Opens a port on the address `bind`, or on all addresses for "". On failure, sets *why and returns
+ * ERR_IN_USE or another error. */
 int http_listen(struct http *h, const char *bind, const struct listener *listener, struct why *why);
-/* Starts the threads, which block all signals but those of their own faults. ERR_NO_RESOURCES. */
+/* Starts the threads, which block all signals except synchronous ones such as SIGSEGV. Returns
+ * ERR_NO_RESOURCES on failure. */
 int http_start(struct http *h, struct why *why);
 
-/* New connections use *c, which the server takes over. Those whose client has a certificate of a
- * CA that *c lacks are closed. Only if the server began with TLS; any thread. */
+/* Makes new connections use `c`, and takes ownership of it. Existing connections are closed if `c`
+ * lacks the CA of their client certificate. The server must have started with TLS. Any thread may
+ * call this function. */
 void http_set_tls(struct http *h, struct tls_context *c);
-/* When the certificate ends, in seconds since 1970; 0: there is none. Any thread. */
+/* Returns when the server's certificate expires, in seconds since 1970, or 0 if there is none. Any
+ * thread may call this function. */
 int64_t http_tls_expiry(struct http *h);
 
-/* Continues to answer, but closes each connection after its next answer. Returns when no request
- * has been in flight and none has arrived for quiet_ms, after timeout_ms at the latest. */
+/* Continues to serve requests, but closes each connection after its next response. Returns when no
+ * request has been in flight or has arrived for quiet_ms, or after timeout_ms at the latest. */
 void http_retire(struct http *h, unsigned quiet_ms, unsigned timeout_ms);
-/* Has new requests refused, and waits for those in flight, at most timeout_ms. */
+/* Makes the protocols reject new requests, and waits up to timeout_ms for those in flight. */
 void http_drain(struct http *h, unsigned timeout_ms);
-/* Closes all connections and joins all threads, also after a start that failed. No callback of a
- * protocol is called after it. */
+/* Closes all connections and joins all threads, even after a failed start. No protocol callback is
+ * called afterwards. */
 void http_stop(struct http *h);
-void http_free(struct http *h); /* after http_stop */
+void http_free(struct http *h); /* call after http_stop */
 
 #endif

@@ -1,4 +1,5 @@
-/* http2_private.h -- private to src/front: the side of http2.h that faces the connection. */
+/* http2_private.h -- private to src/front: the interface between http2.c and the client
+ * connection. */
 #ifndef FRONT_HTTP2_PRIVATE_H
 #define FRONT_HTTP2_PRIVATE_H
 
@@ -7,14 +8,16 @@
 #include "base/bytes.h"
 #include "front/client.h"
 
-/* These two return false if the connection has to end: then call http2_end. `input`: the bytes that
- * have come so far. */
+/* These two return false if the connection must end, and the caller then calls http2_end. `input`
+ * holds the bytes that have been received so far. */
 bool http2_begin(struct client *c, struct view input);
 bool http2_advance(struct client *c);
 
 bool http2_has_streams(const struct client *c);
-bool http2_tick(struct client *c); /* false: the client is too slow for one of its streams */
-/* Tells the client to open no more streams, and ends the connection after those that are open. */
+/* Checks timeouts. Returns false if the client is too slow on one of its streams. */
+bool http2_tick(struct client *c);
+/* Tells the client to open no more streams, and ends the connection when the open streams
+ * finish. */
 void http2_go_away(struct client *c);
 void http2_end(struct client *c); /* closes all streams */
 

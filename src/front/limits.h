@@ -33,7 +33,7 @@ _Static_assert(HTTP_TICK_MS < HTTP_LINGER_MS && HTTP_TICK_MS < HTTP_PRESSED_MS, 
 #define HTTP_LISTENERS_MAX (OPTIONS_ENDPOINTS_MAX + 2) /* with -admin and -metrics */
 #define HTTP_PROTOCOLS_MAX 2                           /* protocols over HTTP/1.1 on one port */
 
-/* Descriptors withheld from clients, for the stores, the links between members and other uses. */
+/* Descriptors withheld from clients, for the log, the store, peer links and other uses. */
 #define HTTP_OTHER_FILES 112
 /* Descriptors withheld per worker: both ends of its connection from the event loop. */
 #define HTTP_WORKER_FILES 2

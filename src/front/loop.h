@@ -1,8 +1,8 @@
-/* loop.h -- the event loop: one thread that waits in epoll for all sockets of clients.
+/* loop.h -- the event loop: one thread that waits in epoll for all client sockets.
  *
- * One turn: the parts do the work that other threads have left for them, clients with new output
- * send it, new connections are accepted, the thread waits, and then it handles the events. A tick
- * is a turn in which it also looks for things that take too long.
+ * In each turn, the parts (struct loop_part) do the work that other threads have left for them,
+ * clients send their new output, and new connections are accepted. The thread then waits, and
+ * handles the events. A tick is a turn that also checks timeouts.
  *
  * Nothing in this thread may block. Only this thread calls these functions, except where noted. */
 #ifndef FRONT_LOOP_H
@@ -17,22 +17,24 @@
 #include "front/http.h"
 #include "front/limits.h"
 
-#define LOOP_AT_ONCE 0 /* as a time that is due */
+#define LOOP_AT_ONCE 0 /* results of due_us: immediately, or never */
 #define LOOP_NEVER   UINT64_MAX
 
-/* Work in the event loop that does not come from a client's socket. Each may be NULL. */
+/* The callbacks of a module whose work in the event loop does not come from a client socket. Each
+ * may be NULL. */
 struct loop_part {
-    void (*turn)(void *state); /* at the beginning of each turn */
-    /* Before each wait: when the next turn has to begin at the latest, by clock_now_us. */
+    void (*turn)(void *state); /* called at the beginning of each turn */
+    /* Called before each wait. Returns the clock_now_us time by which the next turn must begin. */
     uint64_t (*due_us)(const void *state);
-    /* After a wait that brought no event, and at least once a millisecond if there always are
-     * some: the time to start what was collected for a batch. */
+    /* Starts the work that has been collected for a batch. Called after a wait that returned no
+     * events, and at least once per millisecond if there are always events. */
     void (*flush)(void *state);
-    void (*tick)(void *state); /* every limits.tick_ms, while there are clients */
-    void (*stop)(void *state); /* at the end, when all clients are closed */
+    void (*tick)(void *state); /* called every limits.tick_ms while there are clients */
+    void (*stop)(void *state); /* called at shutdown, after all clients are closed */
 };
 
-/* A descriptor in the epoll set. It is edge-triggered: `ready` is told of each change once. */
+/* A descriptor in the epoll set. It is edge-triggered, so `ready` is called once for each
+ * change. */
 struct event_source {
     void (*ready)(void *owner, uint32_t events);
     void *owner;
@@ -47,9 +49,9 @@ struct garbage {
 struct loop {
     struct http *http;
     struct notifier *notifier;
-    uint64_t now_ms;       /* as of the end of the last wait */
+    uint64_t now_ms;       /* the time at the end of the last wait */
     uint64_t next_tick_ms; /* when the next tick is due */
-    unsigned event_count;  /* that the last wait brought */
+    unsigned event_count;  /* the number of events that the last wait returned */
     unsigned notified;     /* the notifier's count at the beginning of this turn */
     atomic_bool stopping;
 
@@ -59,12 +61,12 @@ struct loop {
     struct relays *relays;
     struct pushers *pushers;
 
-    /* For loop.c alone. */
+    /* Fields that are private to loop.c. */
     pthread_t thread;
     bool has_thread;
     int epoll, timer;
     struct event_source timer_source;
-    uint64_t timer_at_us; /* LOOP_NEVER: the timer is not set */
+    uint64_t timer_at_us; /* LOOP_NEVER if the timer is not set */
     struct garbage *garbage;
     unsigned part_count;
     struct {
@@ -76,23 +78,25 @@ struct loop {
 /* ---- for the thread that starts and stops the server ---- */
 
 struct loop *loop_new(struct http *h, struct notifier *notifier);
-/* Only before the start. */
+/* Registers a part's callbacks. Call it only before loop_start. */
 void loop_add_part(struct loop *l, const struct loop_part *hooks, void *state);
-int loop_start(struct loop *l, struct why *why); /* ERR_NO_RESOURCES */
+int loop_start(struct loop *l, struct why *why); /* may return ERR_NO_RESOURCES */
 void loop_stop(struct loop *l);                  /* closes all connections, and joins the thread */
 void loop_free(struct loop *l);
 
 /* ---- within the event loop ---- */
 
-/* Whether the caller is the event loop's thread, for CHECKs. Any thread. */
+/* Returns whether the caller is the event loop's thread, for use in CHECK. Any thread may call
+ * it. */
 bool loop_is_this_thread(const struct loop *l);
-/* Adds a descriptor. For one that it has already, epoll reports the present state again, so its
- * owner goes on in the next turn. False: no memory in the kernel. */
+/* Adds a descriptor to the epoll set. If the descriptor is already there, epoll reports its current
+ * state again, so its owner continues in the next turn. Returns false if the kernel is out of
+ * memory. */
 bool loop_poll(struct loop *l, int fd, struct event_source *source);
 /* Removes a descriptor and closes it. */
 void loop_close(struct loop *l, int fd);
-/* Frees `memory`, of which `link` is a part, at the end of the turn: until then other events, or
- * callers further up the stack, may still point to it. */
+/* Frees `memory`, which contains `link`, at the end of the turn. Until then, other events or
+ * callers further up the stack may still point to it. */
 void loop_free_later(struct loop *l, struct garbage *link, void *memory);
 
 #endif

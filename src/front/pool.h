@@ -1,7 +1,7 @@
-/* pool.h -- threads that do jobs for the event loop.
+/* pool.h -- a thread pool that runs jobs for the event loop.
  *
- * A thread starts when a job finds none free, and ends when it has had no job for a while. If none
- * can be started, the job waits, and pool_serve tries again.
+ * A thread is started when a job finds no free thread, and exits after it has been idle for a
+ * while. If no thread can be started, the job waits, and pool_serve tries again.
  *
  * Only the event loop's thread calls these functions. */
 #ifndef FRONT_POOL_H
@@ -19,13 +19,13 @@ struct notifier;
 struct job {
     STAILQ_ENTRY(job) link;
     void *owner;
-    void (*work)(void *owner); /* in a thread of the pool */
-    void (*done)(void *owner); /* then in the event loop */
+    void (*work)(void *owner); /* runs in a pool thread */
+    void (*done)(void *owner); /* runs afterwards in the event loop */
 };
 
 struct pool_thread {
     struct pool *pool;
-    enum { POOL_THREAD_NONE, POOL_THREAD_RUNS, POOL_THREAD_ENDED /* and is not joined */ } state;
+    enum { POOL_THREAD_NONE, POOL_THREAD_RUNS, POOL_THREAD_ENDED /* but not yet joined */ } state;
     pthread_t id;
 };
 
@@ -33,9 +33,9 @@ struct pool {
     struct notifier *notifier;
     const char *name;
     unsigned threads_max;
-    uint64_t idle_ms;     /* without a job, after which a thread ends */
-    unsigned pending;     /* jobs that were added and are not done */
-    pthread_mutex_t lock; /* guards what follows */
+    uint64_t idle_ms;     /* the idle time after which a thread exits */
+    unsigned pending;     /* jobs that have been added and are not done */
+    pthread_mutex_t lock; /* guards the fields below */
     struct pool_thread threads[POOL_THREADS_MAX];
     bool stopping;
     pthread_cond_t wake;
@@ -44,11 +44,12 @@ struct pool {
 
 void pool_init(struct pool *p, const char *name, unsigned threads, struct notifier *notifier);
 void pool_add(struct pool *p, struct job *job);
-/* In each turn: calls `done` of the jobs that have had `work`. */
+/* Calls `done` for the jobs whose `work` has finished. Call it in each turn. */
 void pool_serve(struct pool *p);
-/* Takes back a job that has been added, without a call of `done`. False: its work has begun. */
+/* Removes a job from the queue without calling `done`. Returns false if its `work` has begun. */
 bool pool_withdraw(struct pool *p, struct job *job);
-/* Waits for the work under way, and calls `done` of all jobs, also of those without `work`. */
+/* Waits for the running jobs, and calls `done` for all jobs, including those whose `work` never
+ * ran. */
 void pool_stop(struct pool *p);
 
 #endif

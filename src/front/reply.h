@@ -1,8 +1,8 @@
-/* reply.h -- writes the answer to a request of HTTP/1.1.
+/* reply.h -- writes the response to an HTTP/1.1 request.
  *
- * A step adds header lines, and then sends the answer whole or in pieces. This file adds Date,
- * Connection and the framing, and leaves out the body of an answer to HEAD. In a worker a write
- * waits for the client. In the event loop it is kept in memory until the client reads. */
+ * A step adds header lines, and then sends the response whole or in pieces. This module adds Date,
+ * Connection and the framing, and omits the body of a response to HEAD. In a worker, a write waits
+ * for the client. In the event loop, the data is buffered until the client reads it. */
 #ifndef FRONT_REPLY_H
 #define FRONT_REPLY_H
 
@@ -14,49 +14,53 @@
 
 #define HTTP_LAST_CHUNK "0\r\n\r\n"
 
-/* ---- header lines, for whichever answer the request then gets ---- */
+/* ---- header lines, which apply to whichever response follows ---- */
 
 void http_reply_header(struct http_request *r, const char *name, const char *value);
 void http_reply_number(struct http_request *r, const char *name, uint64_t value);
 void http_reply_etag(struct http_request *r, uint64_t tag);
 void http_reply_line(struct http_request *r, const char *line); /* "NAME: VALUE" */
 
-/* ---- a whole answer ---- */
+/* ---- a whole response ---- */
 
 void http_reply_send(struct http_request *r, int status, struct view body);
 
-/* ---- an answer in pieces ---- */
+/* ---- a response in pieces ---- */
 
-/* Sends the head. Without a size the body goes in chunks, or for HTTP/1.0 until the connection
- * ends. */
+/* These send the response head. Without a size, the body is chunked or, for HTTP/1.0, ends when the
+ * connection closes. */
 void http_reply_begin(struct http_request *r, int status);
 void http_reply_begin_sized(struct http_request *r, int status, uint64_t size);
-bool http_reply_write(struct http_request *r, struct view piece); /* false: the client has gone */
-/* For a client that needs a long piece as one chunk: the first part of a piece of `size` bytes, or
- * while r->reply.chunk_left is not 0 the next one. */
+/* Sends a piece of the body. Returns false if the client has disconnected. */
+bool http_reply_write(struct http_request *r, struct view piece);
+/* Sends one part of a long piece, for a client that needs the piece as a single chunk. If
+ * r->reply.chunk_left is 0, the part begins a new piece of `size` bytes. Otherwise it continues the
+ * current piece. */
 void http_reply_write_part(struct http_request *r, struct view part, uint64_t size);
 void http_reply_end(struct http_request *r);
-/* Closes the connection without the last chunk, so that the client sees that a part is missing. */
+/* Closes the connection without the last chunk, so that the client sees that the response is
+ * incomplete. */
 void http_reply_break_off(struct http_request *r);
 
-/* In the event loop, while a deferred request has no answer. A client that has closed its side may
- * still read, or may have gone. This sends it the bytes with which every answer begins. If it has
- * gone, its reset then abandons the request. */
+/* Tests whether a client that has closed its side is still reading, by sending the bytes with which
+ * every response begins. If the client has disconnected, the resulting reset abandons the request.
+ * Call it in the event loop, while a deferred request has no response. */
 void http_reply_probe(struct http_request *r);
 
-/* ---- questions ---- */
+/* ---- queries ---- */
 
-/* The status of the answer; 0: it has not begun. */
+/* Returns the status of the response, or 0 if the response has not begun. */
 int http_reply_status(const struct http_request *r);
-/* "Not Found". A status that raftd has not used before needs a line in reply.c. */
+/* Returns the reason phrase, such as "Not Found". A new status needs a line in reply.c. */
 const char *http_status_reason(int status);
-/* In the event loop: sends what is kept for this client, and returns whether that was all. */
+/* Sends the client's buffered output, and returns whether all of it was sent. Call it in the event
+ * loop. */
 bool http_reply_flush(struct http_request *r);
-/* In the event loop: whether it keeps so much for slow clients that long answers should be left to
- * workers, of which such a client can hold only one. */
+/* Returns whether so much output is buffered for slow clients that long responses should be left to
+ * workers. A slow client can occupy only one worker. Call it in the event loop. */
 bool http_reply_memory_is_short(const struct http_request *r);
 
-/* Frames a piece as a chunk, in *buffer. */
+/* Frames a piece as a chunk in *buffer, and returns the result. */
 struct view http_chunk(struct bytes *buffer, struct view piece);
 
 #endif

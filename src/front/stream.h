@@ -1,13 +1,14 @@
-/* stream.h -- an answer of HTTP/1.1 that goes on without end, such as a watch.
+/* stream.h -- an open-ended HTTP/1.1 response, such as a watch.
  *
- * A step begins the answer, and hands it over with http_reply_continue. When the client has taken
- * that beginning, the request is freed. From then on the protocol makes one piece at a time, in the
- * event loop, and only when the socket has taken the piece before. So a stream holds no thread and
- * little memory.
+ * A step begins the response, and turns it into a stream with http_reply_continue. When the client
+ * has received that beginning, the request is freed. From then on, the protocol produces one piece
+ * at a time in the event loop, and only when the socket has accepted the previous piece. A stream
+ * therefore needs no thread and little memory.
  *
- * A send costs several times as much as making its piece. So the pieces of many streams are
- * collected in batches, and the event loop lends their sockets to a pool of threads, the pushers,
- * which send in parallel. Two of them bring a change to 10 000 watches in half of the time. */
+ * Sending a piece costs several times as much as producing it. The pieces of many streams are
+ * therefore collected in batches, and the event loop lends their sockets to a pool of threads, the
+ * pushers, which send in parallel. Two pushers halve the time to deliver a change to 10 000
+ * watches. */
 #ifndef FRONT_STREAM_H
 #define FRONT_STREAM_H
 
@@ -19,32 +20,33 @@
 
 struct stream;
 
-/* The event loop calls these. All but the first get the state that the first has returned. */
+/* Callbacks that run in the event loop. `state` is the value that `begin` returned. */
 struct stream_protocol {
     void *(*begin)(struct http_request *r, struct stream *stream);
-    void (*drained)(void *state); /* the stream is ready for a piece */
+    void (*drained)(void *state); /* called when the stream is ready for a piece */
     void (*tick)(void *state);
-    void (*end)(void *state); /* it is finished, or its client has gone: frees the state */
+    void (*end)(void *state); /* frees the state when the stream ends or its client disconnects */
 };
 
-/* In any step, after http_reply_begin and in the place of http_reply_end. If the client has gone,
- * `begin` is not called. */
+/* Continues the response as a stream. Call it in any step, after http_reply_begin and instead of
+ * http_reply_end. If the client has disconnected, `begin` is not called. */
 void http_reply_continue(struct http_request *r, const struct stream_protocol *protocol);
 
-/* Whether the stream takes a piece. If not, `drained` will tell when it does. */
+/* Returns whether the stream accepts a piece. If not, `drained` is called when it does. */
 bool stream_is_ready(const struct stream *s);
-/* Both add the stream to the present batch. The last piece may be empty. */
+/* Both queue a piece, and add the stream to the current batch. The last piece may be empty. */
 void stream_send(struct stream *s, struct view piece);
 void stream_send_last(struct stream *s, struct view piece);
-/* In the place of a piece: closes the connection, so that the client sees that the answer is not
- * whole. It calls `end`. */
+/* Closes the connection instead of sending a piece, so that the client sees that the response is
+ * incomplete. Calls `end`. */
 void stream_abort(struct stream *s);
 
-/* Whether the pushers can take another batch. A piece that is made before they can only takes
- * memory, and lacks what happens meanwhile. */
+/* Returns whether the pushers can take another batch. A piece that is produced before then only
+ * occupies memory, and misses the changes that happen in the meantime. */
 bool pushers_have_room(const struct pushers *all);
-/* A full batch goes to the pushers by itself. One of these two sends a batch that is not full: the
- * first in the event loop, which saves a change of threads, and the second by a pusher. */
+/* These send a batch that is not full; a full batch goes to the pushers automatically.
+ * pushers_send_here sends in the event loop, which saves a thread switch. pushers_send uses a
+ * pusher. */
 void pushers_send_here(struct pushers *all);
 void pushers_send(struct pushers *all);
 

@@ -1,4 +1,5 @@
-/* stream_private.h -- private to src/front: the side of stream.h that faces the connection. */
+/* stream_private.h -- private to src/front: the interface between stream.c and the client
+ * connection. */
 #ifndef FRONT_STREAM_PRIVATE_H
 #define FRONT_STREAM_PRIVATE_H
 
@@ -10,15 +11,16 @@
 #include "front/stream.h"
 
 struct pushers *pushers_new(struct loop *l);
-void pushers_take_back(struct pushers *all); /* the clients of the batches that are sent */
-void pushers_stop(struct pushers *all);      /* takes all clients back */
+void pushers_take_back(struct pushers *all); /* takes back the clients of finished batches */
+void pushers_stop(struct pushers *all);      /* takes back all clients */
 void pushers_free(struct pushers *all);
 
-/* From CLIENT_ANSWERED to CLIENT_STREAMING. */
+/* Moves the client from CLIENT_ANSWERED to CLIENT_STREAMING. */
 void stream_begin(struct client *c);
-/* The socket has taken all output. False: that was the last piece. */
+/* Requests the next piece, once the socket has accepted all output. Returns false after the last
+ * piece. */
 bool stream_ask_for_more(struct stream *s);
-/* In CLIENT_LENT: keeps what epoll has reported for the time when the client is back. */
+/* Saves the events that epoll reports in CLIENT_LENT, until the pusher returns the client. */
 void stream_note_events(struct stream *s, uint32_t events);
 void stream_tick(struct stream *s);
 void stream_end(struct client *c);
