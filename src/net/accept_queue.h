@@ -1,11 +1,12 @@
-/* accept_queue.h -- connections to the port for members that have not sent their greeting yet.
+/* accept_queue.h -- holds the connections to the peer port that have not sent their greeting yet.
  *
- * A pending connection costs a descriptor, but no thread: any number of clients may connect and
+ * A pending connection costs a descriptor but no thread, so any number of clients may connect and
  * send nothing, or half a greeting. Idle receivers take turns waiting here, one thread at a time,
- * and each leaves with the first connection whose greeting is complete. If there are too many, the
- * oldest is closed, because a member sends its greeting as soon as it is connected.
+ * and each leaves with the first connection whose greeting is complete. If there are too many
+ * connections, the oldest is closed, because a real member sends its greeting as soon as it
+ * connects.
  *
- * With peer TLS (peer_tls.h) the handshake also takes place here, without blocking, and only
+ * With peer TLS (peer_tls.h), the handshake also takes place here, without blocking, and only
  * connections with a valid peer certificate leave the queue. */
 #ifndef NET_ACCEPT_QUEUE_H
 #define NET_ACCEPT_QUEUE_H
@@ -14,29 +15,32 @@
 #include "net/tls.h"
 
 enum accept_queue_mode {
-    ACCEPT_QUEUE_PLAIN,     /* members send a hello at once */
-    ACCEPT_QUEUE_CHALLENGES /* a member with a secret asks for a nonce first */
+    ACCEPT_QUEUE_PLAIN,     /* members send their hello immediately */
+    ACCEPT_QUEUE_CHALLENGES /* a member with a secret first requests a nonce */
 };
 struct accept_queue;
-/* The caller keeps the listener. NULL: out of descriptors. */
+/* Creates a queue, or returns NULL if no descriptor is left. The caller still owns the listener. */
 struct accept_queue *accept_queue_new(int listener, enum accept_queue_mode mode);
-void accept_queue_free(struct accept_queue *q); /* closes all pending connections; NULL is fine */
+/* Closes all pending connections and frees the queue. `q` may be NULL. */
+void accept_queue_free(struct accept_queue *q);
 
 struct pending_connection {
-    int fd;          /* from now on the caller's */
-    struct tls *tls; /* likewise; NULL without peer TLS */
+    int fd;          /* the caller takes ownership */
+    struct tls *tls; /* the caller takes ownership; NULL without peer TLS */
     uint64_t since_ms;
     struct socket_peer from;
-    const char *rejection; /* a static string, or NULL */
+    const char *rejection; /* why peer TLS failed, as a static string; otherwise NULL */
     bool speaks_http;
-    bool challenged; /* then the hello is authenticated with `nonces` */
+    bool challenged; /* nonces were exchanged, so the hello is authenticated with `nonces` */
     struct nonces nonces;
 };
-/* Waits for the next connection whose greeting, or first line of HTTP, has arrived; it is not read
- * from the socket. ERR_CLOSED: the listener was shut down. ERR_NO_RESOURCES: out of descriptors,
- * and no pending connection could be closed instead: wait a little.
- * ERR_PERMISSION: a connection failed peer TLS and was closed; only `from` and `rejection` are
- * valid. */
+/* Waits for the next connection whose greeting, or first HTTP line, has arrived. The data is left
+ * in the socket. Errors:
+ * - ERR_CLOSED: the listener was shut down.
+ * - ERR_NO_RESOURCES: no descriptor is left and no pending connection could be closed, so the
+ *   caller should retry after a short wait.
+ * - ERR_PERMISSION: a connection failed peer TLS and was closed. Only `from` and `rejection` are
+ *   valid. */
 int accept_queue_next(struct accept_queue *q, struct pending_connection *out);
 void accept_queue_close_connection(const struct pending_connection *c);
 

@@ -1,7 +1,7 @@
-/* certificate.h -- the verdict on the certificate that a client has shown (-tls-client-ca).
+/* certificate.h -- the result of verifying a client's certificate (-tls-client-ca).
  *
- * A certificate that is refused does not end the handshake. Its client may still ask for a probe or
- * send a token, and else gets an answer that names the cause. */
+ * A rejected certificate does not end the handshake. The client may still request a health probe or
+ * send a token, and otherwise gets a response that names the cause. */
 #ifndef NET_CERTIFICATE_H
 #define NET_CERTIFICATE_H
 
@@ -13,34 +13,37 @@
 
 #define CERTIFICATE_SHOWN_SIZE 84
 
-/* It never changes, so any thread may read it. */
+/* The struct never changes, so any thread may read it. */
 struct certificate {
-    /* Why it is refused, and what to do: a static text to follow "the certificate". NULL: valid. */
+    /* NULL if the certificate is valid. Otherwise a static string with the reason and the remedy,
+     * worded to follow "the certificate". */
     const char *fault;
-    /* The common name: any text, so see certificate_show_name. "": it has none that can be used. */
+    /* The common name, or "" if there is no usable one. It may contain any text, so print it with
+     * certificate_show_name. */
     char name[CERTIFICATE_NAME_SIZE];
-    /* Only of a valid one. */
-    int64_t end_s; /* when the first certificate of its chain ends, in seconds since 1970 */
-    X509 *ca;      /* the end of the chain */
+    /* These fields are set only for a valid certificate. */
+    int64_t end_s; /* the earliest expiry time in the chain, in seconds since 1970 */
+    X509 *ca;      /* the last certificate of the chain */
 };
 
-/* Verifies the chain that a handshake has put into `chain`. */
+/* Verifies the certificate chain from a handshake, and returns the result. */
 struct certificate *certificate_new(X509_STORE_CTX *chain);
-void certificate_free(struct certificate *c); /* NULL is fine */
-/* Whether the CA of a valid certificate is one of these. */
+void certificate_free(struct certificate *c); /* `c` may be NULL */
+/* Returns whether the CA of a valid certificate is in `trusted`. */
 bool certificate_has_ca_in(const struct certificate *c, X509_STORE *trusted);
 
-/* Copies the common name, if there is one. Returns NULL, or a fault as in struct certificate. */
+/* Copies the common name, if there is one. Returns NULL on success, or an error message in the form
+ * of certificate.fault. */
 const char *certificate_read_name(const X509 *x, char name[CERTIFICATE_NAME_SIZE]);
-/* When it ends, in seconds since 1970. */
+/* Returns the certificate's expiry time, in seconds since 1970. */
 int64_t certificate_end_of(const X509 *x);
 
-/* A name as one word of ASCII, for log lines and answers: other bytes as %XX, which is how -users
- * takes them. A long one is cut, and ends with "...". */
+/* A name formatted as one ASCII word, for log lines and responses. Other bytes are written as %XX,
+ * as in the users file. A long name is truncated, and ends with "...". */
 struct shown_name {
     char text[CERTIFICATE_SHOWN_SIZE];
 };
 struct shown_name certificate_show_name(const char *name);
-struct shown_name certificate_show_subject(const X509 *x); /* its common name, or "-" */
+struct shown_name certificate_show_subject(const X509 *x); /* the common name, or "-" */
 
 #endif

@@ -1,7 +1,7 @@
-/* http_head.h -- the one parser for the heads of HTTP/1.1 [RFC 9112]: of clients' requests
- * (src/front), and of the requests and responses between members (http_message.h).
+/* http_head.h -- the only parser for HTTP/1.1 message heads [RFC 9112]. It parses client requests
+ * (src/front), and the requests and responses between members (http_message.h).
  *
- * It does no I/O, allocates nothing, and leaves its input as it is. */
+ * The parser performs no I/O, allocates nothing, and does not modify its input. */
 #ifndef NET_HTTP_HEAD_H
 #define NET_HTTP_HEAD_H
 
@@ -30,61 +30,67 @@ enum http_header {
     HEADER_REQUESTED_WITH,
     HEADER_TE,
     HEADER_GRPC_TIMEOUT,
-    HEADER_METADATA_TOKEN, /* these three have the metadata of gRPC, for etcd's gateway */
+    HEADER_METADATA_TOKEN, /* these three carry gRPC metadata, for etcd's gateway */
     HEADER_METADATA_AUTHORIZATION,
     HEADER_METADATA_HASLEADER,
-    HEADER_PEER_URLS, /* the sender's, in requests between etcd members */
+    HEADER_PEER_URLS, /* the sender's URLs, in requests between etcd members */
     HEADER_LOCATION,
-    HEADER_WWW_AUTHENTICATE /* of these only the one with the scheme "Raftd" (secret.h) */
+    HEADER_WWW_AUTHENTICATE /* only a header with the scheme "Raftd" is kept (secret.h) */
 };
 #define HEADERS (HEADER_WWW_AUTHENTICATE + 1)
 
 enum http_rules {
-    /* For clients. A proxy before raftd may parse the same bytes. If the two disagreed about where
-     * a request ends, the body of one client would become the request of another (request
-     * smuggling). So all that could be read in two ways is refused. */
+    /* For clients. A proxy in front of raftd may parse the same bytes. If the two disagreed about
+     * where a request ends, one client's body would become another client's request (request
+     * smuggling). Anything ambiguous is therefore rejected. */
     HTTP_STRICT,
-    /* For a connection that carries one message and ends. A line may end with LF alone, a length
-     * may be repeated, chunks override a length, and the number of lines has no limit. */
+    /* For a connection that carries only one message. A line may end with a bare LF, Content-Length
+     * may be repeated, chunked encoding overrides Content-Length, and the number of lines is
+     * unlimited. */
     HTTP_TOLERANT
 };
 
 struct http_head {
-    struct view first_line;       /* without its end; data NULL: that is malformed */
-    struct view headers[HEADERS]; /* the first value of each; data NULL: not sent */
-    const char *repeated;         /* the name of a condition (If-Match ...) that came twice */
-    bool says_close;              /* in any Connection header */
+    struct view first_line;       /* without the line ending; data is NULL if malformed */
+    struct view headers[HEADERS]; /* the first value of each header; data is NULL if absent */
+    /* The name of a conditional header, such as If-Match, that was sent twice. */
+    const char *repeated;
+    bool says_close; /* a Connection header contains "close" */
     bool says_keep_alive;
     bool is_chunked;
-    uint64_t content_length; /* 0 if there is none */
+    uint64_t content_length; /* 0 if there is no Content-Length */
 };
 
-/* The reason for refusing a head. */
+/* The reason for rejecting a head. */
 struct http_fault {
     int status;
-    const char *text; /* static; NULL: there is no fault */
+    const char *text; /* a static string, or NULL if there is no error */
 };
 
-/* The size of the head at the front of `input`, with its empty line; 0: it is incomplete. The
- * search begins at *searched, which is 0 at first and moves on, so that a head which comes in
- * pieces is searched once. */
+/* Returns the size of the head at the start of `input`, including its empty line, or 0 if the head
+ * is incomplete. The search starts at *searched, which must initially be 0, and advances it, so
+ * that a head that arrives in pieces is searched only once. */
 size_t http_head_size(struct view input, size_t *searched);
 
-/* Parses a head of that size. After a fault *out has the lines before it. */
+/* Parses a head whose size http_head_size has determined. After an error, *out holds the lines
+ * before the error. */
 struct http_fault http_head_parse(struct view text, enum http_rules rules, struct http_head *out);
 
-/* Parses digits, with any number of zeros before them. False: no number, or one above `max`. */
+/* Parses a decimal number with any number of leading zeros. Returns false if the text is not a
+ * number, or the number exceeds `max`. */
 bool http_parse_number(struct view text, uint64_t max, uint64_t *out);
 
 struct http_request_line {
     struct view method, target, version;
 };
-/* Splits a first line at its first two spaces. A part that is missing is empty. */
+/* Splits a request line at its first two spaces. A missing part is empty. */
 struct http_request_line http_request_line_split(struct view line);
-/* Whether a target has only characters that are safe in a head: visible ASCII. */
+/* Returns whether the target contains only visible ASCII, and is therefore safe to put in a
+ * head. */
 bool http_target_is_safe(struct view target);
 
-/* 204 and 304 have none, whatever their head says. */
+/* Returns whether a response with this status has a body. 204 and 304 never do, whatever their
+ * headers say. */
 bool http_status_has_body(int status);
 
 #endif

@@ -1,8 +1,8 @@
-/* http_message.h -- whole requests and responses of HTTP/1.1, as members send them to each other:
- * short, and one on a connection.
+/* http_message.h -- parses the HTTP/1.1 requests and responses that members send to each other.
+ * These are short, and a connection carries only one.
  *
- * The functions have no state: call them with all bytes received so far, whenever more have
- * arrived. */
+ * The functions are stateless. Whenever more bytes arrive, call them with all bytes received so
+ * far. */
 #ifndef NET_HTTP_MESSAGE_H
 #define NET_HTTP_MESSAGE_H
 
@@ -13,28 +13,30 @@
 
 #define HTTP_INCOMPLETE 1
 
-/* The views of these two point into the input; size 0: none. */
+/* The views in these two structs point into the input, and are empty if the item is absent. */
 struct http_peer_request {
     struct view method;
-    struct view target;    /* "/" if it is no path, or not safe in a head */
-    struct view mac;       /* after "Raftd " in Authorization (secret.h) */
-    struct view etcd_urls; /* the peer URLs of an etcd member that has sent the request */
+    struct view target;    /* "/" if the target is not a path, or is not safe in a head */
+    struct view mac;       /* the value after "Raftd " in Authorization (secret.h) */
+    struct view etcd_urls; /* the sender's peer URLs, if it is an etcd member */
     struct view body;
 };
 struct http_answer {
     int status; /* 200 .. 599; interim responses (1xx) are skipped */
     struct view location;
-    struct view nonce; /* after "Raftd " in WWW-Authenticate */
+    struct view nonce; /* the value after "Raftd " in WWW-Authenticate */
 };
 
-/* 0, HTTP_INCOMPLETE, or ERR_MALFORMED, also for a body in chunks. Method and target are set in any
- * case. */
+/* Parses a request. Returns 0, HTTP_INCOMPLETE, or ERR_MALFORMED, which includes a chunked body.
+ * The method and the target are set in every case. */
 int http_request_parse(struct view raw, struct http_peer_request *out);
-/* Returns 0 if the response is complete, and sets *out and *body (reset first; its limit is at
- * least HTTP_ANSWER_BODY_MAX). HTTP_INCOMPLETE; ERR_MALFORMED: not HTTP, or beyond the limits.
- * `ended`: the server has closed the connection. */
+/* Parses a response. If it is complete, returns 0, sets *out, and replaces *body, whose limit must
+ * be at least HTTP_ANSWER_BODY_MAX. Otherwise returns HTTP_INCOMPLETE, or ERR_MALFORMED if the
+ * input is not HTTP or exceeds the limits. `ended` says that the server has closed the
+ * connection. */
 int http_answer_parse(struct view raw, bool ended, struct http_answer *out, struct bytes *body);
 
-bool http_is_target(struct view v); /* a path and query that are safe in a head */
+/* Returns whether `v` is a path and query that are safe to put in a head. */
+bool http_is_target(struct view v);
 
 #endif

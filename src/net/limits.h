@@ -36,7 +36,8 @@ _Static_assert((SECRET_TEXT_MAX + 2) * SECRET_KEYS_MAX < SECRET_FILE_MAX_BYTES, 
 
 /* ---- links between members ---- */
 
-#define ACCEPT_QUEUE_MAX        256  /* connections awaiting a greeting; more close the oldest */
+/* Connections that may await a greeting. Beyond this limit, the oldest is closed. */
+#define ACCEPT_QUEUE_MAX        256
 #define ACCEPT_QUEUE_TIMEOUT_MS 3000 /* timeout for the complete greeting */
 
 _Static_assert(RAFT_PEERS_MAX <= ACCEPT_QUEUE_MAX, "all peers can connect at once");
@@ -61,7 +62,7 @@ _Static_assert(1 + RAFT_APPEND_MAX <= LINK_PARTS_MAX, "an append has a part for 
 #define HTTP_REQUEST_MAX 4096
 /* Bytes of the body of another member's response. */
 #define HTTP_ANSWER_BODY_MAX 65536
-/* Bytes of such a response on the wire, including interim responses and chunk sizes. */
+/* Bytes of another member's response on the wire, including interim responses and chunk sizes. */
 #define HTTP_ANSWER_RAW_MAX (4 * HTTP_HEAD_MAX_BYTES + 4 * HTTP_ANSWER_BODY_MAX)
 /* Redirects that one call follows. */
 #define HTTP_REDIRECTS_MAX 5

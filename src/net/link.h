@@ -1,8 +1,8 @@
 /* link.h -- a connection between two members that carries frames (wire/frame.h).
  *
- * A link belongs to one thread; only link_interrupt may be called by others. The simulator replaces
- * link.c and link_handshake.c by an implementation of its own (tests/sim), so that it runs the same
- * tasks. */
+ * A link belongs to one thread, and other threads may call only link_interrupt. The simulator
+ * replaces link.c and link_handshake.c with its own implementation (tests/sim), so that it can run
+ * the real tasks. */
 #ifndef NET_LINK_H
 #define NET_LINK_H
 
@@ -14,57 +14,64 @@
 struct link;
 struct tls;
 
-/* Never NULL. If no descriptor was available, link_open and link_accept return ERR_NO_RESOURCES. */
+/* Creates a closed link, and never returns NULL. If no descriptor was available, link_open and
+ * link_accept later return ERR_NO_RESOURCES. */
 struct link *link_new(void);
-void link_free(struct link *l);  /* closes; NULL is fine */
-void link_close(struct link *l); /* it may be opened again; fine if it is closed */
+void link_free(struct link *l);  /* also closes the link; `l` may be NULL */
+void link_close(struct link *l); /* harmless if already closed; the link may be reopened */
 bool link_is_open(const struct link *l);
 
-/* Sets the secret for later connections; it is copied. A new link has none. */
+/* Copies the secret for use in later connections. A new link has no secret. */
 void link_set_secret(struct link *l, const struct secret *secret);
-/* link_open sends the current contents of *e in response to REFUSAL_CLUSTER. *e is not copied, and
- * must outlast the link. */
+/* Makes link_open send the current contents of *e in response to REFUSAL_CLUSTER. *e is not copied,
+ * and must outlive the link. */
 void link_set_expectation(struct link *l, const struct expectation *e);
 
-/* Connects, sends the hello and awaits the welcome. Any error closes the link. ERR_REFUSED: see
- * *refusal.
+/* Connects, sends the hello and waits for the welcome. Any error closes the link. On ERR_REFUSED,
+ * *refusal gives the reason.
  *
- * With a secret the other end must prove that it has it, too; without proof it can only refuse with
- * REFUSAL_SECRET. The next call then uses the next key of the secret, so that one common key is
- * enough. With peer TLS, a certificate that either end rejects also yields REFUSAL_SECRET. */
+ * If the link has a secret, the other end must prove that it has the secret too. Without that
+ * proof, the other end can only refuse with REFUSAL_SECRET. The next call then uses the secret's
+ * next key, so one common key is enough. With peer TLS, a certificate that either end rejects also
+ * yields REFUSAL_SECRET. */
 int link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
               struct refusal *refusal);
-/* The welcome of the last successful link_open; all zero before. */
+/* Returns the welcome from the last successful link_open, or all zeros if there has been none. */
 const struct welcome *link_welcomed(const struct link *l);
-/* As of socket_round_trip_us; 0 also if the link is closed. */
+/* Returns socket_round_trip_us for the link's socket, or 0 if the link is closed. */
 uint32_t link_round_trip_us(const struct link *l);
-/* Sends one frame with its payload in parts: at most LINK_PARTS_MAX, and FRAME_PAYLOAD_MAX bytes.
- * The time limit is timeout_ms plus the time at LINK_RATE_MIN for the frame and the bytes queued
- * before it. ERR_REFUSED: the other end has sent a refusal meanwhile (*refusal). Any error closes
- * the link. */
+/* Sends one frame, whose payload has at most LINK_PARTS_MAX parts and FRAME_PAYLOAD_MAX bytes. The
+ * time limit is timeout_ms, plus the time to send the frame and the bytes queued before it at
+ * LINK_RATE_MIN. Returns ERR_REFUSED and sets *refusal if the other end has sent a refusal in the
+ * meantime. Any error closes the link. */
 int link_send(struct link *l, enum frame_type type, struct iovec *parts, int count, int timeout_ms,
               struct refusal *refusal);
-/* The same in two steps, of which the first does not wait. LINK_UNSENT: the socket did not accept
- * everything; the parts must stay unchanged until link_send_rest has sent the rest. */
+/* These split link_send into two calls. link_send_now does not block, and returns LINK_UNSENT if
+ * the socket did not accept everything. The parts must then stay unchanged until link_send_rest has
+ * sent the rest. */
 #define LINK_UNSENT 1
 int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int count, struct refusal *refusal);
 int link_send_rest(struct link *l, int timeout_ms, struct refusal *refusal);
 
-/* Takes an accepted descriptor and reads the hello. `nonces`: from the accept queue
- * (accept_queue.h); NULL: none were exchanged. ERR_PERMISSION: the two secrets have no key in
- * common, or only one end has a secret; *hello is not set, and the other end was told. */
+/* Takes ownership of an accepted descriptor, and reads the hello. `nonces` comes from the accept
+ * queue (accept_queue.h), and is NULL if none were exchanged. Returns ERR_PERMISSION if the two
+ * secrets have no key in common, or only one end has a secret. In that case *hello is not set, and
+ * the other end has been notified. */
 int link_accept(struct link *l, int fd, const struct nonces *nonces, int timeout_ms, struct hello *hello);
-/* The same for a connection with peer TLS; takes over `tls`. ERR_PERMISSION: the certificate does
- * not name the host in the hello; see *why. */
+/* Like link_accept, for a connection with peer TLS. Takes ownership of `tls`. Returns
+ * ERR_PERMISSION and sets *why if the certificate does not name the host in the hello. */
 int link_accept_tls(struct link *l, int fd, struct tls *tls, int timeout_ms, struct hello *hello, struct why *why);
 int link_welcome(struct link *l, const struct welcome *w, int timeout_ms);
-void link_refuse(struct link *l, const struct refusal *r, int timeout_ms); /* and closes */
-/* Sends a REFUSAL_CLUSTER, reads the response and closes. *out is unchanged if there is none. */
+/* Also closes the link. */
+void link_refuse(struct link *l, const struct refusal *r, int timeout_ms);
+/* Sends a REFUSAL_CLUSTER, reads the response into *out, and closes the link. *out is unchanged if
+ * there is no response. */
 void link_refuse_cluster(struct link *l, const struct refusal *r, int timeout_ms, struct expectation *out);
 
-/* Receives the next frame; *payload is valid until the next call. timeout_ms is for its beginning
- * (< 0: no limit). The rest must come within LINK_FRAME_TIMEOUT_MS plus the time for its size at
- * LINK_RATE_MIN. ERR_IN_TRANSIT, ERR_CLOSED, ERR_TIMEOUT; all close the link. */
+/* Receives the next frame. *payload is valid until the next call. timeout_ms limits the wait for
+ * the start of the frame, and is negative for no limit. The rest must arrive within
+ * LINK_FRAME_TIMEOUT_MS plus the time for the frame's size at LINK_RATE_MIN. The errors are
+ * ERR_IN_TRANSIT, ERR_CLOSED and ERR_TIMEOUT, and each closes the link. */
 int link_receive(struct link *l, int timeout_ms, enum frame_type *type, struct view *payload);
 
 /* While a frame is incomplete, link_receive calls `report` after each period in which bytes have
@@ -76,11 +83,13 @@ struct link_progress {
 };
 void link_report_progress(struct link *l, struct link_progress progress);
 
-/* Any thread. The present wait and all later calls end with ERR_CLOSED, until link_reset. */
+/* Makes the link's current wait and all later calls fail with ERR_CLOSED, until link_reset. Any
+ * thread may call this function. */
 void link_interrupt(struct link *l);
-struct socket_wait link_wait(const struct link *l, int timeout_ms); /* a wait that it ends */
-/* Closes the link, ends the interruption, and asks again for a missing descriptor. For the owner,
- * while no other thread can interrupt the link. */
+/* Returns a socket wait with this timeout that link_interrupt also ends. */
+struct socket_wait link_wait(const struct link *l, int timeout_ms);
+/* Closes the link, clears the interruption, and retries to create a descriptor that link_new could
+ * not. Only the owner may call it, and only while no other thread can interrupt the link. */
 void link_reset(struct link *l);
 
 #endif

@@ -12,16 +12,17 @@
 #include "net/tls.h"
 #include "net/validity.h"
 
-/* The HTTP status with which such a port rejects a plaintext request. */
+/* The HTTP status with which a peer port that uses TLS rejects a plaintext request. */
 #define PEER_TLS_REQUIRED_STATUS 426
 
-/* Reads the files, and checks that peers with the same settings would accept the certificate for
- * the address `peer`. Its dates are not checked, but returned in *dates, for the chain including
- * the CA. *o must outlast all connections. ERR_INVALID, ERR_PERMISSION: see *why. */
+/* Loads the files, and checks that peers with the same settings would accept the certificate for
+ * the address `peer`. The validity period is not checked, but is returned in *dates, for the whole
+ * chain including the CA. *o must outlive all connections. On failure, sets *why and returns
+ * ERR_INVALID or ERR_PERMISSION. */
 int peer_tls_load(struct peer_tls_options *o, const char *peer, struct tls_context **out, struct validity *dates,
                   struct why *why);
-/* Takes over `c` for new connections. NULL disables peer TLS, and requires that no other thread
- * uses it. */
+/* Makes new connections use `c`, and takes ownership of it. NULL disables peer TLS, which is
+ * allowed only while no other thread uses it. */
 void peer_tls_use(struct tls_context *c);
 bool peer_tls_is_enabled(void);
 
@@ -29,10 +30,11 @@ bool peer_tls_is_enabled(void);
  * message, and must then call peer_tls_check_address. */
 struct tls *peer_tls_connect(int fd, const char *host);
 struct tls *peer_tls_accept(int fd);
-/* ERR_PERMISSION unless the other end's certificate names the host of `address` (HOST:PORT). */
+/* Returns ERR_PERMISSION unless the other end's certificate names the host of `address`
+ * (HOST:PORT). */
 int peer_tls_check_address(const struct tls *t, const char *address, struct why *why);
-/* If the connection failed during authentication, a static string with the cause and the next step.
- * Otherwise NULL. */
+/* Returns a static string with the cause and the remedy if the connection failed during
+ * authentication, and otherwise NULL. */
 const char *peer_tls_failure(const struct tls *t);
 
 #endif

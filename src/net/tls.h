@@ -8,85 +8,92 @@
 #include "net/certificate.h"
 #include "net/socket.h"
 
-/* Certificates and keys, shared by connections. A connection keeps those it was opened with, so the
- * context may be freed or replaced while it lives. */
+/* Certificates and keys that connections share. A connection keeps those that it was opened with,
+ * so the context may be freed or replaced while the connection exists. */
 struct tls_context;
 struct tls_files {
-    const char *certificate; /* PEM, followed by its chain; NULL: this side has none */
-    const char *key;         /* NULL: it is in `certificate` */
-    const char *ca;          /* tls_connect trusts these, roots or not; NULL: the system's */
-    /* In the place of `ca`, for tls_accept: clients are asked for a certificate of one of these
-     * CAs, roots or not. NULL: they are not asked. */
+    /* A PEM certificate followed by its chain; NULL if this end has none. */
+    const char *certificate;
+    const char *key; /* NULL if the key is in the `certificate` file */
+    /* The CAs, root or intermediate, that tls_connect trusts. NULL selects the system's CAs. */
+    const char *ca;
+    /* Replaces `ca` for tls_accept, which then requests a client certificate from one of these CAs,
+     * root or intermediate. If NULL, no client certificate is requested. */
     const char *client_ca;
     struct tls_policy policy; /* for tls_accept */
 };
-/* ERR_INVALID, ERR_PERMISSION (others can read the key): *why names the file and the reason. An
- * expired certificate is no error. */
+/* Loads the files. Returns ERR_INVALID, or ERR_PERMISSION if other users can read the key, and *why
+ * then gives the file and the reason. An expired certificate is not an error. */
 int tls_context_new(const struct tls_files *f, struct tls_context **out, struct why *why);
-void tls_context_free(struct tls_context *c); /* NULL is fine */
-/* When the first certificate of the chain ends that has no renewed form in it, in seconds since
- * 1970; 0: there is none. */
+void tls_context_free(struct tls_context *c); /* `c` may be NULL */
+/* Returns the earliest expiry time in the certificate chain, in seconds since 1970, or 0 if there
+ * is no certificate. A certificate is ignored if the chain also contains its renewed version. */
 int64_t tls_context_expiry(struct tls_context *c);
-/* Whether there is a certificate, and it names `host`: a name or an address. */
+/* Returns whether the context has a certificate that names `host`, which is a name or an
+ * address. */
 bool tls_context_is_for(const struct tls_context *c, const char *host);
-/* When the last certificate of the chain begins. There must be a certificate. */
+/* Returns the time from which all certificates of the chain are valid. The context must have a
+ * certificate. */
 int64_t tls_context_begin(struct tls_context *c);
-/* When the CAs of `ca` or `client_ca` end (net/validity.h); 0: there is none. */
+/* The earliest and latest expiry times of the CAs in `ca` or `client_ca` (net/validity.h), and the
+ * name of the CA that expires first. The times are 0 if there is no CA. */
 struct tls_ca_validity {
     int64_t first_end_s, last_end_s;
     struct shown_name first_name;
 };
 struct tls_ca_validity tls_context_ca_validity(const struct tls_context *c);
-/* Whether the CA of this valid certificate is one of `client_ca`. */
+/* Returns whether the CA of a valid client certificate is in `client_ca`. */
 bool tls_context_trusts(const struct tls_context *c, const struct certificate *client);
 
-/* For members: both ends prove that they have `key`, and show no certificates. TLS 1.3 alone. */
+/* A pre-shared key for connections between members, which requires TLS 1.3. Both ends prove that
+ * they have `key`, and present no certificates. */
 struct tls_psk {
     uint8_t key[32];
-    uint8_t identity[32]; /* of the connection; both ends must name the same */
+    uint8_t identity[32]; /* identifies the connection; must be the same at both ends */
 };
-/* *psk must stay until the handshakes are done. */
+/* Creates a context for a pre-shared key. *psk must stay valid until the handshakes have
+ * finished. */
 struct tls_context *tls_context_psk(struct tls_psk *psk);
 
-/* One connection, for one thread at a time. The socket stays the caller's, who closes it after
- * tls_free. */
+/* One TLS connection, for use by one thread at a time. The caller still owns the socket, and closes
+ * it after tls_free. */
 struct tls;
 struct tls *tls_accept(struct tls_context *c, int fd);
-/* The other end's certificate must be valid, and for `host`: a name or an address; NULL: with a
- * shared key. */
+/* Starts a client connection. The other end's certificate must be valid for `host`, which is a name
+ * or an address. With a pre-shared key, `host` is NULL. */
 struct tls *tls_connect(struct tls_context *c, int fd, const char *host);
-void tls_free(struct tls *t); /* NULL is fine */
+void tls_free(struct tls *t); /* `t` may be NULL */
 
-/* Return at once: the number of bytes (at least 1), or
+/* These functions do not block. They return the number of bytes (at least 1), or an error:
  *
- * ERR_TIMEOUT   the socket has to become ready first, for tls_awaits: POLLIN or POLLOUT. Repeat a
- *               write with the same bytes, which may have moved, and maybe more after them
- * ERR_CLOSED    the other end has said that nothing follows (close_notify)
- * ERR_IO        the connection ended without that
- * ERR_MALFORMED the other end does not speak TLS
- * ERR_REFUSED   a certificate that is not accepted, or an alert
+ * ERR_TIMEOUT   wait until the socket is ready for tls_awaits (POLLIN or POLLOUT). Then repeat a
+ *               write with the same bytes, which may have moved and may be followed by more
+ * ERR_CLOSED    the other end has sent close_notify
+ * ERR_IO        the connection ended without close_notify
+ * ERR_MALFORMED the other end does not use TLS
+ * ERR_REFUSED   a certificate was rejected, or an alert was received
  *
- * tls_fault has the reason of the last three. The first calls make the handshake. A read takes at
- * most one record (16 KB): read until ERR_TIMEOUT, or until tls_pending is 0, before waiting.
- * `size` is below 2 GB. */
+ * tls_fault gives the reason for the last three errors. The first calls perform the handshake. A
+ * read returns at most one record (16 KB), so before waiting, read until ERR_TIMEOUT or until
+ * tls_pending is 0. `size` must be below 2 GB. */
 int tls_read(struct tls *t, void *data, size_t size);
 int tls_peek(struct tls *t, void *data, size_t size); /* leaves the bytes for the next read */
 int tls_write(struct tls *t, const void *data, size_t size);
-int tls_handshake(struct tls *t); /* without data: 0 when it is done */
-/* Makes the whole handshake, and waits for the socket `fd` as long as `w` allows. */
+int tls_handshake(struct tls *t); /* only performs the handshake; returns 0 when it is done */
+/* Performs the whole handshake, waiting for the socket `fd` as long as `w` allows. */
 int tls_handshake_all(struct tls *t, int fd, struct socket_wait w);
-/* Once the handshake is done: the certificate of the client, which the caller frees. NULL: it has
- * shown none, or it has been taken. */
+/* Returns the client's certificate after the handshake, and the caller frees it. Returns NULL if
+ * the client presented none, or if it has already been taken. */
 struct certificate *tls_take_certificate(struct tls *t);
 short tls_awaits(const struct tls *t);
-/* After a read: 0 if the socket was emptied, too, so that it announces what comes next. */
+/* Returns 0 after a read if no input is buffered, so that it is safe to wait for the socket. */
 size_t tls_pending(const struct tls *t);
-/* Sends close_notify, without waiting. The other end may still send. */
+/* Sends close_notify without blocking. The other end may still send. */
 void tls_finish(struct tls *t);
-const char *tls_fault(const struct tls *t); /* a static text; NULL: there was none */
+const char *tls_fault(const struct tls *t); /* a static error message, or NULL */
 
-/* As socket_read_some and socket_write_now on `fd`, with TLS unless t is NULL. tls_write_all waits
- * until everything is written, and changes the iovecs. */
+/* Like socket_read_some and socket_write_now on `fd`, but with TLS unless `t` is NULL.
+ * tls_write_all waits until everything is written, and modifies the iovecs. */
 int tls_read_some(struct tls *t, int fd, void *data, size_t size, struct socket_wait w, size_t *got);
 int tls_write_now(struct tls *t, int fd, struct iovec **parts, int *count);
 int tls_write_all(struct tls *t, int fd, struct iovec *parts, int count, struct socket_wait w);

@@ -9,19 +9,19 @@
 struct tls {
     SSL *ssl;
     short awaits;
-    uint32_t written; /* records */
+    uint32_t written; /* the number of records written */
     const char *fault;
-    int reason;                      /* OpenSSL's SSL_R_* for the fault, or 0 */
-    struct certificate *certificate; /* of the client, until it is taken */
+    int reason;                      /* OpenSSL's SSL_R_* code for `fault`, or 0 */
+    struct certificate *certificate; /* the client's, until tls_take_certificate */
 };
 
 SSL_CTX *tls_new_ssl_context(int lowest_version);
-/* Error messages call the key file `key_label`. */
+/* Loads the certificate and its key. Error messages refer to the key file as `key_label`. */
 int tls_load_pair(SSL_CTX *ssl, const struct tls_files *f, const char *key_label, struct why *why);
 struct tls_ca_option {
     const char *label, *how_to_revoke; /* for error messages */
 };
-/* ERR_INVALID, also if the file contains a revocation list. */
+/* Loads a CA file. Returns ERR_INVALID if the file is unusable or contains a revocation list. */
 int tls_load_ca(SSL_CTX *ssl, const char *path, struct tls_ca_option option, struct why *why);
 
 #endif

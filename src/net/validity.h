@@ -1,7 +1,8 @@
-/* validity.h -- when the certificates of a chain, or the CAs of a file, begin and end.
+/* validity.h -- computes the validity periods of the certificates in a chain or a CA file.
  *
- * Certificates with the same name and key are forms of one CA, and any can stand for it. So
- * it begins with the first of them and ends with the last. Times are in seconds since 1970. */
+ * Certificates with the same name and key are versions of one CA, and any of them can represent it.
+ * The CA is therefore valid from the earliest start to the latest expiry of its versions. Times are
+ * in seconds since 1970. */
 #ifndef NET_VALIDITY_H
 #define NET_VALIDITY_H
 
@@ -12,7 +13,8 @@
 struct validity {
     int64_t begin_s, end_s;
 };
-/* Of `x` with its other forms in `all`, which may be NULL. */
+/* Returns the validity period of `x`, extended by its other versions in `all`, which may be
+ * NULL. */
 struct validity validity_of(const X509 *x, const STACK_OF(X509) * all);
 
 static inline bool validity_includes(struct validity v, int64_t time_s)
