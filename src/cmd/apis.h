@@ -1,5 +1,6 @@
-/* apis.h -- puts the HTTP API and etcd's API on the ports of one HTTP server. The three do not
- * know each other's insides, so this is the one place that names them all. */
+/* apis.h -- serves the HTTP API and the etcd API on the ports of one HTTP server. The server and
+ * the two APIs do not know each other's internals, so this is the only module that refers to all
+ * three. */
 #ifndef CMD_APIS_H
 #define CMD_APIS_H
 
@@ -16,20 +17,21 @@
 #include "server/service/service.h"
 
 struct apis_options {
-    const char *bind; /* "": every address */
+    const char *bind; /* "" means all addresses */
     uint16_t port;
     const struct endpoint *endpoints; /* if there are any, they replace `bind` and `port` */
     unsigned endpoint_count;
-    enum profile profile; /* of that port; only raftd's own has etcd's API */
+    enum profile profile; /* the client port's profile; only raftd's own includes the etcd API */
     const char *admin_bind;
-    uint16_t admin_port;    /* with the administrative routes alone; 0: none */
-    struct address metrics; /* of -metrics. Host "": every address; port 0: none */
+    uint16_t admin_port;    /* serves only the administrative routes; 0 for none */
+    struct address metrics; /* the -metrics address; host "" means all addresses, and port 0 none */
     unsigned workers;
     struct http_limits limits;
-    struct tls_context *tls; /* it is taken over, also if the start fails; NULL: plain HTTP */
-    struct users *users;     /* it must outlast the APIs */
+    /* Ownership passes to apis_start, even if the start fails. NULL disables TLS. */
+    struct tls_context *tls;
+    struct users *users; /* must outlive the APIs */
     struct api_options api;
-    /* Called when the ports are bound; connections wait until it returns 0. NULL: none. */
+    /* If not NULL, called once the ports are bound. Connections wait until it has returned 0. */
     int (*before_serving)(struct node *node);
 };
 
@@ -41,8 +43,9 @@ struct apis {
     struct api_port client_port, admin_port, metrics_port;
 };
 
-/* Starts to listen and to answer. ERR_IN_USE and other errors, with *why. */
+/* Opens the ports and starts serving. On failure, sets *why and returns ERR_IN_USE or another
+ * error. */
 int apis_start(const struct apis_options *o, struct node *node, struct apis **out, struct why *why);
-void apis_stop(struct apis *a); /* joins all threads, and frees all; NULL is fine */
+void apis_stop(struct apis *a); /* joins all threads and frees everything; `a` may be NULL */
 
 #endif

@@ -1,6 +1,6 @@
-/* file_watch.h -- notices that files were renewed on disk: rewritten, replaced, or exchanged by way
- * of a link, as Kubernetes and certbot do. It compares what stat tells, because inotify follows
- * neither a swap of links nor a network file system. For one thread. */
+/* file_watch.h -- detects that files have been rewritten, replaced, or swapped through a symbolic
+ * link, as Kubernetes and certbot do. It compares stat(2) results, because inotify follows neither
+ * a link swap nor a network file system. A file_watch is for use by one thread. */
 #ifndef CMD_FILE_WATCH_H
 #define CMD_FILE_WATCH_H
 
@@ -11,15 +11,17 @@
 
 /* Files that are read together. */
 struct file_watch {
-    const char *paths[FILE_WATCH_PATHS]; /* NULL: none */
-    uint64_t read_stamp;                 /* of the files when they were last read */
-    uint64_t seen_stamp;                 /* at the last look */
+    const char *paths[FILE_WATCH_PATHS]; /* unused elements are NULL */
+    uint64_t read_stamp;                 /* the files' stat fingerprint when last read */
+    uint64_t seen_stamp;                 /* the fingerprint at the last poll */
     uint64_t seen_since_ms;
 };
 
-/* Call it before the files are read, so that a change meanwhile is not missed. */
+/* Records the files' current state. Call it before reading them, so that a change during the read
+ * is not missed. */
 void file_watch_note_read(struct file_watch *w);
-/* Whether the files differ from those that were read, and have settled. Call it often. */
+/* Returns whether the files have changed since they were read, and have then been stable for
+ * FILE_WATCH_SETTLE_MS. Call it periodically. */
 bool file_watch_is_renewed(struct file_watch *w, uint64_t now_ms);
 
 #endif

@@ -30,7 +30,8 @@
  * be noticed only after a holiday. */
 #define BACKUP_KEEP_DAILY  7
 #define BACKUP_KEEP_WEEKLY 4
-/* Maximum for each of the three counts. Every backup and GET /backups lists the whole directory. */
+/* Maximum for -backup-keep, and for the daily and weekly counts. Every backup and GET /backups
+ * lists the whole directory. */
 #define BACKUP_KEEP_MAX 10000
 /* Entries between raftexample's snapshots, and entries kept after a snapshot. */
 #define RAFTEXAMPLE_SNAPSHOT_ENTRIES 10000
@@ -59,15 +60,15 @@ _Static_assert(2 * (RAFT_MEMBERS_MAX - 1) < HTTP_OTHER_FILES,
 
 /* Longest shutdown, as guaranteed by raftd(8). */
 #define STOP_MS 5000
-/* Total time for the first three steps: transferring leadership, waiting until no client has
- * connected for STOP_QUIET_MS, and waiting for the requests in progress. */
+/* Total time for the first three shutdown steps: transferring leadership, waiting until no client
+ * has connected for STOP_QUIET_MS, and waiting for the requests in progress. */
 #define STOP_DRAIN_MS 3000
-/* Timeouts of the first and the second step. */
+/* Timeouts for transferring leadership, and for waiting until clients stop connecting. */
 #define STOP_HAND_OVER_MS 1200
 #define STOP_RETIRE_MS    1000
 /* Quiet period. Other members still redirect clients to a leader that has just stepped down. */
 #define STOP_QUIET_MS 300
-/* Time after these steps for the responses to reach their clients. */
+/* Time after the first three steps for the responses to reach their clients. */
 #define STOP_LAST_ANSWERS_MS 1000
 /* Time after which an unfinished shutdown is attributed to a hung disk (stop_guard.h). */
 #define STOP_GIVE_UP_MS        30000
@@ -97,9 +98,9 @@ _Static_assert(FILES_LOOK_MS < 1000 && START_INVITED_MS < 1000, "they are given 
  * is fixed because glibc raises it when the first such block is freed, and then takes such blocks
  * from the heap and clears them. */
 #define MMAP_THRESHOLD_BYTES (128 << 10)
-/* The threshold once the stores are open. A value of a megabyte is allocated a dozen times on its
- * way through the members. Mapping, clearing and unmapping each block took more than half of the
- * time of a PUT. */
+/* The mmap threshold once the stores are open. A value of a megabyte is allocated a dozen times on
+ * its way through the members. Mapping, clearing and unmapping each block took more than half of
+ * the time of a PUT. */
 #define MMAP_OPEN_BYTES (8 << 20)
 /* Free heap that is kept before memory is returned to the kernel. Values of a megabyte are as fast
  * with 6 MB as with 16. */
@@ -111,7 +112,7 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come 
 
 /* Bytes of address space for log and store, unless they are larger. */
 #define OFFLINE_MAX_SIZE ((uint64_t)256 << 30)
-/* Store readers. */
+/* Concurrent readers of the store. */
 #define OFFLINE_READERS 8
 /* Entries that are applied in one transaction, and their bytes. */
 #define RECOVER_BATCH_ENTRIES 128u
@@ -125,7 +126,7 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come 
 #define ETCD_FILE_QUIET_BYTES (8u << 20)
 /* Progress per output line, unless stderr is a terminal, where a single line is updated. */
 #define ETCD_FILE_PERCENT_PER_LINE 10u
-/* Records over a raftd limit that are listed, and the bytes shown of each key. */
+/* Number of records exceeding a raftd limit that are listed, and the bytes shown of each key. */
 #define ETCD_FILE_EXCESSES_SHOWN 20u
 #define ETCD_FILE_KEY_SHOWN      100u
 
@@ -134,26 +135,27 @@ _Static_assert(SORTER_PAIR_MAX < ETCD_FILE_SORT_BYTES, "the memory for sorting h
 /* ---- raftd dev ---- */
 
 #define DEV_MEMBERS_INITIAL  3    /* a, b and c */
-#define DEV_MEMBERS_MAX      5    /* d and e can be added */
+#define DEV_MEMBERS_MAX      5    /* members d and e can be added */
 #define DEV_CALL_MS          7000 /* timeout for a request to a member, which responds within 5 s */
 #define DEV_CONNECT_MS       1000 /* timeout for testing whether a port is open */
 #define DEV_LISTEN_LOOK_MS   10   /* poll interval until a member listens */
-#define DEV_LISTEN_LOOKS_MAX 1000 /* maximum number of these polls */
+#define DEV_LISTEN_LOOKS_MAX 1000 /* maximum number of polls until a member listens */
 #define DEV_TURN_MS          50   /* poll interval for the logs */
-#define DEV_HELP_TURN        30   /* turn that prints the help, after the startup log lines */
-#define DEV_PACKETS_A_TURN   64   /* read from the channel before the network runs again */
+#define DEV_HELP_TURN        30   /* the turn that prints the help, after the startup logs */
+#define DEV_PACKETS_A_TURN   64   /* channel packets read before the network runs again */
 #define DEV_LINE_MAX         200  /* bytes of a command */
 
-#define NETWORK_CONNECTIONS_MAX 128         /* between members; more are closed */
-#define NETWORK_READ_BYTES      (64u << 10) /* per read */
-#define NETWORK_QUEUE_BYTES     (8u << 20)  /* per direction; then the sender has to wait */
+#define NETWORK_CONNECTIONS_MAX 128         /* member connections; further ones are closed */
+#define NETWORK_READ_BYTES      (64u << 10) /* bytes per read */
+#define NETWORK_QUEUE_BYTES     (8u << 20)  /* per direction; a full queue blocks the sender */
 
-#define LESSON_PORT_OFFSET   20000      /* from the first client port */
+#define LESSON_PORT_OFFSET   20000      /* added to the first client port */
 #define LESSON_VIEWERS_MAX   4          /* open pages; a browser allows six connections to a port */
-#define LESSON_THREADS       "16"       /* for the viewers and their commands */
-#define LESSON_BACKLOG_BYTES (8u << 20) /* of unsent steps; then the viewer must reconnect */
+#define LESSON_THREADS       "16"       /* threads for the viewers and their commands */
+#define LESSON_BACKLOG_BYTES (8u << 20) /* unsent steps at which a viewer must reconnect */
 #define LESSON_SEND_MS       40         /* interval at which a viewer is sent the new steps */
-#define LESSON_LOG_ENTRIES   12         /* terms in a step; COLUMNS in lesson/logs.js */
+/* Log entries whose terms a step includes. Must match COLUMNS in lesson/logs.js. */
+#define LESSON_LOG_ENTRIES 12
 /* Link latency is this fraction of the election timeout. Messages are slow enough to see, and a
  * round trip is still shorter than the heartbeat interval. */
 #define LESSON_LATENCY_PART 8

@@ -1,6 +1,6 @@
-/* stop_guard.h -- ends the process if a member takes too long to close.
+/* stop_guard.h -- ends the process if a member takes too long to shut down.
  *
- * A thread in a call on a disk that hangs cannot be joined. To end without it is as safe as a
+ * A thread that is blocked on a hung disk cannot be joined. Exiting without it is as safe as a
  * crash. */
 #ifndef CMD_STOP_GUARD_H
 #define CMD_STOP_GUARD_H
@@ -11,12 +11,14 @@
 #include "base/thread.h"
 
 struct stop_guard {
-    bool has_thread; /* if none can be started, the stop is not guarded */
+    /* False if the thread could not be started, which leaves the shutdown unguarded. */
+    bool has_thread;
     pthread_t thread;
     sem_t ended;
 };
 
-/* Unless stop_guard_end follows within STOP_GIVE_UP_MS, the process ends with EXIT_FAILURE. */
+/* Starts the guard. Unless stop_guard_end is called within STOP_GIVE_UP_MS, the process exits with
+ * EXIT_FAILURE. */
 void stop_guard_begin(struct stop_guard *g);
 void stop_guard_end(struct stop_guard *g);
 

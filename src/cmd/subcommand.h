@@ -7,42 +7,44 @@
 
 #include "base/err.h"
 
-/* argv begins with the command's name. They return the exit status: 0, 1 with a line on stderr or,
- * for each error that verify or replay finds, on stdout, or SUBCOMMAND_USAGE. */
+/* The entry points. argv begins with the command's name. Each returns the exit status: 0, 1 or
+ * SUBCOMMAND_USAGE. With status 1, the error is printed to stderr, except that verify and replay
+ * print each problem that they find to stdout. */
 int dev_main(int argc, char **argv);
 int recover_main(int argc, char **argv);
 int replay_main(int argc, char **argv);
 int restore_main(int argc, char **argv);
 int verify_main(int argc, char **argv);
 
-#define SUBCOMMAND_USAGE         64 /* exit status for wrong usage */
+#define SUBCOMMAND_USAGE         64 /* the exit status for a usage error */
 #define SUBCOMMAND_OPTIONS_MAX   4
 #define SUBCOMMAND_ARGUMENTS_MAX 2
 
 struct suboption {
     const char *name;
-    const char *argument; /* NULL: a flag */
+    const char *argument; /* the argument's name in -help; NULL for a flag */
     const char *text;
-    bool *flag;            /* set by a flag */
-    const char **text_out; /* set by an option with an argument */
+    bool *flag;            /* where to store a flag */
+    const char **text_out; /* where to store an option's argument */
 };
 
 struct subcommand {
     const char *name;                                     /* "recover" */
     const char *usage;                                    /* "[options] DATADIR" */
     const char *about;                                    /* one or two sentences */
-    struct suboption options[SUBCOMMAND_OPTIONS_MAX + 1]; /* the last one has no name */
-    const char *operands[SUBCOMMAND_ARGUMENTS_MAX + 1];   /* names of the operands, then NULL */
+    struct suboption options[SUBCOMMAND_OPTIONS_MAX + 1]; /* ends with an option that has no name */
+    const char *operands[SUBCOMMAND_ARGUMENTS_MAX + 1];   /* the operands' names; NULL-terminated */
 };
 
-/* Parses the options and sets `arguments`, one for each operand. Returns SUBCOMMAND_RUNS, or the
- * exit status: -help was given, and is printed, or a line on stderr has the error. */
+/* subcommand_parse parses the options, and sets one element of `arguments` for each operand. It
+ * returns SUBCOMMAND_RUNS if the command should run. Otherwise it has printed the help or an error,
+ * and returns the exit status. */
 #define SUBCOMMAND_RUNS (-1)
 int subcommand_parse(const struct subcommand *c, int argc, char **argv, const char **arguments);
 
-/* ERR_INVALID if the word given as DATADIR is a command of etcdctl, consul or systemctl, or one of
- * raftd's with at most one wrong letter, and no data directory has that name. *why has a
- * suggestion. */
+/* Returns ERR_INVALID if the word given as DATADIR looks like a command, and no data directory has
+ * that name. This covers the commands of etcdctl, consul and systemctl, and raftd's own with at
+ * most one wrong letter. *why then has a suggestion. */
 int subcommand_check_datadir(const char *word, struct why *why);
 
 #endif

@@ -1,5 +1,5 @@
-/* tls_facts.h -- dates and names of the certificates that are in use, and the conditions that
- * follow from them as time passes. For the main thread. */
+/* tls_facts.h -- the validity periods and names of the certificates in use, and the conditions that
+ * result from them as time passes. Only the main thread may call these functions. */
 #ifndef CMD_TLS_FACTS_H
 #define CMD_TLS_FACTS_H
 
@@ -12,18 +12,19 @@
 #include "net/validity.h"
 #include "server/node.h"
 
-/* Times are in seconds since 1970, and 0 if there is no such file. */
+/* Times are in seconds since 1970, and are 0 if the corresponding file is not configured. */
 struct tls_facts {
-    struct validity dates; /* of the certificate with its chain */
+    struct validity dates; /* the validity period of the certificate and its chain */
     bool is_for_other_host;
     struct tls_ca_validity of_clients, of_members;
 };
 
-/* `server` has -tls-cert and -tls-client-ca, `trust` has -tls-ca. Either may be NULL. */
+/* Collects the information. `server` holds -tls-cert and -tls-client-ca, and `trust` holds -tls-ca.
+ * Either may be NULL. */
 struct tls_facts tls_facts_of(const struct options *o, struct tls_context *server, const struct tls_context *trust);
-/* Raises and clears the conditions. */
+/* Raises or clears the node's conditions about these certificates. */
 void tls_facts_report(const struct tls_facts *f, const struct options *o, int64_t now_s, struct node *n);
-/* The same for -peer-cert, whose dates include those of its CA. */
+/* Like tls_facts_report, for -peer-cert. `dates` also covers the certificate's CA. */
 void tls_facts_report_peer(struct validity dates, const char *path, int64_t now_s, struct node *n);
 
 static inline struct timestamp tls_facts_time(int64_t time_s)

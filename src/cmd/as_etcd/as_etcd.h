@@ -11,7 +11,7 @@
 #include "cmd/as_etcd/flags.h"
 #include "store/disk/file.h"
 
-/* The options point into this, so it must outlast the server. */
+/* The options point into this struct, so it must outlive the server. */
 struct as_etcd {
     struct flags flags;
     char etcd_dir[PATH_MAX], datadir[PATH_MAX];
@@ -21,14 +21,14 @@ struct as_etcd {
     char members[OPTIONS_JOIN_MAX];
     bool has_http_peer_url, has_https_peer_url;
     bool is_restored;     /* raftd restore created the member */
-    struct bytes ignored; /* the flags without effect, each after a space */
+    struct bytes ignored; /* the flags that have no effect, each preceded by a space */
 };
 
-/* etcd's arguments within argv, or NULL if the program is not started as etcd. */
+/* Returns etcd's arguments within argv, or NULL if the program was not started as etcd. */
 char **as_etcd_arguments(int argc, char **argv);
 struct as_etcd *as_etcd_new(void);
 void as_etcd_free(struct as_etcd *e);
-/* Like options_parse. Changes no files. */
+/* Like options_parse, for etcd's arguments. Changes no files. */
 int as_etcd_parse(struct as_etcd *e, char *const *words, struct options *o, struct why *why);
 void as_etcd_print_help(void);
 void as_etcd_print_version(void);
@@ -39,8 +39,9 @@ int as_etcd_prepare(const struct as_etcd *e, const struct options *o, struct why
 int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why);
 int as_etcd_translate_urls(struct as_etcd *e, struct options *o, struct why *why);
 
-#define AS_ETCD_SUBDIRECTORY "raftd-data" /* of --data-dir, for raftd's files */
-/* For the offline commands: raftd's data directory if `path` is such a --data-dir, else `path`. */
+#define AS_ETCD_SUBDIRECTORY "raftd-data" /* holds raftd's files within --data-dir */
+/* Returns raftd's data directory if `path` is a --data-dir that contains one, and otherwise `path`.
+ * The offline commands use this. */
 struct path as_etcd_find_datadir(const char *path);
 
 #endif

@@ -5,18 +5,19 @@
 
 #include "base/err.h"
 
-/* In a data directory that was imported: the checksum of etcd's files. */
+/* The file in an imported data directory that holds the checksum of etcd's files. */
 #define ETCD_TAKEOVER_FILE "/etcd-checksum"
 
 struct etcd_takeover {
     const char *etcd_dir; /* --data-dir */
-    const char *wal_dir;  /* --wal-dir; NULL: the default */
+    const char *wal_dir;  /* --wal-dir, or NULL for the default */
     const char *datadir;  /* raftd's data directory */
-    const char *name;     /* of the member */
+    const char *name;     /* the member's name */
 };
 
-/* Call this at every start, before opening `datadir`. It does nothing if etcd has no files, and
- * never changes them. After success, etcd's database stays locked until the process exits. */
+/* Imports or verifies etcd's files, if there are any, and never changes them. Call it at every
+ * start, before opening `datadir`. After success, etcd's database stays locked until the process
+ * exits. */
 int etcd_takeover(const struct etcd_takeover *t, struct why *why);
 
 #endif

@@ -7,16 +7,16 @@
 #include "base/err.h"
 
 enum flag_use {
-    FLAG_OPTION,  /* its value is passed to a raftd option */
-    FLAG_DERIVED, /* translate.c or urls.c interprets it */
-    FLAG_IGNORED, /* it only tunes etcd */
-    FLAG_REFUSED  /* ignoring it would weaken security or change the cluster */
+    FLAG_OPTION,  /* the value is passed to a raftd option */
+    FLAG_DERIVED, /* translate.c or urls.c interprets the value */
+    FLAG_IGNORED, /* the flag only tunes etcd */
+    FLAG_REFUSED  /* ignoring the flag would weaken security or change the cluster */
 };
 
 struct flag {
     enum flag_use use;
     const char *name;
-    const char *text;    /* FLAG_OPTION: the raftd option; FLAG_REFUSED: the alternative */
+    const char *text;    /* the raftd option (FLAG_OPTION), or the alternative (FLAG_REFUSED) */
     const char *neutral; /* a value that means the same as omitting the flag, or NULL */
     bool is_boolean;
 };
@@ -24,18 +24,19 @@ struct flag {
 extern const struct flag flags_table[]; /* ends with a row that has no name */
 
 struct flags {
-    char **values;        /* one for each row; NULL: omitted, empty, neutral or false */
-    struct bytes unknown; /* unknown variables and configuration keys, each after a space */
+    char **values;        /* one per table row; NULL if omitted, empty, neutral or false */
+    struct bytes unknown; /* unknown variables and configuration keys, each preceded by a space */
 };
 
 void flags_init(struct flags *f);
 void flags_clear(struct flags *f);
-/* Accepts each name with or without the prefix "experimental-". NULL: there is no such flag. */
+/* Returns the flag with this name, with or without the prefix "experimental-", or NULL. */
 const struct flag *flags_find(struct view name);
 const char *flags_get(const struct flags *f, const char *name); /* the name must be in the table */
 void flags_note_unknown(struct flags *f, struct view name);
 
-/* These return ERR_INVALID and explain the error in *why. A later value replaces an earlier one. */
+/* These set flag values, and a later value replaces an earlier one. On error, they return
+ * ERR_INVALID and set *why. */
 int flags_set(struct flags *f, const struct flag *flag, struct view value, struct why *why);
 int flags_read_command_line(struct flags *f, char *const *words, struct why *why);
 int flags_read_environment(struct flags *f, struct why *why);

@@ -1,6 +1,5 @@
-/* etcd_file.h -- what raftd restore and raftd verify share for a snapshot of etcd
- * (etcd_files/import.h): getting at the file, the lines of progress, and the report of what is
- * left out. */
+/* etcd_file.h -- code that raftd restore and raftd verify share for an etcd snapshot
+ * (etcd_files/import.h): opening the file, printing progress, and reporting what is left out. */
 #ifndef CMD_ETCD_FILE_H
 #define CMD_ETCD_FILE_H
 
@@ -9,26 +8,29 @@
 #include "etcd_files/import.h"
 
 struct etcd_file_source {
-    const char *name; /* for messages */
+    const char *name; /* the name to use in messages */
     FILE *stream;
-    struct reader *peeked; /* of the stream; nothing is taken from it yet */
-    const char *scratch;   /* for file_create_nameless */
+    struct reader *peeked; /* a reader of `stream` that has not consumed anything yet */
+    const char *scratch;   /* the location to pass to file_create_nameless */
 };
 
 struct etcd_file;
 
-/* Reads the file up to the header of its dump. Errors are those of its reader. Progress, and the
- * keys beyond the limits, go to stderr. The source stays the caller's. */
+/* Opens the snapshot as a dump, and reads up to the dump's header. Errors are reported through
+ * etcd_file_reader. Progress, and any keys that exceed raftd's limits, are printed to stderr. The
+ * caller still owns the source. */
 struct etcd_file *etcd_file_open(const struct etcd_file_source *source);
-void etcd_file_close(struct etcd_file *f); /* NULL is fine */
+void etcd_file_close(struct etcd_file *f); /* `f` may be NULL */
 struct reader *etcd_file_reader(struct etcd_file *f);
 
-/* When the reading is over, and before anything else is printed. */
+/* Returns a summary of the import. Call it when reading has ended, before printing anything
+ * else. */
 const struct import_facts *etcd_file_finish(struct etcd_file *f);
-/* Prints what a restore leaves out, and what the user has to know. */
+/* Prints what a restore leaves out, and other information that the user needs. */
 void etcd_file_print_notes(const struct import_facts *facts);
 
-/* Whether that is the data directory of an etcd. Then a line on stderr names the file to take. */
+/* Returns whether `path` is an etcd data directory. If so, prints a line to stderr that names the
+ * file to use instead. */
 bool etcd_file_refuse_directory(const char *path);
 
 #endif

@@ -1,4 +1,4 @@
-/* restore.h -- the part of raftd restore that the takeover of etcd's data directory shares. */
+/* restore.h -- the part of raftd restore that is also used to take over etcd's data directory. */
 #ifndef CMD_RESTORE_H
 #define CMD_RESTORE_H
 

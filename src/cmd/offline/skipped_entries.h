@@ -6,13 +6,14 @@
 #include "base/err.h"
 #include "store/log/log_store.h"
 
-/* Writes those of entry `failed` to DIRECTORY/failed.jsonl, and those of the later entries up to
- * `last` to DIRECTORY/later.jsonl, durably. No entry is applied for that, so conditions count as
- * met. Prints a line for each effect that the files cannot have, and the command to import. */
+/* Durably writes the keys and values of the entry `failed` to DIRECTORY/failed.jsonl, and those of
+ * the later entries up to `last` to DIRECTORY/later.jsonl. The entries are not applied, so their
+ * conditions are assumed to hold. Prints a line for each effect that the files cannot represent,
+ * and the command that imports the files. */
 int skipped_entries_save(struct log_store *log, raft_index failed, raft_index last, const char *directory,
                          struct why *why);
-/* Likewise writes those of the entries in a non-empty, ascending list to
- * DIRECTORY/uncertain.jsonl. */
+/* Like skipped_entries_save, but writes the entries in `indexes` to DIRECTORY/uncertain.jsonl. The
+ * list must be non-empty and ascending. */
 int skipped_entries_save_uncertain(struct log_store *log, const raft_index *indexes, size_t count,
                                    const char *directory, struct why *why);
 

@@ -10,26 +10,26 @@
 #define MIB ((uint64_t)1 << 20)
 #define GIB ((uint64_t)1 << 30)
 
-/* The field of an option in struct options is a const char * for KIND_TEXT, a bool for KIND_FLAG,
- * and else a uint64_t. */
-/* In KIND_TIME a number alone is in milliseconds. KIND_LONG_TIME needs a unit. */
+/* An option's field in struct options is a const char * for KIND_TEXT, a bool for KIND_FLAG, and
+ * otherwise a uint64_t. */
+/* For KIND_TIME, a number without a unit is in milliseconds. KIND_LONG_TIME requires a unit. */
 enum option_kind { KIND_TEXT, KIND_NUMBER, KIND_SIZE, KIND_TIME, KIND_LONG_TIME, KIND_FLAG };
 
-/* The default of a number for which 0 is a value, until the options are completed. */
+/* Marks a numeric option as not given, until options_complete, if 0 is a valid value for it. */
 #define OPTION_UNSET UINT64_MAX
 
 struct option {
-    unsigned profiles; /* a bit for each that has the option */
+    unsigned profiles; /* one bit for each profile that has the option */
     enum option_kind kind;
     const char *name;
-    size_t offset;        /* in struct options */
-    const char *argument; /* for -help; NULL: a flag */
+    size_t offset;        /* the field's offset in struct options */
+    const char *argument; /* the argument's name in -help; NULL for a flag */
     uint64_t min, max, default_value;
-    const char *text, *alias; /* the alias may be NULL */
-    const char *default_text; /* the default of a text, or how -help shows that of a number */
+    const char *text, *alias; /* the help text, and an alternative name or NULL */
+    const char *default_text; /* a text option's default, or how -help shows a numeric default */
 };
 
-/* The options of a profile in the order of -help; NULL: there is no further one. */
+/* These iterate over a profile's options in the order of -help, and return NULL at the end. */
 const struct option *option_first(enum profile p);
 const struct option *option_next(enum profile p, const struct option *o);
 
