@@ -22,15 +22,15 @@ enum child_state { CHILD_ABSENT, CHILD_STOPPED, CHILD_RUNNING, CHILD_PAUSED };
 struct child {
     unsigned number;
     enum child_state state;
-    pid_t pid;  /* while it is running or paused */
-    long shown; /* bytes of its log */
+    pid_t pid;  /* valid while the member is running or paused */
+    long shown; /* the bytes of its log that have been printed */
 };
 
 struct children {
     const char *dir;
     uint16_t first_port;
     bool terminal;             /* the output has colours and a prompt */
-    struct observer *observer; /* NULL: the members outlive this process (-detach) */
+    struct observer *observer; /* NULL if the members outlive this process (-detach) */
 
     pthread_mutex_t lock; /* guards the list */
     struct child list[DEV_MEMBERS_MAX];
@@ -38,15 +38,16 @@ struct children {
 
 /* Starts a, b and c, and the members that an earlier run has added. Exits if a port is in use. */
 void children_start_all(struct children *all);
-void children_await_ports(struct children *all); /* exits if a member does */
-/* Prints the new lines of each log, and which processes have exited. */
+void children_await_ports(struct children *all); /* exits if a member has exited */
+/* Prints the new lines of each log, and reports the processes that have exited. */
 void children_show_logs(struct children *all);
 void children_say(const struct children *all, unsigned member, const char *line);
 
 enum child_state children_state(struct children *all, unsigned member);
-/* The member is killed when the calling thread ends. An absent member joins the cluster. */
+/* Starts a member, which is killed when the calling thread ends. A member in the state CHILD_ABSENT
+ * joins the cluster. */
 int children_start(struct children *all, unsigned member, struct why *why);
-/* After SIGKILL and SIGTERM, waits until the process has exited. */
+/* Sends the signal `number` to a member. For SIGKILL and SIGTERM, waits until the process exits. */
 int children_signal(struct children *all, unsigned member, int number, struct why *why);
 /* Kills a member that the cluster has removed, and deletes its data directory. */
 int children_delete(struct children *all, unsigned member, struct why *why);

@@ -14,7 +14,8 @@ struct dev_result {
     struct why why; /* continues a sentence that begins with the member's name; may be empty */
 };
 
-/* Any thread. ERR_MALFORMED: the line is not a command; ERR_INVALID: the command has failed. */
+/* Runs a command. Returns ERR_MALFORMED if the line is not a command, or ERR_INVALID if the command
+ * failed. Any thread may call this function. */
 int dev_command_run(struct children *all, const char *line, struct dev_result *result);
 
 #endif

@@ -1,5 +1,6 @@
-/* network.h -- the network between the members of raftd dev: copies the bytes of their connections,
- * delays them, and discards them on a link that is cut. One thread at a time. */
+/* network.h -- the network between the members of raftd dev. It copies and delays the bytes of
+ * their connections, and discards the bytes on a link that is cut. Only one thread at a time may
+ * use it. */
 #ifndef CMD_DEV_NETWORK_H
 #define CMD_DEV_NETWORK_H
 
@@ -9,7 +10,8 @@
 
 #include "cmd/limits.h"
 
-/* All zero is a valid start. The owner may change the first two fields between calls. */
+/* An all-zero struct is a valid initial state. The owner may change latency_ms and is_cut between
+ * calls. */
 struct network {
     uint64_t latency_ms;
     bool is_cut[DEV_MEMBERS_MAX][DEV_MEMBERS_MAX];
@@ -21,11 +23,13 @@ struct network_route {
     unsigned from, to; /* `to` is DEV_MEMBERS_MAX or more for a member started by hand */
 };
 
-/* Takes over the non-blocking descriptors, of which the first leads to the connecting member. */
+/* Adds a connection, and takes ownership of its non-blocking descriptors. fds[0] leads to the
+ * connecting member. */
 void network_add(struct network *n, struct network_route route, const int fds[2]);
-/* Fills out[2 * n->count], and returns the timeout for poll. */
+/* Fills 2 * n->count elements of `out`, and returns the timeout for poll(2). */
 int network_prepare_poll(const struct network *n, uint64_t now, struct pollfd *out);
-/* Call it after that poll, and before the next network_add. */
+/* Moves the data after poll(2) has returned. network_add must not be called between
+ * network_prepare_poll and this call. */
 void network_advance(struct network *n, uint64_t now, const struct pollfd *polled);
 void network_clear(struct network *n);
 

@@ -20,16 +20,17 @@ struct action {
     unsigned member, peer;
 };
 
-struct observer *observer_open(uint16_t first_port); /* exits if it fails */
-void observer_close(struct observer *o);             /* after all viewers have left */
-int observer_channel(const struct observer *o);      /* the end that members write to */
-/* Puts the action in order with the members' inputs. This is also what cuts or restores a link. */
+struct observer *observer_open(uint16_t first_port); /* exits on failure */
+void observer_close(struct observer *o);             /* call after all viewers have been removed */
+int observer_channel(const struct observer *o);      /* returns the end that members write to */
+/* Sends the action through the channel, which orders it among the members' inputs. This call is
+ * also how a link is cut or restored. */
 void observer_announce(const struct observer *o, struct action action);
 
-/* Starts a stream with the current scene. NULL: there are too many viewers. */
+/* Starts a stream with the cluster's current state. Returns NULL if there are too many viewers. */
 struct viewer *observer_add_viewer(struct observer *o);
-/* Moves the new steps to *out, as JSON Lines. The last line has only the time. False: the viewer
- * has fallen too far behind. */
+/* Moves the viewer's new steps to *out, as JSON Lines. The last line has only the time. Returns
+ * false if the viewer has fallen too far behind. */
 bool observer_read(struct observer *o, struct viewer *v, struct bytes *out);
 void observer_remove_viewer(struct observer *o, struct viewer *v);
 

@@ -7,7 +7,8 @@
 #include "raft/input.h"
 
 json_t *step_state(const struct raft *r);
-/* Passes the input to the core, and describes the input, its events and the resulting state. */
+/* Passes the input to the core, and returns the input, its events and the resulting state as
+ * JSON. */
 json_t *step_take(struct raft *r, const struct raft_input *in);
 
 #endif
