@@ -1,5 +1,6 @@
-/* join.h -- requests between servers by HTTP: to form a cluster, to join, to invite, to tell an
- * identity; and the task by which members find each other after all of them have moved. */
+/* join.h -- sends the HTTP requests with which servers form a cluster, join it, invite a server and
+ * query a server's identity. It also declares the seeker, the task by which members find each other
+ * after all their addresses have changed. */
 #ifndef SERVER_JOIN_JOIN_H
 #define SERVER_JOIN_JOIN_H
 
@@ -8,89 +9,105 @@
 #include "server/service/service.h"
 #include "wire/members.h"
 
-/* In each request `secret` is the cluster's, for servers that demand it. With peer TLS,
- * requests go to the peer port instead; a client port is asked only for the peer address. */
+/* The parameters of a join. Here and in the functions below, `secret` is the cluster secret, for
+ * servers that require it. With peer TLS, requests go to the peer port, and a client port is
+ * queried only for the peer address. */
 struct join_request {
-    /* Of this server, for auth_mode_check. */
+    /* This server's options, for auth_mode_check. */
     const struct options *options;
-    struct node *node; /* reports targets that run etcd; NULL: it is not open yet */
+    struct node *node; /* used to report targets that run etcd; NULL if the node is not open yet */
     struct secret secret;
-    const char *targets;   /* HOST:PORT[,...]: ports for clients or members, of any members */
+    const char *targets;   /* HOST:PORT[,...]: client ports or peer ports of any members */
     bool lists_peer_ports; /* `targets` is known to contain no client port */
     raft_id id;
     const char *name, *client, *peer;
     enum profile profile;
     bool learner;
-    bool waits;        /* until the cluster expects this name; only a CONFLICT is final then */
-    bool is_invited;   /* it keeps its id, for which the inviting leader waits */
-    bool claims;       /* it waits until its peer address is added; `targets` are peer ports */
-    bool claims_first; /* it claims, and adds itself only if the leader permits that */
-    bool rejoins;      /* it asks for the place of the member with its name */
-    raft_id replaces;  /* the member whose place this one takes; 0: none */
+    bool waits; /* wait until the cluster expects this name; only CONFLICT is then a final error */
+    /* This server keeps its ID, because the inviting leader is waiting for that ID. */
+    bool is_invited;
+    /* Wait until this server's peer address is added, and claim that member; `targets` are peer
+     * ports. */
+    bool claims;
+    /* Try to claim a member, and add this server only if the leader permits that. */
+    bool claims_first;
+    bool rejoins;     /* request to replace the member that has this server's name */
+    raft_id replaces; /* the member that this server replaces, or 0 */
     raft_time timeout_ms;
-    uint32_t cluster_token; /* join_ask_others disregards targets with a different value */
-    const char *forming;    /* targets without a cluster must have this -cluster; NULL: any */
-    bool bootstraps;        /* this server is the first of that list */
-    bool (*stop)(void);     /* called between attempts; true ends with ERR_STOPPED */
+    uint32_t cluster_token; /* join_ask_others ignores targets that have a different token */
+    /* The -cluster list that targets without a cluster must have, or NULL to accept any. */
+    const char *forming;
+    bool bootstraps;    /* this server is the first in the -cluster list */
+    bool (*stop)(void); /* called between attempts; a true result ends the call with ERR_STOPPED */
 };
-/* For the first start of members that were all given the same list of themselves. Asks the targets
- * until one answers that it is a member of a cluster (*taken), or, if this server bootstraps, all
- * answer that they are not, each for itself. ERR_STOPPED; ERR_TIMEOUT: *why names a member that is
- * missing. Called without the lock. */
+/* Polls the targets at the first start of servers that all have the same -cluster list. Returns 0
+ * as soon as one target reports that it is a member of a cluster, and sets *taken. If this server
+ * bootstraps, it also returns 0 once every target has itself reported that it is in no cluster.
+ * Fails with ERR_STOPPED, or with ERR_TIMEOUT, in which case *why names a missing member. Call it
+ * without the mutex. */
 int join_ask_others(const struct join_request *j, bool *taken, struct why *why);
 
-/* Asks the targets until one is a member of `cluster`, and not this server. ERR_STOPPED;
- * ERR_TIMEOUT. Called without the lock. */
+/* Polls the targets until it finds a member of `cluster` other than this server. Fails with
+ * ERR_STOPPED or ERR_TIMEOUT. Call it without the mutex. */
 int join_await_member(const struct join_request *j, uint64_t cluster);
 
 struct joined {
     uint64_t cluster;
     raft_index index;
-    enum auth_mode backup_auth; /* for struct identity */
-    raft_id id;                 /* differs from the request's id after a claim */
+    enum auth_mode backup_auth; /* to be saved in struct identity */
+    /* This server's ID; after a claim it differs from the ID in the request. */
+    raft_id id;
 };
-/* Asks the targets in turn to add this server, with backoff and a log line for each attempt, until
- * a leader has committed it. ERR_INVALID: the targets are malformed; ERR_REFUSED: the cluster has
- * refused for good; ERR_TIMEOUT; ERR_STOPPED. *why is for the operator. Called without the lock;
- * may take timeout_ms from the last time that a leader has told a server that rejoins to wait. */
+/* Requests each target in turn to add this server, until a leader has committed the addition. It
+ * backs off between attempts, and logs each attempt. Returns ERR_INVALID if the targets are
+ * malformed, ERR_REFUSED if the cluster has rejected this server permanently, ERR_TIMEOUT or
+ * ERR_STOPPED; *why is then a message for the operator. For a rejoining server, timeout_ms restarts
+ * whenever a leader tells it to wait. Call it without the mutex. */
 int join_run(const struct join_request *j, struct joined *out, struct why *why);
 
-/* The identity of the server at `to`. id 0: it is unknown (*why); the others may be "", the
- * address of a server of an earlier version always. */
+/* The identity of another server, as join_identify obtains it. If the identity is unknown, `id` is
+ * 0 and *why has the reason. `name` and `peer` may be "", and `peer` is always "" for a server of
+ * an earlier version. */
 struct join_self {
-    uint64_t protocol;      /* the newest version that it speaks; 0: it does not say */
-    uint64_t cluster;       /* 0: none */
+    /* The newest protocol version that the server supports; 0 if not reported. */
+    uint64_t protocol;
+    uint64_t cluster;       /* 0 if the server is in no cluster */
     uint64_t cluster_token; /* as in struct options */
     raft_id id;
     char name[MEMBER_NAME_MAX], peer[ADDRESS_MAX];
-    struct address at; /* that answered; with peer TLS, its peer port */
-    bool free;         /* in no cluster, and has the -cluster `forming` (NULL: any); or *why */
-    bool refuses;      /* it says that it would take no invitation; earlier versions do not say */
+    struct address at; /* the address that responded; with peer TLS, the server's peer port */
+    /* The server is in no cluster, and its -cluster list is `forming`, unless that is NULL. If this
+     * field is false, *why has the reason. */
+    bool free;
+    bool refuses; /* the server would reject an invitation; earlier versions do not report this */
     bool failed_peer_tls;
-    bool is_etcd;    /* `id` is 0 then */
-    bool is_serving; /* it has a leader; releases before 0.6.0 do not say */
+    bool is_etcd;    /* the server is etcd; `id` is then 0 */
+    bool is_serving; /* the server has a leader; releases before 0.6.0 do not report this */
     enum auth_mode backup_auth;
 };
 enum join_port { JOIN_PEER_PORT, JOIN_ANY_PORT };
 void join_identify(struct address to, enum join_port port, raft_time until, const char *forming, struct join_self *out,
                    struct why *why);
 
-/* Takes the first address of a list HOST:PORT[,...], which moves on. ERR_INVALID. */
+/* Parses the first address of the list HOST:PORT[,...] in *rest, and advances *rest past it. Fails
+ * with ERR_INVALID. */
 int join_next_target(struct view *rest, struct address *out);
 
-/* The task that asks the servers of shared.seeds in turn: once after the start, and again while one
- * belongs to another cluster, while that would stop this member (state/seeds.h), or while there is
- * no leader. A member of this cluster is then tried at the address that it gives. */
+/* The seeker task queries the servers in shared.seeds in turn. It does so once after the start, and
+ * again while a seed belongs to another cluster, while such a seed would stop this member
+ * (state/seeds.h), or while there is no leader. If a seed is a member of this cluster, that member
+ * is then contacted at the address that it reports. */
 struct task_ops;
 extern const struct task_ops seeker_ops;
 
-/* Asks the pristine server at `to`, its peer port or (without peer TLS) its client port, to join.
- * Returns its id. 0: it is unreachable, has data, or has another name than `name` ("": any); see
- * *why. */
+/* Invites the server at `to`, which must have no data, to join. `to` is its peer port or, without
+ * peer TLS, its client port. Returns the server's ID. Returns 0 and sets *why if the server is
+ * unreachable, has data, or is not named `name`. An empty `name` matches any server. */
 raft_id join_invite(const struct secret *secret, struct address to, const char *name,
                     const struct service_invitation *i, raft_time until, struct why *why);
-/* Asks the leader, which r->stamp names, to remove member c->id or to make it a learner, as one
- * that has handed over does for itself. Sets r->code and r->text if that fails. */
+/* Requests the leader in r->stamp to remove the member c->id or to demote it to a learner. A former
+ * leader, for example, requests this for itself after transferring leadership. Sets r->code and
+ * r->text on failure. */
 void join_reconfigure(const struct secret *secret, const struct service_reconfig *c, raft_time until,
                       struct service_result *r);
 

@@ -23,11 +23,13 @@ _Static_assert(JOIN_BACKOFF_FIRST_MS <= JOIN_BACKOFF_WAITING_MS && JOIN_BACKOFF_
 
 #define JOIN_ASK_MS       1000 /* timeout of one query */
 #define JOIN_ASK_PAUSE_MS 100  /* pause between rounds of queries at startup */
-#define SEEK_AFTER_MS     2000 /* leaderless time before a search; known addresses come first */
-#define SEEK_MS           500  /* interval between the seeker's queries */
+/* Time without a leader before the seeker searches, so that known addresses are tried first. */
+#define SEEK_AFTER_MS 2000
+#define SEEK_MS       500 /* interval between the seeker's queries */
 
 /* ---- HTTP on the peer port ---- */
 
-#define PEER_HTTP_BRACKETS_MAX 16 /* brackets per body: jansson recurses on a small stack */
+/* Maximum brackets in a JSON body, because jansson recurses and the stack is small. */
+#define PEER_HTTP_BRACKETS_MAX 16
 
 #endif
