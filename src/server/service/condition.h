@@ -1,8 +1,9 @@
-/* condition.h -- the trouble that a member reports of itself, in /status and /metrics, and so in
- * raftctl status, the console and an alert.
+/* condition.h -- the problems that a member reports about itself in /status and /metrics, and
+ * therefore in raftctl status, the console and alerts.
  *
  * A new condition needs a name here, a row in condition.c, and an item in raftd-operations(7),
- * CONDITIONS. server/state/conditions.h says how it is raised. A code never changes its meaning. */
+ * CONDITIONS. server/state/conditions.h describes how to raise it. A condition's code never changes
+ * its meaning. */
 #ifndef SERVER_SERVICE_CONDITION_H
 #define SERVER_SERVICE_CONDITION_H
 
@@ -13,7 +14,7 @@
 /* The end of every message about a peer that runs etcd. */
 #define NO_MIXED_CLUSTER "raftd and etcd cannot form one cluster (see raftd-etcd(7), MIGRATING FROM ETCD)"
 
-/* In the order in which they are shown: the gravest first. */
+/* The conditions in display order, with the most severe first. */
 enum condition {
     CONDITION_CLUSTER_TOO_OLD,
     CONDITION_FENCED,
@@ -66,14 +67,17 @@ enum condition {
 
 struct condition_kind {
     const char *code;
-    bool is_critical;  /* the member fails at some of its work. Otherwise it will later */
-    bool stops_writes; /* no key can be set while this member leads */
-    /* If the message may quote a file, a user or a key: the one for all but administrators. */
+    /* The member already fails at some of its work; otherwise it will fail later. */
+    bool is_critical;
+    bool stops_writes; /* no key can be set while this member is the leader */
+    /* The message for clients other than administrators, if the full message may quote a file, a
+     * user or a key. */
     const char *public_message;
 };
 extern const struct condition_kind condition_kinds[CONDITIONS];
 
-/* For each condition the cause and the next step, as UTF-8 on one line; "": it does not hold. */
+/* The message of each condition: the cause and the remedy, as one line of UTF-8. The message is
+ * empty if the condition does not hold. */
 struct conditions {
     struct why messages[CONDITIONS];
 };

@@ -15,7 +15,7 @@
 #define SERVICE_READ_ELECTIONS 4u
 /* Timeout for a server that is being added to report its identity. */
 #define SERVICE_IDENTITY_MS 1000
-/* Timeout for the replies to a survey. */
+/* Timeout for the responses to a survey. */
 #define SERVICE_SURVEY_MS 2000
 /* Time for which an invitation waits for requests in progress. */
 #define SERVICE_SETTLE_MS 500
@@ -26,13 +26,14 @@ _Static_assert(SERVICE_IDENTITY_MS < SERVICE_DEADLINE_MS, "a server that stays s
 
 #define SERVICE_LEADERLESS_PAUSE_MS 10    /* poll interval while there is no leader */
 #define SERVICE_ROOM_PAUSE_US       2000u /* poll interval while there is no space */
-#define SERVICE_ROOM_TRIES          50    /* such polls while the snapshotter or applier is busy */
-#define SERVICE_RECONFIG_PAUSE_MS   5     /* retry delay of a reconfiguration */
-#define SERVICE_BULK_PAUSE_MS       2     /* retry delay of a batch of a bulk write */
-#define SERVICE_RESTORE_PAUSE_MS    5     /* retry delay of a part of a restore */
-#define SERVICE_CANCEL_LOOK_MS      100   /* poll interval for cancellation of a waiting read */
-#define SERVICE_SURVEY_LOOK_MS      2     /* poll interval for the replies to a survey */
-#define SERVICE_SETTLE_LOOK_MS      5     /* poll interval until requests in progress have ended */
+/* Polls for space while the snapshotter or applier is busy. */
+#define SERVICE_ROOM_TRIES        50
+#define SERVICE_RECONFIG_PAUSE_MS 5   /* retry delay of a reconfiguration */
+#define SERVICE_BULK_PAUSE_MS     2   /* retry delay of a batch of a bulk write */
+#define SERVICE_RESTORE_PAUSE_MS  5   /* retry delay of a part of a restore */
+#define SERVICE_CANCEL_LOOK_MS    100 /* poll interval for cancellation of a waiting read */
+#define SERVICE_SURVEY_LOOK_MS    2   /* poll interval for the responses to a survey */
+#define SERVICE_SETTLE_LOOK_MS    5   /* poll interval until requests in progress have ended */
 
 /* Pause of a large write that waits for space, as a multiple of the time it takes to prepare an
  * attempt, and the maximum pause. */
@@ -48,10 +49,10 @@ _Static_assert(SERVICE_DEADLINE_MS > SERVICE_ROOM_TRIES * SERVICE_ROOM_PAUSE_US 
 #define SERVICE_SHORT_KEY_MAX 480u
 /* Bytes of steps for which a transaction's deadline is extended by 1 ms. */
 #define SERVICE_TXN_BYTES_A_MS 2048u
-/* Total size of users, roles and rate limits up to which a full store accepts more of them. */
+/* Total size of users, roles and rate limits up to which even a full store accepts additions. */
 #define SERVICE_AUTH_FREE_BYTES (256u << 10)
-/* Largest value that a full store still renews. A renewal with a log entry rewrites its record; up
- * to this size it uses the store's reserve, as a deletion does. */
+/* Largest value whose TTL a full store still renews. A renewal with a log entry rewrites its
+ * record. Up to this size it uses the store's reserve, as a deletion does. */
 #define SERVICE_RENEWAL_FREE_BYTES (64u << 10)
 /* Margin for keys that writes add to a prefix between the plan of an undo and its entry. */
 #define SERVICE_UNDO_MARGIN_BYTES (1u << 20)
@@ -62,12 +63,12 @@ _Static_assert(SERVICE_DEADLINE_MS > SERVICE_ROOM_TRIES * SERVICE_ROOM_PAUSE_US 
 
 /* ---- bulk writes, restores and backups ---- */
 
-/* Size of a batch, unless a single pair is larger. Entries of this size bypass the log's journal,
- * because writing their bytes costs more than the flushes that the journal saves. */
+/* Size of a batch, unless a single key-value pair is larger. Entries of this size bypass the log's
+ * journal, because writing their bytes costs more than the flushes that the journal saves. */
 #define BULK_BATCH_BYTES (512u << 10)
 /* Batches in flight. Four batches of half the size were too few for a distant peer. */
 #define BULK_BATCHES 8u
-/* Keys with a TTL per batch: the leader starts their countdowns under the lock. */
+/* Keys with a TTL per batch. The leader starts their countdowns while it holds the mutex. */
 #define BULK_TTL_KEYS 1024u
 /* Record bytes per restore entry, unless a single record is larger. */
 #define RESTORE_PART_BYTES (1u << 20)
@@ -79,11 +80,11 @@ _Static_assert(BULK_BATCH_BYTES <= COMMAND_PART_MAX && RESTORE_PART_BYTES <= COM
 _Static_assert(RAFT_WINDOW_BYTES_MAX >= BULK_BATCHES * BULK_BATCH_BYTES,
                "the batches of a bulk write fit into a peer's window");
 
-/* ---- long reads, whose read transactions keep old pages of the store from reuse ---- */
+/* ---- long reads, whose transactions prevent the reuse of the store's old pages ---- */
 
 #define SERVICE_READ_MS     30000 /* time until a read ends or a range releases its transaction */
 #define SERVICE_EXCHANGE_MS 100   /* age at which a range replaces its read transaction */
-/* Rows that one history search scans. It also finishes the last revision. */
+/* Rows that one history search scans. The search then finishes the revision that it is in. */
 #define SERVICE_SEARCH_ROWS 250000u
 
 _Static_assert(SERVICE_DEADLINE_MS < SERVICE_READ_MS, "a read that has waited for a leader has time left");
@@ -91,7 +92,7 @@ _Static_assert(SERVICE_EXCHANGE_MS < SERVICE_READ_MS, "a range exchanges its tra
 
 /* ---- a member's status reports ---- */
 
-#define SERVICE_LISTED_MAX  100 /* leases listed, and locks listed */
+#define SERVICE_LISTED_MAX  100 /* maximum length of the list of leases, and of locks */
 #define SERVICE_SHOWN_BYTES 128 /* bytes shown of a key, user or value in these lists */
 
 /* Election timeouts within which a voter must have been heard to count as running. Without a

@@ -1,8 +1,9 @@
-/* long_read.h -- the read transaction of every read of more than a key's present value: a range,
- * txn steps, a hash, changes of the history, the plan of an undo.
+/* long_read.h -- manages the read transaction of every read other than that of a key's current
+ * value: a range, transaction steps, a hash, changes from the history, or the plan of an undo.
  *
- * It keeps old pages of the store from reuse, so it lasts SERVICE_READ_MS at most, and the status
- * counts it. A function that returns false has set the error in *r. */
+ * A read transaction prevents the reuse of the store's old pages, so it lasts at most
+ * SERVICE_READ_MS, and the member's status counts it. A function that returns false has set the
+ * error in *r. */
 #ifndef SERVER_SERVICE_LONG_READ_H
 #define SERVER_SERVICE_LONG_READ_H
 
@@ -16,48 +17,52 @@
 
 struct shared;
 
-/* It must stay at its address while it is open. */
+/* Do not move this struct while the read is open. */
 struct long_read {
     struct node *node;
-    struct kv_read_txn *txn; /* NULL: it is not open */
-    uint64_t opened_ms;      /* of the transaction */
-    struct budget *budget;   /* the caller's, or `own_budget` */
+    struct kv_read_txn *txn; /* NULL if the read is not open */
+    uint64_t opened_ms;      /* when the transaction was opened */
+    struct budget *budget;   /* the caller's budget, or `own_budget` */
     struct budget own_budget;
-    raft_index reached;         /* an entry that this member has applied */
+    raft_index reached;         /* an index that this member is known to have applied */
     LIST_ENTRY(long_read) link; /* in shared.long_reads */
 };
 
-/* The state that a read has to see. The last three fields can spare the store a commit. */
+/* The state of the store that a read must see. The last three fields describe the read more
+ * precisely, which can save the store a commit. */
 struct read_need {
-    raft_index index;            /* an applied entry, and all before it */
-    raft_index oldest, newest;   /* it reads only revisions between these; 0: also the present */
-    const struct key_span *keys; /* it reads only these; NULL: any */
+    raft_index index; /* the read must reflect this applied entry and all earlier entries */
+    /* The range of revisions that are read, or 0 if the current state is also read. */
+    raft_index oldest, newest;
+    const struct key_span *keys; /* the keys that are read, or NULL for any keys */
 };
 
-/* Waits for the applier's commit if the read needs one. Sets the index, metadata, store_revision
- * and compact revision of *r to those of the transaction. `budget` NULL: SERVICE_READ_MS from now
- * on. */
+/* Opens a read transaction, after waiting for the applier to commit if the read requires that. Sets
+ * the index, metadata, store_revision and compact revision in *r to those of the transaction. If
+ * `budget` is NULL, the read may last for SERVICE_READ_MS from now. */
 bool long_read_open(struct long_read *l, struct node *n, struct read_need need, struct budget *budget,
                     struct service_result *r);
-/* For a worker: first waits as service_scan_barrier does, and sets all of *r. INVALID: the cluster
- * has not reached `revision`, which may be 0. */
+/* Waits as service_scan_barrier does, opens a read transaction, and sets all of *r. Fails with
+ * SERVICE_INVALID if the cluster has not reached `revision`, which may be 0. Call it only in a
+ * worker. */
 bool long_read_await(struct long_read *l, struct node *n, enum service_consistency c, uint64_t revision,
                      struct service_result *r);
-/* Goes on in another transaction, which it takes over. */
+/* Continues the read in the transaction `t`, and takes ownership of `t`. */
 void long_read_exchange(struct long_read *l, struct kv_read_txn *t);
-void long_read_close(struct long_read *l); /* also if it is not open */
+void long_read_close(struct long_read *l); /* may be called for a read that is not open */
 
-/* Whether `err` of a read is 0. A corrupt record, of `key` if that is known, quarantines the
- * store. */
+/* Returns whether `err`, the result of a read from the store, is 0. A corrupt record quarantines
+ * the store. `key` is the key that was read, if it is known. */
 bool long_read_check(struct long_read *l, int err, struct view key, struct service_result *r);
 
-/* These three are for one that is open, with *r as from its opening. */
+/* The next three functions require an open read, and *r as its opening has set it. */
 bool long_read_has_reached(const struct long_read *l, uint64_t index, struct service_result *r);
 bool long_read_has_changes_of(uint64_t revision, struct service_result *r);
-/* Sets r->at to the revision that the moment means. GONE: it is below the compact revision. */
+/* Sets r->at to the revision that `at` specifies. Fails with SERVICE_GONE if that revision is below
+ * the compact revision. */
 bool long_read_find_moment(struct long_read *l, struct service_moment at, struct service_result *r);
 
-/* Adds those that are open to the status, as scans. */
+/* Adds the open reads to the status, where they are counted as scans. */
 void long_reads_count(const struct shared *s, struct service_status *out);
 
 #endif

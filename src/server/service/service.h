@@ -1,8 +1,10 @@
-/* service.h -- all that HTTP may ask of the node: writes, reads, backups, members, status.
+/* service.h -- the interface through which the APIs use the member: writes, reads, backups,
+ * membership and status.
  *
- * Every call may be made from any thread that holds no lock. Those for the event loop return at
- * once; the others block until there is an answer or the deadline has passed. Nothing here shows
- * raft, LMDB, threads or locks. */
+ * Any thread that does not hold the mutex may call these functions. The functions for the event
+ * loop return immediately; the others block until they have a result or the deadline has passed.
+ * The interface exposes nothing of Raft, LMDB, threads or locks. Comments omit the SERVICE_ prefix
+ * of result codes. */
 #ifndef SERVER_SERVICE_SERVICE_H
 #define SERVER_SERVICE_SERVICE_H
 
@@ -29,193 +31,214 @@ struct node;
 
 enum service_code {
     SERVICE_OK = 0,
-    SERVICE_NOT_FOUND,        /* no such key or member */
-    SERVICE_CONDITION_FAILED, /* If-(None-)Match; `revision` is the key's, 0: no such key */
-    SERVICE_NOT_LEADER,       /* stamp.leader_client is the leader's address */
-    SERVICE_NO_LEADER,        /* no leader, or it cannot take the request yet; not applied */
-    SERVICE_LOST,             /* another leader's entry took its place; not applied */
-    SERVICE_UNKNOWN,          /* the deadline passed; the write may be applied, now or later */
-    SERVICE_NO_QUORUM,        /* no quorum for a linearizable read; a stale one may succeed */
-    SERVICE_BUSY,             /* too many unfinished requests; not applied, so try again */
-    SERVICE_NO_SPACE,         /* the disk or the store is full; not applied */
-    SERVICE_STOPPING,         /* this server is stopping; not applied */
-    SERVICE_INVALID,          /* an argument is invalid: text says which */
-    SERVICE_CONFLICT,         /* the state forbids it, e.g. a reconfiguration: text says what */
-    SERVICE_QUARANTINED,      /* this member's store is quarantined and not read: text says why */
-    SERVICE_RESTORED_APART,   /* a restored member beside another cluster refuses keys */
-    SERVICE_FENCED,           /* it was started empty in place of another cluster's member */
-    SERVICE_NOT_READY,        /* its store is empty or awaits its format upgrade: text says which */
-    SERVICE_OLD_FORMAT,       /* it needs the format upgrade to the newest format; not applied */
-    SERVICE_GONE,             /* the history does not reach back so far: see text and metadata */
-    SERVICE_TOO_LONG,         /* the budget of a read allows no more work or time */
-    SERVICE_FAILED            /* this server failed: text says what */
+    SERVICE_NOT_FOUND, /* no such key or member */
+    /* If-Match or If-None-Match failed; `revision` is the key's revision, or 0 for a missing
+     * key. */
+    SERVICE_CONDITION_FAILED,
+    SERVICE_NOT_LEADER,  /* stamp.leader_client is the leader's address */
+    SERVICE_NO_LEADER,   /* no leader, or it is not ready; not applied */
+    SERVICE_LOST,        /* overwritten by another leader's entry; not applied */
+    SERVICE_UNKNOWN,     /* timed out; the write may be applied, now or later */
+    SERVICE_NO_QUORUM,   /* no quorum for a linearizable read; a stale read may succeed */
+    SERVICE_BUSY,        /* too many pending requests; not applied, so try again */
+    SERVICE_NO_SPACE,    /* the disk or the store is full; not applied */
+    SERVICE_STOPPING,    /* this server is stopping; not applied */
+    SERVICE_INVALID,     /* an argument is invalid; `text` says which */
+    SERVICE_CONFLICT,    /* the current state forbids the request; see `text` */
+    SERVICE_QUARANTINED, /* this member's store is quarantined; `text` says why */
+    /* This restored member serves no keys, because another cluster exists. */
+    SERVICE_RESTORED_APART,
+    SERVICE_FENCED,     /* this server was started empty in place of another cluster's member */
+    SERVICE_NOT_READY,  /* the store is empty or awaits its format upgrade; see `text` */
+    SERVICE_OLD_FORMAT, /* the request needs the newest format; not applied */
+    SERVICE_GONE,       /* the history has been compacted; see `text` and `metadata` */
+    SERVICE_TOO_LONG,   /* a read has exhausted its budget of work or time */
+    SERVICE_FAILED      /* this server has failed; `text` says how */
 };
 
-/* The member that answers, and its leader: the Raftd-* headers of every response. */
+/* The responding member and its leader, for the Raftd-* headers of every response. */
 struct service_stamp {
     char node[MEMBER_NAME_MAX];
     char leader[MEMBER_NAME_MAX];    /* "" if none is known */
     char leader_client[ADDRESS_MAX]; /* HOST:PORT, "" if none is known */
-    bool leader_tls;                 /* spoken at leader_client */
-    enum profile leader_profile;     /* spoken at leader_client */
-    char leader_peer[ADDRESS_MAX];   /* HOST:PORT for members, "" if none is known */
+    bool leader_tls;                 /* leader_client uses TLS */
+    enum profile leader_profile;     /* the profile of leader_client */
+    char leader_peer[ADDRESS_MAX];   /* the leader's peer HOST:PORT, "" if none is known */
     uint64_t cluster, id, leader_id, term;
-    uint64_t index; /* of a write: its log index; else the applied index of this member */
+    uint64_t index; /* a write's log index, or else this member's applied index */
 };
 
-/* The cluster after a reconfiguration. */
+/* A preview of the cluster after a reconfiguration. */
 struct service_outlook {
-    bool reconfigures; /* false: the configuration is already as asked */
+    bool reconfigures; /* false if the configuration is already as requested */
     unsigned voters, learners;
-    unsigned reachable;        /* voters that answer now */
-    unsigned quorum, can_lose; /* how many of those with room may fail before they are no quorum */
+    unsigned reachable; /* the voters that currently respond */
+    /* `can_lose` is how many reachable voters with free space may fail without loss of the
+     * quorum. */
+    unsigned quorum, can_lose;
 };
 
-/* Why a reconfiguration is a CONFLICT, where each API has its own advice. */
+/* The reason why a reconfiguration is a CONFLICT, in the cases where each API has its own
+ * advice. */
 enum service_conflict {
     SERVICE_CONFLICT_OTHER,
-    SERVICE_CONFLICT_WOULD_STOP, /* the reachable voters would be no quorum; `force` allows it */
+    /* The reachable voters would not form a quorum; `force` overrides this. */
+    SERVICE_CONFLICT_WOULD_STOP,
     SERVICE_CONFLICT_ADDRESS_TAKEN
 };
 
 struct service_result {
     enum service_code code;
     struct service_stamp stamp;
-    /* Of the key that was read or written, or whose condition failed; 0: there is no such key. */
+    /* The revision of the key that was read or written, or whose condition failed. It is 0 if the
+     * key does not exist. */
     uint64_t revision;
-    uint64_t store_revision;        /* that the read saw, or after the write */
-    uint64_t at;                    /* the revision as of which the past was read */
-    struct metadata metadata;       /* of the store that a scan reads */
-    uint64_t compact_revision;      /* of the history, as the read saw it */
-    bool must_be_added;             /* the server of a NOT_FOUND claim must not add itself */
-    bool created;                   /* the key is new, or the member was added by this call */
-    struct record found;            /* the key that was read; revision 0: none */
-    struct command_result applied;  /* of a write, or of service_read_steps */
-    struct service_outlook outlook; /* of a reconfiguration */
-    enum service_conflict conflict; /* likewise */
-    char text[800];                 /* for INVALID, CONFLICT, FAILED, dry run: a sentence */
+    uint64_t store_revision;   /* the store's revision that the read saw, or after the write */
+    uint64_t at;               /* the revision as of which a historical read was made */
+    struct metadata metadata;  /* the metadata of the store that a scan reads */
+    uint64_t compact_revision; /* the compact revision that the read saw */
+    /* After a claim failed with NOT_FOUND, the server must not add itself. */
+    bool must_be_added;
+    bool created; /* the key is new, or this call added the member */
+    /* The record that was read; its revision is 0 if there is none. */
+    struct record found;
+    struct command_result applied;  /* the result of a write, or of service_read_steps */
+    struct service_outlook outlook; /* set by a reconfiguration */
+    enum service_conflict conflict; /* set by a reconfiguration */
+    char text[800];                 /* the message for INVALID, CONFLICT, FAILED or a dry run */
 };
 
-void service_stamp(struct node *n, struct service_stamp *out); /* at once */
+void service_stamp(struct node *n, struct service_stamp *out); /* does not block */
 
 /* ---- keys ---- */
 
 enum service_op {
     SERVICE_SET,
     SERVICE_DELETE,
-    SERVICE_RENEW,   /* gives the key its full time again; CONFLICT: it has none */
-    SERVICE_COMPACT, /* has only `compact_revision`; NOT_FOUND as COMMAND_COMPACT is ABSENT */
-    SERVICE_TXN,     /* has only `steps` */
-    SERVICE_AUTH     /* has only `auth`; see service_auth.h */
+    SERVICE_RENEW, /* restarts the key's TTL; CONFLICT if the key has no TTL */
+    /* Uses only `compact_revision`; NOT_FOUND if COMMAND_COMPACT results in ABSENT. */
+    SERVICE_COMPACT,
+    SERVICE_TXN, /* uses only `steps` */
+    SERVICE_AUTH /* uses only `auth`; see service_auth.h */
 };
 struct service_write {
     enum service_op op;
     enum command_condition condition;
-    uint64_t expected; /* the revision that the condition names */
+    uint64_t expected; /* the revision that `condition` refers to */
     struct view key;   /* 1 .. COMMAND_KEY_MAX bytes */
-    bool is_lease;     /* of a renewal: `key` is that of a lease (wire/record.h) */
+    bool is_lease;     /* for a renewal: `key` is a lease's key (wire/record.h) */
     struct view value;
-    uint64_t ttl_ms;           /* of a set; 0: the key stays */
-    struct view steps;         /* of a transaction (wire/txn.h) */
-    struct origin origin;      /* user and client, for the history; the service sets the time */
-    uint64_t compact_revision; /* of a compaction */
+    uint64_t ttl_ms;           /* for a set: the TTL, or 0 for none */
+    struct view steps;         /* for a transaction (wire/txn.h) */
+    struct origin origin;      /* the user and client, for the history; the service sets the time */
+    uint64_t compact_revision; /* for a compaction */
     const struct auth_change *auth;
 };
-/* OK once committed and applied on this member. A delete of a missing key is NOT_FOUND. */
+/* Performs a write. The result is OK once the write is committed and applied on this member.
+ * Deleting a missing key results in NOT_FOUND. */
 void service_write(struct node *n, const struct service_write *w, unsigned deadline_ms, struct service_result *r);
 
-/* Many sets, in batches that are atomic each, several of them in flight at a time. They take effect
- * in their order; those after a failed one have no effect. */
+/* A bulk write sets many keys in batches. Each batch is atomic, and several are in flight at a
+ * time. Batches take effect in order, and the batches after a failed one have no effect. */
 struct service_bulk;
-/* Errors as of service_write. The deadline is that of each batch. The views of `origin` have to
- * last until service_bulk_close. */
+/* Begins a bulk write, with the errors of service_write. The deadline applies to each batch. The
+ * views in `origin` must remain valid until service_bulk_close. */
 void service_bulk_open(struct node *n, struct origin origin, unsigned deadline_ms, struct service_bulk **out,
                        struct service_result *r);
-/* Adds a pair from `line` of the request, which comes after all earlier ones. False: an earlier
- * batch failed, and no more is taken. */
+/* Adds the key-value pair from line number `line` of the request. Lines must be added in ascending
+ * order. Returns false if an earlier batch has failed, after which nothing more is accepted. */
 bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_t line);
-/* Writes the rest, waits for all of it, and frees b (NULL is fine). All up to line *written took
- * effect. OK: all; LOST also if this member does not lead any more; UNKNOWN: some of those after
- * *written may have taken effect. */
+/* Writes the remaining pairs, waits for all batches, and frees `b`, which may be NULL. All lines up
+ * to *written have taken effect. The result is OK if that is every line. It is also LOST if this
+ * member is no longer the leader. With UNKNOWN, some lines after *written may have taken effect. */
 void service_bulk_close(struct service_bulk *b, uint64_t *written, struct service_result *r);
 
 enum service_consistency {
     SERVICE_LINEARIZABLE,
-    /* Without the leader, but it waits for the writes that this member has answered. Only for the
-     * read of a key, and for service_call_barrier. */
+    /* Does not contact the leader, but waits for the writes that this member has acknowledged to
+     * clients. It is valid only for single-key reads and for service_call_barrier. */
     SERVICE_SERIALIZABLE,
-    SERVICE_STALE /* at once */
+    SERVICE_STALE /* reads the local store immediately */
 };
-/* This member passes on the leader's answer to a write, after which the store has this revision.
- * Serializable reads wait for it. */
+/* Records that this member relays the leader's response to a write, after which the store has the
+ * revision `store_revision`. Later serializable reads wait for that revision. */
 void service_note_answer(struct node *n, uint64_t store_revision);
 
-/* Copies the value to *value, which is reset first. Linearizable on every member (ReadIndex). The
- * key is not empty. */
+/* Reads a key, which must not be empty, and replaces the content of *value with its value. A
+ * linearizable read works on every member (ReadIndex). */
 void service_get(struct node *n, struct view key, enum service_consistency c, unsigned deadline_ms, struct bytes *value,
                  struct service_result *r);
-/* The same for the record of a lease. */
+/* Reads the record of a lease, as service_get reads a key. */
 void service_get_lease(struct node *n, uint64_t id, enum service_consistency c, unsigned deadline_ms,
                        struct bytes *value, struct service_result *r);
-/* Reads nothing. OK once the store has published all that `c` demands, so that a scan or a backup
- * which begins afterwards shows it. A single key can be read earlier than that. */
+/* Waits, without reading any key, until the store has published all entries that the consistency
+ * `c` requires. After OK, a scan or backup that begins reflects those entries. A single key can be
+ * read earlier than that. */
 void service_scan_barrier(struct node *n, enum service_consistency c, unsigned deadline_ms, struct service_result *r);
 
-/* The same for a thread that does not wait, because it has many calls open and other events to wait
- * for. Only one thread of a node may do so. */
+/* A service call is the non-blocking form of the single reads, writes and barriers above, for a
+ * thread that has many calls open and other events to wait for. Only one thread of a node may use
+ * calls. */
 struct service_call;
 struct service_call *service_call_new(void *owner);
 void *service_call_owner(const struct service_call *c);
-void service_call_free(struct service_call *c); /* NULL is fine; not while it is open */
-/* From now on the call switches this stopwatch to what it waits for, and to TIME_STORE at its end.
- * Only the thread of the call touches it. The functions that block do the same with the
+void service_call_free(struct service_call *c); /* the call must not be open; `c` may be NULL */
+/* Makes the call switch `stopwatch` to whatever it is waiting for, and to TIME_STORE when it ends.
+ * Only the call's thread accesses the stopwatch. The blocking functions likewise switch the
  * stopwatch of their thread. */
 void service_call_set_stopwatch(struct service_call *c, struct stopwatch *stopwatch);
-/* Set what the call does; key, value and origin are copied. */
+/* Each of these functions sets the call's operation. The key, value and origin are copied. */
 void service_call_write(struct node *n, struct service_call *c, const struct service_write *w);
 void service_call_get(struct service_call *c, struct view key, enum service_consistency consistency);
 void service_call_get_lease(struct service_call *c, uint64_t id, enum service_consistency consistency);
-/* A read without a key, which waits as that of a key does. Its result is OK, with the store's
- * revision, and with the index for service_read_steps in its stamp. */
+/* Sets up a read without a key, which waits as a single-key read does. Its result is OK, with the
+ * store's revision, and its stamp has the index to pass to service_read_steps. */
 void service_call_barrier(struct service_call *c, enum service_consistency consistency);
 void service_call_scan_barrier(struct service_call *c, enum service_consistency consistency);
-/* After one of those: the call ends within so many ms, if that is less than SERVICE_DEADLINE_MS. */
+/* Makes the call end within `ms` milliseconds, if that is less than SERVICE_DEADLINE_MS. Call it
+ * after setting the operation. */
 void service_call_limit(struct service_call *c, uint64_t ms);
-/* A read that ends when the key has another revision (0: there is no key), or else after `ms`. */
+/* Sets up a read that ends as soon as the key's revision differs from `revision`, or else after
+ * `ms` milliseconds. Revision 0 stands for a missing key. */
 void service_call_wait(struct service_call *c, struct view key, uint64_t revision, unsigned ms);
-/* Opens all of them; *stamp is the stamp of each, except for the index. */
+/* Opens all the calls. *stamp is the stamp of each call, except for its index. */
 void service_calls_begin(struct node *n, struct service_call *const *calls, unsigned count,
                          struct service_stamp *stamp);
-/* Notified whenever service_calls_take has something. */
+/* Returns the notifier that is signalled whenever service_calls_take has a call to return. */
 struct notifier *service_notifier(struct node *n);
-/* Returns a call that may have ended; NULL: there is no other. */
+/* Returns the next call that may have ended, or NULL if there is none. */
 struct service_call *service_calls_take(struct node *n);
-/* For a call from service_calls_take: whether it has ended, and can be used anew. If so, *r is as
- * from service_write or service_get, but if that took a single try, its stamp has only the index.
- * False: it will try again, or waits for a change. *value also takes a transaction's output. */
+/* Returns whether a call from service_calls_take has ended and can be reused. If so, it sets *r as
+ * service_write or service_get does, except that the stamp has only the index if the call took a
+ * single attempt. *value receives the value that was read, or a transaction's output. Returns false
+ * if the call will try again, or is waiting for a change. */
 bool service_call_ended(struct node *n, struct service_call *c, struct bytes *value, struct service_result *r);
-/* For an open call: service_call_look must be called when clock_now_us reaches service_call_due,
- * which changes with service_calls_begin, service_call_ended and service_call_look. */
+/* For each open call, the owner must call service_call_look when clock_now_us reaches
+ * service_call_due. That time changes with service_calls_begin, service_call_ended and
+ * service_call_look. */
 uint64_t service_call_due(const struct service_call *c);
 void service_call_look(struct node *n, struct service_call *c);
-/* For an open call whose client is gone: it can be freed or used anew. A write goes on, unless it
- * waits for a leader or for space. */
+/* Abandons an open call whose client has disconnected, so that the call can be freed or reused. A
+ * write continues, unless it is waiting for a leader or for space. */
 void service_call_abandon(struct node *n, struct service_call *c);
 
-/* These five wait until the store has published the applied entry `index`, and then read it in one
- * read transaction. They set code, text, store_revision and compact revision of *r; TOO_LONG: the
- * budget allows no more, or the wait has lasted until SERVICE_DEADLINE_MS after the request. The
- * first two also set r->applied, and append to *output (wire/txn_output.h). */
-/* Runs steps (wire/txn.h) that have no PUT and no DELETE. If they read only revisions that are
- * published already it does not wait, and the store's revisions in its result may be older. */
+/* The next five functions wait until the store has published the applied entry `index`, and then
+ * read the store in one read transaction. They set the code, text, store_revision and compact
+ * revision in *r. The code is TOO_LONG if the budget is exhausted, or if the wait has lasted until
+ * SERVICE_DEADLINE_MS after the request. service_read_steps and service_read_leased also set
+ * r->applied, and append to *output (wire/txn_output.h). */
+/* Runs transaction steps (wire/txn.h) that contain no PUT and no DELETE. If the steps read only
+ * revisions that are already published, the function does not wait, and the store revisions in its
+ * result may be older than `index`. */
 void service_read_steps(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
                         struct service_result *r);
-/* Reads the keys that have this lease (not 0), as one range without values. */
+/* Reads the keys that are attached to `lease`, which is not 0, as one range without values. */
 void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct budget *budget, struct bytes *output,
                          struct service_result *r);
-/* Visits those keys in ascending order, without reading their records, until `visit` returns false.
- * It may set *skip_to, and the keys before that are then left out. Also sets r->metadata. With
- * index 0 it never waits, so the event loop may call it with a small budget. */
+/* service_walk_leased visits the keys of a lease in ascending order, without reading their records,
+ * until `visit` returns false. `visit` may set *skip_to to skip the keys before that key. The
+ * function also sets r->metadata. With index 0 it never waits, so the event loop may call it with a
+ * small budget. */
 struct service_lease_walk {
     uint64_t lease;
     bool (*visit)(void *context, struct view key, struct view *skip_to);
@@ -225,119 +248,136 @@ void service_walk_leased(struct node *n, uint64_t index, const struct service_le
                          struct service_result *r);
 /* Reads the sum of the hashes of all records. */
 void service_read_hash(struct node *n, uint64_t index, struct budget *budget, uint64_t *hash, struct service_result *r);
-/* Reads a hash of the keys as of `revision` (0: the present). It reads all keys, and leaves out
- * what changes without a revision: leases, and renewals. NOT_FOUND: the revision is above the
- * store's, or cannot be read. */
+/* service_read_keys_hash computes a hash of the keys as of `revision`, where 0 means the current
+ * revision. It reads all keys, and omits the state that changes without a new revision: leases and
+ * renewals. The code is NOT_FOUND if the revision is above the store's revision, or cannot be
+ * read. */
 struct service_keys_hash {
     uint64_t revision;
     uint64_t hash; /* the result */
 };
 void service_read_keys_hash(struct node *n, uint64_t index, struct budget *budget, struct service_keys_hash *keys,
                             struct service_result *r);
-/* For a client that may not read all keys: replaces hash->value by its HMAC (wire/content.h).
- * False, and the value is 0, until the format upgrade to FORMAT_USERS has given the cluster a
- * key. */
+/* Replaces hash->value with its HMAC (wire/content.h), for a client that may not read all keys. The
+ * cluster has no HMAC key before the format upgrade to FORMAT_USERS; until then, the function sets
+ * the value to 0 and returns false. */
 bool service_hide_hash(struct node *n, struct content_hash *hash);
 
-/* Until a key that was read expires, at once. Errors as of a write: only a leader knows it. */
+/* Sets *ms to the remaining TTL of a record that was read, without blocking. Only the leader knows
+ * that time, so the errors are those of a write. */
 enum service_code service_time_left(struct node *n, const struct record *found, uint64_t *ms);
 
 /* How far back this member can serve a watch. */
 struct feed_reach {
-    raft_index first; /* the least revision at which one may begin */
-    raft_index last;  /* the last entry that is applied */
+    raft_index first; /* the lowest revision at which a watch may start */
+    raft_index last;  /* the last applied entry */
     struct metadata metadata;
 };
 
-/* The feed of watches asks these without waiting. The first two return a reference, or NULL. */
+/* The non-blocking callbacks through which the watch feed reads the member's state. `changes` and
+ * `entry` return a new reference, or NULL. */
 struct feed_source {
     void *context;
-    /* The list with the entry after `index`. *last: the last entry that is applied. */
+    /* Returns the change list that contains the entry after `index`, and sets *last to the last
+     * applied entry. */
     struct changes *(*changes)(void *context, raft_index index, raft_index *last);
     struct entry *(*entry)(void *context, raft_index index);
     struct feed_reach (*reach)(void *context);
 };
-/* After a call of its `changes`, service_notifier tells of the next ones. */
+/* Returns the member's feed source. After a call of its `changes` callback, service_notifier
+ * signals the arrival of further changes. */
 struct feed_source service_feed(struct node *n);
-/* Waits until the store has published e->needed, and fills the catch-up batch. False: it has not,
- * and a later try may work. */
+/* Waits until the store has published e->needed, and fills the catch-up batch. Returns false if the
+ * batch was not filled; a later attempt may succeed. */
 bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, struct catch_up_batch *e);
-/* Whether it can apply changes: it knows a leader, is not stalled, has not yielded to another
- * cluster, and its store is neither quarantined nor full. */
+/* Returns whether this member can apply changes: it knows a leader, is not stalled, has not yielded
+ * to another cluster, and its store is neither quarantined nor full. */
 bool service_follows(struct node *n);
-/* Whether clients that list several servers should use another: this server has not joined yet, or
- * has yielded to another cluster that can serve them. */
+/* Returns whether clients that know several servers should use another one, because this server has
+ * not joined yet, or has yielded to another cluster that can serve them. */
 bool service_is_outside_cluster(struct node *n);
-/* For SERVICE_QUARANTINED: whether this member is the only voter, so that only an operator can end
- * the quarantine. If so, *why has the cause and the next step. */
+/* Returns whether this quarantined member is the only voter, so that only an operator can end the
+ * quarantine. If so, it sets *why to the cause and the remedy. Call it after
+ * SERVICE_QUARANTINED. */
 bool service_needs_salvage(struct node *n, struct why *why);
 
 /* ---- messages between the event loops of members ---- */
 
-/* A message arrives whole and once, or not at all. False: it was not sent. Clear it after. */
+/* Queues a message for `member`. The message arrives whole and once, or not at all. Returns false
+ * if it was not queued. In either case, the caller clears *message afterwards. */
 bool service_send(struct node *n, uint64_t member, struct bytes *message);
-/* Must follow a series of service_send calls, whose messages then share one frame. */
+/* Sends the messages that service_send has queued, which then share one frame. Call it after each
+ * series of service_send calls. */
 void service_flush(struct node *n);
 
-/* Those that have come, one after the other, for the caller to free. service_notifier tells of
- * them. */
+/* Returns the concatenated messages that have arrived, which the caller frees. service_notifier
+ * signals their arrival. */
 struct bytes service_receive(struct node *n);
 
 /* ---- backups ---- */
 
-/* The store at one index, in a file without a name that is deleted when it is closed. So a slow
- * client costs disk space, but pins no pages of the store. */
+/* A backup is a dump of the store as of one index, in an unnamed file that is deleted when it is
+ * closed. A slow client therefore costs disk space, but pins no pages of the store. */
 struct service_backup;
 struct service_backup_info {
-    uint64_t cluster, index, term; /* index and term of the last entry in it */
-    uint64_t size;                 /* of the dump, in bytes */
-    bool cluster_has_users;        /* or roles or rate limits, or authentication is enabled */
+    uint64_t cluster, index, term; /* `index` and `term` are those of the backup's last entry */
+    uint64_t size;                 /* the size of the dump, in bytes */
+    /* The cluster has users, roles or rate limits, or authentication is enabled. */
+    bool cluster_has_users;
     enum auth_mode auth;
 };
-/* Returns when the file is written, which may take longer than the deadline: that is for the read
- * barrier only. Linearizable: the backup has every write that was acknowledged before the call.
- * BUSY: too many are in progress; NO_SPACE: no space for the file. */
+/* Creates a backup, and returns when its file is written. That may take longer than the deadline,
+ * which applies only to the read barrier. A linearizable backup contains every write that was
+ * acknowledged before the call. The code is BUSY if too many backups are in progress, and NO_SPACE
+ * if the file does not fit. */
 void service_backup_open(struct node *n, enum backup_scope scope, enum service_consistency c, unsigned deadline_ms,
                          struct service_backup **out, struct service_result *r);
 const struct service_backup_info *service_backup_info(const struct service_backup *b);
-/* Appends the next bytes of the dump (raftd-protocol(7)), at most `size`. False at its end, or if
- * they cannot be read. */
+/* Appends up to `size` further bytes of the dump (raftd-protocol(7)). Returns false at the end of
+ * the dump, or on a read error. */
 bool service_backup_read(struct service_backup *b, size_t size, struct bytes *out);
-/* Whether a key has more than 480 bytes. It may read the whole file. */
+/* Returns whether any key is longer than 480 bytes. It may read the whole file. */
 bool service_backup_has_long_key(const struct service_backup *b);
-/* Gives the next pair instead, in byte order of the keys. False at the end, or on failure. Valid
- * until the next call. */
+/* Sets *out to the next key-value pair, in byte order of the keys, as an alternative to
+ * service_backup_read. *out is valid until the next call. Returns false at the end, or on
+ * failure. */
 bool service_backup_next(struct service_backup *b, struct record *out);
-bool service_backup_failed(const struct service_backup *b); /* a read failed before the end */
-void service_backup_close(struct service_backup *b);        /* NULL is fine */
+/* Returns whether a read failed before the end of the backup. */
+bool service_backup_failed(const struct service_backup *b);
+void service_backup_close(struct service_backup *b); /* `b` may be NULL */
 
-/* The backups in -backup-dir, by any member of this cluster. Those of other clusters are only
- * counted, since this one's administrators may have no right to them. */
+/* The backups in -backup-dir that any member of this cluster has made. Backups of other clusters
+ * are only counted, because this cluster's administrators may not be entitled to read them. */
 struct service_scheduled {
     bool has_directory;
-    struct backup_files files; /* in the order of their times */
+    struct backup_files files; /* in chronological order */
     uint64_t of_other_clusters;
 };
 void service_scheduled_list(struct node *n, struct service_scheduled *out, struct service_result *r);
-/* Whether that backup requires credentials, and has entries that this member has not applied.
- * Another member has then written it to a shared directory, and users may have changed before. */
+/* Returns whether the named backup requires credentials and contains entries that this member has
+ * not applied. In that case another member has written it to a shared directory, and those entries
+ * may have changed the users. */
 bool service_scheduled_is_ahead(struct node *n, const struct backup_name *name);
-/* As service_backup_open, for one of those. NOT_FOUND: there is none of that name. */
+/* Opens a backup from -backup-dir for reading, like service_backup_open. The code is NOT_FOUND if
+ * there is no backup of that name. */
 void service_scheduled_open(struct node *n, const struct backup_name *name, struct service_backup **out,
                             struct service_result *r);
 
 /* ---- restoring the whole store ---- */
 
-/* Replaces the whole store by a backup, on all members at one index: until then reads see the old
- * data, from then on the new. If anything fails before, nothing is changed. First the backup is
- * read and verified completely, which affects only this server's disk. It may take long; each step
- * takes at most SERVICE_DEADLINE_MS. Writes that are acknowledged meanwhile are replaced.
+/* service_upload replaces the whole store with a backup, at the same index on all members. Reads
+ * see the old data before that index, and the new data from then on. A failure before that index
+ * changes nothing. The backup is first read and verified completely, which affects only this
+ * server's disk. The restore may take a long time, but each step takes at most SERVICE_DEADLINE_MS.
+ * Writes that are acknowledged in the meantime are overwritten.
  *
- * Errors as of service_write. CONFLICT: this member is restoring another backup. INVALID: see
- * backup->err. UNKNOWN: the last step may still take effect; all others: nothing was changed. */
+ * The errors are those of service_write. CONFLICT means that this member is restoring another
+ * backup. For INVALID, see backup->err. After UNKNOWN the last step may still take effect; after
+ * any other error nothing has changed. */
 struct reader;
 void service_upload(struct node *n, struct origin origin, struct reader *backup, struct service_result *r);
-uint64_t service_upload_limit(struct node *n); /* larger backups are refused: -max-db-size */
+/* Returns the size above which a backup is rejected, which is -max-db-size. */
+uint64_t service_upload_limit(struct node *n);
 
 /* ---- members ---- */
 
@@ -348,192 +388,215 @@ struct service_member {
     const char *role; /* "leader", "follower" (also a candidate), "learner" */
     bool voter, stays_learner;
     bool is_unnamed;   /* as in wire/members.h */
-    uint64_t replaces; /* the member that it replaces once it has caught up; 0: none */
-    /* client "": it was added, but has not joined yet */
+    uint64_t replaces; /* the member that this member replaces once it has caught up, or 0 */
+    /* `client` is "" if the member was added but has not joined yet. */
     char client[ADDRESS_MAX], peer[ADDRESS_MAX];
     enum profile profile;
-    char version[32];    /* of its raftd; "": not known */
-    bool tls;            /* `client` is known to speak TLS */
-    uint64_t created_ns; /* when it was added, in nanoseconds since 1970 */
-    /* match and lag are known: a leader knows them of all members, others of themselves. If they
-     * are not, last_contact_ms and active are about the member's last message: without a leader all
-     * voters send each other messages. */
+    char version[32];    /* the member's raftd version, or "" if unknown */
+    bool tls;            /* `client` is known to use TLS */
+    uint64_t created_ns; /* when the member was added, in nanoseconds since 1970 */
+    /* `match` and `lag` are known. The leader knows them for all members, and any other member only
+     * for itself. If they are unknown, `last_contact_ms` and `active` refer to the member's last
+     * message; without a leader, all voters send messages to each other. */
     bool tracked;
     uint64_t match, lag;
-    int64_t last_contact_ms; /* -1: never */
-    uint64_t unheard_ms;     /* if it was silent since the last leader: that long; else 0 */
+    int64_t last_contact_ms; /* -1 if there has been no contact */
+    /* How long the member has been silent, if nothing was heard from it since the last leader;
+     * otherwise 0. */
+    uint64_t unheard_ms;
     bool active;
-    bool is_full;        /* it is no part of a majority that sets keys; known with `tracked` */
-    bool is_quarantined; /* known with `tracked` */
+    /* The member lacks space, and does not count towards the majority for setting keys; valid if
+     * `tracked`. */
+    bool is_full;
+    bool is_quarantined; /* valid if `tracked` */
     bool needs_snapshot; /* known only to the leader */
-    bool delays_format;  /* the format upgrade waits for it */
-    bool users_compared; /* its -users, with those of the leader */
+    bool delays_format;  /* the format upgrade is waiting for this member */
+    /* The member's -users has been compared with the leader's, so `users_agree` is valid. */
+    bool users_compared;
     bool users_agree;
-    enum service_store store;  /* compared with the leader's; of this member: not quarantined */
-    uint64_t store_hash_index; /* the index of that comparison */
+    /* The result of comparing the member's store with the leader's. For the local member, it tells
+     * whether the store is quarantined. */
+    enum service_store store;
+    uint64_t store_hash_index; /* the index at which the stores were compared */
 };
 struct service_gone {
     uint64_t id;
-    char peer[ADDRESS_MAX]; /* its last address */
-    uint64_t removed_ns;    /* since 1970 */
+    char peer[ADDRESS_MAX]; /* the removed member's last address */
+    uint64_t removed_ns;    /* when it was removed, in nanoseconds since 1970 */
 };
 struct service_cluster {
     uint64_t id, term, config_index, commit;
-    uint64_t leader; /* id; 0: none known */
-    unsigned format; /* of the store */
+    uint64_t leader; /* the leader's ID, or 0 if none is known */
+    unsigned format; /* the store's format */
     unsigned count;
     struct service_member members[RAFT_MEMBERS_MAX];
-    unsigned gone_count; /* removed recently, the oldest first */
+    /* The number of recently removed members in `gone`, which lists the oldest first. */
+    unsigned gone_count;
     struct service_gone gone[MEMBERS_GONE_MAX];
 };
-void service_cluster(struct node *n, struct service_cluster *out); /* at once */
+void service_cluster(struct node *n, struct service_cluster *out); /* does not block */
 
 enum reconfig_kind {
-    /* Adds a learner, which becomes a voter when it has caught up, unless role is LEARNER, and then
-     * takes the place of the member that it replaces; the configuration says so, so a later leader
-     * does it too. For an id that exists it updates what differs. Sets id, name and cluster. */
+    /* Adds a learner. Unless `role` is LEARNER, the learner becomes a voter when it has caught up,
+     * and then takes over from the member in `replaces`. The configuration records these
+     * intentions, so a later leader also carries them out. If the ID already exists, the attributes
+     * that differ are updated. Sets `id`, `name` and `cluster`. */
     RECONFIG_ADD,
-    /* Adds a learner at `peer` whose server does not exist yet; `name` may be empty. Sets id. */
+    /* Adds a learner at `peer` whose server does not exist yet. `name` may be empty. Sets `id`. */
     RECONFIG_EXPECT,
-    RECONFIG_UPDATE, /* role or addresses; for this and the next `name` may be an id */
+    RECONFIG_UPDATE, /* Changes a role or addresses. For UPDATE and REMOVE, `name` may be an ID. */
     RECONFIG_REMOVE,
-    /* The service turns an ADD into this if no server can be invited at the address of the member
-     * that it `replaces`: that member becomes an expected learner with the id `id`. */
+    /* The service turns an ADD into a VACATE if no server can be invited at the address of the
+     * member in `replaces`. That member becomes an expected learner with the ID `id`. */
     RECONFIG_VACATE
 };
 struct service_reconfig {
     enum reconfig_kind kind;
     uint64_t cluster;
-    /* 0: the server at `client`, or if that is "" the one at `peer`, is invited to join and tells
-     * its identity; a name then must be its own. */
+    /* The member's ID. If it is 0, the server at `client`, or at `peer` if `client` is "", is
+     * invited to join and reports its identity. A `name` must then be that server's own name. */
     uint64_t id;
     char name[MEMBER_NAME_MAX];
-    char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* "": unchanged */
-    enum profile profile;                        /* spoken at `client` */
-    /* it is to become the member that was expected by its name, and is NOT_FOUND until there is
-     * one */
+    char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* "" leaves an address unchanged */
+    enum profile profile;                        /* the profile of `client` */
+    /* The server is to become the member that is expected under its name. The result is NOT_FOUND
+     * until there is such a member. */
     bool waits;
-    bool rejoins;     /* it asks for the place of the member with its name (state/rejoin.h) */
-    bool takes_id;    /* `id` is provisional: it adopts the id of an unnamed member at `peer` */
-    bool claims;      /* it adopts an id from the leader, and is NOT_FOUND until it is expected */
-    bool adds_itself; /* it came to the peer port, so state/join_policy.h applies */
+    bool rejoins; /* the server requests to replace the member of the same name (state/rejoin.h) */
+    /* `id` is provisional: the server adopts the ID of an unnamed member at `peer`. */
+    bool takes_id;
+    /* The server adopts an ID from the leader; NOT_FOUND until the server is expected. */
+    bool claims;
+    bool adds_itself; /* the request came to the peer port, so state/join_policy.h applies */
     enum { SERVICE_ROLE_UNCHANGED, SERVICE_ROLE_VOTER, SERVICE_ROLE_LEARNER } role;
-    /* of a new member: name or id of the member that it replaces; "": none */
+    /* For a new member, the name or ID of the member that it replaces, or "" for none. */
     char replaces[MEMBER_NAME_MAX];
-    uint64_t protocol; /* the newest version of a server that joins; 0: not known */
-    bool dry_run;      /* do nothing; outlook and text say what would happen */
-    bool force;        /* even if the reachable voters are no quorum afterwards */
+    uint64_t protocol; /* the newest protocol version of a joining server, or 0 if unknown */
+    bool dry_run;      /* change nothing; the result's `outlook` and `text` say what would happen */
+    bool force;        /* proceed even if the reachable voters would not form a quorum afterwards */
 };
-/* All reconfigurations are idempotent: one that is in force already is OK, and so is the removal of
- * a member that was removed recently. CONFLICT: among others, the active voters would be no quorum
- * afterwards, and it is not forced. A leader that is to lose its own vote hands over and leaves the
- * reconfiguration to its successor. OK once committed; the stamp has the configuration's index. */
+/* Changes the membership. The result is OK once the change is committed, and the stamp then has the
+ * configuration's index. All reconfigurations are idempotent: one that is already in effect is OK,
+ * and so is the removal of a recently removed member. One cause of CONFLICT is that the active
+ * voters would not form a quorum afterwards, unless `force` is set. A leader that would lose its
+ * own vote transfers leadership, and leaves the reconfiguration to its successor. */
 void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned deadline_ms, struct service_result *r);
-/* The same removal at any member: one that does not lead asks the leader, with the secret.
- * CONFLICT if the leader has other users, since it cannot check the client then. */
+/* Removes the member `id`. Unlike service_reconfigure, it also works on a follower, which sends the
+ * request to the leader with the cluster secret. The leader then cannot check the client, so the
+ * result is CONFLICT if the leader is configured with different users. */
 void service_remove(struct node *n, uint64_t id, unsigned deadline_ms, struct service_result *r);
-/* Hands leadership to that voter ("": to the most suitable); OK when another member leads. */
+/* Transfers leadership to the given voter, or to the most suitable voter if `name_or_id` is "". The
+ * result is OK when another member has become the leader. */
 void service_transfer(struct node *n, const char *name_or_id, unsigned deadline_ms, struct service_result *r);
-/* The leader of cluster `cluster` at address `leader` asks this server to join. OK (and then it
- * joins) if this server is pristine: no client data, no other member. CONFLICT otherwise, and
- * nothing is lost. Returns the id of this server. */
+/* An invitation to join `cluster`, from its leader at the address `leader`. service_invited accepts
+ * it with OK if this server has no client data and no other member, and the server then joins.
+ * Otherwise the result is CONFLICT, and no data is lost. service_invited returns this server's
+ * ID. */
 struct service_invitation {
     uint64_t cluster;
     char leader[ADDRESS_MAX];
     bool learner;
-    uint64_t replaces;          /* the member that this one replaces; 0: none */
-    enum auth_mode backup_auth; /* of the leader (struct identity) */
+    uint64_t replaces;          /* the member that this server replaces, or 0 */
+    enum auth_mode backup_auth; /* the leader's value (struct identity) */
 };
 uint64_t service_invited(struct node *n, const struct service_invitation *i, struct service_result *r);
 
-/* Whether `mac` proves that the sender of a request has -secret. If not, `challenge` gets a header
- * line, without its end, that asks for a MAC. */
+/* service_knows_secret returns whether `mac` proves that the sender of a request knows -secret. If
+ * not, it sets `challenge` to a header line, without the line ending, that requests a MAC. */
 #define SERVICE_CHALLENGE_MAX 80
 bool service_knows_secret(struct node *n, struct view method, struct view target, struct view body, struct view mac,
                           char challenge[SERVICE_CHALLENGE_MAX]);
 
 /* ---- this server ---- */
 
-/* Events since the start. */
+/* Counts of events since the member started. */
 struct counters {
     uint64_t elections, leader_changes, proposals, proposals_lost, reads, writes_to_disk, entries_written,
         batches_applied, messages_sent, messages_received, peers_refused, bytes_sent, bytes_received, snapshots_sent;
-    /* Calls that write, and have ended without a verdict on their entry or without their client. */
+    /* Write calls that ended without a result for their entry, or whose client disconnected. */
     uint64_t writes_failed;
-    struct histogram log_syncs;                         /* histogram_own_scale */
-    struct histogram log_syncs_for_etcd, store_commits; /* histogram_disk_scale */
+    struct histogram log_syncs;                         /* uses histogram_own_scale */
+    struct histogram log_syncs_for_etcd, store_commits; /* both use histogram_disk_scale */
 };
 
-/* Events on the links to and from another member, since it has become known. */
+/* Counts of events on the links to and from another member, since that member became known. */
 struct peer_counters {
     uint64_t bytes_sent, bytes_received, sends_failed;
-    struct histogram round_trips; /* histogram_network_scale */
+    struct histogram round_trips; /* uses histogram_network_scale */
 };
 struct service_peer {
     uint64_t id;
     struct peer_counters counters;
 };
-/* At once. Returns the number of other members. */
+/* Fills `out` with the counters of the other members, and returns their number. Does not block. */
 unsigned service_peers(struct node *n, struct service_peer out[RAFT_MEMBERS_MAX]);
 
-/* This member's backups by schedule. */
+/* The status of this member's scheduled backups. */
 struct service_backups {
-    uint64_t every_ms; /* 0: it makes none, and the rest means nothing */
+    /* 0 if the member makes no scheduled backups; the other fields are then meaningless. */
+    uint64_t every_ms;
     uint64_t count;
-    uint64_t time_ms, revision, age_ms;       /* of the newest, if there is one */
-    uint64_t oldest_time_ms, oldest_revision; /* of the oldest with keys, or else the newest */
-    /* Since that was made, or was found to be current; without one, since the start. */
+    uint64_t time_ms, revision, age_ms; /* these describe the newest backup, if there is one */
+    /* These describe the oldest backup that has keys, or else the newest backup. */
+    uint64_t oldest_time_ms, oldest_revision;
+    /* The time since the newest backup was made or was found to be current. If there is no backup,
+     * the time since the member started. */
     uint64_t checked_ms;
-    uint64_t failures, command_failures; /* since the start */
+    uint64_t failures, command_failures; /* since the member started */
 };
 
 struct service_status {
     uint32_t cluster_token; /* as in struct options */
-    const char *forming;    /* the list of -cluster that it was started with; NULL: none */
-    const char *peer;       /* HOST:PORT for other members */
+    const char *forming;    /* the -cluster list that the server was started with, or NULL */
+    const char *peer;       /* the peer HOST:PORT */
     const char *version;
     const char *role; /* "leader", "follower", "precandidate", "candidate", "learner", "joining" */
     uint64_t cluster, id, leader, term, commit, applied, durable, log_first, log_last;
     uint64_t keys, store_used, store_file, store_max, log_file;
-    uint64_t disk_free, disk_size; /* of the file system of DATADIR; size 0: not known */
-    uint64_t store_quota;          /* the store_used at which sets are refused */
-    /* The history, which store_used does not count. The compact revision is 0 while there is none,
-     * its time if the history reaches back to the beginning of the cluster. */
-    enum auth_mode backup_auth; /* as in struct identity */
+    uint64_t disk_free, disk_size; /* for the file system of DATADIR; the size is 0 if unknown */
+    uint64_t store_quota;          /* the value of store_used at which sets are rejected */
+    enum auth_mode backup_auth;    /* as in struct identity */
+    /* The history, which store_used does not include. `compact_revision` is 0 while there is no
+     * history. `compact_time_ms` is 0 if the history reaches back to the cluster's creation. */
     uint64_t compact_revision, compact_time_ms, history_bytes;
     uint64_t uptime_ms;
     uint64_t requests_waiting;
-    uint64_t writes_waiting; /* those of them that are calls with an entry */
-    uint64_t countdowns;     /* of keys with a time to live; only a leader has them */
-    /* open read transactions of long_read.h, each of which keeps old pages from reuse */
+    uint64_t writes_waiting; /* the waiting requests that are calls with an entry */
+    /* The number of keys with a running TTL; only a leader has countdowns. */
+    uint64_t countdowns;
+    /* The number of open read transactions (long_read.h), and the age of the oldest. Each prevents
+     * the reuse of old pages. */
     uint64_t scans, oldest_scan_ms;
-    uint64_t store_hash, store_hash_index; /* the state hash after that entry; 0: unknown */
-    /* the store differs from a majority's, or is corrupt */
+    /* The store's hash after the entry `store_hash_index`. The index is 0 if the hash is
+     * unknown. */
+    uint64_t store_hash, store_hash_index;
+    /* The store differs from the stores of a majority, or is corrupt. */
     bool store_quarantined;
     bool full; /* there is no space for the largest value */
-    /* records verified, whole passes, corrupt records found */
+    /* The number of records verified, complete passes, and corrupt records found. */
     uint64_t records_scrubbed, scrub_passes, records_corrupt;
     struct service_backups backups;
     struct counters counters;
 };
-void service_status(struct node *n, struct service_status *out); /* at once */
-void service_conditions(struct node *n, struct conditions *out); /* at once */
+void service_status(struct node *n, struct service_status *out); /* does not block */
+void service_conditions(struct node *n, struct conditions *out); /* does not block */
 
-/* The figures for graphs. Unlike service_status, this reads only memory. */
+/* The figures for graphs. Unlike service_status, service_load reads only memory. */
 struct service_load {
     uint64_t uptime_ms;
-    uint64_t entries, syncs, sync_us; /* written to the log since the start */
+    uint64_t entries, syncs, sync_us; /* log writes since the member started */
     uint64_t store_used;
     bool is_leader;
-    uint64_t lag; /* on the leader: in entries, of the slowest member that responds */
+    uint64_t lag; /* on the leader, the lag in entries of the slowest member that responds */
 };
 struct service_load service_load(struct node *n);
 
-/* The event loop calls this in each turn. From the first call on it is woken through
- * service_notifier now and then, and the member counts as stalled if it makes no turn. */
+/* Records a turn of the event loop, which must call it in every turn. After the first call,
+ * service_notifier wakes the event loop periodically, and the member counts as stalled if the loop
+ * makes no turn. */
 void service_note_turn(struct node *n);
-/* Whether a load balancer should send clients here: there is a leader, and this member keeps up
- * with it; else false and why. */
+/* Returns whether a load balancer should send clients to this member: there is a leader, and the
+ * member keeps up with it. If not, it writes the reason to `why`. */
 bool service_ready(struct node *n, char *why, unsigned size);
 
 #endif

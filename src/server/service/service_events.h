@@ -10,24 +10,25 @@
 
 struct node;
 
-/* raftd-http(7), EVENTS, lists the types and causes. All strings that are pointers are static. */
+/* raftd-http(7), EVENTS, lists the types and causes. `type` and `cause` point to static strings. */
 struct service_event {
     uint64_t uptime_ms, term;
     const char *type;
-    const char *cause;            /* NULL: none */
-    char member[MEMBER_NAME_MAX]; /* the subject */
-    uint64_t index;               /* of a membership change; otherwise 0 */
-    enum condition condition;     /* CONDITIONS: the event is not about a condition */
+    const char *cause;            /* NULL if there is none */
+    char member[MEMBER_NAME_MAX]; /* the member that the event concerns */
+    uint64_t index;               /* the index of a membership change, or else 0 */
+    enum condition condition;     /* CONDITIONS if the event is not about a condition */
     struct why message;           /* empty for a cleared condition */
 };
 
 struct service_events {
     uint64_t uptime_ms;
-    uint64_t dropped; /* older events that are no longer kept */
+    uint64_t dropped; /* the number of older events that are no longer kept */
     unsigned count;
     struct service_event list[]; /* oldest first */
 };
 
-struct service_events *service_events(struct node *n); /* does not block; the caller frees it */
+/* Returns a copy of the events, which the caller frees. Does not block. */
+struct service_events *service_events(struct node *n);
 
 #endif

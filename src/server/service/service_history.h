@@ -1,7 +1,8 @@
-/* service_history.h -- what HTTP may ask about the past: former keys, their changes, and undo.
+/* service_history.h -- gives the APIs access to the history: past values of keys, changes, and
+ * undo.
  *
- * All of these block, so they are not for the event loop. Each ends after SERVICE_READ_MS, and has
- * the errors of a range (service_range.h). */
+ * All of these functions block, so the event loop must not call them. Each read ends after
+ * SERVICE_READ_MS, and has the errors of a range (service_range.h). */
 #ifndef SERVER_SERVICE_SERVICE_HISTORY_H
 #define SERVER_SERVICE_SERVICE_HISTORY_H
 
@@ -15,60 +16,65 @@
 #include "wire/history.h"
 #include "wire/history_filter.h"
 
-/* ---- a key as it was (service_range.c) ---- */
+/* ---- past values of a key (service_range.c) ---- */
 
-/* As service_get. It gives the value, r->revision and r->at, but not r->found. */
+/* Reads a key as of `at`, like service_get. Sets *value, r->revision and r->at, but not
+ * r->found. */
 void service_get_at(struct node *n, struct view key, struct service_moment at, enum service_consistency c,
                     struct bytes *value, struct service_result *r);
 
-/* ---- changes, the newest first (service_changes.c) ---- */
+/* ---- changes, newest first (service_changes.c) ---- */
 
-/* A page of changes begins in that revision, after so many of its changes. Only those count
- * that the query shows, so the number tells nothing about other keys. */
+/* The start of a page of changes: in `revision`, after `passed` of its changes. Only changes that
+ * match the query are counted, so the number reveals nothing about other keys. */
 struct service_page {
-    uint64_t revision; /* 0: with the newest change */
-    uint64_t passed;   /* PAGE_ALL_PASSED: with the revisions before it */
+    uint64_t revision; /* 0 starts with the newest change */
+    uint64_t passed;   /* PAGE_ALL_PASSED starts with the revisions before `revision` */
 };
 #define PAGE_ALL_PASSED UINT64_MAX
 
 struct service_changes_query {
     struct key_span keys;
-    /* Narrows them further; NULL: it does not. */
+    /* An additional filter on the keys, or NULL. */
     bool (*shows)(void *context, struct view key);
     void *context;
-    struct view shows_id; /* equal only for queries whose `shows` chooses the same keys */
-    uint64_t revision;    /* only its changes; 0: those of all revisions */
-    /* A search looks at SERVICE_SEARCH_ROWS, and leaves the rest to the next page. Other queries
-     * ignore the next two lines. */
+    struct view shows_id; /* identifies the filter: equal only if `shows` selects the same keys */
+    uint64_t revision;    /* selects the changes of one revision; 0 selects all revisions */
+    /* A search examines SERVICE_SEARCH_ROWS rows, and leaves the rest to the next page. Only a
+     * search uses `choice`, `since` and `until`. */
     bool is_search;
     struct history_choice choice;
-    struct service_moment since, until; /* after the one, up to the other; MOMENT_PRESENT: any */
+    /* Selects the changes after `since` and up to `until`. MOMENT_PRESENT means no bound. */
+    struct service_moment since, until;
     struct service_page page;
     bool with_values, with_previous; /* as in struct history_query */
     enum service_consistency consistency;
 };
 
-/* The query must outlive *out. */
+/* An iterator over changes. The query that is passed to service_changes_open must outlive it. */
 struct service_changes;
 void service_changes_open(struct node *n, const struct service_changes_query *query, struct service_changes **out,
                           struct service_result *r);
-/* False at the end. The views are valid until the next call. */
+/* Sets *out to the next change, whose views are valid until the next call. Returns false at the
+ * end. */
 bool service_changes_next(struct service_changes *c, struct history_change *out);
-/* The page that begins with the change which service_changes_next has just given. */
+/* Returns the page that starts with the change that service_changes_next has just returned. */
 struct service_page service_changes_page(const struct service_changes *c);
-/* After the end: whether a search has left rows that it has not looked at, and their page. */
+/* Returns whether a search has left rows unexamined, and if so sets *out to the page that starts
+ * with them. Call it after the last change. */
 bool service_changes_rest(const struct service_changes *c, struct service_page *out);
-/* Returns false if the changes have ended early, for lack of time or after an error. */
+/* Frees the iterator. Returns false if the iteration ended early, because of a timeout or an
+ * error. */
 bool service_changes_close(struct service_changes *c);
 
-/* ---- undo (service_undo.c): only at the leader, with the errors of a write ---- */
+/* ---- undo (service_undo.c): only on the leader, with the errors of a write ---- */
 
 struct service_undo {
     enum undo_scope scope;
     bool is_dry_run;
-    uint64_t revision; /* UNDO_REVISION */
+    uint64_t revision; /* for UNDO_REVISION */
 
-    /* UNDO_PREFIX */
+    /* The fields of this group are for UNDO_PREFIX. */
     struct view prefix, more_prefixes, user; /* as in struct history_choice */
     struct service_moment to;
     uint64_t seen; /* as in struct undo */
@@ -78,25 +84,27 @@ struct service_undo_plan {
     struct undo command;
     struct undo_plan effect;
     uint64_t copied;   /* as in struct cost */
-    struct bytes runs; /* of the command */
+    struct bytes runs; /* storage for the runs of `command` */
 };
 
-/* Works out what the undo would do now, and shows each key to `visit`. It sets r->store_revision,
- * and for a prefix r->at. OLD_FORMAT: several prefixes, and a user, need the format upgrade. After
- * OK *out has to be cleared. */
+/* Computes what the undo would currently do, and calls `visit` for each key. Sets
+ * r->store_revision, and for a prefix also r->at. The code is OLD_FORMAT if the undo has several
+ * prefixes or a user, and the cluster awaits its format upgrade. After OK, the caller must clear
+ * *out. */
 void service_undo_plan(struct node *n, const struct service_undo *undo, undo_visitor *visit, void *context,
                        struct service_undo_plan *out, struct service_result *r);
 void service_undo_plan_clear(struct service_undo_plan *plan);
 
 enum service_undo_room {
     UNDO_FITS,
-    UNDO_MAY_FILL, /* it fits into full pages; if they stay half empty, the store is full then */
+    /* The undo fits if pages are filled; if they stay half empty, it fills the store. */
+    UNDO_MAY_FILL,
     UNDO_LACKS_ROOM
 };
-/* For a dry run. */
+/* Returns whether the planned undo fits into the store, for a dry run. */
 enum service_undo_room service_undo_room(struct node *n, const struct service_undo_plan *plan);
-/* OK: r->applied has the numbers of keys. CONDITION_FAILED: nothing was changed, because the plan
- * is outdated; a new one tells why. */
+/* Executes a plan. With OK, r->applied has the numbers of keys. CONDITION_FAILED means that the
+ * plan is outdated and nothing was changed; a new plan shows the reason. */
 void service_undo(struct node *n, const struct service_undo_plan *plan, const struct origin *origin,
                   struct service_result *r);
 

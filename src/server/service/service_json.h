@@ -1,5 +1,5 @@
-/* service_json.h -- the JSON of requests about members and of their answers, which is the same at
- * the port for clients and at that for members. It uses nothing of the server but service.h. */
+/* service_json.h -- parses membership requests and builds their responses. The JSON is the same on
+ * the client port and the peer port. The module uses the server only through service.h. */
 #ifndef SERVER_SERVICE_SERVICE_JSON_H
 #define SERVER_SERVICE_SERVICE_JSON_H
 
@@ -8,15 +8,17 @@
 #include "base/err.h"
 #include "server/service/service.h"
 
-/* These read an object into *out, which is zero before, except for its kind. Fields that are null
- * count as missing. False: *why names a field, and what it must be. */
+/* Each of these functions parses an object into *out, which must be zeroed except for its `kind`. A
+ * null field counts as missing. On failure, they return false, and *why names a field and its
+ * expected form. */
 bool service_json_addition(const json_t *object, struct service_reconfig *out, struct why *why);
 bool service_json_update(const json_t *object, struct service_reconfig *out, struct why *why);
 bool service_json_join(const json_t *object, struct service_reconfig *out, struct why *why);
 bool service_json_invitation(const json_t *object, struct service_invitation *out, struct why *why);
 bool service_json_leader(const json_t *object, char out[MEMBER_NAME_MAX], struct why *why);
 
-/* These make the call and return its answer; NULL: it has failed, or has an answer without body. */
+/* Each of these functions performs the service call and returns the response body. The result is
+ * NULL if the call has failed, or if its response has no body. */
 json_t *service_json_reconfig(struct node *n, struct service_reconfig *c, struct service_result *r);
 json_t *service_json_invited(struct node *n, const struct service_invitation *i, struct service_result *r);
 json_t *service_json_identity(struct node *n, struct service_stamp *stamp);

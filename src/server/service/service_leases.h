@@ -1,5 +1,6 @@
-/* service_leases.h -- the leases that end soonest, and the locks, with the time that they have
- * left. Only a leader knows that. Both functions block, and their memory is fixed. */
+/* service_leases.h -- lists the leases that expire soonest, and the locks, with their remaining
+ * TTLs. Only the leader knows those times. Both functions block, and use a fixed amount of
+ * memory. */
 #ifndef SERVER_SERVICE_SERVICE_LEASES_H
 #define SERVER_SERVICE_SERVICE_LEASES_H
 
@@ -11,7 +12,7 @@
 #include "server/service/limits.h"
 #include "server/service/service.h"
 
-/* The beginning of a key, a user or a value. */
+/* A key, user name or value, truncated for display. */
 struct shown_bytes {
     size_t size;
     uint8_t data[SERVICE_SHOWN_BYTES];
@@ -35,34 +36,36 @@ static inline struct view shown_view(const struct shown_bytes *shown)
 }
 
 struct service_lease {
-    uint64_t id;             /* 0: it is a key with a time to live of its own */
-    struct shown_bytes key;  /* of a lease: the first of its keys, if it has any */
-    struct shown_bytes user; /* that has made the lease */
+    uint64_t id;             /* 0 if the item is a key with its own TTL */
+    struct shown_bytes key;  /* for a lease, its first key, if it has any */
+    struct shown_bytes user; /* the user that created the lease */
     uint64_t ttl_ms, left_ms;
 };
 struct service_leases {
     uint64_t total;
     unsigned count;
-    struct service_lease list[SERVICE_LISTED_MAX]; /* the least time first */
+    struct service_lease list[SERVICE_LISTED_MAX]; /* in ascending order of remaining TTL */
 };
 
-/* A lock is a key below "lock/" with a time to live, as raftctl lock makes it. Or it is NAME, if
- * there are keys NAME/LEASE with that lease, as for etcd's locks and elections. */
+/* A lock is a key below "lock/" with a TTL, as raftctl lock creates it. NAME is also a lock if
+ * there are keys NAME/LEASE that are attached to the lease LEASE, as in etcd's locks and
+ * elections. */
 struct service_lock {
     struct shown_bytes name;
-    struct shown_bytes holder; /* the value of the key that holds it, or the user of its lease */
-    uint64_t lease;            /* of that key; 0: it has none */
-    uint64_t waiting;          /* the other keys of that name */
+    /* The value of the key that holds the lock, or the user of that key's lease. */
+    struct shown_bytes holder;
+    uint64_t lease;   /* the lease of the key that holds the lock, or 0 */
+    uint64_t waiting; /* the number of other keys for the same lock */
     uint64_t ttl_ms, left_ms;
 };
 struct service_locks {
-    uint64_t total; /* each key that waits for a lock that is not listed counts, too */
+    uint64_t total; /* also counts each key that is waiting for an unlisted lock */
     unsigned count;
-    struct service_lock list[SERVICE_LISTED_MAX]; /* the first by name */
+    struct service_lock list[SERVICE_LISTED_MAX]; /* the first locks, in order of name */
 };
 
-/* Call service_scan_barrier before them. False: this member does not lead, or has not found all
- * leases since its election, or cannot read its store. */
+/* Call service_scan_barrier before these functions. They return false if this member is not the
+ * leader, has not found all leases since its election, or cannot read its store. */
 bool service_list_leases(struct node *n, struct service_leases *out);
 bool service_list_locks(struct node *n, struct service_locks *out);
 

@@ -1,14 +1,16 @@
-/* service_range.h -- the reader of ranges for both APIs: gives the keys of a range one by one, all
+/* service_range.h -- reads key ranges for both APIs. It returns the keys of a range one by one, all
  * as of one revision.
  *
- * A worker reads a range in one go, within SERVICE_READ_MS. A pool reads it in steps, between which
- * any time may pass and the thread may change. Such a range exchanges its read transaction several
- * times a second, so a slow client keeps no old pages of the store from reuse. Only when the
- * history loses its revision does it keep the transaction, again for SERVICE_READ_MS.
+ * A worker reads a range in one pass, within SERVICE_READ_MS. A thread pool reads it in steps,
+ * between which any time may pass and the thread may change. Such a range replaces its read
+ * transaction several times a second, so a slow client does not prevent the reuse of the store's
+ * old pages. Only if the range's revision is compacted does it keep its transaction, again for up
+ * to SERVICE_READ_MS.
  *
- * Codes: TOO_LONG if the budget allows no more, after which a range can go on with another budget;
- * GONE for a moment below the compact revision; INVALID for a revision that the cluster has not
- * reached; and those of any read. */
+ * Besides the errors of any read, these functions report:
+ * - TOO_LONG if the budget is exhausted. The range can continue with another budget.
+ * - GONE for a revision or time below the compact revision.
+ * - INVALID for a revision that the cluster has not reached. */
 #ifndef SERVER_SERVICE_SERVICE_RANGE_H
 #define SERVER_SERVICE_SERVICE_RANGE_H
 
@@ -22,7 +24,7 @@
 struct service_moment {
     enum { MOMENT_PRESENT, MOMENT_REVISION, MOMENT_TIME } kind;
     uint64_t revision; /* any index that the cluster has reached; 0 for the other kinds */
-    uint64_t time_ms;  /* since 1970; it means the last revision that was made by then */
+    uint64_t time_ms;  /* since 1970; selects the last revision that was created by that time */
 };
 
 struct service_range_query {
@@ -33,33 +35,39 @@ struct service_range_query {
 
 struct service_range;
 
-/* Both set r->at to the revision that the moment means, and the index, store_revision and metadata
- * of *r to those of the store that is read. NULL: *r says why. */
-/* For a worker. It first waits as service_scan_barrier does. */
+/* Both of the following functions open a range. They set r->at to the revision that query->at
+ * specifies, and the index, store_revision and metadata in *r to those of the store that is read.
+ * On failure they return NULL, and *r has the error. */
+/* Opens a range for a worker, after waiting as service_scan_barrier does. */
 struct service_range *service_range_open(struct node *n, enum service_consistency c,
                                          const struct service_range_query *query, struct service_result *r);
-/* For a pool, after a barrier has given `index`. It needs no commit of the store unless one of
- * these keys has changed since the last; the store that is read may then be older than `index`. */
+/* Opens a range for a thread pool, after a barrier has returned `index`. The store need not commit
+ * unless a key in the range has changed since the last commit, so the store that is read may be
+ * older than `index`. */
 struct service_range *service_range_open_after(struct node *n, uint64_t index, const struct service_range_query *query,
                                                struct budget *budget, struct service_result *r);
-void service_range_close(struct service_range *range); /* NULL is fine */
+void service_range_close(struct service_range *range); /* `range` may be NULL */
 
-/* As in store/kv/kv_range.h. False: r->code is NOT_FOUND at the end, or an error. */
+/* These functions work like their counterparts in store/kv/kv_range.h. After a false result,
+ * r->code is NOT_FOUND at the end of the range, or else an error. */
 uint64_t service_range_count(const struct service_range *range);
 bool service_range_next(struct service_range *range, struct record *out, struct service_result *r);
 void service_range_seek(struct service_range *range, struct view key);
 void service_range_mark(struct service_range *range);
 bool service_range_skim(struct service_range *range, struct record *out, struct service_result *r);
 void service_range_return(struct service_range *range);
-/* The full time to live of the record's lease; 0: it has none, or that has ended. */
+/* Sets *ttl_ms to the full TTL of the record's lease, or to 0 if the record has no lease or the
+ * lease has ended. */
 bool service_range_lease_ttl(struct service_range *range, const struct record *record, uint64_t *ttl_ms,
                              struct service_result *r);
 
-/* Ends a step. False: too many ranges are between two steps, so this one has to be closed. */
+/* Ends a step. Returns false if too many ranges are paused, in which case the caller must close
+ * this range. */
 bool service_range_pause(struct service_range *range);
-/* Between two steps, several times a second. It does not block. */
+/* Lets a paused range replace its read transaction. Call it several times a second between two
+ * steps. It does not block. */
 void service_range_tick(struct service_range *range);
-/* Begins the next step. False: its revision cannot be read any more. */
+/* Begins the next step. Returns false if the range's revision can no longer be read. */
 bool service_range_resume(struct service_range *range, struct budget *budget);
 
 #endif
