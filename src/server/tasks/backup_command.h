@@ -1,8 +1,9 @@
-/* backup_command.h -- one run of the program of -backup-command, as a child process.
+/* backup_command.h -- runs the program of -backup-command once, as a child process.
  *
- * No shell takes part. The program has a session of its own, the environment of raftd, and none of
- * its descriptors. No call waits for it longer than a moment, so it delays no backup and no
- * stop. If raftd ends first, even by SIGKILL, the program's process group is killed. */
+ * No shell is involved. The program runs in its own session, with raftd's environment and none of
+ * raftd's file descriptors. No function waits for it more than briefly, so it delays neither a
+ * backup nor a shutdown. If raftd exits first, even because of SIGKILL, the program's process group
+ * is killed. */
 #ifndef SERVER_TASKS_BACKUP_COMMAND_H
 #define SERVER_TASKS_BACKUP_COMMAND_H
 
@@ -15,23 +16,25 @@
 
 struct backup_command {
     const char *program;    /* a path, or a name in PATH */
-    uint64_t limit_ms;      /* it is killed if it takes longer */
-    bool drops_res_options; /* from its environment */
+    uint64_t limit_ms;      /* the program is killed if it runs for longer */
+    bool drops_res_options; /* remove RES_OPTIONS from the program's environment */
 
-    pid_t pid; /* 0: it does not run */
+    pid_t pid; /* 0 if the program is not running */
     uint64_t started_ms;
     bool is_killed;
     int lifeline[2]; /* a pipe; closing it kills the process group */
-    int output;      /* a pipe from its stdout and stderr */
-    /* The last line of that which is not empty, or its end, where programs put the cause. */
+    int output;      /* a pipe from the program's stdout and stderr */
+    /* The last non-empty line of the output, where programs report the cause of a failure. Only the
+     * end of a longer line is kept. */
     char line[BACKUP_COMMAND_LINE_SIZE];
     bool has_line_ended;
 };
 
 int backup_command_start(struct backup_command *c, const char *file, struct why *why);
-/* For one that runs. ERR_AGAIN: it goes on. Otherwise it has ended, with success if that is 0. */
+/* Polls a running command. Returns ERR_AGAIN if it is still running, 0 if it has succeeded, and
+ * another error if it has failed. */
 int backup_command_look(struct backup_command *c, struct why *why);
-/* Kills it with its children, if it runs. */
+/* Kills the program and its children, if it is running. */
 void backup_command_stop(struct backup_command *c);
 
 #endif

@@ -1,10 +1,10 @@
-/* housekeeping.h -- what a leader does without a request of a client, in the timer's task.
+/* housekeeping.h -- the work that a leader does without a client request, in the timer task.
  *
- * No housekeeping alters the voters so that the members that answer at that time are no quorum of
- * them: a learner that caught up and then died is not promoted [thesis 4.2.1].
+ * Housekeeping never changes the voters so that the members that currently respond would not form a
+ * quorum. For example, a learner that caught up and then died is not promoted [thesis 4.2.1].
  *
- * An entry is planned with the lock, made without it, and proposed with the lock again if the
- * reason for it still holds. */
+ * An entry is planned under the mutex and built without it. It is then proposed under the mutex, if
+ * the reason for it still holds. */
 #ifndef SERVER_TASKS_HOUSEKEEPING_H
 #define SERVER_TASKS_HOUSEKEEPING_H
 
@@ -16,29 +16,30 @@
 enum housekeeping_kind {
     HOUSEKEEPING_NONE,
     HOUSEKEEPING_NOOP,    /* the first entry of a term */
-    HOUSEKEEPING_CONFIG,  /* promotes a learner, removes a replaced member, has new addresses */
-    HOUSEKEEPING_ABANDON, /* ends a restore whose leader is gone */
-    HOUSEKEEPING_FORMAT   /* state/format_upgrade.h */
+    HOUSEKEEPING_CONFIG,  /* promotes a learner, removes a replaced member, or updates addresses */
+    HOUSEKEEPING_ABANDON, /* ends a restore whose leader has been lost */
+    HOUSEKEEPING_FORMAT   /* upgrades the format (state/format_upgrade.h) */
 };
 
 /* The plan for one entry. */
 struct housekeeping {
     enum housekeeping_kind kind;
     struct members members;   /* CONFIG: the next configuration */
-    raft_index config_index;  /* CONFIG: the configuration that `members` was made from */
-    raft_index restoring;     /* ABANDON: the restore */
-    unsigned format;          /* FORMAT: of the store */
-    struct hash_key hash_key; /* FORMAT */
+    raft_index config_index;  /* CONFIG: the configuration on which `members` is based */
+    raft_index restoring;     /* ABANDON: the entry that began the restore */
+    unsigned format;          /* FORMAT: the new format of the store */
+    struct hash_key hash_key; /* FORMAT: the cluster's key for hashes */
 };
 
-/* When housekeeping_plan has work, or `latest` if that is earlier. */
+/* Returns the time at which housekeeping_plan has work, or `latest` if that is earlier. */
 raft_time housekeeping_due(const struct shared *s, raft_time latest);
-/* Plans the most urgent entry, if there is one. It also hands leadership over, which needs no
- * entry, if this member is quarantined, full or replaced. */
+/* Plans the most urgent entry, if there is one. If this member is quarantined, full or replaced, it
+ * also transfers leadership, which needs no entry. */
 void housekeeping_plan(struct shared *s, raft_time now, struct housekeeping *out);
-/* Makes the entry of a plan; NULL for HOUSEKEEPING_NONE. It needs no lock. */
+/* Builds the entry for a plan, or returns NULL for HOUSEKEEPING_NONE. It does not need the
+ * mutex. */
 struct entry *housekeeping_entry(const struct envelopes *envelopes, const struct housekeeping *plan);
-/* Proposes that entry unless it is out of date, and takes over the reference to it. */
+/* Proposes the plan's entry unless it is outdated, and consumes the reference to it. */
 void housekeeping_propose(struct shared *s, raft_time now, const struct housekeeping *plan, struct entry *entry);
 
 #endif

@@ -12,8 +12,8 @@
 
 /* Maximum entry bytes per write. Flushing 64 MB took so long that the disk counted as hung. */
 #define WRITER_BYTES_MAX (4u << 20)
-/* Bytes beyond that maximum for which a large entry's write gets 1 ms more before it counts as
- * hung. */
+/* The write of a large entry gets 1 ms more before it counts as hung, for every so many bytes
+ * beyond WRITER_BYTES_MAX. */
 #define WRITER_BYTES_A_MS (16u << 10)
 /* Idle time after which the writer deletes the compacted entries that its last write left. */
 #define WRITER_IDLE_MS 20
@@ -39,15 +39,16 @@
  * of the disk I/O when the same keys change repeatedly. */
 #define COMMIT_IDLE_MS 20
 #define COMMIT_MS      500
-/* The age that applies instead, and for how long, after a scan had to wait for a commit. It halves
- * the p99 latency of repeated lists beside small writes. */
+/* The age that replaces COMMIT_MS after a scan has had to wait for a commit, and for how long it
+ * applies. This halves the p99 latency of repeated listings during small writes. */
 #define COMMIT_SCANNING_MS        10
 #define COMMIT_SCANNING_PERIOD_MS 200
 /* Estimated memory of dirty pages, and of history, at which the transaction is also committed. A
  * store of ten thousand small values fits, so that COMMIT_MS ends its transactions. */
 #define COMMIT_BYTES         (8u << 20)
 #define COMMIT_HISTORY_BYTES (6u << 20)
-/* Copies of a value until the commit: in its page, in kv_recent, and in change lists or entries. */
+/* Copies of a value that exist until the commit: in its page, in kv_recent, and in change lists or
+ * entries. */
 #define COMMIT_VALUE_COPIES 3u
 /* Additional dirty page bytes assumed for each entry. */
 #define COMMIT_PAGE_BYTES 4096u
@@ -78,7 +79,8 @@ _Static_assert(COMMIT_BYTES / COMMIT_VALUE_COPIES + APPLY_BYTES_MAX + DECIDED_BY
 /* Delay after sending entries until the sender polls again. The entries will soon be committed, and
  * the new commit index must follow them unless other entries carry it. */
 #define SENDER_LOOK_MS 2
-/* Interval between the hellos of a member that has moved, until all members know its address. */
+/* Interval between the hello messages of a member whose address has changed, until all members know
+ * that address. */
 #define SENDER_GREET_MS 500
 /* Interval between samples of the link's round-trip time. Each sample is a system call. */
 #define SENDER_ROUND_TRIP_MS 1000
@@ -96,12 +98,13 @@ _Static_assert(SENDER_LOOK_MS <= RAFT_COMMIT_DELAY_MS, "no commit has to wake th
 
 /* Minimum interval between log compactions, each of which syncs the store. */
 #define COMPACT_MS 250u
-/* The same interval while space is low, because a fast client fills the disk quickly. */
+/* Minimum interval between log compactions while space is low, because a fast client fills the disk
+ * quickly. */
 #define COMPACT_SHORT_MS 10u
 /* Time for which writes wait for the space that a compaction frees. */
 #define COMPACT_SPACE_MS 1000u
-/* Fewest bytes about to be freed for which writes wait: the writer leaves a few entries
- * undeleted. */
+/* Writes wait for a compaction only if it is about to free at least this many bytes, because the
+ * writer leaves a few entries undeleted. */
 #define COMPACT_LEAVING_MIN (1u << 20)
 /* Time for which compaction waits for the transfer of a new snapshot. */
 #define COMPACT_PIN_MS 1000u
@@ -109,7 +112,8 @@ _Static_assert(SENDER_LOOK_MS <= RAFT_COMMIT_DELAY_MS, "no commit has to wake th
 _Static_assert(COMPACT_SHORT_MS <= COMPACT_MS, "want of space does not slow compaction down");
 _Static_assert(COMPACT_MS < COMPACT_SPACE_MS, "sets wait through the pause between two compactions");
 
-#define SNAPSHOTTER_FILE_LOOK_MS  1000u /* interval of checks that the file is still needed */
+/* Interval of checks whether the snapshot file is still needed. */
+#define SNAPSHOTTER_FILE_LOOK_MS  1000u
 #define SNAPSHOTTER_SPACE_LOOK_MS 1000u /* interval of free space checks */
 
 /* ---- timer and housekeeping ---- */
@@ -123,7 +127,7 @@ _Static_assert(COMPACT_MS < COMPACT_SPACE_MS, "sets wait through the pause betwe
 #define HOUSEKEEPING_HAND_OVER_MS 1000
 /* Interval between proposals of COMMAND_RESTORE_ABANDON, which is idempotent. */
 #define HOUSEKEEPING_ABANDON_MS 1000
-/* Fewest keys for which a deletion is logged. For a range deletion, two keys suffice. */
+/* Minimum number of keys for which a deletion is logged. For a range deletion, two keys suffice. */
 #define AUDIT_MANY_KEYS 100
 /* Roles and permissions listed in the log line about a user. */
 #define AUDIT_RIGHTS_SHOWN 8u
@@ -138,10 +142,11 @@ _Static_assert(RECORD_KEY_MAX < COMMAND_PART_MAX / EXPIRER_KEYS_MAX, "an entry h
 
 /* ---- retainer ---- */
 
-#define RETAINER_PAUSE_MS      20u      /* minimum interval between polls */
-#define RETAINER_AGE_LOOKS     60u      /* checks of the history's age per -history-time */
-#define RETAINER_AGE_LOOK_MS   60000u   /* maximum interval between these checks */
-#define RETAINER_SLACK_PART    16u      /* 1/N of a size is trimmed early, so entries are rare */
+#define RETAINER_PAUSE_MS    20u    /* minimum interval between polls */
+#define RETAINER_AGE_LOOKS   60u    /* checks of the history's age per -history-time */
+#define RETAINER_AGE_LOOK_MS 60000u /* maximum interval between checks of the history's age */
+/* The history is trimmed to 1/N below its size limit, so that compaction entries are rare. */
+#define RETAINER_SLACK_PART    16u
 #define RETAINER_OVERSIZE_MS   3600000u /* retention of a revision larger than -history-size */
 #define RETAINER_STEADY_MS     600000u  /* time without a clock step before trimming by age */
 #define RETAINER_TOP_WRITER_MS 5000u    /* interval of searches for the heaviest writer */
@@ -178,6 +183,7 @@ _Static_assert(RECORD_KEY_MAX < COMMAND_PART_MAX / EXPIRER_KEYS_MAX, "an entry h
 #define RECORDER_FLUSH_MS        250        /* flush interval; a kill may lose newer inputs */
 #define RECORDER_WRITE_OUT_BYTES (1u << 20) /* bytes after which the file is written out */
 #define RECORDER_RETRY_MS        10000      /* retry delay after a file error */
-#define RECORDER_ABORT_WAIT_MS   1000u      /* wait in an abort for the block being written */
+/* Time for which an abort waits for the block that is being written. */
+#define RECORDER_ABORT_WAIT_MS 1000u
 
 #endif
