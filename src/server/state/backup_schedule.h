@@ -1,7 +1,8 @@
-/* backup_schedule.h -- when this member makes its next backup, and how the last ones went.
+/* backup_schedule.h -- tracks when this member's next backup is due, and the results of the last
+ * ones.
  *
- * The schedule is on the monotonic clock. The wall clock only tells, once after a start, how old
- * the newest file is. The backup task does the work (tasks/backup_task.c). */
+ * The schedule uses the monotonic clock. The wall clock is used only once after startup, to
+ * determine the age of the newest file. The backup task does the work (tasks/backup_task.c). */
 #ifndef SERVER_STATE_BACKUP_SCHEDULE_H
 #define SERVER_STATE_BACKUP_SCHEDULE_H
 
@@ -14,40 +15,44 @@
 
 struct shared;
 
-/* A time that may lie before the start of the monotonic clock. */
+/* A time, expressed as an age at `as_of`, because it may precede the start of the monotonic
+ * clock. */
 struct backup_age {
     uint64_t ms;
     raft_time as_of;
 };
 
-/* Work that is repeated after a failure, with pauses that double. */
+/* The state of work that is retried after a failure, with exponential backoff. */
 struct backup_attempts {
     raft_time next_at;
-    raft_time pause_ms; /* after the last failure; 0: the last attempt has succeeded */
-    uint64_t failures;  /* since the start */
+    raft_time pause_ms; /* the pause after the last failure; 0 if the last attempt succeeded */
+    uint64_t failures;  /* since the member started */
 };
 
-/* All zero without -backup-dir. The backup task writes it. */
+/* The struct is zeroed without -backup-dir. The backup task writes it. */
 struct backup_schedule {
     raft_time every_ms;
-    raft_time owed_from; /* when the next backup is or was due, whatever has failed since */
+    raft_time owed_from; /* when the next backup is or was due, regardless of failures since then */
     struct backup_attempts writing, sending;
 
-    uint64_t count; /* of this member's files */
+    uint64_t count; /* the number of this member's backup files */
     uint64_t newest_time_ms, newest_revision;
     uint64_t oldest_time_ms, oldest_revision;
-    struct backup_age made;    /* of the newest */
-    struct backup_age checked; /* since it was made, or found to be current; else since the start */
+    struct backup_age made; /* the age of the newest file */
+    /* The time since the newest file was made or was found to be current. If there is no file, the
+     * time since the member started. */
+    struct backup_age checked;
 };
 
 void backup_schedule_init(struct backup_schedule *b, raft_time now, raft_time every_ms);
-/* After a start the newest file has that age. */
+/* Resumes the schedule after startup. `age_ms` is the age of the newest file. */
 void backup_schedule_resume(struct backup_schedule *b, raft_time now, uint64_t age_ms);
-/* The newest file has what the store had at `began`. */
+/* Records that the newest file contains the state of the store at the time `began`. */
 void backup_schedule_met(struct backup_schedule *b, raft_time began);
 void backup_schedule_failed(const struct backup_schedule *b, raft_time now, struct backup_attempts *attempts);
 
-/* Why a backup of this member's store would not show the cluster's present; NULL: it would. */
+/* Returns the reason why a backup of this member's store would not reflect the cluster's current
+ * state, or NULL if it would. */
 const char *backup_schedule_obstacle(const struct shared *s);
 
 struct service_backups backup_schedule_status(const struct backup_schedule *b, raft_time now);

@@ -1,8 +1,8 @@
-/* change_lists.h -- what the latest entries have changed, for the watches that are up to date. The
- * log has the values, and the store's history has all that is older.
+/* change_lists.h -- keeps the changes of the latest entries in memory, for the watches that are up
+ * to date. The values are in the log, and all older changes are in the store's history.
  *
- * The lists reach back to the start of this member, its last snapshot, or the last entry whose
- * changes are not all listed, whichever is latest, within a limit of bytes. */
+ * Within a size limit, the lists reach back to the latest of these events: the member's start, its
+ * last snapshot, and the last entry whose changes were not all listed. */
 #ifndef SERVER_STATE_CHANGE_LISTS_H
 #define SERVER_STATE_CHANGE_LISTS_H
 
@@ -12,19 +12,20 @@
 struct shared;
 
 struct change_lists {
-    raft_index base, last;  /* the changes after `base` are known, up to `last` */
-    struct changes **lists; /* begin..end, without gaps */
+    raft_index base, last;  /* the lists cover the entries after `base`, up to `last` */
+    struct changes **lists; /* the items begin..end cover consecutive entries */
     size_t begin, end, capacity;
-    uint64_t bytes;         /* of all lists */
-    raft_index next_unread; /* the entry after `last`, when a list was last asked for */
-    bool awaited;           /* the event loop is notified of the next list */
+    uint64_t bytes;         /* the total size of the lists */
+    raft_index next_unread; /* the value of `last` + 1 when a list was last requested */
+    bool awaited;           /* the event loop is to be notified of the next list */
 };
 
-/* Frees all lists; the next one will follow `index`. */
+/* Frees all lists. The next list must start after the entry `index`. */
 void change_lists_reset(struct shared *s, raft_index index);
-void change_lists_add(struct shared *s, struct changes *changes); /* takes a reference of its own */
-/* A reference to the list that has the entry after `index`. NULL: that is not kept any more, or not
- * applied yet. */
+/* Appends a change list, and takes a new reference to it. */
+void change_lists_add(struct shared *s, struct changes *changes);
+/* Returns a new reference to the list that contains the entry after `index`, or NULL if that entry
+ * is no longer kept or not applied yet. */
 struct changes *change_lists_after(struct shared *s, raft_index index);
 struct feed_reach change_lists_reach(const struct shared *s);
 

@@ -1,12 +1,12 @@
-/* conditions.h -- the list of this member's conditions (server/service/condition.h).
+/* conditions.h -- maintains the list of this member's conditions (server/service/condition.h).
  *
- * A condition gets there in one of two ways. One that follows from the shared state is worked out
- * by conditions_now or service_conditions, so it cannot be left behind. Any other is raised and
- * cleared in s->conditions by the code that finds it, without the lock by node_set_condition.
- * None of these functions logs.
+ * A condition enters the list in one of two ways. If it follows from the shared state,
+ * conditions_now or service_conditions computes it, so it cannot become stale. Otherwise the code
+ * that detects it raises and clears it in s->conditions, through node_set_condition if that code
+ * does not hold the mutex. None of these functions logs.
  *
- * Operators read the messages of all members together. So a message states a consequence for the
- * cluster, or advises deleting keys, only if the cause is not confined to one follower. */
+ * Operators read the messages of all members together. A message therefore states a consequence for
+ * the cluster, or advises deleting keys, only if the cause is not confined to one follower. */
 #ifndef SERVER_STATE_CONDITIONS_H
 #define SERVER_STATE_CONDITIONS_H
 
@@ -16,16 +16,19 @@
 
 struct shared;
 
-/* The message is "CAUSE; NEXT STEP", about "this member", without a full stop. It replaces an
- * earlier one. Returns whether the condition is new, for a caller that logs it once. */
+/* Raises a condition, and replaces any earlier message. The message has the form "CAUSE; NEXT
+ * STEP", refers to "this member", and has no full stop. Returns whether the condition is new, so
+ * that the caller can log it once. */
 bool conditions_raise(struct conditions *all, enum condition c, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-bool conditions_clear(struct conditions *all, enum condition c); /* whether it held */
+/* Clears a condition, and returns whether it was raised. */
+bool conditions_clear(struct conditions *all, enum condition c);
 
-/* The next step for a store that nears -max-db-size. */
+/* Returns the remedy for a store that is approaching -max-db-size. */
 const char *conditions_quota_remedy(const struct shared *s);
 
-/* Those that were raised, and those of the state. Call space_note before. */
+/* Sets *out to the raised conditions and the conditions that follow from the shared state. Call
+ * space_note first. */
 void conditions_now(const struct shared *s, struct conditions *out);
 
 #endif

@@ -1,6 +1,8 @@
-/* envelopes.h -- makes the entry of each command that a member proposes, with its envelope.
+/* envelopes.h -- builds the entry for each command that a member proposes, including its envelope:
+ * the time, the user and the client address.
  *
- * Entries are made before the lock is taken, so any thread may use this struct without it. */
+ * Entries are built before the mutex is taken, so any thread may use this struct without the
+ * mutex. */
 #ifndef SERVER_STATE_ENVELOPES_H
 #define SERVER_STATE_ENVELOPES_H
 
@@ -15,8 +17,9 @@ struct envelopes {
     const void *clock;
 };
 
-/* As command_entry. The caller sets user and client in c->envelope.origin, if there are any; the
- * time is added here, and shared_propose corrects it if the clock is outvoted (clocks.h). */
+/* Builds an entry as command_entry does, and adds the time. The caller sets the user and client, if
+ * any, in c->envelope.origin. shared_propose corrects the time if a majority disagrees with this
+ * member's clock (clocks.h). */
 struct entry *envelopes_entry(const struct envelopes *e, const struct command *c);
 
 #endif

@@ -1,23 +1,24 @@
-/* integrity.h -- whether the members' stores are the same, as far as the lock guards it;
- * wire/integrity.h has the frames.
+/* integrity.h -- checks that the members' stores are identical. This header has the state that the
+ * mutex protects; wire/integrity.h has the frames.
  *
- * The applier notes the store's hash after each entry (kv_store.h). Members report theirs to the
- * leader, which compares it with its own at the same log index. A store is treated as wrong only
- * if a majority of all voters report the same other hash; silent members, and members with a
- * quarantined store, count for neither side:
- * - a member that differs from a leader with such a majority is told of the mismatch;
- * - a leader that differs from such a majority quarantines its own store and hands over;
- * - without such a majority (always with two voters) nobody can tell which store is right. All go
- *   on with what they have, an operator is told, and the leader sends no snapshots, since a copy
- *   of a wrong store would count as a second opinion. For the same reason a new snapshot file is
- *   not sent before all members have reported.
+ * The applier records the store's hash after each entry (kv_store.h). Members report their hashes
+ * to the leader, which compares each with its own hash at the same log index. A store is treated as
+ * wrong only if a majority of all voters agree on a different hash. Silent members and members with
+ * a quarantined store count for neither side.
+ * - If a majority agrees with the leader, a member that differs is notified of the mismatch.
+ * - If the leader differs from a majority, it quarantines its own store and transfers leadership.
+ * - Without a majority, which is always the case with two voters, nobody can tell which store is
+ *   correct. All members continue with their stores, the operator is notified, and the leader sends
+ *   no snapshots, because a copy of a wrong store would count as a second opinion. For the same
+ *   reason, a new snapshot file is not sent until all members have reported.
  *
  * A store with corrupt records or pages is quarantined without any comparison.
  *
- * A member with a quarantined store logs it, notes it on disk, applies nothing, serves no reads,
- * hands over leadership and reports it; the leader sends it a snapshot (snapshot_transfer.h),
- * which ends the quarantine. Its log is not affected: it goes on acknowledging and voting. The only
- * voter has nobody to send a snapshot, and stays quarantined until raftd recover -salvage. */
+ * A member logs a quarantine, records it on disk, and reports it to the leader. It applies nothing,
+ * serves no reads, and transfers leadership. The leader sends it a snapshot (snapshot_transfer.h),
+ * which ends the quarantine. The member's log is not affected, so it continues to acknowledge
+ * entries and to vote. A sole voter cannot receive a snapshot, and stays quarantined until raftd
+ * recover -salvage is run. */
 #ifndef SERVER_STATE_INTEGRITY_H
 #define SERVER_STATE_INTEGRITY_H
 
@@ -32,82 +33,95 @@
 struct shared;
 struct peer;
 
-/* The hash that a peer reported, for a leader. */
+/* The leader's record of the hash that a peer has reported. */
 struct reported_hash {
-    raft_term term; /* the term of the report; reports of older terms do not count */
+    raft_term term; /* the term of the report; reports from older terms are ignored */
     bool compared;
-    raft_index index; /* the last index at which its hash and ours were both known */
+    /* The last index at which both the peer's hash and this member's were known. */
+    raft_index index;
     uint64_t theirs, ours;
-    raft_index last; /* the difference is still the same there; `index` may be an older place
-                      * (a checkpoint) */
-    raft_index from; /* it has differed by the same amount since there */
-    /* For each peer, the first place since `from` at which it agreed with us; 0: none yet. */
+    /* The last index at which the difference between the hashes was still the same. `index` may be
+     * older, because it may be a checkpoint. */
+    raft_index last;
+    raft_index from; /* the index since which the hashes have differed by the same amount */
+    /* For each peer slot, the first index since `from` at which that peer agreed with this member,
+     * or 0 if it has not agreed yet. */
     raft_index agreed[RAFT_MEMBERS_MAX];
-    unsigned apart;      /* how many reports in a row differed */
-    bool quarantined;    /* it has quarantined its store */
-    raft_index applied;  /* then: the least index of a snapshot for it */
-    bool owed;           /* a mismatch is to be sent to it; the sender clears it */
-    bool logged;         /* the difference */
-    raft_time report_at; /* when to report to it next, if it leads; the sender */
+    unsigned apart;     /* the number of consecutive reports that differed */
+    bool quarantined;   /* the peer has quarantined its store */
+    raft_index applied; /* if `quarantined`, the minimum index of a snapshot for the peer */
+    bool owed;          /* the peer is to be notified of a mismatch; the sender clears this flag */
+    bool logged;        /* the difference has been logged */
+    /* If the peer is the leader, when to send it this member's next report. Written by the
+     * sender. */
+    raft_time report_at;
 };
 
 struct integrity {
     bool quarantined; /* this member's store differs or is corrupt */
-    bool noted;       /* the quarantine is noted on disk, or could not be; the scrubber */
-    /* There is no store any more: it was set aside, and the log does not reach back to its
+    /* The quarantine is recorded on disk, or recording it failed; written by the scrubber. */
+    bool noted;
+    /* The member has no store: the store was set aside, and the log no longer reaches back to its
      * beginning. */
     bool empty;
-    char reason[KV_REASON_MAX]; /* for the log and the status */
-    struct hash_at last;        /* after the last applied entry; index 0: not known yet */
+    char reason[KV_REASON_MAX]; /* the reason for the quarantine, for the log and the status */
+    /* The hash after the last applied entry; its index is 0 if it is not known yet. */
+    struct hash_at last;
     struct hash_at checkpoints[INTEGRITY_CHECKPOINTS], recent[INTEGRITY_RECENT];
-    /* the scrubber's */
+    /* The scrubber writes the fields of this group. */
     raft_time scrub_at;
-    /* Records checked, complete passes and corrupt records since the start. */
+    /* The number of records checked, complete passes and corrupt records since startup. */
     uint64_t scrubbed, passes, corrupt;
 };
 
 /* ---- this member's store ---- */
 
-void integrity_begin(struct shared *s, const struct kv_position *p); /* as found at a start */
-/* Entries first .. first + count - 1 were applied; hashes[i] is the store's hash after entry first
- * + i. */
+/* Initializes the state from the store's position at startup. */
+void integrity_begin(struct shared *s, const struct kv_position *p);
+/* Records that `count` entries were applied, starting with `first`. hashes[i] is the store's hash
+ * after the entry first + i. */
 void integrity_applied(struct shared *s, raft_index first, unsigned count, const uint64_t *hashes);
-/* A leader's snapshot replaced the store. */
+/* Records that a leader's snapshot has replaced the store, which ends any quarantine. */
 void integrity_installed(struct shared *s, const struct kv_position *p);
-/* Quarantines this member's store for this reason, a line of the log. Waiting reads and writes get
- * no answer. */
+/* Quarantines this member's store, and logs `reason`, which is one line. Waiting reads and writes
+ * end without a result. */
 void integrity_quarantine(struct shared *s, const char *reason);
-/* The reason for clients: without the fields after its colon, which name hashes or a key and are
- * for the log alone. */
+/* Returns the reason for the quarantine as clients may see it. It omits the fields after the colon,
+ * which contain hashes or a key and are only for the log. */
 struct why integrity_public_reason(const struct shared *s);
-/* The same for the corrupt record of `key`; writes the reason to `text`, too. */
+/* Quarantines the store because the record of `key` is corrupt, and copies the reason to `text`. */
 void integrity_found_corruption(struct shared *s, struct view key, char *text, size_t size);
-void integrity_found_history_corruption(struct shared *s, raft_index revision); /* near that one */
+/* Quarantines the store because the history is corrupt near `revision`. */
+void integrity_found_history_corruption(struct shared *s, raft_index revision);
 void integrity_found_user_corruption(struct shared *s);
 void integrity_found_corrupt_page(struct shared *s, uint64_t page);
-/* Whether the store is quarantined: nothing is applied or read. */
+/* Returns whether the store is quarantined, in which case nothing is applied or read. */
 bool integrity_is_quarantined(const struct shared *s);
-/* Whether it is, and this member is the only voter, so that no snapshot will end that. */
+/* Returns whether the store is quarantined and this member is the only voter, so that no snapshot
+ * will end the quarantine. */
 bool integrity_needs_salvage(const struct shared *s);
-/* The operator's next step for a quarantined store. */
+/* Returns the remedy for a quarantined store, for the operator. */
 const char *integrity_advice(const struct shared *s);
 
 /* ---- comparing ---- */
 
-/* Whether a leader's store may be the wrong one: a member differs, and there is no majority for
- * the leader's. */
+/* Returns whether this leader's store may be wrong: a member's store differs, and no majority
+ * agrees with the leader. */
 bool integrity_is_disputed(const struct shared *s);
-/* The result for member `id` (this one, too), and its index; only a leader knows it of others. */
+/* Returns the comparison result for the member `id`, which may be this member, and sets *index to
+ * the index of the comparison. Only the leader knows the results of other members. */
 enum service_store integrity_of(const struct shared *s, raft_id id, raft_index *index);
 
-/* When the sender has a mismatch or a report for p; RAFT_NEVER: nothing. */
+/* Returns when the sender has a mismatch notice or a report to send to `p`, or RAFT_NEVER. */
 raft_time integrity_due(const struct shared *s, const struct peer *p);
-/* Encodes it; false: there is nothing to send after all. */
+/* Encodes the mismatch notice or report that is due for `p`. Returns false if there is nothing to
+ * send after all. */
 bool integrity_next(struct shared *s, raft_time now, struct peer *p, enum frame_type *type, struct bytes *frame);
-/* Received from a peer. ERR_MALFORMED: the frame names another sender. */
+/* These functions handle a frame from a peer. They return ERR_MALFORMED if the frame names another
+ * sender. */
 int integrity_reported(struct shared *s, const struct hello *h, const struct hash_report *r);
 int integrity_mismatched(struct shared *s, const struct hello *h, const struct hash_mismatch *v);
-/* Whether a leader must send p a snapshot because p quarantined its store. */
+/* Returns whether the leader must send `p` a snapshot because `p` has quarantined its store. */
 bool integrity_needs_snapshot(const struct shared *s, const struct peer *p);
 
 #endif

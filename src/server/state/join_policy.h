@@ -1,4 +1,4 @@
-/* join_policy.h -- which servers may join a leader that was started as etcd.
+/* join_policy.h -- decides which servers may join a leader that was started as etcd.
  *
  * In etcd a server cannot add itself. Such a leader therefore admits a peer address only if an
  * administrator has added or invited it, or if the leader's own --initial-cluster lists it and it
@@ -12,7 +12,7 @@
 struct service_reconfig;
 struct shared;
 
-/* Owned by the request that waits for the invited server. */
+/* An invited server. The request that is waiting for the server owns this struct. */
 struct invitee {
     const char *peer; /* HOST:PORT */
     LIST_ENTRY(invitee) link;
@@ -20,16 +20,17 @@ struct invitee {
 
 struct join_policy {
     const char *initial_peers;     /* as in struct options */
-    bool options_need_credentials; /* -users or -tls-client-ca */
+    bool options_need_credentials; /* -users or -tls-client-ca is set */
     LIST_HEAD(invitees, invitee) invitees;
 };
 
-/* Whether this join request succeeds only for a member's address or an expected one. */
+/* Returns whether the policy restricts this join request to the address of a member or of an
+ * expected server. */
 bool join_policy_applies(const struct shared *s, const struct service_reconfig *join);
-/* Whether the server at `peer` may join although no member has its address. */
+/* Returns whether the server at `peer` may join although no member has its address. */
 bool join_policy_expects(const struct shared *s, const char *peer);
-/* Whether a server that was started as etcd, and is not expected, must wait to be added. Otherwise
- * it may add itself, as with -join. */
+/* Returns whether an unexpected server that was started as etcd must wait to be added. Otherwise it
+ * may add itself, as with -join. */
 bool join_policy_requires_add(const struct shared *s, const char *peer);
 
 #endif

@@ -1,8 +1,8 @@
-/* membership.h -- ids, names and addresses of all members: the two configurations that the core
- * keeps, with all their attributes [thesis 4.1].
+/* membership.h -- the IDs, names and addresses of all members. It holds the two configurations that
+ * the core keeps, with all their attributes [thesis 4.1].
  *
- * `latest` is in force; `previous` is the one before it, for when the latest is truncated. The
- * slots of shared.peers follow `latest`. */
+ * `latest` is in effect. `previous` is the configuration before it, which is needed if the entry of
+ * `latest` is truncated. The slots in shared.peers follow `latest`. */
 #ifndef SERVER_STATE_MEMBERSHIP_H
 #define SERVER_STATE_MEMBERSHIP_H
 
@@ -11,18 +11,18 @@
 
 struct membership {
     struct members latest, previous;
-    raft_index latest_index, previous_index; /* 0: no configuration yet */
+    raft_index latest_index, previous_index; /* 0 if there is no configuration yet */
 };
 
 void membership_init(struct membership *d, const struct members *m, raft_index index);
 void membership_append(struct membership *d, const struct members *m, raft_index index);
-/* Entries from `from` on are gone. */
+/* Updates the membership after the entries from `from` onwards have been truncated. */
 void membership_truncate(struct membership *d, raft_index from);
 
-/* Whether only its own machine reaches this HOST:PORT. */
+/* Returns whether the HOST:PORT is reachable only from its own machine. */
 bool member_is_local(const char *address);
 
-/* NULL: not in latest. */
+/* Returns the member `id` in the latest configuration, or NULL if there is none. */
 const struct member *membership_find(const struct membership *d, raft_id id);
 
 #endif

@@ -1,5 +1,5 @@
-/* peers.h -- the other servers that this one talks to: a slot for each, with its address and what
- * is on its way to it. */
+/* peers.h -- the other servers with which this server communicates. Each has a slot with its
+ * address and the state of what is being sent to it. */
 #ifndef SERVER_STATE_PEERS_H
 #define SERVER_STATE_PEERS_H
 
@@ -16,86 +16,101 @@
 
 struct shared;
 
-/* The slot of one other server and its sender. Slots follow the latest configuration
+/* The slot of another server, which has its own sender task. Slots follow the latest configuration
  * (peers_assign).
  *
- * A non-member peer is not in the latest configuration but must get a reply: a leader or candidate
- * of a newer configuration, or a removed member that has to learn of its removal. It keeps its slot
- * until a member needs that. */
+ * A non-member peer is not in the latest configuration but must get a response: a leader or
+ * candidate of a newer configuration, or a removed member that has to learn of its removal. It
+ * keeps its slot until a member needs the slot. */
 struct peer {
-    raft_id id; /* 0: free */
+    raft_id id; /* 0 if the slot is free */
     bool non_member;
     char address[ADDRESS_MAX];
-    /* The address changed or the member was removed: the sender closes its link in its next round.
-     * Set by peers_assign, cleared by the sender. */
+    /* The address has changed or the member was removed, so the sender must close its link in its
+     * next iteration. peers_assign sets this flag, and the sender clears it. */
     bool stale_link;
-    bool loaded;     /* the sender's job has entries read from disk; the sender alone */
-    bool forwarding; /* its job has the rest of an outbox; the sender alone */
-    bool connected;  /* for logs and status; the sender alone */
-    /* Why it last refused this member, logged once for each reason; 0: it did not; the sender
-     * alone. */
+    /* The sender's job holds entries that were read from disk; written by the sender. */
+    bool loaded;
+    /* The sender's job holds the unsent part of an outbox; written by the sender. */
+    bool forwarding;
+    bool connected; /* the link is open; for logs and the status; written by the sender */
+    /* The reason why the peer last rejected this member, or 0. Each reason is logged once. Written
+     * by the sender. */
     enum refusal_reason refused;
-    raft_time refused_since; /* for that reason; the sender alone */
-    /* When the sender looks for something to send, even if not woken; 0: never; it alone. */
+    /* Since when the peer has been giving that reason; written by the sender. */
+    raft_time refused_since;
+    /* When the sender next polls for messages even if it is not woken, or 0 for never. Written by
+     * the sender. */
     raft_time look_at;
-    raft_time heard_at; /* its last message or contact; 0: none yet; receivers */
-    /* When this member last began to hand leadership to it; 0: never (successor.h). */
+    /* The time of the peer's last message or contact, or 0; written by receivers. */
+    raft_time heard_at;
+    /* When this member last began to transfer leadership to the peer, or 0 (successor.h). */
     raft_time asked_to_lead_at;
-    /* The address was found by an option (join.c); cleared when it does not answer there. */
+    /* `address` was found through a seed (join.c). The flag is cleared when the peer does not
+     * respond there. */
     bool found;
-    /* When to send it a hello with this member's new address; the sender alone. */
+    /* When to send the peer a hello with this member's new address. Written by the sender. */
     raft_time greet_at;
-    /* The sender has not tried to reach it since this member started; the sender clears it. */
+    /* The sender has not tried to reach the peer since this member started. The sender clears this
+     * flag. */
     bool announcement_owed;
-    /* Its last hello; of a non-member only `peer`. If the addresses differ from the configuration
-     * (`moved`), they are used at once, and the leader's timer proposes them. */
+    /* The peer's last hello; for a non-member, only its field `peer` is set. If its addresses
+     * differ from the configuration, `moved` is set, the addresses are used immediately, and the
+     * leader's timer proposes them. */
     struct hello told;
     bool moved;
-    bool leads;                    /* a non-member that leads: it must learn our address */
-    struct about about;            /* what it said of itself last; receivers */
-    struct snapshot_out out;       /* the snapshot transfer to it; sender and snapshotter */
-    struct chunk_taken answer;     /* to its snapshot chunks; a newer one replaces it */
-    bool answer_owed;              /* the sender clears it */
-    struct reported_hash reported; /* the hash of its store, and when this member reports its own */
+    /* The peer is a non-member and the leader, so it must learn this member's address. */
+    bool leads;
+    struct about about; /* the peer's latest description of itself; written by receivers */
+    /* The snapshot transfer to the peer; written by the sender and the snapshotter. */
+    struct snapshot_out out;
+    /* The response to the peer's snapshot chunks; a newer response replaces it. */
+    struct chunk_taken answer;
+    bool answer_owed; /* the response has yet to be sent; the sender clears this flag */
+    /* The hash of the peer's store, and the time at which this member reports its own hash. */
+    struct reported_hash reported;
     struct peer_space space;
     struct peer_clock clock;
     struct peer_counters counters;
 };
 
-/* NULL: that server has no slot. */
+/* These functions return the slot of the server `id`, or NULL if it has none. */
 const struct peer *peer_find(const struct shared *s, raft_id id);
 struct peer *peer_slot(struct shared *s, raft_id id);
-/* Whether this member leads, and has found that member `id` has lost acknowledged entries. */
+/* Returns whether this member is the leader and has found that the member `id` has lost
+ * acknowledged entries. */
 bool peer_is_old_copy(const struct shared *s, raft_id id);
-/* Server `id` told about itself. */
+/* Records the description that the server `id` has sent of itself. */
 void peer_note_about(struct shared *s, raft_id id, const struct about *about);
-/* Counts the payload of a frame from server `id`. */
+/* Counts the payload bytes of a frame from the server `id`. */
 void peer_note_received(struct shared *s, raft_id id, size_t bytes);
 
-/* Gives each member of the latest configuration a slot. Call it whenever membership.latest
- * is another one. */
+/* Gives each member of the latest configuration a slot. Call it whenever membership.latest has
+ * changed. */
 void peers_assign(struct shared *s);
 
-/* Makes each sender open its link, which tells the peer the version and the TLS of this start. Two
- * followers might otherwise never connect. There is no second attempt: a member that does not run
- * has forgotten what it was told before. */
+/* Makes each sender open its link, which tells the peer this member's current version and whether
+ * it uses TLS. Two followers might otherwise never connect. There is no second attempt, because a
+ * member that is not running has forgotten the earlier information anyway. */
 void peers_announce_start(struct shared *s);
-/* Whether some member may not know this server's address: senders then greet all members, until a
- * committed configuration has the address. So do those of a learner that knows no leader. */
+/* Returns whether the senders must send hellos to all members. That is the case while some member
+ * may not know this server's address, until a committed configuration has the address. It is also
+ * the case for a learner that knows no leader. */
 bool peers_must_greet(const struct shared *s);
-/* A hello tells the present addresses of its sender. They are used at once: with two members of
- * which one moved, no leader could be elected that would commit the move. */
+/* Records the current addresses in a hello. They are used immediately, because in a cluster of two
+ * members, one of which has moved, no leader could otherwise be elected to commit the move. */
 void peers_note_hello(struct shared *s, const struct hello *h);
-/* This server moved, and a member that it told so named the leader, or a voter where nobody leads.
- * If that one is unknown here, or known at another address, it is greeted, too. */
+/* Records the server that another member has named in response to this server's new address: the
+ * leader or, if there is none, a voter. If that server is unknown here, or known at another
+ * address, it is also sent a hello. */
 void peers_note_leader(struct shared *s, raft_id leader, const char *address);
-/* Member `id` answered at an address that the configuration does not have. It is tried there unless
- * it is connected; when it does not answer there (peer_note_miss), it is tried at its old
- * address. */
+/* Records that the member `id` has responded at an address that is not in the configuration. Unless
+ * the member is connected, it is contacted at that address. If it does not respond there
+ * (peer_note_miss), its old address is used again. */
 void peers_note_found(struct shared *s, raft_id id, const char *address);
 void peer_note_miss(struct shared *s, struct peer *p);
-/* An unknown server must get a reply: gives it a free slot as a non-member at `address` (from its
- * hello; may be ""). For a member, or without a free slot, nothing happens. */
+/* Gives a free slot to an unknown server that must get a response, as a non-member. `address` comes
+ * from its hello and may be "". The call has no effect for a member, or if no slot is free. */
 void peers_add_non_member(struct shared *s, raft_id id, const char *address);
 
 #endif

@@ -1,22 +1,24 @@
-/* rejoin.h -- decides whether a server with -rejoin may take the place of the member with its name.
+/* rejoin.h -- decides whether a server with -rejoin may replace the member of the same name.
  *
  * A member that has lost its disk has forgotten its vote and the entries that it acknowledged, so
- * it must never be that member again [thesis 3.8]. It comes back with a new id. One entry removes
- * the old id and adds the new one as a learner. That changes one voter, so it is as safe as any
- * removal [thesis 4.1]: no write depends on the rules here, which only spare members that run.
+ * it must never resume its old identity [thesis 3.8]. It returns with a new ID. One entry removes
+ * the old ID and adds the new one as a learner. That changes one voter, so it is as safe as any
+ * removal [thesis 4.1]. The safety of writes does not depend on the rules here, which only protect
+ * running members from being replaced.
  *
- * The name is in every configuration on the way. So no crash leaves it removed, and a name that is
- * among the removed members alone was removed on purpose. */
+ * The name is in every intermediate configuration. A crash therefore cannot leave it removed, and a
+ * name that appears only among the removed members was removed on purpose. */
 #ifndef SERVER_STATE_REJOIN_H
 #define SERVER_STATE_REJOIN_H
 
 #include "server/state/reconfig.h"
 
-/* For a leader, and an addition with c->asked->rejoins. A refusal has its text in c->r.
- * OK: the server is added, in the place of the member with its name if there is one.
- * NOT_FOUND: the place is not free yet; the server is to ask again.
- * BUSY: that member was heard a moment ago, and may or may not have ended since.
- * CONFLICT: the server stays out. */
+/* Decides on an addition that has `rejoins` set. Call it only on the leader. For a rejection, it
+ * sets the message in c->r. Returns:
+ * - OK if the server is to be added, replacing any member of the same name.
+ * - NOT_FOUND if that member cannot be replaced yet, so the server should try again.
+ * - BUSY if that member was heard from very recently, and may or may not have stopped since.
+ * - CONFLICT if the server may not join. */
 enum service_code rejoin_judge(const struct shared *s, raft_time now, struct reconfig *c);
 
 #endif

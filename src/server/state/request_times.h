@@ -1,9 +1,10 @@
-/* request_times.h -- notes when a waiting request passes each of its stages, so that its time can
- * be divided among the batch, the disk, the majority and the store (base/stopwatch.h).
+/* request_times.h -- records when a waiting request passes each of its stages, so that its duration
+ * can be divided among the batch, the disk, the majority and the store (base/stopwatch.h).
  *
- * The moments are those of the unlocks, which read the clock anyway. A write waits for this
- * member's disk and for the majority at once: the time counts as the disk's until that has the
- * entry. A read waits for the majority first, and then for the entries that it has to see. */
+ * The timestamps are those of the unlocks, which read the clock anyway. A write waits for this
+ * member's disk and for the majority at the same time; that time is attributed to the disk until
+ * the entry is durable. A read waits first for the majority, and then for the entries that it must
+ * reflect. */
 #ifndef SERVER_STATE_REQUEST_TIMES_H
 #define SERVER_STATE_REQUEST_TIMES_H
 
@@ -16,33 +17,35 @@
 struct request;
 struct shared;
 
-/* Of one request, by clock_now_us; 0: it has not come so far. */
+/* The timestamps of one request, by clock_now_us. A timestamp is 0 until its stage is reached. */
 struct request_times {
     bool is_write;
-    uint64_t sent_us;    /* it has left its batch */
-    uint64_t durable_us; /* the entry that it waits for is on this member's disk */
+    uint64_t sent_us;    /* the request has left its batch */
+    uint64_t durable_us; /* the entry that the request is waiting for is on this member's disk */
     uint64_t agreed_us;  /* a majority has that entry, or has confirmed the read */
     uint64_t done_us;
 };
 
-/* How far the log was at the last unlock. */
+/* The time and the log's progress at the last unlock. */
 struct request_clock {
-    uint64_t now_us; /* of that unlock, or of the end of a task's work since then */
+    uint64_t now_us; /* the time of that unlock, or of the end of a task's work since then */
     raft_index durable, commit;
 };
 
-/* Notes the time, and the progress of the log in all requests that wait for it. */
+/* Records the time, and records the log's progress in all requests that are waiting for it. */
 void request_times_advance(struct shared *s, uint64_t now_us);
-/* The task that ends requests may have worked for long since the last unlock. */
+/* Updates the time. A task calls it before it ends requests, because it may have worked for a long
+ * time since the last unlock. */
 void request_times_note_now(struct shared *s, uint64_t now_us);
-/* For a write, a linearizable read and a local read whose `index` has just been set. */
+/* Call these functions after setting the `index` of a write, a linearizable read and a local read,
+ * respectively. */
 void request_times_note_proposed(const struct shared *s, struct request *r);
 void request_times_note_confirmed(const struct shared *s, struct request *r);
 void request_times_note_local(const struct shared *s, struct request *r);
 
-/* Makes the switches of the stopwatch that these moments stand for. After them it runs for what the
- * request has waited for last; for one that is done, that is its own thread. Without the lock once
- * the request has ended. */
+/* Applies the stages in `times` to the stopwatch. The stopwatch is left running for whatever the
+ * request waited for last, which for an ended request is its own thread. Once the request has
+ * ended, the mutex is not needed. */
 void request_times_replay(const struct request_times *times, struct stopwatch *w);
 
 #endif

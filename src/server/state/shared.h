@@ -1,9 +1,10 @@
-/* shared.h -- all state that the member's mutex guards. A struct shared * is the proof that the
- * mutex is held.
+/* shared.h -- all state that the member's mutex protects. A struct shared * proves that the mutex
+ * is held.
  *
- * In a server only node_lock (node.h) returns one; in the simulator each member has one, and there
- * are no threads. No function of server/state waits, sends or reads a file. Nothing here wakes a
- * thread: the unlock finds out which tasks became due (task.c). */
+ * In a server, only node_lock (node.h) returns that pointer. In the simulator each member has its
+ * own struct, and there are no threads. No function in server/state waits, sends a message or reads
+ * a file. None wakes a thread either: the unlock determines which tasks have become due
+ * (task.c). */
 #ifndef SERVER_STATE_SHARED_H
 #define SERVER_STATE_SHARED_H
 
@@ -43,152 +44,181 @@
 #include "wire/frame.h"
 
 enum phase {
-    PHASE_JOINING, /* in no cluster yet: refuses peers with NOT_READY and clients with 503 */
+    /* Not in a cluster yet; rejects peers with NOT_READY and clients with status 503. */
+    PHASE_JOINING,
     PHASE_SERVING,
-    PHASE_INVITED, /* empty, and about to be wiped to join another cluster: new requests are
-                    * refused */
-    PHASE_DRAINING /* stopping: refuses new requests, hands over leadership, finishes requests in
-                    * flight */
+    PHASE_INVITED, /* empty, and about to be wiped to join another cluster; rejects new requests */
+    /* Stopping: rejects new requests, transfers leadership, and finishes the requests in flight. */
+    PHASE_DRAINING
 };
 
-/* All groups are guarded by the one lock. The thread named at a group or field writes it; every
- * thread may read it. */
+/* The one mutex protects all groups of fields. Every thread may read a field, even if its comment
+ * names the threads that write it. */
 struct shared {
     struct raft *raft;
-    struct recorder *recorder; /* NULL: the core's inputs are not recorded; the recorder */
+    /* NULL if the core's inputs are not recorded; written by the recorder. */
+    struct recorder *recorder;
 
-    /* This member, as of this start. */
+    /* This member, as of startup. */
     struct {
         raft_id id;
         char name[MEMBER_NAME_MAX];
-        char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* the addresses that others use */
-        enum profile profile;                        /* spoken at `client` */
-        struct about about;                          /* what it tells other members */
-        struct secret secret;                        /* for new connections; main */
+        char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* the addresses that others connect to */
+        enum profile profile;                        /* the profile of `client` */
+        /* The description of itself that it sends to other members. */
+        struct about about;
+        /* The cluster secret for new connections; written by the main thread. */
+        struct secret secret;
         bool has_peer_tls;
-        uint64_t cluster; /* 0: member of none yet */
-        /* The configuration entry that made it a member. */
+        uint64_t cluster; /* 0 until the server is a member of a cluster */
+        /* The configuration entry that added this member. */
         raft_index joined;
-        bool is_restored;           /* as in its identity */
-        enum auth_mode backup_auth; /* likewise */
-        unsigned bootstrap_size;    /* likewise; main clears it */
-        bool as_etcd, is_imported;  /* as in its options */
+        bool is_restored;           /* as in struct identity */
+        enum auth_mode backup_auth; /* as in struct identity */
+        unsigned bootstrap_size;    /* as in struct identity; the main thread clears it */
+        bool as_etcd, is_imported;  /* as in struct options */
     } self;
 
     struct {
         enum phase phase;
-        bool stopping;   /* tasks end when idle */
-        bool hands_over; /* new writes wait for the next leader; those that have begun go on */
-        unsigned bulks;  /* bulk writes under way */
-        bool removed;    /* no member any more: main stops it with status 0 */
-        int failure;     /* not 0: the stores cannot go on: main stops it with status 1 */
+        bool stopping; /* tasks exit when they are idle */
+        /* New writes wait for the next leader, whereas writes that have begun continue. */
+        bool hands_over;
+        unsigned bulks; /* the number of bulk writes in progress */
+        bool removed;   /* the member was removed; the main thread exits with status 0 */
+        /* If not 0, the log or store has failed; the main thread exits with status 1. */
+        int failure;
         struct why failure_why;
-        bool is_old_copy; /* the cause of the failure, as a peer has shown; senders, receivers */
-        /* Ready for clients once that is published; receivers (deliver.c). */
+        /* The cause of the failure is that a peer has shown the data to be an old copy. Written by
+         * senders and receivers. */
+        bool is_old_copy;
+        /* The member is ready for clients once this index is published (deliver.c). Written by
+         * receivers. */
         raft_index catch_up_to;
-        /* The wall clock at the moment 0 of the tasks' clock, as of this start. */
+        /* The wall clock time that corresponds to time 0 of the tasks' clock, as of startup. */
         uint64_t wall_ns;
     } lifecycle;
 
     struct {
-        uint64_t max_entries, max_bytes; /* beyond either, the older half is compacted */
-        uint64_t bytes, entries;         /* on disk; the writer */
-        raft_time compact_at;            /* compaction pauses until then; the snapshotter */
-        uint64_t written;                /* bytes since that pause began; writer and snapshotter */
-        /* The synced store's position at the last compaction, for a log line. */
+        /* Beyond either limit, the older half of the log is compacted. */
+        uint64_t max_entries, max_bytes;
+        uint64_t bytes, entries; /* the size of the log on disk; written by the writer */
+        raft_time compact_at;    /* compaction pauses until then; written by the snapshotter */
+        /* Bytes written since that pause began; written by the writer and the snapshotter. */
+        uint64_t written;
+        /* The store's synced index at the last compaction, for a log line. */
         raft_index last_snapshot;
-        raft_time delete_at; /* no write that only deletes before that; the writer */
-        /* The journal is half full, or the disk nearly; writer, snapshotter and checkpointer. */
+        /* The earliest time for a write that only deletes entries; written by the writer. */
+        raft_time delete_at;
+        /* The journal is half full, or the disk is nearly full. Written by the writer, the
+         * snapshotter and the checkpointer. */
         bool checkpoint_wanted;
-        raft_time retry_checkpoint_at; /* after one that found no space; 0: now */
+        /* When to retry a checkpoint that found no space; 0 means now. */
+        raft_time retry_checkpoint_at;
     } log;
 
-    /* How far the store is. The applier, but for the last two. */
+    /* The store's progress. Written by the applier, except for the last two fields. */
     struct {
-        raft_index applied;       /* in the open transaction, or published */
-        struct metadata metadata; /* as of that entry */
-        /* When the applier next commits for kv_store_needs_trim alone; RAFT_NEVER: there is
-         * none. */
+        raft_index applied;       /* the last entry that is in the open transaction or published */
+        struct metadata metadata; /* as of `applied` */
+        /* When the applier next commits only because of kv_store_needs_trim, or RAFT_NEVER if there
+         * is nothing to trim. */
         raft_time trim_at;
-        /* Found by reads of one key (kv_store_readable). */
+        /* The last entry that is visible to single-key reads (kv_store_readable). */
         raft_index readable;
-        /* The applier has committed its LMDB transaction, so scans and backups show it. */
+        /* The last entry that the applier has committed to LMDB, so that scans and backups see
+         * it. */
         raft_index published;
-        /* As of that entry. */
+        /* The store's format as of `published`. */
         unsigned published_format;
-        /* The size of keys, values and history as of that entry. */
+        /* The size of the keys, values and history as of `published`. */
         uint64_t published_bytes;
-        raft_index wanted; /* a reader waits until this entry is published */
-        bool may_decide;   /* the applier commits or catches up, so the decider may answer */
-        bool deciding;     /* the decider does; the applier waits */
-        bool has_backlog;  /* the last batch had no room for all entries that it asked for */
-        /* Of the entries that the decider has answered and the applier has not applied yet. */
+        raft_index wanted; /* a reader is waiting for this entry to be published */
+        /* The applier is committing or catching up, so the decider may compute results. */
+        bool may_decide;
+        bool deciding; /* the decider is computing results, so the applier must wait */
+        /* The applier's last batch could not hold all the entries that were due. */
+        bool has_backlog;
+        /* The size of the entries whose results the decider has computed, and that the applier has
+         * not applied yet. */
         uint64_t decided_bytes;
         raft_time scanning_until; /* further scans are expected until then */
-        /* The oldest and newest apply of the open transaction. */
+        /* When the first and the last entry were applied in the open transaction. */
         raft_time unpublished_since, unpublished_last;
-        uint64_t unpublished_bytes;   /* its size */
-        uint64_t unpublished_history; /* bytes that it adds to the history */
-        uint64_t bytes;               /* of the store, with that transaction */
-        /* The begin of a PUT /backup whose end is not applied yet; 0: none. */
+        uint64_t unpublished_bytes;   /* the size of the open transaction */
+        uint64_t unpublished_history; /* the bytes that the open transaction adds to the history */
+        uint64_t bytes;               /* the size of the store, including the open transaction */
+        /* The entry that began a restore (PUT /backup) whose end is not applied yet, or 0. */
         raft_index restoring;
-        /* A client sends one to this member; the thread that answers it. */
+        /* A client is sending a restore to this member. Written by the thread that serves that
+         * client. */
         bool client_restores;
-        /* When to propose next that one without a client is abandoned; the timer. */
+        /* When next to propose abandoning a restore that has no client. Written by the timer. */
         raft_time abandon_at;
     } store;
 
-    /* About the leader, here or elsewhere. */
+    /* State that concerns the leader, which may be this member or another. */
     struct {
-        /* When its last message came, or this member started; receivers. */
+        /* When the leader's last message arrived, or else when this member started. Written by
+         * receivers. */
         raft_time heard_at;
-        /* Heard_at when the timer last logged that no other member answers. */
+        /* The value of `heard_at` when the timer last logged that no other member responds. */
         raft_time silence_logged;
-        /* This leader's housekeeping waits until then after a failed proposal; 0: now. */
+        /* After a failed proposal, this leader's housekeeping waits until then. 0 means no wait. */
         raft_time housekeeping_at;
-        raft_term transfer_term; /* in which this member last began a transfer (successor.h) */
-        /* Requests to remove or demote this member that its successor has not answered yet. */
+        /* The term in which this member last began a leadership transfer (successor.h). */
+        raft_term transfer_term;
+        /* The number of requests to remove or demote this member that are waiting for a response
+         * from its successor. */
         unsigned forwarded_changes;
-        /* Grows with each voter that a greeted member is told of (deliver.c). */
+        /* A round-robin counter that selects the voter to name in response to a hello
+         * (deliver.c). */
         unsigned named;
-        /* The term of the last applied entry, and the auth_version when that term began; the
-         * applier. */
+        /* The term of the last applied entry, and the auth_version when that term began. Written by
+         * the applier. */
         raft_term applied_term;
         uint64_t inherited_users;
-        raft_time absurd_logged_at; /* no line about a peer's absurd term before that; receivers */
+        /* The earliest time for the next log line about a peer whose term is too far ahead. Written
+         * by receivers. */
+        raft_time absurd_logged_at;
     } leader;
 
-    /* Whether this member has moved. */
+    /* Whether this member's address has changed. */
     struct {
-        /* The configuration, or the one before it, has an old address of this member. */
+        /* The latest configuration (`moved`), or the previous one (`moved_lately`), has an old
+         * address of this member. */
         bool moved, moved_lately;
     } address;
     struct seeds seeds;
-    struct split_brain split_brain; /* receivers and main */
+    struct split_brain split_brain; /* written by receivers and the main thread */
     struct join_policy join_policy;
 
     /* Snapshot transfers (snapshot_transfer.h). */
     struct {
-        raft_time answer_ms;         /* how long an answer to a chunk may take */
-        uint32_t chunk_size;         /* SNAPSHOT_CHUNK_BYTES_MAX; in simulations less */
-        struct dump dump;            /* this member's own file; the snapshotter */
-        struct snapshot_in incoming; /* receivers, and from SNAPSHOT_COMPLETE on the applier */
-        /* The snapshotter. */
+        raft_time answer_ms; /* the timeout for the response to a chunk */
+        uint32_t chunk_size; /* SNAPSHOT_CHUNK_BYTES_MAX, or less in simulations */
+        struct dump dump;    /* this member's own snapshot file; written by the snapshotter */
+        /* The snapshot that is being received. Written by receivers and, from SNAPSHOT_COMPLETE
+         * onwards, by the applier. */
+        struct snapshot_in incoming;
+        /* The last incoming snapshot that did not fit. Written by the snapshotter. */
         struct snapshot_rejected rejected;
     } snapshot;
 
-    /* How often the store's hash is reported, and some records are checked. */
+    /* The intervals at which the store's hash is reported, and at which the scrubber checks some
+     * records. */
     raft_time report_ms, scrub_ms;
-    /* COUNTDOWNS_SHORT_MS and ELAPSED_PERIOD_MS; in simulations less, but alike on all members. */
+    /* COUNTDOWNS_SHORT_MS and ELAPSED_PERIOD_MS. Simulations use lower values, which must be the
+     * same on all members. */
     raft_time short_ttl_ms, elapsed_period_ms;
     raft_time rejoin_after_ms;    /* -rejoin-after */
-    struct integrity integrity;   /* the applier, the scrubber, receivers */
-    struct stall stall;           /* the timer, and the threads that it watches */
-    struct conditions conditions; /* those that were raised; any thread */
+    struct integrity integrity;   /* written by the applier, the scrubber and receivers */
+    struct stall stall;           /* written by the timer and the threads that it monitors */
+    struct conditions conditions; /* the conditions that were raised; written by any thread */
     struct format_upgrade format_upgrade;
     struct revision_bump bump;
-    struct envelopes envelopes; /* also used without the lock */
-    struct auth_mirror *auth;   /* likewise (store/kv/auth_mirror.h) */
+    struct envelopes envelopes; /* also used without the mutex */
+    struct auth_mirror *auth;   /* also used without the mutex (store/kv/auth_mirror.h) */
     struct countdowns countdowns;
     struct change_lists change_lists;
     struct space space;
@@ -197,11 +227,13 @@ struct shared {
     struct clocks clocks;
     struct tail tail;
     struct requests requests;
-    LIST_HEAD(long_reads, long_read) long_reads; /* that are open (service/long_read.h) */
-    struct bytes inbox;                          /* for service_receive; receivers */
+    LIST_HEAD(long_reads, long_read) long_reads; /* the open long reads (service/long_read.h) */
+    /* The messages for service_receive; written by receivers. */
+    struct bytes inbox;
     struct membership membership;
     struct peer peers[RAFT_MEMBERS_MAX];
-    struct bytes outboxes[RAFT_MEMBERS_MAX]; /* of service_send, by the slots of `peers` */
+    /* The messages from service_send, indexed like `peers`. */
+    struct bytes outboxes[RAFT_MEMBERS_MAX];
     struct surveys surveys;
     struct counters counters;
     struct timeline timeline;
@@ -209,28 +241,32 @@ struct shared {
 
 void shared_close(struct shared *s);
 
-/* Read transactions now show all applied entries. */
+/* Records that the applier has committed, so that read transactions now see all applied entries. */
 void shared_published(struct shared *s);
-/* The store was replaced by a snapshot and is on disk; *p is its position: core, membership, tail
- * and requests follow. */
+/* Updates the core, membership, tail and requests after a snapshot has replaced the store and is on
+ * disk. *p is the snapshot's position. */
 void shared_installed(struct shared *s, raft_time now, const struct kv_position *p);
 
-/* If this member leads, appends a finished entry to the log: stamps it, takes over the reference,
- * and updates tail, membership and peers. Returns its index; 0: not now (not the leader, or too
- * many entries are unfinished), and the reference stays with the caller. `members` is the content
- * of a RAFT_CONFIG entry, else NULL. */
+/* Appends a complete entry to the leader's log: stamps the entry, consumes the reference to it, and
+ * updates the tail, membership and peers. `members` is the content of a RAFT_CONFIG entry, and NULL
+ * for other entries. Returns the entry's index. Returns 0, and leaves the reference with the
+ * caller, if this member is not the leader or too many entries are pending. */
 raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, const struct members *members);
 
-/* Whether this server stops or has failed, so that tasks begin no new work. */
+/* Returns whether this server is stopping or has failed, in which case tasks begin no new work. */
 bool shared_is_ending(const struct shared *s);
-bool shared_has_other_voter(const struct shared *s); /* in the configuration in force */
-bool shared_is_only_voter(const struct shared *s);   /* in the configuration in force */
-/* Whether a reader waits for a commit of the store, as opposed to the apply of an entry. */
+bool shared_has_other_voter(const struct shared *s); /* in the latest configuration */
+bool shared_is_only_voter(const struct shared *s);   /* in the latest configuration */
+/* Returns whether a reader is waiting for the store to commit, and not for an entry to be
+ * applied. */
 bool shared_scan_waits(const struct shared *s);
-bool shared_expects_scan(const struct shared *s); /* during the open transaction */
-/* The first failure counts; waiting requests get UNKNOWN. */
+/* Returns whether a scan is expected during the open transaction. */
+bool shared_expects_scan(const struct shared *s);
+/* Marks the member as failed, and ends the waiting requests with UNKNOWN. Only the first failure is
+ * recorded. */
 void shared_fail(struct shared *s, int err, const char *what);
-void shared_fail_for(struct shared *s, int err, const struct why *why); /* with the whole message */
+/* Works like shared_fail, but takes the complete message. */
+void shared_fail_for(struct shared *s, int err, const struct why *why);
 
 static inline bool shared_authenticates_peers(const struct shared *s)
 {

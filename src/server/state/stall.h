@@ -1,10 +1,12 @@
-/* stall.h -- notices that a thread which writes need makes no progress, as on a disk that hangs.
+/* stall.h -- detects that a thread on which writes depend makes no progress, for example because a
+ * disk hangs.
  *
- * The heartbeats of such a member go on, so no other member would notice. A stalled member logs
- * that, is not ready, hands leadership over, and takes it from no other member.
+ * Such a member keeps sending heartbeats, so no other member would notice. A stalled member logs
+ * the stall, reports that it is not ready, transfers leadership, and accepts no leadership
+ * transfer.
  *
- * The timer counts its looks at each thread, and not the time. So a pause of the whole process,
- * which stops the timer too, is no stall. */
+ * The timer counts its checks of each thread, and not the elapsed time. A pause of the whole
+ * process, which also stops the timer, is therefore not a stall. */
 #ifndef SERVER_STATE_STALL_H
 #define SERVER_STATE_STALL_H
 
@@ -16,27 +18,29 @@
 
 struct shared;
 
-/* The checkpointer and the snapshotter hold a write up only by holding up one of these. */
+/* The monitored threads. The checkpointer and the snapshotter can delay a write only by delaying
+ * one of these threads. */
 enum stall_thread { STALL_WRITER, STALL_APPLIER, STALL_DECIDER, STALL_EVENT_LOOP, STALL_THREADS };
 
 struct stall {
     struct stall_watch {
-        bool works;     /* it has a job */
-        bool has_moved; /* it has made progress since the last look */
-        unsigned looks; /* in a row that have found it at work without progress */
+        bool works;     /* the thread has a job */
+        bool has_moved; /* the thread has made progress since the last check */
+        unsigned looks; /* the number of consecutive checks that found it busy without progress */
     } threads[STALL_THREADS];
     raft_time look_at;
-    uint64_t store_steps; /* kv_store_steps at the last look */
-    /* The event loop has made a turn since the last look. It sets this without the lock. */
+    uint64_t store_steps; /* the value of kv_store_steps at the last check */
+    /* The event loop has made a turn since the last check. It sets this flag without the mutex. */
     atomic_bool loop_has_turned;
-    const char *reason; /* which thread is stalled, as a sentence; NULL: none */
+    const char *reason; /* a sentence that names the stalled thread, or NULL if there is no stall */
 };
 
-/* A task calls these when it takes a job, and when it has done it. */
+/* A task calls these functions when it takes a job, and when it has finished the job. */
 void stall_job_begins(struct shared *s, enum stall_thread thread);
 void stall_job_ends(struct shared *s, enum stall_thread thread);
 
-/* For the timer. `store_steps`: kv_store_steps, which shows the applier's progress within a job. */
+/* The timer calls stall_look at the time that stall_look_due returns. `store_steps` is the value of
+ * kv_store_steps, which shows the applier's progress within a job. */
 raft_time stall_look_due(const struct shared *s);
 void stall_look(struct shared *s, raft_time now, uint64_t store_steps);
 

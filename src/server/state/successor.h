@@ -1,8 +1,9 @@
-/* successor.h -- the member that a leader asks to take over [thesis 3.10].
+/* successor.h -- chooses the member to which a leader transfers leadership [thesis 3.10].
  *
- * A stalled member (stall.h) refuses, which the leader cannot know beforehand. So a leader that has
- * asked in vain asks the others in turn. All transfers begin here, so that it knows whom it has
- * asked. None of these functions does anything while a transfer is under way. */
+ * A stalled member (stall.h) rejects a transfer, which the leader cannot know beforehand. After a
+ * failed transfer, the leader therefore tries the other voters in turn. All transfers begin here,
+ * so that the leader knows which voters it has tried. None of these functions has any effect while
+ * a transfer is in progress. */
 #ifndef SERVER_STATE_SUCCESSOR_H
 #define SERVER_STATE_SUCCESSOR_H
 
@@ -11,15 +12,17 @@
 
 struct shared;
 
-/* The active voter whose turn it is; 0: there is none that may succeed. */
+/* Returns the active voter to try next, or 0 if no voter is eligible. */
 raft_id successor_best(const struct shared *s, raft_time now);
-/* A voter that has space for the snapshot file which this leader cannot write; 0: there is none, or
- * no member waits for that file. Each voter is chosen at most once in SNAPSHOT_RETRY_MAX_MS. */
+/* Returns a voter that has space for the snapshot file which this leader cannot write. Returns 0 if
+ * there is no such voter, or if no member is waiting for that file. Each voter is chosen at most
+ * once in SNAPSHOT_RETRY_MAX_MS. */
 raft_id successor_for_snapshot(const struct shared *s);
 
-/* Asks that voter; with 0 the core chooses one. */
+/* Begins a leadership transfer to `voter`. If `voter` is 0, the core chooses one. */
 void successor_ask(struct shared *s, raft_time now, raft_id voter, enum timeline_cause cause);
-/* Asks the core's choice, which takes over soonest. After a failed transfer it asks the best. */
+/* Begins a leadership transfer to the voter that the core chooses, which can take over soonest.
+ * After a failed transfer in the same term, it uses successor_best instead. */
 void successor_ask_any(struct shared *s, raft_time now, enum timeline_cause cause);
 
 #endif

@@ -1,12 +1,12 @@
-/* surveys.h -- the questions and replies by which one member collects the activity of all.
+/* surveys.h -- the requests and responses by which one member collects the activity of all members.
  *
- *     worker              sender, receiver          event loop of each member, this one included
- *     surveys_begin  ---> FRAME_SURVEY       ---->  surveys_take_questions
- *     surveys_heard  <--- FRAME_SURVEY_REPLY <----  surveys_reply
+ *   worker               sender, receiver            event loop of each member, including this one
+ *   surveys_begin  --->  FRAME_SURVEY        ---->   surveys_take_questions
+ *   surveys_heard  <---  FRAME_SURVEY_REPLY  <----   surveys_reply
  *
- * A reply is made after its question has come, so it also serves all earlier surveys of the member
- * that asked. So one question and one reply for each member are all that is kept, however many
- * clients ask. Surveys need no leader, and do not enter the log. */
+ * A response is built after its request has arrived, so it also satisfies all earlier surveys by
+ * the same member. Only one request and one response are therefore kept for each member, however
+ * many clients are waiting. Surveys need no leader, and do not enter the log. */
 #ifndef SERVER_STATE_SURVEYS_H
 #define SERVER_STATE_SURVEYS_H
 
@@ -18,53 +18,56 @@
 #include "wire/frame.h"
 #include "wire/survey.h"
 
-#define SURVEYS_OWN_SLOT RAFT_MEMBERS_MAX /* the others are those of shared.peers */
+#define SURVEYS_OWN_SLOT RAFT_MEMBERS_MAX /* the other slots correspond to shared.peers */
 
 struct shared;
 
-/* All numbers are those of surveys; 0: none. */
+/* The state of the surveys between this member and one peer. Each number identifies a survey, and 0
+ * means none. */
 struct survey_slot {
-    /* This member asks. */
-    uint64_t to_ask;  /* its sender is to send this question */
+    /* The fields of this group are for the surveys that this member makes. */
+    uint64_t to_ask;  /* the survey whose request the sender is to send */
     uint64_t settled; /* the last survey that has an outcome */
     enum survey_outcome outcome;
-    struct bytes heard; /* the reply, if that is the outcome */
+    struct bytes heard; /* the peer's response, if `outcome` says that there is one */
 
-    /* It is asked. */
-    uint64_t asked;      /* the event loop is to take this question */
-    uint64_t replying;   /* it has taken this one */
-    uint64_t to_reply;   /* its sender is to send the reply to this one ... */
-    struct bytes unsent; /* ... which is this */
+    /* The fields of this group are for the surveys that the peer makes. */
+    uint64_t asked;      /* the survey whose request the event loop has yet to take */
+    uint64_t replying;   /* the survey whose request the event loop has taken */
+    uint64_t to_reply;   /* the survey whose response the sender is to send */
+    struct bytes unsent; /* the response for `to_reply` */
 };
 
 struct surveys {
     uint64_t last_number;
-    unsigned open_count; /* between surveys_begin and surveys_end */
+    unsigned open_count; /* the number of surveys between surveys_begin and surveys_end */
     struct survey_slot slots[SURVEYS_OWN_SLOT + 1];
 };
 
-/* ---- the member that asks ---- */
+/* ---- the surveying member ---- */
 
-/* Returns the number of the survey. Numbers follow the clock, so that a late reply to an earlier
- * process of this member settles nothing. */
+/* Begins a survey and returns its number. Numbers are derived from the clock, so that a late
+ * response to an earlier process of this member completes no survey. */
 uint64_t surveys_begin(struct shared *s, uint64_t now_us);
-/* NULL: that member has no outcome for the survey yet. */
+/* Returns the slot of `member` if it has an outcome for the survey `number`, and otherwise NULL. */
 const struct survey_slot *surveys_heard(const struct shared *s, raft_id member, uint64_t number);
 void surveys_end(struct shared *s);
 
-/* ---- the member that is asked ---- */
+/* ---- the surveyed member ---- */
 
 void surveys_take_questions(struct shared *s);
-void surveys_reply(struct shared *s, struct view reply); /* to the questions that were taken */
+/* Responds to the requests that surveys_take_questions has taken. */
+void surveys_reply(struct shared *s, struct view reply);
 
 /* ---- senders and receivers ---- */
 
 bool surveys_have_frame(const struct shared *s, unsigned slot);
-/* Returns the number of the survey. */
+/* Encodes the next frame for the slot, and returns the number of its survey. */
 uint64_t surveys_next_frame(struct shared *s, unsigned slot, enum frame_type *type, struct bytes *payload);
-/* The question of that survey has not reached the member. */
+/* Records that the request of the survey `number` did not reach the member. */
 void surveys_miss(struct shared *s, unsigned slot, uint64_t number);
-/* ERR_MALFORMED. The frame of a server that is no member is dropped. */
+/* Handles a received frame, and returns ERR_MALFORMED if it is invalid. A frame from a non-member
+ * is dropped. */
 int surveys_receive(struct shared *s, raft_id from, enum frame_type type, struct view payload);
 void surveys_clear_slot(struct shared *s, unsigned slot);
 

@@ -1,5 +1,5 @@
-/* tail.h -- the end of the log in memory: entries not yet on disk, and a window of recent ones for
- * peers and the applier. */
+/* tail.h -- the end of the log in memory: the entries that are not yet on disk, and a window of
+ * recent entries for peers and the applier. */
 #ifndef SERVER_STATE_TAIL_H
 #define SERVER_STATE_TAIL_H
 
@@ -9,30 +9,33 @@
 #include "wire/entry.h"
 
 struct tail {
-    raft_index first, last; /* entries held; first = last + 1: none */
-    uint64_t bytes;         /* of all held */
-    struct entry **ring;    /* TAIL_ENTRIES_MAX, by index */
+    raft_index first, last; /* the range of entries held; if it is empty, first = last + 1 */
+    uint64_t bytes;         /* the total size of the entries held */
+    struct entry **ring;    /* TAIL_ENTRIES_MAX slots, indexed by log index */
 };
 
-void tail_init(struct tail *t, raft_index last); /* empty, after `last` */
+/* Initializes an empty tail that continues after the entry `last`. */
+void tail_init(struct tail *t, raft_index last);
 void tail_clear(struct tail *t);
 
-/* Whether another entry of this size fits, given what is durable. */
+/* Returns whether another entry of `size` bytes fits, given the durable index. */
 bool tail_has_room(const struct tail *t, raft_index durable, uint32_t size);
-/* Bytes of the entries held from `from` on. */
+/* Returns the total size of the entries held, from the entry `from` onwards. */
 uint64_t tail_bytes_from(const struct tail *t, raft_index from);
-/* Stores e at `index` and takes over the reference. `index` is the one after the last or, after a
- * truncation, one that is held or follows the held ones; the entries at it and after it are
- * dropped. An index before the window empties it. */
+/* Stores `e` at `index`, and consumes the reference to it. `index` is usually last + 1. After a
+ * truncation it may be lower, and the entries from `index` onwards are then dropped. An index
+ * before `first` drops all entries. */
 void tail_put(struct tail *t, raft_index index, struct entry *e);
-void tail_reset(struct tail *t, raft_index last); /* empty, after `last` */
-/* Drops the oldest durable entries, down to the window. */
+/* Empties the tail, which then continues after the entry `last`. */
+void tail_reset(struct tail *t, raft_index last);
+/* Drops the oldest durable entries until the rest fit into the window. */
 void tail_trim(struct tail *t, raft_index durable);
-/* References to entries first, first + 1, ...: as many as are held, at most max_count and
- * max_bytes (but at least one). Returns how many; 0: `first` is not held. */
+/* Sets `out` to new references to consecutive entries, starting with `first`. It takes as many as
+ * are held, up to `max_count` and `max_bytes`, but at least one. Returns their number, which is 0
+ * if `first` is not held. */
 unsigned tail_borrow(const struct tail *t, raft_index first, unsigned max_count, uint64_t max_bytes, struct entry **out,
                      uint64_t *bytes);
-/* Drops *count such references, and sets it to 0. */
+/* Drops *count references from tail_borrow, and sets *count to 0. */
 void tail_return(struct entry **borrowed, unsigned *count);
 
 #endif

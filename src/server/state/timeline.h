@@ -36,33 +36,35 @@ enum timeline_cause {
 struct timeline {
     struct timeline_item *items[TIMELINE_EVENTS_KEPT]; /* oldest first */
     unsigned count;
-    uint64_t total; /* events since the start */
+    uint64_t total; /* the number of events since startup */
     raft_time started_at;
 
-    /* As of the last event of the core, which may be behind the core's state. */
-    raft_id leader; /* 0: none is known */
+    /* The fields of this group reflect the core's last event, which may be behind the core's
+     * state. */
+    raft_id leader; /* 0 if no leader is known */
     raft_term leader_term;
     enum timeline_cause vacancy; /* why no leader is known */
-    raft_time closed_at;         /* when that leader closed its connection; 0: it has not */
+    raft_time closed_at;         /* when that leader closed its connection, or 0 if it has not */
 
     struct members applied; /* the store's configuration */
-    raft_index old_index;   /* configurations up to this entry are no news when they are applied */
+    raft_index old_index;   /* applying a configuration up to this entry produces no event */
     bool holds[CONDITIONS];
 };
 
-/* After recovery. `applied` is the configuration in the store. */
+/* Initializes the timeline after recovery. `applied` is the configuration in the store. */
 void timeline_init(struct shared *s, raft_time now, const struct members *applied);
 void timeline_clear(struct timeline *t);
 
 void timeline_note_core(struct shared *s, raft_time now, const struct raft_event *e);
 void timeline_note_link_lost(struct shared *s, raft_time now, raft_id peer);
-/* The core has just begun a leadership transfer. */
+/* Records that the core has just begun a leadership transfer. */
 void timeline_note_transfer(struct shared *s, raft_time now, enum timeline_cause cause);
-/* The configuration entry `index` has been applied. */
+/* Records that the configuration entry `index` has been applied. */
 void timeline_note_config(struct shared *s, raft_time now, const struct members *next, raft_index index);
-/* Records the differences from the previous call. */
+/* Records the conditions that have been raised or cleared since the previous call. */
 void timeline_note_conditions(struct shared *s, raft_time now, const struct conditions *all);
 
-struct service_events *timeline_copy(const struct timeline *t, raft_time now); /* caller frees */
+/* Returns a copy of the events, which the caller frees. */
+struct service_events *timeline_copy(const struct timeline *t, raft_time now);
 
 #endif
