@@ -1,15 +1,16 @@
-/* incoming.h -- the file of a snapshot that a leader sends; state/snapshot_transfer.h has the rest
- * of the transfer. */
+/* incoming.h -- manages the file of a snapshot that is being received from a leader.
+ * state/snapshot_transfer.h covers the rest of the transfer. */
 #ifndef SERVER_INCOMING_H
 #define SERVER_INCOMING_H
 
 struct shared;
 struct chunk;
 
-/* At a start: keeps the file at `path` if it is of a snapshot that this member lacks, else removes
- * it. */
+/* Keeps the file at `path` if it belongs to a snapshot that this member lacks, and otherwise
+ * removes it. Call it at startup. */
 void incoming_recover(struct shared *s, const char *path);
-/* Without the lock, after snapshot_came returned SNAPSHOT_WRITE: writes the chunk to the file. */
+/* Writes a chunk to the file. Call it without the mutex, after snapshot_came has returned
+ * SNAPSHOT_WRITE. */
 int incoming_write(const char *path, const struct chunk *c);
 
 #endif

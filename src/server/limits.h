@@ -1,4 +1,5 @@
-/* limits.h -- limits and tuning of a node's threads and stores. Subdirectories have their own. */
+/* limits.h -- limits and tuning of a node's threads and stores. Each subdirectory has its own
+ * limits.h. */
 #ifndef SERVER_LIMITS_H
 #define SERVER_LIMITS_H
 
@@ -13,12 +14,14 @@
 
 /* ---- threads ---- */
 
-/* Maximum tasks: the bits in a task set (task.c). node.c asserts that they suffice. */
+/* Maximum tasks, which is the number of bits in a task set (task.c). node.c asserts that it
+ * suffices. */
 #define NODE_TASKS_MAX 32
 /* Receivers that may serve non-members at a time. */
 #define NODE_NON_MEMBERS 4
-/* Receiver threads: one per other member, those for non-members, and two more. These two serve a
- * member that reconnects before its old connection has closed, and accept connections. */
+/* Receiver threads: one per other member, NODE_NON_MEMBERS for non-members, and two more. The extra
+ * two serve a member that reconnects before its old connection has closed, and accept
+ * connections. */
 #define NODE_RECEIVERS (RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS + 2)
 /* Stack size of each task and receiver. */
 #define NODE_STACK_BYTES (192u << 10)
@@ -34,9 +37,11 @@ _Static_assert(RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS <= RAFT_PEERS_MAX,
 #define RECEIVER_NON_MEMBER_IDLE_MS 5000
 /* Pause before the next accept when file descriptors have run out. */
 #define RECEIVER_NO_FILES_PAUSE_MS 50
-/* Minimum interval between log lines on refusals: a server without the secret keeps retrying. */
+/* Minimum interval between log lines about rejected connections, because a server without the
+ * secret keeps retrying. */
 #define RECEIVER_REFUSAL_LOG_MS 10000
-/* Contacts reported per election timeout while a frame arrives or a long entry is decoded. */
+/* How often per election timeout a receiver reports contact with its peer, while a frame is
+ * arriving or a long entry is being decoded. */
 #define RECEIVER_CONTACTS_A_TIMEOUT 6u
 /* Unused nonces that are remembered for membership requests (service_secret.c). */
 #define NODE_NONCES 64
@@ -64,12 +69,14 @@ _Static_assert(SERVICE_RENEWAL_FREE_BYTES < KV_RESERVE_MIN, "the store's reserve
 
 /* ---- waiting ---- */
 
-#define NODE_APPLIER_WAIT_MAX_MS 300000u /* extra wait for a committed write, past its deadline */
-#define NODE_DRAIN_LOOK_MS       5       /* poll interval during a shutdown */
-#define NODE_LEAD_LOOK_MS        1       /* poll interval until a single member is leader */
+/* Time for which a committed write may wait for the applier after its deadline. */
+#define NODE_APPLIER_WAIT_MAX_MS 300000u
+#define NODE_DRAIN_LOOK_MS       5 /* poll interval during a shutdown */
+#define NODE_LEAD_LOOK_MS        1 /* poll interval until a single member is leader */
 /* Poll interval for a shutdown while a new cluster listens for an old one. */
 #define NODE_LISTEN_POLL_MS 10
-/* Least interval between checks of the conditions. A briefer condition may leave no event. */
+/* Minimum interval between checks of the conditions. A condition that holds for less time may leave
+ * no event. */
 #define NODE_CONDITIONS_LOOK_MS 1000
 
 _Static_assert(BATCH_WINDOW_MAX_US / 1000 < SERVICE_DEADLINE_MS, "a write outlasts the longest batch window");

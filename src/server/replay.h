@@ -1,8 +1,9 @@
-/* replay.h -- repeats the inputs of a recorded member: with the same inputs the core must come to
- * the same states.
+/* replay.h -- replays the recorded inputs of a member. Given the same inputs, the Raft core must
+ * reach the same states.
  *
- * Every invariant is checked after each input (raft_check); a violation ends the process. Events,
- * gaps and states that differ are printed to stdout. One thread at a time. */
+ * Every invariant is checked after each input (raft_check), and a violation terminates the process.
+ * Events, gaps in the recording and differing states are printed to stdout. Only one thread at a
+ * time may use these functions. */
 #ifndef SERVER_REPLAY_H
 #define SERVER_REPLAY_H
 
@@ -15,26 +16,30 @@
 extern const char *const replay_verbs[RAFT_VERB_END];
 extern const char *const replay_messages[RAFT_TIMEOUT_NOW + 1];
 
-/* All zero is a valid start. */
+/* A zeroed struct is a valid initial state. */
 struct replay {
-    const char *from, *to; /* prefixes of the times whose events are printed; NULL: no limit */
-    bool debug, trace;     /* also print votes and commits; with that, each input */
-    raft_index commit;     /* the last commit index printed */
-    struct raft *raft;     /* NULL until a block with a state comes */
-    /* the latest configuration, and members that it lacks from earlier ones */
+    /* The time range of the events to print, as timestamp prefixes. NULL means no limit. */
+    const char *from, *to;
+    /* `debug` also prints votes and commits; with `trace` as well, each input is printed. */
+    bool debug, trace;
+    raft_index commit; /* the last commit index printed */
+    struct raft *raft; /* NULL until a block that contains a state has been read */
+    /* The latest configuration, plus any members that appear only in earlier configurations. */
     struct members members;
-    uint64_t run;                                     /* of the recorded process: a random number */
-    uint64_t next;                                    /* the number of the next input in this run */
-    uint64_t wall_ns;                                 /* the time of the latest input */
-    uint64_t inputs, runs, compared, missing, faults; /* compared: whole states */
-    uint64_t clock_ns;                                /* the wall clock at the inputs' time 0 */
-    const char *verb;                                 /* of the latest input */
+    uint64_t run;     /* a random number that identifies the recorded process */
+    uint64_t next;    /* the number of the next input in this run */
+    uint64_t wall_ns; /* the time of the latest input */
+    /* `compared` counts comparisons of the whole state. */
+    uint64_t inputs, runs, compared, missing, faults;
+    uint64_t clock_ns; /* the wall clock time that corresponds to the inputs' time 0 */
+    const char *verb;  /* the name of the latest input */
 };
 
-/* Repeats all blocks of a recording; the next call may continue where this one ends. */
+/* Replays all blocks of a recording. A later call may continue where this one ends. */
 void replay_run(struct replay *p, struct view recording);
 int replay_run_file(struct replay *p, const char *path, struct why *why);
-uint64_t replay_hash(const struct replay *p); /* of the current state; 0: there is none */
-void replay_clear(struct replay *p);          /* frees the current state */
+/* Returns the hash of the current state, or 0 if there is no state. */
+uint64_t replay_hash(const struct replay *p);
+void replay_clear(struct replay *p); /* frees the current state */
 
 #endif

@@ -1,4 +1,4 @@
-/* start.h -- a start: the state that the lock guards, recovered from the two stores. */
+/* start.h -- recovers the shared state from the log and the store at startup. */
 #ifndef SERVER_START_H
 #define SERVER_START_H
 
@@ -9,10 +9,11 @@ struct shared;
 struct log_store;
 struct kv_store;
 
-/* Recovers the core, the membership and the tail from the stores and starts the core at `now`. It
- * reads a few records, whatever the size of the stores, and finishes an installed snapshot that a
- * crash interrupted. ERR_CORRUPT: the stores do not belong together (*why says how); other errors
- * of the stores. shared_close frees what it made. */
+/* Recovers the core, the membership and the tail from the log and the store, and starts the core at
+ * `now`. It reads only a few records, whatever the size of the data, and completes a snapshot
+ * installation that a crash has interrupted. Returns ERR_CORRUPT if the log and the store do not
+ * belong together, with the reason in *why, or any error from reading them. shared_close frees what
+ * this function has allocated. */
 int shared_recover(struct shared *s, const struct options *o, const struct identity *self, uint64_t seed,
                    struct log_store *log, struct kv_store *kv, raft_time now, struct why *why);
 

@@ -1,9 +1,9 @@
-/* task.h -- a task: the loop of one thread, in four functions and a job. The loop that calls them
- * exists once (task.c).
+/* task.h -- defines a task, the main loop of one thread, as four callbacks and a job. task.c has
+ * the single loop that calls them.
  *
- * `due`, `take` and `done` run under the lock and see only struct shared. `work` runs without it
- * and sees only the job. So the lock rules are types, and the simulator runs the same tasks on
- * virtual time. */
+ * `due`, `take` and `done` run under the mutex, and see the member only as struct shared. `work`
+ * runs without the mutex, and sees only the job. The types thus enforce the locking rules, and the
+ * simulator can run the same tasks in virtual time. */
 #ifndef SERVER_TASK_H
 #define SERVER_TASK_H
 
@@ -23,33 +23,34 @@ struct options;
 struct task_context {
     struct log_store *log;
     struct kv_store *kv;
-    const struct envelopes *envelopes; /* makes the entries of commands */
+    const struct envelopes *envelopes; /* builds the entries for commands */
     raft_time election_ms;
     const struct options *options; /* NULL in the simulator */
-    /* A sender's slot of shared.peers. */
+    /* For a sender, its slot in shared.peers. */
     unsigned which;
-    /* When it becomes true, a long `work` ends soon. */
+    /* A long-running `work` must return soon after this flag becomes true. */
     const atomic_bool *cancel;
-    const char *dump_path, *dump_fresh_path, *incoming_path; /* datadir.h */
+    const char *dump_path, *dump_fresh_path, *incoming_path; /* see datadir.h */
 };
 
 struct task_ops {
     const char *name;
-    /* The job is the only memory of a task that lasts from one round to the next. Its first member
-     * is a struct task_context, and the others begin as zero. `init` and `clear` may be NULL. */
+    /* The job is the only memory of a task that persists between iterations. Its first member is a
+     * struct task_context, and the other members start zeroed. `init` and `clear` may be NULL. */
     size_t job_size;
     void (*init)(void *job);
     void (*clear)(void *job);
-    /* When there is work: 0 now, RAFT_NEVER none. Reads only what the lock guards. */
+    /* Returns the time of the next work: 0 for now, RAFT_NEVER for none. It reads only state that
+     * the mutex protects. */
     raft_time (*due)(const struct shared *s, unsigned which);
     void (*take)(struct shared *s, raft_time now, void *job);
     void (*work)(void *job);
-    /* The non-blocking part of `work`, which any thread may run (task.c). Returns whether that was
-     * all; if not, `work` continues. NULL: there is none. */
+    /* The non-blocking part of `work`, which any thread may run (task.c). Returns whether the work
+     * is complete; if not, `work` continues it. May be NULL. */
     bool (*work_now)(void *job);
     void (*done)(struct shared *s, raft_time now, void *job);
-    /* Makes a `work` that waits for another server return soon; any thread, without the lock. NULL:
-     * it never does. */
+    /* Makes a `work` that is waiting for another server return soon. Any thread may call it,
+     * without the mutex. It is NULL if `work` never waits for another server. */
     void (*interrupt)(void *job);
 };
 
@@ -70,14 +71,14 @@ static inline void task_job_free(const struct task_ops *ops, void *job)
     free(job);
 }
 
-/* One of each. */
+/* A member runs one instance of each of these tasks. */
 extern const struct task_ops timer_ops, writer_ops, checkpointer_ops, applier_ops, decider_ops, expirer_ops,
     retainer_ops, snapshotter_ops, scrubber_ops;
-/* One, if there is something to record (recorder.h). */
+/* Runs only if inputs are recorded (recorder.h). */
 extern const struct task_ops recorder_ops;
-/* One, with -backup-dir. */
+/* Runs only with -backup-dir. */
 extern const struct task_ops backup_task_ops;
-/* One for each slot of shared.peers; `which` is the slot. */
+/* Runs once for each slot in shared.peers; `which` is the slot. */
 extern const struct task_ops sender_ops;
 
 #endif
