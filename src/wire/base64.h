@@ -1,4 +1,5 @@
-/* base64.h -- base64 with padding [RFC 4648 4], of less than 1 GB. All functions append. */
+/* base64.h -- base64 with padding [RFC 4648 4], for inputs of less than 1 GB. All functions append
+ * their result to `out`. */
 #ifndef WIRE_BASE64_H
 #define WIRE_BASE64_H
 
@@ -11,10 +12,11 @@
 #define BASE64_GROUP_CHARACTERS 4
 
 void base64_encode(struct bytes *out, struct view in);
-/* False: `in` is not what encoding gives, or `out` has no room for twice its size. */
+/* Decodes strictly. Returns false if base64_encode could not have produced `in`, or if `out` does
+ * not have space for twice the size of `in`. */
 bool base64_decode(struct bytes *out, struct view in);
-/* Also takes the alphabet for URLs [RFC 4648 5], line breaks, a missing padding, and unused bits
- * that are not 0. False: it is no base64 even so. */
+/* Decodes like base64_decode, but also accepts the URL alphabet [RFC 4648 5], line breaks, missing
+ * padding, and unused bits that are not 0. Returns false for any other invalid input. */
 bool base64_decode_tolerantly(struct bytes *out, struct view in);
 
 #endif

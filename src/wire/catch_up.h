@@ -1,7 +1,8 @@
-/* catch_up.h -- a part of the store's history, with the changes that some watches need next.
+/* catch_up.h -- a catch-up batch: the part of the store's history that some lagging watches need
+ * next.
  *
- * One walk over the rows serves all readers of a catch-up batch, however many they are. The feed
- * orders it (api_common/feed.h), and another thread fills it (store/kv/history/kv_catch_up.h). */
+ * One scan of the history rows serves all readers of a batch, regardless of their number. The feed
+ * requests the batch (api_common/feed.h), and another thread fills it (store/kv/kv_catch_up.h). */
 #ifndef WIRE_CATCH_UP_H
 #define WIRE_CATCH_UP_H
 
@@ -15,8 +16,8 @@
 #include "wire/history.h"
 
 struct watched_keys {
-    struct view prefix;   /* all of them have it */
-    struct key_span span; /* KEY_SPAN_ALL, or a part of the prefix */
+    struct view prefix;   /* all watched keys begin with this prefix */
+    struct key_span span; /* KEY_SPAN_ALL, or a range within the prefix */
 };
 
 static inline bool watched_keys_have(const struct watched_keys *keys, struct view key)
@@ -26,24 +27,29 @@ static inline bool watched_keys_have(const struct watched_keys *keys, struct vie
 
 struct catch_up_reader {
     struct watched_keys keys;
-    struct history_place from;         /* it has had the changes before this place */
-    struct history_place first_change; /* set by the walk: that it needs; or HISTORY_END */
+    /* The reader has received all changes before this position. */
+    struct history_place from;
+    /* Set by the scan: the position of the first change that the reader needs, or HISTORY_END. */
+    struct history_place first_change;
 };
 
 struct catch_up_batch {
-    /* The order. */
+    /* The request. */
     struct catch_up_reader *readers;
     size_t reader_count;
-    struct history_place begin; /* a reader that is before it gets nothing */
-    raft_index needed;          /* the store must have published this entry */
+    /* The start of the scan; a reader that is further behind gets nothing. */
+    struct history_place begin;
+    raft_index needed; /* the store must have published this entry */
     bool with_previous;
-    uint64_t rows_max, bytes_max; /* it ends when it has reached one of them */
+    uint64_t rows_max, bytes_max; /* the scan ends when it reaches either limit */
 
     /* The result. */
-    raft_index first;         /* metadata.first; if `begin` is before that, there is no list */
-    struct changes *list;     /* with whole values; NULL: nothing was read */
-    struct history_place end; /* the list has all that the readers need before this place */
-    bool is_at_present;       /* the store has no row from `end` on */
+    /* metadata.first; if `begin` precedes that revision, there is no list. */
+    raft_index first;
+    struct changes *list; /* the changes, with complete values; NULL: nothing was read */
+    /* The list has every change that the readers need before this position. */
+    struct history_place end;
+    bool is_at_present; /* the store has no row at or after `end` */
 };
 
 #endif

@@ -10,21 +10,25 @@
 #include "wire/metadata.h"
 #include "wire/record.h"
 
-/* XXH3 of the value, seeded with that of the key, seeded with the index of the key's last
- * change, or with the XXH3 of the record's extension, which that index seeds. */
+/* Returns the XXH3 of the record's value, seeded with the XXH3 of its key. The key's hash is seeded
+ * with the record's revision or, if the record has an extension (record.h), with the XXH3 of the
+ * extension, which is in turn seeded with the revision. */
 uint64_t content_record_hash(const struct record *r);
-/* XXH3 of the configuration, seeded with its index; 0 without a configuration (index 0). */
+/* Returns the XXH3 of the configuration, seeded with its index, or 0 if there is none (index 0). */
 uint64_t content_config_hash(raft_index index, const struct members *members);
-/* Of a row of the history with its old record (all zero: none). metadata.kept has their sum. */
+/* Returns the hash of a history row and its old record, which is all zeros if there is none.
+ * metadata.kept holds the sum of these hashes. */
 uint64_t content_row_hash(const struct history_row *row, const struct record *old);
-/* Covers the compact revision and the history from there on, however far a member has deleted older
- * rows, and users, roles, rate limits and the authentication setting. 0 before FORMAT_HISTORY. */
+/* Returns a hash of the compact revision, the history from there on, the users, roles and rate
+ * limits, and the authentication setting. It does not depend on how far a member has trimmed older
+ * rows. It is 0 before FORMAT_HISTORY. */
 uint64_t content_metadata_hash(const struct metadata *m);
 
-/* These hashes are sums, so two of them tell the hash of one record, and with it a value that can
- * be guessed. The HMAC-SHA256 under the cluster's key tells only whether members agree. It covers
- * the kind of the hash and its index or revision: else a client could write a record that cancels
- * its guess, and see an earlier hash come back. */
+/* The hashes above are sums, so the difference of two reveals the hash of one record, against which
+ * a client could test guesses of the value. content_hmac returns an HMAC-SHA256 under the cluster's
+ * key, which reveals only whether members agree. The HMAC also covers the kind of hash and its
+ * index or revision. Otherwise a client could write a record that cancels out its guess, and see an
+ * earlier hash reappear. */
 enum content_hash_kind { CONTENT_OF_STORE = 1, CONTENT_OF_RECORDS = 2, CONTENT_OF_KEYS = 3 };
 struct content_hash {
     enum content_hash_kind kind;
@@ -32,7 +36,7 @@ struct content_hash {
     uint64_t value;
 };
 uint64_t content_hmac(struct hash_key key, struct content_hash hash);
-/* Derives the key that signs the tokens of logins. */
+/* content_login_key derives the key that signs login tokens. */
 #define CONTENT_LOGIN_KEY_SIZE 32u
 void content_login_key(struct hash_key key, uint8_t out[CONTENT_LOGIN_KEY_SIZE]);
 

@@ -1,32 +1,34 @@
 /* dump.h -- the whole store as a stream of bytes: the format of snapshots and backups.
  *
- *     header   u64 magic "RFDDUMP1", u32 format, u32 size of the rest of it; u64 cluster, u64 index
- *              and u64 term of the last entry applied, u64 index of the configuration entry, u64
- *              index of the begin of an unfinished restore (0: none), and the configuration (u32
- *              size, members.h); from format 3 on then u64 revision of the store, from format 4 on
- *              the metadata (metadata.h), in format 5 the key for hashes and struct
- *              auth_metadata. A backup has zeros for that key, and without users it is of format 4
- *     history  rows (history.h), up to the bytes that the metadata names; a backup has none.
- *              u32 size of the rest; u64 revision, u64 number, u8 kind, the key (u32 size), the
- *              origin if the number is 0, u64 revision of the old record; unless that is 0, its
- *              extension and its value (u32 size)
- *     users in format 5: users, roles and rate limits (auth.h) in the order of their keys, up to
- *     the
- *              bytes that the metadata names. u32 size of the rest; u64 revision, key and value
- *              (each with u32 size)
- *     records  u16 key size (not 0), u32 value size, u64 revision of the key, from format
- *              3 on its extension (record.h), key, value; keys in memcmp order, then the leases
- *              in the same order. From format 4 on a lease has bit 15 in its key size, in format 3
- *              a long key (old_lease.h)
- *     staged   only with an unfinished restore: u16 0, u32 0, u64 count of records so far; then the
- *              staged records (command.h) in the same form, with an order of their own
- *     trailer  u16 0, u32 0, u64 count of records (of the staged ones, if there is a restore), u64
- *              hash of records and configuration (content.h), u64 XXH3 of all before it
- *     seal     only of a backup, and optional: zero bytes up to a multiple of 512, and the SHA-256
- *              of all before it, as etcd's clients expect of a snapshot
+ * A dump has the following sections. "Format" means the dump format, not the store format.
  *
- * Integers are little-endian. Equal stores give equal bytes on every member, so a new leader can
- * continue the transfer of another. This code does no I/O. */
+ *     header   u64 magic "RFDDUMP1", u32 format, u32 size of the rest of the header, u64 cluster,
+ *              u64 index and u64 term of the last applied entry, u64 index of the configuration
+ *              entry, u64 index at which an unfinished restore began (0: none), and the
+ *              configuration (u32 size, members.h). Format 3 adds the store's revision (u64),
+ *              format 4 the metadata (metadata.h), and format 5 the hash key and struct
+ *              auth_metadata. A backup has zeros for the hash key, and uses format 4 if it has
+ *              no users.
+ *     history  Rows (history.h), up to the size given in the metadata; a backup has none. Each
+ *              is: u32 size of the rest, u64 revision, u64 number, u8 kind, the key (u32 size),
+ *              the origin if the number is 0, and u64 revision of the old record. Unless that is
+ *              0, the old record's extension and value (u32 size) follow.
+ *     users    Only in format 5: users, roles and rate limits (auth.h) in key order, up to the
+ *              size given in the metadata. Each is: u32 size of the rest, u64 revision, key and
+ *              value (each with u32 size).
+ *     records  Keys in memcmp order, then leases in the same order. Each is: u16 key size (not
+ *              0), u32 value size, u64 revision, the extension (record.h; from format 3 on), key,
+ *              value. From format 4 on, bit 15 of the key size marks a lease. In format 3, a
+ *              lease has a special key (old/old_lease.h).
+ *     staged   Only during an unfinished restore: u16 0, u32 0, u64 count of records so far, and
+ *              then the staged records (command.h) in the same form, sorted separately.
+ *     trailer  u16 0, u32 0, u64 count of records (of staged records during a restore), u64 hash
+ *              of records and configuration (content.h), u64 XXH3 of all preceding bytes.
+ *     seal     Optional, and only in a backup: zero bytes up to a multiple of 512, and the SHA-256
+ *              of all preceding bytes, which etcd's clients expect in a snapshot.
+ *
+ * Integers are little-endian. Equal stores produce equal bytes on every member, so a new leader can
+ * continue a transfer that its predecessor began. This code does no I/O. */
 #ifndef WIRE_DUMP_H
 #define WIRE_DUMP_H
 
@@ -37,18 +39,18 @@
 #include "wire/record.h"
 
 #define DUMP_MAGIC         "RFDDUMP1"
-#define DUMP_FORMAT        5                      /* of a store of format 6 */
-#define DUMP_FORMAT_OLDEST 2                      /* of one of format 3 */
+#define DUMP_FORMAT        5                      /* the dump format for store format 6 */
+#define DUMP_FORMAT_OLDEST 2                      /* the dump format for store format 3 */
 #define DUMP_LEAST_BYTES   (16 + 40 + 4 + 1 + 30) /* the shortest dump */
 #define DUMP_MOST_BYTES    (UINT64_C(1) << 62)
 #define DUMP_SEAL_BLOCK    512u
 #define DUMP_SEAL_SIZE     32u
 #define DUMP_NO_BACKUP     "it is a snapshot of a member during a restore, not a backup"
 
-/* A backup never has the history, or the key for hashes. */
+/* The content of a backup. A backup never includes the history or the hash key. */
 enum backup_scope {
-    BACKUP_OF_KEYS, /* and leases */
-    /* Also roles, rate limits and the authentication setting: for administrators alone. */
+    BACKUP_OF_KEYS, /* keys and leases */
+    /* Also users, roles, rate limits and the authentication setting. Only for administrators. */
     BACKUP_WITH_USERS
 };
 
@@ -56,50 +58,53 @@ struct dump_header {
     uint64_t cluster;
     struct raft_pos position;
     raft_index config_index;  /* 0: no configuration yet */
-    raft_index restoring;     /* index of the begin of an unfinished restore; 0: none */
+    raft_index restoring;     /* the index at which an unfinished restore began; 0: none */
     struct metadata metadata; /* without `dropped` */
     struct members members;
 };
 
-/* A backup has no history, and so no use for metadata.changed_ms. That field holds the mode of its
- * cluster, so that releases which know no modes still read the file. Their own backups, and all
- * snapshots, have a time or 0 there, which is AUTH_MODE_UNKNOWN unless authentication is
- * enabled. */
+/* These functions store and read the cluster's authentication mode in a backup's header. The mode
+ * is kept in metadata.changed_ms, which a backup does not need because it has no history. Releases
+ * that predate modes can therefore still read the file. Their backups, and all snapshots, have a
+ * time or 0 in that field, which reads as AUTH_MODE_UNKNOWN unless authentication is enabled. */
 void dump_set_auth_mode(struct dump_header *h, enum auth_mode mode);
 enum auth_mode dump_auth_mode(const struct dump_header *h);
 
-/* A member writes the formats 2 and 3 only as snapshots of an old store: the majority for the
- * format upgrade may need a member that lags behind the log. */
+/* A member writes dump formats 2 and 3 only for snapshots of an old store. They are still needed,
+ * because the majority for the format upgrade may depend on a lagging member. */
 
 /* ---- encoding: header, rows, users, records, (dump_encode_staged, records,) end ---- */
 struct dump_encoder {
     struct bytes *out; /* the caller may empty it between calls; it must not overflow */
     struct checksum_stream *sum;
     uint64_t count;
-    uint64_t hash;       /* of the store's content so far */
-    bool has_old_leases; /* the format is before 4 */
+    uint64_t hash;       /* the hash of the content encoded so far */
+    bool has_old_leases; /* the dump format is older than 4 (old/old_lease.h) */
     bool in_staged;      /* the records that follow are staged */
 };
 struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes *out);
-/* `old` is all zero if the row has no old record. */
+/* Encodes a history row. `old` is all zeros if the row has no old record. */
 void dump_encode_row(struct dump_encoder *e, const struct history_row *row, const struct record *old);
 void dump_encode_auth(struct dump_encoder *e, const struct record *r);
 void dump_encode_record(struct dump_encoder *e, const struct record *r);
-void dump_encode_staged(struct dump_encoder *e); /* if header.restoring is not 0 */
-/* Returns the checksum. It frees what the encoder holds, so a dump that fails needs it, too. */
+/* Starts the section of staged records. Call it if header.restoring is not 0. */
+void dump_encode_staged(struct dump_encoder *e);
+/* Writes the trailer and returns the checksum. It also frees the encoder's resources, so call it
+ * even if the dump has failed. */
 uint64_t dump_encode_end(struct dump_encoder *e);
 
-/* ---- decoding (reader.h). ERR_CORRUPT: a wrong order, limit or checksum, too few bytes or too
- * many. ERR_FORMAT: not a dump, or a newer format ---- */
+/* ---- decoding (reader.h). The error is ERR_CORRUPT for a wrong order or checksum, an exceeded
+ * limit, or missing or extra bytes. It is ERR_FORMAT if the input is not a dump, or has a newer
+ * format ---- */
 struct reader;
 bool dump_read_header(struct reader *r);
-/* The next row of the history, with row->before counted from the first. False also if the records
- * come next. */
+/* Reads the next history row. row->before counts from the first row of the dump. Returns false
+ * after the last row, or on an error. */
 bool dump_read_row(struct reader *r, struct history_row *row, struct record *old);
-/* The next record of a user, a role or a limit, which auth_record_decode takes. It passes over the
- * rows that are left. False also if the records of keys come next. */
+/* Reads the next record of a user, role or rate limit, for auth_record_decode. It skips any unread
+ * history rows. Returns false after the last such record, or on an error. */
 bool dump_read_auth(struct reader *r, struct record *out);
-/* For reader_next. It passes over the rows and the users that are left. */
+/* Reads the next key or lease, for reader_next. It skips any unread history rows and users. */
 bool dump_read_record(struct reader *r, struct record *out);
 
 #endif

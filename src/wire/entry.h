@@ -1,8 +1,8 @@
 /* entry.h -- a log entry: an immutable, reference-counted piece of memory, encoded once.
  *
  * The same bytes go to disk, to every peer and to the applier without being copied or encoded
- * again. An entry is made before the lock is taken (entry_new: allocation, payload, payload
- * checksum) and gets its position under the lock (entry_stamp: a few stores and a hash of 24
+ * again. An entry is built before the mutex is taken (entry_new: allocation, payload, payload
+ * checksum) and gets its position under the mutex (entry_stamp: a few stores and a hash of 24
  * bytes). Then only its reference count changes, atomically.
  *
  * Format (little-endian), the same on disk and on the wire:
@@ -12,8 +12,7 @@
  *     24  u32  payload size
  *     28  u8   type (enum raft_entry_type)
  *     29  u8   0, 0, 0
- *     32  payload: wire/command.h of a command, wire/members.h of a configuration, none of a
- *     no-op */
+ *     32  payload: a command (command.h), a configuration (members.h), or empty for a no-op */
 #ifndef WIRE_ENTRY_H
 #define WIRE_ENTRY_H
 
@@ -35,27 +34,30 @@ enum {
     ENTRY_AT_RESERVED = 29
 };
 
-/* Decoders reject larger indexes and terms, so additions cannot overflow. */
-void entry_position_walk(struct codec *c, uint64_t *index_or_term); /* encodes or decodes one */
+/* Encodes or decodes an index or term. Decoding rejects values from ENTRY_POSITION_LIMIT on, so
+ * that additions cannot overflow. */
+void entry_position_walk(struct codec *c, uint64_t *index_or_term);
 
 struct entry {
     atomic_uint refs;
-    uint32_t size;             /* of bytes: header and payload */
-    uint64_t payload_checksum; /* only until entry_stamp */
-    /* Final before it is proposed. An entry that was read from the log has only `logged`. */
+    uint32_t size;             /* the size of `bytes`: header and payload */
+    uint64_t payload_checksum; /* valid only until entry_stamp */
+    /* The cost is final before the entry is proposed. An entry that was read from the log has only
+     * cost.logged. */
     struct cost cost;
     uint8_t bytes[];
 };
 
-/* An entry with one reference, no position, and `payload_size` bytes at entry_room(), which the
- * caller fills before entry_finish. Never NULL. */
+/* Returns a new entry, never NULL, with one reference and no position. The caller fills the
+ * `payload_size` bytes at entry_room(), and then calls entry_finish. */
 struct entry *entry_new(enum raft_entry_type type, uint32_t payload_size);
 uint8_t *entry_room(struct entry *e); /* the payload, to be filled before entry_finish */
 void entry_finish(struct entry *e);   /* computes the payload's checksum */
 void entry_stamp(struct entry *e, struct raft_pos pos);
 
 struct entry *entry_ref(struct entry *e); /* returns e */
-void entry_unref(struct entry *e);        /* NULL is fine; the last one frees */
+/* Releases a reference, and frees the entry with the last one. `e` may be NULL. */
+void entry_unref(struct entry *e);
 
 static inline struct raft_pos entry_pos(const struct entry *e)
 {
@@ -73,9 +75,9 @@ static inline struct view entry_payload(const struct entry *e)
     return view_of(e->bytes + ENTRY_HEADER_SIZE, e->size - ENTRY_HEADER_SIZE);
 }
 
-/* Decodes the entry at the front of *in and moves *in past it. *out is a copy with one reference;
- * checksum, type and size are verified. ERR_MALFORMED: not a whole entry; ERR_CORRUPT: wrong
- * checksum. */
+/* Decodes the entry at the front of *in, verifies its checksum, type and size, and advances *in.
+ * *out is a copy with one reference. Returns ERR_MALFORMED if the input is not a complete entry,
+ * and ERR_CORRUPT for a wrong checksum. */
 int entry_decode(struct view *in, struct entry **out);
 
 #endif

@@ -2,8 +2,8 @@
  *
  * A connection has one direction: the connecting side sends HELLO, the other side responds with
  * WELCOME or with REFUSED (and closes), then the connecting side sends messages. REFUSED may also
- * come later, if the sender is no longer acceptable (it was removed): a sender checks for it before
- * each send.
+ * come later, if the sender is no longer acceptable (it was removed): a sender checks for REFUSED
+ * before each send.
  *
  * Frame (little-endian):
  *      0  u32  magic, "RFD1"
@@ -16,8 +16,8 @@
  *
  * If members share a secret, the connecting side begins with a CHALLENGE, and the other side
  * responds with one. Then each frame has a MAC of 16 bytes (net/secret.h) over bytes 0..15 and the
- * payload in place of its checksum. Only FRAME_UNAUTHENTICATED never has one. All
- * frames after the WELCOME are inside TLS, and have a checksum again. */
+ * payload in place of its checksum. Only FRAME_UNAUTHENTICATED never has a MAC. All frames after
+ * the WELCOME are inside TLS, and have a checksum again. */
 #ifndef WIRE_FRAME_H
 #define WIRE_FRAME_H
 
@@ -32,10 +32,10 @@
 #define FRAME_FIELDS_SIZE     16 /* the part of the header that checksum or MAC cover */
 #define FRAME_MAC_HEADER_SIZE 32 /* a header that ends with a MAC */
 
-/* A release speaks its own version and that of its predecessor. */
+/* A release supports its own protocol version and that of the preceding release. */
 #define PROTOCOL_VERSION_MIN      4
 #define PROTOCOL_VERSION_MAX      5
-#define PROTOCOL_VERSION_FORMAT_6 5 /* the first whose members take store format 6 */
+#define PROTOCOL_VERSION_FORMAT_6 5 /* the first version that supports store format 6 */
 #define PROTOCOL_VERSION_OLD_COPY 5 /* the first with REFUSAL_OLD_COPY */
 
 enum frame_type {
@@ -43,22 +43,23 @@ enum frame_type {
     FRAME_WELCOME = 2,
     FRAME_REFUSED = 3,
     FRAME_MESSAGE = 4,
-    FRAME_CHUNK = 5,         /* of a dump (snapshot_transfer.h) */
+    FRAME_CHUNK = 5,         /* a chunk of a dump (snapshot_transfer.h) */
     FRAME_CHUNK_TAKEN = 6,   /* the response to a chunk */
-    FRAME_HASH = 7,          /* of the sender's store (integrity.h) */
+    FRAME_HASH = 7,          /* the hash of the sender's store (integrity.h) */
     FRAME_HASH_MISMATCH = 8, /* the receiver's store differs from the majority's */
     FRAME_CHALLENGE = 9,     /* a nonce; before the HELLO */
-    /* In place of WELCOME: a refusal for REFUSAL_SECRET only. Any server may send it, without a
-     * MAC. */
+    /* Replaces WELCOME to refuse a connection, only with REFUSAL_SECRET. Any server may send it,
+     * without a MAC. */
     FRAME_UNAUTHENTICATED = 10,
     FRAME_ABOUT = 11, /* the sender's software and settings; follows the WELCOME */
-    /* Forwarded requests and their answers: any number of PARTs, then the last piece. */
+    /* A forwarded request or its response: any number of FRAME_FORWARD_PART, then FRAME_FORWARD
+     * with the last piece. */
     FRAME_FORWARD_PART = 12,
     FRAME_FORWARD = 13,
     FRAME_SPACE = 14,  /* space_report.h */
     FRAME_SURVEY = 15, /* survey.h */
     FRAME_SURVEY_REPLY = 16,
-    FRAME_ENTRY_PIECE = 17, /* entry_pieces.h; from the format upgrade to store format 6 on */
+    FRAME_ENTRY_PIECE = 17, /* entry_pieces.h; only after the upgrade to store format 6 */
     FRAME_APPEND_OF_PIECES = 18,
     FRAME_EXPECTATION = 19 /* the optional response to REFUSAL_CLUSTER */
 };
@@ -71,25 +72,27 @@ struct frame_header {
 void frame_fields_encode(enum frame_type type, uint32_t payload_size, uint8_t out[FRAME_FIELDS_SIZE]);
 void frame_header_encode(enum frame_type type, uint32_t payload_size, uint64_t payload_checksum,
                          uint8_t out[FRAME_HEADER_SIZE]);
-bool frame_has_magic(const uint8_t in[4]); /* whether a frame can begin with this */
-/* ERR_MALFORMED: wrong magic or type, size over `limit`, reserved bytes not 0. The checksum can be
- * verified only with the payload. */
+bool frame_has_magic(const uint8_t in[4]); /* Returns whether these four bytes can begin a frame */
+/* Decodes a frame header. Returns ERR_MALFORMED for a wrong magic number or type, a size over
+ * `limit`, or reserved bytes that are not 0. frame_verify checks the checksum, which needs the
+ * payload. */
 int frame_header_decode(const uint8_t in[FRAME_HEADER_SIZE], uint32_t limit, struct frame_header *out);
-/* 0 or ERR_CORRUPT. */
+/* Verifies the checksum of a frame. Returns 0 or ERR_CORRUPT. */
 int frame_verify(const uint8_t header[FRAME_HEADER_SIZE], struct view payload);
 
-/* Appends *more to the forwarded bytes that wait at an end of a link. False: too many do. */
+/* Moves *more to the end of `queue`, the forwarded bytes that wait at one end of a connection.
+ * Returns false, and discards *more, if the queue would exceed FRAME_QUEUE_MAX. */
 bool frame_queue(struct bytes *queue, struct bytes *more);
 
 struct hello {
     uint16_t version_min, version_max;
     uint64_t cluster;        /* 0: none yet */
     raft_id from, to;        /* to: the expected id of the other side */
-    raft_index config_index; /* the sender's committed configuration */
+    raft_index config_index; /* the index of the sender's committed configuration */
     char name[MEMBER_NAME_MAX];
-    char client[ADDRESS_MAX]; /* the sender's own addresses, since its start */
+    char client[ADDRESS_MAX]; /* the addresses that the sender was started with */
     char peer[ADDRESS_MAX];
-    enum profile profile; /* its API for clients */
+    enum profile profile; /* the sender's client API */
 };
 void hello_encode(const struct hello *in, struct bytes *out);
 int hello_decode(struct view in, struct hello *out); /* ERR_MALFORMED */
@@ -99,7 +102,7 @@ struct welcome {
     raft_id id;
     /* The leader, or a voter if none is known, so that the sender can find it; 0: none. */
     raft_id leader;
-    char leader_peer[ADDRESS_MAX]; /* its address for members, or "" */
+    char leader_peer[ADDRESS_MAX]; /* that member's peer address, or "" */
 };
 void welcome_encode(const struct welcome *in, struct bytes *out);
 int welcome_decode(struct view in, struct welcome *out);
@@ -107,14 +110,16 @@ int welcome_decode(struct view in, struct welcome *out);
 /* The retention and quota options, which should be equal on all members. */
 enum about_option { ABOUT_HISTORY_MS, ABOUT_HISTORY_SIZE, ABOUT_MAX_DB_SIZE, ABOUT_OPTIONS };
 
-/* A member tells others this about itself. Later versions may add fields at its end, so the decoder
- * ignores what follows. */
+/* The information that a member sends to others about itself. Later versions may append fields, so
+ * the decoder ignores trailing bytes. */
 struct about {
-    char version[32];      /* of raftd; "": not known */
-    uint16_t store_format; /* the highest that it reads */
-    bool tls;              /* its port for clients speaks TLS alone */
-    uint8_t users[32];     /* hash of whom it admits (auth/users.h); all zero: all */
-    bool has_options;      /* 0.4.0 does not send them */
+    char version[32];      /* the version of raftd; "": unknown */
+    uint16_t store_format; /* the newest store format that the member can read */
+    bool tls;              /* the member's client port accepts only TLS */
+    /* A hash of the options that determine which clients the member admits (auth/users.h), or all
+     * zeros if it admits every client. */
+    uint8_t users[32];
+    bool has_options; /* whether `options` is set; release 0.4.0 does not send them */
     uint64_t options[ABOUT_OPTIONS];
 };
 void about_encode(const struct about *in, struct bytes *out);
@@ -123,7 +128,8 @@ int about_decode(struct view in, struct about *out);
 enum refusal_reason {
     REFUSAL_VERSION = 1, /* no common version */
     REFUSAL_CLUSTER,     /* the sender belongs to another cluster */
-    /* Not in the configuration of config_index; removed, if the sender's own is older. */
+    /* The sender is not in the configuration at config_index. If the sender's own configuration is
+     * older, the sender has been removed. */
     REFUSAL_NOT_A_MEMBER,
     REFUSAL_WRONG_ID,  /* the member at this address has another id */
     REFUSAL_NOT_READY, /* joining or stopping: try again later */
@@ -140,7 +146,7 @@ void refusal_encode(const struct refusal *in, struct bytes *out);
 int refusal_decode(struct view in, struct refusal *out);
 
 /* The member that a leader or candidate expected at an address where it found another cluster
- * (server/state/split_brain.h). Releases before 0.6.0 neither send nor read it. */
+ * (server/state/split_brain.h). Releases before 0.6.0 neither send nor read this frame. */
 struct expectation {
     char name[MEMBER_NAME_MAX]; /* "": there is no expectation */
     char client[ADDRESS_MAX];   /* "": the member was added, but has not started */

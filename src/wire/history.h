@@ -1,7 +1,7 @@
 /* history.h -- one row of the store's history: a change of a key, and the record that it replaced.
  *
- * A row does not have the new record. That is the live one, or the old record of the key's next
- * row. */
+ * A row does not contain the new record, which is either the live record or the old record of the
+ * key's next row. */
 #ifndef WIRE_HISTORY_H
 #define WIRE_HISTORY_H
 
@@ -18,9 +18,9 @@
 
 /* When a revision was made, and by whom. */
 struct origin {
-    uint64_t time_ms;   /* by the leader's wall clock, since 1970; 0: not known */
+    uint64_t time_ms;   /* Unix time, by the leader's wall clock; 0: unknown */
     struct view user;   /* empty: there are no users, or raftd itself made the change */
-    struct view client; /* its address, without the port; empty: raftd itself */
+    struct view client; /* the client's address, without the port; empty: raftd itself */
 };
 
 static inline void origin_walk(struct codec *c, struct origin *o)
@@ -39,18 +39,18 @@ static inline void origin_walk(struct codec *c, struct origin *o)
     codec_bytes(c, &o->client, client_size);
 }
 
-size_t origin_size(const struct origin *o); /* of its bytes */
+size_t origin_size(const struct origin *o); /* returns the encoded size */
 
-/* Rows are in the order of their places. Any place may be named, also one without a row. */
+/* A position in the history. Rows are ordered by position. A position need not have a row. */
 struct history_place {
     raft_index revision;
-    uint64_t number; /* among the changes of that revision, from 0 */
+    uint64_t number; /* the ordinal among the changes of that revision, from 0 */
 };
 int history_place_compare(struct history_place a, struct history_place b);
 
-/* The record before a change, and where this member keeps it. */
+/* The record before a change, and its location in this member's store. */
 struct history_old {
-    raft_index revision; /* 0: the change has created the key */
+    raft_index revision; /* 0: the change created the key */
     uint64_t at;
     uint32_t size;
 };
@@ -61,61 +61,71 @@ struct history_row {
     struct view key;
     struct history_old old;
 
-    /* Only in the first row of a revision. */
+    /* These fields are set only in the first row of a revision. */
     struct origin origin;
-    struct history_totals before; /* of all earlier rows: dropped and kept by then */
+    struct history_totals before; /* the totals of all earlier rows, both dropped and kept */
 };
 
-struct history_totals history_totals_of_all(const struct metadata *m); /* dropped and kept */
-/* Counts a row, whose old record is `old` (all zero: none), as kept, and sets row->before. */
+/* Returns the sum of m->dropped and m->kept. */
+struct history_totals history_totals_of_all(const struct metadata *m);
+/* Adds a row to m->kept, and sets row->before. `old` is the row's old record, or all zeros. */
 void history_count_row(struct metadata *m, struct history_row *row, const struct record *old);
-/* The cost of a row: about its bytes in the store, but equal on all members. */
+/* Returns the accounted size of a row. It approximates the row's size in the store, but is equal on
+ * all members. */
 uint64_t history_row_bytes(const struct history_row *row, const struct record *old);
 
-/* The keys key..end, as in a txn step: without `end` the key alone, with TXN_END_OF_KEYS all keys
- * from it on. */
+/* The key range key..end, as in a transaction step. An empty `end` means `key` alone, and
+ * TXN_END_OF_KEYS means all keys from `key` on. */
 struct key_span {
     struct view key, end;
 };
 #define KEY_SPAN_ALL ((struct key_span){.end = {(const uint8_t *)"", 1}})
 bool key_span_is_single(struct key_span span);
 bool key_span_has(struct key_span span, struct view key);
-/* Returns the span with views of *room, whose content it replaces. */
+/* Copies the span's bounds into *room, replacing its content. The result points into *room. */
 struct key_span key_span_copy(struct key_span span, struct bytes *room);
 
-/* ---- what the store makes of its rows (store/kv/history/kv_history.h) ---- */
+/* ---- results that the store derives from its rows (store/kv/kv_history.h) ---- */
 
 struct history_change {
     struct history_place place;
     enum key_event kind;
-    struct record record;   /* key and revision; of a KEY_SET with_values the whole record */
-    struct record previous; /* its revision, 0 for none; with_previous the whole record */
+    /* The new record. It has only key and revision, unless the change is a KEY_SET and was read
+     * with_values. */
+    struct record record;
+    /* The old record. It has only the revision, which is 0 if there was no record, unless the
+     * change was read with_previous. */
+    struct record previous;
     struct origin origin;
 };
 
 enum undo_action {
-    UNDO_RESTORE, /* the key gets its former value */
-    UNDO_DELETE,  /* it did not exist then */
-    UNDO_SKIP,    /* it has or had a time to live or a lease, and stays as it is */
-    UNDO_LEAVE,   /* another user has changed it after the one whose changes are undone; it stays */
-    UNDO_CHANGED, /* it has changed since, so nothing is undone */
+    UNDO_RESTORE, /* the key is restored to its former value */
+    UNDO_DELETE,  /* the key is deleted, because it did not exist then */
+    UNDO_SKIP,    /* the key is left unchanged, because it has or had a TTL or a lease */
+    /* The key is left unchanged, because another user has changed it after the user whose changes
+     * are undone. */
+    UNDO_LEAVE,
+    UNDO_CHANGED, /* the key has changed since, so the whole undo fails */
     UNDO_ACTIONS
 };
 
 struct undone_key {
     struct view key;
-    struct record then, now; /* all zero: it is absent, or the action is UNDO_LEAVE */
+    /* The former and the current record. A record is all zeros if the key is absent, or if the
+     * action is UNDO_LEAVE. */
+    struct record then, now;
 };
 typedef void undo_visitor(void *context, enum undo_action action, const struct undone_key *key);
 
 struct undo_plan {
-    uint64_t keys[UNDO_ACTIONS]; /* how many, for each action */
-    /* Keys and values grow by `least_bytes` if their pages become full, and else by up to `bytes`.
-     * The disk needs room for all records that are written. */
+    uint64_t keys[UNDO_ACTIONS]; /* the number of keys for each action */
+    /* The live table grows by `least_bytes` if its pages end up full, and otherwise by up to
+     * `bytes`. The disk needs `written_bytes` of free space, for all records that are written. */
     uint64_t bytes, least_bytes, written_bytes;
 };
 
-/* The beginning of a name or key. */
+/* The first bytes of a name or key. */
 struct history_name {
     size_t size;
     uint8_t bytes[64];
@@ -126,11 +136,13 @@ static inline struct view history_name_view(const struct history_name *name)
     return view_of(name->bytes, name->size);
 }
 
-/* The user or client whose changes take the most of a history. */
+/* The user or client whose changes occupy the largest part of the history. */
 struct history_top_writer {
     struct history_name user, client; /* as in struct origin */
-    struct history_name prefix;       /* of most of that writer's changes; may be empty */
-    unsigned percent;                 /* of the history's bytes that these changes have, roughly */
+    /* The key prefix of most of that writer's changes; may be empty. */
+    struct history_name prefix;
+    /* The approximate share of these changes in the history's bytes. */
+    unsigned percent;
 };
 
 #endif

@@ -1,5 +1,5 @@
-/* history_filter.h -- a choice among the rows of the history, by key, user and kind of change. The
- * search and the undo both make it. */
+/* history_filter.h -- selects history rows by key, user and kind of change, for history searches
+ * and for undo. */
 #ifndef WIRE_HISTORY_FILTER_H
 #define WIRE_HISTORY_FILTER_H
 
@@ -11,33 +11,35 @@
 
 enum change_kind { CHANGE_CREATED, CHANGE_CHANGED, CHANGE_DELETED, CHANGE_EXPIRED, CHANGE_KINDS };
 extern const char *const change_kind_names[CHANGE_KINDS];
-/* `old_revision` is that of the record which the change has replaced; 0: there was none. */
+/* Classifies a change. `old_revision` is the revision of the replaced record, or 0 if none. */
 enum change_kind change_kind_of(enum key_event event, raft_index old_revision);
 
-/* All zero: all rows. */
+/* The selection criteria. A zeroed struct selects all rows. */
 struct history_choice {
     struct view prefix;
-    struct view more_prefixes; /* whose keys are chosen, too: history_prefixes_append */
-    struct view user;          /* empty: anybody, and raftd itself */
-    unsigned kinds;            /* 1 << each enum change_kind; 0: all */
+    struct view more_prefixes; /* further prefixes to select (history_prefixes_append) */
+    struct view user;          /* empty: changes by any user, or by raftd itself */
+    unsigned kinds;            /* a bit (1 << kind) for each enum change_kind; 0: all */
 };
 
 void history_prefixes_append(struct bytes *list, struct view prefix);
-/* Takes the first prefix from *rest, which moves on. False: no valid one is left. */
+/* Decodes the first prefix and advances *rest. Returns false if no valid prefix is left. */
 bool history_prefixes_take(struct view *rest, struct view *out);
-/* Whether all decode, and are fewer than HISTORY_PREFIXES_MAX. */
+/* Returns whether all prefixes can be decoded, and there are fewer than HISTORY_PREFIXES_MAX. */
 bool history_prefixes_are_valid(struct view list);
 
-/* A choice in the form in which it is asked for millions of rows. It has the choice's views. */
+/* A history_choice that is prepared for testing millions of rows. It points to the same bytes as
+ * the choice. */
 struct history_filter {
     struct history_choice choice;
-    struct view *prefixes; /* sorted; none begins with another */
+    struct view *prefixes; /* sorted; no prefix begins with another */
     size_t prefix_count;
 };
 void history_filter_init(struct history_filter *f, const struct history_choice *choice);
 void history_filter_clear(struct history_filter *f);
 
-/* A row is chosen if all three hold. Only the first row of a revision has the origin. */
+/* A row is selected if all three functions return true. Only the first row of a revision has the
+ * origin. */
 bool history_filter_has_key(const struct history_filter *f, struct view key);
 bool history_filter_has_kind(const struct history_filter *f, const struct history_row *row);
 bool history_filter_has_origin(const struct history_filter *f, const struct origin *origin);

@@ -11,7 +11,7 @@
 #include "base/bytes.h"
 #include "raft/raft.h"
 
-/* Of the hash function: hashes of different versions are not compared. */
+/* The version of the hash function. Hashes of different versions are not compared. */
 #define INTEGRITY_VERSION 1
 
 struct hash_at {
@@ -21,11 +21,11 @@ struct hash_at {
 
 struct hash_report {
     raft_id from, to;
-    raft_term term; /* of the sender */
+    raft_term term; /* the sender's term */
     uint16_t version;
-    bool quarantined; /* its store is quarantined already */
-    /* After the last applied entry, and after the last checkpoint, an index at which all members
-     * note their hash (server/state/integrity.h). */
+    bool quarantined; /* the sender's store is already quarantined */
+    /* The hashes after the last applied entry, and at the last checkpoint, which is an index at
+     * which all members record their hash (server/state/integrity.h). */
     struct hash_at applied, checkpoint;
 };
 void hash_report_encode(const struct hash_report *in, struct bytes *out);
@@ -33,7 +33,7 @@ int hash_report_decode(struct view in, struct hash_report *out); /* ERR_MALFORME
 
 struct hash_mismatch {
     raft_id from, to;
-    raft_term term;       /* the leader's */
+    raft_term term;       /* the leader's term */
     struct hash_at yours; /* as reported by the receiver */
     uint64_t ours;        /* the majority's hash at the same index */
 };

@@ -19,13 +19,13 @@
 #define RECORD_KEY_MAX (COMMAND_KEY_MAX + 1)
 /* The longest TTL, as in etcd. */
 #define RECORD_TTL_MAX_MS UINT64_C(9000000000000)
-/* Bytes of a user, and of a client, in the history. */
+/* Maximum bytes of a user name, and of a client address, in the history. */
 #define ORIGIN_TEXT_MAX 255u
 /* Prefixes per undo or history search. Kubernetes has a prefix for each kind of resource. */
 #define HISTORY_PREFIXES_MAX 1024u
 /* Bytes of the row list in an undo. An isolated row takes 3 to 5. */
 #define UNDO_RUNS_MAX_BYTES (48u << 20)
-/* Steps per transaction, now and before FORMAT_USERS. */
+/* Steps per transaction: the current limit, and the limit before FORMAT_USERS. */
 #define TXN_STEPS_MAX     (1u << 20)
 #define TXN_OLD_STEPS_MAX 16384u
 /* Size of an encoded step, excluding key, end and value. A long skip takes 2 more bytes. */
@@ -46,8 +46,9 @@ _Static_assert(COMMAND_KEY_MAX < 1 << 14, "a command has two flags above the siz
  * users with a role each. Each record counts as its key and value plus the overhead. */
 #define AUTH_STATE_MAX_BYTES (64u << 20)
 #define AUTH_RECORD_OVERHEAD 96u
-/* Hard bound on that size. A new password or token is never rejected, and may more than double the
- * smallest user. */
+/* Hard bound on the total size of users, roles and rate limits. It exceeds AUTH_STATE_MAX_BYTES
+ * because a new password or token is never rejected, and may more than double the smallest user
+ * record. */
 #define AUTH_STATE_BOUND_BYTES (3 * (uint64_t)AUTH_STATE_MAX_BYTES)
 
 _Static_assert(AUTH_NAME_MAX <= ORIGIN_TEXT_MAX, "the history has the whole name of a user");
@@ -69,7 +70,7 @@ _Static_assert(ENTRY_POSITION_LIMIT <= RAFT_INDEX_MAX, "the core takes every ind
 
 #define MEMBER_NAME_MAX  64    /* bytes, with the NUL; letters, digits, "-", "_" and "." */
 #define MEMBERS_GONE_MAX 16    /* removed members that a configuration remembers */
-#define MEMBERS_SIZE_MAX 16384 /* bytes of an encoded list; members.c asserts that they suffice */
+#define MEMBERS_SIZE_MAX 16384 /* bytes of an encoded list; members.c asserts that this suffices */
 
 _Static_assert(MEMBERS_SIZE_MAX <= ENTRY_PAYLOAD_MAX, "a configuration fits into an entry");
 
@@ -111,23 +112,23 @@ _Static_assert(COMMAND_COMPARES_TOLD % 64 == 0, "a result has a bit for each com
 
 /* Maximum size of a change list: enough for the deletion of 300 000 keys. */
 #define CHANGES_BYTES_MAX (32u << 20)
-/* Bytes of the records that one transaction with an entry reads. A longer output is dropped. */
+/* Bytes of the records that a transaction in the log may read. A longer output is dropped. */
 #define TXN_WRITE_OUTPUT_MAX (64u << 20)
-/* Bytes of transaction outputs at which a batch ends early. They are copied under the lock. */
+/* Bytes of transaction outputs at which a batch ends early. They are copied under the mutex. */
 #define CHANGES_OUTPUTS_FULL (4u << 20)
 /* Bytes of the changed users and roles in a change list. Beyond this limit the applier reloads all
  * users and roles. */
 #define CHANGES_AUTH_MAX (8u << 20)
-/* Full scans of a list before it is indexed by key. They cost about as much as the index. */
+/* Full scans of a change list before it is indexed by key. They cost about as much as the index. */
 #define CHANGES_PASSES_UNINDEXED 4u
-/* Changes per run of that index. Sorting a run takes a few milliseconds. */
+/* Changes per run of a change list's index. Sorting a run takes a few milliseconds. */
 #define CHANGES_INDEX_RUN 16384u
 
 /* ---- JSON Lines ---- */
 
-/* Bytes that one byte of a key or value may take: \u00xx. */
+/* Maximum size of one escaped byte of a key or value: \u00xx. */
 #define JSON_ESCAPED_MAX 6
-/* Size of a pair without its value: the key and all other fields. */
+/* Maximum size of a key's line without its value: the key and all other fields. */
 #define JSON_PAIR_REST_BYTES (JSON_ESCAPED_MAX * COMMAND_KEY_MAX + 4096)
 /* Maximum length of a backup line, and of a backup's first line. */
 #define JSON_LINE_MAX_BYTES        (256u << 20)
@@ -140,15 +141,16 @@ _Static_assert(COMMAND_COMPARES_TOLD % 64 == 0, "a result has a bit for each com
 _Static_assert(JSON_LINE_MAX_BYTES >= JSON_ESCAPED_MAX * OPTIONS_VALUE_SIZE_MAX + JSON_PAIR_REST_BYTES,
                "a line holds the largest value, with each byte escaped");
 
-/* Bytes after which the reader tests whether a line can be valid, so that a file without a newline
- * is not buffered whole, and the leading bytes that it searches for the opening brace. */
+/* When a line reaches JSON_LINE_SCANNED_BYTES, the reader tests whether it can be valid, so that a
+ * file without a newline is not buffered whole. It searches the first JSON_LINE_BEGIN_BYTES for the
+ * opening brace. */
 #define JSON_LINE_SCANNED_BYTES (64u << 10)
 #define JSON_LINE_BEGIN_BYTES   64
 /* Bytes of a document that are searched for another program's signature. */
 #define JSON_LINE_SNIFFED_BYTES 4096
 /* Bytes of an unknown name that an error quotes. */
 #define QUOTED_NAME_MAX 40
-/* Bytes received at a time. */
+/* Bytes that a reader (reader.h) requests from its source at a time. */
 #define READER_PIECE_BYTES (64u << 10)
 
 _Static_assert(JSON_LINE_BEGIN_BYTES <= JSON_LINE_SCANNED_BYTES, "the brace is looked for in bytes that have come");

@@ -19,70 +19,77 @@ struct member {
     raft_id id;
     enum raft_member_role role;
     bool stays_learner; /* joined with -learner: never promoted automatically */
-    /* The id that this member supersedes; 0: none. It is either another member, which is removed
-     * once this one is a voter, or the provisional id of the server that claimed this place. */
+    /* The id that this member supersedes, or 0. It identifies either another member, which is
+     * removed once this one is a voter, or the provisional id of the server that claimed this
+     * unstarted member. */
     raft_id replaces;
     char name[MEMBER_NAME_MAX];
     char client[ADDRESS_MAX]; /* HOST:PORT for clients; "": added, but not started yet */
     char peer[ADDRESS_MAX];   /* HOST:PORT for members */
-    enum profile profile;     /* its API at `client` */
+    enum profile profile;     /* the API that the member serves at `client` */
     uint64_t created_ns;      /* when it was added: ns since 1970, by the leader's clock */
 };
 
 /* A removed member. The last few are stored, so that a repeated removal succeeds, and so that
- * -rejoin does not bring one back. */
+ * -rejoin does not bring a removed member back. */
 struct member_gone {
     raft_id id;
     char name[MEMBER_NAME_MAX];
     char peer[ADDRESS_MAX]; /* its last address; "": removed by a version that did not store it */
-    uint64_t removed_ns;    /* as created_ns */
+    uint64_t removed_ns;    /* when it was removed: ns since 1970, by the leader's clock */
 };
 
 struct members {
     unsigned count, gone_count;
     struct member list[RAFT_MEMBERS_MAX];
-    struct member_gone gone[MEMBERS_GONE_MAX]; /* oldest first; none of them is in `list` */
+    /* Removed members, oldest first; none of them is in `list`. */
+    struct member_gone gone[MEMBERS_GONE_MAX];
 };
 
-/* A random name for a member without one: seven hexadecimal digits, the first a letter, so that it
- * looks neither like an id nor like a number in JSON logs. */
+/* Generates a default member name from the random number `chance`. It has seven hexadecimal digits
+ * and begins with a letter, so that it looks neither like an id nor like a number in JSON logs. */
 void member_name_make_up(uint64_t chance, char out[MEMBER_NAME_MAX]);
-/* Not empty, not too long, and only allowed characters. */
+/* Returns whether the name is not empty, is not too long, and has only the allowed characters. */
 bool member_name_valid(const char *name);
-bool member_address_valid(const char *text); /* "" (none yet) or HOST:PORT */
+/* Returns whether `text` is HOST:PORT, or "" for no address yet. */
+bool member_address_valid(const char *text);
 /* Encodes or decodes an id, which is not 0. */
 void member_id_walk(struct codec *c, raft_id *id);
 
 /* Appends the encoding (codec.h walk) to out. */
 void members_encode(const struct members *m, struct bytes *out);
-/* ERR_MALFORMED: also duplicate ids or names, id 0 or not below 2^53, invalid names or
- * addresses. */
+/* Decodes a configuration. Returns ERR_MALFORMED for an invalid encoding, duplicate ids or names,
+ * an id that is 0 or not below 2^53, or an invalid name or address. */
 int members_decode(struct view in, struct members *out);
-/* A finished entry (entry_finish) of type RAFT_CONFIG. */
+/* Returns the configuration as a finished entry (entry_finish) of type RAFT_CONFIG. */
 struct entry *members_entry(const struct members *m);
 void members_config(const struct members *m, struct raft_config *out);
 
-/* Moves the member with that id, which must exist, from `list` to `gone`. `now_ns`: since 1970. */
+/* Moves the member `id`, which must exist, from `list` to `gone`. `now_ns` is a Unix time. */
 void members_remove(struct members *m, raft_id id, uint64_t now_ns);
-/* Removes `member` of m->list likewise, but keeps its place: name, peer address and whether it is
- * to have a vote. The place is an expected learner with the id `unused`. */
+/* Records `member`, an element of m->list, as removed, and turns it into an unstarted learner with
+ * the new id `unused`. That learner keeps the name, the peer address, and whether it is meant to be
+ * a voter. */
 void members_vacate(struct members *m, struct member *member, raft_id unused, uint64_t now_ns);
-/* Gives `member` of m->list another id, also in the members that are to replace it. */
+/* Changes the id of `member`, an element of m->list, and updates `replaces` in the other
+ * members. */
 void members_set_id(struct members *m, struct member *member, raft_id id);
-/* The removed member with this name or id. A name that a present member uses belongs to that
- * one. NULL: not there. */
+/* Returns the most recently removed member with this name or id, or NULL. It does not check
+ * m->list, so the caller must give precedence to a current member with the same name. */
 const struct member_gone *members_gone(const struct members *m, const char *name, raft_id id);
 
-/* NULL: not there. */
+/* These functions look up a current member, and return NULL if there is none. */
 const struct member *member_find(const struct members *m, raft_id id);
 struct member *members_by_id(struct members *m, raft_id id);
 struct member *members_by_name(struct members *m, const char *name);
 struct member *members_by_name_or_id(struct members *m, const char *name_or_id); /* id in decimal */
 
 unsigned member_voters(const struct members *m);
-/* Added, but no server has joined in this place yet. */
+/* Returns whether the member is unstarted: it has been added, but no server has joined as it
+ * yet. */
 bool member_is_expected(const struct member *m);
-/* Expected, and added by peer address alone. Names are mandatory, so its id serves as its name. */
+/* Returns whether the member is unstarted and was added by its peer address alone. Names are
+ * mandatory, so its id serves as its name. */
 bool member_is_unnamed(const struct member *m);
 void member_name_of_id(raft_id id, char out[MEMBER_NAME_MAX]);
 

@@ -1,4 +1,4 @@
-/* message.h -- struct raft_message <-> bytes. */
+/* message.h -- encodes and decodes Raft messages (struct raft_message). */
 #ifndef WIRE_MESSAGE_H
 #define WIRE_MESSAGE_H
 
@@ -6,11 +6,12 @@
 #include "raft/raft.h"
 #include "wire/entry.h"
 
-/* The fields that follow the term in a type of message, on the wire and in recordings. */
-const struct raft_field *message_fields(enum raft_message_type type); /* raft/field.h; 0 has none */
+/* Returns the fields (raft/field.h) that follow the term in a message of this type, on the wire and
+ * in recordings. Type 0 has no fields. */
+const struct raft_field *message_fields(enum raft_message_type type);
 
-/* Appends the fixed part. The frame then has the bytes of an append's entries unchanged (entry.h),
- * `count` of them. */
+/* Appends the fixed part of a message. In the frame of an append, it is followed by the unchanged
+ * bytes of `count` entries (entry.h). */
 void message_encode(const struct raft_message *in, struct bytes *out);
 
 /* A decoded message with its entries. A receiver has one and reuses it for each frame. */
@@ -19,7 +20,7 @@ struct incoming {
     unsigned count;
     struct raft_head heads[RAFT_APPEND_MAX];
     struct entry *entries[RAFT_APPEND_MAX]; /* one reference each, owned by this struct */
-    /* Of configuration entries, else NULL; owned by this struct. */
+    /* The decoded configuration of each configuration entry, or NULL. This struct owns them. */
     struct raft_config *configs[RAFT_APPEND_MAX];
 };
 
@@ -27,10 +28,11 @@ struct incoming *incoming_new(void);
 void incoming_clear(struct incoming *in); /* releases the entries, keeps the memory */
 void incoming_free(struct incoming *in);
 
-/* Fills *in from a frame's payload. ERR_MALFORMED or ERR_CORRUPT leaves it cleared. Malformed are:
- * an unknown type, missing or extra bytes, more than RAFT_APPEND_MAX entries, entries whose index
- * does not follow prev.index or whose term decreases or exceeds the message's, a configuration that
- * does not decode, ids of 2^53 or more, terms or indexes of 2^62 or more. */
+/* Decodes a frame's payload into *in. On ERR_MALFORMED or ERR_CORRUPT, *in is cleared. The
+ * following are malformed: an unknown type, missing or extra bytes, more than RAFT_APPEND_MAX
+ * entries, entries whose index does not follow prev.index or whose term decreases or exceeds the
+ * message's, a configuration that does not decode, ids of 2^53 or more, terms or indexes of 2^62 or
+ * more. */
 int message_decode(struct view payload, struct incoming *in);
 
 #endif

@@ -1,5 +1,5 @@
-/* reader.h -- reads the records of a dump (dump.h) or of lines (pairs.h) from a file, a pipe, a
- * request or memory. It keeps one record at a time.
+/* reader.h -- reads the records of a dump (dump.h) or of JSON Lines (pairs.h) from a file, a pipe,
+ * a request or memory. It keeps one record at a time.
  *
  * The first error is sticky. A function that reads returns false at the end and after an error;
  * `err` tells which. Records are valid until the next call. A reader belongs to one thread. */
@@ -10,62 +10,69 @@
 #include "wire/auth/auth.h"
 #include "wire/dump.h"
 
-/* Gets at most `size` bytes, from r->received on. 0: the end, or an error, which it sets in *r. */
+/* Reads at most `size` bytes of input, starting at the offset r->received, and returns their
+ * number. Returns 0 at the end, or after setting an error in *r. */
 typedef size_t reader_source(struct reader *r, void *out, size_t size);
 
 struct reader {
-    reader_source *source; /* NULL: `rest` is all that is left */
+    reader_source *source; /* NULL: `rest` holds all the remaining input */
     void *context;
-    uint64_t size;             /* of the input; 0: unknown */
-    uint64_t received, offset; /* bytes from the source, and bytes taken */
-    struct view rest;          /* received and not taken */
+    uint64_t size;             /* the size of the input; 0: unknown */
+    uint64_t received, offset; /* bytes received from the source, and bytes consumed */
+    struct view rest;          /* bytes received but not yet consumed */
     struct bytes buffer;
 
-    int err;                   /* of the source, or as in dump.h and pairs.h */
-    struct why fault;          /* its position and cause, without full stop */
-    struct dump_header header; /* lines have only cluster and position, or 0 */
+    int err;                   /* an error from the source, or as in dump.h and pairs.h */
+    struct why fault;          /* the error's position and cause, without a full stop */
+    struct dump_header header; /* for JSON Lines, only cluster and position, which may be 0 */
     uint64_t count, line;      /* records and lines read */
-    uint64_t keys;             /* of those records: all but leases and staged ones */
-    struct auth_census census; /* of the users that were read or passed over */
-    bool in_lines;             /* the header of a backup in lines was read */
+    uint64_t keys;             /* the records read, excluding leases and staged records */
+    struct auth_census census; /* counts the auth records that were read or skipped */
+    bool in_lines;             /* the header of a JSON Lines backup was read */
     bool has_old_leases;       /* see old_lease.h */
     bool ended;                /* the trailer was read */
 
     /* For dump.c and pairs_read.c: */
-    struct bytes key;        /* of this line */
-    struct record_name last; /* of the last record; a view of `last_key` */
+    struct bytes key;        /* the key of the current line */
+    struct record_name last; /* the name of the last record; it points into `last_key` */
     struct bytes last_key;
     struct checksum_stream *sum, *trimmed_sum;
-    struct evp_md_ctx_st *seal; /* SHA-256 of the bytes taken; NULL: no seal may follow */
-    uint64_t hash;              /* of the content so far */
-    struct metadata rows_read;  /* only `kept` */
+    /* SHA-256 of the bytes consumed; NULL: no seal (dump.h) may follow. */
+    struct evp_md_ctx_st *seal;
+    uint64_t hash;             /* the hash of the content read so far */
+    struct metadata rows_read; /* only `kept` is used */
     struct auth_totals auth_read;
-    struct history_place next_row; /* if the revision of the last row has another */
-    bool staged;                   /* the records that follow are staged ... */
-    uint64_t before_staged;        /* ... and so many were not */
-    struct bytes texts, value;     /* decoded from a line, and from base64 */
+    /* The position of the next row, if it has the same revision as the last one. */
+    struct history_place next_row;
+    bool staged;            /* the records that follow are staged */
+    uint64_t before_staged; /* the number of records before the staged ones */
+    /* Buffers for a line's decoded strings, and for a base64 value. */
+    struct bytes texts, value;
 };
 
 struct reader *reader_new(reader_source *source, void *context, uint64_t size);
-struct reader *reader_of_view(struct view all); /* does not copy it */
+/* Returns a reader for bytes in memory, without copying them. */
+struct reader *reader_of_view(struct view all);
 void reader_free(struct reader *r);
 
-/* Whether the input is a file of bbolt, as etcd's snapshots are (etcd_files/import.h). It takes
- * nothing. */
+/* reader_has_bbolt returns whether the input is a bbolt file, such as an etcd snapshot
+ * (store/import/import.h). It consumes no input. */
 #define READER_BBOLT_MAGIC 0xed0cdaedu
 bool reader_has_bbolt(struct reader *r);
-/* Reads the header of a backup in either form. A dump may be sealed. */
+/* Reads the header of a backup, which is either a dump, optionally with a seal, or JSON Lines. */
 bool reader_begin_backup(struct reader *r);
-/* The next record, after that or dump_read_header. Only an end without an error shows that the
- * records were right. */
+/* Reads the next record, after reader_begin_backup or dump_read_header. The records are verified
+ * only once the reader has reached the end without an error. */
 bool reader_next(struct reader *r, struct record *out);
 
-/* Receives until `rest` has `size` bytes, which moves it. False: there are fewer. */
+/* Receives input until `rest` has at least `size` bytes, which may move `rest` in memory. Returns
+ * false if fewer bytes are available. */
 bool reader_has(struct reader *r, size_t size);
-struct view reader_take(struct reader *r, size_t size); /* from `rest` */
-/* Makes `name` the last one. False: it is not greater than the one before. */
+/* Consumes and returns the first `size` bytes of `rest`. */
+struct view reader_take(struct reader *r, size_t size);
+/* Stores `name` in r->last. Returns false if it is not greater than the previous name. */
 bool reader_ascends(struct reader *r, struct record_name name);
-/* Sets the error, at the present line or byte. Returns false. */
+/* Sets the error, with the current line number or byte offset. Returns false. */
 bool reader_fail(struct reader *r, int err, const char *fault);
 
 #endif

@@ -1,8 +1,9 @@
-/* record.h -- a key with its value and attributes, and the bytes of the attributes, which are the
+/* record.h -- a key with its value and attributes, and the encoding of the attributes, which is the
  * same in the store and in dumps.
  *
- * A lease over many keys is a record, too, but apart from the keys: it has `is_lease`, its `key` is
- * its id, and its value names the user who made it. In dumps the leases follow all keys. */
+ * A lease is also a record, but in a namespace separate from the keys. It has `is_lease` set, its
+ * `key` is the lease id, and its value is the name of the user who granted it. In dumps the leases
+ * follow all keys. */
 #ifndef WIRE_RECORD_H
 #define WIRE_RECORD_H
 
@@ -17,16 +18,16 @@
 
 struct record {
     struct view key, value;
-    uint64_t revision; /* the index of the entry that changed it last; 0: there is no such key */
-    uint64_t created;  /* the revision at which it was created; 0 counts as `revision` */
-    uint64_t version;  /* 1 at its creation, and one more with each set; 0 counts as 1 */
-    uint64_t lease;    /* it is deleted with the lease of this id; 0: none */
-    uint64_t ttl_ms;   /* its own time to live; 0: none */
-    /* With a time to live: metadata.elapsed_ms at its set or its last logged renewal. Until the
-     * store has committed that entry, a list of changes or the read of one key may show less. */
+    uint64_t revision; /* the index of the entry that last changed it; 0: the key does not exist */
+    uint64_t created;  /* the revision at which it was created; 0 means `revision` */
+    uint64_t version;  /* 1 at creation, and incremented by each write; 0 means 1 */
+    uint64_t lease;    /* the id of the lease that the key is attached to; 0: none */
+    uint64_t ttl_ms;   /* the record's own TTL; 0: none */
+    /* For a record with a TTL: metadata.elapsed_ms at its last write or logged renewal. Until that
+     * entry is published, a change list or a single-key read may show a lower value. */
     uint64_t started_ms;
-    bool is_lease; /* it is a lease, not a key of clients */
-    bool staged;   /* in a dump: of an unfinished restore, not of the store */
+    bool is_lease; /* the record is a lease, not a client's key */
+    bool staged;   /* in a dump: the record belongs to an unfinished restore */
 };
 
 static inline bool record_exists(const struct record *r)
@@ -34,13 +35,13 @@ static inline bool record_exists(const struct record *r)
     return r->revision != 0;
 }
 
-/* Whether it has a time to live or a lease. */
+/* Returns whether the record has a TTL or a lease. */
 static inline bool record_expires(const struct record *r)
 {
     return r->ttl_ms != 0 || r->lease != 0;
 }
 
-/* It tells one record from all others, where keys and leases stand together. */
+/* Identifies a record in contexts that hold both keys and leases. */
 struct record_name {
     struct view key;
     bool is_lease;
@@ -57,43 +58,47 @@ static inline void record_set_name(struct record *r, struct record_name name)
     r->is_lease = name.is_lease;
 }
 
-/* As view_compare; all keys are less than all leases. */
+/* Compares like view_compare, but sorts all keys before all leases. */
 int record_name_compare(struct record_name a, struct record_name b);
 bool record_name_is_valid(struct record_name name);
-/* The `key` of the lease with this id, and the reverse. */
+/* These functions convert between a lease's id and the `key` of its record. */
 struct view record_lease_key(uint64_t id, uint8_t buffer[RECORD_LEASE_KEY_SIZE]);
 uint64_t record_lease_id(struct view key);
 
-/* Whether its revision is that of its creation, and its version 1. A restore changes the revision,
- * but not the other two. */
+/* Returns whether the record's revision equals `created`, and its version is 1. A restore changes
+ * the revision, but neither `created` nor the version. */
 bool record_is_as_created(const struct record *r);
 
-/* Its lease as etcd's API and comparisons show it: a key's own time to live counts as a lease whose
- * id is the key's revision. 0: it has neither. */
+/* Returns the lease id that the etcd API and comparisons see. A key's own TTL appears as a lease
+ * whose id is the key's revision. Returns 0 if the key has neither a lease nor a TTL. */
 uint64_t record_shown_lease(const struct record *r);
 
-/* Whether it has at most one of lease and time to live, the latter within its limit. The record of
- * a lease has no lease, and only a time to live has a start. */
+/* Returns whether the expiry fields are consistent: the record does not have both a lease and a
+ * TTL, the TTL is within its limit, a lease is not attached to a lease, and started_ms is set only
+ * together with a TTL. */
 bool record_expiry_is_valid(const struct record *r);
 
-/* This bit of an encoded revision says that the attributes follow: u64 created, version, lease and
- * ttl_ms. Without it they are the revision, 1, 0 and 0, as for all records of store format 3. */
+/* A flag in an encoded revision: an extension follows, with the attributes created, version, lease
+ * and ttl_ms (u64 each). Without the flag, these are the revision, 1, 0 and 0, as for all records
+ * of store format 3. */
 #define RECORD_EXTENDED (UINT64_C(1) << 63)
-/* This one beside it says that u64 started_ms follows them, which is never 0 then. Only store
- * format 5 has it. */
+/* A flag that accompanies RECORD_EXTENDED: the extension ends with started_ms (u64), which is not
+ * 0. It exists from store format 5 on. */
 #define RECORD_STARTED        (UINT64_C(1) << 62)
-#define RECORD_EXTENSION_SIZE 40u /* at most */
+#define RECORD_EXTENSION_SIZE 40u /* the maximum size of an extension */
 
-/* Returns the encoded revision; `extension` gets what follows it. */
+/* Returns the record's revision with its flags, and writes the extension, if any, to
+ * `extension`. */
 uint64_t record_encode(const struct record *r, uint8_t extension[RECORD_EXTENSION_SIZE]);
 size_t record_extension_size(uint64_t encoded_revision);
 void record_decode(uint64_t encoded_revision, const uint8_t *extension, struct record *r);
 
-/* The record with its key and value, in one allocation for the caller to free. */
+/* Copies a record with its key and value into one allocation, which the caller frees. */
 struct record *record_copy(const struct record *r);
 
-/* A list of records that stays in this process, with copies of keys and values. record_take gives
- * views into *rest, which moves on; false: it is empty. */
+/* These functions handle a list of records that never leaves this process. record_append copies the
+ * key and value. record_take returns views into *rest and advances it, or returns false if the list
+ * is empty. */
 void record_append(struct bytes *list, const struct record *r);
 bool record_take(struct view *rest, struct record *out);
 

@@ -1,5 +1,5 @@
-/* recording.h -- the format of recordings: a member's inputs in blocks, which follow each other in
- * a file (server/tasks/recorder.h).
+/* recording.h -- the format of recordings: a file of consecutive blocks that hold the inputs of a
+ * member's Raft core (server/tasks/recorder.h).
  *
  * A block can be decoded alone, but a replay needs the state before its first input: some blocks
  * begin with that state (see struct recording_head), the others continue the one before them.
@@ -20,26 +20,28 @@
 #include "raft/input.h"
 
 #define RECORDING_MAGIC       UINT32_C(0x31424652) /* "RFB1" */
-#define RECORDING_OLDER       ".1"                 /* added to the name of a file that is full */
+#define RECORDING_OLDER       ".1"                 /* the suffix for the name of a full file */
 #define RECORDING_HEADER_SIZE 16
-#define RECORDING_PLACES      16 /* numbers of an input with a difference of their own */
-#define RECORDING_KINDS       (RAFT_VERB_END + 2 * (RAFT_TIMEOUT_NOW + 1))
+/* RECORDING_PLACES is how many of an input's numbers have a previous value of their own for the
+ * difference encoding. Any further numbers share the last one. */
+#define RECORDING_PLACES 16
+#define RECORDING_KINDS  (RAFT_VERB_END + 2 * (RAFT_TIMEOUT_NOW + 1))
 
 struct recording_head {
-    uint64_t run; /* random number of the process that wrote it */
-    /* Inputs of that process before this block, also those that were not recorded. */
+    uint64_t run; /* a random number that identifies the writing process */
+    /* The number of that process's inputs before this block, including unrecorded ones. */
     uint64_t first;
     uint64_t wall_ns;    /* ns since 1970 at time 0 of the inputs */
     uint64_t hash;       /* recording_hash of the state before the first input */
-    char version[32];    /* of raftd */
-    struct view members; /* members_encode; empty: as in the block before */
-    /* How many numbers of the state follow; 0: the block continues the one before. */
+    char version[32];    /* the version of raftd */
+    struct view members; /* from members_encode; empty: as in the previous block */
+    /* The number of state values that follow, or 0 if the block continues the previous one. */
     uint32_t numbers;
 };
 
 uint64_t recording_hash(const uint64_t *state, size_t count);
 
-/* ---- writing: into an existing buffer, because the caller holds a lock ---- */
+/* ---- writing, into a preallocated buffer, because the caller holds a lock ---- */
 
 struct recording_block {
     uint8_t *data; /* RECORDING_BLOCK_MAX bytes */
@@ -50,16 +52,18 @@ struct recording_block {
 };
 /* Writes the head and `head.numbers` numbers of `state`. */
 void recording_begin(struct recording_block *b, const struct recording_head *head, const uint64_t *state);
-bool recording_has_room(const struct recording_block *b); /* for the largest input */
+/* Returns whether the block has space for the largest possible input. */
+bool recording_has_room(const struct recording_block *b);
 void recording_input(struct recording_block *b, uint32_t digest, const struct raft_input *in);
 struct view recording_end(struct recording_block *b); /* the finished block */
 
 /* ---- reading ---- */
 
-/* The first whole block in `in`; *skipped: invalid bytes before it. ERR_NOT_FOUND: none. */
+/* Finds the first complete block in `in`, and sets *skipped to the number of invalid bytes before
+ * it. Returns ERR_NOT_FOUND if there is none. */
 int recording_find(struct view in, size_t *skipped, struct view *block);
 
-/* An input with the memory for its pointers: some 150 KB. */
+/* An input, together with the memory that its pointers refer to. It occupies about 150 KB. */
 struct recording_input {
     struct raft_input input;
     uint32_t digest;
@@ -74,9 +78,10 @@ struct recording_reader {
     struct view left;
     uint64_t before[RECORDING_KINDS][RECORDING_PLACES];
 };
-/* Fills *head, whose `members` points into the block, and state[RAFT_STATE_MAX]. ERR_MALFORMED. */
+/* Starts reading a block. Fills *head, whose `members` points into the block, and `state`, an array
+ * of RAFT_STATE_MAX numbers. Returns 0 or ERR_MALFORMED. */
 int recording_open(struct recording_reader *r, struct view block, struct recording_head *head, uint64_t *state);
-/* The next input. ERR_NOT_FOUND: there are no more; ERR_MALFORMED. */
+/* Decodes the next input. Returns 0, ERR_NOT_FOUND at the end of the block, or ERR_MALFORMED. */
 int recording_next(struct recording_reader *r, struct recording_input *out);
 
 #endif

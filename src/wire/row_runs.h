@@ -1,6 +1,6 @@
-/* row_runs.h -- a list of rows of the history, as the entry of an undo has it.
+/* row_runs.h -- the list of history rows in the log entry of an undo.
  *
- * Neighbours make a run, so the deletion of a million keys takes a few bytes. */
+ * Consecutive rows form a run, so the rows that deleted a million keys take only a few bytes. */
 #ifndef WIRE_ROW_RUNS_H
 #define WIRE_ROW_RUNS_H
 
@@ -10,24 +10,25 @@
 #include "base/bytes.h"
 #include "wire/history.h"
 
-/* So many rows from that place on, which may be of several revisions. */
+/* A run of `count` consecutive rows from the position `begin` on. It may span several revisions. */
 struct row_run {
     struct history_place begin;
     uint64_t count;
 };
 
 struct row_runs_writer {
-    struct bytes *out;   /* the rest is zero at first */
-    raft_index revision; /* of the last run in it */
-    struct row_run run;  /* that is not in it yet */
-    uint64_t ordinal;    /* of the last row */
+    struct bytes *out;   /* the caller sets this field, and zeroes the others */
+    raft_index revision; /* the revision of the last run written to `out` */
+    struct row_run run;  /* the current run, which has not been written yet */
+    uint64_t ordinal;    /* the ordinal of the last row added */
 };
-/* Rows come in their order. The ordinals of neighbours differ by 1. */
+/* Adds a row. Rows must be added in history order, and the ordinals of consecutive rows must differ
+ * by 1. */
 void row_runs_add(struct row_runs_writer *w, struct history_place place, uint64_t ordinal);
 void row_runs_finish(struct row_runs_writer *w);
 
-/* Replaces *run, which is all zero at first, by the next one; *rest moves on. False: no valid one
- * is left. */
+/* Replaces *run, which must initially be all zeros, with the next run, and advances *rest. Returns
+ * false if no valid run is left. */
 bool row_runs_take(struct view *rest, struct row_run *run);
 bool row_runs_are_valid(struct view runs);
 

@@ -16,26 +16,26 @@
 struct dump_id {
     struct raft_pos pos; /* the last applied entry */
     uint64_t size;       /* in bytes */
-    uint64_t checksum;   /* its last eight bytes */
+    uint64_t checksum;   /* the last eight bytes of the dump */
 };
 bool dump_id_equal(const struct dump_id *a, const struct dump_id *b);
 
 struct chunk {
     raft_id from, to;
-    raft_term term; /* of the leader that sends it */
+    raft_term term; /* the term of the sending leader */
     struct dump_id dump;
     uint64_t offset;
     struct view bytes; /* at most SNAPSHOT_CHUNK_BYTES_MAX, within the size of the dump */
 };
-/* Without the bytes, which follow unchanged. */
+/* Encodes a chunk without its `bytes`, which follow unchanged in the frame. */
 void chunk_encode(const struct chunk *in, struct bytes *out);
-/* out->bytes points into the payload. ERR_MALFORMED. */
+/* Decodes a chunk. out->bytes points into the payload. Returns 0 or ERR_MALFORMED. */
 int chunk_decode(struct view payload, struct chunk *out);
 
 struct chunk_taken {
     raft_id from, to;
     struct dump_id dump;
-    uint64_t offset; /* the receiver has all bytes before it */
+    uint64_t offset; /* the receiver has all bytes before this offset */
 };
 void chunk_taken_encode(const struct chunk_taken *in, struct bytes *out);
 int chunk_taken_decode(struct view in, struct chunk_taken *t);

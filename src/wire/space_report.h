@@ -1,5 +1,5 @@
-/* space_report.h -- the frame by which a member tells how much history it has room for, and its
- * time. */
+/* space_report.h -- the frame in which a member reports how much space it has for the history, and
+ * its wall-clock time. */
 #ifndef WIRE_SPACE_REPORT_H
 #define WIRE_SPACE_REPORT_H
 
@@ -7,12 +7,16 @@
 
 #include "base/bytes.h"
 
-/* Bytes of history, as struct metadata counts them. */
+/* Sizes are in bytes of history, as struct metadata counts them. */
 struct space_report {
-    uint64_t capacity; /* so much may stay; more would take space that keys and values may need */
-    uint64_t growth;   /* so much more fits on the disk at once */
-    uint64_t wall_ms;  /* the sender's clock, since 1970; 0: not told, as before FORMAT_USERS */
-    uint64_t held;     /* by its keys, values and history; 0: not told, as without the clock */
+    /* The history size that the member can retain. A larger history would take space that keys and
+     * values may need. */
+    uint64_t capacity;
+    uint64_t growth;  /* the additional history that fits on the disk immediately */
+    uint64_t wall_ms; /* the sender's Unix time; 0: not reported, as before FORMAT_USERS */
+    /* The size of the sender's keys, values and history. It is 0 if it is not reported, as in a
+     * frame without `wall_ms`. */
+    uint64_t held;
 };
 void space_report_encode(const struct space_report *in, struct bytes *out);
 int space_report_decode(struct view in, struct space_report *out); /* ERR_MALFORMED */

@@ -1,4 +1,5 @@
-/* survey.h -- the frames by which a member asks another for its activity, and gets the reply. */
+/* survey.h -- the frames with which a member requests and receives another member's activity
+ * report. */
 #ifndef WIRE_SURVEY_H
 #define WIRE_SURVEY_H
 
@@ -6,17 +7,17 @@
 
 #include "base/bytes.h"
 
-/* Of the question to one member. */
+/* The outcome of the request to one member. */
 enum survey_outcome {
-    SURVEY_NO_ANSWER, /* in time */
+    SURVEY_NO_ANSWER, /* the member did not respond in time */
     SURVEY_REPLIED,
     SURVEY_UNREACHABLE
 };
 
-/* Of FRAME_SURVEY and FRAME_SURVEY_REPLY. */
+/* The payload of FRAME_SURVEY and FRAME_SURVEY_REPLY. */
 struct survey_frame {
-    uint64_t number;   /* not 0; greater with each survey of the member that asks */
-    struct view reply; /* JSON (api/monitoring/activity_reply.c); empty in a question */
+    uint64_t number;   /* not 0; increases with each survey by the requesting member */
+    struct view reply; /* JSON (api/monitoring/activity_reply.c); empty in a request */
 };
 void survey_frame_encode(const struct survey_frame *in, struct bytes *out);
 int survey_frame_decode(struct view in, struct survey_frame *out); /* ERR_MALFORMED */

@@ -1,4 +1,4 @@
-/* txn_output.h -- what a transaction has read, from which its answer is made.
+/* txn_output.h -- the data that a transaction has read, from which its response is built.
  *
  * Each READ that runs adds the records of its range, up to its limit, and then a RANGE_END. Each
  * SKIP with a `branch` that runs adds a BRANCH. The bytes never leave the process. */
@@ -13,20 +13,22 @@
 
 enum txn_item_kind { TXN_ITEM_RECORD, TXN_ITEM_RANGE_END, TXN_ITEM_BRANCH };
 
-/* The fields of the other kinds are 0. */
+/* One item of the output. Fields that do not apply to its kind are 0. */
 struct txn_item {
     enum txn_item_kind kind;
-    struct record record;    /* RECORD */
-    uint64_t count;          /* RANGE_END: the keys in the range, also those beyond the limit */
-    uint64_t store_revision; /* RANGE_END: as the READ saw it */
-    uint64_t branch;         /* BRANCH: that of the SKIP */
+    struct record record; /* RECORD */
+    /* RANGE_END: the keys in the range, including those beyond the limit. */
+    uint64_t count;
+    uint64_t store_revision; /* RANGE_END: the store's revision as the READ saw it */
+    uint64_t branch;         /* BRANCH: the `branch` of the SKIP */
 };
 
-/* Both copy key and value, and set output->overflow if they do not fit. A record has a key. */
+/* These functions append an item. They copy the key and value, and set output->overflow if the item
+ * does not fit. A record must have a key. */
 void txn_output_add(struct bytes *output, const struct txn_item *item);
 void txn_output_add_record(struct bytes *output, const struct record *r);
-/* Takes the first item, with views into *rest, which moves on. False: *rest is empty, and *out is
- * untouched. */
+/* Decodes the first item, with views into *rest, and advances *rest. Returns false, and leaves *out
+ * unchanged, if *rest is empty. */
 bool txn_output_take(struct view *rest, struct txn_item *out);
 
 #endif

@@ -1,7 +1,8 @@
 /* auth_change.h -- a change of users, roles, rate limits or the authentication setting, which is
- * the value of a COMMAND_AUTH, and its outcomes. A change takes effect wholly or not at all.
+ * the value of a COMMAND_AUTH, and its outcomes. A change is atomic.
  *
- * It has hashes, but never a password or a token: the member that is asked makes them. */
+ * A change never contains a password or a token. It contains their hashes, which are computed by
+ * the member that receives the request. */
 #ifndef WIRE_AUTH_CHANGE_H
 #define WIRE_AUTH_CHANGE_H
 
@@ -11,41 +12,46 @@
 #include "base/bytes.h"
 #include "wire/auth/auth.h"
 
-/* With the fields that each uses. `name` is that of the user, or for AUTH_ROLE_ of the role. */
+/* The kinds of change, each with the fields of struct auth_change that it uses. `name` is the
+ * role's name for the AUTH_ROLE_ kinds, and otherwise the user's name. */
 enum auth_change_kind {
     AUTH_ENABLE = 1,           /* etcd's AuthEnable: the user root must have the role root */
-    AUTH_ENABLE_ANY_ADMIN = 2, /* the same, if there is any administrator who can log in */
+    AUTH_ENABLE_ANY_ADMIN = 2, /* requires only that some administrator can log in */
     AUTH_DISABLE = 3,
 
     AUTH_USER_ADD = 4,          /* name; password, bars_password, token, roles, permissions */
-    AUTH_USER_REMOVE = 5,       /* name. Its rate limits go with it */
+    AUTH_USER_REMOVE = 5,       /* name. Also removes the user's rate limits */
     AUTH_USER_SET_PASSWORD = 6, /* name, password */
-    /* name; roles, permissions. It may have them already. An own permission is an access and a
-     * range: a user may have READ and READWRITE for one range, and lose either. */
+    /* Uses name, roles and permissions. The user may already have them. A directly granted
+     * permission is identified by its access and its range, so a user can have both READ and
+     * READWRITE for one range, and either can be revoked. */
     AUTH_USER_GRANT = 7,
-    AUTH_USER_REVOKE = 8, /* the same; it must have each of them */
-    /* name, token. That becomes its new_token, or its token if it has none. */
+    AUTH_USER_REVOKE = 8, /* name; roles, permissions. The user must have all of them */
+    /* Uses name and token. The token becomes the user's new_token, or its token if it has none. */
     AUTH_USER_ROTATE = 9,
-    AUTH_USER_ROTATE_FINISH = 10, /* name. Only the new token counts from now on */
-    AUTH_USER_ROTATE_CANCEL = 11, /* name. Only the old one does */
+    AUTH_USER_ROTATE_FINISH = 10, /* name. Only the new token remains valid */
+    AUTH_USER_ROTATE_CANCEL = 11, /* name. Only the old token remains valid */
 
     AUTH_ROLE_ADD = 12,    /* name */
-    AUTH_ROLE_REMOVE = 13, /* name. Its users lose it */
-    AUTH_ROLE_GRANT = 14,  /* name, one permission. It replaces the one with the same range */
-    AUTH_ROLE_REVOKE = 15, /* name, one permission, whose access does not matter */
+    AUTH_ROLE_REMOVE = 13, /* name. The role is revoked from its users */
+    AUTH_ROLE_GRANT = 14,  /* name, one permission, which replaces any for that range */
+    AUTH_ROLE_REVOKE = 15, /* name, one permission, whose access is ignored */
 
-    AUTH_SET_RATE_LIMITS = 16 /* name, which need not be that of a user of the store; limits */
+    AUTH_SET_RATE_LIMITS = 16 /* name, limits. The name need not belong to a stored user */
 };
 #define AUTH_CHANGE_KIND_LAST AUTH_SET_RATE_LIMITS
 
 #define AUTH_LIMIT_UNCHANGED UINT64_MAX
 
-/* From the options of the proposing member. The store needs these to guard the last
+/* Information from the options of the proposing member. The store needs it to protect the last
  * administrator, and must not depend on any option itself. */
 struct auth_outside {
-    bool has_file;           /* -users: clients are checked even if authentication is disabled */
-    bool has_administrator;  /* that file has one */
-    bool takes_certificates; /* so a user without password and token can log in */
+    /* -users is set: clients must authenticate, whatever the store's setting. */
+    bool has_file;
+    bool has_administrator; /* the users file has an administrator */
+    /* Client certificates are accepted, so a user needs neither a password nor a token to log
+     * in. */
+    bool takes_certificates;
 };
 
 struct auth_change {
@@ -59,10 +65,10 @@ struct auth_change {
     struct auth_outside outside;
 };
 
-/* With the status and the text that etcd has for it. After all but AUTH_DONE nothing has
- * changed. */
+/* The outcome of a change. The comments give the gRPC status and the message that etcd uses. Every
+ * outcome other than AUTH_DONE leaves the store unchanged. */
 enum auth_outcome {
-    AUTH_DONE = 0, /* also if all was as asked before */
+    AUTH_DONE = 0, /* also if the store was already in the requested state */
 
     AUTH_USER_NOT_FOUND,         /* 9 user name not found */
     AUTH_ROLE_NOT_FOUND,         /* 9 role name not found */
@@ -78,26 +84,30 @@ enum auth_outcome {
     AUTH_NO_ROOT_USER,           /* 9 root user does not exist */
     AUTH_ROOT_LACKS_ROLE,        /* 9 root user does not have root role */
 
-    /* etcd has none of these. */
-    AUTH_INVALID_NAME,       /* too long, or with a byte 0 */
-    AUTH_NO_ADMINISTRATOR,   /* AUTH_ENABLE_ANY_ADMIN: none can log in */
-    AUTH_LAST_ADMINISTRATOR, /* clients are checked, and none would be left who can log in */
-    AUTH_ROTATING,           /* AUTH_USER_ROTATE: the last rotation is not finished */
-    AUTH_NOT_ROTATING,       /* there is none to finish or to cancel */
-    AUTH_RECORD_TOO_LARGE,   /* AUTH_LIST_MAX_BYTES */
-    AUTH_STATE_TOO_LARGE     /* AUTH_STATE_MAX_BYTES */
+    /* The following outcomes have no equivalent in etcd. */
+    AUTH_INVALID_NAME,     /* the name is too long, or contains a zero byte */
+    AUTH_NO_ADMINISTRATOR, /* AUTH_ENABLE_ANY_ADMIN: no administrator can log in */
+    /* Authentication is enabled, and no administrator who can log in would remain. */
+    AUTH_LAST_ADMINISTRATOR,
+    AUTH_ROTATING,         /* AUTH_USER_ROTATE: the last rotation is not finished */
+    AUTH_NOT_ROTATING,     /* there is no rotation to finish or to cancel */
+    AUTH_RECORD_TOO_LARGE, /* a list would exceed AUTH_LIST_MAX_BYTES */
+    AUTH_STATE_TOO_LARGE   /* the records would exceed AUTH_STATE_MAX_BYTES */
 };
-/* The cause and the next step, in raftd's own words and without a full stop. It names nobody. */
+/* Returns raftd's own message for an outcome: the cause and the remedy, without a full stop. The
+ * message contains no user or role name. */
 const char *auth_outcome_text(enum auth_outcome outcome);
 
-/* The outcome as far as it does not depend on the store. Only a change for which that is AUTH_DONE
- * may be encoded. Names and permissions may be anything that a client has sent. */
+/* Performs the checks that do not depend on the store. A change may be encoded only if the result
+ * is AUTH_DONE. Names and permissions may be unvalidated client input. */
 enum auth_outcome auth_change_check(const struct auth_change *change);
-/* Whether it may serve to shut a client out or to slow it. A full store must take it then. */
+/* Returns whether the change could serve to lock out or throttle a client. A full store must still
+ * accept such a change. */
 bool auth_change_restricts(const struct auth_change *change);
 
 void auth_change_encode(const struct auth_change *in, struct bytes *out);
-/* Fills *out with views of `in`. ERR_MALFORMED, also if auth_change_check refuses it. */
+/* Decodes a change. *out points into `in`. Returns ERR_MALFORMED for an invalid encoding, and for a
+ * change that auth_change_check rejects. */
 int auth_change_decode(struct view in, struct auth_change *out);
 
 #endif

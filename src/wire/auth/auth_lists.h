@@ -1,5 +1,5 @@
-/* auth_lists.h -- sorted lists of names and of permissions (auth.h) as sets. Each function takes
- * time in proportion to the lists, apart from sorting `others`, which may have any order. */
+/* auth_lists.h -- set operations on sorted lists of names or permissions (auth.h). Each function
+ * takes linear time, apart from sorting `others`, which may be in any order. */
 #ifndef WIRE_AUTH_LISTS_H
 #define WIRE_AUTH_LISTS_H
 
@@ -9,9 +9,10 @@
 
 enum auth_list_kind { AUTH_LIST_OF_NAMES, AUTH_LIST_OF_PERMISSIONS };
 
-/* Appends the sorted list of the items that are in either. */
+/* Appends the union of the two lists, in sorted order. */
 void auth_lists_join(enum auth_list_kind kind, struct view sorted, struct view others, struct bytes *out);
-/* Appends the items of `sorted` that are not among `others`. False: it lacks one of those. */
+/* Appends the items of `sorted` that are not in `others`. Returns false if an item of `others` is
+ * missing from `sorted`. */
 bool auth_lists_subtract(enum auth_list_kind kind, struct view sorted, struct view others, struct bytes *out);
 
 #endif

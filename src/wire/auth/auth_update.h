@@ -1,5 +1,5 @@
-/* auth_update.h -- what some entries or a snapshot have done to users, roles, rate limits and the
- * authentication setting. It stays in this process. */
+/* auth_update.h -- the changes that log entries or a snapshot have made to users, roles, rate
+ * limits and the authentication setting. An update never leaves this process. */
 #ifndef WIRE_AUTH_UPDATE_H
 #define WIRE_AUTH_UPDATE_H
 
@@ -13,45 +13,49 @@
 #define AUTH_LOGIN_KEY_SIZE CONTENT_LOGIN_KEY_SIZE
 
 struct auth_status {
-    /* False: this member has lost its store, and waits for a snapshot. Until then it has no
-     * records, and does not know whether authentication is enabled. */
+    /* False if this member has lost its store and is waiting for a snapshot. In that state it has
+     * no records, and does not know whether authentication is enabled. */
     bool is_known;
     bool is_on; /* the authentication setting */
-    /* The auth revision. As in etcd it begins at 1, and rises with each change but that of
-     * enabling authentication. */
+    /* The auth revision. As in etcd, it begins at 1 and increases with every change except enabling
+     * authentication. */
     uint64_t revision;
     /* The auth revision at which authentication was last disabled; 0: never. */
     uint64_t disabled_revision;
-    /* The cluster's secret for the tokens of logins. It is in no backup, and a restored cluster has
-     * another. There is none before the format upgrade. */
+    /* `login_key` is the cluster's secret for signing login tokens. Backups do not include it, so a
+     * restored cluster has a different key. There is no key before the upgrade to FORMAT_USERS. */
     bool has_login_key;
     uint8_t login_key[AUTH_LOGIN_KEY_SIZE];
 };
 struct auth_status auth_status_of(const struct metadata *m);
 
-/* Unlike the auth revision it rises with each change, also with enabling authentication. */
+/* Returns a number that increases with every change. Unlike the auth revision, it also increases
+ * when authentication is enabled. */
 static inline uint64_t auth_version(uint64_t revision, bool is_on)
 {
     return 2 * revision + is_on;
 }
 
 struct auth_update {
-    struct auth_status status; /* afterwards */
-    bool is_whole;             /* `records` are all that there are: at first, and by a snapshot */
-    /* For auth_update_take, in the order of their changes; there may be none. A role comes before
-     * the users that have it, and is removed after they have lost it. */
+    struct auth_status status; /* the status after the update */
+    /* `records` is the complete set, as in the first update and after a snapshot. */
+    bool is_whole;
+    /* The changed records, in the order of their changes, to be read with auth_update_take. The
+     * list may be empty. A role is added before the users that have it, and is removed after it has
+     * been revoked from them. */
     struct view records;
 };
-/* The views of the update end with the call. */
+/* A callback that receives updates. The views in `update` are valid only during the call. */
 typedef void auth_follower(void *context, const struct auth_update *update);
 
 struct auth_item {
-    struct auth_record record; /* as it is now; of a removed one only kind and name */
+    struct auth_record record; /* the new state; only kind and name if the record was removed */
     bool is_removed;
 };
-/* Takes the first record from *rest, which moves on. False: it is empty. */
+/* Decodes the first record and advances *rest. Returns false if *rest is empty. */
 bool auth_update_take(struct view *rest, struct auth_item *out);
-/* Appends a record of the store, unless it is an AUTH_HOLDER. One with revision 0 is removed. */
+/* Appends a stored record to the list, unless it is an AUTH_HOLDER. A revision of 0 marks a removed
+ * record. */
 void auth_update_add(struct bytes *records, const struct record *r);
 
 #endif

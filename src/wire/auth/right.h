@@ -1,5 +1,6 @@
-/* right.h -- a right as the file of -users spells it (raftd-security(7)): "RIGHT" or
- * "RIGHT:PREFIX". Members read it, and raftctl writes no line that they would refuse. */
+/* right.h -- the syntax of a permission in the users file (raftd-security(7)): "NAME" or
+ * "NAME:PREFIX". Members parse it, and raftctl uses it to avoid writing a line that they would
+ * reject. */
 #ifndef WIRE_RIGHT_H
 #define WIRE_RIGHT_H
 
@@ -10,19 +11,20 @@
 #include "wire/limits.h"
 #include "wire/record.h"
 
-/* Each right includes those before it. Every user has RIGHT_STATUS. */
+/* In the users file, each permission includes the preceding ones. Every user has RIGHT_STATUS. */
 enum right { RIGHT_STATUS, RIGHT_READ, RIGHT_WRITE, RIGHT_ADMIN };
 
 const char *right_name(enum right right);
-/* *prefix is decoded into `buffer`; it is empty if the right is for all keys. False: `text` is no
- * right. */
+/* Parses one permission. *prefix is decoded into `buffer`, and is empty if the permission covers
+ * all keys. Returns false if `text` is not a valid permission. */
 bool right_parse(struct view text, enum right *right, uint8_t buffer[COMMAND_KEY_MAX], struct view *prefix);
-/* A valid right whose prefix is hardly what was meant. */
+/* A warning about a valid permission whose prefix is probably a mistake. */
 struct right_doubt {
     const char *cause;  /* follows "a right has a prefix, in which" */
     const char *remedy; /* without quotation marks */
 };
-/* The first doubt about "RIGHT[,RIGHT...]"; NULL: there is none. */
+/* Returns the first warning about a comma-separated list of permissions, or NULL if there is
+ * none. */
 const struct right_doubt *right_find_doubt(struct view rights);
 
 #endif

@@ -21,26 +21,30 @@ struct json_line_field {
 
 struct json_line {
     const char *const *names;
-    struct json_line_field *fields; /* for each name; all LINE_ABSENT at first */
-    unsigned count, known;          /* of the names: all, and the first that are not `unknown` */
-    uint8_t *texts;                 /* room of the line's size; texts keep their order in it */
-    struct view unknown;            /* the name of another field; data NULL: there is none */
+    struct json_line_field *fields; /* one for each name; initially all LINE_ABSENT */
+    /* `count` is the number of names. Only the first `known` of them are expected: any other name
+     * is reported in `unknown`. */
+    unsigned count, known;
+    /* A buffer as large as the line, which receives the fields' strings in order. */
+    uint8_t *texts;
+    /* The name of an unexpected field; its data is NULL if there is none. */
+    struct view unknown;
 
     /* Where the parser stopped: */
     const uint8_t *at, *end;
     bool in_string, after_object, repeated;
 };
 
-/* Sets the fields; others are checked and ignored. False: no JSON object, a string that is not
- * UTF-8, or one of the names twice. */
+/* Parses a line and sets the named fields. Other fields are validated and ignored. Returns false if
+ * the line is not a JSON object, has a string that is not UTF-8, or repeats one of the names. */
 bool json_line_parse(struct json_line *c, struct view line);
-/* False: not an integer from 0 to 2^63 - 1. */
+/* Converts a field to a number. Returns false unless it is an integer from 0 to 2^63 - 1. */
 bool json_line_number(const struct json_line_field *field, uint64_t *out);
-/* The same up to 2^64 - 1. */
+/* Converts a field to a number. Returns false unless it is an integer from 0 to 2^64 - 1. */
 bool json_line_u64(const struct json_line_field *field, uint64_t *out);
 
-/* ---- after json_line_parse of an invalid line: the cause, and a command that repairs the file, as
- * the end of a sentence ---- */
+/* ---- messages for a line that json_line_parse has rejected. Each is the end of a sentence, with
+ * the cause and a command that repairs the file ---- */
 
 #define JSON_LINE_FOREIGN                                                                                              \
     "it holds base64, as etcdctl and consul write it: raftd restore reads the file of etcdctl snapshot save, and "     \
@@ -50,8 +54,9 @@ bool json_line_u64(const struct json_line_field *field, uint64_t *out);
     "it is an etcd snapshot, which can only be restored to a new cluster: use raftd restore FILE DATADIR "             \
     "(raftd-etcd(7), MIGRATING FROM ETCD)"
 
-/* The error if the whole document has another format; NULL: no known one. `text`: the line and what
- * was read after it. */
+/* json_line_document returns a message if the whole document has another known format, or else
+ * NULL. `text` is the line and any input that was read after it. json_line_fault returns a message
+ * about the line itself. */
 const char *json_line_document(const struct json_line *c, struct view text);
 const char *json_line_fault(const struct json_line *c);
 

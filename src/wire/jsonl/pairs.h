@@ -1,4 +1,4 @@
-/* pairs.h -- key-value pairs as lines of JSON (application/x-ndjson): listings with values, bulk
+/* pairs.h -- key-value pairs as JSON Lines (application/x-ndjson): listings with values, bulk
  * writes, and the portable format of a backup.
  *
  *     {"raftd_backup":2,"cluster":N,"index":N,"term":N}   the header of a backup
@@ -8,15 +8,15 @@
  *
  * The header ends with "auth", the name of the cluster's auth_mode, if that is known.
  *
- * Before its value a pair has "ttl", its time to live in seconds, if it has one. In a listing a key
- * with a lease has "lease_ttl" instead, which a write takes as "ttl". In a backup a pair may also
- * have "created", "version" and "lease" (record.h). In a backup of format 1 a lease is a pair
- * (old_lease.h).
+ * If a key has a TTL, the field "ttl" precedes the value, and gives the TTL in seconds. In a
+ * listing, a key with a lease has "lease_ttl" instead, which a write treats as "ttl". In a backup a
+ * pair may also have "created", "version" and "lease" (record.h). In a backup of format 1 a lease
+ * is written as a pair (old_lease.h).
  *
  * Keys are percent-encoded, so that they can hold any byte, and sorted by their bytes. Files
  * created by other tools may omit "etag", "term", "cluster", "index" and "xxh3". Editors may add a
- * byte-order mark, carriage returns and empty lines, and remove the last newline: "xxh3" of the
- * lines without these is accepted, too. */
+ * byte-order mark, carriage returns and empty lines, and remove the last newline: an "xxh3" that
+ * matches the lines without these edits is also accepted. */
 #ifndef WIRE_PAIRS_H
 #define WIRE_PAIRS_H
 
@@ -26,7 +26,7 @@
 
 /* The value of "raftd_backup". */
 enum pairs_format {
-    PAIRS_FORMAT_OLD = 1, /* has no key of more than 480 bytes */
+    PAIRS_FORMAT_OLD = 1, /* keys have at most 480 bytes */
     PAIRS_FORMAT = 2
 };
 
@@ -34,44 +34,47 @@ enum pairs_format {
 
 void pairs_append(struct bytes *out, const struct record *r);
 void pairs_append_backup(struct bytes *out, enum pairs_format format, const struct record *r);
-/* The lines of a transaction: each has the condition that the key has r->revision. pairs_append
- * makes one that sets the key. */
+/* These functions append a line of a transaction, with the condition that the key has the revision
+ * r->revision. The line only checks the key, or deletes it. Use pairs_append for a line that sets
+ * the key. */
 void pairs_append_check(struct bytes *out, const struct record *r);
 void pairs_append_deletion(struct bytes *out, const struct record *r);
-/* The same changes without a condition. */
+/* These functions append a transaction line that sets or deletes a key unconditionally. */
 void pairs_append_forced(struct bytes *out, const struct record *r);
 void pairs_append_forced_deletion(struct bytes *out, struct view key);
-/* pairs_append in pieces. The head is key, etag and ttl. Each call of pairs_append_value then
- * appends about `most` bytes of the value from `sent` on, and the last one, which returns true,
- * ends the line. */
+/* The state for writing the line of pairs_append incrementally. pairs_append_head writes key, etag
+ * and ttl. Each call of pairs_append_value then appends about `most` bytes of the value, from the
+ * offset `sent` on. The last call ends the line and returns true. */
 struct pairs_value {
     struct view value;
     size_t sent;
     bool is_text;
 };
 void pairs_append_head(struct bytes *out, const struct record *r);
-/* May follow the head, with the full time of the key's lease; 0 appends nothing. */
+/* Appends the full TTL of the key's lease, unless it is 0. Call it after pairs_append_head. */
 void pairs_append_lease_ttl(struct bytes *out, uint64_t ttl_ms);
 bool pairs_append_value(struct bytes *out, struct pairs_value *v, size_t most);
 void pairs_append_header(struct bytes *out, enum pairs_format format, uint64_t cluster, uint64_t index, uint64_t term,
                          enum auth_mode auth);
 void pairs_append_trailer(struct bytes *out, uint64_t count, uint64_t checksum);
 
-/* ---- reading (reader.h): ERR_MALFORMED, ERR_TOO_LONG ---- */
+/* ---- reading (reader.h). The errors are ERR_MALFORMED and ERR_TOO_LONG ---- */
 
-/* A backup, for reader_begin_backup and reader_next. A missing or impossible "etag" is the index of
- * the backup, and at least 1. */
+/* These functions read a backup, for reader_begin_backup and reader_next. A missing or impossible
+ * "etag" is replaced by the backup's index, or by 1 if that is 0. */
 bool pairs_read_header(struct reader *r);
 bool pairs_read_record(struct reader *r, struct record *out);
-/* A bulk write: key, value and time to live, in any order of keys, without header and trailer. */
+/* Reads the next line of a bulk write: key, value and TTL. The keys may be in any order, and there
+ * is no header or trailer. */
 bool pairs_read_bulk(struct reader *r, size_t value_max, struct record *out);
-/* A listing: the same, and "etag" as the revision. */
+/* Reads the next line of a listing like pairs_read_bulk, and takes "etag" as the revision. */
 bool pairs_read_listed(struct reader *r, struct record *out);
-/* A transaction: as a bulk write, with "etag" and "delete", and no unknown fields. */
+/* One line of a transaction. It has the fields of a bulk write, plus "etag" and "delete". Unknown
+ * fields are rejected. */
 struct pairs_item {
-    struct record pair;         /* numbers that are missing are 0 */
-    bool checks, sets, deletes; /* the line has "etag", a value, "delete" */
-    uint64_t line;              /* its number, from 1 */
+    struct record pair;         /* missing numbers are 0 */
+    bool checks, sets, deletes; /* whether the line has "etag", a value, and "delete" */
+    uint64_t line;              /* the line number, from 1 */
 };
 bool pairs_read_step(struct reader *r, size_t value_max, struct pairs_item *out);
 

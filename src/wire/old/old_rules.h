@@ -1,9 +1,9 @@
-/* old_rules.h -- where a command has another effect on a store of format 3 or 4 than on a later
- * one.
+/* old_rules.h -- the cases in which a command has a different effect on a store of format 3 or 4
+ * than on a later store.
  *
- * No member proposes a command for such a store. But it applies those that release 0.1.0 or 0.2.0
- * has left in the log, up to the format upgrade, and must come to the results and the hashes that
- * the release would have. Every function here is for such a store alone. */
+ * No member proposes commands for such a store. However, a member applies the commands that release
+ * 0.1.0 or 0.2.0 has left in the log, up to the format upgrade, and must produce the same results
+ * and hashes as that release. Call these functions only for such a store. */
 #ifndef WIRE_OLD_OLD_RULES_H
 #define WIRE_OLD_OLD_RULES_H
 
@@ -13,11 +13,12 @@
 #include "wire/metadata.h"
 #include "wire/record.h"
 
-/* Takes from a record that is set or restored the attributes that the store cannot give it. */
+/* Resets the attributes that the store's format cannot hold, in a record that is being set or
+ * restored. */
 void old_rules_limit_record(const struct metadata *m, struct record *r);
-/* Whether a change of this record raises the store's revision. */
+/* Returns whether a change of this record raises the store's revision. */
 bool old_rules_raise_revision(const struct metadata *m, const struct record *changed);
-/* The least revision that a READ may name. */
+/* Returns the oldest revision that a READ may specify. */
 raft_index old_rules_compact_revision(const struct metadata *m);
 
 #endif
