@@ -19,17 +19,18 @@ struct etcd_dir {
     struct dirent **segment_names;
     struct view *segments;
     size_t segment_count;
-    uint64_t checksum; /* of the contents of the database and the segments */
+    uint64_t checksum; /* the checksum of the database and the segments */
 
     /* Set by etcd_dir_read: */
     struct wal wal;
     uint64_t applied;
 };
 
-/* Locks and maps the files that exist. `wal_path` may be NULL. ERR_LOCKED: etcd is running. Call
- * etcd_dir_close even after an error. */
+/* Locks and maps the files that exist. `wal_path` may be NULL. Returns ERR_LOCKED if etcd is
+ * running. Call etcd_dir_close even after an error. */
 int etcd_dir_open(struct etcd_dir *d, const char *path, const char *wal_path, struct why *why);
-/* Reads the WAL. ERR_REFUSED: this was not the cluster's only member, or it has v2 keys. */
+/* Reads the WAL. Returns ERR_REFUSED if this etcd was not its cluster's only member, or if it has
+ * v2 keys. */
 int etcd_dir_read(struct etcd_dir *d, struct why *why);
 void etcd_dir_close(struct etcd_dir *d);
 

@@ -1,6 +1,6 @@
 /* fields.h -- reads single fields of a protobuf message that etcd has encoded.
  *
- * A missing field is 0 or empty, as in proto3. So is any field after a malformed one. */
+ * A missing field is 0 or empty, as in proto3. A field after a malformed one counts as missing. */
 #ifndef STORE_IMPORT_FIELDS_H
 #define STORE_IMPORT_FIELDS_H
 

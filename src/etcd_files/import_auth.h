@@ -5,7 +5,8 @@
  *     authRoles  name -> protobuf: 1 name, each 2 a permission: 1 type, 2 key, 3 end
  *     authUsers  name -> protobuf: 1 name, 2 bcrypt hash, each 3 a role, 4 options: 1 no password
  *
- * An item that raftd cannot hold is left out and counted, since that gives nobody a right. */
+ * An item that raftd cannot hold is left out and counted, because omitting it grants nobody a
+ * permission. */
 #ifndef STORE_IMPORT_IMPORT_AUTH_H
 #define STORE_IMPORT_IMPORT_AUTH_H
 
@@ -17,21 +18,21 @@
 struct import_auth_facts {
     struct auth_metadata metadata;
     struct auth_census taken;
-    uint64_t without_password; /* of the users that are taken */
-    /* Left out: users and roles beyond the limits, and permissions that have no key or too long a
-     * one. */
+    uint64_t without_password; /* the imported users that have no password */
+    /* The omitted items: users and roles that exceed the limits, and permissions whose key is
+     * missing or too long. */
     struct auth_census too_large;
     uint64_t invalid_permissions;
 };
 
 struct import_auth;
 
-/* Errors are those of the file. The result is never NULL. Unless `newer` is NULL, it replaces the
- * file's buckets. */
+/* Reads the users and roles, and never returns NULL. Errors are left in `file`. Unless `newer` is
+ * NULL, its buckets are read instead of the file's. */
 struct import_auth *import_auth_read(struct bbolt *file, const struct redo_auth *newer,
                                      struct import_auth_facts *facts);
-void import_auth_free(struct import_auth *a); /* NULL is fine */
-/* Encodes the next record. False: none is left. */
+void import_auth_free(struct import_auth *a); /* `a` may be NULL */
+/* Encodes the next record. Returns false if none is left. */
 bool import_auth_encode_next(struct import_auth *a, struct dump_encoder *encoder);
 
 #endif

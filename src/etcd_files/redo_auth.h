@@ -26,15 +26,15 @@ struct redo_auth *redo_auth_new(redo_hasher *hash);
 void redo_auth_free(struct redo_auth *a);
 void redo_auth_load(struct redo_auth *a, struct bbolt *file); /* errors are left in `file` */
 
-/* True for every caller if authentication is disabled. */
+/* Returns whether the caller is an administrator. Every caller is if authentication is disabled. */
 bool redo_auth_is_admin(const struct redo_auth *a, struct redo_caller caller);
 enum redo_verdict redo_auth_check(const struct redo_auth *a, struct redo_caller caller, struct auth_permission wanted);
 
-/* These take a field of etcd's InternalRaftRequest. The caller checks the permission. */
+/* These functions take a field of etcd's InternalRaftRequest. They do not check permissions. */
 bool redo_auth_is_change(struct pb_item request);
 enum redo_verdict redo_auth_apply(struct redo_auth *a, struct pb_item request);
 
-/* As bbolt_walk for the bucket with this name, but in any order. */
+/* Visits the pairs of the named bucket like bbolt_walk, but in any order. */
 bool redo_auth_walk(const struct redo_auth *a, const char *bucket, bbolt_visitor *visit, void *context);
 
 #endif

@@ -18,10 +18,10 @@ struct redo_name {
 struct redo_row {
     struct redo_name name;
     bool exists;
-    struct view value; /* of a key, as are the next four fields */
+    struct view value; /* this and the next four fields apply to keys */
     uint64_t created, revision, version, lease;
-    uint64_t ttl_ms; /* of a lease */
-    /* A list that begins at a lease and contains its keys. */
+    uint64_t ttl_ms; /* applies to leases */
+    /* The links of a list that begins at a lease and contains its keys. */
     struct redo_row *previous, *next;
 };
 
@@ -41,11 +41,13 @@ struct redo_rows {
 };
 
 struct redo_rows redo_table_all(const struct redo_table *t);
-/* As in etcd's API, an empty `end` selects one key, and "\0" selects all keys from `key` on. */
+/* Returns the rows of a key range. As in etcd's API, an empty `end` selects one key, and "\0"
+ * selects all keys from `key` on. */
 struct redo_rows redo_table_range(const struct redo_table *t, struct view key, struct view end);
-/* The row must have been reserved. */
+/* Returns the row for `name`, which must have been reserved. */
 struct redo_row *redo_table_row(const struct redo_table *t, struct redo_name name);
-struct redo_row *redo_table_lease(const struct redo_table *t, uint64_t id); /* NULL: none exists */
+/* Returns the row of the lease `id`, or NULL if no such lease exists. */
+struct redo_row *redo_table_lease(const struct redo_table *t, uint64_t id);
 void redo_table_set_lease(const struct redo_table *t, struct redo_row *key, uint64_t id);
 
 #endif

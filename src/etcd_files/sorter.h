@@ -1,7 +1,7 @@
-/* sorter.h -- sorts any number of small pairs by their keys, in bounded memory and a file without a
- * name. Of pairs with equal keys it keeps the one that was added last.
+/* sorter.h -- an external sort for any number of small key-value pairs, which uses bounded memory
+ * and an unnamed file. If pairs have equal keys, it keeps the one that was added last.
  *
- * Errors are those of file.h, with errno. After one, only sorter_free may be called. */
+ * The errors are those of file.h, and set errno. After an error, only sorter_free may be called. */
 #ifndef STORE_IMPORT_SORTER_H
 #define STORE_IMPORT_SORTER_H
 
@@ -13,14 +13,15 @@ struct sorter_pair {
 
 struct sorter;
 
-/* `scratch`: as for file_create_nameless. It holds about `memory` bytes of pairs, and merges with
- * one more megabyte. */
+/* Creates a sorter. `scratch` is the prefix for file_create_nameless. The sorter holds about
+ * `memory` bytes of pairs, and needs one more megabyte for merging. */
 int sorter_new(const char *scratch, size_t memory, struct sorter **out);
-void sorter_free(struct sorter *s); /* NULL is fine */
+void sorter_free(struct sorter *s); /* `s` may be NULL */
 
 int sorter_add(struct sorter *s, struct sorter_pair pair);
-int sorter_finish(struct sorter *s); /* after the last sorter_add */
-/* The next pair in the order of view_compare, valid until the next call. ERR_NOT_FOUND: the end. */
+int sorter_finish(struct sorter *s); /* call it after the last sorter_add */
+/* Reads the next pair in the order of view_compare. The pair is valid until the next call. Returns
+ * ERR_NOT_FOUND at the end. */
 int sorter_next(struct sorter *s, struct sorter_pair *out);
 unsigned sorter_percent_taken(const struct sorter *s);
 

@@ -33,13 +33,13 @@ struct wal {
     struct wal_snapshot {
         uint64_t index, term;
         struct view members;   /* Raft's ConfState; empty in etcd 3.4 */
-    } snapshot;                /* the newest */
+    } snapshot;                /* the newest snapshot record */
     struct wal_entry *entries; /* all entries after that snapshot */
     size_t count, capacity;
     bool has_torn_tail;
 
     uint32_t crc;
-    size_t segments; /* read so far */
+    size_t segments; /* the number of segments read so far */
 };
 
 /* Call these for the segments in order. Only the last segment may end with a torn write, which is

@@ -1,14 +1,14 @@
 /* backup_directory.h -- the directory of -backup-dir, and one member's files in it.
  *
- *     DIR/                           mode 0700, made with its parents; its files have 0600
- *         raftd-TIME-...dump         a backup that was checked (wire/backup_name.h)
- *         .raftd-CLUSTER-NAME.draft  one that is being written or checked
- *         .raftd-CLUSTER-NAME.sent   the serial number up to which -backup-command is done
+ *     DIR/                           mode 0700, created with its parents; files have mode 0600
+ *       raftd-TIME-...dump           a verified backup (wire/backup_name.h)
+ *       .raftd-CLUSTER-NAME.draft    a backup that is being written or verified
+ *       .raftd-CLUSTER-NAME.sent     the serial number up to which -backup-command has completed
  *
  * Other members, clusters and programs may share the directory. A member changes only the files
- * that have its cluster's id and its name. A cluster that was restored, recovered or re-created
- * has another id, so it leaves the backups of its predecessor alone. All calls may block for
- * long. */
+ * that have its cluster's id and its name. A cluster that was restored, recovered or re-created has
+ * a new id, so it does not touch the backups of its predecessor. All calls may block for a long
+ * time. */
 #ifndef STORE_BACKUP_DIRECTORY_H
 #define STORE_BACKUP_DIRECTORY_H
 
@@ -22,15 +22,16 @@
 
 struct kv_store;
 
-/* ---- anybody's backups ---- */
+/* ---- the backups of all members ---- */
 
-/* ERR_INVALID for a URL, unless a directory of that name exists: 0.4.0 created one. */
+/* Returns ERR_INVALID if `directory` is a URL, unless a directory of that name exists, because
+ * release 0.4.0 created one. */
 int backup_directory_check_path(const char *directory, struct why *why);
-/* Regular files, in the order of their names; none if there is no such directory. */
+/* Lists the backups that are regular files, sorted by name. A missing directory has none. */
 int backup_directory_list(const char *directory, struct backup_files *out, struct why *why);
 struct path backup_directory_path(const char *directory, const struct backup_name *name);
 
-/* ---- those of one member ---- */
+/* ---- the backups of one member ---- */
 
 struct backup_directory {
     const char *path;
@@ -39,42 +40,45 @@ struct backup_directory {
     const atomic_bool *cancel; /* when it becomes true, long calls end with ERR_STOPPED */
 };
 
-/* Makes the directory if needed, and removes a draft that a crash has left. */
+/* Creates the directory if needed, and removes any draft that a crash has left. */
 int backup_directory_prepare(const struct backup_directory *f, struct why *why);
-/* In the order of backup_retention_sort. */
+/* Lists this member's backups, in the order of backup_retention_sort. */
 int backup_directory_list_own(const struct backup_directory *f, struct backup_files *out, struct why *why);
-/* Whether that backup has keys or users. */
+/* Returns whether the backup contains keys or users. */
 bool backup_directory_has_data(const struct backup_directory *f, const struct backup_name *name);
-/* Whether that file is whole, and has what the store has now, and requires the credentials that the
- * options do (`auth`). */
+/* Returns whether the backup is intact, has the store's current content, and requires the same
+ * credentials as the options do (`auth`). */
 bool backup_directory_is_current(const struct backup_directory *f, const struct backup_name *name, struct kv_store *kv,
                                  enum auth_mode auth);
 
 struct backup_order {
     struct kv_store *kv;
     const char *datadir;
-    enum auth_mode auth; /* by the options */
-    uint64_t to_grow;    /* bytes by which log and history may grow, by the options */
+    enum auth_mode auth; /* the mode according to the options */
+    uint64_t to_grow;    /* bytes by which the options allow the log and the history to grow */
     uint64_t serial;
     uint64_t wall_ms;
-    uint64_t written; /* set by backup_directory_add: the bytes written, also if it fails */
+    uint64_t written; /* set by backup_directory_add, even on failure: the bytes written */
 };
-/* Writes a draft, reads it back from the disk as raftd verify would, and only then gives it its
- * name. On the disk of DATADIR it leaves the space that log and store may need (ERR_NO_SPACE).
- * ERR_CORRUPT: the store is corrupt. An error leaves no draft. */
+/* Writes a backup as a draft, reads it back from the disk as raftd verify would, and only then
+ * gives it its final name. On the disk of DATADIR, it returns ERR_NO_SPACE instead of using space
+ * that the log and the store may need. ERR_CORRUPT means that the store is corrupt. An error leaves
+ * no draft. */
 int backup_directory_add(const struct backup_directory *f, struct backup_order *order, struct backup_name *out,
                          struct why *why);
 
-/* These two remove files from the directory and from *own. This one removes the expired. */
+/* Removes the expired backups from the directory and from *own. */
 int backup_directory_prune(const struct backup_directory *f, const struct backup_retention *rules,
                            struct backup_files *own, struct why *why);
-/* After ERR_NO_SPACE: removes as many as that backup needs, by rank and then by age, or none if
- * that cannot free enough. The newest valid backup stays, and so does the newest valid one with
- * keys. Returns how many were removed. */
+/* Frees space for `order` after ERR_NO_SPACE, by removing backups from the directory and from *own,
+ * by rank and then by age. It removes as many as needed, or none if that cannot free enough. It
+ * keeps the newest valid backup, and the newest valid backup with keys. Returns the number of
+ * removed files. */
 size_t backup_directory_make_room(const struct backup_directory *f, const struct backup_order *order,
                                   const struct backup_retention *rules, struct backup_files *own);
 
-/* 0: none, or the note is lost; then files are sent again. */
+/* Returns the serial number up to which -backup-command has completed. Returns 0 if it never has,
+ * or if the .sent file is lost, in which case the backups are sent again. */
 uint64_t backup_directory_sent(const struct backup_directory *f);
 int backup_directory_note_sent(const struct backup_directory *f, uint64_t serial, struct why *why);
 

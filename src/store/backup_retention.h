@@ -1,4 +1,4 @@
-/* backup_retention.h -- which of a member's scheduled backups are kept.
+/* backup_retention.h -- decides which of a member's scheduled backups are kept.
  *
  * The rules use only the names of the files, and never the current time. So no backup expires
  * because a clock jumps, or because the member was down or idle. */
@@ -8,28 +8,34 @@
 #include "wire/backup_name.h"
 
 struct backup_retention {
-    uint64_t recent;      /* how many of the newest are kept; at least 1 */
-    uint64_t days, weeks; /* in UTC; only those that have a backup with keys count */
-    uint64_t every_ms;    /* -backup-every */
-    /* Of the store. Backups above it exist if all members have returned to older copies of their
-     * disks. They have changes that the cluster has lost, so they are kept, and do not count. */
+    uint64_t recent; /* the number of newest backups to keep; at least 1 */
+    /* The numbers of days and weeks, in UTC, whose first backup is kept. Only periods that have a
+     * backup with keys are counted. */
+    uint64_t days, weeks;
+    uint64_t every_ms; /* -backup-every */
+    /* The store's revision. Backups with a higher revision exist if all members were rolled back to
+     * older copies of their disks. Such backups contain changes that the cluster has lost, so they
+     * are kept, and do not count towards the limits. */
     uint64_t revision;
     uint64_t in_use; /* the serial number of the file that is being uploaded; 0: none */
 };
 
-/* In the order in which backups are removed from a full disk. */
+/* The ranks, in the order in which backups are removed from a full disk. */
 enum backup_rank {
     BACKUP_EXPIRED,
     BACKUP_RECENT,
-    BACKUP_LONG_TERM, /* the first of a day or week, or the idle state before it */
-    BACKUP_PINNED     /* never removed */
+    /* The first backup of a day or week, or the one before a preceding idle period. */
+    BACKUP_LONG_TERM,
+    BACKUP_PINNED /* never removed */
 };
 
-/* Sorts by the age of the data, the oldest first. The other functions need this order. */
+/* Sorts the files by the age of their data, oldest first. The other functions need this order. */
 void backup_retention_sort(struct backup_files *files);
-/* How many are not above the store's revision. The last of these is the newest backup. */
+/* Returns the number of backups whose revision is not above the store's `revision`. The last of
+ * them counts as the newest backup. */
 size_t backup_retention_end(const struct backup_files *files, uint64_t revision);
-/* Returns a rank for each file; free it. While the newest has no keys, none with keys expires. */
+/* Returns an array with the rank of each file, which the caller frees. While the newest backup has
+ * no keys, no backup with keys expires. */
 enum backup_rank *backup_retention_rank(const struct backup_files *files, const struct backup_retention *rules);
 
 #endif

@@ -1,24 +1,24 @@
 /* datadir.h -- the data directory: its files, its lock, and the identity of the member.
  *
- *     DATADIR/            mode 0700, made with its parents
- *         raftd           text: format, cluster, id, name, joined, removed (replaced atomically)
- *         lock            process id, host and port of the owner
- *         ballast         space for log and store on a full disk (ballast.h)
- *         log/            LMDB environment of the log (log_store.h)
- *         kv/             LMDB environment of the key-value store (kv_store.h)
- *         kv.doubt        why the store is quarantined, until a snapshot or a salvage
- *         kv.damaged/     a store that cannot be read, until then
- *         dump, dump.new  a snapshot to be sent, and one being written (dump_file.h)
- *         kv.next/        the store being loaded from a snapshot (env.h)
- *         scratch.XXXXXX  a backup, or one to be restored, until its name is removed
- *         incoming        a snapshot being received; a start continues its transfer
- *         etcd-checksum   of the etcd files that were imported (cmd/as_etcd/etcd_takeover.c)
- *         recover-TIME/   copy of what raftd recover changed; never removed by raftd
+ *     DATADIR/          mode 0700, created with its parents
+ *       raftd           text: format, cluster, id, name, joined, removed (replaced atomically)
+ *       lock            process id, host and port of the owner
+ *       ballast         reserved space for the log and store on a full disk (ballast.h)
+ *       log/            LMDB environment of the log (log_store.h)
+ *       kv/             LMDB environment of the key-value store (kv_store.h)
+ *       kv.doubt        the reason for the store's quarantine, until a snapshot or a salvage
+ *       kv.damaged/     an unreadable store, kept until a snapshot or a salvage
+ *       dump, dump.new  a snapshot to be sent, and one being written (dump_file.h)
+ *       kv.next/        the store being loaded from a snapshot (env.h)
+ *       scratch.XXXXXX  a temporary file for a backup or a restore, until it is unlinked
+ *       incoming        a snapshot being received; the transfer resumes after a restart
+ *       etcd-checksum   the checksum of the imported etcd files (cmd/etcd_takeover.c)
+ *       recover-TIME/   copy of what raftd recover changed; never removed by raftd
  *
- * A start removes dump, dump.new, kv.next and scratch.XXXXXX. The owner holds a flock on DATADIR
- * itself, which cannot be removed while it has files, and one on the file "lock". Directories are
- * synced after each file that is made or renamed in them, and so is the parent of a new DATADIR.
- * A start repeats these syncs, which a killed process may have left undone. */
+ * Startup removes dump, dump.new, kv.next and scratch.XXXXXX. The owner holds a flock on DATADIR
+ * itself, which cannot be removed while it has files, and another on the file "lock". Directories
+ * are synced after each file that is created or renamed in them, and so is the parent of a new
+ * DATADIR. Startup repeats these syncs, in case a killed process did not complete them. */
 #ifndef STORE_DATADIR_H
 #define STORE_DATADIR_H
 
@@ -31,41 +31,46 @@
 
 struct identity {
     uint64_t cluster; /* 0: not in a cluster yet */
-    /* random, below 2^53, never reused: a member with a wiped DATADIR is a new member */
+    /* Random, below 2^53, and never reused: a member with a wiped DATADIR is a new member. */
     raft_id id;
     char name[MEMBER_NAME_MAX];
-    /* index of the configuration entry that added this member; 0: not a member */
+    /* The index of the configuration entry that added this member, or 0 if it is not a member. */
     raft_index joined;
     bool removed; /* the member was removed and must never start again as this member */
-    /* with `removed`, which earlier releases heed: DATADIR lacks what the member acknowledged */
+    /* DATADIR lacks data that the member has acknowledged. `removed` is set as well, because
+     * earlier releases check only that field. */
     bool is_old_copy;
-    bool is_restored; /* raftd restore has founded the cluster with this member */
-    /* Of the backup from which the cluster was restored; AUTH_MODE_NONE once it is dropped. */
+    bool is_restored; /* raftd restore founded the cluster with this member */
+    /* The authentication mode of the backup from which the cluster was restored. It is
+     * AUTH_MODE_NONE once that requirement has been dropped. */
     enum auth_mode backup_auth;
-    bool is_fenced; /* it was started empty in place of another cluster's member */
+    bool is_fenced; /* the member was started empty instead of another cluster's member */
     /* The size of the -cluster list from which this member bootstraps; 0 once that is complete. */
     unsigned bootstrap_size;
 };
 
 struct datadir;
 
-/* Makes the directory if needed, locks it and reads the identity. A new one has id 0, cluster 0 and
- * an empty name. ERR_LOCKED: *why names the owner if known. ERR_FORMAT: it has files of something
- * else, or a newer format (*why has both numbers). ERR_PERMISSION, ERR_NO_SPACE, ERR_IO. */
+/* Creates the directory if needed, locks it and reads the identity. A new directory has id 0,
+ * cluster 0 and an empty name. On ERR_LOCKED, *why names the owner, if it is known. ERR_FORMAT
+ * means that the directory contains unrelated files, or has a newer format, in which case *why
+ * gives both format numbers. The other errors are ERR_PERMISSION, ERR_NO_SPACE and ERR_IO. */
 int datadir_open(const char *path, const char *owner, struct datadir **out, struct why *why);
-/* The same for a directory that is missing or empty (else ERR_EXISTS) and will be filled. It has no
- * identity until datadir_save. A directory with a log or store but no identity never starts, so a
- * crash in between leaves nothing that could. */
+/* Opens a directory like datadir_open, for the caller to fill. Returns ERR_EXISTS unless the
+ * directory is missing or empty. It has no identity until datadir_save. raftd refuses to start from
+ * a log or store without an identity, so a crash before that call cannot leave a half-filled
+ * directory that starts. */
 int datadir_create(const char *path, const char *owner, struct datadir **out, struct why *why);
-/* Opens the directory for reading only: makes, finishes and removes nothing. ERR_CORRUPT,
- * ERR_FORMAT: the identity cannot be used. ERR_NOT_FOUND: no data directory. ERR_LOCKED as for
- * datadir_open. */
+/* Opens the directory read-only: it creates and removes nothing, and completes no interrupted
+ * operation. Returns ERR_CORRUPT or ERR_FORMAT if the identity is unusable, ERR_NOT_FOUND if there
+ * is no data directory, and ERR_LOCKED as for datadir_open. */
 int datadir_look(const char *path, struct datadir **out, struct why *why);
-/* ERR_FORMAT if the directory has no identity, but files that a start does not make before it. */
+/* Returns ERR_FORMAT if the directory has no identity file, but contains files other than those
+ * that raftd creates before it writes the identity. */
 int datadir_check_foreign(const char *path, struct why *why);
-/* Removes, as far as possible, what was made since datadir_create, and closes. */
+/* Removes everything that was created since datadir_create, as far as possible, and closes `d`. */
 void datadir_discard(struct datadir *d);
-void datadir_close(struct datadir *d); /* releases the lock; NULL is fine */
+void datadir_close(struct datadir *d); /* releases the lock; `d` may be NULL */
 
 const struct identity *datadir_identity(const struct datadir *d);
 enum datadir_path {
@@ -83,35 +88,39 @@ enum datadir_path {
 #define DATADIR_PATHS (DATADIR_LOCK + 1)
 const char *datadir_path(const struct datadir *d, enum datadir_path which);
 
-/* Of the file system that has the directory. Any thread. Both are 0 if it does not tell. */
+/* The free and total size of the file system that holds the directory. Both are 0 if it does not
+ * report them. Any thread may call datadir_disk. */
 struct datadir_disk {
     uint64_t free_bytes, size_bytes;
 };
 struct datadir_disk datadir_disk(const struct datadir *d);
-/* ERR_CORRUPT if a member has no log. With an empty log it could vote twice in a term and would
- * have forgotten entries that it acknowledged [paper 5.1, figure 2: persistent state]. To be called
- * before log_store_open, which makes a missing log. */
+/* Returns ERR_CORRUPT if the directory belongs to a member but has no log. With an empty log, the
+ * member could vote twice in a term, and would have forgotten entries that it acknowledged [paper
+ * 5.1, figure 2: persistent state]. Call it before log_store_open, which creates a missing log. */
 int datadir_check_log(const struct datadir *d, struct why *why);
-/* Checks, several times a second and on the thread that opened it, that the files of a running
- * member are still there. ERR_IO: directory, identity, log or store was removed, moved or replaced.
- * `store_is_replaced` is the result of kv_store_is_replaced. A missing lock file is made again;
- * ERR_LOCKED: another process was faster. */
+/* Checks that the files of a running member are still in place. Call it several times a second, on
+ * the thread that opened the directory, with the result of kv_store_is_replaced as
+ * `store_is_replaced`. Returns ERR_IO if the directory, identity, log or store was removed, moved
+ * or replaced. It recreates a missing lock file, or returns ERR_LOCKED if another process has done
+ * so first. */
 int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *why);
 /* Replaces the identity atomically and durably: a crash leaves the old one or the new one. A
  * change that only sets `removed` creates no file, and succeeds if the identity was deleted. */
 int datadir_save(struct datadir *d, const struct identity *identity, struct why *why);
-/* Copies identity and log durably to a new directory DATADIR/recover-TIME, and its path to `out`.
- * Nothing may write to them meanwhile. ERR_NO_SPACE, ERR_IO. */
+/* Copies the identity and the log durably to a new directory DATADIR/recover-TIME, and writes that
+ * path to `out`. Nothing may write to them meanwhile. Returns 0, ERR_NO_SPACE or ERR_IO. */
 int datadir_keep_log(struct datadir *d, char *out, size_t size, struct why *why);
-/* Adds the store to that copy, if it takes less than half of the free space. */
+/* Adds the store to the directory `copy` from datadir_keep_log, if the store needs less than half
+ * of the free space. */
 int datadir_keep_store(struct datadir *d, const char *copy, bool *is_kept, struct why *why);
-/* For a command that root may run in the directory of a service: what belongs to root there gets
- * the user and group of the directory. It does nothing for any other user. *why names a remedy. */
+/* Gives the files that root owns in the directory to the directory's user and group. Use it in
+ * commands that root may run in a service's directory. It does nothing for any other user. On
+ * failure, *why names a remedy. */
 int datadir_give_to_owner(const struct datadir *d, struct why *why);
 bool datadir_belongs_to_root(const struct datadir *d);
-/* Removes log and store, before an unused member joins another cluster or a removed one joins
- * again. Both must be closed. The identity is saved first, with cluster 0, so the next open
- * finishes an interrupted call. */
+/* Removes the log and the store, which must be closed, before an unused member joins another
+ * cluster or a removed member rejoins. The identity is saved first, with cluster 0, so the next
+ * open completes an interrupted call. */
 int datadir_wipe(struct datadir *d, const struct identity *fresh, struct why *why);
 
 #endif

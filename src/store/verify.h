@@ -1,5 +1,5 @@
-/* verify.h -- checks everything that has a checksum or an order in a closed log and key-value
- * store, and changes nothing.
+/* verify.h -- verifies all checksums and orderings in a closed log and key-value store, and changes
+ * nothing.
  *
  * LMDB's pages have no checksums: reading a corrupt one may end the process by a signal, so the
  * caller runs these functions in a separate process. */
@@ -9,11 +9,12 @@
 #include "raft/raft.h"
 #include "wire/auth/auth.h"
 
-/* Receives each fault as one line, without newline or full stop. */
+/* Collects the errors that are found. `on_fault` receives each as one line, without a newline or a
+ * full stop. */
 struct verify {
     void (*on_fault)(void *context, const char *fault);
     void *context;
-    unsigned faults; /* found so far */
+    unsigned faults; /* the number of errors found so far */
 };
 void verify_fault(struct verify *v, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
@@ -33,7 +34,8 @@ struct verify_log {
     struct raft_pos base;
     raft_index last;
 };
-/* `store`: the result of verify_store. If it is valid, the two must fit together. */
+/* Verifies the log. `store` is the result of verify_store. If that result is valid, the log must be
+ * consistent with the store. */
 void verify_log(const char *path, const struct verify_store *store, struct verify *v, struct verify_log *out);
 
 #endif

@@ -1,5 +1,5 @@
-/* dump_file.h -- a snapshot in a file (format: wire/dump.h): the one that a leader sends, and the
- * one that a member receives.
+/* dump_file.h -- the file of a snapshot that a leader sends or a member receives. wire/dump.h
+ * defines the format.
  *
  * A struct dump_file belongs to one thread at a time. A file that is open for reading stays
  * readable when it is replaced or removed. */
@@ -15,51 +15,56 @@
 struct dump_file;
 
 struct dump_file *dump_file_new(const char *path); /* opens nothing yet */
-/* Has no file: dump_file_append only adds to its size. */
+/* Returns a dump_file without a file, which only counts the bytes passed to dump_file_append. */
 struct dump_file *dump_file_new_counter(void);
-void dump_file_free(struct dump_file *f);  /* closes; NULL is fine */
-void dump_file_close(struct dump_file *f); /* harmless if it is not open */
+void dump_file_free(struct dump_file *f);  /* closes the file; `f` may be NULL */
+void dump_file_close(struct dump_file *f); /* does nothing if the file is not open */
 
-/* Opens the file for reading. *id (may be NULL) comes from header and trailer; the records are not
- * checked. ERR_NOT_FOUND, ERR_CORRUPT, ERR_FORMAT, ERR_IO. */
+/* Opens the file for reading. Unless `id` is NULL, it is filled from the header and trailer. The
+ * records are not checked. Returns 0, ERR_NOT_FOUND, ERR_CORRUPT, ERR_FORMAT or ERR_IO. */
 int dump_file_open(struct dump_file *f, struct dump_id *id);
-int dump_file_read(struct dump_file *f, uint64_t offset, void *out,
-                   size_t size);                    /* all of it, or ERR_CORRUPT, ERR_IO */
-uint64_t dump_file_size(const struct dump_file *f); /* 0 if it is not open */
-void dump_file_drop_cache(struct dump_file *f);     /* the kernel's, of what is on the disk */
-/* A new reader of an open file from its beginning, or of a stream that stdio has not read
- * from. The caller keeps these. */
+/* Reads all `size` bytes, or returns ERR_CORRUPT or ERR_IO. */
+int dump_file_read(struct dump_file *f, uint64_t offset, void *out, size_t size);
+uint64_t dump_file_size(const struct dump_file *f); /* 0 if the file is not open */
+/* Drops the file's pages that are already on the disk from the kernel's page cache. */
+void dump_file_drop_cache(struct dump_file *f);
+/* These functions return a new reader for an open file, from its beginning, or for a stream that
+ * stdio has not read from yet. The caller keeps ownership of the file or stream. */
 struct reader *dump_file_reader(struct dump_file *f);
 struct reader *dump_stream_reader(FILE *stream);
 
-/* Makes the file, or empties it, for writing. */
+/* Creates or truncates the file, and opens it for writing. */
 int dump_file_create(struct dump_file *f);
-/* The same for a directory that others write to: it follows no link. ERR_EXISTS. */
+/* Creates the file for writing, without following links, so it is safe in a directory that others
+ * write to. Returns ERR_EXISTS if the name exists. */
 int dump_file_create_new(struct dump_file *f);
-/* Writes leave so many bytes of the disk free, in place of DUMP_FILE_RESERVE. */
+/* Makes writes leave `bytes` bytes of the disk free, instead of DUMP_FILE_RESERVE. */
 void dump_file_set_reserve(struct dump_file *f, uint64_t bytes);
-/* Makes a file without a name in the directory of `path`: no other process sees it, and it is gone
- * once closed. A crash during the call can leave PATH.XXXXXX, empty; datadir_open removes it. */
+/* Creates an unnamed file in the directory of `path`: no other process sees it, and it disappears
+ * when it is closed. A crash during the call can leave an empty PATH.XXXXXX, which datadir_open
+ * removes. */
 int dump_file_create_nameless(struct dump_file *f);
-/* Opens the file if needed, and writes. The data has gone to the disk on return, so that a later
- * sync is short and delays no other, but it is not durable. ERR_NO_SPACE: some megabytes are
- * reserved for log and store; it can be tried again. ERR_IO. */
+/* Opens the file if needed, and writes `bytes` at `offset`. On return the data has been sent to the
+ * disk, so that a later sync is short and delays no other sync, but it is not durable. Returns
+ * ERR_NO_SPACE, which can be retried, instead of using the few megabytes reserved for the log and
+ * the store. It may also return ERR_IO. */
 int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes);
-/* The same at the end of the file; empties *bytes. ERR_STOPPED: *cancel is true. */
+/* Writes *bytes at the end of the file like dump_file_write, and empties *bytes. Returns
+ * ERR_STOPPED if *cancel is true. */
 int dump_file_append(struct dump_file *f, struct bytes *bytes, const atomic_bool *cancel);
 int dump_file_sync(struct dump_file *f);
-/* Syncs, closes and renames to `path`, durably; replaces an older file. */
+/* Syncs and closes the file, and renames it durably to `path`, replacing any older file. */
 int dump_file_publish(struct dump_file *f, const char *path);
 
-int dump_file_remove(const char *path); /* 0 if it is not there */
+int dump_file_remove(const char *path); /* returns 0 if the file does not exist */
 
 /* ---- incomplete snapshots ---- */
 
 /* Reads the header only. Errors as for dump_file_open. */
 int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos);
-/* Reads the whole file. *whole: how many bytes from its beginning are valid: header, complete
- * records in order, and the trailer if it is right. ERR_STOPPED: *cancel became true.
- * ERR_NOT_FOUND, ERR_FORMAT, ERR_IO. */
+/* Reads the whole file, and sets *whole to the length of its valid part: the header, the complete
+ * records that are in order, and the trailer if it is correct. Returns ERR_STOPPED if *cancel
+ * becomes true. The other errors are ERR_NOT_FOUND, ERR_FORMAT and ERR_IO. */
 int dump_file_whole(const char *path, const atomic_bool *cancel, uint64_t *whole);
 
 #endif

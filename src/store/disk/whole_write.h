@@ -1,6 +1,7 @@
-/* whole_write.h -- raftd's pwrite and writev, which take the place of libc's in the whole process.
+/* whole_write.h -- raftd's pwrite and writev, which replace libc's in the whole process.
  *
- * A write to a file is done whole, or fails with the true error; a part may then be written. */
+ * A write to a file either completes or fails with the underlying error, so there are no short
+ * writes. After a failure, part of the data may have been written. */
 #ifndef STORE_DISK_WHOLE_WRITE_H
 #define STORE_DISK_WHOLE_WRITE_H
 
@@ -9,10 +10,11 @@
 
 #include "store/disk/ballast.h"
 
-/* Gives its space to this thread's writes when the disk is full. NULL: they fail. */
+/* The ballast that supplies space for this thread's writes when the disk is full. If it is NULL,
+ * such writes fail. */
 extern _Thread_local struct ballast *whole_write_ballast;
 
-/* The functions that they call: libc's, or those of a preloaded library. A test may set others. */
+/* The underlying functions: libc's, or those of a preloaded library. A test may replace them. */
 extern struct whole_write_calls {
     ssize_t (*pwrite)(int fd, const void *data, size_t size, off_t offset);
     ssize_t (*writev)(int fd, const struct iovec *parts, int count);

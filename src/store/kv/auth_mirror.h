@@ -1,9 +1,9 @@
-/* auth_mirror.h -- users, roles, rate limits and the authentication setting in memory, as of the
- * last entry that was answered. So they can be read at once, although the store shows them only
- * after its commit, and they never go back when that commit fails.
+/* auth_mirror.h -- an in-memory copy of the users, roles, rate limits and authentication setting,
+ * as of the last entry whose result was returned. Changes are visible here immediately, whereas the
+ * store shows them only after its commit, and they are not rolled back if that commit fails.
  *
- * The applier writes it, without the member's mutex; any thread reads. It has a lock of its own,
- * under which it calls the follower. */
+ * The applier writes the mirror, without holding the member's mutex, and any thread may read it.
+ * The mirror has its own lock, which it holds while it calls its subscriber (auth_follower). */
 #ifndef STORE_KV_AUTH_MIRROR_H
 #define STORE_KV_AUTH_MIRROR_H
 
@@ -17,19 +17,20 @@
 struct auth_mirror;
 struct kv_store;
 
-struct auth_mirror *auth_mirror_new(void);    /* its status is not known */
-void auth_mirror_free(struct auth_mirror *m); /* NULL is fine */
+/* Returns an empty mirror, whose status is not known yet. */
+struct auth_mirror *auth_mirror_new(void);
+void auth_mirror_free(struct auth_mirror *m); /* `m` may be NULL */
 
-/* ---- for the applier, and for the start. ERR_CORRUPT: records are corrupt, and the mirror lacks
- * them; else as kv_store_read_auth ---- */
+/* ---- for the applier and for startup. ERR_CORRUPT means that some records are corrupt and are
+ * missing from the mirror. The other errors are as for kv_store_read_auth ---- */
 
-/* Replaces all by what the store has. */
+/* Replaces the mirror's content with the store's. */
 int auth_mirror_load(struct auth_mirror *m, struct kv_store *kv);
-/* The store has just applied the entries of that list, for the first time. It empties
- * changes->auth. */
+/* Updates the mirror from a change list whose entries the store has just applied for the first
+ * time. It empties changes->auth. */
 int auth_mirror_apply(struct auth_mirror *m, struct kv_store *kv, struct changes *changes);
 
-/* ---- as in server/service/service_auth.h ---- */
+/* ---- reading; server/service/service_auth.h describes the corresponding functions ---- */
 
 struct auth_status auth_mirror_status(struct auth_mirror *m);
 bool auth_mirror_get(struct auth_mirror *m, enum auth_kind kind, struct view name, struct bytes *buffer,

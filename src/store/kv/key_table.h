@@ -1,12 +1,15 @@
-/* key_table.h -- a table of LMDB whose keys may be longer than LMDB's, in the order of memcmp.
- * Private to store/. The records and the index of leases are such tables.
+/* key_table.h -- an LMDB table in memcmp order, whose keys may exceed LMDB's key size limit.
+ * Private to store/. The records and the lease index are such tables.
  *
- * A short key is a row of the table of heads, as in formats 3 and 4, and costs what it costs there.
- * A long key also has rows in a table of tails, which exists from format 5 on (key_table.c).
- * The leases that format 4 has among the heads (wire/old/old_lease.h) are counted, but never found.
+ * A short key is a single row in the table of heads, as in formats 3 and 4, with no extra cost. A
+ * long key is split into segments, and has further rows in a table of tails, which exists from
+ * format 5 on. Each segment but the last is a link: a row whose id leads to the next segment
+ * (key_table.c). Format 4 keeps leases among the heads (wire/old/old_lease.h). They are counted,
+ * but lookups never find them.
  *
- * Errors besides those named: as env_error gives them, and ERR_CORRUPT for a corrupt row. Values
- * are not checked here; they are valid until the next write, or the end of the transaction. */
+ * Besides the errors named below, functions return those of env_error, and ERR_CORRUPT for a
+ * corrupt row. Values are not verified here. They are valid until the next write or the end of the
+ * transaction. */
 #ifndef STORE_KV_KEY_TABLE_H
 #define STORE_KV_KEY_TABLE_H
 
@@ -17,72 +20,80 @@
 struct key_table {
     struct env *env;
     MDB_txn *txn;
-    unsigned heads, tails; /* tables of the environment */
-    unsigned prefix_size;  /* bytes that each key has before a client's; they make no key long */
+    unsigned heads, tails; /* table numbers in the environment */
+    /* Bytes that precede the client's key in each key; they do not count towards making a key
+     * long. */
+    unsigned prefix_size;
 };
 
-/* Of any key, also an empty one or one that is too long. ERR_NOT_FOUND. */
+/* Looks up a key, which may even be empty or too long. Returns ERR_NOT_FOUND if it is absent. */
 int key_table_get(const struct key_table *t, struct view key, MDB_val *value);
 
-/* Confirms that a key is absent: ERR_NOT_FOUND. LMDB has no checksums, so with a flipped bit in a
- * key on the search path it looks in the wrong place. Then one of the two neighbours of that place
- * is corrupt or out of order: ERR_CORRUPT. If a neighbour is a short key, `check` gives 0 or
- * ERR_CORRUPT for it. */
+/* key_table_confirm_absent returns ERR_NOT_FOUND if the key is really absent. LMDB has no
+ * checksums, so a flipped bit in a key on the search path makes it search in the wrong position.
+ * One of the two neighbours of that position is then corrupt or out of order, and the result is
+ * ERR_CORRUPT. `check` verifies a neighbour that is a short key, and returns 0 or ERR_CORRUPT. */
 typedef int key_table_check(void *context, struct view key, const MDB_val *value);
 int key_table_confirm_absent(const struct key_table *t, struct view key, key_table_check *check, void *context);
 
-int key_table_count(const struct key_table *t, uint64_t *keys); /* without reading them */
-int key_table_clear(const struct key_table *t);                 /* deletes all keys */
+/* Counts the keys without reading them. */
+int key_table_count(const struct key_table *t, uint64_t *keys);
+int key_table_clear(const struct key_table *t); /* deletes all keys */
 
-/* A place in a table. A new one has its table, and is zero otherwise. It allocates at its first
- * use, and must be closed before its transaction ends. */
+/* A cursor in a table. To initialize it, set `table` and zero the rest. It allocates memory at its
+ * first use, and must be closed before its transaction ends. */
 struct key_cursor {
     struct key_table table;
-    /* Its position. A long key is put together in the cursor, so the view is valid only until the
-     * next call for it; it may be the argument of that call. */
+    /* The current key and value. A long key is assembled in the cursor, so the view is valid only
+     * until the next call on this cursor. It may be passed as the argument of that call. */
     struct view key;
     MDB_val value;
 
     /* For key_table.c: */
     MDB_cursor *heads;
-    struct key_path *path; /* NULL: it has met no long key */
-    unsigned depth;        /* the number of links that lead to its row */
+    struct key_path *path; /* NULL until the cursor has met a long key */
+    unsigned depth;        /* the number of links that lead to the current row */
 };
 
-/* After these three the cursor is at a key, unless they return ERR_NOT_FOUND. After ERR_CORRUPT its
- * key is as much of the corrupt one as is known, and key_cursor_next goes on after that. */
-int key_cursor_find(struct key_cursor *c, struct view key);  /* as key_table_get */
-int key_cursor_seek(struct key_cursor *c, struct view from); /* to the least key that is not less */
-int key_cursor_next(struct key_cursor *c);                   /* it must be at a key */
-/* The id of the last link of its key; 0: the key is short. The tails are sorted by these ids. */
+/* The next three functions position the cursor at a key, unless they return ERR_NOT_FOUND. After
+ * ERR_CORRUPT, c->key holds the known part of the corrupt key, and key_cursor_next continues after
+ * it. */
+int key_cursor_find(struct key_cursor *c, struct view key);  /* like key_table_get */
+int key_cursor_seek(struct key_cursor *c, struct view from); /* to the first key >= `from` */
+int key_cursor_next(struct key_cursor *c);                   /* the cursor must be at a key */
+/* Returns the id of the current key's last link, or 0 if the key is short. The tails are sorted by
+ * these ids. */
 uint64_t key_cursor_link(const struct key_cursor *c);
 
-/* The same two in the other direction: to the greatest key that is less than `end`, or of all if
- * that is empty. After ERR_CORRUPT they cannot go on. */
+/* These functions move backwards. The seek goes to the last key that is less than `end`, or to the
+ * last key of all if `end` is empty. They cannot continue after ERR_CORRUPT. */
 int key_cursor_seek_before(struct key_cursor *c, struct view end);
 int key_cursor_previous(struct key_cursor *c);
 
-/* After these three it is at no key. The first two add or replace a key of 1 to prefix_size +
- * COMMAND_KEY_MAX bytes; the caller fills the `size` bytes at *room before any other write. */
+/* Adds or replaces a key of 1 to prefix_size + COMMAND_KEY_MAX bytes. The caller must fill the
+ * `size` bytes of the value at *room before any other write. Afterwards the cursor is not at a
+ * key. */
 int key_cursor_put(struct key_cursor *c, struct view key, size_t size, uint8_t **room);
-/* For a key that is greater than all others, else ERR_EXISTS and nothing is changed. */
+/* Works like key_cursor_put, for a key that is greater than all others. For any other key it
+ * returns ERR_EXISTS and changes nothing. */
 int key_cursor_append(struct key_cursor *c, struct view key, size_t size, uint8_t **room);
-int key_cursor_delete(struct key_cursor *c); /* the key at which it is */
+/* Deletes the current key. Afterwards the cursor is not at a key. */
+int key_cursor_delete(struct key_cursor *c);
 
-void key_cursor_close(struct key_cursor *c); /* it is then as a new one */
+void key_cursor_close(struct key_cursor *c); /* the cursor can be used again */
 
 /* ---- single rows of a table without a prefix, for a salvage. They may be corrupt ---- */
 
 struct key_row {
-    uint64_t parent;     /* the id of the link that leads to it; 0: it is a head */
-    struct view segment; /* its part of the key */
-    uint64_t link;       /* its own id; 0: it is no link, and has the key's value */
+    uint64_t parent;     /* the id of the link that leads to this row; 0: the row is a head */
+    struct view segment; /* the row's part of the key */
+    uint64_t link;       /* the row's own id; 0: the row is not a link, and holds the key's value */
     struct view value;
-    bool is_intact; /* the checksum of its key is valid */
+    bool is_intact; /* the checksum of the row's key is valid */
 };
-/* False: it is not a link. */
+/* Decodes a row of the heads. Returns false if the row is not a link. */
 bool key_row_decode_head_link(struct view key, struct view value, struct key_row *out);
-/* False: its sizes are impossible. */
+/* Decodes a row of the tails. Returns false if its sizes are impossible. */
 bool key_row_decode_tail(struct view key, struct view value, struct key_row *out);
 
 #endif

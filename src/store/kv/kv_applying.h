@@ -1,4 +1,4 @@
-/* kv_applying.h -- one command that is being applied, and the four things that it can do to a key:
+/* kv_applying.h -- the state of a command that is being applied, and its four operations on a key:
  * find, set, erase and renew. For kv_command.c and kv_txn.c. */
 #ifndef STORE_KV_KV_APPLYING_H
 #define STORE_KV_KV_APPLYING_H
@@ -15,31 +15,36 @@
 
 struct kv_applying {
     const struct kv_tables *tables;
-    struct metadata *metadata; /* with the changes so far */
+    struct metadata *metadata; /* includes the changes so far */
     struct command_result *result;
-    struct bytes *output; /* of a transaction (wire/txn_output.h); NULL: no client waits */
+    /* A transaction's output (wire/txn_output.h); NULL: no client waits for it. */
+    struct bytes *output;
 
-    /* A transaction that only reads has no entry, and none of these. */
+    /* A read-only transaction has no entry, and does not use the following fields. */
     const struct entry *entry;
-    raft_index index;        /* of the entry: the revision of the keys that it changes */
+    /* The entry's index, which becomes the revision of the keys that it changes. */
+    raft_index index;
     enum key_event deletion; /* KEY_DELETED, or KEY_EXPIRED */
     struct changes *changes;
-    uint64_t changed_keys; /* by this entry so far, without leases */
+    uint64_t changed_keys; /* keys that this entry has changed so far, excluding leases */
     struct origin origin;
     uint64_t history_room; /* as in struct envelope */
 };
 
-/* Makes the outcome COMMAND_ABSENT for that reason. That is no error, so it returns 0. */
+/* Sets the outcome to COMMAND_ABSENT, with the reason `what`. This is not an error, so it returns
+ * 0. */
 int kv_applying_lacks(struct kv_applying *a, enum command_absence what);
 
-/* As `find` of the tables, but an absent key is no error. *out is all zero then, and after an
- * error. */
+/* Looks up a key like `find` of struct kv_tables, but an absent key is not an error. *out is all
+ * zeros if the key is absent, and after an error. */
 int kv_applying_find(struct kv_applying *a, struct view key, unsigned flags, struct record *out);
-/* Both change the key of the last kv_applying_find, whose result is `old`, and list that change.
- * `next` needs only key, value, lease and time to live. Errors are those of the tables. */
+/* These functions change the key of the last kv_applying_find, whose result was `old`, and add the
+ * change to the change list. `next` needs only key, value, lease and TTL. They return the tables'
+ * errors. */
 int kv_applying_set(struct kv_applying *a, const struct record *old, struct record next);
 int kv_applying_erase(struct kv_applying *a, struct view key, const struct record *old);
-/* Moves the start of its time to live, which is no change: no list and no row tells of it. */
+/* Restarts the key's TTL. This is not a change, so it appears in neither the change list nor the
+ * history. */
 int kv_applying_renew(struct kv_applying *a, struct view key, const struct record *old);
 
 #endif

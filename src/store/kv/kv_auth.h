@@ -6,8 +6,9 @@
 #include "base/bytes.h"
 #include "store/kv/kv_applying.h"
 
-/* `encoded`: wire/auth/auth_change.h. Sets a->result->auth, and adds the records that it writes to
- * a->changes->auth. Errors are those of the tables; ERR_CORRUPT also if it does not decode. */
+/* Applies the change in `encoded` (wire/auth_change.h). Sets a->result->auth, and adds the records
+ * that it writes to a->changes->auth. Returns the tables' errors, or ERR_CORRUPT if the change
+ * cannot be decoded. */
 int kv_auth_apply(struct kv_applying *a, struct view encoded);
 
 #endif

@@ -9,12 +9,12 @@
 #include "wire/command.h"
 #include "wire/entry.h"
 
-/* Applies the command `c` of entry `e`, which is no part of a restore, and adds its changes to
- * `changes`. *metadata moves on with them. Errors are those of the tables, or ERR_CORRUPT for a
- * command that does not decode; some keys may have been written then.
+/* Applies the command `c` of the entry `e`, which must not be part of a restore. Adds its changes
+ * to `changes`, and updates *metadata. Returns the tables' errors, or ERR_CORRUPT for a command
+ * that cannot be decoded. After an error, some keys may have been written.
  *
- * A transaction appends to *output. If no client waits for it, `output` is NULL: the effect is the
- * same, but its READs are not run, nor the comparisons that it skips. */
+ * A transaction appends to *output. If no client waits for the result, `output` is NULL. The effect
+ * is then the same, but the READ steps and the skipped comparisons are not evaluated. */
 int kv_command_apply(const struct kv_tables *tables, const struct entry *e, const struct command *c,
                      struct metadata *metadata, struct changes *changes, struct bytes *output,
                      struct command_result *result);

@@ -15,8 +15,8 @@ struct key_count {
 };
 
 int kv_count_live(const struct kv_tables *tables, struct key_span keys, uint64_t *out);
-/* Makes *count that of another revision, earlier or later, by the rows between the two. The tables
- * must have these rows. */
+/* Adjusts *count to another revision, earlier or later, using the history rows between the two
+ * revisions. The tables must still have those rows. */
 int kv_count_move(const struct kv_tables *tables, struct key_span keys, raft_index revision, struct key_count *count);
 
 #endif

@@ -11,31 +11,33 @@
 #include "store/lmdb/env.h"
 #include "wire/content.h"
 
-/* Which table is live is in struct kv_restoring. Table T has the index LEASES + T (kv_record.c).
- * Each of these four has the tails of its long keys in the table that is TAILS further on.
- * From format 5 on, the leases that belong to table T are in LEASE_RECORDS + T (kv_leases.c). */
+/* The table numbers. There are two tables of keys, and struct kv_restoring says which is live.
+ * Table T has the lease index LEASES + T (kv_record.c). Each of these four tables keeps the tails
+ * of its long keys in the table TAILS + its own number. From format 5 on, the leases of table T are
+ * in LEASE_RECORDS + T (kv_leases.c). */
 enum { TABLE_1, TABLE_2, LEASES, TAILS = LEASES + 2, HISTORY_ROWS = TAILS + 4, HISTORY_RECORDS, LEASE_RECORDS };
 enum { AUTH_RECORDS = LEASE_RECORDS + 2 };      /* from format 6 on (kv_auth_table.c) */
-extern const struct env_options kv_env_options; /* sizes excepted */
+extern const struct env_options kv_env_options; /* all options except the sizes */
 
 #define INDEX_SIZE  8u
 #define RECORD_HEAD 16u /* before a stored value: u64 revision, u64 hash (kv_record.c) */
 
-/* The replacement of the store by commands of the log (kv_restore.c). */
+/* The state of a restore, which replaces the store through commands in the log (kv_restore.c). */
 struct kv_restoring {
-    /* the live table; the other one has the records of a restore in progress */
+    /* The live table. The other table holds the records of a restore in progress. */
     unsigned live;
-    raft_index begin;    /* index of its COMMAND_RESTORE_BEGIN; 0: no restore in progress */
-    uint64_t count, sum; /* of its records so far: their number, and the sum of their hashes */
+    raft_index begin;    /* the index of the COMMAND_RESTORE_BEGIN; 0: no restore in progress */
+    uint64_t count, sum; /* the number of records staged so far, and the sum of their hashes */
 };
 
-/* The store as of one entry, besides its records and members. */
+/* The state of the store as of one entry, excluding its records and members. */
 struct kv_state {
     struct raft_pos applied;
-    uint64_t records, config; /* its hash is the sum of these two and that of the metadata */
+    /* The hashes of the records and of the configuration (see kv_state_hash). */
+    uint64_t records, config;
     struct metadata metadata;
     struct kv_restoring restoring;
-    uint64_t stream_end; /* of the history's old records (kv_rows.c) */
+    uint64_t stream_end; /* the end of the stream of old records in the history (kv_rows.c) */
 };
 
 static inline uint64_t kv_state_hash(const struct kv_state *state)
@@ -43,22 +45,23 @@ static inline uint64_t kv_state_hash(const struct kv_state *state)
     return state->records + state->config + content_metadata_hash(&state->metadata);
 }
 
-/* Reads the rows of the history in one transaction (kv_rows.c). All zero: it has not begun. */
+/* Reads history rows in one transaction (kv_rows.c). It is initially all zeros. */
 struct kv_row_reader {
     MDB_cursor *cursor;
     bool is_at_row;
-    struct history_place at; /* the place of that row */
+    struct history_place at; /* the position of the cursor's row */
 };
 
-/* Appends them in a write transaction. All zero: it has not begun. */
+/* Appends history rows in a write transaction. It is initially all zeros. */
 struct kv_row_writer {
-    uint64_t rows, pieces; /* that it has added to the tables */
-    /* The rows that are not in the tables yet, and the end of the stream with their old records. */
+    uint64_t rows, pieces; /* the numbers of rows and stream pieces added to the tables */
+    /* The buffered rows that are not in the tables yet, and the end of the stream with their old
+     * records. */
     struct bytes held_rows, held_stream;
-    raft_index first_held; /* the revision of the first of them */
+    raft_index first_held; /* the revision of the first buffered row */
 };
 
-/* Whether each table of keys has an index of leases. */
+/* Returns whether each table of keys has a lease index. */
 static inline bool kv_has_index(const struct kv_state *state)
 {
     return state->metadata.format >= FORMAT_ATTRIBUTES;
@@ -74,61 +77,63 @@ struct kv_read_txn {
     struct env_reader *reader;
     struct kv_cursors cursors;
     struct kv_state state;
-    uint64_t state_number; /* of the reader, when `state` was read */
+    uint64_t state_number; /* the reader's state_number when `state` was read */
     unsigned file;         /* as in struct kv_version (kv_bookmarks.h) */
-    unsigned table;        /* the table that it reads */
+    unsigned table;        /* the table of keys that this transaction reads */
     bool waiting;          /* the cursor is at the pair that kv_read_txn_next returns next */
     bool at_end;
 
-    /* kv_read_txn_tables */
+    /* These fields are for kv_read_txn_tables. */
     struct kv_tables tables;
     struct kv_row_reader rows;
     struct budget *budget;
-    uint64_t only_lease; /* ranges have only the keys of this lease; 0: they have all keys */
+    uint64_t only_lease; /* restricts ranges to the keys of this lease; 0: no restriction */
 };
 
 struct kv_store {
     struct env *env;
-    struct path note;        /* of the quarantine */
-    atomic_bool quarantined; /* there is a note of that on the disk (kv_quarantine.c) */
+    struct path note;        /* the path of the quarantine marker file */
+    atomic_bool quarantined; /* the quarantine is recorded on the disk (kv_quarantine.c) */
     uint64_t max_size, reserve;
     struct kv_state state; /* as of the last commit; for the applier only */
     struct {
         MDB_txn *txn; /* NULL: everything applied is committed */
         struct kv_cursors cursors;
         struct kv_state state; /* after the last entry applied */
-        struct record found;   /* at the cursor, for a write of that key */
-        uint64_t found_hash;   /* of that record; 0: the key is absent */
-        uint64_t bytes;        /* of the records that were set */
+        struct record found;   /* the record at the cursor, for a write of that key */
+        uint64_t found_hash;   /* the hash of `found`; 0: the key is absent */
+        uint64_t bytes;        /* the size of the records that were set */
         uint64_t changes;      /* records that were set or deleted */
         struct kv_row_reader row_reader;
         struct kv_row_writer row_writer;
     } open; /* the open transaction; for the applier only */
-    /* The entry that has failed last, or those of the commit; 0: the error had none. */
+    /* The entry that failed last, or the entries of a failed commit. Both are 0 if the error
+     * concerned no entry. */
     raft_index failed_first, failed_last;
-    struct kv_recent *recent; /* its changes, for kv_store_get */
+    struct kv_recent *recent; /* the open transaction's changes, for kv_store_get */
     atomic_ullong steps;      /* kv_store_steps */
     atomic_bool is_urgent;    /* kv_store_set_urgent */
-    atomic_ullong used;       /* bytes, including the open transaction */
-    uint64_t committed;       /* the same without it; for the applier only */
-    /* The same two for the history, which those leave out. */
+    atomic_ullong used;       /* bytes in use, including the open transaction */
+    uint64_t committed;       /* bytes in use as of the last commit; for the applier only */
+    /* The counterparts of `used` and `committed` for the history, which those two exclude. */
     atomic_ullong history_used;
     uint64_t history_committed;
     bool needs_trim;       /* rows below the compact revision are left */
-    unsigned returns_left; /* further commits that may return free pages to the disk */
-    /* The highest that an applied entry has set, for struct kv_as_of. */
+    unsigned returns_left; /* the number of further commits that may release free pages */
+    /* The highest compact revision that an applied entry has set, for struct kv_as_of. */
     atomic_ullong compact_revision;
-    atomic_ullong disk_free; /* bytes, at the time disk_looked_at (clock_now_ms) */
+    atomic_ullong disk_free; /* free bytes on the disk, measured at disk_looked_at (clock_now_ms) */
     atomic_ullong disk_looked_at;
-    /* As of the last commit: bytes of the file that LMDB uses, by how many more it may grow under
-     * the limit on the size of files (UINT64_MAX: no limit), and, where these are few, its longest
-     * run of free pages. */
+    /* As of the last commit: the bytes of the file that LMDB uses; the bytes by which the file may
+     * still grow under the file size limit (UINT64_MAX: no limit); and, if little growth is left,
+     * the file's longest run of free pages. */
     atomic_ullong file_size, file_growth, file_run;
-    atomic_ullong file_limit;      /* that limit itself */
+    atomic_ullong file_limit;      /* the file size limit (ulimit -f) */
     atomic_ullong pending;         /* bytes that the open transaction may add to the file */
     struct kv_read_txn *read_txns; /* one for each reader of the environment */
     struct kv_bookmarks *bookmarks;
-    struct kv_bookmarks *history_bookmarks; /* apart, so that they displace none of a range */
+    /* Kept separately, so that they do not evict range bookmarks. */
+    struct kv_bookmarks *history_bookmarks;
 };
 
 static inline void kv_count_step(struct kv_store *s)
@@ -141,21 +146,22 @@ static inline uint64_t kv_all_committed(const struct kv_store *s)
     return s->committed + s->history_committed;
 }
 
-/* For the applier, before readers can see the store with that compact revision. */
+/* Records a new compact revision. The applier calls it before readers can see the store with that
+ * compact revision. */
 static inline void kv_note_compact_revision(struct kv_store *s, raft_index compact_revision)
 {
     if (compact_revision > atomic_load(&s->compact_revision))
         atomic_store(&s->compact_revision, compact_revision);
 }
 
-/* The leases that belong to that table of keys, in the open transaction. */
+/* Returns the leases that belong to the table of keys `table`, in the open transaction. */
 static inline struct kv_leases kv_open_leases(const struct kv_store *s, unsigned table)
 {
     return (struct kv_leases){
         .env = s->env, .txn = s->open.txn, .table = table, .format = s->open.state.metadata.format};
 }
 
-/* The same in a read transaction, for the table that it reads. */
+/* Returns the leases that belong to the table that a read transaction reads. */
 static inline struct kv_leases kv_read_leases(const struct kv_read_txn *t)
 {
     return (struct kv_leases){.env = t->store->env,
@@ -167,41 +173,43 @@ static inline struct kv_leases kv_read_leases(const struct kv_read_txn *t)
 
 /* ---- kv_record.c ---- */
 
-/* For TABLE_1 or TABLE_2. They must be closed before the transaction ends. */
+/* Opens cursors for TABLE_1 or TABLE_2. They must be closed before the transaction ends. */
 void kv_cursors_open(struct kv_cursors *c, struct env *env, MDB_txn *txn, unsigned table);
 void kv_cursors_close(struct kv_cursors *c);
-/* Writes the record of a key, and adds its hash to *sum. The index of leases stays as it is. */
+/* Writes the record of a key, and adds its hash to *sum. It does not update the lease index. */
 int kv_record_set(struct kv_cursors *c, const struct record *r, uint64_t *sum);
-/* The same with the index, for a key that must be greater than all that are there: ERR_EXISTS. */
+/* Writes a record like kv_record_set, and also updates the lease index. Returns ERR_EXISTS unless
+ * the key is greater than all existing keys. */
 int kv_record_append(struct kv_cursors *c, const struct record *r, uint64_t *sum);
-/* Writes the value of a record under that key of LMDB, as env_put does, and adds its hash to
- * *sum. */
+/* Writes a record under the LMDB key `key` with env_put, and adds its hash to *sum. */
 int kv_record_put(struct env *e, MDB_cursor *c, MDB_val key, const struct record *r, unsigned flags, uint64_t *sum);
-/* The bytes of a stored value before those of the client. */
+/* The header of a stored value, which precedes the client's bytes. */
 struct kv_head {
     uint8_t bytes[RECORD_HEAD + RECORD_EXTENSION_SIZE];
     size_t size;
 };
 void kv_record_encode_head(const struct record *r, uint64_t hash, struct kv_head *out);
-/* Reads a record without verifying its hash. ERR_CORRUPT: too short. */
+/* Decodes a record without verifying its hash. Returns ERR_CORRUPT if the data is too short. */
 int kv_record_head(struct view key, const MDB_val *data, struct record *out, uint64_t *hash);
-/* ERR_CORRUPT if a record that was read so is corrupt. */
+/* Verifies a record from kv_record_head against its hash. Returns 0 or ERR_CORRUPT. */
 int kv_record_verify(const struct record *r, uint64_t hash);
-/* Both in one. */
+/* Decodes and verifies a record, with kv_record_head and kv_record_verify. */
 int kv_record_split(struct view key, const MDB_val *data, struct record *out);
-/* The least key from `from` on that has this lease; 0: a time of its own. It is valid until the
- * next use of the index. */
+/* Finds the first key from `from` on that is attached to `lease`, or that has its own TTL if
+ * `lease` is 0. *key is valid until the next use of the index. */
 int kv_record_find_leased(struct kv_cursors *c, uint64_t lease, struct view from, struct view *key);
-/* For a key whose record changes from `old` to `next`. */
+/* Updates the lease index for a key whose record changes from `old` to `next`. */
 int kv_record_update_index(struct key_cursor *index, const struct record *old, const struct record *next);
 
 /* ---- kv_write_txn.c ---- */
 
-struct kv_tables kv_write_txn_tables(struct kv_store *s); /* of the open transaction */
+/* Returns the tables of the open transaction. */
+struct kv_tables kv_write_txn_tables(struct kv_store *s);
 
 /* ---- kv_rows.c ---- */
 
-struct kv_rows kv_rows_of_store(struct kv_store *s); /* of the open transaction */
+/* These functions return the history rows of the open transaction, or of a read transaction. */
+struct kv_rows kv_rows_of_store(struct kv_store *s);
 struct kv_rows kv_rows_of_read_txn(struct kv_read_txn *t);
 /* A write transaction that appends rows, of the store or of its shadow. */
 struct kv_row_sink {
@@ -210,41 +218,48 @@ struct kv_row_sink {
     struct kv_row_writer *writer;
     uint64_t *stream_end;
 };
-/* As `append` of struct kv_rows. `old_hash` is the one that is stored with the old record. */
+/* Buffers a row, like `append` of struct kv_rows. `old_hash` is the hash that is stored with the
+ * old record. */
 void kv_rows_hold(struct kv_row_sink sink, const struct history_row *row, const struct record *old, uint64_t old_hash);
 uint64_t kv_rows_held_bytes(const struct kv_row_writer *w);
-int kv_rows_flush(struct kv_row_sink sink);    /* before the transaction commits */
-int kv_rows_flush_if_many(struct kv_store *s); /* after a write, when no view of a record is left */
+/* Writes the buffered rows. Call it before the transaction commits. */
+int kv_rows_flush(struct kv_row_sink sink);
+/* Flushes if many rows are buffered. Call it after a write, when no view of a record is in use. */
+int kv_rows_flush_if_many(struct kv_store *s);
 void kv_rows_clear(struct kv_row_writer *w);
 /* Flushes the rows of the open transaction, and deletes some of those below the compact revision.
- * *has_more: others are left. */
+ * Sets *has_more if more such rows remain. */
 int kv_rows_finish(struct kv_store *s, bool *has_more);
-/* Shows each row from the compact revision on, with its old record, until `visit` returns an error.
- * ERR_CORRUPT: one is corrupt, or they do not add up to the metadata. */
+/* kv_rows_visit_all passes each row from the compact revision on, with its old record, to `visit`,
+ * until that returns an error. It returns ERR_CORRUPT if a row is corrupt, or if the rows' totals
+ * differ from the metadata. */
 typedef int kv_row_visitor(void *context, const struct history_row *row, const struct record *old);
 int kv_rows_visit_all(struct kv_read_txn *t, kv_row_visitor *visit, void *context);
-uint64_t kv_rows_used(struct env *e, MDB_txn *txn); /* bytes of both tables */
+/* Returns the bytes that both history tables use. */
+uint64_t kv_rows_used(struct env *e, MDB_txn *txn);
 
 /* ---- kv_auth_table.c ---- */
 
-struct kv_auth_table kv_auth_table_of_store(struct kv_store *s); /* of the open transaction */
-/* For a record whose key is greater than all that are there. */
+/* Returns the auth table of the open transaction. */
+struct kv_auth_table kv_auth_table_of_store(struct kv_store *s);
+/* Adds a record whose key is greater than all existing keys. */
 int kv_auth_append(struct env *env, MDB_txn *txn, const struct record *r);
-/* Shows each record that is intact, until `visit` returns an error. ERR_CORRUPT: afterwards, if
- * they do not add up to the metadata. */
+/* kv_auth_visit_all passes each intact record to `visit`, until that returns an error. At the end
+ * it returns ERR_CORRUPT if the records' totals differ from the metadata. */
 typedef int kv_auth_visitor(void *context, const struct record *r);
 int kv_auth_visit_all(struct kv_read_txn *t, kv_auth_visitor *visit, void *context);
 
 /* ---- kv_format_upgrade.c ---- */
 
-/* Gives the store the tables of a higher format, in the open transaction, before its metadata
- * follow. */
+/* Creates the tables of a higher format in the open transaction. Call it before upgrading the
+ * metadata. */
 int kv_change_tables(struct kv_store *s, unsigned format);
 
 /* ---- kv_restore.c ---- */
 
-unsigned kv_staging_table(const struct kv_restoring *r); /* the one that is not live */
-/* Applies entry `index`, a command for which command_is_restore, in the open transaction. */
+/* Returns the table that is not live. */
+unsigned kv_staging_table(const struct kv_restoring *r);
+/* Applies a restore command (command_is_restore) as the entry `index`, in the open transaction. */
 int kv_apply_restore(struct kv_store *s, const struct command *c, raft_index index, struct command_result *result);
 
 /* ---- kv_space.c ---- */
@@ -254,17 +269,18 @@ struct kv_usage {
     uint64_t data, history;
 };
 struct kv_usage kv_usage_of(struct env *e, MDB_txn *txn);
-/* For the applier only: with its open transaction, and after a commit. */
+/* These functions record the usage of the open transaction, and the usage after a commit. Only the
+ * applier may call them. */
 void kv_note_used(struct kv_store *s, struct kv_usage usage);
 void kv_note_committed(struct kv_store *s, struct kv_usage usage);
 
-void kv_update_free_space(struct kv_store *s); /* any thread */
-/* Notes what the open transaction may add to the file; only for the applier. */
+void kv_update_free_space(struct kv_store *s); /* any thread may call it */
+/* Records how much the open transaction may add to the file. Only the applier may call it. */
 void kv_note_pending(struct kv_store *s);
-/* After a commit: returns free pages to the disk if that needs them. The store took `used_before`
- * bytes before it, with its history. */
+/* Releases free pages after a commit, if the disk needs the space. `used_before` is the store's
+ * size before the commit, including its history. */
 void kv_return_pages(struct kv_store *s, uint64_t used_before);
-/* Whether the file can hardly grow any more, so that free pages in it count. */
+/* Returns whether the file is close to the file size limit, so that its free pages matter. */
 bool kv_file_ends(const struct kv_store *s);
 
 /* ---- kv_quarantine.c ---- */
@@ -273,14 +289,15 @@ struct kv_quarantine {
     bool there, unreadable;
     char reason[KV_REASON_MAX];
 };
-#define KV_NOTE ".doubt" /* the note is the file with this suffix */
+#define KV_NOTE ".doubt" /* the suffix of the quarantine marker file */
 int kv_quarantine_read(const char *path, struct kv_quarantine *out);
-/* The place of the store that was at `path`: it may have been set aside. */
+/* Returns the current path of the store that was at `path`, which may have been set aside. */
 struct path kv_quarantine_original(const char *path);
 
-/* ---- kv_state.c: records besides the key-value pairs, as of a transaction ---- */
+/* ---- kv_state.c: the records other than keys and leases, as of a transaction ---- */
 
-int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out); /* without `config` */
+/* Does not set `config`. */
+int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out);
 int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out);
 int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state);
 int kv_put_members(struct kv_store *s, MDB_txn *txn, raft_index index, struct view payload);

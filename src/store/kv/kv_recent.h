@@ -1,13 +1,13 @@
-/* kv_recent.h -- changes of the store's open transaction, by key, so that reads of single keys see
- * them before the commit.
+/* kv_recent.h -- the changes of the store's open transaction, indexed by key, so that single-key
+ * reads see them before the LMDB commit.
  *
- * It lists the last change of each key since the last commit, up to the entry kv_recent_upto, which
- * never decreases. Entries are listed once: after an error has rolled back the transaction they
- * stay in the list until they are applied again, so that a value that a client has read stays
- * visible. A change that cannot be listed (a bulk write, a restore, too much memory) ends the list
- * until it is committed.
+ * The table holds the last change of each key since the last commit, up to the entry
+ * kv_recent_upto, which never decreases. Each entry is added only once. If an error rolls back the
+ * transaction, its changes stay in the table until the entries are applied again, so that a value
+ * that a client has read stays visible. A change that cannot be added (a bulk write, a restore, or
+ * too much memory) stops further additions until it has been published.
  *
- * Any thread may call these functions; its lock is a leaf. */
+ * Any thread may call these functions, and their lock is a leaf lock. */
 #ifndef STORE_KV_KV_RECENT_H
 #define STORE_KV_KV_RECENT_H
 
@@ -25,27 +25,30 @@ struct kv_as_of;
 struct kv_recent;
 struct kv_store;
 
-struct kv_recent *kv_store_recent(struct kv_store *s); /* that of the store */
-struct kv_recent *kv_recent_new(raft_index committed); /* index of the last committed entry */
-void kv_recent_free(struct kv_recent *r);              /* NULL is fine */
+/* Returns the store's table of recent changes. */
+struct kv_recent *kv_store_recent(struct kv_store *s);
+/* Returns an empty table. `committed` is the index of the last published entry. */
+struct kv_recent *kv_recent_new(raft_index committed);
+void kv_recent_free(struct kv_recent *r); /* `r` may be NULL */
 
-/* Copies the changes, from `offset` of their list on, as far as they can be listed. entries[0] is
- * the entry changes->first. Returns kv_recent_upto. */
+/* Copies as many changes as possible, starting at `offset` in the change list. entries[0] is the
+ * entry changes->first. Returns kv_recent_upto. */
 raft_index kv_recent_add(struct kv_recent *r, struct entry *const *entries, const struct changes *changes,
                          size_t offset);
-/* Read transactions that begin after this call show everything up to `index`. */
+/* Records that read transactions which begin after this call show everything up to `index`. */
 void kv_recent_committed(struct kv_recent *r, raft_index index);
-/* The same, after the store was replaced by a snapshot. */
+/* Works like kv_recent_committed, but for a store that a snapshot has replaced. */
 void kv_recent_restart(struct kv_recent *r, raft_index index);
 raft_index kv_recent_upto(struct kv_recent *r);
-/* kv_recent_upto, and the store's revision as far as the list knows it. */
+/* Returns kv_recent_upto, and the store's revision as far as this table knows it. */
 struct kv_as_of kv_recent_as_of(struct kv_recent *r);
 
-/* Finds the key, and appends its value to *value; out->revision is 0 if it was deleted. False: a
- * read transaction that begins after this call shows the current value. Sets *as_of in any case. */
+/* Looks up a key, and appends its value to *value. out->revision is 0 if the key was deleted.
+ * Returns false if the key is not in the table, in which case a read transaction that begins after
+ * this call shows its current value. Always sets *as_of. */
 bool kv_recent_find(struct kv_recent *r, struct record_name name, struct bytes *value, struct record *out,
                     struct kv_as_of *as_of);
-/* Whether a listed change is of one of these keys. Sets *as_of in any case. */
+/* Returns whether the table has a change of one of these keys. Always sets *as_of. */
 bool kv_recent_touches(struct kv_recent *r, struct key_span keys, struct kv_as_of *as_of);
 
 #endif

@@ -1,4 +1,4 @@
-/* kv_salvage.h -- copies the records that verify from a corrupt store into a new one, and names
+/* kv_salvage.h -- copies the records that verify from a corrupt store into a new one, and reports
  * what is lost. The corrupt store is only read. */
 #ifndef STORE_KV_KV_SALVAGE_H
 #define STORE_KV_KV_SALVAGE_H
@@ -7,13 +7,15 @@
 
 enum kv_loss_kind {
     KV_LOSS_KEY,      /* the record of `key` is corrupt; the corruption may be in the key itself */
-    KV_LOSS_RANGE,    /* keys in key..end may be missing; an empty bound is open */
+    KV_LOSS_RANGE,    /* keys in key..end may be missing; an empty bound means unbounded */
     KV_LOSS_LONG_KEY, /* keys of more than 480 bytes may be missing */
     KV_LOSS_LEASES,   /* leases may be missing */
     KV_LOSS_EXPIRY,   /* `key` was copied without its lease, which is missing */
-    KV_LOSS_AUTH,     /* the record with that auth_key is corrupt; empty: some may be missing */
-    KV_LOSS_RESTORE,  /* records of a restore in progress may be missing */
-    KV_LOSS_HISTORY   /* the history was not copied */
+    /* The record whose auth_key is `key` is corrupt. If `key` is empty, some records may be
+     * missing. */
+    KV_LOSS_AUTH,
+    KV_LOSS_RESTORE, /* records of a restore in progress may be missing */
+    KV_LOSS_HISTORY  /* the history was not copied */
 };
 
 struct kv_loss {
@@ -31,13 +33,14 @@ struct kv_salvage_counts {
 
 struct kv_salvage;
 
-/* Opens the store at `path`, or the one that kv_store_set_aside has moved from there. ERR_CORRUPT,
- * ERR_FORMAT: its metadata is lost, without which nothing shows whether it required
- * authentication. Other errors as for kv_store_open. */
+/* Opens the store at `path`, or the one that kv_store_set_aside has moved from there. Returns
+ * ERR_CORRUPT or ERR_FORMAT if its metadata is lost, because it is then unknown whether the store
+ * required authentication. The other errors are as for kv_store_open. */
 int kv_salvage_open(const char *path, struct kv_salvage **out, struct kv_position *position, struct why *why);
-void kv_salvage_close(struct kv_salvage *s); /* NULL is fine */
+void kv_salvage_close(struct kv_salvage *s); /* `s` may be NULL */
 
-/* Fills the new store `to`, up to the same position. Errors as for kv_store_apply. */
+/* Fills the new store `to`, up to the corrupt store's log position. The errors are as for
+ * kv_store_apply. */
 int kv_salvage_copy(struct kv_salvage *s, struct kv_store *to, kv_loss_visitor *on_loss, void *context,
                     struct kv_salvage_counts *counts);
 /* Call it after the remaining entries, which may read the history, have been applied. Deletes the

@@ -23,7 +23,7 @@
 #include "wire/metadata.h"
 #include "wire/snapshot_transfer.h"
 
-/* The format of a new store, until it applies COMMAND_FORMAT. */
+/* A new store has the format KV_STORE_OLDEST until it applies a COMMAND_FORMAT. */
 #define KV_STORE_OLDEST FORMAT_OLDEST
 #define KV_STORE_FORMAT COMMAND_FORMAT_NEWEST
 
@@ -31,12 +31,12 @@ struct kv_store;
 struct dump_file;
 struct reader;
 
-/* Errors as for log_store_open; ERR_CORRUPT: the store is unusable, see kv_store_set_aside.
- * max_size is -max-db-size: it limits only what kv_store_space offers. `readers`: how many read
- * transactions may be open at once. */
+/* Opens or creates the store. `max_size` is -max-db-size, and limits only the space that
+ * kv_store_space reports. `readers` is the maximum number of open read transactions. The errors are
+ * as for log_store_open. ERR_CORRUPT means that the store is unusable (see kv_store_set_aside). */
 int kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct kv_store **out, struct why *why);
-void kv_store_close(struct kv_store *s); /* NULL is fine; nothing may be open or uncommitted */
-/* Removes a closed store and all files that belong to it; 0 if there is none. */
+void kv_store_close(struct kv_store *s); /* `s` may be NULL; nothing may be open or uncommitted */
+/* Removes a closed store and all files that belong to it. Returns 0 if there is none. */
 int kv_store_remove(const char *path);
 
 struct kv_position {
@@ -45,170 +45,191 @@ struct kv_position {
     struct members members;
     struct metadata metadata;
     raft_index restoring; /* index at which a restore in progress began; 0: none */
-    /* loaded from a snapshot, and nothing applied since: the log may not include that position
-     * yet */
+    /* The store was loaded from a snapshot, and has applied nothing since. The log may not include
+     * this position yet. */
     bool installed;
-    bool quarantined;                      /* it may not be read (below) */
-    char quarantine_reason[KV_REASON_MAX]; /* why */
-    /* of all content that members must have in common at this position */
+    /* The store must not be read (see kv_store_quarantine). */
+    bool quarantined;
+    char quarantine_reason[KV_REASON_MAX];
+    /* The hash of all content that must be equal on all members at this position. */
     uint64_t hash;
 };
 int kv_store_position(struct kv_store *s, struct kv_position *out);
 
-/* Applies entries (consecutive, following the last one applied) in the open transaction, and begins
- * one if there is none.
+/* Applies entries in the open transaction, and begins one if there is none. The entries must be
+ * consecutive, and follow the last applied entry.
  *
- * results[i], set for commands only, is final: after a crash the log gives the same result again.
- * kv_store_get sees the change at once, read transactions only after kv_store_commit. hashes[i]
- * (`hashes` may be NULL) is the hash of the store after entry i (kv_position). *changes (may be
- * NULL, too) gets a reference to what they changed. awaited[i] is false if no client of this member
- * waits for entry i: then nothing is read that only its answer needs (kv_command.h).
- * It stops early if the outputs are full; (*changes)->last is the last entry that it has applied.
+ * results[i] is set only for commands, and is final: after a crash, the log gives the same result
+ * again. kv_store_get sees a change immediately, and read transactions see it only after
+ * kv_store_commit. Unless `hashes` is NULL, hashes[i] receives the store's hash (kv_position) after
+ * entry i. Unless `changes` is NULL, *changes receives a reference to the change list. awaited[i]
+ * is false if no client of this member waits for entry i, in which case reads that only its
+ * response needs are skipped (kv_command.h). The function stops early if the outputs are full, and
+ * (*changes)->last is the last entry that it has applied.
  *
- * Any error undoes everything uncommitted, earlier calls included; those entries must be applied
- * again. ERR_AGAIN: do so at once. ERR_NO_SPACE: when the disk has space. ERR_IO, ERR_CORRUPT (also
- * if a condition depends on a corrupt record), and any other: the store cannot continue. */
+ * Any error rolls back everything uncommitted, including earlier calls, and those entries must be
+ * applied again: immediately after ERR_AGAIN, and once the disk has space after ERR_NO_SPACE. After
+ * any other error, such as ERR_IO or ERR_CORRUPT, the store cannot continue. A condition that
+ * depends on a corrupt record also causes ERR_CORRUPT. */
 int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
                        struct command_result *results, uint64_t *hashes, struct changes **changes);
-/* The same, as if clients waited for all entries, but it does not stop early. */
+/* Works like kv_store_apply_for, as if clients waited for all entries, but does not stop early. */
 static inline int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned count,
                                  struct command_result *results, uint64_t *hashes, struct changes **changes)
 {
     return kv_store_apply_for(s, entries, count, NULL, results, hashes, changes);
 }
-struct metadata kv_store_metadata(const struct kv_store *s); /* after the last entry; same thread */
-/* Appends all users, roles and rate limits, with auth_update_add; likewise. ERR_CORRUPT: it has
- * left out some that are corrupt. ERR_NO_RESOURCES as for read transactions. */
+/* Returns the metadata after the last applied entry. Only the applier may call it. */
+struct metadata kv_store_metadata(const struct kv_store *s);
+/* Appends all users, roles and rate limits with auth_update_add. Only the applier may call it.
+ * Returns ERR_CORRUPT if it has omitted corrupt records, and ERR_NO_RESOURCES as for
+ * kv_read_txn_open. */
 int kv_store_read_auth(struct kv_store *s, struct bytes *records);
-/* Commits what was applied, with position and configuration, so that read transactions show it; 0
- * if there is nothing to commit. It also deletes some of the rows below the history's compact
- * revision, even if nothing was applied. Errors as for kv_store_apply, and ERR_CORRUPT if the store
- * has been quarantined meanwhile; same thread. */
+/* Commits the applied entries, with the position and configuration, so that read transactions show
+ * them. Returns 0 if there is nothing to commit. It also trims some rows below the compact
+ * revision, even if nothing was applied. The errors are as for kv_store_apply, plus ERR_CORRUPT if
+ * the store has been quarantined meanwhile. Only the applier may call it. */
 int kv_store_commit(struct kv_store *s);
-/* For the error that one of these two has just returned: fills *why with the entry, and with the
- * error in LMDB's or the system's own words. Returns err; same thread. */
+/* Explains the error that kv_store_apply or kv_store_commit has just returned: fills *why with the
+ * failed entry and with LMDB's or the system's own message. Returns `err`. Only the applier may
+ * call it. */
 int kv_store_explain(const struct kv_store *s, int err, struct why *why);
-/* Whether such rows are left, or free pages that the disk needs; same thread. */
+/* Returns whether rows below the compact revision remain, or free pages that the disk needs. Only
+ * the applier may call it. */
 bool kv_store_needs_trim(const struct kv_store *s);
-/* Bytes of the pages that the open transaction has added to the history; same thread. */
+/* Returns the bytes of the pages that the open transaction has added to the history. Only the
+ * applier may call it. */
 uint64_t kv_store_history_pending(const struct kv_store *s);
-/* For another thread, during kv_store_commit or while entries are applied that readers see already:
- * gives results and changes as kv_store_apply will for a store of that format, and shows them to
- * kv_store_get. Returns for how many entries: it stops at the first that is not about single keys,
- * at any error, and when the outputs are full. */
+/* Computes the results and changes that kv_store_apply will produce in a store of this `format`,
+ * and makes them visible to kv_store_get. Another thread calls it while the applier is in
+ * kv_store_commit, or is applying entries that readers already see. Returns the number of entries
+ * decided. It stops at the first entry that is not about single keys, at any error, and when the
+ * outputs are full. */
 unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *const *entries, unsigned count,
                          struct command_result *results, struct changes **changes);
 
 struct kv_as_of {
-    raft_index applied;          /* the entry as of which a read holds */
-    raft_index store_revision;   /* after that entry */
-    raft_index compact_revision; /* of the history then, or a little later; 0: the store has none */
+    raft_index applied;        /* the entry as of which a read is valid */
+    raft_index store_revision; /* the store's revision after that entry */
+    /* As of that entry or slightly later; 0: the store has no history. */
+    raft_index compact_revision;
 };
 
-/* Reads the newest record of one key without waiting for a commit. Its value is appended to *value,
- * which out->value shows. ERR_NOT_FOUND (*as_of is set); ERR_NO_RESOURCES and ERR_CORRUPT
- * as for read transactions (below). Any thread. */
+/* Reads the newest record of one key, without waiting for a commit. The value is appended to
+ * *value, and out->value points to it. *as_of is set even on ERR_NOT_FOUND. ERR_NO_RESOURCES and
+ * ERR_CORRUPT are as for read transactions (below). Any thread may call it. */
 int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, struct kv_as_of *as_of);
-/* The same for the lease with that key (wire/record.h). */
+/* Works like kv_store_get, for the lease whose record has this key (wire/record.h). */
 int kv_store_get_lease(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
                        struct kv_as_of *as_of);
-/* Gives only *as_of of such a read. ERR_NO_RESOURCES, ERR_CORRUPT. */
+/* Sets *as_of as kv_store_get would, without reading a key. Returns 0, ERR_NO_RESOURCES or
+ * ERR_CORRUPT. */
 int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of);
-/* kv_store_get shows at least everything up to this entry. That is the last one applied, unless an
- * entry has changed many keys; then it and later ones are shown after kv_store_commit. */
+/* Returns an index up to which kv_store_get shows all changes. This is the last applied entry,
+ * unless an entry has changed many keys. That entry and later ones become visible after
+ * kv_store_commit. */
 raft_index kv_store_readable(const struct kv_store *s);
 
-/* While this is set, a commit, even one in progress, does not yield the disk to the log. Any
- * thread; it only sets a flag. */
+/* While the urgent flag is set, a commit, even one in progress, does not yield the disk to the log.
+ * Any thread may call this function, which only sets the flag. */
 void kv_store_set_urgent(struct kv_store *s, bool is_urgent);
 
-/* Grows while the applier works: with each record that it looks for, and each piece of a long flush
- * or of a snapshot. So it tells long work from a disk that hangs. Any thread. */
+/* Returns a progress counter, which increases with each record that the applier looks up, and with
+ * each piece of a long flush or of a snapshot. It distinguishes long work from a hung disk. Any
+ * thread may call it. */
 uint64_t kv_store_steps(const struct kv_store *s);
 
-/* Flushes; everything up to *synced is then durable. */
+/* Flushes the store, and sets *synced to the index up to which it is durable. */
 int kv_store_sync(struct kv_store *s, raft_index *synced);
 
-/* Whether the name of its file has another file than raftd put there. Any thread. */
+/* Returns whether the store's file was replaced by something other than raftd. Any thread may call
+ * it. */
 bool kv_store_is_replaced(struct kv_store *s);
 
 /* ---- snapshots (kv_dump.c; format: wire/dump.h) ---- */
 
-/* Writes a snapshot of the present state to `fresh`, and renames it to `path` once it is durable.
- * Any thread. Pauses often, because the log needs the disk, too. ERR_STOPPED: *cancel became true.
- * ERR_IO, ERR_CORRUPT. ERR_NO_SPACE sets out->size if the size is known. An error leaves no
- * file. */
+/* Writes a snapshot of the current state to `fresh`, and renames it to `path` once it is durable.
+ * Any thread may call it. It pauses often, because the log also needs the disk. Returns ERR_STOPPED
+ * if *cancel becomes true, and may return ERR_IO or ERR_CORRUPT. On ERR_NO_SPACE, it sets out->size
+ * if the size is known. An error leaves no file. */
 int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const char *path, const atomic_bool *cancel,
                   struct dump_id *out);
 /* Writes a backup, which is a snapshot without a restore in progress, to `file`, which must be
- * empty and open for writing; the caller keeps it. It is not synced. `auth` is the mode by this
- * member's options. */
+ * empty and open for writing; the caller keeps ownership. The file is not synced. `auth` is the
+ * authentication mode according to this member's options. */
 int kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scope, enum auth_mode auth,
                     struct dump_file *file, const atomic_bool *cancel, struct dump_id *out);
 /* Replaces the whole store by a snapshot, atomically: open read transactions keep their state, a
  * crash leaves the old store or the new one, and on return the new one is durable. The snapshot is
  * loaded into a shadow environment (env.h), which is swapped in once all of it was verified, so
- * after ERR_CORRUPT, ERR_FORMAT or ERR_INVALID (another cluster's) the old store is unchanged.
- * Needs little memory and disk space for both stores, and pauses like kv_store_dump. The old store
- * is not read; its quarantine (below) ends.
+ * after ERR_CORRUPT, ERR_FORMAT or ERR_INVALID (another cluster's snapshot) the old store is
+ * unchanged. Loading needs little memory, but needs disk space for both stores, and pauses like
+ * kv_store_dump. The old store is not read, and any quarantine ends.
  *
- * For the applier's thread, with nothing uncommitted. ERR_STOPPED: *cancel became true; other
- * errors as for kv_store_apply. */
+ * Only the applier may call it, with nothing uncommitted. Returns ERR_STOPPED if *cancel becomes
+ * true. The other errors are as for kv_store_apply. */
 int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const atomic_bool *cancel);
-/* Fills a new store with the records of a backup whose header was read, durably. Position, members
- * and metadata come from *as; its users are taken if as->metadata.auth is that of the backup.
- * After an error, which may be backup->err, the store stays empty. */
+/* Fills a new store durably with the records of a backup whose header has been read. The position,
+ * members and metadata come from *as. The backup's users are included if as->metadata.auth equals
+ * the backup's. After an error, which may be backup->err, the store stays empty. */
 int kv_store_restore(struct kv_store *s, struct reader *backup, const struct kv_position *as);
 
 /* Moves the store ahead to the position and members of *as, durably, as if it had been loaded from
  * a snapshot. Nothing may be uncommitted. Errors as for kv_store_apply. */
 int kv_store_move(struct kv_store *s, const struct kv_position *as);
-/* The same for the next entry, a COMMAND_BUMP: the position becomes that of command_bump_of, and
- * keys and history stay. *hash is that of the store afterwards. After an error call it again. */
+/* Applies the next entry, which must be a COMMAND_BUMP, durably like kv_store_move. The position
+ * becomes the index of command_bump_of, and the keys and the history are unchanged. Sets *hash to
+ * the store's new hash. After an error, call it again. */
 int kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash);
 
-/* Sleeps twice as long as the work took that began at `began` (ms), within limits, so that disk and
- * processor are free for others most of the time. `cancel` NULL: there are no others. */
+/* Sleeps twice as long as the work since `began` (ms) has taken, up to a limit, so that the disk
+ * and the processor are free for other work most of the time. A NULL `cancel` means that there is
+ * no other work, so it does not sleep. */
 void kv_dump_rest(uint64_t began, const atomic_bool *cancel);
 
 /* ---- quarantine (kv_quarantine.c): a store that differs from others, or is corrupt ---- */
 
-/* Notes on disk that the store may not be read, until a snapshot is loaded, also after a restart.
- * Any thread. If the note cannot be written (ERR_NO_SPACE, ERR_IO) the quarantine lasts until the
- * process ends. */
+/* Records in a marker file that the store must not be read until a snapshot is loaded, even after a
+ * restart. Any thread may call it. If the file cannot be written (ERR_NO_SPACE, ERR_IO), the
+ * quarantine lasts only until the process ends. */
 int kv_store_quarantine(struct kv_store *s, const char *reason);
-int kv_store_quarantine_closed(const char *path, const char *reason); /* the same by its path */
-/* Removes the note, for a store that is known to be valid; not during kv_store_quarantine or
- * _load. */
+/* Works like kv_store_quarantine, for the closed store at `path`. */
+int kv_store_quarantine_closed(const char *path, const char *reason);
+/* Removes the quarantine marker of a store that is known to be valid. Do not call it during
+ * kv_store_quarantine or kv_store_load. */
 int kv_store_end_quarantine(struct kv_store *s);
-/* For a store that kv_store_open calls ERR_CORRUPT: renames it, so that the next open makes an
- * empty one, quarantined for that reason. A call interrupted by a crash can be repeated. */
+/* Renames a store for which kv_store_open has returned ERR_CORRUPT, so that the next open creates
+ * an empty store that is quarantined with `reason`. A call interrupted by a crash can be
+ * repeated. */
 int kv_store_set_aside(const char *path, const char *reason, struct why *why);
-/* The reverse, for a store that was set aside, or would be, because an entry crashed the process.
- * It stays quarantined. 0 if there is no such store. */
+/* Reverses kv_store_set_aside for a store that was set aside, or would be, because an entry crashed
+ * the process. The store stays quarantined. Returns 0 if there is no such store. */
 int kv_store_take_back(const char *path, struct why *why);
 /* Checks the structure of all pages, unless the store uses more than max_bytes. If it returns
  * true, *page is invalid or unreadable. Call it before any other thread uses the store. */
 bool kv_store_find_corrupt_page(struct kv_store *s, uint64_t max_bytes, uint64_t *page);
-/* One step of the same check for a store of any size, on any thread. A pass begins with all zero,
- * and ends with ERR_NOT_FOUND, or with ERR_CORRUPT for pass->page. Other errors: retry later. */
+/* kv_store_scrub_pages performs one step of the check of kv_store_find_corrupt_page, for a store of
+ * any size and on any thread. A pass begins with a zeroed struct. It ends with ERR_NOT_FOUND, or
+ * with ERR_CORRUPT for pass->page. After any other error, retry later. */
 struct kv_page_pass {
     uint64_t offset, page;
 };
 int kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const atomic_bool *cancel);
-/* Verifies the records after the key *after (empty: from the first): at most `most`, and not many
- * more than `bytes`. Sets *after to the last one checked. ERR_NOT_FOUND: the end of the store.
- * ERR_CORRUPT: the record of *after, or a page, is corrupt (for a page *after is unchanged).
- * ERR_NO_RESOURCES: try later. Any thread. */
+/* Verifies the records after the key *after, or from the first key if *after is empty. It checks at
+ * most `most` records and not much more than `bytes`, and sets *after to the last key checked.
+ * Returns ERR_NOT_FOUND at the end of the store. ERR_CORRUPT means that the record *after is
+ * corrupt, or that a page is corrupt, in which case *after is unchanged. Retry later after
+ * ERR_NO_RESOURCES. Any thread may call it. */
 int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *looked);
-/* The same for the leases. */
+/* Verifies the leases, like kv_store_scrub. */
 int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned most, unsigned *looked);
-/* The same for all users, roles and rate limits at once, so it never returns 0. */
+/* Verifies all users, roles and rate limits, like kv_store_scrub but in one call. It therefore
+ * returns ERR_NOT_FOUND on success, and never 0. */
 int kv_store_scrub_auth(struct kv_store *s, unsigned *looked);
-/* The same for the rows of the history with their old records. A pass begins with all zero, and
- * ends with the revision that the store had then. After ERR_CORRUPT the corruption is in the
- * revision pass->corrupt or in the next one with changes; the next call goes on after the
- * former. */
+/* kv_store_scrub_history verifies the history rows and their old records, like kv_store_scrub. A
+ * pass begins with a zeroed struct, and ends at the revision that the store had at its start. After
+ * ERR_CORRUPT, the corruption is in the revision pass->corrupt or in the next revision with
+ * changes, and the next call continues after pass->corrupt. */
 struct kv_history_pass {
     struct history_place next;
     raft_index last, corrupt;
@@ -224,69 +245,78 @@ struct kv_stats {
     unsigned readers;        /* open read transactions */
 };
 int kv_store_stats(struct kv_store *s, struct kv_stats *out);
-/* Only bytes_used, with what is applied but not committed. Any thread. */
+/* Returns kv_stats.bytes_used, including applied but uncommitted changes. Any thread may call
+ * it. */
 uint64_t kv_store_used(const struct kv_store *s);
-/* The same for the history, which bytes_used leaves out, with the rows below its compact
- * revision. */
+/* Returns the bytes that the history uses, which kv_store_used excludes. They include uncommitted
+ * changes, and untrimmed rows below the compact revision. */
 uint64_t kv_store_history_used(const struct kv_store *s);
-uint64_t kv_store_max_size(const struct kv_store *s); /* only bytes_max */
-bool kv_store_has_client_data(struct kv_store *s);    /* whether it has any key, lease or user */
-/* The bytes that the store can still take; server/state/space.h makes the budget of them. */
+uint64_t kv_store_max_size(const struct kv_store *s); /* returns kv_stats.bytes_max */
+/* Returns whether the store has any key, lease or user. */
+bool kv_store_has_client_data(struct kv_store *s);
+/* The space that is left for the store, in bytes. server/state/space.h uses it to admit entries. */
 struct kv_space {
-    /* Bytes of pages that fit, in the store and twice on the disk, without the reserve for
-     * deletes and entries in flight. */
+    /* The space for writes: bytes of pages that fit within -max-db-size, and that fit twice on the
+     * disk. It excludes the reserve for deletes and entries in flight. */
     uint64_t for_set;
-    uint64_t on_disk;      /* the same if there were no -max-db-size */
-    uint64_t for_delete;   /* for log and store together, with the reserve and the ballast */
-    uint64_t for_all_sets; /* -max-db-size without that reserve */
-    uint64_t sets;         /* how many fit in one entry, wherever their keys are, without values */
-    uint64_t beside_data;  /* what -max-db-size leaves to the history */
-    uint64_t disk_left;    /* for other files, mainly the log, under quotas and limits on files */
-    uint64_t used;         /* kv_store_used at that time */
+    uint64_t on_disk; /* the value that `for_set` would have without -max-db-size */
+    /* The space for deletes, in log and store together, including the reserve and the ballast. */
+    uint64_t for_delete;
+    uint64_t for_all_sets; /* -max-db-size minus the reserve */
+    /* The number of writes that fit in one entry, wherever their keys are, ignoring values. */
+    uint64_t sets;
+    uint64_t beside_data; /* the part of -max-db-size that is left for the history */
+    /* The space for other files, mainly the log, within quotas and file size limits. */
+    uint64_t disk_left;
+    uint64_t used; /* kv_store_used at the time of the measurement */
     /* The open transaction takes much of the space that is left, and should be committed. Only a
-     * commit shows how much that is, and lets later ones use the pages that were freed. */
+     * commit shows how much it really takes, and lets later transactions use the pages that were
+     * freed. */
     bool txn_is_large;
     /* The disk is full and the ballast spent, so even a deletion might not be applied. */
     bool lacks_ballast;
     bool keeps_free_pages; /* the file system cannot punch holes */
 };
 struct ballast;
-/* Before other threads use s. The ballast must live as long as s. */
+/* Sets the ballast, which must outlive `s`. Call it before other threads use `s`. */
 void kv_store_use_ballast(struct kv_store *s, struct ballast *b);
-/* To be asked before a command is proposed. Any thread; may ask the file system. */
+/* Returns the remaining space. Call it before proposing a command. Any thread may call it, and it
+ * may query the file system. */
 struct kv_space kv_store_space(struct kv_store *s);
-/* The same, but it first refills the ballast, and measures disk and file as a commit does. */
+/* Works like kv_store_space, but first refills the ballast, and measures the disk and the file as a
+ * commit does. */
 struct kv_space kv_store_look_at_space(struct kv_store *s);
 
 /* ---- read transactions: the store as of one commit ---- */
 struct kv_read_txn;
-/* ERR_NO_RESOURCES: too many open. */
+/* Opens a read transaction. Returns ERR_NO_RESOURCES if too many are open. */
 int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out);
-void kv_read_txn_close(struct kv_read_txn *t); /* NULL is fine */
+void kv_read_txn_close(struct kv_read_txn *t); /* `t` may be NULL */
 raft_index kv_read_txn_applied(const struct kv_read_txn *t);
 raft_index kv_read_txn_store_revision(const struct kv_read_txn *t);
 const struct metadata *kv_read_txn_metadata(const struct kv_read_txn *t); /* see kv_history.h */
-/* The sum of the hashes of all records. */
+/* Returns the sum of the hashes of all records. */
 uint64_t kv_read_txn_records_hash(const struct kv_read_txn *t);
-/* Reads one key; its value is valid until kv_read_txn_close. ERR_NOT_FOUND; ERR_CORRUPT: the record
- * is corrupt. */
+/* Reads one key, whose value is valid until kv_read_txn_close. Returns ERR_NOT_FOUND if the key is
+ * absent, and ERR_CORRUPT if its record is corrupt. */
 int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out);
 /* kv_read_txn_seek goes to the first key >= from, or > from if `after`. kv_read_txn_next then
- * returns key after key in the order of memcmp; ERR_NOT_FOUND at the end. ERR_CORRUPT as above: the
- * key is set, and the next call continues after it. A record's key is valid only until the next
- * seek or next, or transaction that runs. */
+ * returns the keys in memcmp order, and ERR_NOT_FOUND at the end. For a corrupt record it returns
+ * ERR_CORRUPT and sets out->key, and the next call continues after that key. A record's key is
+ * valid only until the next seek, next or kv_read_txn_run. */
 int kv_read_txn_seek(struct kv_read_txn *t, struct view from, bool after);
 int kv_read_txn_next(struct kv_read_txn *t, struct record *out);
-/* Reads the lease with that key (wire/record.h), or the first one after it; empty: the first of
- * all. Errors as above. */
+/* These functions read the lease with this key (wire/record.h), or the first lease after `after`.
+ * An empty `after` finds the first of all leases. The errors are as for kv_read_txn_next. */
 int kv_read_txn_get_lease(struct kv_read_txn *t, struct view key, struct record *out);
 int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct record *out);
-/* The first key with a time to live that is not less than `from`; errors as above.
- * Its key is valid until the next call. */
+/* Finds the first key from `from` on that has a TTL. The errors are as for kv_read_txn_next.
+ * out->key is valid until the next call. */
 int kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record *out);
-/* A walk over the index of leases, which reads no record. First come the keys with a time to live
- * of their own, as of the lease 0, and then those of each lease, from KV_FIRST_LEASE on. The seek
- * finds the first that is not less. Errors as above; a key is valid until the next call. */
+/* The following functions scan the lease index without reading records. The keys with their own TTL
+ * come first, under the lease id 0, followed by the keys of each lease, from KV_FIRST_LEASE on. The
+ * seek finds the first item that is not less than `from`. The errors are as for kv_read_txn_next. A
+ * key is valid until the next call. */
 #define KV_FIRST_LEASE (UINT64_C(1) << 56) /* ids are in the order of their little-endian bytes */
 struct leased_key {
     uint64_t lease;
@@ -295,11 +325,12 @@ struct leased_key {
 int kv_read_txn_seek_leased(struct kv_read_txn *t, struct leased_key from, struct leased_key *out);
 int kv_read_txn_next_leased(struct kv_read_txn *t, struct leased_key *out);
 
-/* Runs a client's transaction that only reads (kv_txn_read). Each record costs its
- * size and a little more. ERR_TIMEOUT: the budget allows no more. */
+/* Runs a client's read-only transaction (kv_txn_read). Each record costs the budget slightly more
+ * than its size. Returns ERR_TIMEOUT if the budget is exhausted. */
 int kv_read_txn_run(struct kv_read_txn *t, struct view steps, struct budget *budget, struct bytes *output,
                     struct command_result *result);
-/* The same for one READ, without values, of all keys that have this lease (not 0). */
+/* Works like kv_read_txn_run, for a single READ, without values, of all keys that are attached to
+ * `lease`, which must not be 0. */
 int kv_read_txn_leased(struct kv_read_txn *t, uint64_t lease, struct budget *budget, struct bytes *output,
                        struct command_result *result);
 

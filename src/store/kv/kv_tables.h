@@ -1,8 +1,7 @@
-/* kv_tables.h -- the records as a command sees them (kv_command.h).
+/* kv_tables.h -- the interface through which a command (kv_command.h) accesses records.
  *
- * There are four kinds of tables: the store's open transaction (kv_write_txn.c), a read
- * transaction (kv_read_txn.c), the recent changes during a commit (kv_decide.c), and the
- * simulator's memory. */
+ * It has four implementations: the store's open transaction (kv_write_txn.c), a read transaction
+ * (kv_read_txn.c), the recent changes during a commit (kv_decide.c), and the simulator's memory. */
 #ifndef STORE_KV_KV_TABLES_H
 #define STORE_KV_KV_TABLES_H
 
@@ -17,46 +16,49 @@
 #include "wire/record.h"
 
 /* Flags of `find`. */
-#define KV_FIND_FROM     1u /* the first record whose key is not less */
-#define KV_FIND_VERIFIED 2u /* a decision depends on it: ERR_CORRUPT if it is corrupt */
-#define KV_FIND_NEXT     4u /* a hint with FROM: it follows the one that was found last */
-#define KV_FIND_LEASE    8u /* among the leases; without it, among the keys of clients */
-/* In a read transaction, in the place of FROM: the last record whose key is less; of all, if the
- * key is empty. NEXT then says that it precedes the one that was found last. */
+#define KV_FIND_FROM 1u /* find the first record whose key is >= `key` */
+/* Verify the record, because a decision depends on it; may return ERR_CORRUPT. */
+#define KV_FIND_VERIFIED 2u
+#define KV_FIND_NEXT     4u /* a hint with FROM: the record directly follows the last one found */
+#define KV_FIND_LEASE    8u /* search the leases instead of the clients' keys */
+/* Replaces FROM, only in a read transaction: find the last record whose key is less than `key`, or
+ * the last of all if `key` is empty. NEXT then means that the record directly precedes the last one
+ * found. */
 #define KV_FIND_BEFORE 16u
-/* Hints with FROM, BEFORE or LEASE, in the place of VERIFIED: the caller needs only the key, or all
- * but the bytes of the value. Without them a read transaction verifies each record. */
+/* Hints for use with FROM, BEFORE or LEASE, instead of VERIFIED. With KEY the caller needs only the
+ * key, and with HEAD everything except the bytes of the value. Without these hints, a read
+ * transaction verifies each record. */
 #define KV_FIND_KEY  32u
 #define KV_FIND_HEAD 64u
 
 enum row_side {
-    ROW_FROM,  /* the first row whose place is not less */
-    ROW_BEFORE /* the last one whose place is less */
+    ROW_FROM,  /* the first row at or after the given position */
+    ROW_BEFORE /* the last row before the given position */
 };
 
 /* The rows of the history (wire/history.h), which may include some below the compact revision. A
- * row's views are valid until the next `find` or `append`. To go from a row to its neighbour is
- * fast. */
+ * row's views are valid until the next `find` or `append`. Moving to an adjacent row is fast. */
 struct kv_rows {
     void *context;
     int (*find)(void *context, struct history_place place, enum row_side side, struct history_row *out);
-    /* Replaces the content of *buffer by the old record of a row with this key. */
+    /* Reads the old record of a row with this key into *buffer, replacing its content. */
     int (*read_old)(void *context, struct view key, struct history_old old, struct bytes *buffer, struct record *out);
-    /* Adds the row for the next `write`, with the record of the last `find` (all zero: none). It
-     * needs of row->old only the revision. NULL in tables that are only read. */
+    /* Adds the row for the next `write`. `old` is the record of the last `find`, or all zeros if
+     * there was none. In row->old, only the revision has to be set. This callback is NULL in
+     * read-only tables. */
     int (*append)(void *context, const struct history_row *row, const struct record *old);
-    /* Until this call `find` may miss appended rows. It ends the validity of all views, also those
-     * of the records. NULL: it misses none. */
+    /* Makes appended rows visible to `find`, which may miss them until then. It invalidates all
+     * views, including those of records. This callback is NULL if `find` never misses rows. */
     int (*flush)(void *context);
 };
 
-/* An entry calls this before it reads rows. */
+/* Makes all appended rows visible. Call it before reading rows while applying an entry. */
 static inline int kv_rows_settle(const struct kv_rows *rows)
 {
     return rows->flush != NULL ? rows->flush(rows->context) : 0;
 }
 
-/* One step of a walk: finds the row from *next on, which moves on to the place after that row. */
+/* Reads the first row at or after *next, and advances *next past that row. */
 static inline int kv_rows_take(const struct kv_rows *rows, struct history_place *next, struct history_row *out)
 {
     int err = rows->find(rows->context, *next, ROW_FROM, out);
@@ -66,7 +68,7 @@ static inline int kv_rows_take(const struct kv_rows *rows, struct history_place 
     return err;
 }
 
-/* As `read_old`, but for a row without an old record *out is all zero. */
+/* Works like `read_old`, but sets *out to all zeros for a row without an old record. */
 static inline int kv_rows_old(const struct kv_rows *rows, struct view key, struct history_old old, struct bytes *buffer,
                               struct record *out)
 {
@@ -74,34 +76,36 @@ static inline int kv_rows_old(const struct kv_rows *rows, struct view key, struc
     return old.revision != 0 ? rows->read_old(rows->context, key, old, buffer, out) : 0;
 }
 
-/* The records of users, roles and rate limits (wire/auth/auth.h). */
+/* struct kv_auth_table accesses the records of users, roles and rate limits (wire/auth.h). */
 #define KV_AUTH_AFTER 1u /* a flag of `find`: the first record whose key is greater */
 struct kv_auth_table {
     void *context;
-    /* ERR_NOT_FOUND; ERR_CORRUPT if it is corrupt. Its views are valid until the next call. */
+    /* Looks up a record, whose views are valid until the next call. Returns ERR_NOT_FOUND if it is
+     * absent, and ERR_CORRUPT if it is corrupt. */
     int (*find)(void *context, struct view key, unsigned flags, struct record *out);
-    /* A record with the revision 0 deletes the one with its key, which must exist. */
+    /* Writes a record. A revision of 0 deletes the record with that key, which must exist. */
     int (*write)(void *context, const struct record *r);
 };
 
-/* Views that the functions return are valid until the next call, whatever `rows` does meanwhile,
- * and the other way round. All that find something may return ERR_NOT_FOUND. */
+/* Views that these callbacks return are valid until the next call of one of them. Calls to `rows`
+ * do not invalidate those views, and vice versa. Every lookup may return ERR_NOT_FOUND. */
 struct kv_tables {
     void *context;
     int (*find)(void *context, struct view key, unsigned flags, struct record *out);
-    /* The least key that has this lease. NULL in tables on which no lease is revoked. */
+    /* Finds the first key that is attached to `lease`. NULL in tables that never revoke a lease. */
     int (*find_leased)(void *context, uint64_t lease, struct view *key);
-    /* Changes the key that the last `find` was for, or has found. NULL: changes are only listed, so
-     * `find` does not show them. */
+    /* Changes the key that the last `find` has searched for or found. If this callback is NULL,
+     * changes go only to the change list, and `find` does not see them. */
     int (*write)(void *context, const struct key_change *change);
-    /* Replaces the record of the last `find` by one that differs in started_ms alone. NULL with
-     * `write`. */
+    /* Replaces the record of the last `find` with one that differs only in started_ms. This
+     * callback is NULL if `write` is. */
     int (*renew)(void *context, const struct record *r);
     struct kv_rows rows;       /* all zero: these tables have no history */
     struct kv_auth_table auth; /* all zero: no COMMAND_AUTH is applied to them */
 };
 
-/* Finds the record that follows the one found last, which has that key. `flags` include FROM. */
+/* Finds the record after `key`, which must be the key that was found last. `flags` must include
+ * KV_FIND_FROM. */
 static inline int kv_tables_find_after(const struct kv_tables *tables, struct view key, unsigned flags,
                                        struct record *out)
 {
@@ -109,13 +113,14 @@ static inline int kv_tables_find_after(const struct kv_tables *tables, struct vi
 
     if (key.size >= sizeof after)
         return ERR_CORRUPT;
-    /* The least key that is greater than another is that one with a byte 0 at its end. */
+    /* The smallest key greater than `key` is `key` followed by a zero byte. */
     memcpy(after, key.data, key.size);
     after[key.size] = 0;
     return tables->find(tables->context, view_of(after, key.size + 1), flags | KV_FIND_NEXT, out);
 }
 
-/* The tables of a read transaction, which spend the budget (NULL: none) until the next call. */
+/* Returns the tables of a read transaction. Until the next call of this function, they charge their
+ * work to `budget`, unless it is NULL. */
 struct budget;
 struct kv_read_txn;
 const struct kv_tables *kv_read_txn_tables(struct kv_read_txn *t, struct budget *budget);

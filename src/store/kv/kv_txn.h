@@ -9,14 +9,15 @@
 
 struct kv_applying;
 
-/* Runs the steps of an entry, and appends their output to a->output, whole or not at all. The
- * outcome in a->result must be COMMAND_DONE, and stays so unless a comparison that runs fails, or a
- * step lacks something. Errors are those of the tables; ERR_CORRUPT: the steps do not decode;
- * ERR_INVALID: a READ needs a change or a past that the tables do not show. */
+/* Runs the steps of an entry, and appends their output to a->output, completely or not at all. The
+ * outcome in a->result must be COMMAND_DONE on entry. It changes only if an executed comparison
+ * fails, or if a step needs a key, lease or revision that does not exist. Returns the tables'
+ * errors, ERR_CORRUPT if the steps cannot be decoded, or ERR_INVALID if a READ needs a change or a
+ * past revision that these tables cannot show. */
 int kv_txn_apply(struct kv_applying *a, struct view steps);
 
-/* The same for steps without PUT and DELETE, which need no entry, on tables of a store that has
- * this metadata. Sets all of *result. */
+/* Works like kv_txn_apply, for steps without PUT and DELETE, which need no entry. `metadata` is
+ * that of the store to which the tables belong. Sets all fields of *result. */
 int kv_txn_read(const struct kv_tables *tables, struct view steps, const struct metadata *metadata,
                 struct bytes *output, struct command_result *result);
 

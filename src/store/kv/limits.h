@@ -72,9 +72,9 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
 
 /* Memory for the changes of the open transaction and all changes decided in the meantime. */
 #define KV_RECENT_BYTES_MAX (6u << 20)
-/* Keys per entry. More would keep readers waiting for the lock. */
+/* Keys per entry in kv_recent.h. More would keep readers waiting for the lock. */
 #define KV_RECENT_ENTRY_KEYS_MAX 1024u
-/* Hash buckets: as many as the small items that fit. */
+/* Hash buckets in kv_recent.h: as many as the small items that fit in its memory. */
 #define KV_RECENT_BUCKETS 16384u
 /* Initial capacity of a change list for each entry, so that the list of small writes is not copied
  * as it grows. changes_finish frees the unused part. */
@@ -104,10 +104,11 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
 
 /* ---- reading past revisions ---- */
 
-/* Memory for former keys. The first walk takes little, since most readers want only a page. */
+/* Memory for the keys that have changed since the revision being read (kv_past.h). The first scan
+ * uses little, since most readers want only a page. */
 #define KV_PAST_FIRST_WALK_BYTES (512u << 10)
 #define KV_PAST_LATER_WALK_BYTES (16u << 20)
-/* Memory for former keys, and the buffer size, that a range cursor keeps between parts. */
+/* Memory for changed keys, and the buffer size, that a range cursor keeps between parts. */
 #define KV_PAST_SMALL_BYTES       (2u << 20)
 #define KV_PAST_BUFFER_KEPT_BYTES (64u << 10)
 

@@ -1,38 +1,40 @@
-/* env.h -- one LMDB environment: making, opening, reading and writing it, and what its errors mean.
- * Private to store/. env_open.c makes and opens it, env.c has its transactions, env_space.c its
- * disk space, env_spill.c and env_split.c make each valid change succeed, and env_shadow.c replaces
- * it as a whole.
+/* env.h -- creates, opens, reads and writes one LMDB environment, and translates its errors.
+ * Private to store/. env_open.c creates and opens the environment, env.c runs transactions,
+ * env_space.c manages disk space, env_spill.c and env_split.c make every valid change succeed, and
+ * env_shadow.c replaces the whole environment.
  *
  * Properties of LMDB 0.9.24 (measured) that this module deals with:
- *  - The size of the memory map is fixed at open: mdb_env_set_mapsize under a reader or after a
- *    failure ends in a crash. Without MDB_WRITEMAP the map costs address space only.
- *  - LMDB never syncs a directory, and a crash while it makes its file may leave one that it cannot
- *    open. So an environment is made under another name, synced, and renamed.
- *  - LMDB lets two processes open one directory; datadir.h's lock prevents that. No one may open
- *    and close lock.mdb while the environment is open: that would drop LMDB's fcntl locks.
- *  - A value of several pages needs adjacent pages. LMDB moves none and the file never shrinks, so
- *    it grows beyond its content. Pages freed since the oldest reader began are not reused either.
- *  - LMDB turns a short write into EIO. It sees none, because of whole_write.c.
- *  - After a failed write of the meta page the environment is unusable (MDB_PANIC) until the
- *    process ends.
- *  - Readers see a commit a moment before they get the handles of the tables that it has made. A
- *    reader that began in between could never open these, so env_read_begin begins it again.
+ * - The size of the memory map is fixed at open: mdb_env_set_mapsize crashes if a reader is open or
+ *   after a failure. Without MDB_WRITEMAP the map costs only address space.
+ * - LMDB never syncs a directory, and a crash while it creates its file may leave one that it
+ *   cannot open. So an environment is created under another name, synced, and renamed.
+ * - LMDB lets two processes open one directory; datadir.h's lock prevents that. No one may open
+ *   and close lock.mdb while the environment is open: that would drop LMDB's fcntl locks.
+ * - A multi-page value needs adjacent pages. LMDB never moves pages or shrinks its file, so the
+ *   file grows beyond its content. Pages freed since the oldest reader began are not reused either.
+ * - LMDB turns a short write into EIO. whole_write.c ensures that it never sees one.
+ * - After a failed write of the meta page the environment is unusable (MDB_PANIC) until the
+ *   process ends.
+ * - Readers see a commit shortly before they get the handles of the tables that it has created. A
+ *   reader that began in between could never open those tables, so env_read_begin restarts it.
  *
- * The errors that LMDB has for valid data, and why a write does not end in them:
- *    MDB_PAGE_FULL     env_split.c. It needs 32 rows in a page, which the unnamed database never
- *                      has, and a row that is not the last, which the log never writes.
- *    MDB_TXN_FULL      too many changed pages in memory: env_spill.c
- *    MDB_MAP_FULL      the map is many times the limit of the store (kv_store.c)
- *    MDB_BAD_VALSIZE   key_table.c cuts long keys, no key is empty, and values are far below 4 GB
- *    MDB_CURSOR_FULL   a tree of 32 levels, which has two thousand million leaves at the least
- *    MDB_READERS_FULL, MDB_DBS_FULL   readers and tables are counted when the environment opens
+ * The errors that LMDB can return for valid data, and why a write never fails with them:
+ *   MDB_PAGE_FULL    env_split.c handles it. It occurs only with 32 rows in a page, which the
+ *                    unnamed database never has, and for a row that is not the last, which the log
+ *                    never writes.
+ *   MDB_TXN_FULL     env_spill.c limits the number of dirty pages in memory.
+ *   MDB_MAP_FULL     The map is many times the store's size limit (kv_store.c).
+ *   MDB_BAD_VALSIZE  key_table.c splits long keys, no key is empty, and values are far below 4 GB.
+ *   MDB_CURSOR_FULL  It needs a tree of 32 levels, which has at least two thousand million leaves.
+ *   MDB_READERS_FULL, MDB_DBS_FULL  Readers and tables are counted when the environment opens.
  *
- * raftd's own records are in the unnamed database, beside LMDB's records of the named ones: every
- * commit rewrites that page anyway. All integers in them are little-endian; only keys of
- * MDB_INTEGERKEY tables are in the machine's byte order, like LMDB's own pages.
+ * raftd's own records are in the unnamed database, next to LMDB's records of the named databases,
+ * because every commit rewrites that page anyway. All integers in raftd's records are
+ * little-endian. Only the keys of MDB_INTEGERKEY tables are in the machine's byte order, like
+ * LMDB's own pages.
  *
- * Threads: one thread writes; any may read. The list of readers has a leaf lock: nothing is locked
- * or waited for while it is held (log_store.c has the other locks of store/). */
+ * One thread writes, and any thread may read. The list of readers has a leaf lock: nothing is
+ * locked or waited for while it is held. store/README lists the other locks. */
 #ifndef STORE_LMDB_ENV_H
 #define STORE_LMDB_ENV_H
 
@@ -46,230 +48,257 @@
 #include "store/lmdb/guard.h"
 #include "store/lmdb/limits.h"
 
-#define ENV_FREE_PAGES ENV_TABLES_MAX /* as a table: LMDB's list of free pages */
+#define ENV_FREE_PAGES ENV_TABLES_MAX /* the table number of LMDB's free list */
 #define ENV_DATA       "/data.mdb"
 #define ENV_SHADOW     ".next" /* the suffix of a shadow's directory, which a crash may leave */
 
 struct env_table {
     const char *name;
-    unsigned flags; /* of mdb_dbi_open */
-    uint64_t since; /* the first format that has it; later ones come last */
+    unsigned flags; /* flags for mdb_dbi_open */
+    uint64_t since; /* the first format that has this table; newer tables must be listed last */
 };
 
 struct env_options {
-    const char *kind;          /* 8 characters: the kind of content, written into the environment */
-    uint64_t format;           /* of a new environment */
-    uint64_t oldest, newest;   /* the formats that this version reads */
-    uint64_t map_size;         /* bytes of address space, rounded up to pages */
-    uint64_t map_least;        /* if so much cannot be reserved; 0: map_size or nothing */
-    uint64_t headroom;         /* at least this much beyond the present size of the file */
-    unsigned flags;            /* of mdb_env_open, besides MDB_NOTLS; MDB_RDONLY makes no file */
-    unsigned readers;          /* how many env_readers there may be at once */
-    struct guarded_file guard; /* its note, text and advice */
-    /* All names for env_meta_put, and then NULL. env_open treats any other name as corruption, so
-     * a new record needs a new format. NULL: names are not checked. */
+    const char *kind;        /* 8 characters: the kind of content, written into the environment */
+    uint64_t format;         /* the format of a new environment */
+    uint64_t oldest, newest; /* the formats that this version reads */
+    uint64_t map_size;       /* bytes of address space, rounded up to pages */
+    /* The smallest acceptable map, if map_size cannot be reserved; 0: only map_size. */
+    uint64_t map_least;
+    /* The map extends at least this far beyond the file's current size. */
+    uint64_t headroom;
+    /* Flags for mdb_env_open, in addition to MDB_NOTLS; with MDB_RDONLY no file is created. */
+    unsigned flags;
+    unsigned readers;          /* the maximum number of open env_readers */
+    struct guarded_file guard; /* the caller sets `note`, `text` and `advice` */
+    /* A NULL-terminated list of all names for env_meta_put. env_open treats any other name as
+     * corruption, so a new record needs a new format. If the list is NULL, names are not
+     * checked. */
     const char *const *records;
     unsigned table_count;
     struct env_table tables[ENV_TABLES_MAX];
 };
 
-/* A read transaction. LMDB's part of it is kept and renewed, so that a read allocates nothing but a
+/* A read transaction. Its LMDB transaction is kept and renewed, so that a read allocates only a
  * cursor. */
 struct env_reader {
     MDB_txn *txn;
-    MDB_cursor *cursor;    /* env_reader_cursor */
-    unsigned id;           /* 0 .. readers - 1: its place in env.readers */
-    struct env_file *file; /* NULL: it is not open */
-    /* It reads the state of this transaction or of a later one. The lock of `idle` guards it. */
+    MDB_cursor *cursor;    /* see env_reader_cursor */
+    unsigned id;           /* its index in env.readers */
+    struct env_file *file; /* NULL: the reader is not open */
+    /* The reader sees the state of this LMDB transaction or of a later one. Guarded by env.lock. */
     uint64_t since;
-    /* It changes unless the reader shows the very same as the last time that it was open. Never
-     * 0. */
+    /* Changes whenever the reader may see a different state than the last time that it was open. It
+     * is never 0. */
     uint64_t state_number;
     struct env_reader *next;
 };
 
-/* One open file of an environment. env_swap replaces it; readers that began in it keep it open. */
+/* One open file of an environment. After env_swap has replaced it, the readers that began in it
+ * keep it open. */
 struct env_file {
     MDB_env *mdb;
-    int fd;                    /* LMDB's own */
-    int sync_fd;               /* env_sync's: each descriptor gets a write error once; -1: none */
-    struct guarded_file guard; /* finds it by its addresses */
-    uint64_t page_header;      /* bytes of a page that the layout of its values leaves to LMDB */
-    atomic_ullong end;         /* the file has at least so many bytes */
-    atomic_uint users;         /* the environment, readers and syncs; the last one closes it */
+    int fd; /* LMDB's own descriptor */
+    /* A separate descriptor for env_sync, or -1. The kernel reports a write error once for each
+     * descriptor. */
+    int sync_fd;
+    struct guarded_file guard; /* lets guard.c identify the file by a faulting address */
+    /* The page header size that the layout of the file's values assumes. */
+    uint64_t page_header;
+    atomic_ullong end; /* a lower bound for the file's size */
+    /* A reference count: the environment, readers and syncs; the last one closes the file. */
+    atomic_uint users;
 };
 
-/* The precautions of the writer after failed splits (env_split.c). */
+/* The writer's precautions after failed page splits (env_split.c). */
 struct env_splits {
-    uint64_t trials_begin, trials_end; /* the changes with these numbers are tried first */
-    unsigned failed_commits;           /* in a row */
+    /* Changes with numbers in this range are first tried in a nested transaction. */
+    uint64_t trials_begin, trials_end;
+    unsigned failed_commits; /* consecutive failures */
 };
 
-/* Only the files env*.c change it. */
+/* An open environment. Only the files env*.c modify it. */
 struct env {
-    /* changed by the writer, under the lock; so the writer reads it without */
+    /* The writer changes this field under the lock, and may therefore read it without the lock. */
     struct env_file *file;
     char *path;
-    struct env_options options; /* their guard finds it by the threads that work on it */
-    uint64_t format;            /* of the file when it was opened */
-    /* env_swap changes it if the previous file came from a host with another page size */
+    /* options.guard identifies the environment in the threads that work on it (env_work_begin). */
+    struct env_options options;
+    uint64_t format; /* the file's format when it was opened */
+    /* env_swap changes the page size if the previous file came from a host with a different one. */
     _Atomic uint64_t page_size;
-    /* bytes of the file that are allocated and written, maybe with zeros; writer only */
+    /* Bytes of the file that are allocated and written, possibly with zeros. Writer only. */
     uint64_t ready;
-    /* where env_trim continues: a record of free pages, and the position in it; 0: at the start;
-     * writer only */
+    /* Where env_trim continues: a record of the free list, and the position within that record. 0
+     * means the start. Writer only. */
     size_t trim_next, trim_at;
     atomic_bool no_holes;    /* the file system cannot punch holes */
-    struct ballast *ballast; /* for its write transactions; NULL: none */
-    /* the file could not grow at the last attempt: a quota, or a full disk */
+    struct ballast *ballast; /* the ballast for write transactions; NULL: none */
+    /* The last attempt to extend the file failed, because of a quota or a full disk. */
     atomic_bool cannot_grow;
     atomic_uint moves; /* odd during env_swap */
-    /* odd from env_put_format to the end of its transaction, whose id is `format_txn` */
+    /* `format_changes` is odd from env_put_format to the end of its transaction, whose id is
+     * `format_txn`. */
     atomic_uint format_changes;
     atomic_size_t format_txn;
-    /* the permanent error of a failed write: ERR_IO or ERR_CORRUPT; 0: none */
+    /* The permanent error of a failed write, ERR_IO or ERR_CORRUPT, or 0 if there is none. */
     atomic_int failed;
 
-    /* Writer only. A change is a call of env_put or env_delete. They are numbered through all
-     * transactions, so a change that is repeated has the same number again. */
+    /* Writer only. A change is a call of env_put or env_delete. Changes are numbered consecutively
+     * across committed transactions, so a repeated change gets the same number again. */
     uint64_t committed_changes;
     struct {
         uint64_t changes;
-        uint64_t long_bytes; /* of the values of several pages that it has in memory */
-        bool spilled_long;   /* it has written such values out */
+        uint64_t long_bytes; /* bytes of multi-page values in memory */
+        bool spilled_long;   /* multi-page values have been spilled */
     } writing;               /* the open write transaction */
     struct env_splits splits;
 
-    pthread_mutex_t lock; /* a leaf: guards the readers below */
+    pthread_mutex_t lock; /* a leaf lock that guards the readers below */
     struct env_reader *idle;
-    atomic_uint open; /* readers; may be read without the lock */
+    atomic_uint open; /* the number of open readers; may be read without the lock */
     struct env_reader readers[];
 };
 
-/* Opens or makes the environment (MDB_RDONLY: ERR_NOT_FOUND). ERR_FORMAT: another kind, a newer
- * format, or the other line of LMDB. ERR_NO_RESOURCES: address space. ERR_CORRUPT, ERR_NO_SPACE,
- * ERR_PERMISSION, ERR_IO. *why is filled. */
+/* Opens the environment. A missing one is created, except that with MDB_RDONLY the result is
+ * ERR_NOT_FOUND. Returns ERR_FORMAT for another kind of content, a newer format, or a file from the
+ * other LMDB release series, and ERR_NO_RESOURCES for a lack of address space. The other errors are
+ * ERR_CORRUPT, ERR_NO_SPACE, ERR_PERMISSION and ERR_IO. Every error sets *why. */
 int env_open(const char *path, const struct env_options *options, struct env **out, struct why *why);
 /* Checks that LMDB can safely modify every page. It reads most of the file, which must not change
- * meanwhile. 0, ERR_CORRUPT or the error of a read; always 0 with LMDB 1.0. */
+ * meanwhile. Returns 0, ERR_CORRUPT or a read error. With LMDB 1.0 it always returns 0. */
 int env_check_pages(struct env *e, struct why *why);
-/* The same in a short read transaction, on any thread, while the file changes. It checks all branch
- * pages and the free list, but only those leaves of the tables that begin in the range.
- * ERR_AGAIN (a concurrent commit, or cancelled) and ERR_NO_RESOURCES: retry later. */
+/* env_check_page_range checks pages like env_check_pages, but in a short read transaction, on any
+ * thread, and while the file changes. It checks all branch pages and the free list, but only the
+ * leaf pages that begin in the range. Retry later after ERR_NO_RESOURCES, and after ERR_AGAIN,
+ * which means a concurrent commit or a cancellation. */
 struct env_page_check {
     uint64_t begin, end;       /* offsets in the file */
     const atomic_bool *cancel; /* may be NULL */
 };
 int env_check_page_range(struct env *e, const struct env_page_check *check, uint64_t *failed_page);
-void env_close(struct env *e); /* NULL is fine; no reader may be open */
-/* This thread reads pages of e between the two calls, so a signal there is caused by the file
- * (guard.h). They do not nest: the first env_work_end ends the work. */
+void env_close(struct env *e); /* `e` may be NULL; no reader may be open */
+/* These two calls enclose code in which this thread reads pages of `e`, so that a signal there is
+ * attributed to the file (guard.h). They do not nest: the first env_work_end ends the section. */
 void env_work_begin(struct env *e);
 void env_work_end(struct env *e);
-/* Whether `size` bytes from `data` on are within the file that r reads. In a corrupt page LMDB may
- * find lengths that lead beyond it. */
+/* Returns whether the `size` bytes at `data` lie within the file that `r` reads. A corrupt page may
+ * give LMDB lengths that extend beyond the file. */
 bool env_holds(struct env_reader *r, const void *data, size_t size);
-/* Removes a closed environment; 0 if there is none. An interrupted removal can be repeated. */
+/* Removes a closed environment, and returns 0 if there is none. An interrupted removal can be
+ * repeated. */
 int env_remove(const char *path);
 
-/* Raises the format and makes its tables, if the transaction commits. */
+/* Raises the format and creates the new format's tables. This takes effect if `txn` commits. */
 int env_put_format(struct env *e, MDB_txn *txn, uint64_t format);
-/* The format as of that transaction. ERR_CORRUPT. */
+/* Reads the format as of the transaction `txn`. It may return ERR_CORRUPT. */
 int env_get_format(struct env *e, MDB_txn *txn, unsigned *out);
 
 MDB_dbi env_table(const struct env *e, unsigned which);
-MDB_val env_val(struct view v); /* LMDB does not write through it, though its type is not const */
+/* Converts a view. LMDB does not write through the result, although its type is not const. */
+MDB_val env_val(struct view v);
 
-/* Translates an LMDB or errno code. ERR_IO and ERR_CORRUPT of a write are permanent
- * (env_write_begin). */
+/* Converts an LMDB or errno code to an enum err. For a write, ERR_IO and ERR_CORRUPT are permanent
+ * (see env_write_begin). */
 int env_error(struct env *e, int rc);
-/* LMDB's or the system's own words for `err`, if that is what env_error has returned last in this
- * thread; else err_text. */
+/* Returns LMDB's or the system's own message for `err`, if `err` is the last result of env_error in
+ * this thread. Otherwise it returns err_text(err). */
 const char *env_error_text(int err);
 
 /* Begins a write transaction. After a write that ended in ERR_IO or ERR_CORRUPT every call returns
- * that, because the state on the disk is unknown. */
+ * that error, because the state on the disk is unknown. */
 int env_write_begin(struct env *e, MDB_txn **out);
 /* Commits if err is 0, else aborts. After ERR_AGAIN the writer repeats the transaction. */
 int env_write_end(struct env *e, MDB_txn *txn, int err);
-/* Both, around `write`, which may thus be called more than once. Never ERR_AGAIN. */
+/* env_write calls `write` between env_write_begin and env_write_end. It repeats the transaction
+ * instead of returning ERR_AGAIN, so `write` may be called more than once. */
 typedef int env_writer(void *context, MDB_txn *txn);
 int env_write(struct env *e, env_writer *write, void *context);
 
-/* As mdb_cursor_put and mdb_cursor_del, in little memory however large the transaction gets. They
- * return a code for env_error, which may mean ERR_AGAIN. Afterwards the cursor must seek.
- * Views of all tables end with the call, so `key` and `value` must not be such views. */
+/* These functions replace mdb_cursor_put and mdb_cursor_del, and use little memory regardless of
+ * the transaction's size. They return a code for env_error, which may translate to ERR_AGAIN.
+ * Afterwards the cursor must be repositioned. The call invalidates views into all tables, so `key`
+ * and `value` must not be such views. */
 int env_put(struct env *e, MDB_cursor *c, MDB_val *key, MDB_val *value, unsigned flags);
 int env_delete(struct env *e, MDB_cursor *c);
 
-/* ERR_NO_RESOURCES: all readers are in use */
+/* Opens a read transaction. Returns ERR_NO_RESOURCES if all readers are in use. */
 int env_read_begin(struct env *e, struct env_reader **out);
 void env_read_end(struct env *e, struct env_reader *r);
-/* The reader's cursor. It keeps its place until another table is asked for or the reader ends. */
+/* Provides the reader's cursor for `table`. The cursor keeps its position until another table is
+ * requested or the reader ends. */
 int env_reader_cursor(struct env *e, struct env_reader *r, unsigned table, MDB_cursor **out);
-/* Moves that cursor, as mdb_cursor_get. */
+/* Moves the reader's cursor for `table`, like mdb_cursor_get. */
 int env_step(struct env *e, struct env_reader *r, unsigned table, MDB_cursor_op op, MDB_val *key, MDB_val *data);
-/* The number of records in a table; 0 on an error. */
+/* Sets *count to the number of records in a table, or to 0 on an error. */
 int env_count(struct env *e, MDB_txn *txn, unsigned table, uint64_t *count);
 
-/* Records of raftd itself, each with a checksum. *out is valid until the next write or the end of
- * the transaction. ERR_NOT_FOUND, ERR_CORRUPT. */
+/* These functions read and write raftd's own named records, each of which has a checksum. *out is
+ * valid until the next write or the end of the transaction. A read may return ERR_NOT_FOUND or
+ * ERR_CORRUPT. */
 int env_meta_get(struct env *e, MDB_txn *txn, const char *name, struct view *out);
 int env_meta_put(struct env *e, MDB_txn *txn, const char *name, struct view value);
-/* The same for a record of `count` u64; a missing one reads as zeros. */
+/* These functions read and write a named record of `count` u64 values. A missing record reads as
+ * zeros. */
 int env_numbers_get(struct env *e, MDB_txn *txn, const char *name, uint64_t *out, size_t count);
 int env_numbers_put(struct env *e, MDB_txn *txn, const char *name, const uint64_t *numbers, size_t count);
 
-/* Bytes of pages in use as of `txn`, including a write transaction's own changes, without free
- * pages. */
+/* Returns the bytes of the pages in use as of `txn`, including a write transaction's own changes.
+ * Free pages are not counted. */
 uint64_t env_used(struct env *e, MDB_txn *txn);
-uint64_t env_table_used(struct env *e, MDB_txn *txn, unsigned table); /* its part of that */
-/* Bytes that the file takes on the disk. */
+/* Returns one table's share of env_used. */
+uint64_t env_table_used(struct env *e, MDB_txn *txn, unsigned table);
+/* Returns the bytes that the file occupies on the disk. */
 uint64_t env_disk_size(struct env *e);
-/* Free bytes on the disk; 0 also if a quota is used up; UINT64_MAX: unknown. */
+/* Returns the free bytes on the disk, 0 if a quota is exhausted, or UINT64_MAX if unknown. */
 uint64_t env_disk_free(struct env *e);
-uint64_t env_file_size(struct env *e); /* how much of the file LMDB uses */
-/* The longest run of free pages that the next transaction can use, within the first `size` bytes of
- * the file; in bytes. Reads the whole list of free pages. Any thread. */
+/* Returns the bytes of the file that LMDB uses. */
+uint64_t env_file_size(struct env *e);
+/* Returns the size in bytes of the longest run of free pages that the next transaction can use,
+ * within the first `size` bytes of the file. It reads the whole free list. Any thread may call
+ * it. */
 uint64_t env_free_run(struct env *e, uint64_t size);
-/* Before other threads use e. The ballast must live as long as e. */
+/* Sets the ballast, which must outlive `e`. Call it before other threads use `e`. */
 void env_use_ballast(struct env *e, struct ballast *b);
-/* Flushes what MDB_NOMETASYNC left unsynced; 0 or ERR_IO; any thread. */
+/* Flushes the data that MDB_NOMETASYNC has left unsynced. Returns 0 or ERR_IO. Any thread may call
+ * it. */
 int env_sync(struct env *e);
 enum env_trimmed {
     ENV_TRIM_NEEDLESS,
     ENV_TRIM_GAINED,
-    ENV_TRIM_IN_VAIN /* the space is needed, but next to none could be returned */
+    ENV_TRIM_IN_VAIN /* the space is needed, but almost none could be released */
 };
-/* Returns the disk space of free pages (env_space.c) if it is much compared with the free space, or
- * if the file takes much more than `most` bytes. `used`: size of the pages in use. With
- * MDB_NOMETASYNC pages freed by the last transaction are kept. Only for the writer, between
- * transactions. */
+/* Releases the disk space of free pages (env_space.c) if it is large compared with the disk's free
+ * space, or if the file occupies much more than `most` bytes. `used` is the size of the pages in
+ * use. With MDB_NOMETASYNC, the pages that the last transaction freed are kept. Only the writer may
+ * call it, between transactions. */
 enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t most);
-/* One call of env_trim may find only pages that are holes already. This repeats it until no more
- * are needed or all free pages have been tried. It is brief too; the next call goes on where it
- * stopped. */
+/* Repeats env_trim, one call of which may find only pages that are already holes, until no more
+ * space is needed or all free pages have been tried. Its running time is also limited, and the next
+ * call continues where it stopped. */
 void env_trim_all(struct env *e, uint64_t used, uint64_t most);
-#define ENV_ANY_SIZE (UINT64_MAX - ENV_TRIM_SLACK_BYTES) /* as `most` */
-/* Gives back what a transaction that has failed wrote beyond the last page. No other may be open
- * for writing. */
+#define ENV_ANY_SIZE (UINT64_MAX - ENV_TRIM_SLACK_BYTES) /* as `most`: no limit */
+/* Releases the space that a failed transaction has written beyond the last page. No write
+ * transaction may be open. */
 void env_trim_end(struct env *e);
 
-/* Whether the name of its file has another file, for another reason than env_swap. Any thread. */
+/* Returns whether the file's path now refers to a different file, for a reason other than env_swap.
+ * Any thread may call it. */
 bool env_is_replaced(struct env *e);
 
 /* ---- shadow environment: filled separately, then swapped in ---- */
 
-/* Makes an empty shadow environment with the tables of e. Commits to it are not synced; env_swap
- * does that. It gives no ERR_AGAIN. This function and the following are for the writer of e. Errors
- * as for env_open. */
+/* Creates an empty shadow environment with the same tables as `e`. Its commits are not synced until
+ * env_swap, and its writes never return ERR_AGAIN. Only the writer of `e` may call the functions in
+ * this section. The errors are as for env_open. */
 int env_open_shadow(struct env *e, struct env **out);
-/* Syncs the shadow and puts it in the place of e, on the disk by one rename. Open readers keep
- * what they see, new ones read the new environment, and a crash leaves one or the other. `shadow`
- * is then empty, for env_discard_shadow. On an error e is unchanged, except for a permanent ERR_IO
- * (env_write_begin) if it is unknown which one the disk has. */
+/* Syncs the shadow and replaces the file of `e` with it, by a single rename. Open readers keep
+ * their state, new readers see the new file, and a crash leaves one file or the other. Afterwards
+ * `shadow` is empty, and is passed to env_discard_shadow. An error leaves `e` unchanged, except
+ * that it causes a permanent ERR_IO (see env_write_begin) if it is unknown which file the disk
+ * has. */
 int env_swap(struct env *e, struct env *shadow);
-/* Closes it and removes what is left; NULL is fine. */
+/* Closes the shadow, which may be NULL, and removes its remaining files. */
 void env_discard_shadow(struct env *e, struct env *shadow);
 
 #endif

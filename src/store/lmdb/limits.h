@@ -28,9 +28,12 @@
 
 _Static_assert(ENV_AHEAD_MAX >= ENV_AHEAD_MIN && ENV_AHEAD_MAX % ENV_AHEAD_MIN == 0, "the file grows in whole steps");
 
-#define ENV_TRIM_MIN_BYTES   (1u << 20)  /* smallest amount worth trimming */
-#define ENV_TRIM_MS          20u         /* time per call, because the writer has other work */
-#define ENV_TRIM_SLACK_BYTES (32u << 20) /* slack over the limit: moved pages stay free a while */
+#define ENV_TRIM_MIN_BYTES (1u << 20) /* smallest amount worth trimming */
+/* Time limit per call, because the writer has other work. */
+#define ENV_TRIM_MS 20u
+/* Bytes by which a file may exceed its size limit before it is trimmed, because moved pages stay
+ * free for a while. */
+#define ENV_TRIM_SLACK_BYTES (32u << 20)
 
 /* ---- dirty pages in memory (env_spill.c) ---- */
 
@@ -49,7 +52,8 @@ _Static_assert(ENV_AHEAD_MAX >= ENV_AHEAD_MIN && ENV_AHEAD_MAX % ENV_AHEAD_MIN =
 #define SPLIT_TRIALS_A_SCALE   4u          /* trials until the filler's reach and size double */
 #define SPLIT_COMMIT_TRIES_MAX 3u          /* attempts of a commit that fails in the same way */
 
-/* A salvage takes a larger size for corrupt, and does not allocate it. No entry is that large. */
+/* Largest value in a salvage. A larger size is treated as corrupt, and is not allocated. No entry
+ * is that large. */
 #define ENV_SALVAGE_VALUE_MAX_BYTES (128u << 20)
 
 #endif

@@ -32,8 +32,9 @@ struct overflow_header {
     uint32_t pages;
 };
 
-/* The key follows, and in a leaf then the value or the number of its first overflow page. In a
- * branch, `value_size` and `type` are the low and high bits of the child's page number. */
+/* The header of a node. It is followed by the key and, in a leaf, by the value or the number of the
+ * value's first overflow page. In a branch, `value_size` and `type` are the low and high bits of
+ * the child's page number. */
 struct node_header {
     uint32_t value_size;
     uint16_t type, key_size;
@@ -108,7 +109,7 @@ static inline uint64_t number_at(const uint8_t *at)
     return number;
 }
 
-/* Whether the nodes fill the end of the page, and each has exactly one offset. */
+/* Returns whether the nodes fill the end of the page, and each has exactly one offset. */
 static inline bool has_valid_layout(const struct page *p, uint64_t page_size)
 {
     uint8_t starts[(UINT16_MAX + 1) / CHAR_BIT] = {0};

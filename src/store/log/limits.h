@@ -17,9 +17,10 @@
 /* Largest journalled write, in bytes. Larger writes go directly to LMDB, because writing them twice
  * costs more than the flushes. */
 #define JOURNAL_WRITE_MAX (JOURNAL_HALF_SIZE / 2)
-/* Lower limits that apply while disk space is ample. The second applies directly after a bypass,
- * because each switch from the journal to LMDB costs a checkpoint. With 64 concurrent updates of
- * 4 KB, they save a seventh of the bytes written and a quarter of the p99 latency. */
+/* Lower limits for a journalled write, which apply while disk space is ample. The second applies
+ * directly after a bypass, because each switch from the journal to LMDB costs a checkpoint. With 64
+ * concurrent updates of 4 KB, they save a seventh of the bytes written and a quarter of the p99
+ * latency. */
 #define JOURNAL_BYPASS_BYTES       (192u << 10)
 #define JOURNAL_BYPASS_AGAIN_BYTES (64u << 10)
 
@@ -32,7 +33,7 @@ _Static_assert(JOURNAL_RECORD_MAX <= JOURNAL_WRITE_MAX, "the largest record can 
 #define LOG_DELETED_MAX 1000u
 /* Fewest entries worth deleting. Each separate deletion would dirty another path of pages. */
 #define LOG_DELETED_MIN 32u
-/* Entry size above which the cost of that path is negligible. */
+/* Entry size above which the cost of dirtying a path of pages is negligible. */
 #define LOG_LARGE_ENTRY_BYTES (64u << 10)
 /* Entries, and their bytes, that may be deleted in the journal but not yet in LMDB. Beyond these
  * limits a checkpoint is made immediately, while it is still fast. */

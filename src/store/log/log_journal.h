@@ -38,52 +38,57 @@
 
 #include "store/log/log_store.h"
 
-/* Only log_journal.c changes it. */
+/* The state of the journal. Only log_journal.c modifies it. */
 struct log_journal {
     uint64_t salt;
-    uint64_t generation, sequence; /* of the next record */
-    uint32_t end;                  /* end of the present generation's records, in its half */
-    bool failed;                   /* after ERR_IO no other write may become durable either */
+    uint64_t generation, sequence; /* the values for the next record */
+    /* The end of the current generation's records, within its half. */
+    uint32_t end;
+    /* Set by ERR_IO, after which no later write may become durable. */
+    bool failed;
     /* The last append ended in ERR_NO_SPACE, so a crash may bring it back. The generation must be
      * checkpointed, unless the next write is appended to it. */
     bool unsure;
     int fd;
-    uint8_t *block; /* aligned; a whole record is written from here; NULL: not open */
+    uint8_t *block; /* an aligned buffer that holds a whole record for writing; NULL: not open */
 };
 
-/* Makes the file in the environment's directory, allocated and durable; replaces an existing one.
- * ERR_NO_SPACE, ERR_IO, ERR_PERMISSION. */
+/* Creates the journal file in the environment's directory, preallocated and durable, and replaces
+ * any existing file. Returns 0, ERR_NO_SPACE, ERR_IO or ERR_PERMISSION. */
 int log_journal_make(const char *directory, struct why *why);
 /* Ensures that a replay finds only durable records. A member acknowledges the entries that it has
  * replayed, but its previous process may have been killed between a write and its flush. A missing
  * file is left for the replay to report. */
 int log_journal_flush(const char *directory, struct why *why);
-/* The state of the journal as noted in the tables. */
+/* The state of the journal as recorded in the LMDB tables. */
 struct log_journal_id {
-    uint64_t checkpointed; /* they have everything up to this generation */
+    uint64_t checkpointed; /* the tables contain all writes up to this generation */
     uint64_t salt;         /* not 0 */
 };
 
-/* Calls `take` for each record that is not checkpointed, in order: as a write with keep_from 0, its
- * base, and its generation. The entries are valid during the call, unless `take` takes references.
- * Initialises *j. ERR_CORRUPT: the file is missing or corrupt; or the first error of `take`. */
+/* log_journal_replay initializes *j, and calls `take` for each record that is not checkpointed, in
+ * order. It passes the record as a write with keep_from 0, together with its base and its
+ * generation. The entries are valid only during the call, unless `take` adds references. It returns
+ * the first error of `take`, or ERR_CORRUPT if the file is missing or corrupt. */
 typedef int log_journal_take(void *context, uint64_t generation, const struct log_write *w, struct raft_pos base);
 int log_journal_replay(struct log_journal *j, const char *directory, struct log_journal_id id, log_journal_take *take,
                        void *context, struct why *why);
-/* Opens a journal that was replayed without an error, for appends. */
+/* Opens the journal for appending, after a successful replay. */
 int log_journal_open(struct log_journal *j, const char *directory, struct why *why);
-void log_journal_close(struct log_journal *j); /* if it is open */
+void log_journal_close(struct log_journal *j); /* does nothing if the journal is not open */
 
-/* Whether the present generation has space for a record with that many bytes of entries. */
+/* Returns whether the current generation has space for a record with `bytes` bytes of entries. */
 bool log_journal_has_space(const struct log_journal *j, uint64_t bytes);
-/* Whether its file still has a name. */
+/* Returns whether the journal's file still has a name, that is, whether it has not been
+ * unlinked. */
 bool log_journal_is_there(const struct log_journal *j);
-/* Begins the next generation; the one before the present must be checkpointed. Writes nothing. */
+/* Begins the next generation, without writing anything. The generation before the current one must
+ * have been checkpointed. */
 void log_journal_next(struct log_journal *j);
 
-/* Appends the write and its new base; durable on return. There must be space, and a write with
- * reset is not allowed. ERR_NO_SPACE: this write or another one can be tried (`unsure`).
- * ERR_IO is permanent, because the state on the disk is unknown. */
+/* Appends the write and its new base, which are durable on return. The generation must have space,
+ * and w->reset must be false. After ERR_NO_SPACE, the caller may retry this write or try another
+ * (see `unsure`). ERR_IO is permanent, because the state on the disk is unknown. */
 int log_journal_append(struct log_journal *j, const struct log_write *w, struct raft_pos base);
 
 #endif

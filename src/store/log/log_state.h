@@ -1,18 +1,18 @@
 /* log_state.h -- keeps a struct log_state (log_store.h) in step with the writes to a log. It does
- * no I/O, so a start and raftd verify replay a journal by the same rules. Private to store/. */
+ * no I/O, so startup and raftd verify replay a journal by the same rules. Private to store/. */
 #ifndef STORE_LOG_LOG_STATE_H
 #define STORE_LOG_LOG_STATE_H
 
 #include "store/log/log_store.h"
 
-void log_state_clear(struct log_state *s); /* frees its arrays */
-/* Notes an entry in the arrays, if it begins a term or is a configuration. */
+void log_state_clear(struct log_state *s); /* frees the arrays */
+/* Records an entry in the arrays, if it begins a term or is a configuration. */
 void log_state_add(struct log_state *s, struct raft_pos pos, enum raft_entry_type type);
-/* Forgets all entries but those after `base` up to `last`. */
+/* Forgets all entries except those after `base`, up to and including `last`. */
 void log_state_keep(struct log_state *s, struct raft_pos base, raft_index last);
 /* Applies a write that also deletes everything up to `base`. */
 void log_state_write(struct log_state *s, const struct log_write *w, struct raft_pos base);
-/* Whether such a write, from the journal, can be applied: 0 or ERR_CORRUPT. */
+/* Checks whether log_state_write can apply a write from the journal. Returns 0 or ERR_CORRUPT. */
 int log_state_check(const struct log_state *s, const struct log_write *w, struct raft_pos base, struct why *why);
 
 #endif

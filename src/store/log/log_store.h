@@ -2,15 +2,15 @@
  * journal.
  *
  * A write for which log_store_write returned 0 survives a power cut. It is in the journal
- * (log_journal.h: one flush for each write) or, if it does not suit that, in LMDB (log_table.h). A
- * checkpoint moves many writes from the journal to LMDB at once; until then their entries are also
- * kept in memory. The store also keeps the first index of each term and the indexes of
- * configuration entries, so that a start reads only a few records and the journal, however long the
+ * (log_journal.h: one flush for each write) or, if it bypasses the journal, in LMDB (log_table.h).
+ * A checkpoint moves many writes from the journal to LMDB at once; until then their entries are
+ * also kept in memory. The store also keeps the first index of each term and the indexes of
+ * configuration entries, so that startup reads only a few records and the journal, however long the
  * log is.
  *
- * The writer's thread calls log_store_write, the checkpointer's log_store_checkpoint; any thread
- * may read. There are two locks: memory_lock, a leaf, for what is in memory, and table_lock, held
- * while LMDB is written. */
+ * The writer calls log_store_write, the checkpointer calls log_store_checkpoint, and any thread may
+ * read. There are two locks: memory_lock, a leaf lock for the in-memory state, and table_lock,
+ * which is held while LMDB is written. */
 #ifndef STORE_LOG_LOG_STORE_H
 #define STORE_LOG_LOG_STORE_H
 
@@ -22,26 +22,29 @@
 #include "wire/entry.h"
 #include "wire/members.h"
 
-/* The format of a log is the highest that a command written to it has needed (command_format). */
+/* A log's format is the highest that any command written to it has required (command_format). */
 #define LOG_STORE_FIRST  3
 #define LOG_STORE_FORMAT 6
 
 struct ballast;
 struct log_store;
 
-/* Opens or makes the environment in `path`. max_size: bytes of address space, not of disk.
- * ERR_FORMAT (newer format: *why has both numbers), ERR_CORRUPT, ERR_NO_RESOURCES (address space:
- * see ulimit -v), ERR_IO, ERR_NO_SPACE, ERR_PERMISSION. */
+/* Opens or creates the log in `path`. `max_size` is in bytes of address space, not of disk space.
+ * Returns ERR_FORMAT for a newer format, with both format numbers in *why, and ERR_NO_RESOURCES for
+ * a lack of address space (see ulimit -v). The other errors are ERR_CORRUPT, ERR_IO, ERR_NO_SPACE
+ * and ERR_PERMISSION. */
 int log_store_open(const char *path, uint64_t max_size, struct log_store **out, struct why *why);
-/* Also opens a log with an invalid page, to rescue its entries. Do not write to it. */
+/* Opens the log even if it has an invalid page, so that its entries can be rescued. Do not write to
+ * it. */
 int log_store_open_read_only(const char *path, uint64_t max_size, struct log_store **out, struct why *why);
-void log_store_close(struct log_store *s); /* NULL is fine */
-/* Before other threads use s. The ballast must live as long as s. */
+void log_store_close(struct log_store *s); /* `s` may be NULL */
+/* Sets the ballast, which must outlive `s`. Call it before other threads use `s`. */
 void log_store_use_ballast(struct log_store *s, struct ballast *b);
-/* Likewise. A file that takes much more than so many bytes returns its free pages to the disk. */
+/* Makes the log release its free pages to the file system whenever its file occupies much more than
+ * `bytes`. Call it before other threads use `s`. */
 void log_store_limit_disk(struct log_store *s, uint64_t bytes);
 
-/* Everything about a log but its entries. */
+/* The state of a log, without its entries. */
 struct log_state {
     struct raft_hard_state hard;
     struct raft_pos base; /* position before the first entry; 0, 0 if none was ever deleted */
@@ -51,7 +54,8 @@ struct log_state {
     unsigned config_count;
     raft_index *configs; /* indexes of configuration entries after base, ascending */
 };
-/* The store owns the arrays; they are valid until the next write or log_store_close. */
+/* Fills *out with the log's state. The arrays belong to `s`, and are valid until the next write or
+ * log_store_close. */
 int log_store_state(struct log_store *s, struct log_state *out);
 
 static inline raft_term log_term(const struct log_state *log, raft_index index)
@@ -63,24 +67,29 @@ static inline raft_term log_term(const struct log_state *log, raft_index index)
     return log->base.term;
 }
 
-/* Whether the log has that entry, or begins just after it. */
+/* Returns whether the log contains the entry `pos`, or begins directly after it. */
 static inline bool log_holds(const struct log_state *log, struct raft_pos pos)
 {
     return pos.index >= log->base.index && pos.index <= log->last && log_term(log, pos.index) == pos.term;
 }
 
-/* Whether the log must be reset to follow a snapshot that was installed at that entry. A reset to
- * an entry before the log would discard acknowledged entries. */
+/* Returns whether the log must be reset in order to follow a snapshot that was installed at the
+ * entry `snapshot`. It is false for an entry before the log, because that reset would discard
+ * acknowledged entries. */
 static inline bool log_is_superseded(const struct log_state *log, struct raft_pos snapshot)
 {
     return snapshot.index >= log->base.index && !log_holds(log, snapshot);
 }
 
-/* One atomic write, durable on return: sets the hard state; with reset deletes all entries, so that
- * the log begins after `base`; replaces everything from `first` on by entries first .. last (first
- * > last: no entries); deletes entries before keep_from, but only a limited number at once
- * (keep_from permits the deletion, but does not demand it). ERR_NO_SPACE: nothing was changed, try
- * again. ERR_IO, ERR_CORRUPT: the store cannot continue. */
+/* One atomic write, which is durable when log_store_write returns. The write:
+ * - sets the hard state;
+ * - if `reset` is set, deletes all entries, so that the log begins after `base`;
+ * - replaces everything from `first` on with the entries first..last (none if first > last);
+ * - deletes a limited number of entries before `keep_from`, which permits their deletion but does
+ *   not demand it.
+ *
+ * After ERR_NO_SPACE nothing has changed, and the caller may retry. After ERR_IO or ERR_CORRUPT the
+ * log cannot continue. */
 struct log_write {
     struct raft_hard_state hard;
     bool reset;
@@ -88,7 +97,7 @@ struct log_write {
     raft_index first, last, keep_from;
     /* Deletions bypass the journal, so that LMDB frees their pages at once. */
     bool frees_space;
-    /* Space is ample: deletes little more than it writes, so that checkpoints stay short. */
+    /* Space is ample, so the write deletes little more than it adds, to keep checkpoints short. */
     bool paced;
     struct entry *const *entries; /* entries[0] has index `first` */
 };
@@ -98,21 +107,24 @@ static inline bool log_write_has_entries(const struct log_write *w)
 }
 int log_store_write(struct log_store *s, const struct log_write *w);
 
-/* After a write with this keep_from: returns keep_from if another such write would delete nothing,
- * else the first entry of the log. For the writer's thread. */
+/* Reports the progress of deletion after a write with this `keep_from`. Returns `keep_from` if
+ * another such write would delete nothing, and otherwise the index of the log's first entry. Only
+ * the writer may call it. */
 raft_index log_store_kept_from(const struct log_store *s, raft_index keep_from);
 
-/* Whether half the journal awaits a checkpoint. If log_store_checkpoint does not come before the
- * other half is full, a write has to do its work. Any thread. */
+/* Returns whether one half of the journal is waiting for a checkpoint. If log_store_checkpoint is
+ * not called before the other half is full, a write has to perform the checkpoint. Any thread may
+ * call it. */
 bool log_store_wants_checkpoint(struct log_store *s);
-/* Moves that half to LMDB, in one transaction; 0 also if there is none. In either case it returns
- * free pages to a disk that needs them. ERR_NO_SPACE: try again. Other errors as for
- * log_store_write. */
+/* Moves the waiting half of the journal, if there is one, to LMDB in one transaction. In either
+ * case it releases free pages if the disk needs the space. Retry after ERR_NO_SPACE. The other
+ * errors are as for log_store_write. */
 int log_store_checkpoint(struct log_store *s);
 
-/* Reads entries first .. last, at most max_count and max_bytes, but at least one; the caller gets a
- * reference to each. May return fewer, where entries in LMDB and in memory meet. Verifies
- * checksums: ERR_CORRUPT. ERR_NOT_FOUND: `first` was deleted or is beyond the end. */
+/* Reads the entries first..last, limited by `max_count` and `max_bytes`, but always at least one.
+ * The caller receives a reference to each. It may stop early at the boundary between the entries in
+ * LMDB and those in memory. Returns ERR_CORRUPT for a wrong checksum, and ERR_NOT_FOUND if `first`
+ * was deleted or is beyond the end. */
 int log_store_read(struct log_store *s, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,
                    struct entry **out, unsigned *count);
 
@@ -133,7 +145,7 @@ static inline int log_read_members(struct log_store *log, raft_index index, stru
 }
 
 /* Reads the revision bump among the entries after `applied`; *out is NULL if there is none. Only
- * no-ops can follow one (server/state/revision_bump.h). */
+ * no-ops can follow a revision bump (server/state/revision_bump.h). */
 static inline int log_read_bump(struct log_store *log, raft_index applied, raft_index last, struct entry **out,
                                 struct why *why)
 {
@@ -158,9 +170,10 @@ static inline int log_read_bump(struct log_store *log, raft_index applied, raft_
     return 0;
 }
 
-uint64_t log_store_disk_size(struct log_store *s); /* bytes that LMDB's file takes on the disk */
-/* Bytes used by entries as of the last write (pages are reused, the file does not shrink), and the
- * number of entries. For the writer's thread. */
+/* Returns the bytes that LMDB's file occupies on the disk. */
+uint64_t log_store_disk_size(struct log_store *s);
+/* Reports the bytes that the entries use as of the last write, and the number of entries. The file
+ * may be larger, because it reuses pages and does not shrink. Only the writer may call it. */
 void log_store_used(const struct log_store *s, uint64_t *bytes, uint64_t *entries);
 
 #endif

@@ -1,4 +1,4 @@
-/* kv_catch_up.h -- reads the next changes for many watches in one walk over the history. */
+/* kv_catch_up.h -- reads the next changes for many watches in one scan of the history. */
 #ifndef STORE_KV_KV_CATCH_UP_H
 #define STORE_KV_KV_CATCH_UP_H
 
@@ -6,8 +6,8 @@
 #include "store/kv/kv_store.h"
 #include "wire/catch_up.h"
 
-/* Sets the result of the catch-up batch, whose list the caller then owns. The transaction must show
- * the entry e->needed. Errors are those of kv_history.h; there is no list then. */
+/* Fills in the result of a catch-up batch. The caller owns e->list afterwards. The transaction must
+ * include the entry e->needed. The errors are those of kv_history.h, and leave no list. */
 int kv_catch_up_read(struct kv_read_txn *t, struct budget *budget, struct catch_up_batch *e);
 
 #endif

@@ -1,8 +1,8 @@
-/* kv_pages.h -- changes of the history, the newest first, for a client that reads them in pages.
+/* kv_pages.h -- paginates the changes in the history, newest first.
  *
- * A page leaves its cursor in a bookmark (kv_bookmarks.h), so all pages together cost as much as
- * one long read. A page that finds none gives the same changes, but first walks over those that
- * it has to pass. The rules of kv_history.h apply. */
+ * Each page leaves its cursor in a bookmark (kv_bookmarks.h), so all pages together cost as much as
+ * one long read. A page that finds no bookmark returns the same changes, but first has to scan
+ * those that it skips. The rules of kv_history.h apply. */
 #ifndef STORE_KV_KV_PAGES_H
 #define STORE_KV_KV_PAGES_H
 
@@ -11,29 +11,31 @@
 
 #include "store/kv/history/kv_history.h"
 
-/* A page begins in that revision, after so many of the changes that the query shows. */
+/* The start of a page: in `revision`, after `passed` of the changes that the query selects. */
 struct page_start {
-    raft_index revision; /* 0: with the newest change */
+    raft_index revision; /* 0: start with the newest change */
     uint64_t passed;
 };
 
-/* All that it points to must outlive the page. */
+/* All data that the query points to must outlive the page. */
 struct page_query {
-    struct history_query rows; /* newest_first, and without `wants` */
-    /* NULL, or a further choice among the keys. */
+    struct history_query rows; /* must have newest_first, and no `wants` */
+    /* An optional predicate that selects among the keys. */
     bool (*shows)(void *context, struct view key);
     void *context;
-    struct view shows_id; /* equal only for queries whose `shows` chooses the same keys */
+    /* Identifies `shows`. It may be equal only in queries whose `shows` selects the same keys. */
+    struct view shows_id;
     struct page_start start;
 };
 
 struct kv_page;
 int kv_page_open(struct kv_read_txn *t, struct budget *budget, const struct page_query *query, struct kv_page **out);
-/* As kv_replay_next and kv_replay_rest. */
+/* These functions work like kv_replay_next and kv_replay_rest. */
 int kv_page_next(struct kv_page *p, struct history_change *out);
 bool kv_page_rest(const struct kv_page *p, struct history_place *rest);
-/* Of the following page, which begins with the change that kv_page_next has just given. */
+/* Returns the start of the following page, which begins with the change that kv_page_next has just
+ * returned. */
 struct page_start kv_page_following(const struct kv_page *p);
-void kv_page_close(struct kv_page *p); /* NULL is fine */
+void kv_page_close(struct kv_page *p); /* `p` may be NULL */
 
 #endif
