@@ -59,7 +59,8 @@ struct changes {
     struct changes_search search;
 };
 
-struct changes *changes_new(raft_index first); /* Returns an empty list with one reference */
+/* Returns an empty list with one reference. */
+struct changes *changes_new(raft_index first);
 /* Appends a change. Its value is copied unless it points into the entry `e`, which may be NULL. */
 void changes_add(struct changes *c, const struct key_change *change, const struct entry *e);
 /* Returns the buffer for the next entry's output. It has space for TXN_WRITE_OUTPUT_MAX more bytes

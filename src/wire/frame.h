@@ -72,7 +72,8 @@ struct frame_header {
 void frame_fields_encode(enum frame_type type, uint32_t payload_size, uint8_t out[FRAME_FIELDS_SIZE]);
 void frame_header_encode(enum frame_type type, uint32_t payload_size, uint64_t payload_checksum,
                          uint8_t out[FRAME_HEADER_SIZE]);
-bool frame_has_magic(const uint8_t in[4]); /* Returns whether these four bytes can begin a frame */
+/* Returns whether these four bytes can begin a frame. */
+bool frame_has_magic(const uint8_t in[4]);
 /* Decodes a frame header. Returns ERR_MALFORMED for a wrong magic number or type, a size over
  * `limit`, or reserved bytes that are not 0. frame_verify checks the checksum, which needs the
  * payload. */
