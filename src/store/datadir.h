@@ -12,7 +12,7 @@
  *       kv.next/        the store being loaded from a snapshot (env.h)
  *       scratch.XXXXXX  a temporary file for a backup or a restore, until it is unlinked
  *       incoming        a snapshot being received; the transfer resumes after a restart
- *       etcd-checksum   the checksum of the imported etcd files (cmd/etcd_takeover.c)
+ *       etcd-checksum   checksum of the imported etcd files (cmd/as_etcd/etcd_takeover.c)
  *       recover-TIME/   copy of what raftd recover changed; never removed by raftd
  *
  * Startup removes dump, dump.new, kv.next and scratch.XXXXXX. The owner holds a flock on DATADIR

@@ -2,7 +2,8 @@
  * next.
  *
  * One scan of the history rows serves all readers of a batch, regardless of their number. The feed
- * requests the batch (api_common/feed.h), and another thread fills it (store/kv/kv_catch_up.h). */
+ * requests the batch (api_common/feed.h), and another thread fills it
+ * (store/kv/history/kv_catch_up.h). */
 #ifndef WIRE_CATCH_UP_H
 #define WIRE_CATCH_UP_H
 

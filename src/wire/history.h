@@ -85,7 +85,7 @@ bool key_span_has(struct key_span span, struct view key);
 /* Copies the span's bounds into *room, replacing its content. The result points into *room. */
 struct key_span key_span_copy(struct key_span span, struct bytes *room);
 
-/* ---- results that the store derives from its rows (store/kv/kv_history.h) ---- */
+/* ---- results that the store derives from its rows (store/kv/history/kv_history.h) ---- */
 
 struct history_change {
     struct history_place place;

@@ -56,7 +56,7 @@ struct reader *reader_of_view(struct view all);
 void reader_free(struct reader *r);
 
 /* reader_has_bbolt returns whether the input is a bbolt file, such as an etcd snapshot
- * (store/import/import.h). It consumes no input. */
+ * (etcd_files/import.h). It consumes no input. */
 #define READER_BBOLT_MAGIC 0xed0cdaedu
 bool reader_has_bbolt(struct reader *r);
 /* Reads the header of a backup, which is either a dump, optionally with a seal, or JSON Lines. */

@@ -76,7 +76,7 @@ static inline int kv_rows_old(const struct kv_rows *rows, struct view key, struc
     return old.revision != 0 ? rows->read_old(rows->context, key, old, buffer, out) : 0;
 }
 
-/* struct kv_auth_table accesses the records of users, roles and rate limits (wire/auth.h). */
+/* struct kv_auth_table accesses the records of users, roles and rate limits (wire/auth/auth.h). */
 #define KV_AUTH_AFTER 1u /* a flag of `find`: the first record whose key is greater */
 struct kv_auth_table {
     void *context;
