@@ -1,5 +1,5 @@
-/* options.h -- the options of a server, as cmd/options/options.h finds them; raftd(8) explains
- * each. */
+/* options.h -- the options of a server, which cmd/options/options.h parses. raftd(8) explains each
+ * option. */
 #ifndef BASE_OPTIONS_H
 #define BASE_OPTIONS_H
 
@@ -12,7 +12,7 @@
 /* An address to listen on. The host "" means every address. */
 struct endpoint {
     struct address address;
-    bool is_metrics; /* it serves only metrics and health checks */
+    bool is_metrics; /* the endpoint serves only metrics and health checks */
 };
 
 /* Restrictions on the TLS connections of clients. */
@@ -25,8 +25,10 @@ struct tls_policy {
 
 /* Mutual TLS between members. */
 struct peer_tls_options {
-    const char *cert, *key, *ca; /* paths; cert NULL: disabled; key NULL: it is in `cert` */
-    /* Comma-separated common names and hosts, of which a peer must have one; NULL: any. */
+    /* Paths. A NULL `cert` disables peer TLS, and a NULL `key` means that the key is in `cert`. */
+    const char *cert, *key, *ca;
+    /* Comma-separated common names and hosts, one of which a peer's certificate must have. NULL
+     * allows any. */
     const char *allowed_names, *allowed_hosts;
 };
 
@@ -35,7 +37,7 @@ struct options {
     uint64_t port, peer_port;
     uint64_t admin_port;            /* 0: none */
     const char *metrics;            /* ADDR:PORT; NULL: none */
-    struct address metrics_address; /* the same, parsed. Host "": every address; port 0: none */
+    struct address metrics_address; /* `metrics`, parsed. Host "": every address; port 0: none */
     const char *host;
     const char *bind;        /* NULL: loopback if `host` is a loopback name, else every address */
     const char *client_bind; /* the client port's address; "": every address; NULL: as `bind` */
@@ -51,30 +53,35 @@ struct options {
     uint64_t log_max_entries, log_max_size;
     const char *record; /* NULL: no recording */
     uint64_t record_size;
-    const char *backup_dir, *backup_command; /* NULL: no backups by schedule, no command */
+    const char *backup_dir, *backup_command; /* NULL: no scheduled backups, or no command */
     uint64_t backup_every_ms, backup_keep, backup_keep_daily, backup_keep_weekly;
-    bool has_set_res_options;                /* RES_OPTIONS is raftd's own, not the operator's */
-    const char *secret, *users;              /* paths of the files; NULL: none */
-    uint8_t users_hash[32];                  /* of that file as last read, and of tls_client_ca */
-    const char *tls_cert, *tls_key, *tls_ca; /* paths; NULL: none, in tls_cert, the system's */
-    const char *tls_client_ca;               /* a path; NULL: no certificates of clients */
-    const char *cors;                        /* ORIGIN[,...], normalized; NULL: none */
+    /* Raftd has set RES_OPTIONS, because the operator had not. */
+    bool has_set_res_options;
+    const char *secret, *users; /* paths of the files; NULL: none */
+    /* The hash of the users file as last read, and of tls_client_ca. */
+    uint8_t users_hash[32];
+    /* Paths. NULL means no TLS for `tls_cert`, that the key is in `tls_cert` for `tls_key`, and the
+     * system's CAs for `tls_ca`. */
+    const char *tls_cert, *tls_key, *tls_ca;
+    const char *tls_client_ca; /* a path; NULL: no client certificates */
+    const char *cors;          /* ORIGIN[,...], normalized; NULL: none */
     struct peer_tls_options peer_tls;
     bool ignore_backup_auth;
     uint64_t threads, idle_timeout_ms;
-    uint64_t slow_request_ms; /* 0: none is logged */
+    uint64_t slow_request_ms; /* 0: slow requests are not logged */
     uint64_t progress_notify_ms;
     bool verbose, debug, trace;
     const char *log_format_name;
     const char *env_file; /* NULL: none */
     bool version, help, check;
     const char *datadir;
-    /* With -cluster `join` has all members but this one. raftexample: in the given order, and `id`
-     * is this member's position. raftd: sorted, and the first one bootstraps the cluster. */
+    /* With -cluster, `join` lists all members except this one. In the profile raftexample they keep
+     * the given order, and `id` is this member's position. In the profile raftd they are sorted,
+     * and the first member bootstraps the cluster. */
     uint64_t id, cluster_size;
-    const char *cluster; /* raftd: normalised and sorted */
+    const char *cluster; /* in the profile raftd: normalized and sorted */
     bool joins;
-    /* shaj13 */
+    /* Options of the profile shaj13. */
     const char *raft_address, *api_address;
     char unknown_variables[400]; /* ignored variables that begin with RAFTD_ */
     /* Only cmd/as_etcd sets these. `cluster` and `join` then list peer addresses. */
@@ -85,15 +92,18 @@ struct options {
     const struct endpoint *endpoints; /* listened on instead of `port` */
     unsigned endpoint_count;
     const struct address *peer_address; /* advertised instead of `host` and `peer_port` */
-    const char *peer_url;               /* the same, as it was given */
+    const char *peer_url;               /* `peer_address` as the operator gave it */
     uint32_t cluster_token;             /* a checksum of --initial-cluster-token, or 0 */
     struct tls_policy tls_policy;
-    /* These follow from the others. */
+    /* The following fields are derived from the other options. */
     char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* the addresses that others use */
     const char *listen;                          /* `bind`, or its default */
-    bool joins_anew;                             /* a member that was removed does */
-    const char *forming;                         /* `cluster` in the profile raftd, else NULL */
-    uint64_t listen_ms;                          /* how long a new cluster listens for an old one */
+    /* If this member was removed, it joins again as a new member. */
+    bool joins_anew;
+    const char *forming; /* `cluster` in the profile raftd, else NULL */
+    /* How long a provisional cluster listens for another cluster at startup, before it serves
+     * clients (server/state/split_brain.h). */
+    uint64_t listen_ms;
     enum log_level log_level;
     enum log_format log_format;
     /* Buffers for the strings above. */
