@@ -33,7 +33,8 @@ struct key_set {
 
 /* Returns whether `access` includes the permission, which is RIGHT_READ or RIGHT_WRITE. */
 bool key_set_access_gives(enum auth_access access, enum right right);
-/* Builds the set from `permissions`, a sorted list (wire/auth/auth.h). The set points into that list. */
+/* Builds the set from `permissions`, a sorted list (wire/auth/auth.h). The set points into that
+ * list. */
 void key_set_init(struct key_set *set, struct view permissions, enum right right);
 void key_set_clear(struct key_set *set);
 /* Returns the first key at or after `from` that is not in the set. */
