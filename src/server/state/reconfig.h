@@ -1,7 +1,7 @@
-/* reconfig.h -- plans a reconfiguration and judges its consequences; it does not propose.
+/* reconfig.h -- plans a reconfiguration and checks its consequences, but does not propose it.
  *
- * service_members.c proposes those that a client asks for, housekeeping.c those that follow by
- * themselves. */
+ * service_members.c proposes the reconfigurations that clients request, and housekeeping.c proposes
+ * the automatic ones. */
 #ifndef SERVER_STATE_RECONFIG_H
 #define SERVER_STATE_RECONFIG_H
 
@@ -16,24 +16,27 @@ struct reconfig {
     raft_id claimed;     /* the id that the joining server must adopt; 0: it keeps its own */
 };
 
-/* Sets r->text and returns `code`. */
+/* Formats a rejection message into r->text, and returns `code`. */
 enum service_code reconfig_refuse(struct service_result *r, enum service_code code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Sets c->next, which is the configuration in force if that is already as asked, and r->outlook
- * and r->text, a sentence, for the cluster after it; r->created: the member is new. An addition
- * with id 0 only checks whether it is possible. A refusal has its text in r->text. Among others:
- * CONFLICT: the voters that can be reached would be no quorum any more (unless it is forced), or a
- * running member would get another address.
- * BUSY: this leader is too new to know who can be reached. */
+/* Plans the requested reconfiguration. Sets c->next, which is the current configuration if nothing
+ * needs to change. Describes the resulting cluster in r->outlook and, as a sentence, in r->text,
+ * and sets r->created if the member is new. For an addition with ID 0, it only checks whether the
+ * addition is possible. For a rejection, r->text has the message. The errors include:
+ * - CONFLICT if the reachable voters would no longer form a quorum and `force` is not set, or if a
+ *   running member would get another address.
+ * - BUSY if this leader is too new to know which members are reachable. */
 enum service_code reconfig_plan(const struct shared *s, raft_time now, struct reconfig *c);
-bool reconfig_is_active(const struct shared *s, raft_time now, raft_id id); /* it answers */
+/* Returns whether the member `id` is responding. */
+bool reconfig_is_active(const struct shared *s, raft_time now, raft_id id);
 bool reconfig_is_none(const struct shared *s, const struct members *next);
-/* Whether this leader would lose its vote: it hands over first [thesis 4.2.2]. */
+/* Returns whether this leader would lose its vote in `next`. In that case it must first transfer
+ * leadership [thesis 4.2.2]. */
 bool reconfig_deposes_us(const struct shared *s, const struct members *next);
-/* Whether the voters that answer, with this one, would be a quorum of `next`. */
+/* Returns whether the responding voters, including this member, would form a quorum of `next`. */
 bool reconfig_keeps_quorum(const struct shared *s, raft_time now, const struct members *next);
-/* The member that m has replaced and that can be removed: m has its vote, or has caught up and
- * replaces a learner. */
+/* Returns the member that `m` replaces, if that member can now be removed: `m` has become a voter,
+ * or has caught up and replaces a learner. Otherwise it returns NULL. */
 const struct member *reconfig_replaced(const struct shared *s, const struct member *m);
 
 #endif
