@@ -105,6 +105,7 @@ EXTRA_DIST += \
 	scripts/members.sh \
 	scripts/one-test.sh \
 	scripts/package.sh \
+	scripts/packages-of.sh \
 	scripts/power-hunt.sh \
 	scripts/quickstart \
 	scripts/results.sh \

@@ -28,14 +28,14 @@ if [ -n "$only_case" ]; then
     export ONLY_CASE=$only_case
 fi
 
-# shellcheck disable=SC2086 # lists of words
-install_packages $packages_to_build $packages_to_run $packages_to_test
+mapfile -t to_install < <("$top/scripts/packages-of.sh" install "$test")
+mapfile -t to_unpack < <("$top/scripts/packages-of.sh" unpack "$test")
+# shellcheck disable=SC2086 # a list of words
+install_packages $packages_to_build "${to_install[@]}"
 export TEST_PROGRAMS=${TEST_PROGRAMS:-$build/programs}
+[ ${#to_unpack[@]} -eq 0 ] || "$top/tests/unpack.sh" "$TEST_PROGRAMS" "${to_unpack[@]}"
 build_tree "$build" --enable-werror
 if [[ $test == tests/e2e/* || $test == tests/nemesis/* ]]; then
-    # shellcheck disable=SC2086 # a list of words
-    install_packages $packages_to_test_all $packages_to_test_package
-    "$top/tests/unpack.sh" "$TEST_PROGRAMS"
     quietly "make e2e-tools in $build" make -C "$build" -j"$(nproc)" e2e-tools
 fi
 

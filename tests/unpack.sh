@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Unpacks Debian's packages for tests, with the dependencies that this machine lacks. They are not
 # installed, since that would start etcd, PostgreSQL and Prometheus as services. A package that
-# Debian lacks is named NAME=VERSION, and comes from conda-forge if micromamba is on PATH.
+# Debian lacks is listed in conda_versions, and comes from conda-forge if micromamba is on PATH.
 #
 #   tests/unpack.sh DIRECTORY [PACKAGE...]     without names: all that the run "plain" uses
 #   tests/unpack.sh DIRECTORY ci               all that "scripts/test ci" and the sanitizers use
@@ -15,13 +15,13 @@ set -eu
 mkdir -p "$1/unpacked"
 cd "$1/unpacked"
 shift
-# Debian 12 has promtool in the package prometheus.
-for_ci=(etcd-client etcd-server jq python3-grpcio python3-etcd3 python3-etcd3gw prometheus
-    "$(apt-cache show promtool >/dev/null 2>&1 && echo promtool || echo prometheus)")
-[ $# -gt 0 ] || set -- "${for_ci[@]}" python3-etcd patroni postgresql kubernetes-server=1.34 kubernetes-client=1.34 \
-    docker-compose=5 minio-server=2025 rclone=1
+declare -A conda_versions=([docker-compose]=5 [kubernetes-client]=1.34 [kubernetes-server]=1.34 [minio-server]=2025
+    [rclone]=1 [vault]=1.21)
+for_ci=(etcd-client etcd-server jq python3-grpcio python3-etcd3 python3-etcd3gw prometheus promtool)
+[ $# -gt 0 ] || set -- "${for_ci[@]}" python3-etcd patroni postgresql kubernetes-server kubernetes-client \
+    docker-compose minio-server rclone
 [ "$*" != ci ] || set -- "${for_ci[@]}"
-[ "$*" != soak ] || set -- etcd-client etcd-server jq python3-grpcio golang-go golang-etcd-server-dev vault=1.21
+[ "$*" != soak ] || set -- etcd-client etcd-server jq python3-grpcio golang-go golang-etcd-server-dev vault
 
 # unpack PACKAGE: leaves an empty file with the name of each package that is complete.
 unpack() {
@@ -54,6 +54,9 @@ fetch() {
 }
 
 for missing; do
+    [ -z "${conda_versions[$missing]:-}" ] || missing+="=${conda_versions[$missing]}"
+    # Debian 12 has promtool in the package prometheus.
+    [ "$missing" != promtool ] || apt-cache show promtool >/dev/null 2>&1 || missing=prometheus
     if [ -e "$missing" ] || package_is_installed "$missing"; then
         continue
     elif [[ $missing == *=* ]]; then
