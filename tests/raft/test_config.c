@@ -407,10 +407,10 @@ START_TEST(a_snapshot_after_a_reset_has_the_only_valid_configuration)
 }
 END_TEST
 
-RUN("config", configuration_is_in_force_when_appended, one_reconfiguration_at_a_time, reconfigurations_are_single,
-    no_reconfiguration_before_a_commit_of_the_term, only_a_leader_reconfigures, truncation_undoes_a_configuration,
-    second_configuration_means_the_first_is_committed, leader_removes_itself, leader_demotes_itself,
-    removed_member_may_lead_until_its_removal_is_committed, removed_member_learns_of_its_removal,
-    silent_removed_member_gets_no_more_appends, removed_and_added_again, quorum_does_not_need_a_learner,
-    promoted_learner_counts, one_of_two_voters_is_removed, joining_member_starts_no_election,
-    slots_of_non_members_are_bounded, a_snapshot_after_a_reset_has_the_only_valid_configuration)
+TEST_MAIN("config", configuration_is_in_force_when_appended, one_reconfiguration_at_a_time, reconfigurations_are_single,
+          no_reconfiguration_before_a_commit_of_the_term, only_a_leader_reconfigures, truncation_undoes_a_configuration,
+          second_configuration_means_the_first_is_committed, leader_removes_itself, leader_demotes_itself,
+          removed_member_may_lead_until_its_removal_is_committed, removed_member_learns_of_its_removal,
+          silent_removed_member_gets_no_more_appends, removed_and_added_again, quorum_does_not_need_a_learner,
+          promoted_learner_counts, one_of_two_voters_is_removed, joining_member_starts_no_election,
+          slots_of_non_members_are_bounded, a_snapshot_after_a_reset_has_the_only_valid_configuration)

@@ -412,10 +412,10 @@ START_TEST(noop_fits_a_full_log)
 }
 END_TEST
 
-RUN("durability", vote_is_durable_before_it_is_sent, term_is_durable_before_any_message_in_it,
-    older_write_does_not_save_a_newer_term, own_vote_is_durable_before_requests_are_sent, prevote_needs_no_disk,
-    follower_acknowledges_durable_entries, heartbeat_is_answered_at_once, entries_are_answered_within_a_heartbeat,
-    leader_counts_its_durable_entries, apply_waits_for_the_disk, single_voter_commits_durable_entries,
-    late_write_does_not_make_new_entries_durable, late_write_after_two_truncations, write_of_fewer_entries,
-    failed_write_is_repeated, a_member_with_a_full_disk_votes, writes_are_grouped, follower_bounds_what_is_not_durable,
-    leader_bounds_what_is_not_committed, noop_fits_a_full_log)
+TEST_MAIN("durability", vote_is_durable_before_it_is_sent, term_is_durable_before_any_message_in_it,
+          older_write_does_not_save_a_newer_term, own_vote_is_durable_before_requests_are_sent, prevote_needs_no_disk,
+          follower_acknowledges_durable_entries, heartbeat_is_answered_at_once, entries_are_answered_within_a_heartbeat,
+          leader_counts_its_durable_entries, apply_waits_for_the_disk, single_voter_commits_durable_entries,
+          late_write_does_not_make_new_entries_durable, late_write_after_two_truncations, write_of_fewer_entries,
+          failed_write_is_repeated, a_member_with_a_full_disk_votes, writes_are_grouped,
+          follower_bounds_what_is_not_durable, leader_bounds_what_is_not_committed, noop_fits_a_full_log)

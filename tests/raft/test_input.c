@@ -171,5 +171,5 @@ START_TEST(the_tap_sees_each_input_once)
 }
 END_TEST
 
-RUN("input", saved_state_has_every_field, a_loaded_member_behaves_like_the_saved_one, invalid_states_are_refused,
-    the_tap_sees_each_input_once)
+TEST_MAIN("input", saved_state_has_every_field, a_loaded_member_behaves_like_the_saved_one, invalid_states_are_refused,
+          the_tap_sees_each_input_once)

@@ -508,12 +508,12 @@ START_TEST(new_leader_proposes_a_noop)
 }
 END_TEST
 
-RUN("paper", higher_term_makes_a_follower, higher_term_in_a_response_deposes_a_leader,
-    message_of_an_earlier_term_is_refused, heartbeats_keep_a_follower, leader_sends_heartbeats,
-    election_timeouts_are_spread, majority_of_votes_makes_a_leader, one_vote_in_a_term,
-    vote_is_granted_again_to_the_same, candidate_follows_leader_of_its_term, split_vote_is_tried_again,
-    leader_sends_what_it_appended, majority_commits, follower_learns_the_commit_index, consistency_check,
-    logs_of_figure_7_are_repaired, conflicting_entries_are_replaced, late_append_truncates_nothing,
-    known_entries_are_skipped, commit_is_bounded_by_what_was_compared, leader_only_appends,
-    vote_needs_a_log_that_is_up_to_date, entries_of_earlier_terms_are_not_committed_by_counting, figure_8_d,
-    append_is_idempotent, peer_behind_the_base_needs_a_snapshot, new_leader_proposes_a_noop)
+TEST_MAIN("paper", higher_term_makes_a_follower, higher_term_in_a_response_deposes_a_leader,
+          message_of_an_earlier_term_is_refused, heartbeats_keep_a_follower, leader_sends_heartbeats,
+          election_timeouts_are_spread, majority_of_votes_makes_a_leader, one_vote_in_a_term,
+          vote_is_granted_again_to_the_same, candidate_follows_leader_of_its_term, split_vote_is_tried_again,
+          leader_sends_what_it_appended, majority_commits, follower_learns_the_commit_index, consistency_check,
+          logs_of_figure_7_are_repaired, conflicting_entries_are_replaced, late_append_truncates_nothing,
+          known_entries_are_skipped, commit_is_bounded_by_what_was_compared, leader_only_appends,
+          vote_needs_a_log_that_is_up_to_date, entries_of_earlier_terms_are_not_committed_by_counting, figure_8_d,
+          append_is_idempotent, peer_behind_the_base_needs_a_snapshot, new_leader_proposes_a_noop)

@@ -574,11 +574,12 @@ START_TEST(only_a_leader_has_the_progress_of_peers)
 }
 END_TEST
 
-RUN("progress", probe_is_one_at_a_time, probe_goes_on_after_its_entries, window_is_bounded_by_messages,
-    window_is_bounded_by_bytes, heartbeats_go_on_with_a_full_window, lost_append_is_detected_by_a_refusal,
-    stale_responses_change_nothing, a_peer_that_refuses_a_fresh_question_below_match_is_not_counted,
-    late_refusals_below_match_prove_nothing, a_peer_that_needs_a_snapshot_is_questioned_too,
-    the_refusal_of_an_old_term_answers_no_question, repeated_refusal_is_ignored, back_off_skips_terms,
-    back_off_is_bounded_for_random_logs, unreachable_peer_is_probed_after_a_while, snapshot_then_replicate,
-    outdated_snapshot_is_not_offered, log_is_compacted, log_is_kept_for_slow_peers,
-    log_is_kept_for_the_receiver_of_a_snapshot, learner_catches_up_in_rounds, only_a_leader_has_the_progress_of_peers)
+TEST_MAIN("progress", probe_is_one_at_a_time, probe_goes_on_after_its_entries, window_is_bounded_by_messages,
+          window_is_bounded_by_bytes, heartbeats_go_on_with_a_full_window, lost_append_is_detected_by_a_refusal,
+          stale_responses_change_nothing, a_peer_that_refuses_a_fresh_question_below_match_is_not_counted,
+          late_refusals_below_match_prove_nothing, a_peer_that_needs_a_snapshot_is_questioned_too,
+          the_refusal_of_an_old_term_answers_no_question, repeated_refusal_is_ignored, back_off_skips_terms,
+          back_off_is_bounded_for_random_logs, unreachable_peer_is_probed_after_a_while, snapshot_then_replicate,
+          outdated_snapshot_is_not_offered, log_is_compacted, log_is_kept_for_slow_peers,
+          log_is_kept_for_the_receiver_of_a_snapshot, learner_catches_up_in_rounds,
+          only_a_leader_has_the_progress_of_peers)

@@ -146,5 +146,5 @@ START_TEST(oldest_run_is_compacted)
 }
 END_TEST
 
-RUN("quorum", quorum_equals_a_simple_count, quorum_of_no_voters_is_0, commit_index_equals_a_simple_count,
-    terms_equal_an_array, oldest_run_is_compacted)
+TEST_MAIN("quorum", quorum_equals_a_simple_count, quorum_of_no_voters_is_0, commit_index_equals_a_simple_count,
+          terms_equal_an_array, oldest_run_is_compacted)

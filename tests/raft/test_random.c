@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../cases.h"
+#include "../suite.h"
 #include "raft/raft.h"
 
 #define NODES       5
@@ -661,15 +661,5 @@ int main(int argc, char **argv)
     if (argc > 1)
         return hunt(strtoull(argv[1], NULL, 10), argc > 2 ? strtoull(argv[2], NULL, 10) : 1);
 
-    Suite *s = suite_create("random");
-    TCase *t = tcase_create("random");
-    SRunner *runner = srunner_create(s);
-
-    tcase_set_timeout(t, 600);
-    tcase_add_test(t, safety_properties_hold_under_all_faults);
-    suite_add_tcase(s, t);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return run_suite("random", &safety_properties_hold_under_all_faults, 1);
 }

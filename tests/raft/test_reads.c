@@ -504,11 +504,11 @@ START_TEST(paused_leader_serves_no_reads)
 }
 END_TEST
 
-RUN("reads", read_waits_for_a_quorum, older_round_does_not_confirm, reads_share_rounds, entries_carry_rounds,
-    no_read_before_the_first_commit_of_the_term, single_voter_reads_at_once, learners_confirm_nothing,
-    change_of_leader_loses_reads, ready_stays_ready, index_of_a_ready_read_does_not_rise, unconfirmed_read_is_lost,
-    later_read_has_its_own_timeout, no_leader_no_read, follower_sends_read_index,
-    follower_sends_one_read_index_for_all_reads, follower_ignores_read_index_responses_of_others, follower_read_is_lost,
-    leader_responds_to_read_index, read_index_of_half_a_quorum_is_its_own_round,
-    read_index_waits_for_a_commit_of_the_term, repeated_read_index_does_not_delay_the_response,
-    only_members_get_a_read_index_response, tickets_differ_after_a_restart, paused_leader_serves_no_reads)
+TEST_MAIN("reads", read_waits_for_a_quorum, older_round_does_not_confirm, reads_share_rounds, entries_carry_rounds,
+          no_read_before_the_first_commit_of_the_term, single_voter_reads_at_once, learners_confirm_nothing,
+          change_of_leader_loses_reads, ready_stays_ready, index_of_a_ready_read_does_not_rise,
+          unconfirmed_read_is_lost, later_read_has_its_own_timeout, no_leader_no_read, follower_sends_read_index,
+          follower_sends_one_read_index_for_all_reads, follower_ignores_read_index_responses_of_others,
+          follower_read_is_lost, leader_responds_to_read_index, read_index_of_half_a_quorum_is_its_own_round,
+          read_index_waits_for_a_commit_of_the_term, repeated_read_index_does_not_delay_the_response,
+          only_members_get_a_read_index_response, tickets_differ_after_a_restart, paused_leader_serves_no_reads)

@@ -473,11 +473,12 @@ START_TEST(append_before_the_base)
 }
 END_TEST
 
-RUN("restore", vote_survives, log_is_recovered, empty_log_after_a_base, configurations_are_recovered,
-    uncommitted_configuration_survives, more_terms_than_runs, any_number_of_unapplied_terms_can_be_committed,
-    terms_overflow_while_running, newer_snapshot_is_accepted, snapshot_of_known_entries_is_refused,
-    installed_snapshot_replaces_the_log, installed_snapshot_conflicts_with_acknowledged_entries,
-    installed_snapshot_keeps_a_matching_suffix, a_leader_installs_a_snapshot, a_leader_installs_the_snapshot_of_a_bump,
-    entries_after_an_installed_snapshot_are_replaced, installed_snapshot_of_the_last_entry,
-    snapshot_at_the_same_position_brings_its_configuration, late_snapshot_lowers_no_index, late_write_after_an_install,
-    installed_snapshot_ahead_of_the_disk, snapshot_is_newer_than_the_term, append_before_the_base)
+TEST_MAIN("restore", vote_survives, log_is_recovered, empty_log_after_a_base, configurations_are_recovered,
+          uncommitted_configuration_survives, more_terms_than_runs, any_number_of_unapplied_terms_can_be_committed,
+          terms_overflow_while_running, newer_snapshot_is_accepted, snapshot_of_known_entries_is_refused,
+          installed_snapshot_replaces_the_log, installed_snapshot_conflicts_with_acknowledged_entries,
+          installed_snapshot_keeps_a_matching_suffix, a_leader_installs_a_snapshot,
+          a_leader_installs_the_snapshot_of_a_bump, entries_after_an_installed_snapshot_are_replaced,
+          installed_snapshot_of_the_last_entry, snapshot_at_the_same_position_brings_its_configuration,
+          late_snapshot_lowers_no_index, late_write_after_an_install, installed_snapshot_ahead_of_the_disk,
+          snapshot_is_newer_than_the_term, append_before_the_base)

@@ -503,12 +503,12 @@ START_TEST(the_leader_stays_if_all_disks_are_full)
 }
 END_TEST
 
-RUN("replication", responses_are_sent_before_entries, newest_acknowledgement_replaces_older_ones,
-    acknowledgement_ends_at_the_matching_entries, new_term_resets_the_match_index, second_leader_of_a_term_is_ignored,
-    committed_entries_are_never_truncated, invalid_appends_are_dropped,
-    entries_with_a_lower_term_than_the_base_are_dropped, misdirected_messages_are_dropped,
-    acknowledgement_beyond_the_log_is_dropped, commit_index_is_sent_soon, outdated_message_is_not_sent,
-    sender_may_send_less, transfer_waits_until_the_target_caught_up, timeout_now_starts_an_election,
-    timeout_now_of_others_is_ignored, transfer_ends, transfer_chooses_the_longest_log, random_messages_break_nothing,
-    events_are_in_order, a_follower_reports_a_full_disk, a_full_leader_finds_a_transfer_target_with_space,
-    the_leader_stays_if_all_disks_are_full)
+TEST_MAIN("replication", responses_are_sent_before_entries, newest_acknowledgement_replaces_older_ones,
+          acknowledgement_ends_at_the_matching_entries, new_term_resets_the_match_index,
+          second_leader_of_a_term_is_ignored, committed_entries_are_never_truncated, invalid_appends_are_dropped,
+          entries_with_a_lower_term_than_the_base_are_dropped, misdirected_messages_are_dropped,
+          acknowledgement_beyond_the_log_is_dropped, commit_index_is_sent_soon, outdated_message_is_not_sent,
+          sender_may_send_less, transfer_waits_until_the_target_caught_up, timeout_now_starts_an_election,
+          timeout_now_of_others_is_ignored, transfer_ends, transfer_chooses_the_longest_log,
+          random_messages_break_nothing, events_are_in_order, a_follower_reports_a_full_disk,
+          a_full_leader_finds_a_transfer_target_with_space, the_leader_stays_if_all_disks_are_full)

@@ -232,6 +232,6 @@ START_TEST(entries_that_do_not_fit_are_not_delayed)
 }
 END_TEST
 
-RUN("thrifty", of_three_one_is_thrifty, all_voters_get_an_append_after_a_pause, reads_need_only_a_quorum,
-    of_five_two_are_thrifty, a_thrifty_voter_replaces_a_slow_one, all_are_needed_when_a_send_fails,
-    a_follower_that_reads_gets_entries_at_once, entries_that_do_not_fit_are_not_delayed)
+TEST_MAIN("thrifty", of_three_one_is_thrifty, all_voters_get_an_append_after_a_pause, reads_need_only_a_quorum,
+          of_five_two_are_thrifty, a_thrifty_voter_replaces_a_slow_one, all_are_needed_when_a_send_fails,
+          a_follower_that_reads_gets_entries_at_once, entries_that_do_not_fit_are_not_delayed)

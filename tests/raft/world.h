@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../cases.h"
+#include "../suite.h"
 #include "raft/raft.h"
 
 #define ELECTION  100
@@ -358,30 +358,5 @@ MAYBE struct raft *make_established_leader(struct member w)
 }
 
 #define an_established_leader(...) make_established_leader((struct member){__VA_ARGS__})
-
-/* ---- running ---- */
-
-MAYBE int run_tests(const char *name, const TTest *const *tests, unsigned count)
-{
-    Suite *s = suite_create(name);
-    TCase *t = tcase_create(name);
-    SRunner *runner = srunner_create(s);
-    int failed;
-
-    for (unsigned i = 0; i < count; i++)
-        tcase_add_test(t, tests[i]);
-    suite_add_tcase(s, t);
-    srunner_run_all(runner, CK_NORMAL);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-}
-
-#define RUN(name, ...)                                                                                                 \
-    int main(void)                                                                                                     \
-    {                                                                                                                  \
-        const TTest *const tests[] = {__VA_ARGS__};                                                                    \
-        return run_tests(name, tests, sizeof tests / sizeof tests[0]);                                                 \
-    }
 
 #endif

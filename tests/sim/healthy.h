@@ -2,7 +2,7 @@
 #ifndef SIM_HEALTHY_H
 #define SIM_HEALTHY_H
 
-#include "../cases.h"
+#include "../suite.h"
 #include "sim.h"
 
 #define ELECTION_MS 150u

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../cases.h"
+#include "../suite.h"
 #include "sim.h"
 #include "wire/txn.h"
 
@@ -1021,10 +1021,7 @@ static void add_key_tests(TCase *tests)
 
 int main(void)
 {
-    Suite *suite = suite_create("checkers");
-    TCase *tests = tcase_create("checkers");
-    SRunner *runner = srunner_create(suite);
-    int failed = 0;
+    TCase *tests = new_cases("checkers");
 
     tcase_add_test(tests, a_term_that_decreases);
     tcase_add_test(tests, two_votes_in_a_term);
@@ -1063,9 +1060,5 @@ int main(void)
     tcase_add_test(tests, a_voter_that_has_never_started);
     tcase_add_test(tests, a_place_that_two_servers_get);
     add_key_tests(tests);
-    suite_add_tcase(suite, tests);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
+    return run_cases("checkers", tests);
 }

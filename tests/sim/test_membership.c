@@ -303,26 +303,6 @@ START_TEST(an_isolated_leader_removes_nobody)
 }
 END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("membership");
-    TCase *tests = tcase_create("membership");
-    SRunner *runner = srunner_create(suite);
-    int failed = 0;
-
-    tcase_set_timeout(tests, 600);
-    tcase_add_test(tests, ongaro_2015_an_addition_and_a_removal);
-    tcase_add_test(tests, ongaro_2015_two_additions);
-    tcase_add_test(tests, ongaro_2015_two_removals);
-    tcase_add_test(tests, a_reconfiguration_is_rolled_back_on_truncation);
-    tcase_add_test(tests, late_replies_count_for_nothing);
-    tcase_add_test(tests, a_stopped_server_is_added);
-    tcase_add_test(tests, removed_while_partitioned);
-    tcase_add_test(tests, removed_and_added_again_in_one_term);
-    tcase_add_test(tests, an_isolated_leader_removes_nobody);
-    suite_add_tcase(suite, tests);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+TEST_MAIN("membership", ongaro_2015_an_addition_and_a_removal, ongaro_2015_two_additions, ongaro_2015_two_removals,
+          a_reconfiguration_is_rolled_back_on_truncation, late_replies_count_for_nothing, a_stopped_server_is_added,
+          removed_while_partitioned, removed_and_added_again_in_one_term, an_isolated_leader_removes_nobody)

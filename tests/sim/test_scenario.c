@@ -727,43 +727,12 @@ START_TEST(the_history_waits_ten_minutes_for_a_full_follower)
 }
 END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("scenario");
-    TCase *tests = tcase_create("scenario");
-    SRunner *runner = srunner_create(suite);
-    int failed = 0;
-
-    tcase_set_timeout(tests, 600);
-    tcase_add_test(tests, failover);
-    tcase_add_test(tests, one_link_is_cut);
-    tcase_add_test(tests, one_direction_is_cut);
-    tcase_add_test(tests, a_bridge_between_halves);
-    tcase_add_test(tests, the_leaders_disk_hangs);
-    tcase_add_test(tests, the_leaders_store_hangs);
-    tcase_add_test(tests, all_stores_but_one_hang);
-    tcase_add_test(tests, a_long_entry_is_no_stall);
-    tcase_add_test(tests, the_leaders_disk_is_full);
-    tcase_add_test(tests, all_disks_are_full);
-    tcase_add_test(tests, a_full_member_votes);
-    tcase_add_test(tests, a_log_that_contradicts_the_store);
-    tcase_add_test(tests, all_disks_are_slow);
-    tcase_add_test(tests, a_member_returns);
-    tcase_add_test(tests, a_follower_from_an_old_copy_ends_and_is_replaced);
-    tcase_add_test(tests, a_removed_member_disturbs_nobody);
-    tcase_add_test(tests, an_isolated_leader_steps_down);
-    tcase_add_test(tests, one_of_two_members_moves);
-    tcase_add_test(tests, a_member_joins_a_leader_that_moved);
-    tcase_add_test(tests, a_member_that_moved_finds_an_unknown_leader);
-    tcase_add_test(tests, a_restore_ends_with_its_leader);
-    tcase_add_test(tests, a_member_that_has_bumped_meets_a_later_term);
-    tcase_add_test(tests, a_leader_that_cannot_bump_hands_over);
-    tcase_add_test(tests, a_snapshot_for_a_quarantined_member_outlives_the_leaders_log);
-    tcase_add_test(tests, a_key_of_30_hours_ends_although_the_leader_changes_hourly);
-    tcase_add_test(tests, the_history_waits_ten_minutes_for_a_full_follower);
-    suite_add_tcase(suite, tests);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+TEST_MAIN("scenario", failover, one_link_is_cut, one_direction_is_cut, a_bridge_between_halves, the_leaders_disk_hangs,
+          the_leaders_store_hangs, all_stores_but_one_hang, a_long_entry_is_no_stall, the_leaders_disk_is_full,
+          all_disks_are_full, a_full_member_votes, a_log_that_contradicts_the_store, all_disks_are_slow,
+          a_member_returns, a_follower_from_an_old_copy_ends_and_is_replaced, a_removed_member_disturbs_nobody,
+          an_isolated_leader_steps_down, one_of_two_members_moves, a_member_joins_a_leader_that_moved,
+          a_member_that_moved_finds_an_unknown_leader, a_restore_ends_with_its_leader,
+          a_member_that_has_bumped_meets_a_later_term, a_leader_that_cannot_bump_hands_over,
+          a_snapshot_for_a_quarantined_member_outlives_the_leaders_log,
+          a_key_of_30_hours_ends_although_the_leader_changes_hourly, the_history_waits_ten_minutes_for_a_full_follower)

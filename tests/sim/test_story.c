@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../cases.h"
+#include "../suite.h"
 #include "sim.h"
 
 static struct bytes transcript;
@@ -273,23 +273,5 @@ START_TEST(removal_of_the_leader)
 }
 END_TEST
 
-int main(void)
-{
-    Suite *suite = suite_create("transcript");
-    TCase *tests = tcase_create("transcript");
-    SRunner *runner = srunner_create(suite);
-    int failed = 0;
-
-    tcase_add_test(tests, first_election);
-    tcase_add_test(tests, a_cluster_of_one);
-    tcase_add_test(tests, leader_crash);
-    tcase_add_test(tests, partition);
-    tcase_add_test(tests, join_and_promotion);
-    tcase_add_test(tests, transfer);
-    tcase_add_test(tests, removal_of_the_leader);
-    suite_add_tcase(suite, tests);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
-}
+TEST_MAIN("transcript", first_election, a_cluster_of_one, leader_crash, partition, join_and_promotion, transfer,
+          removal_of_the_leader)

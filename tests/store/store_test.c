@@ -155,17 +155,9 @@ uint32_t random_below(uint32_t n)
 
 int run_tests(const char *name, void (*setup)(void), void (*teardown)(void), add_tests add)
 {
-    Suite *suite = suite_create(name);
-    TCase *tcase = tcase_create(name);
-    SRunner *runner = srunner_create(suite);
-    int failed;
+    TCase *all = new_cases(name);
 
-    suite_add_tcase(suite, tcase);
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_set_timeout(tcase, 600); /* seconds; only a hang takes as long */
-    add(tcase);
-    srunner_run_all(runner, CK_ENV);
-    failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    tcase_add_checked_fixture(all, setup, teardown);
+    add(all);
+    return run_cases(name, all);
 }

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "../cases.h"
+#include "../suite.h"
 #include "raft/raft.h"
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
