@@ -54,7 +54,7 @@ struct names {
 
 /* One change of a directory: `path` becomes the name of `file`, or is removed (no file). With
  * `from`, that name is removed, too. */
-struct reconfig {
+struct name_change {
     char path[NAME_MAX_], from[NAME_MAX_];
     bool gone;
     unsigned file;
@@ -69,7 +69,7 @@ static struct {
     struct file files[FILES_MAX];
     struct names now, safe;
     unsigned change_count;
-    struct reconfig changes[CHANGES_MAX];
+    struct name_change changes[CHANGES_MAX];
     size_t pending_count, pending_room;
     struct pending *pending;
 } disk;
@@ -149,7 +149,7 @@ static void move_inner(struct names *n, const char *from, const char *to)
     }
 }
 
-static void apply_change(struct names *n, const struct reconfig *c)
+static void apply_change(struct names *n, const struct name_change *c)
 {
     if (c->from[0] != '\0') {
         remove_name(n, c->from);
@@ -161,7 +161,7 @@ static void apply_change(struct names *n, const struct reconfig *c)
         put_name(n, c->path, c->file);
 }
 
-static void changes(const struct reconfig *c)
+static void changes(const struct name_change *c)
 {
     ck_assert_uint_lt(disk.change_count, CHANGES_MAX);
     disk.changes[disk.change_count++] = *c;
@@ -176,7 +176,7 @@ static void directory_of(const char *path, char out[NAME_MAX_])
     snprintf(out, NAME_MAX_, "%.*s", slash == NULL ? 0 : (int)(slash - path), path);
 }
 
-static bool changes_directory(const struct reconfig *c, const char *directory)
+static bool changes_directory(const struct name_change *c, const char *directory)
 {
     char of[NAME_MAX_];
 
@@ -368,7 +368,7 @@ int fsync(int fd)
 static void made(const char *path, int fd)
 {
     const struct name *known = find_name(&disk.now, path);
-    struct reconfig c = {.from = ""};
+    struct name_change c = {.from = ""};
     struct stat st;
 
     if (fstat(fd, &st) != 0 || (known != NULL && disk.files[known->file].inode == st.st_ino))
@@ -400,7 +400,7 @@ int rename(const char *old, const char *new)
 {
     int (*real)(const char *, const char *);
     const char *from = below(old), *to = below(new);
-    struct reconfig c = {.gone = false};
+    struct name_change c = {.gone = false};
     int rc = 0;
 
     find_real("rename", &real);
@@ -419,7 +419,7 @@ int rename(const char *old, const char *new)
 static void gone(const char *path)
 {
     const struct name *known = find_name(&disk.now, path);
-    struct reconfig c = {.gone = true};
+    struct name_change c = {.gone = true};
 
     if (known == NULL)
         return;
@@ -458,7 +458,7 @@ int mkdir(const char *path, mode_t mode)
 {
     int (*real)(const char *, mode_t);
     const char *ours = below(path);
-    struct reconfig c = {.gone = false};
+    struct name_change c = {.gone = false};
     struct stat st;
     int rc = 0;
 

@@ -78,7 +78,7 @@ struct names {
 };
 
 /* `path` is then `file`, or removed (NULL); with `from`, that name is removed by it. */
-struct reconfig {
+struct name_change {
     char path[PATH_SIZE], from[PATH_SIZE];
     struct file *file;
 };
@@ -89,7 +89,7 @@ static struct {
     unsigned cuts, numbers;
     struct names now, safe;
     unsigned change_count;
-    struct reconfig changes[CHANGES_MAX];
+    struct name_change changes[CHANGES_MAX];
 } disk;
 static uint64_t chance = 88172645463325252u;
 
@@ -272,7 +272,7 @@ static void move_inner(struct names *n, const char *from, const char *to)
     }
 }
 
-static void apply_change(struct names *n, const struct reconfig *c)
+static void apply_change(struct names *n, const struct name_change *c)
 {
     if (c->from[0] != '\0') {
         remove_name(n, c->from);
@@ -284,14 +284,14 @@ static void apply_change(struct names *n, const struct reconfig *c)
         put_name(n, c->path, c->file);
 }
 
-static void drop_change(struct reconfig *c)
+static void drop_change(struct name_change *c)
 {
     file_leave(c->file);
 }
 
 static void change_names(const char *path, struct file *f, const char *from)
 {
-    struct reconfig *c = &disk.changes[disk.change_count++];
+    struct name_change *c = &disk.changes[disk.change_count++];
 
     if (disk.change_count == CHANGES_MAX)
         abort();
@@ -302,7 +302,7 @@ static void change_names(const char *path, struct file *f, const char *from)
 }
 
 /* Whether the change belongs to that directory ("" is the root). */
-static bool is_change_of(const struct reconfig *c, const char *directory)
+static bool is_change_of(const struct name_change *c, const char *directory)
 {
     size_t size = (size_t)(strrchr(c->path, '/') - c->path);
 
@@ -314,7 +314,7 @@ static void flush_directory(const char *directory)
     unsigned kept = 0;
 
     for (unsigned i = 0; i < disk.change_count; i++) {
-        struct reconfig *c = &disk.changes[i];
+        struct name_change *c = &disk.changes[i];
 
         if (!is_change_of(c, directory)) {
             disk.changes[kept++] = *c;
@@ -368,7 +368,7 @@ static void decide_names(void)
         snprintf(directory, sizeof directory, "%.*s", (int)(strrchr(disk.changes[0].path, '/') - disk.changes[0].path),
                  disk.changes[0].path);
         for (unsigned i = 0; i < disk.change_count; i++) {
-            struct reconfig *c = &disk.changes[i];
+            struct name_change *c = &disk.changes[i];
 
             if (!is_change_of(c, directory)) {
                 disk.changes[kept++] = *c;
