@@ -47,10 +47,10 @@ for layer in base wire store net http; do
     done
 done
 
-# Code that runs under the lock neither waits nor uses a disk or socket: of the stores it may know
-# types alone.
+# Code that runs under the lock neither waits nor uses a disk, socket, clock or random number: of
+# the stores it may know types alone.
 server=$(archive_of server)
-forbidden='(pthread|sem|link|socket|log_store|kv_store|dump_file|datadir)_.*|open|read|write|poll'
+forbidden='(pthread|sem|link|socket|log_store|kv_store|dump_file|datadir|clock)_.*|open|read|write|poll|time|getrandom'
 for file in "${top_srcdir:-..}"/src/server/state/*.c; do
     object=libserver_a-$(basename "$file" .c).o
     for symbol in $("$nm" -uA "$server" | sed -nE "s/.*:$object: +U ($forbidden)\$/\1/p"); do

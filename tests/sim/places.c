@@ -51,15 +51,6 @@ void place_grant(struct machine *m, raft_index index)
 
 /* ---- requests ---- */
 
-/* reconfig.c reads the real wall clock, which would make a run irreproducible. */
-static void clear_times(struct members *all)
-{
-    for (unsigned i = 0; i < all->count; i++)
-        all->list[i].created_ns = 0;
-    for (unsigned i = 0; i < all->gone_count; i++)
-        all->gone[i].removed_ns = 0;
-}
-
 /* As try_reconfig in service_members.c. OK: the request is valid, but it may still be lost. */
 static enum service_code submit(struct machine *leader, const struct service_reconfig *asked)
 {
@@ -69,10 +60,10 @@ static enum service_code submit(struct machine *leader, const struct service_rec
     enum service_code code;
 
     c.asked = asked;
+    c.random_id = (UINT64_C(1) << 40) + raft_last_index(leader->shared.raft);
     code = reconfig_plan(&leader->shared, machine_ms(leader), &c);
     if (code != SERVICE_OK)
         return code;
-    clear_times(&c.next);
     if (result.outlook.reconfigures)
         (void)operator_propose(leader, &c.next, (unsigned)c.claimed);
     else if (c.claimed != 0 && raft_applied_index(leader->shared.raft) >= config_index)

@@ -154,6 +154,8 @@ static enum service_code plan(struct attempt *a)
         code = check_format(s, c);
     if (code != SERVICE_OK)
         return code;
+    c->wall_ns = clock_wall_ns();
+    c->random_id = clock_random_id();
     return reconfig_plan(s, clock_now_ms(), c);
 }
 

@@ -5,7 +5,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/clock.h"
 #include "base/text.h"
 #include "server/state/rejoin.h"
 
@@ -153,7 +152,7 @@ static enum service_code take_place(const struct shared *s, raft_time now, struc
     const bool is_rejoined = c->asked->rejoins && !member_is_expected(place);
 
     if (is_rejoined || (is_replaced && has_made_way(s, now, place, c->asked->peer)))
-        members_vacate(&c->next, place, clock_random_id(), clock_wall_ns());
+        members_vacate(&c->next, place, c->random_id, c->wall_ns);
     if (!member_is_expected(place))
         return refuse_name(place, c->r);
     members_set_id(&c->next, place, c->asked->id); /* a learner: no vote is lost with its id */
@@ -178,7 +177,7 @@ static enum service_code append_learner(struct reconfig *c, raft_id id)
         .id = id,
         .role = RAFT_LEARNER, /* it gets its vote when it has caught up [thesis 4.2.1] */
         .stays_learner = c->asked->role == SERVICE_ROLE_LEARNER,
-        .created_ns = clock_wall_ns(),
+        .created_ns = c->wall_ns,
     };
     return SERVICE_OK;
 }
@@ -277,7 +276,7 @@ static enum service_code plan_vacate(const struct shared *s, raft_time now, stru
     if (reconfig_is_active(s, now, old->id))
         return reconfig_refuse(c->r, SERVICE_CONFLICT,
                                "member %s is running: stop it first, or name the address of another server", old->name);
-    members_vacate(&c->next, old, c->asked->id, clock_wall_ns());
+    members_vacate(&c->next, old, c->asked->id, c->wall_ns);
     c->r->created = true;
     return SERVICE_OK;
 }
@@ -313,7 +312,7 @@ static enum service_code plan_claim(const struct shared *s, struct reconfig *c)
         return reconfig_refuse(c->r, SERVICE_CONFLICT,
                                "this server has already joined as a member: remove that member, and add it again");
     if (place == NULL) { /* plan_join has admitted the address */
-        const enum service_code code = append_learner(c, clock_random_id());
+        const enum service_code code = append_learner(c, c->random_id);
 
         if (code != SERVICE_OK)
             return code;
@@ -406,8 +405,11 @@ static enum service_code plan_update(const struct shared *s, raft_time now, stru
     return code == SERVICE_OK ? check_move(s, now, u, m) : code;
 }
 
-static enum service_code plan_remove(const char *name_or_id, struct members *next, struct service_result *r)
+static enum service_code plan_remove(struct reconfig *c)
 {
+    const char *name_or_id = c->asked->name;
+    struct members *next = &c->next;
+    struct service_result *r = c->r;
     struct member *m = members_by_name_or_id(next, name_or_id);
 
     if (m == NULL && is_gone(next, name_or_id))
@@ -417,7 +419,7 @@ static enum service_code plan_remove(const char *name_or_id, struct members *nex
     if (m->role == RAFT_VOTER && member_voters(next) == 1)
         return reconfig_refuse(r, SERVICE_CONFLICT,
                                "it is the only voter: removing it would destroy the cluster; stop the server instead");
-    members_remove(next, m->id, clock_wall_ns());
+    members_remove(next, m->id, c->wall_ns);
     return SERVICE_OK;
 }
 
@@ -433,7 +435,7 @@ static enum service_code apply(const struct shared *s, raft_time now, struct rec
     case RECONFIG_UPDATE:
         return plan_update(s, now, c);
     case RECONFIG_REMOVE:
-        return plan_remove(c->asked->name, &c->next, c->r);
+        return plan_remove(c);
     }
     return SERVICE_INVALID;
 }

@@ -11,6 +11,8 @@
 struct reconfig {
     const struct service_reconfig *asked;
     struct service_result *r;
+    uint64_t wall_ns;    /* the time of day, which is recorded for an added or removed member */
+    raft_id random_id;   /* an unused member ID, in case the plan needs one */
     struct members next; /* the configuration after it */
     raft_time patience;  /* a new leader counts a member as unreachable only after so long */
     raft_id claimed;     /* the id that the joining server must adopt; 0: it keeps its own */
