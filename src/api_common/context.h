@@ -13,6 +13,7 @@
 #include "api_common/watches.h"
 #include "auth/throttle.h"
 #include "base/bytes.h"
+#include "base/options.h"
 #include "front/http.h"
 #include "front/request.h"
 #include "server/service/service.h"
@@ -23,7 +24,7 @@ struct api_options {
     /* The server serves only this machine, so browsers must use a local host name (screening.c). */
     bool local_only;
     const char *cors; /* comma-separated origins, as browsers send them, or NULL for none */
-    bool as_etcd;     /* the server was started with etcd's flags */
+    struct etcd_conventions etcd;
     /* The interval at which an idle HTTP watch is sent the current revision. */
     unsigned watch_progress_ms;
     /* The interval of progress notifications for a watch of the etcd API. */

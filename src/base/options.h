@@ -23,6 +23,22 @@ struct tls_policy {
     bool ignores_common_name; /* with needs_certificate: a certificate identifies no user */
 };
 
+/* Behaviour that etcd's operators and tools expect. Starting as etcd enables all of it. */
+struct etcd_conventions {
+    /* Messages name etcd's flags and etcdctl's commands instead of raftd's. */
+    bool names_etcd_flags;
+    /* Members reach each other only by peer URL, so client URLs may be shared or loopback. */
+    bool uses_only_peer_urls;
+    /* A server joins only after MemberAdd, or if --initial-cluster lists it (join_policy.h). */
+    bool requires_member_add;
+    /* A join target that still runs etcd counts as unreachable, not as an error. */
+    bool waits_for_etcd_peers;
+    /* The member logs etcd's line "ready to serve client requests". */
+    bool logs_ready;
+    /* Health checks accept the parameters `verbose` and `exclude`. */
+    bool has_health_parameters;
+};
+
 /* Mutual TLS between members. */
 struct peer_tls_options {
     /* Paths. A NULL `cert` disables peer TLS, and a NULL `key` means that the key is in `cert`. */
@@ -85,7 +101,7 @@ struct options {
     const char *raft_address, *api_address;
     char unknown_variables[400]; /* ignored variables that begin with RAFTD_ */
     /* Only cmd/as_etcd sets these. `cluster` and `join` then list peer addresses. */
-    bool as_etcd;
+    struct etcd_conventions etcd;
     bool expects_data;                /* --initial-cluster was ignored: never bootstrap */
     bool is_imported;                 /* the data came from etcd's own directory */
     const char *initial_peers;        /* from --initial-cluster: HOST:PORT[,...] */
@@ -119,7 +135,7 @@ static inline bool options_authenticate_peers(const struct options *o)
 /* Whether `join` is known to list peer ports. Otherwise it usually lists client ports. */
 static inline bool options_list_peer_ports(const struct options *o)
 {
-    return o->as_etcd || o->profile != PROFILE_RAFTD;
+    return o->etcd.uses_only_peer_urls || o->profile != PROFILE_RAFTD;
 }
 
 #endif

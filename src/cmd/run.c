@@ -94,7 +94,7 @@ static int load_identity(struct run *r, struct why *why)
         return initialise_member(r, 0, why);
     if (r->options->name != NULL && strcmp(r->options->name, identity->name) != 0)
         log_warn("-name ignored, a member keeps its name: name=%s", identity->name);
-    if (r->join.targets != NULL && !r->options->as_etcd && (r->options->joins_anew || !r->join.waits))
+    if (r->join.targets != NULL && !r->options->etcd.names_etcd_flags && (r->options->joins_anew || !r->join.waits))
         log_info("-%s ignored, already a member, unless no member answers where it was: cluster=%llu id=%llu",
                  r->options->cluster != NULL ? "cluster" : "join", (unsigned long long)identity->cluster,
                  (unsigned long long)identity->id);
@@ -219,14 +219,14 @@ static void follow_backup_auth(struct run *r)
 
 static bool is_local_only(const struct options *o)
 {
-    if (o->as_etcd)
+    if (o->endpoint_count > 0)
         return address_is_loopback(o->client_bind);
     return o->bind == NULL && o->client_bind == NULL && address_is_loopback(o->host);
 }
 
 static const char *peer_url_of(struct run *r)
 {
-    if (r->options->as_etcd || r->options->peer_tls.cert == NULL)
+    if (r->options->peer_url != NULL || r->options->peer_tls.cert == NULL)
         return r->options->peer_url;
     snprintf(r->peer_url, sizeof r->peer_url, "https://%s", r->options->peer);
     return r->peer_url;
@@ -257,7 +257,7 @@ static int serve_clients(struct run *r, struct why *why)
         .api.max_txn_ops = (unsigned)o->max_txn_ops,
         .api.local_only = is_local_only(o),
         .api.cors = o->cors,
-        .api.as_etcd = o->as_etcd,
+        .api.etcd = o->etcd,
         .api.peer_url = peer_url_of(r),
         .api.progress_notify_ms = (unsigned)o->progress_notify_ms,
         .api.watch_progress_ms = API_WATCH_PROGRESS_MS,
@@ -345,7 +345,7 @@ static void report_ready(struct run *r)
 {
     struct why reason;
 
-    if (!r->options->as_etcd || r->has_reported_ready)
+    if (!r->options->etcd.logs_ready || r->has_reported_ready)
         return;
     r->has_reported_ready = service_ready(r->node, reason.text, sizeof reason.text);
     if (r->has_reported_ready)
@@ -570,8 +570,8 @@ bool run_server(struct options *o, struct why *why)
         .learner = o->learner,
         .waits = o->profile == PROFILE_RAFTEXAMPLE,
         /* Otherwise a removed member would return when its supervisor restarts it without data. */
-        .claims = o->as_etcd && o->join != NULL && o->cluster == NULL && !o->rejoin,
-        .claims_first = o->as_etcd && o->cluster != NULL && !o->rejoin,
+        .claims = o->etcd.requires_member_add && o->join != NULL && o->cluster == NULL && !o->rejoin,
+        .claims_first = o->etcd.requires_member_add && o->cluster != NULL && !o->rejoin,
         .rejoins = o->rejoin,
         .options = o,
         .timeout_ms = o->join_timeout_ms,
@@ -583,7 +583,6 @@ bool run_server(struct options *o, struct why *why)
     struct run r = {.options = o, .join = join};
     enum node_news ending = NODE_INVITED;
 
-    o->listen_ms = o->as_etcd ? o->election_ms : START_LISTEN_MS;
     /* First, since the error of some file would not tell how many descriptors are needed. */
     if (http_clients_max((unsigned)o->threads, &(unsigned){0}, why) != 0)
         return false;

@@ -181,7 +181,7 @@ int start_check_identity(const struct options *o, const struct identity *i, stru
         return auth_mode_check(i->backup_auth, o, why);
     if (!i->removed || o->joins_anew)
         return 0;
-    if (o->as_etcd)
+    if (o->etcd.names_etcd_flags)
         return why_set(why, ERR_INVALID,
                        "member %s was removed from its cluster: to join again, run etcdctl member add, empty "
                        "--data-dir and set "
@@ -216,7 +216,7 @@ void start_check_admission(struct users *users, const struct options *o)
     for (size_t i = 0; i < sizeof of_etcd / sizeof of_etcd[0]; i++) {
         const char *value = getenv(of_etcd[i]);
 
-        if (!o->as_etcd && value != NULL && value[0] != '\0' && strcmp(value, "false") != 0)
+        if (!o->etcd.names_etcd_flags && value != NULL && value[0] != '\0' && strcmp(value, "false") != 0)
             log_warn("a variable of etcd is ignored, so no client is kept out: variable=%s to-do=\"set "
                      "RAFTD_TLS_CLIENT_CA to the CA file\"",
                      of_etcd[i]);

@@ -192,7 +192,7 @@ static int open_descriptors(struct node *n, const struct secret *secret, struct 
     err = socket_listen(n->options.listen, (uint16_t)n->options.peer_port, &n->listener, &cause);
     if (err == ERR_IN_USE || err == ERR_PERMISSION)
         return why_set(why, err, "%s (the peer port: %s)", cause.text,
-                       n->options.as_etcd ? "--listen-peer-urls" : port_options[n->options.profile]);
+                       n->options.etcd.names_etcd_flags ? "--listen-peer-urls" : port_options[n->options.profile]);
     if (err != 0)
         return why_set(why, err, "%s", cause.text);
     n->accept_queue = accept_queue_new(n->listener, secret->count > 0 ? ACCEPT_QUEUE_CHALLENGES : ACCEPT_QUEUE_PLAIN);

@@ -219,7 +219,7 @@ START_TEST(etcd_members_on_several_machines_may_advertise_loopback)
     a_leader_of(1, 1);
     snprintf(m.s.membership.latest.list[0].peer, ADDRESS_MAX, "alpha:2380");
     ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_CONFLICT);
-    m.s.self.as_etcd = true;
+    m.s.self.etcd.uses_only_peer_urls = true;
     ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_OK);
     member_destroy(&m);
 }

@@ -161,7 +161,7 @@ static void explain_not_leader(struct exchange *x, enum operation operation, str
     const struct service_stamp *stamp = &x->scratch->result.stamp;
     const bool is_of_admin_port = operation == OPERATION_MEMBERS || x->type == FAMILY_USERS;
 
-    if (x->api->options.as_etcd && advertises_only_loopback(stamp)) {
+    if (x->api->options.etcd.uses_only_peer_urls && advertises_only_loopback(stamp)) {
         d->cause = "loopback_leader";
         bytes_printf(&d->text,
                      "; the leader, %s, advertises only a loopback address: send the request on its machine, or use "

@@ -160,7 +160,7 @@ static void run_checks(struct exchange *x, unsigned available)
 /* Under its own name raftd has always ignored these parameters, and the checks are stricter. */
 bool health_checks_are_asked_for(const struct exchange *x)
 {
-    if (!x->api->options.as_etcd)
+    if (!x->api->options.etcd.has_health_parameters)
         return false;
     return query_has(x->head->query, "verbose") || query_has(x->head->query, "exclude");
 }

@@ -181,7 +181,12 @@ int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
     struct why cause = {""};
     int err = 0;
 
-    o->as_etcd = true;
+    o->etcd = (struct etcd_conventions){.names_etcd_flags = true,
+                                        .uses_only_peer_urls = true,
+                                        .requires_member_add = true,
+                                        .waits_for_etcd_peers = true,
+                                        .logs_ready = true,
+                                        .has_health_parameters = true};
     o->name = "default";
     o->cluster_token = token != NULL ? (uint32_t)checksum(token, strlen(token), 0) : 0;
     o->election_ms = ETCD_ELECTION_MS;
@@ -206,6 +211,7 @@ int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
         return err;
     if (options_complete(o, &cause) != 0)
         return why_set(why, ERR_INVALID, "%s (raftd-etcd(7) maps etcd's flags to these options)", cause.text);
+    o->listen_ms = o->election_ms;
     o->joins_anew = false; /* as in etcd, a removed member needs an empty directory */
     return translate_log_level(e, o, why);
 }

@@ -34,7 +34,7 @@ static const char *const host_options[PROFILES] = {
 /* A member on another machine that is given a loopback address would connect to itself. */
 static int check_host(const struct options *o, const char *option, const struct address *target, struct why *why)
 {
-    const char *host = o->as_etcd ? o->peer_address->host : o->host;
+    const char *host = o->peer_address != NULL ? o->peer_address->host : o->host;
 
     if (!address_is_loopback(host) || address_is_loopback(target->host))
         return 0;
@@ -42,7 +42,8 @@ static int check_host(const struct options *o, const char *option, const struct 
         why, ERR_INVALID,
         "%s is an address that only this machine can reach, but %s names %s: set %s to the name or address by "
         "which the others reach this server",
-        host, option, target->host, o->as_etcd ? "--initial-advertise-peer-urls" : host_options[o->profile]);
+        host, option, target->host,
+        o->etcd.names_etcd_flags ? "--initial-advertise-peer-urls" : host_options[o->profile]);
 }
 
 /* Commas, blanks or both separate the addresses of a list, and a comma may end it. */
@@ -134,7 +135,7 @@ static int take_list(struct options *o, struct why *why)
     struct address a = {.port = 0};
     const char *at = o->cluster;
 
-    if (o->as_etcd)
+    if (o->etcd.uses_only_peer_urls)
         address_format(o->peer_address, ours, sizeof ours);
     else
         own_address(o, o->port, ours);
@@ -501,10 +502,11 @@ int options_complete(struct options *o, struct why *why)
     o->client_bind = numeric_address(o->client_bind);
     o->joins_anew = o->joins || (o->join != NULL && o->cluster == NULL && !o->rejoin);
     o->forming = o->profile == PROFILE_RAFTD ? o->cluster : NULL;
+    o->listen_ms = START_LISTEN_MS;
     o->log_level = level_of(o);
     o->log_format = strcmp(o->log_format_name, "json") == 0 ? LOG_FORMAT_JSON : LOG_FORMAT_TEXT;
     own_address(o, o->port, o->client);
-    if (o->as_etcd)
+    if (o->peer_address != NULL)
         address_format(o->peer_address, o->peer, sizeof o->peer);
     else
         own_address(o, o->peer_port, o->peer);

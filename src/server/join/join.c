@@ -129,7 +129,7 @@ static int check_cluster(const struct join_request *j, struct address *to, raft_
     join_identify(*to, port_of_targets(j), MIN(clock_now_ms() + JOIN_ASK_MS, until), NULL, &member, why);
     report_etcd(j, &member);
     if (member.is_etcd) /* during a migration, other targets may already run raftd */
-        return j->options->as_etcd ? ERR_UNREACHABLE : ERR_REFUSED;
+        return j->options->etcd.waits_for_etcd_peers ? ERR_UNREACHABLE : ERR_REFUSED;
     if (peer_tls_is_enabled() && member.id == 0)
         return clock_now_ms() < until ? ERR_UNREACHABLE : ERR_TIMEOUT;
     if (peer_tls_is_enabled())

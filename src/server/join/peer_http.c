@@ -153,7 +153,8 @@ static int check_certificate(struct node *n, const struct tls *tls, const struct
  * there is no secret, a claim needs no proof: an administrator has authorized its address. */
 static bool is_trusted(struct node *n, const struct http_peer_request *q, char *challenge)
 {
-    const bool has_users = n->options.users != NULL || (n->options.as_etcd && service_auth_status(n).is_on);
+    const bool has_users =
+        n->options.users != NULL || (n->options.etcd.requires_member_add && service_auth_status(n).is_on);
 
     if (node_secret(n).count == 0 && !has_users && n->options.tls_client_ca == NULL)
         return true;
@@ -297,7 +298,7 @@ static void send_answer(const struct pending_connection *c, const struct answer 
  * as etcd know only each other's peer URLs, and may be unable to reach that port. */
 static bool redirects(const struct node *n, const struct http_peer_request *q)
 {
-    if (n->options.as_etcd || n->options.peer_tls.cert != NULL)
+    if (n->options.etcd.uses_only_peer_urls || n->options.peer_tls.cert != NULL)
         return false;
     return n->options.profile == PROFILE_RAFTD && !is_claim(q) && !etcd_peer_has_route(q->target);
 }

@@ -392,7 +392,7 @@ static enum service_code add_by_address(struct attempt *a, struct service_reconf
     struct why unknown = {""};
     enum service_code code = SERVICE_OK;
 
-    if (a->s->self.as_etcd && is_shared_client(&a->s->membership.latest, c->client))
+    if (a->s->self.etcd.uses_only_peer_urls && is_shared_client(&a->s->membership.latest, c->client))
         return add_at_shared_client(a, c, replaced);
     if (there != replaced && complete_from(c, there))
         return reconfigure(a);

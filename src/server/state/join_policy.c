@@ -11,7 +11,7 @@ bool join_policy_applies(const struct shared *s, const struct service_reconfig *
 {
     if (join->claims)
         return true;
-    if (!join->adds_itself || !s->self.as_etcd || s->self.secret.count > 0)
+    if (!join->adds_itself || !s->self.etcd.requires_member_add || s->self.secret.count > 0)
         return false;
     return s->join_policy.options_need_credentials || s->store.metadata.auth.is_on;
 }
@@ -47,7 +47,7 @@ bool join_policy_expects(const struct shared *s, const char *peer)
 /* The cluster secret permits a join, but a supervisor's restart must not undo a removal. */
 bool join_policy_requires_add(const struct shared *s, const char *peer)
 {
-    if (!s->self.as_etcd)
+    if (!s->self.etcd.requires_member_add)
         return false;
     return s->self.secret.count == 0 || was_removed(&s->membership.latest, peer);
 }

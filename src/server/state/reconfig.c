@@ -62,7 +62,7 @@ static enum service_code check_unused(const struct shared *s, const struct membe
 {
     const bool same_peer = is_same_address(other->peer, wants->peer);
     /* etcd's members may share a client URL, such as that of a load balancer. */
-    const bool same_client = !s->self.as_etcd && is_same_address(other->client, wants->client);
+    const bool same_client = !s->self.etcd.uses_only_peer_urls && is_same_address(other->client, wants->client);
 
     if (!same_peer && (!same_client || member_is_expected(wants)))
         return SERVICE_OK;
@@ -80,7 +80,8 @@ static enum service_code check_unused(const struct shared *s, const struct membe
 static enum service_code check_reachable(const struct shared *s, const struct member *wants, const struct member *other,
                                          struct service_result *r)
 {
-    const char *wanted = !s->self.as_etcd && member_is_local(wants->client) ? wants->client : wants->peer;
+    const char *wanted =
+        !s->self.etcd.uses_only_peer_urls && member_is_local(wants->client) ? wants->client : wants->peer;
 
     if (member_is_local(wanted) && !member_is_local(other->peer))
         return reconfig_refuse(r, SERVICE_CONFLICT,

@@ -9,6 +9,7 @@
 #define SERVER_STATE_SHARED_H
 
 #include "base/address.h"
+#include "base/options.h"
 #include <stdbool.h>
 #include <sys/queue.h>
 
@@ -76,7 +77,8 @@ struct shared {
         bool is_restored;           /* as in struct identity */
         enum auth_mode backup_auth; /* as in struct identity */
         unsigned bootstrap_size;    /* as in struct identity; the main thread clears it */
-        bool as_etcd, is_imported;  /* as in struct options */
+        bool is_imported;           /* the data came from etcd's own directory */
+        struct etcd_conventions etcd;
     } self;
 
     struct {

@@ -128,7 +128,7 @@ static void explain_fence(const struct shared *s, struct why *out)
                 FENCED "a member of an existing cluster, and serves no keys; to rejoin, or to keep its data, " MANUAL);
     else if (c->is_etcd)
         why_set(out, 0, FENCED "a member of the etcd cluster at %s, and serves no keys; " NO_MIXED_CLUSTER, c->from);
-    else if (s->self.as_etcd)
+    else if (s->self.etcd.names_etcd_flags)
         why_set(out, 0,
                 FENCED
                 "a member of the cluster at %s, and serves no keys; to rejoin, stop it, move --data-dir away, run "
