@@ -16,20 +16,36 @@ struct tls_read {
     struct tls_facts facts;
 };
 
+/* Leaves *out unchanged without -tls-ca. */
+static int read_trust(const struct options *o, struct tls_context **out, struct why *why)
+{
+    if (o->tls_ca == NULL)
+        return 0;
+    return tls_context_new(&(struct tls_files){.ca = o->tls_ca}, out, why);
+}
+
+/* Leaves *out unchanged without -tls-cert. */
+static int read_server(const struct options *o, struct tls_context **out, struct why *why)
+{
+    const struct tls_files files = {
+        .certificate = o->tls_cert, .key = o->tls_key, .client_ca = o->tls_client_ca, .policy = o->tls_policy};
+
+    if (o->tls_cert == NULL)
+        return 0;
+    return tls_context_new(&files, out, why);
+}
+
 static int read_tls(struct security_files *f, struct tls_read *out, struct why *why)
 {
     const struct options *o = f->options;
-    const struct tls_files for_clients = {
-        .certificate = o->tls_cert, .key = o->tls_key, .client_ca = o->tls_client_ca, .policy = o->tls_policy};
     struct tls_context *trust = NULL, *server = NULL;
     int err = 0;
 
     file_watch_note_read(&f->client.watch);
     f->client.reload_at_s = 0;
-    if (o->tls_ca != NULL)
-        err = tls_context_new(&(struct tls_files){.ca = o->tls_ca}, &trust, why);
-    if (err == 0 && o->tls_cert != NULL)
-        err = tls_context_new(&for_clients, &server, why);
+    err = read_trust(o, &trust, why);
+    if (err == 0)
+        err = read_server(o, &server, why);
     if (err != 0) {
         tls_context_free(trust);
         return err;
@@ -121,6 +137,28 @@ int security_files_load(struct security_files *f, struct why *why)
     if (err == 0 && f->peer.path != NULL)
         err = load_peer_tls(f, why);
     return err == 0 ? load_tls(f, why) : err;
+}
+
+void security_files_check(struct options *o, struct verify *v)
+{
+    struct security_files f;
+    struct tls_context *trust = NULL;
+    struct why why = {""};
+
+    if (security_files_init(&f, o, &why) != 0)
+        verify_fault(v, "%s", why.text);
+    if (o->secret != NULL && load_secret(&f, &why) != 0)
+        verify_fault(v, "%s", why.text);
+    if (read_server(o, &f.tls, &why) != 0)
+        verify_fault(v, "%s", why.text);
+    else
+        start_check_certificate(o, f.tls);
+    if (read_trust(o, &trust, &why) != 0)
+        verify_fault(v, "%s", why.text);
+    if (f.peer.path != NULL && load_peer_tls(&f, &why) != 0)
+        verify_fault(v, "%s", why.text);
+    tls_context_free(trust);
+    security_files_clear(&f);
 }
 
 /* ---- conditions ---- */

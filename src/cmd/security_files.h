@@ -13,6 +13,7 @@
 #include "net/secret.h"
 #include "net/validity.h"
 #include "server/node.h"
+#include "store/verify.h"
 
 /* A certificate with its key and CAs. */
 struct certificate_files {
@@ -41,6 +42,8 @@ void security_files_clear(struct security_files *f);
  * accepted regardless of its validity period, because the member may be needed for a quorum or for
  * a backup. */
 int security_files_load(struct security_files *f, struct why *why);
+/* For raftd -check: loads every file as a start would, and reports each error to `v`. */
+void security_files_check(struct options *o, struct verify *v);
 /* Raises the conditions of a node that has just been opened. */
 void security_files_report(struct security_files *f, struct node *n);
 void security_files_reload(struct security_files *f, struct node *n, struct http *http);

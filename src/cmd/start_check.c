@@ -19,8 +19,7 @@
 #include "auth/users.h"
 #include "base/logger.h"
 #include "base/text.h"
-#include "net/peer_tls.h"
-#include "net/secret.h"
+#include "cmd/security_files.h"
 #include "net/socket.h"
 #include "net/tls.h"
 #include "store/backup_directory.h"
@@ -294,35 +293,6 @@ void start_check_backups(const struct options *o)
 
 /* ---- the check ---- */
 
-static void check_tls(const struct options *o, struct verify *v)
-{
-    const struct tls_files for_clients = {
-        .certificate = o->tls_cert, .key = o->tls_key, .client_ca = o->tls_client_ca, .policy = o->tls_policy};
-    struct tls_context *trust = NULL, *tls = NULL;
-    struct why why = {""};
-
-    if (tls_context_new(&for_clients, &tls, &why) != 0)
-        verify_fault(v, "%s", why.text);
-    else
-        start_check_certificate(o, tls);
-    if (o->tls_ca != NULL && tls_context_new(&(struct tls_files){.ca = o->tls_ca}, &trust, &why) != 0)
-        verify_fault(v, "%s", why.text);
-    tls_context_free(tls);
-    tls_context_free(trust);
-}
-
-static void check_peer_tls(const struct options *o, struct verify *v)
-{
-    struct peer_tls_options files = o->peer_tls;
-    struct tls_context *tls = NULL;
-    struct validity dates;
-    struct why why = {""};
-
-    if (files.cert != NULL && peer_tls_load(&files, o->peer, &tls, &dates, &why) != 0)
-        verify_fault(v, "%s", why.text);
-    tls_context_free(tls);
-}
-
 static void check_port(const char *bind, uint64_t port, struct verify *v)
 {
     struct why why = {""};
@@ -347,32 +317,14 @@ static void print_plan(const struct options *o, const struct identity *i)
         printf("%s: a start makes a new cluster, with this server as its only member\n", o->datadir);
 }
 
-static void check_users(const struct options *o, struct verify *v)
-{
-    struct users *users = users_new();
-    uint8_t hash[USERS_HASH_SIZE];
-    struct why why = {""};
-
-    if (o->tls_client_ca != NULL && !o->tls_policy.ignores_common_name)
-        users_take_certificates(users, hash);
-    if (o->users != NULL && users_load(users, o->users, hash, &why) != 0)
-        verify_fault(v, "%s", why.text);
-    users_free(users);
-}
-
-int start_check(const struct options *o)
+int start_check(struct options *o)
 {
     struct datadir *d = NULL;
-    struct secret secret;
     struct why why = {""};
     struct verify v = {.on_fault = print_error};
     int err;
 
-    if (o->secret != NULL && secret_load(o->secret, &secret, &why) != 0)
-        verify_fault(&v, "%s", why.text);
-    check_users(o, &v);
-    check_tls(o, &v);
-    check_peer_tls(o, &v);
+    security_files_check(o, &v);
     if (o->record != NULL)
         check_record(o->record, o->datadir, &v);
     if (o->backup_dir != NULL)
