@@ -12,7 +12,7 @@ wanted=$1 test=$2
 table='
 install  ^tests/(e2e|nemesis)/                   curl openssl python3
 install  ^tests/e2e/console/                     chromium-driver
-install  ^tests/e2e/api/examples                 nodejs
+install  \<node.-e                               nodejs
 install  ^tests/e2e/api/openapi                  python3-jsonschema openapi-specification
 install  ^tests/e2e/cmd/(package|release)        build-essential debhelper lintian git
 install  ^tests/e2e/store/power-cut              libfuse3-dev

@@ -114,6 +114,8 @@ raftctl_SOURCES = \
 	src/ctl/keys/prefix.c \
 	src/ctl/keys/preview.c \
 	src/ctl/keys/preview.h \
+	src/ctl/keys/sensitive.c \
+	src/ctl/keys/sensitive.h \
 	src/ctl/keys/ttl.c \
 	src/ctl/limits.h \
 	src/ctl/raftctl.c \

@@ -13,6 +13,7 @@
 #include "ctl/keys/preview.h"
 #include "ctl/limits.h"
 #include "wire/base64.h"
+#include "wire/key.h"
 
 #define TIME_WIDTH 19
 
@@ -132,10 +133,13 @@ void history_table_print_planned(const struct arguments *args, const json_t *cha
 {
     const struct history_table table = {.rows = HISTORY_OF_KEYS, .with_diffs = true};
     const bool deletes = field_is_true(change, "deleted");
+    uint8_t decoded[COMMAND_KEY_MAX];
+    struct view key = field_view(change, "key");
 
+    (void)key_decode(key, decoded, &key); /* an invalid encoding is examined as it is */
     fputs(deletes ? "delete " : "restore ", stdout);
     visible_print_text(field_text(change, "key"));
-    if (preview_masks(args, field_view(change, "key"))) {
+    if (preview_masks(args, key)) {
         puts(": " PREVIEW_MASKED);
         return;
     }

@@ -9,6 +9,7 @@
 #include "ctl/io/diff.h"
 #include "ctl/io/output.h"
 #include "ctl/io/visible.h"
+#include "ctl/keys/sensitive.h"
 #include "ctl/limits.h"
 #include "wire/key.h"
 
@@ -20,27 +21,9 @@ static const struct {
     [FATE_UNCHANGED] = {NULL, "unchanged"}, [FATE_KEPT] = {NULL, "kept"},
 };
 
-static bool contains_in_any_case(struct view text, const char *word)
-{
-    for (size_t i = 0; i < text.size; i++) {
-        struct view rest = view_of(text.data + i, text.size - i);
-
-        if (text_skip(&rest, word))
-            return true;
-    }
-    return false;
-}
-
 bool preview_masks(const struct arguments *args, struct view key)
 {
-    static const char *const sensitive[] = {"password", "passwd", "secret", "token", ".env"};
-
-    if (args->show_secrets)
-        return false;
-    for (size_t i = 0; i < sizeof sensitive / sizeof sensitive[0]; i++)
-        if (contains_in_any_case(key, sensitive[i]))
-            return true;
-    return false;
+    return !args->show_secrets && sensitive_key(key);
 }
 
 void preview_init(struct preview *p, const struct arguments *args)

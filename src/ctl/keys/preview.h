@@ -30,7 +30,7 @@ struct preview {
     struct bytes key;                   /* a buffer for the percent-encoded key */
 };
 
-/* Returns whether a preview must mask the value of this key, which may be percent-encoded. */
+/* Returns whether a preview must mask the value of this key. */
 bool preview_masks(const struct arguments *args, struct view key);
 
 void preview_init(struct preview *p, const struct arguments *args);
