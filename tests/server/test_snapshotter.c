@@ -420,7 +420,7 @@ END_TEST
 static bool is_full_with(uint64_t largest, uint64_t for_set)
 {
     space_init(&m.s, largest);
-    space_note_look(&m.s, &(struct kv_space){.for_set = for_set, .for_all_sets = 2u << 20});
+    space_note_look(&m.s, &(struct kv_space){.for_set = for_set, .on_disk = for_set, .for_all_sets = 2u << 20});
     return space_budget(&m.s).is_full;
 }
 

@@ -64,6 +64,8 @@ raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, cons
                                         .time_ms = clocks_time(&s->clocks, now, command_time_of(e))});
     entry_stamp(e, (struct raft_pos){index, status.term});
     space_promise(s, index, e->cost);
+    CHECK(e->cost.logged > 0);                          /* S1 in space.h */
+    CHECK(space_in_flight(s).logged >= e->cost.logged); /* S3 */
     revision_bump_note_entry(s, e);
     tail_put(&s->tail, index, e);
     s->counters.proposals++;

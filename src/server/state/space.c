@@ -3,6 +3,7 @@
 #include <stdatomic.h>
 #include <sys/param.h>
 
+#include "base/check.h"
 #include "base/logger.h"
 #include "server/state/limits.h"
 #include "server/state/shared.h"
@@ -104,6 +105,8 @@ struct space_budget space_budget(const struct shared *s)
     budget_member(&s->space, &b);
     budget_log(s, &b);
     budget_writes(s, &b);
+    CHECK(b.takes_deletes || !b.takes_sets); /* S5 */
+    CHECK(b.for_log <= s->log.max_bytes);    /* S7 */
     return b;
 }
 
@@ -174,6 +177,8 @@ static struct disk_room majority_room(const struct shared *s)
         least.on_disk = MIN(least.on_disk, followers[i].on_disk);
         least.for_delete = MIN(least.for_delete, followers[i].for_delete);
     }
+    CHECK(least.on_disk <= own_room(s).on_disk); /* S4 */
+    CHECK(least.for_delete <= own_room(s).for_delete);
     return least;
 }
 
@@ -186,6 +191,7 @@ void space_init(struct shared *s, uint64_t largest)
 
 void space_note(struct shared *s, const struct kv_space *measured)
 {
+    CHECK(measured->for_set <= measured->on_disk); /* S2, S8: the quota can only lower the offer */
     s->space.measured = *measured;
     s->retention.own = budget_history(s);
     atomic_store_explicit(&s->space.negligible, majority_room(s).on_disk / SPACE_NEGLIGIBLE_PART, memory_order_relaxed);
@@ -268,6 +274,7 @@ static bool fits(const struct shared *s, struct cost cost, struct cost ahead)
 {
     const struct space_budget b = space_budget(s);
 
+    CHECK(cost.stored <= cost.written); /* S1; otherwise a put could pass for a delete (S5) */
     if (!b.takes_deletes)
         return false;
     if (cost.stored > 0 && (!b.takes_sets || !raft_quorum_has_room(s->raft)))

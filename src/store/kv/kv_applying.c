@@ -65,6 +65,8 @@ static int append_row(struct kv_applying *a, const struct key_change *change, co
     }
     a->metadata->changed_ms = a->origin.time_ms;
     history_count_row(a->metadata, &row, old);
+    /* S6 in server/state/space.h. */
+    CHECK(a->metadata->kept.bytes <= a->history_room || BROKEN(ROOM_IGNORED));
     return rows->append(rows->context, &row, old);
 }
 
