@@ -13,9 +13,9 @@ struct reconfig {
     struct service_result *r;
     uint64_t wall_ns;    /* the time of day, which is recorded for an added or removed member */
     raft_id random_id;   /* an unused member ID, in case the plan needs one */
-    struct members next; /* the configuration after it */
-    raft_time patience;  /* a new leader counts a member as unreachable only after so long */
-    raft_id claimed;     /* the id that the joining server must adopt; 0: it keeps its own */
+    struct members next; /* the configuration after the change */
+    raft_time patience;  /* how long a new leader waits before it counts a member as unreachable */
+    raft_id claimed;     /* the ID that the joining server must adopt; 0 if it keeps its own */
 };
 
 /* Formats a rejection message into r->text, and returns `code`. */
