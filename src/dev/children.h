@@ -3,8 +3,8 @@
  *
  * Any thread may call these functions. An error is ERR_INVALID, and *why continues a sentence that
  * begins with the member's name. */
-#ifndef CMD_DEV_CHILDREN_H
-#define CMD_DEV_CHILDREN_H
+#ifndef DEV_CHILDREN_H
+#define DEV_CHILDREN_H
 
 #include <pthread.h>
 #include <stdbool.h>

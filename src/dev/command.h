@@ -1,6 +1,6 @@
 /* command.h -- the commands of raftd dev, which come from its prompt or from the lesson. */
-#ifndef CMD_DEV_COMMAND_H
-#define CMD_DEV_COMMAND_H
+#ifndef DEV_COMMAND_H
+#define DEV_COMMAND_H
 
 #include "base/err.h"
 #include "dev/children.h"

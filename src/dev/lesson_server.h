@@ -1,7 +1,7 @@
 /* lesson_server.h -- the HTTP server of raftd dev, on loopback: the lesson's files, GET /steps and
  * POST /command. No member has these routes. */
-#ifndef CMD_DEV_LESSON_SERVER_H
-#define CMD_DEV_LESSON_SERVER_H
+#ifndef DEV_LESSON_SERVER_H
+#define DEV_LESSON_SERVER_H
 
 #include <stdatomic.h>
 

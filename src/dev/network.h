@@ -1,8 +1,8 @@
 /* network.h -- the network between the members of raftd dev. It copies and delays the bytes of
  * their connections, and discards the bytes on a link that is cut. Only one thread at a time may
  * use it. */
-#ifndef CMD_DEV_NETWORK_H
-#define CMD_DEV_NETWORK_H
+#ifndef DEV_NETWORK_H
+#define DEV_NETWORK_H
 
 #include <poll.h>
 #include <stdbool.h>

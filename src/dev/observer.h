@@ -1,8 +1,8 @@
 /* observer.h -- the thread of raftd dev that reads the channel (net/dev_channel.h). It runs the
  * network, keeps a copy of each member's Raft core, and streams the steps of the lesson to viewers.
  * Any thread may call these functions. */
-#ifndef CMD_DEV_OBSERVER_H
-#define CMD_DEV_OBSERVER_H
+#ifndef DEV_OBSERVER_H
+#define DEV_OBSERVER_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,6 +1,6 @@
 /* step.h -- the state and the inputs of a Raft core as JSON. lesson/timeline.js has the types. */
-#ifndef CMD_DEV_STEP_H
-#define CMD_DEV_STEP_H
+#ifndef DEV_STEP_H
+#define DEV_STEP_H
 
 #include <jansson.h>
 

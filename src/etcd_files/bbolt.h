@@ -15,8 +15,8 @@
  *
  * The first error is sticky, and functions return false after it. Check `err` to distinguish an
  * error from "not found". */
-#ifndef STORE_IMPORT_BBOLT_H
-#define STORE_IMPORT_BBOLT_H
+#ifndef ETCD_FILES_BBOLT_H
+#define ETCD_FILES_BBOLT_H
 
 #include "base/bytes.h"
 #include "base/err.h"

@@ -6,8 +6,8 @@
  *     member/wal/SEQUENCE-INDEX.wal  the WAL (wal.h), unless --wal-dir names another directory
  *
  * No function changes these files. */
-#ifndef STORE_IMPORT_ETCD_DIR_H
-#define STORE_IMPORT_ETCD_DIR_H
+#ifndef ETCD_FILES_ETCD_DIR_H
+#define ETCD_FILES_ETCD_DIR_H
 
 #include "etcd_files/wal.h"
 #include "store/disk/file.h"

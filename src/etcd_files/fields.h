@@ -1,8 +1,8 @@
 /* fields.h -- reads single fields of a protobuf message that etcd has encoded.
  *
  * A missing field is 0 or empty, as in proto3. A field after a malformed one counts as missing. */
-#ifndef STORE_IMPORT_FIELDS_H
-#define STORE_IMPORT_FIELDS_H
+#ifndef ETCD_FILES_FIELDS_H
+#define ETCD_FILES_FIELDS_H
 
 #include "wire/protobuf.h"
 

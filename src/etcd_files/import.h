@@ -14,8 +14,8 @@
  * The changes are thus in chronological order, whereas a dump needs the last change of each key, in
  * key order. The import sorts the keys together with the file offsets of their values, and reads
  * the values afterwards. */
-#ifndef STORE_IMPORT_IMPORT_H
-#define STORE_IMPORT_IMPORT_H
+#ifndef ETCD_FILES_IMPORT_H
+#define ETCD_FILES_IMPORT_H
 
 #include "etcd_files/import_auth.h"
 #include "etcd_files/redo.h"

@@ -7,8 +7,8 @@
  *
  * An item that raftd cannot hold is left out and counted, because omitting it grants nobody a
  * permission. */
-#ifndef STORE_IMPORT_IMPORT_AUTH_H
-#define STORE_IMPORT_IMPORT_AUTH_H
+#ifndef ETCD_FILES_IMPORT_AUTH_H
+#define ETCD_FILES_IMPORT_AUTH_H
 
 #include "etcd_files/bbolt.h"
 #include "etcd_files/redo_auth.h"

@@ -1,6 +1,6 @@
 /* limits.h -- limits and tuning of the import of etcd snapshots. */
-#ifndef STORE_IMPORT_LIMITS_H
-#define STORE_IMPORT_LIMITS_H
+#ifndef ETCD_FILES_LIMITS_H
+#define ETCD_FILES_LIMITS_H
 
 #include "wire/limits.h"
 

@@ -3,8 +3,8 @@
  * etcd logs requests and not their results, so this module repeats etcd's comparisons, permission
  * checks and revision numbering. raftd's own state machine has different rules for the last two. If
  * the effect of an entry is unknown (REDO_UNKNOWN), the import fails. */
-#ifndef STORE_IMPORT_REDO_H
-#define STORE_IMPORT_REDO_H
+#ifndef ETCD_FILES_REDO_H
+#define ETCD_FILES_REDO_H
 
 #include "etcd_files/redo_auth.h"
 #include "etcd_files/redo_table.h"

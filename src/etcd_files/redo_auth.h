@@ -1,7 +1,7 @@
 /* redo_auth.h -- etcd's users and roles while redo.c applies WAL entries: an in-memory copy of the
  * three buckets that import_auth.h describes, with etcd's rules for changes and permissions. */
-#ifndef STORE_IMPORT_REDO_AUTH_H
-#define STORE_IMPORT_REDO_AUTH_H
+#ifndef ETCD_FILES_REDO_AUTH_H
+#define ETCD_FILES_REDO_AUTH_H
 
 #include "etcd_files/bbolt.h"
 #include "wire/auth/auth.h"

@@ -3,8 +3,8 @@
  * The table is a sorted array in a mapped temporary file, so it needs no private memory. Rows never
  * move: a row is reserved in advance for every key and lease that the entries could create. Keys
  * and values are views, which must stay valid as long as the table. */
-#ifndef STORE_IMPORT_REDO_TABLE_H
-#define STORE_IMPORT_REDO_TABLE_H
+#ifndef ETCD_FILES_REDO_TABLE_H
+#define ETCD_FILES_REDO_TABLE_H
 
 #include "base/bytes.h"
 

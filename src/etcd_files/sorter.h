@@ -2,8 +2,8 @@
  * and an unnamed file. If pairs have equal keys, it keeps the one that was added last.
  *
  * The errors are those of file.h, and set errno. After an error, only sorter_free may be called. */
-#ifndef STORE_IMPORT_SORTER_H
-#define STORE_IMPORT_SORTER_H
+#ifndef ETCD_FILES_SORTER_H
+#define ETCD_FILES_SORTER_H
 
 #include "base/bytes.h"
 

@@ -6,8 +6,8 @@
  *     record     protobuf: 1 type, 2 CRC-32C of the data of all records so far, 3 data
  *
  * All views point into the segments, which the caller keeps in memory. */
-#ifndef STORE_IMPORT_WAL_H
-#define STORE_IMPORT_WAL_H
+#ifndef ETCD_FILES_WAL_H
+#define ETCD_FILES_WAL_H
 
 #include "base/bytes.h"
 #include "base/err.h"

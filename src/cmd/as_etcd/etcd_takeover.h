@@ -1,7 +1,7 @@
 /* etcd_takeover.h -- imports the data directory of a single-member etcd cluster at the first start,
  * and verifies at later starts that etcd has not used that directory since. */
-#ifndef CMD_ETCD_TAKEOVER_H
-#define CMD_ETCD_TAKEOVER_H
+#ifndef CMD_AS_ETCD_ETCD_TAKEOVER_H
+#define CMD_AS_ETCD_ETCD_TAKEOVER_H
 
 #include "base/err.h"
 

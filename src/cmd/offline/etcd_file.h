@@ -1,7 +1,7 @@
 /* etcd_file.h -- code that raftd restore and raftd verify share for an etcd snapshot
  * (etcd_files/import.h): opening the file, printing progress, and reporting what is left out. */
-#ifndef CMD_ETCD_FILE_H
-#define CMD_ETCD_FILE_H
+#ifndef CMD_OFFLINE_ETCD_FILE_H
+#define CMD_OFFLINE_ETCD_FILE_H
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 /* new_cluster.h -- code that raftd restore and raftd recover share: the first index and the empty
  * log of the cluster that they create. */
-#ifndef CMD_NEW_CLUSTER_H
-#define CMD_NEW_CLUSTER_H
+#ifndef CMD_OFFLINE_NEW_CLUSTER_H
+#define CMD_OFFLINE_NEW_CLUSTER_H
 
 #include <stdbool.h>
 

@@ -1,6 +1,6 @@
 /* restore.h -- the part of raftd restore that is also used to take over etcd's data directory. */
-#ifndef CMD_RESTORE_H
-#define CMD_RESTORE_H
+#ifndef CMD_OFFLINE_RESTORE_H
+#define CMD_OFFLINE_RESTORE_H
 
 #include "store/datadir.h"
 #include "wire/reader.h"

@@ -1,7 +1,7 @@
 /* salvage.h -- for raftd recover -salvage: reports what a salvaged store has lost, and which of the
  * log's remaining entries may therefore have a different result than their clients saw. */
-#ifndef CMD_SALVAGE_H
-#define CMD_SALVAGE_H
+#ifndef CMD_OFFLINE_SALVAGE_H
+#define CMD_OFFLINE_SALVAGE_H
 
 #include "base/bytes.h"
 #include "store/kv/kv_salvage.h"

@@ -1,7 +1,7 @@
 /* skipped_entries.h -- for raftd recover: saves the keys and values of the entries that the new
  * cluster does not apply, or may apply differently, as JSON Lines for raftctl import. */
-#ifndef CMD_SKIPPED_ENTRIES_H
-#define CMD_SKIPPED_ENTRIES_H
+#ifndef CMD_OFFLINE_SKIPPED_ENTRIES_H
+#define CMD_OFFLINE_SKIPPED_ENTRIES_H
 
 #include "base/err.h"
 #include "store/log/log_store.h"

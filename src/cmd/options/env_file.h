@@ -3,8 +3,8 @@
  * The syntax differs from the shell's: nothing is expanded, there is no "export", and a "#" after a
  * value is part of the value. A line that systemd would skip is an error here, because a silently
  * lost option may start a single-member cluster. */
-#ifndef CMD_ENV_FILE_H
-#define CMD_ENV_FILE_H
+#ifndef CMD_OPTIONS_ENV_FILE_H
+#define CMD_OPTIONS_ENV_FILE_H
 
 #include "base/err.h"
 

@@ -1,7 +1,7 @@
 /* options.h -- parses a server's command line and environment, and prints -help, all from the table
  * in options_table.c. */
-#ifndef CMD_OPTIONS_H
-#define CMD_OPTIONS_H
+#ifndef CMD_OPTIONS_OPTIONS_H
+#define CMD_OPTIONS_OPTIONS_H
 
 #include "base/err.h"
 #include "base/options.h"

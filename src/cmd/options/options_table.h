@@ -1,6 +1,6 @@
 /* options_table.h -- the options of each profile, for the parser and for -help. */
-#ifndef CMD_OPTIONS_TABLE_H
-#define CMD_OPTIONS_TABLE_H
+#ifndef CMD_OPTIONS_OPTIONS_TABLE_H
+#define CMD_OPTIONS_OPTIONS_TABLE_H
 
 #include <stddef.h>
 #include <stdint.h>

@@ -4,8 +4,8 @@
  * listings or watches, and are not affected by a restore into a running cluster. The authentication
  * setting and the auth revision are in struct metadata. auth_change.h has the command that changes
  * all of them. */
-#ifndef WIRE_AUTH_H
-#define WIRE_AUTH_H
+#ifndef WIRE_AUTH_AUTH_H
+#define WIRE_AUTH_AUTH_H
 
 #include <stdbool.h>
 #include <stdint.h>

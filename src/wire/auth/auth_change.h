@@ -3,8 +3,8 @@
  *
  * A change never contains a password or a token. It contains their hashes, which are computed by
  * the member that receives the request. */
-#ifndef WIRE_AUTH_CHANGE_H
-#define WIRE_AUTH_CHANGE_H
+#ifndef WIRE_AUTH_AUTH_CHANGE_H
+#define WIRE_AUTH_AUTH_CHANGE_H
 
 #include <stdbool.h>
 #include <stdint.h>

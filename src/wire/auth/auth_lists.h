@@ -1,7 +1,7 @@
 /* auth_lists.h -- set operations on sorted lists of names or permissions (auth.h). Each function
  * takes linear time, apart from sorting `others`, which may be in any order. */
-#ifndef WIRE_AUTH_LISTS_H
-#define WIRE_AUTH_LISTS_H
+#ifndef WIRE_AUTH_AUTH_LISTS_H
+#define WIRE_AUTH_AUTH_LISTS_H
 
 #include <stdbool.h>
 

@@ -1,7 +1,7 @@
 /* auth_update.h -- the changes that log entries or a snapshot have made to users, roles, rate
  * limits and the authentication setting. An update never leaves this process. */
-#ifndef WIRE_AUTH_UPDATE_H
-#define WIRE_AUTH_UPDATE_H
+#ifndef WIRE_AUTH_AUTH_UPDATE_H
+#define WIRE_AUTH_AUTH_UPDATE_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,8 +1,8 @@
 /* right.h -- the syntax of a permission in the users file (raftd-security(7)): "NAME" or
  * "NAME:PREFIX". Members parse it, and raftctl uses it to avoid writing a line that they would
  * reject. */
-#ifndef WIRE_RIGHT_H
-#define WIRE_RIGHT_H
+#ifndef WIRE_AUTH_RIGHT_H
+#define WIRE_AUTH_RIGHT_H
 
 #include <stdbool.h>
 #include <stdint.h>

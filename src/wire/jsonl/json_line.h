@@ -1,8 +1,8 @@
 /* json_line.h -- parses a line that is a JSON object, and returns the fields that the caller names.
  *
  * Unlike jansson it does not allocate, so that a million lines a second can be read. */
-#ifndef WIRE_JSON_LINE_H
-#define WIRE_JSON_LINE_H
+#ifndef WIRE_JSONL_JSON_LINE_H
+#define WIRE_JSONL_JSON_LINE_H
 
 #include "base/bytes.h"
 

@@ -17,8 +17,8 @@
  * created by other tools may omit "etag", "term", "cluster", "index" and "xxh3". Editors may add a
  * byte-order mark, carriage returns and empty lines, and remove the last newline: an "xxh3" that
  * matches the lines without these edits is also accepted. */
-#ifndef WIRE_PAIRS_H
-#define WIRE_PAIRS_H
+#ifndef WIRE_JSONL_PAIRS_H
+#define WIRE_JSONL_PAIRS_H
 
 #include "base/bytes.h"
 #include "wire/reader.h"

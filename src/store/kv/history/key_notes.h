@@ -1,7 +1,7 @@
 /* key_notes.h -- an in-memory hash table that holds a small annotation (a note) for each key. It
  * stores only the hashes of the keys. */
-#ifndef STORE_KV_KEY_NOTES_H
-#define STORE_KV_KEY_NOTES_H
+#ifndef STORE_KV_HISTORY_KEY_NOTES_H
+#define STORE_KV_HISTORY_KEY_NOTES_H
 
 #include <stddef.h>
 #include <stdint.h>

@@ -1,6 +1,6 @@
 /* kv_catch_up.h -- reads the next changes for many watches in one scan of the history. */
-#ifndef STORE_KV_KV_CATCH_UP_H
-#define STORE_KV_KV_CATCH_UP_H
+#ifndef STORE_KV_HISTORY_KV_CATCH_UP_H
+#define STORE_KV_HISTORY_KV_CATCH_UP_H
 
 #include "base/budget.h"
 #include "store/kv/kv_store.h"

@@ -1,8 +1,8 @@
 /* kv_compact.h -- the two commands that raise the compact revision (wire/command.h). They only
  * update the metadata, and each member trims the rows later, independently. The functions return
  * the tables' errors. */
-#ifndef STORE_KV_KV_COMPACT_H
-#define STORE_KV_KV_COMPACT_H
+#ifndef STORE_KV_HISTORY_KV_COMPACT_H
+#define STORE_KV_HISTORY_KV_COMPACT_H
 
 #include "raft/raft.h"
 #include "store/kv/kv_applying.h"

@@ -6,8 +6,8 @@
  * ERR_TIMEOUT when their budget is exhausted, and may return ERR_CORRUPT. They need a store of
  * FORMAT_HISTORY or later. A read transaction can have one open cursor at a time, which must be
  * closed before the transaction. */
-#ifndef STORE_KV_KV_HISTORY_H
-#define STORE_KV_KV_HISTORY_H
+#ifndef STORE_KV_HISTORY_KV_HISTORY_H
+#define STORE_KV_HISTORY_KV_HISTORY_H
 
 #include <stdbool.h>
 #include <stdint.h>

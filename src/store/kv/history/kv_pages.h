@@ -3,8 +3,8 @@
  * Each page leaves its cursor in a bookmark (kv_bookmarks.h), so all pages together cost as much as
  * one long read. A page that finds no bookmark returns the same changes, but first has to scan
  * those that it skips. The rules of kv_history.h apply. */
-#ifndef STORE_KV_KV_PAGES_H
-#define STORE_KV_KV_PAGES_H
+#ifndef STORE_KV_HISTORY_KV_PAGES_H
+#define STORE_KV_HISTORY_KV_PAGES_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -3,8 +3,8 @@
  *
  * An error leaves the cursor's position unchanged, so a read can continue after it has exhausted
  * its budget. */
-#ifndef STORE_KV_KV_PAST_H
-#define STORE_KV_KV_PAST_H
+#ifndef STORE_KV_HISTORY_KV_PAST_H
+#define STORE_KV_HISTORY_KV_PAST_H
 
 #include "store/kv/kv_tables.h"
 #include "wire/history.h"

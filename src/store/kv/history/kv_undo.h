@@ -1,6 +1,6 @@
 /* kv_undo.h -- applies a COMMAND_UNDO. kv_history_plan_undo (kv_history.h) plans it. */
-#ifndef STORE_KV_KV_UNDO_H
-#define STORE_KV_KV_UNDO_H
+#ifndef STORE_KV_HISTORY_KV_UNDO_H
+#define STORE_KV_HISTORY_KV_UNDO_H
 
 #include "store/kv/kv_applying.h"
 #include "wire/command.h"

@@ -1,7 +1,7 @@
 /* kv_walk.h -- scans selected history rows forwards, and looks up information about their keys in
  * other rows. Undo uses it. */
-#ifndef STORE_KV_KV_WALK_H
-#define STORE_KV_KV_WALK_H
+#ifndef STORE_KV_HISTORY_KV_WALK_H
+#define STORE_KV_HISTORY_KV_WALK_H
 
 #include <stdbool.h>
 #include <stdint.h>
