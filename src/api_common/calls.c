@@ -156,7 +156,7 @@ static bool end_next(struct calls *all)
 
 /* ---- reads that wait for the disk ---- */
 
-void calls_note_read(struct calls *all)
+void calls_record_read(struct calls *all)
 {
     all->has_read = true;
 }
@@ -183,7 +183,7 @@ static void turn(void *calls)
     struct calls *all = calls;
     const uint64_t now_us = clock_now_us();
 
-    service_note_turn(all->node);
+    service_record_turn(all->node);
     if (now_us >= all->due_us) {
         all->due_us = LOOP_NEVER;
         look_at_due(all, &all->open);

@@ -44,7 +44,7 @@ struct calls {
     struct call_list spares; /* freed calls, kept for reuse because most requests need a call */
     unsigned spare_count;
 
-    bool has_read;          /* calls_note_read has been called in this turn */
+    bool has_read;          /* calls_record_read has been called in this turn */
     long disk_faults;       /* the number of pages for which this thread has waited for the disk */
     uint64_t cold_until_ms; /* the time until which calls_store_is_cold is true */
 };
@@ -67,7 +67,7 @@ void call_abandon(struct call *call);
  * delays all clients, so the event loop then checks whether it has waited. If so, the store is
  * larger than the memory, and calls_store_is_cold returns true for CALLS_COLD_MS. During that time,
  * reads should run in workers. */
-void calls_note_read(struct calls *all);
+void calls_record_read(struct calls *all);
 bool calls_store_is_cold(const struct calls *all);
 
 #endif

@@ -41,7 +41,7 @@ static bool find_user(struct api_context *api, const struct new_request *request
         return users_identify(api->users, request->credentials, request->certificate, user) ||
                recall_password(api, request, user);
     *user = *request->on_behalf_of;
-    return users_note_use(api->users, user);
+    return users_record_use(api->users, user);
 }
 
 static enum admission admit_by_server(const struct api_context *api, const struct new_request *request)

@@ -2,7 +2,7 @@
  * graphs.
  *
  * Only the event loop uses the samples. Sampling needs no timer, because the stall detector wakes
- * the event loop regularly (service_note_turn). */
+ * the event loop regularly (service_record_turn). */
 #ifndef API_COMMON_SAMPLES_H
 #define API_COMMON_SAMPLES_H
 

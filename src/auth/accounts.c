@@ -106,7 +106,7 @@ struct account *accounts_of_token(const struct accounts *all, const uint8_t hash
     return found != NULL ? (*found)->account : NULL;
 }
 
-void accounts_note_token_use(struct account *user, const uint8_t hash[AUTH_TOKEN_HASH_SIZE], int64_t time_s)
+void accounts_record_token_use(struct account *user, const uint8_t hash[AUTH_TOKEN_HASH_SIZE], int64_t time_s)
 {
     if (user->token_count > ROTATION_TOKENS) /* a user of the file, which has no rotations */
         return;
@@ -153,7 +153,7 @@ static void inherit_uses(struct account *heir, const struct account *old)
 {
     heir->last_use_s = old->last_use_s;
     for (unsigned i = 0; i < old->token_count; i++)
-        accounts_note_token_use(heir, old->tokens[i].hash, old->tokens[i].last_use_s);
+        accounts_record_token_use(heir, old->tokens[i].hash, old->tokens[i].last_use_s);
 }
 
 static void free_account(void *account)

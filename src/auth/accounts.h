@@ -66,7 +66,7 @@ void accounts_list(const struct accounts *all, struct bytes *array);
 
 void accounts_hash_token(struct view token, uint8_t hash[AUTH_TOKEN_HASH_SIZE]);
 /* Records a use of the token with this hash, if the user has it. */
-void accounts_note_token_use(struct account *user, const uint8_t hash[AUTH_TOKEN_HASH_SIZE], int64_t time_s);
+void accounts_record_token_use(struct account *user, const uint8_t hash[AUTH_TOKEN_HASH_SIZE], int64_t time_s);
 /* Returns whether a stored user is inactive: it was imported from an etcd with authentication
  * disabled, where it may have been forgotten. Its password, and its name in a certificate, are not
  * accepted until authentication is first enabled or the user gets a new password. Its token is

@@ -401,7 +401,7 @@ bool users_is_authenticated(struct users *users, const struct user *u)
     return has_account;
 }
 
-bool users_note_use(struct users *users, struct user *u)
+bool users_record_use(struct users *users, struct user *u)
 {
     struct account *a = NULL;
 
@@ -414,7 +414,7 @@ bool users_note_use(struct users *users, struct user *u)
     a = account_of(users, u);
     if (a != NULL) {
         a->last_use_s = time(NULL);
-        accounts_note_token_use(a, u->token, a->last_use_s);
+        accounts_record_token_use(a, u->token, a->last_use_s);
         CHECK(text_copy(u->name, sizeof u->name, a->record.name) == 0);
     }
     pthread_mutex_unlock(&users->lock);
@@ -424,7 +424,7 @@ bool users_note_use(struct users *users, struct user *u)
 bool users_find(struct users *users, struct view credentials, struct user *out)
 {
     *out = user_of_credentials(credentials);
-    return users_note_use(users, out);
+    return users_record_use(users, out);
 }
 
 /* A token is kept even while none counts: authentication may be enabled before the request is
@@ -444,7 +444,7 @@ bool users_identify(struct users *users, struct view credentials, const struct c
         memcpy(out->token, by_token.token, sizeof out->token);
         out->may_have_password = by_token.may_have_password;
     }
-    return users_note_use(users, out);
+    return users_record_use(users, out);
 }
 
 bool users_would_administer(struct users *users, struct view credentials, const struct certificate *certificate)
@@ -529,7 +529,7 @@ static bool may(struct users *users, const struct user *u, enum right right, str
         return may_without_users(users, u);
     struct account *a = account_of(users, u);
     if (a != NULL) /* an open watch sends no requests, but is checked at each tick */
-        accounts_note_token_use(a, u->token, time(NULL));
+        accounts_record_token_use(a, u->token, time(NULL));
     has_right = account_may(users, a, right, keys);
     pthread_mutex_unlock(&users->lock);
     return has_right;

@@ -102,7 +102,7 @@ bool users_identify(struct users *users, struct view credentials, const struct c
                     struct user *out);
 /* Records that a request of the user begins: sets u->name to the name that the token has on this
  * member, and updates the time of last use. Returns false if the user has no permissions at all. */
-bool users_note_use(struct users *users, struct user *u);
+bool users_record_use(struct users *users, struct user *u);
 /* Returns whether authentication is enabled and the credentials are valid. After a failed check,
  * use this function to choose the error. A check for RIGHT_STATUS would not do, because every
  * client has that permission if authentication has just been disabled. */

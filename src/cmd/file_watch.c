@@ -27,7 +27,7 @@ static uint64_t stamp_of(const struct file_watch *w)
     return stamp;
 }
 
-void file_watch_note_read(struct file_watch *w)
+void file_watch_record_read(struct file_watch *w)
 {
     w->read_stamp = stamp_of(w);
 }

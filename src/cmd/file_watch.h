@@ -19,7 +19,7 @@ struct file_watch {
 
 /* Records the files' current state. Call it before reading them, so that a change during the read
  * is not missed. */
-void file_watch_note_read(struct file_watch *w);
+void file_watch_record_read(struct file_watch *w);
 /* Returns whether the files have changed since they were read, and have then been stable for
  * FILE_WATCH_SETTLE_MS. Call it periodically. */
 bool file_watch_is_renewed(struct file_watch *w, uint64_t now_ms);

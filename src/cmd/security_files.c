@@ -41,7 +41,7 @@ static int read_tls(struct security_files *f, struct tls_read *out, struct why *
     struct tls_context *trust = NULL, *server = NULL;
     int err = 0;
 
-    file_watch_note_read(&f->client.watch);
+    file_watch_record_read(&f->client.watch);
     f->client.reload_at_s = 0;
     err = read_trust(o, &trust, why);
     if (err == 0)
@@ -77,7 +77,7 @@ static int load_tls(struct security_files *f, struct why *why)
 
 static int read_peer_tls(struct security_files *f, struct tls_context **out, struct validity *dates, struct why *why)
 {
-    file_watch_note_read(&f->peer.watch);
+    file_watch_record_read(&f->peer.watch);
     f->peer.reload_at_s = 0;
     return peer_tls_load(&f->options->peer_tls, f->options->peer, out, dates, why);
 }
@@ -94,13 +94,13 @@ static int load_peer_tls(struct security_files *f, struct why *why)
 
 static int load_secret(struct security_files *f, struct why *why)
 {
-    file_watch_note_read(&f->secret_file);
+    file_watch_record_read(&f->secret_file);
     return secret_load(f->options->secret, &f->secret, why);
 }
 
 static int load_users(struct security_files *f, struct why *why)
 {
-    file_watch_note_read(&f->users_file);
+    file_watch_record_read(&f->users_file);
     return users_load(f->users, f->options->users, f->options->users_hash, why);
 }
 

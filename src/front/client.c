@@ -61,14 +61,14 @@ static void on_event(void *client, uint32_t events)
     if (c->state == CLIENT_CLOSED || c->state == CLIENT_FREED)
         return; /* an earlier event of this turn has closed it */
     if (c->state == CLIENT_LENT) {
-        stream_note_events(c->stream, events);
+        stream_record_events(c->stream, events);
         return;
     }
     if (has_gone(c, events) || client_certificate_has_lapsed(c)) {
         client_close(c);
         return;
     }
-    client_note_events(c, events);
+    client_record_events(c, events);
     client_advance(c);
 }
 

@@ -120,7 +120,7 @@ void client_close(struct client *c);
 /* ---- client_socket.c: input and output ---- */
 
 /* Records the events that epoll has reported. */
-void client_note_events(struct client *c, uint32_t events);
+void client_record_events(struct client *c, uint32_t events);
 /* Returns whether the client's certificate was valid, but has since expired or lost its CA. If so,
  * it logs the lapse, and the caller closes the connection, which ends everything that the
  * certificate authorized. */

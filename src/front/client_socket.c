@@ -64,7 +64,7 @@ static void detect_tls(struct client *c)
     pthread_mutex_unlock(&h->tls_lock);
 }
 
-void client_note_events(struct client *c, uint32_t events)
+void client_record_events(struct client *c, uint32_t events)
 {
     struct client_socket *s = &c->socket;
 

@@ -202,7 +202,7 @@ static void tick_by_state(struct client *c)
 static void disconnect(struct client *c)
 {
     if (c->state == CLIENT_LENT)
-        stream_note_events(c->stream, EPOLLHUP);
+        stream_record_events(c->stream, EPOLLHUP);
     else
         client_close(c);
 }

@@ -146,7 +146,7 @@ bool memory_raise(struct memory *m, struct memory_claim *c, struct memory_wait w
         is_granted = block_until_grown(m, c);
     pthread_mutex_unlock(&m->lock);
     if (!is_granted)
-        memory_note_refusal(m, clock_now_ms());
+        memory_record_refusal(m, clock_now_ms());
     return is_granted;
 }
 
@@ -212,7 +212,7 @@ static void end_one_wait(struct memory *m, uint64_t now_ms)
     if (c == NULL)
         return;
     if (!is_granted)
-        memory_note_refusal(m, now_ms);
+        memory_record_refusal(m, now_ms);
     c->wait.ended(c->wait.owner, is_granted ? MEMORY_GRANTED : MEMORY_REFUSED);
 }
 
@@ -243,7 +243,7 @@ static bool has_recent_refusal(const struct memory *m, uint64_t now_ms)
     return atomic_load(&m->refused) > 0 && now_ms < m->last_refusal_ms + MEMORY_REFUSALS_GAP_MS;
 }
 
-void memory_note_refusal(struct memory *m, uint64_t now_ms)
+void memory_record_refusal(struct memory *m, uint64_t now_ms)
 {
     pthread_mutex_lock(&m->lock);
     if (!has_recent_refusal(m, now_ms))

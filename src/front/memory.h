@@ -83,10 +83,10 @@ bool memory_is_contended(const struct memory *m, const struct memory_claim *c);
  * the request is waiting for its client. Too long means `allowed_ms` since the first such tick. */
 bool memory_is_overdue(const struct memory *m, struct memory_claim *c, uint64_t allowed_ms, uint64_t now_ms);
 
-/* Any thread may call these. memory_note_refusal counts a request that was rejected without
+/* Any thread may call these. memory_record_refusal counts a request that was rejected without
  * waiting. memory_refusals_persist returns whether the current series of rejections has lasted for
  * MEMORY_REFUSALS_PERSIST_MS. */
-void memory_note_refusal(struct memory *m, uint64_t now_ms);
+void memory_record_refusal(struct memory *m, uint64_t now_ms);
 bool memory_refusals_persist(struct memory *m, uint64_t now_ms);
 
 #endif

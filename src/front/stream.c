@@ -223,7 +223,7 @@ bool stream_ask_for_more(struct stream *s)
     return true;
 }
 
-void stream_note_events(struct stream *s, uint32_t events)
+void stream_record_events(struct stream *s, uint32_t events)
 {
     if ((events & (EPOLLERR | EPOLLHUP | EPOLLRDHUP)) != 0)
         s->client_has_gone = true;

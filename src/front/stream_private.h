@@ -21,7 +21,7 @@ void stream_begin(struct client *c);
  * piece. */
 bool stream_ask_for_more(struct stream *s);
 /* Saves the events that epoll reports in CLIENT_LENT, until the pusher returns the client. */
-void stream_note_events(struct stream *s, uint32_t events);
+void stream_record_events(struct stream *s, uint32_t events);
 void stream_tick(struct stream *s);
 void stream_end(struct client *c);
 

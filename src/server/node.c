@@ -585,7 +585,7 @@ static void record_conditions(struct node *n)
 
     service_conditions(n, all);
     s = node_lock(n);
-    timeline_note_conditions(s, clock_now_ms(), all);
+    timeline_record_conditions(s, clock_now_ms(), all);
     node_unlock_unchanged(n, &s);
     free(all);
     n->conditions_due_ms = clock_now_ms() + NODE_CONDITIONS_LOOK_MS;

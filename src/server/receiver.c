@@ -80,7 +80,7 @@ static void refuse_other_cluster(struct receiver *r, const struct refusal *refus
     snprintf(call.from, sizeof call.from, "%s", from[0] != '\0' ? from : "-");
     link_refuse_cluster(r->link, refusal, timeout_ms, &call.expected);
     s = node_lock(r->node);
-    split_brain_note_call(s, clock_now_ms(), &call);
+    split_brain_record_call(s, clock_now_ms(), &call);
     node_unlock(r->node, &s);
 }
 
@@ -152,7 +152,7 @@ static int deliver_short_frame(struct shared *s, const struct hello *h, enum fra
     }
     if (type != FRAME_ABOUT || about_decode(payload, &about) != 0)
         return ERR_MALFORMED; /* so are the frames of the handshake */
-    peer_note_about(s, h->from, &about);
+    peer_record_about(s, h->from, &about);
     return 0;
 }
 
@@ -253,7 +253,7 @@ static int decode_long_append(struct receiver *r, struct view append, struct inc
 
 static void note_frame(struct shared *s, struct receiver *r, enum frame_type type, size_t size)
 {
-    peer_note_received(s, r->hello.from, size);
+    peer_record_received(s, r->hello.from, size);
     if (deliver_is_bulk(type, size))
         deliver_contact(s, clock_now_ms(), r->hello.from);
     if (raft_leader(s->raft) == r->hello.from)
@@ -388,7 +388,7 @@ static void take_connection(struct receiver *r, struct link *link, const struct 
     /* The peer closed its newest connection: most likely its process has ended. */
     if (err == ERR_CLOSED && r->peer != 0 && !s->lifecycle.stopping) {
         raft_link_lost(s->raft, clock_now_ms(), r->peer);
-        timeline_note_link_lost(s, clock_now_ms(), r->peer);
+        timeline_record_link_lost(s, clock_now_ms(), r->peer);
     }
     s->counters.peers_refused += err == ERR_PERMISSION;
     if (err == ERR_PERMISSION && !s->self.has_peer_tls && clock_now_ms() >= n->unauthenticated_logged_at) {

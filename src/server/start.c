@@ -46,7 +46,7 @@ static int recover_bump(struct shared *s, struct log_store *log, const struct lo
 
     if (e == NULL)
         return err;
-    revision_bump_note_entry(s, e);
+    revision_bump_record_entry(s, e);
     entry_unref(e);
     return 0;
 }
@@ -158,7 +158,7 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     shared_published(s);
     s->store.trim_at = position->metadata.dropped.bytes > 0 ? 0 : RAFT_NEVER;
     s->format_upgrade = (struct format_upgrade){.wait_ms = FORMAT_UPGRADE_WAIT_MS};
-    format_upgrade_note_format(s, position->metadata.format);
+    format_upgrade_record_format(s, position->metadata.format);
     s->log.last_snapshot = state.base.index;
     change_lists_reset(s, position->applied.index);
     integrity_begin(s, position);

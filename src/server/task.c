@@ -41,7 +41,7 @@ static void note_event(struct shared *s, const struct raft_event *e)
     char line[EVENT_LINE_MAX];
     enum log_level level = event_format(e, &names, line, sizeof line);
 
-    timeline_note_core(s, clock_now_ms(), e);
+    timeline_record_core(s, clock_now_ms(), e);
     if (e->type == RAFT_EVENT_CANDIDATE)
         s->counters.elections++;
     if (is_new_leader(e))
@@ -153,7 +153,7 @@ static void report_done(struct shared *s, const struct task *t)
 {
     const uint64_t now_us = clock_now_us();
 
-    request_times_note_now(s, now_us);
+    request_times_record_now(s, now_us);
     t->ops->done(s, now_us / 1000, t->job);
 }
 

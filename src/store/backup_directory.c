@@ -397,7 +397,7 @@ uint64_t backup_directory_sent(const struct backup_directory *f)
 }
 
 /* By way of the draft, since a file that is overwritten may be a link that leads elsewhere. */
-int backup_directory_note_sent(const struct backup_directory *f, uint64_t serial, struct why *why)
+int backup_directory_record_sent(const struct backup_directory *f, uint64_t serial, struct why *why)
 {
     const struct path path = hidden_path(f, "sent"), fresh = hidden_path(f, "draft");
     struct dump_file *draft = dump_file_new(fresh.text);

@@ -80,6 +80,6 @@ size_t backup_directory_make_room(const struct backup_directory *f, const struct
 /* Returns the serial number up to which -backup-command has completed. Returns 0 if it never has,
  * or if the .sent file is lost, in which case the backups are sent again. */
 uint64_t backup_directory_sent(const struct backup_directory *f);
-int backup_directory_note_sent(const struct backup_directory *f, uint64_t serial, struct why *why);
+int backup_directory_record_sent(const struct backup_directory *f, uint64_t serial, struct why *why);
 
 #endif

@@ -327,10 +327,10 @@ bool command_failures_any(const struct command_failures *f)
     return false;
 }
 
-void command_note_time(const struct command *c, struct metadata *metadata)
+void command_record_time(const struct command *c, struct metadata *metadata)
 {
     if (c->has_envelope && metadata_has_history(metadata))
-        metadata_note_time(metadata, c->envelope.origin.time_ms, c->envelope.elapsed_ms);
+        metadata_record_time(metadata, c->envelope.origin.time_ms, c->envelope.elapsed_ms);
 }
 
 static bool condition_holds(const struct command *c, raft_index current)

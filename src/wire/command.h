@@ -234,7 +234,7 @@ raft_index command_bump_of(const struct entry *e);
 
 /* Records the times of the command's envelope in the metadata, if the command has an envelope and
  * the store's format supports it. */
-void command_note_time(const struct command *c, struct metadata *metadata);
+void command_record_time(const struct command *c, struct metadata *metadata);
 /* Computes the result of a SET or DELETE that is applied as the entry `index`. `current` is the
  * key's revision, or 0 if the key does not exist. Returns whether the command changes the key. */
 bool command_decide(const struct command *c, raft_index index, raft_index current, struct command_result *out);

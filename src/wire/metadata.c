@@ -73,7 +73,7 @@ void metadata_restart(struct metadata *m, raft_index revision, uint64_t time_ms)
     m->kept = (struct history_totals){0, 0};
 }
 
-void metadata_note_restore(struct metadata *m, raft_index index)
+void metadata_record_restore(struct metadata *m, raft_index index)
 {
     m->times_from_ms = m->elapsed_ms;
     if (metadata_has_history(m))
@@ -103,7 +103,7 @@ void metadata_upgrade_format(struct metadata *m, unsigned format, raft_index ind
         m->auth.revision = AUTH_FIRST_REVISION;
 }
 
-void metadata_note_time(struct metadata *m, uint64_t time_ms, uint64_t elapsed_ms)
+void metadata_record_time(struct metadata *m, uint64_t time_ms, uint64_t elapsed_ms)
 {
     const uint64_t disorder_ms = m->format >= FORMAT_USERS ? METADATA_DISORDER_MS : DISORDER_OF_FORMAT_5_MS;
     const bool is_out_of_order = time_ms < m->latest_ms && m->latest_ms - time_ms <= disorder_ms;

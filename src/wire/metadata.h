@@ -91,7 +91,7 @@ struct metadata {
     /* The time from which the store was in the state of the compact revision, or 0 if it always
      * was. This time and the next two are Unix times from the leaders' wall clocks. */
     uint64_t compact_time_ms;
-    uint64_t latest_ms;         /* the time of the last envelope (see metadata_note_time) */
+    uint64_t latest_ms;         /* the time of the last envelope (see metadata_record_time) */
     uint64_t changed_ms;        /* the time of the last change to any key */
     struct history_totals kept; /* the totals of the history rows from the revision `first` on */
 
@@ -120,7 +120,7 @@ bool metadata_can_follow(const struct metadata *m, raft_index index);
  * revision, with the time `time_ms`. The changes of `revision` itself are not in the history. */
 void metadata_restart(struct metadata *m, raft_index revision, uint64_t time_ms);
 /* Records that a restore has replaced all keys at `index`. The store may have any format. */
-void metadata_note_restore(struct metadata *m, raft_index index);
+void metadata_record_restore(struct metadata *m, raft_index index);
 /* Records that the entry `index` upgrades the store to the higher format `format`. The entry
  * becomes an empty revision. `key` must be set exactly if `format` is FORMAT_USERS or later. */
 void metadata_upgrade_format(struct metadata *m, unsigned format, raft_index index, uint64_t time_ms,
@@ -133,7 +133,7 @@ void metadata_upgrade_format(struct metadata *m, unsigned format, raft_index ind
 #define METADATA_DISORDER_MS 1000u
 /* Records the wall-clock time and the elapsed-time counter from an entry's envelope. Either value
  * is 0 if the envelope does not have it. */
-void metadata_note_time(struct metadata *m, uint64_t time_ms, uint64_t elapsed_ms);
+void metadata_record_time(struct metadata *m, uint64_t time_ms, uint64_t elapsed_ms);
 
 /* metadata_walk_history encodes or decodes the fields that FORMAT_HISTORY added, except `dropped`.
  * They occupy METADATA_HISTORY_SIZE bytes. */

@@ -427,13 +427,13 @@ static bool waits(struct node *n, const struct service_call *c)
     return same && clock_now_ms() < c->wait_until;
 }
 
-void service_note_answer(struct node *n, uint64_t store_revision)
+void service_record_response(struct node *n, uint64_t store_revision)
 {
     (void)n;
     (void)store_revision;
 }
 
-void service_note_turn(struct node *n)
+void service_record_turn(struct node *n)
 {
     (void)n;
 }

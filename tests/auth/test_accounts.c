@@ -279,7 +279,7 @@ START_TEST(a_token_from_before_the_auth_setting_wins_over_its_certificate)
     stored_auth_setting(true);
     ck_assert(users_may(test_users(), &known, RIGHT_READ, V("a")) &&
               !users_may(test_users(), &known, RIGHT_ADMIN, NO_KEY));
-    ck_assert(users_note_use(test_users(), &known) && !users_note_use(test_users(), &unknown));
+    ck_assert(users_record_use(test_users(), &known) && !users_record_use(test_users(), &unknown));
     ck_assert_str_eq(known.name, "web");
     ck_assert_str_eq(unknown.name, "");
 }

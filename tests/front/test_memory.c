@@ -113,12 +113,12 @@ START_TEST(only_refusals_that_go_on_are_reported)
     const uint64_t later_ms = MEMORY_REFUSALS_PERSIST_MS, gap_ms = MEMORY_REFUSALS_GAP_MS;
 
     begin();
-    memory_note_refusal(&m, 0);
+    memory_record_refusal(&m, 0);
     ck_assert(!memory_refusals_persist(&m, later_ms));
-    memory_note_refusal(&m, later_ms);
+    memory_record_refusal(&m, later_ms);
     ck_assert(memory_refusals_persist(&m, later_ms + gap_ms - 1));
     ck_assert(!memory_refusals_persist(&m, later_ms + gap_ms));
-    memory_note_refusal(&m, later_ms + gap_ms);
+    memory_record_refusal(&m, later_ms + gap_ms);
     ck_assert(!memory_refusals_persist(&m, later_ms + gap_ms));
 }
 END_TEST

@@ -325,7 +325,7 @@ START_TEST(a_serializable_read_waits_for_a_write_that_was_passed_on)
     bootstrap(new_server(0));
     n = servers[0].node;
     set_until_accepted(&servers[0], "k", "old");
-    service_note_answer(n, result.stamp.index + 1);
+    service_record_response(n, result.stamp.index + 1);
     ck_assert_int_eq(get(&servers[0], "k", SERVICE_STALE, found, sizeof found), SERVICE_OK);
     calls[0] = service_call_new(&calls[0]);
     service_call_get(calls[0], view_of_text("k"), SERVICE_SERIALIZABLE);

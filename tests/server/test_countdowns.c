@@ -212,10 +212,10 @@ START_TEST(a_countdown_that_outlives_its_key_knows_nothing)
                     NULL);
     }
     sets->last = deletes->last = r.revision;
-    countdowns_note(&m.s, m.now, sets);
+    countdowns_record_changes(&m.s, m.now, sets);
     i = 19999;
     ck_assert_uint_eq(recalled(key), 1);
-    countdowns_note(&m.s, m.now, deletes);
+    countdowns_record_changes(&m.s, m.now, deletes);
     ck_assert_uint_gt(m.s.countdowns.count, 1); /* too many to end at once */
     ck_assert_uint_eq(recalled(key), 0);
     ck_assert(renew(&r));

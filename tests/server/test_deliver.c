@@ -379,7 +379,7 @@ START_TEST(a_leader_refuses_an_old_copy)
     ck_assert_int_eq(greet(&h, &reason), ERR_REFUSED);
     ck_assert_int_eq(reason, REFUSAL_DUPLICATE);
 
-    space_note(&m.s, &(struct kv_space){.for_set = 1, .on_disk = 1});
+    space_record_measurement(&m.s, &(struct kv_space){.for_set = 1, .on_disk = 1});
     conditions_now(&m.s, all);
     ck_assert_ptr_nonnull(strstr(all->messages[CONDITION_OLD_COPY].text, "members replace n2 "));
     free(all);

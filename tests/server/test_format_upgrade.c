@@ -20,7 +20,7 @@ static unsigned format(void)
 
 static void tell(raft_id id, uint16_t store_format)
 {
-    peer_note_about(&m.s, id, &(struct about){.store_format = store_format});
+    peer_record_about(&m.s, id, &(struct about){.store_format = store_format});
 }
 
 /* The members 2 to `last` answer meanwhile. */

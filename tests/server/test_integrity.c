@@ -509,7 +509,7 @@ START_TEST(a_quarantined_member_applies_and_answers_nothing)
     ck_assert(r.quarantined);
     ck_assert_uint_eq(r.applied.index, 3);
     ck_assert(run_task(&m, &scrubber_ops, 0, m.scrubber));
-    ck_assert(m.s.integrity.noted);
+    ck_assert(m.s.integrity.is_recorded);
     deliver_append(&m, 2, 2, (struct raft_pos){3, 2}, 4, &e, 1);
     entry_unref(e);
     run_all(&m);

@@ -54,7 +54,7 @@ static void acknowledge_after(raft_time ms, raft_id from)
 static void apply_after(raft_time ms)
 {
     m.now += ms;
-    request_times_note_now(&m.s, now_us());
+    request_times_record_now(&m.s, now_us());
     for (unsigned round = 0; round < 10 && r.state == REQUEST_WAITING; round++) {
         ck_assert(run_task(&m, &applier_ops, 0, m.applier));
         unlock();
@@ -145,7 +145,7 @@ START_TEST(a_read_waits_for_the_disk_and_the_store_to_have_what_it_must_see)
     index = propose_set(&m, "k", "v");
     deliver_ack(&m, 2, index);
     deliver_ack(&m, 3, index);
-    requests_note_answer(&m.s, index);
+    requests_record_response(&m.s, index);
     unlock();
     begin();
     request_begin_local_read(&m.s, &r);

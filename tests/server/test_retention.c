@@ -115,8 +115,9 @@ static void report(raft_id from, uint64_t capacity, uint64_t growth)
 
 static void note_space(uint64_t for_set, uint64_t on_disk)
 {
-    space_note(&m.s, &(struct kv_space){
-                         .for_set = for_set, .on_disk = on_disk, .beside_data = PLENTY, .used = m.s.store.bytes});
+    space_record_measurement(
+        &m.s,
+        &(struct kv_space){.for_set = for_set, .on_disk = on_disk, .beside_data = PLENTY, .used = m.s.store.bytes});
 }
 
 static void note_disk(uint64_t room)
@@ -411,7 +412,7 @@ static bool gives_up_store(raft_time at, uint64_t held, uint64_t limit)
     const struct space_report leaders = {.capacity = PLENTY, .growth = PLENTY, .held = held};
 
     retention_reported(&m.s, at, raft_leader(m.s.raft), &leaders);
-    retention_note_stuck(&m.s, at, &(struct kv_space){.on_disk = 100 * MIB, .for_all_sets = limit});
+    retention_record_stuck(&m.s, at, &(struct kv_space){.on_disk = 100 * MIB, .for_all_sets = limit});
     m.s.space.retry_apply_at = at + 1;
     return m.s.integrity.quarantined;
 }
@@ -513,7 +514,7 @@ START_TEST(the_history_is_gone_before_a_member_is_full)
     note_disk(MIB + MIB / 2); /* with less a full member stays so */
     ck_assert_uint_eq(retention_capacity(&m.s).bytes, 0);
     ck_assert_uint_eq(retention_room(&m.s, 0), 0);
-    space_note(&m.s, &(struct kv_space){.on_disk = PLENTY, .beside_data = KIB});
+    space_record_measurement(&m.s, &(struct kv_space){.on_disk = PLENTY, .beside_data = KIB});
     ck_assert_uint_eq(retention_capacity(&m.s).bytes, KIB);
     ck_assert_uint_gt(retention_room(&m.s, 0), MIB); /* a delete in a full store has history */
     end();

@@ -238,7 +238,7 @@ END_TEST
 /* Member 2 is active, and reports so much free disk space. */
 static raft_id successor_if_it_has(uint64_t bytes)
 {
-    request_times_note_now(&m.s, m.now * 1000);
+    request_times_record_now(&m.s, m.now * 1000);
     deliver_ack(&m, 2, status_of(&m).last);
     retention_reported(&m.s, m.now, 2, &(struct space_report){.growth = bytes / 2 / SPACE_PAGE_OVERHEAD});
     return successor_for_snapshot(&m.s);
@@ -420,7 +420,7 @@ END_TEST
 static bool is_full_with(uint64_t largest, uint64_t for_set)
 {
     space_init(&m.s, largest);
-    space_note_look(&m.s, &(struct kv_space){.for_set = for_set, .on_disk = for_set, .for_all_sets = 2u << 20});
+    space_record_check(&m.s, &(struct kv_space){.for_set = for_set, .on_disk = for_set, .for_all_sets = 2u << 20});
     return space_budget(&m.s).is_full;
 }
 
@@ -549,7 +549,7 @@ START_TEST(sets_wait_for_a_short_log_that_outruns_its_compaction)
 
     lead_with_entries(&m, 10);
     m.s.log.max_bytes = 64u << 20;
-    space_note_look(&m.s, &measured);
+    space_record_check(&m.s, &measured);
     m.s.log.bytes = 14u << 20; /* its share is 10 MB */
     ck_assert(space_allows(&m.s, cost_of_set(1)));
     m.s.log.bytes = 16u << 20;

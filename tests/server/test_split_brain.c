@@ -32,7 +32,7 @@ static void open_cluster_of(unsigned count)
 
 static void expect_after_call(enum service_code code)
 {
-    split_brain_note_call(&m.s, m.now, &call);
+    split_brain_record_call(&m.s, m.now, &call);
     ck_assert_int_eq(split_brain_check_keys(&m.s), code);
     member_destroy(&m);
 }
@@ -108,7 +108,7 @@ START_TEST(a_restored_member_can_be_joined_when_the_calls_end)
     open_cluster_of(1);
     m.s.self.is_restored = true;
     age_ms++;
-    split_brain_note_call(&m.s, m.now, &call);
+    split_brain_record_call(&m.s, m.now, &call);
     ck_assert(split_brain_is_contested(&m.s, m.now + CALL_RECENT_MIN_MS - 1));
     ck_assert(!split_brain_is_contested(&m.s, m.now + CALL_RECENT_MIN_MS));
     ck_assert_int_eq(split_brain_check_keys(&m.s), SERVICE_RESTORED_APART);

@@ -699,7 +699,7 @@ START_TEST(a_small_store_has_space_for_all_accepted_writes)
             for (unsigned j = 0; j < loads[i].at_once; j++) {
                 snprintf(key, sizeof key, "k%u", count);
                 space = kv_store_space(m.kv);
-                space_note(&m.s, &space);
+                space_record_measurement(&m.s, &space);
                 if (space_budget(&m.s).is_full || !space_has(&m.s, cost_of_set(loads[i].size + strlen(key))))
                     refused++;
                 else if (propose_set(&m, key, value) != 0)

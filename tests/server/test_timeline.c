@@ -14,7 +14,7 @@ static struct service_event newest(void)
     struct raft_event e;
 
     while (raft_next_event(m.s.raft, &e))
-        timeline_note_core(&m.s, m.now, &e);
+        timeline_record_core(&m.s, m.now, &e);
     all = timeline_copy(&m.s.timeline, m.now);
     event = all->list[all->count - 1];
     free(all);
@@ -56,7 +56,7 @@ START_TEST(a_closed_connection_is_not_the_cause_after_a_heartbeat)
     member_open(&m, 1, 3, CLOSED_PORT);
     deliver_append(&m, 2, 2, (struct raft_pos){1, 1}, 1, NULL, 0);
     assert_newest("leader_found", NULL);
-    timeline_note_link_lost(&m.s, ++m.now, 2);
+    timeline_record_link_lost(&m.s, ++m.now, 2);
     m.now++;
     deliver_append(&m, 2, 2, (struct raft_pos){1, 1}, 1, NULL, 0);
     m.now = raft_tick_due(m.s.raft);
@@ -92,7 +92,7 @@ START_TEST(a_flapping_condition_displaces_only_conditions)
     for (unsigned i = 0; i < added; i++) {
         if (!conditions_clear(&m.s.conditions, CONDITION_NO_THREADS))
             conditions_raise(&m.s.conditions, CONDITION_NO_THREADS, "cause; step");
-        timeline_note_conditions(&m.s, ++m.now, &m.s.conditions);
+        timeline_record_conditions(&m.s, ++m.now, &m.s.conditions);
     }
     all = timeline_copy(&m.s.timeline, m.now);
     ck_assert_uint_eq(all->count, TIMELINE_EVENTS_KEPT);

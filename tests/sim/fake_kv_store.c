@@ -225,7 +225,7 @@ static void stage(struct staged_restore *g, struct view records, raft_index inde
 
 static void install_staged(struct store_state *s, raft_index index)
 {
-    metadata_note_restore(&s->metadata, index);
+    metadata_record_restore(&s->metadata, index);
     memcpy(s->records, s->staged.records, sizeof s->records);
     s->corrupt = s->wrong = 0;
     s->hash = 0;
@@ -237,7 +237,7 @@ static void apply_restore(struct kv_store *s, const struct command *c, raft_inde
 {
     struct staged_restore *g = &s->now.staged;
 
-    command_note_time(c, &s->now.metadata);
+    command_record_time(c, &s->now.metadata);
     command_decide_restore(c, index, g->begin, g->count, result);
     if (result->outcome == COMMAND_FAILED_CONDITION)
         return;
@@ -376,7 +376,7 @@ int kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash)
         return err;
     CHECK(s->now.applied.index == s->committed.applied.index);
     CHECK(command_decode(entry_payload(e), &c) == 0);
-    command_note_time(&c, &s->now.metadata);
+    command_record_time(&c, &s->now.metadata);
     s->now.applied = (struct raft_pos){command_bump_of(e), entry_pos(e).term};
     s->now.installed = s->now.applied.index;
     check_bumped(s, e);

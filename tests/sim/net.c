@@ -210,7 +210,7 @@ static void deliver_about(struct world *w, const struct conn *c, struct view pay
     if (err != 0) {
         undecodable(w, c, err);
     } else if (m->generation == c->to_generation) {
-        peer_note_about(&m->shared, c->hello.from, &about);
+        peer_record_about(&m->shared, c->hello.from, &about);
         m->formats.told[c->from] = about.store_format;
     }
 }

@@ -69,7 +69,7 @@ static void go_on_after_read(struct http_request *request)
     struct exchange *x = request->state;
     const bool has_long_value = x->scratch->result.code == SERVICE_OK && x->scratch->value.size > REPLY_SMALL_BYTES;
 
-    calls_note_read(&x->api->calls);
+    calls_record_read(&x->api->calls);
     if (!access_still_holds(x))
         return;
     if (has_long_value && http_reply_memory_is_short(request))

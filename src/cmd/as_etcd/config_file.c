@@ -118,7 +118,7 @@ static int read_setting(struct config *c, const yaml_node_pair_t *pair, struct w
         return why_set(why, ERR_INVALID, "merge keys (<<) are not supported: write out the settings");
     if (text_equals_in_any_case(key, "discovery-config") && !is_empty(value))
         return why_set(why, ERR_INVALID, "discovery is not supported: list the members in initial-cluster");
-    flags_note_unknown(c->flags, key);
+    flags_record_unknown(c->flags, key);
     return 0;
 }
 

@@ -48,7 +48,7 @@ const char *flags_get(const struct flags *f, const char *name)
     return f->values[flag - flags_table];
 }
 
-void flags_note_unknown(struct flags *f, struct view name)
+void flags_record_unknown(struct flags *f, struct view name)
 {
     bytes_append_char(&f->unknown, ' ');
     text_percent_encode(&f->unknown, name);
@@ -134,7 +134,7 @@ int flags_read_environment(struct flags *f, struct why *why)
         (void)text_cut(&suffix, '_');
         const struct flag *flag = flag_of_variable(suffix);
         if (flag == NULL)
-            flags_note_unknown(f, name);
+            flags_record_unknown(f, name);
         else if (flags_set(f, flag, value, why) != 0)
             return ERR_INVALID;
     }

@@ -33,7 +33,7 @@ void flags_clear(struct flags *f);
 /* Returns the flag with this name, with or without the prefix "experimental-", or NULL. */
 const struct flag *flags_find(struct view name);
 const char *flags_get(const struct flags *f, const char *name); /* the name must be in the table */
-void flags_note_unknown(struct flags *f, struct view name);
+void flags_record_unknown(struct flags *f, struct view name);
 
 /* These set flag values, and a later value replaces an earlier one. On error, they return
  * ERR_INVALID and set *why. */

@@ -275,7 +275,7 @@ static int apply_batch(struct recovery *r, raft_index last, struct why *why)
     if (err != 0)
         kv_store_explain(r->kv, err, why);
     for (unsigned i = 0; err == 0 && r->corrupt != NULL && i < count; i++)
-        salvage_note_entry(&r->report, entries[i], &results[i]);
+        salvage_record_entry(&r->report, entries[i], &results[i]);
     while (count > 0)
         entry_unref(entries[--count]);
     if (err != 0)
@@ -404,8 +404,8 @@ static int bump(struct recovery *r, raft_index index, raft_term term, struct why
     p->config_index = index;
     /* Clients may have seen changes that this member lacks, so no watch may go on from before. */
     p->metadata = kv_store_metadata(r->kv);
-    metadata_note_time(&p->metadata, metadata_has_history(&p->metadata) ? clock_wall_ns() / 1000000 : 0, 0);
-    metadata_note_restore(&p->metadata, index);
+    metadata_record_time(&p->metadata, metadata_has_history(&p->metadata) ? clock_wall_ns() / 1000000 : 0, 0);
+    metadata_record_restore(&p->metadata, index);
     /* The auth revisions of the lost changes will be given out again, so a token of the old
      * cluster could fit another user of its name. */
     if (hash_key_is_set(p->metadata.hash_key))

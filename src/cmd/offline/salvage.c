@@ -178,7 +178,7 @@ static void note_auth_change(struct salvage_report *r, const struct command *c)
         r->must_enable_auth = false;
 }
 
-void salvage_note_entry(struct salvage_report *r, const struct entry *e, const struct command_result *result)
+void salvage_record_entry(struct salvage_report *r, const struct entry *e, const struct command_result *result)
 {
     const raft_index index = entry_pos(e).index;
     struct command c;

@@ -57,9 +57,9 @@ static void check(struct backup_file *f, enum backup_use use)
 
     while (has_header && reader_next(backup, &record)) {
         note_record(f, &record);
-        progress_note(&progress, (struct progress_count){backup->offset, f->spool.content.size});
+        progress_update(&progress, (struct progress_count){backup->offset, f->spool.content.size});
     }
-    progress_note(&progress, (struct progress_count){backup->offset, f->spool.content.size});
+    progress_update(&progress, (struct progress_count){backup->offset, f->spool.content.size});
     progress_end(&progress);
     if (backup->err != 0)
         errx(EXIT_REFUSED, "%s%s, %s", use == BACKUP_TO_RESTORE ? "nothing was changed: " : "", f->spool.name,

@@ -45,8 +45,8 @@ static uint64_t check_file(struct spool *file)
         errx(EXIT_REFUSED, "%s is a backup: use raftctl restore to replace all keys with its contents", file->name);
     struct reader *lines = spool_reader(file);
     while (read_pair(lines))
-        progress_note(&progress, (struct progress_count){lines->offset, file->content.size});
-    progress_note(&progress, (struct progress_count){lines->offset, file->content.size});
+        progress_update(&progress, (struct progress_count){lines->offset, file->content.size});
+    progress_update(&progress, (struct progress_count){lines->offset, file->content.size});
     progress_end(&progress);
     if (lines->err != 0)
         errx(EXIT_REFUSED, "nothing was written: %s, %s", file->name, lines->fault.text);
@@ -88,7 +88,7 @@ static void send_file(struct client *client, const struct spool *file, uint64_t 
     struct progress progress = {.label = "importing", .unit = PROGRESS_KEYS};
     struct reader *lines = reader_of_view(file->content);
 
-    progress_note(&progress, (struct progress_count){0, count});
+    progress_update(&progress, (struct progress_count){0, count});
     while (lines->count < count) {
         const struct part part = take_part(lines, file->content);
         const struct request r = {
@@ -107,7 +107,7 @@ static void send_file(struct client *client, const struct spool *file, uint64_t 
             progress_end(&progress);
             exit_in_part(client, outcome, file, &part);
         }
-        progress_note(&progress, (struct progress_count){lines->count, count});
+        progress_update(&progress, (struct progress_count){lines->count, count});
     }
     progress_end(&progress);
     reader_free(lines);

@@ -134,9 +134,9 @@ static int note_progress(void *context, curl_off_t to_receive, curl_off_t receiv
     const struct transfer *t = context;
 
     if (sent > 0)
-        progress_note(t->request->progress, (struct progress_count){(uint64_t)sent, (uint64_t)to_send});
+        progress_update(t->request->progress, (struct progress_count){(uint64_t)sent, (uint64_t)to_send});
     else if (t->stream_has_begun)
-        progress_note(t->request->progress, (struct progress_count){(uint64_t)received, (uint64_t)to_receive});
+        progress_update(t->request->progress, (struct progress_count){(uint64_t)received, (uint64_t)to_receive});
     return 0;
 }
 

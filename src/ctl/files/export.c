@@ -238,7 +238,7 @@ static void write_files(struct exporting *e)
             progress_end(&progress);
             warnx("%s had different content, and was overwritten", directory_show(&e->directory, name_of(e, &r)));
         }
-        progress_note(&progress, (struct progress_count){done, e->keys});
+        progress_update(&progress, (struct progress_count){done, e->keys});
     }
     progress_end(&progress);
     e->keys -= e->colliding;

@@ -29,7 +29,7 @@ static void show(struct progress *p)
     p->width = fprintf(stderr, "\r%-*s", p->width, line) - 1;
 }
 
-void progress_note(struct progress *p, struct progress_count count)
+void progress_update(struct progress *p, struct progress_count count)
 {
     const uint64_t now_ms = clock_now_ms();
     const bool has_just_ended = count.done == count.total && count.done != p->count.done;

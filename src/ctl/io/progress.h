@@ -22,7 +22,7 @@ struct progress {
 };
 
 /* Updates the count. It may be called at any rate. */
-void progress_note(struct progress *p, struct progress_count count);
+void progress_update(struct progress *p, struct progress_count count);
 /* Shows the final count, and ends the line. Call it before printing any other message. */
 void progress_end(struct progress *p);
 

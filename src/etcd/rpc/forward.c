@@ -351,7 +351,7 @@ static uint64_t revision_of_answer(const struct rpc *r)
 static void after_barrier(struct rpc *r)
 {
     if (r->result->code != SERVICE_OK)
-        service_note_answer(r->api->node, revision_of_answer(r));
+        service_record_response(r->api->node, revision_of_answer(r));
     if (r->answer.size > RPC_LOOP_ANSWER_MAX_BYTES)
         rpc_offload(r, rpc_send);
 }

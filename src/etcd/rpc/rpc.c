@@ -120,7 +120,7 @@ void rpc_switch_time(struct rpc *r, enum time_use use)
 static void note_end(struct rpc *r)
 {
     rpc_switch_time(r, TIME_SENDING);
-    rpc_stats_note_status(r);
+    rpc_stats_record_status(r);
 }
 
 /* Gives up all that the rpc waits for or keeps, except for its output. */
@@ -161,7 +161,7 @@ void rpc_close(struct rpc *r)
         return;
     }
     end(r);
-    rpc_stats_note_end(r);
+    rpc_stats_record_end(r);
     bytes_clear(&r->stats.unknown_path);
     bytes_clear(&r->request_bytes);
     bytes_clear(&r->txn_steps);
@@ -181,7 +181,7 @@ void rpc_close(struct rpc *r)
 
 /* ---- input ---- */
 
-void rpc_note_received(struct rpc *r, uint64_t bytes)
+void rpc_record_received(struct rpc *r, uint64_t bytes)
 {
     if (bytes > r->input.received)
         r->input.progress_ms = now_ms(r);
@@ -193,7 +193,7 @@ void rpc_add_input(struct rpc *r, struct view frames)
     if (rpc_has_ended(r) || (r->course.has_request && !rpc_takes_many_requests(r)))
         return;
     bytes_append(&r->input.frames, frames.data, frames.size);
-    rpc_note_received(r, r->input.received + frames.size);
+    rpc_record_received(r, r->input.received + frames.size);
 }
 
 /* Such a request is there at once, so none of its time is for receiving. */
@@ -386,7 +386,7 @@ static void resolve_token(struct rpc *r)
     struct user *user = &r->caller.user;
 
     if (user->has_token && (user->name[0] == '\0' || user->is_certified))
-        (void)users_note_use(r->api->users, user);
+        (void)users_record_use(r->api->users, user);
 }
 
 void rpc_handle(struct rpc *r)
@@ -413,7 +413,7 @@ void rpc_handle_again(struct rpc *r)
 {
     bytes_reset(&r->fetched);
     bytes_reset(&r->answer);
-    if (users_note_use(r->api->users, &r->caller.user) || r->method->needs_no_token)
+    if (users_record_use(r->api->users, &r->caller.user) || r->method->needs_no_token)
         rpc_handle(r);
     else
         rpc_refuse_unauthenticated(r);
@@ -454,7 +454,7 @@ static void handle_taken(struct rpc *r)
     r->input.since_ms = now_ms(r);
     r->forwarding = (struct rpc_forwarding){.allowed_ms = 0};
     if (is_counted(r))
-        rpc_stats_note_request(r);
+        rpc_stats_record_request(r);
     if (r->method->pipeline != NULL && rpc_has_client(r)) {
         r->method->pipeline(r);
         return;

@@ -21,7 +21,7 @@ void rpc_set_method(struct rpc *r, const struct rpc_method *method, struct view 
     CHECK(r->method == NULL);
     r->method = method;
     if (method != NULL && rpc_has_client(r))
-        rpc_stats_note_start(r);
+        rpc_stats_record_start(r);
     if (method != NULL)
         return;
     bytes_append(&r->stats.unknown_path, path.data, MIN(path.size, RPC_ERROR_SIZE));
@@ -55,7 +55,7 @@ static void admit(struct rpc *r)
 /* The applier may have added the user, or disabled authentication, since request_begin. */
 static void admit_or_refuse(struct rpc *r)
 {
-    if (users_note_use(r->api->users, &r->caller.user) || rpc_admits_unauthenticated(r))
+    if (users_record_use(r->api->users, &r->caller.user) || rpc_admits_unauthenticated(r))
         admit(r);
     else
         rpc_refuse_unauthenticated(r);

@@ -95,7 +95,7 @@ bool rpc_may_keep_input(struct rpc *r)
 
     if (!exceeds_budget_by(r, lacks_claim ? RPC_EXCESS_INPUT_BYTES : RPC_EXCESS_MAX_BYTES))
         return true;
-    memory_note_refusal(&r->api->http->memory, r->api->loop->now_ms);
+    memory_record_refusal(&r->api->http->memory, r->api->loop->now_ms);
     rpc_fail(r, GRPC_EXHAUSTED, "too many requests");
     return false;
 }

@@ -50,7 +50,7 @@ void rpc_send(struct rpc *r)
         check_part(r);
     if (!rpc_has_client(r) || r->answer.size == 0 || r->status != GRPC_OK)
         return;
-    rpc_stats_note_response(r, size);
+    rpc_stats_record_response(r, size);
     r->caller.transport->encode(r, &r->output.queued);
     if (r->parts.size > 0 || r->method->is_chunked)
         r->parts.sent += size;
@@ -61,7 +61,7 @@ void rpc_begin_encoded(struct rpc *r, uint64_t size)
 {
     CHECK(rpc_has_client(r));
     CHECK(size <= INT32_MAX);
-    rpc_stats_note_response(r, size);
+    rpc_stats_record_response(r, size);
     grpc_frame_begin(&r->output.queued, size);
 }
 

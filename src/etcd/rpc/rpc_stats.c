@@ -16,17 +16,17 @@ static const struct request_type *type_of(const struct rpc *r)
 
 /* ---- while it runs ---- */
 
-void rpc_stats_note_start(const struct rpc *r)
+void rpc_stats_record_start(const struct rpc *r)
 {
     counts_add_start(r->api->counts, type_of(r));
 }
 
-void rpc_stats_note_request(const struct rpc *r)
+void rpc_stats_record_request(const struct rpc *r)
 {
     r->api->counts->message_bytes_in += r->request_bytes.size;
 }
 
-void rpc_stats_note_response(const struct rpc *r, uint64_t size)
+void rpc_stats_record_response(const struct rpc *r, uint64_t size)
 {
     atomic_fetch_add_explicit(&r->api->counts->message_bytes_out, size, memory_order_relaxed);
 }
@@ -109,7 +109,7 @@ static void note_subject(struct ended_request *ended, const struct pb_field *mes
 
 /* A client that goes away is no failure of the server, whatever status that gives a step which is
  * cut short. Every watch ends in this way. */
-void rpc_stats_note_status(struct rpc *r)
+void rpc_stats_record_status(struct rpc *r)
 {
     if (atomic_load(&r->course.is_closed))
         r->stats.status = rpc_is_overdue(r) ? GRPC_DEADLINE : GRPC_CANCELLED;
@@ -139,7 +139,7 @@ static enum ended_unit unit_of(const struct rpc *r)
     return ENDED_REQUEST;
 }
 
-void rpc_stats_note_end(struct rpc *r)
+void rpc_stats_record_end(struct rpc *r)
 {
     struct stopwatch *stopwatch = &r->stats.stopwatch;
     struct ended_request ended;
@@ -169,7 +169,7 @@ void rpc_stats_note_end(struct rpc *r)
     request_ended(r->api, &ended);
 }
 
-void rpc_stats_note_refused_watch(const struct rpc *r, struct view key, enum outcome outcome)
+void rpc_stats_record_refused_watch(const struct rpc *r, struct view key, enum outcome outcome)
 {
     const struct ended_request refused = {.type = type_of(r),
                                           .unit = ENDED_REQUEST_IN_STREAM,

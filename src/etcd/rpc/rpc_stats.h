@@ -9,17 +9,17 @@
 #include "etcd/rpc/rpc.h"
 
 /* These three require an RPC that has a client and a method. */
-void rpc_stats_note_start(const struct rpc *r);
-void rpc_stats_note_request(const struct rpc *r); /* counts r->request_bytes */
+void rpc_stats_record_start(const struct rpc *r);
+void rpc_stats_record_request(const struct rpc *r); /* counts r->request_bytes */
 /* An offloaded step may also call this function. */
-void rpc_stats_note_response(const struct rpc *r, uint64_t size);
+void rpc_stats_record_response(const struct rpc *r, uint64_t size);
 
 /* Sets the status under which the RPC will be counted. Call it for every RPC when the RPC ends. */
-void rpc_stats_note_status(struct rpc *r);
+void rpc_stats_record_status(struct rpc *r);
 /* Reports an RPC that is closed and is not offloaded. */
-void rpc_stats_note_end(struct rpc *r);
+void rpc_stats_record_end(struct rpc *r);
 /* Counts, as a request, a watch of `key` that was denied or rate-limited while its stream stays
  * open. */
-void rpc_stats_note_refused_watch(const struct rpc *r, struct view key, enum outcome outcome);
+void rpc_stats_record_refused_watch(const struct rpc *r, struct view key, enum outcome outcome);
 
 #endif

@@ -84,14 +84,14 @@ static void await_read(struct rpc *r, enum service_consistency consistency, rpc_
 
 void rpc_get(struct rpc *r, struct view key, enum service_consistency consistency, rpc_step *next)
 {
-    calls_note_read(&r->api->calls);
+    calls_record_read(&r->api->calls);
     service_call_get(call_of(r), key, consistency);
     await_read(r, consistency, next);
 }
 
 void rpc_get_lease(struct rpc *r, uint64_t id, enum service_consistency consistency, rpc_step *next)
 {
-    calls_note_read(&r->api->calls);
+    calls_record_read(&r->api->calls);
     service_call_get_lease(call_of(r), id, consistency);
     await_read(r, consistency, next);
 }

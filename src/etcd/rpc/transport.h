@@ -90,7 +90,7 @@ size_t rpc_request_max(const struct etcd *e); /* the size limit of one protobuf 
 /* Adds input that consists of requests in gRPC frames. */
 void rpc_add_input(struct rpc *r, struct view frames);
 /* Records the total number of bytes that the client has sent. rpc_add_input does this itself. */
-void rpc_note_received(struct rpc *r, uint64_t bytes);
+void rpc_record_received(struct rpc *r, uint64_t bytes);
 /* Adds one request, without a frame. */
 void rpc_add_request(struct rpc *r, struct view request);
 

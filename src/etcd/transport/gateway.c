@@ -335,7 +335,7 @@ static bool advance(struct http_request *request)
         take_body(request, r);
         rpc_advance(r);
     }
-    rpc_note_received(r, http_request_received_bytes(request));
+    rpc_record_received(r, http_request_received_bytes(request));
     return send_answer(request);
 }
 

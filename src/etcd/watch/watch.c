@@ -127,7 +127,7 @@ static void refuse(struct watch_stream *s, struct view key, enum outcome outcome
     const struct etcd_watch_response refusal = {
         .watch_id = NO_WATCH_ID, .created = true, .canceled = true, .cancel_reason = view_of_text(reason)};
 
-    rpc_stats_note_refused_watch(s->rpc, key, outcome);
+    rpc_stats_record_refused_watch(s->rpc, key, outcome);
     watch_stream_respond(s, (uint64_t)s->rpc->header.revision, &refusal);
 }
 

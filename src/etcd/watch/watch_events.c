@@ -20,7 +20,7 @@ static void send_gathered(struct range_watch *w)
     /* The watch may stand at an entry that changed no key, whose index is no revision. */
     const uint64_t revision = MIN(w->in_feed.index, watch_stream_feed(s)->store_revision);
 
-    watch_stream_note_response(w);
+    watch_stream_record_response(w);
     watch_stream_respond(s, revision, &(struct etcd_watch_response){.watch_id = w->id});
 }
 

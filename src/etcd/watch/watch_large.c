@@ -136,7 +136,7 @@ static void begin_response(struct range_watch *w)
     rpc_begin_encoded(r, head.size + l->left_bytes + strlen(encoding->tail));
     bytes_append(rpc_encoded_output(r), head.data, head.size);
     bytes_clear(&head);
-    watch_stream_note_response(w);
+    watch_stream_record_response(w);
 }
 
 /* Appends up to `room` further bytes of the event. False: it is not the one that was measured. */

@@ -219,7 +219,7 @@ void watch_stream_remove(struct range_watch *w)
     free(w);
 }
 
-void watch_stream_note_response(struct range_watch *w)
+void watch_stream_record_response(struct range_watch *w)
 {
     schedule_notification(w);
 }

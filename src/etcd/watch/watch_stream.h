@@ -81,7 +81,7 @@ struct bytes watch_stream_take_partial(struct range_watch *w);
  * it. */
 bool watch_stream_event(const struct range_watch *w, const struct key_change *change, struct watch_event *out);
 /* Records that the watch has sent a response, which postpones its next progress notification. */
-void watch_stream_note_response(struct range_watch *w);
+void watch_stream_record_response(struct range_watch *w);
 
 /* Returns whether the stream's user may read the range. The result can change at any time. */
 bool watch_stream_may_read(const struct watch_stream *s, struct key_span range);

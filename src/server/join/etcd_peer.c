@@ -41,7 +41,7 @@ static void note_call(struct node *n, const struct foreign_call *call)
     const raft_time now = clock_now_ms();
     const bool is_new = now >= s->split_brain.called_until || !s->split_brain.last.is_etcd;
 
-    split_brain_note_call(s, now, call);
+    split_brain_record_call(s, now, call);
     node_unlock(n, &s);
     if (is_new)
         log_limited(LOG_LEVEL_ERROR, "etcd peers", "a peer runs etcd: address=%s error=\"" NO_MIXED_CLUSTER "\"",
@@ -117,7 +117,7 @@ static bool take_turn_to_verify(struct node *n)
 
 /* etcd sends no expectation, so one is derived from its member list. Any etcd member counts as a
  * leader. With a cluster secret, the request is unauthenticated and is not believed. */
-void etcd_peer_note_request(struct node *n, const struct http_peer_request *q)
+void etcd_peer_record_request(struct node *n, const struct http_peer_request *q)
 {
     const bool is_trusted = node_secret(n).count == 0;
     struct foreign_call call = {.is_etcd = true, .expected.is_from_leader = is_trusted};

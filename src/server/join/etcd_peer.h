@@ -18,6 +18,6 @@ void etcd_peer_report(struct node *n, const char *address);
 bool etcd_peer_has_route(struct view target);
 /* Records a request from an etcd member as a call from another cluster (state/split_brain.h). It
  * may query the sender, which takes up to JOIN_ASK_MS. */
-void etcd_peer_note_request(struct node *n, const struct http_peer_request *q);
+void etcd_peer_record_request(struct node *n, const struct http_peer_request *q);
 
 #endif

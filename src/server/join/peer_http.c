@@ -334,7 +334,7 @@ static void serve_request(struct node *n, const struct pending_connection *c, co
         answer_with_client_port(&a, n, q->target);
     } else if (etcd_peer_has_route(q->target)) {
         /* etcd takes 403 and 410 from a peer to mean that it was removed, and exits. */
-        etcd_peer_note_request(n, q);
+        etcd_peer_record_request(n, q);
         set_answer(&a, 503, NO_MIXED_CLUSTER);
     } else if (!view_starts_with(q->target, view_of_text("/cluster/"))) {
         set_answer(&a, 404, NO_ROUTE);

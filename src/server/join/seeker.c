@@ -63,9 +63,9 @@ static void note_cluster(struct shared *s, struct seeker_job *j)
 
     address_format(&j->target, seed.address, sizeof seed.address);
     if (f->id != 0 || f->is_etcd)
-        seeds_note_answer(s, j->position, &seed);
+        seeds_record_response(s, j->position, &seed);
     else
-        seeds_note_silence(s, j->position);
+        seeds_record_silence(s, j->position);
     if (j->rest.size == 0)
         s->seeds.are_asked = true;
     foreign = seeds_find_foreign(s);
@@ -96,7 +96,7 @@ static void seeker_done(struct shared *s, raft_time now, void *job)
         address_format(&f->at, f->peer, sizeof f->peer);
     }
     if (f->peer[0] != '\0')
-        peers_note_found(s, f->id, f->peer);
+        peers_record_found(s, f->id, f->peer);
 }
 
 const struct task_ops seeker_ops = {

@@ -170,7 +170,7 @@ struct shared *service_lock_with_space(struct node *n)
     const struct kv_space measured = kv_store_space(n->kv); /* may ask the disk */
     struct shared *s = node_lock(n);
 
-    space_note(s, &measured);
+    space_record_measurement(s, &measured);
     return s;
 }
 
@@ -246,11 +246,11 @@ bool service_await_room(struct node *n, uint64_t size)
     return true;
 }
 
-void service_note_answer(struct node *n, uint64_t store_revision)
+void service_record_response(struct node *n, uint64_t store_revision)
 {
     struct shared *s = node_lock(n);
 
-    requests_note_answer(s, store_revision); /* a revision is the index of an entry */
+    requests_record_response(s, store_revision); /* a revision is the index of an entry */
     node_unlock_unchanged(n, &s);
 }
 

@@ -162,7 +162,7 @@ enum service_consistency {
 };
 /* Records that this member relays the leader's response to a write, after which the store has the
  * revision `store_revision`. Later serializable reads wait for that revision. */
-void service_note_answer(struct node *n, uint64_t store_revision);
+void service_record_response(struct node *n, uint64_t store_revision);
 
 /* Reads a key, which must not be empty, and replaces the content of *value with its value. A
  * linearizable read works on every member (ReadIndex). */
@@ -594,7 +594,7 @@ struct service_load service_load(struct node *n);
 /* Records a turn of the event loop, which must call it in every turn. After the first call,
  * service_notifier wakes the event loop periodically, and the member counts as stalled if the loop
  * makes no turn. */
-void service_note_turn(struct node *n);
+void service_record_turn(struct node *n);
 /* Returns whether a load balancer should send clients to this member: there is a leader, and the
  * member keeps up with it. If not, it writes the reason to `why`. */
 bool service_ready(struct node *n, char *why, unsigned size);

@@ -136,7 +136,7 @@ static bool awaits_vote(const struct shared *s)
     return self == NULL || !self->stays_learner;
 }
 
-void service_note_turn(struct node *n)
+void service_record_turn(struct node *n)
 {
     atomic_store_explicit(&n->shared.stall.loop_has_turned, true, memory_order_relaxed);
 }

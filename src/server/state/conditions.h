@@ -28,7 +28,7 @@ bool conditions_clear(struct conditions *all, enum condition c);
 const char *conditions_quota_remedy(const struct shared *s);
 
 /* Sets *out to the raised conditions and the conditions that follow from the shared state. Call
- * space_note first. */
+ * space_record_measurement first. */
 void conditions_now(const struct shared *s, struct conditions *out);
 
 #endif

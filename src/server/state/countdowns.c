@@ -287,7 +287,7 @@ static void note_end(struct countdowns *c, struct record_name name)
         end(c, k);
 }
 
-void countdowns_note(struct shared *s, raft_time now, const struct changes *changes)
+void countdowns_record_changes(struct shared *s, raft_time now, const struct changes *changes)
 {
     struct countdowns *c = &s->countdowns;
     struct key_change change;

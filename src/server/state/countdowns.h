@@ -35,9 +35,9 @@
  *     longer than the remaining TTL.
  *
  * A countdown also ends when its key is deleted or loses its TTL. After a large change,
- * countdowns_note and countdowns_expire end such countdowns in batches, so that the mutex is held
- * only briefly. If the changed keys are unknown, as after a restore, the store is searched again,
- * and these functions end the countdowns whose keys the search has not found. */
+ * countdowns_record_changes and countdowns_expire end such countdowns in batches, so that the mutex
+ * is held only briefly. If the changed keys are unknown, as after a restore, the store is searched
+ * again, and these functions end the countdowns whose keys the search has not found. */
 #ifndef SERVER_STATE_COUNTDOWNS_H
 #define SERVER_STATE_COUNTDOWNS_H
 
@@ -111,7 +111,7 @@ void **countdowns_reset(struct shared *s, raft_term term);
 void countdowns_free(void **trees);
 
 /* Starts and ends the countdowns of the keys in a list of applied changes. */
-void countdowns_note(struct shared *s, raft_time now, const struct changes *changes);
+void countdowns_record_changes(struct shared *s, raft_time now, const struct changes *changes);
 /* Starts countdowns for the records that the search has found in the store. `records` is a list
  * built with record_append. */
 void countdowns_found(struct shared *s, raft_time now, struct view records);

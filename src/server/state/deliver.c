@@ -113,7 +113,7 @@ int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welco
         return refuse_old_copy(s, h, refusal);
     /* Even if the sender looks for another member here: members may have swapped addresses. */
     if (h->from != s->self.id)
-        peers_note_hello(s, h);
+        peers_record_hello(s, h);
     if (h->to != s->self.id || h->from == s->self.id)
         return refuse(s, REFUSAL_WRONG_ID, refusal, "this is member %llu (%s), not member %llu",
                       (unsigned long long)s->self.id, s->self.name, (unsigned long long)h->to);
@@ -146,7 +146,7 @@ static void keep_taken(struct shared *s, struct incoming *in, const struct raft_
         }
         in->entries[taken->skip + i] = NULL;
         space_promise(s, index, e->cost);
-        revision_bump_note_entry(s, e);
+        revision_bump_record_entry(s, e);
         tail_put(&s->tail, index, e);
     }
     if (reconfigured)
@@ -165,7 +165,7 @@ static void note_sender(struct shared *s, raft_time now, const struct hello *h)
         return;
     p->heard_at = now;
     if (strcmp(p->address, h->peer) != 0 && strcmp(p->told.peer, h->peer) == 0)
-        peers_note_hello(s, h);
+        peers_record_hello(s, h);
 }
 
 /* Terms grow by one with each election. A term billions ahead would use them up, so such a message

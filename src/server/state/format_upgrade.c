@@ -161,7 +161,7 @@ void format_upgrade_proposed(struct shared *s, unsigned format)
     s->format_upgrade.proposed.format = format;
 }
 
-void format_upgrade_note_format(struct shared *s, unsigned format)
+void format_upgrade_record_format(struct shared *s, unsigned format)
 {
     s->format_upgrade.format = MAX(s->format_upgrade.format, format);
     if (format_upgrade_is_within_window(s))

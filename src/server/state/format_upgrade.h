@@ -56,7 +56,7 @@ unsigned format_upgrade_look(struct shared *s, raft_time now);
 void format_upgrade_proposed(struct shared *s, unsigned format);
 /* Records the store's format: at startup, after a format upgrade, or after installing a
  * snapshot. */
-void format_upgrade_note_format(struct shared *s, unsigned format);
+void format_upgrade_record_format(struct shared *s, unsigned format);
 
 /* Returns whether the format upgrade is waiting for the member `id`, because it runs an older
  * release or does not respond. A follower knows this only about its leader. */

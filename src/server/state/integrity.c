@@ -45,7 +45,7 @@ void integrity_begin(struct shared *s, const struct kv_position *p)
     struct integrity *g = &s->integrity;
 
     g->quarantined = p->quarantined;
-    g->noted = p->quarantined;
+    g->is_recorded = p->quarantined;
     memcpy(g->reason, p->quarantine_reason, sizeof g->reason);
     if (p->applied.index > 0 && !g->empty)
         note(g, p->applied.index, p->hash);
@@ -69,7 +69,7 @@ void integrity_installed(struct shared *s, const struct kv_position *p)
         log_info("the quarantined store was replaced by a snapshot: index=%llu hash=%016llx",
                  (unsigned long long)p->applied.index, (unsigned long long)p->hash);
     g->quarantined = false;
-    g->noted = false;
+    g->is_recorded = false;
     g->empty = false;
     memset(g->recent, 0, sizeof g->recent);
     memset(g->checkpoints, 0, sizeof g->checkpoints);
@@ -105,7 +105,7 @@ void integrity_quarantine(struct shared *s, const char *reason)
     if (g->quarantined)
         return;
     g->quarantined = true;
-    g->noted = false;
+    g->is_recorded = false;
     snprintf(g->reason, sizeof g->reason, "%s", reason);
     log_quarantine(s);
     requests_give_up(s);

@@ -60,7 +60,7 @@ struct reported_hash {
 struct integrity {
     bool quarantined; /* this member's store differs or is corrupt */
     /* The quarantine is recorded on disk, or recording it failed; written by the scrubber. */
-    bool noted;
+    bool is_recorded;
     /* The member has no store: the store was set aside, and the log no longer reaches back to its
      * beginning. */
     bool empty;

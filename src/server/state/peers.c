@@ -29,7 +29,7 @@ bool peer_is_old_copy(const struct shared *s, raft_id id)
     return raft_progress(s->raft, 0, id, &progress) && progress.forgot;
 }
 
-void peer_note_about(struct shared *s, raft_id id, const struct about *about)
+void peer_record_about(struct shared *s, raft_id id, const struct about *about)
 {
     struct peer *p = peer_slot(s, id);
 
@@ -41,7 +41,7 @@ void peer_note_about(struct shared *s, raft_id id, const struct about *about)
                  (unsigned long long)id);
 }
 
-void peer_note_received(struct shared *s, raft_id id, size_t bytes)
+void peer_record_received(struct shared *s, raft_id id, size_t bytes)
 {
     struct peer *p = peer_slot(s, id);
 
@@ -135,7 +135,7 @@ void peers_assign(struct shared *s)
     }
 }
 
-void peers_note_hello(struct shared *s, const struct hello *h)
+void peers_record_hello(struct shared *s, const struct hello *h)
 {
     const struct member *m = membership_find(&s->membership, h->from);
     struct peer *p = peer_slot(s, h->from);
@@ -164,7 +164,7 @@ void peers_add_non_member(struct shared *s, raft_id id, const char *address)
     memcpy(p->told.peer, p->address, sizeof p->told.peer);
 }
 
-void peers_note_leader(struct shared *s, raft_id leader, const char *address)
+void peers_record_leader(struct shared *s, raft_id leader, const char *address)
 {
     struct peer *p = NULL;
 
@@ -179,11 +179,11 @@ void peers_note_leader(struct shared *s, raft_id leader, const char *address)
         set_address(p, address);
 }
 
-void peers_note_found(struct shared *s, raft_id id, const char *address)
+void peers_record_found(struct shared *s, raft_id id, const char *address)
 {
     struct peer *p = NULL;
 
-    peers_note_leader(s, id, address); /* it may know members that this one does not */
+    peers_record_leader(s, id, address); /* it may know members that this one does not */
     p = peer_slot(s, id);
     if (p == NULL || p->non_member || p->connected)
         return;
@@ -191,7 +191,7 @@ void peers_note_found(struct shared *s, raft_id id, const char *address)
     p->found = true;
 }
 
-void peer_note_miss(struct shared *s, struct peer *p)
+void peer_record_miss(struct shared *s, struct peer *p)
 {
     const struct member *m = membership_find(&s->membership, p->id);
 

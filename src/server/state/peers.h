@@ -81,9 +81,9 @@ struct peer *peer_slot(struct shared *s, raft_id id);
  * acknowledged entries. */
 bool peer_is_old_copy(const struct shared *s, raft_id id);
 /* Records the description that the server `id` has sent of itself. */
-void peer_note_about(struct shared *s, raft_id id, const struct about *about);
+void peer_record_about(struct shared *s, raft_id id, const struct about *about);
 /* Counts the payload bytes of a frame from the server `id`. */
-void peer_note_received(struct shared *s, raft_id id, size_t bytes);
+void peer_record_received(struct shared *s, raft_id id, size_t bytes);
 
 /* Gives each member of the latest configuration a slot. Call it whenever membership.latest has
  * changed. */
@@ -99,16 +99,16 @@ void peers_announce_start(struct shared *s);
 bool peers_must_greet(const struct shared *s);
 /* Records the current addresses in a hello. They are used immediately, because in a cluster of two
  * members, one of which has moved, no leader could otherwise be elected to commit the move. */
-void peers_note_hello(struct shared *s, const struct hello *h);
+void peers_record_hello(struct shared *s, const struct hello *h);
 /* Records the server that another member has named in response to this server's new address: the
  * leader or, if there is none, a voter. If that server is unknown here, or known at another
  * address, it is also sent a hello. */
-void peers_note_leader(struct shared *s, raft_id leader, const char *address);
+void peers_record_leader(struct shared *s, raft_id leader, const char *address);
 /* Records that the member `id` has responded at an address that is not in the configuration. Unless
  * the member is connected, it is contacted at that address. If it does not respond there
- * (peer_note_miss), its old address is used again. */
-void peers_note_found(struct shared *s, raft_id id, const char *address);
-void peer_note_miss(struct shared *s, struct peer *p);
+ * (peer_record_miss), its old address is used again. */
+void peers_record_found(struct shared *s, raft_id id, const char *address);
+void peer_record_miss(struct shared *s, struct peer *p);
 /* Gives a free slot to an unknown server that must get a response, as a non-member. `address` comes
  * from its hello and may be "". The call has no effect for a member, or if no slot is free. */
 void peers_add_non_member(struct shared *s, raft_id id, const char *address);

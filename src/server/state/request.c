@@ -203,7 +203,7 @@ static void await_entry(struct shared *s, struct request *r, raft_index index, r
     r->term = term;
     r->arrives_by = s->requests.clock.now_us / 1000 + MIN(transit_ms, REQUEST_TRANSIT_MAX_MS);
     r->ticket = 0;
-    request_times_note_proposed(s, r);
+    request_times_record_proposed(s, r);
     append(&s->requests.writes[index % REQUEST_BUCKETS], r);
     r->queued = true;
     s->requests.waiting++;
@@ -298,7 +298,7 @@ static void ask_batch(struct shared *s, struct request_batch *g, uint64_t now_us
 
 /* ---- local reads ---- */
 
-void requests_note_answer(struct shared *s, raft_index index)
+void requests_record_response(struct shared *s, raft_index index)
 {
     s->requests.answered = MAX(s->requests.answered, index);
 }
@@ -316,7 +316,7 @@ void request_begin_local_read(struct shared *s, struct request *r)
     r->eventcount = take_eventcount(q);
     r->index = q->answered;
     r->is_local = true;
-    request_times_note_local(s, r);
+    request_times_record_local(s, r);
     append(&q->local_reads, r);
     r->queued = true;
     q->waiting++;
@@ -506,7 +506,7 @@ void requests_applied(struct shared *s, raft_index index, raft_term term, const 
             r->result = *result;
         if (result != NULL && result->output_size > 0)
             bytes_append_and_discard(&r->output, view_of(outputs->data + result->output_at, result->output_size));
-        requests_note_answer(s, index);
+        requests_record_response(s, index);
         request_end(s, r, REQUEST_DONE);
     }
 }
@@ -551,7 +551,7 @@ static void confirm_reads(struct shared *s)
             request_end(s, r, REQUEST_LOST);
             break;
         case RAFT_READ_READY:
-            request_times_note_confirmed(s, r);
+            request_times_record_confirmed(s, r);
             s->requests.unconfirmed = r->next;
             break;
         }

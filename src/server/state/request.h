@@ -132,7 +132,7 @@ bool request_begin_read(struct shared *s, struct request *r);
 void request_begin_local_read(struct shared *s, struct request *r);
 /* Records that this member acknowledges the write in the entry `index`, which it may not have
  * applied yet. */
-void requests_note_answer(struct shared *s, raft_index index);
+void requests_record_response(struct shared *s, raft_index index);
 /* Returns whether the request is a write that is certain to get its result: its entry is committed,
  * and the applier is delayed only by other work. */
 bool request_awaits_applier(const struct shared *s, const struct request *r);

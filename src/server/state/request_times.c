@@ -50,18 +50,18 @@ void request_times_advance(struct shared *s, uint64_t now_us)
     note_reads(&q->clock, q->local_reads.first, NULL);
 }
 
-void request_times_note_now(struct shared *s, uint64_t now_us)
+void request_times_record_now(struct shared *s, uint64_t now_us)
 {
     s->requests.clock.now_us = now_us;
 }
 
-void request_times_note_proposed(const struct shared *s, struct request *r)
+void request_times_record_proposed(const struct shared *s, struct request *r)
 {
     r->times = (struct request_times){.is_write = true, .sent_us = s->requests.clock.now_us};
     note_write(&s->requests.clock, r);
 }
 
-void request_times_note_confirmed(const struct shared *s, struct request *r)
+void request_times_record_confirmed(const struct shared *s, struct request *r)
 {
     const struct request_clock *clock = &s->requests.clock;
 
@@ -69,10 +69,10 @@ void request_times_note_confirmed(const struct shared *s, struct request *r)
     note_once(&r->times.durable_us, r->index <= clock->durable, clock);
 }
 
-void request_times_note_local(const struct shared *s, struct request *r)
+void request_times_record_local(const struct shared *s, struct request *r)
 {
     r->times = (struct request_times){.sent_us = s->requests.clock.now_us};
-    request_times_note_confirmed(s, r);
+    request_times_record_confirmed(s, r);
 }
 
 /* ---- dividing the time ---- */

@@ -36,12 +36,12 @@ struct request_clock {
 void request_times_advance(struct shared *s, uint64_t now_us);
 /* Updates the time. A task calls it before it ends requests, because it may have worked for a long
  * time since the last unlock. */
-void request_times_note_now(struct shared *s, uint64_t now_us);
+void request_times_record_now(struct shared *s, uint64_t now_us);
 /* Call these functions after setting the `index` of a write, a linearizable read and a local read,
  * respectively. */
-void request_times_note_proposed(const struct shared *s, struct request *r);
-void request_times_note_confirmed(const struct shared *s, struct request *r);
-void request_times_note_local(const struct shared *s, struct request *r);
+void request_times_record_proposed(const struct shared *s, struct request *r);
+void request_times_record_confirmed(const struct shared *s, struct request *r);
+void request_times_record_local(const struct shared *s, struct request *r);
 
 /* Applies the stages in `times` to the stopwatch. The stopwatch is left running for whatever the
  * request waited for last, which for an ended request is its own thread. Once the request has

@@ -166,7 +166,7 @@ static void credit_deletion(const struct shared *s, raft_time now, struct space_
         report->capacity += MIN(r->deleted_bytes, r->own.capacity - report->capacity);
 }
 
-void retention_note_deletion(struct shared *s, raft_time now, uint64_t bytes)
+void retention_record_deletion(struct shared *s, raft_time now, uint64_t bytes)
 {
     struct retention *r = &s->retention;
 
@@ -246,7 +246,7 @@ bool retention_waits_for_space(const struct shared *s, raft_time now)
     return now < leader->space.counts_until && leader->space.theirs.growth > 0;
 }
 
-void retention_note_stuck(struct shared *s, raft_time now, const struct kv_space *left)
+void retention_record_stuck(struct shared *s, raft_time now, const struct kv_space *left)
 {
     const struct peer *leader = peer_of_leader(s);
     struct retention *r = &s->retention;
@@ -348,7 +348,7 @@ void retention_begin_freeing(struct shared *s, raft_time now)
     s->retention.freeing_until = now + RETENTION_FREEING_MS;
 }
 
-void retention_note_freeing(struct shared *s, raft_time now)
+void retention_record_freeing(struct shared *s, raft_time now)
 {
     if (now < s->retention.freeing_until)
         retention_begin_freeing(s, now);
@@ -373,7 +373,7 @@ bool retention_is_displaced(const struct shared *s)
 }
 
 /* On a disk that stays full this happens with every write. */
-void retention_note_loss(struct shared *s, raft_time now, raft_index index)
+void retention_record_loss(struct shared *s, raft_time now, raft_index index)
 {
     s->retention.shortened = SHORTENED_FOR_SPACE;
     s->retention.shortened_to = index;
@@ -388,7 +388,7 @@ void retention_note_loss(struct shared *s, raft_time now, raft_index index)
 
 /* The entry does not say why, but every member can tell: so the next leader knows it, too. A
  * compact revision for -history-time passes for one of the others, and is never far too high. */
-void retention_note_compact_revision(struct shared *s, const struct metadata *before)
+void retention_record_compact_revision(struct shared *s, const struct metadata *before)
 {
     struct retention *r = &s->retention;
     const struct metadata *m = &s->store.metadata;

@@ -73,7 +73,8 @@ struct peer_space {
 struct retention {
     uint64_t time_ms, size; /* -history-time and -history-size; 0 means no limit */
 
-    /* This member's capacity and growth, from its space budget at the last call of space_note. */
+    /* This member's capacity and growth, from its space budget at the last call of
+     * space_record_measurement. */
     struct space_report own;
     /* When the applier last began to lack the free space for an entry. */
     raft_time stuck_since;
@@ -149,10 +150,10 @@ bool retention_waits_for_space(const struct shared *s, raft_time now);
  * No compaction gets the applier past a deletion whose old values do not fit on the disk. After
  * RETENTION_WAIT_MS, this function therefore quarantines the store in order to receive a snapshot,
  * as soon as there is enough free space for one. */
-void retention_note_stuck(struct shared *s, raft_time now, const struct kv_space *left);
+void retention_record_stuck(struct shared *s, raft_time now, const struct kv_space *left);
 /* Records that one step of the applier has deleted `bytes` of keys and values, which are now part
- * of the history. Call it after space_note. */
-void retention_note_deletion(struct shared *s, raft_time now, uint64_t bytes);
+ * of the history. Call it after space_record_measurement. */
+void retention_record_deletion(struct shared *s, raft_time now, uint64_t bytes);
 /* Returns when the next space report to the peer is due, or RAFT_NEVER if the peer gets none. */
 raft_time retention_report_due(const struct shared *s, const struct peer *p);
 /* Encodes this member's space report for the peer into `frame`, and records it as sent. */
@@ -179,7 +180,7 @@ uint64_t retention_room(const struct shared *s, uint64_t cost);
 void retention_begin_freeing(struct shared *s, raft_time now);
 /* Records that the store has deleted history rows below the compact revision, or has released their
  * pages. This extends the period that retention_begin_freeing started, unless it has ended. */
-void retention_note_freeing(struct shared *s, raft_time now);
+void retention_record_freeing(struct shared *s, raft_time now);
 /* Returns whether the history is being trimmed to free space, so that a write that does not fit
  * should wait. */
 bool retention_frees_space(const struct shared *s, raft_time now);
@@ -191,10 +192,10 @@ bool retention_displace(struct shared *s, uint64_t lacking);
 bool retention_is_displaced(const struct shared *s);
 /* Records that the store has applied the entry `index` without keeping its history, because its
  * changes exceeded its history_room. Logs a rate-limited warning. */
-void retention_note_loss(struct shared *s, raft_time now, raft_index index);
+void retention_record_loss(struct shared *s, raft_time now, raft_index index);
 /* Records why the compact revision rose, after the store has applied a COMMAND_AUTO_COMPACT.
  * `before` is the store's metadata before the batch that contained the command. */
-void retention_note_compact_revision(struct shared *s, const struct metadata *before);
+void retention_record_compact_revision(struct shared *s, const struct metadata *before);
 /* Returns the reason why the history covers far less time than -history-time, or SHORTENED_NOT if
  * it does not, or if neither size nor space is known to be the cause. `time_ms` is the cluster's
  * current time. */

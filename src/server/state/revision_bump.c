@@ -3,7 +3,7 @@
 #include "server/state/shared.h"
 #include "wire/command.h"
 
-void revision_bump_note_entry(struct shared *s, const struct entry *e)
+void revision_bump_record_entry(struct shared *s, const struct entry *e)
 {
     const raft_index to = command_bump_of(e);
 

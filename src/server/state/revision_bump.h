@@ -24,7 +24,7 @@ struct revision_bump {
 
 /* Records the entry if it is a COMMAND_BUMP. Call it for each entry that is appended to the log,
  * and at startup for a COMMAND_BUMP that the log already contains. */
-void revision_bump_note_entry(struct shared *s, const struct entry *e);
+void revision_bump_record_entry(struct shared *s, const struct entry *e);
 /* Returns whether the log contains a revision bump that the store has not performed yet. */
 bool revision_bump_is_pending(const struct shared *s);
 /* Returns whether the entry after the store's applied index is a pending revision bump. */

@@ -7,13 +7,13 @@ static bool is_foreign(const struct shared *s, const struct foreign_seed *seed)
     return seed->is_etcd || (seed->cluster != 0 && seed->cluster != s->self.cluster);
 }
 
-void seeds_note_answer(struct shared *s, unsigned position, const struct foreign_seed *found)
+void seeds_record_response(struct shared *s, unsigned position, const struct foreign_seed *found)
 {
     if (position < RAFT_MEMBERS_MAX)
         s->seeds.foreign[position] = is_foreign(s, found) ? *found : (struct foreign_seed){.cluster = 0};
 }
 
-void seeds_note_silence(struct shared *s, unsigned position)
+void seeds_record_silence(struct shared *s, unsigned position)
 {
     if (position >= RAFT_MEMBERS_MAX)
         return;

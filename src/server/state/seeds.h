@@ -37,8 +37,8 @@ struct seeds {
 };
 
 /* Records that the seed at `position` has responded. It may belong to any cluster, or to none. */
-void seeds_note_answer(struct shared *s, unsigned position, const struct foreign_seed *found);
-void seeds_note_silence(struct shared *s, unsigned position);
+void seeds_record_response(struct shared *s, unsigned position, const struct foreign_seed *found);
+void seeds_record_silence(struct shared *s, unsigned position);
 
 /* Returns any seed that belongs to another cluster, or NULL if there is none. */
 const struct foreign_seed *seeds_find_foreign(const struct shared *s);

@@ -66,7 +66,7 @@ raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, cons
     space_promise(s, index, e->cost);
     CHECK(e->cost.logged > 0);                          /* S1 in space.h */
     CHECK(space_in_flight(s).logged >= e->cost.logged); /* S3 */
-    revision_bump_note_entry(s, e);
+    revision_bump_record_entry(s, e);
     tail_put(&s->tail, index, e);
     s->counters.proposals++;
     if (members != NULL) {
@@ -114,7 +114,7 @@ void shared_installed(struct shared *s, raft_time now, const struct kv_position 
     s->store.restoring = p->restoring;
     s->store.metadata = p->metadata;
     shared_published(s);
-    format_upgrade_note_format(s, p->metadata.format);
+    format_upgrade_record_format(s, p->metadata.format);
     change_lists_reset(s, p->applied.index);
     requests_superseded(s, p->applied.index);
     if (p->config_index > s->self.joined && membership_find(&s->membership, s->self.id) == NULL)

@@ -189,7 +189,7 @@ void space_init(struct shared *s, uint64_t largest)
     s->space = (struct space){.largest = largest, .log_share = UINT64_MAX};
 }
 
-void space_note(struct shared *s, const struct kv_space *measured)
+void space_record_measurement(struct shared *s, const struct kv_space *measured)
 {
     CHECK(measured->for_set <= measured->on_disk); /* S2, S8: the quota can only lower the offer */
     s->space.measured = *measured;
@@ -206,11 +206,11 @@ static uint64_t room_after_backlog(const struct shared *s)
     return raft_is_leader(s->raft) ? m->for_set : MIN(m->for_set, minus(m->on_disk, space_in_flight(s).written / 2));
 }
 
-void space_note_look(struct shared *s, const struct kv_space *measured)
+void space_record_check(struct shared *s, const struct kv_space *measured)
 {
     bool is_full = false;
 
-    space_note(s, measured);
+    space_record_measurement(s, measured);
     s->space.unmeasured = 0;
     /* Half of what the log has and could have: that holds while it grows, until the next look. */
     s->space.log_share = measured->disk_left / 2 + s->log.bytes / 2;
@@ -226,7 +226,7 @@ void space_note_look(struct shared *s, const struct kv_space *measured)
         log_info("the disk and the store have space again: member=%s", s->self.name);
 }
 
-void space_note_freed(struct shared *s)
+void space_record_freed(struct shared *s)
 {
     if (s->space.was_full)
         s->space.look_at = 0;

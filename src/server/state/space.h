@@ -37,7 +37,7 @@
  * S6  The history has a separate bound, which is not part of the cost. shared_propose records that
  *     bound in the entry (retention_room). If a change would exceed the bound, every member drops
  *     its history instead of failing (store/kv/kv_applying.c).
- * S7  The log is limited to a share of the disk (space_note_look, budget_log). If that share is
+ * S7  The log is limited to a share of the disk (space_record_check, budget_log). If that share is
  *     less than -log-max-size and the log exceeds the budget by half, no put is admitted until the
  *     log has been compacted (budget_writes). A member with a quarantined store is exempt.
  * S8  The quota applies only at admission (exceeds_limit). The store applies a committed entry even
@@ -64,7 +64,7 @@
  * Until the retry succeeds, the member admits no write, raises CONDITION_NO_SPACE and reports
  * itself as full (space_changed). A full leader transfers leadership if another voter has space,
  * and a leader rejects puts unless a majority has space. A follower that cannot apply an entry for
- * RETENTION_WAIT_MS replaces its store with a snapshot, if one fits (retention_note_stuck).
+ * RETENTION_WAIT_MS replaces its store with a snapshot, if one fits (retention_record_stuck).
  * Otherwise the member waits until disk space is freed. */
 #ifndef SERVER_STATE_SPACE_H
 #define SERVER_STATE_SPACE_H
@@ -100,7 +100,7 @@ struct space {
      * kv_cost_complete does not read keys to refine the estimate. Read without the mutex. */
     _Atomic uint64_t negligible;
 
-    /* The snapshotter checks the disk every second, and passes the result to space_note_look. */
+    /* The snapshotter checks the disk every second, and passes the result to space_record_check. */
     raft_time look_at;          /* the time of the next disk check; 0: immediately */
     bool was_full;              /* the last disk check found the member full */
     uint64_t log_share;         /* bytes of the disk that the log may use, as of the last check */
@@ -148,7 +148,8 @@ struct space_budget {
     bool log_returns_pages;   /* return free log pages to the file system, even while idle */
 };
 
-/* Computes the budget from the measurement that was last passed to space_note. It does no I/O. */
+/* Computes the budget from the measurement that was last passed to space_record_measurement. It
+ * does no I/O. */
 struct space_budget space_budget(const struct shared *s);
 /* Returns the total cost of the writes that the last measurement does not include (S3). */
 struct cost space_in_flight(const struct shared *s);
@@ -158,13 +159,13 @@ struct cost space_in_flight(const struct shared *s);
 /* Initializes s->space. `largest` is the size in bytes of the largest allowed key and value. */
 void space_init(struct shared *s, uint64_t largest);
 /* Records a fresh result of kv_store_space, and recomputes the space for this member's history. */
-void space_note(struct shared *s, const struct kv_space *measured);
-/* Records the snapshotter's periodic disk check. It calls space_note, and is the only function that
- * updates whether the member is full and the log's share of the disk. */
-void space_note_look(struct shared *s, const struct kv_space *measured);
+void space_record_measurement(struct shared *s, const struct kv_space *measured);
+/* Records the snapshotter's periodic disk check. It calls space_record_measurement, and is the only
+ * function that updates whether the member is full and the log's share of the disk. */
+void space_record_check(struct shared *s, const struct kv_space *measured);
 /* Call this when the log or the store may have freed space. If the member is full, the snapshotter
  * checks the disk immediately. */
-void space_note_freed(struct shared *s);
+void space_record_freed(struct shared *s);
 /* Tells the Raft core whether this member lacks space. Call this after changing retry_write_at or
  * retry_apply_at. */
 void space_changed(struct shared *s);
@@ -172,7 +173,7 @@ void space_changed(struct shared *s);
  * a follower, it also requests a disk check if much has arrived since the last check. */
 void space_promise(struct shared *s, raft_index index, struct cost cost);
 
-/* ---- admitting one write on the leader; call space_note first ---- */
+/* ---- admitting one write on the leader; call space_record_measurement first ---- */
 
 /* Returns whether a write of this cost fits on this member and on a majority, in addition to the
  * writes in flight (S4). */

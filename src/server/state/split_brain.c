@@ -80,7 +80,7 @@ static bool is_repeated(const struct shared *s, const struct foreign_call *call)
     return has_yielded(s) && call->expected.is_from_leader;
 }
 
-void split_brain_note_call(struct shared *s, raft_time now, const struct foreign_call *call)
+void split_brain_record_call(struct shared *s, raft_time now, const struct foreign_call *call)
 {
     struct split_brain *b = &s->split_brain;
     const bool is_new = b->cause.from[0] == '\0';

@@ -61,7 +61,7 @@ struct split_brain {
 void split_brain_expect(const struct shared *s, raft_id id, struct expectation *out);
 
 bool split_brain_is_provisional(const struct shared *s);
-void split_brain_note_call(struct shared *s, raft_time now, const struct foreign_call *call);
+void split_brain_record_call(struct shared *s, raft_time now, const struct foreign_call *call);
 
 /* Returns SERVICE_OK if keys may be served, and otherwise SERVICE_FENCED or
  * SERVICE_RESTORED_APART. */

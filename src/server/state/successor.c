@@ -115,7 +115,7 @@ void successor_ask(struct shared *s, raft_time now, raft_id voter, enum timeline
     raft_transfer(s->raft, now, voter);
     if (!raft_is_transferring(s->raft))
         return;
-    timeline_note_transfer(s, now, cause);
+    timeline_record_transfer(s, now, cause);
     s->leader.transfer_term = raft_current_term(s->raft);
     asked = peer_slot(s, raft_transfer_target(s->raft));
     if (asked != NULL)

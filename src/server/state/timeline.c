@@ -182,7 +182,7 @@ static void infer_loss(struct shared *s, raft_time now, raft_term term)
         forget_leader(t, TIMELINE_HIGHER_TERM);
 }
 
-void timeline_note_core(struct shared *s, raft_time now, const struct raft_event *e)
+void timeline_record_core(struct shared *s, raft_time now, const struct raft_event *e)
 {
     const bool follows = e->type == RAFT_EVENT_FOLLOWER;
 
@@ -198,7 +198,7 @@ void timeline_note_core(struct shared *s, raft_time now, const struct raft_event
         gain_leader(s, now, e);
 }
 
-void timeline_note_link_lost(struct shared *s, raft_time now, raft_id peer)
+void timeline_record_link_lost(struct shared *s, raft_time now, raft_id peer)
 {
     if (peer == s->timeline.leader)
         s->timeline.closed_at = now;
@@ -212,7 +212,7 @@ static bool is_retry(const struct timeline *t, enum timeline_cause cause)
     return cause != TIMELINE_REQUESTED && last->cause == causes[cause].code;
 }
 
-void timeline_note_transfer(struct shared *s, raft_time now, enum timeline_cause cause)
+void timeline_record_transfer(struct shared *s, raft_time now, enum timeline_cause cause)
 {
     struct service_event *e = NULL;
 
@@ -283,7 +283,7 @@ static void note_member(const struct reconfiguration *r, const struct member *m)
         add_change(r, "member_moved", m, "changed its address");
 }
 
-void timeline_note_config(struct shared *s, raft_time now, const struct members *next, raft_index index)
+void timeline_record_config(struct shared *s, raft_time now, const struct members *next, raft_index index)
 {
     struct timeline *t = &s->timeline;
     const struct reconfiguration r = {.s = s, .now = now, .index = index, .before = &t->applied, .after = next};
@@ -301,7 +301,7 @@ void timeline_note_config(struct shared *s, raft_time now, const struct members 
 
 /* ---- conditions ---- */
 
-void timeline_note_conditions(struct shared *s, raft_time now, const struct conditions *all)
+void timeline_record_conditions(struct shared *s, raft_time now, const struct conditions *all)
 {
     for (enum condition c = 0; c < CONDITIONS; c++) {
         const bool holds = condition_holds(all, c);

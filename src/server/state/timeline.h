@@ -55,14 +55,14 @@ struct timeline {
 void timeline_init(struct shared *s, raft_time now, const struct members *applied);
 void timeline_clear(struct timeline *t);
 
-void timeline_note_core(struct shared *s, raft_time now, const struct raft_event *e);
-void timeline_note_link_lost(struct shared *s, raft_time now, raft_id peer);
+void timeline_record_core(struct shared *s, raft_time now, const struct raft_event *e);
+void timeline_record_link_lost(struct shared *s, raft_time now, raft_id peer);
 /* Records that the core has just begun a leadership transfer. */
-void timeline_note_transfer(struct shared *s, raft_time now, enum timeline_cause cause);
+void timeline_record_transfer(struct shared *s, raft_time now, enum timeline_cause cause);
 /* Records that the configuration entry `index` has been applied. */
-void timeline_note_config(struct shared *s, raft_time now, const struct members *next, raft_index index);
+void timeline_record_config(struct shared *s, raft_time now, const struct members *next, raft_index index);
 /* Records the conditions that have been raised or cleared since the previous call. */
-void timeline_note_conditions(struct shared *s, raft_time now, const struct conditions *all);
+void timeline_record_conditions(struct shared *s, raft_time now, const struct conditions *all);
 
 /* Returns a copy of the events, which the caller frees. */
 struct service_events *timeline_copy(const struct timeline *t, raft_time now);

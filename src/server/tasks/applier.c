@@ -87,7 +87,7 @@ static bool snapshot_has_come(const struct shared *s)
     if (s->snapshot.incoming.state != SNAPSHOT_COMPLETE || shared_is_ending(s))
         return false;
     /* Loading removes the note of a quarantine, so the scrubber must have written it before. */
-    return !s->integrity.quarantined || s->integrity.noted;
+    return !s->integrity.quarantined || s->integrity.is_recorded;
 }
 
 /* Upper limit for the memory that the changes of the open transaction take: for each entry a page
@@ -356,7 +356,7 @@ static void note_config(struct shared *s, raft_time now, const struct entry *e)
     struct members *m = xmalloc(sizeof *m);
 
     CHECK(members_decode(entry_payload(e), m) == 0);
-    timeline_note_config(s, now, m, index);
+    timeline_record_config(s, now, m, index);
     if (index > s->self.joined && members_by_id(m, s->self.id) == NULL)
         s->lifecycle.removed = true; /* for good: ids are not used again */
     free(m);
@@ -376,7 +376,7 @@ static void note_command(struct shared *s, const struct entry *e, const struct c
     if (command_op_of(e) == COMMAND_AUTH && result->outcome == COMMAND_DONE)
         s->store.wanted = MAX(s->store.wanted, entry_pos(e).index);
     if (command_op_of(e) == COMMAND_FORMAT && command_format(e) > s->format_upgrade.format) {
-        format_upgrade_note_format(s, command_format(e));
+        format_upgrade_record_format(s, command_format(e));
         log_info("store format raised: format=%u index=%llu", s->format_upgrade.format,
                  (unsigned long long)entry_pos(e).index);
     }
@@ -411,7 +411,7 @@ static void announce(struct shared *s, raft_time now, const struct applier_job *
     }
     bytes_clear(&j->changes->outputs);
     requests_changed(s, j->changes);
-    countdowns_note(s, now, j->changes);
+    countdowns_record_changes(s, now, j->changes);
     change_lists_add(s, j->changes);
 }
 
@@ -464,7 +464,7 @@ static void applier_applied(struct shared *s, raft_time now, struct applier_job 
     s->store.has_backlog = s->store.applied < j->last;
     integrity_applied(s, j->first, j->count, j->hashes);
     if (has_lost_history(j))
-        retention_note_loss(s, now, j->metadata.compact_revision);
+        retention_record_loss(s, now, j->metadata.compact_revision);
     if (!j->again)
         announce(s, now, j);
 }
@@ -489,7 +489,7 @@ static void applier_failed(struct shared *s, raft_time now, const struct applier
     }
     if (s->space.retry_apply_at == 0)
         log_error("no space for the store: clients get 507 until space is freed; member=%s", s->self.name);
-    retention_note_stuck(s, now, &j->space);
+    retention_record_stuck(s, now, &j->space);
     s->space.retry_apply_at = now + NO_SPACE_RETRY_MS;
     s->space.apply_most = 1; /* a delete may fit where a batch does not, and frees space */
     space_changed(s);
@@ -504,7 +504,7 @@ static void applier_published(struct shared *s)
     if (s->space.apply_most >= APPLY_ENTRIES_MAX)
         s->space.apply_most = 0; /* no limit */
     s->space.retry_apply_at = 0;
-    space_note_freed(s);
+    space_record_freed(s);
     space_changed(s);
 }
 
@@ -541,8 +541,8 @@ static void applier_trimmed(struct shared *s, raft_time now, const struct applie
         applier_failed(s, now, j);
         return;
     }
-    retention_note_freeing(s, now);
-    space_note_freed(s);
+    retention_record_freeing(s, now);
+    space_record_freed(s);
 }
 
 /* A file that is of no use is replaced by another transfer. */
@@ -598,14 +598,14 @@ static void applier_done(struct shared *s, raft_time now, void *job)
     s->store.unpublished_history = j->history_pending;
     s->store.metadata = j->metadata;
     if (s->store.bytes < bytes_before) {
-        space_note(s, &j->space);
-        retention_note_deletion(s, now, bytes_before - s->store.bytes);
+        space_record_measurement(s, &j->space);
+        retention_record_deletion(s, now, bytes_before - s->store.bytes);
     }
     s->store.trim_at = j->needs_trim ? now + COMMIT_TRIM_PAUSE_MS : RAFT_NEVER;
     if (j->step == APPLIER_COMMIT || j->step == APPLIER_TRIM) {
         if (shared_scan_waits(s))
             s->store.scanning_until = now + COMMIT_SCANNING_PERIOD_MS;
-        space_note(s, &j->space);
+        space_record_measurement(s, &j->space);
         histogram_count(&s->counters.store_commits, &histogram_disk_scale, j->commit_us);
     }
     if (j->step == APPLIER_LOAD || j->step == APPLIER_DROP) {
@@ -620,7 +620,7 @@ static void applier_done(struct shared *s, raft_time now, void *job)
         applier_bumped(s, now, j);
     } else {
         if (j->metadata.compact_revision != before.compact_revision && has_auto_compaction(j))
-            retention_note_compact_revision(s, &before);
+            retention_record_compact_revision(s, &before);
         applier_applied(s, now, j);
     }
     if (j->mirror_err == ERR_CORRUPT)

@@ -254,7 +254,7 @@ static int run_command(struct backup_task_job *j)
     }
     backup_queue_succeeded(&j->queue, j->sending);
     log_info("-backup-command has taken a backup: file=%s", backup_name_format(&j->sending->name).text);
-    if (backup_directory_note_sent(&j->directory, j->queue.sent, &j->why) != 0)
+    if (backup_directory_record_sent(&j->directory, j->queue.sent, &j->why) != 0)
         log_warn("-backup-command will get that backup again after a restart: error=\"%s\"", j->why.text);
     return 0;
 }

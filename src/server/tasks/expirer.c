@@ -301,7 +301,7 @@ static void propose_deletions(struct shared *s, raft_time now, struct expirer_jo
     struct countdowns *c = &s->countdowns;
     raft_index index = 0;
 
-    space_note(s, &j->space);
+    space_record_measurement(s, &j->space);
     if (!space_has(s, j->entry->cost)) {
         c->retry_at = now + postpone_piece(s, now, j);
         return;

@@ -53,7 +53,7 @@ static raft_time scrubber_due(const struct shared *s, unsigned which)
 
     (void)which;
     if (g->quarantined) /* also during a shutdown, so that the quarantine outlasts it */
-        return g->noted ? RAFT_NEVER : 0;
+        return g->is_recorded ? RAFT_NEVER : 0;
     return shared_is_ending(s) ? RAFT_NEVER : g->scrub_at;
 }
 
@@ -169,7 +169,7 @@ static void scrubber_done(struct shared *s, raft_time now, void *job)
 
     switch (j->step) {
     case SCRUBBER_NOTE:
-        g->noted = true;
+        g->is_recorded = true;
         begin_pass(j); /* for the store that replaces this one */
         if (j->err != 0)
             log_warn("the quarantine of the store cannot be noted on the disk, so a restart would end it: error=\"%s\"",

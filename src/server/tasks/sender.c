@@ -552,7 +552,7 @@ static void note_link(struct shared *s, raft_time now, struct peer *p, const str
     p->announcement_owed = false;
     p->connected = j->err == 0;
     if (j->err != 0)
-        peer_note_miss(s, p);
+        peer_record_miss(s, p);
 }
 
 static void count_sent(struct shared *s, struct peer *p, struct sender_job *j)
@@ -599,7 +599,7 @@ static void sender_done(struct shared *s, raft_time now, void *job)
         p->greet_at = now + SENDER_GREET_MS; /* from its end, since a handshake can take longer */
         note_link(s, now, p, j);
         if (j->err == 0)
-            peers_note_leader(s, link_welcomed(j->link)->leader, link_welcomed(j->link)->leader_peer);
+            peers_record_leader(s, link_welcomed(j->link)->leader, link_welcomed(j->link)->leader_peer);
         break;
     case SENDER_ANNOUNCE:
         /* A refusal means nothing yet: this member may have missed changes of the members. */

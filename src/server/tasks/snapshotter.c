@@ -318,7 +318,7 @@ static void snapshotter_dumped(struct shared *s, raft_time now, const struct sna
 static void snapshotter_looked(struct shared *s, raft_time now, const struct snapshotter_job *j)
 {
     s->space.look_at = now + SNAPSHOTTER_SPACE_LOOK_MS;
-    space_note_look(s, &j->space);
+    space_record_check(s, &j->space);
     s->space.compacting_until = space_comes(s) ? now + COMPACT_SPACE_MS : 0;
     /* A write of the log returns them too, but while sets are refused none may come. */
     if (space_budget(s).log_returns_pages)

@@ -124,7 +124,7 @@ static void writer_done(struct shared *s, raft_time now, void *job)
         s->counters.entries_written += j->count;
         s->log.delete_at = j->paced ? now + WRITER_IDLE_MS : 0;
         if (j->log_bytes < s->log.bytes)
-            space_note_freed(s);
+            space_record_freed(s);
         s->log.bytes = j->log_bytes;
         s->log.entries = j->log_entries;
         s->log.written += j->bytes;

@@ -145,7 +145,7 @@ int kv_command_apply(const struct kv_tables *tables, const struct entry *e, cons
 
     CHECK(!command_is_restore(c));
     *result = (struct command_result){.outcome = COMMAND_DONE, .key_revision = a.index};
-    command_note_time(c, metadata);
+    command_record_time(c, metadata);
     a.origin.time_ms = metadata->latest_ms;
     if (comes_too_early(&a, c))
         result->outcome = COMMAND_FAILED_CONDITION;

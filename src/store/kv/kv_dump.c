@@ -94,7 +94,7 @@ enum dump_kind { DUMP_OF_SNAPSHOT, DUMP_OF_KEYS, DUMP_OF_KEYS_AND_USERS };
  * releases before 0.4.0 read. */
 static struct metadata metadata_of_backup(struct metadata m, enum dump_kind kind)
 {
-    metadata_note_restore(&m, m.store_revision);
+    metadata_record_restore(&m, m.store_revision);
     m.hash_key = (struct hash_key){0, 0};
     if (kind == DUMP_OF_KEYS || !auth_metadata_is_used(&m.auth)) {
         m.format = MIN(m.format, FORMAT_HISTORY);
@@ -360,7 +360,7 @@ static int replace(struct loading *l)
     if (err == 0)
         err = load_all(l);
     if (err == 0) {
-        kv_note_compact_revision(s, l->state.metadata.compact_revision);
+        kv_update_compact_revision(s, l->state.metadata.compact_revision);
         err = env_swap(s->env, l->fresh);
     }
     env_discard_shadow(s->env, l->fresh);
@@ -368,7 +368,7 @@ static int replace(struct loading *l)
         return err;
     s->state = l->state;
     s->needs_trim = false;
-    kv_note_committed(s, l->usage);
+    kv_update_committed(s, l->usage);
     kv_recent_restart(s->recent, s->state.applied.index);
     kv_update_free_space(s);
     return atomic_load(&s->quarantined) ? kv_store_end_quarantine(s) : 0;
@@ -447,7 +447,7 @@ int kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash)
 
     CHECK(s->open.txn == NULL);
     CHECK(command_decode(entry_payload(e), &c) == 0);
-    command_note_time(&c, &state.metadata);
+    command_record_time(&c, &state.metadata);
     state.applied = (struct raft_pos){.index = command_bump_of(e), .term = entry_pos(e).term};
     env_work_begin(s->env);
     err = env_write(s->env, write_bump, &(struct bumping){s, &state});

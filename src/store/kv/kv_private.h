@@ -92,8 +92,8 @@ struct kv_read_txn {
 
 struct kv_store {
     struct env *env;
-    struct path note;        /* the path of the quarantine marker file */
-    atomic_bool quarantined; /* the quarantine is recorded on the disk (kv_quarantine.c) */
+    struct path quarantine_path; /* the path of the quarantine marker file */
+    atomic_bool quarantined;     /* the quarantine is recorded on the disk (kv_quarantine.c) */
     uint64_t max_size, reserve;
     struct kv_state state; /* as of the last commit; for the applier only */
     struct {
@@ -148,7 +148,7 @@ static inline uint64_t kv_all_committed(const struct kv_store *s)
 
 /* Records a new compact revision. The applier calls it before readers can see the store with that
  * compact revision. */
-static inline void kv_note_compact_revision(struct kv_store *s, raft_index compact_revision)
+static inline void kv_update_compact_revision(struct kv_store *s, raft_index compact_revision)
 {
     if (compact_revision > atomic_load(&s->compact_revision))
         atomic_store(&s->compact_revision, compact_revision);
@@ -271,12 +271,12 @@ struct kv_usage {
 struct kv_usage kv_usage_of(struct env *e, MDB_txn *txn);
 /* These functions record the usage of the open transaction, and the usage after a commit. Only the
  * applier may call them. */
-void kv_note_used(struct kv_store *s, struct kv_usage usage);
-void kv_note_committed(struct kv_store *s, struct kv_usage usage);
+void kv_update_used(struct kv_store *s, struct kv_usage usage);
+void kv_update_committed(struct kv_store *s, struct kv_usage usage);
 
 void kv_update_free_space(struct kv_store *s); /* any thread may call it */
 /* Records how much the open transaction may add to the file. Only the applier may call it. */
-void kv_note_pending(struct kv_store *s);
+void kv_update_pending(struct kv_store *s);
 /* Releases free pages after a commit, if the disk needs the space. `used_before` is the store's
  * size before the commit, including its history. */
 void kv_return_pages(struct kv_store *s, uint64_t used_before);
@@ -289,7 +289,7 @@ struct kv_quarantine {
     bool there, unreadable;
     char reason[KV_REASON_MAX];
 };
-#define KV_NOTE ".doubt" /* the suffix of the quarantine marker file */
+#define KV_QUARANTINE_SUFFIX ".doubt" /* the suffix of the quarantine marker file */
 int kv_quarantine_read(const char *path, struct kv_quarantine *out);
 /* Returns the current path of the store that was at `path`, which may have been set aside. */
 struct path kv_quarantine_original(const char *path);

@@ -25,7 +25,7 @@ static int write_note(const char *path, const char *kind, const char *reason)
 {
     char text[NOTE_MAX];
     int size = snprintf(text, sizeof text, "%s\n%.*s\n", kind, KV_REASON_MAX, reason);
-    int err = file_save(path_add(path, KV_NOTE).text, text, (size_t)size);
+    int err = file_save(path_add(path, KV_QUARANTINE_SUFFIX).text, text, (size_t)size);
 
     return err == 0 ? dir_sync_parent(path) : err;
 }
@@ -33,12 +33,12 @@ static int write_note(const char *path, const char *kind, const char *reason)
 int kv_quarantine_read(const char *path, struct kv_quarantine *out)
 {
     char text[NOTE_MAX] = "", *rest = text;
-    const int size = file_load(path_add(path, KV_NOTE).text, text, sizeof text - 1);
+    const int size = file_load(path_add(path, KV_QUARANTINE_SUFFIX).text, text, sizeof text - 1);
     const char *kind = strsep(&rest, "\n");
     const char *reason = strsep(&rest, "\n");
 
     /* A note that the disk cannot read counts like an empty one. */
-    out->there = size >= 0 || (size == ERR_IO && access(path_add(path, KV_NOTE).text, F_OK) == 0);
+    out->there = size >= 0 || (size == ERR_IO && access(path_add(path, KV_QUARANTINE_SUFFIX).text, F_OK) == 0);
     out->unreadable = reason != NULL && strcmp(kind, UNREADABLE) == 0;
     snprintf(out->reason, sizeof out->reason, "%s",
              reason != NULL && reason[0] != '\0' ? reason : "the quarantine marker is incomplete");
@@ -63,7 +63,7 @@ static int forget(const char *path)
     int err = env_remove(path_add(path, ASIDE).text);
 
     if (err == 0)
-        err = file_remove(path_add(path, KV_NOTE).text);
+        err = file_remove(path_add(path, KV_QUARANTINE_SUFFIX).text);
     return err == 0 ? dir_sync_parent(path) : err;
 }
 
@@ -96,7 +96,7 @@ int kv_store_set_aside(const char *path, const char *reason, struct why *why)
 struct path kv_quarantine_original(const char *path)
 {
     const struct path aside = path_add(path, ASIDE);
-    const bool is_aside = access(path_add(path, KV_NOTE).text, F_OK) == 0 && access(aside.text, F_OK) == 0;
+    const bool is_aside = access(path_add(path, KV_QUARANTINE_SUFFIX).text, F_OK) == 0 && access(aside.text, F_OK) == 0;
 
     return is_aside ? aside : path_add(path, "");
 }

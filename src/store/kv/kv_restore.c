@@ -89,7 +89,7 @@ static int switch_tables(struct kv_store *s)
 
     kv_cursors_close(&s->open.cursors);
     s->open.state.records = r->sum;
-    metadata_note_restore(&s->open.state.metadata, s->open.state.applied.index);
+    metadata_record_restore(&s->open.state.metadata, s->open.state.applied.index);
     r->live = kv_staging_table(r);
     kv_cursors_open(&s->open.cursors, s->env, s->open.txn, r->live);
     return discard_partial(s); /* the records that were live */
@@ -101,7 +101,7 @@ int kv_apply_restore(struct kv_store *s, const struct command *c, raft_index ind
 
     CHECK(s->open.txn != NULL);
     CHECK(command_is_restore(c));
-    command_note_time(c, &s->open.state.metadata);
+    command_record_time(c, &s->open.state.metadata);
     command_decide_restore(c, index, r->begin, r->count, result);
     if (c->op == COMMAND_RESTORE_BEGIN) {
         int err = discard_partial(s);

@@ -22,17 +22,17 @@ struct kv_usage kv_usage_of(struct env *e, MDB_txn *txn)
     return (struct kv_usage){.data = env_used(e, txn) - history, .history = history};
 }
 
-void kv_note_used(struct kv_store *s, struct kv_usage usage)
+void kv_update_used(struct kv_store *s, struct kv_usage usage)
 {
     atomic_store(&s->used, usage.data);
     atomic_store(&s->history_used, usage.history);
 }
 
-void kv_note_committed(struct kv_store *s, struct kv_usage usage)
+void kv_update_committed(struct kv_store *s, struct kv_usage usage)
 {
     s->committed = usage.data;
     s->history_committed = usage.history;
-    kv_note_used(s, usage);
+    kv_update_used(s, usage);
 }
 
 uint64_t kv_store_used(const struct kv_store *s)
@@ -122,7 +122,7 @@ uint64_t kv_store_history_pending(const struct kv_store *s)
 
 /* The values that the open transaction has set, the pages that lead to them, and its history.
  * Until the commit neither the disk nor the file shows any of it. */
-void kv_note_pending(struct kv_store *s)
+void kv_update_pending(struct kv_store *s)
 {
     const uint64_t pages = (s->open.state.applied.index - s->state.applied.index) * s->env->page_size;
     const uint64_t used = kv_store_used(s), grown = minus(used, s->committed);

@@ -69,8 +69,8 @@ static int load(struct kv_store *s)
     if (err == 0) {
         s->state = t->state;
         s->state.config = content_config_hash(position.config_index, &position.members);
-        kv_note_committed(s, kv_usage_of(s->env, t->reader->txn));
-        kv_note_compact_revision(s, s->state.metadata.compact_revision);
+        kv_update_committed(s, kv_usage_of(s->env, t->reader->txn));
+        kv_update_compact_revision(s, s->state.metadata.compact_revision);
         s->needs_trim = s->state.metadata.dropped.bytes > 0; /* the first commit finds out */
     }
     kv_read_txn_close(t);
@@ -85,16 +85,16 @@ static int open_env(struct kv_store *s, const char *path, unsigned readers, stru
     int err = kv_quarantine_read(path, &note);
 
     if (err != 0)
-        return why_set(why, err, "%s" KV_NOTE " cannot be read: %s", path, err_text(err));
+        return why_set(why, err, "%s" KV_QUARANTINE_SUFFIX " cannot be read: %s", path, err_text(err));
     if (note.unreadable)
         return why_set(why, ERR_CORRUPT, "%s is corrupt: %s", path, note.reason);
-    s->note = path_add(path, KV_NOTE);
+    s->quarantine_path = path_add(path, KV_QUARANTINE_SUFFIX);
     atomic_store(&s->quarantined, note.there);
     options.headroom = s->reserve;
     options.map_size = s->max_size * KV_ADDRESS_FACTOR + KV_ADDRESS_MORE;
     options.map_least = s->max_size + s->reserve;
     options.readers = readers + KV_OWN_READERS;
-    options.guard.note = s->note.text;
+    options.guard.marker_path = s->quarantine_path.text;
     options.guard.text = "unreadable\nit has an invalid page\n";
     options.guard.advice = "the next start replaces it with a copy of the leader's store; "
                            "for the only voter, run raftd recover -salvage DATADIR";
@@ -243,7 +243,7 @@ static int commit(struct kv_store *s)
     if (err != 0)
         return err;
     s->needs_trim = needs_trim;
-    kv_note_committed(s, usage);
+    kv_update_committed(s, usage);
     kv_recent_committed(s->recent, s->state.applied.index);
     return 0;
 }
@@ -325,8 +325,8 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
         struct kv_usage usage = kv_usage_of(s->env, s->open.txn);
 
         usage.history += kv_rows_held_bytes(&s->open.row_writer);
-        kv_note_used(s, usage);
-        kv_note_compact_revision(s, s->open.state.metadata.compact_revision);
+        kv_update_used(s, usage);
+        kv_update_compact_revision(s, s->open.state.metadata.compact_revision);
         list->last = s->open.state.applied.index;
         kv_recent_add(s->recent, entries, list, 0);
         if (changes != NULL)
@@ -335,7 +335,7 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
         err = open_end(s, err);
     }
     changes_unref(list);
-    kv_note_pending(s);
+    kv_update_pending(s);
     if (err == ERR_NO_SPACE) {
         err = reclaim_after_failure(s);
         kv_update_free_space(s);
@@ -405,7 +405,7 @@ static int commit_and_return_pages(struct kv_store *s)
         err = reclaim_after_failure(s);
     env_work_end(s->env);
     kv_update_free_space(s);
-    kv_note_pending(s); /* none: now the file shows it */
+    kv_update_pending(s); /* none: now the file shows it */
     return err;
 }
 
@@ -413,7 +413,7 @@ static int discard_open(struct kv_store *s)
 {
     const int err = open_end(s, ERR_CORRUPT);
 
-    kv_note_pending(s);
+    kv_update_pending(s);
     return err;
 }
 

@@ -43,7 +43,7 @@ static void put_line(const char *const *parts, size_t count)
 void guard_end(const struct guarded_file *g, const char *what)
 {
     const char *const line[] = {"raftd: ", g->path, " cannot be used: ", what, "; ", g->advice, "\n"};
-    int fd = g->note != NULL ? open(g->note, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600) : -1;
+    int fd = g->marker_path != NULL ? open(g->marker_path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600) : -1;
 
     if (fd >= 0) {
         put(fd, g->text);

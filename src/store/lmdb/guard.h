@@ -2,8 +2,8 @@
  *
  * LMDB checks no checksums and trusts the content of its pages: a flipped bit may cause an error
  * code, an assertion in LMDB, or a signal (SIGBUS also if a file was truncated or its disk cannot
- * read it). The process cannot continue after that. A marker file (`note`) tells the next start
- * which file was corrupt, and a line on stderr tells the user what to do. */
+ * read it). The process cannot continue after that. A marker file (`marker_path`) tells the next
+ * start which file was corrupt, and a line on stderr tells the user what to do. */
 #ifndef STORE_LMDB_GUARD_H
 #define STORE_LMDB_GUARD_H
 
@@ -12,7 +12,7 @@
 /* One memory-mapped file. The strings must remain valid while the file is guarded. */
 struct guarded_file {
     const char *path;
-    const char *note; /* the path of the marker file, which receives `text`; NULL: none */
+    const char *marker_path; /* the path of the marker file, which receives `text`; NULL: none */
     const char *text;
     const char *advice; /* what to do, for the line on stderr */
     const void *base;   /* the start of the mapping */
