@@ -164,7 +164,7 @@ static void handle_if_server(struct exchange *x)
 static void handle_unauthenticated(struct exchange *x)
 {
     if (x->action->access != FOR_ADMIN_OR_SERVER)
-        access_ask_for_credentials(x);
+        access_require_credentials(x);
     else if (access_awaits_body(x))
         exchange_in_worker(x, handle_if_server);
     else
@@ -175,12 +175,12 @@ static void admit(struct exchange *x, struct new_request request)
 {
     x->users_version = users_version(x->api->users);
     x->began_unchecked = !users_auth_enabled(x->api->users);
-    x->asked = (struct asked_right){.right = RIGHT_STATUS};
+    x->last_permission = (struct asked_right){.right = RIGHT_STATUS};
     switch (request_begin(x->api, &request, &x->user)) {
     case ADMITTED:
         if (access_needs_admin(request.access))
-            x->asked.right = RIGHT_ADMIN;
-        access_note_right(x, x->asked.right);
+            x->last_permission.right = RIGHT_ADMIN;
+        access_note_right(x, x->last_permission.right);
         if (rate_limits_admit(x))
             handle_admitted(x);
         break;

@@ -10,7 +10,7 @@ exchange_step api_kv_get, api_kv_write;
 exchange_step api_ttl_get;
 exchange_step api_listing_get;
 exchange_step api_watch_get;
-bool watch_is_asked_for(const struct exchange *x);
+bool watch_is_requested(const struct exchange *x);
 exchange_step api_bulk_write;
 exchange_step api_txn_post, api_txn_delete_prefix;
 exchange_step api_history_get_key, api_history_get_prefix;
@@ -21,7 +21,7 @@ exchange_step api_members_add, api_members_update, api_members_remove, api_membe
     api_members_invite;
 exchange_step api_info_root, api_info_status, api_info_livez, api_info_readyz, api_info_leader;
 exchange_step api_health_checks_live, api_health_checks_ready;
-bool health_checks_are_asked_for(const struct exchange *x);
+bool health_checks_are_requested(const struct exchange *x);
 exchange_step api_metrics_get;
 exchange_step api_events_get, api_samples_get;
 exchange_step api_activity_get;

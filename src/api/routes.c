@@ -17,12 +17,12 @@
 /* clang-format off */
 static const struct route health_list[] = {
     {"/livez", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_health_checks_live, FOR_ANYBODY, .place = IN_LOOP, .applies = health_checks_are_asked_for},
+        {ON_READ, api_health_checks_live, FOR_ANYBODY, .place = IN_LOOP, .applies = health_checks_are_requested},
         {ON_READ, api_info_livez, FOR_ANYBODY, .place = IN_LOOP}}},
     {"/livez/", PATH_AND_REST, ALLOW_READ, .actions = {
         {ON_READ, api_health_checks_live, FOR_ANYBODY, .place = IN_LOOP}}},
     {"/readyz", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_health_checks_ready, FOR_ANYBODY, .place = IN_LOOP, .applies = health_checks_are_asked_for},
+        {ON_READ, api_health_checks_ready, FOR_ANYBODY, .place = IN_LOOP, .applies = health_checks_are_requested},
         {ON_READ, api_info_readyz, FOR_ANYBODY, .place = IN_LOOP}}},
     {"/readyz/", PATH_AND_REST, ALLOW_READ, .actions = {
         {ON_READ, api_health_checks_ready, FOR_ANYBODY, .place = IN_LOOP}}},
@@ -93,14 +93,14 @@ static const struct route raftd_list[] = {
     /* PUT only gets here to be told that the key is missing. */
     {"/db/", PATH_EXACTLY, "GET, HEAD, POST, DELETE, OPTIONS", .page = PAGE_READS, .actions = {
         {ON_READ, api_watch_get, FOR_USER, .place = IN_LOOP, .type = FAMILY_WATCH, .parameters = WATCH,
-         .applies = watch_is_asked_for},
+         .applies = watch_is_requested},
         {ON_READ, api_listing_get, FOR_USER, .place = IN_WORKER, .type = FAMILY_LIST, .parameters = LISTING},
         {ON_POST | ON_PUT, api_bulk_write, FOR_USER, .place = IN_WORKER, .type = FAMILY_BULK, .parameters = NONE},
         {ON_DELETE, api_txn_delete_prefix, FOR_USER, .place = IN_WORKER, .type = FAMILY_DELETE_PREFIX,
          .parameters = "prefix, all, dry-run"}}},
     {"/db", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_watch_get, FOR_USER, .place = IN_LOOP, .type = FAMILY_WATCH, .parameters = WATCH,
-         .applies = watch_is_asked_for},
+         .applies = watch_is_requested},
         {ON_READ, api_listing_get, FOR_USER, .place = IN_WORKER, .type = FAMILY_LIST, .parameters = LISTING}}},
     {"/ttl/", PATH_AND_REST, ALLOW_READ, .actions = {
         {ON_READ, api_ttl_get, FOR_USER, .place = IN_WORKER, .type = FAMILY_GET, .parameters = NONE}}},

@@ -146,7 +146,7 @@ bool login_cache_is_throttled(const struct login_cache *cache, const struct logi
     return is_full(cache, &key->at_address, now_ms);
 }
 
-enum login_verdict login_cache_ask(struct login_cache *cache, const struct login_key *key, uint64_t now_ms)
+enum login_verdict login_cache_lookup(struct login_cache *cache, const struct login_key *key, uint64_t now_ms)
 {
     const enum login_verdict at_address = ask(cache, &key->at_address, now_ms);
 

@@ -57,7 +57,7 @@ struct login_key login_key_of(const struct login_cache *cache, const struct logi
 
 bool login_cache_is_throttled(const struct login_cache *cache, const struct login_key *key, uint64_t now_ms);
 /* Looks up a login. Counts a failure the first time that it returns LOGIN_UNVERIFIED for `key`. */
-enum login_verdict login_cache_ask(struct login_cache *cache, const struct login_key *key, uint64_t now_ms);
+enum login_verdict login_cache_lookup(struct login_cache *cache, const struct login_key *key, uint64_t now_ms);
 /* Records that the password is correct, and cancels the failure that was counted for it. */
 void login_cache_confirm(struct login_cache *cache, const struct login_key *key);
 /* Records that the password is wrong, so that it needs no further bcrypt check at this address. */

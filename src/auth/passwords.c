@@ -99,7 +99,7 @@ static enum login_verdict ask_cache(struct passwords *all, struct login login, s
     login.password = significant_part(login.password);
     *expected = expected_of(all, login.name);
     *key = login_key_of(all->cache, &login, expected->hash);
-    return login_cache_ask(all->cache, key, all->loop->now_ms);
+    return login_cache_lookup(all->cache, key, all->loop->now_ms);
 }
 
 bool passwords_recall(struct passwords *all, const struct login *login, struct user_password *out)

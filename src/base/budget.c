@@ -7,7 +7,7 @@
 
 struct budget budget_unlimited(void)
 {
-    return (struct budget){.work_max = BUDGET_NO_LIMIT, .asked_ms = clock_now_ms(), .until_ms = BUDGET_NO_LIMIT};
+    return (struct budget){.work_max = BUDGET_NO_LIMIT, .arrived_ms = clock_now_ms(), .until_ms = BUDGET_NO_LIMIT};
 }
 
 bool budget_is_exceeded(const struct budget *b)

@@ -12,7 +12,7 @@ struct budget {
     /* One unit of work is the time that it takes to read one byte. */
     uint64_t work_max;
     /* The request's arrival time and its deadline, by clock_now_ms. */
-    uint64_t asked_ms, until_ms;
+    uint64_t arrived_ms, until_ms;
     const atomic_bool *is_cancelled; /* any thread may set it; NULL: the read cannot be cancelled */
 
     uint64_t work; /* the work done so far */

@@ -125,7 +125,7 @@ static int bootstrap(struct run *r, struct why *why)
         return why_set(why, ERR_INVALID, "--join needs --cluster, too, with the URLs of the existing members");
     if (r->join.bootstraps && r->join.forming == NULL) {
         sd_notify_send("READY=1\nSTATUS=waiting for the other members of -cluster");
-        err = join_ask_others(&r->join, &taken, why);
+        err = join_poll_others(&r->join, &taken, why);
         if (!taken)
             r->join.targets = NULL; /* no cluster of these members exists, so this one makes it */
     }
@@ -473,7 +473,7 @@ static int await_list(struct run *r, struct why *why)
     int err = 0;
 
     sd_notify_send("STATUS=waiting for the other members of -cluster");
-    err = join_ask_others(&r->join, &taken, why);
+    err = join_poll_others(&r->join, &taken, why);
     if (err != 0 || taken)
         return err;
     CHECK(r->join.bootstraps);

@@ -28,10 +28,10 @@ int http_body_receive(struct http_request *r, uint64_t limit);
  * Only a worker may call this function. */
 int http_body_read(struct http_request *r, uint64_t offset, void *out, size_t size, size_t *got);
 
-/* These receive the pending body of a deferred request. After http_body_ask, the `advance` callback
- * calls http_body_gather, which returns true once: when the body is no longer pending, or exceeds
- * the limit. */
-void http_body_ask(struct http_request *r);
+/* These receive the pending body of a deferred request. After http_body_request, the `advance`
+ * callback calls http_body_gather, which returns true once: when the body is no longer pending, or
+ * exceeds the limit. */
+void http_body_request(struct http_request *r);
 bool http_body_gather(struct http_request *r, uint64_t limit);
 
 #endif

@@ -245,7 +245,7 @@ static bool go_on_streaming(struct client *c)
 {
     if (!client_flush(c))
         return false;
-    if (stream_ask_for_more(c->stream))
+    if (stream_request_more(c->stream))
         return false;
     stream_end(c);
     atomic_fetch_sub(&c->loop->http->in_flight, 1);

@@ -225,7 +225,7 @@ enum http1_input http1_receive(struct client *c)
     return HTTP1_NOTHING_YET;
 }
 
-void http_body_ask(struct http_request *r)
+void http_body_request(struct http_request *r)
 {
     if (r->is_gathering)
         return;

@@ -66,7 +66,7 @@ const struct certificate *http2_certificate(const struct http2_stream *s)
     return s->connection->client->certificate;
 }
 
-void http2_ask_to_reconnect(struct http2_stream *s)
+void http2_request_reconnect(struct http2_stream *s)
 {
     http2_go_away(s->connection->client);
 }
@@ -143,7 +143,7 @@ void http2_widen_window(struct http2_stream *s)
 
 /* nghttp2 itself tells the client only of half a window at a time. So the client always has room
  * for a quarter, and short requests cost nothing here. */
-void http2_ask_for_input(struct http2_stream *s)
+void http2_request_input(struct http2_stream *s)
 {
     if (s->held_bytes < (s->has_wide_window ? HTTP2_WINDOW_BYTES : HTTP2_FIRST_WINDOW_BYTES) / 4)
         return;

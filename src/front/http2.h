@@ -53,7 +53,7 @@ uint64_t http2_reading_until_ms(const struct http2_stream *s);
 /* Like http_request_certificate. The result is valid as long as the stream. */
 const struct certificate *http2_certificate(const struct http2_stream *s);
 /* Tells the client to use a new connection for further streams. Open streams continue. */
-void http2_ask_to_reconnect(struct http2_stream *s);
+void http2_request_reconnect(struct http2_stream *s);
 
 /* Sends the response headers. The body comes from the `read` callback. */
 void http2_respond(struct http2_stream *s, const struct http2_field *fields, size_t count);
@@ -62,7 +62,7 @@ void http2_resume(struct http2_stream *s);
 
 /* Signals that the protocol wants more data than it has received. Until this call, flow control
  * holds the client back. */
-void http2_ask_for_input(struct http2_stream *s);
+void http2_request_input(struct http2_stream *s);
 /* Lets the client send up to HTTP2_WINDOW_BYTES ahead. */
 void http2_widen_window(struct http2_stream *s);
 

@@ -114,7 +114,7 @@ _Static_assert(HTTP_PRESSED_MS + HTTP_TICK_MS < MEMORY_WAIT_MS, "a wait outlasts
 #define HTTP2_STREAMS_MAX 4096
 /* Stream resets allowed per second. Programs cancel thousands of requests when they shut down. */
 #define HTTP2_RESETS_A_SECOND 10000
-/* Body bytes that a client may send beyond those accepted by http2_ask_for_input: initially, which
+/* Body bytes that a client may send beyond those accepted by http2_request_input: initially, which
  * is the cost of a request that waits for memory, and after http2_widen_window. */
 #define HTTP2_FIRST_WINDOW_BYTES (2 * MEMORY_SMALL_BYTES)
 #define HTTP2_WINDOW_BYTES       (4 << 20)

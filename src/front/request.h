@@ -142,7 +142,7 @@ struct http_request {
     http_step *worker_step;               /* NULL if the request stays in the event loop */
     /* The worker's connection to the event loop; NULL outside a worker. */
     struct mg_connection *worker;
-    bool is_gathering; /* set from http_body_ask until the body has arrived */
+    bool is_gathering; /* set from http_body_request until the body has arrived */
     bool is_open;      /* `serve` has been called, and `ended` has not */
     struct http_request *next_spare;
 };

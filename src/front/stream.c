@@ -215,7 +215,7 @@ void stream_abort(struct stream *s)
     client_close(s->client);
 }
 
-bool stream_ask_for_more(struct stream *s)
+bool stream_request_more(struct stream *s)
 {
     if (s->is_finished)
         return false;

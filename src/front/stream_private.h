@@ -19,7 +19,7 @@ void pushers_free(struct pushers *all);
 void stream_begin(struct client *c);
 /* Requests the next piece, once the socket has accepted all output. Returns false after the last
  * piece. */
-bool stream_ask_for_more(struct stream *s);
+bool stream_request_more(struct stream *s);
 /* Saves the events that epoll reports in CLIENT_LENT, until the pusher returns the client. */
 void stream_record_events(struct stream *s, uint32_t events);
 void stream_tick(struct stream *s);

@@ -356,7 +356,7 @@ bool node_hand_over(struct node *n, unsigned timeout_ms)
     while (led && has_long_writes(s) && clock_now_ms() < began + timeout_ms / 2)
         node_pause(n, s, clock_now_ms() + NODE_DRAIN_LOOK_MS);
     while (led && !has_successor(s) && s->lifecycle.failure == 0 && clock_now_ms() < began + timeout_ms) {
-        successor_ask_any(s, clock_now_ms(), TIMELINE_STOPPING);
+        successor_transfer_any(s, clock_now_ms(), TIMELINE_STOPPING);
         node_pause(n, s, clock_now_ms() + NODE_DRAIN_LOOK_MS);
         led = hears_members(n, s);
     }
@@ -377,7 +377,7 @@ void node_drain(struct node *n, unsigned timeout_ms)
     while (s->requests.waiting > 0 && s->lifecycle.failure == 0 && clock_now_ms() < until)
         node_pause(n, s, clock_now_ms() + NODE_DRAIN_LOOK_MS);
     requests_give_up(s);
-    successor_ask_any(s, clock_now_ms(), TIMELINE_STOPPING);
+    successor_transfer_any(s, clock_now_ms(), TIMELINE_STOPPING);
     while (raft_is_transferring(s->raft) && s->lifecycle.failure == 0 && clock_now_ms() < until)
         node_pause(n, s, clock_now_ms() + NODE_DRAIN_LOOK_MS);
     node_unlock(n, &s);

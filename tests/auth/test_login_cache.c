@@ -20,14 +20,14 @@ static enum login_verdict ask(const char *name, const char *password, const char
 {
     const struct login_key key = key_of(name, password, ip);
 
-    return login_cache_ask(cache, &key, now_ms);
+    return login_cache_lookup(cache, &key, now_ms);
 }
 
 static void log_in(const char *name, const char *ip)
 {
     const struct login_key key = key_of(name, "correct", ip);
 
-    ck_assert_int_ne(login_cache_ask(cache, &key, now_ms), LOGIN_THROTTLED);
+    ck_assert_int_ne(login_cache_lookup(cache, &key, now_ms), LOGIN_THROTTLED);
     login_cache_confirm(cache, &key);
 }
 

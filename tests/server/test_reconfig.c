@@ -26,7 +26,7 @@ static void a_leader_of(unsigned count, unsigned active)
 static enum service_code judged(enum reconfig_kind kind, const char *whom, const struct service_reconfig *asked)
 {
     struct service_reconfig request = *asked;
-    struct reconfig c = {.asked = &request, .r = &r, .patience = patience, .wall_ns = 1, .random_id = 7777};
+    struct reconfig c = {.request = &request, .r = &r, .patience = patience, .wall_ns = 1, .random_id = 7777};
 
     request.kind = kind;
     if (whom != NULL)

@@ -85,7 +85,8 @@ static struct service_reconfig server_as(unsigned number, raft_id id)
 static enum service_code judged_since(raft_time asked_at, const struct service_reconfig *asked)
 {
     const struct members in_force = m.s.membership.latest;
-    struct reconfig c = {.asked = asked, .r = &r, .patience = asked_at + ELECTION_MS, .wall_ns = 1, .random_id = 7777};
+    struct reconfig c = {
+        .request = asked, .r = &r, .patience = asked_at + ELECTION_MS, .wall_ns = 1, .random_id = 7777};
 
     memset(&r, 0, sizeof r);
     separate_addresses();

@@ -254,7 +254,7 @@ START_TEST(a_leader_that_cannot_write_a_snapshot_does_not_keep_asking_the_same_v
     ck_assert_uint_eq(successor_if_it_has(DUMP_FILE_RESERVE), 0);
     ck_assert_uint_eq(successor_if_it_has(2 * DUMP_FILE_RESERVE), 2);
 
-    successor_ask(&m.s, m.now, 2, TIMELINE_NO_SPACE);
+    successor_transfer(&m.s, m.now, 2, TIMELINE_NO_SPACE);
     m.now += SNAPSHOT_RETRY_MAX_MS - 1;
     ck_assert_uint_eq(successor_if_it_has(2 * DUMP_FILE_RESERVE), 0);
     m.now++;

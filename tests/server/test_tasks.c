@@ -238,7 +238,7 @@ static raft_id ask_in_vain(void)
 
     deliver_ack(&m, 2, status_of(&m).last);
     deliver_ack(&m, 3, status_of(&m).last);
-    successor_ask_any(&m.s, m.now, TIMELINE_STOPPING);
+    successor_transfer_any(&m.s, m.now, TIMELINE_STOPPING);
     asked = raft_transfer_target(m.s.raft);
     m.now += ELECTION_MS;
     deliver_ack(&m, 2, status_of(&m).last);

@@ -74,7 +74,7 @@ START_TEST(retries_of_a_transfer_are_one_event)
     assert_newest("elected", "start");
     before = m.s.timeline.total;
     for (unsigned i = 0; i < 3; i++) {
-        successor_ask(&m.s, m.now, 2, TIMELINE_STALLED);
+        successor_transfer(&m.s, m.now, 2, TIMELINE_STALLED);
         keep_quorum();
     }
     assert_newest("transfer_started", "stalled");

@@ -59,7 +59,7 @@ static enum service_code submit(struct machine *leader, const struct service_rec
     const raft_index config_index = leader->shared.membership.latest_index;
     enum service_code code;
 
-    c.asked = asked;
+    c.request = asked;
     c.random_id = (UINT64_C(1) << 40) + raft_last_index(leader->shared.raft);
     code = reconfig_plan(&leader->shared, machine_ms(leader), &c);
     if (code != SERVICE_OK)

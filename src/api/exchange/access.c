@@ -95,7 +95,7 @@ static bool refuse_certificate(struct exchange *x, const char *addition)
     return true;
 }
 
-void access_ask_for_credentials(struct exchange *x)
+void access_require_credentials(struct exchange *x)
 {
     add_challenge(x);
     if (refuse_certificate(x, ""))
@@ -125,7 +125,7 @@ static void forbid(struct exchange *x, struct bytes *reason)
         answer_error(x->request, 403, "forbidden", "%.*s", (int)reason->size, (const char *)reason->data);
         log_refusal(x, NULL);
     } else { /* the user has been removed, or authentication has just been disabled */
-        access_ask_for_credentials(x);
+        access_require_credentials(x);
     }
     bytes_clear(reason);
 }
@@ -241,7 +241,7 @@ static bool has_unchecked_password(const struct exchange *x)
 
 static bool grant(struct exchange *x, struct asked_right asked)
 {
-    x->asked = asked;
+    x->last_permission = asked;
     access_note_right(x, asked.right);
     return true;
 }
@@ -277,7 +277,7 @@ bool access_still_holds(struct exchange *x)
 {
     if (x->users_version == users_version(x->api->users) || x->action->access == FOR_ANYBODY)
         return true;
-    return may(x, x->asked);
+    return may(x, x->last_permission);
 }
 
 /* ---- servers ---- */

@@ -23,7 +23,7 @@ struct new_request access_describe(const struct exchange *x);
  * not help. */
 bool access_inquire(struct exchange *x);
 /* Sends the error response for an unauthenticated client. */
-void access_ask_for_credentials(struct exchange *x);
+void access_require_credentials(struct exchange *x);
 /* Returns whether the request has a MAC, and thus claims to come from a server. */
 bool access_has_mac(const struct exchange *x);
 /* access_has_secret checks that an unauthenticated client is a server that knows the cluster secret

@@ -67,10 +67,12 @@ struct exchange {
     enum privilege privilege;
     /* The step that restarts the request from its admission, for example after users changed. */
     exchange_step *begin_again;
-    uint64_t users_version;   /* the version of the user table when the request was admitted */
-    struct asked_right asked; /* the last permission that the request was found to have */
-    struct inquiry *inquiry;  /* the inquiry (auth/inquiry.h) that the request is waiting for */
-    bool has_inquired;        /* the request has made its inquiry; it makes at most one */
+    /* The version of the user table when the request was admitted. */
+    uint64_t users_version;
+    struct asked_right last_permission; /* the last permission that the request was found to have */
+    /* The inquiry (auth/inquiry.h) that the request is waiting for. */
+    struct inquiry *inquiry;
+    bool has_inquired; /* the request has made its inquiry; it makes at most one */
     /* Authentication was disabled when the request was admitted, so no password was verified. */
     bool began_unchecked;
 

@@ -88,7 +88,7 @@ void api_kv_get(struct exchange *x)
     if (!exchange_key_of_path(x) || !access_may_key(x, RIGHT_READ, x->key))
         return;
     /* Other systems stream changes then, and one value could pass for such a stream. */
-    if (watch_is_asked_for(x))
+    if (watch_is_requested(x))
         answer_invalid(x->request, "watch is not supported on a single key: GET /db/?prefix=KEY&watch streams changes");
     else if (query_has(x->head->query, "at"))
         read_past(x);

@@ -17,7 +17,7 @@
 #include "front/stream.h"
 
 /* A value that is neither true nor false counts, too, so that the handler refuses it. */
-bool watch_is_asked_for(const struct exchange *x)
+bool watch_is_requested(const struct exchange *x)
 {
     bool watches = false;
 

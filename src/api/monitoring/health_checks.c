@@ -158,7 +158,7 @@ static void run_checks(struct exchange *x, unsigned available)
 }
 
 /* Under its own name raftd has always ignored these parameters, and the checks are stricter. */
-bool health_checks_are_asked_for(const struct exchange *x)
+bool health_checks_are_requested(const struct exchange *x)
 {
     if (!x->api->options.etcd.has_health_parameters)
         return false;

@@ -506,7 +506,7 @@ static void parse_flags(const struct typed *typed, struct arguments *args)
 static void parse_values(const struct subcommand *s, const struct typed *typed, struct arguments *args,
                          struct client_options *client)
 {
-    const bool asks_server = (s->traits & ASKS_NO_SERVER) == 0 && !option_is_given(typed, OPTION_FROM);
+    const bool asks_server = (s->traits & NEEDS_NO_SERVER) == 0 && !option_is_given(typed, OPTION_FROM);
 
     *client = (struct client_options){
         .token_file = typed->values[OPTION_TOKEN_FILE],

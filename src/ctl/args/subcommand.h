@@ -18,7 +18,7 @@ enum trait {
     ALLOWS_COMMAND = 1 << 0,
     NEEDS_COMMAND = 1 << 1,
     ALLOWS_EMPTY_OPERAND = 1 << 2, /* the first operand is a prefix, and may be empty */
-    ASKS_NO_SERVER = 1 << 3,       /* works offline, so connection files need not exist */
+    NEEDS_NO_SERVER = 1 << 3,      /* works offline, so connection files need not exist */
     READS_INPUT = 1 << 4,          /* reads the value from standard input if it is omitted */
     NEEDS_PREFIX = 1 << 5,         /* requires -prefix or -all */
     NAMES_SERVERS = 1 << 6,        /* the operands, if there are any, replace -servers */

@@ -158,7 +158,7 @@ static void save_present(struct ctl *ctl, const char *target)
     draft_open(&draft, target);
     struct request r = {.http = request_into(&draft, ctl)};
     http_set_path(&r.http, "/backup?stale=%d", ctl->args.stale);
-    enum outcome outcome = client_ask(client, &r);
+    enum outcome outcome = client_request(client, &r);
     http_request_clear(&r.http);
     progress_end(&draft.progress);
     if (outcome != OUTCOME_DONE) {
@@ -184,7 +184,7 @@ static bool fetch(struct ctl *ctl, const json_t *backup, const char *target)
     draft_open(&draft, target);
     struct http_request get = request_into(&draft, ctl);
     http_set_path(&get, "/backups/%s", field_text(backup, "name"));
-    client_ask_member(&ctl->client, scheduled_server(backup), &get);
+    client_request_member(&ctl->client, scheduled_server(backup), &get);
     http_request_clear(&get);
     progress_end(&draft.progress);
     if (answer->status == HTTP_OK && draft_is_whole(&draft, &ctl->args)) {

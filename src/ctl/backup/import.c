@@ -102,7 +102,7 @@ static void send_file(struct client *client, const struct spool *file, uint64_t 
             progress_end(&progress);
             errx(EXIT_LOCAL_ERROR, "%s has changed during the import", file->name);
         }
-        const enum outcome outcome = client_ask(client, &r);
+        const enum outcome outcome = client_request(client, &r);
         if (outcome != OUTCOME_DONE) {
             progress_end(&progress);
             exit_in_part(client, outcome, file, &part);

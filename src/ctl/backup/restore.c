@@ -55,7 +55,7 @@ static struct content content_of_status(const struct client *client)
 
 static struct content ask_for_present(struct client *client)
 {
-    client_ask_or_exit(client, &(struct request){.http.path = "/status"});
+    client_request_or_exit(client, &(struct request){.http.path = "/status"});
     const struct content present = content_of_status(client);
 
     if (present.cluster == 0)
@@ -91,7 +91,7 @@ static void send_backup(struct client *client, const struct spool *file, uint64_
     };
 
     http_set_if_match(&r.http, cluster);
-    const enum outcome outcome = client_ask(client, &r);
+    const enum outcome outcome = client_request(client, &r);
     progress_end(&progress);
     if (outcome == OUTCOME_UNKNOWN)
         errx(EXIT_UNKNOWN,
@@ -135,7 +135,7 @@ static bool next_key(void *file, struct record *out)
 /* A user may have permission for the keys, but not for /status: the cluster is then 0. */
 static struct content try_for_present(struct client *client)
 {
-    const enum outcome outcome = client_ask(client, &(struct request){.http.path = "/status"});
+    const enum outcome outcome = client_request(client, &(struct request){.http.path = "/status"});
 
     if (outcome == OUTCOME_NOT_APPLIED)
         client_exit(client, outcome);

@@ -55,7 +55,7 @@ static bool ask(struct search *s, struct member_address server)
 {
     struct client *client = &s->ctl->client;
 
-    client_ask_member(client, server, &s->get);
+    client_request_member(client, server, &s->get);
     if (client->answer.status == HTTP_NOT_FOUND)
         http_fail(&client->answer, CONTACT_UNFIT, "scheduled backups require raftd 0.4.0 or later");
     if (client->answer.status != HTTP_OK)
@@ -131,7 +131,7 @@ json_t *scheduled_find(struct ctl *ctl)
 {
     struct search s = {.ctl = ctl, .backups = json_array(), .answered = json_object()};
 
-    members_ask_or_exit(&ctl->client, "/cluster");
+    members_request_or_exit(&ctl->client, "/cluster");
     json_auto_t *cluster = fields_parse(&ctl->client.body);
     s.cluster = field_number(cluster, "cluster");
     s.get.limit_ms = client_probe_ms(&ctl->client);

@@ -105,14 +105,14 @@ static void ask_once(struct client *c, struct member_address member, const struc
         .is_read = r->method == NULL, .suggests_stale = c->options.suggests_stale, .has_token = sends_token};
     struct http_answer *answer = &c->answer;
 
-    http_ask(&server, r, answer, &c->body);
+    http_perform(&server, r, answer, &c->body);
     if (answer->status == HTTP_TEMPORARY_REDIRECT && c->options.only_tls && !answer->leader_speaks_tls)
         http_fail(answer, CONTACT_UNFIT, "the leader at %s does not use TLS", answer->leader);
     else if (answer->contact == CONTACT_ANSWERED && !http_is_success(answer))
         answer->why = advice_for(answer, context);
 }
 
-void client_ask_member(struct client *c, struct member_address member, const struct http_request *r)
+void client_request_member(struct client *c, struct member_address member, const struct http_request *r)
 {
     const uint64_t deadline_ms = clock_now_ms() + c->options.timeout_ms;
 
@@ -238,7 +238,7 @@ static bool explains_more(const struct http_answer *a, const struct http_answer 
     return a->status > b->status;
 }
 
-enum outcome client_ask(struct client *c, const struct request *r)
+enum outcome client_request(struct client *c, const struct request *r)
 {
     uint64_t deadline_ms = deadline_of(c, r);
     const struct http_answer *answer = &c->answer;
@@ -299,9 +299,9 @@ void client_exit(const struct client *c, enum outcome outcome)
     abort();
 }
 
-void client_ask_or_exit(struct client *c, const struct request *r)
+void client_request_or_exit(struct client *c, const struct request *r)
 {
-    enum outcome outcome = client_ask(c, r);
+    enum outcome outcome = client_request(c, r);
 
     if (outcome != OUTCOME_DONE)
         client_exit(c, outcome);

@@ -60,12 +60,12 @@ void client_clear(struct client *c);
 
 /* Tries the servers in turn, following redirects to the leader, until there is an outcome. After a
  * timeout, c->answer holds the most informative failure. */
-enum outcome client_ask(struct client *c, const struct request *r);
+enum outcome client_request(struct client *c, const struct request *r);
 /* Prints the message in c->answer and exits with the status for `outcome`, which must not be
  * OUTCOME_DONE. */
 _Noreturn void client_exit(const struct client *c, enum outcome outcome);
-/* Calls client_ask, and then client_exit unless the outcome is OUTCOME_DONE. */
-void client_ask_or_exit(struct client *c, const struct request *r);
+/* Calls client_request, and then client_exit unless the outcome is OUTCOME_DONE. */
+void client_request_or_exit(struct client *c, const struct request *r);
 /* Makes the next request start with a different server. */
 void client_next_server(struct client *c);
 
@@ -75,7 +75,7 @@ struct member_address {
 };
 /* Sends a request to one member, which need not be in the list of servers. Retries only with a new
  * token, or after a rate limit that ends within -timeout. */
-void client_ask_member(struct client *c, struct member_address member, const struct http_request *r);
+void client_request_member(struct client *c, struct member_address member, const struct http_request *r);
 /* Returns the timeout for a request to which a member responds immediately. */
 uint64_t client_probe_ms(const struct client *c);
 

@@ -365,8 +365,8 @@ static struct curl_slist *headers_new(const struct http_request *r)
 
 /* Each request has a connection of its own, because libcurl sends a request again if it fails on a
  * connection that was used before. A write could then be applied twice. */
-void http_ask(const struct http_server *server, const struct http_request *r, struct http_answer *answer,
-              struct bytes *body)
+void http_perform(const struct http_server *server, const struct http_request *r, struct http_answer *answer,
+                  struct bytes *body)
 {
     struct transfer t = {.curl = curl_easy_init(), .request = r, .body = body};
     struct curl_slist *headers = headers_new(r);

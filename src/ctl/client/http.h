@@ -109,8 +109,8 @@ void http_set_if_absent(struct http_request *r);
 
 /* Sends the request, and blocks until the response has ended. The response body replaces *body,
  * unless it is streamed. */
-void http_ask(const struct http_server *server, const struct http_request *r, struct http_answer *answer,
-              struct bytes *body);
+void http_perform(const struct http_server *server, const struct http_request *r, struct http_answer *answer,
+                  struct bytes *body);
 
 /* Resets *answer to a failure that has only this `contact` and this message. */
 void http_fail(struct http_answer *answer, enum contact contact, const char *format, ...)

@@ -15,7 +15,7 @@
 /* The caller owns the answer. */
 static json_t *ask(struct client *client, const char *path)
 {
-    client_ask_or_exit(client, &(struct request){.http.path = path});
+    client_request_or_exit(client, &(struct request){.http.path = path});
     return fields_parse(&client->body);
 }
 
@@ -38,7 +38,8 @@ static json_t *ask_leader(struct client *client, const json_t *cluster)
 
     if (!field_has_text(leader, "client"))
         return NULL;
-    client_ask_member(client, (struct member_address){field_text(leader, "client"), field_is_true(leader, "tls")}, &r);
+    client_request_member(client, (struct member_address){field_text(leader, "client"), field_is_true(leader, "tls")},
+                          &r);
     return http_is_success(&client->answer) ? fields_parse(&client->body) : NULL;
 }
 
@@ -113,7 +114,7 @@ int run_info(struct ctl *ctl)
 
 int run_metrics(struct ctl *ctl)
 {
-    client_ask_or_exit(&ctl->client, &(struct request){.http = {.path = "/metrics", .wants = WANTS_TEXT}});
+    client_request_or_exit(&ctl->client, &(struct request){.http = {.path = "/metrics", .wants = WANTS_TEXT}});
     output_write(&ctl->client.body);
     return EXIT_DONE;
 }

@@ -19,21 +19,21 @@ static bool names_members(const struct bytes *body)
     return json_array_size(json_object_get(answer, "members")) > 0;
 }
 
-void members_ask_or_exit(struct client *client, const char *path)
+void members_request_or_exit(struct client *client, const char *path)
 {
     const struct request get = {.http.path = path};
 
-    client_ask_or_exit(client, &get);
+    client_request_or_exit(client, &get);
     for (unsigned asked = 1; asked < client->options.server_count && !names_members(&client->body); asked++) {
         client_next_server(client);
-        client_ask_or_exit(client, &get);
+        client_request_or_exit(client, &get);
     }
 }
 
 /* The caller owns the answer, which ctl->client.body has as text. */
 static json_t *ask_for_members(struct ctl *ctl)
 {
-    members_ask_or_exit(&ctl->client, "/cluster/members");
+    members_request_or_exit(&ctl->client, "/cluster/members");
     return fields_parse(&ctl->client.body);
 }
 
@@ -184,7 +184,7 @@ static void show_dry_run(struct ctl *ctl, const struct reconfig *r)
 {
     struct request dry_run = request_of(r, ctl->args.force ? "?dry-run&force=1" : "?dry-run&force=0");
 
-    client_ask_or_exit(&ctl->client, &dry_run);
+    client_request_or_exit(&ctl->client, &dry_run);
     http_request_clear(&dry_run.http);
     if (ctl->args.json) {
         output_write(&ctl->client.body);
@@ -206,7 +206,7 @@ int run_reconfigure(struct ctl *ctl)
     bool forces = ctl->args.force && !r.action->lacks_dry_run;
     struct request request = request_of(&r, forces ? "?force" : "");
     request.at_most_once = true;
-    client_ask_or_exit(&ctl->client, &request);
+    client_request_or_exit(&ctl->client, &request);
     http_request_clear(&request.http);
     operand_clear(&r.path_end);
     return EXIT_DONE;

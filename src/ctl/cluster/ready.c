@@ -24,7 +24,7 @@ static void await_server(struct client *client, const char *server, uint64_t dea
     const struct http_answer *answer = &client->answer;
 
     do {
-        client_ask_member(client, (struct member_address){.address = server}, &readyz);
+        client_request_member(client, (struct member_address){.address = server}, &readyz);
         if (answer->status == HTTP_OK)
             return;
         if (answer->contact == CONTACT_UNFIT || http_is_client_error(answer))

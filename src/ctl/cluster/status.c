@@ -47,7 +47,7 @@ static json_t *ask_member(struct client *client, const json_t *member, const cha
         http_fail(&client->answer, CONTACT_NOT_SENT, "it has not joined yet");
         return NULL;
     }
-    client_ask_member(client, address, &get);
+    client_request_member(client, address, &get);
     if (client->answer.status != HTTP_OK)
         return NULL;
     return fields_parse(&client->body);
@@ -117,7 +117,7 @@ static bool comes_from_leader(const json_t *cluster)
 
 static void survey_init(struct survey *survey, struct client *client)
 {
-    members_ask_or_exit(client, "/cluster");
+    members_request_or_exit(client, "/cluster");
     *survey = (struct survey){.first = fields_parse(&client->body)};
     add_statuses(client, members_of(survey->first));
     survey->witness = choose_witness(members_of(survey->first));

@@ -15,7 +15,7 @@
 
 static uint64_t ask_for_compact_revision(struct client *client)
 {
-    client_ask_or_exit(client, &(struct request){.http.path = "/status"});
+    client_request_or_exit(client, &(struct request){.http.path = "/status"});
     json_auto_t *status = fields_parse(&client->body);
     const json_t *history = json_object_get(status, "history");
 
@@ -27,7 +27,7 @@ static uint64_t ask_for_compact_revision(struct client *client)
 /* For the sake of Kubernetes the gateway also answers OK to a user who may not compact. */
 static void check_right(struct client *client)
 {
-    client_ask_or_exit(client, &(struct request){.http.path = "/user"});
+    client_request_or_exit(client, &(struct request){.http.path = "/user"});
     json_auto_t *user = fields_parse(&client->body);
     const json_t *prefixes = json_object_get(user, "write");
 
@@ -46,7 +46,7 @@ static void send_compaction(struct client *client, uint64_t revision)
         .at_most_once = true,
     };
 
-    client_ask_or_exit(client, &r);
+    client_request_or_exit(client, &r);
 }
 
 /* The right may have been taken away since check_right, so only the compact revision tells. A

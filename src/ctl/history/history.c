@@ -89,7 +89,7 @@ static bool print_page(struct history *h, struct client *client, uint64_t rows)
     struct request r = {.is_part = h->before[0] != '\0'};
 
     set_path(h, rows, &r.http);
-    client_ask_or_exit(client, &r);
+    client_request_or_exit(client, &r);
     http_request_clear(&r.http);
 
     json_auto_t *lines = fields_parse_lines(&client->body);
@@ -131,7 +131,7 @@ static void warn_if_cut(struct ctl *ctl, const struct when *since)
 {
     struct client *client = &ctl->client;
 
-    if (client_ask(client, &(struct request){.http.path = "/status"}) != OUTCOME_DONE)
+    if (client_request(client, &(struct request){.http.path = "/status"}) != OUTCOME_DONE)
         return;
     json_auto_t *status = fields_parse(&client->body);
     const json_t *history = json_object_get(status, "history");

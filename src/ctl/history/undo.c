@@ -64,7 +64,7 @@ static void print_revision(struct client *client, uint64_t revision)
     struct history_table table = {.rows = HISTORY_SUMMARIES};
 
     http_set_path(&r.http, "/history/?revision=%" PRIu64 "&summary", revision);
-    client_ask_or_exit(client, &r);
+    client_request_or_exit(client, &r);
     http_request_clear(&r.http);
     json_auto_t *rows = fields_parse_lines(&client->body);
     history_table_print(&table, rows);
@@ -167,7 +167,7 @@ static bool lacks_keys(struct client *client, const struct operand *prefix, long
     http_set_path(&r.http, "/db/?prefix=%s&limit=1", prefix->encoded);
     if (revision != 0)
         http_add_to_path(&r.http, "&at=%ld", revision);
-    const enum outcome outcome = client_ask(client, &r);
+    const enum outcome outcome = client_request(client, &r);
     http_request_clear(&r.http);
     return outcome == OUTCOME_DONE && client->body.size == 0;
 }
@@ -264,7 +264,7 @@ static struct request request_of(const struct undoing *u)
 static json_t *ask(struct ctl *ctl, const struct undoing *u, const struct request *r)
 {
     struct client *client = &ctl->client;
-    const enum outcome outcome = client_ask(client, r);
+    const enum outcome outcome = client_request(client, r);
 
     if (client->answer.status == HTTP_CONFLICT && strcmp(client->answer.code, "changed") == 0)
         exit_after_conflict(ctl, u);

@@ -58,7 +58,7 @@ void undo_offer(struct ctl *ctl, const char *done, long revision, const struct o
     struct request r = {.http.method = "POST", .answer_ms = UNDO_OFFER_MS};
 
     http_set_path(&r.http, "/undo?revision=%ld&dry-run", revision);
-    const enum outcome outcome = client_ask(&ctl->client, &r);
+    const enum outcome outcome = client_request(&ctl->client, &r);
     http_request_clear(&r.http);
     if (outcome != OUTCOME_DONE)
         explain_refusal(ctl, done, revision, prefix);

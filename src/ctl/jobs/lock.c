@@ -71,7 +71,7 @@ static void lock_init(struct lock *lock, struct ctl *ctl)
 /* Sends the request, and clears it. */
 static enum outcome ask(struct lock *lock, struct request *r)
 {
-    const enum outcome outcome = client_ask(lock->client, r);
+    const enum outcome outcome = client_request(lock->client, r);
 
     http_request_clear(&r->http);
     return outcome;

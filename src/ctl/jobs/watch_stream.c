@@ -35,7 +35,7 @@ enum outcome watch_stream_read(const struct watch_stream *stream, struct client 
     http_set_path(&r.http, "/db/?watch&prefix=%s", stream->prefix.encoded);
     if (stream->resumes)
         http_add_to_path(&r.http, "&since=%ld", stream->revision);
-    const enum outcome outcome = client_ask(client, &r);
+    const enum outcome outcome = client_request(client, &r);
     http_request_clear(&r.http);
     bytes_clear(&splitter.line);
     return outcome;

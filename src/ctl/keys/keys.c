@@ -52,7 +52,7 @@ static uint64_t ask_for_key(struct ctl *ctl, const struct operand *key, struct b
     http_set_path(&get.http, "/db/%s?stale=%d", key->encoded, ctl->args.stale);
     if (get.reads_past)
         http_add_to_path(&get.http, "&at=%s", ctl->args.at.text);
-    client_ask_or_exit(&ctl->client, &get);
+    client_request_or_exit(&ctl->client, &get);
     http_request_clear(&get.http);
     *value = bytes_move(&ctl->client.body);
     return ctl->client.answer.etag;
@@ -97,7 +97,7 @@ static void list_past(struct ctl *ctl, const struct operand *prefix)
 
         http_set_path(&list.http, "/db/?prefix=%s&stale=%d&at=%s&limit=%d&after=%s", prefix->encoded, ctl->args.stale,
                       at.text, PAST_PAGE_KEYS, after.encoded);
-        client_ask_or_exit(&ctl->client, &list);
+        client_request_or_exit(&ctl->client, &list);
         http_request_clear(&list.http);
         snprintf(at.text, sizeof at.text, "%" PRIu64, ctl->client.answer.at);
 
@@ -121,7 +121,7 @@ static void list_present(struct ctl *ctl, const struct operand *prefix)
     struct request list = {.http.wants = ctl->args.json ? WANTS_JSON : WANTS_TEXT};
 
     http_set_path(&list.http, "/db/?prefix=%s&stale=%d", prefix->encoded, ctl->args.stale);
-    client_ask_or_exit(&ctl->client, &list);
+    client_request_or_exit(&ctl->client, &list);
     http_request_clear(&list.http);
     output_write(&ctl->client.body);
 }
@@ -155,7 +155,7 @@ static void write_key(struct ctl *ctl, const char *method, struct view value)
         http_set_if_match(&r.http, args->if_etag);
     if (args->if_absent)
         http_set_if_absent(&r.http);
-    client_ask_or_exit(&ctl->client, &r);
+    client_request_or_exit(&ctl->client, &r);
     http_request_clear(&r.http);
     operand_clear(&key);
 }

@@ -235,7 +235,7 @@ void large_txn_send(const struct large_txn *t, struct ctl *ctl, const struct ope
         http_set_path(&r.http, "/txn");
         if (number == 0 && prefix != NULL && t->conditions != TXN_FORCED)
             http_add_to_path(&r.http, "?prefix=%s&seen=%" PRIu64, prefix->encoded, seen);
-        const enum outcome outcome = client_ask(&ctl->client, &r);
+        const enum outcome outcome = client_request(&ctl->client, &r);
         http_request_clear(&r.http);
         progress_end(&progress);
         if (outcome != OUTCOME_DONE)

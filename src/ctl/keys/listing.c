@@ -32,7 +32,7 @@ enum outcome listing_open_at(struct listing *l, struct ctl *ctl, const struct op
     http_set_path(&r.http, "/db/?prefix=%s&stale=%d", prefix->encoded, ctl->args.stale);
     if (r.reads_past)
         http_add_to_path(&r.http, "&at=%s", at->text);
-    const enum outcome outcome = client_ask(&ctl->client, &r);
+    const enum outcome outcome = client_request(&ctl->client, &r);
     http_request_clear(&r.http);
     if (outcome != OUTCOME_DONE) {
         spool_close(&l->lines);

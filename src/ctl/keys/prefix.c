@@ -59,7 +59,7 @@ static struct request deletion_of(const struct operand *prefix)
 /* The caller owns the answer. With -json it has been printed. */
 static json_t *send_deletion(struct ctl *ctl, struct request *r)
 {
-    client_ask_or_exit(&ctl->client, r);
+    client_request_or_exit(&ctl->client, r);
     http_request_clear(&r->http);
     if (ctl->args.json)
         output_write(&ctl->client.body);
@@ -74,7 +74,7 @@ static void warn_of_siblings(struct client *client, const struct operand *prefix
     struct request dry_run = deletion_of(prefix);
 
     http_add_to_path(&dry_run.http, "/&dry-run");
-    const enum outcome outcome = client_ask(client, &dry_run);
+    const enum outcome outcome = client_request(client, &dry_run);
     http_request_clear(&dry_run.http);
     if (outcome != OUTCOME_DONE)
         return;

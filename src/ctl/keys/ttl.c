@@ -31,7 +31,7 @@ int run_ttl(struct ctl *ctl)
 
     http_set_path(&r.http, "/ttl/%s", key.encoded);
     operand_clear(&key);
-    const enum outcome outcome = client_ask(client, &r);
+    const enum outcome outcome = client_request(client, &r);
     http_request_clear(&r.http);
     if (outcome != OUTCOME_DONE)
         client_exit(client, outcome);

@@ -43,7 +43,7 @@ static enum outcome ask(struct client *client, uint64_t deadline_ms)
                                 .answer_ms = CLIENT_ANSWER_MS,
                                 .deadline_ms = deadline_ms};
 
-    return client_ask(client, &get);
+    return client_request(client, &get);
 }
 
 static void take_answer(struct top *top)

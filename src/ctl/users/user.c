@@ -50,15 +50,15 @@ static enum outcome post(struct ctl *ctl, const json_t *body, const char *query)
     struct request request = {.http = {.method = "POST", .body = view_of_text(text)}, .at_most_once = true};
 
     http_set_path(&request.http, "/users/%s%sforce=%d", verb_of(ctl->args.name), query, ctl->args.force);
-    const enum outcome outcome = user_ask(&ctl->client, &request);
+    const enum outcome outcome = user_send_request(&ctl->client, &request);
     http_request_clear(&request.http);
     free(text);
     return outcome;
 }
 
-enum outcome user_ask(struct client *client, const struct request *request)
+enum outcome user_send_request(struct client *client, const struct request *request)
 {
-    const enum outcome outcome = client_ask(client, request);
+    const enum outcome outcome = client_request(client, request);
 
     if (strcmp(client->answer.code, "no_such_path") == 0)
         why_set(&client->answer.why, 0,
@@ -254,7 +254,7 @@ int run_user_checks(struct ctl *ctl)
 int run_auth_status(struct ctl *ctl)
 {
     const struct request get = {.http.path = ctl->args.stale ? "/users?stale" : "/users"};
-    const enum outcome outcome = user_ask(&ctl->client, &get);
+    const enum outcome outcome = user_send_request(&ctl->client, &get);
 
     if (outcome != OUTCOME_DONE)
         client_exit(&ctl->client, outcome);

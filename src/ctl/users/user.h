@@ -7,9 +7,9 @@
 #include "ctl/args/command_line.h"
 #include "ctl/client/client.h"
 
-/* Like client_ask, for /users and the paths below it. If the member is too old to have these paths,
- * the error message says so. */
-enum outcome user_ask(struct client *client, const struct request *request);
+/* Like client_request, for /users and the paths below it. If the member is too old to have these
+ * paths, the error message says so. */
+enum outcome user_send_request(struct client *client, const struct request *request);
 /* Prints a warning with the command that enables authentication, unless the member's response says
  * that authentication is enabled. */
 void user_warn_if_unchecked(const struct arguments *args, const json_t *answer);

@@ -194,7 +194,7 @@ static void report_tokens(const json_t *answer)
 int run_user_list(struct ctl *ctl)
 {
     const struct request get = {.http.path = ctl->args.stale ? "/users?stale" : "/users"};
-    const enum outcome outcome = user_ask(&ctl->client, &get);
+    const enum outcome outcome = user_send_request(&ctl->client, &get);
 
     if (outcome != OUTCOME_DONE)
         client_exit(&ctl->client, outcome);

@@ -112,7 +112,7 @@ void election_handle_leader(struct rpc *r)
 
     if (!recipe_keys_init(&keys, r, r->request.leader.name, RIGHT_READ))
         return;
-    recipe_ask_for_first(&request, &keys);
+    recipe_encode_first_request(&request, &keys);
     recipe_keys_clear(&keys);
     recipe_relay(r, PATH_OF_RANGE, &request, respond_with_leader);
 }

@@ -54,7 +54,7 @@ static void after_read(void *observer, const struct internal_request_outcome *ou
 
 static void read_leader(struct observer *o)
 {
-    recipe_ask_for_first(&o->internal_request.request, &o->keys);
+    recipe_encode_first_request(&o->internal_request.request, &o->keys);
     internal_request_begin(&o->internal_request, PATH_OF_RANGE, after_read);
 }
 

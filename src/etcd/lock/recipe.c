@@ -45,7 +45,7 @@ void recipe_keys_clear(struct recipe_keys *keys)
 
 /* ---- messages ---- */
 
-void recipe_ask_for_first(struct bytes *request, const struct recipe_keys *keys)
+void recipe_encode_first_request(struct bytes *request, const struct recipe_keys *keys)
 {
     const struct etcd_range_request first = {.key = bytes_view(&keys->prefix),
                                              .range_end = bytes_view(&keys->end),

@@ -35,7 +35,7 @@ bool recipe_may(struct rpc *r, const struct recipe_keys *keys, enum right right)
 void recipe_keys_clear(struct recipe_keys *keys);
 
 /* Encodes the Range request that finds the oldest candidate. */
-void recipe_ask_for_first(struct bytes *request, const struct recipe_keys *keys);
+void recipe_encode_first_request(struct bytes *request, const struct recipe_keys *keys);
 /* Returns the first etcd_key_value in a Range response, or an empty view if there is none. */
 struct view recipe_first_of(struct view range_response);
 

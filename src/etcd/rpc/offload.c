@@ -58,12 +58,12 @@ void offload_stop(struct etcd *e)
 static struct budget budget_of(const struct rpc *r)
 {
     struct budget budget = {.work_max = pool_kinds[r->course.pool].read_work_max,
-                            .asked_ms = r->course.began_us / 1000,
+                            .arrived_ms = r->course.began_us / 1000,
                             .is_cancelled = &r->course.is_closed};
 
     if (r->parts.sent > 0) /* the client's pace is not the read's */
-        budget.asked_ms = clock_now_ms();
-    budget.until_ms = budget.asked_ms + SERVICE_READ_MS;
+        budget.arrived_ms = clock_now_ms();
+    budget.until_ms = budget.arrived_ms + SERVICE_READ_MS;
     if (r->caller.deadline_us != 0)
         budget.until_ms = MIN(budget.until_ms, howmany(r->caller.deadline_us, 1000));
     return budget;

@@ -557,8 +557,8 @@ void rpc_advance(struct rpc *r)
     if (r->status != GRPC_OK || rpc_has_ended(r))
         end(r);
     rpc_count_bytes(r);
-    if (r->caller.transport->ask_for_input != NULL && !has_backlog(r))
-        r->caller.transport->ask_for_input(r);
+    if (r->caller.transport->request_input != NULL && !has_backlog(r))
+        r->caller.transport->request_input(r);
     if (rpc_has_ended(r) || r->output.queued.size > 0)
         r->caller.transport->wake(r);
 }

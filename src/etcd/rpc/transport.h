@@ -49,7 +49,7 @@ struct rpc_transport {
     rpc_step *wake;
     /* Called when no complete request is queued, so that the client may send more. NULL if all
      * input arrives at once. */
-    rpc_step *ask_for_input;
+    rpc_step *request_input;
     bool has_json; /* the client reads JSON, not protobuf */
 };
 

@@ -323,7 +323,7 @@ static bool awaits_body(const struct rpc *r)
 static void ask_for_input(struct rpc *r)
 {
     if (awaits_body(r))
-        http_body_ask(r->caller.connection);
+        http_body_request(r->caller.connection);
 }
 
 static bool advance(struct http_request *request)
@@ -362,7 +362,7 @@ static void begin(const struct http_request *request, struct rpc *r)
 static void start_rpc(struct http_request *request, struct view method_path)
 {
     static const struct rpc_transport transport = {
-        .encode = encode, .wake = wake, .ask_for_input = ask_for_input, .has_json = true};
+        .encode = encode, .wake = wake, .request_input = ask_for_input, .has_json = true};
     static const struct http_deferral for_rpc = {.advance = advance, .tick = tick, .is_stream = true};
     static const struct http_deferral for_waiting = {
         .advance = advance, .tick = tick, .is_stream = true, .ends_with_input = true};

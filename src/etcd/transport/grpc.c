@@ -103,7 +103,7 @@ static void finish(struct grpc_stream *s)
         fields[count++] = (struct http2_field){"grpc-message", encode_error(r->error, &r->api->scratch->text)};
     r->stats.is_answered = true;
     if (rpc_needs_new_connection(r))
-        http2_ask_to_reconnect(s->stream);
+        http2_request_reconnect(s->stream);
     http2_finish(s->stream, fields, count);
 }
 
@@ -149,7 +149,7 @@ static void ask_for_input(struct rpc *r)
         return;
     if (r->course.claim.bytes > 0 || (r->course.is_admitted && r->method->shape == RPC_BOTH_WAYS))
         http2_widen_window(s->stream);
-    http2_ask_for_input(s->stream);
+    http2_request_input(s->stream);
 }
 
 /* gRPC clients spread their calls over all connected endpoints, and do not retry a failed write. */
@@ -163,7 +163,7 @@ static bool accepts(void *etcd)
 
 static void *on_open(void *etcd, struct http2_stream *stream)
 {
-    static const struct rpc_transport transport = {.encode = encode, .wake = wake, .ask_for_input = ask_for_input};
+    static const struct rpc_transport transport = {.encode = encode, .wake = wake, .request_input = ask_for_input};
     struct grpc_stream *s = xmalloc(sizeof *s);
 
     *s = (struct grpc_stream){.stream = stream};
@@ -218,7 +218,7 @@ static bool begin(struct grpc_stream *s)
     bytes_clear(&s->credentials);
     s->has_begun = true;
     if (s->rpc->etcd->is_outside_cluster)
-        http2_ask_to_reconnect(s->stream);
+        http2_request_reconnect(s->stream);
     if (is_of_grpc)
         return true;
     s->rpc->stats.is_reset = true;
@@ -241,7 +241,7 @@ static bool on_tick(void *state)
     struct grpc_stream *s = state;
 
     if (s->rpc->etcd->is_outside_cluster)
-        http2_ask_to_reconnect(s->stream);
+        http2_request_reconnect(s->stream);
     s->rpc->output.reading_until_ms = http2_reading_until_ms(s->stream);
     return rpc_tick(s->rpc);
 }

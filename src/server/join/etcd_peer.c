@@ -90,7 +90,7 @@ static bool has_peer_url(const json_t *member, const char *peer)
 static bool has_started_member(struct address etcd, const char *peer)
 {
     json_auto_t *members =
-        fetch(JOIN_PEER_PORT, (struct http_call){"GET", "/members", etcd, NULL, clock_now_ms() + JOIN_ASK_MS});
+        fetch(JOIN_PEER_PORT, (struct http_call){"GET", "/members", etcd, NULL, clock_now_ms() + JOIN_QUERY_MS});
 
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *member = json_array_get(members, i);
@@ -110,7 +110,7 @@ static bool take_turn_to_verify(struct node *n)
     const bool has_turn = matters && now >= s->split_brain.verify_at;
 
     if (has_turn)
-        s->split_brain.verify_at = now + JOIN_ASK_MS;
+        s->split_brain.verify_at = now + JOIN_QUERY_MS;
     node_unlock_unchanged(n, &s);
     return has_turn;
 }

@@ -17,7 +17,7 @@ void etcd_peer_report(struct node *n, const char *address);
 /* Returns whether `target` is a path that etcd members request from their peers. */
 bool etcd_peer_has_route(struct view target);
 /* Records a request from an etcd member as a call from another cluster (state/split_brain.h). It
- * may query the sender, which takes up to JOIN_ASK_MS. */
+ * may query the sender, which takes up to JOIN_QUERY_MS. */
 void etcd_peer_record_request(struct node *n, const struct http_peer_request *q);
 
 #endif

@@ -126,7 +126,7 @@ static int check_cluster(const struct join_request *j, struct address *to, raft_
     struct join_self member;
     char at[ADDRESS_MAX];
 
-    join_identify(*to, port_of_targets(j), MIN(clock_now_ms() + JOIN_ASK_MS, until), NULL, &member, why);
+    join_identify(*to, port_of_targets(j), MIN(clock_now_ms() + JOIN_QUERY_MS, until), NULL, &member, why);
     report_etcd(j, &member);
     if (member.is_etcd) /* during a migration, other targets may already run raftd */
         return j->options->etcd.waits_for_etcd_peers ? ERR_UNREACHABLE : ERR_REFUSED;
@@ -379,11 +379,11 @@ int join_await_member(const struct join_request *j, uint64_t cluster)
             struct address target;
 
             if (join_next_target(&rest, &target) == 0)
-                join_identify(target, port_of_targets(j), clock_now_ms() + JOIN_ASK_MS, NULL, &one, NULL);
+                join_identify(target, port_of_targets(j), clock_now_ms() + JOIN_QUERY_MS, NULL, &one, NULL);
             if (one.cluster == cluster && one.id != j->id)
                 return 0;
         }
-        if (pause_or_stop(j, clock_now_ms() + JOIN_ASK_PAUSE_MS))
+        if (pause_or_stop(j, clock_now_ms() + JOIN_QUERY_PAUSE_MS))
             return ERR_STOPPED;
     } while (clock_now_ms() < until);
     return ERR_TIMEOUT;
@@ -482,7 +482,7 @@ static void ask_one(const struct join_request *j, struct address target, struct 
 {
     char at[ADDRESS_MAX];
 
-    join_identify(target, port_of_targets(j), clock_now_ms() + JOIN_ASK_MS, j->forming, one, why);
+    join_identify(target, port_of_targets(j), clock_now_ms() + JOIN_QUERY_MS, j->forming, one, why);
     report_etcd(j, one);
     if (one->failed_peer_tls)
         log_limited(LOG_LEVEL_WARN, "failed peer authentications", "peer authentication failed: reason=\"%s\"",
@@ -515,7 +515,7 @@ static void ask_one(const struct join_request *j, struct address target, struct 
  *
  * A member that has bootstrapped or joined asks no other, so an existing cluster does not need all
  * members to be up. */
-int join_ask_others(const struct join_request *j, bool *taken, struct why *why)
+int join_poll_others(const struct join_request *j, bool *taken, struct why *why)
 {
     const raft_time until = clock_now_ms() + j->timeout_ms;
     struct why missing = {"the first member of the list has not bootstrapped it"}, told = {""};
@@ -544,9 +544,9 @@ int join_ask_others(const struct join_request *j, bool *taken, struct why *why)
         if (j->bootstraps && strcmp(missing.text, told.text) != 0)
             log_info("waiting for all members to form the cluster: missing=\"%s\"", missing.text);
         told = missing;
-        if (pause_or_stop(j, clock_now_ms() + JOIN_ASK_PAUSE_MS))
+        if (pause_or_stop(j, clock_now_ms() + JOIN_QUERY_PAUSE_MS))
             return why_set(why, ERR_STOPPED, "stopped while the cluster was being formed");
-    } while (clock_now_ms() < until + JOIN_ASK_PAUSE_MS);
+    } while (clock_now_ms() < until + JOIN_QUERY_PAUSE_MS);
     return why_set(why, ERR_TIMEOUT,
                    "no cluster was formed within %llu ms (-join-timeout): all listed members must be running for the "
                    "first start; %.200s",

@@ -34,7 +34,7 @@ struct join_request {
     bool rejoins;     /* request to replace the member that has this server's name */
     raft_id replaces; /* the member that this server replaces, or 0 */
     raft_time timeout_ms;
-    uint32_t cluster_token; /* join_ask_others ignores targets that have a different token */
+    uint32_t cluster_token; /* join_poll_others ignores targets that have a different token */
     /* The -cluster list that targets without a cluster must have, or NULL to accept any. */
     const char *forming;
     bool bootstraps;    /* this server is the first in the -cluster list */
@@ -45,7 +45,7 @@ struct join_request {
  * bootstraps, it also returns 0 once every target has itself reported that it is in no cluster.
  * Fails with ERR_STOPPED, or with ERR_TIMEOUT, in which case *why names a missing member. Call it
  * without the mutex. */
-int join_ask_others(const struct join_request *j, bool *taken, struct why *why);
+int join_poll_others(const struct join_request *j, bool *taken, struct why *why);
 
 /* Polls the targets until it finds a member of `cluster` other than this server. Fails with
  * ERR_STOPPED or ERR_TIMEOUT. Call it without the mutex. */

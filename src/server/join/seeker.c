@@ -25,7 +25,7 @@ static raft_time seeker_due(const struct shared *s, unsigned which)
     (void)which;
     if (s->seeds.list == NULL || s->lifecycle.phase != PHASE_SERVING || shared_is_ending(s))
         return RAFT_NEVER;
-    if (!s->seeds.are_asked || seeds_is_restored_alone(s) || seeds_find_foreign(s) != NULL)
+    if (!s->seeds.are_queried || seeds_is_restored_alone(s) || seeds_find_foreign(s) != NULL)
         return s->seeds.seek_at;
     if (raft_leader(s->raft) != 0)
         return RAFT_NEVER;
@@ -67,7 +67,7 @@ static void note_cluster(struct shared *s, struct seeker_job *j)
     else
         seeds_record_silence(s, j->position);
     if (j->rest.size == 0)
-        s->seeds.are_asked = true;
+        s->seeds.are_queried = true;
     foreign = seeds_find_foreign(s);
     if (foreign == NULL || j->told)
         return;

@@ -93,7 +93,7 @@ static bool keys_are_published(struct node *n, const struct read_need *need)
 
 static bool await_commit(struct node *n, raft_index index, const struct budget *budget)
 {
-    const raft_time until = MIN(budget->asked_ms + SERVICE_DEADLINE_MS, budget->until_ms);
+    const raft_time until = MIN(budget->arrived_ms + SERVICE_DEADLINE_MS, budget->until_ms);
 
     while (!node_await_published(n, index, MIN(until, clock_now_ms() + SERVICE_CANCEL_LOOK_MS))) {
         if (clock_now_ms() >= until || budget_has_ended(budget))
@@ -141,7 +141,7 @@ bool long_read_open(struct long_read *l, struct node *n, struct read_need need, 
     *l = (struct long_read){.node = n, .budget = budget};
     if (budget == NULL) {
         l->own_budget = budget_unlimited();
-        l->own_budget.until_ms = l->own_budget.asked_ms + SERVICE_READ_MS;
+        l->own_budget.until_ms = l->own_budget.arrived_ms + SERVICE_READ_MS;
         l->budget = &l->own_budget;
     }
     if (!long_read_check(l, open_txn(n, &need, l->budget, &t), view_of(NULL, 0), r))

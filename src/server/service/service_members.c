@@ -48,9 +48,9 @@ static enum service_code transfer(struct node *n, struct shared *s, const char *
     if (!shared_has_other_voter(s))
         return reconfig_refuse(r, SERVICE_CONFLICT, "there is no other voter");
     if (m != NULL)
-        successor_ask(s, clock_now_ms(), m->id, cause);
+        successor_transfer(s, clock_now_ms(), m->id, cause);
     else
-        successor_ask_any(s, clock_now_ms(), cause);
+        successor_transfer_any(s, clock_now_ms(), cause);
     while (wait_a_little(n, s, until)) {
         if (!raft_is_leader(s->raft) && raft_leader(s->raft) != 0)
             return SERVICE_OK;
@@ -118,9 +118,9 @@ static enum service_code await_configuration(struct attempt *a)
 /* Refuses a server that could not read the cluster's entries. */
 static enum service_code check_format(const struct shared *s, struct reconfig *c)
 {
-    const unsigned taken = format_upgrade_format_of_protocol(c->asked->protocol), present = s->format_upgrade.format;
+    const unsigned taken = format_upgrade_format_of_protocol(c->request->protocol), present = s->format_upgrade.format;
 
-    if (c->asked->protocol == 0 || taken >= KV_STORE_FORMAT)
+    if (c->request->protocol == 0 || taken >= KV_STORE_FORMAT)
         return SERVICE_OK;
     if (taken < present)
         return reconfig_refuse(
@@ -203,14 +203,14 @@ static enum service_code try_reconfig(struct attempt *a)
     struct reconfig *c = &a->reconfig;
     enum service_code code = plan(a);
 
-    if (code != SERVICE_OK || c->asked->dry_run)
+    if (code != SERVICE_OK || c->request->dry_run)
         return code;
     if (reconfig_deposes_us(a->s, &c->next)) {
         code = transfer_to_leave(a);
         a->elsewhere = code == SERVICE_OK;
         if (code != SERVICE_CONFLICT)
             return code;
-        if (!c->asked->force || service_leads(a->s) != SERVICE_OK)
+        if (!c->request->force || service_leads(a->s) != SERVICE_OK)
             return SERVICE_CONFLICT;
     }
     if (c->r->outlook.reconfigures) {
@@ -485,7 +485,7 @@ void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned de
         c->id = clock_random_id();
     if (c->kind == RECONFIG_EXPECT && c->name[0] == '\0')
         member_name_of_id(c->id, c->name);
-    a->reconfig.asked = c;
+    a->reconfig.request = c;
     a->reconfig.r = r;
     a->until = clock_now_ms() + deadline_ms;
     a->n = n;

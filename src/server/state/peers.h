@@ -45,7 +45,7 @@ struct peer {
     /* The time of the peer's last message or contact, or 0; written by receivers. */
     raft_time heard_at;
     /* When this member last began to transfer leadership to the peer, or 0 (successor.h). */
-    raft_time asked_to_lead_at;
+    raft_time transfer_began_at;
     /* `address` was found through a seed (join.c). The flag is cleared when the peer does not
      * respond there. */
     bool found;

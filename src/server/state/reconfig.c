@@ -149,14 +149,14 @@ static bool has_made_way(const struct shared *s, raft_time now, const struct mem
  * entry removes the one and adds the other. */
 static enum service_code take_place(const struct shared *s, raft_time now, struct reconfig *c, struct member *place)
 {
-    const bool is_replaced = place == members_by_name_or_id(&c->next, c->asked->replaces);
-    const bool is_rejoined = c->asked->rejoins && !member_is_expected(place);
+    const bool is_replaced = place == members_by_name_or_id(&c->next, c->request->replaces);
+    const bool is_rejoined = c->request->rejoins && !member_is_expected(place);
 
-    if (is_rejoined || (is_replaced && has_made_way(s, now, place, c->asked->peer)))
+    if (is_rejoined || (is_replaced && has_made_way(s, now, place, c->request->peer)))
         members_vacate(&c->next, place, c->random_id, c->wall_ns);
     if (!member_is_expected(place))
         return refuse_name(place, c->r);
-    members_set_id(&c->next, place, c->asked->id); /* a learner: no vote is lost with its id */
+    members_set_id(&c->next, place, c->request->id); /* a learner: no vote is lost with its id */
     return SERVICE_OK;
 }
 
@@ -177,7 +177,7 @@ static enum service_code append_learner(struct reconfig *c, raft_id id)
     c->next.list[c->next.count++] = (struct member){
         .id = id,
         .role = RAFT_LEARNER, /* it gets its vote when it has caught up [thesis 4.2.1] */
-        .stays_learner = c->asked->role == SERVICE_ROLE_LEARNER,
+        .stays_learner = c->request->role == SERVICE_ROLE_LEARNER,
         .created_ns = c->wall_ns,
     };
     return SERVICE_OK;
@@ -186,7 +186,7 @@ static enum service_code append_learner(struct reconfig *c, raft_id id)
 /* Gives a server that is no member yet an entry with its id, if it may become one. */
 static enum service_code admit(const struct shared *s, raft_time now, struct reconfig *c)
 {
-    const struct service_reconfig *asked = c->asked;
+    const struct service_reconfig *asked = c->request;
     struct member *place = place_for(&c->next, asked);
 
     if (asked->id != 0 && members_gone(&c->next, "", asked->id) != NULL)
@@ -205,13 +205,13 @@ static enum service_code admit(const struct shared *s, raft_time now, struct rec
 static enum service_code check_replaced(struct reconfig *c, const struct member *m, const struct member *old)
 {
     /* An earlier request has added the new member, and the old one is removed already. */
-    const bool is_repeated = m != NULL && is_gone(&c->next, c->asked->replaces);
+    const bool is_repeated = m != NULL && is_gone(&c->next, c->request->replaces);
 
     if (old != NULL && old == m)
         return reconfig_refuse(c->r, SERVICE_INVALID, "a member cannot replace itself");
-    if (old != NULL && old->role == RAFT_VOTER && c->asked->role == SERVICE_ROLE_LEARNER)
+    if (old != NULL && old->role == RAFT_VOTER && c->request->role == SERVICE_ROLE_LEARNER)
         return reconfig_refuse(c->r, SERVICE_INVALID, "a learner cannot replace %s, which is a voter", old->name);
-    if (old == NULL && c->asked->replaces[0] != '\0' && !is_repeated)
+    if (old == NULL && c->request->replaces[0] != '\0' && !is_repeated)
         return reconfig_refuse(c->r, SERVICE_NOT_FOUND, "the member to replace was not found by name or id");
     return SERVICE_OK;
 }
@@ -226,7 +226,7 @@ static void describe(struct member *m, const struct service_reconfig *asked)
 
 static enum service_code plan_add(const struct shared *s, raft_time now, struct reconfig *c)
 {
-    const struct service_reconfig *asked = c->asked;
+    const struct service_reconfig *asked = c->request;
     struct member *m = members_by_id(&c->next, asked->id);
     const struct member *namesake = members_by_name(&c->next, asked->name);
     const struct member *old = members_by_name_or_id(&c->next, asked->replaces);
@@ -253,20 +253,20 @@ static enum service_code plan_add(const struct shared *s, raft_time now, struct 
 /* An entry for a server that is not started yet; asked for by name, perhaps repeatedly. */
 static enum service_code plan_expect(const struct shared *s, raft_time now, struct reconfig *c)
 {
-    struct member *m = members_by_name(&c->next, c->asked->name);
+    struct member *m = members_by_name(&c->next, c->request->name);
 
     if (m == NULL)
         return plan_add(s, now, c);
-    if (!member_is_expected(m) && !is_same_address(m->peer, c->asked->peer))
+    if (!member_is_expected(m) && !is_same_address(m->peer, c->request->peer))
         return reconfig_refuse(c->r, SERVICE_CONFLICT, "member %s already exists, at %s; remove it first", m->name,
                                m->peer);
-    memcpy(m->peer, c->asked->peer, sizeof m->peer);
+    memcpy(m->peer, c->request->peer, sizeof m->peer);
     return check_addresses(s, &c->next, m, c->r);
 }
 
 static enum service_code plan_vacate(const struct shared *s, raft_time now, struct reconfig *c)
 {
-    struct member *old = members_by_name_or_id(&c->next, c->asked->replaces);
+    struct member *old = members_by_name_or_id(&c->next, c->request->replaces);
 
     if (old == NULL)
         return reconfig_refuse(c->r, SERVICE_NOT_FOUND, "the member to replace was not found by name or id");
@@ -277,7 +277,7 @@ static enum service_code plan_vacate(const struct shared *s, raft_time now, stru
     if (reconfig_is_active(s, now, old->id))
         return reconfig_refuse(c->r, SERVICE_CONFLICT,
                                "member %s is running: stop it first, or name the address of another server", old->name);
-    members_vacate(&c->next, old, c->asked->id, c->wall_ns);
+    members_vacate(&c->next, old, c->request->id, c->wall_ns);
     c->r->created = true;
     return SERVICE_OK;
 }
@@ -292,20 +292,20 @@ static bool is_repeated_claim(const struct member *place, const struct service_r
 
 static bool is_claim(struct reconfig *c)
 {
-    const struct member *place = member_at(&c->next, c->asked->peer);
+    const struct member *place = member_at(&c->next, c->request->peer);
 
-    if (c->asked->claims)
+    if (c->request->claims)
         return true;
-    if (!c->asked->takes_id || c->asked->replaces[0] != '\0' || place == NULL)
+    if (!c->request->takes_id || c->request->replaces[0] != '\0' || place == NULL)
         return false;
-    return member_is_unnamed(place) || is_repeated_claim(place, c->asked);
+    return member_is_unnamed(place) || is_repeated_claim(place, c->request);
 }
 
 /* The place keeps its id, by which clients already know it. Two servers with one id could vote
  * twice, so the place records the server's provisional id, and rejects every other server. */
 static enum service_code plan_claim(const struct shared *s, struct reconfig *c)
 {
-    const struct service_reconfig *asked = c->asked;
+    const struct service_reconfig *asked = c->request;
     const struct member *namesake = members_by_name(&c->next, asked->name);
     struct member *place = member_at(&c->next, asked->peer);
 
@@ -341,7 +341,7 @@ static enum service_code plan_claim(const struct shared *s, struct reconfig *c)
 
 static enum service_code plan_join(const struct shared *s, raft_time now, struct reconfig *c)
 {
-    const struct service_reconfig *asked = c->asked;
+    const struct service_reconfig *asked = c->request;
     const bool is_admitted = member_at(&c->next, asked->peer) != NULL || join_policy_expects(s, asked->peer);
 
     if (is_admitted || !join_policy_applies(s, asked))
@@ -375,7 +375,7 @@ static enum service_code check_move(const struct shared *s, raft_time now, struc
 
 static enum service_code plan_update(const struct shared *s, raft_time now, struct reconfig *u)
 {
-    const struct service_reconfig *c = u->asked;
+    const struct service_reconfig *c = u->request;
     struct service_result *r = u->r;
     struct member *m = members_by_name_or_id(&u->next, c->name);
     enum service_code code;
@@ -408,7 +408,7 @@ static enum service_code plan_update(const struct shared *s, raft_time now, stru
 
 static enum service_code plan_remove(struct reconfig *c)
 {
-    const char *name_or_id = c->asked->name;
+    const char *name_or_id = c->request->name;
     struct members *next = &c->next;
     struct service_result *r = c->r;
     struct member *m = members_by_name_or_id(next, name_or_id);
@@ -426,7 +426,7 @@ static enum service_code plan_remove(struct reconfig *c)
 
 static enum service_code apply(const struct shared *s, raft_time now, struct reconfig *c)
 {
-    switch (c->asked->kind) {
+    switch (c->request->kind) {
     case RECONFIG_ADD:
         return plan_join(s, now, c);
     case RECONFIG_EXPECT:
@@ -538,14 +538,14 @@ static void say_outlook(const struct reconfig *c, struct votes v, struct service
     if (v.behind > 0)
         used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", %u waiting for a snapshot", v.behind);
     used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", can lose %u", o->can_lose);
-    if (c->asked->kind == RECONFIG_VACATE)
+    if (c->request->kind == RECONFIG_VACATE)
         snprintf(r->text + used, sizeof r->text - used,
-                 "; %s rejoins when it is started with an empty DATADIR, and -cluster or -join", c->asked->name);
-    if (c->asked->kind != RECONFIG_ADD || !r->created || c->asked->role == SERVICE_ROLE_LEARNER)
+                 "; %s rejoins when it is started with an empty DATADIR, and -cluster or -join", c->request->name);
+    if (c->request->kind != RECONFIG_ADD || !r->created || c->request->role == SERVICE_ROLE_LEARNER)
         return;
-    if (c->asked->replaces[0] != '\0')
+    if (c->request->replaces[0] != '\0')
         snprintf(r->text + used, sizeof r->text - used, "; when the new member has caught up it replaces %s",
-                 c->asked->replaces);
+                 c->request->replaces);
     else
         snprintf(r->text + used, sizeof r->text - used,
                  "; when the new member has caught up it becomes a voter: %u voters, can lose %u", o->voters + 1,
@@ -571,15 +571,15 @@ enum service_code reconfig_plan(const struct shared *s, raft_time now, struct re
     o->can_lose = can_lose(v.all, able_voters(v));
     o->reconfigures = r->created || !reconfig_is_none(s, &c->next);
     say_outlook(c, v, r);
-    if (c->asked->force)
+    if (c->request->force)
         return SERVICE_OK;
     if (o->reachable >= o->quorum)
-        return c->asked->rejoins ? SERVICE_OK : check_writes(s, now, v, r);
+        return c->request->rejoins ? SERVICE_OK : check_writes(s, now, v, r);
     if (v.unchanged == v.all && v.all == member_voters(&s->membership.latest))
         return SERVICE_OK; /* the voters stay as they are, so nothing gets worse */
     if (now < c->patience && v.unheard > 0)
         return SERVICE_BUSY;
-    if (c->asked->rejoins) /* a refusal would end the server, and no operator is there */
+    if (c->request->rejoins) /* a refusal would end the server, and no operator is there */
         return SERVICE_BUSY;
     r->conflict = SERVICE_CONFLICT_WOULD_STOP;
     return reconfig_refuse(r, SERVICE_CONFLICT,

@@ -9,7 +9,7 @@
 #include "server/state/shared.h"
 
 struct reconfig {
-    const struct service_reconfig *asked;
+    const struct service_reconfig *request;
     struct service_result *r;
     uint64_t wall_ns;    /* the time of day, which is recorded for an added or removed member */
     raft_id random_id;   /* an unused member ID, in case the plan needs one */

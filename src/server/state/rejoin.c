@@ -71,7 +71,7 @@ static enum service_code judge_place(const struct shared *s, raft_time now, stru
 
 enum service_code rejoin_judge(const struct shared *s, raft_time now, struct reconfig *c)
 {
-    const struct service_reconfig *asked = c->asked;
+    const struct service_reconfig *asked = c->request;
     const struct member *same = members_by_id(&c->next, asked->id);
     const struct member *old = members_by_name(&c->next, asked->name);
 

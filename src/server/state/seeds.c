@@ -41,7 +41,7 @@ bool seeds_is_restored_alone(const struct shared *s)
 
 bool seeds_delay_keys(const struct shared *s)
 {
-    return s->seeds.list != NULL && !s->seeds.are_asked && seeds_is_restored_alone(s);
+    return s->seeds.list != NULL && !s->seeds.are_queried && seeds_is_restored_alone(s);
 }
 
 bool seeds_refuse_keys(const struct shared *s)

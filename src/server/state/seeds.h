@@ -30,7 +30,7 @@ struct seeds {
     const char *list;    /* HOST:PORT[,...], or NULL if there are no seeds */
     bool are_peer_ports; /* the result of options_list_peer_ports */
     raft_time seek_at;   /* the earliest time for the next query */
-    bool are_asked;      /* each seed has been queried at least once since startup */
+    bool are_queried;    /* each seed has been queried at least once since startup */
     /* Indexed by the position in `list`. If a -join list is longer, its further seeds are never
      * recorded as foreign. */
     struct foreign_seed foreign[RAFT_MEMBERS_MAX];

@@ -112,7 +112,7 @@ raft_time snapshot_due(const struct shared *s, const struct peer *p)
         return RAFT_NEVER;
     if (!sends_current(s, t))
         return s->snapshot.dump.offer_at;
-    return window_is_open(t) ? MIN(t->send_at, t->ask_at) : t->ask_at;
+    return window_is_open(t) ? MIN(t->send_at, t->query_at) : t->query_at;
 }
 
 /* Repeats all bytes after the last answer. */
@@ -169,12 +169,12 @@ bool snapshot_next(struct shared *s, raft_time now, struct peer *p, struct chunk
                                    .begun = true,
                                    .id = s->snapshot.dump.id,
                                    .window = SNAPSHOT_WINDOW_FIRST};
-    if (t->ask_at <= now) {
+    if (t->query_at <= now) {
         if (t->sent > t->acked)
             fit_window(s, t, s->snapshot.answer_ms);
         t->known = false;
         go_back(t);
-        t->ask_at = now + s->snapshot.answer_ms;
+        t->query_at = now + s->snapshot.answer_ms;
     }
     /* A chunk without bytes asks the peer how many it has. */
     *size = t->known ? (size_t)MIN(MIN(t->id.size - t->sent, t->window / 2), s->snapshot.chunk_size) : 0;
@@ -197,7 +197,7 @@ void snapshot_sent(struct shared *s, raft_time now, raft_time took, struct peer 
     if (err != 0) {
         t->known = false;
         /* The peer may have restarted and be back soon. */
-        t->ask_at = now + s->snapshot.answer_ms / SNAPSHOT_RETRY_PART;
+        t->query_at = now + s->snapshot.answer_ms / SNAPSHOT_RETRY_PART;
     } else if (size > 0) {
         /* With a limit: this member may have been held up, not the link. */
         t->send_at = now + 1 + MIN(SNAPSHOT_REST_FACTOR * took, s->snapshot.answer_ms);
@@ -220,7 +220,7 @@ int snapshot_answered(struct shared *s, raft_time now, const struct hello *h, co
     else if (a->offset == t->acked && a->offset >= t->again)
         go_back(t);
     if (!t->known || a->offset != t->acked)
-        t->ask_at = now + s->snapshot.answer_ms;
+        t->query_at = now + s->snapshot.answer_ms;
     if (a->offset == t->id.size && t->acked != a->offset)
         s->counters.snapshots_sent++;
     t->known = true;

@@ -66,7 +66,7 @@ struct snapshot_out {
     raft_time marked_at;
     raft_time send_at; /* the earliest time for the next chunk */
     /* If there is no response by this time, the leader queries how many bytes the peer has. */
-    raft_time ask_at;
+    raft_time query_at;
 };
 
 /* The receiving side. There is one transfer at a time, into DATADIR/incoming. */

@@ -63,7 +63,7 @@ raft_id successor_best(const struct shared *s, raft_time now)
         if (p == NULL || !may_succeed(s, m))
             continue;
         next = (struct successor){
-            .id = m->id, .is_full = progress.full, .asked_at = p->asked_to_lead_at, .match = progress.match};
+            .id = m->id, .is_full = progress.full, .asked_at = p->transfer_began_at, .match = progress.match};
         if (is_better(next, best))
             best = next;
     }
@@ -79,7 +79,7 @@ static uint64_t free_bytes(const struct peer *p)
 /* A report does not show a disk quota, so the member may fail too and transfer leadership back. */
 static bool was_asked_recently(const struct peer *p, raft_time now)
 {
-    return p->asked_to_lead_at != 0 && now < p->asked_to_lead_at + SNAPSHOT_RETRY_MAX_MS;
+    return p->transfer_began_at != 0 && now < p->transfer_began_at + SNAPSHOT_RETRY_MAX_MS;
 }
 
 raft_id successor_for_snapshot(const struct shared *s)
@@ -106,7 +106,7 @@ raft_id successor_for_snapshot(const struct shared *s)
     return best != NULL ? best->id : 0;
 }
 
-void successor_ask(struct shared *s, raft_time now, raft_id voter, enum timeline_cause cause)
+void successor_transfer(struct shared *s, raft_time now, raft_id voter, enum timeline_cause cause)
 {
     struct peer *asked;
 
@@ -119,13 +119,13 @@ void successor_ask(struct shared *s, raft_time now, raft_id voter, enum timeline
     s->leader.transfer_term = raft_current_term(s->raft);
     asked = peer_slot(s, raft_transfer_target(s->raft));
     if (asked != NULL)
-        asked->asked_to_lead_at = now;
+        asked->transfer_began_at = now;
 }
 
-void successor_ask_any(struct shared *s, raft_time now, enum timeline_cause cause)
+void successor_transfer_any(struct shared *s, raft_time now, enum timeline_cause cause)
 {
     /* A transfer that succeeds ends the term. */
     const bool has_asked_in_vain = s->leader.transfer_term == raft_current_term(s->raft);
 
-    successor_ask(s, now, has_asked_in_vain ? successor_best(s, now) : 0, cause);
+    successor_transfer(s, now, has_asked_in_vain ? successor_best(s, now) : 0, cause);
 }

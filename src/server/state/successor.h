@@ -20,9 +20,9 @@ raft_id successor_best(const struct shared *s, raft_time now);
 raft_id successor_for_snapshot(const struct shared *s);
 
 /* Begins a leadership transfer to `voter`. If `voter` is 0, the core chooses one. */
-void successor_ask(struct shared *s, raft_time now, raft_id voter, enum timeline_cause cause);
+void successor_transfer(struct shared *s, raft_time now, raft_id voter, enum timeline_cause cause);
 /* Begins a leadership transfer to the voter that the core chooses, which can take over soonest.
  * After a failed transfer in the same term, it uses successor_best instead. */
-void successor_ask_any(struct shared *s, raft_time now, enum timeline_cause cause);
+void successor_transfer_any(struct shared *s, raft_time now, enum timeline_cause cause);
 
 #endif

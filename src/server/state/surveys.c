@@ -34,8 +34,8 @@ uint64_t surveys_begin(struct shared *s, uint64_t now_us)
     all->open_count++;
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
         if (s->peers[i].id != 0 && !s->peers[i].non_member)
-            all->slots[i].to_ask = all->last_number;
-    all->slots[SURVEYS_OWN_SLOT].asked = all->last_number;
+            all->slots[i].to_request = all->last_number;
+    all->slots[SURVEYS_OWN_SLOT].requested = all->last_number;
     return all->last_number;
 }
 
@@ -74,8 +74,8 @@ void surveys_end(struct shared *s)
 void surveys_take_questions(struct shared *s)
 {
     for (unsigned i = 0; i <= SURVEYS_OWN_SLOT; i++) {
-        s->surveys.slots[i].replying = s->surveys.slots[i].asked;
-        s->surveys.slots[i].asked = 0;
+        s->surveys.slots[i].replying = s->surveys.slots[i].requested;
+        s->surveys.slots[i].requested = 0;
     }
 }
 
@@ -100,7 +100,7 @@ void surveys_reply(struct shared *s, struct view reply)
 
 bool surveys_have_frame(const struct shared *s, unsigned slot)
 {
-    return s->surveys.slots[slot].to_ask != 0 || s->surveys.slots[slot].to_reply != 0;
+    return s->surveys.slots[slot].to_request != 0 || s->surveys.slots[slot].to_reply != 0;
 }
 
 uint64_t surveys_next_frame(struct shared *s, unsigned slot, enum frame_type *type, struct bytes *payload)
@@ -115,8 +115,8 @@ uint64_t surveys_next_frame(struct shared *s, unsigned slot, enum frame_type *ty
         from->to_reply = 0;
     } else {
         *type = FRAME_SURVEY;
-        frame = (struct survey_frame){.number = from->to_ask};
-        from->to_ask = 0;
+        frame = (struct survey_frame){.number = from->to_request};
+        from->to_request = 0;
     }
     survey_frame_encode(&frame, payload);
     bytes_clear(&from->unsent);
@@ -139,7 +139,7 @@ int surveys_receive(struct shared *s, raft_id from, enum frame_type type, struct
     if (!find_peer_slot(s, from, &slot))
         return 0;
     if (type == FRAME_SURVEY)
-        s->surveys.slots[slot].asked = frame.number;
+        s->surveys.slots[slot].requested = frame.number;
     else
         settle(&s->surveys, slot, frame.number, SURVEY_REPLIED, frame.reply);
     return 0;

@@ -26,13 +26,13 @@ struct shared;
  * means none. */
 struct survey_slot {
     /* The fields of this group are for the surveys that this member makes. */
-    uint64_t to_ask;  /* the survey whose request the sender is to send */
-    uint64_t settled; /* the last survey that has an outcome */
+    uint64_t to_request; /* the survey whose request the sender is to send */
+    uint64_t settled;    /* the last survey that has an outcome */
     enum survey_outcome outcome;
     struct bytes heard; /* the peer's response, if `outcome` says that there is one */
 
     /* The fields of this group are for the surveys that the peer makes. */
-    uint64_t asked;      /* the survey whose request the event loop has yet to take */
+    uint64_t requested;  /* the survey whose request the event loop has yet to take */
     uint64_t replying;   /* the survey whose request the event loop has taken */
     uint64_t to_reply;   /* the survey whose response the sender is to send */
     struct bytes unsent; /* the response for `to_reply` */

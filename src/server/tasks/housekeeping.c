@@ -168,15 +168,15 @@ static void hand_over(struct shared *s, raft_time now)
     s->leader.housekeeping_at = now + HOUSEKEEPING_HAND_OVER_MS;
     if (integrity_is_quarantined(s)) {
         if (best != 0) /* else it waits for one */
-            successor_ask(s, now, best, TIMELINE_QUARANTINED);
+            successor_transfer(s, now, best, TIMELINE_QUARANTINED);
     } else if (stall_is_noticed(s)) {
-        successor_ask(s, now, best, TIMELINE_STALLED);
+        successor_transfer(s, now, best, TIMELINE_STALLED);
     } else if (raft_target_with_room(s->raft) != 0) {
-        successor_ask_any(s, now, TIMELINE_NO_SPACE);
+        successor_transfer_any(s, now, TIMELINE_NO_SPACE);
     } else if (successor_for_snapshot(s) != 0) {
-        successor_ask(s, now, successor_for_snapshot(s), TIMELINE_NO_SPACE);
+        successor_transfer(s, now, successor_for_snapshot(s), TIMELINE_NO_SPACE);
     } else {
-        successor_ask(s, now, best, TIMELINE_LEAVING);
+        successor_transfer(s, now, best, TIMELINE_LEAVING);
     }
 }
 

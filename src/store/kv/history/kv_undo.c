@@ -137,7 +137,7 @@ static void note_turn(const void *u, const struct kv_walk *w, const struct histo
 /* These two are for the key of the row in hand. */
 static int ask(struct undoing *u, struct kv_lookup *q, struct key_note *out)
 {
-    return kv_lookup_ask(q, &u->before_row, u->place, bytes_view(&u->key), out);
+    return kv_lookup_get(q, &u->before_row, u->place, bytes_view(&u->key), out);
 }
 
 static int is_marked(struct undoing *u, struct kv_lookup *q, bool *out)

@@ -117,7 +117,7 @@ static int fill_window(struct kv_lookup *q, const struct kv_walk *from)
     return err == 0 ? read_evidence(q) : err;
 }
 
-int kv_lookup_ask(struct kv_lookup *q, const struct kv_walk *from, struct history_place place, struct view key,
+int kv_lookup_get(struct kv_lookup *q, const struct kv_walk *from, struct history_place place, struct view key,
                   struct key_note *out)
 {
     const int err = history_place_compare(place, q->window_end) < 0 ? 0 : fill_window(q, from);

@@ -38,7 +38,7 @@ int kv_walk_take(struct kv_walk *w, struct history_row *out);
 
 /* Computes a note (key_notes.h) for each key of a scan, from the rows of a second scan, `evidence`.
  * The keys may not fit in memory, so the lookup holds notes only for a window of them, and repeats
- * the second scan for each window. It does no work until the first kv_lookup_ask. */
+ * the second scan for each window. It does no work until the first kv_lookup_get. */
 struct kv_lookup {
     struct kv_walk evidence;
     /* Called for each row of `evidence`, to update the note of that row's key. */
@@ -52,7 +52,7 @@ struct kv_lookup {
 /* Sets *out to the note for the next row of *from, which has the position `place` and the key
  * `key`. Later calls must be for the same row or later rows. The call invalidates the views of
  * rows. */
-int kv_lookup_ask(struct kv_lookup *q, const struct kv_walk *from, struct history_place place, struct view key,
+int kv_lookup_get(struct kv_lookup *q, const struct kv_walk *from, struct history_place place, struct view key,
                   struct key_note *out);
 void kv_lookup_clear(struct kv_lookup *q);
 
