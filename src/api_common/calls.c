@@ -130,7 +130,7 @@ static void look_at_due(struct calls *all, const struct call_list *list)
 
     for (const struct call *call = LIST_FIRST(list); call != NULL; call = LIST_NEXT(call, link)) {
         if (service_call_due(call->service) <= now_us)
-            service_call_look(all->node, call->service);
+            service_call_poll(all->node, call->service);
         note_due(all, call->service);
     }
 }

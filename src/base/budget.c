@@ -27,8 +27,8 @@ bool budget_spend(struct budget *b, uint64_t work)
     b->work += work;
     if (budget_is_exceeded(b))
         return false;
-    if (b->work < b->next_look_work)
+    if (b->work < b->next_check_work)
         return true;
-    b->next_look_work = b->work + BUDGET_WORK_PER_LOOK;
+    b->next_check_work = b->work + BUDGET_WORK_PER_CHECK;
     return !budget_has_ended(b);
 }

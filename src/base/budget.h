@@ -17,7 +17,7 @@ struct budget {
 
     uint64_t work; /* the work done so far */
     /* The value of `work` at which the clock and the flag are next checked. */
-    uint64_t next_look_work;
+    uint64_t next_check_work;
 };
 
 /* Returns a budget without limits, for a request that arrives now. */

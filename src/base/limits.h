@@ -84,6 +84,6 @@ _Static_assert(SD_NOTIFY_SEND_MS < 1000, "it is given as tv_usec");
 /* Maximum number of bucket bounds in one histogram. */
 #define HISTOGRAM_BOUNDS_MAX 16
 /* Work of a long read, in bytes, between checks of the clock and the cancellation flag. */
-#define BUDGET_WORK_PER_LOOK (256u << 10)
+#define BUDGET_WORK_PER_CHECK (256u << 10)
 
 #endif

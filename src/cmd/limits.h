@@ -81,7 +81,7 @@ _Static_assert(STOP_DRAIN_MS + STOP_LAST_ANSWERS_MS < STOP_MS, "time is left to 
 /* ---- files of a running member ---- */
 
 /* Interval between checks for missing or changed files. */
-#define FILES_LOOK_MS 250
+#define FILES_POLL_MS 250
 /* Time for which files must be unchanged before a reload, so that no file is read half written and
  * a certificate is not read before its key. */
 #define FILE_WATCH_SETTLE_MS 1000
@@ -90,7 +90,7 @@ _Static_assert(STOP_DRAIN_MS + STOP_LAST_ANSWERS_MS < STOP_MS, "time is left to 
 /* Warning period before a certificate expires. */
 #define CERTIFICATE_WARNING_S (14 * 86400)
 
-_Static_assert(FILES_LOOK_MS < 1000 && START_INVITED_MS < 1000, "they are given as tv_nsec");
+_Static_assert(FILES_POLL_MS < 1000 && START_INVITED_MS < 1000, "they are given as tv_nsec");
 
 /* ---- the heap ---- */
 
@@ -138,8 +138,8 @@ _Static_assert(SORTER_PAIR_MAX < ETCD_FILE_SORT_BYTES, "the memory for sorting h
 #define DEV_MEMBERS_MAX      5    /* members d and e can be added */
 #define DEV_CALL_MS          7000 /* timeout for a request to a member, which responds within 5 s */
 #define DEV_CONNECT_MS       1000 /* timeout for testing whether a port is open */
-#define DEV_LISTEN_LOOK_MS   10   /* poll interval until a member listens */
-#define DEV_LISTEN_LOOKS_MAX 1000 /* maximum number of polls until a member listens */
+#define DEV_LISTEN_POLL_MS   10   /* poll interval until a member listens */
+#define DEV_LISTEN_POLLS_MAX 1000 /* maximum number of polls until a member listens */
 #define DEV_TURN_MS          50   /* poll interval for the logs */
 #define DEV_HELP_TURN        30   /* the turn that prints the help, after the startup logs */
 #define DEV_PACKETS_A_TURN   64   /* channel packets read before the network runs again */
@@ -163,7 +163,7 @@ _Static_assert(SORTER_PAIR_MAX < ETCD_FILE_SORT_BYTES, "the memory for sorting h
  * first, as in the paper. */
 #define LESSON_CLOSE_LATENCIES (3 * LESSON_LATENCY_PART)
 
-_Static_assert(START_LEAD_MS < DEV_LISTEN_LOOKS_MAX * DEV_LISTEN_LOOK_MS, "the first member has time to elect itself");
+_Static_assert(START_LEAD_MS < DEV_LISTEN_POLLS_MAX * DEV_LISTEN_POLL_MS, "the first member has time to elect itself");
 
 /* ---- started as etcd ---- */
 

@@ -371,7 +371,7 @@ static enum node_news wait_for_end(struct run *r, struct why *why)
 
     pthread_sigmask(SIG_BLOCK, NULL, &signals); /* main has blocked them for this thread to take */
     while (news == NODE_NOTHING) {
-        int signal = sigtimedwait(&signals, NULL, &(struct timespec){.tv_nsec = FILES_LOOK_MS * 1000000L});
+        int signal = sigtimedwait(&signals, NULL, &(struct timespec){.tv_nsec = FILES_POLL_MS * 1000000L});
 
         report_state(r);
         report_ready(r);

@@ -330,7 +330,7 @@ int start_check(struct options *o)
     if (o->backup_dir != NULL)
         warn_of_backup_dir(o->backup_dir);
     check_backups(o, &v);
-    err = datadir_look(o->datadir, &d, &why);
+    err = datadir_open_read_only(o->datadir, &d, &why);
     if (err == 0)
         err = start_check_identity(o, datadir_identity(d), &why);
     if (err == 0)

@@ -252,14 +252,14 @@ void children_start_all(struct children *all)
 /* A member that ends before it listens has met an error, which its log tells. */
 static void await_port(const struct children *all, struct child *c)
 {
-    for (int looks = 0; looks < DEV_LISTEN_LOOKS_MAX; looks++) {
+    for (int looks = 0; looks < DEV_LISTEN_POLLS_MAX; looks++) {
         if (port_is_open(port_of(all, c)))
             return;
         if (!has_process(c) || waitpid(c->pid, NULL, WNOHANG) == c->pid) {
             show_log(all, c, WNOHANG);
             error(EXIT_FAILURE, 0, "member %c has exited", 'a' + c->number);
         }
-        poll(NULL, 0, DEV_LISTEN_LOOK_MS);
+        poll(NULL, 0, DEV_LISTEN_POLL_MS);
     }
 }
 

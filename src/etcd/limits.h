@@ -39,7 +39,7 @@ _Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < FRAME_QUEUE_
  * once. */
 #define ETCD_TXN_COSTLY_MAX ETCD_TXN_STEPS_LEAST
 /* Comparisons or reads of one key before they count as costly. Each verifies the whole value. */
-#define ETCD_TXN_FREE_LOOKS 4u
+#define ETCD_TXN_FREE_READS 4u
 /* Nesting depth of Txns: as deep as the default allows. Each level uses stack space. */
 #define ETCD_TXN_DEPTH_MAX OPTIONS_TXN_OPS_DEFAULT
 /* JSON values in a request; jansson needs a few hundred bytes for each. The limit is a minimum, or

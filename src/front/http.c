@@ -143,7 +143,7 @@ static void await_quiet(struct http *h, unsigned quiet_ms, unsigned timeout_ms)
     uint64_t until = clock_now_ms() + timeout_ms;
 
     while (!is_quiet(h, quiet_ms) && clock_now_ms() < until)
-        usleep(1000 * HTTP_DRAIN_LOOK_MS);
+        usleep(1000 * HTTP_DRAIN_POLL_MS);
 }
 
 void http_retire(struct http *h, unsigned quiet_ms, unsigned timeout_ms)

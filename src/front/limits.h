@@ -22,7 +22,7 @@
  * manual promises 30 KB/s; the rest is a margin for uneven readers. */
 #define HTTP_READ_BYTES_A_MS 25
 /* Poll interval during a shutdown, until the clients have finished. */
-#define HTTP_DRAIN_LOOK_MS 2
+#define HTTP_DRAIN_POLL_MS 2
 
 _Static_assert(HTTP_PRESSED_MS <= HTTP_STALL_MS, "a shortage does not make the server more patient");
 _Static_assert(HTTP_STALL_MS <= HTTP_BODY_MS, "a request has time for its longest pause");
@@ -140,7 +140,7 @@ _Static_assert(PUSHERS_MIN <= POOL_THREADS_MAX, "a pool has room for the pushers
 #define WORKER_LISTENER_FD_MAX 1024  /* bound on civetweb's socket, opened before any client's */
 /* Poll interval and count until civetweb's accepting thread starts; after the last poll the process
  * exits. Polls are counted instead of time, so that a suspended process does not give up. */
-#define WORKER_ACCEPTOR_LOOK_US 200
-#define WORKER_ACCEPTOR_LOOKS   50000
+#define WORKER_ACCEPTOR_POLL_US 200
+#define WORKER_ACCEPTOR_POLLS   50000
 
 #endif

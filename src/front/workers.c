@@ -185,9 +185,9 @@ static void require_threads(struct workers *all)
     lacks_workers = strstr(all->complaint.text, "Cannot start worker thread") != NULL;
     all->is_starting = false;
     pthread_mutex_unlock(&all->lock);
-    for (unsigned looks = 0; looks < WORKER_ACCEPTOR_LOOKS && !lacks_workers && !atomic_load(&all->has_acceptor);
+    for (unsigned looks = 0; looks < WORKER_ACCEPTOR_POLLS && !lacks_workers && !atomic_load(&all->has_acceptor);
          looks++)
-        usleep(WORKER_ACCEPTOR_LOOK_US); /* the accepting thread may exist, and not have run yet */
+        usleep(WORKER_ACCEPTOR_POLL_US); /* the accepting thread may exist, and not have run yet */
     if (lacks_workers || !atomic_load(&all->has_acceptor))
         DIE("cannot start all %u threads of the HTTP server: see ulimit -u, and -v and -d for their stacks; or lower "
             "-threads",

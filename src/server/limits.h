@@ -71,13 +71,13 @@ _Static_assert(SERVICE_RENEWAL_FREE_BYTES < KV_RESERVE_MIN, "the store's reserve
 
 /* Time for which a committed write may wait for the applier after its deadline. */
 #define NODE_APPLIER_WAIT_MAX_MS 300000u
-#define NODE_DRAIN_LOOK_MS       5 /* poll interval during a shutdown */
-#define NODE_LEAD_LOOK_MS        1 /* poll interval until a single member is leader */
+#define NODE_DRAIN_POLL_MS       5 /* poll interval during a shutdown */
+#define NODE_LEAD_POLL_MS        1 /* poll interval until a single member is leader */
 /* Poll interval for a shutdown while a new cluster listens for an old one. */
 #define NODE_LISTEN_POLL_MS 10
 /* Minimum interval between checks of the conditions. A condition that holds for less time may leave
  * no event. */
-#define NODE_CONDITIONS_LOOK_MS 1000
+#define NODE_CONDITIONS_POLL_MS 1000
 
 _Static_assert(BATCH_WINDOW_MAX_US / 1000 < SERVICE_DEADLINE_MS, "a write outlasts the longest batch window");
 _Static_assert(RETENTION_FREEING_MS < SERVICE_DEADLINE_MS, "a write can wait for the space of the history");

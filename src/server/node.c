@@ -273,7 +273,7 @@ void node_await_own_leadership(struct node *n, unsigned timeout_ms)
     raft_time until = clock_now_ms() + timeout_ms;
 
     while (shared_is_only_voter(s) && !raft_is_leader(s->raft) && s->lifecycle.failure == 0 && clock_now_ms() < until)
-        node_pause(n, s, clock_now_ms() + NODE_LEAD_LOOK_MS);
+        node_pause(n, s, clock_now_ms() + NODE_LEAD_POLL_MS);
     node_unlock(n, &s);
 }
 
@@ -354,10 +354,10 @@ bool node_hand_over(struct node *n, unsigned timeout_ms)
 
     s->lifecycle.hands_over = led;
     while (led && has_long_writes(s) && clock_now_ms() < began + timeout_ms / 2)
-        node_pause(n, s, clock_now_ms() + NODE_DRAIN_LOOK_MS);
+        node_pause(n, s, clock_now_ms() + NODE_DRAIN_POLL_MS);
     while (led && !has_successor(s) && s->lifecycle.failure == 0 && clock_now_ms() < began + timeout_ms) {
         successor_transfer_any(s, clock_now_ms(), TIMELINE_STOPPING);
-        node_pause(n, s, clock_now_ms() + NODE_DRAIN_LOOK_MS);
+        node_pause(n, s, clock_now_ms() + NODE_DRAIN_POLL_MS);
         led = hears_members(n, s);
     }
     node_unlock(n, &s);
@@ -375,11 +375,11 @@ void node_drain(struct node *n, unsigned timeout_ms)
     /* Requests in flight first, then the leadership: after handing over, this member cannot answer
      * them. */
     while (s->requests.waiting > 0 && s->lifecycle.failure == 0 && clock_now_ms() < until)
-        node_pause(n, s, clock_now_ms() + NODE_DRAIN_LOOK_MS);
+        node_pause(n, s, clock_now_ms() + NODE_DRAIN_POLL_MS);
     requests_give_up(s);
     successor_transfer_any(s, clock_now_ms(), TIMELINE_STOPPING);
     while (raft_is_transferring(s->raft) && s->lifecycle.failure == 0 && clock_now_ms() < until)
-        node_pause(n, s, clock_now_ms() + NODE_DRAIN_LOOK_MS);
+        node_pause(n, s, clock_now_ms() + NODE_DRAIN_POLL_MS);
     node_unlock(n, &s);
     update_identity(n);
 }
@@ -588,7 +588,7 @@ static void record_conditions(struct node *n)
     timeline_record_conditions(s, clock_now_ms(), all);
     node_unlock_unchanged(n, &s);
     free(all);
-    n->conditions_due_ms = clock_now_ms() + NODE_CONDITIONS_LOOK_MS;
+    n->conditions_due_ms = clock_now_ms() + NODE_CONDITIONS_POLL_MS;
 }
 
 enum node_news node_news(struct node *n, struct why *failure, struct service_invitation *invitation)

@@ -229,8 +229,8 @@ void node_await(struct node *n, struct request *r, raft_time until)
     uint64_t looked_at = 0;
 
     /* The first request of a batch sees to it that the batch is sent when its window ends. */
-    while (r->look_at > looked_at) {
-        looked_at = r->look_at;
+    while (r->poll_at > looked_at) {
+        looked_at = r->poll_at;
         if (await_end(n, r, clock_timespec(looked_at)))
             return;
         s = node_lock(n);
@@ -241,7 +241,7 @@ void node_await(struct node *n, struct request *r, raft_time until)
         if (clock_now_ms() >= latest || !(request_awaits_applier(s, r) || request_is_in_transit(s, r, clock_now_ms())))
             request_abandon(s, r);
         node_unlock(n, &s);
-        until = clock_now_ms() + STALL_LOOK_MS;
+        until = clock_now_ms() + STALL_POLL_MS;
     }
 }
 

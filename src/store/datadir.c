@@ -325,7 +325,7 @@ int datadir_create(const char *path, const char *owner, struct datadir **out, st
     return open_with(enter_to_fill, path, owner, out, why);
 }
 
-int datadir_look(const char *path, struct datadir **out, struct why *why)
+int datadir_open_read_only(const char *path, struct datadir **out, struct why *why)
 {
     return open_with(enter_to_look, path, "", out, why);
 }

@@ -64,7 +64,7 @@ int datadir_create(const char *path, const char *owner, struct datadir **out, st
 /* Opens the directory read-only: it creates and removes nothing, and completes no interrupted
  * operation. Returns ERR_CORRUPT or ERR_FORMAT if the identity is unusable, ERR_NOT_FOUND if there
  * is no data directory, and ERR_LOCKED as for datadir_open. */
-int datadir_look(const char *path, struct datadir **out, struct why *why);
+int datadir_open_read_only(const char *path, struct datadir **out, struct why *why);
 /* Returns ERR_FORMAT if the directory has no identity file, but contains files other than those
  * that raftd creates before it writes the identity. */
 int datadir_check_foreign(const char *path, struct why *why);

@@ -409,7 +409,7 @@ uint64_t service_call_due(const struct service_call *c)
     return 1000 * (c->wait_until > c->until ? c->wait_until : c->until);
 }
 
-void service_call_look(struct node *n, struct service_call *c)
+void service_call_poll(struct node *n, struct service_call *c)
 {
     (void)n;
     (void)c;

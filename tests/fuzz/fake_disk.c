@@ -277,7 +277,7 @@ void kv_cost_complete(struct kv_store *s, struct entry *e, uint64_t negligible)
     (void)negligible;
 }
 
-struct kv_space kv_store_look_at_space(struct kv_store *s)
+struct kv_space kv_store_measure_space(struct kv_store *s)
 {
     return kv_store_space(s);
 }

@@ -45,7 +45,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     try_as_backup_name(data, size);
     write_identity(data + 1, size - 1, data[0] & 1);
-    err = datadir_look(scratch, &d, &why);
+    err = datadir_open_read_only(scratch, &d, &why);
     CHECK(err == 0 || err == ERR_CORRUPT || err == ERR_FORMAT);
     if (err == 0)
         CHECK(datadir_identity(d)->name[0] == '\0' || member_name_valid(datadir_identity(d)->name));

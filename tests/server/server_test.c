@@ -68,7 +68,7 @@ static void open_shared(struct test_member *m)
     m->s.envelopes.wall_ms = read_wall_ms;
     m->s.envelopes.clock = m;
     m->s.format_upgrade.hash_key = (struct hash_key){3, 4};
-    m->s.format_upgrade.look_at = RAFT_NEVER; /* the test says which entries the log has */
+    m->s.format_upgrade.poll_at = RAFT_NEVER; /* the test says which entries the log has */
     m->timer = task_job_new(&timer_ops, &context);
     m->writer = task_job_new(&writer_ops, &context);
     m->applier = task_job_new(&applier_ops, &context);

@@ -50,7 +50,7 @@ static uint64_t look_at_due(struct node *n, unsigned count)
 
     for (unsigned i = 0; i < count; i++) {
         if (calls[i] != NULL && service_call_due(calls[i]) <= now)
-            service_call_look(n, calls[i]);
+            service_call_poll(n, calls[i]);
         if (calls[i] != NULL && service_call_due(calls[i]) < due)
             due = service_call_due(calls[i]);
     }

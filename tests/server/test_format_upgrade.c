@@ -44,7 +44,7 @@ static void lead_format(unsigned store_format, struct command last)
     pass(5 * STEP_MS, 2);
     ck_assert_uint_eq(format(), store_format);
     m.s.format_upgrade.wait_ms = WAIT_MS;
-    m.s.format_upgrade.look_at = 0;
+    m.s.format_upgrade.poll_at = 0;
 }
 
 /* Of format 5, with other members that take these formats. */

@@ -415,13 +415,13 @@ START_TEST(a_disputed_store_is_sent_to_nobody)
 {
     a_leader_of(3);
     report_quarantine(3);
-    snapshot_look(&m.s, m.now, peer(3));
+    snapshot_poll(&m.s, m.now, peer(3));
     ck_assert(peer(3)->out.wanted);
     report(2, 5);
-    snapshot_look(&m.s, m.now, peer(3));
+    snapshot_poll(&m.s, m.now, peer(3));
     ck_assert(!peer(3)->out.wanted);
     report(2, 0);
-    snapshot_look(&m.s, m.now, peer(3));
+    snapshot_poll(&m.s, m.now, peer(3));
     ck_assert(peer(3)->out.wanted);
     member_destroy(&m);
 }

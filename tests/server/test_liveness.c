@@ -148,7 +148,7 @@ static bool space_is_known(struct server *member)
     struct shared *s = node_lock(member->node);
     const uint64_t growth = s->retention.own.growth;
     const raft_id id = s->self.id;
-    bool is_known = s->space.look_at != 0;
+    bool is_known = s->space.check_at != 0;
 
     node_unlock(member->node, &s);
     if (!is_known || leader == member->node)
@@ -184,7 +184,7 @@ static void limit_space(uint64_t bytes)
     while (!resize_disk(bytes))
         ck_assert_uint_lt(clock_now_ms(), until);
     s = node_lock(member->node);
-    s->space.look_at = 0;
+    s->space.check_at = 0;
     node_unlock(member->node, &s);
     while (!(leader_knows_who_is_down() && space_is_known(member)) && clock_now_ms() < until)
         sleep_ms(1);

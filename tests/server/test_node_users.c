@@ -111,7 +111,7 @@ START_TEST(a_refusal_has_its_reason)
 
     s = node_lock(servers[0].node);
     s->format_upgrade.format = FORMAT_HISTORY;
-    s->format_upgrade.look_at = RAFT_NEVER;
+    s->format_upgrade.poll_at = RAFT_NEVER;
     s->format_upgrade.proposed.term = 0;
     node_unlock(servers[0].node, &s);
     ck_assert_int_eq(change(&servers[0], AUTH_USER_ADD, "web"), SERVICE_OLD_FORMAT);

@@ -530,7 +530,7 @@ END_TEST
 /* The client's thread polls when it was told to, or a little later. */
 static void look(const struct request *r)
 {
-    m.now = r->look_at / 1000 + 1;
+    m.now = r->poll_at / 1000 + 1;
     settle();
 }
 
@@ -545,8 +545,8 @@ START_TEST(a_batch_is_proposed_after_its_window)
     begun = m.now;
     join_batch(&r);
     ck_assert_uint_eq(r.index, 0);
-    ck_assert_uint_gt(r.look_at, 1000 * begun);
-    ck_assert_uint_le(r.look_at, 1000 * (begun + 2));
+    ck_assert_uint_gt(r.poll_at, 1000 * begun);
+    ck_assert_uint_le(r.poll_at, 1000 * (begun + 2));
     look(&r);
     ck_assert_uint_eq(r.index, last + 1);
     member_destroy(&m);

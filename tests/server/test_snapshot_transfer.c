@@ -27,7 +27,7 @@ static void begin_sending(void)
     raft_compact(m.s.raft, status_of(&m).applied, 1u << 20);
     ck_assert_uint_gt(status_of(&m).first, 100);
     deliver_append_refusal(&m, 3, 1);
-    snapshot_look(&m.s, m.now, peer(3));
+    snapshot_poll(&m.s, m.now, peer(3));
     ck_assert(peer(3)->out.wanted);
     ck_assert(run_task(&m, &snapshotter_ops, 0, m.snapshotter));
     ck_assert(m.s.snapshot.dump.ready);
@@ -50,7 +50,7 @@ START_TEST(a_quarantined_member_with_its_log_needs_no_entries)
     r.term = status_of(&m).term;
     r.applied.index = 150;
     ck_assert_int_eq(integrity_reported(&m.s, &h, &r), 0);
-    snapshot_look(&m.s, m.now, peer(3));
+    snapshot_poll(&m.s, m.now, peer(3));
     ck_assert(run_task(&m, &snapshotter_ops, 0, m.snapshotter));
     ck_assert(m.s.snapshot.dump.ready);
     written = m.s.snapshot.dump.id.pos.index;
@@ -297,7 +297,7 @@ START_TEST(a_receiver_that_is_gone_pins_nothing)
     ck_assert(path_exists(m.dump));
     m.now += ELECTION_MS + 1;
     deliver_ack(&m, 2, status_of(&m).last); /* the others answer */
-    m.now = m.s.snapshot.dump.look_at > m.now ? m.s.snapshot.dump.look_at : m.now;
+    m.now = m.s.snapshot.dump.check_at > m.now ? m.s.snapshot.dump.check_at : m.now;
     deliver_ack(&m, 2, status_of(&m).last);
 
     ck_assert(run_task(&m, &snapshotter_ops, 0, m.snapshotter));

@@ -208,7 +208,7 @@ static void need_snapshot(void)
     deliver_ack(&m, 2, status_of(&m).last);
     raft_compact(m.s.raft, status_of(&m).applied, 1u << 20);
     deliver_append_refusal(&m, 3, 1);
-    snapshot_look(&m.s, m.now, &m.s.peers[slot_of(&m, 3)]);
+    snapshot_poll(&m.s, m.now, &m.s.peers[slot_of(&m, 3)]);
     ck_assert_uint_eq(snapshotter_ops.due(&m.s, 0), 0);
 }
 
@@ -226,7 +226,7 @@ START_TEST(a_snapshot_is_written_for_a_member_that_needs_it)
     ck_assert_uint_gt(snapshotter_ops.due(&m.s, 0), m.now);
 
     deliver_ack(&m, 3, status_of(&m).last); /* its log has caught up meanwhile */
-    m.now = m.s.snapshot.dump.look_at;
+    m.now = m.s.snapshot.dump.check_at;
     deliver_ack(&m, 3, status_of(&m).last);
     snapshotter_rounds();
     ck_assert(!m.s.snapshot.dump.ready);
@@ -277,7 +277,7 @@ START_TEST(no_snapshot_is_written_before_the_store_has_committed_enough)
     report.term = status_of(&m).term;
     report.applied.index = status_of(&m).applied;
     ck_assert_int_eq(integrity_reported(&m.s, &h, &report), 0);
-    snapshot_look(&m.s, m.now, &m.s.peers[slot_of(&m, 3)]);
+    snapshot_poll(&m.s, m.now, &m.s.peers[slot_of(&m, 3)]);
     ck_assert_uint_eq(snapshot_least(&m.s), report.applied.index);
     m.s.store.published--;
     ck_assert_uint_gt(snapshotter_ops.due(&m.s, 0), m.now);

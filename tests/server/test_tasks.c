@@ -190,7 +190,7 @@ END_TEST
 static void let_timer_look(unsigned times)
 {
     for (unsigned i = 0; i < times; i++) {
-        m.now += STALL_LOOK_MS;
+        m.now += STALL_POLL_MS;
         ck_assert(run_task(&m, &timer_ops, 0, m.timer));
     }
 }
@@ -202,7 +202,7 @@ START_TEST(a_write_that_does_not_end_is_a_stall)
     propose_set(&m, "k", "v");
     writer_ops.take(&m.s, m.now, m.writer);
     m.now += 100 * (raft_time)STALL_MS; /* the whole process was paused, which does not count */
-    let_timer_look(STALL_MS / STALL_LOOK_MS);
+    let_timer_look(STALL_MS / STALL_POLL_MS);
     ck_assert(!stall_is_noticed(&m.s));
     let_timer_look(1);
     ck_assert(stall_is_noticed(&m.s));
@@ -218,14 +218,14 @@ START_TEST(an_event_loop_that_makes_no_turn_is_a_stall)
 {
     member_open(&m, 1, 1, CLOSED_PORT);
     run_all(&m);
-    for (unsigned i = 0; i < 2 * STALL_MS / STALL_LOOK_MS; i++) {
+    for (unsigned i = 0; i < 2 * STALL_MS / STALL_POLL_MS; i++) {
         m.s.stall.loop_has_turned = true;
         m.s.requests.finished = 0;
         let_timer_look(1);
         ck_assert_uint_eq(m.s.requests.finished, 1u << REQUEST_NOTIFIER); /* an idle one is woken */
         ck_assert(!stall_is_noticed(&m.s));
     }
-    let_timer_look(STALL_MS / STALL_LOOK_MS);
+    let_timer_look(STALL_MS / STALL_POLL_MS);
     ck_assert(stall_is_noticed(&m.s));
     member_destroy(&m);
 }

@@ -246,7 +246,7 @@ void check_format_upgrade(struct machine *m)
                           now->proposed.format != seen->format_upgrade.proposed.format;
     unsigned common_format = KV_STORE_FORMAT;
 
-    if (!proposes && now->look_at == seen->format_upgrade.look_at)
+    if (!proposes && now->poll_at == seen->format_upgrade.poll_at)
         return;
     seen->format_upgrade = *now;
     for (unsigned i = 0; i < members->count; i++) {

@@ -224,8 +224,8 @@ static void client_waits(struct world *w, struct client *c, struct machine *m)
     for (unsigned i = 0; i < c->count; i++) {
         const struct request *q = &c->pending[i].request;
 
-        if (q->look_at != 0)
-            sim_push(w, machine_moment(m, q->look_at / 1000 + 1) - w->now, EVENT_BATCH_DUE, m->slot, m->generation, 0);
+        if (q->poll_at != 0)
+            sim_push(w, machine_moment(m, q->poll_at / 1000 + 1) - w->now, EVENT_BATCH_DUE, m->slot, m->generation, 0);
     }
 }
 

@@ -68,7 +68,7 @@ static void schedule_turn(struct machine *m)
 /* As service_read_catch_up. It leaves the search for corruption of the scrubber. */
 static bool read_batch(struct machine *m)
 {
-    struct budget budget = {.work_max = BUDGET_NO_LIMIT, .until_ms = UINT64_MAX, .next_look_work = UINT64_MAX};
+    struct budget budget = {.work_max = BUDGET_NO_LIMIT, .until_ms = UINT64_MAX, .next_check_work = UINT64_MAX};
     struct kv_read_txn *t = NULL;
     int err = 0;
 

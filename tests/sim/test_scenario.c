@@ -154,7 +154,7 @@ START_TEST(the_leaders_store_hangs)
         delay_store(w, m, &m->store_hangs);
         took_ms = until_next_leader(w, m->seen.term, 20000);
         ck_assert_uint_ge(took_ms, STALL_MS);
-        ck_assert_uint_le(took_ms, STALL_MS + 2 * STALL_LOOK_MS);
+        ck_assert_uint_le(took_ms, STALL_MS + 2 * STALL_POLL_MS);
         ck_assert(stall_is_noticed(&m->shared));
         w->silent = true;
         run_ms(w, 60000);

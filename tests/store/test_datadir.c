@@ -365,7 +365,7 @@ static void expect_taken(const char *name)
     struct datadir *d = NULL;
 
     expect_refused(name, ERR_LOCKED, "in use");
-    ck_assert_int_eq(datadir_look(temp_path(name), &d, NULL), ERR_LOCKED);
+    ck_assert_int_eq(datadir_open_read_only(temp_path(name), &d, NULL), ERR_LOCKED);
     ck_assert_int_ne(datadir_create(temp_path(name), OWNER, &d, NULL), 0);
 }
 

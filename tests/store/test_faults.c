@@ -495,9 +495,9 @@ START_TEST(a_quota_counts_as_a_full_disk)
     while (err == 0 && applied < 1000)
         err = set_next(s, &applied);
     ck_assert_int_eq(err, ERR_NO_SPACE);
-    ck_assert_uint_eq(kv_store_look_at_space(s).for_set, 0);
+    ck_assert_uint_eq(kv_store_measure_space(s).for_set, 0);
     quota = INT64_MAX;
-    ck_assert_uint_ge(kv_store_look_at_space(s).for_set, 10000);
+    ck_assert_uint_ge(kv_store_measure_space(s).for_set, 10000);
     ck_assert_int_eq(set_next(s, &applied), 0);
     kv_store_close(s);
 }

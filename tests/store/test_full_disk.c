@@ -307,7 +307,7 @@ START_TEST(a_spent_ballast_shows_until_there_is_space)
     fill_disk(0);
     ck_assert(kv_store_space(m.store).lacks_ballast);
     empty_disk();
-    ck_assert_uint_ge(kv_store_look_at_space(m.store).for_set, VALUE_SIZE + VALUE_SIZE / 2);
+    ck_assert_uint_ge(kv_store_measure_space(m.store).for_set, VALUE_SIZE + VALUE_SIZE / 2);
     fill_disk(0);
     ck_assert(!kv_store_space(m.store).lacks_ballast);
     close_served(&m);
@@ -361,10 +361,10 @@ START_TEST(without_holes_new_values_take_the_place_of_deleted_ones)
     ck_assert(kv_store_space(m.store).keeps_free_pages);
     first = count = fill_store(&m);
     for (unsigned round = 0; round < 3; round++) {
-        ck_assert_uint_lt(kv_store_look_at_space(m.store).for_set, VALUE_SIZE);
+        ck_assert_uint_lt(kv_store_measure_space(m.store).for_set, VALUE_SIZE);
         for (unsigned i = 0; i < count; i++)
             change_key(&m, i, 0);
-        ck_assert_uint_ge(kv_store_look_at_space(m.store).for_set, VALUE_SIZE + VALUE_SIZE / 2);
+        ck_assert_uint_ge(kv_store_measure_space(m.store).for_set, VALUE_SIZE + VALUE_SIZE / 2);
         count = fill_store(&m);
         ck_assert_uint_gt(count, first / 2);
     }

@@ -502,7 +502,7 @@ START_TEST(a_full_store_still_accepts_deletes)
     ck_assert_int_eq(kv_store_stats(s, &stats), 0);
     ck_assert_uint_le(stats.bytes_file, (2 << 20) + (32 << 20));
     ck_assert_uint_ge(kv_store_space(s).for_set, sizeof value);
-    ck_assert_uint_ge(kv_store_look_at_space(s).for_set, sizeof value + sizeof value / 2);
+    ck_assert_uint_ge(kv_store_measure_space(s).for_set, sizeof value + sizeof value / 2);
     set("key 5", "back");
 }
 END_TEST

@@ -149,7 +149,7 @@ static bool has_data(struct as_etcd *e, const struct options *o)
     struct datadir *d = NULL;
     struct why ignored;
 
-    const int err = datadir_look(o->datadir, &d, &ignored);
+    const int err = datadir_open_read_only(o->datadir, &d, &ignored);
     const bool is_member = err == 0 ? datadir_identity(d)->joined != 0 : err != ERR_NOT_FOUND;
     e->is_restored = err == 0 && datadir_identity(d)->is_restored && !o->is_imported;
     datadir_close(d);

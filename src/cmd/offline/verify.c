@@ -233,7 +233,7 @@ static bool verify_datadir(const char *path)
         fprintf(stderr, "raftd: out of memory\n");
         return false;
     }
-    err = datadir_look(path, &d, &why);
+    err = datadir_open_read_only(path, &d, &why);
     if (err == 0)
         sound = verify_parts(path, d, f);
     else if (err == ERR_CORRUPT || err == ERR_FORMAT) /* a finding: the identity is corrupt */

@@ -202,7 +202,7 @@ static bool signal_until_end(struct process_tree *f, int signal, uint64_t limit_
             return true;
         if (clock_now_ms() >= until_ms)
             return false;
-        usleep(FAMILY_LOOK_PAUSE_US);
+        usleep(PROCESS_TREE_POLL_US);
     }
 }
 

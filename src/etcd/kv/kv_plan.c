@@ -357,7 +357,7 @@ static bool looks_at_one_key(const struct txn_step *step)
            step->store_revision == 0;
 }
 
-/* Those beyond ETCD_TXN_FREE_LOOKS for each key. */
+/* Those beyond ETCD_TXN_FREE_READS for each key. */
 static unsigned count_repeated_looks(const struct plan *p)
 {
     struct view *keys = xcalloc(p->count, sizeof *keys);
@@ -367,8 +367,8 @@ static unsigned count_repeated_looks(const struct plan *p)
         if (looks_at_one_key(&step_at(p, i)->step))
             keys[count++] = step_at(p, i)->step.key;
     qsort(keys, count, sizeof *keys, compare_keys);
-    for (unsigned i = ETCD_TXN_FREE_LOOKS; i < count; i++)
-        if (view_equal(keys[i], keys[i - ETCD_TXN_FREE_LOOKS]))
+    for (unsigned i = ETCD_TXN_FREE_READS; i < count; i++)
+        if (view_equal(keys[i], keys[i - ETCD_TXN_FREE_READS]))
             repeated++;
     free(keys);
     return repeated;

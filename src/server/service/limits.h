@@ -31,9 +31,9 @@ _Static_assert(SERVICE_IDENTITY_MS < SERVICE_DEADLINE_MS, "a server that stays s
 #define SERVICE_RECONFIG_PAUSE_MS 5   /* retry delay of a reconfiguration */
 #define SERVICE_BULK_PAUSE_MS     2   /* retry delay of a batch of a bulk write */
 #define SERVICE_RESTORE_PAUSE_MS  5   /* retry delay of a part of a restore */
-#define SERVICE_CANCEL_LOOK_MS    100 /* poll interval for cancellation of a waiting read */
-#define SERVICE_SURVEY_LOOK_MS    2   /* poll interval for the responses to a survey */
-#define SERVICE_SETTLE_LOOK_MS    5   /* poll interval until requests in progress have ended */
+#define SERVICE_CANCEL_POLL_MS    100 /* poll interval for cancellation of a waiting read */
+#define SERVICE_SURVEY_POLL_MS    2   /* poll interval for the responses to a survey */
+#define SERVICE_SETTLE_POLL_MS    5   /* poll interval until requests in progress have ended */
 
 /* Pause of a large write that waits for space, as a multiple of the time it takes to prepare an
  * attempt, and the maximum pause. */

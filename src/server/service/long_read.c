@@ -95,7 +95,7 @@ static bool await_commit(struct node *n, raft_index index, const struct budget *
 {
     const raft_time until = MIN(budget->arrived_ms + SERVICE_DEADLINE_MS, budget->until_ms);
 
-    while (!node_await_published(n, index, MIN(until, clock_now_ms() + SERVICE_CANCEL_LOOK_MS))) {
+    while (!node_await_published(n, index, MIN(until, clock_now_ms() + SERVICE_CANCEL_POLL_MS))) {
         if (clock_now_ms() >= until || budget_has_ended(budget))
             return false;
     }

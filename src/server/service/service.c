@@ -212,7 +212,7 @@ bool service_try_again(struct node *n, enum service_code code, raft_time until)
 static unsigned look_for_room(struct shared *s, struct cost cost, unsigned tries)
 {
     /* The snapshotter is about to look at the disk, or a commit of the store may free pages. */
-    const bool may_find_more = s->space.look_at == 0 || s->store.applied != s->store.published;
+    const bool may_find_more = s->space.check_at == 0 || s->store.applied != s->store.published;
 
     CHECK(tries > 0);
     if (space_is_coming(s, clock_now_ms(), cost))

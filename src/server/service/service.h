@@ -213,11 +213,11 @@ struct service_call *service_calls_take(struct node *n);
  * single attempt. *value receives the value that was read, or a transaction's output. Returns false
  * if the call will try again, or is waiting for a change. */
 bool service_call_ended(struct node *n, struct service_call *c, struct bytes *value, struct service_result *r);
-/* For each open call, the owner must call service_call_look when clock_now_us reaches
+/* For each open call, the owner must call service_call_poll when clock_now_us reaches
  * service_call_due. That time changes with service_calls_begin, service_call_ended and
- * service_call_look. */
+ * service_call_poll. */
 uint64_t service_call_due(const struct service_call *c);
-void service_call_look(struct node *n, struct service_call *c);
+void service_call_poll(struct node *n, struct service_call *c);
 /* Abandons an open call whose client has disconnected, so that the call can be freed or reused. A
  * write continues, unless it is waiting for a leader or for space. */
 void service_call_abandon(struct node *n, struct service_call *c);

@@ -485,7 +485,7 @@ static void try_again(struct node *n, struct service_call *c)
 
 uint64_t service_call_due(const struct service_call *c)
 {
-    uint64_t look_at = atomic_load_explicit(&c->request.look_at, memory_order_relaxed);
+    uint64_t look_at = atomic_load_explicit(&c->request.poll_at, memory_order_relaxed);
 
     if (c->phase != CALL_TRYING)
         return c->resume_at_us;
@@ -510,12 +510,12 @@ static void end_pause(struct node *n, struct service_call *c)
 static void reach_deadline(struct shared *s, struct service_call *c)
 {
     if (!c->is_limited && request_is_in_transit(s, &c->request, clock_now_ms()))
-        c->deadline_ms += STALL_LOOK_MS;
+        c->deadline_ms += STALL_POLL_MS;
     else
         request_abandon(s, &c->request);
 }
 
-void service_call_look(struct node *n, struct service_call *c)
+void service_call_poll(struct node *n, struct service_call *c)
 {
     struct shared *s = NULL;
 

@@ -62,7 +62,7 @@ struct service_survey *service_survey(struct node *n)
 
     s = node_lock(n);
     while (!have_all_outcomes(s, &survey->cluster, number) && clock_now_ms() < until && !shared_is_ending(s))
-        node_pause(n, s, clock_now_ms() + SERVICE_SURVEY_LOOK_MS);
+        node_pause(n, s, clock_now_ms() + SERVICE_SURVEY_POLL_MS);
     copy_outcomes(s, number, survey);
     surveys_end(s);
     node_unlock(n, &s);

@@ -112,7 +112,7 @@ raft_time format_upgrade_due(const struct shared *s)
 {
     if (s->format_upgrade.format >= KV_STORE_FORMAT || !raft_is_leader(s->raft) || may_be_in_log(s))
         return RAFT_NEVER;
-    return s->format_upgrade.look_at;
+    return s->format_upgrade.poll_at;
 }
 
 /* The format that all members are ready for; 0: no higher one than the present. */
@@ -145,9 +145,9 @@ static unsigned look_at_members(struct shared *s, raft_time now)
     return raft_may_reconfigure(s->raft, raft_config_latest(s->raft)) == RAFT_RECONFIG_OK ? common : 0;
 }
 
-unsigned format_upgrade_look(struct shared *s, raft_time now)
+unsigned format_upgrade_poll(struct shared *s, raft_time now)
 {
-    s->format_upgrade.look_at = now + FORMAT_UPGRADE_LOOK_MS;
+    s->format_upgrade.poll_at = now + FORMAT_UPGRADE_POLL_MS;
     if (format_upgrade_is_within_window(s))
         return look_at_members(s, now);
     /* Only members of this release have acknowledged the entry that this leader has applied. */

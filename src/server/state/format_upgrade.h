@@ -28,7 +28,7 @@ struct format_upgrade {
     /* A random key, which becomes the cluster's if this member proposes FORMAT_USERS. */
     struct hash_key hash_key;
     raft_time wait_ms; /* FORMAT_UPGRADE_WAIT_MS, or less in tests */
-    raft_time look_at; /* when the timer next checks the members' formats */
+    raft_time poll_at; /* when the timer next checks the members' formats */
     /* The fields of this group describe the timer's last check. */
     raft_term term;
     unsigned common_format; /* the highest format that all members support */
@@ -49,10 +49,10 @@ bool format_upgrade_has_old_store(const struct shared *s);
  * window, as far as this member can tell. If so, it raises a condition with the remedy. */
 bool format_upgrade_refuses_as_too_old(struct shared *s, const struct hello *h);
 
-/* format_upgrade_due returns the time at which the timer calls format_upgrade_look, which returns
+/* format_upgrade_due returns the time at which the timer calls format_upgrade_poll, which returns
  * the format to propose, or 0 for none. */
 raft_time format_upgrade_due(const struct shared *s);
-unsigned format_upgrade_look(struct shared *s, raft_time now);
+unsigned format_upgrade_poll(struct shared *s, raft_time now);
 void format_upgrade_proposed(struct shared *s, unsigned format);
 /* Records the store's format: at startup, after a format upgrade, or after installing a
  * snapshot. */

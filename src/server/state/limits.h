@@ -195,7 +195,7 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
 
 /* Time without progress after which a thread is stalled, and the timer's poll interval. */
 #define STALL_MS      5000u
-#define STALL_LOOK_MS 500u
+#define STALL_POLL_MS 500u
 /* Lag, in committed entries, above which a member is not ready. */
 #define READY_LAG_MAX 1000
 /* Smallest forwarded message that counts as contact with its sender. A shorter message may be a
@@ -208,7 +208,7 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
 /* Time for which all members must support a newer format before the leader proposes the upgrade. */
 #define FORMAT_UPGRADE_WAIT_MS 60000
 /* Poll interval for the members' formats. */
-#define FORMAT_UPGRADE_LOOK_MS 100
+#define FORMAT_UPGRADE_POLL_MS 100
 
 /* Age up to which a bootstrapped or imported cluster of one member can yield to another cluster
  * (split_brain.h). It is longer than an outage of the other members. After that, connections from
@@ -225,6 +225,6 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
  * event of the largest group (timeline.c). */
 #define TIMELINE_EVENTS_KEPT 200u
 
-_Static_assert(STALL_MS % STALL_LOOK_MS == 0, "a stall is counted in looks");
+_Static_assert(STALL_MS % STALL_POLL_MS == 0, "a stall is counted in looks");
 
 #endif

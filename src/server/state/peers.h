@@ -41,7 +41,7 @@ struct peer {
     raft_time refused_since;
     /* When the sender next polls for messages even if it is not woken, or 0 for never. Written by
      * the sender. */
-    raft_time look_at;
+    raft_time poll_at;
     /* The time of the peer's last message or contact, or 0; written by receivers. */
     raft_time heard_at;
     /* When this member last began to transfer leadership to the peer, or 0 (successor.h). */

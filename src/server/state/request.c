@@ -47,7 +47,7 @@ static void join_batch(struct requests *q, struct request_batch *g, struct reque
         g->since = 0;
         g->eventcount = take_eventcount(q);
     }
-    r->look_at = 0;
+    r->poll_at = 0;
     r->times = (struct request_times){.sent_us = 0};
     r->state = REQUEST_WAITING;
     r->eventcount = g->eventcount;
@@ -66,7 +66,7 @@ static void leave_batch(struct request_batch *g, struct request *r)
     g->count--;
     if (g->count == 0)
         g->cost = (struct cost){.logged = 0};
-    r->look_at = 0;
+    r->poll_at = 0;
 }
 
 static bool is_in_batch(const struct request *r)
@@ -108,7 +108,7 @@ static bool is_due(struct request_batch *g, uint64_t now_us)
     window_ends = g->since + window_us(g);
     if (g->count >= expected_clients(g) || now_us >= window_ends)
         return true;
-    g->list.first->look_at = window_ends;
+    g->list.first->poll_at = window_ends;
     return false;
 }
 

@@ -55,7 +55,7 @@ struct request {
     struct entry *entry;         /* a write's entry, until it is proposed */
     /* The time, in microseconds, at which the request's thread must lock and unlock the mutex so
      * that the batch is sent. It is 0 if another thread does that. */
-    _Atomic uint64_t look_at;
+    _Atomic uint64_t poll_at;
     struct request_times times;
     struct command_result result;
     /* A transaction's output, if the buffer's limit allows; the owner frees it. */

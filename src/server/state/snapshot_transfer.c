@@ -59,7 +59,7 @@ raft_time snapshot_retry_delay(raft_time took)
     return MAX(SNAPSHOT_RETRY_MIN_MS, MIN(SNAPSHOT_RETRY_FACTOR * took, SNAPSHOT_RETRY_MAX_MS));
 }
 
-void snapshot_look(struct shared *s, raft_time now, struct peer *p)
+void snapshot_poll(struct shared *s, raft_time now, struct peer *p)
 {
     struct raft_progress status;
     const bool needed = needs_snapshot(s, now, p, &status);
@@ -159,7 +159,7 @@ bool snapshot_next(struct shared *s, raft_time now, struct peer *p, struct chunk
     if (!t->wanted || !s->snapshot.dump.ready || snapshot_due(s, p) > now)
         return false;
     if (!core_agrees(s, now, p, term)) {
-        t->wanted = false; /* until snapshot_look; a snapshot too old for it is replaced */
+        t->wanted = false; /* until snapshot_poll; a snapshot too old for it is replaced */
         return false;
     }
     if (!sends_current(s, t))

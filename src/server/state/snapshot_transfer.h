@@ -33,7 +33,7 @@ struct dump {
     /* The file is not sent before this time, by which all members have reported their hashes
      * (integrity.h). */
     raft_time offer_at;
-    raft_time look_at;  /* when to check whether the file is still needed */
+    raft_time check_at; /* when to check whether the file is still needed */
     raft_time retry_at; /* when to retry after a failure; 0 means now */
     int failure;        /* the error of the last attempt to write the file, or 0 */
     uint64_t required;  /* the free disk space that the file needs, if `failure` is ERR_NO_SPACE */
@@ -44,7 +44,7 @@ struct dump {
 /* The leader's side of a transfer. There is one for each peer. */
 struct snapshot_out {
     /* The peer needs a snapshot and is responding, and the leader's store is not disputed
-     * (snapshot_look). */
+     * (snapshot_poll). */
     bool wanted;
     /* The core reports that the peer lacks entries, so it also needs those after the snapshot. */
     bool lacks_log;
@@ -118,7 +118,7 @@ bool snapshot_is_oversized(const struct shared *s);
 raft_time snapshot_retry_delay(raft_time took);
 
 /* Queries the core whether `p` needs a snapshot, and updates p->out. */
-void snapshot_look(struct shared *s, raft_time now, struct peer *p);
+void snapshot_poll(struct shared *s, raft_time now, struct peer *p);
 /* Returns when the sender has a chunk or a response to send to `p`, or RAFT_NEVER. */
 raft_time snapshot_due(const struct shared *s, const struct peer *p);
 /* Sets *c to the next chunk for `p`, without its data, which is the *size bytes at c->offset in the

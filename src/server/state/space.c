@@ -229,7 +229,7 @@ void space_record_check(struct shared *s, const struct kv_space *measured)
 void space_record_freed(struct shared *s)
 {
     if (s->space.was_full)
-        s->space.look_at = 0;
+        s->space.check_at = 0;
 }
 
 void space_changed(struct shared *s)
@@ -251,7 +251,7 @@ void space_promise(struct shared *s, raft_index index, struct cost cost)
         return;
     s->space.unmeasured += cost_per_file(cost);
     if (s->space.unmeasured > MAX(s->space.measured.on_disk / RETENTION_NEWS_PART, SPACE_PEER_RESERVE_BYTES))
-        s->space.look_at = 0; /* the leader must know before it admits much more */
+        s->space.check_at = 0; /* the leader must know before it admits much more */
 }
 
 /* ---- one write ---- */
@@ -292,7 +292,7 @@ bool space_allows(struct shared *s, struct cost cost)
     if (space_has(s, cost))
         return true;
     if (!s->space.was_full)
-        s->space.look_at = 0;
+        s->space.check_at = 0;
     return false;
 }
 

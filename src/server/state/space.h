@@ -101,7 +101,7 @@ struct space {
     _Atomic uint64_t negligible;
 
     /* The snapshotter checks the disk every second, and passes the result to space_record_check. */
-    raft_time look_at;          /* the time of the next disk check; 0: immediately */
+    raft_time check_at;         /* the time of the next disk check; 0: immediately */
     bool was_full;              /* the last disk check found the member full */
     uint64_t log_share;         /* bytes of the disk that the log may use, as of the last check */
     uint64_t unmeasured;        /* the cost of the entries received since the last disk check */

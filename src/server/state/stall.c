@@ -5,7 +5,7 @@
 #include "server/state/limits.h"
 #include "server/state/shared.h"
 
-#define LOOKS_MAX (STALL_MS / STALL_LOOK_MS)
+#define LOOKS_MAX (STALL_MS / STALL_POLL_MS)
 
 static const char *const reasons[STALL_THREADS] = {
     [STALL_WRITER] = "a write to the log makes no progress",
@@ -37,12 +37,12 @@ static bool has_something_to_watch(const struct stall *stall)
     return stall->reason != NULL || atomic_load(&stall->loop_has_turned);
 }
 
-raft_time stall_look_due(const struct shared *s)
+raft_time stall_poll_due(const struct shared *s)
 {
     /* The event loop ends before the tasks do. */
     if (s->lifecycle.phase == PHASE_DRAINING || shared_is_ending(s))
         return RAFT_NEVER;
-    return has_something_to_watch(&s->stall) ? s->stall.look_at : RAFT_NEVER;
+    return has_something_to_watch(&s->stall) ? s->stall.poll_at : RAFT_NEVER;
 }
 
 /* From its first turn on the event loop always has a job: to make a turn when it is woken. */
@@ -57,26 +57,26 @@ static void look_at_loop(struct shared *s)
 static void count_look(struct stall_watch *w)
 {
     if (w->has_moved)
-        w->looks = 0;
-    else if (w->works && w->looks < LOOKS_MAX)
-        w->looks++;
+        w->polls = 0;
+    else if (w->works && w->polls < LOOKS_MAX)
+        w->polls++;
     w->has_moved = false;
 }
 
 static const char *find_reason(const struct stall *stall)
 {
     for (unsigned i = 0; i < STALL_THREADS; i++)
-        if (stall->threads[i].looks == LOOKS_MAX)
+        if (stall->threads[i].polls == LOOKS_MAX)
             return reasons[i];
     return NULL;
 }
 
-void stall_look(struct shared *s, raft_time now, uint64_t store_steps)
+void stall_poll(struct shared *s, raft_time now, uint64_t store_steps)
 {
     struct stall *stall = &s->stall;
     const char *reason = NULL;
 
-    stall->look_at = now + STALL_LOOK_MS;
+    stall->poll_at = now + STALL_POLL_MS;
     look_at_loop(s);
     if (store_steps != stall->store_steps)
         stall->threads[STALL_APPLIER].has_moved = true;

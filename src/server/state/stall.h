@@ -26,9 +26,9 @@ struct stall {
     struct stall_watch {
         bool works;     /* the thread has a job */
         bool has_moved; /* the thread has made progress since the last check */
-        unsigned looks; /* the number of consecutive checks that found it busy without progress */
+        unsigned polls; /* the number of consecutive checks that found it busy without progress */
     } threads[STALL_THREADS];
-    raft_time look_at;
+    raft_time poll_at;
     uint64_t store_steps; /* the value of kv_store_steps at the last check */
     /* The event loop has made a turn since the last check. It sets this flag without the mutex. */
     atomic_bool loop_has_turned;
@@ -39,10 +39,10 @@ struct stall {
 void stall_job_begins(struct shared *s, enum stall_thread thread);
 void stall_job_ends(struct shared *s, enum stall_thread thread);
 
-/* The timer calls stall_look at the time that stall_look_due returns. `store_steps` is the value of
+/* The timer calls stall_poll at the time that stall_poll_due returns. `store_steps` is the value of
  * kv_store_steps, which shows the applier's progress within a job. */
-raft_time stall_look_due(const struct shared *s);
-void stall_look(struct shared *s, raft_time now, uint64_t store_steps);
+raft_time stall_poll_due(const struct shared *s);
+void stall_poll(struct shared *s, raft_time now, uint64_t store_steps);
 
 bool stall_is_noticed(const struct shared *s);
 

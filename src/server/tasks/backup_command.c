@@ -165,7 +165,7 @@ static int explain_end(const struct backup_command *c, int status, struct why *w
     return why_set(why, ERR_REFUSED, "%.80s %s%s%s", c->program, how, c->line[0] != '\0' ? ": " : "", c->line);
 }
 
-int backup_command_look(struct backup_command *c, struct why *why)
+int backup_command_poll(struct backup_command *c, struct why *why)
 {
     int status = 0;
     const pid_t ended = waitpid(c->pid, &status, WNOHANG);

@@ -244,7 +244,7 @@ static int start_command(struct backup_task_job *j)
 
 static int run_command(struct backup_task_job *j)
 {
-    const int err = j->command.pid != 0 ? backup_command_look(&j->command, &j->why) : start_command(j);
+    const int err = j->command.pid != 0 ? backup_command_poll(&j->command, &j->why) : start_command(j);
 
     if (err == ERR_AGAIN || j->sending == NULL)
         return err;
@@ -369,7 +369,7 @@ static void backup_task_sent(struct shared *s, raft_time now, struct backup_task
     struct backup_attempts *sending = &s->backups.sending;
 
     if (j->err == ERR_AGAIN) {
-        sending->next_at = now + BACKUP_COMMAND_LOOK_MS;
+        sending->next_at = now + BACKUP_COMMAND_POLL_MS;
     } else if (j->err != 0) {
         backup_schedule_failed(&s->backups, now, sending);
         if (j->sending != NULL && has_untried_file(j))

@@ -211,7 +211,7 @@ void housekeeping_plan(struct shared *s, raft_time now, struct housekeeping *out
     }
     if (format_upgrade_due(s) <= now) {
         /* The look also sets the time of the next one, so it is not left out for another entry. */
-        out->format = format_upgrade_look(s, now);
+        out->format = format_upgrade_poll(s, now);
         out->hash_key = s->format_upgrade.hash_key;
         if (out->format != 0 && out->kind == HOUSEKEEPING_NONE)
             out->kind = HOUSEKEEPING_FORMAT;
@@ -266,7 +266,7 @@ static bool still_wanted(struct shared *s, raft_time now, const struct housekeep
     case HOUSEKEEPING_ABANDON:
         return must_abandon(s) && s->store.restoring == plan->restoring;
     case HOUSEKEEPING_FORMAT:
-        return format_upgrade_look(s, now) == plan->format;
+        return format_upgrade_poll(s, now) == plan->format;
     }
     return false;
 }

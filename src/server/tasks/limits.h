@@ -78,7 +78,7 @@ _Static_assert(COMMIT_BYTES / COMMIT_VALUE_COPIES + APPLY_BYTES_MAX + DECIDED_BY
 #define SEND_NOW_BYTES_MAX (32u << 10)
 /* Delay after sending entries until the sender polls again. The entries will soon be committed, and
  * the new commit index must follow them unless other entries carry it. */
-#define SENDER_LOOK_MS 2
+#define SENDER_POLL_MS 2
 /* Interval between the hello messages of a member whose address has changed, until all members know
  * that address. */
 #define SENDER_GREET_MS 500
@@ -92,7 +92,7 @@ _Static_assert(SEND_HEAD_BYTES_MAX + SURVEY_REPLY_MAX_BYTES <= FRAME_PAYLOAD_MAX
                "a frame holds the largest reply to a survey");
 _Static_assert(SEND_BYTES_MAX < SEND_WHOLE_ENTRY_MAX, "an entry that goes in pieces is alone in its append");
 _Static_assert(SEND_BYTES_MAX < RAFT_WINDOW_BYTES_MAX, "several appends can be in flight to a peer");
-_Static_assert(SENDER_LOOK_MS <= RAFT_COMMIT_DELAY_MS, "no commit has to wake the sender to shorten its sleep");
+_Static_assert(SENDER_POLL_MS <= RAFT_COMMIT_DELAY_MS, "no commit has to wake the sender to shorten its sleep");
 
 /* ---- snapshotter ---- */
 
@@ -113,8 +113,8 @@ _Static_assert(COMPACT_SHORT_MS <= COMPACT_MS, "want of space does not slow comp
 _Static_assert(COMPACT_MS < COMPACT_SPACE_MS, "sets wait through the pause between two compactions");
 
 /* Interval of checks whether the snapshot file is still needed. */
-#define SNAPSHOTTER_FILE_LOOK_MS  1000u
-#define SNAPSHOTTER_SPACE_LOOK_MS 1000u /* interval of free space checks */
+#define SNAPSHOTTER_FILE_POLL_MS  1000u
+#define SNAPSHOTTER_SPACE_POLL_MS 1000u /* interval of free space checks */
 
 /* ---- timer and housekeeping ---- */
 
@@ -143,8 +143,8 @@ _Static_assert(RECORD_KEY_MAX < COMMAND_PART_MAX / EXPIRER_KEYS_MAX, "an entry h
 /* ---- retainer ---- */
 
 #define RETAINER_PAUSE_MS    20u    /* minimum interval between polls */
-#define RETAINER_AGE_LOOKS   60u    /* checks of the history's age per -history-time */
-#define RETAINER_AGE_LOOK_MS 60000u /* maximum interval between checks of the history's age */
+#define RETAINER_AGE_POLLS   60u    /* checks of the history's age per -history-time */
+#define RETAINER_AGE_POLL_MS 60000u /* maximum interval between checks of the history's age */
 /* The history is trimmed to 1/N below its size limit, so that compaction entries are rare. */
 #define RETAINER_SLACK_PART    16u
 #define RETAINER_OVERSIZE_MS   3600000u /* retention of a revision larger than -history-size */
@@ -166,7 +166,7 @@ _Static_assert(RECORD_KEY_MAX < COMMAND_PART_MAX / EXPIRER_KEYS_MAX, "an entry h
 /* Poll interval until the member is able to make a backup that is due. */
 #define BACKUP_TASK_WAIT_MS 250u
 /* Poll interval while -backup-command runs. */
-#define BACKUP_COMMAND_LOOK_MS 50u
+#define BACKUP_COMMAND_POLL_MS 50u
 /* Minimum timeout of the command, which is otherwise killed after -backup-every. */
 #define BACKUP_COMMAND_LIMIT_MIN_MS 60000u
 /* Time for which a shutdown waits for the killed command to exit. */

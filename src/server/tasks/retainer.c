@@ -122,7 +122,7 @@ static void retainer_take(struct shared *s, raft_time now, void *job)
     r->looked_capacity = j->capacity.bytes;
     r->looked_size = j->size.bytes;
     r->ages_at =
-        now + (r->time_ms != 0 ? MIN(r->time_ms / RETAINER_AGE_LOOKS, RETAINER_AGE_LOOK_MS) : RETAINER_AGE_LOOK_MS);
+        now + (r->time_ms != 0 ? MIN(r->time_ms / RETAINER_AGE_POLLS, RETAINER_AGE_POLL_MS) : RETAINER_AGE_POLL_MS);
     if (retention_is_displaced(s))
         retention_begin_freeing(s, now);
     r->displaced_in = 0;

@@ -145,8 +145,8 @@ __attribute__((noinline)) static raft_time peer_due(const struct shared *s, unsi
     if (p->announcement_owed)
         return 0;
     due = raft_send_due(s->raft, p->id);
-    if (p->look_at != 0 && p->look_at < due)
-        due = p->look_at;
+    if (p->poll_at != 0 && p->poll_at < due)
+        due = p->poll_at;
     due = MIN(snapshot_due(s, p), due);
     due = MIN(integrity_due(s, p), due);
     due = MIN(retention_report_due(s, p), due);
@@ -258,7 +258,7 @@ static enum sender_step take_message(struct shared *s, raft_time now, struct pee
         j->bytes += j->entries[i]->size;
     if (!raft_sending(s->raft, now, &m, (uint32_t)j->bytes))
         return SENDER_NOTHING;
-    p->look_at = wanted > 0 ? now + SENDER_LOOK_MS : 0;
+    p->poll_at = wanted > 0 ? now + SENDER_POLL_MS : 0;
     j->type = FRAME_MESSAGE;
     message_encode(&m, &j->frame);
     return SENDER_SEND;
@@ -308,7 +308,7 @@ static enum sender_step take_step(struct shared *s, raft_time now, struct peer *
         j->survey = surveys_next_frame(s, j->c.which, &j->type, &j->frame);
         return SENDER_SURVEY;
     }
-    p->look_at = 0;
+    p->poll_at = 0;
     /* Hash reports are rare and short, so entries may wait for them. */
     if (!p->loaded && integrity_due(s, p) <= now && integrity_next(s, now, p, &j->type, &j->frame))
         return SENDER_SEND;
@@ -318,7 +318,7 @@ static enum sender_step take_step(struct shared *s, raft_time now, struct peer *
         retention_next_report(s, now, s->envelopes.wall_ms(s->envelopes.clock), p, &j->frame);
         return SENDER_SEND;
     }
-    snapshot_look(s, now, p);
+    snapshot_poll(s, now, p);
     if (p->loaded || raft_send_due(s->raft, p->id) <= now)
         return take_message(s, now, p, j);
     if (p->answer_owed) {
@@ -350,7 +350,7 @@ static void sender_take(struct shared *s, raft_time now, void *job)
         j->pieces.bytes = 0;
     j->step = take_step(s, now, p, j);
     if (j->long_entry.entry != NULL) /* so that it is dropped if this member stops leading */
-        p->look_at = now + j->c.election_ms;
+        p->poll_at = now + j->c.election_ms;
     p->stale_link = false;
     p->loaded = false;
     /* For the case that the link has to be opened. */

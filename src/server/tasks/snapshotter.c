@@ -194,7 +194,7 @@ static void find_steps(const struct shared *s, raft_time due[SNAPSHOTTER_NOTHING
 
 static raft_time snapshotter_due(const struct shared *s, unsigned which)
 {
-    raft_time due[SNAPSHOTTER_NOTHING], first = s->space.look_at;
+    raft_time due[SNAPSHOTTER_NOTHING], first = s->space.check_at;
 
     (void)which;
     if (shared_is_ending(s))
@@ -202,7 +202,7 @@ static raft_time snapshotter_due(const struct shared *s, unsigned which)
     find_steps(s, due);
     for (unsigned i = 0; i < SNAPSHOTTER_NOTHING; i++)
         first = MIN(first, due[i]);
-    return s->snapshot.dump.ready ? MIN(first, s->snapshot.dump.look_at) : first;
+    return s->snapshot.dump.ready ? MIN(first, s->snapshot.dump.check_at) : first;
 }
 
 static void snapshotter_take(struct shared *s, raft_time now, void *job)
@@ -211,13 +211,13 @@ static void snapshotter_take(struct shared *s, raft_time now, void *job)
     raft_time due[SNAPSHOTTER_NOTHING];
 
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
-        snapshot_look(s, now, &s->peers[i]);
+        snapshot_poll(s, now, &s->peers[i]);
     if (s->snapshot.dump.failure != 0 && snapshot_blocked_member(s) == NULL) {
         s->snapshot.dump.failure = 0;
         s->snapshot.dump.retry_at = 0;
     }
-    j->looks = s->space.look_at <= now;
-    s->snapshot.dump.look_at = now + SNAPSHOTTER_FILE_LOOK_MS;
+    j->looks = s->space.check_at <= now;
+    s->snapshot.dump.check_at = now + SNAPSHOTTER_FILE_POLL_MS;
     j->cluster = s->self.cluster;
     find_steps(s, due);
     j->step = SNAPSHOTTER_DROP;
@@ -258,7 +258,7 @@ static void snapshotter_work(void *job)
 
     j->err = 0;
     if (j->looks)
-        j->space = kv_store_look_at_space(j->c.kv);
+        j->space = kv_store_measure_space(j->c.kv);
     switch (j->step) {
     case SNAPSHOTTER_NOTHING:
         break;
@@ -317,7 +317,7 @@ static void snapshotter_dumped(struct shared *s, raft_time now, const struct sna
 
 static void snapshotter_looked(struct shared *s, raft_time now, const struct snapshotter_job *j)
 {
-    s->space.look_at = now + SNAPSHOTTER_SPACE_LOOK_MS;
+    s->space.check_at = now + SNAPSHOTTER_SPACE_POLL_MS;
     space_record_check(s, &j->space);
     s->space.compacting_until = space_comes(s) ? now + COMPACT_SPACE_MS : 0;
     /* A write of the log returns them too, but while sets are refused none may come. */

@@ -32,7 +32,7 @@ static raft_time timer_due(const struct shared *s, unsigned which)
     (void)which;
     if (s->lifecycle.failure != 0 || deliver_is_removed(s))
         return RAFT_NEVER;
-    return housekeeping_due(s, MIN(raft_tick_due(s->raft), stall_look_due(s)));
+    return housekeeping_due(s, MIN(raft_tick_due(s->raft), stall_poll_due(s)));
 }
 
 static bool hears_nobody(const struct shared *s, raft_time now)
@@ -95,8 +95,8 @@ static void timer_done(struct shared *s, raft_time now, void *job)
 {
     struct timer_job *j = job;
 
-    if (stall_look_due(s) <= now)
-        stall_look(s, now, j->store_steps);
+    if (stall_poll_due(s) <= now)
+        stall_poll(s, now, j->store_steps);
     if (j->entry == NULL)
         return;
     housekeeping_propose(s, now, &j->plan, j->entry);

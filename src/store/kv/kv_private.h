@@ -122,8 +122,9 @@ struct kv_store {
     unsigned returns_left; /* the number of further commits that may release free pages */
     /* The highest compact revision that an applied entry has set, for struct kv_as_of. */
     atomic_ullong compact_revision;
-    atomic_ullong disk_free; /* free bytes on the disk, measured at disk_looked_at (clock_now_ms) */
-    atomic_ullong disk_looked_at;
+    /* Free bytes on the disk, measured at disk_checked_at (clock_now_ms). */
+    atomic_ullong disk_free;
+    atomic_ullong disk_checked_at;
     /* As of the last commit: the bytes of the file that LMDB uses; the bytes by which the file may
      * still grow under the file size limit (UINT64_MAX: no limit); and, if little growth is left,
      * the file's longest run of free pages. */

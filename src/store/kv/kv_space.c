@@ -100,7 +100,7 @@ void kv_store_use_ballast(struct kv_store *s, struct ballast *b)
 static void look_at_disk(struct kv_store *s)
 {
     atomic_store(&s->disk_free, env_disk_free(s->env));
-    atomic_store(&s->disk_looked_at, clock_now_ms());
+    atomic_store(&s->disk_checked_at, clock_now_ms());
 }
 
 void kv_update_free_space(struct kv_store *s)
@@ -163,7 +163,7 @@ static bool txn_is_large(const struct kv_store *s)
 static uint64_t disk_left(struct kv_store *s)
 {
     if (atomic_load(&s->disk_free) < KV_DISK_NEAR_BYTES ||
-        clock_now_ms() - atomic_load(&s->disk_looked_at) > KV_DISK_LOOK_MS)
+        clock_now_ms() - atomic_load(&s->disk_checked_at) > KV_DISK_POLL_MS)
         look_at_disk(s);
     return atomic_load(&s->disk_free);
 }
@@ -217,7 +217,7 @@ struct kv_space kv_store_space(struct kv_store *s)
     };
 }
 
-struct kv_space kv_store_look_at_space(struct kv_store *s)
+struct kv_space kv_store_measure_space(struct kv_store *s)
 {
     kv_update_free_space(s);
     return kv_store_space(s);

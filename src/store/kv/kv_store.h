@@ -285,7 +285,7 @@ void kv_store_use_ballast(struct kv_store *s, struct ballast *b);
 struct kv_space kv_store_space(struct kv_store *s);
 /* Works like kv_store_space, but first refills the ballast, and measures the disk and the file as a
  * commit does. */
-struct kv_space kv_store_look_at_space(struct kv_store *s);
+struct kv_space kv_store_measure_space(struct kv_store *s);
 
 /* ---- read transactions: the store as of one commit ---- */
 struct kv_read_txn;

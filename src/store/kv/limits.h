@@ -44,7 +44,7 @@ _Static_assert(KV_RESERVE_MIN < KV_SIZE_MIN, "the smallest store has space besid
 #define KV_DISK_RESERVE (4u << 20)
 /* Free space below which every write checks the disk, and the check interval above it. */
 #define KV_DISK_NEAR_BYTES (256u << 20)
-#define KV_DISK_LOOK_MS    100u
+#define KV_DISK_POLL_MS    100u
 /* Fraction (1/N) of the remaining space above which a transaction is committed early. */
 #define KV_EARLY_PART 16u
 

@@ -60,7 +60,7 @@ int env_spill(struct env *e, MDB_txn *txn, size_t next_value_size)
         rc = env_spill_beyond(txn, table, 0);
         e->writing.long_bytes = 0;
         e->writing.spilled_long = true;
-    } else if (e->writing.changes % ENV_SPILL_LOOK_CHANGES == ENV_SPILL_LOOK_CHANGES - 1) {
+    } else if (e->writing.changes % ENV_SPILL_CHECK_CHANGES == ENV_SPILL_CHECK_CHANGES - 1) {
         rc = env_spill_beyond(txn, table, ENV_DIRTY_BYTES_MAX / e->page_size);
     }
     if (next_value_size > e->page_size)

@@ -43,7 +43,7 @@ _Static_assert(ENV_AHEAD_MAX >= ENV_AHEAD_MIN && ENV_AHEAD_MAX % ENV_AHEAD_MIN =
 /* Memory for multi-page values, each of which LMDB counts as one page. */
 #define ENV_LONG_BYTES_MAX (8u << 20)
 /* Changes between checks of these limits. Each change may add a path of pages. */
-#define ENV_SPILL_LOOK_CHANGES 64u
+#define ENV_SPILL_CHECK_CHANGES 64u
 
 /* ---- splitting a page that LMDB cannot split (env_split.c) ---- */
 
