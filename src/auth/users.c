@@ -78,7 +78,7 @@ static void replace(struct accounts *table, struct accounts *fresh)
 
 static void collect_shadowed(void *names, const struct user_facts *facts)
 {
-    if (facts->hides_stored) {
+    if (facts->shadows_stored) {
         bytes_append(names, facts->name.data, facts->name.size);
         bytes_append_char(names, '\0');
     }
@@ -332,7 +332,7 @@ static bool ends_administration(struct users *users, const struct account *a, co
     return change->kind == AUTH_USER_REMOVE;
 }
 
-bool users_leaves_only_hidden_administrators(struct users *users, const struct auth_change *change)
+bool users_leaves_only_shadowed_administrators(struct users *users, const struct auth_change *change)
 {
     const struct account *a = NULL;
     bool is_last = false;
@@ -616,7 +616,7 @@ static bool visit_name(struct users *users, struct view name, users_visitor *vis
     if (a == NULL && accounts_find(&users->of_store, AUTH_RATE_LIMITS, name) == NULL)
         return false;
     if (a != NULL) {
-        facts.hides_stored = facts.source == USER_OF_FILE && accounts_find(&users->of_store, AUTH_USER, name) != NULL;
+        facts.shadows_stored = facts.source == USER_OF_FILE && accounts_find(&users->of_store, AUTH_USER, name) != NULL;
         facts.is_inactive = accounts_is_inactive(&users->of_store, a);
         facts.roles = a->record.roles;
         facts.permissions = a->record.permissions;

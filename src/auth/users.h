@@ -84,7 +84,7 @@ struct auth_outside users_outside(struct users *users);
 /* Returns whether the change would leave only administrators that cannot log in, because the users
  * file shadows them or because they are inactive. The store's own check for the last administrator
  * would count such users. The result is false if this member has no users file. */
-bool users_leaves_only_hidden_administrators(struct users *users, const struct auth_change *change);
+bool users_leaves_only_shadowed_administrators(struct users *users, const struct auth_change *change);
 /* Returns a number that increases with each user change that the store applies. An access decision
  * that was made at an earlier version may be outdated. */
 uint64_t users_version(struct users *users);
@@ -172,7 +172,7 @@ enum user_source {
 struct user_facts {
     struct view name;
     enum user_source source;
-    bool hides_stored; /* the user is in the users file and shadows a stored user */
+    bool shadows_stored; /* the user is in the users file and shadows a stored user */
     /* The user's roles and permissions, as sorted lists (wire/auth/auth.h). For a user from the
      * users file, `admin` appears as the role root, and `write` appears as AUTH_READWRITE. */
     struct view roles, permissions;

@@ -115,7 +115,7 @@ struct options {
     char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* the addresses that others use */
     const char *listen;                          /* `bind`, or its default */
     /* If this member was removed, it joins again as a new member. */
-    bool joins_anew;
+    bool joins_after_removal;
     const char *forming; /* `cluster` in the profile raftd, else NULL */
     /* How long a provisional cluster listens for another cluster at startup, before it serves
      * clients (server/state/split_brain.h). */

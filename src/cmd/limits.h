@@ -64,8 +64,8 @@ _Static_assert(2 * (RAFT_MEMBERS_MAX - 1) < HTTP_OTHER_FILES,
  * has connected for STOP_QUIET_MS, and waiting for the requests in progress. */
 #define STOP_DRAIN_MS 3000
 /* Timeouts for transferring leadership, and for waiting until clients stop connecting. */
-#define STOP_HAND_OVER_MS 1200
-#define STOP_RETIRE_MS    1000
+#define STOP_TRANSFER_MS 1200
+#define STOP_RETIRE_MS   1000
 /* Quiet period. Other members still redirect clients to a leader that has just stepped down. */
 #define STOP_QUIET_MS 300
 /* Time after the first three steps for the responses to reach their clients. */
@@ -74,7 +74,7 @@ _Static_assert(2 * (RAFT_MEMBERS_MAX - 1) < HTTP_OTHER_FILES,
 #define STOP_GIVE_UP_MS        30000
 #define STOP_GUARD_STACK_BYTES (192u << 10)
 
-_Static_assert(STOP_HAND_OVER_MS + STOP_RETIRE_MS < STOP_DRAIN_MS, "time is left for the requests that the node has");
+_Static_assert(STOP_TRANSFER_MS + STOP_RETIRE_MS < STOP_DRAIN_MS, "time is left for the requests that the node has");
 _Static_assert(STOP_QUIET_MS < STOP_RETIRE_MS, "a quiet port ends the second step early");
 _Static_assert(STOP_DRAIN_MS + STOP_LAST_ANSWERS_MS < STOP_MS, "time is left to close log and store");
 

@@ -94,7 +94,8 @@ static int load_identity(struct run *r, struct why *why)
         return initialise_member(r, 0, why);
     if (r->options->name != NULL && strcmp(r->options->name, identity->name) != 0)
         log_warn("-name ignored, a member keeps its name: name=%s", identity->name);
-    if (r->join.targets != NULL && !r->options->etcd.names_etcd_flags && (r->options->joins_anew || !r->join.waits))
+    if (r->join.targets != NULL && !r->options->etcd.names_etcd_flags &&
+        (r->options->joins_after_removal || !r->join.waits))
         log_info("-%s ignored, already a member, unless no member answers where it was: cluster=%llu id=%llu",
                  r->options->cluster != NULL ? "cluster" : "join", (unsigned long long)identity->cluster,
                  (unsigned long long)identity->id);
@@ -399,7 +400,7 @@ static void retire(struct run *r, enum node_news ending)
 
     if (ending != NODE_NOTHING && ending != NODE_REMOVED)
         return;
-    handed_over = node_hand_over(r->node, STOP_HAND_OVER_MS);
+    handed_over = node_transfer_leadership(r->node, STOP_TRANSFER_MS);
     if (handed_over || ending == NODE_REMOVED)
         http_retire(r->apis->http, STOP_QUIET_MS, STOP_RETIRE_MS);
 }

@@ -178,7 +178,7 @@ int start_check_identity(const struct options *o, const struct identity *i, stru
                        o->datadir, i->name, i->name, o->client);
     if (i->joined != 0 && !i->removed)
         return auth_mode_check(i->backup_auth, o, why);
-    if (!i->removed || o->joins_anew)
+    if (!i->removed || o->joins_after_removal)
         return 0;
     if (o->etcd.names_etcd_flags)
         return why_set(why, ERR_INVALID,

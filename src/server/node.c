@@ -346,13 +346,13 @@ static bool has_successor(const struct shared *s)
     return !raft_is_leader(s->raft) && raft_leader(s->raft) != 0;
 }
 
-bool node_hand_over(struct node *n, unsigned timeout_ms)
+bool node_transfer_leadership(struct node *n, unsigned timeout_ms)
 {
     struct shared *s = node_lock(n);
     raft_time began = clock_now_ms();
     bool led = raft_is_leader(s->raft) && !shared_is_only_voter(s) && hears_members(n, s);
 
-    s->lifecycle.hands_over = led;
+    s->lifecycle.is_transferring = led;
     while (led && has_long_writes(s) && clock_now_ms() < began + timeout_ms / 2)
         node_pause(n, s, clock_now_ms() + NODE_DRAIN_POLL_MS);
     while (led && !has_successor(s) && s->lifecycle.failure == 0 && clock_now_ms() < began + timeout_ms) {

@@ -142,7 +142,7 @@ void node_begin_seeking(struct node *n);
  * redirects clients. Call it before node_drain. New writes wait for the next leader; bulk writes
  * and a restore that have begun get half of `timeout_ms` to finish. Returns whether other members
  * may still send clients here. */
-bool node_hand_over(struct node *n, unsigned timeout_ms);
+bool node_transfer_leadership(struct node *n, unsigned timeout_ms);
 /* Rejects new requests from now on, transfers leadership, and waits for up to `timeout_ms` until
  * the requests in flight have their responses. */
 void node_drain(struct node *n, unsigned timeout_ms);

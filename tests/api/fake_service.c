@@ -656,7 +656,7 @@ void service_read_keys_hash(struct node *n, uint64_t index, struct budget *budge
     r->code = SERVICE_BUSY;
 }
 
-bool service_hide_hash(struct node *n, struct content_hash *hash)
+bool service_mask_hash(struct node *n, struct content_hash *hash)
 {
     (void)n;
     hash->value = 0;

@@ -315,7 +315,7 @@ END_TEST
 static void describe(void *text, const struct user_facts *f)
 {
     bytes_printf(text, "%.*s:%d%s%s%s%s ", (int)f->name.size, (const char *)f->name.data, f->source,
-                 f->hides_stored ? ",hides" : "", f->roles.size > 0 ? ",roles" : "",
+                 f->shadows_stored ? ",hides" : "", f->roles.size > 0 ? ",roles" : "",
                  f->limits.requests != 0 ? ",limited" : "", f->last_use_s > time(NULL) - 600 ? ",used" : "");
 }
 

@@ -246,11 +246,11 @@ START_TEST(a_leader_that_leaves_redirects_clients)
 
     start_three();
     s = node_lock(servers[0].node);
-    s->lifecycle.hands_over = true; /* until there is another leader */
+    s->lifecycle.is_transferring = true; /* until there is another leader */
     node_unlock(servers[0].node, &s);
     pthread_create(&thread, NULL, write_once, &late);
 
-    ck_assert(node_hand_over(servers[0].node, TIMEOUT_MS));
+    ck_assert(node_transfer_leadership(servers[0].node, TIMEOUT_MS));
 
     pthread_join(thread, NULL);
     ck_assert_int_eq(late.code, SERVICE_NOT_LEADER);

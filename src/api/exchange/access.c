@@ -368,7 +368,7 @@ void access_fit_hash(const struct exchange *x, struct service_status *status)
     /* The port of -metrics gives out no key, even where the other ports admit every client. */
     if (x->action->access != FOR_ANYBODY && may_read_all_keys(x))
         return;
-    if (!service_hide_hash(x->api->node, &hash))
+    if (!service_mask_hash(x->api->node, &hash))
         status->store_hash_index = 0;
     status->store_hash = hash.value;
 }

@@ -99,7 +99,7 @@ static bool commit(struct exchange *x, const struct user_request *r, struct auth
     const struct service_write write = {.op = SERVICE_AUTH, .auth = &change, .origin = exchange_origin(x)};
     const uint64_t now_ms = clock_now_ms();
 
-    if (users_leaves_only_hidden_administrators(x->api->users, &change)) {
+    if (users_leaves_only_shadowed_administrators(x->api->users, &change)) {
         refuse_outcome(x, r, AUTH_LAST_ADMINISTRATOR);
         return false;
     }

@@ -148,7 +148,7 @@ static void append_users(struct exchange *x, const struct last_uses *uses, struc
         if (user->facts.is_rotating)
             json_object_set_new(row, "old_token_last_use_ms", last_uses_of(uses->old_token_ages, user->facts.name));
         append_row(out, row);
-        if (user->facts.hides_stored)
+        if (user->facts.shadows_stored)
             append_row(out, row_of_hidden(x, &user->facts));
         first = user->next;
         free(user);

@@ -212,6 +212,6 @@ int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
     if (options_complete(o, &cause) != 0)
         return why_set(why, ERR_INVALID, "%s (raftd-etcd(7) maps etcd's flags to these options)", cause.text);
     o->listen_ms = o->election_ms;
-    o->joins_anew = false; /* as in etcd, a removed member needs an empty directory */
+    o->joins_after_removal = false; /* as in etcd, a removed member needs an empty directory */
     return translate_log_level(e, o, why);
 }

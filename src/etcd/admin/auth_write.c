@@ -80,7 +80,7 @@ static void after_write(struct rpc *r)
 void auth_write(struct rpc *r, struct auth_change change)
 {
     change.outside = users_outside(r->api->users);
-    if (users_leaves_only_hidden_administrators(r->api->users, &change))
+    if (users_leaves_only_shadowed_administrators(r->api->users, &change))
         auth_fail(r, AUTH_LAST_ADMINISTRATOR);
     else
         rpc_write(r, &(struct service_write){.op = SERVICE_AUTH, .auth = &change}, after_write);

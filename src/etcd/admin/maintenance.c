@@ -173,7 +173,7 @@ void maintenance_handle_defragment(struct rpc *r)
 /* Makes the hash one that this user may see. False: the rpc has failed. */
 static bool fit_to_user(struct rpc *r, struct content_hash *hash)
 {
-    if (users_may(r->api->users, &r->caller.user, RIGHT_READ, ALL_KEYS) || service_hide_hash(r->api->node, hash))
+    if (users_may(r->api->users, &r->caller.user, RIGHT_READ, ALL_KEYS) || service_mask_hash(r->api->node, hash))
         return true;
     rpc_fail(r, GRPC_UNAVAILABLE,
              "a hash for a user that may not read all keys needs store format 6: the format upgrade starts a minute "

@@ -123,7 +123,7 @@ enum service_code service_may_begin(const struct shared *s)
         code = split_brain_check_keys(s);
     if (code != SERVICE_OK)
         return code;
-    if (s->lifecycle.hands_over || seeds_delay_keys(s) || !bootstrap_is_complete(s))
+    if (s->lifecycle.is_transferring || seeds_delay_keys(s) || !bootstrap_is_complete(s))
         return SERVICE_NO_LEADER;
     if (!service_serves_keys(s))
         return SERVICE_NO_LEADER; /* a leader upgrades the format at once */

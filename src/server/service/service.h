@@ -261,7 +261,7 @@ void service_read_keys_hash(struct node *n, uint64_t index, struct budget *budge
 /* Replaces hash->value with its HMAC (wire/content.h), for a client that may not read all keys. The
  * cluster has no HMAC key before the format upgrade to FORMAT_USERS; until then, the function sets
  * the value to 0 and returns false. */
-bool service_hide_hash(struct node *n, struct content_hash *hash);
+bool service_mask_hash(struct node *n, struct content_hash *hash);
 
 /* Sets *ms to the remaining TTL of a record that was read, without blocking. Only the leader knows
  * that time, so the errors are those of a write. */

@@ -149,7 +149,7 @@ void service_read_keys_hash(struct node *n, uint64_t index, struct budget *budge
         end_read(&l, hash_keys(l.txn, budget, keys), r);
 }
 
-bool service_hide_hash(struct node *n, struct content_hash *hash)
+bool service_mask_hash(struct node *n, struct content_hash *hash)
 {
     struct shared *s = node_lock(n);
     const struct hash_key key = s->store.metadata.hash_key;

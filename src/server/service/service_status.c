@@ -152,7 +152,8 @@ bool service_ready(struct node *n, char *why, unsigned size)
         snprintf(why, size, "%s", s->lifecycle.failure_why.text);
     else if (s->lifecycle.phase == PHASE_JOINING)
         snprintf(why, size, "not yet a member of a cluster");
-    else if (s->lifecycle.phase == PHASE_DRAINING || s->lifecycle.phase == PHASE_INVITED || s->lifecycle.hands_over)
+    else if (s->lifecycle.phase == PHASE_DRAINING || s->lifecycle.phase == PHASE_INVITED ||
+             s->lifecycle.is_transferring)
         snprintf(why, size, "stopping");
     else if (split_brain_check_keys(s) != SERVICE_OK)
         snprintf(why, size, "%s", split_brain_explain(s).text);

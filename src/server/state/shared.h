@@ -85,7 +85,7 @@ struct shared {
         enum phase phase;
         bool stopping; /* tasks exit when they are idle */
         /* New writes wait for the next leader, whereas writes that have begun continue. */
-        bool hands_over;
+        bool is_transferring;
         unsigned bulks; /* the number of bulk writes in progress */
         bool removed;   /* the member was removed; the main thread exits with status 0 */
         /* If not 0, the log or store has failed; the main thread exits with status 1. */

@@ -165,7 +165,7 @@ static void hand_over(struct shared *s, raft_time now)
 {
     const raft_id best = successor_best(s, now);
 
-    s->leader.housekeeping_at = now + HOUSEKEEPING_HAND_OVER_MS;
+    s->leader.housekeeping_at = now + HOUSEKEEPING_TRANSFER_MS;
     if (integrity_is_quarantined(s)) {
         if (best != 0) /* else it waits for one */
             successor_transfer(s, now, best, TIMELINE_QUARANTINED);

@@ -124,7 +124,7 @@ _Static_assert(COMPACT_MS < COMPACT_SPACE_MS, "sets wait through the pause betwe
 #define HOUSEKEEPING_RETRY_MS 50
 /* Interval between leadership transfer attempts. A failed attempt blocks clients for an election
  * timeout. */
-#define HOUSEKEEPING_HAND_OVER_MS 1000
+#define HOUSEKEEPING_TRANSFER_MS 1000
 /* Interval between proposals of COMMAND_RESTORE_ABANDON, which is idempotent. */
 #define HOUSEKEEPING_ABANDON_MS 1000
 /* Minimum number of keys for which a deletion is logged. For a range deletion, two keys suffice. */
