@@ -150,7 +150,7 @@ static bool has_due_watch(const struct hold *h)
     return false;
 }
 
-bool feed_make_room(struct feed *f, uint64_t bytes)
+bool feed_make_space(struct feed *f, uint64_t bytes)
 {
     while (lacks_room(f, bytes)) {
         if (has_due_watch(TAILQ_FIRST(&f->holds)))

@@ -45,7 +45,7 @@ void feed_use_hold(struct feed *f, struct hold *h);
 void feed_release(struct feed *f, struct watch *w); /* Releases the watch's hold, if it has one. */
 /* Drops old holds until `bytes` more bytes fit. Returns false if a due watch is about to use the
  * oldest hold. */
-bool feed_make_room(struct feed *f, uint64_t bytes);
+bool feed_make_space(struct feed *f, uint64_t bytes);
 
 /* ---- feed_store.c ---- */
 

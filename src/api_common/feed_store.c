@@ -124,7 +124,7 @@ struct catch_up_batch *feed_order_batch(struct feed *f)
 {
     struct catch_up_batch *e = NULL;
 
-    if (!feed_wants_batch(f) || !feed_make_room(f, f->limits.batch_bytes))
+    if (!feed_wants_batch(f) || !feed_make_space(f, f->limits.batch_bytes))
         return NULL;
     f->order = order_new(f);
     e = &f->order->batch;

@@ -83,7 +83,7 @@ static void serve_due(struct watches *all, uint64_t until_us)
 {
     struct pushers *pushers = all->loop->pushers;
 
-    while (pushers_have_room(pushers)) {
+    while (pushers_have_capacity(pushers)) {
         struct watch *w = feed_take_due(&all->feed);
 
         if (w == NULL)
@@ -137,7 +137,7 @@ static uint64_t due_us(const void *watches)
         return LOOP_AT_ONCE;
     /* Pushers that have no room notify the event loop when they have. */
     if (feed_has_due(&all->feed))
-        return pushers_have_room(all->loop->pushers) ? LOOP_AT_ONCE : LOOP_NEVER;
+        return pushers_have_capacity(all->loop->pushers) ? LOOP_AT_ONCE : LOOP_NEVER;
     if (feed_wants_batch(&all->feed))
         return all->read_at_us;
     return LOOP_NEVER;

@@ -88,8 +88,8 @@ _Static_assert(PIPELINE_STREAM_MAX_BYTES < PIPELINE_MEMBER_MAX_BYTES, "one strea
 #define RPC_RESPONSE_MAX_BYTES INT32_MAX
 /* Size of one part of a streamed listing, and capacity of the part's buffer. A part ends with the
  * first record that reaches the size. */
-#define LIST_PART_BYTES (256u << 10)
-#define LIST_PART_ROOM  (LIST_PART_BYTES + (16u << 10))
+#define LIST_PART_BYTES    (256u << 10)
+#define LIST_PART_CAPACITY (LIST_PART_BYTES + (16u << 10))
 /* Largest protobuf response that is converted to JSON whole, and the part size for larger
  * responses. */
 #define GATEWAY_WHOLE_MAX_BYTES (4u << 20)

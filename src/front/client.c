@@ -264,7 +264,7 @@ static bool go_on_http2(struct client *c)
 static bool go_on_lingering(struct client *c)
 {
     struct clients *all = c->loop->clients;
-    int received = client_receive(c, all->room, sizeof all->room);
+    int received = client_receive(c, all->scratch, sizeof all->scratch);
 
     if (received < 0)
         client_close(c);

@@ -98,7 +98,7 @@ struct clients {
     uint64_t buffered_bytes;     /* the total buffered output of all clients */
     struct http_request *spares; /* unused request structs, which idle connections share */
     unsigned spare_count;
-    uint8_t room[65536]; /* a scratch buffer for input that is passed on immediately */
+    uint8_t scratch[65536]; /* a scratch buffer for input that is passed on immediately */
 };
 
 /* ---- client.c: opening, advancing and closing ---- */

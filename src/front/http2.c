@@ -285,11 +285,11 @@ static bool receive_frames(struct client *c)
 
     /* While the socket takes no output, more input would only queue more frames. */
     for (unsigned piece = 0; piece < HTTP2_RECEIVED_PIECES_MAX && client_flush(c); piece++) {
-        int received = client_receive(c, all->room, sizeof all->room);
+        int received = client_receive(c, all->scratch, sizeof all->scratch);
 
         if (received == 0)
             break;
-        if (received < 0 || nghttp2_session_mem_recv(c->http2->session, all->room, (size_t)received) < 0)
+        if (received < 0 || nghttp2_session_mem_recv(c->http2->session, all->scratch, (size_t)received) < 0)
             return false;
     }
     return true;

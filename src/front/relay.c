@@ -96,8 +96,8 @@ static bool receive_piece(struct relay *r)
 {
     struct clients *clients = r->all->loop->clients;
     const bool is_chunked = r->client->request->head.fields.is_chunked;
-    const size_t size = is_chunked ? sizeof clients->room : MIN(r->upload.left, sizeof clients->room);
-    const int received = client_receive(r->client, clients->room, size);
+    const size_t size = is_chunked ? sizeof clients->scratch : MIN(r->upload.left, sizeof clients->scratch);
+    const int received = client_receive(r->client, clients->scratch, size);
 
     bytes_reset(&r->upload.piece);
     r->upload.sent = 0;
@@ -106,9 +106,9 @@ static bool receive_piece(struct relay *r)
     if (received < 0)
         end_body(r, BODY_BROKEN);
     else if (is_chunked)
-        take_chunks(r, clients->room, (size_t)received);
+        take_chunks(r, clients->scratch, (size_t)received);
     else
-        take_bytes(r, clients->room, (size_t)received);
+        take_bytes(r, clients->scratch, (size_t)received);
     return true;
 }
 
@@ -204,10 +204,10 @@ static void pass_answer_on(struct relay *r)
     struct clients *clients = r->all->loop->clients;
 
     while (r->may_read && client_flush(r->client)) {
-        ssize_t received = recv(r->fd, clients->room, sizeof clients->room, 0);
+        ssize_t received = recv(r->fd, clients->scratch, sizeof clients->scratch, 0);
 
         if (received > 0) {
-            client_write(r->client, view_of(clients->room, (size_t)received));
+            client_write(r->client, view_of(clients->scratch, (size_t)received));
         } else if (received < 0 && errno == EAGAIN) {
             r->may_read = false;
         } else {

@@ -123,7 +123,7 @@ static void add_to_batch(struct client *c)
         pushers_send(all);
 }
 
-bool pushers_have_room(const struct pushers *all)
+bool pushers_have_capacity(const struct pushers *all)
 {
     return all->pool.pending < PUSHER_BATCHES * all->pool.threads_max;
 }

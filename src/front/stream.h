@@ -43,7 +43,7 @@ void stream_abort(struct stream *s);
 
 /* Returns whether the pushers can take another batch. A piece that is produced before then only
  * occupies memory, and misses the changes that happen in the meantime. */
-bool pushers_have_room(const struct pushers *all);
+bool pushers_have_capacity(const struct pushers *all);
 /* These send a batch that is not full; a full batch goes to the pushers automatically.
  * pushers_send_here sends in the event loop, which saves a thread switch. pushers_send uses a
  * pusher. */

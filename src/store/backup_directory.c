@@ -370,8 +370,8 @@ static bool expire_bytes(const struct backup_files *own, uint64_t bytes, enum ba
     return freed >= bytes;
 }
 
-size_t backup_directory_make_room(const struct backup_directory *f, const struct backup_order *order,
-                                  const struct backup_retention *rules, struct backup_files *own)
+size_t backup_directory_free_space(const struct backup_directory *f, const struct backup_order *order,
+                                   const struct backup_retention *rules, struct backup_files *own)
 {
     const size_t count = own->count, end = backup_retention_end(own, rules->revision);
     enum backup_rank *ranks = backup_retention_rank(own, rules);

@@ -74,8 +74,8 @@ int backup_directory_prune(const struct backup_directory *f, const struct backup
  * by rank and then by age. It removes as many as needed, or none if that cannot free enough. It
  * keeps the newest valid backup, and the newest valid backup with keys. Returns the number of
  * removed files. */
-size_t backup_directory_make_room(const struct backup_directory *f, const struct backup_order *order,
-                                  const struct backup_retention *rules, struct backup_files *own);
+size_t backup_directory_free_space(const struct backup_directory *f, const struct backup_order *order,
+                                   const struct backup_retention *rules, struct backup_files *own);
 
 /* Returns the serial number up to which -backup-command has completed. Returns 0 if it never has,
  * or if the .sent file is lost, in which case the backups are sent again. */

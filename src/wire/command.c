@@ -59,12 +59,12 @@ void command_amend(struct entry *e, struct amendment a)
 
     if (!find_origin(e, &origin))
         return;
-    envelope = entry_room(e) + sizeof(uint8_t); /* after the op */
+    envelope = entry_payload_buffer(e) + sizeof(uint8_t); /* after the op */
     if (a.time_ms != 0)
         codec_put_u64(envelope, a.time_ms);
     numbers = envelope + origin_size(&origin); /* as in walk_envelope */
-    codec_put_u64(numbers, a.history_room);
-    codec_put_u64(numbers + sizeof a.history_room, a.elapsed_ms);
+    codec_put_u64(numbers, a.history_limit);
+    codec_put_u64(numbers + sizeof a.history_limit, a.elapsed_ms);
     entry_finish(e);
 }
 
@@ -170,7 +170,7 @@ static uint64_t *amount_of(struct command *c)
 static void walk_envelope(struct codec *c, struct envelope *e)
 {
     origin_walk(c, &e->origin);
-    codec_u64(c, &e->history_room);
+    codec_u64(c, &e->history_limit);
     codec_u64(c, &e->elapsed_ms);
 }
 
@@ -277,11 +277,11 @@ __attribute__((flatten)) struct entry *command_entry(const struct command *c)
     struct command copy = *c;
     uint32_t size = encoded_size(&copy);
     struct entry *e = entry_new(RAFT_COMMAND, size);
-    struct bytes room = {.data = entry_room(e), .capacity = size, .limit = size};
+    struct bytes room = {.data = entry_payload_buffer(e), .capacity = size, .limit = size};
     struct codec encoder = codec_encoder(&room);
 
     walk_command(&encoder, &copy);
-    CHECK(room.data == entry_room(e));
+    CHECK(room.data == entry_payload_buffer(e));
     CHECK(room.size == size);
     cost_count_records(&e->cost, c, COST_PAGE_BYTES);
     entry_finish(e);

@@ -75,7 +75,7 @@ struct envelope {
     /* The history size limit. If one of the entry's changes would raise metadata.kept.bytes above
      * it, the entry keeps no history and becomes the compact revision. This lets a deletion succeed
      * on a full disk. */
-    uint64_t history_room;
+    uint64_t history_limit;
     uint64_t elapsed_ms; /* the leaders' elapsed-time counter (metadata.h); 0: unknown */
 };
 
@@ -150,7 +150,7 @@ enum command_absence {
     COMMAND_NO_LEASE,      /* a PUT names a lease that does not exist */
     COMMAND_PAST_REVISION, /* the given revision is below the compact revision */
     COMMAND_FUTURE_REVISION,
-    COMMAND_NO_ROOM /* an UNDO needs more than its bytes_max */
+    COMMAND_NO_SPACE /* an UNDO needs more than its bytes_max */
 };
 
 /* The comparisons of a transaction that do not hold, including skipped ones. Comparisons are
@@ -212,7 +212,7 @@ void command_part_append_whole(struct bytes *out, const struct record *r);
 
 /* The envelope fields that must be up to date at the time of the proposal. */
 struct amendment {
-    uint64_t history_room, elapsed_ms;
+    uint64_t history_limit, elapsed_ms;
     uint64_t time_ms; /* 0: the envelope keeps its time */
 };
 /* Writes the amendment into the envelope of an entry that has no log position yet. It has no effect

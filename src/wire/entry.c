@@ -41,7 +41,7 @@ struct entry *entry_new(enum raft_entry_type type, uint32_t payload_size)
     return e;
 }
 
-uint8_t *entry_room(struct entry *e)
+uint8_t *entry_payload_buffer(struct entry *e)
 {
     return e->bytes + ENTRY_HEADER_SIZE;
 }

@@ -49,10 +49,10 @@ struct entry {
 };
 
 /* Returns a new entry, never NULL, with one reference and no position. The caller fills the
- * `payload_size` bytes at entry_room(), and then calls entry_finish. */
+ * `payload_size` bytes at entry_payload_buffer(), and then calls entry_finish. */
 struct entry *entry_new(enum raft_entry_type type, uint32_t payload_size);
-uint8_t *entry_room(struct entry *e); /* the payload, to be filled before entry_finish */
-void entry_finish(struct entry *e);   /* computes the payload's checksum */
+uint8_t *entry_payload_buffer(struct entry *e); /* the payload, to be filled before entry_finish */
+void entry_finish(struct entry *e);             /* computes the payload's checksum */
 void entry_stamp(struct entry *e, struct raft_pos pos);
 
 struct entry *entry_ref(struct entry *e); /* returns e */

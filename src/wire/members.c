@@ -140,7 +140,7 @@ struct entry *members_entry(const struct members *m)
     members_encode(m, &encoded);
     CHECK(!encoded.overflow);
     e = entry_new(RAFT_CONFIG, (uint32_t)encoded.size);
-    memcpy(entry_room(e), encoded.data, encoded.size);
+    memcpy(entry_payload_buffer(e), encoded.data, encoded.size);
     entry_finish(e);
     bytes_clear(&encoded);
     return e;

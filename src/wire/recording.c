@@ -224,7 +224,7 @@ void recording_begin(struct recording_block *b, const struct recording_head *hea
     memset(b->before, 0, sizeof b->before);
 }
 
-bool recording_has_room(const struct recording_block *b)
+bool recording_has_space(const struct recording_block *b)
 {
     return b->size + INPUT_MAX <= RECORDING_BLOCK_MAX;
 }

@@ -53,7 +53,7 @@ struct recording_block {
 /* Writes the head and `head.numbers` numbers of `state`. */
 void recording_begin(struct recording_block *b, const struct recording_head *head, const uint64_t *state);
 /* Returns whether the block has space for the largest possible input. */
-bool recording_has_room(const struct recording_block *b);
+bool recording_has_space(const struct recording_block *b);
 void recording_input(struct recording_block *b, uint32_t digest, const struct raft_input *in);
 struct view recording_end(struct recording_block *b); /* the finished block */
 

@@ -98,17 +98,17 @@ void service_undo_plan_clear(struct service_undo_plan *plan)
     (void)plan;
 }
 
-enum service_undo_room service_undo_room(struct node *n, const struct service_undo_plan *plan)
+enum service_undo_space service_undo_space(struct node *n, const struct service_undo_plan *plan)
 {
     (void)n, (void)plan;
-    return fake_history.is_full ? UNDO_LACKS_ROOM : UNDO_FITS;
+    return fake_history.is_full ? UNDO_LACKS_SPACE : UNDO_FITS;
 }
 
 void service_undo(struct node *n, const struct service_undo_plan *plan, const struct origin *origin,
                   struct service_result *r)
 {
     (void)origin;
-    r->code = service_undo_room(n, plan) == UNDO_FITS ? SERVICE_OK : SERVICE_NO_SPACE;
+    r->code = service_undo_space(n, plan) == UNDO_FITS ? SERVICE_OK : SERVICE_NO_SPACE;
     if (r->code != SERVICE_OK)
         return;
     if (fake_history.outdated_plans > 0) {

@@ -67,7 +67,7 @@ static raft_index apply(struct command c)
     struct command_result result;
 
     c.has_envelope = c.op != COMMAND_FORMAT;
-    c.envelope.history_room = UINT64_MAX;
+    c.envelope.history_limit = UINT64_MAX;
     CHECK(++last < ENTRIES_MAX);
     entries[last] = command_at(last, 1, &c);
     CHECK(kv_store_apply(store, &entries[last], 1, &result, NULL, &lists[last]) == 0);

@@ -196,7 +196,7 @@ static struct entry *choose_entry(raft_index index, raft_term term)
     } else if (kind < 0xc0) {
         e = entry_new(kind % 2 == 0 ? RAFT_COMMAND : RAFT_CONFIG, kind % 16);
         for (unsigned i = 0; i < kind % 16; i++)
-            entry_room(e)[i] = choose_byte(&w.in);
+            entry_payload_buffer(e)[i] = choose_byte(&w.in);
         entry_finish(e);
     } else {
         struct members m;

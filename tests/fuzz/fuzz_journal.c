@@ -77,7 +77,7 @@ static struct entry *choose_entry(raft_index index)
     uint32_t size = sizes[choose(&w.in, 8)];
     struct entry *e = entry_new(size == 0 ? RAFT_NOOP : RAFT_COMMAND, size);
 
-    memset(entry_room(e), (int)index, size);
+    memset(entry_payload_buffer(e), (int)index, size);
     entry_finish(e);
     entry_stamp(e, (struct raft_pos){index, w.term});
     return e;

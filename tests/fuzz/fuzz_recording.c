@@ -50,7 +50,7 @@ static void copy_inputs(struct view block, struct recording_block *to)
     if (head.numbers > 0)
         check_state(head.numbers);
     recording_begin(to, &(struct recording_head){.run = 1}, NULL);
-    while (recording_has_room(to) && recording_next(&r, &room) == 0)
+    while (recording_has_space(to) && recording_next(&r, &room) == 0)
         recording_input(to, room.digest, &room.input);
 }
 

@@ -62,7 +62,7 @@ static struct entry *a_payload(void)
     struct entry *e = entry_new(RAFT_COMMAND, (uint32_t)below(40));
 
     for (uint32_t i = 0; i < entry_payload(e).size; i++)
-        entry_room(e)[i] = (uint8_t)below(i == 0 ? 9 : 4);
+        entry_payload_buffer(e)[i] = (uint8_t)below(i == 0 ? 9 : 4);
     entry_finish(e);
     return e;
 }

@@ -190,13 +190,13 @@ START_TEST(an_undo_that_does_not_fit_is_refused)
     plan = plan_undo(s, &(struct service_undo){.scope = UNDO_REVISION, .revision = revision});
 
     plan.effect.bytes += s->options.max_db_size;
-    ck_assert_int_eq(service_undo_room(s->node, &plan), UNDO_MAY_FILL);
+    ck_assert_int_eq(service_undo_space(s->node, &plan), UNDO_MAY_FILL);
     plan.effect.least_bytes += s->options.max_db_size;
-    ck_assert_int_eq(service_undo_room(s->node, &plan), UNDO_LACKS_ROOM);
+    ck_assert_int_eq(service_undo_space(s->node, &plan), UNDO_LACKS_SPACE);
     ck_assert_int_eq(follow_plan(s, &plan), SERVICE_NO_SPACE);
 
     plan = plan_undo(s, &(struct service_undo){.scope = UNDO_REVISION, .revision = revision});
-    ck_assert_int_eq(service_undo_room(s->node, &plan), UNDO_FITS);
+    ck_assert_int_eq(service_undo_space(s->node, &plan), UNDO_FITS);
     ck_assert_int_eq(follow_plan(s, &plan), SERVICE_OK);
     close_server(s);
     end_test();

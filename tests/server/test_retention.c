@@ -296,7 +296,7 @@ START_TEST(a_minority_waits_ten_minutes_and_then_gets_what_it_needs)
 
     pass_with_disk(MINUTE_MS, kept);
     ck_assert(says(CONDITION_MEMBER_SHORT_OF_SPACE, "trimmed in 9 min"));
-    ck_assert_uint_gt(retention_room(&m.s, 0), MIB);
+    ck_assert_uint_gt(retention_history_capacity(&m.s, 0), MIB);
     ck_assert(!retention_frees_space(&m.s, m.now));
     pass_with_disk(9 * MINUTE_MS - 2 * m.s.report_ms, kept);
     ck_assert_uint_eq(metadata()->kept.bytes, kept);
@@ -348,7 +348,7 @@ START_TEST(a_majority_that_is_short_does_not_wait_and_the_silent_do_not_count)
     ck_assert(!retention_frees_space(&m.s, m.now));
     report(3, 20 * KIB, 0);
     ck_assert_uint_eq(retention_capacity(&m.s).bytes, 20 * KIB);
-    ck_assert_uint_eq(retention_room(&m.s, 0), 0);
+    ck_assert_uint_eq(retention_history_capacity(&m.s, 0), 0);
     end();
 }
 END_TEST
@@ -361,7 +361,7 @@ START_TEST(a_leader_that_alone_is_short_keeps_the_history_for_its_successor)
     report(3, PLENTY, PLENTY);
     note_disk(0);
     ck_assert_uint_eq(retain(100), 0);
-    ck_assert_uint_gt(retention_room(&m.s, 0), MIB);
+    ck_assert_uint_gt(retention_history_capacity(&m.s, 0), MIB);
     ck_assert(space_is_coming(&m.s, m.now, cost_of_set(KIB)));
     report(3, 0, 0);
     ck_assert_uint_eq(retention_capacity(&m.s).bytes, 0);
@@ -376,7 +376,7 @@ START_TEST(a_new_leader_does_not_go_by_the_first_report_alone)
     set("key", VALUE);
     report(3, 0, 0);
     ck_assert_uint_eq(retain(100), 0);
-    ck_assert_uint_gt(retention_room(&m.s, 0), MIB);
+    ck_assert_uint_gt(retention_history_capacity(&m.s, 0), MIB);
     end();
 }
 END_TEST
@@ -513,10 +513,11 @@ START_TEST(the_history_is_gone_before_a_member_is_full)
     ck_assert_uint_gt(retention_capacity(&m.s).bytes, SIZE);
     note_disk(MIB + MIB / 2); /* with less a full member stays so */
     ck_assert_uint_eq(retention_capacity(&m.s).bytes, 0);
-    ck_assert_uint_eq(retention_room(&m.s, 0), 0);
+    ck_assert_uint_eq(retention_history_capacity(&m.s, 0), 0);
     space_record_measurement(&m.s, &(struct kv_space){.on_disk = PLENTY, .beside_data = KIB});
     ck_assert_uint_eq(retention_capacity(&m.s).bytes, KIB);
-    ck_assert_uint_gt(retention_room(&m.s, 0), MIB); /* a delete in a full store has history */
+    /* A delete in a full store has history. */
+    ck_assert_uint_gt(retention_history_capacity(&m.s, 0), MIB);
     end();
 }
 END_TEST
@@ -657,7 +658,7 @@ START_TEST(a_large_entry_counts_after_it_has_left_the_tail)
     ck_assert_uint_eq(m.s.tail.bytes, 0);
     ck_assert(!fits(4 * MIB, 6 * MIB));
     note_disk(2 * MIB); /* the disk may show its pages already; a small write keeps the history */
-    ck_assert_uint_gt(retention_room(&m.s, KIB), metadata()->kept.bytes + KIB);
+    ck_assert_uint_gt(retention_history_capacity(&m.s, KIB), metadata()->kept.bytes + KIB);
     settle();
     ck_assert(fits(4 * MIB, 6 * MIB));
     end();

@@ -478,7 +478,7 @@ static void run_out_of_space(void)
     ck_assert_int_eq(came(&two), 0);
     ck_assert(run_task(&m, &snapshotter_ops, 0, m.snapshotter));
     ck_assert_int_ne(access(m.incoming, F_OK), 0);
-    ck_assert(space_budget(&m.s).lacks_room);
+    ck_assert(space_budget(&m.s).lacks_space);
     ck_assert_int_eq(came(&one), 0);
     ck_assert(!peer(2)->answer_owed);
 }

@@ -168,10 +168,10 @@ START_TEST(the_ring_never_overflows)
     fill(TAIL_ENTRIES_MAX / 2 + 1, TAIL_ENTRIES_MAX, 1);
 
     ck_assert_uint_eq(tail.last + 1 - tail.first, TAIL_ENTRIES_MAX);
-    ck_assert(!tail_has_room(&tail, TAIL_ENTRIES_MAX / 2, 100));
+    ck_assert(!tail_has_space(&tail, TAIL_ENTRIES_MAX / 2, 100));
     tail_trim(&tail, TAIL_ENTRIES_MAX);
     ck_assert_uint_eq(tail.last + 1 - tail.first, TAIL_ENTRIES_MAX / 2);
-    ck_assert(tail_has_room(&tail, TAIL_ENTRIES_MAX, 100));
+    ck_assert(tail_has_space(&tail, TAIL_ENTRIES_MAX, 100));
     tail_clear(&tail);
 }
 END_TEST
@@ -181,8 +181,8 @@ START_TEST(too_many_bytes_are_refused)
     tail_init(&tail, 0);
     tail_put(&tail, 1, sized(1, 1, 1000));
 
-    ck_assert(tail_has_room(&tail, 0, TAIL_UNFINISHED_BYTES - (uint32_t)tail.bytes));
-    ck_assert(!tail_has_room(&tail, 0, TAIL_UNFINISHED_BYTES));
+    ck_assert(tail_has_space(&tail, 0, TAIL_UNFINISHED_BYTES - (uint32_t)tail.bytes));
+    ck_assert(!tail_has_space(&tail, 0, TAIL_UNFINISHED_BYTES));
     tail_clear(&tail);
 }
 END_TEST

@@ -8,7 +8,7 @@
 #include "sim.h"
 
 /* The tail keeps a window of the entries on disk. The entries not yet on disk are limited by
- * tail_has_room, and by what one leader has in flight. */
+ * tail_has_space, and by what one leader has in flight. */
 static void check_tail(const struct machine *m)
 {
     const struct tail *t = &m->shared.tail;

@@ -301,7 +301,7 @@ static void apply_undo(struct turn *t, const struct undo *u)
     else
         undo_keys(t, u);
     if (t->result.outcome == COMMAND_DONE && t->result.restored > 0 && u->bytes_max == 0)
-        refuse(t, COMMAND_NO_ROOM);
+        refuse(t, COMMAND_NO_SPACE);
     if (t->result.outcome == COMMAND_DONE)
         return;
     memcpy(t->next, t->model->records, sizeof t->next);
@@ -447,7 +447,7 @@ static bool keeps_no_history(const struct turn *t, const struct command *c, cons
 {
     if (t->result.outcome == COMMAND_RESTORED)
         return true;
-    return f->changed != 0 && c->has_envelope && t->model->metadata.kept.bytes > c->envelope.history_room;
+    return f->changed != 0 && c->has_envelope && t->model->metadata.kept.bytes > c->envelope.history_limit;
 }
 
 void model_apply(struct world *w, const struct entry *e, struct fact *f)

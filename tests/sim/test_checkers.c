@@ -127,7 +127,7 @@ START_TEST(two_entries_of_one_index_and_term)
     raft_index index = s->last + 1;
 
     write_entry(m, index, s->hard.term);
-    entry_room(e)[0] = 1;
+    entry_payload_buffer(e)[0] = 1;
     entry_finish(e);
     entry_stamp(e, (struct raft_pos){index, s->hard.term});
     ck_assert(!w->failed);

@@ -101,7 +101,7 @@ struct entry *config_at(raft_index index, raft_term term, unsigned members)
     bytes_init(&out, MEMBERS_SIZE_MAX);
     members_encode(&m, &out);
     e = entry_new(RAFT_CONFIG, (uint32_t)out.size);
-    memcpy(entry_room(e), out.data, out.size);
+    memcpy(entry_payload_buffer(e), out.data, out.size);
     bytes_clear(&out);
     entry_finish(e);
     entry_stamp(e, (struct raft_pos){.index = index, .term = term});

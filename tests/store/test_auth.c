@@ -65,7 +65,7 @@ static int try_command(struct command c)
     int err = 0;
 
     c.has_envelope = true;
-    c.envelope.history_room = UINT64_MAX;
+    c.envelope.history_limit = UINT64_MAX;
     e = command_at(last + 1, 1, &c);
     ck_assert_int_eq(command_verify(entry_payload(e)), 0);
     err = kv_store_apply(s, &e, 1, &result, NULL, &changes);

@@ -77,7 +77,7 @@ static void setup(void)
 {
     crash_disk_in_memory();
     temp_make();
-    envelope = (struct envelope){.origin = {.user = T("ann"), .client = T("192.0.2.1")}, .history_room = UINT64_MAX};
+    envelope = (struct envelope){.origin = {.user = T("ann"), .client = T("192.0.2.1")}, .history_limit = UINT64_MAX};
     bytes_init(&scratch, BYTES_NO_LIMIT);
     bytes_init(&output, BYTES_NO_LIMIT);
     begin_store(FORMAT_HISTORY);
@@ -430,7 +430,7 @@ static void random_entry(void)
     const unsigned choice = random_below(200);
 
     memcpy(next, model[last], sizeof model[last]);
-    envelope.history_room = random_below(600) == 0 ? m.kept.bytes + 200 : UINT64_MAX;
+    envelope.history_limit = random_below(600) == 0 ? m.kept.bytes + 200 : UINT64_MAX;
     if (choice < 150)
         random_set(next);
     else if (choice < 175)
@@ -564,7 +564,7 @@ START_TEST(an_entry_without_room_keeps_no_history)
     set("a", "1");
     set("b", "1");
     set("c", "1");
-    envelope.history_room = kv_store_metadata(s).kept.bytes + 200; /* for one of the two */
+    envelope.history_limit = kv_store_metadata(s).kept.bytes + 200; /* for one of the two */
     deletion = erase_range("a", "c");
     m = kv_store_metadata(s);
     ck_assert(result.deleted == 2 && m.compact_revision == deletion && m.kept.bytes == 0);
@@ -813,7 +813,7 @@ START_TEST(an_undo_beyond_its_bound_changes_nothing)
     ck_assert_uint_eq(plan.keys[UNDO_RESTORE], 2);
     u.bytes_max = plan.bytes - 1;
     apply((struct command){.op = COMMAND_UNDO, .undo = u});
-    ck_assert(result.outcome == COMMAND_ABSENT && result.absent == COMMAND_NO_ROOM);
+    ck_assert(result.outcome == COMMAND_ABSENT && result.absent == COMMAND_NO_SPACE);
     ck_assert_uint_eq(result.store_revision, u.revision);
     u.bytes_max++;
     apply((struct command){.op = COMMAND_UNDO, .undo = u});

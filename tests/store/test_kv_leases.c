@@ -57,7 +57,7 @@ static void apply(struct command c)
     struct entry *e = NULL;
 
     c.has_envelope = with_envelope;
-    c.envelope.history_room = UINT64_MAX;
+    c.envelope.history_limit = UINT64_MAX;
     e = command_at(++last, 1, &c);
     payload_size = entry_payload(e).size;
     ck_assert_int_eq(command_verify(entry_payload(e)), 0);

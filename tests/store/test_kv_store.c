@@ -535,7 +535,7 @@ START_TEST(a_command_that_does_not_decode_stops_the_store)
     struct entry *next = set_at(1, 1, "a", "1", 1);
     struct command_result result;
 
-    memset(entry_room(e), 0xee, 3);
+    memset(entry_payload_buffer(e), 0xee, 3);
     entry_finish(e);
     entry_stamp(e, (struct raft_pos){.index = 1, .term = 1});
     ck_assert_int_eq(apply_and_commit(s, &e, 1, &result), ERR_CORRUPT);

@@ -154,7 +154,7 @@ static void fill(struct kv_store *s)
                                 .key = view_of_text("k"),
                                 .value = view_of(value, sizeof value),
                                 .has_envelope = true,
-                                .envelope = {.origin.time_ms = 1, .history_room = UINT64_MAX}};
+                                .envelope = {.origin.time_ms = 1, .history_limit = UINT64_MAX}};
 
     apply(s, config_at(1, 1, 1));
     apply(s, command_at(2, 1, &(struct command){.op = COMMAND_FORMAT, .format = KV_STORE_FORMAT, .hash_key = {1, 2}}));

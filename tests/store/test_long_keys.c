@@ -29,7 +29,7 @@ static void apply(struct command c)
     struct entry *e = NULL;
 
     c.has_envelope = has_envelopes;
-    c.envelope.history_room = UINT64_MAX;
+    c.envelope.history_limit = UINT64_MAX;
     e = command_at(++last, 1, &c);
     ck_assert_int_eq(command_verify(entry_payload(e)), 0);
     ck_assert_int_eq(apply_and_commit(s, &e, 1, &result), 0);

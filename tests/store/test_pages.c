@@ -31,7 +31,7 @@ static raft_index apply(struct command c)
 {
     c.has_envelope = true;
     c.envelope = (struct envelope){.origin = {.time_ms = ++now_ms, .user = T(last % 2 == 0 ? "ann" : "bob")},
-                                   .history_room = UINT64_MAX};
+                                   .history_limit = UINT64_MAX};
     apply_entry(command_at(++last, 1, &c));
     return last;
 }

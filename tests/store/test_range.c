@@ -54,7 +54,7 @@ static void apply_entry(struct entry *e)
 static void apply(struct command c)
 {
     c.has_envelope = true;
-    c.envelope = (struct envelope){.origin.time_ms = 1, .history_room = UINT64_MAX};
+    c.envelope = (struct envelope){.origin.time_ms = 1, .history_limit = UINT64_MAX};
     apply_entry(command_at(++last, 1, &c));
 }
 

@@ -51,7 +51,7 @@ static void apply(struct command c)
     struct entry *e = NULL;
 
     c.has_envelope = c.op != COMMAND_FORMAT;
-    c.envelope.history_room = c.has_envelope ? UINT64_MAX : 0;
+    c.envelope.history_limit = c.has_envelope ? UINT64_MAX : 0;
     e = command_at(++last, 1, &c);
     ck_assert_int_eq(kv_store_apply(store, &e, 1, &result, NULL, NULL), 0);
     ck_assert_int_ne(result.outcome, COMMAND_FAILED_CONDITION);

@@ -39,7 +39,7 @@ static void apply_entry(struct entry *e)
 static raft_index apply(struct command c)
 {
     c.has_envelope = true;
-    c.envelope = (struct envelope){.origin.time_ms = 1, .history_room = history_room};
+    c.envelope = (struct envelope){.origin.time_ms = 1, .history_limit = history_room};
     apply_entry(command_at(++last, 1, &c));
     return last;
 }
@@ -176,7 +176,7 @@ START_TEST(an_undo_that_is_too_large_for_a_list_of_changes_fills_none)
                                  &(struct command){.op = COMMAND_UNDO,
                                                    .undo = u,
                                                    .has_envelope = true,
-                                                   .envelope = {.origin.time_ms = 1, .history_room = history_room}});
+                                                   .envelope = {.origin.time_ms = 1, .history_limit = history_room}});
     struct changes *changes = NULL;
 
     ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, &hash, &changes), 0);

@@ -397,7 +397,7 @@ static struct entry *entry_of(const struct row *r, struct placing where)
 {
     struct command c = {.op = COMMAND_DELETE, .key = key_in_store(r, where), .has_envelope = true};
 
-    c.envelope.history_room = UINT64_MAX;
+    c.envelope.history_limit = UINT64_MAX;
     if (!r->deletes) {
         c.op = where.ttl_ms != 0 ? COMMAND_SET_TTL : COMMAND_SET;
         c.value = value_of(r);

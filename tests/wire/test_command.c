@@ -124,7 +124,7 @@ START_TEST(unknown_operations_and_conditions_and_a_delete_with_value_are_malform
     struct command c = a_set("key", "value");
     struct command out;
     struct entry *e = command_entry(&c);
-    uint8_t *payload = entry_room(e);
+    uint8_t *payload = entry_payload_buffer(e);
 
     for (unsigned op = 0; op < 256; op++) {
         payload[0] = (uint8_t)op;
@@ -232,7 +232,7 @@ START_TEST(many_keys_are_set_by_one_command)
     ck_assert_int_eq(out.op, COMMAND_SET_MANY);
     ck_assert(!command_is_restore(&out));
     ck_assert(view_equal(out.value, c.value));
-    entry_room(e)[1] = COMMAND_IF_ABSENT; /* of which key? */
+    entry_payload_buffer(e)[1] = COMMAND_IF_ABSENT; /* of which key? */
     ck_assert_int_eq(decode_entry(e, &out), ERR_MALFORMED);
     entry_unref(e);
     bytes_clear(&records);

@@ -14,7 +14,7 @@ static struct entry *an_entry(enum raft_entry_type type, const char *payload, st
     size_t size = strlen(payload);
     struct entry *e = entry_new(type, (uint32_t)size);
 
-    memcpy(entry_room(e), payload, size);
+    memcpy(entry_payload_buffer(e), payload, size);
     entry_finish(e);
     entry_stamp(e, pos);
     return e;

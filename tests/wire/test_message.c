@@ -58,7 +58,7 @@ static struct entry *a_config(enum raft_member_role role)
     bytes_init(&b, MEMBERS_SIZE_MAX);
     members_encode(&m, &b);
     e = entry_new(RAFT_CONFIG, (uint32_t)b.size);
-    memcpy(entry_room(e), b.data, b.size);
+    memcpy(entry_payload_buffer(e), b.data, b.size);
     entry_finish(e);
     bytes_clear(&b);
     return e;
@@ -311,7 +311,7 @@ START_TEST(a_configuration_must_decode_and_have_a_voter)
     struct raft_pos bt = {12, 2};
     struct entry *broken = entry_new(RAFT_CONFIG, 1);
 
-    *entry_room(broken) = 200;
+    *entry_payload_buffer(broken) = 200;
     entry_finish(broken);
     begin();
     ck_assert_int_eq(decode_two(a_config(RAFT_VOTER), at, broken, bt), ERR_MALFORMED);
@@ -327,7 +327,7 @@ START_TEST(a_command_must_decode)
     struct command many = {.op = COMMAND_SET_MANY, .value = view_of_text("no records")};
     struct entry *broken = entry_new(RAFT_COMMAND, 3);
 
-    memset(entry_room(broken), 200, 3);
+    memset(entry_payload_buffer(broken), 200, 3);
     entry_finish(broken);
     begin();
     ck_assert_int_eq(decode_two(a_command(), (struct raft_pos){11, 2}, broken, (struct raft_pos){12, 2}),

@@ -41,7 +41,7 @@ static void write_inputs(uint64_t seed)
                                       .message = &message,
                                       .write = &write};
 
-        ck_assert(recording_has_room(&block));
+        ck_assert(recording_has_space(&block));
         recording_input(&block, (uint32_t)(verb * seed), &in);
     }
 }
@@ -130,7 +130,7 @@ START_TEST(the_largest_input_fits_into_a_new_block)
     memset(state, 0xff, sizeof state);
     recording_begin(&block, &head, state);
 
-    ck_assert(recording_has_room(&block));
+    ck_assert(recording_has_space(&block));
     recording_input(&block, 0, &in);
     ck_assert_uint_le(recording_end(&block).size, RECORDING_BLOCK_MAX);
 }

@@ -15,7 +15,7 @@ struct exchange *exchange_new(struct http_request *request)
     const size_t key_room = MIN(request->head.path.size + request->head.query.size, COMMAND_KEY_MAX);
     struct exchange *x = xcalloc(1, sizeof *x + key_room);
 
-    x->key_room = key_room;
+    x->key_capacity = key_room;
     x->request = request;
     x->head = &request->head;
     x->port = request->context;
@@ -119,7 +119,7 @@ static bool key_has_decoded(struct exchange *x, int err, const char *name)
 bool exchange_key_of_path(struct exchange *x)
 {
     size_t size = 0;
-    const int err = text_percent_decode(x->rest, x->key_bytes, x->key_room, &size);
+    const int err = text_percent_decode(x->rest, x->key_bytes, x->key_capacity, &size);
 
     if (err == 0)
         x->key = view_of(x->key_bytes, size);
@@ -135,7 +135,7 @@ static bool decode_parameter(struct exchange *x, const char *name, uint8_t *buff
         *out = NO_KEY;
         return true;
     }
-    return key_has_decoded(x, query_decode(raw, buffer, x->key_room, out), name);
+    return key_has_decoded(x, query_decode(raw, buffer, x->key_capacity, out), name);
 }
 
 bool exchange_key_parameter(struct exchange *x, const char *name, uint8_t buffer[COMMAND_KEY_MAX], struct view *out)

@@ -112,9 +112,9 @@ struct exchange {
     exchange_step *after_call;            /* the handler's step that follows the read or write */
     enum service_consistency consistency; /* the consistency of the last read */
 
-    /* Storage for the field `key`. Its size, `key_room`, suffices for any key that the path or
+    /* Storage for the field `key`. Its size, `key_capacity`, suffices for any key that the path or
      * query of this request can contain. */
-    size_t key_room;
+    size_t key_capacity;
     uint8_t key_bytes[];
 };
 

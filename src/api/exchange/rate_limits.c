@@ -46,7 +46,7 @@ static bool may_be_release(struct exchange *x)
 
     if (x->action->handle != api_kv_write || x->action->type != FAMILY_DELETE)
         return false;
-    if (text_percent_decode(x->rest, x->key_bytes, x->key_room, &size) != 0 || size == 0)
+    if (text_percent_decode(x->rest, x->key_bytes, x->key_capacity, &size) != 0 || size == 0)
         return false;
     x->key = view_of(x->key_bytes, size);
     if (exchange_has_condition(x) && !users_may_key(x->api->users, &x->user, RIGHT_READ, x->key))

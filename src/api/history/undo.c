@@ -226,10 +226,10 @@ static bool follow_plan(struct undo_request *u)
     const bool changes_keys = effect.keys[UNDO_RESTORE] > 0 || effect.keys[UNDO_DELETE] > 0;
 
     if (changes_keys && u->undo.is_dry_run) {
-        const enum service_undo_room room = service_undo_room(u->x->api->node, &u->plan);
+        const enum service_undo_space room = service_undo_space(u->x->api->node, &u->plan);
 
         u->may_fill = room == UNDO_MAY_FILL;
-        if (room == UNDO_LACKS_ROOM)
+        if (room == UNDO_LACKS_SPACE)
             result->code = SERVICE_NO_SPACE;
     } else if (changes_keys) {
         service_undo(u->x->api->node, &u->plan, &origin, result);

@@ -44,7 +44,7 @@ static bool take_value(struct exchange *x, const char *name, uint8_t *out, size_
 /* Sets x->key. */
 static bool take_key(struct exchange *x, enum right right)
 {
-    if (!take_value(x, "key", x->key_bytes, x->key_room, &x->key))
+    if (!take_value(x, "key", x->key_bytes, x->key_capacity, &x->key))
         return false;
     if (x->key.size == 0) {
         answer_invalid(x->request, "key= has 1 to %d bytes", COMMAND_KEY_MAX);

@@ -168,7 +168,7 @@ static bool resume_range(struct rpc *r, struct list *l)
         rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_COMPACTED);
         return false;
     }
-    (void)bytes_reserve(&r->answer, LIST_PART_ROOM);
+    (void)bytes_reserve(&r->answer, LIST_PART_CAPACITY);
     return true;
 }
 

@@ -317,7 +317,7 @@ bool kv_response_check_absent(struct rpc *r)
     case COMMAND_FUTURE_REVISION:
         rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_FUTURE);
         break;
-    case COMMAND_NO_ROOM: /* only an undo has this reason */
+    case COMMAND_NO_SPACE: /* only an undo has this reason */
         CHECK(false);
     }
     return false;

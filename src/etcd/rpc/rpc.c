@@ -497,7 +497,7 @@ static void end_with_input(struct rpc *r)
  * that was a request, after which there may be more to do. */
 static bool proceed(struct rpc *r)
 {
-    const bool had_room = rpc_output_has_room(r);
+    const bool had_room = rpc_output_has_space(r);
 
     rpc_send(r);
     if (r->course.when_sent != NULL) {
@@ -602,7 +602,7 @@ static bool reads_too_slowly(struct rpc *r)
 {
     struct rpc_output *output = &r->output;
     const size_t unread = output->queued.size + output->sending.size - output->sent;
-    const bool holds_up_input = has_backlog(r) && !rpc_output_has_room(r);
+    const bool holds_up_input = has_backlog(r) && !rpc_output_has_space(r);
 
     if (unread < RPC_UNREAD_BYTES && !holds_up_input && !has_contended_response(r))
         output->progress_ms = now_ms(r);

@@ -70,12 +70,12 @@ struct bytes *rpc_encoded_output(struct rpc *r)
     return &r->output.queued;
 }
 
-bool rpc_output_has_room(const struct rpc *r)
+bool rpc_output_has_space(const struct rpc *r)
 {
     return r->output.queued.size < RPC_UNSENT_MAX_BYTES;
 }
 
 bool rpc_may_send(const struct rpc *r)
 {
-    return rpc_output_has_room(r) && !rpc_memory_is_spent(r);
+    return rpc_output_has_space(r) && !rpc_memory_is_spent(r);
 }

@@ -26,7 +26,7 @@ void rpc_end_parts(struct rpc *r);
 /* ---- streams ---- */
 
 /* Returns whether the client has read enough of the output to allow another response. */
-bool rpc_output_has_room(const struct rpc *r);
+bool rpc_output_has_space(const struct rpc *r);
 /* Returns whether both the unsent output and the memory limit allow another response. If not, check
  * again in the `drained` hook or at the next tick. */
 bool rpc_may_send(const struct rpc *r);

@@ -25,9 +25,9 @@ _Static_assert(SERVICE_IDENTITY_MS < SERVICE_DEADLINE_MS, "a server that stays s
 /* ---- retry and poll intervals ---- */
 
 #define SERVICE_LEADERLESS_PAUSE_MS 10    /* poll interval while there is no leader */
-#define SERVICE_ROOM_PAUSE_US       2000u /* poll interval while there is no space */
+#define SERVICE_SPACE_PAUSE_US      2000u /* poll interval while there is no space */
 /* Polls for space while the snapshotter or applier is busy. */
-#define SERVICE_ROOM_TRIES        50
+#define SERVICE_SPACE_TRIES       50
 #define SERVICE_RECONFIG_PAUSE_MS 5   /* retry delay of a reconfiguration */
 #define SERVICE_BULK_PAUSE_MS     2   /* retry delay of a batch of a bulk write */
 #define SERVICE_RESTORE_PAUSE_MS  5   /* retry delay of a part of a restore */
@@ -37,10 +37,10 @@ _Static_assert(SERVICE_IDENTITY_MS < SERVICE_DEADLINE_MS, "a server that stays s
 
 /* Pause of a large write that waits for space, as a multiple of the time it takes to prepare an
  * attempt, and the maximum pause. */
-#define SERVICE_ROOM_REST_FACTOR 4u
-#define SERVICE_ROOM_REST_MAX_US 500000u
+#define SERVICE_SPACE_PAUSE_FACTOR 4u
+#define SERVICE_SPACE_PAUSE_MAX_US 500000u
 
-_Static_assert(SERVICE_DEADLINE_MS > SERVICE_ROOM_TRIES * SERVICE_ROOM_PAUSE_US / 1000,
+_Static_assert(SERVICE_DEADLINE_MS > SERVICE_SPACE_TRIES * SERVICE_SPACE_PAUSE_US / 1000,
                "a full member says so before the deadline");
 
 /* ---- single keys, transactions and undo ---- */
@@ -58,8 +58,8 @@ _Static_assert(SERVICE_DEADLINE_MS > SERVICE_ROOM_TRIES * SERVICE_ROOM_PAUSE_US 
 #define SERVICE_UNDO_MARGIN_BYTES (1u << 20)
 /* Timeout and poll interval of an undo that waits for space. Members measure their free space every
  * second. */
-#define SERVICE_UNDO_ROOM_MS       1500
-#define SERVICE_UNDO_ROOM_PAUSE_MS 50
+#define SERVICE_UNDO_SPACE_MS       1500
+#define SERVICE_UNDO_SPACE_PAUSE_MS 50
 
 /* ---- bulk writes, restores and backups ---- */
 

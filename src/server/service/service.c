@@ -224,7 +224,7 @@ static unsigned look_for_room(struct shared *s, struct cost cost, unsigned tries
     return 0; /* the next try sees all the space that has come, and is the last */
 }
 
-void service_look_for_room(struct node *n, struct cost cost, unsigned *tries)
+void service_poll_for_space(struct node *n, struct cost cost, unsigned *tries)
 {
     struct shared *s = service_lock_with_space(n);
 
@@ -232,16 +232,16 @@ void service_look_for_room(struct node *n, struct cost cost, unsigned *tries)
     node_unlock(n, &s);
 }
 
-bool service_await_room(struct node *n, uint64_t size)
+bool service_await_space(struct node *n, uint64_t size)
 {
     const raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
-    unsigned tries = SERVICE_ROOM_TRIES;
+    unsigned tries = SERVICE_SPACE_TRIES;
 
     while (kv_store_space(n->kv).for_set < size) {
         if (tries == 0 || clock_now_ms() >= until)
             return false;
-        nanosleep(&(struct timespec){.tv_nsec = SERVICE_ROOM_PAUSE_US * 1000L}, NULL);
-        service_look_for_room(n, (struct cost){.stored = size, .written = size}, &tries);
+        nanosleep(&(struct timespec){.tv_nsec = SERVICE_SPACE_PAUSE_US * 1000L}, NULL);
+        service_poll_for_space(n, (struct cost){.stored = size, .written = size}, &tries);
     }
     return true;
 }

@@ -112,7 +112,7 @@ static void await_first(struct service_bulk *b)
  * own entries, and then for others or for space. */
 static enum service_code propose(struct service_bulk *b, struct batch *batch, struct entry *e)
 {
-    unsigned tries = SERVICE_ROOM_TRIES;
+    unsigned tries = SERVICE_SPACE_TRIES;
 
     for (;;) {
         enum service_code code = service_propose(b->node, e, &batch->request, &b->stamp);
@@ -125,7 +125,7 @@ static enum service_code propose(struct service_bulk *b, struct batch *batch, st
         } else {
             nanosleep(&(struct timespec){.tv_nsec = SERVICE_BULK_PAUSE_MS * 1000000L}, NULL);
             if (code == SERVICE_NO_SPACE)
-                service_look_for_room(b->node, e->cost, &tries);
+                service_poll_for_space(b->node, e->cost, &tries);
         }
         if (b->code != SERVICE_OK)
             return b->code;

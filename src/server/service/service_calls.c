@@ -55,7 +55,7 @@ struct service_call {
     raft_time began;        /* deadlines count from here: the first try, or the end of the sleep */
     bool retried;           /* so the stamp of the first try is outdated */
     bool may_pause;
-    unsigned room_tries; /* for service_look_for_room */
+    unsigned room_tries; /* for service_poll_for_space */
 
     struct entry *entry;            /* CALL_WRITE: until the call has ended */
     uint64_t making_us;             /* that the last try took to make it again */
@@ -395,7 +395,7 @@ static void begin_try(struct shared *s, struct service_call *c, raft_time now)
     if (!c->retried) {
         c->began = now;
         c->may_pause = true;
-        c->room_tries = SERVICE_ROOM_TRIES;
+        c->room_tries = SERVICE_SPACE_TRIES;
     }
     if (c->kind == CALL_WRITE)
         c->code = begin_write(s, c);
@@ -443,7 +443,8 @@ static bool begin_pause(const struct node *n, struct service_call *c)
     if (lacks_leader(c->code) || c->code == SERVICE_NOT_READY)
         pause_us = LEADERLESS_PAUSE_US;
     else if (c->code == SERVICE_NO_SPACE && c->room_tries > 0)
-        pause_us = MAX(SERVICE_ROOM_PAUSE_US, MIN(SERVICE_ROOM_REST_FACTOR * c->making_us, SERVICE_ROOM_REST_MAX_US));
+        pause_us =
+            MAX(SERVICE_SPACE_PAUSE_US, MIN(SERVICE_SPACE_PAUSE_FACTOR * c->making_us, SERVICE_SPACE_PAUSE_MAX_US));
     else
         return false;
     c->phase = CALL_PAUSED;
@@ -477,7 +478,7 @@ static void try_again(struct node *n, struct service_call *c)
 
     CHECK(c->phase == CALL_PAUSED);
     if (c->code == SERVICE_NO_SPACE)
-        service_look_for_room(n, c->entry != NULL ? c->entry->cost : cost_of_renewal(c), &c->room_tries);
+        service_poll_for_space(n, c->entry != NULL ? c->entry->cost : cost_of_renewal(c), &c->room_tries);
     if (c->kind == CALL_WRITE)
         remake_entry(n, c);
     service_calls_begin(n, &c, 1, &outdated);

@@ -67,7 +67,7 @@ static void fill_progress(const struct shared *s, raft_time now, raft_time elect
     if (out->tracked && status.last > out->match)
         out->lag = status.last - out->match;
     out->active = progress.active;
-    out->is_full = out->id == s->self.id ? space_budget(s).lacks_room : progress.full;
+    out->is_full = out->id == s->self.id ? space_budget(s).lacks_space : progress.full;
     out->is_quarantined = p != NULL ? integrity_needs_snapshot(s, p) : s->integrity.quarantined;
     out->needs_snapshot = snapshot_is_needed(s, now, out->id);
     out->last_contact_ms = ms_since(progress.heard, now);

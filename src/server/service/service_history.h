@@ -95,14 +95,14 @@ void service_undo_plan(struct node *n, const struct service_undo *undo, undo_vis
                        struct service_undo_plan *out, struct service_result *r);
 void service_undo_plan_clear(struct service_undo_plan *plan);
 
-enum service_undo_room {
+enum service_undo_space {
     UNDO_FITS,
     /* The undo fits if pages are filled; if they stay half empty, it fills the store. */
     UNDO_MAY_FILL,
-    UNDO_LACKS_ROOM
+    UNDO_LACKS_SPACE
 };
 /* Returns whether the planned undo fits into the store, for a dry run. */
-enum service_undo_room service_undo_room(struct node *n, const struct service_undo_plan *plan);
+enum service_undo_space service_undo_space(struct node *n, const struct service_undo_plan *plan);
 /* Executes a plan. With OK, r->applied has the numbers of keys. CONDITION_FAILED means that the
  * plan is outdated and nothing was changed; a new plan shows the reason. */
 void service_undo(struct node *n, const struct service_undo_plan *plan, const struct origin *origin,

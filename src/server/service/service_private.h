@@ -36,14 +36,14 @@ bool service_try_again(struct node *n, enum service_code code, raft_time until);
 struct entry *service_make_entry(struct node *n, const struct command *c);
 /* Takes the mutex like node_lock, and updates the measurement of free space (state/space.h). */
 struct shared *service_lock_with_space(struct node *n);
-/* Updates *tries for a write that found no space. The write starts with SERVICE_ROOM_TRIES, and
+/* Updates *tries for a write that found no space. The write starts with SERVICE_SPACE_TRIES, and
  * tries again after a short pause as long as *tries is not 0. It thus keeps trying while the log or
  * the history is being trimmed for lack of space, until the snapshotter has checked the disk, and
  * once after that. The history is trimmed to make space for the write. */
-void service_look_for_room(struct node *n, struct cost cost, unsigned *tries);
-/* Waits until the store has space for `size` bytes, by polling with service_look_for_room. Returns
+void service_poll_for_space(struct node *n, struct cost cost, unsigned *tries);
+/* Waits until the store has space for `size` bytes, by polling with service_poll_for_space. Returns
  * false if the space does not become available. */
-bool service_await_room(struct node *n, uint64_t size);
+bool service_await_space(struct node *n, uint64_t size);
 /* Returns the code for an error of a read from the store. A corrupt record quarantines the store.
  * `key` is the key that was read, if it is known. */
 enum service_code service_of_store(struct node *n, int err, struct view key, struct service_result *r);

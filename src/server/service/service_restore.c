@@ -171,7 +171,7 @@ static bool store_takes(struct upload *u, const struct dump_header *h, struct se
     u->bump = bump_for(h, &r->stamp);
     r->code = u->bump != 0 ? await_bumps(u->node) : SERVICE_OK;
     /* All records must fit beside the present store, in pages that they do not fill. */
-    if (r->code == SERVICE_OK && !service_await_room(u->node, bytes_in_store(u) * 3 / 2))
+    if (r->code == SERVICE_OK && !service_await_space(u->node, bytes_in_store(u) * 3 / 2))
         r->code = SERVICE_NO_SPACE;
     return r->code == SERVICE_OK;
 }
@@ -182,12 +182,12 @@ static enum service_code propose_and_await(struct node *n, struct entry *e, stru
 {
     const raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
     enum service_code code = service_propose(n, e, q, stamp);
-    unsigned tries = SERVICE_ROOM_TRIES;
+    unsigned tries = SERVICE_SPACE_TRIES;
 
     while ((code == SERVICE_BUSY || (code == SERVICE_NO_SPACE && tries > 0)) && clock_now_ms() < until) {
         nanosleep(&(struct timespec){.tv_nsec = SERVICE_RESTORE_PAUSE_MS * 1000000L}, NULL);
         if (code == SERVICE_NO_SPACE)
-            service_look_for_room(n, e->cost, &tries);
+            service_poll_for_space(n, e->cost, &tries);
         code = service_propose(n, e, q, stamp);
     }
     if (code != SERVICE_OK) {

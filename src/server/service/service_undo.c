@@ -55,13 +55,13 @@ static bool history_gives_way(struct node *n)
 
 static void pause_for_room(void)
 {
-    nanosleep(&(struct timespec){.tv_nsec = SERVICE_UNDO_ROOM_PAUSE_MS * 1000000L}, NULL);
+    nanosleep(&(struct timespec){.tv_nsec = SERVICE_UNDO_SPACE_PAUSE_MS * 1000000L}, NULL);
 }
 
 /* A dry run must not promise an undo whose rows the retainer is about to drop. */
 static void await_compact_revision(struct node *n)
 {
-    const raft_time until = clock_now_ms() + SERVICE_UNDO_ROOM_MS;
+    const raft_time until = clock_now_ms() + SERVICE_UNDO_SPACE_MS;
 
     while (history_gives_way(n) && clock_now_ms() < until)
         pause_for_room();
@@ -182,12 +182,12 @@ static struct cost cost_of(const struct service_undo_plan *plan, uint64_t growth
 
 /* The store has held these records before, so -max-db-size need only have room for them in full
  * pages. The disk must have it in any case. */
-static enum service_undo_room look_for_room(struct node *n, const struct service_undo_plan *plan, uint64_t *bound)
+static enum service_undo_space look_for_room(struct node *n, const struct service_undo_plan *plan, uint64_t *bound)
 {
     const struct undo_plan *effect = &plan->effect;
     const uint64_t with_margin = effect->bytes + SERVICE_UNDO_MARGIN_BYTES;
     struct shared *s = service_lock_with_space(n);
-    enum service_undo_room room = UNDO_LACKS_ROOM;
+    enum service_undo_space room = UNDO_LACKS_SPACE;
 
     if (space_allows(s, cost_of(plan, effect->least_bytes)))
         room = space_has(s, cost_of(plan, effect->bytes)) ? UNDO_FITS : UNDO_MAY_FILL;
@@ -198,19 +198,19 @@ static enum service_undo_room look_for_room(struct node *n, const struct service
 
 /* The members may not have noticed yet what a deletion has freed. Unlike other writes an undo does
  * not have the history give way, since it needs that. */
-static enum service_undo_room await_room(struct node *n, const struct service_undo_plan *plan, uint64_t *bound)
+static enum service_undo_space await_room(struct node *n, const struct service_undo_plan *plan, uint64_t *bound)
 {
-    const raft_time until = clock_now_ms() + SERVICE_UNDO_ROOM_MS;
-    enum service_undo_room room = look_for_room(n, plan, bound);
+    const raft_time until = clock_now_ms() + SERVICE_UNDO_SPACE_MS;
+    enum service_undo_space room = look_for_room(n, plan, bound);
 
-    while (room == UNDO_LACKS_ROOM && clock_now_ms() < until) {
+    while (room == UNDO_LACKS_SPACE && clock_now_ms() < until) {
         pause_for_room();
         room = look_for_room(n, plan, bound);
     }
     return room;
 }
 
-enum service_undo_room service_undo_room(struct node *n, const struct service_undo_plan *plan)
+enum service_undo_space service_undo_space(struct node *n, const struct service_undo_plan *plan)
 {
     uint64_t bound = 0;
 
@@ -245,7 +245,7 @@ void service_undo(struct node *n, const struct service_undo_plan *plan, const st
 {
     struct command c = {.op = COMMAND_UNDO, .undo = plan->command, .envelope.origin = *origin};
 
-    if (await_room(n, plan, &c.undo.bytes_max) != UNDO_LACKS_ROOM)
+    if (await_room(n, plan, &c.undo.bytes_max) != UNDO_LACKS_SPACE)
         propose_and_await(n, &c, cost_of(plan, plan->effect.least_bytes), r);
     else
         r->code = SERVICE_NO_SPACE;

@@ -6,6 +6,6 @@ struct entry *envelopes_entry(const struct envelopes *e, const struct command *c
 
     command.has_envelope = true;
     command.envelope.origin.time_ms = e->wall_ms(e->clock);
-    command.envelope.history_room = UINT64_MAX; /* until shared_propose amends it */
+    command.envelope.history_limit = UINT64_MAX; /* until shared_propose amends it */
     return command_entry(&command);
 }

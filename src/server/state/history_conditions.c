@@ -68,7 +68,8 @@ static void add_wait(const struct shared *s, raft_time now, const struct member 
 {
     const raft_time left_ms = retention_wait_left(s, now, m->id);
 
-    if (left_ms == 0 || retention_room(s, 0) == 0 || s->store.metadata.kept.bytes > retention_capacity(s).bytes)
+    if (left_ms == 0 || retention_history_capacity(s, 0) == 0 ||
+        s->store.metadata.kept.bytes > retention_capacity(s).bytes)
         return;
     conditions_raise(
         out, CONDITION_MEMBER_SHORT_OF_SPACE,

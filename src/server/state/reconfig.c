@@ -456,7 +456,7 @@ static bool is_full(const struct shared *s, raft_time now, raft_id id)
     struct raft_progress progress;
 
     if (id == s->self.id)
-        return space_budget(s).lacks_room;
+        return space_budget(s).lacks_space;
     return raft_progress(s->raft, now, id, &progress) && progress.full;
 }
 

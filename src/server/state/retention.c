@@ -241,7 +241,7 @@ bool retention_waits_for_space(const struct shared *s, raft_time now)
     const struct peer *leader = peer_of_leader(s);
     const struct space_budget b = space_budget(s);
 
-    if (!b.lacks_room || b.is_at_limit || leader == NULL)
+    if (!b.lacks_space || b.is_at_limit || leader == NULL)
         return false;
     return now < leader->space.counts_until && leader->space.theirs.growth > 0;
 }
@@ -329,7 +329,7 @@ raft_time retention_wait_left(const struct shared *s, raft_time now, raft_id id)
 
 /* The bound is on the size of the history after the entry, so all entries in flight share one
  * growth. The leader answers for the entry, so it counts unless it alone is short. */
-uint64_t retention_room(const struct shared *s, uint64_t cost)
+uint64_t retention_history_capacity(const struct shared *s, uint64_t cost)
 {
     const struct retention *r = &s->retention;
     const uint64_t reported =

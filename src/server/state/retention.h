@@ -174,7 +174,7 @@ bool retention_is_short_alone(const struct shared *s);
 raft_time retention_wait_left(const struct shared *s, raft_time now, raft_id id);
 /* Returns envelope.history_room for the next entry: the largest size that the history may have
  * after that entry. `cost` is the entry's cost_per_file. */
-uint64_t retention_room(const struct shared *s, uint64_t cost);
+uint64_t retention_history_capacity(const struct shared *s, uint64_t cost);
 /* Records that the history is about to be trimmed for lack of space. retention_frees_space then
  * returns true for RETENTION_FREEING_MS. */
 void retention_begin_freeing(struct shared *s, raft_time now);

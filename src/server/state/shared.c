@@ -49,7 +49,7 @@ raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, cons
     struct raft_status status = raft_status(s->raft);
     raft_index index = 0;
 
-    if (!tail_has_room(&s->tail, status.durable, e->size))
+    if (!tail_has_space(&s->tail, status.durable, e->size))
         return 0;
     if (type != RAFT_NOOP && revision_bump_is_pending(s) && !BROKEN(WRITE_AFTER_BUMP))
         return 0;
@@ -59,7 +59,7 @@ raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, cons
     if (index == 0)
         return 0;
     retention_begin_term(s, now);
-    command_amend(e, (struct amendment){.history_room = retention_room(s, cost_per_file(e->cost)),
+    command_amend(e, (struct amendment){.history_limit = retention_history_capacity(s, cost_per_file(e->cost)),
                                         .elapsed_ms = elapsed_log(s, now, e),
                                         .time_ms = clocks_time(&s->clocks, now, command_time_of(e))});
     entry_stamp(e, (struct raft_pos){index, status.term});

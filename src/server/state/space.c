@@ -44,7 +44,7 @@ static void budget_member(const struct space *space, struct space_budget *b)
 
     b->is_full = space->was_full;
     b->is_exhausted = space->retry_write_at != 0 || space->retry_apply_at != 0;
-    b->lacks_room = b->is_full || b->is_exhausted;
+    b->lacks_space = b->is_full || b->is_exhausted;
     b->lacks_ballast = space->measured.lacks_ballast;
     b->is_at_limit = space->measured.for_set < space->measured.on_disk;
     /* Near the limit the state must not change with each page that is freed. */
@@ -62,7 +62,7 @@ static void budget_log(const struct shared *s, struct space_budget *b)
     b->log_is_short = b->for_log < s->log.max_bytes;
     b->log_burst = MAX(s->space.log_share / SPACE_BURST_PART, SPACE_BURST_MIN_BYTES);
     b->entry_bytes = s->log.entries == 0 ? 0 : s->log.bytes / s->log.entries;
-    b->log_deletes_at_once = b->lacks_room || b->log_is_short || exceeds_option;
+    b->log_deletes_at_once = b->lacks_space || b->log_is_short || exceeds_option;
     b->log_returns_pages = s->space.measured.disk_left < SPACE_DISK_LOW_BYTES;
 }
 
@@ -234,7 +234,7 @@ void space_record_freed(struct shared *s)
 
 void space_changed(struct shared *s)
 {
-    raft_set_full(s->raft, space_budget(s).lacks_room);
+    raft_set_full(s->raft, space_budget(s).lacks_space);
 }
 
 void space_promise(struct shared *s, raft_index index, struct cost cost)

@@ -35,8 +35,8 @@
  *     may take at most half of what remains, so that a smaller delete still fits (disk_lacks).
  *     Once the ballast is spent and the reserve is in use, no write is admitted (budget_writes).
  * S6  The history has a separate bound, which is not part of the cost. shared_propose records that
- *     bound in the entry (retention_room). If a change would exceed the bound, every member drops
- *     its history instead of failing (store/kv/kv_applying.c).
+ *     bound in the entry (retention_history_capacity). If a change would exceed the bound, every
+ *     member drops its history instead of failing (store/kv/kv_applying.c).
  * S7  The log is limited to a share of the disk (space_record_check, budget_log). If that share is
  *     less than -log-max-size and the log exceeds the budget by half, no put is admitted until the
  *     log has been compacted (budget_writes). A member with a quarantined store is exempt.
@@ -127,7 +127,7 @@ struct space_budget {
     /* The state of the member. */
     bool is_full;        /* the last disk check found little space; small writes may still fit */
     bool is_exhausted;   /* a log or store write has failed for lack of space, and is retried */
-    bool lacks_room;     /* is_full or is_exhausted; the Raft core treats the member as full */
+    bool lacks_space;    /* is_full or is_exhausted; the Raft core treats the member as full */
     bool lacks_ballast;  /* less than the reserve is free, and the ballast is spent */
     bool is_at_limit;    /* the quota leaves less space than the disk does */
     uint64_t full_below; /* the next disk check sets is_full if less than this is left for puts */

@@ -40,7 +40,7 @@ void tail_clear(struct tail *t)
     t->ring = NULL;
 }
 
-bool tail_has_room(const struct tail *t, raft_index durable, uint32_t size)
+bool tail_has_space(const struct tail *t, raft_index durable, uint32_t size)
 {
     raft_index unfinished = t->last > durable ? t->last - durable : 0;
 

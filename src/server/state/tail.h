@@ -19,7 +19,7 @@ void tail_init(struct tail *t, raft_index last);
 void tail_clear(struct tail *t);
 
 /* Returns whether another entry of `size` bytes fits, given the durable index. */
-bool tail_has_room(const struct tail *t, raft_index durable, uint32_t size);
+bool tail_has_space(const struct tail *t, raft_index durable, uint32_t size);
 /* Returns the total size of the entries held, from the entry `from` onwards. */
 uint64_t tail_bytes_from(const struct tail *t, raft_index from);
 /* Stores `e` at `index`, and consumes the reference to it. `index` is usually last + 1. After a

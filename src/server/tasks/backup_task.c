@@ -157,7 +157,7 @@ static bool make_room(struct backup_task_job *j, const struct backup_order *orde
 
     if (j->began < j->may_make_room_at)
         return false;
-    removed = backup_directory_make_room(&j->directory, order, &j->retention, &j->own);
+    removed = backup_directory_free_space(&j->directory, order, &j->retention, &j->own);
     if (removed == 0)
         return false;
     j->may_make_room_at = j->began + j->c.options->backup_every_ms;

@@ -181,7 +181,7 @@ static void record_input(void *context, const struct raft *r, const struct raft_
 
     if (c->report.data != NULL)
         report(c, r, in);
-    if (c->current != NULL && !recording_has_room(c->current))
+    if (c->current != NULL && !recording_has_space(c->current))
         switch_block(c);
     if (c->current != NULL)
         recording_input(c->current, raft_digest(r), in);

@@ -59,14 +59,14 @@ static int append_row(struct kv_applying *a, const struct key_change *change, co
                               .old.revision = old->revision,
                               .origin = a->origin};
 
-    if (a->metadata->kept.bytes + history_row_bytes(&row, old) > a->history_room && !BROKEN(ROOM_IGNORED)) {
+    if (a->metadata->kept.bytes + history_row_bytes(&row, old) > a->history_limit && !BROKEN(ROOM_IGNORED)) {
         metadata_restart(a->metadata, a->index, a->origin.time_ms);
         return 0;
     }
     a->metadata->changed_ms = a->origin.time_ms;
     history_count_row(a->metadata, &row, old);
     /* S6 in server/state/space.h. */
-    CHECK(a->metadata->kept.bytes <= a->history_room || BROKEN(ROOM_IGNORED));
+    CHECK(a->metadata->kept.bytes <= a->history_limit || BROKEN(ROOM_IGNORED));
     return rows->append(rows->context, &row, old);
 }
 

@@ -28,7 +28,7 @@ struct kv_applying {
     struct changes *changes;
     uint64_t changed_keys; /* keys that this entry has changed so far, excluding leases */
     struct origin origin;
-    uint64_t history_room; /* as in struct envelope */
+    uint64_t history_limit; /* as in struct envelope */
 };
 
 /* Sets the outcome to COMMAND_ABSENT, with the reason `what`. This is not an error, so it returns

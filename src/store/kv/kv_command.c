@@ -139,7 +139,7 @@ int kv_command_apply(const struct kv_tables *tables, const struct entry *e, cons
         .deletion = c->op == COMMAND_EXPIRE ? KEY_EXPIRED : KEY_DELETED,
         .changes = changes,
         .origin = c->envelope.origin,
-        .history_room = c->has_envelope ? c->envelope.history_room : UINT64_MAX,
+        .history_limit = c->has_envelope ? c->envelope.history_limit : UINT64_MAX,
     };
     int err = 0;
 

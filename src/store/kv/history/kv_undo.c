@@ -490,7 +490,7 @@ int kv_undo_apply(struct kv_applying *a, const struct undo *undo)
         return 0;
     }
     if (first.plan.bytes > undo->bytes_max && !BROKEN(UNDO_UNBOUNDED))
-        return kv_applying_lacks(a, COMMAND_NO_ROOM);
+        return kv_applying_lacks(a, COMMAND_NO_SPACE);
     /* The list of changes would be filled in vain. Its last value may pass the limit. */
     if (first.sizes.values > (uint64_t)CHANGES_BYTES_MAX + OPTIONS_VALUE_SIZE_MAX)
         a->changes->unlisted = a->index;
