@@ -110,10 +110,10 @@ void activity_count(struct activity *a, uint64_t now_us, const struct counted_re
         advance(a, now_us);
     count(a, BY_CLIENT, request->client, load);
     if (request->user.size > 0) {
-        load_add(&a->with_user.present, load);
+        load_add(&a->with_user.current, load);
         count(a, BY_USER, request->user, load);
     } else {
-        load_add(&a->without_user.present, load);
+        load_add(&a->without_user.current, load);
     }
     if (request->key.size > 0)
         count_prefixes(a, request->key, load);

@@ -158,7 +158,7 @@ static void hand_over(struct feed *f, const struct catch_up_batch *e, const stru
     /* A watch with an open revision learns from the list where that ends. */
     const bool needs_list = history_place_compare(reader->first_change, e->end) < 0 || w->open != 0;
 
-    w->prefers_store = !e->is_at_present;
+    w->prefers_store = !e->is_at_end;
     if (needs_list) {
         feed_hold(f, w, e->list, NULL, e->end);
         w->held_from = reader->from;
@@ -168,7 +168,7 @@ static void hand_over(struct feed *f, const struct catch_up_batch *e, const stru
         return;
     }
     watch_move_to(w, e->end);
-    if (e->is_at_present || watch_has_had_all(w)) {
+    if (e->is_at_end || watch_has_had_all(w)) {
         wake(f, w);
         return;
     }

@@ -8,9 +8,9 @@
 void load_slices_advance(struct load_slices *s)
 {
     memmove(&s->past[1], &s->past[0], (TALLY_SLICES - 1) * sizeof s->past[0]);
-    s->past[0] = s->present;
+    s->past[0] = s->current;
     s->past_count = MIN(s->past_count + 1, TALLY_SLICES);
-    s->present = (struct load){.requests = 0};
+    s->current = (struct load){.requests = 0};
 }
 
 static uint64_t share_of(uint64_t count, double share)
@@ -21,7 +21,7 @@ static uint64_t share_of(uint64_t count, double share)
 struct load load_slices_sum(const struct load_slices *s, double oldest_share)
 {
     const struct load *oldest = &s->past[TALLY_SLICES - 1];
-    struct load sum = s->present;
+    struct load sum = s->current;
 
     for (unsigned i = 0; i < MIN(s->past_count, TALLY_SLICES - 1); i++)
         load_add(&sum, &s->past[i]);
@@ -51,7 +51,7 @@ void tally_admit(struct tally_bucket *bucket, uint64_t hash, struct view name, c
     bucket->weights[lightest] += load_weight(load);
 
     struct tally_row *row = &bucket->rows[lightest];
-    row->slices.present = *load;
+    row->slices.current = *load;
     row->slices.past_count = 0;
     row->name_size = MIN(name.size, TALLY_NAME_BYTES);
     if (name.size > 0)

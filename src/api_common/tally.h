@@ -43,7 +43,7 @@ static inline uint64_t load_weight(const struct load *l)
 
 /* The load in each time slice. A zeroed struct is empty. */
 struct load_slices {
-    struct load present;
+    struct load current;
     /* The number of valid items in `past`; the others count as zero. */
     unsigned past_count;
     struct load past[TALLY_SLICES]; /* the newest first */
@@ -84,7 +84,7 @@ static inline void tally_count(struct tally *t, uint64_t hash, struct view name,
     for (unsigned way = 0; way < TALLY_WAYS; way++) {
         if (bucket->hashes[way] == hash) {
             bucket->weights[way] += load_weight(load);
-            load_add(&bucket->rows[way].slices.present, load);
+            load_add(&bucket->rows[way].slices.current, load);
             return;
         }
     }

@@ -50,7 +50,7 @@ struct catch_up_batch {
     struct changes *list; /* the changes, with complete values; NULL: nothing was read */
     /* The list has every change that the readers need before this position. */
     struct history_place end;
-    bool is_at_present; /* the store has no row at or after `end` */
+    bool is_at_end; /* the store has no row at or after `end` */
 };
 
 #endif

@@ -8,17 +8,17 @@
 
 struct fake_history fake_history;
 
-void fake_history_note_moment(struct service_moment at, struct service_result *r)
+void fake_history_note_moment(struct service_as_of at, struct service_result *r)
 {
     fake_history.at = at;
-    r->at = at.kind == MOMENT_TIME ? FAKE_REVISION_OF_TIME : at.revision;
+    r->at = at.kind == AS_OF_TIME ? FAKE_REVISION_OF_TIME : at.revision;
     r->metadata = fake_history.metadata;
 }
 
-void service_get_at(struct node *n, struct view key, struct service_moment at, enum service_consistency c,
+void service_get_at(struct node *n, struct view key, struct service_as_of at, enum service_consistency c,
                     struct bytes *value, struct service_result *r)
 {
-    CHECK(at.kind != MOMENT_PRESENT);
+    CHECK(at.kind != AS_OF_CURRENT);
     service_get(n, key, c, SERVICE_DEADLINE_MS, value, r);
     fake_history_note_moment(at, r);
 }

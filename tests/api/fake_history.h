@@ -25,7 +25,7 @@ struct fake_history {
     bool is_full;
 
     /* The last request of each kind, without the bytes of its views. */
-    struct service_moment at;
+    struct service_as_of at;
     struct service_changes_query query;
     struct service_undo undo;
     unsigned plans, undos;
@@ -33,6 +33,6 @@ struct fake_history {
 extern struct fake_history fake_history;
 
 /* For a read of keys as they were. */
-void fake_history_note_moment(struct service_moment at, struct service_result *r);
+void fake_history_note_moment(struct service_as_of at, struct service_result *r);
 
 #endif

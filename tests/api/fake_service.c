@@ -486,7 +486,7 @@ struct service_range *service_range_open(struct node *n, enum service_consistenc
         range->end = view_equal(query->keys.end, TXN_END_OF_KEYS) ? n->count : position_of(n, query->keys.end);
     }
     pthread_mutex_unlock(&n->lock);
-    if (query->at.kind != MOMENT_PRESENT)
+    if (query->at.kind != AS_OF_CURRENT)
         fake_history_note_moment(query->at, r);
     return range;
 }

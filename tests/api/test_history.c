@@ -52,7 +52,7 @@ START_TEST(an_answer_for_a_revision_names_it)
     for (size_t i = 0; i < COUNT(paths); i++) {
         ck_assert_str_eq(field(ask("GET", paths[i], 200), "Raftd-At"), "42");
         ck_assert_str_eq(field(ask("HEAD", paths[i], 200), "Raftd-At"), "42");
-        ck_assert_int_eq(fake_history.at.kind, MOMENT_REVISION);
+        ck_assert_int_eq(fake_history.at.kind, AS_OF_REVISION);
     }
     ck_assert_int_eq(w->fake->consistency, SERVICE_STALE);
     ck_assert_str_eq(field(ask("GET", "/db/none?at=0", 404), "Raftd-At"), "0");
@@ -77,7 +77,7 @@ START_TEST(a_time_survives_the_ways_into_a_query)
         snprintf(path, sizeof path, "/db/k?at=%s", times[i]);
         fake_history.at.time_ms = 0;
         ck_assert_str_eq(field(ask("GET", path, 200), "Raftd-At"), "77");
-        ck_assert_int_eq(fake_history.at.kind, MOMENT_TIME);
+        ck_assert_int_eq(fake_history.at.kind, AS_OF_TIME);
         ck_assert_uint_eq(fake_history.at.time_ms, MOMENT_MS);
     }
     end_world(w);

@@ -115,7 +115,7 @@ static void check_parameters(const char *query)
 static void check_query(struct view query)
 {
     uint64_t limit = 0, ms = 0;
-    struct service_moment moment;
+    struct service_as_of moment;
     struct service_page page = {.revision = 1};
     bool stale;
 
@@ -126,7 +126,7 @@ static void check_query(struct view query)
         CHECK(limit == 0);
     (void)query_time(query, 600000, &ms);
     CHECK(ms <= 600000);
-    (void)query_moment(query, &moment, NULL);
+    (void)query_as_of(query, &moment, NULL);
     (void)query_page(query, &page);
     CHECK(page.revision > 0);
 }

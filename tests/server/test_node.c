@@ -145,7 +145,7 @@ START_TEST(an_undo_stays_within_what_was_checked)
 {
     static char long_value[1200000];
     struct server *s = &servers[0];
-    struct service_undo undo = {.scope = UNDO_PREFIX, .prefix = view_of_text("p/"), .to.kind = MOMENT_REVISION};
+    struct service_undo undo = {.scope = UNDO_PREFIX, .prefix = view_of_text("p/"), .to.kind = AS_OF_REVISION};
     struct service_undo_plan plan;
 
     begin_test();

@@ -160,14 +160,14 @@ void api_backup_get(struct exchange *x)
 
 /* ---- scheduled backups ---- */
 
-static bool is_before(const struct backup_name *name, struct service_moment moment)
+static bool is_before(const struct backup_name *name, struct service_as_of moment)
 {
     switch (moment.kind) {
-    case MOMENT_REVISION:
+    case AS_OF_REVISION:
         return name->revision < moment.revision;
-    case MOMENT_TIME:
+    case AS_OF_TIME:
         return name->time_ms <= moment.time_ms;
-    case MOMENT_PRESENT:
+    case AS_OF_CURRENT:
         break;
     }
     return true;
@@ -198,10 +198,10 @@ void api_backup_list(struct exchange *x)
 {
     struct service_result *result = &x->scratch->result;
     struct service_scheduled found;
-    struct service_moment before;
+    struct service_as_of before;
     bool is_complete = true;
 
-    if (!past_take_moment(x, "before", &before))
+    if (!past_take_as_of(x, "before", &before))
         return;
     service_scheduled_list(x->api->node, &found, result);
     if (!result_is_ok(x, OPERATION_READ))

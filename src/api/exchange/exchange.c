@@ -35,7 +35,7 @@ struct origin exchange_origin(const struct exchange *x)
 void exchange_reset(struct exchange *x)
 {
     x->key = NO_KEY;
-    x->at = (struct service_moment){.kind = MOMENT_PRESENT};
+    x->at = (struct service_as_of){.kind = AS_OF_CURRENT};
     bytes_reset(&x->txn_key);
     bytes_reset(&x->txn_conditions);
 }

@@ -90,7 +90,7 @@ struct exchange {
 
     /* Handlers keep the fields of this group between their steps. */
     /* The revision or time as of which keys are read (kv.c, listing.c). */
-    struct service_moment at;
+    struct service_as_of at;
     /* The number of attempts at a conditional write that have found another revision (kv.c). */
     unsigned write_tries;
     /* The index up to which the client of a watch already has all changes (watch.c). */

@@ -15,14 +15,14 @@ static void read_in_worker(struct exchange *x)
 {
     if (!access_may_key(x, RIGHT_READ, x->key))
         return;
-    if (x->at.kind == MOMENT_PRESENT) {
+    if (x->at.kind == AS_OF_CURRENT) {
         service_get(x->api->node, x->key, x->consistency, SERVICE_DEADLINE_MS, &x->scratch->value, &x->scratch->result);
     } else {
         service_get_at(x->api->node, x->key, x->at, x->consistency, &x->scratch->value, &x->scratch->result);
     }
     if (!access_still_holds(x))
         return;
-    if (x->at.kind != MOMENT_PRESENT)
+    if (x->at.kind != AS_OF_CURRENT)
         past_add_header(x);
     x->after_call(x);
 }
@@ -111,7 +111,7 @@ void exchange_get(struct exchange *x, enum service_consistency consistency, exch
 {
     x->consistency = consistency;
     x->after_call = next;
-    if (x->at.kind != MOMENT_PRESENT || http_request_is_in_worker(x->request) || calls_store_is_cold(&x->api->calls)) {
+    if (x->at.kind != AS_OF_CURRENT || http_request_is_in_worker(x->request) || calls_store_is_cold(&x->api->calls)) {
         exchange_in_worker(x, read_in_worker);
         return;
     }

@@ -138,7 +138,7 @@ int query_time(struct view value, uint64_t max_ms, uint64_t *ms)
     return text_seconds_to_ms(text, max_ms, ms);
 }
 
-int query_moment(struct view value, struct service_moment *out, struct why *why)
+int query_as_of(struct view value, struct service_as_of *out, struct why *why)
 {
     uint8_t bytes[QUERY_TIME_MAX_BYTES];
     struct view text;
@@ -147,14 +147,14 @@ int query_moment(struct view value, struct service_moment *out, struct why *why)
     if (query_decode(value, bytes, sizeof bytes, &text) != 0)
         return why_set(why, ERR_INVALID, "the value is too long, or has a %% without two hexadecimal digits");
     if (parse_digits(text, INT64_MAX, &number) == 0) {
-        *out = (struct service_moment){.kind = MOMENT_REVISION, .revision = number};
+        *out = (struct service_as_of){.kind = AS_OF_REVISION, .revision = number};
         return 0;
     }
     if (view_starts_with(text, view_of_text("\"")))
         return why_set(why, ERR_INVALID, "leave out the quotes");
     if (timestamp_parse(text, &number, why) != 0)
         return ERR_INVALID;
-    *out = (struct service_moment){.kind = MOMENT_TIME, .time_ms = number};
+    *out = (struct service_as_of){.kind = AS_OF_TIME, .time_ms = number};
     return 0;
 }
 

@@ -31,7 +31,7 @@ int query_decode(struct view raw, uint8_t *out, size_t size, struct view *value)
 int query_time(struct view value, uint64_t max_ms, uint64_t *ms);
 /* Parses a decimal revision or a timestamp (base/timestamp.h). Fails with ERR_INVALID, and then
  * sets *why to the cause. */
-int query_moment(struct view value, struct service_moment *out, struct why *why);
+int query_as_of(struct view value, struct service_as_of *out, struct why *why);
 /* Parses the start of a page of history: REVISION, for the changes before that revision, or
  * REVISION.PASSED (struct service_page). Fails with ERR_INVALID. */
 int query_page(struct view value, struct service_page *out);

@@ -207,11 +207,11 @@ static bool take_form(struct exchange *x, struct history_answer *h)
     return true;
 }
 
-static bool is_backwards(struct service_moment since, struct service_moment until)
+static bool is_backwards(struct service_as_of since, struct service_as_of until)
 {
     if (since.kind != until.kind)
         return false;
-    return since.kind == MOMENT_TIME ? since.time_ms > until.time_ms : since.revision > until.revision;
+    return since.kind == AS_OF_TIME ? since.time_ms > until.time_ms : since.revision > until.revision;
 }
 
 static bool take_search(struct exchange *x, struct history_answer *h)
@@ -219,7 +219,7 @@ static bool take_search(struct exchange *x, struct history_answer *h)
     struct service_changes_query *q = &h->query;
     const struct history_choice *rows = &h->choice.rows;
 
-    if (!past_take_moment(x, "since", &q->since) || !past_take_moment(x, "until", &q->until))
+    if (!past_take_as_of(x, "since", &q->since) || !past_take_as_of(x, "until", &q->until))
         return false;
     if (is_backwards(q->since, q->until)) {
         answer_invalid(x->request, "since is later than until: since must be the start of the range");
@@ -227,7 +227,7 @@ static bool take_search(struct exchange *x, struct history_answer *h)
     }
     if (!filter_query_take_user(x, "user", &h->choice) || !filter_query_take_kinds(x, &h->choice))
         return false;
-    q->is_search = q->since.kind != MOMENT_PRESENT || q->until.kind != MOMENT_PRESENT;
+    q->is_search = q->since.kind != AS_OF_CURRENT || q->until.kind != AS_OF_CURRENT;
     if (rows->user.size > 0 || rows->kinds != 0)
         q->is_search = true;
     return true;

@@ -4,16 +4,16 @@
 #include "base/text.h"
 #include "front/reply.h"
 
-bool past_take_moment(struct exchange *x, const char *name, struct service_moment *out)
+bool past_take_as_of(struct exchange *x, const char *name, struct service_as_of *out)
 {
     struct view value;
     struct why why;
 
     if (!text_query(x->head->query, name, &value)) {
-        *out = (struct service_moment){.kind = MOMENT_PRESENT};
+        *out = (struct service_as_of){.kind = AS_OF_CURRENT};
         return true;
     }
-    if (query_moment(value, out, &why) == 0)
+    if (query_as_of(value, out, &why) == 0)
         return true;
     answer_invalid(x->request, "%s takes a revision or a time: %s", name, why.text);
     return false;

@@ -11,8 +11,8 @@
 #include "server/service/service_history.h"
 
 /* Parses the parameter `name` as a revision or an RFC 3339 time. If the parameter is absent, the
- * result is MOMENT_PRESENT. */
-bool past_take_moment(struct exchange *x, const char *name, struct service_moment *out);
+ * result is AS_OF_CURRENT. */
+bool past_take_as_of(struct exchange *x, const char *name, struct service_as_of *out);
 /* Parses the parameter `name` as a revision of at least 1. Leaves *out unchanged if the parameter
  * is absent. */
 bool past_take_revision(struct exchange *x, const char *name, uint64_t *out);

@@ -276,9 +276,9 @@ static bool take_prefixes(struct exchange *x, struct filter_query *choice, struc
     if (!filter_query_take_prefixes(x, choice) || !exchange_flag(x, "all", &all) ||
         !filter_query_take_user(x, "by", choice))
         return false;
-    if (!past_take_moment(x, "to", &undo->to) || !past_take_revision(x, "seen", &undo->seen))
+    if (!past_take_as_of(x, "to", &undo->to) || !past_take_revision(x, "seen", &undo->seen))
         return false;
-    if (undo->to.kind == MOMENT_PRESENT) {
+    if (undo->to.kind == AS_OF_CURRENT) {
         answer_invalid(x->request, "specify what to undo: ?revision=N, or ?prefix=P&to=AT with a revision or a time");
         return false;
     }

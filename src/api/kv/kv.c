@@ -76,7 +76,7 @@ static void read_past(struct exchange *x)
         answer_invalid(x->request, "at and wait are mutually exclusive: omit one of them");
     else if (!query_has_only(x->head->query, "at, stale", &why))
         answer_invalid(x->request, "%s", why.text);
-    else if (past_take_moment(x, "at", &x->at) && exchange_consistency(x, &consistency))
+    else if (past_take_as_of(x, "at", &x->at) && exchange_consistency(x, &consistency))
         exchange_get(x, consistency, answer_read);
 }
 

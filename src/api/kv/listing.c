@@ -90,7 +90,7 @@ struct service_range *listing_open(struct exchange *x, const struct listing_quer
         return NULL;
     }
     http_reply_number(x->request, "Raftd-Max-Value-Size", x->api->options.max_value_size);
-    if (x->at.kind != MOMENT_PRESENT)
+    if (x->at.kind != AS_OF_CURRENT)
         past_add_header(x);
     return result_is_ok(x, OPERATION_READ) ? range : NULL;
 }
@@ -310,7 +310,7 @@ void api_listing_get(struct exchange *x)
         answer_invalid(x->request, "since applies only to a watch: add &watch");
         return;
     }
-    if (!exchange_limit(x, &query.limit) || !past_take_moment(x, "at", &x->at))
+    if (!exchange_limit(x, &query.limit) || !past_take_as_of(x, "at", &x->at))
         return;
     if (!exchange_prefix(x) || !exchange_key_parameter(x, "after", after_bytes, &query.after))
         return;

@@ -538,7 +538,7 @@ static void parse_values(const struct subcommand *s, const struct typed *typed, 
     args->kind = parse_word(typed, OPTION_KIND);
     args->by = parse_word(typed, OPTION_BY);
     if ((s->traits & BEFORE_IS_WHEN) != 0)
-        args->before_moment = parse_when(typed, OPTION_BEFORE);
+        args->before_when = parse_when(typed, OPTION_BEFORE);
     else
         args->before = parse_before(typed);
     args->prefix = typed->values[OPTION_PREFIX];

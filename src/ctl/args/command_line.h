@@ -33,14 +33,14 @@ struct arguments {
     const char *prefix;      /* the last -prefix; NULL if not given */
     const char **prefixes;   /* the value of every -prefix */
     int prefix_count;
-    const char *user, *by;     /* NULL if not given */
-    const char *kind;          /* NULL if not given */
-    struct when since, until;  /* "" if not given */
-    const char *before;        /* REVISION or REVISION.NUMBER; NULL if not given */
-    struct when before_moment; /* replaces `before` for BEFORE_IS_WHEN; "" if not given */
-    uint64_t limit, revision;  /* 0 if not given */
-    const char *from;          /* NULL if not given */
-    const char **excludes;     /* the value of every -exclude; NULL-terminated */
+    const char *user, *by;    /* NULL if not given */
+    const char *kind;         /* NULL if not given */
+    struct when since, until; /* "" if not given */
+    const char *before;       /* REVISION or REVISION.NUMBER; NULL if not given */
+    struct when before_when;  /* replaces `before` for BEFORE_IS_WHEN; "" if not given */
+    uint64_t limit, revision; /* 0 if not given */
+    const char *from;         /* NULL if not given */
+    const char **excludes;    /* the value of every -exclude; NULL-terminated */
     bool prune, missing, in_parts, gitignore, check, show_secrets, follow, restart;
     /* The start of every command that is printed for pasting: the environment variables that select
      * this cluster, quoted for a shell, followed by "raftctl". This struct owns the string. */

@@ -163,10 +163,10 @@ static int parse_reading(const char *text, uint64_t *wall_ms, struct why *why)
         before_zone.size -= zone.size;
     (void)text_copy(without_zone, sizeof without_zone, text_trim(before_zone, " "));
     if (read_time_with_date(without_zone, &reading_ms) || read_output_of_date(text, &reading_ms))
-        return zone_moment_of(zone, reading_ms, wall_ms, why);
+        return zone_wall_time_of(zone, reading_ms, wall_ms, why);
     if (!read_time_of_today(without_zone, zone, &reading_ms))
         return refuse(why);
-    if (zone_moment_of(zone, reading_ms, wall_ms, why) != 0)
+    if (zone_wall_time_of(zone, reading_ms, wall_ms, why) != 0)
         return ERR_INVALID;
     /* It is probably meant as yesterday, and a member would take it for the present. */
     if (*wall_ms > now_ms())

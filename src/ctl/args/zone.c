@@ -172,7 +172,7 @@ static int local_moment_of(struct view word, uint64_t reading_ms, uint64_t *wall
     return 0;
 }
 
-int zone_moment_of(struct view word, uint64_t reading_ms, uint64_t *wall_ms, struct why *why)
+int zone_wall_time_of(struct view word, uint64_t reading_ms, uint64_t *wall_ms, struct why *why)
 {
     int64_t east_ms = 0;
 

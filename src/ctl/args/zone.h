@@ -20,7 +20,7 @@ struct view zone_find_word(const char *text);
 
 /* These convert a reading in the zone `word` to wall-clock time, and back. An empty `word` means
  * this machine's zone. On ERR_INVALID, *why is set as in when_parse. */
-int zone_moment_of(struct view word, uint64_t reading_ms, uint64_t *wall_ms, struct why *why);
+int zone_wall_time_of(struct view word, uint64_t reading_ms, uint64_t *wall_ms, struct why *why);
 uint64_t zone_reading_of(struct view word, uint64_t wall_ms);
 
 #endif

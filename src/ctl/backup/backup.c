@@ -235,7 +235,7 @@ int run_backup(struct ctl *ctl)
 
     if (!may_be_replaced(target))
         errx(EXIT_USAGE, "%s is not a regular file", target);
-    if (ctl->args.before_moment.text[0] != '\0' || ctl->args.revision != 0)
+    if (ctl->args.before_when.text[0] != '\0' || ctl->args.revision != 0)
         return save_scheduled(ctl, target);
     save_present(ctl, target);
     return EXIT_DONE;

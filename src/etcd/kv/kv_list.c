@@ -148,7 +148,7 @@ static bool open_range(struct rpc *r, struct list *l)
                                         .is_in_parts = true};
 
     if (q->revision > 0)
-        query.at = (struct service_moment){.kind = MOMENT_REVISION, .revision = (uint64_t)q->revision};
+        query.at = (struct service_as_of){.kind = AS_OF_REVISION, .revision = (uint64_t)q->revision};
     l->range = service_range_open_after(r->api->node, r->read_index, &query, rpc_budget(r), r->result);
     if (l->range == NULL) {
         CHECK(!rpc_check_read(r));

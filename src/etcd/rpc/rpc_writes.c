@@ -79,7 +79,7 @@ static void measure_span(struct rpc *r, const struct txn_step *read, struct key_
 {
     const struct service_range_query query = {
         .keys = keys,
-        .at = {.kind = read->store_revision != 0 ? MOMENT_REVISION : MOMENT_PRESENT, .revision = read->store_revision}};
+        .at = {.kind = read->store_revision != 0 ? AS_OF_REVISION : AS_OF_CURRENT, .revision = read->store_revision}};
     struct service_range *range = service_range_open_after(r->api->node, 0, &query, rpc_budget(r), r->result);
     struct record record;
 

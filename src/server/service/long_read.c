@@ -213,15 +213,15 @@ bool long_read_has_changes_of(uint64_t revision, struct service_result *r)
 }
 
 /* ERR_NOT_FOUND: it is below the compact revision. */
-static int find_revision(struct long_read *l, struct service_moment at, struct service_result *r)
+static int find_revision(struct long_read *l, struct service_as_of at, struct service_result *r)
 {
-    if (at.kind == MOMENT_TIME)
+    if (at.kind == AS_OF_TIME)
         return kv_history_revision_at(l->txn, l->budget, at.time_ms, &r->at);
-    r->at = at.kind == MOMENT_REVISION ? at.revision : r->store_revision;
+    r->at = at.kind == AS_OF_REVISION ? at.revision : r->store_revision;
     return metadata_can_read(&r->metadata, r->at) ? 0 : ERR_NOT_FOUND;
 }
 
-bool long_read_find_moment(struct long_read *l, struct service_moment at, struct service_result *r)
+bool long_read_resolve_as_of(struct long_read *l, struct service_as_of at, struct service_result *r)
 {
     const int err = find_revision(l, at, r);
 

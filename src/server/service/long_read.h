@@ -60,7 +60,7 @@ bool long_read_has_reached(const struct long_read *l, uint64_t index, struct ser
 bool long_read_has_changes_of(uint64_t revision, struct service_result *r);
 /* Sets r->at to the revision that `at` specifies. Fails with SERVICE_GONE if that revision is below
  * the compact revision. */
-bool long_read_find_moment(struct long_read *l, struct service_moment at, struct service_result *r);
+bool long_read_resolve_as_of(struct long_read *l, struct service_as_of at, struct service_result *r);
 
 /* Adds the open reads to the status, where they are counted as scans. */
 void long_reads_count(const struct shared *s, struct service_status *out);

@@ -42,14 +42,14 @@ static bool narrow_to_search(struct service_changes *c, struct history_query *qu
     const struct service_changes_query *q = c->query;
 
     query->rows_max = SERVICE_SEARCH_ROWS;
-    if (q->until.kind != MOMENT_PRESENT) {
-        if (!long_read_find_moment(&c->read, q->until, r))
+    if (q->until.kind != AS_OF_CURRENT) {
+        if (!long_read_resolve_as_of(&c->read, q->until, r))
             return false;
         end_after(query, r->at);
     }
-    if (q->since.kind == MOMENT_PRESENT)
+    if (q->since.kind == AS_OF_CURRENT)
         return true;
-    if (long_read_find_moment(&c->read, q->since, r))
+    if (long_read_resolve_as_of(&c->read, q->since, r))
         query->begin.revision = MAX(query->begin.revision, r->at + 1);
     else if (r->code == SERVICE_GONE)
         r->code = SERVICE_OK;

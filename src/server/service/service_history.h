@@ -20,7 +20,7 @@
 
 /* Reads a key as of `at`, like service_get. Sets *value, r->revision and r->at, but not
  * r->found. */
-void service_get_at(struct node *n, struct view key, struct service_moment at, enum service_consistency c,
+void service_get_at(struct node *n, struct view key, struct service_as_of at, enum service_consistency c,
                     struct bytes *value, struct service_result *r);
 
 /* ---- changes, newest first (service_changes.c) ---- */
@@ -44,8 +44,8 @@ struct service_changes_query {
      * search uses `choice`, `since` and `until`. */
     bool is_search;
     struct history_choice choice;
-    /* Selects the changes after `since` and up to `until`. MOMENT_PRESENT means no bound. */
-    struct service_moment since, until;
+    /* Selects the changes after `since` and up to `until`. AS_OF_CURRENT means no bound. */
+    struct service_as_of since, until;
     struct service_page page;
     bool with_values, with_previous; /* as in struct history_query */
     enum service_consistency consistency;
@@ -76,7 +76,7 @@ struct service_undo {
 
     /* The fields of this group are for UNDO_PREFIX. */
     struct view prefix, more_prefixes, user; /* as in struct history_choice */
-    struct service_moment to;
+    struct service_as_of to;
     uint64_t seen; /* as in struct undo */
 };
 

@@ -28,7 +28,7 @@ static bool open_keys(struct service_range *range, const struct service_range_qu
     struct kv_range_query of_store = {
         .keys = q->keys, .descends = q->descends, .is_counted = q->is_counted, .is_in_parts = q->is_in_parts};
 
-    if (!long_read_find_moment(l, q->at, r))
+    if (!long_read_resolve_as_of(l, q->at, r))
         return false;
     of_store.revision = MIN(r->at, r->store_revision); /* later entries have changed none of them */
     return long_read_check(l, kv_range_open(l->txn, l->budget, &of_store, &range->keys), view_of(NULL, 0), r);
@@ -127,7 +127,7 @@ bool service_range_lease_ttl(struct service_range *range, const struct record *r
     return true;
 }
 
-void service_get_at(struct node *n, struct view key, struct service_moment at, enum service_consistency c,
+void service_get_at(struct node *n, struct view key, struct service_as_of at, enum service_consistency c,
                     struct bytes *value, struct service_result *r)
 {
     struct service_range *range = service_range_open(n, c, &(struct service_range_query){.keys.key = key, .at = at}, r);

@@ -21,15 +21,15 @@
 #include "server/service/service.h"
 #include "wire/history.h"
 
-struct service_moment {
-    enum { MOMENT_PRESENT, MOMENT_REVISION, MOMENT_TIME } kind;
+struct service_as_of {
+    enum { AS_OF_CURRENT, AS_OF_REVISION, AS_OF_TIME } kind;
     uint64_t revision; /* any index that the cluster has reached; 0 for the other kinds */
     uint64_t time_ms;  /* since 1970; selects the last revision that was created by that time */
 };
 
 struct service_range_query {
     struct key_span keys;
-    struct service_moment at;
+    struct service_as_of at;
     bool descends, is_counted, is_in_parts; /* as in struct kv_range_query */
 };
 

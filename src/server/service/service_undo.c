@@ -81,7 +81,7 @@ static bool open_for_prefix(struct long_read *l, struct node *n, const struct se
 {
     if (!long_read_await(l, n, SERVICE_LINEARIZABLE, undo->to.revision, r))
         return false;
-    if (!long_read_find_moment(l, undo->to, r) || !long_read_has_reached(l, undo->seen, r))
+    if (!long_read_resolve_as_of(l, undo->to, r) || !long_read_has_reached(l, undo->seen, r))
         return false;
     *command = (struct undo){.scope = UNDO_PREFIX,
                              .revision = r->at,

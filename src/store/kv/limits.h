@@ -148,7 +148,7 @@ _Static_assert(KV_REPLAY_FIRST_ROWS <= KV_REPLAY_ROWS_MAX, "the windows of a rep
 
 /* Longest clock error that counts as transient. To detect it, a search by time scans at most this
  * period of changes. */
-#define KV_CLOCK_MOMENT_MS 600000u
+#define KV_CLOCK_TRANSIENT_MS 600000u
 /* Changes sampled to find the writer that filled the history. A prime, so that the sampling does
  * not coincide with a writer's rhythm. */
 #define KV_TOP_WRITER_SAMPLES 101u

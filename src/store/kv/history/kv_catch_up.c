@@ -207,8 +207,8 @@ int kv_catch_up_read(struct kv_read_txn *t, struct budget *budget, struct catch_
         e->list = NULL;
         return err;
     }
-    e->is_at_present = history_place_compare(e->end, HISTORY_END) == 0;
-    if (e->is_at_present)
+    e->is_at_end = history_place_compare(e->end, HISTORY_END) == 0;
+    if (e->is_at_end)
         e->end = (struct history_place){kv_read_txn_applied(t) + 1, 0};
     e->list->last = e->end.revision;
     changes_finish(e->list);

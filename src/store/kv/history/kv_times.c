@@ -69,10 +69,10 @@ static int find_step_back(const struct walk *w, struct neighbours n, struct neig
 
         if (err != 0)
             return err;
-        if (n.earlier.revision == 0 || n.earlier.time_ms + KV_CLOCK_MOMENT_MS < back.earlier.time_ms)
+        if (n.earlier.revision == 0 || n.earlier.time_ms + KV_CLOCK_TRANSIENT_MS < back.earlier.time_ms)
             return ERR_NOT_FOUND;
     } while (n.earlier.time_ms <= n.later.time_ms);
-    if (n.earlier.time_ms > back.later.time_ms || back.later.time_ms - n.earlier.time_ms > KV_CLOCK_MOMENT_MS)
+    if (n.earlier.time_ms > back.later.time_ms || back.later.time_ms - n.earlier.time_ms > KV_CLOCK_TRANSIENT_MS)
         return ERR_NOT_FOUND;
     *step = n;
     return 0;
@@ -162,7 +162,7 @@ int kv_history_compact_revision_for_age(struct kv_read_txn *t, struct history_ag
 
     while (err == 0) {
         const bool is_old = row.origin.time_ms + age.most_ms <= age.now_ms;
-        const bool is_to_come = row.origin.time_ms > age.now_ms + KV_CLOCK_MOMENT_MS;
+        const bool is_to_come = row.origin.time_ms > age.now_ms + KV_CLOCK_TRANSIENT_MS;
 
         if (is_old) {
             last_old = row.place.revision;
