@@ -245,7 +245,7 @@ static struct history_place end_of(const struct changes *list)
 static enum feed_result turn_to_store(struct feed *f, struct watch *w)
 {
     feed_release(f, w);
-    return feed_await_batch(f, w) ? FEED_WAITING : FEED_GONE;
+    return feed_await_batch(f, w) ? FEED_WAITING : FEED_COMPACTED;
 }
 
 static enum feed_result end_revision(struct watch *w)

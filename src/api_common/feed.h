@@ -138,7 +138,7 @@ enum feed_result {
     FEED_IDLE,     /* w->index is up to date; the next matching change makes the watch due */
     /* The watch must wait, possibly within a revision, until a catch-up batch makes it due. */
     FEED_WAITING,
-    FEED_GONE /* the watch's next changes are no longer available */
+    FEED_COMPACTED /* the watch's next changes are no longer available */
 };
 enum feed_result feed_next(struct feed *f, struct watch *w, struct key_change *out);
 /* Makes the watch receive the last change again, for example because its client has accepted only

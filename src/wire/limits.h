@@ -68,9 +68,10 @@ _Static_assert(UNDO_RUNS_MAX_BYTES + HISTORY_PREFIXES_MAX * (4 + COMMAND_KEY_MAX
                "the largest undo fits into an entry");
 _Static_assert(ENTRY_POSITION_LIMIT <= RAFT_INDEX_MAX, "the core takes every index that decodes");
 
-#define MEMBER_NAME_MAX  64    /* bytes, with the NUL; letters, digits, "-", "_" and "." */
-#define MEMBERS_GONE_MAX 16    /* removed members that a configuration remembers */
-#define MEMBERS_SIZE_MAX 16384 /* bytes of an encoded list; members.c asserts that this suffices */
+#define MEMBER_NAME_MAX     64 /* bytes, with the NUL; letters, digits, "-", "_" and "." */
+#define MEMBERS_REMOVED_MAX 16 /* removed members that a configuration remembers */
+/* Bytes of an encoded list; members.c asserts that this suffices. */
+#define MEMBERS_SIZE_MAX 16384
 
 _Static_assert(MEMBERS_SIZE_MAX <= ENTRY_PAYLOAD_MAX, "a configuration fits into an entry");
 

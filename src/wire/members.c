@@ -9,7 +9,7 @@
 #include "base/text.h"
 
 _Static_assert(2 + RAFT_MEMBERS_MAX * (8 + 1 + 1 + 8 + 4 + MEMBER_NAME_MAX + 2 * (4 + ADDRESS_MAX) + 1 + 8) +
-                       MEMBERS_GONE_MAX * (8 + 4 + MEMBER_NAME_MAX + 4 + ADDRESS_MAX + 8) <=
+                       MEMBERS_REMOVED_MAX * (8 + 4 + MEMBER_NAME_MAX + 4 + ADDRESS_MAX + 8) <=
                    MEMBERS_SIZE_MAX,
                "the longest list fits");
 
@@ -67,7 +67,7 @@ static void walk_member(struct codec *c, struct member *m)
  * disks. */
 enum gone_form { GONE_PLACED, GONE_NAMED };
 
-static void walk_gone(struct codec *c, struct member_gone *g, enum gone_form form)
+static void walk_gone(struct codec *c, struct removed_member *g, enum gone_form form)
 {
     member_id_walk(c, &g->id);
     codec_text(c, g->name, sizeof g->name);
@@ -82,10 +82,10 @@ static void walk_gone(struct codec *c, struct member_gone *g, enum gone_form for
 void members_encode(const struct members *m, struct bytes *out)
 {
     struct codec c = codec_encoder(out);
-    uint8_t count = (uint8_t)m->count, gone_count = (uint8_t)m->gone_count;
+    uint8_t count = (uint8_t)m->count, gone_count = (uint8_t)m->removed_count;
 
     codec_require(&c, m->count <= RAFT_MEMBERS_MAX);
-    codec_require(&c, m->gone_count <= MEMBERS_GONE_MAX);
+    codec_require(&c, m->removed_count <= MEMBERS_REMOVED_MAX);
     codec_u8(&c, &count);
     codec_u8(&c, &gone_count);
     for (unsigned i = 0; i < m->count; i++) {
@@ -93,8 +93,8 @@ void members_encode(const struct members *m, struct bytes *out)
 
         walk_member(&c, &copy);
     }
-    for (unsigned i = 0; i < m->gone_count; i++) {
-        struct member_gone copy = m->gone[i];
+    for (unsigned i = 0; i < m->removed_count; i++) {
+        struct removed_member copy = m->removed[i];
 
         walk_gone(&c, &copy, GONE_PLACED);
     }
@@ -109,7 +109,7 @@ static int decode(struct view in, enum gone_form form, struct members *out)
     codec_u8(&c, &count);
     codec_u8(&c, &gone_count);
     codec_require(&c, count <= RAFT_MEMBERS_MAX);
-    codec_require(&c, gone_count <= MEMBERS_GONE_MAX);
+    codec_require(&c, gone_count <= MEMBERS_REMOVED_MAX);
     for (unsigned i = 0; i < count && c.err == 0; i++) {
         struct member *member = &m.list[i];
 
@@ -118,9 +118,9 @@ static int decode(struct view in, enum gone_form form, struct members *out)
         m.count = i + 1;
     }
     for (unsigned i = 0; i < gone_count && c.err == 0; i++) {
-        walk_gone(&c, &m.gone[i], form);
-        codec_require(&c, members_by_id(&m, m.gone[i].id) == NULL);
-        m.gone_count = i + 1;
+        walk_gone(&c, &m.removed[i], form);
+        codec_require(&c, members_by_id(&m, m.removed[i].id) == NULL);
+        m.removed_count = i + 1;
     }
     return codec_finish_to(&c, out, &m, sizeof m);
 }
@@ -157,10 +157,10 @@ void members_config(const struct members *m, struct raft_config *out)
  * rejoin, however often, do not push out those that have to stay out. */
 static unsigned gone_to_forget(struct members *m)
 {
-    for (unsigned i = 0; i < m->gone_count; i++) {
-        const char *name = m->gone[i].name;
+    for (unsigned i = 0; i < m->removed_count; i++) {
+        const char *name = m->removed[i].name;
 
-        if (members_by_name(m, name) != NULL || members_gone(m, name, 0) != &m->gone[i])
+        if (members_by_name(m, name) != NULL || members_find_removed(m, name, 0) != &m->removed[i])
             return i;
     }
     return 0;
@@ -168,15 +168,15 @@ static unsigned gone_to_forget(struct members *m)
 
 static void note_gone(struct members *m, const struct member *member, uint64_t now_ns)
 {
-    struct member_gone *gone = NULL;
+    struct removed_member *gone = NULL;
 
-    if (m->gone_count == MEMBERS_GONE_MAX) {
+    if (m->removed_count == MEMBERS_REMOVED_MAX) {
         const unsigned at = gone_to_forget(m);
 
-        m->gone_count--;
-        memmove(m->gone + at, m->gone + at + 1, (m->gone_count - at) * sizeof m->gone[0]);
+        m->removed_count--;
+        memmove(m->removed + at, m->removed + at + 1, (m->removed_count - at) * sizeof m->removed[0]);
     }
-    gone = &m->gone[m->gone_count++];
+    gone = &m->removed[m->removed_count++];
     gone->id = member->id;
     memcpy(gone->name, member->name, sizeof gone->name);
     memcpy(gone->peer, member->peer, sizeof gone->peer);
@@ -214,10 +214,10 @@ void members_set_id(struct members *m, struct member *member, raft_id id)
     member->id = id;
 }
 
-const struct member_gone *members_gone(const struct members *m, const char *name, raft_id id)
+const struct removed_member *members_find_removed(const struct members *m, const char *name, raft_id id)
 {
-    for (unsigned i = m->gone_count; i > 0; i--) {
-        const struct member_gone *g = &m->gone[i - 1];
+    for (unsigned i = m->removed_count; i > 0; i--) {
+        const struct removed_member *g = &m->removed[i - 1];
 
         if (g->id == id || strcmp(g->name, name) == 0)
             return g;

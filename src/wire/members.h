@@ -32,7 +32,7 @@ struct member {
 
 /* A removed member. The last few are stored, so that a repeated removal succeeds, and so that
  * -rejoin does not bring a removed member back. */
-struct member_gone {
+struct removed_member {
     raft_id id;
     char name[MEMBER_NAME_MAX];
     char peer[ADDRESS_MAX]; /* its last address; "": removed by a version that did not store it */
@@ -40,10 +40,10 @@ struct member_gone {
 };
 
 struct members {
-    unsigned count, gone_count;
+    unsigned count, removed_count;
     struct member list[RAFT_MEMBERS_MAX];
     /* Removed members, oldest first; none of them is in `list`. */
-    struct member_gone gone[MEMBERS_GONE_MAX];
+    struct removed_member removed[MEMBERS_REMOVED_MAX];
 };
 
 /* Generates a default member name from the random number `chance`. It has seven hexadecimal digits
@@ -65,7 +65,7 @@ int members_decode(struct view in, struct members *out);
 struct entry *members_entry(const struct members *m);
 void members_config(const struct members *m, struct raft_config *out);
 
-/* Moves the member `id`, which must exist, from `list` to `gone`. `now_ns` is a Unix time. */
+/* Moves the member `id`, which must exist, from `list` to `removed`. `now_ns` is a Unix time. */
 void members_remove(struct members *m, raft_id id, uint64_t now_ns);
 /* Records `member`, an element of m->list, as removed, and turns it into an unstarted learner with
  * the new id `unused`. That learner keeps the name, the peer address, and whether it is meant to be
@@ -76,7 +76,7 @@ void members_vacate(struct members *m, struct member *member, raft_id unused, ui
 void members_set_id(struct members *m, struct member *member, raft_id id);
 /* Returns the most recently removed member with this name or id, or NULL. It does not check
  * m->list, so the caller must give precedence to a current member with the same name. */
-const struct member_gone *members_gone(const struct members *m, const char *name, raft_id id);
+const struct removed_member *members_find_removed(const struct members *m, const char *name, raft_id id);
 
 /* These functions look up a current member, and return NULL if there is none. */
 const struct member *member_find(const struct members *m, raft_id id);

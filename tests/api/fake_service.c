@@ -924,8 +924,9 @@ void service_cluster(struct node *n, struct service_cluster *out)
         m->tls = i == 1;
         snprintf(m->version, sizeof m->version, "%s", i < 2 ? "0.9" : "");
     }
-    out->gone_count = 1;
-    out->gone[0] = (struct service_gone){.id = 9, .peer = "localhost:14009", .removed_ns = 1700000000000000042};
+    out->removed_count = 1;
+    out->removed[0] =
+        (struct service_removed_member){.id = 9, .peer = "localhost:14009", .removed_ns = 1700000000000000042};
 }
 
 static void record_call(struct fake_call *call, const struct service_reconfig *c, const char *name)

@@ -134,7 +134,7 @@ START_TEST(gone_names_the_compact_revision_and_its_time)
     const struct answer *a;
 
     begin();
-    w->fake->answer = SERVICE_GONE;
+    w->fake->answer = SERVICE_COMPACTED;
     snprintf(w->fake->text, sizeof w->fake->text, "too old");
     fake_history.metadata = (struct metadata){.compact_revision = 50, .compact_time_ms = MOMENT_MS};
     for (size_t i = 0; i < COUNT(requests); i++) {

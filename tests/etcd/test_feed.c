@@ -140,7 +140,7 @@ static void serve(struct client *c)
         struct key_change change;
 
         c->step = feed_next(&feed, &c->watch, &change);
-        if (c->step == FEED_IDLE || c->step == FEED_WAITING || c->step == FEED_GONE)
+        if (c->step == FEED_IDLE || c->step == FEED_WAITING || c->step == FEED_COMPACTED)
             return;
         if (c->step != FEED_CHANGE)
             continue;
@@ -262,7 +262,7 @@ START_TEST(a_slow_watch_does_not_read_a_large_entry_after_each_pause)
     (void)feed_advance(&feed);
     while (c.step != FEED_REVISION) {
         c.step = feed_next(&feed, &c.watch, &change);
-        CHECK(c.step != FEED_GONE && c.step != FEED_IDLE);
+        CHECK(c.step != FEED_COMPACTED && c.step != FEED_IDLE);
         if (c.step == FEED_CHANGE)
             ck_assert_uint_eq(change.number, c.changes++);
         if (c.step == FEED_WAITING) {
@@ -389,7 +389,7 @@ START_TEST(a_watch_that_is_behind_ends_only_when_the_compact_revision_passes_it)
     fill(e);
     feed_take_batch(&feed);
     run();
-    ck_assert_int_eq(passed.step, FEED_GONE);
+    ck_assert_int_eq(passed.step, FEED_COMPACTED);
     ck_assert_uint_eq(passed.changes, 0);
     ck_assert_int_eq(at_compact_revision.step, FEED_IDLE);
     ck_assert_uint_eq(at_compact_revision.changes, 1);

@@ -83,7 +83,7 @@ static void check_changes(struct feed *feed, struct counted_watch *w, unsigned s
         char key[KEY_SIZE];
 
         step = feed_next(feed, &w->watch, &change);
-        CHECK(step != FEED_GONE);
+        CHECK(step != FEED_COMPACTED);
         if (step == FEED_CHANGE) {
             CHECK(place < KEYS);
             CHECK(view_equal(change.record.key, key_of(place * stride % KEYS, key)));

@@ -23,9 +23,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     bytes_init(&again, MEMBERS_SIZE_MAX);
     members_encode(&m, &again);
     /* an older format has less about removed members */
-    CHECK(again.size == size || m.gone_count > 0);
+    CHECK(again.size == size || m.removed_count > 0);
     CHECK(again.size != size || view_equal(bytes_view(&again), view_of(data, size)));
-    CHECK(members_decode(bytes_view(&again), &same) == 0 && same.gone_count == m.gone_count);
+    CHECK(members_decode(bytes_view(&again), &same) == 0 && same.removed_count == m.removed_count);
     bytes_clear(&again);
     return 0;
 }

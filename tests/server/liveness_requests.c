@@ -441,7 +441,7 @@ static enum service_code await_compact_revision(void)
     s->retention.time_ms = 1;
     s->retention.ages_at = 0;
     node_unlock(n, &s);
-    return has_history ? await_command(COMMAND_AUTO_COMPACT) : SERVICE_GONE;
+    return has_history ? await_command(COMMAND_AUTO_COMPACT) : SERVICE_COMPACTED;
 }
 
 static enum service_code await_elapsed(void)

@@ -244,7 +244,7 @@ static void expect_all_to_catch_up(void)
 /* A short disk drops the history, so a request that needs it may be refused for good. */
 static bool has_lost_its_history(enum service_code code)
 {
-    return code == SERVICE_GONE || (this.op == COMMAND_UNDO && code == SERVICE_CONDITION_FAILED);
+    return code == SERVICE_COMPACTED || (this.op == COMMAND_UNDO && code == SERVICE_CONDITION_FAILED);
 }
 
 static void send_until_admitted(uint64_t space)

@@ -235,7 +235,7 @@ START_TEST(a_listed_server_is_not_admitted_once_removals_are_forgotten)
     ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_NOT_FOUND);
     m.s.join_policy.initial_peers = "other:1,127.0.0.1:4105,";
     ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_OK);
-    m.s.membership.latest.gone_count = MEMBERS_GONE_MAX;
+    m.s.membership.latest.removed_count = MEMBERS_REMOVED_MAX;
     ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_NOT_FOUND);
     member_destroy(&m);
 }

@@ -143,7 +143,7 @@ START_TEST(one_entry_replaces_a_member_that_was_silent_for_long_enough)
     ck_assert_uint_eq(next.count, 3);
     ck_assert_uint_eq(members_by_name(&next, "n3")->id, FRESH_ID);
     ck_assert_int_eq(members_by_name(&next, "n3")->role, RAFT_LEARNER);
-    ck_assert_ptr_nonnull(members_gone(&next, "", 3));
+    ck_assert_ptr_nonnull(members_find_removed(&next, "", 3));
     members_config(&next, &config);
     ck_assert_int_eq(raft_may_reconfigure(m.s.raft, &config), RAFT_RECONFIG_OK);
     commit(&next);
@@ -260,7 +260,7 @@ START_TEST(a_crash_before_the_answer_changes_nothing)
     a_rejoined_learner();
     ck_assert_int_eq(rejoin(3, FRESH_ID), SERVICE_OK);
     ck_assert(!r.created);
-    ck_assert_uint_eq(next.gone_count, 1);
+    ck_assert_uint_eq(next.removed_count, 1);
     member_destroy(&m);
 }
 END_TEST
@@ -302,7 +302,7 @@ START_TEST(a_member_that_was_removed_on_purpose_stays_out_however_often_others_r
     commit(&next);
     answering = 2;
     m.s.rejoin_after_ms = 2 * ELECTION_MS;
-    for (unsigned i = 1; i <= 2 * MEMBERS_GONE_MAX; i++) {
+    for (unsigned i = 1; i <= 2 * MEMBERS_REMOVED_MAX; i++) {
         pass(m.s.rejoin_after_ms, 0);
         ck_assert_int_eq(rejoin(3, FRESH_ID + i), SERVICE_OK);
         commit(&next);

@@ -168,7 +168,7 @@ static bool lacks_previous(struct machine *m, const struct watch *watch)
 
 static bool has_more(enum feed_result step)
 {
-    return step != FEED_IDLE && step != FEED_WAITING && step != FEED_GONE;
+    return step != FEED_IDLE && step != FEED_WAITING && step != FEED_COMPACTED;
 }
 
 /* One piece of the stream. The revision is checked whenever a server might send it. */
@@ -186,11 +186,11 @@ static void serve(struct machine *m, struct watcher *c)
         step = feed_next(m->feed, &c->watch, &change);
         if (step == FEED_CHANGE)
             take_change(m, c, &change);
-        else if (step != FEED_GONE && c->watch.open == 0)
+        else if (step != FEED_COMPACTED && c->watch.open == 0)
             check_revision(w, &c->stream, c->watch.index);
     }
-    trace(w, TRACE_WATCHED, m, (uint64_t)(c - w->watchers), c->stream.revision, step == FEED_GONE, 0);
-    if (step == FEED_GONE) {
+    trace(w, TRACE_WATCHED, m, (uint64_t)(c - w->watchers), c->stream.revision, step == FEED_COMPACTED, 0);
+    if (step == FEED_COMPACTED) {
         if (!lacks_previous(m, &c->watch))
             check_gone(m, c->watch.index);
         gone(w, c);

@@ -52,8 +52,8 @@ START_TEST(decoding_gives_back_what_was_encoded)
 
     bytes_init(&b, MEMBERS_SIZE_MAX);
     m.list[2].replaces = 1;
-    m.gone_count = 1;
-    m.gone[0] = (struct member_gone){.id = 9, .name = "gone", .peer = "host9.example:14001", .removed_ns = 7};
+    m.removed_count = 1;
+    m.removed[0] = (struct removed_member){.id = 9, .name = "gone", .peer = "host9.example:14001", .removed_ns = 7};
     members_encode(&m, &b);
     memset(&out, 0xee, sizeof out);
     ck_assert_int_eq(decode(&b, &out), 0);
@@ -67,11 +67,11 @@ START_TEST(decoding_gives_back_what_was_encoded)
         ck_assert_str_eq(out.list[i].peer, m.list[i].peer);
         ck_assert_uint_eq(out.list[i].replaces, m.list[i].replaces);
     }
-    ck_assert_uint_eq(out.gone_count, 1);
-    ck_assert_uint_eq(out.gone[0].id, 9);
-    ck_assert_str_eq(out.gone[0].name, "gone");
-    ck_assert_str_eq(out.gone[0].peer, "host9.example:14001");
-    ck_assert_uint_eq(out.gone[0].removed_ns, 7);
+    ck_assert_uint_eq(out.removed_count, 1);
+    ck_assert_uint_eq(out.removed[0].id, 9);
+    ck_assert_str_eq(out.removed[0].name, "gone");
+    ck_assert_str_eq(out.removed[0].peer, "host9.example:14001");
+    ck_assert_uint_eq(out.removed[0].removed_ns, 7);
     bytes_clear(&b);
 }
 END_TEST
@@ -92,22 +92,22 @@ START_TEST(the_fullest_list_fits_and_an_empty_one_is_a_list)
         memcpy(x->client + 254, ":65535", 7);
         memcpy(x->peer, x->client, sizeof x->peer);
     }
-    m.gone_count = MEMBERS_GONE_MAX;
-    for (unsigned i = 0; i < m.gone_count; i++) {
-        m.gone[i].id = i + 1;
-        memset(m.gone[i].name, 'z', sizeof m.gone[i].name - 1);
-        memcpy(m.gone[i].peer, m.list[i].peer, sizeof m.gone[i].peer);
-        m.gone[i].removed_ns = UINT64_MAX;
+    m.removed_count = MEMBERS_REMOVED_MAX;
+    for (unsigned i = 0; i < m.removed_count; i++) {
+        m.removed[i].id = i + 1;
+        memset(m.removed[i].name, 'z', sizeof m.removed[i].name - 1);
+        memcpy(m.removed[i].peer, m.list[i].peer, sizeof m.removed[i].peer);
+        m.removed[i].removed_ns = UINT64_MAX;
     }
     bytes_init(&b, MEMBERS_SIZE_MAX);
     members_encode(&m, &b);
     ck_assert(!b.overflow);
     ck_assert_int_eq(decode(&b, &out), 0);
     ck_assert_uint_eq(out.count, RAFT_MEMBERS_MAX);
-    ck_assert_uint_eq(out.gone_count, MEMBERS_GONE_MAX);
+    ck_assert_uint_eq(out.removed_count, MEMBERS_REMOVED_MAX);
     bytes_reset(&b);
     m.count = 0;
-    m.gone_count = 0;
+    m.removed_count = 0;
     members_encode(&m, &b);
     ck_assert_int_eq(decode(&b, &out), 0);
     ck_assert_uint_eq(out.count, 0);
@@ -229,13 +229,13 @@ START_TEST(the_last_removed_members_are_stored)
         ck_assert_str_eq(m.list[0].name, "node-2");
         ck_assert_uint_eq(m.list[0].replaces, 0); /* done */
     }
-    ck_assert_uint_eq(m.gone_count, MEMBERS_GONE_MAX);
-    ck_assert_ptr_null(members_gone(&m, "m4", 0));
-    ck_assert_uint_eq(members_gone(&m, "m5", 0)->id, 105);
-    ck_assert_str_eq(members_gone(&m, "", 120)->name, "m20");
-    ck_assert_str_eq(members_gone(&m, "", 120)->peer, "[fe80::1]:14001");
-    ck_assert_uint_eq(members_gone(&m, "", 120)->removed_ns, 1020);
-    ck_assert_ptr_null(members_gone(&m, "node-2", 2));
+    ck_assert_uint_eq(m.removed_count, MEMBERS_REMOVED_MAX);
+    ck_assert_ptr_null(members_find_removed(&m, "m4", 0));
+    ck_assert_uint_eq(members_find_removed(&m, "m5", 0)->id, 105);
+    ck_assert_str_eq(members_find_removed(&m, "", 120)->name, "m20");
+    ck_assert_str_eq(members_find_removed(&m, "", 120)->peer, "[fe80::1]:14001");
+    ck_assert_uint_eq(members_find_removed(&m, "", 120)->removed_ns, 1020);
+    ck_assert_ptr_null(members_find_removed(&m, "node-2", 2));
     bytes_init(&b, MEMBERS_SIZE_MAX);
     members_encode(&m, &b);
     ck_assert_int_eq(decode(&b, &out), 0);
@@ -253,14 +253,14 @@ START_TEST(an_older_list_is_read)
     struct bytes b;
 
     bytes_init(&b, MEMBERS_SIZE_MAX);
-    m.gone_count = 1;
-    m.gone[0] = (struct member_gone){.id = 9, .name = "gone"};
+    m.removed_count = 1;
+    m.removed[0] = (struct removed_member){.id = 9, .name = "gone"};
     members_encode(&m, &b);
     /* Without an empty text and a time. */
     ck_assert_int_eq(members_decode(view_of(b.data, b.size - 12), &out), 0);
-    ck_assert_uint_eq(out.gone[0].id, 9);
-    ck_assert_str_eq(out.gone[0].name, "gone");
-    ck_assert_str_eq(out.gone[0].peer, "");
+    ck_assert_uint_eq(out.removed[0].id, 9);
+    ck_assert_str_eq(out.removed[0].name, "gone");
+    ck_assert_str_eq(out.removed[0].peer, "");
     bytes_clear(&b);
 }
 END_TEST

@@ -61,7 +61,7 @@ static const struct refusal {
     [SERVICE_FENCED] = {503, "fenced", MAY_RETRY, FENCED_TEXT, FENCED_TEXT},
     [SERVICE_NOT_READY] = {503, "not_ready", MAY_RETRY, NULL, NULL},
     [SERVICE_OLD_FORMAT] = {503, "old_format", MAY_RETRY, NULL, NULL},
-    [SERVICE_GONE] = {410, "gone", FINAL, NULL, NULL},
+    [SERVICE_COMPACTED] = {410, "gone", FINAL, NULL, NULL},
     [SERVICE_TOO_LONG] = {500, "failed", FINAL, NULL, NULL},
     [SERVICE_FAILED] = {500, "failed", FINAL, NULL, NULL},
 };
@@ -316,7 +316,7 @@ static void add_details(struct exchange *x, enum operation operation, struct dra
     case SERVICE_QUARANTINED:
         advise_salvage(x, d);
         break;
-    case SERVICE_GONE:
+    case SERVICE_COMPACTED:
         describe_compact_revision(&result->metadata, d);
         break;
     case SERVICE_OK:

@@ -71,7 +71,7 @@ static void refuse_as_gone(struct exchange *x)
     struct service_result *result = &x->scratch->result;
 
     result->metadata = feed_reach(&x->api->watches.feed).metadata;
-    result->code = SERVICE_GONE;
+    result->code = SERVICE_COMPACTED;
     snprintf(result->text, sizeof result->text,
              "the history does not contain all changes after revision %" PRIu64
              ", because the compact revision is %" PRIu64 ": retry without since",

@@ -137,7 +137,7 @@ static enum feed_result append_next(struct watcher *w, struct bytes *out)
     case FEED_WAITING:
         note_waiting(w, out);
         break;
-    case FEED_GONE:
+    case FEED_COMPACTED:
         append_gone(w, out);
         break;
     }

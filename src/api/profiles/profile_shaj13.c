@@ -180,9 +180,9 @@ static void list(struct exchange *x)
         json_array_append_new(array, node_object(c->members[i].id, c->members[i].peer,
                                                  c->members[i].voter ? MEMBER_VOTER : MEMBER_LEARNER,
                                                  c->members[i].created_ns));
-    for (unsigned i = 0; i < c->gone_count; i++)
-        json_array_append_new(array,
-                              node_object(c->gone[i].id, c->gone[i].peer, MEMBER_REMOVED, c->gone[i].removed_ns));
+    for (unsigned i = 0; i < c->removed_count; i++)
+        json_array_append_new(
+            array, node_object(c->removed[i].id, c->removed[i].peer, MEMBER_REMOVED, c->removed[i].removed_ns));
     free(c);
     answer_json(x->request, 200, array, NULL);
 }

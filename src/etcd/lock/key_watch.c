@@ -64,7 +64,7 @@ enum key_news key_watch_next(struct key_watch *w, struct record *out)
         switch (feed_next(&w->watches->feed, &w->in_feed, &change)) {
         case FEED_CHANGE:
             return take_change(w, &change, out);
-        case FEED_GONE:
+        case FEED_COMPACTED:
             key_watch_close(w);
             return KEY_NEWS_UNKNOWN;
         case FEED_IDLE:

@@ -16,7 +16,7 @@ static const struct {
     [SERVICE_LOST] = {GRPC_UNAVAILABLE, "leader changed"},
     [SERVICE_UNKNOWN] = {GRPC_UNAVAILABLE, "request timed out"},
     [SERVICE_TOO_LONG] = {GRPC_UNAVAILABLE, "request timed out"},
-    [SERVICE_GONE] = {GRPC_OUT_OF_RANGE, ETCD_COMPACTED},
+    [SERVICE_COMPACTED] = {GRPC_OUT_OF_RANGE, ETCD_COMPACTED},
     [SERVICE_BUSY] = {GRPC_EXHAUSTED, "too many requests"},
     [SERVICE_NO_SPACE] = {GRPC_EXHAUSTED, "mvcc: database space exceeded"},
     [SERVICE_OLD_FORMAT] = {GRPC_PRECONDITION, "this needs all members upgraded: see raftctl info"},

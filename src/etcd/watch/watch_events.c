@@ -64,7 +64,7 @@ struct turn {
 
 static bool turn_is_over(const struct range_watch *w, const struct turn *t)
 {
-    if (t->last_result == FEED_IDLE || t->last_result == FEED_WAITING || t->last_result == FEED_GONE)
+    if (t->last_result == FEED_IDLE || t->last_result == FEED_WAITING || t->last_result == FEED_COMPACTED)
         return true;
     if (w->in_feed.open == 0)
         return t->steps >= WATCH_TURN_STEPS_MAX || w->stream->rpc->answer.size >= RPC_UNSENT_MAX_BYTES;
@@ -174,7 +174,7 @@ static void continue_large(struct range_watch *w)
         break;
     case LARGE_WAITING:
         break;
-    case LARGE_GONE:
+    case LARGE_COMPACTED:
         watch_events_cancel_as_compacted(w);
         break;
     case LARGE_TOO_LARGE:
@@ -195,7 +195,7 @@ static bool gather_and_send(struct range_watch *w)
 
     if (r->answer.size > 0 || (is_current && is_due_a_notification(w)))
         send_gathered(w);
-    if (turn.last_result == FEED_GONE) {
+    if (turn.last_result == FEED_COMPACTED) {
         bytes_clear(&partial);
         watch_events_cancel_as_compacted(w);
         return false;

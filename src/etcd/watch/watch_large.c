@@ -111,8 +111,8 @@ static enum large_result measure(struct range_watch *w)
         case FEED_WAITING:
             return LARGE_WAITING;
         case FEED_IDLE: /* never within a revision */
-        case FEED_GONE:
-            return LARGE_GONE;
+        case FEED_COMPACTED:
+            return LARGE_COMPACTED;
         }
     }
     return LARGE_GOES_ON;
@@ -194,10 +194,10 @@ static enum large_result send_part(struct range_watch *w)
             continue;
         }
         if (result != FEED_CHANGE)
-            return LARGE_GONE;
+            return LARGE_COMPACTED;
         changes++;
         if (has_room && watch_stream_event(w, &change, &event) && !send_event(w, &event, full_size - out->size))
-            return LARGE_GONE;
+            return LARGE_COMPACTED;
         if (!has_room || w->large->event_offset > 0) {
             feed_put_back(feed, &w->in_feed);
             break;

@@ -14,10 +14,10 @@
 #include "etcd/watch/watch_stream.h"
 
 enum large_result {
-    LARGE_GOES_ON,  /* the watch needs another turn, even after the last byte */
-    LARGE_WAITING,  /* the watch must wait until the feed makes it due */
-    LARGE_GONE,     /* the rest of the revision is no longer available from the feed */
-    LARGE_TOO_LARGE /* the revision does not fit in one response; nothing was sent */
+    LARGE_GOES_ON,   /* the watch needs another turn, even after the last byte */
+    LARGE_WAITING,   /* the watch must wait until the feed makes it due */
+    LARGE_COMPACTED, /* the rest of the revision is no longer available from the feed */
+    LARGE_TOO_LARGE  /* the revision does not fit in one response; nothing was sent */
 };
 
 /* Creates w->large for the revision that the watch is reading. None of it may have been sent

@@ -214,7 +214,7 @@ static void answer_result(struct answer *a, const struct service_result *r, stru
     case SERVICE_CONDITION_FAILED:
         set_answer(a, 409, r->text);
         break;
-    case SERVICE_GONE:
+    case SERVICE_COMPACTED:
     case SERVICE_TOO_LONG:
     case SERVICE_FAILED:
         set_answer(a, 500, r->text);

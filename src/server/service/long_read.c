@@ -197,7 +197,7 @@ static void refuse_as_gone(const char *lacks, struct service_result *r)
 {
     const bool has_time = r->metadata.compact_time_ms != 0;
 
-    r->code = SERVICE_GONE;
+    r->code = SERVICE_COMPACTED;
     snprintf(r->text, sizeof r->text, "%s: the oldest readable revision is %" PRIu64 "%s%s (see raftd-history(7))",
              lacks, r->metadata.compact_revision, has_time ? ", of " : "",
              has_time ? timestamp_of(r->metadata.compact_time_ms).text : "");

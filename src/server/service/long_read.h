@@ -58,8 +58,8 @@ bool long_read_check(struct long_read *l, int err, struct view key, struct servi
 /* The next three functions require an open read, and *r as its opening has set it. */
 bool long_read_has_reached(const struct long_read *l, uint64_t index, struct service_result *r);
 bool long_read_has_changes_of(uint64_t revision, struct service_result *r);
-/* Sets r->at to the revision that `at` specifies. Fails with SERVICE_GONE if that revision is below
- * the compact revision. */
+/* Sets r->at to the revision that `at` specifies. Fails with SERVICE_COMPACTED if that revision is
+ * below the compact revision. */
 bool long_read_resolve_as_of(struct long_read *l, struct service_as_of at, struct service_result *r);
 
 /* Adds the open reads to the status, where they are counted as scans. */

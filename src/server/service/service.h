@@ -51,7 +51,7 @@ enum service_code {
     SERVICE_FENCED,     /* this server was started empty in place of another cluster's member */
     SERVICE_NOT_READY,  /* the store is empty or awaits its format upgrade; see `text` */
     SERVICE_OLD_FORMAT, /* the request needs the newest format; not applied */
-    SERVICE_GONE,       /* the history has been compacted; see `text` and `metadata` */
+    SERVICE_COMPACTED,  /* the history has been compacted; see `text` and `metadata` */
     SERVICE_TOO_LONG,   /* a read has exhausted its budget of work or time */
     SERVICE_FAILED      /* this server has failed; `text` says how */
 };
@@ -419,7 +419,7 @@ struct service_member {
     enum service_store store;
     uint64_t store_hash_index; /* the index at which the stores were compared */
 };
-struct service_gone {
+struct service_removed_member {
     uint64_t id;
     char peer[ADDRESS_MAX]; /* the removed member's last address */
     uint64_t removed_ns;    /* when it was removed, in nanoseconds since 1970 */
@@ -430,9 +430,9 @@ struct service_cluster {
     unsigned format; /* the store's format */
     unsigned count;
     struct service_member members[RAFT_MEMBERS_MAX];
-    /* The number of recently removed members in `gone`, which lists the oldest first. */
-    unsigned gone_count;
-    struct service_gone gone[MEMBERS_GONE_MAX];
+    /* The number of recently removed members in `removed`, which lists the oldest first. */
+    unsigned removed_count;
+    struct service_removed_member removed[MEMBERS_REMOVED_MAX];
 };
 void service_cluster(struct node *n, struct service_cluster *out); /* does not block */
 

@@ -51,7 +51,7 @@ static bool narrow_to_search(struct service_changes *c, struct history_query *qu
         return true;
     if (long_read_resolve_as_of(&c->read, q->since, r))
         query->begin.revision = MAX(query->begin.revision, r->at + 1);
-    else if (r->code == SERVICE_GONE)
+    else if (r->code == SERVICE_COMPACTED)
         r->code = SERVICE_OK;
     return r->code == SERVICE_OK;
 }

@@ -114,13 +114,13 @@ void service_cluster(struct node *n, struct service_cluster *out)
         to->delays_format = format_upgrade_waits_for(s, now, m->id);
         to->store = integrity_of(s, m->id, &to->store_hash_index);
     }
-    out->gone_count = s->membership.latest.gone_count;
-    for (unsigned i = 0; i < out->gone_count; i++) {
-        const struct member_gone *g = &s->membership.latest.gone[i];
+    out->removed_count = s->membership.latest.removed_count;
+    for (unsigned i = 0; i < out->removed_count; i++) {
+        const struct removed_member *g = &s->membership.latest.removed[i];
 
-        out->gone[i].id = g->id;
-        out->gone[i].removed_ns = g->removed_ns;
-        memcpy(out->gone[i].peer, g->peer, sizeof out->gone[i].peer);
+        out->removed[i].id = g->id;
+        out->removed[i].removed_ns = g->removed_ns;
+        memcpy(out->removed[i].peer, g->peer, sizeof out->removed[i].peer);
     }
     node_unlock(n, &s);
 }

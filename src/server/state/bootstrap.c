@@ -7,7 +7,7 @@ bool bootstrap_lacks_members(const struct shared *s)
 {
     const struct members *all = &s->membership.latest;
 
-    return all->count + all->gone_count < s->self.bootstrap_size;
+    return all->count + all->removed_count < s->self.bootstrap_size;
 }
 
 bool bootstrap_is_complete(const struct shared *s)

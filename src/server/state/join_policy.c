@@ -18,8 +18,8 @@ bool join_policy_applies(const struct shared *s, const struct service_reconfig *
 
 static bool was_removed(const struct members *all, const char *peer)
 {
-    for (unsigned i = 0; i < all->gone_count; i++)
-        if (strcasecmp(all->gone[i].peer, peer) == 0)
+    for (unsigned i = 0; i < all->removed_count; i++)
+        if (strcasecmp(all->removed[i].peer, peer) == 0)
             return true;
     return false;
 }
@@ -39,7 +39,7 @@ bool join_policy_expects(const struct shared *s, const char *peer)
     for (const struct invitee *i = LIST_FIRST(&s->join_policy.invitees); i != NULL; i = LIST_NEXT(i, link))
         if (strcasecmp(i->peer, peer) == 0)
             return true;
-    if (all->gone_count == MEMBERS_GONE_MAX) /* its removal may have been forgotten */
+    if (all->removed_count == MEMBERS_REMOVED_MAX) /* its removal may have been forgotten */
         return false;
     return is_listed(s->join_policy.initial_peers, peer) && !was_removed(all, peer);
 }

@@ -25,7 +25,7 @@ static bool is_gone(const struct members *m, const char *name_or_id)
     uint64_t id = 0;
 
     (void)text_u64(name_or_id, UINT64_MAX, &id);
-    return members_gone(m, name_or_id, id) != NULL;
+    return members_find_removed(m, name_or_id, id) != NULL;
 }
 
 /* Host names are not case-sensitive. */
@@ -189,7 +189,7 @@ static enum service_code admit(const struct shared *s, raft_time now, struct rec
     const struct service_reconfig *asked = c->request;
     struct member *place = place_for(&c->next, asked);
 
-    if (asked->id != 0 && members_gone(&c->next, "", asked->id) != NULL)
+    if (asked->id != 0 && members_find_removed(&c->next, "", asked->id) != NULL)
         return reconfig_refuse(c->r, SERVICE_CONFLICT, "member %llu was removed, and ids are never reused",
                                (unsigned long long)asked->id);
     forget_claim(&c->next, asked->id);

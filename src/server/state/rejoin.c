@@ -85,10 +85,10 @@ enum service_code rejoin_judge(const struct shared *s, raft_time now, struct rec
                                same->name);
     if (same != NULL)
         return SERVICE_OK; /* the answer to an earlier request was lost */
-    if (members_gone(&c->next, "", asked->id) != NULL)
+    if (members_find_removed(&c->next, "", asked->id) != NULL)
         return reconfig_refuse(c->r, SERVICE_CONFLICT,
                                "the member of this DATADIR was removed or replaced: empty it, or use another");
-    if (old == NULL && members_gone(&c->next, asked->name, 0) != NULL)
+    if (old == NULL && members_find_removed(&c->next, asked->name, 0) != NULL)
         return reconfig_refuse(
             c->r, SERVICE_CONFLICT,
             "member %s was removed explicitly, and cannot rejoin: to add it again, start it once without -rejoin",

@@ -36,7 +36,7 @@ bool seeds_is_restored_alone(const struct shared *s)
 {
     const struct members *all = &s->membership.latest;
 
-    return s->self.is_restored && all->count == 1 && all->gone_count == 0;
+    return s->self.is_restored && all->count == 1 && all->removed_count == 0;
 }
 
 bool seeds_delay_keys(const struct shared *s)
