@@ -271,7 +271,7 @@ static void end_request(struct http_request *request)
 
     ended.user = &x->user;
     ended.key = x->key;
-    if (x->excess.kind != LIMIT_NONE)
+    if (x->exceeded.kind != LIMIT_NONE)
         ended.outcome = OUTCOME_LIMITED;
     rate_limits_settle(x);
     request_ended(x->api, &ended);

@@ -14,7 +14,7 @@
 
 /* ---- refusals ---- */
 
-const char *excess_cause(const struct excess *excess)
+const char *exceeded_limit_cause(const struct exceeded_limit *excess)
 {
     static const char *const causes[] = {
         [LIMIT_REQUESTS] = "requests", [LIMIT_WRITE_BYTES] = "write_bytes", [LIMIT_WATCHES] = "watches"};
@@ -23,7 +23,7 @@ const char *excess_cause(const struct excess *excess)
     return causes[excess->kind];
 }
 
-struct why excess_explain(const struct excess *excess)
+struct why exceeded_limit_explain(const struct exceeded_limit *excess)
 {
     static const char *const subjects[] = {[LIMIT_REQUESTS] = "requests per second",
                                            [LIMIT_WRITE_BYTES] = "bytes written per second",
@@ -57,13 +57,13 @@ static void leak(struct leaky_bucket *b, uint64_t rate, uint64_t now_ms)
     b->leaked_ms = now_ms;
 }
 
-static bool has_room(const struct leaky_bucket *b, enum limit_kind kind, struct excess *excess)
+static bool has_room(const struct leaky_bucket *b, enum limit_kind kind, struct exceeded_limit *excess)
 {
     const double overflow = b->level + 1 - (double)b->rate;
 
     if (b->rate == 0 || overflow <= 0)
         return true;
-    *excess = (struct excess){.kind = kind, .limit = b->rate};
+    *excess = (struct exceeded_limit){.kind = kind, .limit = b->rate};
     excess->retry_after_s = (uint64_t)(overflow / (double)b->rate + 0.999);
     excess->retry_after_s = MAX(excess->retry_after_s, 1);
     return false;
@@ -190,7 +190,8 @@ unsigned throttle_meter_count(const struct throttle *t)
 
 /* ---- requests ---- */
 
-bool throttle_take_request(struct throttle *t, struct throttled_user user, uint64_t now_ms, struct excess *excess)
+bool throttle_take_request(struct throttle *t, struct throttled_user user, uint64_t now_ms,
+                           struct exceeded_limit *excess)
 {
     struct meter *m;
 
@@ -204,7 +205,7 @@ bool throttle_take_request(struct throttle *t, struct throttled_user user, uint6
 }
 
 bool throttle_take_write(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms,
-                         struct excess *excess)
+                         struct exceeded_limit *excess)
 {
     struct meter *m;
 
@@ -247,7 +248,7 @@ void throttle_add_written(struct throttle *t, struct throttled_user user, uint64
 /* ---- watches ---- */
 
 bool throttle_open_watch(struct throttle *t, struct throttled_user user, uint64_t now_ms, struct meter **meter,
-                         struct excess *excess)
+                         struct exceeded_limit *excess)
 {
     struct meter *m;
 
@@ -257,7 +258,7 @@ bool throttle_open_watch(struct throttle *t, struct throttled_user user, uint64_
     }
     m = meter_of(t, user, now_ms);
     if (user.limits.watches != 0 && m->watches >= user.limits.watches) {
-        *excess = (struct excess){LIMIT_WATCHES, user.limits.watches, THROTTLE_WATCH_RETRY_S};
+        *excess = (struct exceeded_limit){LIMIT_WATCHES, user.limits.watches, THROTTLE_WATCH_RETRY_S};
         return false;
     }
     m->watches++;

@@ -27,15 +27,15 @@
 enum limit_kind { LIMIT_NONE, LIMIT_REQUESTS, LIMIT_WRITE_BYTES, LIMIT_WATCHES };
 
 /* The rate limit that a request has exceeded. The struct is zeroed if no limit was exceeded. */
-struct excess {
+struct exceeded_limit {
     enum limit_kind kind;
     uint64_t limit;
     uint64_t retry_after_s; /* at least 1 */
 };
 /* Returns the error's cause: "requests", "write_bytes" or "watches". */
-const char *excess_cause(const struct excess *excess);
+const char *exceeded_limit_cause(const struct exceeded_limit *excess);
 /* Returns the error message, which is ASCII and does not contain the user's name. */
-struct why excess_explain(const struct excess *excess);
+struct why exceeded_limit_explain(const struct exceeded_limit *excess);
 
 struct throttled_user {
     const char *name; /* "" for an unknown user, which has no rate limits */
@@ -53,17 +53,18 @@ void throttle_free(struct throttle *t); /* call it after all watches are closed 
 
 /* ---- admission: each function returns true, or sets *excess and returns false ---- */
 
-bool throttle_take_request(struct throttle *t, struct throttled_user user, uint64_t now_ms, struct excess *excess);
+bool throttle_take_request(struct throttle *t, struct throttled_user user, uint64_t now_ms,
+                           struct exceeded_limit *excess);
 /* Admits a request that may write. A rejected request counts against neither the request limit nor
  * the write limit. */
 bool throttle_take_write(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms,
-                         struct excess *excess);
+                         struct exceeded_limit *excess);
 /* A meter records one user's consumption. throttle_open_watch counts a watch even if the user has
  * no limit, because a limit may be set while the watch is open. It sets *meter for
  * throttle_close_watch, or to NULL for a user without a name. */
 struct meter;
 bool throttle_open_watch(struct throttle *t, struct throttled_user user, uint64_t now_ms, struct meter **meter,
-                         struct excess *excess);
+                         struct exceeded_limit *excess);
 
 /* ---- after the admission decision ---- */
 

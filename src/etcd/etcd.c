@@ -64,7 +64,7 @@ static void tick(void *etcd)
     while (r != NULL) {
         /* The tick may close the rpc, and with a part of a pipeline also the next ones. Those have
          * ended, and keep their memory and their link for this turn. */
-        struct rpc *next = LIST_NEXT(r, course.link);
+        struct rpc *next = LIST_NEXT(r, execution.link);
 
         (void)rpc_tick(r);
         r = next;

@@ -58,8 +58,8 @@ _Static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes th
 /* Amounts by which all RPCs together may exceed the memory budget, on which small RPCs and streams
  * make no claim. Beyond the first amount, large input and large responses to writes are rejected
  * unless they have a claim. Beyond the second amount, all input is rejected. */
-#define RPC_EXCESS_INPUT_BYTES (128u << 20)
-#define RPC_EXCESS_MAX_BYTES   (768u << 20)
+#define RPC_OVER_BUDGET_INPUT_BYTES (128u << 20)
+#define RPC_OVER_BUDGET_MAX_BYTES   (768u << 20)
 /* Copies of a response in memory: as read from the store, and encoded. */
 #define RPC_RESPONSE_COPIES 2u
 /* Bytes that a read may return without a memory claim, since its size is not known in advance. If
@@ -75,8 +75,8 @@ _Static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes th
 #define PIPELINE_STREAM_MAX_BYTES (8u << 20)
 #define PIPELINE_MEMBER_MAX_BYTES (64u << 20)
 
-_Static_assert(RPC_EXCESS_INPUT_BYTES < RPC_EXCESS_MAX_BYTES, "small rpcs go on when large ones are refused");
-_Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < RPC_EXCESS_INPUT_BYTES,
+_Static_assert(RPC_OVER_BUDGET_INPUT_BYTES < RPC_OVER_BUDGET_MAX_BYTES, "small rpcs go on when large ones are refused");
+_Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < RPC_OVER_BUDGET_INPUT_BYTES,
                "an idle member takes the largest request");
 _Static_assert(PIPELINE_STREAM_MAX_BYTES < PIPELINE_MEMBER_MAX_BYTES, "one stream leaves room for others");
 
@@ -158,7 +158,7 @@ _Static_assert(FORWARD_DEPOSED_MS < FORWARD_DEADLINE_MS, "a write learns of a ne
 #define WATCH_SHORT_TURN_BYTES RPC_UNSENT_MAX_BYTES
 #define WATCH_AMPLE_HELD_BYTES (8u << 20)
 
-_Static_assert(WATCH_AMPLE_HELD_BYTES < RPC_EXCESS_INPUT_BYTES, "turns get short before requests are refused");
+_Static_assert(WATCH_AMPLE_HELD_BYTES < RPC_OVER_BUDGET_INPUT_BYTES, "turns get short before requests are refused");
 
 /* ---- leases, locks and elections ---- */
 

@@ -374,7 +374,7 @@ static void encode_key(struct import *i, struct record r)
 {
     if (r.key.size > COMMAND_KEY_MAX || r.value.size > OPTIONS_VALUE_SIZE_MAX) {
         i->excesses++;
-        i->options.on_excess(i->options.context, &r);
+        i->options.on_over_limit(i->options.context, &r);
     }
     if (i->excesses > 0) /* the other keys are only checked */
         return;

@@ -32,7 +32,7 @@ struct import_options {
     /* Called very often. */
     void (*on_progress)(void *context, enum import_step step, unsigned percent);
     /* Called for each current key that exceeds a limit. The import then fails when it finishes. */
-    void (*on_excess)(void *context, const struct record *record);
+    void (*on_over_limit)(void *context, const struct record *record);
     void *context;
 };
 

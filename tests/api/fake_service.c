@@ -942,8 +942,8 @@ static void predict_outcome(const struct service_reconfig *c, struct service_res
 {
     if (!c->dry_run || r->code != SERVICE_OK)
         return;
-    r->outlook =
-        (struct service_outlook){.reconfigures = true, .voters = 2, .learners = 1, .reachable = 2, .quorum = 2};
+    r->preview =
+        (struct service_preview){.reconfigures = true, .voters = 2, .learners = 1, .reachable = 2, .quorum = 2};
     snprintf(r->text, sizeof r->text, "after this: 2 voters and 1 learner, can lose 0");
 }
 

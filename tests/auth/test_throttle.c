@@ -7,7 +7,7 @@
 
 #define START_MS 5000u
 
-static unsigned take_all(struct throttle *t, struct throttled_user user, uint64_t now_ms, struct excess *excess)
+static unsigned take_all(struct throttle *t, struct throttled_user user, uint64_t now_ms, struct exceeded_limit *excess)
 {
     unsigned taken = 0;
 
@@ -20,7 +20,7 @@ START_TEST(a_flood_gets_the_rate_and_a_pause_saves_up_one_second)
 {
     struct throttle *t = throttle_new();
     const struct throttled_user web = {"web", {.requests = 100}};
-    struct excess excess;
+    struct exceeded_limit excess;
     unsigned taken = 0;
 
     ck_assert_uint_eq(take_all(t, web, START_MS, &excess), 100);
@@ -38,7 +38,7 @@ END_TEST
 START_TEST(users_do_not_share_a_limit_and_one_without_has_no_meter)
 {
     struct throttle *t = throttle_new();
-    struct excess excess;
+    struct exceeded_limit excess;
 
     ck_assert_uint_eq(take_all(t, (struct throttled_user){"a", {.requests = 1}}, START_MS, &excess), 1);
     ck_assert_uint_eq(take_all(t, (struct throttled_user){"b", {.requests = 2}}, START_MS, &excess), 2);
@@ -52,7 +52,7 @@ START_TEST(a_write_above_the_limit_passes_and_later_writes_wait_as_long_as_they_
 {
     struct throttle *t = throttle_new();
     const struct throttled_user web = {"web", {.requests = 2, .write_bytes = 1000}};
-    struct excess excess;
+    struct exceeded_limit excess;
 
     ck_assert(throttle_take_write(t, web, 4000, START_MS, &excess));
     throttle_add_written(t, web, 6500, START_MS);
@@ -70,7 +70,7 @@ START_TEST(a_higher_limit_ends_a_long_wait)
 {
     struct throttle *t = throttle_new();
     struct throttled_user web = {"web", {.write_bytes = 1}};
-    struct excess excess;
+    struct exceeded_limit excess;
 
     ck_assert(throttle_take_write(t, web, 1000000, START_MS, &excess));
     ck_assert(!throttle_take_write(t, web, 1, START_MS + 1000, &excess));
@@ -85,7 +85,7 @@ START_TEST(watches_from_before_the_limit_count)
     struct throttle *t = throttle_new();
     struct throttled_user web = {.name = "web"};
     struct meter *first, *second, *third;
-    struct excess excess;
+    struct exceeded_limit excess;
 
     ck_assert(throttle_open_watch(t, web, START_MS, &first, &excess));
     ck_assert(throttle_open_watch(t, web, START_MS, &second, &excess));
@@ -105,7 +105,7 @@ START_TEST(idle_meters_are_freed_but_none_with_a_watch_or_a_full_bucket)
     struct throttle *t = throttle_new();
     const struct throttled_user watcher = {"watcher", {.watches = 1}}, writer = {"writer", {.write_bytes = 1}};
     struct meter *watch, *refused;
-    struct excess excess;
+    struct exceeded_limit excess;
     uint64_t now_ms = START_MS;
 
     ck_assert(throttle_open_watch(t, watcher, now_ms, &watch, &excess));

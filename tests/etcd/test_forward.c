@@ -308,7 +308,7 @@ limit noted_limit __asm__("__wrap_service_call_limit");
 void late_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next)
 {
     if (atomic_exchange(&answers_late, false))
-        r->course.began_us -= 8000000;
+        r->execution.began_us -= 8000000;
     linearizable_barriers += consistency == SERVICE_LINEARIZABLE;
     last_allowed_ms = r->forwarding.allowed_ms;
     real_barrier(r, consistency, next);

@@ -50,7 +50,7 @@ static struct outcome read_file(int fd, size_t size, size_t sort_memory)
                                                            .scratch = scratch_path("sorted"),
                                                            .sort_memory = sort_memory,
                                                            .on_progress = check_progress,
-                                                           .on_excess = check_excess});
+                                                           .on_over_limit = check_excess});
     const struct import_facts *facts = import_facts(i);
     struct reader *r = import_reader(i);
     struct outcome o;

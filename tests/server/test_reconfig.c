@@ -55,9 +55,9 @@ START_TEST(a_reconfiguration_tells_the_failures_tolerated_after_it)
 
     ck_assert_int_eq(judged(RECONFIG_REMOVE, "n3", &plain), SERVICE_OK);
     ck_assert_str_eq(r.text, "after this: 2 voters, can lose 0");
-    ck_assert_uint_eq(r.outlook.voters, 2);
-    ck_assert_uint_eq(r.outlook.reachable, 2);
-    ck_assert(r.outlook.reconfigures);
+    ck_assert_uint_eq(r.preview.voters, 2);
+    ck_assert_uint_eq(r.preview.reachable, 2);
+    ck_assert(r.preview.reconfigures);
     ck_assert(!reconfig_deposes_us(&m.s, &next));
     ck_assert_int_eq(judged(RECONFIG_REMOVE, "1", &plain), SERVICE_OK);
     ck_assert(reconfig_deposes_us(&m.s, &next));
@@ -96,7 +96,7 @@ START_TEST(a_reconfiguration_to_the_current_state_is_none)
     members_remove(&m.s.membership.latest, 3, 0);
 
     ck_assert_int_eq(judged(RECONFIG_REMOVE, "n3", &plain), SERVICE_OK);
-    ck_assert(!r.outlook.reconfigures);
+    ck_assert(!r.preview.reconfigures);
     ck_assert_int_eq(judged(RECONFIG_REMOVE, "3", &plain), SERVICE_OK);
     ck_assert_int_eq(judged(RECONFIG_REMOVE, "n4", &plain), SERVICE_NOT_FOUND);
     ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &back), SERVICE_CONFLICT); /* its id was used */
@@ -151,7 +151,7 @@ START_TEST(a_replaced_member_goes_once_its_successor_votes)
     added = members_by_id(&m.s.membership.latest, 9);
     ck_assert_ptr_null(reconfig_replaced(&m.s, added)); /* done */
     ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_OK);
-    ck_assert(!r.outlook.reconfigures); /* the same request again */
+    ck_assert(!r.preview.reconfigures); /* the same request again */
     c.role = SERVICE_ROLE_LEARNER;
     snprintf(c.replaces, sizeof c.replaces, "n3");
     /* a learner that replaces a voter */
@@ -176,7 +176,7 @@ START_TEST(a_reachable_member_can_only_move_itself)
     ck_assert_int_eq(judged(RECONFIG_UPDATE, "n4", &move), SERVICE_BUSY);
     patience = 0;
     ck_assert_int_eq(judged(RECONFIG_UPDATE, "n4", &move), SERVICE_OK);
-    ck_assert(r.outlook.reconfigures);
+    ck_assert(r.preview.reconfigures);
     member_destroy(&m);
 }
 END_TEST
@@ -207,7 +207,7 @@ START_TEST(an_address_in_another_case_is_not_a_move)
     snprintf(running->client, sizeof running->client, "localhost:77");
     snprintf(running->peer, sizeof running->peer, "localhost:177");
     ck_assert_int_eq(judged(RECONFIG_UPDATE, "n2", &update), SERVICE_OK);
-    ck_assert_uint_eq(r.outlook.reachable, 2);
+    ck_assert_uint_eq(r.preview.reachable, 2);
     member_destroy(&m);
 }
 END_TEST

@@ -64,7 +64,7 @@ static enum service_code submit(struct machine *leader, const struct service_rec
     code = reconfig_plan(&leader->shared, machine_ms(leader), &c);
     if (code != SERVICE_OK)
         return code;
-    if (result.outlook.reconfigures)
+    if (result.preview.reconfigures)
         (void)operator_propose(leader, &c.next, (unsigned)c.claimed);
     else if (c.claimed != 0 && raft_applied_index(leader->shared.raft) >= config_index)
         place_grant(machine_by_id(leader->world, c.claimed), config_index);

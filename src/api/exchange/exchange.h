@@ -78,7 +78,7 @@ struct exchange {
 
     /* rate_limits.c maintains the fields of this group. */
     bool is_within_rate_limits;
-    struct excess excess; /* the rate limit that the request has exceeded, if any */
+    struct exceeded_limit exceeded; /* the rate limit that the request has exceeded, if any */
     /* For a write, the number of bytes that had arrived when the rate limits were checked. */
     uint64_t throttled_bytes;
     /* For a watch, the meter that counts it against the user's limit. The exchange owns the meter

@@ -17,9 +17,9 @@ static void refuse(struct http_request *request)
     const struct exchange *x = request->state;
     char text[sizeof "raftd: " + sizeof(struct why)];
 
-    snprintf(text, sizeof text, "raftd: %s", excess_explain(&x->excess).text);
-    answer_add_cause(request, excess_cause(&x->excess));
-    http_reply_number(request, "Retry-After", x->excess.retry_after_s);
+    snprintf(text, sizeof text, "raftd: %s", exceeded_limit_explain(&x->exceeded).text);
+    answer_add_cause(request, exceeded_limit_cause(&x->exceeded));
+    http_reply_number(request, "Retry-After", x->exceeded.retry_after_s);
     answer_error_as(request, &(struct error_answer){.status = 429, .code = "limited", .text = text});
 }
 
@@ -76,7 +76,7 @@ static void admit_if_release(struct http_request *request)
     const struct service_result *read = &x->scratch->result;
 
     if (read->code != SERVICE_OK && read->code != SERVICE_NOT_FOUND) {
-        x->excess.kind = LIMIT_NONE;
+        x->exceeded.kind = LIMIT_NONE;
         refuse_result(x, OPERATION_READ);
         return;
     }
@@ -84,7 +84,7 @@ static void admit_if_release(struct http_request *request)
         await_refusal(x);
         return;
     }
-    x->excess.kind = LIMIT_NONE;
+    x->exceeded.kind = LIMIT_NONE;
     x->is_within_rate_limits = true;
     x->begin_again(x);
 }
@@ -114,12 +114,12 @@ static bool take(struct exchange *x)
 
     if (may_write(x)) {
         x->throttled_bytes = http_request_received_bytes(x->request);
-        return throttle_take_write(t, user, x->throttled_bytes, now_ms, &x->excess);
+        return throttle_take_write(t, user, x->throttled_bytes, now_ms, &x->exceeded);
     }
-    if (!throttle_take_request(t, user, now_ms, &x->excess))
+    if (!throttle_take_request(t, user, now_ms, &x->exceeded))
         return false;
     if (x->action->type == FAMILY_WATCH)
-        return throttle_open_watch(t, user, now_ms, &x->watch_meter, &x->excess);
+        return throttle_open_watch(t, user, now_ms, &x->watch_meter, &x->exceeded);
     return true;
 }
 

@@ -70,7 +70,7 @@ static void log_excess(void *context, const struct record *r)
     struct bytes key = {.limit = BYTES_NO_LIMIT};
     uint64_t *count = context;
 
-    if (++*count > ETCD_FILE_EXCESSES_SHOWN)
+    if (++*count > ETCD_FILE_OVER_LIMIT_LISTED)
         return;
     log_field_append(&key, "key", r->key);
     log_error("etcd key is too large to import: key_bytes=%zu value_bytes=%zu%.*s", r->key.size, r->value.size,
@@ -90,7 +90,7 @@ static int import_into(struct datadir *datadir, const char *name, const struct e
                                                                 .scratch = datadir_path(datadir, DATADIR_SCRATCH),
                                                                 .sort_memory = ETCD_FILE_SORT_BYTES,
                                                                 .on_progress = ignore_progress,
-                                                                .on_excess = log_excess,
+                                                                .on_over_limit = log_excess,
                                                                 .context = &excesses});
     struct reader *dump = import_reader(import);
     int err = 0;

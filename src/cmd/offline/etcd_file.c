@@ -59,7 +59,7 @@ static void show_excess(void *context, const struct record *r)
     struct etcd_file *f = context;
     struct bytes key = {.limit = BYTES_NO_LIMIT};
 
-    if (++f->excesses > ETCD_FILE_EXCESSES_SHOWN)
+    if (++f->excesses > ETCD_FILE_OVER_LIMIT_LISTED)
         return;
     text_percent_encode(&key, view_of(r->key.data, MIN(r->key.size, ETCD_FILE_KEY_SHOWN)));
     close_line(f);
@@ -123,7 +123,7 @@ struct etcd_file *etcd_file_open(const struct etcd_file_source *source)
                                .scratch = source->scratch,
                                .sort_memory = ETCD_FILE_SORT_BYTES,
                                .on_progress = show_progress,
-                               .on_excess = show_excess,
+                               .on_over_limit = show_excess,
                                .context = f};
     struct why why = {""};
     int err = 0;

@@ -148,7 +148,7 @@ static bool published_keys_allow(struct rpc *r, struct budget *budget)
     r->read_index = 0; /* no entry has to be published first */
     if (!keys_allow(r, budget) || r->result->code != SERVICE_OK)
         return false;
-    return auth_version(auth->revision, auth->is_on) >= r->course.users_version;
+    return auth_version(auth->revision, auth->is_on) >= r->execution.users_version;
 }
 
 bool lease_rights_read(struct rpc *r, const struct record *lease, bool *may_use)

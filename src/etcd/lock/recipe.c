@@ -139,7 +139,7 @@ void recipe_relay(struct rpc *r, const char *grpc_path, struct bytes *request, r
     internal_request_init(&relay->internal_request, r, relay);
     relay->internal_request.request = bytes_move(request);
     internal_request_begin(&relay->internal_request, grpc_path, after_relayed);
-    r->course.writes = true; /* only the internal request can say that nothing was applied */
+    r->execution.writes = true; /* only the internal request can say that nothing was applied */
     rpc_keep(r, &hooks, relay);
     rpc_suspend(r);
 }

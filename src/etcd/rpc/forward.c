@@ -111,7 +111,7 @@ static bool send_outcome(struct rpc *r)
 static void send_answer(struct rpc *r)
 {
     CHECK(rpc_has_ended(r));
-    if (!send_outcome(r) && r->course.writes && r->status == GRPC_OK) {
+    if (!send_outcome(r) && r->execution.writes && r->status == GRPC_OK) {
         bytes_clear(&r->answer);
         rpc_fail(r, GRPC_INTERNAL, RPC_RESPONSE_DROPPED);
         (void)send_outcome(r);
@@ -185,7 +185,7 @@ void forward_request(struct rpc *r, uint64_t leader)
 {
     struct rpc_forwarding *f = &r->forwarding;
 
-    CHECK(r->course.state == RPC_IDLE);
+    CHECK(r->execution.state == RPC_IDLE);
     CHECK(r->caller.member == 0);
     /* Each try has a new id, so a late answer of an earlier leader is dropped. */
     f->id = rpc_unique_number(r);
@@ -256,7 +256,7 @@ static void repeat_if_overdue(struct rpc *r)
     struct rpc_forwarding *f = &r->forwarding;
     const uint64_t now_ms = r->api->loop->now_ms;
 
-    CHECK(!r->course.writes);
+    CHECK(!r->execution.writes);
     if (now_ms < f->sent_ms + f->repeat_ms)
         return;
     if (!send_request(r)) /* the next tick may find a link */
@@ -310,7 +310,7 @@ static void check_on_leader(struct rpc *r)
 {
     if (r->forwarding.after_consulting != NULL)
         check_on_consultation(r);
-    else if (r->course.writes)
+    else if (r->execution.writes)
         check_on_write(r);
     else
         check_on_repeatable(r);
@@ -359,7 +359,7 @@ static void after_barrier(struct rpc *r)
 /* The error is complete with its prefix, so it is copied and not made by rpc_fail. */
 static void take_outcome(struct rpc *r, const struct etcd_envelope *answer)
 {
-    if (r->course.writes && answer->status == GRPC_OK && !rpc_may_keep_write_response(r, answer->message.size))
+    if (r->execution.writes && answer->status == GRPC_OK && !rpc_may_keep_write_response(r, answer->message.size))
         return;
     r->status = (enum grpc_status)answer->status;
     if (answer->error.size > 0)
@@ -369,7 +369,7 @@ static void take_outcome(struct rpc *r, const struct etcd_envelope *answer)
         rpc_log_refusal(r);
     /* The answer to a write waits until this member has applied it, too, so that even a stale read
      * here shows the client its own write. */
-    if (r->course.writes && r->status == GRPC_OK)
+    if (r->execution.writes && r->status == GRPC_OK)
         rpc_barrier(r, SERVICE_LINEARIZABLE, after_barrier);
 }
 

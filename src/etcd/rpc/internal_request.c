@@ -143,7 +143,7 @@ static void end_try(struct internal_request *e)
 {
     struct internal_request_outcome outcome;
 
-    if (e->rpc->course.writes && has_error(e->rpc, TIMED_OUT))
+    if (e->rpc->execution.writes && has_error(e->rpc, TIMED_OUT))
         e->may_be_applied = true;
     if (may_work_later(e->rpc) && e->etcd->api->loop->now_ms < e->until_ms) {
         close_try(e);

@@ -57,9 +57,9 @@ void offload_stop(struct etcd *e)
 
 static struct budget budget_of(const struct rpc *r)
 {
-    struct budget budget = {.work_max = pool_kinds[r->course.pool].read_work_max,
-                            .arrived_ms = r->course.began_us / 1000,
-                            .is_cancelled = &r->course.is_closed};
+    struct budget budget = {.work_max = pool_kinds[r->execution.pool].read_work_max,
+                            .arrived_ms = r->execution.began_us / 1000,
+                            .is_cancelled = &r->execution.is_closed};
 
     if (r->parts.sent > 0) /* the client's pace is not the read's */
         budget.arrived_ms = clock_now_ms();
@@ -74,20 +74,20 @@ static void run_step(void *rpc)
 {
     struct service_result result = {.code = SERVICE_OK}; /* the event loop goes on using its own */
     struct rpc *r = rpc;
-    rpc_step *step = r->course.next;
+    rpc_step *step = r->execution.next;
 
-    r->course.next = NULL;
-    r->course.budget = budget_of(r);
+    r->execution.next = NULL;
+    r->execution.budget = budget_of(r);
     r->result = &result;
-    rpc_switch_time(r, r->course.pool == RPC_POOL_MEMBERS ? TIME_MAJORITY : TIME_STORE);
+    rpc_switch_time(r, r->execution.pool == RPC_POOL_MEMBERS ? TIME_MAJORITY : TIME_STORE);
     stopwatch_set_for_thread(&r->stats.stopwatch);
-    service_auth_vouch_for_thread(r->course.users_version);
-    if (!atomic_load(&r->course.is_closed))
+    service_auth_vouch_for_thread(r->execution.users_version);
+    if (!atomic_load(&r->execution.is_closed))
         step(r);
     r->result = &r->api->scratch->result;
     bytes_clear(&r->fetched);
-    if (r->course.outgrows_pool || r->course.wanted_bytes > 0)
-        r->course.next = step;
+    if (r->execution.outgrows_pool || r->execution.wanted_bytes > 0)
+        r->execution.next = step;
     else
         rpc_send(r);
     stopwatch_set_for_thread(NULL);
@@ -96,22 +96,22 @@ static void run_step(void *rpc)
 
 static void offload_next(struct rpc *r)
 {
-    rpc_offload(r, r->course.next);
+    rpc_offload(r, r->execution.next);
 }
 
 static void move_to_next_pool(struct rpc *r)
 {
-    CHECK(r->course.pool < RPC_POOL_LONG);
-    r->course.outgrows_pool = false;
-    r->course.pool = r->course.pool == RPC_POOL_SHORT ? RPC_POOL_MEDIUM : RPC_POOL_LONG;
-    rpc_offload(r, r->course.next);
+    CHECK(r->execution.pool < RPC_POOL_LONG);
+    r->execution.outgrows_pool = false;
+    r->execution.pool = r->execution.pool == RPC_POOL_SHORT ? RPC_POOL_MEDIUM : RPC_POOL_LONG;
+    rpc_offload(r, r->execution.next);
 }
 
 static void run_next_in_loop(struct rpc *r)
 {
-    rpc_step *step = r->course.next_in_loop;
+    rpc_step *step = r->execution.next_in_loop;
 
-    r->course.next_in_loop = NULL;
+    r->execution.next_in_loop = NULL;
     if (step != NULL && r->status == GRPC_OK)
         step(r);
 }
@@ -122,21 +122,21 @@ static void take_back(void *rpc)
     struct rpc *r = rpc;
 
     CHECK(rpc_is_offloaded(r));
-    r->course.state = RPC_IDLE;
+    r->execution.state = RPC_IDLE;
     r->output.progress_ms = r->api->loop->now_ms;
-    rpc_switch_time(r, r->course.next != NULL ? TIME_SENDING : TIME_STORE);
-    if (atomic_load(&r->course.is_closed)) {
+    rpc_switch_time(r, r->execution.next != NULL ? TIME_SENDING : TIME_STORE);
+    if (atomic_load(&r->execution.is_closed)) {
         rpc_close(r);
         return;
     }
-    if (r->course.outgrows_pool) {
+    if (r->execution.outgrows_pool) {
         move_to_next_pool(r);
-    } else if (r->course.wanted_bytes > 0) {
-        rpc_await_memory(r, r->course.wanted_bytes, offload_next);
-        r->course.wanted_bytes = 0;
+    } else if (r->execution.wanted_bytes > 0) {
+        rpc_await_memory(r, r->execution.wanted_bytes, offload_next);
+        r->execution.wanted_bytes = 0;
     } else {
-        if (r->course.pool != RPC_POOL_BACKUPS)
-            r->course.pool = RPC_POOL_SHORT;
+        if (r->execution.pool != RPC_POOL_BACKUPS)
+            r->execution.pool = RPC_POOL_SHORT;
         run_next_in_loop(r);
     }
     rpc_advance(r);
@@ -148,9 +148,9 @@ static void tick(struct rpc *r)
     CHECK(rpc_is_offloaded(r));
     if (!rpc_is_overdue(r))
         return;
-    if (!pool_withdraw(&r->etcd->pools[r->course.pool], &r->course.job))
+    if (!pool_withdraw(&r->etcd->pools[r->execution.pool], &r->execution.job))
         return;
-    r->course.next = NULL;
+    r->execution.next = NULL;
     rpc_fail_as_overdue(r);
     take_back(r);
 }
@@ -159,38 +159,38 @@ void rpc_offload(struct rpc *r, rpc_step *step)
 {
     static const struct rpc_wait for_pool = {.tick = tick};
 
-    CHECK(r->course.state == RPC_IDLE);
+    CHECK(r->execution.state == RPC_IDLE);
     rpc_count_bytes(r);
     rpc_switch_time(r, TIME_QUEUE);
-    r->course.state = RPC_OFFLOADED;
-    r->course.wait = &for_pool;
-    r->course.when_sent = NULL;
-    r->course.next = step;
-    r->course.job = (struct job){.owner = r, .work = run_step, .done = take_back};
-    pool_add(&r->etcd->pools[r->course.pool], &r->course.job);
+    r->execution.state = RPC_OFFLOADED;
+    r->execution.wait = &for_pool;
+    r->execution.when_sent = NULL;
+    r->execution.next = step;
+    r->execution.job = (struct job){.owner = r, .work = run_step, .done = take_back};
+    pool_add(&r->etcd->pools[r->execution.pool], &r->execution.job);
 }
 
 void rpc_offload_member_change(struct rpc *r, rpc_step *step)
 {
-    r->course.pool = RPC_POOL_MEMBERS;
+    r->execution.pool = RPC_POOL_MEMBERS;
     rpc_offload(r, step);
 }
 
 void rpc_offload_backup(struct rpc *r, rpc_step *step)
 {
-    r->course.pool = RPC_POOL_BACKUPS;
+    r->execution.pool = RPC_POOL_BACKUPS;
     rpc_offload(r, step);
 }
 
 void rpc_offload_when_sent(struct rpc *r, rpc_step *step)
 {
     CHECK(rpc_is_offloaded(r) || rpc_is_idle(r));
-    r->course.next = step;
-    r->course.when_sent = offload_next;
+    r->execution.next = step;
+    r->execution.when_sent = offload_next;
 }
 
 void rpc_continue_in_loop(struct rpc *r, rpc_step *step)
 {
     CHECK(rpc_is_offloaded(r));
-    r->course.next_in_loop = step;
+    r->execution.next_in_loop = step;
 }

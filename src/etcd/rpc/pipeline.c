@@ -123,7 +123,7 @@ void pipeline_add(struct rpc *stream)
     struct part *part = xcalloc(1, sizeof *part);
     struct rpc *r = rpc_new(stream->etcd, &transport, part);
 
-    CHECK(stream->course.state == RPC_IDLE);
+    CHECK(stream->execution.state == RPC_IDLE);
     r->method = stream->method;
     r->stats.is_part = true;
     rpc_set_client(r, stream->caller.address, stream->caller.ip);

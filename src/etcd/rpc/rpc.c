@@ -83,15 +83,15 @@ struct rpc *rpc_new(struct etcd *e, const struct rpc_transport *transport, void 
     bytes_init(&r->lease_check.others, BYTES_NO_LIMIT);
     bytes_init(&r->fetched, TXN_OUTPUT_MAX);
     bytes_init(&r->answer, BYTES_NO_LIMIT);
-    r->course.began_us = clock_now_us();
-    stopwatch_start(&r->stats.stopwatch, TIME_RECEIVING, r->course.began_us);
+    r->execution.began_us = clock_now_us();
+    stopwatch_start(&r->stats.stopwatch, TIME_RECEIVING, r->execution.began_us);
     bytes_init(&r->stats.unknown_path, BYTES_NO_LIMIT);
     bytes_init(&r->input.frames, input_max(e));
     r->input.since_ms = now_ms(r);
     bytes_init(&r->output.queued, BYTES_NO_LIMIT);
     r->output.progress_ms = now_ms(r);
     if (!rpc_has_client(r))
-        LIST_INSERT_HEAD(&e->clientless, r, course.link);
+        LIST_INSERT_HEAD(&e->clientless, r, execution.link);
     atomic_fetch_add(&r->api->http->in_flight, 1);
     return r;
 }
@@ -129,11 +129,11 @@ static void end(struct rpc *r)
     const struct rpc_hooks *hooks = r->hooks;
 
     CHECK(!rpc_is_offloaded(r));
-    if (r->course.state == RPC_WAITING && r->course.wait->cancel != NULL)
-        r->course.wait->cancel(r);
+    if (r->execution.state == RPC_WAITING && r->execution.wait->cancel != NULL)
+        r->execution.wait->cancel(r);
     if (!rpc_has_ended(r))
         note_end(r);
-    r->course.state = RPC_ENDED;
+    r->execution.state = RPC_ENDED;
     if (hooks != NULL)
         hooks->end(r);
     r->hooks = NULL;
@@ -151,10 +151,10 @@ static void keep_address(struct rpc *r)
 /* If a step is offloaded, offload.c closes the rpc once more when that has returned. */
 void rpc_close(struct rpc *r)
 {
-    const bool was_closed = atomic_exchange(&r->course.is_closed, true);
+    const bool was_closed = atomic_exchange(&r->execution.is_closed, true);
 
     if (!was_closed && !rpc_has_client(r))
-        LIST_REMOVE(r, course.link);
+        LIST_REMOVE(r, execution.link);
     if (rpc_is_offloaded(r)) {
         if (!was_closed)
             keep_address(r);
@@ -172,9 +172,9 @@ void rpc_close(struct rpc *r)
     bytes_clear(&r->output.queued);
     bytes_clear(&r->output.sending);
     json_writer_free(r->parts.writer);
-    call_free(r->course.call);
-    memory_release(&r->api->http->memory, &r->course.claim);
-    atomic_fetch_sub(&r->etcd->held_bytes, r->course.held_bytes);
+    call_free(r->execution.call);
+    memory_release(&r->api->http->memory, &r->execution.claim);
+    atomic_fetch_sub(&r->etcd->held_bytes, r->execution.held_bytes);
     atomic_fetch_sub(&r->api->http->in_flight, 1);
     loop_free_later(r->api->loop, &r->garbage, r);
 }
@@ -190,7 +190,7 @@ void rpc_record_received(struct rpc *r, uint64_t bytes)
 
 void rpc_add_input(struct rpc *r, struct view frames)
 {
-    if (rpc_has_ended(r) || (r->course.has_request && !rpc_takes_many_requests(r)))
+    if (rpc_has_ended(r) || (r->execution.has_request && !rpc_takes_many_requests(r)))
         return;
     bytes_append(&r->input.frames, frames.data, frames.size);
     rpc_record_received(r, r->input.received + frames.size);
@@ -208,7 +208,7 @@ static bool is_receiving(const struct rpc *r)
 {
     if (rpc_takes_many_requests(r))
         return r->input.frames.size > 0;
-    return !r->course.has_request;
+    return !r->execution.has_request;
 }
 
 /* Whether a request has come whole, and waits for its turn. */
@@ -294,7 +294,7 @@ static void refill_output(struct rpc *r)
     r->output.sent = 0;
     if (r->hooks != NULL && r->hooks->drained != NULL)
         r->hooks->drained(r);
-    if (r->course.state == RPC_IDLE)
+    if (r->execution.state == RPC_IDLE)
         rpc_advance(r);
 }
 
@@ -321,7 +321,7 @@ void rpc_consume_output(struct rpc *r, size_t size)
 
 static void release_claim(struct rpc *r)
 {
-    memory_release(&r->api->http->memory, &r->course.claim);
+    memory_release(&r->api->http->memory, &r->execution.claim);
 }
 
 static const struct rpc_wait for_memory = {.cancel = release_claim};
@@ -335,8 +335,8 @@ static void end_wait_for_memory(void *rpc, enum memory_verdict verdict)
     r->input.progress_ms = clock_now_ms();
     if (verdict == MEMORY_REFUSED)
         rpc_fail(r, GRPC_EXHAUSTED, "too many requests");
-    else if (r->course.with_memory != NULL)
-        r->course.with_memory(r);
+    else if (r->execution.with_memory != NULL)
+        r->execution.with_memory(r);
     rpc_advance(r);
 }
 
@@ -346,8 +346,8 @@ void rpc_await_memory(struct rpc *r, uint64_t bytes, rpc_step *next)
 
     rpc_begin_wait(r, &for_memory);
     rpc_switch_time(r, TIME_QUEUE);
-    r->course.with_memory = next;
-    memory_await(&r->api->http->memory, &r->course.claim,
+    r->execution.with_memory = next;
+    memory_await(&r->api->http->memory, &r->execution.claim,
                  (struct memory_wait){.bytes = bytes, .until_ms = until_ms, .ended = end_wait_for_memory, .owner = r});
 }
 
@@ -371,7 +371,7 @@ static bool claim_request(struct rpc *r)
 
     if (size <= MEMORY_SMALL_BYTES || rpc_is_internal(r))
         return true;
-    if (memory_try(&r->api->http->memory, &r->course.claim, MEMORY_REQUEST_COPIES * size))
+    if (memory_try(&r->api->http->memory, &r->execution.claim, MEMORY_REQUEST_COPIES * size))
         return true;
     rpc_await_memory(r, MEMORY_REQUEST_COPIES * size, NULL);
     return false;
@@ -392,11 +392,11 @@ static void resolve_token(struct rpc *r)
 void rpc_handle(struct rpc *r)
 {
     CHECK(loop_is_this_thread(r->api->loop));
-    CHECK(r->course.state == RPC_IDLE);
+    CHECK(r->execution.state == RPC_IDLE);
     bytes_reset(&r->txn_steps);
-    r->course.users_version = users_version(r->api->users);
+    r->execution.users_version = users_version(r->api->users);
     resolve_token(r);
-    if (r->stats.excess.kind != LIMIT_NONE)
+    if (r->stats.exceeded_limit.kind != LIMIT_NONE)
         r->method->handle_beyond_limit(r);
     else
         r->method->handle(r);
@@ -406,7 +406,7 @@ bool rpc_can_handle_again(const struct rpc *r)
 {
     const bool is_stream = rpc_takes_many_requests(r) && rpc_has_client(r);
 
-    return r->stats.is_decoded && r->hooks == NULL && !r->course.writes && !is_stream;
+    return r->stats.is_decoded && r->hooks == NULL && !r->execution.writes && !is_stream;
 }
 
 void rpc_handle_again(struct rpc *r)
@@ -447,9 +447,9 @@ static void handle_taken(struct rpc *r)
         bytes_clear(&r->input.frames);
         r->input.taken = 0;
     }
-    r->course.has_request = true;
-    r->course.began_us = clock_now_us();
-    stopwatch_switch(&r->stats.stopwatch, TIME_STORE, r->course.began_us);
+    r->execution.has_request = true;
+    r->execution.began_us = clock_now_us();
+    stopwatch_switch(&r->stats.stopwatch, TIME_STORE, r->execution.began_us);
     r->stats.bytes_in += r->request_bytes.size;
     r->input.since_ms = now_ms(r);
     r->forwarding = (struct rpc_forwarding){.allowed_ms = 0};
@@ -500,16 +500,16 @@ static bool proceed(struct rpc *r)
     const bool had_room = rpc_output_has_space(r);
 
     rpc_send(r);
-    if (r->course.when_sent != NULL) {
+    if (r->execution.when_sent != NULL) {
         if (had_room)
-            r->course.when_sent(r);
+            r->execution.when_sent(r);
         return false;
     }
-    if (r->course.has_request && !rpc_takes_many_requests(r)) {
+    if (r->execution.has_request && !rpc_takes_many_requests(r)) {
         end(r);
         return false;
     }
-    if (!r->course.has_request && !claim_request(r))
+    if (!r->execution.has_request && !claim_request(r))
         return false;
     if (had_room && !handler_is_full(r)) {
         if (waits_for_limit(r))
@@ -530,7 +530,7 @@ static bool proceed(struct rpc *r)
  * other rpcs may have taken the memory. */
 static void check_input(struct rpc *r)
 {
-    const bool needs_user = r->course.is_admitted && !r->method->needs_no_token;
+    const bool needs_user = r->execution.is_admitted && !r->method->needs_no_token;
     const bool is_unauthenticated = needs_user && !users_may(r->api->users, &r->caller.user, RIGHT_STATUS, NO_KEY);
 
     if (is_unauthenticated && rpc_end_for_login(r))
@@ -546,11 +546,11 @@ void rpc_advance(struct rpc *r)
     bool has_more = true;
 
     CHECK(loop_is_this_thread(r->api->loop));
-    CHECK(r->course.is_admitted || r->course.state == RPC_WAITING || r->status != GRPC_OK);
+    CHECK(r->execution.is_admitted || r->execution.state == RPC_WAITING || r->status != GRPC_OK);
     /* In this order, since an offloaded step owns the status. Its request has come whole. */
     if (is_receiving(r) && r->status == GRPC_OK)
         check_input(r);
-    while (has_more && r->course.state == RPC_IDLE && r->status == GRPC_OK)
+    while (has_more && r->execution.state == RPC_IDLE && r->status == GRPC_OK)
         has_more = proceed(r);
     if (rpc_is_offloaded(r))
         return;
@@ -567,23 +567,23 @@ void rpc_advance(struct rpc *r)
 
 void rpc_begin_wait(struct rpc *r, const struct rpc_wait *wait)
 {
-    CHECK(r->course.state == RPC_IDLE);
-    r->course.state = RPC_WAITING;
-    r->course.wait = wait;
+    CHECK(r->execution.state == RPC_IDLE);
+    r->execution.state = RPC_WAITING;
+    r->execution.wait = wait;
 }
 
 void rpc_end_wait(struct rpc *r, const struct rpc_wait *wait)
 {
-    CHECK(r->course.state == RPC_WAITING);
-    CHECK(r->course.wait == wait);
-    r->course.state = RPC_IDLE;
+    CHECK(r->execution.state == RPC_WAITING);
+    CHECK(r->execution.wait == wait);
+    r->execution.state = RPC_IDLE;
 }
 
 /* ---- time ---- */
 
 uint64_t rpc_forwarded_time_left(const struct rpc *r)
 {
-    const uint64_t deadline_ms = r->course.began_us / 1000 + r->forwarding.allowed_ms;
+    const uint64_t deadline_ms = r->execution.began_us / 1000 + r->forwarding.allowed_ms;
 
     if (r->forwarding.allowed_ms == 0)
         return UINT64_MAX;
@@ -593,9 +593,9 @@ uint64_t rpc_forwarded_time_left(const struct rpc *r)
 /* Whether others wait for the memory of a write's large response. */
 static bool has_contended_response(const struct rpc *r)
 {
-    if (!r->course.writes || !rpc_has_output(r) || rpc_response_bytes(r) <= MEMORY_SMALL_BYTES)
+    if (!r->execution.writes || !rpc_has_output(r) || rpc_response_bytes(r) <= MEMORY_SMALL_BYTES)
         return false;
-    return memory_is_contended(&r->api->http->memory, &r->course.claim);
+    return memory_is_contended(&r->api->http->memory, &r->execution.claim);
 }
 
 static bool reads_too_slowly(struct rpc *r)
@@ -611,7 +611,7 @@ static bool reads_too_slowly(struct rpc *r)
 
 static bool sends_too_slowly(struct rpc *r)
 {
-    const uint64_t bytes = r->course.has_request ? r->input.frames.size : r->input.received;
+    const uint64_t bytes = r->execution.has_request ? r->input.frames.size : r->input.received;
     const uint64_t allowed_ms = r->api->http->limits.body_ms + bytes / HTTP_BYTES_A_MS;
 
     if (!is_receiving(r) || has_backlog(r))
@@ -622,9 +622,9 @@ static bool sends_too_slowly(struct rpc *r)
 static bool sender_holds_up_memory(struct rpc *r)
 {
     const struct http *h = r->api->http;
-    struct memory_claim *claim = &r->course.claim;
+    struct memory_claim *claim = &r->execution.claim;
 
-    if (r->course.has_request)
+    if (r->execution.has_request)
         return false;
     if (memory_is_overdue(&h->memory, claim, h->limits.stall_ms + r->input.received / MEMORY_BYTES_A_MS, now_ms(r)))
         return true;
@@ -641,7 +641,7 @@ static bool reader_holds_up_memory(struct rpc *r)
 
     if (has_contended_response(r) && now_ms(r) >= stalled_ms)
         return true;
-    return rpc_has_output(r) && memory_is_overdue(&h->memory, &r->course.claim, allowed_ms, now_ms(r));
+    return rpc_has_output(r) && memory_is_overdue(&h->memory, &r->execution.claim, allowed_ms, now_ms(r));
 }
 
 /* A stream or a wait for a lock has no end of its own that a stopping server could wait for. */
@@ -657,7 +657,7 @@ static bool has_lost_leader(const struct rpc *r)
 {
     const bool needs_leader = r->caller.needs_leader || r->etcd->is_outside_cluster;
 
-    return needs_leader && !r->course.writes && rpc_is_cut_off(r);
+    return needs_leader && !r->execution.writes && rpc_is_cut_off(r);
 }
 
 static void tick_running(struct rpc *r)
@@ -672,11 +672,11 @@ static void tick_running(struct rpc *r)
         rpc_fail(r, GRPC_UNAVAILABLE, "no leader");
     else if (sender_holds_up_memory(r))
         rpc_fail(r, GRPC_EXHAUSTED, "too many requests");
-    else if (r->course.state == RPC_WAITING && r->course.wait->tick != NULL)
-        r->course.wait->tick(r);
+    else if (r->execution.state == RPC_WAITING && r->execution.wait->tick != NULL)
+        r->execution.wait->tick(r);
     if (r->hooks != NULL && r->hooks->tick != NULL)
         r->hooks->tick(r);
-    if (r->course.has_request || has_backlog(r) || r->status != GRPC_OK)
+    if (r->execution.has_request || has_backlog(r) || r->status != GRPC_OK)
         rpc_advance(r);
 }
 
@@ -685,7 +685,7 @@ bool rpc_tick(struct rpc *r)
     bool is_slow_reader, is_slow_sender;
 
     if (rpc_is_offloaded(r)) {
-        r->course.wait->tick(r);
+        r->execution.wait->tick(r);
         return true;
     }
     is_slow_reader = reads_too_slowly(r) || reader_holds_up_memory(r);

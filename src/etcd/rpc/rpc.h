@@ -172,7 +172,7 @@ enum rpc_pool { RPC_POOL_SHORT, RPC_POOL_MEDIUM, RPC_POOL_LONG, RPC_POOL_MEMBERS
 #define RPC_POOLS (RPC_POOL_BACKUPS + 1)
 
 /* The execution state of an RPC. rpc.c and the modules that make an RPC wait update it. */
-struct rpc_course {
+struct rpc_execution {
     enum rpc_state state;
     const struct rpc_wait *wait;   /* valid in RPC_WAITING and RPC_OFFLOADED */
     rpc_step *next;                /* the step to run after the wait, or in the pool */
@@ -270,12 +270,14 @@ struct rpc_lease_check {
 struct rpc_stats {
     struct stopwatch stopwatch; /* while a step is offloaded, the pool thread owns this field */
     uint64_t bytes_in, bytes_out;
-    enum grpc_status status; /* the status to count, even if the client has disconnected */
-    bool is_decoded;         /* rpc.request is valid */
-    bool is_answered;        /* the transport has sent all output, and the status */
-    bool is_reset;           /* the transport has rejected the RPC without a status */
-    bool is_part;            /* the RPC is part of a pipeline, and counts as a client's request */
-    struct excess excess;    /* the user's rate limit that rejected the RPC */
+    /* The status to count, even if the client has disconnected. */
+    enum grpc_status status;
+    bool is_decoded;  /* rpc.request is valid */
+    bool is_answered; /* the transport has sent all output, and the status */
+    bool is_reset;    /* the transport has rejected the RPC without a status */
+    /* The RPC is part of a pipeline, and counts as a client's request. */
+    bool is_part;
+    struct exceeded_limit exceeded_limit; /* the user's rate limit that rejected the RPC */
     struct bytes unknown_path;
     /* Storage for caller.address, in case the client disconnects while a step is offloaded. */
     char address[sizeof "[]:65535" + ADDRESS_IP_MAX];
@@ -304,7 +306,7 @@ struct rpc {
     char error[RPC_ERROR_SIZE];
 
     /* Fields that handlers must not use. */
-    struct rpc_course course;
+    struct rpc_execution execution;
     struct rpc_input input;
     struct rpc_output output;
     struct rpc_parts parts;
@@ -316,19 +318,19 @@ struct rpc {
 
 static inline bool rpc_is_offloaded(const struct rpc *r)
 {
-    return r->course.state == RPC_OFFLOADED;
+    return r->execution.state == RPC_OFFLOADED;
 }
 
 /* Returns whether the RPC is idle, which means that no request is waiting for its next step. */
 static inline bool rpc_is_idle(const struct rpc *r)
 {
-    return r->course.state == RPC_IDLE;
+    return r->execution.state == RPC_IDLE;
 }
 
 /* Returns whether the RPC has ended, in which case r->status is final. */
 static inline bool rpc_has_ended(const struct rpc *r)
 {
-    return r->course.state == RPC_ENDED;
+    return r->execution.state == RPC_ENDED;
 }
 
 /* Sets r->kept and r->hooks. Call it at most once for an RPC. */

@@ -49,7 +49,7 @@ static bool needs_leader_at_once(const struct rpc *r)
 
 static void admit(struct rpc *r)
 {
-    r->course.is_admitted = rpc_may_keep_input(r);
+    r->execution.is_admitted = rpc_may_keep_input(r);
 }
 
 /* The applier may have added the user, or disabled authentication, since request_begin. */
@@ -97,7 +97,7 @@ static void begin(struct rpc *r, struct new_request request)
 {
     enum admission admission;
 
-    CHECK(!r->course.is_admitted);
+    CHECK(!r->execution.is_admitted);
     request.access = r->method != NULL && r->method->needs_no_token ? FOR_ANYBODY : FOR_USER;
     request.deadline_us = r->caller.deadline_us;
     request.needs_leader = needs_leader_at_once(r);

@@ -47,5 +47,5 @@ void rpc_set_timeout(struct rpc *r, struct view text)
         amount = 10 * amount + (uint64_t)(text.data[i] - '0');
     }
     if (to_microseconds(amount, text.data[text.size - 1], &timeout_us))
-        r->caller.deadline_us = r->course.began_us + timeout_us;
+        r->caller.deadline_us = r->execution.began_us + timeout_us;
 }

@@ -62,7 +62,7 @@ bool rpc_check_lead(struct rpc *r)
     service_stamp(r->api->node, stamp);
     if (stamp->leader_id == stamp->id)
         return true;
-    r->course.writes = true;
+    r->execution.writes = true;
     r->result->code = SERVICE_NOT_LEADER;
     return rpc_check_result(r);
 }

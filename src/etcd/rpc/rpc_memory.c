@@ -18,10 +18,10 @@ bool rpc_claim_response(struct rpc *r, size_t size)
 
     if (size <= MEMORY_SMALL_BYTES || rpc_is_internal(r))
         return true;
-    if (memory_try(&r->api->http->memory, &r->course.claim, bytes))
+    if (memory_try(&r->api->http->memory, &r->execution.claim, bytes))
         return true;
     if (rpc_is_offloaded(r))
-        r->course.wanted_bytes = bytes;
+        r->execution.wanted_bytes = bytes;
     return false;
 }
 
@@ -36,13 +36,13 @@ static uint64_t claim_needed(const struct rpc *r, size_t response_bytes)
     const bool is_large = MAX(r->request_bytes.size, response_bytes) > MEMORY_SMALL_BYTES;
     const size_t held = r->input.announced + r->request_bytes.size + r->txn_steps.size + response_bytes;
 
-    if (!r->course.has_request)
-        return r->course.claim.bytes;
+    if (!r->execution.has_request)
+        return r->execution.claim.bytes;
     if (!has_one_result(r->method) || r->method->may_wait_for_ever || rpc_is_internal(r))
         return 0;
     if (rpc_has_ended(r) || r->parts.size > 0 || r->parts.sent > 0) /* it allocates little more */
         return is_large ? held : 0;
-    return MAX(r->course.claim.bytes, is_large ? held : 0);
+    return MAX(r->execution.claim.bytes, is_large ? held : 0);
 }
 
 size_t rpc_response_bytes(const struct rpc *r)
@@ -54,14 +54,14 @@ size_t rpc_response_bytes(const struct rpc *r)
 
 void rpc_count_bytes(struct rpc *r)
 {
-    const size_t before = r->course.held_bytes;
+    const size_t before = r->execution.held_bytes;
     const size_t response_bytes = rpc_response_bytes(r);
 
-    r->course.held_bytes = sizeof *r + r->input.frames.capacity + r->request_bytes.size + response_bytes;
+    r->execution.held_bytes = sizeof *r + r->input.frames.capacity + r->request_bytes.size + response_bytes;
     /* If it holds less than before, the difference wraps round, and so does the sum. */
-    atomic_fetch_add(&r->etcd->held_bytes, r->course.held_bytes - before);
-    if (!r->course.claim.is_waiting)
-        memory_set(&r->api->http->memory, &r->course.claim, claim_needed(r, response_bytes));
+    atomic_fetch_add(&r->etcd->held_bytes, r->execution.held_bytes - before);
+    if (!r->execution.claim.is_waiting)
+        memory_set(&r->api->http->memory, &r->execution.claim, claim_needed(r, response_bytes));
 }
 
 static bool exceeds_budget_by(const struct rpc *r, size_t bytes)
@@ -71,14 +71,14 @@ static bool exceeds_budget_by(const struct rpc *r, size_t bytes)
 
 bool rpc_memory_is_spent(const struct rpc *r)
 {
-    return exceeds_budget_by(r, RPC_EXCESS_MAX_BYTES);
+    return exceeds_budget_by(r, RPC_OVER_BUDGET_MAX_BYTES);
 }
 
 static bool has_room_for_response(const struct rpc *r, size_t size)
 {
-    if (size <= RPC_UNSENT_MAX_BYTES || size <= r->course.claim.bytes)
+    if (size <= RPC_UNSENT_MAX_BYTES || size <= r->execution.claim.bytes)
         return true;
-    return !exceeds_budget_by(r, size > MEMORY_SMALL_BYTES ? RPC_EXCESS_INPUT_BYTES : RPC_EXCESS_MAX_BYTES);
+    return !exceeds_budget_by(r, size > MEMORY_SMALL_BYTES ? RPC_OVER_BUDGET_INPUT_BYTES : RPC_OVER_BUDGET_MAX_BYTES);
 }
 
 bool rpc_may_keep_write_response(struct rpc *r, size_t size)
@@ -91,9 +91,9 @@ bool rpc_may_keep_write_response(struct rpc *r, size_t size)
 
 bool rpc_may_keep_input(struct rpc *r)
 {
-    const bool lacks_claim = r->input.frames.size > MEMORY_SMALL_BYTES && r->course.claim.bytes == 0;
+    const bool lacks_claim = r->input.frames.size > MEMORY_SMALL_BYTES && r->execution.claim.bytes == 0;
 
-    if (!exceeds_budget_by(r, lacks_claim ? RPC_EXCESS_INPUT_BYTES : RPC_EXCESS_MAX_BYTES))
+    if (!exceeds_budget_by(r, lacks_claim ? RPC_OVER_BUDGET_INPUT_BYTES : RPC_OVER_BUDGET_MAX_BYTES))
         return true;
     memory_record_refusal(&r->api->http->memory, r->api->loop->now_ms);
     rpc_fail(r, GRPC_EXHAUSTED, "too many requests");

@@ -7,12 +7,12 @@
 
 static void abandon_inquiry(struct rpc *r)
 {
-    inquiry_abandon(r->course.inquiry);
+    inquiry_abandon(r->execution.inquiry);
 }
 
 static void abandon_hash(struct rpc *r)
 {
-    password_abandon(r->course.hash_job);
+    password_abandon(r->execution.hash_job);
 }
 
 static const struct rpc_wait for_inquiry = {.cancel = abandon_inquiry};
@@ -22,14 +22,14 @@ static void await(struct rpc *r, const struct rpc_wait *wait, rpc_step *next)
 {
     rpc_begin_wait(r, wait);
     rpc_switch_time(r, TIME_QUEUE);
-    r->course.next = next;
+    r->execution.next = next;
 }
 
 static void go_on(struct rpc *r, enum password_outcome outcome, const char *text)
 {
-    rpc_step *next = r->course.next;
+    rpc_step *next = r->execution.next;
 
-    r->course.next = NULL;
+    r->execution.next = NULL;
     rpc_switch_time(r, TIME_STORE);
     bytes_reset(&r->fetched);
     bytes_append_text(&r->fetched, text);
@@ -58,12 +58,12 @@ static void on_hashed(void *rpc, enum password_outcome outcome, const char *hash
 
 bool rpc_inquire(struct rpc *r, const struct new_request *request, rpc_step *next)
 {
-    if (r->course.has_inquired)
+    if (r->execution.has_inquired)
         return false;
-    r->course.inquiry = request_inquire(r->api, request, &r->caller.user, on_inquiry_ended, r);
-    if (r->course.inquiry == NULL)
+    r->execution.inquiry = request_inquire(r->api, request, &r->caller.user, on_inquiry_ended, r);
+    if (r->execution.inquiry == NULL)
         return false;
-    r->course.has_inquired = true;
+    r->execution.has_inquired = true;
     await(r, &for_inquiry, next);
     return true;
 }
@@ -72,12 +72,12 @@ void rpc_log_in(struct rpc *r, struct view name, struct view password, rpc_step 
 {
     const struct login login = {.name = name, .password = password, .ip = r->caller.ip};
 
-    r->course.inquiry = inquiry_begin(r->api->inquiries, &login, on_inquiry_ended, r);
+    r->execution.inquiry = inquiry_begin(r->api->inquiries, &login, on_inquiry_ended, r);
     await(r, &for_inquiry, next);
 }
 
 void rpc_hash_password(struct rpc *r, struct view password, rpc_step *next)
 {
-    r->course.hash_job = password_hash(r->api->passwords, password, r->caller.ip, on_hashed, r);
+    r->execution.hash_job = password_hash(r->api->passwords, password, r->caller.ip, on_hashed, r);
     await(r, &for_hash, next);
 }

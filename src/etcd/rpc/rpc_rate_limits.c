@@ -21,22 +21,22 @@ bool rpc_rate_limits_admit(struct rpc *r)
         return true;
     const struct throttled_user user = throttled_user_of(r->api->users, &r->caller.user);
     if (r->method->kind != REQUEST_KIND_WRITE)
-        return throttle_take_request(t, user, now_ms, &r->stats.excess);
-    if (throttle_take_write(t, user, r->request_bytes.size, now_ms, &r->stats.excess))
+        return throttle_take_request(t, user, now_ms, &r->stats.exceeded_limit);
+    if (throttle_take_write(t, user, r->request_bytes.size, now_ms, &r->stats.exceeded_limit))
         return true;
     return r->method->handle_beyond_limit != NULL && r->request_bytes.size <= MEMORY_SMALL_BYTES;
 }
 
 static void refuse(struct rpc *r)
 {
-    rpc_fail(r, GRPC_EXHAUSTED, excess_explain(&r->stats.excess).text);
+    rpc_fail(r, GRPC_EXHAUSTED, exceeded_limit_explain(&r->stats.exceeded_limit).text);
 }
 
 const struct rpc_wait rpc_rate_limits_wait = {.tick = refuse};
 
 bool rpc_rate_limits_admit_next(struct rpc *r)
 {
-    struct excess excess;
+    struct exceeded_limit excess;
 
     if (is_exempt(r))
         return true;

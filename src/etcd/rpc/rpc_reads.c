@@ -17,15 +17,15 @@ static void begin_read(struct rpc *r)
 struct budget *rpc_budget(struct rpc *r)
 {
     CHECK(rpc_is_offloaded(r));
-    return &r->course.budget;
+    return &r->execution.budget;
 }
 
 bool rpc_check_read(struct rpc *r)
 {
     if (!rpc_check_deadline(r))
         return false;
-    if (budget_is_exceeded(&r->course.budget)) {
-        r->course.outgrows_pool = true;
+    if (budget_is_exceeded(&r->execution.budget)) {
+        r->execution.outgrows_pool = true;
         return false;
     }
     /* A read of the past may have used a store that is older than the barrier. */
@@ -40,18 +40,18 @@ bool rpc_check_read(struct rpc *r)
 /* False: the output needs a greater limit, which is now in r->course.read_bytes. */
 static bool read_within_claim(struct rpc *r)
 {
-    const size_t limit = MAX(r->course.read_bytes, RPC_READ_FIRST_BYTES);
-    const struct budget before = r->course.budget;
+    const size_t limit = MAX(r->execution.read_bytes, RPC_READ_FIRST_BYTES);
+    const struct budget before = r->execution.budget;
 
     bytes_clear(&r->fetched);
     r->fetched.limit = limit;
-    service_read_steps(r->api->node, r->read_index, bytes_view(&r->txn_steps), &r->course.budget, &r->fetched,
+    service_read_steps(r->api->node, r->read_index, bytes_view(&r->txn_steps), &r->execution.budget, &r->fetched,
                        r->result);
     r->fetched.limit = TXN_OUTPUT_MAX;
     if (r->result->code != SERVICE_OK || !r->result->applied.output_too_long || limit == TXN_OUTPUT_MAX)
         return true;
-    r->course.read_bytes = MIN(RPC_READ_GROWTH * limit, TXN_OUTPUT_MAX);
-    r->course.budget = before;
+    r->execution.read_bytes = MIN(RPC_READ_GROWTH * limit, TXN_OUTPUT_MAX);
+    r->execution.budget = before;
     *r->result = (struct service_result){.code = SERVICE_OK};
     return false;
 }
@@ -59,7 +59,7 @@ static bool read_within_claim(struct rpc *r)
 bool rpc_read_steps(struct rpc *r)
 {
     begin_read(r);
-    while (rpc_claim_response(r, r->course.read_bytes))
+    while (rpc_claim_response(r, r->execution.read_bytes))
         if (read_within_claim(r))
             return rpc_check_read(r) && rpc_claim_response(r, r->fetched.size);
     return false;
@@ -68,20 +68,20 @@ bool rpc_read_steps(struct rpc *r)
 bool rpc_read_leased(struct rpc *r, uint64_t lease)
 {
     begin_read(r);
-    service_read_leased(r->api->node, r->read_index, lease, &r->course.budget, &r->fetched, r->result);
+    service_read_leased(r->api->node, r->read_index, lease, &r->execution.budget, &r->fetched, r->result);
     return rpc_check_read(r);
 }
 
 bool rpc_read_hash(struct rpc *r, uint64_t *hash)
 {
     begin_read(r);
-    service_read_hash(r->api->node, r->read_index, &r->course.budget, hash, r->result);
+    service_read_hash(r->api->node, r->read_index, &r->execution.budget, hash, r->result);
     return rpc_check_read(r);
 }
 
 bool rpc_read_keys_hash(struct rpc *r, struct service_keys_hash *keys)
 {
     begin_read(r);
-    service_read_keys_hash(r->api->node, r->read_index, &r->course.budget, keys, r->result);
+    service_read_keys_hash(r->api->node, r->read_index, &r->execution.budget, keys, r->result);
     return rpc_check_read(r);
 }

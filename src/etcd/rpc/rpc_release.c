@@ -178,7 +178,7 @@ static void admit_if_release(struct rpc *r)
         refuse(r);
         return;
     }
-    r->stats.excess.kind = LIMIT_NONE;
+    r->stats.exceeded_limit.kind = LIMIT_NONE;
     if (rpc_check_result(r))
         rpc_handle_again(r);
 }

@@ -99,7 +99,7 @@ bool rpc_end_for_login(struct rpc *r)
 {
     const struct user *user = &r->caller.user;
 
-    if (!r->course.is_resumable || users_is_authenticated(r->api->users, user))
+    if (!r->execution.is_resumable || users_is_authenticated(r->api->users, user))
         return false;
     if (!refuses_as_etcd(r) && users_source_of(r->api->users, view_of_text(user->name)) != USER_OF_STORE)
         return false;

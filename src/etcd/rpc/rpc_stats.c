@@ -111,7 +111,7 @@ static void note_subject(struct ended_request *ended, const struct pb_field *mes
  * cut short. Every watch ends in this way. */
 void rpc_stats_record_status(struct rpc *r)
 {
-    if (atomic_load(&r->course.is_closed))
+    if (atomic_load(&r->execution.is_closed))
         r->stats.status = rpc_is_overdue(r) ? GRPC_DEADLINE : GRPC_CANCELLED;
     else if (r->status < GRPC_OK || r->status >= GRPC_CODES) /* another member has sent it */
         r->stats.status = GRPC_UNKNOWN;
@@ -121,7 +121,7 @@ void rpc_stats_record_status(struct rpc *r)
 
 static enum outcome outcome_of(const struct rpc *r)
 {
-    if (r->stats.excess.kind != LIMIT_NONE)
+    if (r->stats.exceeded_limit.kind != LIMIT_NONE)
         return OUTCOME_LIMITED;
     if (r->stats.is_reset)
         return OUTCOME_REFUSED;
@@ -134,7 +134,7 @@ static enum ended_unit unit_of(const struct rpc *r)
 {
     if (r->stats.is_part)
         return ENDED_REQUEST_IN_STREAM;
-    if (r->course.has_request && r->method->pipeline != NULL)
+    if (r->execution.has_request && r->method->pipeline != NULL)
         return ENDED_STREAM_OF_REQUESTS;
     return ENDED_REQUEST;
 }

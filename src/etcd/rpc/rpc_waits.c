@@ -9,7 +9,7 @@
 
 static void abandon_call(struct rpc *r)
 {
-    call_abandon(r->course.call);
+    call_abandon(r->execution.call);
 }
 
 static const struct rpc_wait for_call = {.cancel = abandon_call};
@@ -32,9 +32,9 @@ static bool has_outdated_rights(const struct rpc *r)
 {
     const enum service_code code = r->result->code;
 
-    if (r->course.users_version == users_version(r->api->users) || r->course.has_current_users)
+    if (r->execution.users_version == users_version(r->api->users) || r->execution.has_current_users)
         return false;
-    if (r->course.call_is_read)
+    if (r->execution.call_is_read)
         return code == SERVICE_OK || code == SERVICE_NOT_FOUND;
     return code == SERVICE_LOST || code == SERVICE_NO_QUORUM; /* the latter of a renewal */
 }
@@ -42,16 +42,16 @@ static bool has_outdated_rights(const struct rpc *r)
 static void on_call_ended(void *rpc)
 {
     struct rpc *r = rpc;
-    rpc_step *next = r->course.next;
+    rpc_step *next = r->execution.next;
 
     rpc_end_wait(r, &for_call);
     r->read_index = r->result->stamp.index;
     fill_header(r);
-    r->course.next = NULL;
-    if (r->result->code == SERVICE_LOST && !r->course.call_is_read)
-        r->course.writes = false; /* it has not been applied */
+    r->execution.next = NULL;
+    if (r->result->code == SERVICE_LOST && !r->execution.call_is_read)
+        r->execution.writes = false; /* it has not been applied */
     if (has_outdated_rights(r) && rpc_can_handle_again(r)) {
-        r->course.has_current_users = r->course.call_is_linearizable;
+        r->execution.has_current_users = r->execution.call_is_linearizable;
         next = rpc_handle_again;
     }
     next(r);
@@ -60,23 +60,23 @@ static void on_call_ended(void *rpc)
 
 static struct service_call *call_of(struct rpc *r)
 {
-    if (r->course.call == NULL)
-        r->course.call = call_new(&r->api->calls, on_call_ended, r, &r->fetched, &r->stats.stopwatch);
-    return r->course.call->service;
+    if (r->execution.call == NULL)
+        r->execution.call = call_new(&r->api->calls, on_call_ended, r, &r->fetched, &r->stats.stopwatch);
+    return r->execution.call->service;
 }
 
 static void await_call(struct rpc *r, rpc_step *next)
 {
     rpc_begin_wait(r, &for_call);
-    r->course.next = next;
+    r->execution.next = next;
     service_call_limit(call_of(r), rpc_forwarded_time_left(r));
-    call_begin(r->course.call);
+    call_begin(r->execution.call);
 }
 
 static void await_read(struct rpc *r, enum service_consistency consistency, rpc_step *next)
 {
-    r->course.call_is_read = true;
-    r->course.call_is_linearizable = consistency == SERVICE_LINEARIZABLE;
+    r->execution.call_is_read = true;
+    r->execution.call_is_linearizable = consistency == SERVICE_LINEARIZABLE;
     await_call(r, next);
 }
 
@@ -107,10 +107,10 @@ void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *next)
     struct service_write write = *w;
 
     write.origin = (struct origin){.user = view_of_text(r->caller.user.name), .client = view_of_text(r->caller.ip)};
-    r->course.writes = w->op != SERVICE_RENEW; /* a renewal may be repeated without harm */
-    r->course.call_is_read = false;
-    r->course.call_is_linearizable = false;
-    service_auth_vouch_for_call(call_of(r), r->course.users_version);
+    r->execution.writes = w->op != SERVICE_RENEW; /* a renewal may be repeated without harm */
+    r->execution.call_is_read = false;
+    r->execution.call_is_linearizable = false;
+    service_auth_vouch_for_call(call_of(r), r->execution.users_version);
     service_call_write(r->api->node, call_of(r), &write);
     await_call(r, next);
 }

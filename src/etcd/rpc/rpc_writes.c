@@ -52,12 +52,12 @@ static uint64_t largest_output(const struct rpc *r)
 
 static void write_steps(struct rpc *r)
 {
-    rpc_write_steps(r, r->course.after_write);
+    rpc_write_steps(r, r->execution.after_write);
 }
 
 static void claim_measured(struct rpc *r)
 {
-    const size_t size = MIN(r->course.output_bytes, TXN_WRITE_OUTPUT_MAX);
+    const size_t size = MIN(r->execution.output_bytes, TXN_WRITE_OUTPUT_MAX);
 
     if (rpc_claim_response(r, size))
         write_steps(r);
@@ -69,7 +69,7 @@ static void claim_measured(struct rpc *r)
 
 static void after_key_read(struct rpc *r)
 {
-    r->course.output_bytes = r->fetched.size;
+    r->execution.output_bytes = r->fetched.size;
     bytes_clear(&r->fetched);
     claim_measured(r);
 }
@@ -86,10 +86,10 @@ static void measure_span(struct rpc *r, const struct txn_step *read, struct key_
     if (range == NULL)
         return;
     service_range_mark(range);
-    for (uint64_t count = 0; count < read->limit && r->course.output_bytes < TXN_WRITE_OUTPUT_MAX; count++) {
+    for (uint64_t count = 0; count < read->limit && r->execution.output_bytes < TXN_WRITE_OUTPUT_MAX; count++) {
         if (!service_range_skim(range, &record, r->result))
             break;
-        r->course.output_bytes += record_bytes(read, record.key.size, record.value.size);
+        r->execution.output_bytes += record_bytes(read, record.key.size, record.value.size);
     }
     service_range_close(range);
 }
@@ -113,11 +113,11 @@ static void measure_reads(struct rpc *r)
     struct view steps = bytes_view(&r->txn_steps);
     struct txn_step read;
 
-    r->course.output_bytes = 0;
+    r->execution.output_bytes = 0;
     while (!budget_is_exceeded(rpc_budget(r)) && take_read(&steps, &read))
         measure_read(r, &read);
     if (budget_is_exceeded(rpc_budget(r)))
-        r->course.outgrows_pool = true;
+        r->execution.outgrows_pool = true;
     else
         rpc_continue_in_loop(r, claim_measured);
 }
@@ -140,14 +140,14 @@ static bool claim_largest_output(struct rpc *r)
 
     if (size <= MEMORY_SMALL_BYTES || rpc_is_internal(r))
         return true;
-    return memory_try_spare(&r->api->http->memory, &r->course.claim, rpc_claim_bytes(r, 0) + size);
+    return memory_try_spare(&r->api->http->memory, &r->execution.claim, rpc_claim_bytes(r, 0) + size);
 }
 
 void rpc_write_with_output(struct rpc *r, rpc_step *next)
 {
     struct view key;
 
-    r->course.after_write = next;
+    r->execution.after_write = next;
     if (claim_largest_output(r))
         write_steps(r);
     else if (reads_one_current_key(r, &key) && !rpc_reads_are_cold(r))

@@ -60,7 +60,7 @@ static void continue_object(struct rpc *r)
 
 static void begin_object(struct rpc *r)
 {
-    CHECK(r->course.next == NULL);
+    CHECK(r->execution.next == NULL);
     rpc_begin_parts(r, r->answer.size);
     r->parts.writer = json_writer_new(r->method->response, &r->answer);
     continue_object(r);
@@ -204,8 +204,8 @@ static void send_whole(struct http_request *request, const struct rpc *r, struct
         append_error(r, error);
         a.body = bytes_view(error);
     }
-    if (r->stats.excess.kind != LIMIT_NONE)
-        http_reply_number(request, "Retry-After", r->stats.excess.retry_after_s);
+    if (r->stats.exceeded_limit.kind != LIMIT_NONE)
+        http_reply_number(request, "Retry-After", r->stats.exceeded_limit.retry_after_s);
     answer_send(request, &a);
 }
 

@@ -145,9 +145,9 @@ static void ask_for_input(struct rpc *r)
 {
     struct grpc_stream *s = r->caller.connection;
 
-    if (r->course.claim.is_waiting || r->input.has_ended)
+    if (r->execution.claim.is_waiting || r->input.has_ended)
         return;
-    if (r->course.claim.bytes > 0 || (r->course.is_admitted && r->method->shape == RPC_BOTH_WAYS))
+    if (r->execution.claim.bytes > 0 || (r->execution.is_admitted && r->method->shape == RPC_BOTH_WAYS))
         http2_widen_window(s->stream);
     http2_request_input(s->stream);
 }

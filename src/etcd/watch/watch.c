@@ -136,13 +136,13 @@ static bool take_from_limit(struct watch_stream *s, struct view key, struct mete
 {
     const struct rpc *r = s->rpc;
     char reason[RPC_ERROR_SIZE + sizeof(struct why)];
-    struct excess excess;
+    struct exceeded_limit excess;
 
     if (throttle_open_watch(r->api->throttle, throttled_user_of(r->api->users, &r->caller.user), r->api->loop->now_ms,
                             meter, &excess))
         return true;
     snprintf(reason, sizeof reason, "rpc error: code = ResourceExhausted desc = etcdserver: %s",
-             excess_explain(&excess).text);
+             exceeded_limit_explain(&excess).text);
     refuse(s, key, OUTCOME_LIMITED, reason);
     return false;
 }
@@ -185,7 +185,7 @@ static void create(struct watch_stream *s, const struct etcd_watch_create *q)
         return;
     w = watch_stream_add(s, q, &range, start_index(r, q->start_revision), watch_events_serve);
     w->meter = meter;
-    r->course.is_resumable = true;
+    r->execution.is_resumable = true;
     watch_stream_respond(s, (uint64_t)r->header.revision,
                          &(struct etcd_watch_response){.watch_id = w->id, .created = true});
     if (q->start_revision != 0 && !feed_admits(watch_stream_feed(s), w->in_feed.index))

@@ -69,7 +69,7 @@ struct service_stamp {
 };
 
 /* A preview of the cluster after a reconfiguration. */
-struct service_outlook {
+struct service_preview {
     bool reconfigures; /* false if the configuration is already as requested */
     unsigned voters, learners;
     unsigned reachable; /* the voters that currently respond */
@@ -103,7 +103,7 @@ struct service_result {
     /* The record that was read; its revision is 0 if there is none. */
     struct record found;
     struct command_result applied;  /* the result of a write, or of service_read_steps */
-    struct service_outlook outlook; /* set by a reconfiguration */
+    struct service_preview preview; /* set by a reconfiguration */
     enum service_conflict conflict; /* set by a reconfiguration */
     char text[800];                 /* the message for INVALID, CONFLICT, FAILED or a dry run */
 };
@@ -472,7 +472,7 @@ struct service_reconfig {
     /* For a new member, the name or ID of the member that it replaces, or "" for none. */
     char replaces[MEMBER_NAME_MAX];
     uint64_t protocol; /* the newest protocol version of a joining server, or 0 if unknown */
-    bool dry_run;      /* change nothing; the result's `outlook` and `text` say what would happen */
+    bool dry_run;      /* change nothing; the result's `preview` and `text` say what would happen */
     bool force;        /* proceed even if the reachable voters would not form a quorum afterwards */
 };
 /* Changes the membership. The result is OK once the change is committed, and the stamp then has the

@@ -151,7 +151,7 @@ static const char *backup_auth_of(const struct service_status *status)
 
 json_t *service_json_reconfig(struct node *n, struct service_reconfig *c, struct service_result *r)
 {
-    const struct service_outlook *o = &r->outlook;
+    const struct service_preview *o = &r->preview;
     struct service_status status;
 
     service_reconfigure(n, c, SERVICE_DEADLINE_MS, r);

@@ -213,7 +213,7 @@ static enum service_code try_reconfig(struct attempt *a)
         if (!c->request->force || service_leads(a->s) != SERVICE_OK)
             return SERVICE_CONFLICT;
     }
-    if (c->r->outlook.reconfigures) {
+    if (c->r->preview.reconfigures) {
         code = propose(a->s, c);
         if (code != SERVICE_OK)
             return code;

@@ -524,7 +524,7 @@ static enum service_code check_writes(const struct shared *s, raft_time now, str
 
 static void say_outlook(const struct reconfig *c, struct votes v, struct service_result *r)
 {
-    const struct service_outlook *o = &r->outlook;
+    const struct service_preview *o = &r->preview;
     size_t used =
         (size_t)snprintf(r->text, sizeof r->text, "after this: %u voter%s", o->voters, o->voters == 1 ? "" : "s");
 
@@ -555,7 +555,7 @@ static void say_outlook(const struct reconfig *c, struct votes v, struct service
 enum service_code reconfig_plan(const struct shared *s, raft_time now, struct reconfig *c)
 {
     struct service_result *r = c->r;
-    struct service_outlook *o = &r->outlook;
+    struct service_preview *o = &r->preview;
     enum service_code code;
     struct votes v;
 
@@ -566,7 +566,7 @@ enum service_code reconfig_plan(const struct shared *s, raft_time now, struct re
     if (code != SERVICE_OK)
         return code;
     v = count_votes(s, now, &c->next);
-    *o = (struct service_outlook){.voters = v.all, .learners = c->next.count - v.all, .reachable = v.reachable};
+    *o = (struct service_preview){.voters = v.all, .learners = c->next.count - v.all, .reachable = v.reachable};
     o->quorum = quorum_of(v.all);
     o->can_lose = can_lose(v.all, able_voters(v));
     o->reconfigures = r->created || !reconfig_is_none(s, &c->next);
