@@ -219,9 +219,9 @@ static bool has_key(const void *keys, struct view key)
 
 static struct key_interval interval_of(const struct watched_keys *keys)
 {
-    const struct view least = view_compare(keys->span.key, keys->prefix) > 0 ? keys->span.key : keys->prefix;
+    const struct view min = view_compare(keys->span.key, keys->prefix) > 0 ? keys->span.key : keys->prefix;
 
-    return (struct key_interval){.least = least, .has = has_key, .context = keys};
+    return (struct key_interval){.lower_bound = min, .has = has_key, .context = keys};
 }
 
 static struct history_place place_of(const struct key_change *change)

@@ -101,13 +101,13 @@ static void serve_due(struct watches *all, uint64_t until_us)
  * kernel. */
 static void trim_heap(struct watches *all)
 {
-    all->most_watches = MAX(all->most_watches, all->feed.count);
-    if (all->feed.held_bytes >= FEED_TRIMMED_MIN_BYTES || all->most_watches - all->feed.count >= WATCHES_TRIMMED_MIN)
+    all->max_watches = MAX(all->max_watches, all->feed.count);
+    if (all->feed.held_bytes >= FEED_TRIMMED_MIN_BYTES || all->max_watches - all->feed.count >= WATCHES_TRIMMED_MIN)
         all->has_held_much = true;
     if (!all->has_held_much || all->feed.held_bytes > 0 || all->feed.order != NULL)
         return;
     all->has_held_much = false;
-    all->most_watches = all->feed.count;
+    all->max_watches = all->feed.count;
     (void)malloc_trim(0);
 }
 

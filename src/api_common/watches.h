@@ -23,9 +23,9 @@ struct watches {
     unsigned fed_at; /* the value of loop->notified when the feed was last up to date */
     /* The first tick that found the member without a leader; 0 if it has a leader. */
     uint64_t leaderless_since_ms;
-    bool has_held_much;    /* the feed's holds have been large since the heap was last trimmed */
-    unsigned most_watches; /* the peak number of watches since the heap was last trimmed */
-    atomic_uint count;     /* a copy of feed.count that any thread may read */
+    bool has_held_much;   /* the feed's holds have been large since the heap was last trimmed */
+    unsigned max_watches; /* the peak number of watches since the heap was last trimmed */
+    atomic_uint count;    /* a copy of feed.count that any thread may read */
 
     struct pool pool;
     struct job job;               /* fills `batch` from the store */

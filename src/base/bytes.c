@@ -34,9 +34,9 @@ static void grow(struct bytes *b, size_t need)
     b->capacity = capacity;
 }
 
-void bytes_trim(struct bytes *b, size_t most)
+void bytes_trim(struct bytes *b, size_t max)
 {
-    if (b->capacity > most)
+    if (b->capacity > max)
         bytes_clear(b);
 }
 

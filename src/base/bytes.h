@@ -73,8 +73,8 @@ static inline void bytes_reset(struct bytes *b)
     b->overflow = false;
 }
 
-/* Calls bytes_clear if the buffer's capacity exceeds `most` bytes. */
-void bytes_trim(struct bytes *b, size_t most);
+/* Calls bytes_clear if the buffer's capacity exceeds `max` bytes. */
+void bytes_trim(struct bytes *b, size_t max);
 void bytes_printf(struct bytes *b, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void bytes_consume(struct bytes *b, size_t size); /* removes bytes from the front */
 /* Returns a buffer that takes over the memory of *b, and leaves *b empty. */

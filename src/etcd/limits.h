@@ -31,25 +31,25 @@ _Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < FRAME_QUEUE_
 /* Txn steps allowed in a whole request: a minimum, or a number per item of -max-txn-ops. As in
  * etcd, that option limits each list of a Txn, and a nested Txn may use only the items that the
  * longest list of its parent leaves unused. */
-#define ETCD_TXN_STEPS_LEAST   2048u
+#define ETCD_TXN_STEPS_MIN     2048u
 #define ETCD_TXN_STEPS_AN_ITEM 6u
 /* Costly steps in a Txn that writes. Their work depends on the store, not on the request: they
  * compare or read a range, read a past revision, or copy a value. Other writes wait for them, so
  * -max-txn-ops does not raise this limit. Deletions do not count, since a key is deleted only
  * once. */
-#define ETCD_TXN_COSTLY_MAX ETCD_TXN_STEPS_LEAST
+#define ETCD_TXN_COSTLY_MAX ETCD_TXN_STEPS_MIN
 /* Comparisons or reads of one key before they count as costly. Each verifies the whole value. */
 #define ETCD_TXN_FREE_READS 4u
 /* Nesting depth of Txns: as deep as the default allows. Each level uses stack space. */
 #define ETCD_TXN_DEPTH_MAX OPTIONS_TXN_OPS_DEFAULT
 /* JSON values in a request; jansson needs a few hundred bytes for each. The limit is a minimum, or
  * a number per item of -max-txn-ops, which covers a comparison and an operation in each branch. */
-#define GATEWAY_VALUES_LEAST   50000u
+#define GATEWAY_VALUES_MIN     50000u
 #define GATEWAY_VALUES_AN_ITEM 20u
 /* Nesting depth of arrays and objects in a JSON request. */
 #define GATEWAY_DEPTH_MAX 400
 
-_Static_assert(ETCD_TXN_STEPS_LEAST <= TXN_OLD_STEPS_MAX, "by default a plan needs no format upgrade");
+_Static_assert(ETCD_TXN_STEPS_MIN <= TXN_OLD_STEPS_MAX, "by default a plan needs no format upgrade");
 _Static_assert(TXN_STEPS_MAX >= ETCD_TXN_STEPS_AN_ITEM * OPTIONS_TXN_OPS_MAX, "the store takes every plan");
 _Static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes the deepest Txn, of three levels each");
 

@@ -155,8 +155,8 @@ static void reserve(struct link *l, size_t size)
 {
     const size_t have = l->end - l->begin;
     /* A connection that has not been accepted yet may be anyone's, so it gets little memory. */
-    const size_t least = l->accepted ? LINK_BUFFER_BYTES : BUFFER_GREETING;
-    const size_t wanted = MAX(size, least);
+    const size_t min = l->accepted ? LINK_BUFFER_BYTES : BUFFER_GREETING;
+    const size_t wanted = MAX(size, min);
     const bool idle = have == 0 && l->drained;
 
     if (l->begin > 0 && have > 0)

@@ -9,7 +9,7 @@ static void check_terms(const struct terms *t)
     raft_term before = t->base.term;
 
     assert(t->last >= t->base.index);
-    assert(t->count <= most(RAFT_TERM_RUNS_MAX, t->heap_capacity));
+    assert(t->count <= max(RAFT_TERM_RUNS_MAX, t->heap_capacity));
     assert(t->count > 0 || t->last == t->base.index);
     for (unsigned i = 0; i < t->count; i++) {
         const struct raft_pos *run = &TERMS_RUNS(t)[i];

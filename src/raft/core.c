@@ -51,7 +51,7 @@ void timer_in_turn(struct raft *r, raft_time first, raft_id loser)
     for (unsigned i = 0; i < c->count; i++)
         if (has_earlier_turn(r, &c->members[i], loser))
             at += 1 + r->election_ms / RAFT_TURN_PART;
-    r->election_at = least(r->election_at, at);
+    r->election_at = min(r->election_at, at);
 }
 
 /* ---- start ---- */
@@ -232,11 +232,11 @@ raft_time raft_tick_due(const struct raft *r)
     raft_time due = reads_tick_due(r);
 
     if (r->role == RAFT_LEADER)
-        return least(due, leader_due(r));
+        return min(due, leader_due(r));
     /* A member that may not become leader needs its election timer only to notice that the current
      * leader has gone silent. */
     if (may_lead(r) || r->leader != 0)
-        due = least(due, r->election_at);
+        due = min(due, r->election_at);
     return due;
 }
 
@@ -346,11 +346,11 @@ void log_truncate(struct raft *r, raft_index first, raft_id leader)
     assert(first > r->commit);
     assert(r->role != RAFT_LEADER);
     terms_truncate(&r->terms, first);
-    r->matched = least(r->matched, first - 1);
+    r->matched = min(r->matched, first - 1);
     if (!MUTANT(DURABLE_STAYS))
-        r->durable = least(r->durable, first - 1);
+        r->durable = min(r->durable, first - 1);
     if (!MUTANT(LATE_WRITE_VOUCHES))
-        r->writing = least(r->writing, first - 1);
+        r->writing = min(r->writing, first - 1);
     config_truncated(r, first);
     raft_note(r, RAFT_EVENT_TRUNCATED, leader, first);
 }

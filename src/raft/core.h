@@ -258,12 +258,12 @@ struct raft {
     struct seen seen_before;
 };
 
-static inline uint64_t least(uint64_t a, uint64_t b)
+static inline uint64_t min(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
 }
 
-static inline uint64_t most(uint64_t a, uint64_t b)
+static inline uint64_t max(uint64_t a, uint64_t b)
 {
     return a > b ? a : b;
 }
@@ -274,7 +274,7 @@ static inline void input_begin(struct raft *r, const struct raft_input *in)
 {
     if (r->tap != NULL)
         r->tap(r->tap_context, r, in);
-    r->now = most(r->now, in->now);
+    r->now = max(r->now, in->now);
 }
 #define INPUT(r, ...) input_begin(r, &(struct raft_input){__VA_ARGS__})
 

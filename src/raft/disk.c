@@ -71,9 +71,9 @@ void raft_wrote(struct raft *r, raft_time now, const struct raft_write *w)
     if (w->reset && w->base.index == r->reset_base.index)
         r->reset = false;
     if (MUTANT(LATE_WRITE_VOUCHES))
-        r->durable = least(w->last, r->terms.last);
+        r->durable = min(w->last, r->terms.last);
     else
-        r->durable = most(r->durable, least(w->last, r->writing)); /* D4 */
+        r->durable = max(r->durable, min(w->last, r->writing)); /* D4 */
     election_count(r);
     if (r->role == RAFT_LEADER)
         leader_advance(r);

@@ -125,7 +125,7 @@ static bool up_to_date(const struct raft *r, struct raft_pos last)
     /* A revision bump drops the no-ops of later terms. A log that has jumped ahead through a
      * revision bump is therefore more up to date than one that has not, regardless of their last
      * terms. */
-    if (most(last.index, ours.index) - least(last.index, ours.index) > RAFT_BUMP_MIN / 2)
+    if (max(last.index, ours.index) - min(last.index, ours.index) > RAFT_BUMP_MIN / 2)
         return last.index > ours.index;
     return last.term > ours.term || (last.term == ours.term && last.index >= ours.index);
 }

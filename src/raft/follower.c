@@ -30,7 +30,7 @@ static void respond_refused(struct raft *r, struct progress *p, raft_index index
 {
     p->ack.pending = true;
     p->ack.ok = false;
-    p->ack.index = most(terms_find(&r->terms, index, term), r->terms.base.index);
+    p->ack.index = max(terms_find(&r->terms, index, term), r->terms.base.index);
     if (MUTANT(HINT_STUCK))
         p->ack.index = index + 1;
     p->ack.hint = terms_at(&r->terms, p->ack.index);
@@ -53,7 +53,7 @@ void follower_refuse_term(struct raft *r, raft_id from)
 
 static raft_index acknowledged(const struct raft *r)
 {
-    return least(MUTANT(ACK_LAST) ? r->terms.last : r->durable, r->matched); /* D2 */
+    return min(MUTANT(ACK_LAST) ? r->terms.last : r->durable, r->matched); /* D2 */
 }
 
 void follower_answer(const struct raft *r, const struct progress *p, struct raft_message *m)
@@ -177,7 +177,7 @@ static bool holds_previous(const struct raft *r, struct raft_pos prev)
 static void follow_commit(struct raft *r, raft_index commit)
 {
     /* After `matched` the log may differ from the leader's [paper figure 2, AppendEntries 5]. */
-    commit_to(r, least(commit, MUTANT(COMMIT_BEYOND) ? r->terms.last : r->matched));
+    commit_to(r, min(commit, MUTANT(COMMIT_BEYOND) ? r->terms.last : r->matched));
 }
 
 /* Returns whether to respond to an append before its entries are durable. An immediate response
@@ -212,7 +212,7 @@ static void refuse(struct raft *r, const struct raft_message *m)
     if (r->refused != r->term)
         raft_note(r, RAFT_EVENT_MISSING, m->from, m->append.prev.index);
     r->refused = r->term;
-    p->ack.round = most(p->ack.round, m->append.round);
+    p->ack.round = max(p->ack.round, m->append.round);
     respond_refused(r, p, m->append.prev.index - 1, m->append.prev.term);
 }
 
@@ -224,7 +224,7 @@ static void acknowledge(struct raft *r, const struct raft_message *m, unsigned t
     bool at_once = answer_at_once(r, m, p, took);
 
     r->refused = 0;
-    p->ack.round = most(p->ack.round, m->append.round);
+    p->ack.round = max(p->ack.round, m->append.round);
     if (at_once)
         respond_ok(p);
     else
@@ -264,7 +264,7 @@ void follower_append(struct raft *r, const struct raft_message *m, struct raft_t
     }
     took = take_entries(r, m, known);
     *taken = (struct raft_taken){.first = first, .skip = known, .count = took};
-    r->matched = most(r->matched, most(first - 1 + took, r->terms.base.index));
+    r->matched = max(r->matched, max(first - 1 + took, r->terms.base.index));
     follow_commit(r, m->append.commit);
     acknowledge(r, m, took);
 }
@@ -284,7 +284,7 @@ bool follower_offered(struct raft *r, raft_id from, raft_term term, struct raft_
     if (pos.index <= r->commit)
         return false;                  /* the snapshot has nothing new */
     if (terms_match(&r->terms, pos)) { /* the log has the snapshot's entries, so commit them */
-        r->matched = most(r->matched, pos.index);
+        r->matched = max(r->matched, pos.index);
         commit_to(r, pos.index);
         respond_ok(progress_slot(r, from));
         return false;
@@ -305,7 +305,7 @@ void raft_link_lost(struct raft *r, raft_time now, raft_id peer)
     INPUT(r, .verb = RAFT_DO_LINK_LOST, .now = now, .peer = peer);
     if (r->role != RAFT_FOLLOWER || peer == 0 || r->leader != peer)
         return;
-    r->heard = r->now - least(r->now, r->election_ms); /* so that leader_is_alive is false */
+    r->heard = r->now - min(r->now, r->election_ms); /* so that leader_is_alive is false */
     timer_in_turn(r, r->now + 1, 0);
 }
 

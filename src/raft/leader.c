@@ -140,7 +140,7 @@ bool leader_serves(const struct raft *r, const struct progress *p)
 
 bool leader_heard(const struct raft *r, const struct progress *p)
 {
-    return !p->forgot && r->now < most(p->heard, p->since) + r->election_ms;
+    return !p->forgot && r->now < max(p->heard, p->since) + r->election_ms;
 }
 
 /* Returns whether a removed peer has the entry that removed it, and was sent a commit index that
@@ -165,7 +165,7 @@ void leader_answered(struct raft *r, const struct raft_message *m)
     p->used = r->now;
     p->heard = r->now;
     p->full = m->appended.full;
-    p->round = most(p->round, least(m->appended.round, r->ticket));
+    p->round = max(p->round, min(m->appended.round, r->ticket));
     if (m->appended.ok)
         progress_acked(r, p, m->appended.index);
     else
@@ -190,7 +190,7 @@ void leader_contact(struct raft *r, raft_id from)
 
 static uint64_t last_contact(const struct progress *p)
 {
-    return most(p->heard, p->since);
+    return max(p->heard, p->since);
 }
 
 /* Returns when the leader must step down for lack of a quorum: one election timeout after it was
@@ -211,9 +211,9 @@ static raft_time disk_hangs_at(const struct raft *r)
 
 raft_time leader_due(const struct raft *r)
 {
-    raft_time due = least(quorum_lost_at(r), disk_hangs_at(r));
+    raft_time due = min(quorum_lost_at(r), disk_hangs_at(r));
 
-    return r->transfer_to != 0 ? least(due, r->transfer_by) : due;
+    return r->transfer_to != 0 ? min(due, r->transfer_by) : due;
 }
 
 void leader_tick(struct raft *r)

@@ -33,7 +33,7 @@ static void window_push(struct window *w, raft_index last, uint32_t bytes)
     if (w->count == RAFT_WINDOW_MESSAGES_MAX) {
         struct in_flight *newest = &w->ring[(w->head + w->count - 1) % RAFT_WINDOW_MESSAGES_MAX];
 
-        newest->last = most(newest->last, last);
+        newest->last = max(newest->last, last);
         return;
     }
     w->ring[(w->head + w->count) % RAFT_WINDOW_MESSAGES_MAX] = (struct in_flight){.last = last, .bytes = bytes};
@@ -148,14 +148,14 @@ void progress_acked(struct raft *r, struct progress *p, raft_index index)
         return; /* the response is old, or the peer has not made all entries durable yet */
     p->match = index;
     p->question = 0;
-    p->next = most(p->next, index + 1);
+    p->next = max(p->next, index + 1);
     catch_up_round(r, p);
     switch (p->state) {
     case RAFT_PROBE:
         /* The peer accepted the probe's entries, even if they are not durable yet, so continue
          * after them. */
         if (p->window.count > 0)
-            p->next = most(p->next, p->window.ring[p->window.head].last + 1);
+            p->next = max(p->next, p->window.ring[p->window.head].last + 1);
         replicate(r, p);
         break;
     case RAFT_REPLICATE:
@@ -182,7 +182,7 @@ void progress_refused(struct raft *r, struct progress *p, raft_index index, raft
         return;
     guess = terms_find(&r->terms, index, hint);
     if (!MUTANT(NEXT_BACK))
-        guess = most(guess, p->match);
+        guess = max(guess, p->match);
     progress_probe(r, p, guess + 1);
     raft_note(r, RAFT_EVENT_PROBE, p->id, guess);
 }
@@ -227,7 +227,7 @@ static unsigned entries_to_send(const struct raft *r, const struct progress *p)
 {
     if (p->forgot || !may_send_entries(p))
         return 0;
-    return (unsigned)least(r->terms.last + 1 - p->next, RAFT_APPEND_MAX);
+    return (unsigned)min(r->terms.last + 1 - p->next, RAFT_APPEND_MAX);
 }
 
 void progress_message(const struct raft *r, const struct progress *p, struct raft_message *m)
@@ -254,8 +254,8 @@ bool progress_sending(struct raft *r, struct progress *p, const struct raft_mess
         return false;
     p->append_at = r->now + r->heartbeat_ms;
     p->commit_at = r->now + RAFT_COMMIT_DELAY_MS;
-    p->commit_sent = most(p->commit_sent, least(m->append.commit, last));
-    p->round_sent = most(p->round_sent, m->append.round);
+    p->commit_sent = max(p->commit_sent, min(m->append.commit, last));
+    p->round_sent = max(p->round_sent, m->append.round);
     if (p->state == RAFT_PROBE) {
         p->probed = true;
         window_clear(&p->window); /* a response is taken to refer to the newest probe */
@@ -280,7 +280,7 @@ static bool lacks_entries(const struct raft *r, const struct progress *p)
 
 static bool lacks_commit(const struct raft *r, const struct progress *p)
 {
-    return p->commit_sent < least(r->commit, p->next - 1);
+    return p->commit_sent < min(r->commit, p->next - 1);
 }
 
 /* An append is due at the next heartbeat (append_at), or earlier if the peer lacks a read round,
@@ -292,13 +292,13 @@ raft_time progress_due(const struct raft *r, const struct progress *p)
     if (p->forgot)
         return p->append_at; /* send only heartbeats, which keep the peer from starting elections */
     if (lacks_read_round(r, p))
-        return least(p->append_at, thrifty_due(p));
+        return min(p->append_at, thrifty_due(p));
     if (p->state != RAFT_REPLICATE)
         return p->append_at;
     if (lacks_entries(r, p) && window_open(&p->window))
-        return least(p->append_at, thrifty_due(p));
+        return min(p->append_at, thrifty_due(p));
     if (lacks_commit(r, p))
-        return least(p->append_at, most(p->commit_at, thrifty_due(p)));
+        return min(p->append_at, max(p->commit_at, thrifty_due(p)));
     return p->append_at;
 }
 

@@ -28,7 +28,7 @@ static uint64_t ready_until(const struct raft *r)
 /* Returns the newest ticket that is ready or lost. */
 static uint64_t resolved_until(const struct raft *r)
 {
-    return most(ready_until(r), r->lost);
+    return max(ready_until(r), r->lost);
 }
 
 static bool waiting(const struct raft *r)
@@ -79,7 +79,7 @@ static void ready(struct raft *r, uint64_t until, raft_index index)
     if (r->ready_count > 0) {
         struct ready *newest = &r->ready[r->ready_count - 1];
 
-        batch.index = most(index, newest->index);
+        batch.index = max(index, newest->index);
         if (r->ready_count == RAFT_READY_MAX || continues(&batch, newest)) {
             newest->until = until;
             newest->index = batch.index;
@@ -150,7 +150,7 @@ void reads_confirm(struct raft *r)
 {
     uint64_t answered = MUTANT(READ_WITHOUT_ROUND) ? r->ticket : quorum_of(r, r->ticket, answered_round);
 
-    r->confirmed = most(r->confirmed, answered);
+    r->confirmed = max(r->confirmed, answered);
     if (r->confirmed >= r->round && r->ticket > r->confirmed)
         r->round = r->ticket; /* no round is in flight, so start one for all waiting reads */
     if (knows_commit(r))

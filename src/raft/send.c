@@ -53,8 +53,8 @@ raft_time raft_send_due(const struct raft *r, raft_id peer)
     if (p == NULL || !may_speak(r))
         return RAFT_NEVER;
     for (unsigned i = 0; i < TYPES && due > 0; i++)
-        due = least(due, type_due(r, p, by_priority[i]));
-    return due == RAFT_NEVER ? RAFT_NEVER : most(due, p->not_before);
+        due = min(due, type_due(r, p, by_priority[i]));
+    return due == RAFT_NEVER ? RAFT_NEVER : max(due, p->not_before);
 }
 
 static void make(const struct raft *r, const struct progress *p, enum raft_message_type type, struct raft_message *m)

@@ -11,7 +11,7 @@ static raft_index apply_limit(const struct raft *r)
         return r->durable;
     if (MUTANT(APPLY_BEYOND_DURABLE))
         return r->commit;
-    return least(r->commit, r->durable); /* D3 */
+    return min(r->commit, r->durable); /* D3 */
 }
 
 raft_time raft_apply_due(const struct raft *r)
@@ -26,7 +26,7 @@ void raft_next_apply(struct raft *r, raft_index *first, raft_index *last)
     INPUT(r, .verb = RAFT_DO_NEXT_APPLY);
     assert(!r->apply_in_flight);
     *first = r->applied + 1;
-    *last = most(apply_limit(r), r->applied);
+    *last = max(apply_limit(r), r->applied);
     r->apply_in_flight = *first <= *last;
     r->applying = *last;
 }
@@ -36,7 +36,7 @@ void raft_applied(struct raft *r, raft_time now, raft_index index)
     INPUT(r, .verb = RAFT_DO_APPLIED, .now = now, .index = index);
     assert(index <= r->applying);
     r->apply_in_flight = false;
-    r->applied = most(r->applied, index);
+    r->applied = max(r->applied, index);
 }
 
 /* ---- an installed snapshot [paper 7] ---- */
@@ -67,7 +67,7 @@ static void discard_log(struct raft *r, struct raft_pos pos)
      * snapshot, which is committed. */
     r->matched = 0;
     for (unsigned i = 0; i < r->peer_count; i++)
-        r->peers[i].ack.acked = least(r->peers[i].ack.acked, pos.index);
+        r->peers[i].ack.acked = min(r->peers[i].ack.acked, pos.index);
     disk_reset_log(r, pos);
 }
 
@@ -79,8 +79,8 @@ static void move_store(struct raft *r, struct raft_pos pos)
     r->applying = pos.index;
     r->store_durable = pos.index;
     /* A snapshot is committed, so every later leader has it. */
-    r->matched = most(r->matched, pos.index);
-    r->commit = most(r->commit, pos.index);
+    r->matched = max(r->matched, pos.index);
+    r->commit = max(r->commit, pos.index);
 }
 
 void raft_installed(struct raft *r, raft_time now, struct raft_pos pos, const struct raft_config *c,
@@ -136,31 +136,31 @@ void raft_bumped(struct raft *r, raft_time now, raft_index index)
 static uint64_t entries_kept_for(const struct raft *r, const struct progress *p, uint64_t keep_max)
 {
     if (p->snapshot.index != 0 || p->recovering) {
-        const raft_time silent_ms = r->now - most(p->heard, p->since);
+        const raft_time silent_ms = r->now - max(p->heard, p->since);
 
         return silent_ms < RAFT_SNAPSHOT_TIMEOUTS * r->election_ms ? keep_max : 0;
     }
     if (p->state == RAFT_NEEDS_SNAPSHOT || !leader_heard(r, p))
         return 0;
-    return least(keep_max, RAFT_KEEP_BEHIND_MAX);
+    return min(keep_max, RAFT_KEEP_BEHIND_MAX);
 }
 
 /* Returns the first entry to retain. The entries that are durable in the store may be deleted,
  * except those that spare a peer another snapshot if it is slightly behind or is receiving one. */
 static raft_index log_begin(const struct raft *r, uint64_t keep_max)
 {
-    const uint64_t tail = least(RAFT_KEEP_TAIL, keep_max);
+    const uint64_t tail = min(RAFT_KEEP_TAIL, keep_max);
     raft_index from = r->store_durable + 1 > tail ? r->store_durable + 1 - tail : 1;
 
     if (r->role != RAFT_LEADER)
         return from;
     for (unsigned i = 0; i < r->peer_count; i++) {
         const struct progress *p = &r->peers[i];
-        const raft_index needs = most(p->match, p->snapshot.index) + 1;
-        const uint64_t lag = r->store_durable - least(r->store_durable, needs);
+        const raft_index needs = max(p->match, p->snapshot.index) + 1;
+        const uint64_t lag = r->store_durable - min(r->store_durable, needs);
 
         if (p->member && lag < entries_kept_for(r, p, keep_max))
-            from = least(from, needs);
+            from = min(from, needs);
     }
     return from;
 }
@@ -171,7 +171,7 @@ void raft_compact(struct raft *r, raft_index index, uint64_t keep_max)
 
     INPUT(r, .verb = RAFT_DO_COMPACT, .index = index, .keep_max = keep_max);
     assert(index <= r->applied);
-    r->store_durable = most(r->store_durable, index);
+    r->store_durable = max(r->store_durable, index);
     before = log_begin(r, keep_max) - 1;
     if (before <= r->keep.index)
         return;

@@ -76,7 +76,7 @@ bool terms_trim(struct terms *t, raft_index applied, raft_term term)
 
     if (needed <= RAFT_TERM_RUNS_MAX)
         return false;
-    first_kept = (unsigned)least(needed - RAFT_TERM_RUNS_MAX, runs_until(t, applied + 1) - 1);
+    first_kept = (unsigned)min(needed - RAFT_TERM_RUNS_MAX, runs_until(t, applied + 1) - 1);
     if (first_kept == 0)
         return false;
     terms_forget(t, run_at(t, first_kept)->index - 1);
@@ -141,7 +141,7 @@ void terms_forget(struct terms *t, raft_index index)
 
 raft_index terms_find(const struct terms *t, raft_index limit, raft_term term)
 {
-    raft_index index = least(limit, t->last);
+    raft_index index = min(limit, t->last);
 
     if (index < t->base.index)
         return index; /* the term at this index is unknown */
@@ -154,7 +154,7 @@ raft_index terms_find(const struct terms *t, raft_index limit, raft_term term)
 
         if (run->term <= term)
             break;
-        index = most(run->index - 1, t->base.index);
+        index = max(run->index - 1, t->base.index);
     }
     return index;
 }

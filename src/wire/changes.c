@@ -274,7 +274,7 @@ static struct run narrow_run(const struct changes *c, struct run run, const stru
     for (size_t bound = run.count; begin < bound;) {
         const size_t middle = (begin + bound) / 2;
 
-        if (view_compare(key_at(c, run.offsets[middle]), keys->least) < 0)
+        if (view_compare(key_at(c, run.offsets[middle]), keys->lower_bound) < 0)
             begin = middle + 1;
         else
             bound = middle;

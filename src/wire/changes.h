@@ -80,7 +80,7 @@ void changes_find_value(struct key_change *change, const struct entry *e);
 struct key_interval {
     /* A lower bound of the interval. No key outside the interval lies between this bound and the
      * interval's keys. */
-    struct view least;
+    struct view lower_bound;
     bool (*has)(const void *context, struct view key);
     const void *context;
 };

@@ -41,8 +41,8 @@
 #define DUMP_MAGIC         "RFDDUMP1"
 #define DUMP_FORMAT        5                      /* the dump format for store format 6 */
 #define DUMP_FORMAT_OLDEST 2                      /* the dump format for store format 3 */
-#define DUMP_LEAST_BYTES   (16 + 40 + 4 + 1 + 30) /* the shortest dump */
-#define DUMP_MOST_BYTES    (UINT64_C(1) << 62)
+#define DUMP_BYTES_MIN     (16 + 40 + 4 + 1 + 30) /* the shortest dump */
+#define DUMP_BYTES_MAX     (UINT64_C(1) << 62)
 #define DUMP_SEAL_BLOCK    512u
 #define DUMP_SEAL_SIZE     32u
 #define DUMP_NO_BACKUP     "it is a snapshot of a member during a restore, not a backup"

@@ -120,9 +120,9 @@ typedef void undo_visitor(void *context, enum undo_action action, const struct u
 
 struct undo_plan {
     uint64_t keys[UNDO_ACTIONS]; /* the number of keys for each action */
-    /* The live table grows by `least_bytes` if its pages end up full, and otherwise by up to
+    /* The live table grows by `min_bytes` if its pages end up full, and otherwise by up to
      * `bytes`. The disk needs `written_bytes` of free space, for all records that are written. */
-    uint64_t bytes, least_bytes, written_bytes;
+    uint64_t bytes, min_bytes, written_bytes;
 };
 
 /* The first bytes of a name or key. */

@@ -20,7 +20,7 @@ static void walk_dump_id(struct codec *c, struct dump_id *d)
     codec_u64(c, &d->size);
     codec_u64(c, &d->checksum);
     codec_require(c, d->pos.index > 0 && d->pos.term > 0);
-    codec_require(c, d->size >= DUMP_LEAST_BYTES && d->size <= DUMP_MOST_BYTES);
+    codec_require(c, d->size >= DUMP_BYTES_MIN && d->size <= DUMP_BYTES_MAX);
 }
 
 static void walk_chunk(struct codec *c, struct chunk *k)

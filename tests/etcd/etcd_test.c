@@ -524,7 +524,7 @@ void send_message(const char *format, ...)
     va_start(arguments, format);
     json = expand(format, arguments);
     va_end(arguments);
-    ck_assert_msg(message_from_json(stream.request, bytes_view(&json), GATEWAY_VALUES_LEAST, &message, &why) == 0, "%s",
+    ck_assert_msg(message_from_json(stream.request, bytes_view(&json), GATEWAY_VALUES_MIN, &message, &why) == 0, "%s",
                   why.text);
     send_protobuf(bytes_view(&message));
     bytes_clear(&message);

@@ -22,7 +22,7 @@ static const char *normal_form(const struct pb_field *fields, const char *json)
     struct bytes message = {.limit = BYTES_NO_LIMIT}, again = {.limit = BYTES_NO_LIMIT};
     struct why why;
 
-    if (message_from_json(fields, view_of_text(json), GATEWAY_VALUES_LEAST, &message, &why) == 0)
+    if (message_from_json(fields, view_of_text(json), GATEWAY_VALUES_MIN, &message, &why) == 0)
         message_to_json(fields, bytes_view(&message), &again);
     else
         bytes_append_text(&again, REFUSED);
@@ -141,7 +141,7 @@ START_TEST(only_a_list_has_several_objects)
     struct why why;
 
     ck_assert_str_eq(normal_form(etcd_lease_request, json), REFUSED);
-    ck_assert_int_eq(message_list_from_json(etcd_lease_request, view_of_text(json), GATEWAY_VALUES_LEAST, &list, &why),
+    ck_assert_int_eq(message_list_from_json(etcd_lease_request, view_of_text(json), GATEWAY_VALUES_MIN, &list, &why),
                      0);
     rest = bytes_view(&list);
     for (size_t i = 0; i < COUNT(ids); i++) {
@@ -152,9 +152,8 @@ START_TEST(only_a_list_has_several_objects)
         ck_assert_int_eq(q.ID, ids[i]);
     }
     ck_assert(!pb_take(&rest, &message));
-    ck_assert_int_eq(
-        message_list_from_json(etcd_lease_request, view_of_text("{} x"), GATEWAY_VALUES_LEAST, &list, &why),
-        ERR_MALFORMED);
+    ck_assert_int_eq(message_list_from_json(etcd_lease_request, view_of_text("{} x"), GATEWAY_VALUES_MIN, &list, &why),
+                     ERR_MALFORMED);
     bytes_clear(&list);
 }
 END_TEST

@@ -82,7 +82,7 @@ static void check_json(const struct pb_field *fields, struct view message)
     parsed = json_loadb((const char *)json.data, json.size, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, NULL);
     CHECK(json_is_object(parsed));
     CHECK(memchr(json.data, '\n', json.size) == NULL); /* a stream has a message in each line */
-    if (message_from_json(fields, bytes_view(&json), GATEWAY_VALUES_LEAST, &back, &why) == 0) {
+    if (message_from_json(fields, bytes_view(&json), GATEWAY_VALUES_MIN, &back, &why) == 0) {
         message_to_json(fields, bytes_view(&back), &again);
         CHECK(view_equal(bytes_view(&json), bytes_view(&again)));
     } else { /* only for an enum without a name */
@@ -112,7 +112,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     fields = tables[data[0] % (sizeof tables / sizeof(const struct pb_field *))];
     check_message(fields, view_of(data + 1, size - 1));
-    if (message_from_json(fields, view_of(data + 1, size - 1), GATEWAY_VALUES_LEAST, &message, &why) == 0) {
+    if (message_from_json(fields, view_of(data + 1, size - 1), GATEWAY_VALUES_MIN, &message, &why) == 0) {
         CHECK(pb_decode(fields, bytes_view(&message), &m));
         check_message(fields, bytes_view(&message));
     } else {

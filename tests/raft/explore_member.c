@@ -144,7 +144,7 @@ static void pack_peer(const struct raft *r, const struct progress *p, struct pac
 {
     if (r->role == RAFT_CANDIDATE) {
         to->granted = p->granted;
-        to->grants = MUTANT(COUNT_VOTE_TWICE) ? (uint8_t)least(p->grants, 3) : 0;
+        to->grants = MUTANT(COUNT_VOTE_TWICE) ? (uint8_t)min(p->grants, 3) : 0;
     }
     if (r->role == RAFT_LEADER)
         to->match = (uint8_t)p->match;
@@ -522,7 +522,7 @@ static void say(struct raft *r, enum side to, unsigned count_max)
         return;
     raft_next_message(r, NOW, 2 + to, &m);
     if (m.type == RAFT_APPEND)
-        m.append.count = (unsigned)least(m.append.count, count_max);
+        m.append.count = (unsigned)min(m.append.count, count_max);
     check_speech(r, &m);
     said_add(message_number(r, &m));
     if (!raft_sending(r, NOW, &m, 0))

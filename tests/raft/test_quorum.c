@@ -69,7 +69,7 @@ START_TEST(commit_index_equals_a_simple_count)
             if (who == 1)
                 continue;
             acked(r, who, index);
-            match[who - 1] = most(match[who - 1], index);
+            match[who - 1] = max(match[who - 1], index);
             ck_assert_uint_eq(commit_of(r), dumb_quorum(voters, match));
         }
         raft_free(r);
@@ -116,7 +116,7 @@ START_TEST(terms_equal_an_array)
                     ck_abort_msg("the term at %u is wrong", (unsigned)i);
             raft_index limit = base + below((unsigned)(last - base) + 3), found;
             raft_term term = array[base] + below(20);
-            for (found = least(limit, last); found > base && array[found] > term;)
+            for (found = min(limit, last); found > base && array[found] > term;)
                 found--;
             ck_assert_uint_eq(terms_find(&t, limit, term), found);
             if (array[base] > 0)

@@ -172,9 +172,8 @@ static void send_false_snapshot(struct test_member *m, const struct hello *h)
     struct chunk decoded;
     struct bytes out;
 
-    c.dump = (struct dump_id){.pos = {near_value(s.last), near_value(s.term)},
-                              .size = DUMP_LEAST_BYTES + below(3) * 64,
-                              .checksum = below(2)};
+    c.dump = (struct dump_id){
+        .pos = {near_value(s.last), near_value(s.term)}, .size = DUMP_BYTES_MIN + below(3) * 64, .checksum = below(2)};
     c.offset = below(3) == 0 ? below(c.dump.size + 1) : 0;
     bytes_init(&out, 4096);
     chunk_encode(&c, &out);

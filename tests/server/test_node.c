@@ -191,7 +191,7 @@ START_TEST(an_undo_that_does_not_fit_is_refused)
 
     plan.effect.bytes += s->options.max_db_size;
     ck_assert_int_eq(service_undo_space(s->node, &plan), UNDO_MAY_FILL);
-    plan.effect.least_bytes += s->options.max_db_size;
+    plan.effect.min_bytes += s->options.max_db_size;
     ck_assert_int_eq(service_undo_space(s->node, &plan), UNDO_LACKS_SPACE);
     ck_assert_int_eq(follow_plan(s, &plan), SERVICE_NO_SPACE);
 

@@ -278,7 +278,7 @@ START_TEST(no_snapshot_is_written_before_the_store_has_committed_enough)
     report.applied.index = status_of(&m).applied;
     ck_assert_int_eq(integrity_reported(&m.s, &h, &report), 0);
     snapshot_poll(&m.s, m.now, &m.s.peers[slot_of(&m, 3)]);
-    ck_assert_uint_eq(snapshot_least(&m.s), report.applied.index);
+    ck_assert_uint_eq(snapshot_min_index(&m.s), report.applied.index);
     m.s.store.published--;
     ck_assert_uint_gt(snapshotter_ops.due(&m.s, 0), m.now);
     m.s.store.published++;

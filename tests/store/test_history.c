@@ -616,7 +616,7 @@ static int revision_at(struct kv_read_txn *t, uint64_t time_ms, raft_index *out)
 /* The clock shows an hour later. */
 static int compact_revision_for_time(struct kv_read_txn *t, uint64_t time_ms, raft_index *out)
 {
-    return kv_history_compact_revision_for_age(t, (struct history_age){.now_ms = time_ms + HOUR_MS, .most_ms = HOUR_MS},
+    return kv_history_compact_revision_for_age(t, (struct history_age){.now_ms = time_ms + HOUR_MS, .max_ms = HOUR_MS},
                                                out);
 }
 

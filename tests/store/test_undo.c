@@ -447,7 +447,7 @@ START_TEST(an_undo_beyond_the_limit_is_applied_and_so_is_a_set_behind_it)
     set_many("z", 1, "v");
     u.revision = erase_range("k/", "k0");
     effect = plan(&u);
-    ck_assert_uint_lt(effect.least_bytes, limit * 2 / 3);
+    ck_assert_uint_lt(effect.min_bytes, limit * 2 / 3);
     undo(u);
     ck_assert_uint_eq(result.restored, 40000);
     ck_assert_uint_gt(kv_store_used(s), limit);

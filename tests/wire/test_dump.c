@@ -81,7 +81,7 @@ START_TEST(decoding_gives_back_what_was_encoded_in_pieces_of_any_size)
     }
     bytes_clear(&dump);
     dump = a_dump(keys, 0);
-    ck_assert_uint_ge(dump.size, DUMP_LEAST_BYTES);
+    ck_assert_uint_ge(dump.size, DUMP_BYTES_MIN);
     ck_assert_int_eq(read_in_pieces(bytes_view(&dump), 7, &records), 0);
     bytes_clear(&dump);
 }

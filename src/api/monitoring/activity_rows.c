@@ -101,12 +101,12 @@ static struct ranked_row *rank_rows(const json_t *rows, row_rank *rank)
     return ranked;
 }
 
-json_t *rows_keep_first(json_t *rows, row_rank *rank, size_t most)
+json_t *rows_keep_first(json_t *rows, row_rank *rank, size_t max)
 {
     struct ranked_row *ranked = rank_rows(rows, rank);
     json_t *kept = json_array();
 
-    for (size_t i = 0; i < MIN(json_array_size(rows), most); i++)
+    for (size_t i = 0; i < MIN(json_array_size(rows), max); i++)
         json_array_append(kept, json_array_get(rows, ranked[i].index));
     free(ranked);
     json_decref(rows);

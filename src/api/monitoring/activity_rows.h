@@ -25,9 +25,9 @@ struct load row_load(const json_t *row);
 
 /* Returns the sort key of a row. The row with the greatest rank comes first. */
 typedef int64_t row_rank(const json_t *row);
-/* Sorts the rows by `rank`, and returns a list of at most `most` of them. Rows of equal rank keep
+/* Sorts the rows by `rank`, and returns a list of at most `max` of them. Rows of equal rank keep
  * their order. Consumes the reference to `rows`. */
-json_t *rows_keep_first(json_t *rows, row_rank *rank, size_t most);
+json_t *rows_keep_first(json_t *rows, row_rank *rank, size_t max);
 /* Returns the top rows by requests, by bytes and by time, as one list in descending order of
  * requests. Consumes the reference to `rows`. */
 json_t *rows_keep_heaviest(json_t *rows);

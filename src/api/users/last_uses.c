@@ -89,7 +89,7 @@ void last_uses_add_to_reply(struct users *users, json_t *reply)
 
 /* ---- those of all members ---- */
 
-static void keep_least(json_t *least, json_t *ages)
+static void keep_least(json_t *min, json_t *ages)
 {
     for (void *at = json_object_iter(ages); at != NULL; at = json_object_iter_next(ages, at)) {
         const char *field = json_object_iter_key(at);
@@ -97,8 +97,8 @@ static void keep_least(json_t *least, json_t *ages)
 
         if (json_is_null(json_object_iter_value(at)))
             continue;
-        if (json_object_get(least, field) == NULL || age_s < row_number(least, field))
-            json_add_number(least, field, age_s);
+        if (json_object_get(min, field) == NULL || age_s < row_number(min, field))
+            json_add_number(min, field, age_s);
     }
 }
 

@@ -129,7 +129,7 @@ static void refuse_doubtful_value(const struct subcommand *named, const struct t
         return;
     if (typed->after_dashes[0] != NULL) /* that is the value */
         return;
-    if (typed->word_count - words_in_name(named) == named->least_operands)
+    if (typed->word_count - words_in_name(named) == named->min_operands)
         errx(EXIT_USAGE, "write -- before a value that begins with a dash, or write the option in full: %s",
              typed->doubtful);
 }
@@ -259,14 +259,14 @@ static int check_form(const struct subcommand *s, const struct typed *typed, con
     const bool begins_empty = args->operand_count > 0 && args->operands[0][0] == '\0';
     const bool has_prefix = option_is_given(typed, OPTION_PREFIX) || option_is_given(typed, OPTION_ALL);
 
-    if (args->operand_count < s->least_operands) {
+    if (args->operand_count < s->min_operands) {
         const struct view name = operand_name(s, args->operand_count);
 
         return why_set(why, ERR_INVALID, "missing %.*s", (int)name.size, (const char *)name.data);
     }
     if (args->command == NULL && (s->traits & NEEDS_COMMAND) != 0)
         return why_set(why, ERR_INVALID, "missing -- COMMAND");
-    if (args->operand_count > s->most_operands)
+    if (args->operand_count > s->max_operands)
         return why_set(why, ERR_INVALID, "too many arguments");
     if (begins_empty && (s->traits & ALLOWS_EMPTY_OPERAND) == 0)
         return why_set(why, ERR_INVALID, "the first argument is empty");

@@ -32,7 +32,7 @@ struct subcommand {
     const char *group; /* the heading in the help; set only in the first row of a group */
     const char *name;  /* one word, or two: "members add" */
     int (*run)(struct ctl *ctl);
-    int least_operands, most_operands;
+    int min_operands, max_operands;
     /* The options accepted besides the global ones. Unused elements are 0, which is a global
      * option. */
     enum option_id options[SUBCOMMAND_OPTIONS_MAX];

@@ -69,7 +69,7 @@ static bool is_whole_dump(struct view dump)
 {
     uint64_t stated = 0;
 
-    if (dump.size < DUMP_LEAST_BYTES)
+    if (dump.size < DUMP_BYTES_MIN)
         return false;
     const size_t summed_size = dump.size - sizeof stated;
     memcpy(&stated, dump.data + summed_size, sizeof stated);

@@ -339,8 +339,8 @@ struct view directory_find_alias(struct directory *f, struct view name)
 
 /* ---- reading and writing ---- */
 
-/* It stops when *value has more than `most` bytes. False: see errno. */
-static bool read_file(const struct place *p, size_t most, struct bytes *value)
+/* It stops when *value has more than `max` bytes. False: see errno. */
+static bool read_file(const struct place *p, size_t max, struct bytes *value)
 {
     const int fd = openat(p->fd, p->part, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     ssize_t size = 1;
@@ -348,7 +348,7 @@ static bool read_file(const struct place *p, size_t most, struct bytes *value)
     bytes_reset(value);
     if (fd < 0)
         return false;
-    while (size > 0 && value->size <= most) {
+    while (size > 0 && value->size <= max) {
         size = read(fd, bytes_reserve(value, DIRECTORY_READ_BYTES), DIRECTORY_READ_BYTES);
         if (size > 0)
             value->size += (size_t)size;

@@ -94,9 +94,9 @@ void spool_map(struct spool *s)
     s->content = view_of(data, (size_t)file.st_size);
 }
 
-static size_t copy_piece(struct spool *s, void *out, size_t most)
+static size_t copy_piece(struct spool *s, void *out, size_t max)
 {
-    const ssize_t size = read(s->stream, out, most);
+    const ssize_t size = read(s->stream, out, max);
 
     if (size < 0)
         err(EXIT_LOCAL_ERROR, "%s", s->name);
@@ -108,13 +108,13 @@ static size_t copy_piece(struct spool *s, void *out, size_t most)
     return (size_t)size;
 }
 
-static size_t from_spool(struct reader *r, void *out, size_t most)
+static size_t from_spool(struct reader *r, void *out, size_t max)
 {
     struct spool *s = r->context;
 
     if (r->received == s->appended && s->stream != NO_STREAM)
-        return copy_piece(s, out, most);
-    const ssize_t size = pread(s->fd, out, most, (off_t)r->received);
+        return copy_piece(s, out, max);
+    const ssize_t size = pread(s->fd, out, max, (off_t)r->received);
     if (size < 0)
         fail_in_temporary_file(s);
     return (size_t)size;

@@ -101,10 +101,10 @@ static void print_quoted_character(struct view character)
         print_character(character);
 }
 
-void visible_print_quoted(struct view text, size_t most)
+void visible_print_quoted(struct view text, size_t max)
 {
     struct view rest = text;
-    size_t left = most;
+    size_t left = max;
 
     putchar('"');
     while (left > 0 && rest.size > 0) {

@@ -42,8 +42,8 @@ struct fitted {
     unsigned width;
 };
 
-/* The longest beginning that is not wider than `most`. */
-static struct fitted fit(struct view text, unsigned most)
+/* The longest beginning that is not wider than `max`. */
+static struct fitted fit(struct view text, unsigned max)
 {
     struct fitted f = {.text = view_of(text.data, 0)};
 
@@ -53,7 +53,7 @@ static struct fitted fit(struct view text, unsigned most)
         const struct view character = view_of(rest.data, length > 0 ? length : 1);
         const unsigned width = width_of_character(character);
 
-        if (width > most - f.width)
+        if (width > max - f.width)
             break;
         f.text.size += character.size;
         f.width += width;
@@ -78,7 +78,7 @@ static void measure(const struct grid *grid, unsigned widths[GRID_COLUMNS_MAX])
     struct view cells = bytes_view(&grid->cells);
 
     for (unsigned i = 0; i < grid->column_count; i++)
-        widths[i] = grid->columns[i].least_width;
+        widths[i] = grid->columns[i].min_width;
     for (unsigned i = 0; cells.size > 0; i = (i + 1) % grid->column_count) {
         const unsigned width = fit(text_cut(&cells, '\t'), GRID_ANY_WIDTH).width;
 
@@ -87,13 +87,13 @@ static void measure(const struct grid *grid, unsigned widths[GRID_COLUMNS_MAX])
 }
 
 /* The widest column of text gives way, again and again. */
-static void narrow(const struct grid *grid, unsigned widths[GRID_COLUMNS_MAX], unsigned most)
+static void narrow(const struct grid *grid, unsigned widths[GRID_COLUMNS_MAX], unsigned max)
 {
     unsigned total = GAP * (grid->column_count - 1);
 
     for (unsigned i = 0; i < grid->column_count; i++)
         total += widths[i];
-    for (; total > most; total--) {
+    for (; total > max; total--) {
         unsigned *widest = NULL;
 
         for (unsigned i = 0; i < grid->column_count; i++)

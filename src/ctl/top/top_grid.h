@@ -18,7 +18,7 @@ enum alignment {
 
 struct grid_column {
     enum alignment alignment;
-    unsigned least_width; /* the minimum width, as long as the table fits */
+    unsigned min_width; /* the minimum width, as long as the table fits */
 };
 
 struct grid {

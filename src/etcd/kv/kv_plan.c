@@ -33,7 +33,7 @@ struct plan {
 
 static unsigned most_steps(const struct rpc *r)
 {
-    return MAX(ETCD_TXN_STEPS_LEAST, ETCD_TXN_STEPS_AN_ITEM * r->api->options.max_txn_ops);
+    return MAX(ETCD_TXN_STEPS_MIN, ETCD_TXN_STEPS_AN_ITEM * r->api->options.max_txn_ops);
 }
 
 static struct plan plan_begin(struct rpc *r)
@@ -285,21 +285,21 @@ static void set_skip(struct plan *p, unsigned from, unsigned to)
 }
 
 /* Stops counting beyond the limit, for a request may have a very long list. */
-static unsigned count_items(struct view list, unsigned most)
+static unsigned count_items(struct view list, unsigned max)
 {
     unsigned count = 0;
     struct view item;
 
-    while (count <= most && pb_take(&list, &item))
+    while (count <= max && pb_take(&list, &item))
         count++;
     return count;
 }
 
-static unsigned count_longest_list(const struct etcd_txn_request *q, unsigned most)
+static unsigned count_longest_list(const struct etcd_txn_request *q, unsigned max)
 {
-    const unsigned compares = count_items(q->compare, most);
-    const unsigned successes = count_items(q->success, most);
-    const unsigned failures = count_items(q->failure, most);
+    const unsigned compares = count_items(q->compare, max);
+    const unsigned successes = count_items(q->success, max);
+    const unsigned failures = count_items(q->failure, max);
 
     return MAX(compares, MAX(successes, failures));
 }

@@ -83,12 +83,12 @@ bool kv_response_sorts(const struct etcd_range_request *q)
     return q->sort_target != ETCD_BY_KEY || q->sort_order == ETCD_SORT_DESCEND;
 }
 
-/* A `most` of 0 is no bound. */
-static bool is_within(uint64_t revision, int64_t least, int64_t most)
+/* A `max` of 0 is no bound. */
+static bool is_within(uint64_t revision, int64_t min, int64_t max)
 {
-    if ((int64_t)revision < least)
+    if ((int64_t)revision < min)
         return false;
-    return most == 0 || (int64_t)revision <= most;
+    return max == 0 || (int64_t)revision <= max;
 }
 
 bool kv_response_passes_filters(const struct etcd_range_request *q, const struct record *record)

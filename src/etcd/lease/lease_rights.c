@@ -217,12 +217,12 @@ static uint64_t take_lease(struct bytes *others)
 {
     const uint64_t *ids = (const void *)others->data;
     size_t count = others->size / sizeof *ids;
-    const uint64_t least = count > 0 ? ids[count - 1] : NO_LEASE;
+    const uint64_t min = count > 0 ? ids[count - 1] : NO_LEASE;
 
-    while (count > 0 && ids[count - 1] == least)
+    while (count > 0 && ids[count - 1] == min)
         count--;
     others->size = count * sizeof *ids;
-    return least;
+    return min;
 }
 
 static void require(struct rpc *r, uint64_t id, rpc_step *after_read, rpc_step *next);

@@ -77,7 +77,7 @@ static unsigned digit_at(const struct number *n, size_t place)
 
 static bool to_integer(const struct number *n, int64_t *out)
 {
-    const uint64_t most = n->is_negative ? (uint64_t)INT64_MAX + 1 : INT64_MAX;
+    const uint64_t max = n->is_negative ? (uint64_t)INT64_MAX + 1 : INT64_MAX;
     const int64_t written = (int64_t)(n->whole.size + n->fraction.size);
     const int64_t point = (int64_t)n->whole.size + n->exponent;
     uint64_t magnitude = 0;
@@ -90,7 +90,7 @@ static bool to_integer(const struct number *n, int64_t *out)
 
         if (place >= written && magnitude == 0) /* no exponent changes a zero */
             break;
-        if (magnitude > (most - digit) / 10)
+        if (magnitude > (max - digit) / 10)
             return false;
         magnitude = 10 * magnitude + digit;
     }

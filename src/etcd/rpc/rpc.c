@@ -55,10 +55,10 @@ size_t rpc_request_max(const struct etcd *e)
 {
     const struct api_options *options = &e->api->options;
     const size_t txn_max = MIN((size_t)options->max_txn_ops * ETCD_REQUEST_BYTES_AN_ITEM, OPTIONS_VALUE_SIZE_MAX);
-    const size_t most = MAX((size_t)options->max_value_size, txn_max);
+    const size_t max = MAX((size_t)options->max_value_size, txn_max);
 
-    if (most > ETCD_REQUEST_BYTES)
-        return most + ETCD_REQUEST_MARGIN_BYTES;
+    if (max > ETCD_REQUEST_BYTES)
+        return max + ETCD_REQUEST_MARGIN_BYTES;
     return ETCD_REQUEST_BYTES + ETCD_REQUEST_KEYS_BYTES;
 }
 

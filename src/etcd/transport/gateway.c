@@ -261,7 +261,7 @@ static void check_body(const struct http_request *request, struct rpc *r)
 
 static size_t values_max(const struct rpc *r)
 {
-    return MAX(GATEWAY_VALUES_LEAST, GATEWAY_VALUES_AN_ITEM * r->api->options.max_txn_ops);
+    return MAX(GATEWAY_VALUES_MIN, GATEWAY_VALUES_AN_ITEM * r->api->options.max_txn_ops);
 }
 
 static int add_one_request(struct rpc *r, struct view json, struct why *why)

@@ -32,7 +32,7 @@ struct service_bulk {
     struct origin origin;
     unsigned deadline_ms;
     struct bytes gathered, sorted; /* the next batch */
-    uint64_t count, most;          /* pairs in it, and their limit */
+    uint64_t count, max;           /* pairs in it, and their limit */
     struct bytes places;           /* a struct place for each of them */
     struct batch batches[BULK_BATCHES];
     unsigned first, under_way; /* in `batches`, a ring */
@@ -46,7 +46,7 @@ struct service_bulk {
 /* In a small or nearly full store, a batch must not need more pages at once than there are. */
 static void begin_batch(struct service_bulk *b)
 {
-    b->most = kv_store_space(b->node->kv).sets;
+    b->max = kv_store_space(b->node->kv).sets;
     b->count = 0;
     bytes_reset(&b->places);
     bytes_reset(&b->gathered);
@@ -198,9 +198,9 @@ bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_
     struct place place = {.key_size = (uint32_t)pair->key.size};
     bool is_full = false;
 
-    if (pair->ttl_ms != 0 && b->most > BULK_TTL_KEYS)
-        b->most = BULK_TTL_KEYS;
-    is_full = b->gathered.size + size > BULK_BATCH_BYTES || b->count >= b->most;
+    if (pair->ttl_ms != 0 && b->max > BULK_TTL_KEYS)
+        b->max = BULK_TTL_KEYS;
+    is_full = b->gathered.size + size > BULK_BATCH_BYTES || b->count >= b->max;
     if (b->count > 0 && is_full)
         send_batch(b);
     if (b->code != SERVICE_OK)

@@ -427,9 +427,9 @@ static raft_time pauses_until(const struct node *n, const struct service_call *c
 {
     const bool needs_this_leader = c->kind == CALL_WRITE || c->kind == CALL_RENEW;
     const bool is_patient = needs_this_leader || c->code == SERVICE_NOT_READY;
-    const raft_time most = is_patient ? SERVICE_DEADLINE_MS : SERVICE_READ_ELECTIONS * n->options.election_ms;
+    const raft_time max = is_patient ? SERVICE_DEADLINE_MS : SERVICE_READ_ELECTIONS * n->options.election_ms;
 
-    return c->began + MIN(most, c->deadline_ms);
+    return c->began + MIN(max, c->deadline_ms);
 }
 
 /* Has a call whose try has failed pause before the next one. False: it gives up. */

@@ -126,7 +126,7 @@ static enum service_code check_format(const struct shared *s, struct reconfig *c
         return reconfig_refuse(
             c->r, SERVICE_CONFLICT,
             "this cluster has store format %u, which needs \"protocol\":%u: upgrade the joining server", present,
-            format_upgrade_least_protocol(present));
+            format_upgrade_min_protocol(present));
     if (format_upgrade_state(s, taken + 1) == SERVICE_NO_LEADER) /* it is known in a moment */
         return reconfig_refuse(c->r, SERVICE_BUSY, "a format upgrade may be in progress in this cluster");
     return SERVICE_OK;

@@ -189,7 +189,7 @@ static enum service_undo_space look_for_room(struct node *n, const struct servic
     struct shared *s = service_lock_with_space(n);
     enum service_undo_space room = UNDO_LACKS_SPACE;
 
-    if (space_allows(s, cost_of(plan, effect->least_bytes)))
+    if (space_allows(s, cost_of(plan, effect->min_bytes)))
         room = space_has(s, cost_of(plan, effect->bytes)) ? UNDO_FITS : UNDO_MAY_FILL;
     *bound = space_has(s, cost_of(plan, with_margin)) ? with_margin : effect->bytes;
     node_unlock(n, &s);
@@ -246,7 +246,7 @@ void service_undo(struct node *n, const struct service_undo_plan *plan, const st
     struct command c = {.op = COMMAND_UNDO, .undo = plan->command, .envelope.origin = *origin};
 
     if (await_room(n, plan, &c.undo.bytes_max) != UNDO_LACKS_SPACE)
-        propose_and_await(n, &c, cost_of(plan, plan->effect.least_bytes), r);
+        propose_and_await(n, &c, cost_of(plan, plan->effect.min_bytes), r);
     else
         r->code = SERVICE_NO_SPACE;
 }

@@ -464,7 +464,7 @@ static void append_deletion(struct bytes *steps, const struct countdown *k)
     txn_append(steps, &(struct txn_step){.kind = TXN_DELETE, .key = k->name.key, .is_lease = k->name.is_lease});
 }
 
-void countdowns_expire(struct shared *s, raft_time now, unsigned most, struct bytes *steps)
+void countdowns_expire(struct shared *s, raft_time now, unsigned max, struct bytes *steps)
 {
     struct countdowns *c = &s->countdowns;
     struct countdown *next = NULL;
@@ -478,7 +478,7 @@ void countdowns_expire(struct shared *s, raft_time now, unsigned most, struct by
             next = LIST_NEXT(k, in_slot);
             if (k->end >= now) /* it ends in a later turn of the wheel */
                 continue;
-            if (ended == most)
+            if (ended == max)
                 return; /* the next call goes on in this slot */
             append_deletion(steps, k);
             end(c, k);

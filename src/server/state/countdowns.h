@@ -152,8 +152,8 @@ uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record
 typedef void countdown_visitor(void *context, const struct record *r, raft_time end);
 void countdowns_visit_slot(const struct shared *s, uint64_t tick, countdown_visitor *visit, void *context);
 
-/* Ends up to `most` expired countdowns, and appends to `steps` the transaction steps (wire/txn.h)
+/* Ends up to `max` expired countdowns, and appends to `steps` the transaction steps (wire/txn.h)
  * that delete their keys (T6, T7). */
-void countdowns_expire(struct shared *s, raft_time now, unsigned most, struct bytes *steps);
+void countdowns_expire(struct shared *s, raft_time now, unsigned max, struct bytes *steps);
 
 #endif

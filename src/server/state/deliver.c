@@ -86,7 +86,7 @@ static void name_leader(struct shared *s, struct welcome *w)
 /* After a format upgrade older members could decode neither entries nor snapshots. */
 static uint16_t least_version(const struct shared *s)
 {
-    return format_upgrade_least_protocol(s->format_upgrade.format);
+    return format_upgrade_min_protocol(s->format_upgrade.format);
 }
 
 int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welcome, struct refusal *refusal)

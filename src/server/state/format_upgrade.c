@@ -170,7 +170,7 @@ void format_upgrade_record_format(struct shared *s, unsigned format)
 
 /* ---- versions of the protocol ---- */
 
-uint16_t format_upgrade_least_protocol(unsigned format)
+uint16_t format_upgrade_min_protocol(unsigned format)
 {
     return format >= FORMAT_USERS ? PROTOCOL_VERSION_FORMAT_6 : PROTOCOL_VERSION_MIN;
 }

@@ -66,10 +66,10 @@ bool format_upgrade_waits_for(const struct shared *s, raft_time now, raft_id id)
  * it only on the leader. */
 enum service_code format_upgrade_state(const struct shared *s, unsigned format);
 
-/* format_upgrade_least_protocol returns the first protocol version that supports `format`.
+/* format_upgrade_min_protocol returns the first protocol version that supports `format`.
  * format_upgrade_format_of_protocol is its inverse, and returns 0 for a version older than the
  * window. */
-uint16_t format_upgrade_least_protocol(unsigned format);
+uint16_t format_upgrade_min_protocol(unsigned format);
 unsigned format_upgrade_format_of_protocol(uint64_t version);
 
 #endif

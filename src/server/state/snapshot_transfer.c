@@ -78,17 +78,17 @@ void snapshot_poll(struct shared *s, raft_time now, struct peer *p)
         p->out.awaits_it = 0;
 }
 
-raft_index snapshot_least(const struct shared *s)
+raft_index snapshot_min_index(const struct shared *s)
 {
-    raft_index least = 0;
+    raft_index min = 0;
 
     for (const struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++) {
         if (p->out.wanted && p->out.lacks_log)
-            least = MAX(least, raft_status(s->raft).base.index);
+            min = MAX(min, raft_status(s->raft).base.index);
         if (p->out.wanted && integrity_needs_snapshot(s, p))
-            least = MAX(least, p->reported.applied);
+            min = MAX(min, p->reported.applied);
     }
-    return least;
+    return min;
 }
 
 static bool sends_current(const struct shared *s, const struct snapshot_out *t)

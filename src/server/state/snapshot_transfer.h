@@ -102,7 +102,7 @@ struct snapshot_rejected {
 /* Returns the minimum index of a snapshot that serves all members that need one. For a member that
  * lacks entries, the leader's log must continue from that index. For a member with a quarantined
  * store, the snapshot must be at least as new as that store. */
-raft_index snapshot_least(const struct shared *s);
+raft_index snapshot_min_index(const struct shared *s);
 
 /* Returns whether this member is the leader, and only a snapshot can bring the member `id` up to
  * date. */

@@ -84,7 +84,7 @@ static void budget_writes(const struct shared *s, struct space_budget *b)
     b->takes_sets = b->takes_deletes && !log_outruns_compaction(s, b);
     b->for_set = space->measured.for_set;
     b->on_disk = space->measured.on_disk;
-    b->commits_early = space->apply_most != 0 || space->txn_is_large;
+    b->commits_early = space->apply_max != 0 || space->txn_is_large;
 }
 
 /* One large entry makes the average far too high. But the entries from before the start have no
@@ -162,7 +162,7 @@ static struct disk_room majority_room(const struct shared *s)
 {
     const struct members *all = &s->membership.latest;
     const raft_time now = s->requests.clock.now_us / 1000;
-    struct disk_room least = own_room(s), followers[RAFT_MEMBERS_MAX] = {{0}};
+    struct disk_room min = own_room(s), followers[RAFT_MEMBERS_MAX] = {{0}};
     unsigned count = 0;
 
     for (const struct member *m = all->list; m < all->list + all->count; m++) {
@@ -174,12 +174,12 @@ static struct disk_room majority_room(const struct shared *s)
     }
     count = MIN(count, member_voters(all) / 2);
     for (unsigned i = 0; i < count; i++) {
-        least.on_disk = MIN(least.on_disk, followers[i].on_disk);
-        least.for_delete = MIN(least.for_delete, followers[i].for_delete);
+        min.on_disk = MIN(min.on_disk, followers[i].on_disk);
+        min.for_delete = MIN(min.for_delete, followers[i].for_delete);
     }
-    CHECK(least.on_disk <= own_room(s).on_disk); /* S4 */
-    CHECK(least.for_delete <= own_room(s).for_delete);
-    return least;
+    CHECK(min.on_disk <= own_room(s).on_disk); /* S4 */
+    CHECK(min.for_delete <= own_room(s).for_delete);
+    return min;
 }
 
 /* ---- the facts ---- */

@@ -117,7 +117,7 @@ struct space {
     raft_time retry_apply_at;
     /* The maximum number of entries in a store transaction; 0: no limit. It is 1 after the store
      * has run out of space, and doubles with each successful commit. */
-    unsigned apply_most;
+    unsigned apply_max;
     /* The applier's open transaction takes much of the remaining space (struct kv_space). */
     bool txn_is_large;
 };

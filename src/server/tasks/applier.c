@@ -228,8 +228,8 @@ static void applier_take(struct shared *s, raft_time now, void *job)
     if (revision_bump_is_pending(s))
         j->last = MIN(j->last, j->step == APPLIER_BUMP ? j->first : s->bump.entry.index - 1);
     wanted = (unsigned)MIN(j->last - j->first + 1, APPLY_ENTRIES_MAX);
-    if (s->space.apply_most != 0 && s->space.apply_most < wanted)
-        wanted = s->space.apply_most;
+    if (s->space.apply_max != 0 && s->space.apply_max < wanted)
+        wanted = s->space.apply_max;
     j->last = j->first + wanted - 1;
     for (unsigned i = 0; i < wanted; i++)
         j->awaited[i] = requests_await(s, j->first + i);
@@ -491,7 +491,7 @@ static void applier_failed(struct shared *s, raft_time now, const struct applier
         log_error("no space for the store: clients get 507 until space is freed; member=%s", s->self.name);
     retention_record_stuck(s, now, &j->space);
     s->space.retry_apply_at = now + NO_SPACE_RETRY_MS;
-    s->space.apply_most = 1; /* a delete may fit where a batch does not, and frees space */
+    s->space.apply_max = 1; /* a delete may fit where a batch does not, and frees space */
     space_changed(s);
 }
 
@@ -500,9 +500,9 @@ static void applier_failed(struct shared *s, raft_time now, const struct applier
 static void applier_published(struct shared *s)
 {
     shared_published(s);
-    s->space.apply_most *= 2;
-    if (s->space.apply_most >= APPLY_ENTRIES_MAX)
-        s->space.apply_most = 0; /* no limit */
+    s->space.apply_max *= 2;
+    if (s->space.apply_max >= APPLY_ENTRIES_MAX)
+        s->space.apply_max = 0; /* no limit */
     s->space.retry_apply_at = 0;
     space_record_freed(s);
     space_changed(s);

@@ -39,7 +39,7 @@ struct expirer_job {
     struct bytes found; /* by this round, as records without values */
     int err;
     struct bytes steps;    /* deletions that are not proposed yet */
-    unsigned most;         /* of them in the next piece */
+    unsigned max;          /* of them in the next piece */
     struct piece piece;    /* that the entry has */
     struct bytes deferred; /* deletions that did not fit, in the order of their next attempts */
     unsigned retry_count;  /* how many of them are retried together; doubles while they fit */
@@ -49,13 +49,13 @@ struct expirer_job {
 };
 
 /* The first deletions, at most so many. */
-static struct piece piece_of(const struct bytes *steps, unsigned most)
+static struct piece piece_of(const struct bytes *steps, unsigned max)
 {
     struct view rest = bytes_view(steps);
     struct txn_step step;
     unsigned count = 0;
 
-    while (count < most && txn_take(&rest, &step)) {
+    while (count < max && txn_take(&rest, &step)) {
         if (step.kind == TXN_DELETE)
             count++;
     }
@@ -70,7 +70,7 @@ static void expirer_init(void *job)
     bytes_init(&j->found, BYTES_NO_LIMIT);
     bytes_init(&j->steps, COMMAND_PART_MAX);
     bytes_init(&j->deferred, BYTES_NO_LIMIT);
-    j->most = EXPIRER_KEYS_MAX;
+    j->max = EXPIRER_KEYS_MAX;
 }
 
 static void expirer_clear(void *job)
@@ -221,7 +221,7 @@ static void make_deletions(struct expirer_job *j)
 {
     struct command deletions = {.op = COMMAND_EXPIRE};
 
-    j->piece = piece_of(&j->steps, j->most);
+    j->piece = piece_of(&j->steps, j->max);
     deletions.value = view_of(j->steps.data, j->piece.size);
     j->entry = envelopes_entry(j->c.envelopes, &deletions);
     kv_cost_complete(j->c.kv, j->entry, j->negligible);
@@ -283,7 +283,7 @@ static raft_time postpone_piece(struct shared *s, raft_time now, struct expirer_
     entry_unref(j->entry);
     j->entry = NULL;
     if (j->piece.count > 1) {
-        j->most = j->piece.count / 2;
+        j->max = j->piece.count / 2;
         return 1;
     }
     s->countdowns.lacks_space = true;
@@ -313,7 +313,7 @@ static void propose_deletions(struct shared *s, raft_time now, struct expirer_jo
     }
     c->proposed = index;
     bytes_consume(&j->steps, j->piece.size);
-    j->most = MIN(2 * j->most, EXPIRER_KEYS_MAX);
+    j->max = MIN(2 * j->max, EXPIRER_KEYS_MAX);
     if (j->steps.size > 0 || j->deferred.size > 0)
         c->retry_at = now + 1;
     else

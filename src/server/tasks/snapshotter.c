@@ -165,9 +165,9 @@ static void find_steps(const struct shared *s, raft_time due[SNAPSHOTTER_NOTHING
     const struct snapshot_in *in = &s->snapshot.incoming;
     const struct dump *dump = &s->snapshot.dump;
     const struct raft_status status = raft_status(s->raft);
-    const raft_index least = snapshot_least(s);
+    const raft_index min = snapshot_min_index(s);
     const bool partial = (in->state == SNAPSHOT_RECEIVING || in->state == SNAPSHOT_LEFT) && !in->writing;
-    const bool serves = dump->ready && dump->id.pos.index >= least && !snapshot_is_oversized(s);
+    const bool serves = dump->ready && dump->id.pos.index >= min && !snapshot_is_oversized(s);
     raft_time awaited = 0; /* by members that fell silent during the transfer */
     bool needed = false;
 
@@ -186,7 +186,7 @@ static void find_steps(const struct shared *s, raft_time due[SNAPSHOTTER_NOTHING
         due[SNAPSHOTTER_REMOVE] = awaited;
     /* If the store has not published all that the dump must contain, the applier's next commit
      * makes the dump due. */
-    if (needed && !serves && s->store.published >= least)
+    if (needed && !serves && s->store.published >= min)
         due[SNAPSHOTTER_DUMP] = dump->retry_at;
     if (compaction_is_wanted(s, &status))
         due[SNAPSHOTTER_COMPACT] = compaction_due(s);

@@ -146,7 +146,7 @@ static int read_id(struct dump_file *f, struct dump_id *id)
     struct raft_pos pos;
     int err;
 
-    if (f->size < DUMP_LEAST_BYTES)
+    if (f->size < DUMP_BYTES_MIN)
         return ERR_CORRUPT;
     err = read_header(f, &cluster, &pos);
 

@@ -219,10 +219,10 @@ static inline int step(struct key_cursor *c, MDB_cursor_op op, struct row *r)
  * since corruption in that one may have led the search past some rows. */
 static int step_to_first(struct key_cursor *c, struct row *r)
 {
-    const struct view least = row_key_of(c, view_of(c->path->key, segment_at(c)));
+    const struct view min = row_key_of(c, view_of(c->path->key, segment_at(c)));
     int err = 0;
 
-    r->key = least;
+    r->key = min;
     err = get_row(c, MDB_SET_RANGE, r);
     if (err == 0)
         err = get_row(c, MDB_PREV, r);
@@ -232,7 +232,7 @@ static int step_to_first(struct key_cursor *c, struct row *r)
         return step(c, MDB_FIRST, r);
     if (err != 0)
         return err;
-    if (!is_intact(c, r) || view_compare(r->key, least) >= 0)
+    if (!is_intact(c, r) || view_compare(r->key, min) >= 0)
         return ERR_CORRUPT;
     return step(c, MDB_NEXT, r);
 }
@@ -406,9 +406,9 @@ int key_cursor_find(struct key_cursor *c, struct view key)
 
 int key_cursor_seek(struct key_cursor *c, struct view from)
 {
-    static const uint8_t least = 0;
+    static const uint8_t min = 0;
     struct row r = {.key = from};
-    const int err = descend(c, from.size > 0 ? from : view_of(&least, 1), MDB_SET_RANGE, &r);
+    const int err = descend(c, from.size > 0 ? from : view_of(&min, 1), MDB_SET_RANGE, &r);
 
     return settle(c, err, &r);
 }

@@ -95,13 +95,13 @@ static int confirm_absent(const struct kv_leases *l, MDB_cursor *c, struct view 
 
 static int find_from(const struct kv_leases *l, MDB_cursor *c, struct view from, struct record *out, uint64_t *hash)
 {
-    uint8_t least[RECORD_LEASE_KEY_SIZE] = {0}, buffer[OLD_LEASE_KEY_SIZE];
+    uint8_t min[RECORD_LEASE_KEY_SIZE] = {0}, buffer[OLD_LEASE_KEY_SIZE];
     MDB_val stored;
     int err = 0;
 
     if (from.size > 0)
-        memcpy(least, from.data, MIN(from.size, sizeof least));
-    stored = stored_key(l, view_of(least, sizeof least), buffer);
+        memcpy(min, from.data, MIN(from.size, sizeof min));
+    stored = stored_key(l, view_of(min, sizeof min), buffer);
     out->key = view_of(NULL, 0);
     err = move(l, c, stored, MDB_SET_RANGE, out, hash);
     if (out->key.size > 0 && view_compare(out->key, from) < 0) /* `from` is that key and more */

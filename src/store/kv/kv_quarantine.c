@@ -157,7 +157,7 @@ int kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const at
     return pass->offset < size ? 0 : ERR_NOT_FOUND;
 }
 
-int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *looked)
+int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64_t bytes, unsigned *looked)
 {
     struct kv_read_txn *t = NULL;
     struct record r = {.revision = 0};
@@ -167,7 +167,7 @@ int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint6
     *looked = 0;
     if (err == 0)
         err = kv_read_txn_seek(t, bytes_view(after), after->size > 0);
-    while (err == 0 && *looked < most && size < bytes) {
+    while (err == 0 && *looked < max && size < bytes) {
         err = kv_read_txn_next(t, &r);
         if (err == 0)
             size += r.key.size + r.value.size;
@@ -182,13 +182,13 @@ int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint6
     return err;
 }
 
-int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned most, unsigned *looked)
+int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned max, unsigned *looked)
 {
     struct kv_read_txn *t = NULL;
     int err = kv_read_txn_open(s, &t);
 
     *looked = 0;
-    while (err == 0 && *looked < most) {
+    while (err == 0 && *looked < max) {
         struct record r = {.revision = 0};
 
         err = kv_read_txn_next_lease(t, bytes_view(after), &r);
@@ -215,7 +215,7 @@ static int scrub_row(const struct kv_rows *rows, struct kv_history_pass *pass, s
     return err == 0 ? kv_rows_old(rows, row.key, row.old, buffer, &old) : err;
 }
 
-int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned most, uint64_t bytes,
+int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned max, uint64_t bytes,
                            unsigned *looked)
 {
     struct bytes buffer = {.limit = BYTES_NO_LIMIT};
@@ -232,7 +232,7 @@ int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, uns
         pass->next = (struct history_place){t->state.metadata.first, 0};
     if (!metadata_has_history(&t->state.metadata))
         err = ERR_NOT_FOUND;
-    while (err == 0 && *looked < most && size < bytes) {
+    while (err == 0 && *looked < max && size < bytes) {
         err = scrub_row(&kv_read_txn_tables(t, NULL)->rows, pass, &buffer);
         size += buffer.size;
         if (err != ERR_NOT_FOUND)

@@ -138,8 +138,8 @@ void kv_return_pages(struct kv_store *s, uint64_t used_before)
 {
     const uint64_t used = s->committed + s->history_committed;
     /* The history's single pages break up runs of free ones, so the file creeps up for long. */
-    const uint64_t most = MIN(s->max_size, used + used / KV_FREE_PART);
-    const enum env_trimmed trimmed = env_trim(s->env, used, most);
+    const uint64_t max = MIN(s->max_size, used + used / KV_FREE_PART);
+    const enum env_trimmed trimmed = env_trim(s->env, used, max);
 
     if (trimmed == ENV_TRIM_NEEDLESS)
         s->returns_left = 0;

@@ -92,7 +92,7 @@ static int open_env(struct kv_store *s, const char *path, unsigned readers, stru
     atomic_store(&s->quarantined, note.there);
     options.headroom = s->reserve;
     options.map_size = s->max_size * KV_ADDRESS_FACTOR + KV_ADDRESS_MORE;
-    options.map_least = s->max_size + s->reserve;
+    options.map_size_min = s->max_size + s->reserve;
     options.readers = readers + KV_OWN_READERS;
     options.guard.marker_path = s->quarantine_path.text;
     options.guard.text = "unreadable\nit has an invalid page\n";

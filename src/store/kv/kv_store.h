@@ -216,13 +216,13 @@ struct kv_page_pass {
 };
 int kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const atomic_bool *cancel);
 /* Verifies the records after the key *after, or from the first key if *after is empty. It checks at
- * most `most` records and not much more than `bytes`, and sets *after to the last key checked.
+ * most `max` records and not much more than `bytes`, and sets *after to the last key checked.
  * Returns ERR_NOT_FOUND at the end of the store. ERR_CORRUPT means that the record *after is
  * corrupt, or that a page is corrupt, in which case *after is unchanged. Retry later after
  * ERR_NO_RESOURCES. Any thread may call it. */
-int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *looked);
+int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64_t bytes, unsigned *looked);
 /* Verifies the leases, like kv_store_scrub. */
-int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned most, unsigned *looked);
+int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned max, unsigned *looked);
 /* Verifies all users, roles and rate limits, like kv_store_scrub but in one call. It therefore
  * returns ERR_NOT_FOUND on success, and never 0. */
 int kv_store_scrub_auth(struct kv_store *s, unsigned *looked);
@@ -234,7 +234,7 @@ struct kv_history_pass {
     struct history_place next;
     raft_index last, corrupt;
 };
-int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned most, uint64_t bytes,
+int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned max, uint64_t bytes,
                            unsigned *looked);
 
 struct kv_stats {

@@ -64,7 +64,7 @@ struct env_options {
     uint64_t oldest, newest; /* the formats that this version reads */
     uint64_t map_size;       /* bytes of address space, rounded up to pages */
     /* The smallest acceptable map, if map_size cannot be reserved; 0: only map_size. */
-    uint64_t map_least;
+    uint64_t map_size_min;
     /* The map extends at least this far beyond the file's current size. */
     uint64_t headroom;
     /* Flags for mdb_env_open, in addition to MDB_NOTLS; with MDB_RDONLY no file is created. */
@@ -269,15 +269,15 @@ enum env_trimmed {
     ENV_TRIM_IN_VAIN /* the space is needed, but almost none could be released */
 };
 /* Releases the disk space of free pages (env_space.c) if it is large compared with the disk's free
- * space, or if the file occupies much more than `most` bytes. `used` is the size of the pages in
+ * space, or if the file occupies much more than `max` bytes. `used` is the size of the pages in
  * use. With MDB_NOMETASYNC, the pages that the last transaction freed are kept. Only the writer may
  * call it, between transactions. */
-enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t most);
+enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t max);
 /* Repeats env_trim, one call of which may find only pages that are already holes, until no more
  * space is needed or all free pages have been tried. Its running time is also limited, and the next
  * call continues where it stopped. */
-void env_trim_all(struct env *e, uint64_t used, uint64_t most);
-#define ENV_ANY_SIZE (UINT64_MAX - ENV_TRIM_SLACK_BYTES) /* as `most`: no limit */
+void env_trim_all(struct env *e, uint64_t used, uint64_t max);
+#define ENV_ANY_SIZE (UINT64_MAX - ENV_TRIM_SLACK_BYTES) /* as `max`: no limit */
 /* Releases the space that a failed transaction has written beyond the last page. No write
  * transaction may be open. */
 void env_trim_end(struct env *e);

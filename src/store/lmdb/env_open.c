@@ -43,7 +43,7 @@ int env_remove(const char *path)
 /* The least address space that the environment at `path` can be opened with. */
 static uint64_t map_least_for(const char *path, const struct env_options *o)
 {
-    uint64_t size = o->map_least != 0 ? o->map_least : o->map_size;
+    uint64_t size = o->map_size_min != 0 ? o->map_size_min : o->map_size;
     struct stat st;
 
     if (stat(path_add(path, ENV_DATA).text, &st) != 0)
@@ -118,17 +118,17 @@ static int allocate_lock_file(const char *path, const struct env_options *o)
  * environment then gets the minimum. */
 static int mdb_start(const char *path, const struct env_options *o, MDB_env **out)
 {
-    const uint64_t least = map_least_for(path, o);
+    const uint64_t min = map_least_for(path, o);
     int rc = (o->flags & MDB_RDONLY) != 0 ? 0 : allocate_lock_file(path, o);
 
     if (rc != 0)
         return rc;
-    if (o->map_size > least) {
+    if (o->map_size > min) {
         rc = mdb_start_with(path, o, o->map_size, out);
         if (rc != ENOMEM)
             return rc;
     }
-    return mdb_start_with(path, o, least, out);
+    return mdb_start_with(path, o, min, out);
 }
 
 /* Opens the tables of that format. `flags`: of mdb_dbi_open, whose code it returns. */

@@ -24,7 +24,7 @@ int env_open_shadow(struct env *e, struct env **out)
     if (err != 0)
         return err;
     o.flags |= MDB_NOSYNC; /* what a crash leaves of it is removed */
-    o.map_least += o.headroom;
+    o.map_size_min += o.headroom;
     err = env_open(path.text, &o, out, NULL);
     /* A snapshot is read once, so no transaction can be repeated. Its keys are appended, and in
      * small pages the rows of its other tables are too large for a split to fail. */

@@ -253,14 +253,14 @@ uint64_t env_free_run(struct env *e, uint64_t size)
     return longest * e->page_size;
 }
 
-enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t most)
+enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t max)
 {
     const uint64_t size = env_disk_size(e), kept = used + ENV_TRIM_MIN_BYTES;
     struct env_reader *r;
 
     if (size <= kept)
         return ENV_TRIM_NEEDLESS;
-    if (size - kept < env_disk_free(e) / 2 && size < most + ENV_TRIM_SLACK_BYTES)
+    if (size - kept < env_disk_free(e) / 2 && size < max + ENV_TRIM_SLACK_BYTES)
         return ENV_TRIM_NEEDLESS; /* neither the disk nor the limit needs the space */
     if (e->trim_next == 0)        /* once in a pass over the free pages */
         free_blocks_beyond_end(e);
@@ -275,13 +275,13 @@ enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t most)
     return env_disk_size(e) + ENV_TRIM_MIN_BYTES <= size ? ENV_TRIM_GAINED : ENV_TRIM_IN_VAIN;
 }
 
-void env_trim_all(struct env *e, uint64_t used, uint64_t most)
+void env_trim_all(struct env *e, uint64_t used, uint64_t max)
 {
     const uint64_t until = clock_now_ms() + ENV_TRIM_MS;
     /* A pass that is under way has missed the pages that were freed since it began. */
     unsigned passes = e->trim_next == 0 ? 1 : 2;
 
-    while (env_trim(e, used, most) != ENV_TRIM_NEEDLESS) {
+    while (env_trim(e, used, max) != ENV_TRIM_NEEDLESS) {
         if (e->trim_next == 0)
             passes--;
         if (passes == 0 || clock_now_ms() >= until)

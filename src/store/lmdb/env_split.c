@@ -78,9 +78,9 @@ struct filler {
 /* Each power of two up to 2^bits is as likely as the others. */
 static uint64_t of_any_size(uint64_t random, unsigned bits)
 {
-    const uint64_t least = UINT64_C(1) << (random >> DISTANCE_BITS_MAX) % (bits + 1);
+    const uint64_t min = UINT64_C(1) << (random >> DISTANCE_BITS_MAX) % (bits + 1);
 
-    return least + random % least;
+    return min + random % min;
 }
 
 /* The first trial has none, and early ones have a few rows nearby. */

@@ -59,9 +59,9 @@ static void append_piece(struct bytes *out, const struct pairs_value *v, size_t 
         base64_encode(out, piece);
 }
 
-bool pairs_append_value(struct bytes *out, struct pairs_value *v, size_t most)
+bool pairs_append_value(struct bytes *out, struct pairs_value *v, size_t max)
 {
-    size_t end = v->value.size - v->sent > most ? v->sent + most : v->value.size;
+    size_t end = v->value.size - v->sent > max ? v->sent + max : v->value.size;
 
     if (v->sent == 0) {
         v->is_text = text_is_utf8(v->value);

@@ -43,7 +43,7 @@ void pairs_append_deletion(struct bytes *out, const struct record *r);
 void pairs_append_forced(struct bytes *out, const struct record *r);
 void pairs_append_forced_deletion(struct bytes *out, struct view key);
 /* The state for writing the line of pairs_append incrementally. pairs_append_head writes key, etag
- * and ttl. Each call of pairs_append_value then appends about `most` bytes of the value, from the
+ * and ttl. Each call of pairs_append_value then appends about `max` bytes of the value, from the
  * offset `sent` on. The last call ends the line and returns true. */
 struct pairs_value {
     struct view value;
@@ -53,7 +53,7 @@ struct pairs_value {
 void pairs_append_head(struct bytes *out, const struct record *r);
 /* Appends the full TTL of the key's lease, unless it is 0. Call it after pairs_append_head. */
 void pairs_append_lease_ttl(struct bytes *out, uint64_t ttl_ms);
-bool pairs_append_value(struct bytes *out, struct pairs_value *v, size_t most);
+bool pairs_append_value(struct bytes *out, struct pairs_value *v, size_t max);
 void pairs_append_header(struct bytes *out, enum pairs_format format, uint64_t cluster, uint64_t index, uint64_t term,
                          enum auth_mode auth);
 void pairs_append_trailer(struct bytes *out, uint64_t count, uint64_t checksum);

@@ -176,14 +176,14 @@ static bool is_hopeless(struct view so_far, struct view piece)
     return begin.size > 0 && begin.data[0] != '{';
 }
 
-/* Takes the bytes up to the next newline or the end. It stops to receive after `most` of them, and
+/* Takes the bytes up to the next newline or the end. It stops to receive after `max` of them, and
  * when they cannot become a JSON object. */
-static void take_line(struct reader *r, size_t most, struct line *l)
+static void take_line(struct reader *r, size_t max, struct line *l)
 {
     const uint8_t *newline = NULL;
     size_t size = 0;
 
-    while (newline == NULL && size <= most && reader_has(r, size + 1)) {
+    while (newline == NULL && size <= max && reader_has(r, size + 1)) {
         const struct view piece = view_of(r->rest.data + size, MIN(r->rest.size - size, JSON_LINE_SCANNED_BYTES));
 
         newline = memchr(piece.data, '\n', piece.size);
@@ -192,21 +192,21 @@ static void take_line(struct reader *r, size_t most, struct line *l)
             break;
     }
     l->has_newline = newline != NULL;
-    l->is_too_long = size > most;
-    l->trimmed = trim(view_of(r->rest.data, MIN(size, most)));
+    l->is_too_long = size > max;
+    l->trimmed = trim(view_of(r->rest.data, MIN(size, max)));
     l->raw = reader_take(r, l->has_newline ? size + 1 : size);
 }
 
 _Static_assert(JSON_EMPTY_LINES_MAX_BYTES == 1048576, "the error of read_line names the limit");
 
-/* Parses the next line that is not empty. It may have `most` bytes before its newline. */
-static bool read_line(struct reader *r, size_t most, struct line *l)
+/* Parses the next line that is not empty. It may have `max` bytes before its newline. */
+static bool read_line(struct reader *r, size_t max, struct line *l)
 {
     const uint64_t begin = r->offset;
 
     *l = (struct line){.r = r};
     for (r->line++; reader_has(r, 1); r->line++) {
-        take_line(r, most, l);
+        take_line(r, max, l);
         if (r->err != 0)
             return false;
         if (l->trimmed.size > 0 || l->is_too_long)

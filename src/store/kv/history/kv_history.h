@@ -39,9 +39,9 @@ int kv_history_search_time(struct kv_read_txn *t, struct budget *budget, uint64_
                            raft_index *out);
 
 struct history_age {
-    uint64_t now_ms, most_ms;
+    uint64_t now_ms, max_ms;
 };
-/* Finds the highest compact revision that keeps the first change younger than age.most_ms, and
+/* Finds the highest compact revision that keeps the first change younger than age.max_ms, and
  * still allows reading the state before that change. A change whose time is in the future is
  * dropped together with the next change that is too old.
  *

@@ -456,9 +456,9 @@ struct kv_rows kv_rows_of_read_txn(struct kv_read_txn *t)
 
 /* ---- deleting what is below the compact revision ---- */
 
-/* Deletes at most `most` pairs from the beginning of a table, as far as the number at the beginning
+/* Deletes at most `max` pairs from the beginning of a table, as far as the number at the beginning
  * of their keys is less than `end`. Sets *has_more if such a pair is left. */
-static int trim_table(struct kv_store *s, unsigned table, uint64_t end, uint64_t most, bool *has_more)
+static int trim_table(struct kv_store *s, unsigned table, uint64_t end, uint64_t max, bool *has_more)
 {
     MDB_cursor *c = NULL;
     int rc = mdb_cursor_open(s->open.txn, env_table(s->env, table), &c);
@@ -469,7 +469,7 @@ static int trim_table(struct kv_store *s, unsigned table, uint64_t end, uint64_t
         rc = mdb_cursor_get(c, &key, &data, MDB_FIRST);
         if (rc != 0 || key.mv_size < NUMBER_SIZE || number_at(key.mv_data) >= end)
             break;
-        if (deleted == most) {
+        if (deleted == max) {
             *has_more = true;
             break;
         }

@@ -161,7 +161,7 @@ int kv_history_compact_revision_for_age(struct kv_read_txn *t, struct history_ag
     int err = kv_compact_find_revision(w.rows, w.first, &row);
 
     while (err == 0) {
-        const bool is_old = row.origin.time_ms + age.most_ms <= age.now_ms;
+        const bool is_old = row.origin.time_ms + age.max_ms <= age.now_ms;
         const bool is_to_come = row.origin.time_ms > age.now_ms + KV_CLOCK_TRANSIENT_MS;
 
         if (is_old) {

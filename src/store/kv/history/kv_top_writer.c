@@ -78,13 +78,13 @@ static size_t prefix_size_of(const struct sample *all, const struct sample *s)
 static void choose(const struct sample *all, struct history_top_writer *out)
 {
     const struct sample *busiest = all;
-    unsigned most = 0;
+    unsigned max = 0;
 
     for (const struct sample *s = all; s < all + KV_TOP_WRITER_SAMPLES; s++) {
         const unsigned count = count_alike(all, s, 0);
 
-        if (count > most) {
-            most = count;
+        if (count > max) {
+            max = count;
             busiest = s;
         }
     }
@@ -94,10 +94,10 @@ static void choose(const struct sample *all, struct history_top_writer *out)
 
         if (size > out->prefix.size) {
             copy_name(&out->prefix, view_of(s->key.bytes, size));
-            most = count_alike(all, s, size);
+            max = count_alike(all, s, size);
         }
     }
-    out->percent = 100 * most / KV_TOP_WRITER_SAMPLES;
+    out->percent = 100 * max / KV_TOP_WRITER_SAMPLES;
 }
 
 int kv_history_find_top_writer(struct kv_read_txn *t, struct history_top_writer *out)

@@ -35,10 +35,10 @@
 
 /* Of keys and values in the store. */
 struct sizes {
-    uint64_t values;      /* that are restored, alone */
-    uint64_t least, most; /* of their records: in full pages, and in half empty ones */
-    uint64_t freed;       /* at least, by the records that they replace, or that are deleted */
-    uint64_t old_bound;   /* `most`, as an entry without a plan counts it */
+    uint64_t values;    /* that are restored, alone */
+    uint64_t min, max;  /* of their records: in full pages, and in half empty ones */
+    uint64_t freed;     /* at least, by the records that they replace, or that are deleted */
+    uint64_t old_bound; /* `max`, as an entry without a plan counts it */
 };
 
 struct undoing {
@@ -191,8 +191,8 @@ static void count_restored(struct sizes *sizes, const struct record *r)
     const bool is_long = value > LONG_VALUE_BYTES;
 
     sizes->values += value;
-    sizes->least += least_bytes_of(r);
-    sizes->most += name + (is_long ? roundup(LONG_HEAD_BYTES + value, PAGE_BYTES) : 2 * value);
+    sizes->min += least_bytes_of(r);
+    sizes->max += name + (is_long ? roundup(LONG_HEAD_BYTES + value, PAGE_BYTES) : 2 * value);
     sizes->old_bound += name + (is_long ? value + PAGE_BYTES : 2 * value);
 }
 
@@ -201,9 +201,9 @@ static void finish_plan(struct undoing *u)
     const struct sizes *sizes = &u->sizes;
     const bool has_plan = u->undo->planned != 0 || u->runs.out != NULL;
 
-    u->plan.bytes = has_plan ? sizes->most - MIN(sizes->most, sizes->freed) : sizes->old_bound;
-    u->plan.least_bytes = has_plan ? sizes->least - MIN(sizes->least, sizes->freed) : sizes->old_bound;
-    u->plan.written_bytes = has_plan ? sizes->most : sizes->old_bound;
+    u->plan.bytes = has_plan ? sizes->max - MIN(sizes->max, sizes->freed) : sizes->old_bound;
+    u->plan.min_bytes = has_plan ? sizes->min - MIN(sizes->min, sizes->freed) : sizes->old_bound;
+    u->plan.written_bytes = has_plan ? sizes->max : sizes->old_bound;
 }
 
 /* ---- one key ---- */
