@@ -99,7 +99,7 @@ static bool check_parameters(struct exchange *x)
 /* No handler of GET or HEAD asks for a body. */
 static bool needs_worker(const struct exchange *x)
 {
-    if (x->action->place == IN_WORKER)
+    if (x->action->thread == IN_WORKER)
         return true;
     return !http_request_reads(x->request) && http_body_is_pending(x->request);
 }

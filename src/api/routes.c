@@ -17,124 +17,124 @@
 /* clang-format off */
 static const struct route health_list[] = {
     {"/livez", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_health_checks_live, FOR_ANYBODY, .place = IN_LOOP, .applies = health_checks_are_requested},
-        {ON_READ, api_info_livez, FOR_ANYBODY, .place = IN_LOOP}}},
+        {ON_READ, api_health_checks_live, FOR_ANYBODY, .thread = IN_LOOP, .applies = health_checks_are_requested},
+        {ON_READ, api_info_livez, FOR_ANYBODY, .thread = IN_LOOP}}},
     {"/livez/", PATH_AND_REST, ALLOW_READ, .actions = {
-        {ON_READ, api_health_checks_live, FOR_ANYBODY, .place = IN_LOOP}}},
+        {ON_READ, api_health_checks_live, FOR_ANYBODY, .thread = IN_LOOP}}},
     {"/readyz", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_health_checks_ready, FOR_ANYBODY, .place = IN_LOOP, .applies = health_checks_are_requested},
-        {ON_READ, api_info_readyz, FOR_ANYBODY, .place = IN_LOOP}}},
+        {ON_READ, api_health_checks_ready, FOR_ANYBODY, .thread = IN_LOOP, .applies = health_checks_are_requested},
+        {ON_READ, api_info_readyz, FOR_ANYBODY, .thread = IN_LOOP}}},
     {"/readyz/", PATH_AND_REST, ALLOW_READ, .actions = {
-        {ON_READ, api_health_checks_ready, FOR_ANYBODY, .place = IN_LOOP}}},
+        {ON_READ, api_health_checks_ready, FOR_ANYBODY, .thread = IN_LOOP}}},
 };
 
 static const struct route admin_list[] = {
     {"/cluster", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
-        {ON_READ, api_cluster_get, FOR_USER, .place = IN_LOOP}}},
+        {ON_READ, api_cluster_get, FOR_USER, .thread = IN_LOOP}}},
     {"/cluster/members", PATH_EXACTLY, "GET, HEAD, POST, OPTIONS", .actions = {
-        {ON_READ, api_cluster_get_members, FOR_USER, .place = IN_LOOP},
-        {ON_POST, api_members_add, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .type = FAMILY_MEMBERS,
+        {ON_READ, api_cluster_get_members, FOR_USER, .thread = IN_LOOP},
+        {ON_POST, api_members_add, FOR_ADMIN_OR_SERVER, .thread = IN_WORKER, .type = FAMILY_MEMBERS,
          .parameters = RECONFIGURE}}},
     {"/cluster/members/", PATH_AND_REST, "PUT, DELETE, OPTIONS", .actions = {
-        {ON_PUT, api_members_update, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .type = FAMILY_MEMBERS,
+        {ON_PUT, api_members_update, FOR_ADMIN_OR_SERVER, .thread = IN_WORKER, .type = FAMILY_MEMBERS,
          .parameters = RECONFIGURE},
-        {ON_DELETE, api_members_remove, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .type = FAMILY_MEMBERS,
+        {ON_DELETE, api_members_remove, FOR_ADMIN_OR_SERVER, .thread = IN_WORKER, .type = FAMILY_MEMBERS,
          .parameters = RECONFIGURE}}},
     {"/cluster/leader", PATH_EXACTLY, ALLOW_POST, .actions = {
-        {ON_POST, api_cluster_transfer, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_MEMBERS, .parameters = NONE}}},
+        {ON_POST, api_cluster_transfer, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_MEMBERS, .parameters = NONE}}},
     {"/backup", PATH_EXACTLY, "GET, HEAD, PUT, OPTIONS", .actions = {
-        {ON_READ, api_backup_get, FOR_USER, .place = IN_WORKER, .type = FAMILY_BACKUP},
-        {ON_PUT, api_backup_put, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_RESTORE, .parameters = NONE}}},
+        {ON_READ, api_backup_get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_BACKUP},
+        {ON_PUT, api_backup_put, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_RESTORE, .parameters = NONE}}},
     {"/backups", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
-        {ON_READ, api_backup_list, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_BACKUP, .parameters = "before"}}},
+        {ON_READ, api_backup_list, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_BACKUP, .parameters = "before"}}},
     {"/backups/", PATH_AND_REST, ALLOW_READ, .page = PAGE_READS, .actions = {
-        {ON_READ, api_backup_get_scheduled, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_BACKUP, .parameters = NONE}}},
+        {ON_READ, api_backup_get_scheduled, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_BACKUP, .parameters = NONE}}},
     {"/status", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
-        {ON_READ, api_info_status, FOR_USER, .place = IN_LOOP}}},
+        {ON_READ, api_info_status, FOR_USER, .thread = IN_LOOP}}},
     {"/events", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
-        {ON_READ, api_events_get, FOR_USER, .place = IN_LOOP, .parameters = NONE}}},
+        {ON_READ, api_events_get, FOR_USER, .thread = IN_LOOP, .parameters = NONE}}},
     {"/samples", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
-        {ON_READ, api_samples_get, FOR_USER, .place = IN_LOOP, .parameters = NONE}}},
+        {ON_READ, api_samples_get, FOR_USER, .thread = IN_LOOP, .parameters = NONE}}},
     {"/activity", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_activity_get, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_ACTIVITY, .parameters = NONE}}},
+        {ON_READ, api_activity_get, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_ACTIVITY, .parameters = NONE}}},
     {"/users", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_users_list, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_ACTIVITY, .parameters = "stale"}}},
+        {ON_READ, api_users_list, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_ACTIVITY, .parameters = "stale"}}},
     {"/users/add", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_users_add, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_USERS, .parameters = "force"}}},
+        {ON_POST, api_users_add, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_USERS, .parameters = "force"}}},
     {"/users/grant", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_users_grant, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_USERS, .parameters = "force"}}},
+        {ON_POST, api_users_grant, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_USERS, .parameters = "force"}}},
     {"/users/revoke", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_users_revoke, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_USERS, .parameters = "force"}}},
+        {ON_POST, api_users_revoke, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_USERS, .parameters = "force"}}},
     {"/users/rotate", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_users_rotate, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_USERS, .parameters = "force"}}},
+        {ON_POST, api_users_rotate, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_USERS, .parameters = "force"}}},
     {"/users/limit", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_users_limit, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_USERS, .parameters = "force"}}},
+        {ON_POST, api_users_limit, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_USERS, .parameters = "force"}}},
     {"/users/remove", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_users_remove, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_USERS, .parameters = "force"}}},
+        {ON_POST, api_users_remove, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_USERS, .parameters = "force"}}},
     {"/users/checks", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_users_checks, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_USERS, .parameters = RECONFIGURE}}},
+        {ON_POST, api_users_checks, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_USERS, .parameters = RECONFIGURE}}},
     {"/leader", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_info_leader, FOR_ANYBODY, .place = IN_LOOP}}},
+        {ON_READ, api_info_leader, FOR_ANYBODY, .thread = IN_LOOP}}},
     {"/metrics", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
-        {ON_READ, api_metrics_get, FOR_USER, .place = IN_LOOP}}},
+        {ON_READ, api_metrics_get, FOR_USER, .thread = IN_LOOP}}},
 };
 
 static const struct route metrics_list[] = {
     {"/metrics", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_metrics_get, FOR_ANYBODY, .place = IN_LOOP}}},
+        {ON_READ, api_metrics_get, FOR_ANYBODY, .thread = IN_LOOP}}},
 };
 
 static const struct route raftd_list[] = {
     {"/db/", PATH_AND_REST, "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS", .actions = {
-        {ON_READ, api_kv_get, FOR_USER, .place = IN_LOOP, .type = FAMILY_GET},
-        {ON_POST | ON_PUT, api_kv_write, FOR_USER, .place = IN_LOOP, .type = FAMILY_SET, .parameters = "ttl"},
-        {ON_PATCH, api_kv_write, FOR_USER, .place = IN_LOOP, .type = FAMILY_RENEW, .parameters = NONE},
-        {ON_DELETE, api_kv_write, FOR_USER, .place = IN_LOOP, .type = FAMILY_DELETE, .parameters = NONE}}},
+        {ON_READ, api_kv_get, FOR_USER, .thread = IN_LOOP, .type = FAMILY_GET},
+        {ON_POST | ON_PUT, api_kv_write, FOR_USER, .thread = IN_LOOP, .type = FAMILY_SET, .parameters = "ttl"},
+        {ON_PATCH, api_kv_write, FOR_USER, .thread = IN_LOOP, .type = FAMILY_RENEW, .parameters = NONE},
+        {ON_DELETE, api_kv_write, FOR_USER, .thread = IN_LOOP, .type = FAMILY_DELETE, .parameters = NONE}}},
     /* PUT only gets here to be told that the key is missing. */
     {"/db/", PATH_EXACTLY, "GET, HEAD, POST, DELETE, OPTIONS", .page = PAGE_READS, .actions = {
-        {ON_READ, api_watch_get, FOR_USER, .place = IN_LOOP, .type = FAMILY_WATCH, .parameters = WATCH,
+        {ON_READ, api_watch_get, FOR_USER, .thread = IN_LOOP, .type = FAMILY_WATCH, .parameters = WATCH,
          .applies = watch_is_requested},
-        {ON_READ, api_listing_get, FOR_USER, .place = IN_WORKER, .type = FAMILY_LIST, .parameters = LISTING},
-        {ON_POST | ON_PUT, api_bulk_write, FOR_USER, .place = IN_WORKER, .type = FAMILY_BULK, .parameters = NONE},
-        {ON_DELETE, api_txn_delete_prefix, FOR_USER, .place = IN_WORKER, .type = FAMILY_DELETE_PREFIX,
+        {ON_READ, api_listing_get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_LIST, .parameters = LISTING},
+        {ON_POST | ON_PUT, api_bulk_write, FOR_USER, .thread = IN_WORKER, .type = FAMILY_BULK, .parameters = NONE},
+        {ON_DELETE, api_txn_delete_prefix, FOR_USER, .thread = IN_WORKER, .type = FAMILY_DELETE_PREFIX,
          .parameters = "prefix, all, dry-run"}}},
     {"/db", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_watch_get, FOR_USER, .place = IN_LOOP, .type = FAMILY_WATCH, .parameters = WATCH,
+        {ON_READ, api_watch_get, FOR_USER, .thread = IN_LOOP, .type = FAMILY_WATCH, .parameters = WATCH,
          .applies = watch_is_requested},
-        {ON_READ, api_listing_get, FOR_USER, .place = IN_WORKER, .type = FAMILY_LIST, .parameters = LISTING}}},
+        {ON_READ, api_listing_get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_LIST, .parameters = LISTING}}},
     {"/ttl/", PATH_AND_REST, ALLOW_READ, .actions = {
-        {ON_READ, api_ttl_get, FOR_USER, .place = IN_WORKER, .type = FAMILY_GET, .parameters = NONE}}},
+        {ON_READ, api_ttl_get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_GET, .parameters = NONE}}},
     {"/txn", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_txn_post, FOR_USER, .place = IN_LOOP, .type = FAMILY_TXN, .parameters = "prefix, seen"}}},
+        {ON_POST, api_txn_post, FOR_USER, .thread = IN_LOOP, .type = FAMILY_TXN, .parameters = "prefix, seen"}}},
     {"/history/", PATH_AND_REST, ALLOW_READ, .page = PAGE_READS, .actions = {
-        {ON_READ, api_history_get_key, FOR_USER, .place = IN_WORKER, .type = FAMILY_HISTORY, .parameters = HISTORY}}},
+        {ON_READ, api_history_get_key, FOR_USER, .thread = IN_WORKER, .type = FAMILY_HISTORY, .parameters = HISTORY}}},
     {"/history/", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
-        {ON_READ, api_history_get_prefix, FOR_USER, .place = IN_WORKER, .type = FAMILY_HISTORY, .parameters = HISTORY,
+        {ON_READ, api_history_get_prefix, FOR_USER, .thread = IN_WORKER, .type = FAMILY_HISTORY, .parameters = HISTORY,
          .repeated = "prefix"}}},
     {"/history", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_history_get_prefix, FOR_USER, .place = IN_WORKER, .type = FAMILY_HISTORY, .parameters = HISTORY,
+        {ON_READ, api_history_get_prefix, FOR_USER, .thread = IN_WORKER, .type = FAMILY_HISTORY, .parameters = HISTORY,
          .repeated = "prefix"}}},
     {"/undo", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
-        {ON_POST, api_undo_post, FOR_USER, .place = IN_WORKER, .type = FAMILY_UNDO, .parameters = UNDO,
+        {ON_POST, api_undo_post, FOR_USER, .thread = IN_WORKER, .type = FAMILY_UNDO, .parameters = UNDO,
          .repeated = "prefix"}}},
     {"/cluster/identity", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_members_get_identity, FOR_ANYBODY, .place = IN_LOOP}}},
+        {ON_READ, api_members_get_identity, FOR_ANYBODY, .thread = IN_LOOP}}},
     {"/cluster/invitation", PATH_EXACTLY, ALLOW_POST, .actions = {
-        {ON_POST, api_members_invite, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .type = FAMILY_MEMBERS}}},
+        {ON_POST, api_members_invite, FOR_ADMIN_OR_SERVER, .thread = IN_WORKER, .type = FAMILY_MEMBERS}}},
     {"/join", PATH_EXACTLY, ALLOW_POST, .actions = {
-        {ON_POST, api_members_join, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_MEMBERS, .parameters = NONE}}},
+        {ON_POST, api_members_join, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_MEMBERS, .parameters = NONE}}},
     {"/user", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_user_get, FOR_USER, .place = IN_LOOP}}},
+        {ON_READ, api_user_get, FOR_USER, .thread = IN_LOOP}}},
     {"/openapi.json", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_page_get_openapi, FOR_ANYBODY, .place = IN_LOOP}}},
+        {ON_READ, api_page_get_openapi, FOR_ANYBODY, .thread = IN_LOOP}}},
     {"/ui", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_page_get, FOR_ANYBODY, .place = IN_LOOP}}},
+        {ON_READ, api_page_get, FOR_ANYBODY, .thread = IN_LOOP}}},
     {"/ui/", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_page_redirect, FOR_ANYBODY, .place = IN_LOOP}}},
+        {ON_READ, api_page_redirect, FOR_ANYBODY, .thread = IN_LOOP}}},
     {"/ui/", PATH_AND_REST, ALLOW_READ, .actions = {
-        {ON_READ, api_page_get_file, FOR_ANYBODY, .place = IN_LOOP}}},
+        {ON_READ, api_page_get_file, FOR_ANYBODY, .thread = IN_LOOP}}},
     {"/", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_info_root, FOR_ANYBODY, .place = IN_LOOP}}},
+        {ON_READ, api_info_root, FOR_ANYBODY, .thread = IN_LOOP}}},
 };
 /* clang-format on */
 

@@ -21,7 +21,7 @@
 #define ON_DELETE          METHOD_BIT(METHOD_DELETE)
 #define ON_ANY             (METHOD_BIT(METHODS) - 1) /* includes OPTIONS and unknown methods */
 
-enum place {
+enum handler_thread {
     IN_LOOP,  /* the handler never blocks; it runs in a worker only if the body has not arrived */
     IN_WORKER /* the handler may block */
 };
@@ -30,7 +30,7 @@ struct action {
     unsigned methods;
     exchange_step *handle;
     enum audience access; /* with FOR_ANYBODY x->user is not set */
-    enum place place;
+    enum handler_thread thread;
     enum request_family type;
     /* The comma-separated query parameters that the action accepts. Any other parameter is
      * rejected, because a client that sends another system's condition would believe that the

@@ -35,14 +35,14 @@ bool feed_admits(const struct feed *f, raft_index index)
 
 /* ---- the place of a watch ---- */
 
-struct history_place watch_place(const struct watch *w)
+struct history_position watch_position(const struct watch *w)
 {
-    return w->next.revision > w->index ? w->next : (struct history_place){w->index + 1, 0};
+    return w->next.revision > w->index ? w->next : (struct history_position){w->index + 1, 0};
 }
 
-void watch_move_to(struct watch *w, struct history_place place)
+void watch_move_to(struct watch *w, struct history_position place)
 {
-    if (history_place_compare(place, watch_place(w)) <= 0)
+    if (history_position_compare(place, watch_position(w)) <= 0)
         return;
     w->index = place.revision - 1;
     w->next = place;
@@ -224,21 +224,21 @@ static struct key_interval interval_of(const struct watched_keys *keys)
     return (struct key_interval){.lower_bound = min, .has = has_key, .context = keys};
 }
 
-static struct history_place place_of(const struct key_change *change)
+static struct history_position place_of(const struct key_change *change)
 {
-    return (struct history_place){change->record.revision, change->number};
+    return (struct history_position){change->record.revision, change->number};
 }
 
 static bool is_for(const struct watch *w, const struct key_change *change)
 {
     if (change->record.is_lease || !watched_keys_have(&w->keys, change->record.key))
         return false;
-    return history_place_compare(place_of(change), watch_place(w)) >= 0 || BROKEN(WATCH_REPEATS);
+    return history_position_compare(place_of(change), watch_position(w)) >= 0 || BROKEN(WATCH_REPEATS);
 }
 
-static struct history_place end_of(const struct changes *list)
+static struct history_position end_of(const struct changes *list)
 {
-    return (struct history_place){list->last + 1, 0};
+    return (struct history_position){list->last + 1, 0};
 }
 
 /* Memory does not have all of the watch's next change. */
@@ -255,7 +255,7 @@ static enum feed_result end_revision(struct watch *w)
     return FEED_REVISION;
 }
 
-static enum feed_result end_list(struct feed *f, struct watch *w, struct history_place end)
+static enum feed_result end_list(struct feed *f, struct watch *w, struct history_position end)
 {
     const bool ends_revision = w->open < end.revision || BROKEN(WATCH_SPLITS_REVISION);
 
@@ -295,11 +295,11 @@ static enum feed_result give_change(struct feed *f, struct watch *w, size_t next
     f->given.entry = e;
     w->offset = next_offset;
     w->open = change->record.revision;
-    w->next = (struct history_place){w->open, change->number + 1};
+    w->next = (struct history_position){w->open, change->number + 1};
     return FEED_CHANGE;
 }
 
-static enum feed_result next_of_list(struct feed *f, struct watch *w, struct changes *list, struct history_place end,
+static enum feed_result next_of_list(struct feed *f, struct watch *w, struct changes *list, struct history_position end,
                                      struct key_change *out)
 {
     const size_t first_offset = w->offset;
@@ -353,7 +353,7 @@ void feed_put_back(struct feed *f, struct watch *w)
         return;
     }
     feed_hold(f, w, f->changes, f->given.entry, end_of(f->changes));
-    w->held_from = (struct history_place){w->open, 0};
+    w->held_from = (struct history_position){w->open, 0};
 }
 
 void feed_rewind(struct feed *f, struct watch *w, uint64_t number)
@@ -363,7 +363,7 @@ void feed_rewind(struct feed *f, struct watch *w, uint64_t number)
     w->index = w->next.revision - 1;
     w->open = w->next.revision;
     w->next.number = number;
-    if (history_place_compare(w->next, w->held_from) < 0)
+    if (history_position_compare(w->next, w->held_from) < 0)
         feed_release(f, w);
     w->list = 0;
     w->offset = 0;

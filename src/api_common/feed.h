@@ -46,7 +46,7 @@ struct watch {
 
     /* The watch has also received all changes before this position, which may be within a
      * revision. */
-    struct history_place next;
+    struct history_position next;
     raft_index until; /* no change after this entry, up to feed.index, matches the watch */
     raft_index open;  /* the entry whose changes the watch has received only in part, or 0 */
     /* The last entry that the watch has read and that is larger than a catch-up batch. */
@@ -62,7 +62,7 @@ struct watch {
     /* Keeps a change list in memory for this watch (feed_private.h); may be NULL. */
     struct hold *hold;
     /* `hold` has all of the watch's changes from this position onwards. */
-    struct history_place held_from;
+    struct history_position held_from;
     LIST_ENTRY(watch) same_hold;
 
     /* The watch reads from the store until a catch-up batch brings it up to date. */

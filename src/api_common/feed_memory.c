@@ -169,7 +169,7 @@ static struct hold *find_hold(struct feed *f, const struct changes *list, const 
 }
 
 /* `list` and `entry` may be those of a hold that has to go, so the references come first. */
-static struct hold *add_hold(struct feed *f, struct changes *list, struct entry *entry, struct history_place end)
+static struct hold *add_hold(struct feed *f, struct changes *list, struct entry *entry, struct history_position end)
 {
     struct hold *h = xmalloc(sizeof *h);
 
@@ -185,7 +185,7 @@ static struct hold *add_hold(struct feed *f, struct changes *list, struct entry 
     return h;
 }
 
-void feed_hold(struct feed *f, struct watch *w, struct changes *list, struct entry *entry, struct history_place end)
+void feed_hold(struct feed *f, struct watch *w, struct changes *list, struct entry *entry, struct history_position end)
 {
     struct hold *h = find_hold(f, list, entry);
 

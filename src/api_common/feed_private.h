@@ -7,9 +7,9 @@
 /* ---- feed.c ---- */
 
 /* Returns the position of the first change that the watch may not have received. */
-struct history_place watch_place(const struct watch *w);
+struct history_position watch_position(const struct watch *w);
 /* Records that the watch has received all its changes before the given position. */
-void watch_move_to(struct watch *w, struct history_place place);
+void watch_move_to(struct watch *w, struct history_position place);
 /* Returns whether the watch has received all its changes that the feed has examined. */
 bool watch_has_had_all(const struct watch *w);
 
@@ -22,7 +22,7 @@ struct hold {
     struct changes *list; /* a catch-up batch, or one of the member's change lists */
     /* The entry with the value that the watches have put back (feed_put_back), or NULL. */
     struct entry *entry;
-    struct history_place end; /* the position at which `list` ends */
+    struct history_position end; /* the position at which `list` ends */
     uint64_t bytes;
     struct watch_list watches;
     TAILQ_ENTRY(hold) link;
@@ -40,7 +40,7 @@ bool feed_has_entry(const struct feed *f, raft_index index);
 
 /* Gives the watch a hold on `list` and `entry`, which it may share with other watches. The call may
  * drop older holds. */
-void feed_hold(struct feed *f, struct watch *w, struct changes *list, struct entry *entry, struct history_place end);
+void feed_hold(struct feed *f, struct watch *w, struct changes *list, struct entry *entry, struct history_position end);
 void feed_use_hold(struct feed *f, struct hold *h);
 void feed_release(struct feed *f, struct watch *w); /* Releases the watch's hold, if it has one. */
 /* Drops old holds until `bytes` more bytes fit. Returns false if a due watch is about to use the

@@ -70,7 +70,7 @@ static struct order *order_new(const struct feed *f)
     o->watches = xcalloc(count, sizeof(struct watch *));
     o->batch = (struct catch_up_batch){.readers = xcalloc(count, sizeof(struct catch_up_reader)),
                                        .reader_count = count,
-                                       .begin = watch_place(TAILQ_FIRST(&f->waiting)),
+                                       .begin = watch_position(TAILQ_FIRST(&f->waiting)),
                                        .rows_max = f->limits.batch_rows,
                                        .bytes_max = f->limits.batch_bytes};
     return o;
@@ -104,7 +104,7 @@ static void add_readers(struct order *o, struct watch *w)
         reader->keys.prefix = copy_view(&room, w->keys.prefix);
         reader->keys.span.key = copy_view(&room, w->keys.span.key);
         reader->keys.span.end = copy_view(&room, w->keys.span.end);
-        reader->from = watch_place(w);
+        reader->from = watch_position(w);
         if (w->wants_previous)
             e->with_previous = true;
         o->watches[i] = w;
@@ -116,7 +116,7 @@ static void add_readers(struct order *o, struct watch *w)
 static void begin_at_earliest(struct catch_up_batch *e)
 {
     for (size_t i = 0; i < e->reader_count; i++)
-        if (history_place_compare(e->readers[i].from, e->begin) < 0)
+        if (history_position_compare(e->readers[i].from, e->begin) < 0)
             e->begin = e->readers[i].from;
 }
 
@@ -143,20 +143,20 @@ static void wake(struct feed *f, struct watch *w)
     feed_make_due(f, w);
 }
 
-static bool covers(const struct catch_up_batch *e, struct history_place place)
+static bool covers(const struct catch_up_batch *e, struct history_position place)
 {
     if (e->list == NULL)
         return false;
-    if (history_place_compare(place, e->begin) < 0 && !BROKEN(CATCH_UP_FOR_ALL))
+    if (history_position_compare(place, e->begin) < 0 && !BROKEN(CATCH_UP_FOR_ALL))
         return false;
-    return history_place_compare(place, e->end) < 0;
+    return history_position_compare(place, e->end) < 0;
 }
 
 static void hand_over(struct feed *f, const struct catch_up_batch *e, const struct catch_up_reader *reader,
                       struct watch *w)
 {
     /* A watch with an open revision learns from the list where that ends. */
-    const bool needs_list = history_place_compare(reader->first_change, e->end) < 0 || w->open != 0;
+    const bool needs_list = history_position_compare(reader->first_change, e->end) < 0 || w->open != 0;
 
     w->prefers_store = !e->is_at_end;
     if (needs_list) {

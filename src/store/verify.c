@@ -207,7 +207,7 @@ static uint64_t walk_store(struct walk *w)
 static int look_at_row(void *last_revision, const struct history_row *row, const struct record *old)
 {
     (void)old;
-    *(raft_index *)last_revision = row->place.revision;
+    *(raft_index *)last_revision = row->position.revision;
     return 0;
 }
 

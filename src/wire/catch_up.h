@@ -29,9 +29,9 @@ static inline bool watched_keys_have(const struct watched_keys *keys, struct vie
 struct catch_up_reader {
     struct watched_keys keys;
     /* The reader has received all changes before this position. */
-    struct history_place from;
+    struct history_position from;
     /* Set by the scan: the position of the first change that the reader needs, or HISTORY_END. */
-    struct history_place first_change;
+    struct history_position first_change;
 };
 
 struct catch_up_batch {
@@ -39,7 +39,7 @@ struct catch_up_batch {
     struct catch_up_reader *readers;
     size_t reader_count;
     /* The start of the scan; a reader that is further behind gets nothing. */
-    struct history_place begin;
+    struct history_position begin;
     raft_index needed; /* the store must have published this entry */
     bool with_previous;
     uint64_t rows_max, bytes_max; /* the scan ends when it reaches either limit */
@@ -49,7 +49,7 @@ struct catch_up_batch {
     raft_index first;
     struct changes *list; /* the changes, with complete values; NULL: nothing was read */
     /* The list has every change that the readers need before this position. */
-    struct history_place end;
+    struct history_position end;
     bool is_at_end; /* the store has no row at or after `end` */
 };
 

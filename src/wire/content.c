@@ -37,8 +37,8 @@ static uint64_t hash_numbers(const uint64_t *numbers, size_t count, uint64_t see
 uint64_t content_row_hash(const struct history_row *row, const struct record *old)
 {
     const struct origin *o = &row->origin;
-    const bool is_first = row->place.number == 0;
-    const uint64_t numbers[] = {row->place.revision, row->place.number, row->kind, is_first ? o->time_ms : 0};
+    const bool is_first = row->position.number == 0;
+    const uint64_t numbers[] = {row->position.revision, row->position.number, row->kind, is_first ? o->time_ms : 0};
     uint64_t hash = record_exists(old) ? content_record_hash(old) : checksum(row->key.data, row->key.size, 0);
 
     if (is_first)

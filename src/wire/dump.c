@@ -103,12 +103,12 @@ static void walk_row(struct codec *c, struct history_row *row, struct record *ol
 {
     uint8_t kind = (uint8_t)row->kind;
 
-    codec_u64(c, &row->place.revision);
-    codec_u64(c, &row->place.number);
+    codec_u64(c, &row->position.revision);
+    codec_u64(c, &row->position.number);
     codec_u8(c, &kind);
     row->kind = (enum key_event)kind;
     codec_view(c, &row->key, COMMAND_KEY_MAX);
-    if (row->place.number == 0)
+    if (row->position.number == 0)
         origin_walk(c, &row->origin);
     walk_old_record(c, row->key, old);
     row->old.revision = old->revision;
@@ -408,22 +408,22 @@ static bool has_more_rows(const struct reader *r)
     return r->rows_read.kept.bytes < r->header.metadata.kept.bytes;
 }
 
-static bool follows_last_row(const struct reader *r, struct history_place place)
+static bool follows_last_row(const struct reader *r, struct history_position place)
 {
     if (place.revision < r->header.metadata.first || place.revision > r->header.metadata.store_revision)
         return false;
     if (place.number == 0)
         return place.revision > r->next_row.revision;
-    return history_place_compare(place, r->next_row) == 0;
+    return history_position_compare(place, r->next_row) == 0;
 }
 
 static bool count_row(struct reader *r, struct history_row *row, const struct record *old)
 {
     const struct history_totals *read = &r->rows_read.kept, *named = &r->header.metadata.kept;
 
-    if (!follows_last_row(r, row->place) || old->revision > row->place.revision)
+    if (!follows_last_row(r, row->position) || old->revision > row->position.revision)
         return corrupt(r, "the rows of the history are out of order");
-    r->next_row = (struct history_place){row->place.revision, row->place.number + 1};
+    r->next_row = (struct history_position){row->position.revision, row->position.number + 1};
     history_count_row(&r->rows_read, row, old);
     if (!has_more_rows(r) && (read->bytes != named->bytes || read->sum != named->sum))
         return corrupt(r, "the hash of its history does not match its header");

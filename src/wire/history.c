@@ -15,7 +15,7 @@ size_t origin_size(const struct origin *o)
     return 8 + 1 + 1 + o->user.size + o->client.size;
 }
 
-int history_place_compare(struct history_place a, struct history_place b)
+int history_position_compare(struct history_position a, struct history_position b)
 {
     if (a.revision != b.revision)
         return a.revision < b.revision ? -1 : 1;
@@ -26,7 +26,7 @@ uint64_t history_row_bytes(const struct history_row *row, const struct record *o
 {
     uint64_t bytes = ROW_BYTES + row->key.size;
 
-    if (row->place.number == 0)
+    if (row->position.number == 0)
         bytes += FIRST_ROW_BYTES + row->origin.user.size + row->origin.client.size;
     if (record_exists(old))
         bytes += OLD_BYTES + old->value.size;

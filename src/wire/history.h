@@ -42,11 +42,11 @@ static inline void origin_walk(struct codec *c, struct origin *o)
 size_t origin_size(const struct origin *o); /* returns the encoded size */
 
 /* A position in the history. Rows are ordered by position. A position need not have a row. */
-struct history_place {
+struct history_position {
     raft_index revision;
     uint64_t number; /* the ordinal among the changes of that revision, from 0 */
 };
-int history_place_compare(struct history_place a, struct history_place b);
+int history_position_compare(struct history_position a, struct history_position b);
 
 /* The record before a change, and its location in this member's store. */
 struct history_old {
@@ -56,7 +56,7 @@ struct history_old {
 };
 
 struct history_row {
-    struct history_place place;
+    struct history_position position;
     enum key_event kind;
     struct view key;
     struct history_old old;
@@ -88,7 +88,7 @@ struct key_span key_span_copy(struct key_span span, struct bytes *room);
 /* ---- results that the store derives from its rows (store/kv/history/kv_history.h) ---- */
 
 struct history_change {
-    struct history_place place;
+    struct history_position position;
     enum key_event kind;
     /* The new record. It has only key and revision, unless the change is a KEY_SET and was read
      * with_values. */

@@ -43,7 +43,7 @@ struct reader {
     struct metadata rows_read; /* only `kept` is used */
     struct auth_totals auth_read;
     /* The position of the next row, if it has the same revision as the last one. */
-    struct history_place next_row;
+    struct history_position next_row;
     bool staged;            /* the records that follow are staged */
     uint64_t before_staged; /* the number of records before the staged ones */
     /* Buffers for a line's decoded strings, and for a base64 value. */

@@ -37,9 +37,9 @@ struct cursor {
     struct recording_input *room; /* for the parts of a decoded input; NULL: encoding */
     bool wrong;
     uint8_t *out;
-    struct view in;                      /* decoding: what is left */
-    uint64_t (*kinds)[RECORDING_PLACES]; /* the previous numbers of each kind of input, */
-    uint64_t *before;                    /* and of this kind */
+    struct view in;                           /* decoding: what is left */
+    uint64_t (*kinds)[RECORDING_DELTA_SLOTS]; /* the previous numbers of each kind of input, */
+    uint64_t *before;                         /* and of this kind */
     unsigned place;
 };
 
@@ -71,7 +71,7 @@ static uint64_t number(struct cursor *c, uint64_t v)
 {
     uint64_t *before = &c->before[c->place];
 
-    if (c->place < RECORDING_PLACES - 1)
+    if (c->place < RECORDING_DELTA_SLOTS - 1)
         c->place++;
     if (c->room != NULL)
         v = *before + unzigzag(get_number(c));

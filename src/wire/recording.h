@@ -22,10 +22,10 @@
 #define RECORDING_MAGIC       UINT32_C(0x31424652) /* "RFB1" */
 #define RECORDING_OLDER       ".1"                 /* the suffix for the name of a full file */
 #define RECORDING_HEADER_SIZE 16
-/* RECORDING_PLACES is how many of an input's numbers have a previous value of their own for the
- * difference encoding. Any further numbers share the last one. */
-#define RECORDING_PLACES 16
-#define RECORDING_KINDS  (RAFT_VERB_END + 2 * (RAFT_TIMEOUT_NOW + 1))
+/* RECORDING_DELTA_SLOTS is how many of an input's numbers have a previous value of their own for
+ * the difference encoding. Any further numbers share the last one. */
+#define RECORDING_DELTA_SLOTS 16
+#define RECORDING_KINDS       (RAFT_VERB_END + 2 * (RAFT_TIMEOUT_NOW + 1))
 
 struct recording_head {
     uint64_t run; /* a random number that identifies the writing process */
@@ -48,7 +48,7 @@ struct recording_block {
     size_t size;
     uint64_t inputs;
     bool has_state;
-    uint64_t before[RECORDING_KINDS][RECORDING_PLACES];
+    uint64_t before[RECORDING_KINDS][RECORDING_DELTA_SLOTS];
 };
 /* Writes the head and `head.numbers` numbers of `state`. */
 void recording_begin(struct recording_block *b, const struct recording_head *head, const uint64_t *state);
@@ -76,7 +76,7 @@ struct recording_input {
 
 struct recording_reader {
     struct view left;
-    uint64_t before[RECORDING_KINDS][RECORDING_PLACES];
+    uint64_t before[RECORDING_KINDS][RECORDING_DELTA_SLOTS];
 };
 /* Starts reading a block. Fills *head, whose `members` points into the block, and `state`, an array
  * of RAFT_STATE_MAX numbers. Returns 0 or ERR_MALFORMED. */

@@ -59,7 +59,7 @@ bool service_changes_next(struct service_changes *c, struct history_change *out)
 
 struct service_page service_changes_page(const struct service_changes *c)
 {
-    return (struct service_page){.revision = fake_history.changes[c->given - 1].place.revision, .passed = 3};
+    return (struct service_page){.revision = fake_history.changes[c->given - 1].position.revision, .passed = 3};
 }
 
 bool service_changes_rest(const struct service_changes *c, struct service_page *out)

@@ -70,13 +70,13 @@ static void read_past(struct machine *m, struct kv_read_txn *t)
 static bool is_change_of_model(const struct world *w, const struct history_change *c)
 {
     const unsigned key = key_number(c->record.key);
-    const struct version *v = model_version(&w->checker.keys[key], c->place.revision);
+    const struct version *v = model_version(&w->checker.keys[key], c->position.revision);
 
-    if (v == NULL || v->since != c->place.revision || v->kind != c->kind)
+    if (v == NULL || v->since != c->position.revision || v->kind != c->kind)
         return false;
     if (c->kind == KEY_SET && !is_same(&c->record, v->record))
         return false;
-    return is_same(&c->previous, model_record(w, key, c->place.revision - 1));
+    return is_same(&c->previous, model_record(w, key, c->position.revision - 1));
 }
 
 static void read_changes(struct machine *m, struct kv_read_txn *t)

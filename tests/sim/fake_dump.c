@@ -184,7 +184,7 @@ static void encode_rows(struct dump_encoder *e, const struct kv_store *s)
         const struct history_row row = sim_row_show(s, i);
         const struct record old = store_record_show(s->rows[i].key, &s->rows[i].old, value);
 
-        if (row.place.revision >= s->committed.metadata.first)
+        if (row.position.revision >= s->committed.metadata.first)
             dump_encode_row(e, &row, &old);
     }
 }

@@ -13,7 +13,7 @@ struct history_row sim_row_show(const struct kv_store *s, uint64_t position)
     const struct sim_row *r = &s->rows[position];
 
     return (struct history_row){
-        .place = r->place,
+        .position = r->place,
         .kind = r->kind,
         .key = key_name(r->key),
         .old = {.revision = r->old.revision, .at = position},
@@ -22,7 +22,7 @@ struct history_row sim_row_show(const struct kv_store *s, uint64_t position)
     };
 }
 
-static int find_among(const struct kv_store *s, uint64_t count, struct history_place place, enum row_side side,
+static int find_among(const struct kv_store *s, uint64_t count, struct history_position place, enum row_side side,
                       struct history_row *out)
 {
     uint64_t begin = 0, end = count;
@@ -30,7 +30,7 @@ static int find_among(const struct kv_store *s, uint64_t count, struct history_p
     while (begin < end) {
         const uint64_t middle = (begin + end) / 2;
 
-        if (history_place_compare(s->rows[middle].place, place) < 0)
+        if (history_position_compare(s->rows[middle].place, place) < 0)
             begin = middle + 1;
         else
             end = middle;
@@ -41,14 +41,14 @@ static int find_among(const struct kv_store *s, uint64_t count, struct history_p
     return 0;
 }
 
-static int find_open(void *store, struct history_place place, enum row_side side, struct history_row *out)
+static int find_open(void *store, struct history_position place, enum row_side side, struct history_row *out)
 {
     const struct kv_store *s = store;
 
     return find_among(s, s->now.row_count, place, side, out);
 }
 
-static int find_committed(void *store, struct history_place place, enum row_side side, struct history_row *out)
+static int find_committed(void *store, struct history_position place, enum row_side side, struct history_row *out)
 {
     const struct kv_store *s = store;
 
@@ -85,7 +85,7 @@ void sim_row_append(struct kv_store *s, struct store_state *state, const struct 
         s->rows = xrealloc(s->rows, s->row_capacity * sizeof *s->rows);
     }
     r = &s->rows[state->row_count++];
-    *r = (struct sim_row){.place = row->place,
+    *r = (struct sim_row){.place = row->position,
                           .kind = row->kind,
                           .key = key_number(row->key),
                           .time_ms = row->origin.time_ms,

@@ -312,7 +312,7 @@ static void apply_undo(struct turn *t, const struct undo *u)
 static void count_row(struct turn *t, const struct command *c, unsigned key, struct store_record old, uint64_t number)
 {
     struct key_fact *k = &t->world->checker.keys[key];
-    const struct history_row row = {.place = {t->index, number}, .key = key_name(key), .origin = c->envelope.origin};
+    const struct history_row row = {.position = {t->index, number}, .key = key_name(key), .origin = c->envelope.origin};
     uint8_t value[8];
     const struct record shown = store_record_show(key, &old, value);
 

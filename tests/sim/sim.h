@@ -236,7 +236,7 @@ struct store_state {
 };
 #define SIM_ORIGIN_MAX 16
 struct sim_row { /* as struct history_row */
-    struct history_place place;
+    struct history_position place;
     enum key_event kind;
     unsigned key;
     struct store_record old;

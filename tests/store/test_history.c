@@ -271,7 +271,7 @@ static void expect_change(const struct history_change *c, raft_index revision, u
 {
     const struct state now = model[revision][key];
 
-    ck_assert_uint_eq(c->place.revision, revision);
+    ck_assert_uint_eq(c->position.revision, revision);
     ck_assert(view_equal(c->record.key, T(key_text(key))));
     ck_assert_int_eq(c->kind, now.revision != 0 ? KEY_SET : KEY_DELETED);
     if (now.revision != 0)
@@ -281,7 +281,7 @@ static void expect_change(const struct history_change *c, raft_index revision, u
     ck_assert(view_equal(c->origin.user, T("ann")) && view_equal(c->origin.client, T("192.0.2.1")));
 }
 
-static bool wants_all(void *context, struct history_place place, struct view key)
+static bool wants_all(void *context, struct history_position place, struct view key)
 {
     (void)context;
     (void)place;

@@ -107,8 +107,8 @@ static struct page read_page(const struct page_query *q, unsigned limit)
 
     ck_assert_int_eq(err, 0);
     for (; (err = kv_page_next(p, &c)) == 0 && page.count < limit; page.count++) {
-        are_values_right &= view_equal(c.record.value, view_of(&c.place.revision, sizeof c.place.revision));
-        page.hash = checksum((uint64_t[]){c.place.revision, c.place.number}, 2 * sizeof(uint64_t), page.hash);
+        are_values_right &= view_equal(c.record.value, view_of(&c.position.revision, sizeof c.position.revision));
+        page.hash = checksum((uint64_t[]){c.position.revision, c.position.number}, 2 * sizeof(uint64_t), page.hash);
     }
     ck_assert(are_values_right && (err == 0 || err == ERR_NOT_FOUND));
     if (err == 0)

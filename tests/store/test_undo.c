@@ -360,7 +360,7 @@ static void compare_search(struct kv_read_txn *t, const struct undo *u, unsigned
             if (!is_found_in_model(u, kinds, index, key))
                 continue;
             ck_assert_int_eq(next_found(&search, &change), 0);
-            ck_assert(change.place.revision == index && view_equal(change.record.key, key_of(key)));
+            ck_assert(change.position.revision == index && view_equal(change.record.key, key_of(key)));
             ck_assert(view_equal(change.record.value, view_of(value, *value != 0)));
         }
     }

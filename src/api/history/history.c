@@ -104,13 +104,13 @@ static void append_change(struct history_answer *h)
 /* The changes come backwards, so the revision's first key is the last that is seen. */
 static void append_revision(struct history_answer *h)
 {
-    const uint64_t revision = h->change.place.revision;
+    const uint64_t revision = h->change.position.revision;
     struct bytes first_key = {.limit = COMMAND_KEY_MAX};
     uint64_t counts[CHANGE_KINDS] = {0};
 
     bytes_printf(h->out, "{\"revision\":%" PRIu64, revision);
     append_origin(h->out, &h->change.origin);
-    while (h->has_change && h->change.place.revision == revision) {
+    while (h->has_change && h->change.position.revision == revision) {
         counts[change_kind_of(h->change.kind, h->change.previous.revision)]++;
         bytes_reset(&first_key);
         bytes_append(&first_key, h->change.record.key.data, h->change.record.key.size);

@@ -192,11 +192,11 @@ static void join(struct exchange *x)
 /* clang-format off */
 static const struct route routes[] = {
     {"/join", PATH_EXACTLY, .actions = {
-        {ON_READ, join, FOR_USER, .place = IN_WORKER, .type = FAMILY_MEMBERS},
-        {ON_ANY, join, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_MEMBERS}}},
-    {"/set", PATH_EXACTLY, .actions = {{ON_ANY, set, FOR_USER, .place = IN_WORKER, .type = FAMILY_SET}}},
-    {"/get", PATH_EXACTLY, .actions = {{ON_ANY, get, FOR_USER, .place = IN_WORKER, .type = FAMILY_GET}}},
-    {"/remove", PATH_EXACTLY, .actions = {{ON_ANY, remove_either, FOR_USER, .place = IN_WORKER, .type = FAMILY_DELETE}}},
+        {ON_READ, join, FOR_USER, .thread = IN_WORKER, .type = FAMILY_MEMBERS},
+        {ON_ANY, join, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_MEMBERS}}},
+    {"/set", PATH_EXACTLY, .actions = {{ON_ANY, set, FOR_USER, .thread = IN_WORKER, .type = FAMILY_SET}}},
+    {"/get", PATH_EXACTLY, .actions = {{ON_ANY, get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_GET}}},
+    {"/remove", PATH_EXACTLY, .actions = {{ON_ANY, remove_either, FOR_USER, .thread = IN_WORKER, .type = FAMILY_DELETE}}},
 };
 /* clang-format on */
 const struct route_table balsa_routes = {routes, sizeof routes / sizeof routes[0], NULL};

@@ -123,12 +123,12 @@ static void refuse_method(struct exchange *x)
 
 /* clang-format off */
 #define ACTIONS {                                                                     \
-    {ON_GET, get, FOR_USER, .place = IN_LOOP, .type = FAMILY_GET},                     \
-    {ON_PUT, put, FOR_USER, .place = IN_LOOP, .type = FAMILY_SET},                     \
-    {ON_POST, add_member, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_MEMBERS},      \
-    {ON_DELETE, remove_member, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_MEMBERS}, \
-    {ON_HEAD, refuse_method, FOR_USER, .place = IN_LOOP},                             \
-    {ON_ANY, refuse_method, FOR_ADMIN, .place = IN_LOOP}}
+    {ON_GET, get, FOR_USER, .thread = IN_LOOP, .type = FAMILY_GET},                     \
+    {ON_PUT, put, FOR_USER, .thread = IN_LOOP, .type = FAMILY_SET},                     \
+    {ON_POST, add_member, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_MEMBERS},      \
+    {ON_DELETE, remove_member, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_MEMBERS}, \
+    {ON_HEAD, refuse_method, FOR_USER, .thread = IN_LOOP},                             \
+    {ON_ANY, refuse_method, FOR_ADMIN, .thread = IN_LOOP}}
 /* clang-format on */
 
 static const struct route routes[] = {

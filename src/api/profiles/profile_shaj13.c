@@ -218,14 +218,14 @@ static void remove_node(struct exchange *x)
 /* clang-format off */
 static const struct route routes[] = {
     {"/", PATH_EXACTLY, "PUT, POST, OPTIONS", .actions = {
-        {ON_PUT | ON_POST, save, FOR_USER, .place = IN_LOOP, .type = FAMILY_SET}}},
+        {ON_PUT | ON_POST, save, FOR_USER, .thread = IN_LOOP, .type = FAMILY_SET}}},
     {"/mgmt/nodes", PATH_EXACTLY, "GET, HEAD, OPTIONS", .actions = {
-        {ON_READ, list, FOR_USER, .place = IN_LOOP}}},
+        {ON_READ, list, FOR_USER, .thread = IN_LOOP}}},
     {"/mgmt/nodes/", PATH_AND_REST, "DELETE, OPTIONS", .actions = {
-        {ON_DELETE, remove_node, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_MEMBERS}}},
+        {ON_DELETE, remove_node, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_MEMBERS}}},
     {"/", PATH_AND_REST, "GET, HEAD, DELETE, OPTIONS", .actions = {
-        {ON_READ, get, FOR_USER, .place = IN_LOOP, .type = FAMILY_GET},
-        {ON_DELETE, remove_node, FOR_ADMIN, .place = IN_WORKER, .type = FAMILY_MEMBERS}}},
+        {ON_READ, get, FOR_USER, .thread = IN_LOOP, .type = FAMILY_GET},
+        {ON_DELETE, remove_node, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_MEMBERS}}},
 };
 /* clang-format on */
 const struct route_table shaj13_routes = {routes, sizeof routes / sizeof routes[0], NULL};

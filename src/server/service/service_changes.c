@@ -19,9 +19,9 @@ struct service_changes {
     int err; /* that has ended them; ERR_NOT_FOUND: all were given */
 };
 
-static struct history_place start_of(uint64_t revision)
+static struct history_position start_of(uint64_t revision)
 {
-    return (struct history_place){.revision = revision};
+    return (struct history_position){.revision = revision};
 }
 
 static const struct history_filter *filter_of(const struct service_changes *c)
@@ -129,7 +129,7 @@ struct service_page service_changes_page(const struct service_changes *c)
 
 bool service_changes_rest(const struct service_changes *c, struct service_page *out)
 {
-    struct history_place end;
+    struct history_position end;
 
     if (c->err != ERR_NOT_FOUND || !kv_page_rest(c->page, &end) || end.revision <= c->first)
         return false;

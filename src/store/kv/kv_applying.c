@@ -53,7 +53,7 @@ static bool keeps_history(const struct kv_applying *a, const struct record *chan
 static int append_row(struct kv_applying *a, const struct key_change *change, const struct record *old)
 {
     const struct kv_rows *rows = &a->tables->rows;
-    struct history_row row = {.place = {a->index, change->number},
+    struct history_row row = {.position = {a->index, change->number},
                               .kind = change->kind,
                               .key = change->record.key,
                               .old.revision = old->revision,

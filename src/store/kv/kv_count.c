@@ -70,7 +70,7 @@ static int growth_of(const struct history_row *row)
 int kv_count_move(const struct kv_tables *tables, struct key_span keys, raft_index revision, struct key_count *count)
 {
     const raft_index last = MAX(revision, count->revision);
-    struct history_place next = {MIN(revision, count->revision) + 1, 0};
+    struct history_position next = {MIN(revision, count->revision) + 1, 0};
     int64_t growth = 0;
 
     while (next.revision <= last) {
@@ -81,7 +81,7 @@ int kv_count_move(const struct kv_tables *tables, struct key_span keys, raft_ind
             break;
         if (err != 0)
             return err;
-        if (row.place.revision <= last && key_span_has(keys, row.key))
+        if (row.position.revision <= last && key_span_has(keys, row.key))
             growth += growth_of(&row);
     }
     count->keys += (uint64_t)(revision == last ? growth : -growth);

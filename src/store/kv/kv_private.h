@@ -49,7 +49,7 @@ static inline uint64_t kv_state_hash(const struct kv_state *state)
 struct kv_row_reader {
     MDB_cursor *cursor;
     bool is_at_row;
-    struct history_place at; /* the position of the cursor's row */
+    struct history_position at; /* the position of the cursor's row */
 };
 
 /* Appends history rows in a write transaction. It is initially all zeros. */

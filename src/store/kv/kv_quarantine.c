@@ -229,7 +229,7 @@ int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, uns
     if (pass->last == 0)
         pass->last = t->state.metadata.store_revision;
     if (pass->next.revision < t->state.metadata.first)
-        pass->next = (struct history_place){t->state.metadata.first, 0};
+        pass->next = (struct history_position){t->state.metadata.first, 0};
     if (!metadata_has_history(&t->state.metadata))
         err = ERR_NOT_FOUND;
     while (err == 0 && *looked < max && size < bytes) {
@@ -240,7 +240,7 @@ int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, uns
     }
     if (err == ERR_CORRUPT) {
         pass->corrupt = pass->next.revision;
-        pass->next = (struct history_place){pass->corrupt + 1, 0};
+        pass->next = (struct history_position){pass->corrupt + 1, 0};
     }
     bytes_clear(&buffer);
     kv_read_txn_close(t);

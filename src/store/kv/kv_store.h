@@ -231,7 +231,7 @@ int kv_store_scrub_auth(struct kv_store *s, unsigned *looked);
  * ERR_CORRUPT, the corruption is in the revision pass->corrupt or in the next revision with
  * changes, and the next call continues after pass->corrupt. */
 struct kv_history_pass {
-    struct history_place next;
+    struct history_position next;
     raft_index last, corrupt;
 };
 int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned max, uint64_t bytes,

@@ -40,7 +40,7 @@ enum row_side {
  * row's views are valid until the next `find` or `append`. Moving to an adjacent row is fast. */
 struct kv_rows {
     void *context;
-    int (*find)(void *context, struct history_place place, enum row_side side, struct history_row *out);
+    int (*find)(void *context, struct history_position place, enum row_side side, struct history_row *out);
     /* Reads the old record of a row with this key into *buffer, replacing its content. */
     int (*read_old)(void *context, struct view key, struct history_old old, struct bytes *buffer, struct record *out);
     /* Adds the row for the next `write`. `old` is the record of the last `find`, or all zeros if
@@ -59,12 +59,12 @@ static inline int kv_rows_settle(const struct kv_rows *rows)
 }
 
 /* Reads the first row at or after *next, and advances *next past that row. */
-static inline int kv_rows_take(const struct kv_rows *rows, struct history_place *next, struct history_row *out)
+static inline int kv_rows_take(const struct kv_rows *rows, struct history_position *next, struct history_row *out)
 {
     int err = rows->find(rows->context, *next, ROW_FROM, out);
 
     if (err == 0)
-        *next = (struct history_place){out->place.revision, out->place.number + 1};
+        *next = (struct history_position){out->position.revision, out->position.number + 1};
     return err;
 }
 

@@ -23,7 +23,7 @@ struct walk {
     size_t count, reached;
     struct prefix_table unserved, served;
     uint64_t comparisons, comparisons_max;
-    struct history_place given_up_at; /* for too many comparisons; HISTORY_END: it has not */
+    struct history_position given_up_at; /* for too many comparisons; HISTORY_END: it has not */
 };
 
 static int compare_walkers(const void *first, const void *second)
@@ -31,7 +31,7 @@ static int compare_walkers(const void *first, const void *second)
     const struct walker *a = first;
     const struct walker *b = second;
 
-    return history_place_compare(a->reader->from, b->reader->from);
+    return history_position_compare(a->reader->from, b->reader->from);
 }
 
 static struct walk *walk_new(const struct catch_up_batch *e)
@@ -41,7 +41,7 @@ static struct walk *walk_new(const struct catch_up_batch *e)
     w->walkers = xcalloc(e->reader_count, sizeof *w->walkers);
     for (size_t i = 0; i < e->reader_count; i++) {
         e->readers[i].first_change = HISTORY_END;
-        if (history_place_compare(e->readers[i].from, e->begin) >= 0)
+        if (history_position_compare(e->readers[i].from, e->begin) >= 0)
             w->walkers[w->count++].reader = &e->readers[i];
     }
     qsort(w->walkers, w->count, sizeof *w->walkers, compare_walkers);
@@ -52,7 +52,7 @@ static struct walk *walk_new(const struct catch_up_batch *e)
 
 static bool is_served(const struct walker *walker)
 {
-    return history_place_compare(walker->reader->first_change, HISTORY_END) != 0;
+    return history_position_compare(walker->reader->first_change, HISTORY_END) != 0;
 }
 
 static void walk_free(struct walk *w)
@@ -65,9 +65,9 @@ static void walk_free(struct walk *w)
 
 /* ---- which rows are wanted ---- */
 
-static void admit_readers(struct walk *w, struct history_place place)
+static void admit_readers(struct walk *w, struct history_position place)
 {
-    while (w->reached < w->count && history_place_compare(w->walkers[w->reached].reader->from, place) <= 0) {
+    while (w->reached < w->count && history_position_compare(w->walkers[w->reached].reader->from, place) <= 0) {
         struct walker *walker = &w->walkers[w->reached++];
 
         walker->item = (struct prefix_item){.prefix = walker->reader->keys.prefix, .owner = walker};
@@ -92,7 +92,7 @@ static struct prefix_item *find_reader(struct walk *w, const struct prefix_table
 }
 
 /* Returns whether this is the first change of any reader. */
-static bool serve_first_change(struct walk *w, struct history_place place, struct view key)
+static bool serve_first_change(struct walk *w, struct history_position place, struct view key)
 {
     struct prefix_item *item = find_reader(w, &w->unserved, prefix_table_find(&w->unserved, key, 0), key);
     const bool is_first = item != NULL;
@@ -113,10 +113,10 @@ static bool serve_first_change(struct walk *w, struct history_place place, struc
 
 static bool has_given_up(const struct walk *w)
 {
-    return history_place_compare(w->given_up_at, HISTORY_END) != 0;
+    return history_position_compare(w->given_up_at, HISTORY_END) != 0;
 }
 
-static bool is_wanted(void *walk, struct history_place place, struct view key)
+static bool is_wanted(void *walk, struct history_position place, struct view key)
 {
     struct walk *w = walk;
 
@@ -138,7 +138,7 @@ static bool is_wanted(void *walk, struct history_place place, struct view key)
 
 static void add_change(struct catch_up_batch *e, const struct history_change *from)
 {
-    struct key_change change = {.kind = from->kind, .record = from->record, .number = from->place.number};
+    struct key_change change = {.kind = from->kind, .record = from->record, .number = from->position.number};
 
     if (e->with_previous)
         change.previous = from->previous;
@@ -152,7 +152,7 @@ static void add_change(struct catch_up_batch *e, const struct history_change *fr
 static int fill_list(struct catch_up_batch *e, struct kv_replay *replay)
 {
     struct history_change change;
-    struct history_place rest;
+    struct history_position rest;
     int err = 0;
 
     e->end = HISTORY_END;
@@ -183,7 +183,7 @@ static int walk_rows(struct kv_read_txn *t, struct budget *budget, struct catch_
     struct kv_replay *replay = kv_replay_open(t, budget, &query);
     const int err = fill_list(e, replay);
 
-    if (history_place_compare(w->given_up_at, e->end) < 0)
+    if (history_position_compare(w->given_up_at, e->end) < 0)
         e->end = w->given_up_at;
     kv_replay_close(replay);
     walk_free(w);
@@ -207,9 +207,9 @@ int kv_catch_up_read(struct kv_read_txn *t, struct budget *budget, struct catch_
         e->list = NULL;
         return err;
     }
-    e->is_at_end = history_place_compare(e->end, HISTORY_END) == 0;
+    e->is_at_end = history_position_compare(e->end, HISTORY_END) == 0;
     if (e->is_at_end)
-        e->end = (struct history_place){kv_read_txn_applied(t) + 1, 0};
+        e->end = (struct history_position){kv_read_txn_applied(t) + 1, 0};
     e->list->last = e->end.revision;
     changes_finish(e->list);
     return 0;

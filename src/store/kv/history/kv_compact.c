@@ -9,9 +9,9 @@
 
 int kv_compact_find_revision(const struct kv_rows *rows, raft_index revision, struct history_row *out)
 {
-    int err = rows->find(rows->context, (struct history_place){revision, 0}, ROW_FROM, out);
+    int err = rows->find(rows->context, (struct history_position){revision, 0}, ROW_FROM, out);
 
-    if (err == 0 && out->place.number != 0)
+    if (err == 0 && out->position.number != 0)
         return ERR_CORRUPT;
     return err;
 }
@@ -37,19 +37,19 @@ static int describe(const struct kv_rows *rows, const struct metadata *metadata,
 {
     struct history_row last, first;
     struct history_totals after;
-    int err = rows->find(rows->context, (struct history_place){revision, UINT64_MAX}, ROW_BEFORE, &last);
+    int err = rows->find(rows->context, (struct history_position){revision, UINT64_MAX}, ROW_BEFORE, &last);
 
-    if (err == 0 && last.place.revision < metadata->first)
+    if (err == 0 && last.position.revision < metadata->first)
         return ERR_NOT_FOUND;
     if (err == 0)
-        err = kv_compact_find_revision(rows, last.place.revision, &first);
+        err = kv_compact_find_revision(rows, last.position.revision, &first);
     if (err == 0)
-        err = totals_before(rows, metadata, last.place.revision + 1, &after);
+        err = totals_before(rows, metadata, last.position.revision + 1, &after);
     if (err != 0)
         return err;
-    *out = (struct history_revision){.revision = last.place.revision,
+    *out = (struct history_revision){.revision = last.position.revision,
                                      .time_ms = first.origin.time_ms,
-                                     .changes = last.place.number + 1,
+                                     .changes = last.position.number + 1,
                                      .bytes = after.bytes - first.before.bytes};
     return 0;
 }
@@ -133,8 +133,8 @@ static int find_last_before(struct kv_read_txn *t, uint64_t bytes, raft_index *o
 
         if (err != 0 && err != ERR_NOT_FOUND)
             return err;
-        if (err == 0 && row.place.revision < end && row.before.bytes < bytes) {
-            last = row.place.revision;
+        if (err == 0 && row.position.revision < end && row.before.bytes < bytes) {
+            last = row.position.revision;
             begin = last + 1;
         } else {
             end = middle;

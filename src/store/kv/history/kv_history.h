@@ -77,11 +77,11 @@ struct history_query {
     struct key_span keys; /* its bytes must outlive the cursor */
     /* Selects the changes at the positions begin..end, as far as the history still has them. The
      * caller checks that with metadata_can_follow. */
-    struct history_place begin, end;
+    struct history_position begin, end;
     /* An optional predicate that selects among the changes of `keys`. It is called once for each
      * change, in order, but ahead of kv_replay_next, so it may see changes that this cursor never
      * returns. */
-    bool (*wants)(void *context, struct history_place place, struct view key);
+    bool (*wants)(void *context, struct history_position place, struct view key);
     void *context;
     /* An optional filter, which is applied before `wants`. It must outlive the cursor. */
     const struct history_filter *filter;
@@ -93,7 +93,7 @@ struct history_query {
      * newest_first, the cursor still continues to the beginning of the current revision. */
     uint64_t rows_max;
 };
-#define HISTORY_END ((struct history_place){UINT64_MAX, 0})
+#define HISTORY_END ((struct history_position){UINT64_MAX, 0})
 
 struct kv_replay;
 struct kv_replay *kv_replay_open(struct kv_read_txn *t, struct budget *budget, const struct history_query *query);
@@ -102,7 +102,7 @@ struct kv_replay *kv_replay_open(struct kv_read_txn *t, struct budget *budget, c
 int kv_replay_next(struct kv_replay *r, struct history_change *out);
 /* Returns whether there may be changes that the cursor has not returned. If so, *rest is the
  * `begin` of a query for them, or with newest_first its `end`. */
-bool kv_replay_rest(const struct kv_replay *r, struct history_place *rest);
+bool kv_replay_rest(const struct kv_replay *r, struct history_position *rest);
 void kv_replay_close(struct kv_replay *r); /* `r` may be NULL */
 
 /* Suspends a newest_first cursor, so that it can outlive its transaction and its query. Call it

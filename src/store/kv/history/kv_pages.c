@@ -84,14 +84,14 @@ static int next_shown(const struct page_query *q, struct kv_replay *replay, stru
 
 /* Lowers *end to the start of the page. The changes that it passes are read without values. */
 static int walk_to_start(struct kv_read_txn *t, struct budget *budget, const struct page_query *q,
-                         struct history_place *end)
+                         struct history_position *end)
 {
     const struct history_query revision = {.keys = q->rows.keys,
                                            .begin = {q->start.revision, 0},
                                            .end = {q->start.revision + 1, 0},
                                            .filter = q->rows.filter,
                                            .newest_first = true};
-    struct history_change change = {.place = revision.end};
+    struct history_change change = {.position = revision.end};
     struct kv_replay *replay = kv_replay_open(t, budget, &revision);
     int err = 0;
 
@@ -99,11 +99,11 @@ static int walk_to_start(struct kv_read_txn *t, struct budget *budget, const str
         err = next_shown(q, replay, &change);
     kv_replay_close(replay);
     if (err == ERR_NOT_FOUND)
-        change.place = revision.begin;
+        change.position = revision.begin;
     else if (err != 0)
         return err;
-    if (history_place_compare(change.place, *end) < 0)
-        *end = change.place;
+    if (history_position_compare(change.position, *end) < 0)
+        *end = change.position;
     return 0;
 }
 
@@ -132,13 +132,13 @@ int kv_page_next(struct kv_page *p, struct history_change *out)
     p->has_change = err == 0;
     if (err != 0)
         return err;
-    if (out->place.revision != p->after.revision)
-        p->after = (struct page_start){.revision = out->place.revision};
+    if (out->position.revision != p->after.revision)
+        p->after = (struct page_start){.revision = out->position.revision};
     p->after.passed++;
     return 0;
 }
 
-bool kv_page_rest(const struct kv_page *p, struct history_place *rest)
+bool kv_page_rest(const struct kv_page *p, struct history_position *rest)
 {
     return kv_replay_rest(p->replay, rest);
 }

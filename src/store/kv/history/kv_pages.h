@@ -32,7 +32,7 @@ struct kv_page;
 int kv_page_open(struct kv_read_txn *t, struct budget *budget, const struct page_query *query, struct kv_page **out);
 /* These functions work like kv_replay_next and kv_replay_rest. */
 int kv_page_next(struct kv_page *p, struct history_change *out);
-bool kv_page_rest(const struct kv_page *p, struct history_place *rest);
+bool kv_page_rest(const struct kv_page *p, struct history_position *rest);
 /* Returns the start of the following page, which begins with the change that kv_page_next has just
  * returned. */
 struct page_start kv_page_following(const struct kv_page *p);

@@ -31,7 +31,7 @@ struct formers {
     size_t next, count, capacity;
     size_t bytes, bytes_max;
     struct bytes edge;
-    struct history_place unwalked;
+    struct history_position unwalked;
     const struct former *last; /* keys after this one need another walk; NULL: none does */
 };
 
@@ -185,7 +185,7 @@ void kv_past_forget(struct kv_past *p)
     drop_formers(all, 0, all->count);
     all->next = 0;
     all->last = NULL;
-    all->unwalked = (struct history_place){p->revision + (BROKEN(PAST_SKIPS_A_REVISION) ? 2 : 1), 0};
+    all->unwalked = (struct history_position){p->revision + (BROKEN(PAST_SKIPS_A_REVISION) ? 2 : 1), 0};
     assign(&all->edge, bytes_view(&p->edge));
     p->has_rows_left = !p->is_present;
 }

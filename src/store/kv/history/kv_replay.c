@@ -18,7 +18,7 @@
 #define SLOTS_AN_ITEM 4u /* in by_name, where most lookups find nothing */
 
 struct item {
-    struct history_place place;
+    struct history_position place;
     enum key_event kind;
     struct history_old old;
     struct history_old set; /* the record that it has set; revision 0: not found among the rows */
@@ -39,7 +39,7 @@ struct kv_replay {
     /* The walk for their new records. */
     struct item **by_name; /* a hash table of the items, by revision and key; NULL: not begun */
     uint64_t seed;         /* a secret, so that clients cannot choose keys that collide */
-    struct history_place walk_next;
+    struct history_position walk_next;
 
     raft_index origin_of; /* the revision whose origin is known; 0: none */
     struct origin origin;
@@ -52,9 +52,9 @@ static struct view key_of(const struct item *item)
     return view_of(item->key, item->key_size);
 }
 
-static struct history_place place_after(struct history_place place)
+static struct history_position place_after(struct history_position place)
 {
-    return (struct history_place){place.revision, place.number + 1};
+    return (struct history_position){place.revision, place.number + 1};
 }
 
 /* ---- origins ---- */
@@ -68,7 +68,7 @@ static struct view copy_text(uint8_t buffer[ORIGIN_TEXT_MAX], struct view text)
 
 static void keep_origin(struct kv_replay *r, const struct history_row *first)
 {
-    r->origin_of = first->place.revision;
+    r->origin_of = first->position.revision;
     r->origin = (struct origin){.time_ms = first->origin.time_ms,
                                 .user = copy_text(r->user, first->origin.user),
                                 .client = copy_text(r->client, first->origin.client)};
@@ -76,7 +76,7 @@ static void keep_origin(struct kv_replay *r, const struct history_row *first)
 
 static int find_origin(struct kv_replay *r, raft_index revision)
 {
-    struct history_place place = {revision, 0};
+    struct history_position place = {revision, 0};
     struct history_row first;
     int err = 0;
 
@@ -85,7 +85,7 @@ static int find_origin(struct kv_replay *r, raft_index revision)
     err = kv_rows_take(&r->tables->rows, &place, &first);
     if (err != 0)
         return err;
-    if (first.place.revision != revision || first.place.number != 0)
+    if (first.position.revision != revision || first.position.number != 0)
         return ERR_CORRUPT;
     keep_origin(r, &first);
     return 0;
@@ -94,7 +94,7 @@ static int find_origin(struct kv_replay *r, raft_index revision)
 /* The same for the revision of *row, which is valid afterwards. */
 static int find_origin_of_row(struct kv_replay *r, struct history_row *row)
 {
-    struct history_place place = row->place;
+    struct history_position place = row->position;
     int err = 0;
 
     if (place.number == 0)
@@ -140,12 +140,12 @@ static int take_row(struct kv_replay *r, struct history_row *row)
         err = rows->find(rows->context, q->begin, ROW_FROM, row);
     if (err != 0)
         return err;
-    if (history_place_compare(row->place, q->begin) < 0 || history_place_compare(row->place, q->end) >= 0)
+    if (history_position_compare(row->position, q->begin) < 0 || history_position_compare(row->position, q->end) >= 0)
         return ERR_NOT_FOUND;
     if (q->newest_first)
-        q->end = row->place;
+        q->end = row->position;
     else
-        q->begin = place_after(row->place);
+        q->begin = place_after(row->position);
     r->rows_seen++;
     return 0;
 }
@@ -153,9 +153,9 @@ static int take_row(struct kv_replay *r, struct history_row *row)
 /* A single key did not change between the revision of a record and the change that replaced it. */
 static void jump_back_to(struct kv_replay *r, raft_index revision)
 {
-    const struct history_place end = {revision + 1, 0};
+    const struct history_position end = {revision + 1, 0};
 
-    if (revision != 0 && history_place_compare(end, r->query.end) < 0)
+    if (revision != 0 && history_position_compare(end, r->query.end) < 0)
         r->query.end = end;
 }
 
@@ -168,7 +168,7 @@ static void add_item(struct kv_replay *r, const struct history_row *row)
 {
     struct item *item = xmalloc(sizeof *item + row->key.size);
 
-    *item = (struct item){.place = row->place, .kind = row->kind, .old = row->old, .key_size = row->key.size};
+    *item = (struct item){.place = row->position, .kind = row->kind, .old = row->old, .key_size = row->key.size};
     memcpy(item->key, row->key.data, row->key.size);
     r->items[r->count++] = item;
     r->key_bytes += row->key.size;
@@ -192,7 +192,7 @@ static int check_row(struct kv_replay *r, struct history_row *row)
         if (!history_filter_has_origin(q->filter, &r->origin))
             return ERR_NOT_FOUND;
     }
-    return q->wants == NULL || q->wants(q->context, row->place, row->key) ? 0 : ERR_NOT_FOUND;
+    return q->wants == NULL || q->wants(q->context, row->position, row->key) ? 0 : ERR_NOT_FOUND;
 }
 
 static int fill_window(struct kv_replay *r)
@@ -309,7 +309,7 @@ static int show_item(struct kv_replay *r, const struct item *item, struct histor
 {
     int err = find_origin(r, item->place.revision);
 
-    *out = (struct history_change){.place = item->place,
+    *out = (struct history_change){.position = item->place,
                                    .kind = item->kind,
                                    .record = {.key = key_of(item), .revision = item->place.revision},
                                    .previous = {.revision = item->old.revision},
@@ -337,10 +337,10 @@ int kv_replay_next(struct kv_replay *r, struct history_change *out)
     return err;
 }
 
-bool kv_replay_rest(const struct kv_replay *r, struct history_place *rest)
+bool kv_replay_rest(const struct kv_replay *r, struct history_position *rest)
 {
     if (r->next < r->count) {
-        const struct history_place place = r->items[r->next]->place;
+        const struct history_position place = r->items[r->next]->place;
 
         *rest = r->query.newest_first ? place_after(place) : place;
         return true;
@@ -352,11 +352,11 @@ bool kv_replay_rest(const struct kv_replay *r, struct history_place *rest)
 static void set_query(struct kv_replay *r, struct kv_read_txn *t, struct budget *budget,
                       const struct history_query *query)
 {
-    const struct history_place first = {kv_read_txn_metadata(t)->first, 0};
+    const struct history_position first = {kv_read_txn_metadata(t)->first, 0};
 
     r->tables = kv_read_txn_tables(t, budget);
     r->query = *query;
-    if (history_place_compare(query->begin, first) < 0)
+    if (history_position_compare(query->begin, first) < 0)
         r->query.begin = first;
     r->rows_seen = 0;
     r->has_seen_all = false;
@@ -416,11 +416,11 @@ size_t kv_replay_bytes(const struct kv_replay *r)
 bool kv_replay_resume(struct kv_replay *r, struct kv_read_txn *t, struct budget *budget,
                       const struct history_query *query)
 {
-    const struct history_place end = r->query.end;
+    const struct history_position end = r->query.end;
 
     set_query(r, t, budget, query);
     r->query.end = end;
-    if (history_place_compare(r->items[r->next]->place, query->end) >= 0)
+    if (history_position_compare(r->items[r->next]->place, query->end) >= 0)
         return false;
-    return history_place_compare(r->items[r->count - 1]->place, r->query.begin) >= 0;
+    return history_position_compare(r->items[r->count - 1]->place, r->query.begin) >= 0;
 }

@@ -47,7 +47,7 @@ static uint64_t number_at(const uint8_t *bytes)
     return be64toh(big_endian);
 }
 
-static MDB_val place_key(struct history_place place, uint8_t buffer[PLACE_SIZE])
+static MDB_val place_key(struct history_position place, uint8_t buffer[PLACE_SIZE])
 {
     number_key(place.revision, buffer);
     number_key(place.number, buffer + NUMBER_SIZE);
@@ -68,14 +68,14 @@ static void walk_first_row(struct codec *c, struct history_row *row)
     origin_walk(c, &row->origin);
 }
 
-static uint64_t checksum_of(struct history_place place, const uint8_t *row, size_t size)
+static uint64_t checksum_of(struct history_position place, const uint8_t *row, size_t size)
 {
     return checksum(row + CHECKSUM_SIZE, size - CHECKSUM_SIZE, place.revision ^ place.number << 32);
 }
 
 static size_t encoded_size(const struct history_row *row)
 {
-    const size_t of_first = row->place.number == 0 ? TOTALS_SIZE + origin_size(&row->origin) : 0;
+    const size_t of_first = row->position.number == 0 ? TOTALS_SIZE + origin_size(&row->origin) : 0;
 
     return FIXED_SIZE + of_first + row->key.size;
 }
@@ -89,11 +89,11 @@ static void encode_row(struct history_row *row, uint8_t *out, size_t size)
     codec_put_u64(out + OLD_REVISION_AT, row->old.revision);
     codec_put_u64(out + OLD_AT_AT, row->old.at);
     codec_put_u32(out + OLD_SIZE_AT, row->old.size);
-    if (row->place.number == 0)
+    if (row->position.number == 0)
         walk_first_row(&c, row);
     CHECK(rest.size + row->key.size == size);
     memcpy(out + rest.size, row->key.data, row->key.size);
-    codec_put_u64(out, checksum_of(row->place, out, size));
+    codec_put_u64(out, checksum_of(row->position, out, size));
 }
 
 static int decode_row(const MDB_val *key, const MDB_val *data, struct history_row *out)
@@ -102,16 +102,16 @@ static int decode_row(const MDB_val *key, const MDB_val *data, struct history_ro
 
     if (key->mv_size != PLACE_SIZE || data->mv_size <= FIXED_SIZE)
         return ERR_CORRUPT;
-    out->place.revision = number_at(key->mv_data);
-    out->place.number = number_at((const uint8_t *)key->mv_data + NUMBER_SIZE);
-    if (out->place.number > UINT32_MAX || codec_get_u64(bytes) != checksum_of(out->place, bytes, data->mv_size))
+    out->position.revision = number_at(key->mv_data);
+    out->position.number = number_at((const uint8_t *)key->mv_data + NUMBER_SIZE);
+    if (out->position.number > UINT32_MAX || codec_get_u64(bytes) != checksum_of(out->position, bytes, data->mv_size))
         return ERR_CORRUPT;
     out->kind = (enum key_event)bytes[KIND_AT];
     out->old.revision = codec_get_u64(bytes + OLD_REVISION_AT);
     out->old.at = codec_get_u64(bytes + OLD_AT_AT);
     out->old.size = codec_get_u32(bytes + OLD_SIZE_AT);
     out->key = view_of(bytes + FIXED_SIZE, data->mv_size - FIXED_SIZE);
-    if (out->place.number != 0)
+    if (out->position.number != 0)
         return 0;
     struct codec c = codec_decoder(out->key);
     walk_first_row(&c, out);
@@ -134,7 +134,7 @@ static bool is_in_file(const struct source *from, const MDB_val *data)
 }
 
 /* Returns LMDB's code. */
-static int move_cursor(const struct kv_row_reader *r, struct history_place place, enum row_side side, MDB_val *key,
+static int move_cursor(const struct kv_row_reader *r, struct history_position place, enum row_side side, MDB_val *key,
                        MDB_val *data)
 {
     const bool is_at_revision = r->is_at_row && r->at.revision == place.revision;
@@ -152,8 +152,8 @@ static int move_cursor(const struct kv_row_reader *r, struct history_place place
     return rc == 0 ? mdb_cursor_get(r->cursor, key, data, MDB_PREV) : rc;
 }
 
-static int find_row(const struct source *from, struct kv_row_reader *r, struct history_place place, enum row_side side,
-                    struct history_row *out)
+static int find_row(const struct source *from, struct kv_row_reader *r, struct history_position place,
+                    enum row_side side, struct history_row *out)
 {
     uint8_t buffer[PLACE_SIZE];
     MDB_val key = place_key(place, buffer), data;
@@ -170,10 +170,10 @@ static int find_row(const struct source *from, struct kv_row_reader *r, struct h
     if (err != 0)
         return err;
     /* A corrupt tree may lead to the wrong side, and a walk would then never end. */
-    if ((history_place_compare(out->place, place) < 0) != (side == ROW_BEFORE))
+    if ((history_position_compare(out->position, place) < 0) != (side == ROW_BEFORE))
         return ERR_CORRUPT;
     r->is_at_row = true;
-    r->at = out->place;
+    r->at = out->position;
     return 0;
 }
 
@@ -234,7 +234,7 @@ void kv_rows_hold(struct kv_row_sink sink, const struct history_row *row, const 
     if (w->held_rows.size == 0) {
         w->held_rows.limit = BYTES_NO_LIMIT;
         w->held_stream.limit = BYTES_NO_LIMIT;
-        w->first_held = row->place.revision;
+        w->first_held = row->position.revision;
     }
     placed.old.at = *sink.stream_end;
     placed.old.size = 0;
@@ -249,7 +249,7 @@ void kv_rows_hold(struct kv_row_sink sink, const struct history_row *row, const 
     *sink.stream_end += placed.old.size;
 
     room = bytes_reserve(&w->held_rows, HELD_HEAD_SIZE + size);
-    place_key(row->place, room);
+    place_key(row->position, room);
     codec_put_u32(room + PLACE_SIZE, (uint32_t)size);
     encode_row(&placed, room + HELD_HEAD_SIZE, size);
     w->held_rows.size += HELD_HEAD_SIZE + size;
@@ -370,7 +370,7 @@ static struct kv_row_sink sink_of_store(struct kv_store *s)
     return (struct kv_row_sink){s->env, s->open.txn, &s->open.row_writer, &s->open.state.stream_end};
 }
 
-static int find_in_store(void *context, struct history_place place, enum row_side side, struct history_row *out)
+static int find_in_store(void *context, struct history_position place, enum row_side side, struct history_row *out)
 {
     struct kv_store *s = context;
     const struct source from = source_of_store(s);
@@ -423,7 +423,7 @@ static int spend(struct kv_read_txn *t, uint64_t work)
     return t->budget == NULL || budget_spend(t->budget, work) ? 0 : ERR_TIMEOUT;
 }
 
-static int find_in_read_txn(void *context, struct history_place place, enum row_side side, struct history_row *out)
+static int find_in_read_txn(void *context, struct history_position place, enum row_side side, struct history_row *out)
 {
     struct kv_read_txn *t = context;
     const struct source from = source_of_read_txn(t);
@@ -486,7 +486,7 @@ static int find_first_piece(struct kv_store *s, uint64_t *number)
 {
     struct kv_state *state = &s->open.state;
     struct history_row row;
-    int err = find_in_store(s, (struct history_place){state->metadata.first, 0}, ROW_FROM, &row);
+    int err = find_in_store(s, (struct history_position){state->metadata.first, 0}, ROW_FROM, &row);
 
     if (err == ERR_NOT_FOUND) {
         state->stream_end = roundup(state->stream_end, piece_size_in(s->env->file));
@@ -523,7 +523,7 @@ int kv_rows_visit_all(struct kv_read_txn *t, kv_row_visitor *visit, void *contex
     const struct metadata *metadata = &t->state.metadata;
     const struct kv_rows rows = kv_rows_of_read_txn(t);
     struct metadata counted = {.dropped = metadata->dropped};
-    struct history_place next = {metadata->first, 0};
+    struct history_position next = {metadata->first, 0};
     struct bytes buffer = {.limit = BYTES_NO_LIMIT};
     int err = metadata_has_history(metadata) ? 0 : ERR_NOT_FOUND;
 

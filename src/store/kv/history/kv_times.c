@@ -34,15 +34,15 @@ static struct walk walk_of(struct kv_read_txn *t, struct budget *budget)
 static int step_back(const struct walk *w, struct neighbours *n)
 {
     struct history_row row;
-    int err = w->rows->find(w->rows->context, (struct history_place){n->earlier.revision, 0}, ROW_BEFORE, &row);
+    int err = w->rows->find(w->rows->context, (struct history_position){n->earlier.revision, 0}, ROW_BEFORE, &row);
 
     *n = (struct neighbours){.later = n->earlier};
-    if (err == ERR_NOT_FOUND || (err == 0 && row.place.revision < w->first))
+    if (err == ERR_NOT_FOUND || (err == 0 && row.position.revision < w->first))
         return 0;
-    if (err == 0 && row.place.number != 0)
-        err = kv_compact_find_revision(w->rows, row.place.revision, &row);
+    if (err == 0 && row.position.number != 0)
+        err = kv_compact_find_revision(w->rows, row.position.revision, &row);
     if (err == 0)
-        n->earlier = (struct dated){row.place.revision, row.origin.time_ms};
+        n->earlier = (struct dated){row.position.revision, row.origin.time_ms};
     return err;
 }
 
@@ -165,14 +165,14 @@ int kv_history_compact_revision_for_age(struct kv_read_txn *t, struct history_ag
         const bool is_to_come = row.origin.time_ms > age.now_ms + KV_CLOCK_TRANSIENT_MS;
 
         if (is_old) {
-            last_old = row.place.revision;
+            last_old = row.position.revision;
             is_followed = false;
-        } else if (row.place.revision == last_old + 1) {
+        } else if (row.position.revision == last_old + 1) {
             is_followed = true;
         }
         if (!is_old && !is_to_come)
             break;
-        err = kv_compact_find_revision(w.rows, row.place.revision + 1, &row);
+        err = kv_compact_find_revision(w.rows, row.position.revision + 1, &row);
     }
     if (err != 0 && err != ERR_NOT_FOUND)
         return err;

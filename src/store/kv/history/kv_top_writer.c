@@ -36,8 +36,8 @@ static int take_sample(struct kv_read_txn *t, unsigned which, struct sample *out
         return err;
     copy_name(&out->user, row.origin.user);
     copy_name(&out->client, row.origin.client);
-    row.place.number = revision.changes * which / KV_TOP_WRITER_SAMPLES;
-    err = rows->find(rows->context, row.place, ROW_FROM, &row);
+    row.position.number = revision.changes * which / KV_TOP_WRITER_SAMPLES;
+    err = rows->find(rows->context, row.position, ROW_FROM, &row);
     if (err == 0)
         copy_name(&out->key, row.key);
     return err;

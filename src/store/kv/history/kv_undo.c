@@ -63,7 +63,7 @@ struct undoing {
     struct kv_lookup last_turn;    /* note_turn */
     struct kv_lookup taken_over;   /* marks keys that another user has changed after the plan */
     struct kv_walk before_row;     /* the row in hand is its next one */
-    struct history_place place;    /* of that row */
+    struct history_position place; /* of that row */
     struct bytes key, then_buffer; /* its key, and its old record */
 };
 
@@ -129,7 +129,7 @@ static void note_turn(const void *u, const struct kv_walk *w, const struct histo
     if (is_in_turn && is_of_another_user(w, row)) {
         note->is_marked = true;
     } else if (!is_in_turn && w->is_of_user) {
-        note->revision = row->place.revision & INT64_MAX;
+        note->revision = row->position.revision & INT64_MAX;
         note->is_marked = false;
     }
 }
@@ -332,7 +332,7 @@ static int look_at_row(struct undoing *u, const struct history_row *row)
     bool is_listed = false;
     int err = 0;
 
-    u->place = row->place;
+    u->place = row->position;
     bytes_reset(&u->key);
     bytes_append(&u->key, row->key.data, row->key.size);
     if (u->walk.kind == WALK_OF_RUNS || u->undo->scope == UNDO_REVISION)

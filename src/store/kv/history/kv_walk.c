@@ -11,10 +11,10 @@ static int take_any(struct kv_walk *w, struct history_row *out)
 
     if (err != 0)
         return err;
-    if (out->place.revision > w->last)
+    if (out->position.revision > w->last)
         return ERR_NOT_FOUND;
     w->ordinal++;
-    if (out->place.number == 0)
+    if (out->position.number == 0)
         w->is_of_user = history_filter_has_origin(w->filter, &out->origin);
     return 0;
 }
@@ -26,7 +26,7 @@ static int take_listed(struct kv_walk *w, struct history_row *out)
     if (w->run.count == 0) {
         if (!row_runs_take(&w->runs, &w->run))
             return ERR_NOT_FOUND;
-        if (history_place_compare(w->run.begin, w->next) > 0)
+        if (history_position_compare(w->run.begin, w->next) > 0)
             w->next = w->run.begin;
     }
     w->run.count--;
@@ -54,7 +54,7 @@ int kv_walk_take(struct kv_walk *w, struct history_row *out)
 
 /* ---- lookups ---- */
 
-static const struct history_place end_of_all = {UINT64_MAX, 0};
+static const struct history_position end_of_all = {UINT64_MAX, 0};
 
 /* Moves the evidence on to the first row that says anything. ERR_NOT_FOUND: none does, which is the
  * usual case. */
@@ -117,10 +117,10 @@ static int fill_window(struct kv_lookup *q, const struct kv_walk *from)
     return err == 0 ? read_evidence(q) : err;
 }
 
-int kv_lookup_get(struct kv_lookup *q, const struct kv_walk *from, struct history_place place, struct view key,
+int kv_lookup_get(struct kv_lookup *q, const struct kv_walk *from, struct history_position place, struct view key,
                   struct key_note *out)
 {
-    const int err = history_place_compare(place, q->window_end) < 0 ? 0 : fill_window(q, from);
+    const int err = history_position_compare(place, q->window_end) < 0 ? 0 : fill_window(q, from);
     const struct key_note *note = NULL;
 
     if (err != 0)

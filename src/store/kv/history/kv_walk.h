@@ -23,7 +23,7 @@ struct kv_walk {
     const struct history_filter *filter;
     enum kv_walk_kind kind;
     /* The next position to read; initially the beginning of a revision. */
-    struct history_place next;
+    struct history_position next;
     raft_index last; /* the last revision to read */
     struct view runs;
 
@@ -46,13 +46,13 @@ struct kv_lookup {
     const void *context;
     struct key_notes notes; /* the caller sets notes.seed */
 
-    struct history_place window_end; /* initially zero */
+    struct history_position window_end; /* initially zero */
 };
 
 /* Sets *out to the note for the next row of *from, which has the position `place` and the key
  * `key`. Later calls must be for the same row or later rows. The call invalidates the views of
  * rows. */
-int kv_lookup_get(struct kv_lookup *q, const struct kv_walk *from, struct history_place place, struct view key,
+int kv_lookup_get(struct kv_lookup *q, const struct kv_walk *from, struct history_position place, struct view key,
                   struct key_note *out);
 void kv_lookup_clear(struct kv_lookup *q);
 
