@@ -174,7 +174,7 @@ static void handle_unauthenticated(struct exchange *x)
 static void admit(struct exchange *x, struct new_request request)
 {
     x->users_version = users_version(x->api->users);
-    x->began_unchecked = !users_auth_enabled(x->api->users);
+    x->began_without_auth = !users_auth_enabled(x->api->users);
     x->last_permission = (struct asked_right){.right = RIGHT_STATUS};
     switch (request_begin(x->api, &request, &x->user)) {
     case ADMITTED:

@@ -232,7 +232,7 @@ static bool has_unchecked_password(const struct exchange *x)
 {
     struct credentials credentials;
 
-    if (!x->began_unchecked || !users_have_passwords(x->api->users) ||
+    if (!x->began_without_auth || !users_have_passwords(x->api->users) ||
         users_may(x->api->users, &x->user, RIGHT_STATUS, NO_KEY))
         return false;
     credentials_parse(x->head->fields.headers[HEADER_AUTHORIZATION], &credentials);

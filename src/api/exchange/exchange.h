@@ -74,7 +74,7 @@ struct exchange {
     struct inquiry *inquiry;
     bool has_inquired; /* the request has made its inquiry; it makes at most one */
     /* Authentication was disabled when the request was admitted, so no password was verified. */
-    bool began_unchecked;
+    bool began_without_auth;
 
     /* rate_limits.c maintains the fields of this group. */
     bool is_within_rate_limits;

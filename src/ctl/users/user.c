@@ -66,7 +66,7 @@ enum outcome user_send_request(struct client *client, const struct request *requ
     return outcome;
 }
 
-void user_warn_if_unchecked(const struct arguments *args, const json_t *answer)
+void user_warn_if_auth_disabled(const struct arguments *args, const json_t *answer)
 {
     output_flush();
     if (!field_is_true(answer, "checked"))
@@ -140,7 +140,7 @@ int run_user_add(struct ctl *ctl)
     json_auto_t *body = body_of_operands(&ctl->args);
     json_auto_t *answer = make_token_or_exit(ctl, body);
 
-    user_warn_if_unchecked(&ctl->args, answer);
+    user_warn_if_auth_disabled(&ctl->args, answer);
     return EXIT_DONE;
 }
 
@@ -201,7 +201,7 @@ int run_user_limit(struct ctl *ctl)
     add_limit(body, "write_bytes", args->write_bytes);
     add_limit(body, "watches", args->watches);
     json_auto_t *answer = change_or_exit(ctl, body);
-    user_warn_if_unchecked(&ctl->args, answer);
+    user_warn_if_auth_disabled(&ctl->args, answer);
     return EXIT_DONE;
 }
 

@@ -207,6 +207,6 @@ int run_user_list(struct ctl *ctl)
     output_flush();
     report_tokens(answer);
     warn_of_silent_members(answer);
-    user_warn_if_unchecked(&ctl->args, answer);
+    user_warn_if_auth_disabled(&ctl->args, answer);
     return EXIT_DONE;
 }
