@@ -39,9 +39,9 @@ libwire_a_SOURCES = \
 	src/wire/integrity.h \
 	src/wire/jsonl/json_line.c \
 	src/wire/jsonl/json_line.h \
-	src/wire/jsonl/pairs.c \
-	src/wire/jsonl/pairs.h \
-	src/wire/jsonl/pairs_read.c \
+	src/wire/jsonl/jsonl.c \
+	src/wire/jsonl/jsonl.h \
+	src/wire/jsonl/jsonl_read.c \
 	src/wire/key.c \
 	src/wire/key.h \
 	src/wire/limits.h \

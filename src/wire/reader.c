@@ -12,7 +12,7 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "wire/jsonl/json_line.h"
-#include "wire/jsonl/pairs.h"
+#include "wire/jsonl/jsonl.h"
 #include "wire/limits.h"
 
 #define BBOLT_MAGIC_AT 16u
@@ -71,7 +71,7 @@ bool reader_begin_backup(struct reader *r)
         return reader_fail(r, ERR_FORMAT, JSON_LINE_ETCD);
     /* All else is read as lines, whose errors name other formats. */
     if (!view_starts_with(magic, view_of(r->rest.data, MIN(r->rest.size, magic.size))))
-        return pairs_read_header(r);
+        return jsonl_read_header(r);
     /* SHA-256 takes longer than all other checks, and most sizes rule a seal out. */
     if (r->size == 0 || r->size % DUMP_SEAL_BLOCK == DUMP_SEAL_SIZE) {
         r->seal = EVP_MD_CTX_new();
@@ -87,7 +87,7 @@ bool reader_next(struct reader *r, struct record *out)
 
     if (r->ended)
         return false;
-    found = r->in_lines ? pairs_read_record(r, out) : dump_read_record(r, out);
+    found = r->in_lines ? jsonl_read_record(r, out) : dump_read_record(r, out);
     if (found && !out->is_lease && !out->staged)
         r->keys++;
     return found;

@@ -1,4 +1,4 @@
-/* reader.h -- reads the records of a dump (dump.h) or of JSON Lines (pairs.h) from a file, a pipe,
+/* reader.h -- reads the records of a dump (dump.h) or of JSON Lines (jsonl.h) from a file, a pipe,
  * a request or memory. It keeps one record at a time.
  *
  * The first error is sticky. A function that reads returns false at the end and after an error;
@@ -22,7 +22,7 @@ struct reader {
     struct view rest;          /* bytes received but not yet consumed */
     struct bytes buffer;
 
-    int err;                   /* an error from the source, or as in dump.h and pairs.h */
+    int err;                   /* an error from the source, or as in dump.h and jsonl.h */
     struct why fault;          /* the error's position and cause, without a full stop */
     struct dump_header header; /* for JSON Lines, only cluster and position, which may be 0 */
     uint64_t count, line;      /* records and lines read */
@@ -32,7 +32,7 @@ struct reader {
     bool has_old_leases;       /* see old_lease.h */
     bool ended;                /* the trailer was read */
 
-    /* For dump.c and pairs_read.c: */
+    /* For dump.c and jsonl_read.c: */
     struct bytes key;        /* the key of the current line */
     struct record_name last; /* the name of the last record; it points into `last_key` */
     struct bytes last_key;

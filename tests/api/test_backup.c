@@ -9,7 +9,7 @@
 #include "base/checksum.h"
 #include "base/err.h"
 #include "client.h"
-#include "wire/jsonl/pairs.h"
+#include "wire/jsonl/jsonl.h"
 
 static void fill(struct world *w, unsigned count)
 {
@@ -172,8 +172,8 @@ START_TEST(lines_carry_any_bytes)
         struct view k = view_of(key, 1 + size % sizeof key);
 
         bytes_reset(&out);
-        pairs_append_header(&out, PAIRS_FORMAT, 1, 2, 3, AUTH_MODE_UNKNOWN);
-        pairs_append(&out, &(struct record){.key = k, .value = v, .revision = 9});
+        jsonl_append_header(&out, JSONL_FORMAT, 1, 2, 3, AUTH_MODE_UNKNOWN);
+        jsonl_append(&out, &(struct record){.key = k, .value = v, .revision = 9});
         bytes_append_text(&out, "{\"count\":1}\n");
         o = read_lines(bytes_view(&out), 1000);
         ck_assert_msg(o.err == 0 && o.end && o.pairs == 1, "size %u: %s", size, o.fault);
@@ -236,7 +236,7 @@ END_TEST
 #define LEASE_7  "{\"lease_id\":7,\"ttl\":5,\"value\":\"\"}\n"
 
 /* Format 1 is that of release 0.2.0, which has a lease under 480 bytes 0xff and its id. */
-static void expect_line_of_lease(enum pairs_format format)
+static void expect_line_of_lease(enum jsonl_format format)
 {
     uint8_t id[RECORD_LEASE_KEY_SIZE];
     const struct record lease = {
@@ -246,15 +246,15 @@ static void expect_line_of_lease(enum pairs_format format)
     struct record read;
 
     bytes_printf(&expected, "{\"raftd_backup\":%d,\"cluster\":1,\"index\":9,\"term\":2}\n", (int)format);
-    bytes_append_text(&expected, format == PAIRS_FORMAT ? "{\"lease_id\":7" : "{\"key\":\"");
-    if (format == PAIRS_FORMAT_OLD) {
+    bytes_append_text(&expected, format == JSONL_FORMAT ? "{\"lease_id\":7" : "{\"key\":\"");
+    if (format == JSONL_FORMAT_OLD) {
         for (unsigned i = 0; i < 480; i++)
             bytes_append_text(&expected, "%FF");
         bytes_append_text(&expected, "%07%00%00%00%00%00%00%00\"");
     }
     bytes_append_text(&expected, ",\"etag\":3,\"ttl\":5,\"value\":\"ann\"}\n");
-    pairs_append_header(&lines, format, 1, 9, 2, AUTH_MODE_UNKNOWN);
-    pairs_append_backup(&lines, format, &lease);
+    jsonl_append_header(&lines, format, 1, 9, 2, AUTH_MODE_UNKNOWN);
+    jsonl_append_backup(&lines, format, &lease);
     ck_assert(view_equal(bytes_view(&lines), bytes_view(&expected)));
 
     r = reader_of_view(bytes_view(&lines));
@@ -270,8 +270,8 @@ static void expect_line_of_lease(enum pairs_format format)
 
 START_TEST(a_lease_has_a_line_of_its_own_in_format_2)
 {
-    expect_line_of_lease(PAIRS_FORMAT_OLD);
-    expect_line_of_lease(PAIRS_FORMAT);
+    expect_line_of_lease(JSONL_FORMAT_OLD);
+    expect_line_of_lease(JSONL_FORMAT);
 }
 END_TEST
 

@@ -5,7 +5,7 @@
 #include "../pieces.h"
 #include "base/check.h"
 #include "fuzz.h"
-#include "wire/jsonl/pairs.h"
+#include "wire/jsonl/jsonl.h"
 
 #define VALUE_MAX (1u << 20)
 
@@ -17,15 +17,15 @@ struct outcome {
     bool end;
 };
 
-static void check_pair(const struct pairs_item *item)
+static void check_pair(const struct jsonl_item *item)
 {
     struct reader *r = NULL;
-    struct pairs_item again;
+    struct jsonl_item again;
     struct bytes out;
 
     bytes_init(&out, 1 << 24);
-    pairs_append_header(&out, PAIRS_FORMAT, 1, INT64_MAX, 3, AUTH_MODE_USERS);
-    pairs_append_backup(&out, PAIRS_FORMAT, &item->pair);
+    jsonl_append_header(&out, JSONL_FORMAT, 1, INT64_MAX, 3, AUTH_MODE_USERS);
+    jsonl_append_backup(&out, JSONL_FORMAT, &item->pair);
     r = reader_of_view(bytes_view(&out));
     CHECK(reader_begin_backup(r) && reader_next(r, &again.pair));
     CHECK(record_name_compare(record_name_of(&again.pair), record_name_of(&item->pair)) == 0);
@@ -40,7 +40,7 @@ static void check_pair(const struct pairs_item *item)
 }
 
 /* A line of a transaction does something, and nothing that its step could not hold. */
-static void check_step(const struct pairs_item *item)
+static void check_step(const struct jsonl_item *item)
 {
     CHECK(item->checks || item->sets || item->deletes);
     CHECK(!item->sets || !item->deletes);
@@ -55,14 +55,14 @@ static struct outcome read_lines(enum form form, struct view in, size_t piece)
 {
     struct reader *r = reader_of_pieces(&(struct pieces){in, piece});
     struct outcome o = {0, 0, false};
-    struct pairs_item item;
+    struct jsonl_item item;
 
-    if (form == BACKUP && pairs_read_header(r))
+    if (form == BACKUP && jsonl_read_header(r))
         for (; reader_next(r, &item.pair); o.pairs++)
             check_pair(&item);
-    for (; form == BULK && pairs_read_bulk(r, VALUE_MAX, &item.pair); o.pairs++)
+    for (; form == BULK && jsonl_read_bulk(r, VALUE_MAX, &item.pair); o.pairs++)
         check_pair(&item);
-    for (; form == TXN && pairs_read_step(r, OPTIONS_VALUE_SIZE_MAX, &item); o.pairs++)
+    for (; form == TXN && jsonl_read_step(r, OPTIONS_VALUE_SIZE_MAX, &item); o.pairs++)
         check_step(&item);
     o.err = r->err;
     o.end = r->ended;

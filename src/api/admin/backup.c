@@ -2,7 +2,7 @@
  *
  * - GET is answered by every member, and the backup contains all writes that were acknowledged
  *   before the request. With ?stale it is what this member has applied. It is a dump
- *   (raftd-protocol(7)), or with `Accept: application/x-ndjson` lines of JSON (pairs.h).
+ *   (raftd-protocol(7)), or with `Accept: application/x-ndjson` lines of JSON (jsonl.h).
  * - A dump has a Content-Length; lines are chunked. Both end with a checksum. If a backup cannot be
  *   completed, the connection ends before that.
  * - Raftd-Index is the index of the last entry in the backup, Raftd-Cluster the cluster's id.
@@ -35,7 +35,7 @@
 #include "base/timestamp.h"
 #include "front/reply.h"
 #include "server/service/limits.h"
-#include "wire/jsonl/pairs.h"
+#include "wire/jsonl/jsonl.h"
 #include "wire/reader.h"
 
 /* ---- GET ---- */
@@ -61,15 +61,15 @@ static bool send_pairs(struct exchange *x, struct service_backup *b, struct byte
 {
     const struct service_backup_info *info = service_backup_info(b);
     /* Older releases, and programs that were written for them, read only the old format. */
-    const enum pairs_format format = service_backup_has_long_key(b) ? PAIRS_FORMAT : PAIRS_FORMAT_OLD;
+    const enum jsonl_format format = service_backup_has_long_key(b) ? JSONL_FORMAT : JSONL_FORMAT_OLD;
     struct checksum_stream *sum = checksum_stream_new(0);
     struct record pair;
     uint64_t count = 0;
     bool is_connected = true;
 
-    pairs_append_header(piece, format, info->cluster, info->index, info->term, info->auth);
+    jsonl_append_header(piece, format, info->cluster, info->index, info->term, info->auth);
     while (is_connected && service_backup_next(b, &pair)) {
-        pairs_append_backup(piece, format, &pair);
+        jsonl_append_backup(piece, format, &pair);
         count++;
         if (piece->size >= REPLY_PIECE_BYTES) {
             checksum_stream_add(sum, piece->data, piece->size);
@@ -78,7 +78,7 @@ static bool send_pairs(struct exchange *x, struct service_backup *b, struct byte
     }
     checksum_stream_add(sum, piece->data, piece->size);
     if (!service_backup_failed(b))
-        pairs_append_trailer(piece, count, checksum_stream_value(sum));
+        jsonl_append_trailer(piece, count, checksum_stream_value(sum));
     checksum_stream_free(sum);
     return is_connected && send_piece(x, piece);
 }

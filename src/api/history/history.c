@@ -17,7 +17,7 @@
 #include "base/text.h"
 #include "base/timestamp.h"
 #include "server/service/service_history.h"
-#include "wire/jsonl/pairs.h"
+#include "wire/jsonl/jsonl.h"
 #include "wire/key.h"
 #include "wire/txn.h"
 
@@ -63,7 +63,7 @@ static void append_origin(struct bytes *out, const struct origin *origin)
 static void end_record(struct history_answer *h, const struct record *r)
 {
     if (h->query.with_values)
-        pairs_append_value(h->out, &(struct pairs_value){.value = r->value}, SIZE_MAX);
+        jsonl_append_value(h->out, &(struct jsonl_value){.value = r->value}, SIZE_MAX);
     else
         bytes_append_text(h->out, "}\n");
 }
@@ -74,7 +74,7 @@ static void append_previous(struct history_answer *h)
 
     previous.key = h->change.record.key;
     bytes_append_text(h->out, ",\"previous\":");
-    pairs_append_head(h->out, &previous);
+    jsonl_append_head(h->out, &previous);
     end_record(h, &previous);
     h->out->size--; /* the line goes on */
 }
@@ -83,7 +83,7 @@ static void append_change(struct history_answer *h)
 {
     const struct history_change *change = &h->change;
 
-    pairs_append_head(h->out, &change->record);
+    jsonl_append_head(h->out, &change->record);
     append_origin(h->out, &change->origin);
     if (h->query.with_previous && record_exists(&change->previous))
         append_previous(h);

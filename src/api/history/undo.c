@@ -14,7 +14,7 @@
 #include "api/history/past.h"
 #include "api/limits.h"
 #include "server/service/service_history.h"
-#include "wire/jsonl/pairs.h"
+#include "wire/jsonl/jsonl.h"
 #include "wire/key.h"
 
 /* The first keys of one action, as the items of a JSON array. */
@@ -46,7 +46,7 @@ struct undo_request {
 /* Ends the object that is open. */
 static void append_value(struct bytes *out, struct view value)
 {
-    pairs_append_value(out, &(struct pairs_value){.value = value}, SIZE_MAX);
+    jsonl_append_value(out, &(struct jsonl_value){.value = value}, SIZE_MAX);
     out->size--; /* the line goes on */
 }
 

@@ -1,5 +1,5 @@
 /* POST /db/ with Content-Type: application/x-ndjson: writes many keys, given as lines like those of
- * a listing (pairs.h).
+ * a listing (jsonl.h).
  *
  * - The lines are written in order and in batches. Each batch is atomic, the request is not. Every
  *   answer but a redirection has Raftd-Written: the number of lines, from the first, that are
@@ -21,7 +21,7 @@
 #include "front/reply.h"
 #include "net/http_list.h"
 #include "server/service/limits.h"
-#include "wire/jsonl/pairs.h"
+#include "wire/jsonl/jsonl.h"
 #include "wire/reader.h"
 
 #define COMMAND "curl -L -H 'Content-Type: application/x-ndjson' --data-binary @FILE .../db/"
@@ -30,7 +30,7 @@
  * is *pair, which the user may not write. */
 static bool submit_lines(struct exchange *x, struct reader *in, struct service_bulk *bulk, struct record *pair)
 {
-    while (pairs_read_bulk(in, (size_t)x->api->options.max_value_size, pair)) {
+    while (jsonl_read_bulk(in, (size_t)x->api->options.max_value_size, pair)) {
         if (!users_may_key(x->api->users, &x->user, RIGHT_WRITE, pair->key))
             return false;
         if (!service_bulk_set(bulk, pair, in->line))

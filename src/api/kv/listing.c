@@ -25,11 +25,12 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "front/reply.h"
-#include "wire/jsonl/pairs.h"
+#include "wire/jsonl/jsonl.h"
 #include "wire/key.h"
 #include "wire/txn.h"
 
-static const char *const form_types[] = {[FORM_TEXT] = TYPE_TEXT, [FORM_JSON] = TYPE_JSON, [FORM_PAIRS] = TYPE_NDJSON};
+static const char *const form_types[] = {
+    [FORM_TEXT] = TYPE_TEXT, [FORM_JSON] = TYPE_JSON, [FORM_JSON_LINES] = TYPE_NDJSON};
 
 struct listing {
     struct exchange *x;
@@ -172,16 +173,16 @@ static void append_record(struct listing *l)
         bytes_append_char(l->out, '\n');
         break;
     case FORM_JSON:
-        pairs_append_head(l->out, r);
-        pairs_append_lease_ttl(l->out, l->lease_ttl_ms);
+        jsonl_append_head(l->out, r);
+        jsonl_append_lease_ttl(l->out, l->lease_ttl_ms);
         if (l->query->preview_bytes > 0)
             append_preview(l);
         bytes_append_char(l->out, '}');
         break;
-    case FORM_PAIRS:
-        pairs_append_head(l->out, r);
-        pairs_append_lease_ttl(l->out, l->lease_ttl_ms);
-        pairs_append_value(l->out, &(struct pairs_value){.value = r->value}, SIZE_MAX);
+    case FORM_JSON_LINES:
+        jsonl_append_head(l->out, r);
+        jsonl_append_lease_ttl(l->out, l->lease_ttl_ms);
+        jsonl_append_value(l->out, &(struct jsonl_value){.value = r->value}, SIZE_MAX);
         break;
     }
 }
@@ -268,7 +269,7 @@ bool listing_write(struct exchange *x, struct service_range *range, const struct
 static enum listing_form form_of(const struct http_request *request)
 {
     if (client_prefers(request, TYPE_NDJSON, TYPE_JSON) && client_prefers(request, TYPE_NDJSON, "text/plain"))
-        return FORM_PAIRS;
+        return FORM_JSON_LINES;
     if (client_prefers(request, TYPE_JSON, "text/plain"))
         return FORM_JSON;
     return FORM_TEXT;

@@ -11,7 +11,7 @@
 
 #define LISTING_NO_LIMIT UINT64_MAX
 
-enum listing_form { FORM_TEXT, FORM_JSON, FORM_PAIRS };
+enum listing_form { FORM_TEXT, FORM_JSON, FORM_JSON_LINES };
 
 struct listing_query {
     enum listing_form form;

@@ -13,7 +13,7 @@
 #include "front/reply.h"
 #include "server/service/limits.h"
 #include "server/service/service_range.h"
-#include "wire/jsonl/pairs.h"
+#include "wire/jsonl/jsonl.h"
 #include "wire/reader.h"
 #include "wire/txn.h"
 
@@ -41,14 +41,14 @@ static bool check_headers(struct exchange *x)
 
 /* ---- POST /txn: the lines ---- */
 
-static bool check_rights(struct exchange *x, const struct pairs_item *item)
+static bool check_rights(struct exchange *x, const struct jsonl_item *item)
 {
     if ((item->sets || item->deletes) && !access_may_key(x, RIGHT_WRITE, item->pair.key))
         return false;
     return !item->checks || access_may_key(x, RIGHT_READ, item->pair.key);
 }
 
-static void add_line(struct exchange *x, struct lines *lines, const struct pairs_item *item)
+static void add_line(struct exchange *x, struct lines *lines, const struct jsonl_item *item)
 {
     const struct record *r = &item->pair;
     const struct line_key place = {(uint32_t)lines->keys.size, (uint32_t)r->key.size, item->line};
@@ -130,9 +130,9 @@ static bool check_keys_differ(struct exchange *x, struct lines *lines)
 static bool read_lines(struct exchange *x, struct reader *body, const struct body_stream *stream, struct lines *lines)
 {
     const uint64_t max_value_size = x->api->options.max_value_size;
-    struct pairs_item item;
+    struct jsonl_item item;
 
-    while (pairs_read_step(body, (size_t)max_value_size, &item)) {
+    while (jsonl_read_step(body, (size_t)max_value_size, &item)) {
         if (!check_rights(x, &item))
             return false;
         add_line(x, lines, &item);
@@ -218,10 +218,10 @@ static bool send_key(struct exchange *x, struct view key)
     if (!read_lease_ttl(x, result->found.lease, &lease_ttl_ms))
         return false;
     bytes_reset(line);
-    pairs_append_head(line, &(struct record){.key = key, .revision = result->revision, .ttl_ms = result->found.ttl_ms});
-    pairs_append_lease_ttl(line, lease_ttl_ms);
+    jsonl_append_head(line, &(struct record){.key = key, .revision = result->revision, .ttl_ms = result->found.ttl_ms});
+    jsonl_append_lease_ttl(line, lease_ttl_ms);
     if (result->code == SERVICE_OK)
-        pairs_append_value(line, &(struct pairs_value){.value = bytes_view(&x->scratch->value)}, SIZE_MAX);
+        jsonl_append_value(line, &(struct jsonl_value){.value = bytes_view(&x->scratch->value)}, SIZE_MAX);
     else
         bytes_append_text(line, "}\n");
     return http_reply_write(x->request, bytes_view(line));

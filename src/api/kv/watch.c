@@ -43,7 +43,7 @@ static void continue_as_stream(struct exchange *x)
 /* The listing need not ask a quorum again. If it fails on the way, the connection just ends. */
 static void list_keys(struct exchange *x)
 {
-    const struct listing_query query = {.form = FORM_PAIRS, .limit = LISTING_NO_LIMIT};
+    const struct listing_query query = {.form = FORM_JSON_LINES, .limit = LISTING_NO_LIMIT};
     struct service_range *range = listing_open(x, &query, SERVICE_STALE);
     struct bytes *rest = &x->scratch->text;
 

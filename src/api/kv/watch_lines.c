@@ -12,7 +12,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "wire/changes.h"
-#include "wire/jsonl/pairs.h"
+#include "wire/jsonl/jsonl.h"
 
 struct watcher {
     struct watch watch;
@@ -26,7 +26,7 @@ struct watcher {
     bool has_ended;       /* the present piece is the last */
     bool is_broken;       /* it has ended where no stream may: within a line or a revision */
     /* How much of a value it has sent; 0: it is between lines. The feed keeps the value. */
-    struct pairs_value line;
+    struct jsonl_value line;
     uint8_t prefix[];
 };
 
@@ -65,8 +65,8 @@ static bool is_within_line(const struct watcher *w)
 static void append_value(struct watcher *w, const struct key_change *change, struct bytes *out)
 {
     w->line.value = change->record.value;
-    if (pairs_append_value(out, &w->line, WATCH_PIECE_BYTES))
-        w->line = (struct pairs_value){.sent = 0};
+    if (jsonl_append_value(out, &w->line, WATCH_PIECE_BYTES))
+        w->line = (struct jsonl_value){.sent = 0};
     else
         feed_put_back(feed_of(w), &w->watch);
 }
@@ -74,7 +74,7 @@ static void append_value(struct watcher *w, const struct key_change *change, str
 static void append_change(struct watcher *w, const struct key_change *change, struct bytes *out)
 {
     if (!is_within_line(w))
-        pairs_append_head(out, &change->record);
+        jsonl_append_head(out, &change->record);
     switch (change->kind) {
     case KEY_SET:
         append_value(w, change, out);

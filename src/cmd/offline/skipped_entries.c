@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "store/disk/file.h"
 #include "wire/command.h"
-#include "wire/jsonl/pairs.h"
+#include "wire/jsonl/jsonl.h"
 #include "wire/txn.h"
 
 struct saving {
@@ -55,7 +55,7 @@ static void save_record(struct saving *s, struct record r)
         return;
     }
     r.revision = s->index;
-    pairs_append(&s->lines, &r);
+    jsonl_append(&s->lines, &r);
     s->keys++;
     if (s->has_condition)
         s->conditional_keys++;

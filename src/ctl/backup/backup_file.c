@@ -7,7 +7,7 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/io/progress.h"
 #include "ctl/limits.h"
-#include "wire/jsonl/pairs.h"
+#include "wire/jsonl/jsonl.h"
 
 struct lease_time {
     uint64_t id, ttl_ms;
@@ -29,7 +29,7 @@ static bool begins_with_pair(struct spool *file)
 {
     struct reader *lines = spool_reader(file);
     struct record pair;
-    const bool has_pair = pairs_read_bulk(lines, OPTIONS_VALUE_SIZE_MAX, &pair);
+    const bool has_pair = jsonl_read_bulk(lines, OPTIONS_VALUE_SIZE_MAX, &pair);
 
     reader_free(lines);
     return has_pair;

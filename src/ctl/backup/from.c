@@ -7,7 +7,7 @@
 #include "ctl/backup/backup_file.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/keys/listing.h"
-#include "wire/jsonl/pairs.h"
+#include "wire/jsonl/jsonl.h"
 #include "wire/key.h"
 
 static struct view view_of_operand(const struct operand *operand)
@@ -24,8 +24,8 @@ static void print_bytes(const struct bytes *text)
 static void set_to_head(struct bytes *line, const struct backup_file *file, const struct record *r)
 {
     bytes_reset(line);
-    pairs_append_head(line, r);
-    pairs_append_lease_ttl(line, backup_file_lease_ttl_ms(file, r->lease));
+    jsonl_append_head(line, r);
+    jsonl_append_lease_ttl(line, backup_file_lease_ttl_ms(file, r->lease));
 }
 
 uint64_t from_read_key(const struct arguments *args, const struct operand *key, struct bytes *value)
@@ -58,7 +58,7 @@ void from_print_pairs(const struct arguments *args, const struct operand *prefix
             continue;
         }
         set_to_head(&line, &file, &r);
-        pairs_append_value(&line, &(struct pairs_value){.value = r.value}, SIZE_MAX);
+        jsonl_append_value(&line, &(struct jsonl_value){.value = r.value}, SIZE_MAX);
         print_bytes(&line);
     }
     bytes_clear(&line);

@@ -12,7 +12,7 @@
 #include "ctl/io/progress.h"
 #include "ctl/io/spool.h"
 #include "ctl/limits.h"
-#include "wire/jsonl/pairs.h"
+#include "wire/jsonl/jsonl.h"
 #include "wire/reader.h"
 
 struct part {
@@ -24,7 +24,7 @@ static bool read_pair(struct reader *lines)
 {
     struct record pair;
 
-    return pairs_read_bulk(lines, OPTIONS_VALUE_SIZE_MAX, &pair);
+    return jsonl_read_bulk(lines, OPTIONS_VALUE_SIZE_MAX, &pair);
 }
 
 static bool is_backup(struct spool *file)

@@ -12,7 +12,7 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/limits.h"
-#include "wire/jsonl/pairs.h"
+#include "wire/jsonl/jsonl.h"
 #include "wire/record.h"
 
 #define JSON_LIST_BEGIN "{\"items\":["
@@ -32,7 +32,7 @@ static void print_pair(const struct operand *key, const struct bytes *value, uin
     struct bytes line;
 
     bytes_init(&line, BYTES_NO_LIMIT);
-    pairs_append(&line, &pair);
+    jsonl_append(&line, &pair);
     output_write(&line);
     bytes_clear(&line);
 }

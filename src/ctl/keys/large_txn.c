@@ -14,7 +14,7 @@
 #include "ctl/io/progress.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
-#include "wire/jsonl/pairs.h"
+#include "wire/jsonl/jsonl.h"
 #include "wire/key.h"
 
 /* ---- the lines ---- */
@@ -104,9 +104,9 @@ void large_txn_set(struct large_txn *t, const struct record *r)
         key_encode(&t->key_of_longest, r->key);
     }
     if (t->conditions == TXN_FORCED)
-        pairs_append_forced(add_change(t, r), r);
+        jsonl_append_forced(add_change(t, r), r);
     else
-        pairs_append(add_change(t, r), r);
+        jsonl_append(add_change(t, r), r);
 }
 
 void large_txn_delete(struct large_txn *t, const struct record *r)
@@ -114,15 +114,15 @@ void large_txn_delete(struct large_txn *t, const struct record *r)
     const struct record deleted = {.key = r->key, .revision = r->revision};
 
     if (t->conditions == TXN_FORCED)
-        pairs_append_forced_deletion(add_change(t, &deleted), r->key);
+        jsonl_append_forced_deletion(add_change(t, &deleted), r->key);
     else
-        pairs_append_deletion(add_change(t, &deleted), &deleted);
+        jsonl_append_deletion(add_change(t, &deleted), &deleted);
 }
 
 void large_txn_check(struct large_txn *t, const struct record *r)
 {
     if (t->conditions != TXN_FORCED && fits(t->checks.size))
-        pairs_append_check(lines_add(&t->checks, (struct txn_size){1, TXN_STEP_BYTES + r->key.size}), r);
+        jsonl_append_check(lines_add(&t->checks, (struct txn_size){1, TXN_STEP_BYTES + r->key.size}), r);
 }
 
 bool large_txn_needs_parts(const struct large_txn *t)

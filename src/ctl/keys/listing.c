@@ -9,7 +9,7 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
-#include "wire/jsonl/pairs.h"
+#include "wire/jsonl/jsonl.h"
 #include "wire/key.h"
 
 void listing_open(struct listing *l, struct ctl *ctl, const struct operand *prefix)
@@ -48,7 +48,7 @@ enum outcome listing_open_at(struct listing *l, struct ctl *ctl, const struct op
 
 bool listing_next(struct listing *l, struct record *out)
 {
-    if (pairs_read_listed(l->reader, out))
+    if (jsonl_read_listed(l->reader, out))
         return true;
     if (l->reader->err != 0)
         errx(EXIT_NOT_APPLIED, "the response is malformed: try again");

@@ -11,7 +11,7 @@
 #include "wire/record.h"
 
 struct listing {
-    struct spool lines; /* the keys as JSON Lines (wire/jsonl/pairs.h) */
+    struct spool lines; /* the keys as JSON Lines (wire/jsonl/jsonl.h) */
     struct reader *reader;
 };
 

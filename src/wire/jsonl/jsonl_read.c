@@ -1,4 +1,4 @@
-/* pairs_read.c -- reads the lines of pairs.h: those of a backup, a bulk write or a transaction. */
+/* jsonl_read.c -- reads the lines of jsonl.h: those of a backup, a bulk write or a transaction. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 #include "wire/base64.h"
 #include "wire/entry.h"
 #include "wire/jsonl/json_line.h"
-#include "wire/jsonl/pairs.h"
+#include "wire/jsonl/jsonl.h"
 #include "wire/limits.h"
 #include "wire/old/old_lease.h"
 
@@ -305,7 +305,7 @@ static bool take_head(const struct line *l, struct record *out)
     return take_seconds(l, TTL, &out->ttl_ms);
 }
 
-bool pairs_read_header(struct reader *r)
+bool jsonl_read_header(struct reader *r)
 {
     uint64_t format = 0;
     struct line l;
@@ -320,11 +320,11 @@ bool pairs_read_header(struct reader *r)
         return fail(&l, NO_HEADER ": POST /db/ writes a listing");
     if (format == 0)
         return fail(&l, NO_HEADER);
-    if (format > PAIRS_FORMAT)
+    if (format > JSONL_FORMAT)
         return fail(&l, "this version of raftd does not support its format");
     add_to_sums(&l);
     r->in_lines = true;
-    r->has_old_leases = format == PAIRS_FORMAT_OLD;
+    r->has_old_leases = format == JSONL_FORMAT_OLD;
     if (has(&l, AUTH))
         dump_set_auth_mode(&r->header, auth_mode_of_name(l.fields[AUTH].text));
     return take_number(&l, CLUSTER, &r->header.cluster) && take_number(&l, INDEX, &r->header.position.index) &&
@@ -396,7 +396,7 @@ static bool take_attributes(const struct line *l, struct record *out)
            take_number(l, KEY_VERSION, &out->version) && take_lease(l, &out->lease);
 }
 
-bool pairs_read_record(struct reader *r, struct record *out)
+bool jsonl_read_record(struct reader *r, struct record *out)
 {
     struct line l;
 
@@ -455,7 +455,7 @@ static bool check_value_size(struct reader *r, const struct record *pair, size_t
     return true;
 }
 
-bool pairs_read_bulk(struct reader *r, size_t value_max, struct record *out)
+bool jsonl_read_bulk(struct reader *r, size_t value_max, struct record *out)
 {
     struct line l;
 
@@ -468,7 +468,7 @@ bool pairs_read_bulk(struct reader *r, size_t value_max, struct record *out)
     return check_value_size(r, out, value_max);
 }
 
-bool pairs_read_listed(struct reader *r, struct record *out)
+bool jsonl_read_listed(struct reader *r, struct record *out)
 {
     struct line l;
 
@@ -491,13 +491,13 @@ static bool fail_at_unknown_field(const struct line *l)
     return fail(l, fault);
 }
 
-static bool only_checks(const struct pairs_item *item)
+static bool only_checks(const struct jsonl_item *item)
 {
     return item->checks && !item->sets && !item->deletes && item->pair.ttl_ms == 0;
 }
 
 /* Nothing is ignored: a misspelt condition would let two clients succeed. */
-bool pairs_read_step(struct reader *r, size_t value_max, struct pairs_item *out)
+bool jsonl_read_step(struct reader *r, size_t value_max, struct jsonl_item *out)
 {
     struct line l;
 

@@ -1,4 +1,4 @@
-/* pairs.h -- key-value pairs as JSON Lines (application/x-ndjson): listings with values, bulk
+/* jsonl.h -- key-value pairs as JSON Lines (application/x-ndjson): listings with values, bulk
  * writes, and the portable format of a backup.
  *
  *     {"raftd_backup":2,"cluster":N,"index":N,"term":N}   the header of a backup
@@ -17,65 +17,65 @@
  * created by other tools may omit "etag", "term", "cluster", "index" and "xxh3". Editors may add a
  * byte-order mark, carriage returns and empty lines, and remove the last newline: an "xxh3" that
  * matches the lines without these edits is also accepted. */
-#ifndef WIRE_JSONL_PAIRS_H
-#define WIRE_JSONL_PAIRS_H
+#ifndef WIRE_JSONL_JSONL_H
+#define WIRE_JSONL_JSONL_H
 
 #include "base/bytes.h"
 #include "wire/reader.h"
 #include "wire/record.h"
 
 /* The value of "raftd_backup". */
-enum pairs_format {
-    PAIRS_FORMAT_OLD = 1, /* keys have at most 480 bytes */
-    PAIRS_FORMAT = 2
+enum jsonl_format {
+    JSONL_FORMAT_OLD = 1, /* keys have at most 480 bytes */
+    JSONL_FORMAT = 2
 };
 
 /* ---- writing ---- */
 
-void pairs_append(struct bytes *out, const struct record *r);
-void pairs_append_backup(struct bytes *out, enum pairs_format format, const struct record *r);
+void jsonl_append(struct bytes *out, const struct record *r);
+void jsonl_append_backup(struct bytes *out, enum jsonl_format format, const struct record *r);
 /* These functions append a line of a transaction, with the condition that the key has the revision
- * r->revision. The line only checks the key, or deletes it. Use pairs_append for a line that sets
+ * r->revision. The line only checks the key, or deletes it. Use jsonl_append for a line that sets
  * the key. */
-void pairs_append_check(struct bytes *out, const struct record *r);
-void pairs_append_deletion(struct bytes *out, const struct record *r);
+void jsonl_append_check(struct bytes *out, const struct record *r);
+void jsonl_append_deletion(struct bytes *out, const struct record *r);
 /* These functions append a transaction line that sets or deletes a key unconditionally. */
-void pairs_append_forced(struct bytes *out, const struct record *r);
-void pairs_append_forced_deletion(struct bytes *out, struct view key);
-/* The state for writing the line of pairs_append incrementally. pairs_append_head writes key, etag
- * and ttl. Each call of pairs_append_value then appends about `max` bytes of the value, from the
+void jsonl_append_forced(struct bytes *out, const struct record *r);
+void jsonl_append_forced_deletion(struct bytes *out, struct view key);
+/* The state for writing the line of jsonl_append incrementally. jsonl_append_head writes key, etag
+ * and ttl. Each call of jsonl_append_value then appends about `max` bytes of the value, from the
  * offset `sent` on. The last call ends the line and returns true. */
-struct pairs_value {
+struct jsonl_value {
     struct view value;
     size_t sent;
     bool is_text;
 };
-void pairs_append_head(struct bytes *out, const struct record *r);
-/* Appends the full TTL of the key's lease, unless it is 0. Call it after pairs_append_head. */
-void pairs_append_lease_ttl(struct bytes *out, uint64_t ttl_ms);
-bool pairs_append_value(struct bytes *out, struct pairs_value *v, size_t max);
-void pairs_append_header(struct bytes *out, enum pairs_format format, uint64_t cluster, uint64_t index, uint64_t term,
+void jsonl_append_head(struct bytes *out, const struct record *r);
+/* Appends the full TTL of the key's lease, unless it is 0. Call it after jsonl_append_head. */
+void jsonl_append_lease_ttl(struct bytes *out, uint64_t ttl_ms);
+bool jsonl_append_value(struct bytes *out, struct jsonl_value *v, size_t max);
+void jsonl_append_header(struct bytes *out, enum jsonl_format format, uint64_t cluster, uint64_t index, uint64_t term,
                          enum auth_mode auth);
-void pairs_append_trailer(struct bytes *out, uint64_t count, uint64_t checksum);
+void jsonl_append_trailer(struct bytes *out, uint64_t count, uint64_t checksum);
 
 /* ---- reading (reader.h). The errors are ERR_MALFORMED and ERR_TOO_LONG ---- */
 
 /* These functions read a backup, for reader_begin_backup and reader_next. A missing or impossible
  * "etag" is replaced by the backup's index, or by 1 if that is 0. */
-bool pairs_read_header(struct reader *r);
-bool pairs_read_record(struct reader *r, struct record *out);
+bool jsonl_read_header(struct reader *r);
+bool jsonl_read_record(struct reader *r, struct record *out);
 /* Reads the next line of a bulk write: key, value and TTL. The keys may be in any order, and there
  * is no header or trailer. */
-bool pairs_read_bulk(struct reader *r, size_t value_max, struct record *out);
-/* Reads the next line of a listing like pairs_read_bulk, and takes "etag" as the revision. */
-bool pairs_read_listed(struct reader *r, struct record *out);
+bool jsonl_read_bulk(struct reader *r, size_t value_max, struct record *out);
+/* Reads the next line of a listing like jsonl_read_bulk, and takes "etag" as the revision. */
+bool jsonl_read_listed(struct reader *r, struct record *out);
 /* One line of a transaction. It has the fields of a bulk write, plus "etag" and "delete". Unknown
  * fields are rejected. */
-struct pairs_item {
+struct jsonl_item {
     struct record pair;         /* missing numbers are 0 */
     bool checks, sets, deletes; /* whether the line has "etag", a value, and "delete" */
     uint64_t line;              /* the line number, from 1 */
 };
-bool pairs_read_step(struct reader *r, size_t value_max, struct pairs_item *out);
+bool jsonl_read_step(struct reader *r, size_t value_max, struct jsonl_item *out);
 
 #endif

@@ -1,5 +1,5 @@
-/* pairs.c -- writes the lines of pairs.h; pairs_read.c reads them. */
-#include "wire/jsonl/pairs.h"
+/* jsonl.c -- writes the lines of jsonl.h; jsonl_read.c reads them. */
+#include "wire/jsonl/jsonl.h"
 
 #include <inttypes.h>
 
@@ -27,20 +27,20 @@ static void append_key(struct bytes *out, struct view key)
     bytes_append_char(out, '"');
 }
 
-void pairs_append_head(struct bytes *out, const struct record *r)
+void jsonl_append_head(struct bytes *out, const struct record *r)
 {
     append_key(out, r->key);
     append_etag_and_ttl(out, r);
 }
 
-void pairs_append_lease_ttl(struct bytes *out, uint64_t ttl_ms)
+void jsonl_append_lease_ttl(struct bytes *out, uint64_t ttl_ms)
 {
     if (ttl_ms != 0)
         bytes_printf(out, ",\"lease_ttl\":%" PRIu64, seconds_rounded_up(ttl_ms));
 }
 
 /* A piece ends after a whole character, or after the three bytes of a group of base64. */
-static bool may_end_at(const struct pairs_value *v, size_t end)
+static bool may_end_at(const struct jsonl_value *v, size_t end)
 {
     if (end == v->value.size)
         return true;
@@ -49,7 +49,7 @@ static bool may_end_at(const struct pairs_value *v, size_t end)
     return end % 3 == 0;
 }
 
-static void append_piece(struct bytes *out, const struct pairs_value *v, size_t end)
+static void append_piece(struct bytes *out, const struct jsonl_value *v, size_t end)
 {
     const struct view piece = view_of(v->value.data + v->sent, end - v->sent);
 
@@ -59,7 +59,7 @@ static void append_piece(struct bytes *out, const struct pairs_value *v, size_t 
         base64_encode(out, piece);
 }
 
-bool pairs_append_value(struct bytes *out, struct pairs_value *v, size_t max)
+bool jsonl_append_value(struct bytes *out, struct jsonl_value *v, size_t max)
 {
     size_t end = v->value.size - v->sent > max ? v->sent + max : v->value.size;
 
@@ -77,41 +77,41 @@ bool pairs_append_value(struct bytes *out, struct pairs_value *v, size_t max)
     return end == v->value.size;
 }
 
-void pairs_append(struct bytes *out, const struct record *r)
+void jsonl_append(struct bytes *out, const struct record *r)
 {
-    pairs_append_head(out, r);
-    pairs_append_value(out, &(struct pairs_value){.value = r->value}, SIZE_MAX);
+    jsonl_append_head(out, r);
+    jsonl_append_value(out, &(struct jsonl_value){.value = r->value}, SIZE_MAX);
 }
 
-void pairs_append_check(struct bytes *out, const struct record *r)
+void jsonl_append_check(struct bytes *out, const struct record *r)
 {
-    pairs_append_head(out, r);
+    jsonl_append_head(out, r);
     bytes_append_text(out, "}\n");
 }
 
-void pairs_append_deletion(struct bytes *out, const struct record *r)
+void jsonl_append_deletion(struct bytes *out, const struct record *r)
 {
-    pairs_append_head(out, r);
+    jsonl_append_head(out, r);
     bytes_append_text(out, ",\"delete\":true}\n");
 }
 
-void pairs_append_forced(struct bytes *out, const struct record *r)
+void jsonl_append_forced(struct bytes *out, const struct record *r)
 {
     append_key(out, r->key);
-    pairs_append_value(out, &(struct pairs_value){.value = r->value}, SIZE_MAX);
+    jsonl_append_value(out, &(struct jsonl_value){.value = r->value}, SIZE_MAX);
 }
 
-void pairs_append_forced_deletion(struct bytes *out, struct view key)
+void jsonl_append_forced_deletion(struct bytes *out, struct view key)
 {
     append_key(out, key);
     bytes_append_text(out, ",\"delete\":true}\n");
 }
 
-void pairs_append_backup(struct bytes *out, enum pairs_format format, const struct record *r)
+void jsonl_append_backup(struct bytes *out, enum jsonl_format format, const struct record *r)
 {
     uint8_t buffer[OLD_LEASE_KEY_SIZE];
 
-    if (format == PAIRS_FORMAT_OLD)
+    if (format == JSONL_FORMAT_OLD)
         append_key(out, old_lease_encode(record_name_of(r), buffer));
     else if (r->is_lease)
         bytes_printf(out, "{\"lease_id\":%" PRIu64, record_lease_id(r->key));
@@ -122,10 +122,10 @@ void pairs_append_backup(struct bytes *out, enum pairs_format format, const stru
         bytes_printf(out, ",\"created\":%" PRIu64 ",\"version\":%" PRIu64, r->created, r->version);
     if (r->lease != 0)
         bytes_printf(out, ",\"lease\":%" PRIu64, r->lease);
-    pairs_append_value(out, &(struct pairs_value){.value = r->value}, SIZE_MAX);
+    jsonl_append_value(out, &(struct jsonl_value){.value = r->value}, SIZE_MAX);
 }
 
-void pairs_append_header(struct bytes *out, enum pairs_format format, uint64_t cluster, uint64_t index, uint64_t term,
+void jsonl_append_header(struct bytes *out, enum jsonl_format format, uint64_t cluster, uint64_t index, uint64_t term,
                          enum auth_mode auth)
 {
     bytes_printf(out, "{\"raftd_backup\":%d,\"cluster\":%" PRIu64 ",\"index\":%" PRIu64 ",\"term\":%" PRIu64,
@@ -135,7 +135,7 @@ void pairs_append_header(struct bytes *out, enum pairs_format format, uint64_t c
     bytes_append_text(out, "}\n");
 }
 
-void pairs_append_trailer(struct bytes *out, uint64_t count, uint64_t checksum)
+void jsonl_append_trailer(struct bytes *out, uint64_t count, uint64_t checksum)
 {
     bytes_printf(out, "{\"count\":%" PRIu64 ",\"xxh3\":\"%016" PRIx64 "\"}\n", count, checksum);
 }
