@@ -113,7 +113,7 @@ int users_load(struct users *users, const char *path, uint8_t hash[USERS_HASH_SI
     users_file_fill(&read, &fresh);
     pthread_mutex_lock(&users->lock);
     replace(&users->of_file, &fresh);
-    users->doubt = read.doubt;
+    users->doubt = read.warning;
     users->has_file = true;
     users->is_lockout_current = false;
     pthread_mutex_unlock(&users->lock);
@@ -123,7 +123,7 @@ int users_load(struct users *users, const char *path, uint8_t hash[USERS_HASH_SI
     return 0;
 }
 
-struct why users_doubt(struct users *users)
+struct why users_file_warning(struct users *users)
 {
     struct why copy;
 

@@ -57,7 +57,7 @@ void users_take_certificates(struct users *users, uint8_t hash[USERS_HASH_SIZE])
 int users_load(struct users *users, const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why);
 /* Returns a warning about the first permission in the users file that is probably a mistake, with
  * FILE:LINE, the cause and the remedy. The text is empty if there is no such permission. */
-struct why users_doubt(struct users *users);
+struct why users_file_warning(struct users *users);
 /* Returns a warning that names the users imported from etcd that cannot log in because they are
  * inactive, with the remedy. The text is empty if there are no such users. */
 struct why users_lockout(struct users *users);

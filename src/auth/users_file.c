@@ -344,7 +344,7 @@ int users_file_read(const char *path, enum tokens tokens, struct permissions *ou
     file = fopen(path, "re");
     if (file == NULL)
         return why_set(why, err_from_errno(errno), "-users %s cannot be read: %s", path, strerror(errno));
-    err = parse_lines(file, path, tokens, &all, &read.doubt, why);
+    err = parse_lines(file, path, tokens, &all, &read.warning, why);
     fclose(file);
     read.items = (struct permission *)all.data;
     read.count = count_of(&all);

@@ -27,7 +27,7 @@ struct permissions {
     const struct permission **by_name;
     size_t count;
     /* A warning about the first permission that is probably a mistake, or empty. */
-    struct why doubt;
+    struct why warning;
 };
 
 /* Whether each line needs a token. Tokens are optional if certificates can identify users. */

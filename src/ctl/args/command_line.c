@@ -125,13 +125,13 @@ static void answer_question(const struct subcommand *table, const struct typed *
  * keep its old value or get an empty one. */
 static void refuse_doubtful_value(const struct subcommand *named, const struct typed *typed)
 {
-    if (named == NULL || typed->doubtful == NULL || (named->traits & READS_INPUT) == 0)
+    if (named == NULL || typed->possible_operand == NULL || (named->traits & READS_INPUT) == 0)
         return;
     if (typed->after_dashes[0] != NULL) /* that is the value */
         return;
     if (typed->word_count - words_in_name(named) == named->min_operands)
         errx(EXIT_USAGE, "write -- before a value that begins with a dash, or write the option in full: %s",
-             typed->doubtful);
+             typed->possible_operand);
 }
 
 static void describe_unknown_option(const struct subcommand *named, const char *word)

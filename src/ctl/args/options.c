@@ -132,7 +132,7 @@ static enum option_fault read_option(char ***rest, struct typed *typed)
     if (id == OPTION_NONE)
         return FAULT_UNKNOWN;
     if (option_name_in(word).size < strlen(ctl_options[id].name))
-        typed->doubtful = word;
+        typed->possible_operand = word;
     if (ctl_options[id].value == NULL && equals != NULL)
         return FAULT_HAS_VALUE;
     if (ctl_options[id].value == NULL)
@@ -173,14 +173,14 @@ void options_read(int argc, char **argv, struct typed *typed)
         }
         if (!is_option(word)) {
             typed->words[typed->word_count++] = word;
-            typed->doubtful = NULL;
+            typed->possible_operand = NULL;
             rest++;
             continue;
         }
         typed->fault = read_option(&rest, typed);
         if (typed->fault != FAULT_NONE) {
             typed->wrong = word;
-            typed->doubtful = word;
+            typed->possible_operand = word;
             return;
         }
     }

@@ -101,7 +101,7 @@ struct typed {
     const char *wrong;
     /* An invalid or abbreviated option after the last word, which may have been meant as an
      * operand. */
-    const char *doubtful;
+    const char *possible_operand;
 };
 
 /* Reads the command line. Options may appear anywhere before "--", with one or two dashes, and may
