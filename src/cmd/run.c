@@ -57,7 +57,7 @@ static int initialise_member(struct run *r, raft_id id, struct why *why)
 
     snprintf(identity.name, sizeof identity.name, "%s", name);
     if (name[0] == '\0')
-        member_name_make_up(clock_random(), identity.name);
+        member_name_generate(clock_random(), identity.name);
     return datadir_wipe(r->datadir, &identity, why);
 }
 

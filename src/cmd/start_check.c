@@ -154,7 +154,7 @@ static void check_permissions(const char *path, struct verify *v)
 static void check_member(const struct options *o, const struct datadir *d, struct verify *v)
 {
     const struct identity *i = datadir_identity(d);
-    const struct verify_store no_map = {.whole = false};
+    const struct verify_store no_map = {.is_valid = false};
     struct verify_log log;
     struct why why = {""};
 

@@ -139,8 +139,8 @@ _Static_assert(UNDO_PRINTED_KEYS_MAX <= UNDO_NAMED_MAX, "the answer names the ke
 /* Default -ttl of a lock. lock.c divides it into tenths. */
 #define LOCK_DEFAULT_TTL_MS 30000
 /* Timeout and poll interval for a command's processes to exit after SIGKILL. */
-#define FAMILY_KILL_LIMIT_MS 5000
-#define PROCESS_TREE_POLL_US 10000
+#define PROCESS_TREE_KILL_LIMIT_MS 5000
+#define PROCESS_TREE_POLL_US       10000
 
 _Static_assert(API_WATCH_PROGRESS_MS < WATCH_SILENCE_MAX_MS,
                "a member repeats the revision before the watch gives it up");

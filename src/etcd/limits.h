@@ -175,16 +175,18 @@ _Static_assert(WATCH_AMPLE_HELD_BYTES < RPC_OVER_BUDGET_INPUT_BYTES, "turns get 
  * longer check is offloaded. */
 #define LEASE_LOOP_WORK_MAX (16u << 10)
 /* Time from the start of an internal request after which it is no longer retried. */
-#define INTERNAL_REQUEST_PATIENCE_MS 10000
+#define INTERNAL_REQUEST_RETRY_LIMIT_MS 10000
 /* Retry period for deleting a candidate's key. A leftover key blocks all other candidates for as
  * long as its lease is renewed. */
-#define LOCK_WITHDRAWAL_PATIENCE_MS 60000
+#define LOCK_WITHDRAWAL_RETRY_LIMIT_MS 60000
 /* Internal requests per turn of the event loop, before it serves other clients. */
 #define TURN_INTERNAL_REQUESTS_MAX 256
 
 _Static_assert(1000 * LEASE_TTL_MIN_S >= RECORD_TTL_MIN_MS, "a lease has a valid time to live");
-_Static_assert(FORWARD_DEADLINE_MS < INTERNAL_REQUEST_PATIENCE_MS, "an internal request that times out is tried again");
-_Static_assert(INTERNAL_REQUEST_PATIENCE_MS <= LOCK_WITHDRAWAL_PATIENCE_MS, "a withdrawal adds to the usual patience");
+_Static_assert(FORWARD_DEADLINE_MS < INTERNAL_REQUEST_RETRY_LIMIT_MS,
+               "an internal request that times out is tried again");
+_Static_assert(INTERNAL_REQUEST_RETRY_LIMIT_MS <= LOCK_WITHDRAWAL_RETRY_LIMIT_MS,
+               "a withdrawal adds to the usual patience");
 
 /* The etcd release that raftd reports. Clients use it to decide which calls to make. */
 #define ETCD_VERSION "3.5.30"

@@ -189,8 +189,8 @@ static bool visit_user(void *context, const struct bbolt_pair *pair)
             auth_names_append(&a->given, role);
     }
     r.roles = sort_given(a, AUTH_LIST_OF_NAMES);
-    r.bars_password = options.no_password != 0;
-    if (!r.bars_password && user.password.size <= AUTH_PASSWORD_HASH_MAX) /* else it is no bcrypt */
+    r.no_password = options.no_password != 0;
+    if (!r.no_password && user.password.size <= AUTH_PASSWORD_HASH_MAX) /* else it is no bcrypt */
         r.password = user.password;
     if (auth_name_is_valid(r.name) && r.roles.size <= AUTH_LIST_MAX_BYTES)
         return add_user(a, &r);

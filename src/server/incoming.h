@@ -9,7 +9,7 @@ struct chunk;
 /* Keeps the file at `path` if it belongs to a snapshot that this member lacks, and otherwise
  * removes it. Call it at startup. */
 void incoming_recover(struct shared *s, const char *path);
-/* Writes a chunk to the file. Call it without the mutex, after snapshot_came has returned
+/* Writes a chunk to the file. Call it without the mutex, after snapshot_receive_chunk has returned
  * SNAPSHOT_WRITE. */
 int incoming_write(const char *path, const struct chunk *c);
 

@@ -598,7 +598,7 @@ enum node_news node_news(struct node *n, struct why *failure, struct service_inv
     const bool has_changed_over = format_upgrade_is_within_window(s);
     enum node_news news = NODE_NOTHING;
 
-    n->main_told = false;
+    n->main_signalled = false;
     note_lack_of_threads(s);
     if (err != 0 && !s->lifecycle.removed) { /* installers empty a removed member's directory */
         shared_fail(s, err, failure->text);

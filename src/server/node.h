@@ -110,7 +110,7 @@ struct node {
      * a leader. */
     uint64_t leaderless_until;
     /* The main thread has been sent NODE_SIGNAL, and has not called node_news yet. */
-    bool main_told;
+    bool main_signalled;
     struct task tasks[NODE_TASKS_MAX];
     unsigned task_count;
     struct receiver receivers[NODE_RECEIVERS];

@@ -297,7 +297,7 @@ static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, 
     if (type == FRAME_MESSAGE || type == FRAME_APPEND_OF_PIECES)
         err = deliver_message(s, clock_now_ms(), &r->hello, in, &refusal);
     else if (type == FRAME_CHUNK)
-        err = snapshot_came(s, clock_now_ms(), &r->hello, &chunk);
+        err = snapshot_receive_chunk(s, clock_now_ms(), &r->hello, &chunk);
     else if (is_forwarded(type))
         err = deliver_forwarded(s, r, type);
     else if (type == FRAME_SURVEY || type == FRAME_SURVEY_REPLY)

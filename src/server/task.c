@@ -101,8 +101,8 @@ static struct deferred collect_deferred(struct node *n, uint32_t may_borrow)
     }
     while (raft_next_event(s->raft, &e))
         note_event(s, &e);
-    if (!n->main_told && has_news_for_main(n, s)) {
-        n->main_told = true;
+    if (!n->main_signalled && has_news_for_main(n, s)) {
+        n->main_signalled = true;
         pthread_kill(n->main_thread, NODE_SIGNAL);
     }
     return o;

@@ -263,7 +263,7 @@ void verify_store(const char *path, struct verify *v, struct verify_store *out)
                          p.applied.index);
         walk_history(&w);
         *out = (struct verify_store){
-            .whole = true, .applied = p.applied, .keys = walk_store(&w), .hash = p.hash, .installed = p.installed};
+            .is_valid = true, .applied = p.applied, .keys = walk_store(&w), .hash = p.hash, .installed = p.installed};
         out->auth = p.metadata.auth;
         out->census = walk_auth(&w);
     }
@@ -377,7 +377,7 @@ static void check_store_position(struct verify *v, const struct log_state *s, co
     /* A start resets the log to begin after a store that was just installed. */
     const bool will_reset = store->installed && log_is_superseded(s, store->applied);
 
-    if (store->whole && !will_reset && !log_holds(s, store->applied))
+    if (store->is_valid && !will_reset && !log_holds(s, store->applied))
         verify_fault(v,
                      "the store is at entry %" PRIu64 " of term %" PRIu64 ", which is not in the log of %" PRIu64
                      " to %" PRIu64 ": log and store belong to different members, or one is outdated or corrupt",
@@ -411,7 +411,7 @@ void verify_log(const char *path, const struct verify_store *store, struct verif
         verify_fault(v, "its hard state has term %" PRIu64 ", but its last entry %" PRIu64, s->hard.term,
                      log_term(s, s->last));
     check_store_position(v, s, store);
-    *out = (struct verify_log){.whole = true, .hard = s->hard, .base = s->base, .last = s->last};
+    *out = (struct verify_log){.is_valid = true, .hard = s->hard, .base = s->base, .last = s->last};
 out:
     log_state_clear(s);
     env_read_end(w.env, w.r);

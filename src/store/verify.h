@@ -19,7 +19,7 @@ struct verify {
 void verify_fault(struct verify *v, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 struct verify_store {
-    bool whole; /* the fields below are valid */
+    bool is_valid; /* the fields below are valid */
     struct raft_pos applied;
     uint64_t keys, hash;
     bool installed;
@@ -29,7 +29,7 @@ struct verify_store {
 void verify_store(const char *path, struct verify *v, struct verify_store *out);
 
 struct verify_log {
-    bool whole;
+    bool is_valid;
     struct raft_hard_state hard;
     struct raft_pos base;
     raft_index last;

@@ -303,7 +303,7 @@ __attribute__((flatten)) int command_decode(struct view in, struct command *out)
 
 void command_failures_add(struct command_failures *f, unsigned comparison)
 {
-    const unsigned block = comparison / COMMAND_COMPARES_TOLD, place = comparison % COMMAND_COMPARES_TOLD;
+    const unsigned block = comparison / COMMAND_COMPARES_REPORTED, place = comparison % COMMAND_COMPARES_REPORTED;
 
     if (!command_failures_any(f))
         f->block = block;
@@ -313,14 +313,14 @@ void command_failures_add(struct command_failures *f, unsigned comparison)
 
 bool command_failures_has(const struct command_failures *f, unsigned comparison)
 {
-    const unsigned block = comparison / COMMAND_COMPARES_TOLD, place = comparison % COMMAND_COMPARES_TOLD;
+    const unsigned block = comparison / COMMAND_COMPARES_REPORTED, place = comparison % COMMAND_COMPARES_REPORTED;
 
     return f->block == block && (f->bits[place / 64] >> place % 64 & 1) != 0;
 }
 
 bool command_failures_any(const struct command_failures *f)
 {
-    for (unsigned i = 0; i < COMMAND_COMPARES_TOLD / 64; i++) {
+    for (unsigned i = 0; i < COMMAND_COMPARES_REPORTED / 64; i++) {
         if (f->bits[i] != 0)
             return true;
     }

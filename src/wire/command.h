@@ -155,9 +155,9 @@ enum command_absence {
 
 /* The comparisons of a transaction that do not hold, including skipped ones. Comparisons are
  * numbered from 0 in step order, and must be added in that order. They form blocks of
- * COMMAND_COMPARES_TOLD, and only the first block that contains a failure is recorded. */
+ * COMMAND_COMPARES_REPORTED, and only the first block that contains a failure is recorded. */
 struct command_failures {
-    uint64_t bits[COMMAND_COMPARES_TOLD / 64];
+    uint64_t bits[COMMAND_COMPARES_REPORTED / 64];
     unsigned block;
 };
 void command_failures_add(struct command_failures *f, unsigned comparison);

@@ -106,10 +106,10 @@ _Static_assert(MEMBERS_SIZE_MAX <= ENTRY_PAYLOAD_MAX, "a configuration fits into
 /* Bytes of the records that one transaction reads. */
 #define TXN_OUTPUT_MAX (256u << 20)
 /* Consecutive comparisons whose outcomes a result reports. */
-#define COMMAND_COMPARES_TOLD 128u
+#define COMMAND_COMPARES_REPORTED 128u
 
 _Static_assert(OPTIONS_VALUE_SIZE_MAX + RECORD_KEY_MAX < TXN_OUTPUT_MAX, "a transaction can read the largest record");
-_Static_assert(COMMAND_COMPARES_TOLD % 64 == 0, "a result has a bit for each comparison in words of 64");
+_Static_assert(COMMAND_COMPARES_REPORTED % 64 == 0, "a result has a bit for each comparison in words of 64");
 
 /* Maximum size of a change list: enough for the deletion of 300 000 keys. */
 #define CHANGES_BYTES_MAX (32u << 20)

@@ -13,7 +13,7 @@ _Static_assert(2 + RAFT_MEMBERS_MAX * (8 + 1 + 1 + 8 + 4 + MEMBER_NAME_MAX + 2 *
                    MEMBERS_SIZE_MAX,
                "the longest list fits");
 
-void member_name_make_up(uint64_t chance, char out[MEMBER_NAME_MAX])
+void member_name_generate(uint64_t chance, char out[MEMBER_NAME_MAX])
 {
     snprintf(out, MEMBER_NAME_MAX, "%07llx", (unsigned long long)(0xa000000 + chance % 0x6000000));
 }

@@ -434,7 +434,7 @@ int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
     return 0;
 }
 
-int dump_file_whole(const char *path, const atomic_bool *cancel, uint64_t *whole)
+int dump_file_valid_size(const char *path, const atomic_bool *cancel, uint64_t *whole)
 {
     (void)path;
     (void)cancel;

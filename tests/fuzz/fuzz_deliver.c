@@ -302,7 +302,7 @@ static void deliver_chunk(unsigned link)
     c.bytes = view_of(bytes, choose(&w.in, 2) * (FAKE_DUMP_SIZE / 2));
     if (c.offset + c.bytes.size > c.dump.size || c.dump.pos.index == 0 || c.dump.pos.term == 0 || c.term == 0)
         return; /* chunk_decode refuses them */
-    if (snapshot_came(&w.s, w.now, &w.links[link].hello, &c) == SNAPSHOT_WRITE)
+    if (snapshot_receive_chunk(&w.s, w.now, &w.links[link].hello, &c) == SNAPSHOT_WRITE)
         w.chunk = c;
 }
 

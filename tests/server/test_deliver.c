@@ -112,7 +112,7 @@ START_TEST(a_hello_tells_a_new_address)
     ck_assert_int_eq(greet(&h, &reason), 0);
     p = &m.s.peers[slot_of(&m, 2)];
     ck_assert(p->moved);
-    ck_assert_str_eq(p->told.peer, "127.0.0.1:77");
+    ck_assert_str_eq(p->last_hello.peer, "127.0.0.1:77");
     /* at once, whatever address the configuration has */
     ck_assert_str_eq(p->address, "127.0.0.1:77");
 

@@ -561,11 +561,11 @@ START_TEST(a_snapshot_ends_the_quarantine)
     a_follower();
     ck_assert_int_eq(kv_store_position(m.kv, &before), 0);
     ck_assert_int_eq(kv_store_dump(m.kv, CLUSTER, m.dump_fresh, m.dump, &cancel, &c.dump), 0);
-    ck_assert_int_eq(snapshot_came(&m.s, m.now, &h, &c), 0);
+    ck_assert_int_eq(snapshot_receive_chunk(&m.s, m.now, &h, &c), 0);
     ck_assert_int_eq(m.s.snapshot.incoming.state, SNAPSHOT_IDLE); /* no snapshot is needed */
     judged(2, 2, m.s.integrity.last, 1);
     ck_assert(run_task(&m, &scrubber_ops, 0, m.scrubber));
-    ck_assert_int_eq(snapshot_came(&m.s, m.now, &h, &c), 0);
+    ck_assert_int_eq(snapshot_receive_chunk(&m.s, m.now, &h, &c), 0);
     ck_assert_int_eq(m.s.snapshot.incoming.state, SNAPSHOT_RECEIVING);
     ck_assert_int_eq(rename(m.dump, m.incoming), 0);
     m.s.snapshot.incoming.have = c.dump.size;

@@ -353,7 +353,7 @@ static struct chunk a_chunk(uint64_t offset, const char *text)
 static int came(const struct chunk *c)
 {
     struct hello h = hello_from(2, 1);
-    int err = snapshot_came(&m.s, m.now, &h, c);
+    int err = snapshot_receive_chunk(&m.s, m.now, &h, c);
 
     if (err != SNAPSHOT_WRITE)
         return err;
@@ -457,8 +457,8 @@ START_TEST(a_chunk_that_comes_while_one_is_written_is_dropped)
     struct chunk one = a_chunk(0, "hello ");
 
     member_open(&m, 1, 3, CLOSED_PORT);
-    ck_assert_int_eq(snapshot_came(&m.s, m.now, &h, &one), SNAPSHOT_WRITE);
-    ck_assert_int_eq(snapshot_came(&m.s, m.now, &h, &one), 0);
+    ck_assert_int_eq(snapshot_receive_chunk(&m.s, m.now, &h, &one), SNAPSHOT_WRITE);
+    ck_assert_int_eq(snapshot_receive_chunk(&m.s, m.now, &h, &one), 0);
     ck_assert(!peer(2)->answer_owed);
     snapshot_wrote(&m.s, &one, 0);
     owes(6);
@@ -473,7 +473,7 @@ static void run_out_of_space(void)
 
     ck_assert_int_eq(came(&one), SNAPSHOT_WRITE);
     owes(6);
-    ck_assert_int_eq(snapshot_came(&m.s, m.now, &h, &two), SNAPSHOT_WRITE);
+    ck_assert_int_eq(snapshot_receive_chunk(&m.s, m.now, &h, &two), SNAPSHOT_WRITE);
     snapshot_wrote(&m.s, &two, ERR_NO_SPACE);
     ck_assert_int_eq(came(&two), 0);
     ck_assert(run_task(&m, &snapshotter_ops, 0, m.snapshotter));
@@ -505,11 +505,11 @@ START_TEST(a_disk_that_is_gone_or_broken)
     member_open(&m, 1, 3, CLOSED_PORT);
     ck_assert_int_eq(came(&one), SNAPSHOT_WRITE);
     owes(6);
-    ck_assert_int_eq(snapshot_came(&m.s, m.now, &h, &two), SNAPSHOT_WRITE);
+    ck_assert_int_eq(snapshot_receive_chunk(&m.s, m.now, &h, &two), SNAPSHOT_WRITE);
     snapshot_wrote(&m.s, &two, ERR_NOT_FOUND); /* somebody removed the file */
     owes(0);
     ck_assert_int_eq(m.s.lifecycle.failure, 0);
-    ck_assert_int_eq(snapshot_came(&m.s, m.now, &h, &one), SNAPSHOT_WRITE);
+    ck_assert_int_eq(snapshot_receive_chunk(&m.s, m.now, &h, &one), SNAPSHOT_WRITE);
     snapshot_wrote(&m.s, &one, ERR_IO);
     ck_assert_int_eq(m.s.lifecycle.failure, ERR_IO);
     member_destroy(&m);
@@ -594,10 +594,10 @@ START_TEST(chunks_with_a_false_sender_are_malformed)
     struct chunk one = a_chunk(0, "hello ");
 
     member_open(&m, 1, 3, CLOSED_PORT);
-    ck_assert_int_eq(snapshot_came(&m.s, m.now, &h, &one), ERR_MALFORMED);
+    ck_assert_int_eq(snapshot_receive_chunk(&m.s, m.now, &h, &one), ERR_MALFORMED);
     one.from = 3;
     one.to = 2;
-    ck_assert_int_eq(snapshot_came(&m.s, m.now, &h, &one), ERR_MALFORMED);
+    ck_assert_int_eq(snapshot_receive_chunk(&m.s, m.now, &h, &one), ERR_MALFORMED);
     ck_assert_int_eq(m.s.snapshot.incoming.state, SNAPSHOT_IDLE);
     member_destroy(&m);
 }

@@ -81,7 +81,7 @@ int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
     return err;
 }
 
-int dump_file_whole(const char *path, const atomic_bool *cancel, uint64_t *whole)
+int dump_file_valid_size(const char *path, const atomic_bool *cancel, uint64_t *whole)
 {
     struct reader *r = reader_of_view(bytes_view(file_at(path)));
     bool valid = dump_read_header(r);

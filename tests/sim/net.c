@@ -317,7 +317,7 @@ static void deliver_chunk(struct world *w, struct machine *m, struct packet *p)
         return;
     }
     trace(w, TRACE_CHUNK, m, p->conn->from + 1, chunk.dump.pos.index, chunk.offset, chunk.bytes.size);
-    wanted = snapshot_came(&m->shared, machine_ms(m), &p->conn->hello, &chunk) == SNAPSHOT_WRITE;
+    wanted = snapshot_receive_chunk(&m->shared, machine_ms(m), &p->conn->hello, &chunk) == SNAPSHOT_WRITE;
     m->snapshots_begun += p->sent_at > w->healed_at && is_another(&m->shared.snapshot.incoming, &before);
     if (wanted)
         snapshot_wrote(&m->shared, &chunk, incoming_write(SIM_INCOMING, &chunk));

@@ -51,7 +51,7 @@ static void count_fault(void *context, const char *line)
 
 static struct verify_store verify(const char *name)
 {
-    struct verify_store verified = {.whole = false};
+    struct verify_store verified = {.is_valid = false};
 
     faults = 0;
     verify_store(temp_path(name), &(struct verify){.on_fault = count_fault}, &verified);
@@ -373,7 +373,7 @@ START_TEST(secrets_are_replaced)
     struct auth_change rotation = {.kind = AUTH_USER_ROTATE, .name = T("web"), .token = token(1)};
 
     upgrade_format();
-    ck_assert_int_eq(submit((struct auth_change){.kind = AUTH_USER_ADD, .name = T("web"), .bars_password = true}), 0);
+    ck_assert_int_eq(submit((struct auth_change){.kind = AUTH_USER_ADD, .name = T("web"), .no_password = true}), 0);
     DONE(AUTH_USER_SET_PASSWORD, "web");
     ck_assert_uint_eq(get(AUTH_USER, "web").password.size, 0);
     ck_assert_uint_eq(get(AUTH_USER, "web").generation, 3);

@@ -367,22 +367,22 @@ START_TEST(the_valid_part_of_an_incomplete_snapshot_is_known)
     ck_assert_int_eq(dump_file_peek(temp_path("dump"), &cluster, &pos), 0);
     ck_assert_uint_eq(cluster, CLUSTER);
     ck_assert_uint_eq(pos.index, end.index);
-    ck_assert_int_eq(dump_file_whole(temp_path("dump"), &cancel, &good), 0);
+    ck_assert_int_eq(dump_file_valid_size(temp_path("dump"), &cancel, &good), 0);
     ck_assert_uint_eq(good, id.size);
     ck_assert_int_eq(pread(fd, &byte, 1, (off_t)id.size - 30), 1); /* of the last value */
     byte ^= 1;
     ck_assert_int_eq(pwrite(fd, &byte, 1, (off_t)id.size - 30), 1);
-    ck_assert_int_eq(dump_file_whole(temp_path("dump"), &cancel, &good), 0);
+    ck_assert_int_eq(dump_file_valid_size(temp_path("dump"), &cancel, &good), 0);
     ck_assert_uint_lt(good, id.size);
     for (uint64_t size = id.size - 1; size > id.size / 100; size -= id.size / 100) {
         ck_assert_int_eq(ftruncate(fd, (off_t)size), 0);
-        ck_assert_int_eq(dump_file_whole(temp_path("dump"), &cancel, &good), 0);
+        ck_assert_int_eq(dump_file_valid_size(temp_path("dump"), &cancel, &good), 0);
         ck_assert_uint_le(good, size);
         ck_assert(last == 0 || good <= last);
         last = good;
     }
     ck_assert_int_eq(ftruncate(fd, 10), 0);
-    ck_assert_int_eq(dump_file_whole(temp_path("dump"), &cancel, &good), 0);
+    ck_assert_int_eq(dump_file_valid_size(temp_path("dump"), &cancel, &good), 0);
     ck_assert_uint_eq(good, 0);
     ck_assert_int_eq(dump_file_peek(temp_path("dump"), &cluster, &pos), ERR_CORRUPT);
     close(fd);

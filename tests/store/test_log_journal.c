@@ -716,15 +716,15 @@ static void fail_with(void *context, const char *fault)
 
 START_TEST(verify_does_not_write_to_the_journal)
 {
-    struct verify_log found = {.whole = false};
+    struct verify_log found = {.is_valid = false};
     struct log_state st;
 
     write_steps(5);
     disk.read_only = true;
-    verify_log(temp_path("log"), &(struct verify_store){.whole = false}, &(struct verify){.on_fault = fail_with},
+    verify_log(temp_path("log"), &(struct verify_store){.is_valid = false}, &(struct verify){.on_fault = fail_with},
                &found);
     ck_assert_int_eq(log_store_state(s, &st), 0);
-    ck_assert(found.whole && found.last == st.last);
+    ck_assert(found.is_valid && found.last == st.last);
 }
 END_TEST
 

@@ -130,11 +130,11 @@ static void print(void *context, const char *fault)
 static void expect_sound(void)
 {
     struct verify v = {.on_fault = print};
-    struct verify_store checked = {.whole = false};
+    struct verify_store checked = {.is_valid = false};
 
     kv_store_close(s);
     verify_store(temp_path("map"), &v, &checked);
-    ck_assert(checked.whole);
+    ck_assert(checked.is_valid);
     ck_assert_uint_eq(v.faults, 0);
     s = open_store("map");
 }

@@ -74,7 +74,7 @@ static void close_and_verify(struct kv_store *store, const char *name)
 
     kv_store_close(store);
     verify_store(temp_path(name), &(struct verify){.on_fault = fail_for_fault}, &verified);
-    ck_assert(verified.whole);
+    ck_assert(verified.is_valid);
 }
 
 static void teardown(void)

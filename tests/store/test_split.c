@@ -469,7 +469,7 @@ static void close_and_verify(const char *name)
 
     kv_store_close(store);
     verify_store(temp_path(name), &(struct verify){.on_fault = fail_for_fault}, &verified);
-    ck_assert(verified.whole);
+    ck_assert(verified.is_valid);
 }
 
 START_TEST(the_store_applies_every_mix_of_sizes)

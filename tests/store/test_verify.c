@@ -177,7 +177,7 @@ static void put_record(const char *which, const char *name, uint64_t a, uint64_t
 START_TEST(nothing_is_reported_for_valid_files)
 {
     ck_assert_msg(look() == 0, "%s", reported);
-    ck_assert(checked.whole && logged.whole);
+    ck_assert(checked.is_valid && logged.is_valid);
     ck_assert_uint_eq(checked.applied.index, LAST - 5);
     ck_assert_uint_eq(checked.keys, LAST - 7); /* two of them are configurations */
     ck_assert_uint_eq(logged.base.index, 35);

@@ -108,7 +108,7 @@ END_TEST
 
 START_TEST(only_the_first_block_of_comparisons_with_a_failure_is_told)
 {
-    const unsigned first = 2 * COMMAND_COMPARES_TOLD + 5, last = 3 * COMMAND_COMPARES_TOLD - 1;
+    const unsigned first = 2 * COMMAND_COMPARES_REPORTED + 5, last = 3 * COMMAND_COMPARES_REPORTED - 1;
     struct command_failures failed = {.block = 0};
 
     ck_assert(!command_failures_any(&failed));
@@ -116,7 +116,7 @@ START_TEST(only_the_first_block_of_comparisons_with_a_failure_is_told)
     ck_assert(command_failures_any(&failed));
     command_failures_add(&failed, last);
     command_failures_add(&failed, last + 1);
-    for (unsigned i = 0; i <= 4 * COMMAND_COMPARES_TOLD; i++)
+    for (unsigned i = 0; i <= 4 * COMMAND_COMPARES_REPORTED; i++)
         ck_assert(command_failures_has(&failed, i) == (i == first || i == last));
 }
 END_TEST

@@ -86,7 +86,7 @@ void api_info_status(struct exchange *x)
     json_t *object = json_object();
 
     service_status(x->api->node, &s);
-    access_fit_hash(x, &s);
+    access_mask_hash(x, &s);
     service_stamp(x->api->node, &stamp);
     json_object_set_new(object, "version", json_string(s.version));
     json_object_set_new(object, "name", json_string(stamp.node));

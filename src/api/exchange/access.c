@@ -361,7 +361,7 @@ static bool may_read_all_keys(const struct exchange *x)
     return users_may(x->api->users, &x->user, RIGHT_READ, ALL_KEYS);
 }
 
-void access_fit_hash(const struct exchange *x, struct service_status *status)
+void access_mask_hash(const struct exchange *x, struct service_status *status)
 {
     struct content_hash hash = {.kind = CONTENT_OF_STORE, .at = status->store_hash_index, .value = status->store_hash};
 

@@ -55,6 +55,6 @@ void access_forbid(struct exchange *x, enum right right, struct view key);
 void access_forbid_unnamed(struct exchange *x, enum right right, const char *keys);
 /* Masks the store hash in *status unless this client may read all keys. If the hash cannot be
  * masked, it is reported as unknown. */
-void access_fit_hash(const struct exchange *x, struct service_status *status);
+void access_mask_hash(const struct exchange *x, struct service_status *status);
 
 #endif

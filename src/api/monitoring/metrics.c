@@ -358,7 +358,7 @@ void api_metrics_get(struct exchange *x)
 
     CHECK(loop_is_this_thread(x->api->loop)); /* which owns the counts */
     service_status(x->api->node, &status);
-    access_fit_hash(x, &status);
+    access_mask_hash(x, &status);
     bytes_reset(out);
     append_raft(out, &status);
     append_proposals(out, &status);

@@ -68,7 +68,7 @@ static void make_identity(struct restoration *r, struct raft_pos last)
     if (name != NULL)
         snprintf(r->identity.name, sizeof r->identity.name, "%s", name);
     else
-        member_name_make_up(clock_random(), r->identity.name);
+        member_name_generate(clock_random(), r->identity.name);
     r->position.applied =
         (struct raft_pos){.index = new_cluster_first_index(last.index, r->order->above), .term = last.term + 1};
     r->position.config_index = r->position.applied.index;

@@ -379,7 +379,7 @@ static struct when parse_when(const struct typed *typed, enum option_id id)
 
     if (option_is_given(typed, id) && when_parse(typed->values[id], &when, &why) != 0)
         errx(EXIT_USAGE, "-%s %s, not \"%s\"", ctl_options[id].name, why.text, typed->values[id]);
-    when_warn_if_to_come(&when);
+    when_warn_if_future(&when);
     return when;
 }
 

@@ -263,7 +263,7 @@ void when_print_understood(const struct when *when)
         printf("The time is taken as %s.\n", words.text);
 }
 
-void when_warn_if_to_come(const struct when *when)
+void when_warn_if_future(const struct when *when)
 {
     uint64_t wall_ms = 0;
 

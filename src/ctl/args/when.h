@@ -30,8 +30,8 @@ struct when_words {
 struct when_words when_with_zone(const char *rfc_3339);
 
 /* when_print_understood prints the time and zone as raftctl has interpreted them, for a preview.
- * when_warn_if_to_come warns if the time is in the future. Both do nothing for a revision. */
+ * when_warn_if_future warns if the time is in the future. Both do nothing for a revision. */
 void when_print_understood(const struct when *when);
-void when_warn_if_to_come(const struct when *when);
+void when_warn_if_future(const struct when *when);
 
 #endif

@@ -57,12 +57,12 @@ static bool ask(struct search *s, struct member_address server)
 
     client_request_member(client, server, &s->get);
     if (client->answer.status == HTTP_NOT_FOUND)
-        http_fail(&client->answer, CONTACT_UNFIT, "scheduled backups require raftd 0.4.0 or later");
+        http_fail(&client->answer, CONTACT_UNUSABLE, "scheduled backups require raftd 0.4.0 or later");
     if (client->answer.status != HTTP_OK)
         return false;
     json_auto_t *answer = fields_parse(&client->body);
     if (field_number(answer, "cluster") != s->cluster) {
-        http_fail(&client->answer, CONTACT_UNFIT, "a server of another cluster responds at its address");
+        http_fail(&client->answer, CONTACT_UNUSABLE, "a server of another cluster responds at its address");
         return false;
     }
     take_answer(s, answer, server);

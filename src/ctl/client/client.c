@@ -107,7 +107,7 @@ static void ask_once(struct client *c, struct member_address member, const struc
 
     http_perform(&server, r, answer, &c->body);
     if (answer->status == HTTP_TEMPORARY_REDIRECT && c->options.only_tls && !answer->leader_speaks_tls)
-        http_fail(answer, CONTACT_UNFIT, "the leader at %s does not use TLS", answer->leader);
+        http_fail(answer, CONTACT_UNUSABLE, "the leader at %s does not use TLS", answer->leader);
     else if (answer->contact == CONTACT_ANSWERED && !http_is_success(answer))
         answer->why = advice_for(answer, context);
 }
@@ -136,8 +136,8 @@ static bool probe(struct client *c, struct member_address member, uint64_t reque
         return true;
     /* A port with TLS answers plain HTTP with 400, and a port with a profile lacks the path. */
     bool is_wrong_port = answer->status == HTTP_BAD_REQUEST || answer->status == HTTP_NOT_FOUND;
-    bool is_unfit = is_wrong_port || answer->contact == CONTACT_UNFIT;
-    http_fail(answer, is_unfit ? CONTACT_UNFIT : CONTACT_NOT_SENT, "%s", answer->why.text);
+    bool is_unfit = is_wrong_port || answer->contact == CONTACT_UNUSABLE;
+    http_fail(answer, is_unfit ? CONTACT_UNUSABLE : CONTACT_NOT_SENT, "%s", answer->why.text);
     return false;
 }
 
@@ -180,7 +180,7 @@ static void attempt(struct client *c, struct member_address member, const struct
         return;
     ask_once(c, member, &http);
     if (ignores_past(r, &c->answer))
-        http_fail(&c->answer, CONTACT_UNFIT, "%s keeps no history: upgrade all members to raftd 0.3.0 or later",
+        http_fail(&c->answer, CONTACT_UNUSABLE, "%s keeps no history: upgrade all members to raftd 0.3.0 or later",
                   member.address);
 }
 
@@ -248,7 +248,7 @@ enum outcome client_request(struct client *c, const struct request *r)
 
     for (unsigned failures = 0; clock_now_ms() < deadline_ms; failures++) {
         attempt_until_admitted(c, r, &deadline_ms);
-        unfit_in_a_row = answer->contact == CONTACT_UNFIT ? unfit_in_a_row + 1 : 0;
+        unfit_in_a_row = answer->contact == CONTACT_UNUSABLE ? unfit_in_a_row + 1 : 0;
         if (http_is_success(answer) || answer->status == HTTP_NOT_MODIFIED)
             return OUTCOME_DONE;
         if (is_unmet(r, answer))

@@ -225,9 +225,9 @@ static void read_answer(const struct transfer *t, const char *address, struct ht
 static enum contact contact_after(CURLcode failure)
 {
     if (failure == CURLE_PEER_FAILED_VERIFICATION || failure == CURLE_SSL_CACERT_BADFILE)
-        return CONTACT_UNFIT;
+        return CONTACT_UNUSABLE;
     if (failure == CURLE_SSL_CERTPROBLEM) /* with the file of -cert or -key */
-        return CONTACT_UNFIT;
+        return CONTACT_UNUSABLE;
     if (failure == CURLE_COULDNT_CONNECT)
         return CONTACT_NOT_SENT;
     return CONTACT_LOST;
@@ -244,11 +244,11 @@ static void read_failure(const struct transfer *t, const struct http_server *ser
     struct why corruption;
 
     if (failure == CURLE_PEER_FAILED_VERIFICATION && server->ca_file == NULL)
-        http_fail(answer, CONTACT_UNFIT, "%s: %s; specify the cluster's CA with -ca", server->address, t->error);
+        http_fail(answer, CONTACT_UNUSABLE, "%s: %s; specify the cluster's CA with -ca", server->address, t->error);
     else if (failure == CURLE_SSL_CACERT_BADFILE && is_corrupt(server->ca_file, &corruption))
-        http_fail(answer, CONTACT_UNFIT, "-ca %s: %s", server->ca_file, corruption.text);
+        http_fail(answer, CONTACT_UNUSABLE, "-ca %s: %s", server->ca_file, corruption.text);
     else if (failure == CURLE_SSL_CERTPROBLEM && is_corrupt(server->cert_file, &corruption))
-        http_fail(answer, CONTACT_UNFIT, "-cert %s: %s", server->cert_file, corruption.text);
+        http_fail(answer, CONTACT_UNUSABLE, "-cert %s: %s", server->cert_file, corruption.text);
     else
         http_fail(answer, contact_after(failure), "%s: %s", server->address, t->error);
 }

@@ -43,7 +43,7 @@ struct http_server {
     const char *token;     /* if NULL, no token is sent */
 };
 
-enum http_wish {
+enum http_accept {
     WANTS_JSON,
     WANTS_TEXT,
     WANTS_LINES /* JSON Lines */
@@ -56,7 +56,7 @@ struct http_request {
     char condition[HTTP_HEADER_MAX]; /* an If-Match or If-None-Match header line, or "" */
     struct view body;
     const char *body_type; /* the Content-Type, or NULL if the route does not require one */
-    enum http_wish wants;
+    enum http_accept wants;
     /* Shows the upload of `body`, or else the download of a stream; may be NULL. */
     struct progress *progress;
     uint64_t limit_ms; /* the request's timeout, or a stream's idle timeout; 0 for none */
@@ -69,7 +69,7 @@ struct http_request {
 /* How far a request got, ordered from the least to the most informative. */
 enum contact {
     CONTACT_NOT_SENT, /* the request was not sent, so it had no effect */
-    CONTACT_UNFIT,    /* not sent, because the server is untrusted or lacks raftd's API */
+    CONTACT_UNUSABLE, /* not sent, because the server is untrusted or lacks raftd's API */
     CONTACT_LOST,     /* the request may have arrived, but no response came from raftd */
     CONTACT_ANSWERED
 };

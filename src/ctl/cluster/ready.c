@@ -27,7 +27,7 @@ static void await_server(struct client *client, const char *server, uint64_t dea
         client_request_member(client, (struct member_address){.address = server}, &readyz);
         if (answer->status == HTTP_OK)
             return;
-        if (answer->contact == CONTACT_UNFIT || http_is_client_error(answer))
+        if (answer->contact == CONTACT_UNUSABLE || http_is_client_error(answer))
             give_up(EXIT_REFUSED, server, answer);
         usleep(CLIENT_POLL_PAUSE_US);
     } while (clock_now_ms() < deadline_ms);

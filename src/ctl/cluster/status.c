@@ -71,7 +71,7 @@ static void add_status(struct client *client, const json_t *members, json_t *mem
         json_object_set_new(member, "error", json_string(explain_other_server(members, status)));
     else if (status != NULL)
         json_object_set(member, "status", status);
-    else if (answer->contact == CONTACT_UNFIT || answer->status >= HTTP_BAD_REQUEST)
+    else if (answer->contact == CONTACT_UNUSABLE || answer->status >= HTTP_BAD_REQUEST)
         json_object_set_new(member, "error", json_string(answer->why.text));
     else
         json_object_set_new(member, "error", json_string("no answer"));

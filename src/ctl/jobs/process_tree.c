@@ -213,5 +213,5 @@ bool process_tree_await_end(struct process_tree *f, uint64_t limit_ms)
 
 bool process_tree_kill(struct process_tree *f)
 {
-    return signal_until_end(f, SIGKILL, FAMILY_KILL_LIMIT_MS);
+    return signal_until_end(f, SIGKILL, PROCESS_TREE_KILL_LIMIT_MS);
 }

@@ -29,7 +29,7 @@ void process_tree_signal(struct process_tree *f, int signal);
  * if any are still running after `limit_ms`. */
 bool process_tree_await_end(struct process_tree *f, uint64_t limit_ms);
 /* Sends SIGKILL until all processes have exited. Returns false if any remain after
- * FAMILY_KILL_LIMIT_MS, for example because they are reading from a hung disk. */
+ * PROCESS_TREE_KILL_LIMIT_MS, for example because they are reading from a hung disk. */
 bool process_tree_kill(struct process_tree *f);
 
 #endif

@@ -88,7 +88,7 @@ void auth_handle_user_add(struct rpc *r)
         auth_write(r, (struct auth_change){.kind = AUTH_USER_ADD,
                                            .name = q->name,
                                            .password = q->hashedPassword,
-                                           .bars_password = options.no_password});
+                                           .no_password = options.no_password});
     else if (options.no_password)
         add_with_hash(r);
     else

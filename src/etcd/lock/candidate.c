@@ -75,7 +75,7 @@ static void leave(struct candidate *c)
               &(struct etcd_compare){.key = key, .target = ETCD_TARGET_MOD, .mod_revision = c->put_revision});
     recipe_then(&c->internal_request.request, "request_delete_range", &(struct etcd_delete_request){.key = key});
     internal_request_begin(&c->internal_request, PATH_OF_TXN, after_withdrawal);
-    c->internal_request.until_ms += LOCK_WITHDRAWAL_PATIENCE_MS - INTERNAL_REQUEST_PATIENCE_MS;
+    c->internal_request.until_ms += LOCK_WITHDRAWAL_RETRY_LIMIT_MS - INTERNAL_REQUEST_RETRY_LIMIT_MS;
 }
 
 static void on_rpc_ended(struct rpc *r)
@@ -174,9 +174,9 @@ static void on_watch_due(struct key_watch *w)
 {
     struct candidate *c = w->owner;
     struct record set;
-    const enum key_news news = key_watch_next(w, &set);
+    const enum key_watch_result news = key_watch_next(w, &set);
 
-    if (news == KEY_NEWS_NONE || news == KEY_NEWS_SET)
+    if (news == KEY_WATCH_NONE || news == KEY_WATCH_SET)
         return;
     key_watch_close(&c->own);
     key_watch_close(&c->ahead);

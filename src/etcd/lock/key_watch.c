@@ -44,18 +44,18 @@ void key_watch_make_due(struct key_watch *w)
         feed_make_due(&w->watches->feed, &w->in_feed);
 }
 
-static enum key_news take_change(struct key_watch *w, const struct key_change *change, struct record *out)
+static enum key_watch_result take_change(struct key_watch *w, const struct key_change *change, struct record *out)
 {
     if (change->kind != KEY_SET) {
         key_watch_close(w);
-        return KEY_NEWS_DELETED;
+        return KEY_WATCH_DELETED;
     }
     *out = change->record;
     key_watch_make_due(w);
-    return KEY_NEWS_SET;
+    return KEY_WATCH_SET;
 }
 
-enum key_news key_watch_next(struct key_watch *w, struct record *out)
+enum key_watch_result key_watch_next(struct key_watch *w, struct record *out)
 {
     CHECK(w->is_open);
     for (unsigned steps = 0; steps < WATCH_TURN_STEPS_MAX; steps++) {
@@ -66,15 +66,15 @@ enum key_news key_watch_next(struct key_watch *w, struct record *out)
             return take_change(w, &change, out);
         case FEED_COMPACTED:
             key_watch_close(w);
-            return KEY_NEWS_UNKNOWN;
+            return KEY_WATCH_UNKNOWN;
         case FEED_IDLE:
         case FEED_WAITING:
-            return KEY_NEWS_NONE;
+            return KEY_WATCH_NONE;
         case FEED_REVISION:
         case FEED_SKIPPED:
             break;
         }
     }
     key_watch_make_due(w);
-    return KEY_NEWS_NONE;
+    return KEY_WATCH_NONE;
 }

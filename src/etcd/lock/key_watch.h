@@ -22,21 +22,21 @@ struct key_watch {
     struct bytes bounds;
 };
 
-enum key_news {
-    KEY_NEWS_NONE,
+enum key_watch_result {
+    KEY_WATCH_NONE,
     /* A key was set, and the watch is due again. The record in *out is valid until the next call of
      * any key_watch function. */
-    KEY_NEWS_SET,
-    KEY_NEWS_DELETED,
-    KEY_NEWS_UNKNOWN /* the next changes are unknown, for example after a restore */
+    KEY_WATCH_SET,
+    KEY_WATCH_DELETED,
+    KEY_WATCH_UNKNOWN /* the next changes are unknown, for example after a restore */
 };
 
 /* Watches the range (key_range.h) for changes after the entry `index`, replacing any earlier range.
  * The views may point into the last record from key_watch_next. */
 void key_watch_open(struct key_watch *w, struct view key, struct view range_end, raft_index index);
 void key_watch_close(struct key_watch *w); /* the watch need not be open */
-/* Returns the next change in the range. KEY_NEWS_DELETED and KEY_NEWS_UNKNOWN close the watch. */
-enum key_news key_watch_next(struct key_watch *w, struct record *out);
+/* Returns the next change in the range. KEY_WATCH_DELETED and KEY_WATCH_UNKNOWN close the watch. */
+enum key_watch_result key_watch_next(struct key_watch *w, struct record *out);
 /* Schedules another call of on_due, for an owner that skipped key_watch_next in an earlier call. */
 void key_watch_make_due(struct key_watch *w);
 

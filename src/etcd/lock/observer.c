@@ -88,17 +88,17 @@ static void on_watch_due(struct key_watch *w)
     if (!rpc_may_send(o->rpc))
         return;
     switch (key_watch_next(w, &set)) {
-    case KEY_NEWS_NONE:
+    case KEY_WATCH_NONE:
         break;
-    case KEY_NEWS_SET:
+    case KEY_WATCH_SET:
         send_set(o, &set);
         rpc_advance(o->rpc);
         break;
-    case KEY_NEWS_DELETED:
+    case KEY_WATCH_DELETED:
         o->sent_revision = 0;
         read_leader(o);
         break;
-    case KEY_NEWS_UNKNOWN:
+    case KEY_WATCH_UNKNOWN:
         read_leader(o);
         break;
     }

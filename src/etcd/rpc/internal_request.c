@@ -40,7 +40,7 @@ void internal_request_begin(struct internal_request *e, const char *grpc_path, i
     e->method = method_of_grpc_path(e->etcd->methods, view_of_text(grpc_path));
     CHECK(e->method != NULL);
     e->ended = ended;
-    e->until_ms = e->etcd->api->loop->now_ms + INTERNAL_REQUEST_PATIENCE_MS;
+    e->until_ms = e->etcd->api->loop->now_ms + INTERNAL_REQUEST_RETRY_LIMIT_MS;
     e->may_be_applied = false;
     atomic_fetch_add(&e->etcd->api->http->in_flight, 1); /* a stopping server waits for it */
     set_state(e, INTERNAL_REQUEST_DUE);

@@ -69,7 +69,7 @@ static bool exceeds_budget_by(const struct rpc *r, size_t bytes)
     return atomic_load(&r->etcd->held_bytes) >= r->api->http->memory.limit_bytes + bytes;
 }
 
-bool rpc_memory_is_spent(const struct rpc *r)
+bool rpc_memory_is_exhausted(const struct rpc *r)
 {
     return exceeds_budget_by(r, RPC_OVER_BUDGET_MAX_BYTES);
 }

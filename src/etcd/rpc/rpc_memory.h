@@ -23,7 +23,7 @@ size_t rpc_response_bytes(const struct rpc *r);
  * offloaded. */
 void rpc_count_bytes(struct rpc *r);
 /* Returns whether all RPCs together have reached their memory limit. */
-bool rpc_memory_is_spent(const struct rpc *r);
+bool rpc_memory_is_exhausted(const struct rpc *r);
 /* Returns whether an applied write may keep a response of this size, and fails the RPC if not. That
  * happens only if the response exceeds its claim while the budget is far exceeded. */
 bool rpc_may_keep_write_response(struct rpc *r, size_t size);

@@ -77,5 +77,5 @@ bool rpc_output_has_space(const struct rpc *r)
 
 bool rpc_may_send(const struct rpc *r)
 {
-    return rpc_output_has_space(r) && !rpc_memory_is_spent(r);
+    return rpc_output_has_space(r) && !rpc_memory_is_exhausted(r);
 }

@@ -177,7 +177,7 @@ bool service_ready(struct node *n, char *why, unsigned size)
                  s->store.published_format);
     else if (status.leader == 0)
         snprintf(why, size, "no leader is known");
-    else if (snapshot->state != SNAPSHOT_IDLE && snapshot_is_news(s, &status))
+    else if (snapshot->state != SNAPSHOT_IDLE && snapshot_replaces_store(s, &status))
         snprintf(why, size, "it has received %llu of %llu bytes of the snapshot that it needs",
                  (unsigned long long)snapshot->have, (unsigned long long)snapshot->id.size);
     else if (!deliver_caught_up(s) || !service_has_applied_join(s))

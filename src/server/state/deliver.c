@@ -164,7 +164,7 @@ static void note_sender(struct shared *s, raft_time now, const struct hello *h)
     if (p == NULL)
         return;
     p->heard_at = now;
-    if (strcmp(p->address, h->peer) != 0 && strcmp(p->told.peer, h->peer) == 0)
+    if (strcmp(p->address, h->peer) != 0 && strcmp(p->last_hello.peer, h->peer) == 0)
         peers_record_hello(s, h);
 }
 

@@ -130,8 +130,8 @@ void peers_assign(struct shared *s)
         p = occupy(s, m->id);
         CHECK(p != NULL);
         p->non_member = false;
-        p->moved = p->moved && lives_elsewhere(m, &p->told);
-        set_address(p, p->moved ? p->told.peer : m->peer);
+        p->moved = p->moved && lives_elsewhere(m, &p->last_hello);
+        set_address(p, p->moved ? p->last_hello.peer : m->peer);
     }
 }
 
@@ -146,7 +146,7 @@ void peers_record_hello(struct shared *s, const struct hello *h)
     peers_add_non_member(s, h->from, h->peer);
     if (m == NULL || p == NULL)
         return;
-    p->told = *h;
+    p->last_hello = *h;
     p->moved = lives_elsewhere(m, h);
     set_address(p, h->peer);
 }
@@ -161,7 +161,7 @@ void peers_add_non_member(struct shared *s, raft_id id, const char *address)
     if (p == NULL)
         return;
     set_address(p, address);
-    memcpy(p->told.peer, p->address, sizeof p->told.peer);
+    memcpy(p->last_hello.peer, p->address, sizeof p->last_hello.peer);
 }
 
 void peers_record_leader(struct shared *s, raft_id leader, const char *address)
@@ -196,6 +196,6 @@ void peer_record_miss(struct shared *s, struct peer *p)
     const struct member *m = membership_find(&s->membership, p->id);
 
     if (p->found && m != NULL)
-        set_address(p, p->moved ? p->told.peer : m->peer);
+        set_address(p, p->moved ? p->last_hello.peer : m->peer);
     p->found = false;
 }

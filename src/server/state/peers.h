@@ -57,7 +57,7 @@ struct peer {
     /* The peer's last hello; for a non-member, only its field `peer` is set. If its addresses
      * differ from the configuration, `moved` is set, the addresses are used immediately, and the
      * leader's timer proposes them. */
-    struct hello told;
+    struct hello last_hello;
     bool moved;
     /* The peer is a non-member and the leader, so it must learn this member's address. */
     bool leads;

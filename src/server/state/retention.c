@@ -274,7 +274,7 @@ raft_time retention_report_due(const struct shared *s, const struct peer *p)
         return RAFT_NEVER;
     if (!raft_is_leader(s->raft) && raft_leader(s->raft) != p->id)
         return RAFT_NEVER;
-    if (p->space.told_in != raft_current_term(s->raft))
+    if (p->space.reported_in != raft_current_term(s->raft))
         return 0;
     if (is_news(own->capacity, p->space.ours.capacity) || is_news(own->growth, p->space.ours.growth))
         return 0;
@@ -286,7 +286,7 @@ void retention_next_report(struct shared *s, raft_time now, uint64_t wall_ms, st
     p->space.ours = s->retention.own;
     p->space.ours.wall_ms = s->store.metadata.format >= FORMAT_USERS ? wall_ms : 0;
     p->space.ours.held = s->store.bytes + s->store.metadata.kept.bytes;
-    p->space.told_in = raft_current_term(s->raft);
+    p->space.reported_in = raft_current_term(s->raft);
     p->space.repeat_at = now + s->report_ms;
     space_report_encode(&p->space.ours, frame);
 }

@@ -65,7 +65,7 @@ struct peer_space {
     struct space_report theirs; /* the peer's last report, stored by a receiver thread */
     raft_time counts_until;     /* when `theirs` expires */
     struct space_report ours;   /* the last report to the peer, stored by its sender task */
-    raft_term told_in;          /* the term in which `ours` was sent */
+    raft_term reported_in;      /* the term in which `ours` was sent */
     raft_time repeat_at;        /* when the next report is due even if nothing has changed */
     struct standing standing;
 };

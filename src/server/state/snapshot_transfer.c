@@ -258,7 +258,7 @@ void snapshot_resumed(struct shared *s, uint64_t good, int err)
     owe_answer(s, t->offered_by);
 }
 
-bool snapshot_is_news(const struct shared *s, const struct raft_status *status)
+bool snapshot_replaces_store(const struct shared *s, const struct raft_status *status)
 {
     raft_index index = s->snapshot.incoming.id.pos.index;
 
@@ -305,7 +305,7 @@ static bool ends_quarantine(const struct shared *s, const struct chunk *c)
     return c->dump.pos.index >= status.applied && c->dump.pos.index <= status.commit;
 }
 
-int snapshot_came(struct shared *s, raft_time now, const struct hello *h, const struct chunk *c)
+int snapshot_receive_chunk(struct shared *s, raft_time now, const struct hello *h, const struct chunk *c)
 {
     struct snapshot_in *t = &s->snapshot.incoming;
 

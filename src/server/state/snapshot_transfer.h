@@ -138,17 +138,17 @@ int snapshot_answered(struct shared *s, raft_time now, const struct hello *h, co
 void snapshot_resumed(struct shared *s, uint64_t good, int err);
 /* Returns whether the incoming snapshot should replace the store: it is newer, or it is equally new
  * and the store is quarantined. */
-bool snapshot_is_news(const struct shared *s, const struct raft_status *status);
+bool snapshot_replaces_store(const struct shared *s, const struct raft_status *status);
 /* Records that the snapshotter has deleted the incoming file. */
 void snapshot_dropped(struct shared *s, raft_time now);
 /* Returns the size of a snapshot that this member still needs but had no space for, or 0. */
 uint64_t snapshot_rejected_size(const struct shared *s);
 
-/* snapshot_came handles a received chunk. If it returns SNAPSHOT_WRITE, the caller writes the chunk
- * (incoming_write) and then calls snapshot_wrote. It returns 0 if there is nothing more to do, and
- * ERR_MALFORMED if the frame names another sender. */
+/* snapshot_receive_chunk handles a received chunk. If it returns SNAPSHOT_WRITE, the caller writes
+ * the chunk (incoming_write) and then calls snapshot_wrote. It returns 0 if there is nothing more
+ * to do, and ERR_MALFORMED if the frame names another sender. */
 #define SNAPSHOT_WRITE 1
-int snapshot_came(struct shared *s, raft_time now, const struct hello *h, const struct chunk *c);
+int snapshot_receive_chunk(struct shared *s, raft_time now, const struct hello *h, const struct chunk *c);
 void snapshot_wrote(struct shared *s, const struct chunk *c, int err);
 
 #endif

@@ -207,7 +207,7 @@ static void applier_take(struct shared *s, raft_time now, void *job)
     }
     status = raft_status(s->raft);
     if (snapshot_has_come(s)) {
-        j->step = snapshot_is_news(s, &status) ? APPLIER_LOAD : APPLIER_DROP;
+        j->step = snapshot_replaces_store(s, &status) ? APPLIER_LOAD : APPLIER_DROP;
         j->cluster = s->self.cluster;
         j->offered = s->snapshot.incoming.id.pos;
         s->snapshot.incoming.state = SNAPSHOT_LOADING;

@@ -119,8 +119,8 @@ static void plan_moves(const struct shared *s, struct members *out)
         } else {
             const struct peer *p = peer_find(s, m->id);
 
-            set_addresses(m, p->told.client, p->told.peer);
-            m->profile = p->told.profile;
+            set_addresses(m, p->last_hello.client, p->last_hello.peer);
+            m->profile = p->last_hello.profile;
         }
     }
 }

@@ -178,7 +178,7 @@ static void find_steps(const struct shared *s, raft_time due[SNAPSHOTTER_NOTHING
     }
     for (unsigned step = 0; step < SNAPSHOTTER_NOTHING; step++)
         due[step] = RAFT_NEVER;
-    if (in->state == SNAPSHOT_TOO_LARGE || (partial && !snapshot_is_news(s, &status)))
+    if (in->state == SNAPSHOT_TOO_LARGE || (partial && !snapshot_replaces_store(s, &status)))
         due[SNAPSHOTTER_DROP] = 0;
     if (in->state == SNAPSHOT_LEFT && in->offered_by != 0)
         due[SNAPSHOTTER_RECALL] = 0;
@@ -278,7 +278,7 @@ static void snapshotter_work(void *job)
         j->err = dump_file_remove(j->c.incoming_path);
         break;
     case SNAPSHOTTER_RECALL:
-        j->err = dump_file_whole(j->c.incoming_path, j->c.cancel, &j->good);
+        j->err = dump_file_valid_size(j->c.incoming_path, j->c.cancel, &j->good);
         break;
     }
 }

@@ -261,7 +261,7 @@ int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
     return err;
 }
 
-int dump_file_whole(const char *path, const atomic_bool *cancel, uint64_t *whole)
+int dump_file_valid_size(const char *path, const atomic_bool *cancel, uint64_t *whole)
 {
     struct dump_file *f = dump_file_new(path);
     int err = dump_file_open(f, NULL);

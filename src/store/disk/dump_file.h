@@ -65,6 +65,6 @@ int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos);
 /* Reads the whole file, and sets *whole to the length of its valid part: the header, the complete
  * records that are in order, and the trailer if it is correct. Returns ERR_STOPPED if *cancel
  * becomes true. The other errors are ERR_NOT_FOUND, ERR_FORMAT and ERR_IO. */
-int dump_file_whole(const char *path, const atomic_bool *cancel, uint64_t *whole);
+int dump_file_valid_size(const char *path, const atomic_bool *cancel, uint64_t *whole);
 
 #endif

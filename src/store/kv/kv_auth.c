@@ -344,14 +344,14 @@ static int add_user(struct changing *c)
                                .name = c->change.name,
                                .token = c->change.token,
                                .generation = next_revision(c),
-                               .bars_password = c->change.bars_password};
+                               .no_password = c->change.no_password};
     const int err = hold(c, AUTH_USER, c->change.name, &c->subject);
 
     if (err != 0)
         return err;
     if (c->subject.exists)
         return refuse(c, AUTH_USER_EXISTS);
-    if (!next.bars_password)
+    if (!next.no_password)
         next.password = c->change.password;
     return grant_to_user(c, next);
 }
@@ -390,7 +390,7 @@ static int revoke_from_user(struct changing *c)
 
 static int set_password(struct changing *c, struct auth_record next)
 {
-    if (!next.bars_password)
+    if (!next.no_password)
         next.password = c->change.password;
     next.generation = next_revision(c);
     return replace_user(c, &next);

@@ -282,7 +282,7 @@ void kv_update_pending(struct kv_store *s);
  * size before the commit, including its history. */
 void kv_return_pages(struct kv_store *s, uint64_t used_before);
 /* Returns whether the file is close to the file size limit, so that its free pages matter. */
-bool kv_file_ends(const struct kv_store *s);
+bool kv_file_is_near_limit(const struct kv_store *s);
 
 /* ---- kv_quarantine.c ---- */
 

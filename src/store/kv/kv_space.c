@@ -85,7 +85,7 @@ static uint64_t space_in_kept_pages(const struct kv_store *s)
     return MIN(space_in_run(s), minus(env_disk_size(s->env), taken + KV_DISK_RESERVE));
 }
 
-bool kv_file_ends(const struct kv_store *s)
+bool kv_file_is_near_limit(const struct kv_store *s)
 {
     if (s->env->no_holes && atomic_load(&s->disk_free) < KV_DISK_NEAR_BYTES)
         return true;
@@ -112,7 +112,7 @@ void kv_update_free_space(struct kv_store *s)
     atomic_store(&s->file_size, size);
     atomic_store(&s->file_limit, file_growth(0));
     atomic_store(&s->file_growth, file_growth(size));
-    atomic_store(&s->file_run, kv_file_ends(s) ? env_free_run(s->env, size) : 0);
+    atomic_store(&s->file_run, kv_file_is_near_limit(s) ? env_free_run(s->env, size) : 0);
 }
 
 uint64_t kv_store_history_pending(const struct kv_store *s)

@@ -383,7 +383,7 @@ bool kv_store_needs_trim(const struct kv_store *s)
  * may have taken the space that this entry needs to be admitted. */
 static bool needs_freed_pages(struct kv_store *s, uint64_t used_before)
 {
-    if (kv_all_committed(s) + KV_EMPTY_COMMIT_MIN < used_before || kv_file_ends(s))
+    if (kv_all_committed(s) + KV_EMPTY_COMMIT_MIN < used_before || kv_file_is_near_limit(s))
         return true;
     return env_disk_free(s->env) < 2 * KV_DISK_RESERVE;
 }

@@ -283,7 +283,7 @@ bool log_journal_has_space(const struct log_journal *j, uint64_t bytes)
     return bytes <= JOURNAL_RECORD_MAX && record_size(bytes) <= JOURNAL_HALF_SIZE - j->end;
 }
 
-bool log_journal_is_there(const struct log_journal *j)
+bool log_journal_is_linked(const struct log_journal *j)
 {
     /* Not fstat: that reads the file's times, and then Linux gives the next write a new time, which
      * has to be flushed with it: some 50 us more for each write. */

@@ -81,7 +81,7 @@ void log_journal_close(struct log_journal *j); /* does nothing if the journal is
 bool log_journal_has_space(const struct log_journal *j, uint64_t bytes);
 /* Returns whether the journal's file still has a name, that is, whether it has not been
  * unlinked. */
-bool log_journal_is_there(const struct log_journal *j);
+bool log_journal_is_linked(const struct log_journal *j);
 /* Begins the next generation, without writing anything. The generation before the current one must
  * have been checkpointed. */
 void log_journal_next(struct log_journal *j);

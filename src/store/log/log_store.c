@@ -525,7 +525,7 @@ int log_store_write(struct log_store *s, const struct log_write *w)
         err = write_through(s, w, base);
     if (err != 0)
         return err;
-    if (!log_journal_is_there(&s->journal))
+    if (!log_journal_is_linked(&s->journal))
         return ERR_IO; /* the file was removed, so a restart would not find the write */
     return 0;
 }

@@ -270,14 +270,14 @@ bool auth_has_rate_limits(const struct rate_limits *limits)
 static void walk_user(struct codec *c, struct auth_record *r)
 {
     codec_u64(c, &r->generation);
-    codec_bool(c, &r->bars_password);
+    codec_bool(c, &r->no_password);
     auth_walk_password(c, &r->password);
     auth_walk_token(c, &r->token);
     auth_walk_token(c, &r->new_token);
     codec_view(c, &r->roles, AUTH_LIST_MAX_BYTES);
 
     codec_require(c, r->new_token.size == 0 || r->token.size > 0);
-    codec_require(c, r->password.size == 0 || !r->bars_password);
+    codec_require(c, r->password.size == 0 || !r->no_password);
     codec_require(c, are_sorted_names(r->roles));
 }
 

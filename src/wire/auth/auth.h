@@ -113,7 +113,7 @@ struct auth_record {
     /* The auth revision at which the user was added or last given a password. */
     uint64_t generation;
     /* Etcd's no_password: AUTH_USER_SET_PASSWORD does not give this user a password. */
-    bool bars_password;
+    bool no_password;
 
     struct rate_limits limits; /* AUTH_RATE_LIMITS; at least one limit is not 0 */
 };

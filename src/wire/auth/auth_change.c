@@ -190,7 +190,7 @@ static void walk_change(struct codec *c, struct auth_change *change)
     codec_bool(c, &change->outside.has_administrator);
     codec_bool(c, &change->outside.takes_certificates);
     codec_view(c, &change->name, AUTH_NAME_MAX);
-    codec_bool(c, &change->bars_password);
+    codec_bool(c, &change->no_password);
     auth_walk_password(c, &change->password);
     auth_walk_token(c, &change->token);
     codec_view(c, &change->roles, AUTH_LIST_MAX_BYTES);

@@ -19,7 +19,7 @@ enum auth_change_kind {
     AUTH_ENABLE_ANY_ADMIN = 2, /* requires only that some administrator can log in */
     AUTH_DISABLE = 3,
 
-    AUTH_USER_ADD = 4,          /* name; password, bars_password, token, roles, permissions */
+    AUTH_USER_ADD = 4,          /* name; password, no_password, token, roles, permissions */
     AUTH_USER_REMOVE = 5,       /* name. Also removes the user's rate limits */
     AUTH_USER_SET_PASSWORD = 6, /* name, password */
     /* Uses name, roles and permissions. The user may already have them. A directly granted
@@ -58,7 +58,7 @@ struct auth_change {
     enum auth_change_kind kind;
     struct view name;
     struct view password; /* a bcrypt hash of at most AUTH_PASSWORD_HASH_MAX bytes; empty: none */
-    bool bars_password;
+    bool no_password;
     struct view token;              /* AUTH_TOKEN_HASH_SIZE bytes; empty: none */
     struct view roles, permissions; /* lists (auth.h), in any order */
     struct rate_limits limits;      /* each may be AUTH_LIMIT_UNCHANGED */
