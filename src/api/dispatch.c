@@ -227,7 +227,7 @@ static bool is_safe(enum http_method method)
 static void serve(struct http_request *request)
 {
     struct exchange *x = exchange_new(request);
-    const struct route *route = request->head.fault.text == NULL ? find_route(x) : NULL;
+    const struct route *route = request->head.error.text == NULL ? find_route(x) : NULL;
     const bool is_of_member_page = route != NULL && page_admit(x, route->page);
 
     if (!is_of_member_page)

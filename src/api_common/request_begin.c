@@ -107,7 +107,7 @@ enum admission request_begin(struct api_context *api, const struct new_request *
 /* Whether some change of the store would let in a client with such proofs. */
 static bool may_become_user(const struct api_context *api, const struct user *user)
 {
-    if (user->fault != NULL)
+    if (user->certificate_error != NULL)
         return false;
     if (has_credentials(user))
         return true;

@@ -70,7 +70,7 @@ static bool may_be_rebound(const struct http_request *r)
 
 static void refuse_fault(struct http_request *r)
 {
-    const struct http_fault *fault = &r->head.fault;
+    const struct http_head_error *fault = &r->head.error;
 
     if (fault->status == 400)
         answer_invalid(r, "%s", fault->text);
@@ -105,7 +105,7 @@ static bool is_partial_upload(const struct http_request *r)
 
 bool screen_head(struct http_request *r)
 {
-    if (r->head.fault.text != NULL)
+    if (r->head.error.text != NULL)
         refuse_fault(r);
     else if (r->head.fields.repeated != NULL)
         answer_invalid(r, "two %s headers", r->head.fields.repeated);

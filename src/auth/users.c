@@ -76,7 +76,7 @@ static void replace(struct accounts *table, struct accounts *fresh)
     *fresh = old;
 }
 
-static void collect_shadowed(void *names, const struct user_facts *facts)
+static void collect_shadowed(void *names, const struct user_info *facts)
 {
     if (facts->shadows_stored) {
         bytes_append(names, facts->name.data, facts->name.size);
@@ -368,7 +368,7 @@ static struct user user_of_credentials(struct view text)
 
 static struct user user_of_certificate(const struct certificate *certificate)
 {
-    struct user u = {.is_certified = certificate->fault == NULL, .fault = certificate->fault};
+    struct user u = {.is_certified = certificate->error == NULL, .certificate_error = certificate->error};
 
     memcpy(u.name, certificate->name, sizeof u.name);
     return u;
@@ -479,7 +479,7 @@ void users_append_token_hash(struct users *users, const struct user *u, struct b
 
 const char *users_proven_name(const struct user *u)
 {
-    return u != NULL && u->fault == NULL ? u->name : "";
+    return u != NULL && u->certificate_error == NULL ? u->name : "";
 }
 
 struct shown_name users_show_name(const char *name)
@@ -611,7 +611,7 @@ static enum user_source source_of(struct users *users, struct view name)
 static bool visit_name(struct users *users, struct view name, users_visitor *visit, void *context)
 {
     const struct account *a = account_of_name(users, name);
-    struct user_facts facts = {.name = name, .source = source_of(users, name), .limits = rate_limits_of(users, name)};
+    struct user_info facts = {.name = name, .source = source_of(users, name), .limits = rate_limits_of(users, name)};
 
     if (a == NULL && accounts_find(&users->of_store, AUTH_RATE_LIMITS, name) == NULL)
         return false;

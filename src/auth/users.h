@@ -39,7 +39,7 @@ struct user {
     bool is_certified; /* the client is identified by a valid certificate, not by a token */
     /* The reason why the client's certificate was rejected. It is NULL if no certificate was
      * rejected, or if a token takes precedence over the certificate. */
-    const char *fault;
+    const char *certificate_error;
 };
 
 /* Returns an empty table, which admits every client. */
@@ -169,7 +169,7 @@ enum user_source {
 };
 
 /* Information about a name that belongs to a user, or that has rate limits. */
-struct user_facts {
+struct user_info {
     struct view name;
     enum user_source source;
     bool shadows_stored; /* the user is in the users file and shadows a stored user */
@@ -190,7 +190,7 @@ struct user_facts {
 };
 /* A visitor runs while the table is locked, so it must not call any function in this header. The
  * views in `facts` are valid only during the call. */
-typedef void users_visitor(void *context, const struct user_facts *facts);
+typedef void users_visitor(void *context, const struct user_info *facts);
 /* Calls `visit` for each name that belongs to a user or has rate limits, in ascending order. */
 void users_visit(struct users *users, users_visitor *visit, void *context);
 /* Calls `visit` for one name. Returns false, without calling it, if the name neither belongs to a

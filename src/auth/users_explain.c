@@ -57,9 +57,9 @@ bool users_explain_certificate(struct users *users, const struct user *u, struct
     const struct shown_name name = certificate_show_name(u->name);
     const bool has_name = u->name[0] != '\0';
 
-    if (u->fault != NULL)
+    if (u->certificate_error != NULL)
         why_set(why, 0, "the client certificate %s%s%s%s", has_name ? "of " : "", name.text, has_name ? " " : "",
-                u->fault);
+                u->certificate_error);
     else if (u->is_certified && users_source_of(users, view_of_text(u->name)) == USER_OF_STORE)
         why_set(why, 0, "the user %s was imported from etcd and is inactive: activate it with raftctl auth enable",
                 name.text);

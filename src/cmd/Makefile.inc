@@ -47,8 +47,8 @@ raftd_SOURCES = \
 	src/cmd/subcommand.c \
 	src/cmd/subcommand.h \
 	src/cmd/subcommand_guess.c \
-	src/cmd/tls_facts.c \
-	src/cmd/tls_facts.h
+	src/cmd/tls_info.c \
+	src/cmd/tls_info.h
 raftd_CFLAGS = $(AM_CFLAGS) $(YAML_CFLAGS) $(RAFTD_SRC_CFLAGS)
 api_layers = libetcd.a libapi.a libapi_common.a libauth.a libfront.a
 raftd_LDADD = $(api_layers) libserver.a libetcd_files.a libstore.a libnet.a libwire.a libraft.a libbase.a \

@@ -146,7 +146,7 @@ static const char *client_bind_of(const struct options *o)
     return o->client_bind != NULL ? o->client_bind : o->listen;
 }
 
-static void log_administrator(void *inactive_count, const struct user_facts *facts)
+static void log_administrator(void *inactive_count, const struct user_info *facts)
 {
     char name[AUTH_NAME_MAX + 1];
 

@@ -13,7 +13,7 @@
 /* The files of all options -tls-*. */
 struct tls_read {
     struct tls_context *server, *trust; /* NULL: there is no such option */
-    struct tls_facts facts;
+    struct tls_info facts;
 };
 
 /* Leaves *out unchanged without -tls-ca. */
@@ -50,7 +50,7 @@ static int read_tls(struct security_files *f, struct tls_read *out, struct why *
         tls_context_free(trust);
         return err;
     }
-    *out = (struct tls_read){.server = server, .trust = trust, .facts = tls_facts_of(o, server, trust)};
+    *out = (struct tls_read){.server = server, .trust = trust, .facts = tls_info_of(o, server, trust)};
     return 0;
 }
 
@@ -62,7 +62,7 @@ static void use_tls(struct security_files *f, const struct tls_read *files)
     tls_context_free(f->tls);
     f->tls = files->server;
     f->client.dates = files->facts.dates;
-    f->tls_facts = files->facts;
+    f->tls_info = files->facts;
 }
 
 static int load_tls(struct security_files *f, struct why *why)
@@ -146,17 +146,17 @@ void security_files_check(struct options *o, struct verify *v)
     struct why why = {""};
 
     if (security_files_init(&f, o, &why) != 0)
-        verify_fault(v, "%s", why.text);
+        verify_error(v, "%s", why.text);
     if (o->secret != NULL && load_secret(&f, &why) != 0)
-        verify_fault(v, "%s", why.text);
+        verify_error(v, "%s", why.text);
     if (read_server(o, &f.tls, &why) != 0)
-        verify_fault(v, "%s", why.text);
+        verify_error(v, "%s", why.text);
     else
         start_check_certificate(o, f.tls);
     if (read_trust(o, &trust, &why) != 0)
-        verify_fault(v, "%s", why.text);
+        verify_error(v, "%s", why.text);
     if (f.peer.path != NULL && load_peer_tls(&f, &why) != 0)
-        verify_fault(v, "%s", why.text);
+        verify_error(v, "%s", why.text);
     tls_context_free(trust);
     security_files_clear(&f);
 }
@@ -182,9 +182,9 @@ static void report_users(struct security_files *f, struct node *n)
 
 static void report_dates(const struct security_files *f, struct node *n)
 {
-    tls_facts_report(&f->tls_facts, f->options, time(NULL), n);
+    tls_info_report(&f->tls_info, f->options, time(NULL), n);
     if (f->peer.path != NULL)
-        tls_facts_report_peer(f->peer.dates, f->peer.path, time(NULL), n);
+        tls_info_report_peer(f->peer.dates, f->peer.path, time(NULL), n);
 }
 
 void security_files_report(struct security_files *f, struct node *n)
@@ -250,7 +250,7 @@ static bool holds_back(struct certificate_files *c, struct validity next, struct
     why_set(message, 0,
             "the new certificate %s is not valid before %s, so no %s file is reloaded until then; do not restart "
             "this member earlier, or check the clock",
-            c->path, tls_facts_time(next.begin_s).text, c->options);
+            c->path, tls_info_time(next.begin_s).text, c->options);
     return true;
 }
 
@@ -296,7 +296,7 @@ static void reload_peer_tls(struct security_files *f, struct node *n)
         peer_tls_use(tls);
         f->peer.dates = dates;
         node_set_condition(n, CONDITION_PEER_FILES_REJECTED, "");
-        log_info("peer certificates reloaded: file=%s expires=%s", f->peer.path, tls_facts_time(dates.end_s).text);
+        log_info("peer certificates reloaded: file=%s expires=%s", f->peer.path, tls_info_time(dates.end_s).text);
         return;
     }
     log_error("the old peer certificates stay in use: error=\"%s\"", why.text);

@@ -8,7 +8,7 @@
 #include "auth/users.h"
 #include "base/options.h"
 #include "cmd/file_watch.h"
-#include "cmd/tls_facts.h"
+#include "cmd/tls_info.h"
 #include "front/http.h"
 #include "net/secret.h"
 #include "net/validity.h"
@@ -30,7 +30,7 @@ struct security_files {
     /* Why the last reload of the users file failed, or "". Like the users, it outlives a node. */
     struct why users_refusal;
     struct tls_context *tls; /* owned here until the HTTP server takes it; NULL without TLS */
-    struct tls_facts tls_facts;
+    struct tls_info tls_info;
     struct file_watch secret_file, users_file;
     struct certificate_files client, peer;
 };

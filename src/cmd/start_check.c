@@ -76,7 +76,7 @@ static void check_record(const char *path, const char *datadir, struct verify *v
     if (error == ENOENT && strcmp(directory.text, path_parent(path_add(datadir, "/file").text).text) == 0)
         return;
     if (error != 0)
-        verify_fault(v, "cannot write the recording %s: %s", path, strerror(error));
+        verify_error(v, "cannot write the recording %s: %s", path, strerror(error));
 }
 
 /* A link that leads nowhere is not missing: mkdir does not follow it. */
@@ -128,13 +128,13 @@ static void check_new(const char *path, struct verify *v)
     const int error = has_overlong_name(path) ? ENAMETOOLONG : try_directory(nearest.text);
 
     if (error == ENOENT)
-        verify_fault(v, "cannot create %s: %s is a dangling symbolic link, or was removed", path, nearest.text);
+        verify_error(v, "cannot create %s: %s is a dangling symbolic link, or was removed", path, nearest.text);
     else if (error != 0 && is_missing(path))
-        verify_fault(v, "cannot create %s: %s: %s", path, nearest.text, strerror(error));
+        verify_error(v, "cannot create %s: %s: %s", path, nearest.text, strerror(error));
     else if (error != 0)
-        verify_fault(v, "cannot write to %s: %s", path, strerror(error));
+        verify_error(v, "cannot write to %s: %s", path, strerror(error));
     else if (!is_missing(path) && datadir_check_foreign(path, &why) != 0)
-        verify_fault(v, "%s", why.text);
+        verify_error(v, "%s", why.text);
 }
 
 /* A start as root leaves files that belong to root. */
@@ -145,7 +145,7 @@ static void check_permissions(const char *path, struct verify *v)
 
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (path_join(file, sizeof file, path, names[i]) == 0 && !is_writable(file) && errno != ENOENT) {
-            verify_fault(v, "cannot write to %s: %s", file, strerror(errno));
+            verify_error(v, "cannot write to %s: %s", file, strerror(errno));
             return;
         }
     }
@@ -162,7 +162,7 @@ static void check_member(const struct options *o, const struct datadir *d, struc
     if (i->joined == 0 || i->removed)
         return; /* a start creates new stores */
     if (datadir_check_log(d, &why) != 0)
-        verify_fault(v, "%s", why.text);
+        verify_error(v, "%s", why.text);
     else
         verify_log(datadir_path(d, DATADIR_LOG), &no_map, v, &log);
 }
@@ -270,12 +270,12 @@ static void check_backups(const struct options *o, struct verify *v)
     if (o->backup_dir == NULL)
         return;
     if (backup_directory_check_path(o->backup_dir, &why) != 0)
-        verify_fault(v, "%s", why.text);
+        verify_error(v, "%s", why.text);
     else if (o->backup_dir[strcspn(o->backup_dir, ":/")] == ':')
         log_warn("-backup-dir looks like a remote location, but is a local directory: "
                  "to-do=\"upload with -backup-command\"");
     if (o->backup_command != NULL && !finds_program(o->backup_command))
-        verify_fault(v,
+        verify_error(v,
                      "-backup-command %.200s is missing or not executable: give a program or script, without arguments",
                      o->backup_command);
 }
@@ -288,7 +288,7 @@ static void log_backup_error(void *context, const char *text)
 
 void start_check_backups(const struct options *o)
 {
-    check_backups(o, &(struct verify){.on_fault = log_backup_error});
+    check_backups(o, &(struct verify){.on_error = log_backup_error});
 }
 
 /* ---- the check ---- */
@@ -299,7 +299,7 @@ static void check_port(const char *bind, uint64_t port, struct verify *v)
     int fd = -1;
 
     if (port != 0 && socket_listen(bind, (uint16_t)port, &fd, &why) != 0)
-        verify_fault(v, "%s", why.text);
+        verify_error(v, "%s", why.text);
     socket_close(fd);
 }
 
@@ -321,7 +321,7 @@ int start_check(struct options *o)
 {
     struct datadir *d = NULL;
     struct why why = {""};
-    struct verify v = {.on_fault = print_error};
+    struct verify v = {.on_error = print_error};
     int err;
 
     security_files_check(o, &v);
@@ -338,7 +338,7 @@ int start_check(struct options *o)
     else if (err == ERR_NOT_FOUND)
         check_new(o->datadir, &v);
     else
-        verify_fault(&v, "%s", why.text);
+        verify_error(&v, "%s", why.text);
     if (err != ERR_LOCKED) { /* else the running server uses the ports */
         for (unsigned i = 0; i < o->endpoint_count; i++)
             check_port(o->endpoints[i].address.host, o->endpoints[i].address.port, &v);
@@ -348,8 +348,8 @@ int start_check(struct options *o)
         check_port(o->listen, o->admin_port, &v);
         check_port(o->metrics_address.host, o->metrics_address.port, &v);
     }
-    if (v.faults == 0)
+    if (v.errors == 0)
         print_plan(o, d != NULL ? datadir_identity(d) : NULL);
     datadir_close(d);
-    return v.faults == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return v.errors == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -30,14 +30,14 @@
 bool bbolt_fail(struct bbolt *b, int err, const char *fault)
 {
     if (b->err == 0)
-        b->err = why_set(&b->fault, err, "%s", fault);
+        b->err = why_set(&b->why, err, "%s", fault);
     return false;
 }
 
 bool bbolt_corrupt(struct bbolt *b, uint64_t offset, const char *fault)
 {
     if (b->err == 0)
-        b->err = why_set(&b->fault, ERR_CORRUPT,
+        b->err = why_set(&b->why, ERR_CORRUPT,
                          "it is corrupt at byte %" PRIu64 ": %s; take another snapshot, or another member's file",
                          offset, fault);
     return false;
@@ -51,10 +51,10 @@ static bool read_into(struct bbolt *b, struct bbolt_extent part, void *out)
         return false;
     err = file_read(b->fd, part.offset, out, (size_t)part.size);
     if (err == ERR_CORRUPT)
-        b->err = why_set(&b->fault, err, "it is truncated before byte %" PRIu64 ": save or copy it again",
+        b->err = why_set(&b->why, err, "it is truncated before byte %" PRIu64 ": save or copy it again",
                          part.offset + part.size);
     else if (err != 0)
-        b->err = why_set(&b->fault, ERR_IO, "it cannot be read at byte %" PRIu64 ": %s", part.offset, strerror(errno));
+        b->err = why_set(&b->why, ERR_IO, "it cannot be read at byte %" PRIu64 ": %s", part.offset, strerror(errno));
     return err == 0;
 }
 
@@ -128,7 +128,7 @@ bool bbolt_init(struct bbolt *b, int fd, uint64_t size)
     b->pages = later->pages;
     b->root.page = later->root;
     if (size < b->pages * b->page_size)
-        b->err = why_set(&b->fault, ERR_CORRUPT,
+        b->err = why_set(&b->why, ERR_CORRUPT,
                          "it is truncated: it has %" PRIu64 " of at least %" PRIu64 " bytes; save or copy it again",
                          size, b->pages * b->page_size);
     return b->err == 0;

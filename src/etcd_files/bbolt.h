@@ -37,8 +37,8 @@ struct bbolt {
     uint64_t pages;      /* pages in use; the file may be longer */
     uint64_t pages_read; /* the total over all walks */
     struct bbolt_bucket root;
-    int err;          /* ERR_CORRUPT, ERR_FORMAT, ERR_IO, or the argument of bbolt_fail */
-    struct why fault; /* the cause of the error, without a full stop */
+    int err;        /* ERR_CORRUPT, ERR_FORMAT, ERR_IO, or the argument of bbolt_fail */
+    struct why why; /* the cause of the error, without a full stop */
 };
 
 struct bbolt_pair {

@@ -342,7 +342,7 @@ int etcd_dir_read(struct etcd_dir *d, struct why *why)
         err = check_cluster(d, &db, why);
     }
     if (db.err != 0)
-        return why_set(why, db.err, "cannot import %.150s: %s", d->db_path.text, db.fault.text);
+        return why_set(why, db.err, "cannot import %.150s: %s", d->db_path.text, db.why.text);
     if (err == 0 && (d->applied < d->wal.snapshot.index || d->applied > wal_last_index(&d->wal)))
         return why_set(why, ERR_CORRUPT,
                        "%.150s is at entry %" PRIu64 ", but etcd's WAL covers entries %" PRIu64 " to %" PRIu64

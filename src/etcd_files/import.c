@@ -28,7 +28,7 @@ enum { SORTED_KEY, SORTED_LEASE };
 
 struct import {
     struct import_options options;
-    struct import_facts facts;
+    struct import_info facts;
     struct bbolt file; /* it has the error of the import */
     struct bbolt_bucket leases;
     struct import_auth *auth;
@@ -85,7 +85,7 @@ static void report(const struct import *i, enum import_step step, uint64_t done,
 static bool sorter_works(struct import *i, int err)
 {
     if (err != 0 && i->file.err == 0)
-        i->file.err = why_set(&i->file.fault, err, "its keys cannot be sorted in a temporary file in %.200s: %s",
+        i->file.err = why_set(&i->file.why, err, "its keys cannot be sorted in a temporary file in %.200s: %s",
                               path_parent(i->options.scratch).text, strerror(errno));
     return err == 0;
 }
@@ -323,7 +323,7 @@ static bool apply_wal(struct import *i)
             redo_table_append(i->redo->table, &row);
     }
     if (i->file.err == 0)
-        i->file.err = redo_run(i->redo, &i->file.fault);
+        i->file.err = redo_run(i->redo, &i->file.why);
     if (i->file.err != 0)
         return false;
     i->facts.revision = i->redo->revision;
@@ -417,7 +417,7 @@ static void end_dump(struct import *i)
     (void)dump_encode_end(&i->encoder);
     i->stage = DUMP_ENDED;
     if (i->excesses > 0)
-        i->file.err = why_set(&i->file.fault, ERR_TOO_LONG,
+        i->file.err = why_set(&i->file.why, ERR_TOO_LONG,
                               "keys beyond raftd's limits of %u bytes for a key and %u MiB for a value: %" PRIu64
                               "; delete them in etcd, and save another snapshot",
                               (unsigned)COMMAND_KEY_MAX, OPTIONS_VALUE_SIZE_MAX >> 20, i->excesses);
@@ -453,7 +453,7 @@ static size_t from_import(struct reader *r, void *out, size_t size)
         continue_dump(i);
     if (i->file.err != 0) {
         r->err = i->file.err;
-        r->fault = i->file.fault;
+        r->why = i->file.why;
         return 0;
     }
     size = MIN(size, i->encoded.size - i->encoded_given);
@@ -494,7 +494,7 @@ struct reader *import_reader(struct import *i)
     return reader_new(from_import, i, 0);
 }
 
-const struct import_facts *import_facts(const struct import *i)
+const struct import_info *import_info(const struct import *i)
 {
     return &i->facts;
 }

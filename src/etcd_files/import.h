@@ -37,12 +37,12 @@ struct import_options {
 };
 
 /* Information about the import. It is complete once the reader has reached the end. */
-struct import_facts {
+struct import_info {
     bool has_checksum;
     uint64_t revision; /* the revision of etcd's store */
     uint64_t keys, leases;
     uint64_t old_revisions; /* changes that are not the current value of a key */
-    struct import_auth_facts auth;
+    struct import_auth_info auth;
     /* Keys whose lease is not in the file; they are imported without a lease. */
     uint64_t lost_leases;
     size_t largest_value;
@@ -56,6 +56,6 @@ void import_free(struct import *i); /* `i` may be NULL */
  * as the dump is read, so the reader reports all errors: ERR_CORRUPT, ERR_FORMAT, ERR_TOO_LONG and
  * those of file.h. */
 struct reader *import_reader(struct import *i);
-const struct import_facts *import_facts(const struct import *i);
+const struct import_info *import_info(const struct import *i);
 
 #endif

@@ -14,7 +14,7 @@
 struct import_auth {
     struct bbolt *file;
     const struct redo_auth *newer;
-    struct import_auth_facts *facts;
+    struct import_auth_info *facts;
     struct record **records; /* of record_copy */
     size_t count, capacity;
     size_t role_count; /* the first records are the roles, sorted */
@@ -227,7 +227,7 @@ static bool visit_setting(void *context, const struct bbolt_pair *pair)
     return true;
 }
 
-struct import_auth *import_auth_read(struct bbolt *file, const struct redo_auth *newer, struct import_auth_facts *facts)
+struct import_auth *import_auth_read(struct bbolt *file, const struct redo_auth *newer, struct import_auth_info *facts)
 {
     struct import_auth *a = xmalloc(sizeof *a);
 
@@ -237,7 +237,7 @@ struct import_auth *import_auth_read(struct bbolt *file, const struct redo_auth 
                               .given.limit = BYTES_NO_LIMIT,
                               .sorted.limit = BYTES_NO_LIMIT,
                               .value.limit = BYTES_NO_LIMIT};
-    *facts = (struct import_auth_facts){.metadata.revision = AUTH_FIRST_REVISION};
+    *facts = (struct import_auth_info){.metadata.revision = AUTH_FIRST_REVISION};
     if (!walk_bucket(a, "auth", visit_setting) || !walk_bucket(a, "authRoles", visit_role))
         return a;
     a->role_count = a->count;

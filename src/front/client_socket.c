@@ -33,7 +33,7 @@ bool client_certificate_has_lapsed(struct client *c)
 {
     const char *reason = NULL;
 
-    if (c->certificate == NULL || c->certificate->fault != NULL)
+    if (c->certificate == NULL || c->certificate->error != NULL)
         return false;
     if (time(NULL) > c->certificate->end_s)
         reason = "its certificate or a certificate in its chain has expired";

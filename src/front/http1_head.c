@@ -8,8 +8,8 @@
 
 const char *const method_names[METHODS] = {"GET", "HEAD", "POST", "PUT", "DELETE", "OPTIONS", "PATCH", "other"};
 
-static const struct http_fault no_fault = {0, NULL};
-static const struct http_fault malformed_line = {
+static const struct http_head_error no_fault = {0, NULL};
+static const struct http_head_error malformed_line = {
     400, "the request line must have a method, a target and a version, with single spaces"};
 
 /* Replaces the blank or CR after a part of the head by a NUL, so that the part is a C string. */
@@ -38,23 +38,24 @@ static bool names_another_port(struct view authority, uint16_t ours)
 }
 
 /* Removes scheme, host and port from the front of a whole URI, which ends with a NUL. */
-static struct http_fault skip_authority(struct view *target, struct http1_origin origin)
+static struct http_head_error skip_authority(struct view *target, struct http1_origin origin)
 {
     struct view authority;
 
     if (!text_skip(target, origin.tls ? "https://" : "http://")) {
         const bool has_scheme = strstr((const char *)target->data, "://") != NULL;
 
-        return (struct http_fault){has_scheme ? 421 : 400, "the target is neither a path nor a URI of this server"};
+        return (struct http_head_error){has_scheme ? 421 : 400,
+                                        "the target is neither a path nor a URI of this server"};
     }
     authority = view_of(target->data, strcspn((const char *)target->data, "/?"));
     if (names_another_port(authority, origin.port))
-        return (struct http_fault){421, "the port in the URI is not the port of this server"};
+        return (struct http_head_error){421, "the port in the URI is not the port of this server"};
     *target = view_of(target->data + authority.size, target->size - authority.size);
     return no_fault;
 }
 
-static struct http_fault parse_target(struct request_head *head, struct view target, struct http1_origin origin)
+static struct http_head_error parse_target(struct request_head *head, struct view target, struct http1_origin origin)
 {
     struct view query;
 
@@ -64,11 +65,11 @@ static struct http_fault parse_target(struct request_head *head, struct view tar
     if (view_equal(target, view_of_text("*"))) {
         head->path = target;
         if (head->method != METHOD_OPTIONS)
-            return (struct http_fault){400, "only OPTIONS can have the target *"};
+            return (struct http_head_error){400, "only OPTIONS can have the target *"};
         return no_fault;
     }
     if (target.data[0] != '/') {
-        struct http_fault fault = skip_authority(&target, origin);
+        struct http_head_error fault = skip_authority(&target, origin);
 
         if (fault.text != NULL)
             return fault;
@@ -105,29 +106,29 @@ static bool looks_like_version(struct view version)
     return version.size == strlen("HTTP/1.1") && view_starts_with(version, view_of_text("HTTP/"));
 }
 
-static struct http_fault parse_request_line(struct request_head *head, struct http1_origin origin)
+static struct http_head_error parse_request_line(struct request_head *head, struct http1_origin origin)
 {
     const struct http_request_line line = http_request_line_split(head->fields.first_line);
 
     if (line.method.size == 0 || line.target.size == 0 || !looks_like_version(line.version))
         return malformed_line;
     if (!has_only_capitals(line.method))
-        return (struct http_fault){400, "the method is not known"};
+        return (struct http_head_error){400, "the method is not known"};
     head->method = method_of(line.method);
     head->is_http_1_0 = view_equal(line.version, view_of_text("HTTP/1.0"));
     if (!head->is_http_1_0 && !view_equal(line.version, view_of_text("HTTP/1.1")))
-        return (struct http_fault){505, "unsupported HTTP version: use HTTP/1.1"};
+        return (struct http_head_error){505, "unsupported HTTP version: use HTTP/1.1"};
     return parse_target(head, line.target, origin);
 }
 
 /* ---- the whole head ---- */
 
-static struct http_fault check_headers_of_version(const struct request_head *head)
+static struct http_head_error check_headers_of_version(const struct request_head *head)
 {
     if (head->is_http_1_0 && head->fields.is_chunked)
-        return (struct http_fault){400, "the only transfer coding is chunked, in HTTP/1.1"};
+        return (struct http_head_error){400, "the only transfer coding is chunked, in HTTP/1.1"};
     if (!head->is_http_1_0 && head->fields.headers[HEADER_HOST].data == NULL)
-        return (struct http_fault){400, "there is no Host header"};
+        return (struct http_head_error){400, "there is no Host header"};
     return no_fault;
 }
 
@@ -141,17 +142,17 @@ static bool expects_continue(const struct request_head *head)
 /* Of several faults the client is told the one that comes first in its head. */
 void http1_parse_head(struct request_head *head, struct http1_origin origin)
 {
-    const struct http_fault of_lines = http_head_parse(bytes_view(&head->text), HTTP_STRICT, &head->fields);
+    const struct http_head_error of_lines = http_head_parse(bytes_view(&head->text), HTTP_STRICT, &head->fields);
 
     for (unsigned i = 0; i < HEADERS; i++)
         if (head->fields.headers[i].data != NULL)
             end_with_nul(head, head->fields.headers[i]);
     if (head->fields.first_line.data != NULL)
-        head->fault = parse_request_line(head, origin);
-    if (head->fault.text == NULL)
-        head->fault = of_lines;
-    if (head->fault.text == NULL)
-        head->fault = check_headers_of_version(head);
-    if (head->fault.text == NULL)
+        head->error = parse_request_line(head, origin);
+    if (head->error.text == NULL)
+        head->error = of_lines;
+    if (head->error.text == NULL)
+        head->error = check_headers_of_version(head);
+    if (head->error.text == NULL)
         head->expects_continue = expects_continue(head);
 }

@@ -61,7 +61,7 @@ static void end_head(struct client *c)
 
     c->arrival.awaits = ARRIVAL_BODY;
     choose_protocol(c);
-    if (r->head.fault.text != NULL) {
+    if (r->head.error.text != NULL) {
         r->reply.closes = true;
         return;
     }
@@ -71,7 +71,7 @@ static void end_head(struct client *c)
 
 static void refuse_head(struct client *c, int status, const char *text)
 {
-    c->request->head.fault = (struct http_fault){status, text};
+    c->request->head.error = (struct http_head_error){status, text};
     end_head(c);
 }
 
@@ -140,7 +140,7 @@ static bool gather_body(struct client *c, uint64_t limit)
 {
     struct http_request *r = c->request;
 
-    if (r->head.fault.text != NULL)
+    if (r->head.error.text != NULL)
         return true;
     take_body(c);
     if (r->body.is_whole || atomic_load(&r->shared.body_end) != BODY_NOT_ENDED)

@@ -81,11 +81,11 @@ struct request_head {
     struct bytes text; /* the raw head, into which all views in this struct point */
     struct http_head fields;
     enum http_method method;
-    struct view path;        /* as received; followed by a NUL or by the query */
-    struct view query;       /* as received, NUL-terminated; data is NULL without a "?" */
-    bool is_http_1_0;        /* the client does not support chunked encoding */
-    bool expects_continue;   /* the client waits for "100 Continue" before sending the body */
-    struct http_fault fault; /* if fault.text is set, the other fields may be incomplete */
+    struct view path;             /* as received; followed by a NUL or by the query */
+    struct view query;            /* as received, NUL-terminated; data is NULL without a "?" */
+    bool is_http_1_0;             /* the client does not support chunked encoding */
+    bool expects_continue;        /* the client waits for "100 Continue" before sending the body */
+    struct http_head_error error; /* if fault.text is set, the other fields may be incomplete */
 };
 
 /* The reason why no more of a body will arrive. */

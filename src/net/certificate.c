@@ -145,11 +145,11 @@ struct certificate *certificate_new(X509_STORE_CTX *chain)
     struct certificate *c = xcalloc(1, sizeof *c);
 
     ERR_set_mark(); /* the handshake would take an error in the thread's queue for its own */
-    c->fault = certificate_read_name(X509_STORE_CTX_get0_cert(chain), c->name);
+    c->error = certificate_read_name(X509_STORE_CTX_get0_cert(chain), c->name);
     if (chain_verify(chain, NULL) != 1)
-        c->fault = fault_of_chain(chain);
+        c->error = fault_of_chain(chain);
     ERR_pop_to_mark();
-    if (c->fault == NULL)
+    if (c->error == NULL)
         note_chain(c, X509_STORE_CTX_get0_chain(chain));
     return c;
 }

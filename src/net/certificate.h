@@ -17,7 +17,7 @@
 struct certificate {
     /* NULL if the certificate is valid. Otherwise a static string with the reason and the remedy,
      * worded to follow "the certificate". */
-    const char *fault;
+    const char *error;
     /* The common name, or "" if there is no usable one. It may contain any text, so print it with
      * certificate_show_name. */
     char name[CERTIFICATE_NAME_SIZE];
@@ -33,7 +33,7 @@ void certificate_free(struct certificate *c); /* `c` may be NULL */
 bool certificate_has_ca_in(const struct certificate *c, X509_STORE *trusted);
 
 /* Copies the common name, if there is one. Returns NULL on success, or an error message in the form
- * of certificate.fault. */
+ * of certificate.error. */
 const char *certificate_read_name(const X509 *x, char name[CERTIFICATE_NAME_SIZE]);
 /* Returns the certificate's expiry time, in seconds since 1970. */
 int64_t certificate_end_of(const X509 *x);

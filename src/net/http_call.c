@@ -105,7 +105,7 @@ static int exchange(struct transfer *c, const char *mac)
     /* A server may respond and close before it has read everything: its response counts. */
     if (err == 0 || err == ERR_CLOSED)
         err = read_answer(c);
-    c->fault = c->tls != NULL ? tls_fault(c->tls) : NULL;
+    c->fault = c->tls != NULL ? tls_error_text(c->tls) : NULL;
     if (c->uses_peer_tls && peer_tls_failure(c->tls) != NULL) {
         c->fault = peer_tls_failure(c->tls);
         err = ERR_PERMISSION;

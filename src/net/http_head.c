@@ -36,11 +36,11 @@ static const char *const header_names[HEADERS] = {
     [HEADER_WWW_AUTHENTICATE] = "WWW-Authenticate",
 };
 
-static const struct http_fault no_fault = {0, NULL};
+static const struct http_head_error no_fault = {0, NULL};
 
-static struct http_fault bad_request(const char *text)
+static struct http_head_error bad_request(const char *text)
 {
-    return (struct http_fault){400, text};
+    return (struct http_head_error){400, text};
 }
 
 /* ---- the end of a head ---- */
@@ -119,8 +119,8 @@ static bool find_header(struct view name, enum http_header *out)
     return false;
 }
 
-static struct http_fault note_repetition(struct http_head *head, enum http_rules rules, enum http_header header,
-                                         struct view value)
+static struct http_head_error note_repetition(struct http_head *head, enum http_rules rules, enum http_header header,
+                                              struct view value)
 {
     const bool decides_framing =
         header == HEADER_HOST || header == HEADER_CONTENT_LENGTH || header == HEADER_TRANSFER_ENCODING;
@@ -133,8 +133,8 @@ static struct http_fault note_repetition(struct http_head *head, enum http_rules
     return no_fault;
 }
 
-static struct http_fault keep_header(struct http_head *head, enum http_rules rules, enum http_header header,
-                                     struct view value)
+static struct http_head_error keep_header(struct http_head *head, enum http_rules rules, enum http_header header,
+                                          struct view value)
 {
     struct view scheme = value;
 
@@ -151,7 +151,7 @@ static struct http_fault keep_header(struct http_head *head, enum http_rules rul
 }
 
 /* A folded line begins with a blank, so it has no valid name. */
-static struct http_fault parse_header_line(struct http_head *head, enum http_rules rules, struct view line)
+static struct http_head_error parse_header_line(struct http_head *head, enum http_rules rules, struct view line)
 {
     struct view value = line;
     const struct view name = text_cut(&value, ':');
@@ -181,7 +181,7 @@ bool http_parse_number(struct view text, uint64_t max, uint64_t *out)
 }
 
 /* How long the body is. */
-static struct http_fault parse_framing(struct http_head *head, enum http_rules rules)
+static struct http_head_error parse_framing(struct http_head *head, enum http_rules rules)
 {
     const struct view length = head->headers[HEADER_CONTENT_LENGTH];
     const struct view coding = head->headers[HEADER_TRANSFER_ENCODING];
@@ -197,7 +197,7 @@ static struct http_fault parse_framing(struct http_head *head, enum http_rules r
 }
 
 /* Takes a line from the front of *rest, without its end. */
-static struct http_fault take_line(struct view *rest, enum http_rules rules, struct view *out)
+static struct http_head_error take_line(struct view *rest, enum http_rules rules, struct view *out)
 {
     struct view line = text_cut(rest, '\n');
 
@@ -209,9 +209,9 @@ static struct http_fault take_line(struct view *rest, enum http_rules rules, str
     return no_fault;
 }
 
-struct http_fault http_head_parse(struct view text, enum http_rules rules, struct http_head *out)
+struct http_head_error http_head_parse(struct view text, enum http_rules rules, struct http_head *out)
 {
-    struct http_fault fault;
+    struct http_head_error fault;
 
     *out = (struct http_head){.repeated = NULL};
     fault = take_line(&text, rules, &out->first_line);
@@ -224,7 +224,7 @@ struct http_fault http_head_parse(struct view text, enum http_rules rules, struc
         if (line.size == 0)
             return parse_framing(out, rules);
         if (count > HTTP_HEADER_LINES_MAX && rules == HTTP_STRICT)
-            return (struct http_fault){431, "more than 64 header lines"};
+            return (struct http_head_error){431, "more than 64 header lines"};
         fault = parse_header_line(out, rules, line);
     }
     return fault;

@@ -62,7 +62,7 @@ struct http_head {
 };
 
 /* The reason for rejecting a head. */
-struct http_fault {
+struct http_head_error {
     int status;
     const char *text; /* a static string, or NULL if there is no error */
 };
@@ -74,7 +74,7 @@ size_t http_head_size(struct view input, size_t *searched);
 
 /* Parses a head whose size http_head_size has determined. After an error, *out holds the lines
  * before the error. */
-struct http_fault http_head_parse(struct view text, enum http_rules rules, struct http_head *out);
+struct http_head_error http_head_parse(struct view text, enum http_rules rules, struct http_head *out);
 
 /* Parses a decimal number with any number of leading zeros. Returns false if the text is not a
  * number, or the number exceeds `max`. */

@@ -284,7 +284,7 @@ const char *peer_tls_failure(const struct tls *t)
     }
     if (t->reason >= SSL_AD_REASON_OFFSET && t->reason <= SSL_AD_REASON_OFFSET + UINT8_MAX)
         return "it rejected this server's certificate or handshake: its log has the reason";
-    if (t->fault != NULL && !SSL_is_init_finished(t->ssl) && SSL_get0_peer_certificate(t->ssl) == NULL)
+    if (t->error != NULL && !SSL_is_init_finished(t->ssl) && SSL_get0_peer_certificate(t->ssl) == NULL)
         return "it did not complete a TLS 1.3 handshake: check the peer address, and start every member with "
                "-peer-cert";
     return NULL;

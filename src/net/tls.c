@@ -115,7 +115,7 @@ static int judge_client(X509_STORE_CTX *chain, void *arg)
 static int require_valid_client(X509_STORE_CTX *chain, void *arg)
 {
     (void)judge_client(chain, arg);
-    return connection_of(chain)->certificate->fault == NULL;
+    return connection_of(chain)->certificate->error == NULL;
 }
 
 static int require_anonymous_client(X509_STORE_CTX *chain, void *arg)
@@ -392,7 +392,7 @@ void tls_free(struct tls *t)
 
 static int fault(struct tls *t, int err, const char *text)
 {
-    t->fault = text != NULL ? text : "TLS protocol error";
+    t->error = text != NULL ? text : "TLS protocol error";
     return err;
 }
 
@@ -517,13 +517,13 @@ size_t tls_pending(const struct tls *t)
 void tls_finish(struct tls *t)
 {
     forget_errors();
-    if (t->fault == NULL)
+    if (t->error == NULL)
         (void)SSL_shutdown(t->ssl);
 }
 
-const char *tls_fault(const struct tls *t)
+const char *tls_error_text(const struct tls *t)
 {
-    return t->fault;
+    return t->error;
 }
 
 /* ---- with TLS or without ---- */

@@ -73,8 +73,8 @@ void tls_free(struct tls *t); /* `t` may be NULL */
  * ERR_MALFORMED the other end does not use TLS
  * ERR_REFUSED   a certificate was rejected, or an alert was received
  *
- * tls_fault gives the reason for the last three errors. The first calls perform the handshake. A
- * read returns at most one record (16 KB), so before waiting, read until ERR_TIMEOUT or until
+ * tls_error_text gives the reason for the last three errors. The first calls perform the handshake.
+ * A read returns at most one record (16 KB), so before waiting, read until ERR_TIMEOUT or until
  * tls_pending is 0. `size` must be below 2 GB. */
 int tls_read(struct tls *t, void *data, size_t size);
 int tls_peek(struct tls *t, void *data, size_t size); /* leaves the bytes for the next read */
@@ -90,7 +90,7 @@ short tls_awaits(const struct tls *t);
 size_t tls_pending(const struct tls *t);
 /* Sends close_notify without blocking. The other end may still send. */
 void tls_finish(struct tls *t);
-const char *tls_fault(const struct tls *t); /* a static error message, or NULL */
+const char *tls_error_text(const struct tls *t); /* a static error message, or NULL */
 
 /* Like socket_read_some and socket_write_now on `fd`, but with TLS unless `t` is NULL.
  * tls_write_all waits until everything is written, and modifies the iovecs. */

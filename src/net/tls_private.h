@@ -10,8 +10,8 @@ struct tls {
     SSL *ssl;
     short awaits;
     uint32_t written; /* the number of records written */
-    const char *fault;
-    int reason;                      /* OpenSSL's SSL_R_* code for `fault`, or 0 */
+    const char *error;
+    int reason;                      /* OpenSSL's SSL_R_* code for `error`, or 0 */
     struct certificate *certificate; /* the client's, until tls_take_certificate */
 };
 

@@ -49,7 +49,7 @@ __attribute__((format(printf, 2, 3))) static void fault(struct replay *p, const 
     vprintf(format, args);
     va_end(args);
     printf("\n");
-    p->faults++;
+    p->errors++;
     replay_clear(p);
 }
 

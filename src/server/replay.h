@@ -30,7 +30,7 @@ struct replay {
     uint64_t next;    /* the number of the next input in this run */
     uint64_t wall_ns; /* the time of the latest input */
     /* `compared` counts comparisons of the whole state. */
-    uint64_t inputs, runs, compared, missing, faults;
+    uint64_t inputs, runs, compared, missing, errors;
     uint64_t clock_ns; /* the wall clock time that corresponds to the inputs' time 0 */
     const char *verb;  /* the name of the latest input */
 };

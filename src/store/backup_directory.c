@@ -138,7 +138,7 @@ static int read_content(const char *path, const atomic_bool *cancel, struct cont
     if (has_more)
         err = ERR_STOPPED;
     else if (err == 0 && r->err != 0)
-        err = why_set(why, ERR_IO, "%s is corrupt: %s", path, r->fault.text);
+        err = why_set(why, ERR_IO, "%s is corrupt: %s", path, r->why.text);
     if (err == 0)
         *out = (struct content){
             .metadata = r->header.metadata, .auth = dump_auth_mode(&r->header), .keys = r->keys, .hash = r->hash};

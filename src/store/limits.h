@@ -24,6 +24,6 @@
 /* ---- raftd verify ---- */
 
 #define VERIFY_READERS    2u   /* readers per environment */
-#define VERIFY_FAULTS_MAX 100u /* errors listed per file; more would not help an operator */
+#define VERIFY_ERRORS_MAX 100u /* errors listed per file; more would not help an operator */
 
 #endif

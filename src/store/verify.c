@@ -19,17 +19,17 @@
 #include "wire/members.h"
 #include "wire/record.h"
 
-void verify_fault(struct verify *v, const char *format, ...)
+void verify_error(struct verify *v, const char *format, ...)
 {
     char line[400];
     va_list args;
 
-    if (v->faults++ > VERIFY_FAULTS_MAX)
+    if (v->errors++ > VERIFY_ERRORS_MAX)
         return;
     va_start(args, format);
     vsnprintf(line, sizeof line, format, args);
     va_end(args);
-    v->on_fault(v->context, v->faults > VERIFY_FAULTS_MAX ? "there are more errors, which are not listed" : line);
+    v->on_error(v->context, v->errors > VERIFY_ERRORS_MAX ? "there are more errors, which are not listed" : line);
 }
 
 /* The state of a walk through the store or the log. */
@@ -56,14 +56,14 @@ static bool open_env(struct walk *w, const char *path, struct env_options o)
     o.readers = VERIFY_READERS;
     err = env_open(path, &o, &w->env, &why);
     if (err == 0 && env_check_pages(w->env, &why) != 0)
-        verify_fault(w->v, "%s", why.text); /* the records can still show what is affected */
+        verify_error(w->v, "%s", why.text); /* the records can still show what is affected */
     if (err == 0) {
         err = env_read_begin(w->env, &w->r);
         if (err != 0)
             why_set(&why, err, "it cannot be read: %s", err_text(err));
     }
     if (err != 0) {
-        verify_fault(w->v, "%s", why.text);
+        verify_error(w->v, "%s", why.text);
         env_close(w->env);
     }
     return err == 0;
@@ -102,7 +102,7 @@ static bool is_indexed(struct walk *w, uint64_t lease, struct view key)
 static void check_revision(struct walk *w, const struct record *r)
 {
     if (r->revision == 0 || r->revision > w->kv.state.applied.index)
-        verify_fault(w->v, "record %" PRIu64 ": it was changed by entry %" PRIu64 ", but the store is at %" PRIu64,
+        verify_error(w->v, "record %" PRIu64 ": it was changed by entry %" PRIu64 ", but the store is at %" PRIu64,
                      w->count, r->revision, w->kv.state.applied.index);
 }
 
@@ -112,21 +112,21 @@ static void look_at_record(struct walk *w, struct view key, const MDB_val *data)
     uint64_t hash = 0;
 
     if (!record_name_is_valid((struct record_name){.key = key})) {
-        verify_fault(w->v, "record %" PRIu64 ": its key has %zu bytes", w->count, key.size);
+        verify_error(w->v, "record %" PRIu64 ": its key has %zu bytes", w->count, key.size);
         return;
     }
     if (w->last.size > 0 && view_compare(bytes_view(&w->last), key) >= 0)
-        verify_fault(w->v, "record %" PRIu64 ": its key is not greater than the one before it", w->count);
+        verify_error(w->v, "record %" PRIu64 ": its key is not greater than the one before it", w->count);
     bytes_reset(&w->last);
     bytes_append(&w->last, key.data, key.size);
     if (kv_record_split(key, data, &r) != 0)
-        verify_fault(w->v, "record %" PRIu64 ": its hash does not match its key, index and value", w->count);
+        verify_error(w->v, "record %" PRIu64 ": its hash does not match its key, index and value", w->count);
     if (kv_record_head(key, data, &r, &hash) != 0)
         return;
     w->sum += hash;
     check_revision(w, &r);
     if ((r.lease != 0 || r.ttl_ms != 0) && !is_indexed(w, r.lease, key))
-        verify_fault(w->v, "record %" PRIu64 ": it is missing from the index of leases and TTLs", w->count);
+        verify_error(w->v, "record %" PRIu64 ": it is missing from the index of leases and TTLs", w->count);
 }
 
 static int walk_keys(struct walk *w)
@@ -187,18 +187,18 @@ static uint64_t walk_store(struct walk *w)
     const uint64_t records = w->count, keys = records - MIN(w->leases, records);
 
     if (err != 0)
-        verify_fault(w->v, "the records cannot be read beyond number %" PRIu64 ": %s", records, err_text(err));
+        verify_error(w->v, "the records cannot be read beyond number %" PRIu64 ": %s", records, err_text(err));
     else if (records != w->listed)
-        verify_fault(w->v, "it has %" PRIu64 " records, but counts %" PRIu64, records, w->listed);
+        verify_error(w->v, "it has %" PRIu64 " records, but counts %" PRIu64, records, w->listed);
     if (w->sum != s->records)
-        verify_fault(w->v, "the hash of its content does not match the hash stored with entry %" PRIu64,
+        verify_error(w->v, "the hash of its content does not match the hash stored with entry %" PRIu64,
                      s->applied.index);
     err = walk_records(w, kv_staging_table(&s->restoring));
     if (err != 0)
-        verify_fault(w->v, "the records of a restore in progress cannot be read beyond number %" PRIu64 ": %s",
+        verify_error(w->v, "the records of a restore in progress cannot be read beyond number %" PRIu64 ": %s",
                      w->count, err_text(err));
     else if (w->count != s->restoring.count || w->sum != s->restoring.sum)
-        verify_fault(w->v,
+        verify_error(w->v,
                      "a restore in progress has %" PRIu64 " records, but counts %" PRIu64 ", or their hash is wrong",
                      w->count, s->restoring.count);
     return keys;
@@ -219,7 +219,7 @@ static void walk_history(struct walk *w)
 
     mdb_cursor_close(t.rows.cursor);
     if (err != 0)
-        verify_fault(w->v, "its history is corrupt, or lacks changes; it can be read up to revision %" PRIu64,
+        verify_error(w->v, "its history is corrupt, or lacks changes; it can be read up to revision %" PRIu64,
                      last_revision);
 }
 
@@ -235,7 +235,7 @@ static struct auth_census walk_auth(struct walk *w)
     struct auth_census census = {0, 0, 0};
 
     if (kv_auth_visit_all(&t, look_at_auth, &census) != 0)
-        verify_fault(w->v, "a user, role or rate limit record is corrupt or missing");
+        verify_error(w->v, "a user, role or rate limit record is corrupt or missing");
     return census;
 }
 
@@ -247,7 +247,7 @@ void verify_store(const char *path, struct verify *v, struct verify_store *out)
     int err = kv_quarantine_read(path, &note);
 
     if (err != 0 || note.there)
-        verify_fault(v, "it is quarantined: %s", err != 0 ? err_text(err) : note.reason);
+        verify_error(v, "it is quarantined: %s", err != 0 ? err_text(err) : note.reason);
     if (!open_env(&w, path, kv_env_options))
         return;
     w.kv.env = w.env;
@@ -255,11 +255,11 @@ void verify_store(const char *path, struct verify *v, struct verify_store *out)
     if (err == 0)
         err = kv_read_state(&w.kv, w.r->txn, &w.kv.state);
     if (err != 0) {
-        verify_fault(v, "a metadata record (position, members, installed, restoring, history) is wrong: %s",
+        verify_error(v, "a metadata record (position, members, installed, restoring, history) is wrong: %s",
                      err_text(err));
     } else {
         if (p.config_index > p.applied.index)
-            verify_fault(v, "its configuration is from entry %" PRIu64 ", but it is at %" PRIu64, p.config_index,
+            verify_error(v, "its configuration is from entry %" PRIu64 ", but it is at %" PRIu64, p.config_index,
                          p.applied.index);
         walk_history(&w);
         *out = (struct verify_store){
@@ -286,9 +286,9 @@ static void check_payload(struct walk *w, const struct entry *e)
 
     /* entry_decode has checked the type */
     if (entry_type(e) == RAFT_COMMAND && command_verify(entry_payload(e)) != 0)
-        verify_fault(w->v, "entry %" PRIu64 ": its command cannot be decoded", index);
+        verify_error(w->v, "entry %" PRIu64 ": its command cannot be decoded", index);
     if (entry_type(e) == RAFT_CONFIG && members_decode(entry_payload(e), &members) != 0)
-        verify_fault(w->v, "entry %" PRIu64 ": its configuration cannot be decoded", index);
+        verify_error(w->v, "entry %" PRIu64 ": its configuration cannot be decoded", index);
 }
 
 /* Checks the tables that a start reads instead of the entries: where terms begin, and where
@@ -299,12 +299,12 @@ static void check_run_and_config(struct walk *w, const struct entry *e, raft_ind
     MDB_val data;
 
     if (term < before)
-        verify_fault(w->v, "entry %" PRIu64 ": its term is %" PRIu64 ", after %" PRIu64, index, term, before);
+        verify_error(w->v, "entry %" PRIu64 ": its term is %" PRIu64 ", after %" PRIu64, index, term, before);
     if (term > before && (!look_up(w, RUNS, index, &data) || log_term_of(&data) != term))
-        verify_fault(w->v, "term %" PRIu64 " begins at entry %" PRIu64 ", but is not in the list of terms", term,
+        verify_error(w->v, "term %" PRIu64 " begins at entry %" PRIu64 ", but is not in the list of terms", term,
                      index);
     if (entry_type(e) == RAFT_CONFIG && !look_up(w, CONFIGS, index, &data))
-        verify_fault(w->v, "entry %" PRIu64 " is a configuration, but is not listed as one", index);
+        verify_error(w->v, "entry %" PRIu64 " is a configuration, but is not listed as one", index);
     if (term > before)
         w->runs++;
     log_state_add(&w->log, (struct raft_pos){index, term > before ? term : before}, entry_type(e));
@@ -318,22 +318,22 @@ static void look_at_entry(struct walk *w, const MDB_val *key, const MDB_val *dat
     int err = 0;
 
     if (index <= w->log.last) {
-        verify_fault(w->v, "the entry after %" PRIu64 " has an invalid index as its key", w->log.last);
+        verify_error(w->v, "the entry after %" PRIu64 " has an invalid index as its key", w->log.last);
         return;
     }
     if (index != w->log.last + 1)
-        verify_fault(w->v, "after entry %" PRIu64 " comes entry %" PRIu64, w->log.last, index);
+        verify_error(w->v, "after entry %" PRIu64 " comes entry %" PRIu64, w->log.last, index);
     w->log.last = index;
     err = entry_decode(&in, &e);
     if (err != 0) {
-        verify_fault(w->v, "entry %" PRIu64 ": %s", index,
+        verify_error(w->v, "entry %" PRIu64 ": %s", index,
                      err == ERR_CORRUPT ? "its checksum is wrong" : "it cannot be decoded");
         return;
     }
     if (in.size != 0)
-        verify_fault(w->v, "entry %" PRIu64 ": there are bytes after it", index);
+        verify_error(w->v, "entry %" PRIu64 ": there are bytes after it", index);
     if (entry_pos(e).index != index)
-        verify_fault(w->v, "entry %" PRIu64 " contains the index %" PRIu64, index, entry_pos(e).index);
+        verify_error(w->v, "entry %" PRIu64 " contains the index %" PRIu64, index, entry_pos(e).index);
     check_run_and_config(w, e, index);
     check_payload(w, e);
     entry_unref(e);
@@ -345,14 +345,14 @@ static void walk_tables(struct walk *w)
     int err = walk(w, ENTRIES, look_at_entry);
 
     if (err != 0)
-        verify_fault(w->v, "the entries cannot be read beyond %" PRIu64 ": %s", s->last, err_text(err));
+        verify_error(w->v, "the entries cannot be read beyond %" PRIu64 ": %s", s->last, err_text(err));
     else if (s->last - s->base.index != w->listed)
-        verify_fault(w->v, "it counts %" PRIu64 " entries after %" PRIu64 ", but the last is %" PRIu64, w->listed,
+        verify_error(w->v, "it counts %" PRIu64 " entries after %" PRIu64 ", but the last is %" PRIu64, w->listed,
                      s->base.index, s->last);
     if (env_count(w->env, w->r->txn, CONFIGS, &w->listed) != 0 || w->listed != s->config_count)
-        verify_fault(w->v, "%" PRIu64 " configurations are listed, but there are %u", w->listed, s->config_count);
+        verify_error(w->v, "%" PRIu64 " configurations are listed, but there are %u", w->listed, s->config_count);
     if (env_count(w->env, w->r->txn, RUNS, &w->listed) != 0 || w->listed != w->runs)
-        verify_fault(w->v, "%" PRIu64 " beginnings of terms are listed, but there are %u", w->listed, w->runs);
+        verify_error(w->v, "%" PRIu64 " beginnings of terms are listed, but there are %u", w->listed, w->runs);
 }
 
 /* Checks that a record of the journal can be applied to the log. */
@@ -363,7 +363,7 @@ static int look_at_write(void *context, uint64_t generation, const struct log_wr
 
     (void)generation;
     if (log_state_check(&w->log, write, base, &why) != 0) {
-        verify_fault(w->v, "the journal: %s", why.text);
+        verify_error(w->v, "the journal: %s", why.text);
         return ERR_STOPPED; /* later records make no sense then */
     }
     for (raft_index i = write->first; i <= write->last; i++)
@@ -378,7 +378,7 @@ static void check_store_position(struct verify *v, const struct log_state *s, co
     const bool will_reset = store->installed && log_is_superseded(s, store->applied);
 
     if (store->is_valid && !will_reset && !log_holds(s, store->applied))
-        verify_fault(v,
+        verify_error(v,
                      "the store is at entry %" PRIu64 " of term %" PRIu64 ", which is not in the log of %" PRIu64
                      " to %" PRIu64 ": log and store belong to different members, or one is outdated or corrupt",
                      store->applied.index, store->applied.term, s->base.index + 1, s->last);
@@ -396,7 +396,7 @@ void verify_log(const char *path, const struct verify_store *store, struct verif
         return;
     table.env = w.env;
     if (log_table_read_records(&table, w.r->txn, s, &why) != 0) {
-        verify_fault(v, "%s", why.text);
+        verify_error(v, "%s", why.text);
         goto out;
     }
     s->last = s->base.index;
@@ -405,10 +405,10 @@ void verify_log(const char *path, const struct verify_store *store, struct verif
         const int err = log_journal_replay(&journal, path, table.journal, look_at_write, &w, &why);
 
         if (err != 0 && err != ERR_STOPPED) /* look_at_write has named that fault */
-            verify_fault(v, "%s", why.text);
+            verify_error(v, "%s", why.text);
     }
     if (s->hard.term < log_term(s, s->last))
-        verify_fault(v, "its hard state has term %" PRIu64 ", but its last entry %" PRIu64, s->hard.term,
+        verify_error(v, "its hard state has term %" PRIu64 ", but its last entry %" PRIu64, s->hard.term,
                      log_term(s, s->last));
     check_store_position(v, s, store);
     *out = (struct verify_log){.is_valid = true, .hard = s->hard, .base = s->base, .last = s->last};

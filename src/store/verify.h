@@ -9,14 +9,14 @@
 #include "raft/raft.h"
 #include "wire/auth/auth.h"
 
-/* Collects the errors that are found. `on_fault` receives each as one line, without a newline or a
+/* Collects the errors that are found. `on_error` receives each as one line, without a newline or a
  * full stop. */
 struct verify {
-    void (*on_fault)(void *context, const char *fault);
+    void (*on_error)(void *context, const char *fault);
     void *context;
-    unsigned faults; /* the number of errors found so far */
+    unsigned errors; /* the number of errors found so far */
 };
-void verify_fault(struct verify *v, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void verify_error(struct verify *v, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 struct verify_store {
     bool is_valid; /* the fields below are valid */

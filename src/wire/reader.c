@@ -135,9 +135,9 @@ bool reader_fail(struct reader *r, int err, const char *fault)
     if (r->err != 0)
         return false; /* the first error counts */
     if (r->line > 0)
-        r->err = why_set(&r->fault, err, "line %" PRIu64 ": %s", r->line, fault);
+        r->err = why_set(&r->why, err, "line %" PRIu64 ": %s", r->line, fault);
     else
-        r->err = why_set(&r->fault, err, "at byte %" PRIu64 ", after %" PRIu64 " record%s: %s", r->offset, r->count,
+        r->err = why_set(&r->why, err, "at byte %" PRIu64 ", after %" PRIu64 " record%s: %s", r->offset, r->count,
                          text_plural(r->count), fault);
     return false;
 }

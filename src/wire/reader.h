@@ -23,7 +23,7 @@ struct reader {
     struct bytes buffer;
 
     int err;                   /* an error from the source, or as in dump.h and jsonl.h */
-    struct why fault;          /* the error's position and cause, without a full stop */
+    struct why why;            /* the error's position and cause, without a full stop */
     struct dump_header header; /* for JSON Lines, only cluster and position, which may be 0 */
     uint64_t count, line;      /* records and lines read */
     uint64_t keys;             /* the records read, excluding leases and staged records */

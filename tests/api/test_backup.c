@@ -125,7 +125,7 @@ static struct lines_read read_lines(struct view in, size_t piece)
     o.end = r->ended;
     o.cluster = r->header.cluster;
     o.position = r->header.position;
-    snprintf(o.fault, sizeof o.fault, "%s", r->fault.text);
+    snprintf(o.fault, sizeof o.fault, "%s", r->why.text);
     reader_free(r);
     return o;
 }

@@ -255,7 +255,7 @@ START_TEST(a_certificate_names_a_user_of_the_store)
     ck_assert(users_identify(test_users(), V(""), &(struct certificate){.name = "web"}, &u));
     ck_assert(users_may(test_users(), &u, RIGHT_READ, V("a")) && !users_may(test_users(), &u, RIGHT_WRITE, V("a")));
     ck_assert(!users_identify(test_users(), V(""), &(struct certificate){.name = "job"}, &u));
-    ck_assert(!users_identify(test_users(), V(""), &(struct certificate){.name = "web", .fault = "has expired"}, &u));
+    ck_assert(!users_identify(test_users(), V(""), &(struct certificate){.name = "web", .error = "has expired"}, &u));
     stored_auth_setting(false);
     ck_assert(users_identify(test_users(), V(""), &(struct certificate){.name = "job"}, &u) &&
               users_may(test_users(), &u, RIGHT_ADMIN, NO_KEY));
@@ -312,7 +312,7 @@ START_TEST(only_the_hash_of_a_token_is_forwarded)
 }
 END_TEST
 
-static void describe(void *text, const struct user_facts *f)
+static void describe(void *text, const struct user_info *f)
 {
     bytes_printf(text, "%.*s:%d%s%s%s%s ", (int)f->name.size, (const char *)f->name.data, f->source,
                  f->shadows_stored ? ",hides" : "", f->roles.size > 0 ? ",roles" : "",

@@ -178,7 +178,7 @@ END_TEST
 
 static bool identifies(const char *credentials, const char *name, const char *fault, struct user *u)
 {
-    struct certificate c = {.fault = fault};
+    struct certificate c = {.error = fault};
 
     snprintf(c.name, sizeof c.name, "%s", name);
     return users_identify(test_users(), view_of_text(credentials), &c, u);

@@ -66,7 +66,7 @@ static void parse_head(struct view text)
 
     bytes_append(&head.text, text.data, text.size);
     http1_parse_head(&head, (struct http1_origin){.tls = false, .port = 4001});
-    if (head.fault.text == NULL)
+    if (head.error.text == NULL)
         check_head(text, &head);
     bytes_clear(&head.text);
 }

@@ -51,7 +51,7 @@ static struct outcome read_file(int fd, size_t size, size_t sort_memory)
                                                            .sort_memory = sort_memory,
                                                            .on_progress = check_progress,
                                                            .on_over_limit = check_excess});
-    const struct import_facts *facts = import_facts(i);
+    const struct import_info *facts = import_info(i);
     struct reader *r = import_reader(i);
     struct outcome o;
     struct record record;
@@ -65,7 +65,7 @@ static struct outcome read_file(int fd, size_t size, size_t sort_memory)
     } else {
         /* The import finds each fault itself, and never makes a dump that the reader refuses. */
         CHECK(r->err == ERR_CORRUPT || r->err == ERR_FORMAT || r->err == ERR_TOO_LONG);
-        CHECK(r->fault.text[0] != '\0' && !view_starts_with(view_of_text(r->fault.text), view_of_text("at byte")));
+        CHECK(r->why.text[0] != '\0' && !view_starts_with(view_of_text(r->why.text), view_of_text("at byte")));
     }
     reader_free(r);
     import_free(i);

@@ -39,9 +39,9 @@ static void expect(int type, const char *name, size_t size, const char *fault, c
     ck_assert(X509_STORE_add_cert(trusted, x) && X509_STORE_CTX_init(chain, trusted, x, NULL));
     c = certificate_new(chain);
     if (fault != NULL) {
-        ck_assert_msg(c->fault != NULL && strstr(c->fault, fault) != NULL, "not refused for %s", fault);
+        ck_assert_msg(c->error != NULL && strstr(c->error, fault) != NULL, "not refused for %s", fault);
     } else {
-        ck_assert_msg(c->fault == NULL, "%s", c->fault);
+        ck_assert_msg(c->error == NULL, "%s", c->error);
         ck_assert_int_eq(c->end_s, certificate_end_of(x));
         ck_assert(certificate_has_ca_in(c, trusted) && !certificate_has_ca_in(c, none));
     }

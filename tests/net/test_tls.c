@@ -141,7 +141,7 @@ START_TEST(much_data_passes_in_both_directions)
     ck_assert_uint_gt(tls_pending(p.server), 0);
     ck_assert_int_eq(read_one(p.server, p.server_fd, buffer, 8), 6);
     ck_assert_uint_eq(tls_pending(p.server), 0);
-    ck_assert_ptr_null(tls_fault(p.server));
+    ck_assert_ptr_null(tls_error_text(p.server));
     disconnect(&p);
 }
 END_TEST
@@ -186,7 +186,7 @@ START_TEST(an_end_differs_from_a_cut_connection)
         shutdown(p.client_fd, SHUT_WR);
         ck_assert_int_eq(read_one(p.server, p.server_fd, &c, 1), 1);
         ck_assert_int_eq(read_one(p.server, p.server_fd, &c, 1), cut ? ERR_IO : ERR_CLOSED);
-        ck_assert_pstr_eq(tls_fault(p.server), cut ? "connection closed" : NULL);
+        ck_assert_pstr_eq(tls_error_text(p.server), cut ? "connection closed" : NULL);
         if (!cut) { /* the other direction is still open */
             ck_assert_int_eq(tls_write(p.server, "y", 1), 1);
             ck_assert_int_eq(read_one(p.client, p.client_fd, &c, 1), 1);
@@ -210,7 +210,7 @@ START_TEST(a_write_to_a_closed_connection_is_an_error)
     while ((n = tls_write(p.server, "x", 1)) > 0)
         ;
     ck_assert_int_eq(n, ERR_IO);
-    ck_assert_str_eq(tls_fault(p.server), "connection closed");
+    ck_assert_str_eq(tls_error_text(p.server), "connection closed");
     tls_finish(p.server);
     disconnect(&p);
 }
@@ -221,7 +221,7 @@ static void expect_refusal(const char *certificate, const char *ca, const char *
     struct pair p = connect_pair(certificate, ca, host);
 
     ck_assert_int_eq(shake_hands(&p), ERR_REFUSED);
-    ck_assert_str_eq(tls_fault(p.client), fault);
+    ck_assert_str_eq(tls_error_text(p.client), fault);
     disconnect(&p);
 }
 
@@ -252,9 +252,9 @@ START_TEST(other_protocols_are_named)
         loopback_send_text(p.client_fd, greetings[i]);
         loopback_send_text(p.server_fd, greetings[i]);
         ck_assert_int_eq(read_one(p.server, p.server_fd, &c, 1), ERR_MALFORMED);
-        ck_assert_str_eq(tls_fault(p.server), "the other end does not use TLS");
+        ck_assert_str_eq(tls_error_text(p.server), "the other end does not use TLS");
         ck_assert_int_eq(read_one(p.client, p.client_fd, &c, 1), ERR_MALFORMED);
-        ck_assert_str_eq(tls_fault(p.client), "the other end does not use TLS");
+        ck_assert_str_eq(tls_error_text(p.client), "the other end does not use TLS");
         disconnect(&p);
     }
 }

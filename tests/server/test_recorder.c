@@ -116,7 +116,7 @@ static void replay_file(const char *name)
 
     ck_assert_msg(replay_run_file(&replayed, name, &why) == 0, "%s", why.text);
     fflush(stdout);
-    ck_assert_uint_eq(replayed.faults, 0);
+    ck_assert_uint_eq(replayed.errors, 0);
 }
 
 static void replay_begin(void)
@@ -359,7 +359,7 @@ START_TEST(a_different_state_is_found)
         recording_input(&block, raft_digest(m.s.raft) + wrong, &tick);
         replay_begin();
         replay_run(&replayed, recording_end(&block));
-        ck_assert_uint_eq(replayed.faults, wrong);
+        ck_assert_uint_eq(replayed.errors, wrong);
         ck_assert_uint_eq(replayed.inputs, 1 - wrong);
         replay_clear(&replayed);
     }

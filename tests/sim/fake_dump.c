@@ -96,7 +96,7 @@ int dump_file_valid_size(const char *path, const atomic_bool *cancel, uint64_t *
     if (r->ended)
         *whole = r->offset;
     /* The file may be incomplete, but no fault corrupts it. */
-    CHECK(r->ended || strstr(r->fault.text, "is truncated") != NULL || strstr(r->fault.text, "it is empty") != NULL);
+    CHECK(r->ended || strstr(r->why.text, "is truncated") != NULL || strstr(r->why.text, "it is empty") != NULL);
     reader_free(r);
     return 0;
 }

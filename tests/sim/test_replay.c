@@ -80,7 +80,7 @@ static void ends(struct machine *m)
     end_block(t);
     replay_run(&p, bytes_view(&t->file));
     fflush(stdout);
-    ck_assert_msg(p.faults == 0, "seed %llu, m%u: not as recorded", (unsigned long long)m->world->config.seed,
+    ck_assert_msg(p.errors == 0, "seed %llu, m%u: not as recorded", (unsigned long long)m->world->config.seed,
                   m->slot + 1);
     ck_assert_uint_eq(p.inputs, t->inputs);
     ck_assert_uint_eq(p.missing, 0);

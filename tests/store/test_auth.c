@@ -54,7 +54,7 @@ static struct verify_store verify(const char *name)
     struct verify_store verified = {.is_valid = false};
 
     faults = 0;
-    verify_store(temp_path(name), &(struct verify){.on_fault = count_fault}, &verified);
+    verify_store(temp_path(name), &(struct verify){.on_error = count_fault}, &verified);
     return verified;
 }
 
@@ -594,7 +594,7 @@ static void check_backup(unsigned store_format, uint64_t users)
 {
     struct reader *r = read_backup();
 
-    ck_assert_msg(r->ended, "%s", r->fault.text);
+    ck_assert_msg(r->ended, "%s", r->why.text);
     ck_assert_uint_eq(r->header.metadata.format, store_format);
     ck_assert(!hash_key_is_set(r->header.metadata.hash_key));
     ck_assert_uint_eq(r->census.users, users);

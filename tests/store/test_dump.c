@@ -280,7 +280,7 @@ static int restore_file(struct kv_store *into, struct dump_file *f, const struct
 
     ck_assert(reader_begin_backup(r));
     err = kv_store_restore(into, r, as);
-    *why = r->fault;
+    *why = r->why;
     reader_free(r);
     return err;
 }

@@ -96,7 +96,7 @@ static const char *fault_of(const char *name)
     struct verify_store verified;
 
     first[0] = '\0';
-    verify_store(temp_path(name), &(struct verify){.on_fault = note_fault, .context = first}, &verified);
+    verify_store(temp_path(name), &(struct verify){.on_error = note_fault, .context = first}, &verified);
     return first;
 }
 

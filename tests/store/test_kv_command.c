@@ -59,7 +59,7 @@ static void teardown(void)
 
     ck_assert_int_eq(kv_store_commit(s), 0);
     kv_store_close(s);
-    verify_store(temp_path("kv"), &(struct verify){.on_fault = fail_with}, &verified);
+    verify_store(temp_path("kv"), &(struct verify){.on_error = fail_with}, &verified);
     bytes_clear(&told);
     bytes_clear(&value);
     bytes_clear(&output);

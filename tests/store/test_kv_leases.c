@@ -41,7 +41,7 @@ static uint64_t close_and_verify(void)
 
     ck_assert_int_eq(kv_store_commit(s), 0);
     kv_store_close(s);
-    verify_store(temp_path("kv"), &(struct verify){.on_fault = fail_with}, &verified);
+    verify_store(temp_path("kv"), &(struct verify){.on_error = fail_with}, &verified);
     return verified.keys;
 }
 
@@ -376,7 +376,7 @@ START_TEST(a_corrupt_lease_is_found_by_a_read_the_scrub_and_verify)
 {
     static const char *const ids[] = {"lease-01", "lease-02", "lease-03"};
     struct bytes after = {.limit = RECORD_KEY_MAX}, value = {.limit = 100};
-    struct verify faults = {.on_fault = ignore_line};
+    struct verify faults = {.on_error = ignore_line};
     struct verify_store verified;
     struct kv_as_of as_of;
     struct record r;
@@ -388,7 +388,7 @@ START_TEST(a_corrupt_lease_is_found_by_a_read_the_scrub_and_verify)
     close_and_verify();
     ck_assert_int_eq(spoil_lease(temp_path("kv"), ids[1], 1000), 0);
     verify_store(temp_path("kv"), &faults, &verified);
-    ck_assert_uint_gt(faults.faults, 0);
+    ck_assert_uint_gt(faults.errors, 0);
     open_store();
     ck_assert_int_eq(kv_store_get_lease(s, T(ids[1]), &value, &r, &as_of), ERR_CORRUPT);
     ck_assert_int_eq(kv_store_scrub_leases(s, &after, 10, &looked), ERR_CORRUPT);

@@ -123,11 +123,11 @@ static void note_fault(void *context, const char *fault)
 
 static unsigned faults_of_store(void)
 {
-    struct verify v = {.on_fault = note_fault};
+    struct verify v = {.on_error = note_fault};
     struct verify_store verified;
 
     verify_store(temp_path("kv"), &v, &verified);
-    return v.faults;
+    return v.errors;
 }
 
 static struct kv_store *open_store(void)

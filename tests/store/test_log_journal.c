@@ -721,7 +721,7 @@ START_TEST(verify_does_not_write_to_the_journal)
 
     write_steps(5);
     disk.read_only = true;
-    verify_log(temp_path("log"), &(struct verify_store){.is_valid = false}, &(struct verify){.on_fault = fail_with},
+    verify_log(temp_path("log"), &(struct verify_store){.is_valid = false}, &(struct verify){.on_error = fail_with},
                &found);
     ck_assert_int_eq(log_store_state(s, &st), 0);
     ck_assert(found.is_valid && found.last == st.last);

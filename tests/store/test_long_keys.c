@@ -115,13 +115,13 @@ static void print_fault(void *context, const char *line)
 
 static unsigned faults(void)
 {
-    struct verify v = {.on_fault = print_fault};
+    struct verify v = {.on_error = print_fault};
     struct verify_store verified;
 
     kv_store_close(s);
     verify_store(temp_path("kv"), &v, &verified);
     s = open_store("kv");
-    return v.faults;
+    return v.errors;
 }
 
 static uint64_t hash(void)

@@ -129,13 +129,13 @@ static void print(void *context, const char *fault)
 /* Also checks everything that verify checks. */
 static void expect_sound(void)
 {
-    struct verify v = {.on_fault = print};
+    struct verify v = {.on_error = print};
     struct verify_store checked = {.is_valid = false};
 
     kv_store_close(s);
     verify_store(temp_path("map"), &v, &checked);
     ck_assert(checked.is_valid);
-    ck_assert_uint_eq(v.faults, 0);
+    ck_assert_uint_eq(v.errors, 0);
     s = open_store("map");
 }
 
@@ -295,7 +295,7 @@ static int restore_file(struct kv_store *into, struct dump_file *f, const struct
 
     ck_assert(reader_begin_backup(r));
     err = kv_store_restore(into, r, as);
-    *why = r->fault;
+    *why = r->why;
     reader_free(r);
     return err;
 }

@@ -253,7 +253,7 @@ static void salvage(void)
     compare_keys(counts.keys);
     ck_assert_uint_eq(counts.original_keys, has_corrupt_count ? KV_SALVAGE_UNKNOWN : counts.keys + lost_keys);
     kv_store_close(store);
-    verify_store(temp_path("new"), &(struct verify){.on_fault = fail_at_fault}, &verified);
+    verify_store(temp_path("new"), &(struct verify){.on_error = fail_at_fault}, &verified);
     kept_users = verified.census.users;
     ck_assert(kept_users == USERS || reports[KV_LOSS_AUTH] > 0);
     ck_assert_int_eq(kv_store_remove(temp_path("new")), 0);

@@ -468,7 +468,7 @@ static void close_and_verify(const char *name)
     struct verify_store verified;
 
     kv_store_close(store);
-    verify_store(temp_path(name), &(struct verify){.on_fault = fail_for_fault}, &verified);
+    verify_store(temp_path(name), &(struct verify){.on_error = fail_for_fault}, &verified);
     ck_assert(verified.is_valid);
 }
 

@@ -78,14 +78,14 @@ static struct verify_log logged;
 
 static unsigned look(void)
 {
-    struct verify v = {.on_fault = note};
+    struct verify v = {.on_error = note};
 
     reported[0] = '\0';
     memset(&checked, 0, sizeof checked);
     memset(&logged, 0, sizeof logged);
     verify_store(temp_path("kv"), &v, &checked);
     verify_log(temp_path("log"), &checked, &v, &logged);
-    return v.faults;
+    return v.errors;
 }
 
 static void expect(const char *fault)

@@ -57,7 +57,7 @@ static int read_in_pieces(struct view in, size_t piece, unsigned *records)
     dump_read_header(d);
     for (*records = 0; reader_next(d, &r); ++*records)
         right = right && view_equal(r.key, r.value) && r.revision == *records + 1;
-    err = d->err == ERR_CORRUPT && strstr(d->fault.text, "is truncated") != NULL ? ERR_CLOSED : d->err;
+    err = d->err == ERR_CORRUPT && strstr(d->why.text, "is truncated") != NULL ? ERR_CLOSED : d->err;
     if (err == 0) {
         ck_assert(right);
         ck_assert_uint_eq(d->header.position.index, POSITION.index);
@@ -236,7 +236,7 @@ START_TEST(errors_have_an_offset)
     ck_assert(!d->ended);
     ck_assert_uint_eq(d->offset, dump.size);
     ck_assert_ptr_nonnull(
-        strstr(d->fault.text, "after 5 records: the checksum in the trailer does not match the preceding data"));
+        strstr(d->why.text, "after 5 records: the checksum in the trailer does not match the preceding data"));
     reader_free(d);
     bytes_clear(&dump);
 }

@@ -299,7 +299,7 @@ void api_backup_put(struct exchange *x)
     in = body_stream_reader(&body);
     service_upload(x->api->node, exchange_origin(x), in, result);
     if (in->err != 0)
-        snprintf(result->text, sizeof result->text, "the backup is invalid: %s; nothing was changed", in->fault.text);
+        snprintf(result->text, sizeof result->text, "the backup is invalid: %s; nothing was changed", in->why.text);
     if (in->err == ERR_CLOSED)
         body_stream_refuse(&body);
     else if (result_is_ok(x, OPERATION_WRITE))

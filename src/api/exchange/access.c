@@ -55,7 +55,7 @@ static bool certificate_would_do(const struct exchange *x)
 
 static const char *cause_of_challenge(const struct exchange *x)
 {
-    if (x->user.fault != NULL || x->user.is_certified)
+    if (x->user.certificate_error != NULL || x->user.is_certified)
         return "bad_certificate";
     if (users_have_only_certificates(x->api->users))
         return "needs_certificate";
@@ -88,7 +88,7 @@ static bool refuse_certificate(struct exchange *x, const char *addition)
 
     if (!users_explain_certificate(x->api->users, &x->user, &why))
         return false;
-    if (x->user.fault != NULL) /* only a new connection can bring another certificate */
+    if (x->user.certificate_error != NULL) /* only a new connection can bring another certificate */
         x->request->reply.closes = true;
     answer_error(x->request, 401, "unauthorized", "%s%s", why.text, addition);
     log_refusal(x, why.text);

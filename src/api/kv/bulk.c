@@ -60,7 +60,7 @@ static void write_lines(struct exchange *x, struct service_bulk *bulk)
     } else if (in->err == ERR_TOO_LONG) {
         refuse_value_of_line(x, in->line);
     } else if (in->err != 0) {
-        answer_invalid(x->request, "%s%s", in->fault.text, written > 0 ? "; the lines before it were written" : "");
+        answer_invalid(x->request, "%s%s", in->why.text, written > 0 ? "; the lines before it were written" : "");
     } else {
         answer_json(x->request, 200,
                     json_pack("{s:I, s:I}", "written", (json_int_t)in->count, "index", (json_int_t)result->stamp.index),

@@ -146,7 +146,7 @@ static bool read_lines(struct exchange *x, struct reader *body, const struct bod
                      "line %" PRIu64 ": the value is longer than %" PRIu64 " bytes, the limit set by -max-value-size",
                      body->line, max_value_size);
     else if (body->err != 0)
-        refuse_unknown(x, body->fault.text);
+        refuse_unknown(x, body->why.text);
     else if (lines->count == 0)
         answer_invalid(x->request, "the body has no line such as {\"key\":\"K\",\"value\":\"V\"}");
     else

@@ -43,7 +43,7 @@ static struct field field_of(uint64_t name_sum)
 
 /* ---- this member's part ---- */
 
-static void collect(void *uses, const struct user_facts *facts)
+static void collect(void *uses, const struct user_info *facts)
 {
     if (facts->last_use_s == 0)
         return;

@@ -225,7 +225,7 @@ static void rotate(struct exchange *x, const struct user_request *r)
         commit_with_token(x, r, AUTH_USER_ROTATE);
 }
 
-static void ignore_facts(void *context, const struct user_facts *facts)
+static void ignore_facts(void *context, const struct user_info *facts)
 {
     (void)context;
     (void)facts;
@@ -255,7 +255,7 @@ static void remove_user(struct exchange *x, const struct user_request *r)
 
 /* ---- the authentication setting ---- */
 
-static void count_administrator(void *count, const struct user_facts *facts)
+static void count_administrator(void *count, const struct user_info *facts)
 {
     if (auth_names_have(facts->roles, view_of_text(AUTH_ROOT)))
         ++*(uint64_t *)count;
@@ -287,7 +287,7 @@ static bool may_disable_auth(struct exchange *x)
     return false;
 }
 
-static void find_inactive(void *is_found, const struct user_facts *facts)
+static void find_inactive(void *is_found, const struct user_info *facts)
 {
     if (facts->is_inactive)
         *(bool *)is_found = true;

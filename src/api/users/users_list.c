@@ -15,7 +15,7 @@
 
 struct copied_user {
     struct copied_user *next;
-    struct user_facts facts;
+    struct user_info facts;
     uint8_t bytes[]; /* of its views */
 };
 
@@ -29,7 +29,7 @@ static struct view copy_view(uint8_t **room, struct view v)
     return copy;
 }
 
-static void append_copy(void *end_of_list, const struct user_facts *facts)
+static void append_copy(void *end_of_list, const struct user_info *facts)
 {
     struct copied_user ***end = end_of_list;
     struct copied_user *copy = xmalloc(sizeof *copy + facts->name.size + facts->roles.size + facts->permissions.size);
@@ -69,7 +69,7 @@ static json_t *rate_limits_of(const struct rate_limits *limits)
 }
 
 /* Takes the reference to `last_use`. */
-static json_t *row_of(const struct user_facts *facts, json_t *last_use)
+static json_t *row_of(const struct user_info *facts, json_t *last_use)
 {
     static const char *const sources[] = {
         [USER_OF_NOWHERE] = "none", [USER_OF_FILE] = "file", [USER_OF_STORE] = "store"};
@@ -88,9 +88,9 @@ static json_t *row_of(const struct user_facts *facts, json_t *last_use)
 }
 
 /* Of the user of the store that this one of the file hides. NULL: it has just been removed. */
-static json_t *row_of_hidden(struct exchange *x, const struct user_facts *hiding)
+static json_t *row_of_hidden(struct exchange *x, const struct user_info *hiding)
 {
-    struct user_facts facts = {.name = hiding->name, .source = USER_OF_STORE, .limits = hiding->limits};
+    struct user_info facts = {.name = hiding->name, .source = USER_OF_STORE, .limits = hiding->limits};
     struct auth_record user;
 
     if (!service_auth_get(x->api->node, AUTH_USER, hiding->name, &x->scratch->value, &user))

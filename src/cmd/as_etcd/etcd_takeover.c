@@ -79,7 +79,7 @@ static void log_excess(void *context, const struct record *r)
 }
 
 static int import_into(struct datadir *datadir, const char *name, const struct etcd_dir *etcd,
-                       struct import_facts *facts, struct why *why)
+                       struct import_info *facts, struct why *why)
 {
     const struct redo_source source = {
         .db = etcd->db, .wal = &etcd->wal, .applied = etcd->applied, .hash = hash_password};
@@ -99,8 +99,8 @@ static int import_into(struct datadir *datadir, const char *name, const struct e
     if (dump->err == 0)
         err = restore_dump(dump, datadir, name, why);
     if (dump->err != 0)
-        err = why_set(why, dump->err, "cannot import %.150s: %s", etcd->db_path.text, dump->fault.text);
-    *facts = *import_facts(import);
+        err = why_set(why, dump->err, "cannot import %.150s: %s", etcd->db_path.text, dump->why.text);
+    *facts = *import_info(import);
     reader_free(dump);
     import_free(import);
     return err;
@@ -120,9 +120,9 @@ static int publish(const char *draft, const char *datadir, const struct etcd_dir
     return file_explain(why, err, "create", datadir);
 }
 
-static void log_result(const struct import_facts *f)
+static void log_result(const struct import_info *f)
 {
-    const struct import_auth_facts *auth = &f->auth;
+    const struct import_auth_info *auth = &f->auth;
 
     log_info("imported etcd's data: revision=%" PRIu64 " keys=%" PRIu64 " leases=%" PRIu64 " users=%" PRIu64
              " roles=%" PRIu64 " authentication=%s",
@@ -138,7 +138,7 @@ static void log_result(const struct import_facts *f)
 static int import_files(const struct etcd_takeover *t, struct etcd_dir *etcd, struct why *why)
 {
     const struct path draft = path_add(t->datadir, ".import");
-    struct import_facts facts = {0};
+    struct import_info facts = {0};
     struct datadir *datadir = NULL;
     int err = etcd_dir_read(etcd, why);
 

@@ -77,7 +77,7 @@ static int check_length(int copy, uint64_t size, struct why *why)
     if (size <= ETCD_FILE_UNUSED_BYTES)
         return 0;
     if (!bbolt_init(&file, copy, UINT64_MAX))
-        return why_set(why, file.err, "%s", file.fault.text);
+        return why_set(why, file.err, "%s", file.why.text);
     if ((size - ETCD_FILE_UNUSED_BYTES) / 2 > file.pages * file.page_size)
         return why_set(why, ERR_CORRUPT,
                        "the input continues far beyond the %" PRIu64
@@ -98,12 +98,12 @@ static int copy_pipe(struct etcd_file *f, const struct etcd_file_source *source,
 
         err = file_write(f->copy, offset, piece.data, piece.size);
         if (err == 0)
-            in->err = check_length(f->copy, in->offset, &in->fault);
+            in->err = check_length(f->copy, in->offset, &in->why);
     }
     if (err != 0)
         return why_set(why, err, "it cannot be copied to a temporary file in %.200s: %s",
                        path_parent(source->scratch).text, strerror(errno));
-    *why = in->fault;
+    *why = in->why;
     return in->err;
 }
 
@@ -142,7 +142,7 @@ struct etcd_file *etcd_file_open(const struct etcd_file_source *source)
     f->import = import_new(&o);
     f->reader = import_reader(f->import);
     f->reader->err = err;
-    f->reader->fault = why;
+    f->reader->why = why;
     (void)dump_read_header(f->reader);
     return f;
 }
@@ -163,13 +163,13 @@ struct reader *etcd_file_reader(struct etcd_file *f)
     return f->reader;
 }
 
-const struct import_facts *etcd_file_finish(struct etcd_file *f)
+const struct import_info *etcd_file_finish(struct etcd_file *f)
 {
     close_line(f);
-    return import_facts(f->import);
+    return import_info(f->import);
 }
 
-static void print_users(const struct import_auth_facts *auth)
+static void print_users(const struct import_auth_info *auth)
 {
     const struct auth_census *lost = &auth->too_large;
 
@@ -193,7 +193,7 @@ static void print_users(const struct import_auth_facts *auth)
                auth->invalid_permissions, text_plural(auth->invalid_permissions));
 }
 
-void etcd_file_print_notes(const struct import_facts *facts)
+void etcd_file_print_notes(const struct import_info *facts)
 {
     printf("Skipped: %" PRIu64 " old revision%s, and etcd's members.\n", facts->old_revisions,
            text_plural(facts->old_revisions));

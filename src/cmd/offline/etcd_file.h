@@ -25,9 +25,9 @@ struct reader *etcd_file_reader(struct etcd_file *f);
 
 /* Returns a summary of the import. Call it when reading has ended, before printing anything
  * else. */
-const struct import_facts *etcd_file_finish(struct etcd_file *f);
+const struct import_info *etcd_file_finish(struct etcd_file *f);
 /* Prints what a restore leaves out, and other information that the user needs. */
-void etcd_file_print_notes(const struct import_facts *facts);
+void etcd_file_print_notes(const struct import_info *facts);
 
 /* Returns whether `path` is an etcd data directory. If so, prints a line to stderr that names the
  * file to use instead. */

@@ -48,7 +48,7 @@ static void summarize(const struct replay *p, const char *path)
         status = raft_status(p->raft);
     printf("%s: %s: %" PRIu64 " input%s in %" PRIu64 " run%s, %" PRIu64
            " whole state%s compared; in the end term %" PRIu64 ", entry %" PRIu64 " committed, state %016" PRIx64 "\n",
-           path, p->faults == 0 ? "every state is as recorded" : "NOT as recorded", p->inputs, text_plural(p->inputs),
+           path, p->errors == 0 ? "every state is as recorded" : "NOT as recorded", p->inputs, text_plural(p->inputs),
            p->runs, text_plural(p->runs), p->compared, text_plural(p->compared), status.term, status.commit,
            replay_hash(p));
 }
@@ -81,5 +81,5 @@ int replay_main(int argc, char **argv)
     else
         fprintf(stderr, "raftd: %s\n", why.text);
     replay_clear(&replay);
-    return err == 0 && replay.faults == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    return err == 0 && replay.errors == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -203,7 +203,7 @@ static void print_next_step(const struct restoration *r)
 }
 
 /* `etcd` is NULL for a backup. */
-static void print_result(const struct restoration *r, const struct import_facts *etcd)
+static void print_result(const struct restoration *r, const struct import_info *etcd)
 {
     const bool is_one_key = etcd == NULL && r->backup->keys == 1;
 
@@ -233,12 +233,12 @@ static int restore_from(FILE *file, const char *from, const struct order *order)
     struct restoration r = {.order = order, .backup = in};
     struct why why = {""};
     const int err = restore(&r, file, from, &why);
-    const struct import_facts *etcd = r.of_etcd != NULL ? etcd_file_finish(r.of_etcd) : NULL;
+    const struct import_info *etcd = r.of_etcd != NULL ? etcd_file_finish(r.of_etcd) : NULL;
 
     if (err == 0)
         print_result(&r, etcd);
     else if (r.backup->err != 0)
-        fprintf(stderr, "raftd: %s: %s\n", from, r.backup->fault.text);
+        fprintf(stderr, "raftd: %s: %s\n", from, r.backup->why.text);
     else
         fprintf(stderr, "raftd: %s\n", why.text);
     if (err == 0) {

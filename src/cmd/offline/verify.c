@@ -69,14 +69,14 @@ static bool verify_snapshot_of_etcd(const char *name, FILE *file, struct reader 
     struct etcd_file *f = etcd_file_open(
         &(struct etcd_file_source){.name = name, .stream = file, .peeked = peeked, .scratch = scratch.text});
     const bool whole = read_to_end(etcd_file_reader(f));
-    const struct import_facts *facts = etcd_file_finish(f);
+    const struct import_info *facts = etcd_file_finish(f);
 
     if (whole) {
         printf("%s: a whole snapshot of etcd: %" PRIu64 " key%s and %" PRIu64 " lease%s as of revision %" PRIu64 "\n",
                name, facts->keys, text_plural(facts->keys), facts->leases, text_plural(facts->leases), facts->revision);
         etcd_file_print_notes(facts);
     } else {
-        print_fault(&name, etcd_file_reader(f)->fault.text);
+        print_fault(&name, etcd_file_reader(f)->why.text);
     }
     etcd_file_close(f);
     return whole;
@@ -91,7 +91,7 @@ static bool verify_own_backup(const char *name, struct reader *r)
                name, r->in_lines ? "backup" : "dump", r->header.cluster, r->keys, text_plural(r->keys),
                r->header.position.index, r->header.position.term);
     else
-        print_fault(&name, r->fault.text);
+        print_fault(&name, r->why.text);
     if (whole)
         print_users(name, &r->header.metadata.auth, &r->census);
     return whole;
@@ -159,7 +159,7 @@ struct findings {
 static void verify_in_child(const struct datadir *d, enum datadir_path which, struct findings *f)
 {
     const char *name = which == DATADIR_LOG ? "log" : "kv";
-    struct verify v = {.on_fault = print_fault, .context = &name};
+    struct verify v = {.on_error = print_fault, .context = &name};
     int status = 0;
     pid_t pid = 0;
 
@@ -170,18 +170,18 @@ static void verify_in_child(const struct datadir *d, enum datadir_path which, st
             verify_log(datadir_path(d, which), &f->store, &v, &f->log);
         else
             verify_store(datadir_path(d, which), &v, &f->store);
-        f->faults += v.faults;
+        f->faults += v.errors;
         fflush(stdout);
         _exit(0);
     }
     if (pid < 0 || waitpid(pid, &status, 0) != pid)
-        verify_fault(&v, "no process can be started for the check: %s", strerror(errno));
+        verify_error(&v, "no process can be started for the check: %s", strerror(errno));
     else if (WIFSIGNALED(status))
-        verify_fault(&v, "reading it crashed with signal %d (%s): a page is corrupt, or its file was truncated",
+        verify_error(&v, "reading it crashed with signal %d (%s): a page is corrupt, or its file was truncated",
                      WTERMSIG(status), strsignal(WTERMSIG(status)));
     else if (WEXITSTATUS(status) != 0) /* a sanitizer, for example */
-        verify_fault(&v, "reading it fails: a page is corrupt");
-    f->faults += v.faults;
+        verify_error(&v, "reading it fails: a page is corrupt");
+    f->faults += v.errors;
 }
 
 static void summarize(const char *path, const struct identity *i, const struct findings *f)

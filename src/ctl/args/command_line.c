@@ -148,7 +148,7 @@ static void describe_unknown_option(const struct subcommand *named, const char *
 
 static bool lacks_value_of_prefix(const struct typed *typed)
 {
-    return typed->fault == FAULT_LACKS_VALUE && view_equal(option_name_in(typed->wrong), view_of_text("prefix"));
+    return typed->error == OPTION_ERROR_LACKS_VALUE && view_equal(option_name_in(typed->wrong), view_of_text("prefix"));
 }
 
 /* etcdctl's watch needs --prefix, wherever that stands. */
@@ -175,16 +175,16 @@ static void describe_missing_value(const struct typed *typed)
 static void refuse_wrong_option(const struct subcommand *table, const struct subcommand *named,
                                 const struct typed *typed)
 {
-    switch (typed->fault) {
-    case FAULT_NONE:
+    switch (typed->error) {
+    case OPTION_ERROR_NONE:
         return;
-    case FAULT_UNKNOWN:
+    case OPTION_ERROR_UNKNOWN:
         describe_unknown_option(named, typed->wrong);
         break;
-    case FAULT_LACKS_VALUE:
+    case OPTION_ERROR_LACKS_VALUE:
         describe_missing_value(typed);
         break;
-    case FAULT_HAS_VALUE:
+    case OPTION_ERROR_HAS_VALUE:
         warnx("%s: this option takes no value", typed->wrong);
         break;
     }

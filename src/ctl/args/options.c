@@ -123,18 +123,18 @@ static enum option_id find_option(struct view name)
 }
 
 /* Takes the option from the front of *rest, and its value. */
-static enum option_fault read_option(char ***rest, struct typed *typed)
+static enum option_error read_option(char ***rest, struct typed *typed)
 {
     const char *word = *(*rest)++;
     const char *equals = strchr(word, '=');
     const enum option_id id = find_option(option_name_in(word));
 
     if (id == OPTION_NONE)
-        return FAULT_UNKNOWN;
+        return OPTION_ERROR_UNKNOWN;
     if (option_name_in(word).size < strlen(ctl_options[id].name))
         typed->possible_operand = word;
     if (ctl_options[id].value == NULL && equals != NULL)
-        return FAULT_HAS_VALUE;
+        return OPTION_ERROR_HAS_VALUE;
     if (ctl_options[id].value == NULL)
         typed->values[id] = "";
     else if (equals != NULL)
@@ -142,12 +142,12 @@ static enum option_fault read_option(char ***rest, struct typed *typed)
     else if (**rest != NULL)
         typed->values[id] = *(*rest)++;
     else
-        return FAULT_LACKS_VALUE;
+        return OPTION_ERROR_LACKS_VALUE;
     if (id == OPTION_PREFIX)
         typed->prefixes[typed->prefix_count++] = typed->values[id];
     if (id == OPTION_EXCLUDE)
         typed->excludes[typed->exclude_count++] = typed->values[id];
-    return FAULT_NONE;
+    return OPTION_ERROR_NONE;
 }
 
 /* A dash alone stands for standard input. */
@@ -177,8 +177,8 @@ void options_read(int argc, char **argv, struct typed *typed)
             rest++;
             continue;
         }
-        typed->fault = read_option(&rest, typed);
-        if (typed->fault != FAULT_NONE) {
+        typed->error = read_option(&rest, typed);
+        if (typed->error != OPTION_ERROR_NONE) {
             typed->wrong = word;
             typed->possible_operand = word;
             return;

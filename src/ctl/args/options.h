@@ -82,7 +82,7 @@ struct ctl_option {
 
 extern const struct ctl_option ctl_options[OPTION_COUNT];
 
-enum option_fault { FAULT_NONE, FAULT_UNKNOWN, FAULT_LACKS_VALUE, FAULT_HAS_VALUE };
+enum option_error { OPTION_ERROR_NONE, OPTION_ERROR_UNKNOWN, OPTION_ERROR_LACKS_VALUE, OPTION_ERROR_HAS_VALUE };
 
 /* The user's unvalidated input. The strings point into argv and the environment. */
 struct typed {
@@ -96,8 +96,8 @@ struct typed {
     int word_count;
     char **after_dashes; /* the words after "--", NULL-terminated */
 
-    /* Parsing stops at an invalid option. `fault` is the error, and `wrong` is the option. */
-    enum option_fault fault;
+    /* Parsing stops at an invalid option. `error` is the error, and `wrong` is the option. */
+    enum option_error error;
     const char *wrong;
     /* An invalid or abbreviated option after the last word, which may have been meant as an
      * operand. */

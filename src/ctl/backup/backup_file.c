@@ -63,7 +63,7 @@ static void check(struct backup_file *f, enum backup_use use)
     progress_end(&progress);
     if (backup->err != 0)
         errx(EXIT_REFUSED, "%s%s, %s", use == BACKUP_TO_RESTORE ? "nothing was changed: " : "", f->spool.name,
-             backup->fault.text);
+             backup->why.text);
     f->cluster = backup->header.cluster;
     f->revision = backup->header.metadata.store_revision;
     if (f->revision == 0) /* lines and old dumps name only an entry of the log */

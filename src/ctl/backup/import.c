@@ -49,7 +49,7 @@ static uint64_t check_file(struct spool *file)
     progress_update(&progress, (struct progress_count){lines->offset, file->content.size});
     progress_end(&progress);
     if (lines->err != 0)
-        errx(EXIT_REFUSED, "nothing was written: %s, %s", file->name, lines->fault.text);
+        errx(EXIT_REFUSED, "nothing was written: %s, %s", file->name, lines->why.text);
     if (lines->count == 0)
         errx(EXIT_UNMET, "%s has no keys", file->name);
 

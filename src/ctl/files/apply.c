@@ -173,7 +173,7 @@ static void check_entries(struct files *files)
 
     for (size_t i = 0; i < directory->count; i++) {
         const struct view name = view_of_text(directory->entries[i].name);
-        const char *fault = directory_name_fault(name);
+        const char *fault = directory_name_error(name);
 
         if (!directory->entries[i].is_file)
             fault = "it is a symbolic link or a special file: replace it with a copy, or skip it with -exclude";
@@ -207,7 +207,7 @@ static const char *why_it_has_no_file(void *context, struct view key)
 {
     struct files *files = context;
     const struct view name = view_of(key.data + files->prefix.decoded_size, key.size - files->prefix.decoded_size);
-    const char *reason = directory_name_fault(name);
+    const char *reason = directory_name_error(name);
 
     for (size_t size = 1; size < name.size && reason == NULL; size++)
         if (name.data[size] == '/')

@@ -73,7 +73,7 @@ static const char *part_fault(struct view part)
     return NULL;
 }
 
-const char *directory_name_fault(struct view name)
+const char *directory_name_error(struct view name)
 {
     if (name.size == 0)
         return "it is the prefix itself";
@@ -239,7 +239,7 @@ static struct place find_place(struct directory *f, struct view name, enum missi
     struct place p = {.fd = fcntl(f->fd, F_DUPFD_CLOEXEC, 0)};
     struct view rest = name;
 
-    CHECK(directory_name_fault(name) == NULL);
+    CHECK(directory_name_error(name) == NULL);
     if (p.fd < 0)
         fail(f, name);
     while (p.fd >= 0 && rest.size > 0) {

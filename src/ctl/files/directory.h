@@ -44,7 +44,7 @@ struct directory {
  * unless -force is given. */
 struct operand directory_parse_prefix(const struct arguments *args);
 /* Returns the reason why no file can have this name, or NULL if the name is valid. */
-const char *directory_name_fault(struct view name);
+const char *directory_name_error(struct view name);
 
 /* `filter` may be all zero. */
 void directory_open(struct directory *f, const char *path, struct directory_filter filter);

@@ -71,7 +71,7 @@ static const char *show(struct exporting *e, struct view key)
 static bool next_exported(struct exporting *e, struct record *out)
 {
     while (listing_next(&e->listing, out))
-        if (!record_expires(out) && directory_name_fault(name_of(e, out)) == NULL)
+        if (!record_expires(out) && directory_name_error(name_of(e, out)) == NULL)
             return true;
     return false;
 }
@@ -83,7 +83,7 @@ static void count_keys(struct exporting *e)
     struct record r;
 
     while (listing_next(&e->listing, &r)) {
-        const char *fault = directory_name_fault(name_of(e, &r));
+        const char *fault = directory_name_error(name_of(e, &r));
 
         if (record_expires(&r)) {
             if (++e->with_time <= PREVIEW_KEYS_MAX)

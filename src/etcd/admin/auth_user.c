@@ -160,7 +160,7 @@ struct user_roles {
     struct bytes list;
 };
 
-static void copy_roles(void *user_roles, const struct user_facts *facts)
+static void copy_roles(void *user_roles, const struct user_info *facts)
 {
     struct user_roles *out = user_roles;
 
@@ -219,7 +219,7 @@ void auth_handle_user_get(struct rpc *r)
 
 /* ---- UserList ---- */
 
-static void append_user(void *answer, const struct user_facts *facts)
+static void append_user(void *answer, const struct user_info *facts)
 {
     if (facts->source != USER_OF_NOWHERE)
         pb_encode(answer, etcd_users_response, &(struct etcd_users_response){.users = facts->name});

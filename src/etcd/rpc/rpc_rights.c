@@ -32,7 +32,7 @@ static void refuse_certificate(struct rpc *r, const struct why *why)
 
 bool rpc_needs_new_connection(const struct rpc *r)
 {
-    return r->status == GRPC_UNAUTHENTICATED && r->caller.user.fault != NULL;
+    return r->status == GRPC_UNAUTHENTICATED && r->caller.user.certificate_error != NULL;
 }
 
 void rpc_refuse_unauthenticated(struct rpc *r)

@@ -115,7 +115,7 @@ static size_t from_stream(struct reader *r, void *out, size_t size)
 
     if (got >= 0)
         return (size_t)got;
-    r->err = why_set(&r->fault, ERR_IO, "it cannot be read: %s", strerror(errno));
+    r->err = why_set(&r->why, ERR_IO, "it cannot be read: %s", strerror(errno));
     return 0;
 }
 

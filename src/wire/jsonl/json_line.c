@@ -428,7 +428,7 @@ const char *json_line_document(const struct json_line *c, struct view text)
     return NULL;
 }
 
-const char *json_line_fault(const struct json_line *c)
+const char *json_line_error(const struct json_line *c)
 {
     if (c->after_object && c->at == c->end)
         return "it contains a duplicate field name";

@@ -55,9 +55,9 @@ bool json_line_u64(const struct json_line_field *field, uint64_t *out);
     "(raftd-etcd(7), MIGRATING FROM ETCD)"
 
 /* json_line_document returns a message if the whole document has another known format, or else
- * NULL. `text` is the line and any input that was read after it. json_line_fault returns a message
+ * NULL. `text` is the line and any input that was read after it. json_line_error returns a message
  * about the line itself. */
 const char *json_line_document(const struct json_line *c, struct view text);
-const char *json_line_fault(const struct json_line *c);
+const char *json_line_error(const struct json_line *c);
 
 #endif

@@ -146,7 +146,7 @@ static bool fail_to_parse(const struct line *l, const struct json_line *json)
         return fail(l, NO_HEADER);
     if (l->is_too_long)
         return reader_fail(l->r, ERR_TOO_LONG, "it is too long");
-    return fail(l, json_line_fault(json));
+    return fail(l, json_line_error(json));
 }
 
 static bool parse(struct line *l)

@@ -1,7 +1,7 @@
-/* tls_facts.h -- the validity periods and names of the certificates in use, and the conditions that
+/* tls_info.h -- the validity periods and names of the certificates in use, and the conditions that
  * result from them as time passes. Only the main thread may call these functions. */
-#ifndef CMD_TLS_FACTS_H
-#define CMD_TLS_FACTS_H
+#ifndef CMD_TLS_INFO_H
+#define CMD_TLS_INFO_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -13,7 +13,7 @@
 #include "server/node.h"
 
 /* Times are in seconds since 1970, and are 0 if the corresponding file is not configured. */
-struct tls_facts {
+struct tls_info {
     struct validity dates; /* the validity period of the certificate and its chain */
     bool is_for_other_host;
     struct tls_ca_validity of_clients, of_members;
@@ -21,13 +21,13 @@ struct tls_facts {
 
 /* Collects the information. `server` holds -tls-cert and -tls-client-ca, and `trust` holds -tls-ca.
  * Either may be NULL. */
-struct tls_facts tls_facts_of(const struct options *o, struct tls_context *server, const struct tls_context *trust);
+struct tls_info tls_info_of(const struct options *o, struct tls_context *server, const struct tls_context *trust);
 /* Raises or clears the node's conditions about these certificates. */
-void tls_facts_report(const struct tls_facts *f, const struct options *o, int64_t now_s, struct node *n);
-/* Like tls_facts_report, for -peer-cert. `dates` also covers the certificate's CA. */
-void tls_facts_report_peer(struct validity dates, const char *path, int64_t now_s, struct node *n);
+void tls_info_report(const struct tls_info *f, const struct options *o, int64_t now_s, struct node *n);
+/* Like tls_info_report, for -peer-cert. `dates` also covers the certificate's CA. */
+void tls_info_report_peer(struct validity dates, const char *path, int64_t now_s, struct node *n);
 
-static inline struct timestamp tls_facts_time(int64_t time_s)
+static inline struct timestamp tls_info_time(int64_t time_s)
 {
     return timestamp_of(time_s > 0 ? 1000 * (uint64_t)time_s : 0);
 }
