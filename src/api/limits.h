@@ -72,7 +72,7 @@ _Static_assert(UNDO_IN_TEXT_MAX <= UNDO_NAMED_MAX, "the sentence names the first
 /* ---- /users ---- */
 
 /* Bytes of an invalid permission that the error quotes. */
-#define USERS_WORD_SHOWN_BYTES 40
+#define USERS_WORD_QUOTED_BYTES 40
 /* Users whose last use a member reports in a survey, most recent first, and the bytes per user. */
 #define LAST_USES_MAX  10000
 #define LAST_USE_BYTES 40

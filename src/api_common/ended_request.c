@@ -55,9 +55,9 @@ struct ended_request ended_request_of_http1(const struct http_request *request, 
     };
 }
 
-struct shown_status ended_request_status(const struct ended_request *request)
+struct formatted_status ended_request_status(const struct ended_request *request)
 {
-    struct shown_status status = {.text = ""};
+    struct formatted_status status = {.text = ""};
 
     if (request->grpc_code != NO_GRPC_CODE)
         snprintf(status.text, sizeof status.text, "%s", grpc_code_names[request->grpc_code]);

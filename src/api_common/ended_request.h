@@ -102,9 +102,9 @@ struct ended_request ended_request_of_http1(const struct http_request *request, 
 
 /* A request's status for display: the name of its gRPC code, or else its HTTP status, or else
  * "". */
-struct shown_status {
+struct formatted_status {
     char text[sizeof "FailedPrecondition"];
 };
-struct shown_status ended_request_status(const struct ended_request *request);
+struct formatted_status ended_request_status(const struct ended_request *request);
 
 #endif

@@ -11,7 +11,7 @@
 
 static void append_outcome(struct bytes *line, const struct ended_request *request)
 {
-    const struct shown_status status = ended_request_status(request);
+    const struct formatted_status status = ended_request_status(request);
 
     bytes_printf(line, " outcome=%s", outcome_names[request->outcome]);
     if (status.text[0] != '\0')

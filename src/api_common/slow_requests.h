@@ -22,7 +22,7 @@ struct slow_request {
     struct slow_key key, range_end;
     uint64_t bytes_in, bytes_out;
     enum outcome outcome;
-    struct shown_status status;
+    struct formatted_status status;
     uint64_t ended_us, duration_us;
     struct time_spent spent;
 };

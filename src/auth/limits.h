@@ -18,9 +18,9 @@
 /* Length up to which the base64 of "NAME:SECRET" is read. bcrypt would ignore the rest. */
 #define USERS_BASIC_MAX_BYTES 384
 /* Bytes of a key shown in an explanation, so that the explanation is not truncated. */
-#define USERS_KEY_SHOWN_MAX 100u
+#define USERS_KEY_QUOTED_MAX 100u
 /* Permitted ranges that an explanation lists. */
-#define USERS_RANGES_SHOWN_MAX 20u
+#define USERS_RANGES_LISTED_MAX 20u
 
 _Static_assert(USER_NAME_SIZE <= CERTIFICATE_NAME_SIZE, "a user's name has room where a certificate's has");
 _Static_assert(USER_NAME_SIZE - 1 <= ORIGIN_TEXT_MAX, "the history has the whole name of a user");

@@ -243,7 +243,7 @@ static void end_job(struct password_job *job, enum password_outcome outcome)
 static void throttle(struct password_job *job)
 {
     log_limited(LOG_LEVEL_WARN, "throttled logins", "login throttled after repeated failures: user=%s address=%s",
-                users_show_name(job->expected.hash[0] != '\0' ? job->name : "-").text, job->source->ip);
+                users_format_name(job->expected.hash[0] != '\0' ? job->name : "-").text, job->source->ip);
     job->place = JOB_THROTTLED;
     job->until_ms = job->all->loop->now_ms + PASSWORD_THROTTLED_MS;
     TAILQ_INSERT_TAIL(&job->all->throttled, job, link);

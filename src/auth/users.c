@@ -94,7 +94,7 @@ static void warn_of_shadowed(struct users *users)
 
         log_warn("the users file shadows a user of the store: its token and password are disabled until the line is "
                  "removed: user=%s",
-                 users_show_name(name).text);
+                 users_format_name(name).text);
     }
     bytes_clear(&names);
 }
@@ -251,7 +251,7 @@ static void append_shown_name(struct bytes *list, struct view name)
     char text[AUTH_NAME_MAX + 1];
 
     CHECK(text_copy(text, sizeof text, name) == 0);
-    bytes_printf(list, "%s%s", list->size > 0 ? ", " : "", users_show_name(text).text);
+    bytes_printf(list, "%s%s", list->size > 0 ? ", " : "", users_format_name(text).text);
 }
 
 /* With the lock. A user that the file shadows logs in with its token from the file. */
@@ -482,16 +482,16 @@ const char *users_proven_name(const struct user *u)
     return u != NULL && u->certificate_error == NULL ? u->name : "";
 }
 
-struct shown_name users_show_name(const char *name)
+struct formatted_name users_format_name(const char *name)
 {
-    return certificate_show_name(name);
+    return certificate_format_name(name);
 }
 
-struct shown_name users_log_name(const struct user *u)
+struct formatted_name users_log_name(const struct user *u)
 {
     const char *name = users_proven_name(u);
 
-    return certificate_show_name(name[0] != '\0' ? name : "-");
+    return certificate_format_name(name[0] != '\0' ? name : "-");
 }
 
 bool users_password_of(struct users *users, struct view name, struct user_password *out)

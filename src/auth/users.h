@@ -117,9 +117,9 @@ void users_append_token_hash(struct users *users, const struct user *u, struct b
  * was rejected, because anybody can put any name in such a certificate. */
 const char *users_proven_name(const struct user *u);
 /* Returns the result of users_proven_name, formatted for a log line, or "-" if it is empty. */
-struct shown_name users_log_name(const struct user *u);
+struct formatted_name users_log_name(const struct user *u);
 /* Formats any user name for a log line. */
-struct shown_name users_show_name(const char *name);
+struct formatted_name users_format_name(const char *name);
 
 /* The data that passwords.h needs to log in a user that has a password. */
 struct user_password {

@@ -9,8 +9,8 @@
 static void append_key(struct bytes *out, const char *before, struct view key)
 {
     bytes_printf(out, "%s \"", before);
-    key_encode(out, view_of(key.data, MIN(key.size, USERS_KEY_SHOWN_MAX)));
-    bytes_append_text(out, key.size > USERS_KEY_SHOWN_MAX ? "\"..." : "\"");
+    key_encode(out, view_of(key.data, MIN(key.size, USERS_KEY_QUOTED_MAX)));
+    bytes_append_text(out, key.size > USERS_KEY_QUOTED_MAX ? "\"..." : "\"");
 }
 
 static void append_keys(struct bytes *out, const char *before, struct view prefix)
@@ -45,7 +45,7 @@ static void append_missing_right(struct users *users, struct bytes *out, const s
         return;
     users_list_ranges(users, u, right, &list);
     rest = bytes_view(&list);
-    for (unsigned shown = 0; shown < USERS_RANGES_SHOWN_MAX && auth_permissions_take(&rest, &range); shown++)
+    for (unsigned shown = 0; shown < USERS_RANGES_LISTED_MAX && auth_permissions_take(&rest, &range); shown++)
         append_range(out, shown == 0 ? ", only" : ",", &range);
     if (rest.size > 0)
         bytes_append_text(out, ", and others");
@@ -54,7 +54,7 @@ static void append_missing_right(struct users *users, struct bytes *out, const s
 
 bool users_explain_certificate(struct users *users, const struct user *u, struct why *why)
 {
-    const struct shown_name name = certificate_show_name(u->name);
+    const struct formatted_name name = certificate_format_name(u->name);
     const bool has_name = u->name[0] != '\0';
 
     if (u->certificate_error != NULL)

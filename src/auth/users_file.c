@@ -98,7 +98,7 @@ static int check_unique(const struct user *user, const struct bytes *all, size_t
 
         if (strcmp(other->name, user->name) == 0 || has_same_token)
             return why_set(why, ERR_INVALID, "duplicate name or token for user %s",
-                           certificate_show_name(other->name).text);
+                           certificate_format_name(other->name).text);
     }
     return 0;
 }
@@ -137,7 +137,7 @@ static void warn_of_doubt(const struct user *user, struct view rights, struct wh
     why_set(why, 0, "suspicious permission prefix (%s); %s", doubt->cause, doubt->remedy);
     log_field_append(&field, "rights", rights);
     log_warn("a right has a prefix, in which %s: user=%s%.*s to-do=\"%s\"", doubt->cause,
-             certificate_show_name(user->name).text, (int)field.size, (const char *)field.data, doubt->remedy);
+             certificate_format_name(user->name).text, (int)field.size, (const char *)field.data, doubt->remedy);
     bytes_clear(&field);
 }
 

@@ -57,7 +57,7 @@ static int parse_port(struct view text, uint64_t *out)
     return text_u64(digits, UINT16_MAX, out);
 }
 
-int address_parse_typed(const char *text, uint16_t otherwise, struct address *out)
+int address_parse_input(const char *text, uint16_t otherwise, struct address *out)
 {
     static const char scheme[] = "http://";
     struct address found = {.tls = false};
@@ -92,7 +92,7 @@ int address_parse_typed(const char *text, uint16_t otherwise, struct address *ou
 
 int address_parse(const char *text, struct address *out)
 {
-    return address_parse_typed(text, 0, out);
+    return address_parse_input(text, 0, out);
 }
 
 const char *address_format(const struct address *a, char *out, size_t size)
@@ -106,7 +106,7 @@ const char *address_format(const struct address *a, char *out, size_t size)
 int address_normalise(const char *text, uint16_t otherwise, char out[ADDRESS_MAX])
 {
     struct address address;
-    int err = address_parse_typed(text, otherwise, &address);
+    int err = address_parse_input(text, otherwise, &address);
 
     if (err == 0)
         address_format(&address, out, ADDRESS_MAX);
@@ -117,7 +117,7 @@ int address_parse_url(const char *text, uint16_t otherwise, struct address *out)
 {
     static const char scheme[] = "https://";
     const bool tls = strncmp(text, scheme, strlen(scheme)) == 0;
-    int err = address_parse_typed(tls ? text + strlen(scheme) : text, otherwise, out);
+    int err = address_parse_input(tls ? text + strlen(scheme) : text, otherwise, out);
 
     if (err == 0)
         out->tls = tls;

@@ -29,13 +29,13 @@ struct address {
 int address_parse(const char *text, struct address *out);
 /* Parses an address from user input like address_parse, but uses the port `otherwise` if the port
  * is missing or empty. Returns ERR_INVALID for a bare number, which could be a host or a port. */
-int address_parse_typed(const char *text, uint16_t otherwise, struct address *out);
-/* Parses an address like address_parse_typed, but also accepts a leading "https://", which means
+int address_parse_input(const char *text, uint16_t otherwise, struct address *out);
+/* Parses an address like address_parse_input, but also accepts a leading "https://", which means
  * that the port uses TLS. */
 int address_parse_url(const char *text, uint16_t otherwise, struct address *out);
 /* Formats the address into `out`, whose `size` must be at least ADDRESS_MAX. Returns `out`. */
 const char *address_format(const struct address *a, char *out, size_t size);
-/* Parses `text` with address_parse_typed, and formats it into `out`, which may be `text` itself. */
+/* Parses `text` with address_parse_input, and formats it into `out`, which may be `text` itself. */
 int address_normalise(const char *text, uint16_t otherwise, char out[ADDRESS_MAX]);
 /* Returns whether the host is "localhost", 127.x.y.z or ::1. */
 bool address_is_loopback(const char *host);

@@ -154,7 +154,7 @@ static void log_administrator(void *inactive_count, const struct user_info *fact
     if (facts->source != USER_OF_STORE || !auth_names_have(facts->roles, view_of_text(AUTH_ROOT)))
         return;
     CHECK(text_copy(name, sizeof name, facts->name) == 0);
-    log_info("administrator in the store: name=%s password=%s tokens=%u active=%s", certificate_show_name(name).text,
+    log_info("administrator in the store: name=%s password=%s tokens=%u active=%s", certificate_format_name(name).text,
              facts->has_password ? "yes" : "no", facts->token_count, facts->is_inactive ? "no" : "yes");
 }
 

@@ -118,10 +118,10 @@ static void show_log(const struct children *all, struct child *c, int wait_optio
     FILE *log = open_file(all, c, ".log", "a+e");
     char line[2048];
 
-    (void)fseek(log, c->shown, SEEK_SET);
+    (void)fseek(log, c->printed_bytes, SEEK_SET);
     while (fgets(line, sizeof line, log) != NULL) {
         children_say(all, c->number, line);
-        c->shown = ftell(log);
+        c->printed_bytes = ftell(log);
     }
     fclose(log);
     if (ended) {
@@ -193,7 +193,7 @@ static int start(const struct children *all, struct child *c, struct why *why)
         return why_set(why, ERR_INVALID, "cannot start: the program file has been replaced; restart raftd dev");
     FILE *pid_file = open_file(all, c, ".pid", "we"), *log = open_file(all, c, ".log", "ae");
 
-    c->shown = ftell(log);
+    c->printed_bytes = ftell(log);
     change_state(all, c, CHILD_RUNNING, ACTION_START);
     c->pid = fork();
     if (c->pid < 0)

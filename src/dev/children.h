@@ -22,8 +22,8 @@ enum child_state { CHILD_ABSENT, CHILD_STOPPED, CHILD_RUNNING, CHILD_PAUSED };
 struct child {
     unsigned number;
     enum child_state state;
-    pid_t pid;  /* valid while the member is running or paused */
-    long shown; /* the bytes of its log that have been printed */
+    pid_t pid;          /* valid while the member is running or paused */
+    long printed_bytes; /* the bytes of its log that have been printed */
 };
 
 struct children {

@@ -42,7 +42,7 @@ bool client_certificate_has_lapsed(struct client *c)
     else
         return false;
     log_limited(LOG_LEVEL_INFO, "disconnected clients", "a client is disconnected: name=%s address=%s reason=\"%s\"",
-                certificate_show_name(c->certificate->name).text, c->peer.address, reason);
+                certificate_format_name(c->certificate->name).text, c->peer.address, reason);
     return true;
 }
 

@@ -119,10 +119,10 @@ static bool is_shown_as_it_is(unsigned char c)
     return (isascii(c) && isalnum(c)) || strchr("-_.@:/*", c) != NULL;
 }
 
-struct shown_name certificate_show_name(const char *name)
+struct formatted_name certificate_format_name(const char *name)
 {
     static const char cut[] = "...";
-    struct shown_name shown = {""};
+    struct formatted_name shown = {""};
     size_t size = 0;
 
     for (const unsigned char *c = (const unsigned char *)name; *c != '\0'; c++) {
@@ -161,10 +161,10 @@ void certificate_free(struct certificate *c)
     free(c);
 }
 
-struct shown_name certificate_show_subject(const X509 *x)
+struct formatted_name certificate_format_subject(const X509 *x)
 {
     char name[CERTIFICATE_NAME_SIZE] = "";
 
     (void)certificate_read_name(x, name);
-    return certificate_show_name(name[0] != '\0' ? name : "-");
+    return certificate_format_name(name[0] != '\0' ? name : "-");
 }

@@ -11,7 +11,7 @@
 
 #include "net/limits.h"
 
-#define CERTIFICATE_SHOWN_SIZE 84
+#define CERTIFICATE_FORMATTED_SIZE 84
 
 /* The struct never changes, so any thread may read it. */
 struct certificate {
@@ -19,7 +19,7 @@ struct certificate {
      * worded to follow "the certificate". */
     const char *error;
     /* The common name, or "" if there is no usable one. It may contain any text, so print it with
-     * certificate_show_name. */
+     * certificate_format_name. */
     char name[CERTIFICATE_NAME_SIZE];
     /* These fields are set only for a valid certificate. */
     int64_t end_s; /* the earliest expiry time in the chain, in seconds since 1970 */
@@ -40,10 +40,10 @@ int64_t certificate_end_of(const X509 *x);
 
 /* A name formatted as one ASCII word, for log lines and responses. Other bytes are written as %XX,
  * as in the users file. A long name is truncated, and ends with "...". */
-struct shown_name {
-    char text[CERTIFICATE_SHOWN_SIZE];
+struct formatted_name {
+    char text[CERTIFICATE_FORMATTED_SIZE];
 };
-struct shown_name certificate_show_name(const char *name);
-struct shown_name certificate_show_subject(const X509 *x); /* the common name, or "-" */
+struct formatted_name certificate_format_name(const char *name);
+struct formatted_name certificate_format_subject(const X509 *x); /* the common name, or "-" */
 
 #endif

@@ -147,7 +147,7 @@ static int follow(struct view location, struct http_call *p)
 
         if (text_copy(authority, sizeof authority, host) != 0)
             return ERR_MALFORMED;
-        if (address_parse_typed(authority, tls ? HTTPS_PORT : HTTP_PORT, &next.to) != 0)
+        if (address_parse_input(authority, tls ? HTTPS_PORT : HTTP_PORT, &next.to) != 0)
             return ERR_MALFORMED;
         next.to.tls = tls;
         /* The path includes the slash that text_cut has taken. */

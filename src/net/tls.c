@@ -282,7 +282,7 @@ struct tls_ca_validity tls_context_ca_validity(const struct tls_context *c)
         found.last_end_s = MAX(found.last_end_s, end_s);
         if (i == 0 || end_s < found.first_end_s) {
             found.first_end_s = end_s;
-            found.first_name = certificate_show_subject(sk_X509_value(all, i));
+            found.first_name = certificate_format_subject(sk_X509_value(all, i));
         }
     }
     sk_X509_pop_free(all, X509_free);

@@ -39,7 +39,7 @@ int64_t tls_context_begin(struct tls_context *c);
  * name of the CA that expires first. The times are 0 if there is no CA. */
 struct tls_ca_validity {
     int64_t first_end_s, last_end_s;
-    struct shown_name first_name;
+    struct formatted_name first_name;
 };
 struct tls_ca_validity tls_context_ca_validity(const struct tls_context *c);
 /* Returns whether the CA of a valid client certificate is in `client_ca`. */

@@ -39,7 +39,7 @@ bool record_is_as_created(const struct record *r)
     return r->version <= 1 && (r->created == 0 || r->created == r->revision);
 }
 
-uint64_t record_shown_lease(const struct record *r)
+uint64_t record_visible_lease(const struct record *r)
 {
     return r->ttl_ms != 0 ? r->revision : r->lease;
 }

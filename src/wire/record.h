@@ -71,7 +71,7 @@ bool record_is_as_created(const struct record *r);
 
 /* Returns the lease id that the etcd API and comparisons see. A key's own TTL appears as a lease
  * whose id is the key's revision. Returns 0 if the key has neither a lease nor a TTL. */
-uint64_t record_shown_lease(const struct record *r);
+uint64_t record_visible_lease(const struct record *r);
 
 /* Returns whether the expiry fields are consistent: the record does not have both a lease and a
  * TTL, the TTL is within its limit, a lease is not attached to a lease, and started_ms is set only

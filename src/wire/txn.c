@@ -216,7 +216,7 @@ static int compare_target(const struct txn_step *step, const struct record *r)
     case TXN_VERSION:
         return compare_signed(r->version, step->operand);
     case TXN_LEASE:
-        return compare_signed(record_shown_lease(r), step->operand);
+        return compare_signed(record_visible_lease(r), step->operand);
     case TXN_LASTING_REVISION:
         return compare_signed(record_expires(r) ? 0 : r->revision, step->operand);
     case TXN_VALUE:

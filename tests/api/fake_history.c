@@ -51,7 +51,7 @@ bool service_changes_next(struct service_changes *c, struct history_change *out)
     c->has_failed = breaks != 0 && c->given == breaks;
     while (!c->has_failed && c->given < fake_history.change_count) {
         *out = fake_history.changes[c->given++];
-        if (q->shows == NULL || q->shows(q->context, out->record.key))
+        if (q->filter == NULL || q->filter(q->context, out->record.key))
             return true;
     }
     return false;

@@ -498,14 +498,14 @@ START_TEST(a_typed_address_may_lack_its_port)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct address a;
 
-        ck_assert_msg(address_parse_typed(cases[i].text, 4001, &a) == 0, "\"%s\" was refused", cases[i].text);
+        ck_assert_msg(address_parse_input(cases[i].text, 4001, &a) == 0, "\"%s\" was refused", cases[i].text);
         ck_assert_str_eq(a.host, cases[i].host);
         ck_assert_uint_eq(a.port, cases[i].port);
     }
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
         struct address a;
 
-        ck_assert_msg(address_parse_typed(wrong[i], 4001, &a) == ERR_INVALID, "\"%s\" was taken", wrong[i]);
+        ck_assert_msg(address_parse_input(wrong[i], 4001, &a) == ERR_INVALID, "\"%s\" was taken", wrong[i]);
     }
 }
 END_TEST

@@ -86,13 +86,13 @@ END_TEST
 START_TEST(a_name_is_shown_as_one_word)
 {
     char name[CERTIFICATE_NAME_SIZE] = "";
-    struct shown_name shown = certificate_show_name("system:node/*.a_b-c@d");
+    struct formatted_name shown = certificate_format_name("system:node/*.a_b-c@d");
 
     ck_assert_str_eq(shown.text, "system:node/*.a_b-c@d");
-    shown = certificate_show_name("a b=\"%#\\\n\x1b\xff");
+    shown = certificate_format_name("a b=\"%#\\\n\x1b\xff");
     ck_assert_str_eq(shown.text, "a%20b%3D%22%25%23%5C%0A%1B%FF");
     memset(name, ' ', sizeof name - 1);
-    shown = certificate_show_name(name);
+    shown = certificate_format_name(name);
     ck_assert_str_eq(shown.text + strlen(shown.text) - strlen("%20..."), "%20...");
 }
 END_TEST

@@ -133,9 +133,9 @@ static void show_half(struct page_query *q, unsigned parity)
 {
     static uint8_t parities[] = {0, 1};
 
-    q->shows = has_parity;
+    q->selects = has_parity;
     q->context = &parities[parity];
-    q->shows_id = view_of(&parities[parity], 1);
+    q->selects_id = view_of(&parities[parity], 1);
 }
 
 /* ---- cost ---- */

@@ -155,7 +155,7 @@ static void write_lines(struct history_answer *h)
 
 static bool still_may_read(struct history_answer *h)
 {
-    if (h->choice.rows.more_prefixes.size > 0 && h->query.shows == NULL)
+    if (h->choice.rows.more_prefixes.size > 0 && h->query.filter == NULL)
         return filter_query_is_allowed(h->x, RIGHT_READ, &h->choice);
     return access_still_holds(h->x);
 }
@@ -274,11 +274,11 @@ static bool heed_rights(struct exchange *x, struct history_answer *h)
 
     if (!finds_keys || !h->choice.has_all_keys || users_may(x->api->users, &x->user, RIGHT_READ, ALL_KEYS))
         return filter_query_is_allowed(x, RIGHT_READ, &h->choice);
-    h->query.shows = user_may_read;
+    h->query.filter = user_may_read;
     h->query.context = x;
     bytes_init(&h->permissions, BYTES_NO_LIMIT);
     users_list_ranges(x->api->users, &x->user, RIGHT_READ, &h->permissions);
-    h->query.shows_id = bytes_view(&h->permissions);
+    h->query.filter_id = bytes_view(&h->permissions);
     return true;
 }
 

@@ -94,7 +94,7 @@ static json_t *row_of_slow(const struct slow_request *slow, uint64_t now_us)
     json_t *spent = json_object();
 
     json_add_number(row, "age_ms", (now_us - slow->ended_us) / 1000);
-    row_add_name(row, "user", shown_part(view_of_text(slow->user)));
+    row_add_name(row, "user", listed_bytes_part(view_of_text(slow->user)));
     row_add_key(row, "key", view_of(slow->key.data, slow->key.size));
     if (slow->range_end.size > 0)
         row_add_key(row, "end", view_of(slow->range_end.data, slow->range_end.size));
@@ -133,12 +133,12 @@ static json_t *row_of_lease(const struct service_lease *lease)
     json_t *row = json_object();
 
     if (lease->id == 0) {
-        row_add_key(row, "key", shown_view(&lease->key));
+        row_add_key(row, "key", listed_bytes_view(&lease->key));
     } else {
         add_lease_id(row, lease->id);
-        row_add_name(row, "user", shown_view(&lease->user));
+        row_add_name(row, "user", listed_bytes_view(&lease->user));
         if (lease->key.size > 0)
-            row_add_key(row, "first_key", shown_view(&lease->key));
+            row_add_key(row, "first_key", listed_bytes_view(&lease->key));
     }
     json_add_number(row, "ttl_ms", lease->ttl_ms);
     json_add_number(row, "left_ms", lease->left_ms);
@@ -149,8 +149,8 @@ static json_t *row_of_lock(const struct service_lock *lock)
 {
     json_t *row = json_object();
 
-    row_add_key(row, "name", shown_view(&lock->name));
-    row_add_key(row, "holder", shown_view(&lock->holder));
+    row_add_key(row, "name", listed_bytes_view(&lock->name));
+    row_add_key(row, "holder", listed_bytes_view(&lock->holder));
     if (lock->lease != 0) {
         add_lease_id(row, lock->lease);
         json_add_number(row, "waiting", lock->waiting);

@@ -57,12 +57,12 @@ static json_t *row_of(const struct watch *w)
     const struct watch_client client = w->client(w);
     json_t *row = json_pack("{s:s, s:s}", "api", client.api, "client", client.ip);
 
-    row_add_name(row, "user", shown_part(view_of_text(client.user)));
-    row_add_key(row, "prefix", shown_part(w->keys.prefix));
+    row_add_name(row, "user", listed_bytes_part(view_of_text(client.user)));
+    row_add_key(row, "prefix", listed_bytes_part(w->keys.prefix));
     if (!is_whole_prefix(&w->keys)) {
-        row_add_key(row, "key", shown_part(w->keys.span.key));
+        row_add_key(row, "key", listed_bytes_part(w->keys.span.key));
         if (!key_span_is_single(w->keys.span))
-            row_add_key(row, "end", shown_part(w->keys.span.end));
+            row_add_key(row, "end", listed_bytes_part(w->keys.span.end));
     }
     json_add_number(row, "lag", watch_lag(w));
     return row;

@@ -105,7 +105,7 @@ bool revoke_message_failure(struct node *node, const struct user_request *r, str
     struct auth_record user;
     bool is_of_role = false;
 
-    bytes_printf(out, "nothing was revoked: %s", r->shown.text);
+    bytes_printf(out, "nothing was revoked: %s", r->formatted_name.text);
     if (!service_auth_get(node, AUTH_USER, view_of_text(r->name), &buffer, &user))
         bytes_append_text(out, " has been removed meanwhile");
     else if (find_missing(r, &user, &missing))
@@ -144,7 +144,8 @@ void revoke_message_remaining(struct node *node, const struct user_request *r, s
     struct auth_record user;
 
     if (service_auth_get(node, AUTH_USER, view_of_text(r->name), &buffer, &user) && name_rest(node, r, &user, &rest))
-        bytes_printf(out, "revoked, but %s keeps %.*s", r->shown.text, (int)rest.size, (const char *)rest.data);
+        bytes_printf(out, "revoked, but %s keeps %.*s", r->formatted_name.text, (int)rest.size,
+                     (const char *)rest.data);
     bytes_clear(&buffer);
     bytes_clear(&rest);
 }

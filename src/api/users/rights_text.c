@@ -81,7 +81,7 @@ static int refuse_word(struct view word, struct why *why)
 {
     struct bytes shown = {.limit = BYTES_NO_LIMIT};
 
-    for (size_t at = 0; at < MIN(word.size, USERS_WORD_SHOWN_BYTES); at++)
+    for (size_t at = 0; at < MIN(word.size, USERS_WORD_QUOTED_BYTES); at++)
         bytes_append_char(&shown, word.data[at] > ' ' && word.data[at] <= '~' ? (char)word.data[at] : '?');
     why_set(why, 0,
             "%.*s is not a valid permission: use read:PREFIX, write:PREFIX, read, write or admin; a prefix has 1 to %d "

@@ -26,7 +26,7 @@ static int read_name(const json_t *body, struct user_request *r, struct why *why
         return why_set(why, ERR_INVALID, "a name must be 1 to %u bytes without NUL bytes, with %% encoded as %%25",
                        AUTH_NAME_MAX);
     r->name[size] = '\0';
-    r->shown = users_show_name(r->name);
+    r->formatted_name = users_format_name(r->name);
     return 0;
 }
 

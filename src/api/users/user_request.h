@@ -21,8 +21,8 @@ enum user_fields {
 };
 
 struct user_request {
-    char name[AUTH_NAME_MAX + 1]; /* "" for the authentication setting */
-    struct shown_name shown;      /* `name` for messages, truncated if it is long */
+    char name[AUTH_NAME_MAX + 1];         /* "" for the authentication setting */
+    struct formatted_name formatted_name; /* `name` for messages, truncated if it is long */
     /* The roles and permissions in the request, as lists (wire/auth/auth.h). */
     struct bytes roles, permissions;
     struct rate_limits limits; /* each limit is AUTH_LIMIT_UNCHANGED unless the request sets it */

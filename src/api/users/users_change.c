@@ -28,7 +28,7 @@ typedef void verb(struct exchange *x, const struct user_request *r);
 
 static void refuse_unknown_user(struct exchange *x, const struct user_request *r)
 {
-    answer_error(x->request, 404, "no_such_user", "no such user: %s", r->shown.text);
+    answer_error(x->request, 404, "no_such_user", "no such user: %s", r->formatted_name.text);
 }
 
 static void refuse_lockout(struct exchange *x, const char *remedy)
@@ -69,7 +69,7 @@ static bool is_not_of_file(struct exchange *x, const struct user_request *r)
     if (users_source_of(x->api->users, view_of_text(r->name)) != USER_OF_FILE)
         return true;
     answer_add_cause(x->request, "user_of_file");
-    refuse_conflict(x, "%s is defined in the users file: edit that file on every member", r->shown.text);
+    refuse_conflict(x, "%s is defined in the users file: edit that file on every member", r->formatted_name.text);
     return false;
 }
 

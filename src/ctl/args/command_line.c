@@ -101,7 +101,7 @@ static _Noreturn void explain(const struct subcommand *table, char *const *words
     exit_after_output();
 }
 
-static void answer_question(const struct subcommand *table, const struct typed *typed)
+static void answer_question(const struct subcommand *table, const struct user_input *typed)
 {
     const struct subcommand *named = find_name(table, typed->words);
 
@@ -123,7 +123,7 @@ static void answer_question(const struct subcommand *table, const struct typed *
 
 /* In `put key "$value"` a value such as -h or -j would pass for -help or -json, and the key would
  * keep its old value or get an empty one. */
-static void refuse_doubtful_value(const struct subcommand *named, const struct typed *typed)
+static void refuse_doubtful_value(const struct subcommand *named, const struct user_input *typed)
 {
     if (named == NULL || typed->possible_operand == NULL || (named->traits & READS_INPUT) == 0)
         return;
@@ -146,14 +146,14 @@ static void describe_unknown_option(const struct subcommand *named, const char *
         warnx("unrecognized option %.*s", shown, word);
 }
 
-static bool lacks_value_of_prefix(const struct typed *typed)
+static bool lacks_value_of_prefix(const struct user_input *typed)
 {
     return typed->error == OPTION_ERROR_LACKS_VALUE && view_equal(option_name_in(typed->wrong), view_of_text("prefix"));
 }
 
 /* etcdctl's watch needs --prefix, wherever that stands. */
 static void refuse_needless_prefix(const struct subcommand *table, const struct subcommand *named,
-                                   const struct typed *typed)
+                                   const struct user_input *typed)
 {
     if (named == NULL || (named->traits & ALLOWS_EMPTY_OPERAND) == 0)
         return;
@@ -164,7 +164,7 @@ static void refuse_needless_prefix(const struct subcommand *table, const struct 
 }
 
 /* For etcdctl --prefix has no value, and makes a prefix of the key. */
-static void describe_missing_value(const struct typed *typed)
+static void describe_missing_value(const struct user_input *typed)
 {
     if (lacks_value_of_prefix(typed) && typed->word_count == 2)
         warnx("the prefix follows its option: did you mean %s -prefix %s?", typed->words[0], typed->words[1]);
@@ -173,7 +173,7 @@ static void describe_missing_value(const struct typed *typed)
 }
 
 static void refuse_wrong_option(const struct subcommand *table, const struct subcommand *named,
-                                const struct typed *typed)
+                                const struct user_input *typed)
 {
     switch (typed->error) {
     case OPTION_ERROR_NONE:
@@ -193,7 +193,7 @@ static void refuse_wrong_option(const struct subcommand *table, const struct sub
 
 /* ---- the form of the subcommand ---- */
 
-static bool runs_command(const struct subcommand *s, const struct typed *typed)
+static bool runs_command(const struct subcommand *s, const struct user_input *typed)
 {
     if (subcommand_takes(s, OPTION_FOLLOW))
         return option_is_given(typed, OPTION_FOLLOW);
@@ -201,14 +201,14 @@ static bool runs_command(const struct subcommand *s, const struct typed *typed)
 }
 
 /* The array of typed->words has room for all of argv. */
-static void add_words_after_dashes(struct typed *typed)
+static void add_words_after_dashes(struct user_input *typed)
 {
     for (char **word = typed->after_dashes; *word != NULL; word++)
         typed->words[typed->word_count++] = *word;
 }
 
 /* The arguments take over the arrays of `typed`. */
-static void take_operands(const struct subcommand *named, struct typed *typed, struct arguments *args)
+static void take_operands(const struct subcommand *named, struct user_input *typed, struct arguments *args)
 {
     const int skipped = words_in_name(named);
 
@@ -226,7 +226,7 @@ static void take_operands(const struct subcommand *named, struct typed *typed, s
 }
 
 /* In release 0.2.0 -to was short for -token-file, and scripts may use it so. */
-static void keep_meaning_of_to(const struct subcommand *s, struct typed *typed)
+static void keep_meaning_of_to(const struct subcommand *s, struct user_input *typed)
 {
     const char *value = typed->values[OPTION_TO];
 
@@ -253,7 +253,7 @@ static struct view operand_name(const struct subcommand *s, int n)
     return view_of_text("argument");
 }
 
-static int check_form(const struct subcommand *s, const struct typed *typed, const struct arguments *args,
+static int check_form(const struct subcommand *s, const struct user_input *typed, const struct arguments *args,
                       struct why *why)
 {
     const bool begins_empty = args->operand_count > 0 && args->operands[0][0] == '\0';
@@ -280,7 +280,7 @@ static int check_form(const struct subcommand *s, const struct typed *typed, con
 }
 
 static const struct subcommand *choose_form(const struct subcommand *table, const struct subcommand *named,
-                                            const struct typed *typed, const struct arguments *args)
+                                            const struct user_input *typed, const struct arguments *args)
 {
     struct why why, ignored; /* only the error for the first form is reported */
 
@@ -300,7 +300,7 @@ static const struct subcommand *choose_form(const struct subcommand *table, cons
     exit_with_usage(table, named->name);
 }
 
-static void check_options(const struct subcommand *table, const struct subcommand *s, const struct typed *typed)
+static void check_options(const struct subcommand *table, const struct subcommand *s, const struct user_input *typed)
 {
     for (enum option_id id = 0; id < OPTION_COUNT; id++) {
         /* After a subcommand -version may be a value, or be meant as -verbose. */
@@ -329,7 +329,7 @@ static void check_prefix_count(const struct subcommand *s, const struct argument
 
 /* ---- the values of options ---- */
 
-static uint64_t parse_time_ms(const struct typed *typed, enum option_id id)
+static uint64_t parse_time_ms(const struct user_input *typed, enum option_id id)
 {
     const char *text = typed->values[id];
     uint64_t ms = 0;
@@ -340,7 +340,7 @@ static uint64_t parse_time_ms(const struct typed *typed, enum option_id id)
 }
 
 /* 0: the option is not given. */
-static uint64_t parse_number(const struct typed *typed, enum option_id id)
+static uint64_t parse_number(const struct user_input *typed, enum option_id id)
 {
     const char *text = typed->values[id];
     uint64_t number = 0;
@@ -352,7 +352,7 @@ static uint64_t parse_number(const struct typed *typed, enum option_id id)
     return number;
 }
 
-static struct amount parse_count(const struct typed *typed, enum option_id id)
+static struct amount parse_count(const struct user_input *typed, enum option_id id)
 {
     struct amount count = {.is_given = option_is_given(typed, id)};
 
@@ -362,7 +362,7 @@ static struct amount parse_count(const struct typed *typed, enum option_id id)
     return count;
 }
 
-static struct amount parse_size(const struct typed *typed, enum option_id id)
+static struct amount parse_size(const struct user_input *typed, enum option_id id)
 {
     struct amount size = {.is_given = option_is_given(typed, id)};
 
@@ -372,7 +372,7 @@ static struct amount parse_size(const struct typed *typed, enum option_id id)
     return size;
 }
 
-static struct when parse_when(const struct typed *typed, enum option_id id)
+static struct when parse_when(const struct user_input *typed, enum option_id id)
 {
     struct when when = {""};
     struct why why;
@@ -384,7 +384,7 @@ static struct when parse_when(const struct typed *typed, enum option_id id)
 }
 
 /* The member checks the rest. */
-static const char *parse_before(const struct typed *typed)
+static const char *parse_before(const struct user_input *typed)
 {
     const char *text = typed->values[OPTION_BEFORE];
 
@@ -395,7 +395,7 @@ static const char *parse_before(const struct typed *typed)
     return text;
 }
 
-static const char *parse_from(const struct typed *typed)
+static const char *parse_from(const struct user_input *typed)
 {
     if (!option_is_given(typed, OPTION_FROM))
         return NULL;
@@ -405,7 +405,7 @@ static const char *parse_from(const struct typed *typed)
 }
 
 /* options_read stores the environment's own pointer, unless an option overrides the variable. */
-static bool is_from_environment(const struct typed *typed, enum option_id id)
+static bool is_from_environment(const struct user_input *typed, enum option_id id)
 {
     return option_is_given(typed, id) && typed->values[id] == getenv(ctl_options[id].variable);
 }
@@ -413,7 +413,7 @@ static bool is_from_environment(const struct typed *typed, enum option_id id)
 /* Options become variables, so that the subcommand directly follows "raftctl", where scripts look
  * for it. RAFTCTL_SERVERS is repeated, because it may have been set for this command only. The
  * other variables cannot select another cluster. */
-static char *quote_invocation(const struct typed *typed)
+static char *quote_invocation(const struct user_input *typed)
 {
     static const enum option_id ids[] = {OPTION_SERVERS, OPTION_TOKEN_FILE, OPTION_CA, OPTION_CERT, OPTION_KEY};
     struct bytes words = {.limit = BYTES_NO_LIMIT};
@@ -433,7 +433,7 @@ static char *quote_invocation(const struct typed *typed)
 }
 
 /* An empty value may be a variable that was not set, and must not mean all. */
-static const char *parse_word(const struct typed *typed, enum option_id id)
+static const char *parse_word(const struct user_input *typed, enum option_id id)
 {
     if (option_is_given(typed, id) && typed->values[id][0] == '\0')
         errx(EXIT_USAGE, "-%s takes %s, but the value is empty", ctl_options[id].name, ctl_options[id].value);
@@ -479,7 +479,7 @@ static void replace_servers(const struct arguments *args, struct client_options 
             errx(EXIT_USAGE, "%s takes HOST:PORT, not \"%s\"", args->name, args->operands[i]);
 }
 
-static void parse_flags(const struct typed *typed, struct arguments *args)
+static void parse_flags(const struct user_input *typed, struct arguments *args)
 {
     args->prune = option_is_given(typed, OPTION_PRUNE);
     args->follow = option_is_given(typed, OPTION_FOLLOW);
@@ -503,7 +503,7 @@ static void parse_flags(const struct typed *typed, struct arguments *args)
     args->show_secrets = option_is_given(typed, OPTION_SHOW_SECRETS);
 }
 
-static void parse_values(const struct subcommand *s, const struct typed *typed, struct arguments *args,
+static void parse_values(const struct subcommand *s, const struct user_input *typed, struct arguments *args,
                          struct client_options *client)
 {
     const bool asks_server = (s->traits & NEEDS_NO_SERVER) == 0 && !option_is_given(typed, OPTION_FROM);
@@ -555,7 +555,7 @@ static void parse_values(const struct subcommand *s, const struct typed *typed, 
 const struct subcommand *command_line_parse(int argc, char **argv, const struct subcommand *table,
                                             struct arguments *args, struct client_options *client)
 {
-    struct typed typed;
+    struct user_input typed;
 
     options_read(argc, argv, &typed);
     const struct subcommand *named = find_name(table, typed.words);

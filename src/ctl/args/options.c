@@ -76,7 +76,7 @@ static bool means_yes(const char *value)
     return value[0] == '1' || value[0] == 't' || value[0] == 'y';
 }
 
-static void read_environment(struct typed *typed)
+static void read_environment(struct user_input *typed)
 {
     for (enum option_id id = 0; id < OPTION_COUNT; id++) {
         const char *value = ctl_options[id].variable != NULL ? getenv(ctl_options[id].variable) : NULL;
@@ -123,7 +123,7 @@ static enum option_id find_option(struct view name)
 }
 
 /* Takes the option from the front of *rest, and its value. */
-static enum option_error read_option(char ***rest, struct typed *typed)
+static enum option_error read_option(char ***rest, struct user_input *typed)
 {
     const char *word = *(*rest)++;
     const char *equals = strchr(word, '=');
@@ -156,11 +156,11 @@ static bool is_option(const char *word)
     return word[0] == '-' && word[1] != '\0';
 }
 
-void options_read(int argc, char **argv, struct typed *typed)
+void options_read(int argc, char **argv, struct user_input *typed)
 {
     char **rest = argc > 0 ? argv + 1 : argv;
 
-    *typed = (struct typed){.words = xcalloc((size_t)argc + 1, sizeof *typed->words), .after_dashes = argv + argc};
+    *typed = (struct user_input){.words = xcalloc((size_t)argc + 1, sizeof *typed->words), .after_dashes = argv + argc};
     typed->prefixes = xcalloc((size_t)argc + 1, sizeof *typed->prefixes);
     typed->excludes = xcalloc((size_t)argc + 1, sizeof *typed->excludes);
     read_environment(typed);

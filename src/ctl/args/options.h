@@ -85,7 +85,7 @@ extern const struct ctl_option ctl_options[OPTION_COUNT];
 enum option_error { OPTION_ERROR_NONE, OPTION_ERROR_UNKNOWN, OPTION_ERROR_LACKS_VALUE, OPTION_ERROR_HAS_VALUE };
 
 /* The user's unvalidated input. The strings point into argv and the environment. */
-struct typed {
+struct user_input {
     /* The value of each option: NULL if the option is not given, and "" if it takes no value. */
     const char *values[OPTION_COUNT];
     const char **prefixes; /* the value of each -prefix; the caller frees the array */
@@ -106,11 +106,11 @@ struct typed {
 
 /* Reads the command line. Options may appear anywhere before "--", with one or two dashes, and may
  * be abbreviated. */
-void options_read(int argc, char **argv, struct typed *typed);
+void options_read(int argc, char **argv, struct user_input *typed);
 /* Returns the NAME in -NAME or --NAME, without any =VALUE. */
 struct view option_name_in(const char *word);
 
-static inline bool option_is_given(const struct typed *typed, enum option_id id)
+static inline bool option_is_given(const struct user_input *typed, enum option_id id)
 {
     return typed->values[id] != NULL;
 }

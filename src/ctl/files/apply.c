@@ -134,7 +134,7 @@ static void refuse_kubernetes_volume(struct directory *directory)
             errx(EXIT_REFUSED,
                  "nothing was changed: a mounted ConfigMap or Secret consists of symbolic links. Apply the directory "
                  "%s instead",
-                 directory_show(directory, view_of_text(entry->name)));
+                 directory_format_path(directory, view_of_text(entry->name)));
     }
 }
 
@@ -149,7 +149,7 @@ static void warn_of_local_file(struct directory *directory)
         if (any_glob_matches(local, name, S_IFREG)) {
             warnx("%s is included, but looks like a local file: skip it with -exclude, or with -gitignore and a rule "
                   "in .gitignore",
-                  directory_show(directory, name));
+                  directory_format_path(directory, name));
             return;
         }
     }
@@ -180,7 +180,7 @@ static void check_entries(struct files *files)
         if (files->prefix.decoded_size + name.size > COMMAND_KEY_MAX)
             fault = "its key would be too long";
         if (fault != NULL)
-            errx(EXIT_REFUSED, "nothing was changed: %s: %s", directory_show(directory, name), fault);
+            errx(EXIT_REFUSED, "nothing was changed: %s: %s", directory_format_path(directory, name), fault);
         directory_check_size(directory, name, directory->entries[i].size);
     }
 }

@@ -90,22 +90,22 @@ const char *directory_name_error(struct view name)
     return NULL;
 }
 
-const char *directory_show(struct directory *f, struct view name)
+const char *directory_format_path(struct directory *f, struct view name)
 {
-    bytes_reset(&f->shown);
-    visible_append(&f->shown, view_of_text(f->path));
-    if (f->shown.data[f->shown.size - 1] != '/')
-        bytes_append_char(&f->shown, '/');
-    visible_append(&f->shown, name);
-    bytes_append_char(&f->shown, '\0');
-    return (const char *)f->shown.data;
+    bytes_reset(&f->formatted_path);
+    visible_append(&f->formatted_path, view_of_text(f->path));
+    if (f->formatted_path.data[f->formatted_path.size - 1] != '/')
+        bytes_append_char(&f->formatted_path, '/');
+    visible_append(&f->formatted_path, name);
+    bytes_append_char(&f->formatted_path, '\0');
+    return (const char *)f->formatted_path.data;
 }
 
 static _Noreturn void fail(struct directory *f, struct view name)
 {
     const int cause = errno;
 
-    errx(EXIT_LOCAL_ERROR, "%s: %s", directory_show(f, name), strerror(cause));
+    errx(EXIT_LOCAL_ERROR, "%s: %s", directory_format_path(f, name), strerror(cause));
 }
 
 /* ---- the list of its entries ---- */
@@ -171,7 +171,7 @@ static void list(struct directory *f, int fd, struct bytes *name, unsigned depth
             list(f, openat(dirfd(dir), part, OPEN_DIRECTORY), name, depth + 1);
         } else if (is_draft(part)) {
             warnx("%s is skipped: it is a temporary file of an unfinished export, and can be deleted",
-                  directory_show(f, bytes_view(name)));
+                  directory_format_path(f, bytes_view(name)));
         } else {
             add_entry(f, bytes_view(name), &about);
         }
@@ -191,7 +191,7 @@ void directory_open(struct directory *f, const char *path, struct directory_filt
     struct bytes name = {.limit = BYTES_NO_LIMIT};
 
     *f = (struct directory){
-        .path = path, .filter = filter, .shown.limit = BYTES_NO_LIMIT, .last_written.limit = BYTES_NO_LIMIT};
+        .path = path, .filter = filter, .formatted_path.limit = BYTES_NO_LIMIT, .last_written.limit = BYTES_NO_LIMIT};
     f->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (f->fd < 0)
         err(EXIT_LOCAL_ERROR, "%s", path);
@@ -206,7 +206,7 @@ void directory_close(struct directory *f)
     for (size_t i = 0; i < f->count; i++)
         free(f->entries[i].name);
     free(f->entries);
-    bytes_clear(&f->shown);
+    bytes_clear(&f->formatted_path);
     bytes_clear(&f->last_written);
     close(f->fd);
 }
@@ -373,7 +373,7 @@ void directory_check_size(struct directory *f, struct view name, uint64_t size)
 {
     if (size > OPTIONS_VALUE_SIZE_MAX)
         errx(EXIT_REFUSED, "nothing was changed: %s is larger than %u MiB, the largest supported value size",
-             directory_show(f, name), OPTIONS_VALUE_SIZE_MAX >> 20);
+             directory_format_path(f, name), OPTIONS_VALUE_SIZE_MAX >> 20);
 }
 
 static bool has_value(const struct place *p, struct view value)
@@ -418,7 +418,7 @@ static void copy_owner(struct directory *f, const struct place *p, const struct 
     if (fchown(fd, old->st_uid, old->st_gid) == 0)
         return;
     const bool keeps_group = fchown(fd, (uid_t)-1, old->st_gid) == 0;
-    warnx("%s cannot keep its %s: restore it as root with chown %lu:%lu", directory_show(f, p->reached),
+    warnx("%s cannot keep its %s: restore it as root with chown %lu:%lu", directory_format_path(f, p->reached),
           keeps_group ? "owner" : "ownership", (unsigned long)old->st_uid, (unsigned long)old->st_gid);
 }
 
@@ -433,7 +433,7 @@ static void copy_acl(struct directory *f, const struct place *p, int fd)
     const ssize_t size = fgetxattr(old, ACL_ATTRIBUTE, acl, sizeof acl);
     close(old);
     if (size > 0 && fsetxattr(fd, ACL_ATTRIBUTE, acl, (size_t)size, 0) != 0)
-        warnx("%s cannot keep its ACL: restore it with setfacl", directory_show(f, p->reached));
+        warnx("%s cannot keep its ACL: restore it with setfacl", directory_format_path(f, p->reached));
 }
 
 /* A value may be a secret, so a new file is for its owner alone. */

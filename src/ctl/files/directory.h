@@ -36,8 +36,8 @@ struct directory {
      * listed. */
     struct directory_entry *entries;
     size_t count, capacity;
-    struct bytes shown;        /* the buffer for directory_show */
-    struct bytes last_written; /* the name of the file that was written last */
+    struct bytes formatted_path; /* the buffer for directory_format_path */
+    struct bytes last_written;   /* the name of the file that was written last */
 };
 
 /* Returns the prefix from the command line. A prefix that ends in the middle of a word is rejected
@@ -50,7 +50,7 @@ const char *directory_name_error(struct view name);
 void directory_open(struct directory *f, const char *path, struct directory_filter filter);
 void directory_close(struct directory *f);
 /* Returns the file's full path, escaped for a terminal. The result is valid until the next call. */
-const char *directory_show(struct directory *f, struct view name);
+const char *directory_format_path(struct directory *f, struct view name);
 
 /* Replaces *value with the file's contents. This and the following functions require a valid
  * name. */

@@ -187,7 +187,7 @@ static void check_directory(struct exporting *e)
             errx(EXIT_REFUSED,
                  "nothing was written: %s conflicts with the key %s. Remove it: export does not follow symbolic links, "
                  "and replaces only files",
-                 directory_show(&e->directory, obstacle), show(e, r.key));
+                 directory_format_path(&e->directory, obstacle), show(e, r.key));
     }
 }
 
@@ -232,11 +232,12 @@ static void write_files(struct exporting *e)
         if (alias.size > 0 && ++e->colliding <= PREVIEW_KEYS_MAX) {
             progress_end(&progress);
             warnx("%s is skipped: on this file system %s collides with a name in another case or spelling",
-                  show(e, r.key), directory_show(&e->directory, alias));
+                  show(e, r.key), directory_format_path(&e->directory, alias));
         }
         if (alias.size == 0 && write_file(e, &r)) {
             progress_end(&progress);
-            warnx("%s had different content, and was overwritten", directory_show(&e->directory, name_of(e, &r)));
+            warnx("%s had different content, and was overwritten",
+                  directory_format_path(&e->directory, name_of(e, &r)));
         }
         progress_update(&progress, (struct progress_count){done, e->keys});
     }
@@ -276,7 +277,7 @@ static void name_other_files(struct exporting *e)
     for (size_t i = 0; i < e->directory.count; i++)
         if (e->states[i] == ENTRY_OTHER && ++e->other_files <= PREVIEW_KEYS_MAX)
             warnx("%s matches no exported key, and is kept",
-                  directory_show(&e->directory, view_of_text(e->directory.entries[i].name)));
+                  directory_format_path(&e->directory, view_of_text(e->directory.entries[i].name)));
 }
 
 static void print_result(const struct arguments *args, const struct exporting *e)

@@ -61,7 +61,7 @@ static void warn_of_empty_password(struct view name)
         log_limited(LOG_LEVEL_WARN, "empty passwords",
                     "UserAdd with an empty password lets anybody log in: user=%s "
                     "to-do=\"set a password with etcdctl user passwd\"",
-                    users_show_name(text).text);
+                    users_format_name(text).text);
 }
 
 /* r->fetched has the hash, or is empty for a user without a password. */

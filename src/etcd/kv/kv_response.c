@@ -52,7 +52,7 @@ struct etcd_key_value kv_response_key_value(const struct record *record)
                                    .mod_revision = (int64_t)record->revision,
                                    .version = (int64_t)record->version,
                                    .value = record->value,
-                                   .lease = (int64_t)record_shown_lease(record)};
+                                   .lease = (int64_t)record_visible_lease(record)};
 }
 
 void kv_response_append_record(struct bytes *out, const struct pb_field *field, const struct record *record)

@@ -92,8 +92,8 @@ _Static_assert(SERVICE_EXCHANGE_MS < SERVICE_READ_MS, "a range exchanges its tra
 
 /* ---- a member's status reports ---- */
 
-#define SERVICE_LISTED_MAX  100 /* maximum length of the list of leases, and of locks */
-#define SERVICE_SHOWN_BYTES 128 /* bytes shown of a key, user or value in these lists */
+#define SERVICE_LISTED_MAX    100 /* maximum length of the list of leases, and of locks */
+#define SERVICE_EXCERPT_BYTES 128 /* bytes shown of a key, user or value in these lists */
 
 /* Election timeouts within which a voter must have been heard to count as running. Without a
  * leader, each voter requests votes at least every two election timeouts. */

@@ -66,9 +66,9 @@ static bool open_page(struct service_changes *c, struct service_result *r)
                                        .newest_first = true,
                                        .with_values = q->with_values,
                                        .with_previous = q->with_previous},
-                              .shows = q->shows,
+                              .selects = q->filter,
                               .context = q->context,
-                              .shows_id = q->shows_id};
+                              .selects_id = q->filter_id};
 
     if (q->revision != 0 && !long_read_has_changes_of(q->revision, r))
         return false;

@@ -36,10 +36,10 @@ struct service_page {
 struct service_changes_query {
     struct key_span keys;
     /* An additional filter on the keys, or NULL. */
-    bool (*shows)(void *context, struct view key);
+    bool (*filter)(void *context, struct view key);
     void *context;
-    struct view shows_id; /* identifies the filter: equal only if `shows` selects the same keys */
-    uint64_t revision;    /* selects the changes of one revision; 0 selects all revisions */
+    struct view filter_id; /* identifies the filter: equal only if `filter` selects the same keys */
+    uint64_t revision;     /* selects the changes of one revision; 0 selects all revisions */
     /* A search examines SERVICE_SEARCH_ROWS rows, and leaves the rest to the next page. Only a
      * search uses `choice`, `since` and `until`. */
     bool is_search;

@@ -30,7 +30,7 @@ static uint64_t most_left_ms(const struct service_leases *leases)
 static bool is_listed(const struct service_leases *leases, uint64_t id, struct view key)
 {
     for (unsigned i = 0; i < leases->count; i++)
-        if (leases->list[i].id == id && view_equal(shown_view(&leases->list[i].key), key))
+        if (leases->list[i].id == id && view_equal(listed_bytes_view(&leases->list[i].key), key))
             return true;
     return false;
 }
@@ -56,7 +56,7 @@ static void consider(void *walk, const struct record *r, raft_time end)
     for (; place > 0 && leases->list[place - 1].left_ms > left_ms; place--)
         leases->list[place] = leases->list[place - 1];
     leases->list[place] = (struct service_lease){.id = id, .ttl_ms = r->ttl_ms, .left_ms = left_ms};
-    shown_set(&leases->list[place].key, key);
+    listed_bytes_set(&leases->list[place].key, key);
 }
 
 static bool has_all_countdowns(const struct shared *s)
@@ -103,9 +103,9 @@ static void add_user_and_key(struct kv_read_txn *t, struct service_lease *lease)
     struct record record;
 
     if (kv_read_txn_get_lease(t, record_lease_key(lease->id, buffer), &record) == 0)
-        shown_set(&lease->user, record.value);
+        listed_bytes_set(&lease->user, record.value);
     if (kv_read_txn_seek_leased(t, (struct leased_key){.lease = lease->id}, &first) == 0 && first.lease == lease->id)
-        shown_set(&lease->key, first.key);
+        listed_bytes_set(&lease->key, first.key);
 }
 
 bool service_list_leases(struct node *n, struct service_leases *out)

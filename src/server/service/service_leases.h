@@ -13,32 +13,32 @@
 #include "server/service/service.h"
 
 /* A key, user name or value, truncated for display. */
-struct shown_bytes {
+struct listed_bytes {
     size_t size;
-    uint8_t data[SERVICE_SHOWN_BYTES];
+    uint8_t data[SERVICE_EXCERPT_BYTES];
 };
 
-static inline struct view shown_part(struct view whole)
+static inline struct view listed_bytes_part(struct view whole)
 {
-    return view_of(whole.data, whole.size < SERVICE_SHOWN_BYTES ? whole.size : SERVICE_SHOWN_BYTES);
+    return view_of(whole.data, whole.size < SERVICE_EXCERPT_BYTES ? whole.size : SERVICE_EXCERPT_BYTES);
 }
 
-static inline void shown_set(struct shown_bytes *shown, struct view whole)
+static inline void listed_bytes_set(struct listed_bytes *shown, struct view whole)
 {
-    shown->size = shown_part(whole).size;
+    shown->size = listed_bytes_part(whole).size;
     if (shown->size > 0)
         memcpy(shown->data, whole.data, shown->size);
 }
 
-static inline struct view shown_view(const struct shown_bytes *shown)
+static inline struct view listed_bytes_view(const struct listed_bytes *shown)
 {
     return view_of(shown->data, shown->size);
 }
 
 struct service_lease {
-    uint64_t id;             /* 0 if the item is a key with its own TTL */
-    struct shown_bytes key;  /* for a lease, its first key, if it has any */
-    struct shown_bytes user; /* the user that created the lease */
+    uint64_t id;              /* 0 if the item is a key with its own TTL */
+    struct listed_bytes key;  /* for a lease, its first key, if it has any */
+    struct listed_bytes user; /* the user that created the lease */
     uint64_t ttl_ms, left_ms;
 };
 struct service_leases {
@@ -51,9 +51,9 @@ struct service_leases {
  * there are keys NAME/LEASE that are attached to the lease LEASE, as in etcd's locks and
  * elections. */
 struct service_lock {
-    struct shown_bytes name;
+    struct listed_bytes name;
     /* The value of the key that holds the lock, or the user of that key's lease. */
-    struct shown_bytes holder;
+    struct listed_bytes holder;
     uint64_t lease;   /* the lease of the key that holds the lock, or 0 */
     uint64_t waiting; /* the number of other keys for the same lock */
     uint64_t ttl_ms, left_ms;

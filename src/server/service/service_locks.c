@@ -32,7 +32,7 @@ struct search {
 
 static bool has_name(const struct found_lock *lock, struct view name)
 {
-    return view_equal(shown_view(&lock->shown.name), shown_part(name)) &&
+    return view_equal(listed_bytes_view(&lock->shown.name), listed_bytes_part(name)) &&
            lock->name_hash == checksum(name.data, name.size, 0);
 }
 
@@ -44,7 +44,7 @@ static unsigned place_after(const struct search *s, struct view name)
     while (begin < end) {
         const unsigned middle = (begin + end) / 2;
 
-        if (view_compare(shown_view(&s->locks[middle].shown.name), name) <= 0)
+        if (view_compare(listed_bytes_view(&s->locks[middle].shown.name), name) <= 0)
             begin = middle + 1;
         else
             end = middle;
@@ -55,9 +55,10 @@ static unsigned place_after(const struct search *s, struct view name)
 /* NULL: the list is full of earlier names. */
 static struct found_lock *find_or_add(struct search *s, struct view name)
 {
-    const unsigned place = place_after(s, shown_part(name));
+    const unsigned place = place_after(s, listed_bytes_part(name));
 
-    for (unsigned i = place; i > 0 && view_equal(shown_view(&s->locks[i - 1].shown.name), shown_part(name)); i--)
+    for (unsigned i = place;
+         i > 0 && view_equal(listed_bytes_view(&s->locks[i - 1].shown.name), listed_bytes_part(name)); i--)
         if (has_name(&s->locks[i - 1], name))
             return &s->locks[i - 1];
     if (place == SERVICE_LISTED_MAX)
@@ -67,7 +68,7 @@ static struct found_lock *find_or_add(struct search *s, struct view name)
     memmove(&s->locks[place + 1], &s->locks[place], (s->count - place) * sizeof s->locks[0]);
     s->count++;
     s->locks[place] = (struct found_lock){.name_hash = checksum(name.data, name.size, 0), .key.limit = RECORD_KEY_MAX};
-    shown_set(&s->locks[place].shown.name, name);
+    listed_bytes_set(&s->locks[place].shown.name, name);
     return &s->locks[place];
 }
 
@@ -153,13 +154,13 @@ static bool add_holder_and_time(struct node *n, struct kv_read_txn *t, struct fo
 
     if (kv_read_txn_get(t, bytes_view(&lock->key), &timed) != 0)
         return false;
-    shown_set(&lock->shown.holder, timed.value);
+    listed_bytes_set(&lock->shown.holder, timed.value);
     lock->shown.lease = timed.lease;
     if (timed.lease != 0) {
         if (kv_read_txn_get_lease(t, record_lease_key(timed.lease, buffer), &timed) != 0)
             return false;
         if (lock->shown.holder.size == 0)
-            shown_set(&lock->shown.holder, timed.value);
+            listed_bytes_set(&lock->shown.holder, timed.value);
     }
     lock->shown.ttl_ms = timed.ttl_ms;
     return service_time_left(n, &timed, &lock->shown.left_ms) == SERVICE_OK;

@@ -175,10 +175,10 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
 
 /* ---- comparing the stores ---- */
 
-#define INTEGRITY_STEP        64u   /* index interval at which all members record the hash */
-#define INTEGRITY_CHECKPOINTS 1024u /* recorded hashes that are kept */
-#define INTEGRITY_RECENT      256u  /* hashes of the latest entries that are kept */
-#define INTEGRITY_KEY_SHOWN   64u   /* bytes of a corrupt key that are logged */
+#define INTEGRITY_STEP             64u   /* index interval at which all members record the hash */
+#define INTEGRITY_CHECKPOINTS      1024u /* recorded hashes that are kept */
+#define INTEGRITY_RECENT           256u  /* hashes of the latest entries that are kept */
+#define INTEGRITY_KEY_LOGGED_BYTES 64u   /* bytes of a corrupt key that are logged */
 
 /* Consecutive mismatching reports before a decision. By then all voters have reported. */
 #define INTEGRITY_PATIENCE 3u

@@ -35,8 +35,8 @@ int kv_history_revision_at(struct kv_read_txn *t, struct budget *budget, uint64_
 static struct bytes name_of(const struct page_query *q, struct page_start start)
 {
     const struct history_choice c = q->rows.filter != NULL ? q->rows.filter->choice : (struct history_choice){0};
-    const uint64_t numbers[] = {start.revision, start.passed, c.kinds, q->shows != NULL};
-    const struct view parts[] = {q->rows.keys.key, q->rows.keys.end, c.prefix, c.more_prefixes, c.user, q->shows_id};
+    const uint64_t numbers[] = {start.revision, start.passed, c.kinds, q->selects != NULL};
+    const struct view parts[] = {q->rows.keys.key, q->rows.keys.end, c.prefix, c.more_prefixes, c.user, q->selects_id};
     struct bytes name = {.limit = BYTES_NO_LIMIT};
 
     bytes_append(&name, numbers, sizeof numbers);
@@ -78,7 +78,7 @@ static int next_shown(const struct page_query *q, struct kv_replay *replay, stru
 
     do
         err = kv_replay_next(replay, out);
-    while (err == 0 && q->shows != NULL && !q->shows(q->context, out->record.key));
+    while (err == 0 && q->selects != NULL && !q->selects(q->context, out->record.key));
     return err;
 }
 

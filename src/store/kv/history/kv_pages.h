@@ -21,10 +21,11 @@ struct page_start {
 struct page_query {
     struct history_query rows; /* must have newest_first, and no `wants` */
     /* An optional predicate that selects among the keys. */
-    bool (*shows)(void *context, struct view key);
+    bool (*selects)(void *context, struct view key);
     void *context;
-    /* Identifies `shows`. It may be equal only in queries whose `shows` selects the same keys. */
-    struct view shows_id;
+    /* Identifies `selects`. It may be equal only in queries whose `selects` selects the same
+     * keys. */
+    struct view selects_id;
     struct page_start start;
 };
 
