@@ -71,10 +71,10 @@ libapi_a_SOURCES = \
 	src/api/routes.h \
 	src/api/users/last_uses.c \
 	src/api/users/last_uses.h \
+	src/api/users/permissions_text.c \
+	src/api/users/permissions_text.h \
 	src/api/users/revoke_message.c \
 	src/api/users/revoke_message.h \
-	src/api/users/rights_text.c \
-	src/api/users/rights_text.h \
 	src/api/users/user.c \
 	src/api/users/user_request.c \
 	src/api/users/user_request.h \

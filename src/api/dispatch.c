@@ -134,11 +134,11 @@ static void handle(struct exchange *x)
     access_log_privilege(x);
 }
 
-/* The right admin may have been taken away while the request waited for its worker.
- * A handler checks the rights to keys itself. */
+/* The permission admin may have been taken away while the request waited for its worker.
+ * A handler checks the permissions to keys itself. */
 static void handle_in_worker(struct exchange *x)
 {
-    if (x->privilege == PRIVILEGE_ADMIN && !access_may(x, RIGHT_ADMIN, NO_KEY))
+    if (x->privilege == PRIVILEGE_ADMIN && !access_may(x, PERMISSION_ADMIN, NO_KEY))
         return;
     handle(x);
 }
@@ -175,12 +175,12 @@ static void admit(struct exchange *x, struct new_request request)
 {
     x->users_version = users_version(x->api->users);
     x->began_without_auth = !users_auth_enabled(x->api->users);
-    x->last_permission = (struct asked_right){.right = RIGHT_STATUS};
+    x->last_permission = (struct requested_permission){.permission = PERMISSION_STATUS};
     switch (request_begin(x->api, &request, &x->user)) {
     case ADMITTED:
         if (access_needs_admin(request.access))
-            x->last_permission.right = RIGHT_ADMIN;
-        access_note_right(x, x->last_permission.right);
+            x->last_permission.permission = PERMISSION_ADMIN;
+        access_record_permission(x, x->last_permission.permission);
         if (rate_limits_admit(x))
             handle_admitted(x);
         break;
@@ -193,7 +193,7 @@ static void admit(struct exchange *x, struct new_request request)
         break;
     case REFUSED_NO_ADMIN:
         if (!access_inquire(x))
-            access_forbid(x, RIGHT_ADMIN, NO_KEY);
+            access_forbid(x, PERMISSION_ADMIN, NO_KEY);
         break;
     case REFUSED_UNKNOWN_USERS:
         if (!access_inquire(x))

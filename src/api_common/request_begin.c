@@ -24,16 +24,16 @@ static bool find_login(const struct new_request *request, struct credentials *pa
 static bool recall_password(struct api_context *api, const struct new_request *request, struct user *user)
 {
     struct credentials parsed;
-    struct user_password right;
+    struct user_password correct;
     struct login login;
 
     if (!users_have_passwords(api->users) || !find_login(request, &parsed, &login))
         return false;
-    return passwords_recall(api->passwords, &login, &right) &&
-           users_find(api->users, view_of_text(right.login_token), user);
+    return passwords_recall(api->passwords, &login, &correct) &&
+           users_find(api->users, view_of_text(correct.login_token), user);
 }
 
-/* Returns whether the user has any right. This member's own users decide that, also for a user
+/* Returns whether the user has any permission. This member's own users decide that, also for a user
  * that another member has found. */
 static bool find_user(struct api_context *api, const struct new_request *request, struct user *user)
 {
@@ -81,7 +81,7 @@ static enum admission refuse_unauthenticated(const struct api_context *api, enum
 static enum admission admit_by_user(const struct api_context *api, const struct new_request *request,
                                     const struct user *user)
 {
-    if (access_needs_admin(request->access) && !users_may(api->users, user, RIGHT_ADMIN, NO_KEY))
+    if (access_needs_admin(request->access) && !users_may(api->users, user, PERMISSION_ADMIN, NO_KEY))
         return REFUSED_NO_ADMIN;
     return ADMITTED;
 }
@@ -120,7 +120,7 @@ struct inquiry *request_inquire(struct api_context *api, const struct new_reques
 {
     struct credentials parsed;
     struct login login;
-    const bool is_unauthenticated = !users_may(api->users, user, RIGHT_STATUS, NO_KEY);
+    const bool is_unauthenticated = !users_may(api->users, user, PERMISSION_STATUS, NO_KEY);
     const bool must_confirm = is_unauthenticated && has_credentials(user) && inquiry_barrier_must_confirm(api);
     const bool has_login = find_login(request, &parsed, &login) && is_unauthenticated;
     const bool may_have_password = has_login && users_have_passwords(api->users) && users_auth_enabled(api->users);

@@ -138,8 +138,8 @@ static struct account *new_account(const struct auth_record *r, struct view toke
     a->record.permissions = keep(r->permissions, &room);
     a->record.roles = keep(r->roles, &room);
     a->record.password = keep(r->password, &room);
-    key_set_init(&a->readable, a->record.permissions, RIGHT_READ);
-    key_set_init(&a->writable, a->record.permissions, RIGHT_WRITE);
+    key_set_init(&a->readable, a->record.permissions, PERMISSION_READ);
+    key_set_init(&a->writable, a->record.permissions, PERMISSION_WRITE);
     a->is_admin = auth_names_have(a->record.roles, view_of_text(AUTH_ROOT));
     a->token_count = (unsigned)(tokens.size / AUTH_TOKEN_HASH_SIZE);
     if (a->token_count > 0)
@@ -302,7 +302,7 @@ void accounts_clear(struct accounts *all)
     *all = (struct accounts){.by_name = NULL};
 }
 
-/* ---- rights ---- */
+/* ---- permissions ---- */
 
 /* The next role in *roles that has a record; NULL: there is none. */
 static const struct account *take_role(const struct accounts *all, struct view *roles)
@@ -315,20 +315,20 @@ static const struct account *take_role(const struct accounts *all, struct view *
     return role;
 }
 
-static const struct key_set *keys_of(const struct account *a, enum right right)
+static const struct key_set *keys_of(const struct account *a, enum permission_type permission)
 {
-    return right == RIGHT_READ ? &a->readable : &a->writable;
+    return permission == PERMISSION_READ ? &a->readable : &a->writable;
 }
 
-static bool roles_cover_together(const struct accounts *all, const struct account *user, enum right right,
-                                 struct key_extent keys)
+static bool roles_cover_together(const struct accounts *all, const struct account *user,
+                                 enum permission_type permission, struct key_extent keys)
 {
     struct bytes extents = {.limit = BYTES_NO_LIMIT};
     struct view roles = user->record.roles;
     bool is_covered = false;
 
     for (const struct account *a = user; a != NULL; a = take_role(all, &roles))
-        key_set_collect(keys_of(a, right), keys, &extents);
+        key_set_collect(keys_of(a, permission), keys, &extents);
     is_covered = key_extents_cover(&extents, keys);
     bytes_clear(&extents);
     return is_covered;
@@ -336,29 +336,30 @@ static bool roles_cover_together(const struct accounts *all, const struct accoun
 
 /* Permissions add up: one role may continue where another ends. One pass over the roles decides
  * nearly every request, and allocates nothing. */
-bool accounts_may(const struct accounts *all, const struct account *user, enum right right, struct key_extent keys)
+bool accounts_may(const struct accounts *all, const struct account *user, enum permission_type permission,
+                  struct key_extent keys)
 {
     const struct key_bound begin = {keys.begin, BOUND_BEFORE};
     struct key_bound reach = begin;
     struct view roles = user->record.roles;
 
     for (const struct account *a = user; a != NULL; a = take_role(all, &roles)) {
-        reach = key_set_reach(keys_of(a, right), reach);
+        reach = key_set_reach(keys_of(a, permission), reach);
         /* An empty range needs the permission for its beginning. */
         if (key_bound_compare(reach, keys.end) >= 0 && key_bound_compare(reach, begin) > 0)
             return true;
     }
-    return key_bound_compare(reach, begin) > 0 && roles_cover_together(all, user, right, keys);
+    return key_bound_compare(reach, begin) > 0 && roles_cover_together(all, user, permission, keys);
 }
 
-static void append_ranges(struct view permissions, enum right right, struct bytes *array)
+static void append_ranges(struct view permissions, enum permission_type permission, struct bytes *array)
 {
     struct auth_permission p;
 
     while (auth_permissions_take(&permissions, &p)) {
-        if (!key_set_access_gives(p.access, right))
+        if (!key_set_access_gives(p.access, permission))
             continue;
-        p.access = right == RIGHT_READ ? AUTH_READ : AUTH_WRITE;
+        p.access = permission == PERMISSION_READ ? AUTH_READ : AUTH_WRITE;
         bytes_append(array, &p, sizeof p);
     }
 }
@@ -368,7 +369,8 @@ static int compare_permissions(const void *a, const void *b)
     return auth_permission_compare(a, b);
 }
 
-void accounts_list_ranges(const struct accounts *all, const struct account *user, enum right right, struct bytes *list)
+void accounts_list_ranges(const struct accounts *all, const struct account *user, enum permission_type permission,
+                          struct bytes *list)
 {
     struct bytes array = {.limit = BYTES_NO_LIMIT};
     struct view roles = user->record.roles;
@@ -376,7 +378,7 @@ void accounts_list_ranges(const struct accounts *all, const struct account *user
     size_t count = 0;
 
     for (const struct account *a = user; a != NULL; a = take_role(all, &roles))
-        append_ranges(a->record.permissions, right, &array);
+        append_ranges(a->record.permissions, permission, &array);
     ranges = (const void *)array.data;
     count = array.size / sizeof *ranges;
     if (count > 0)

@@ -76,11 +76,13 @@ bool accounts_is_inactive(const struct accounts *all, const struct account *user
  * the cluster has no login key. */
 bool accounts_login_token(const struct accounts *all, const struct account *user, char token[ACCOUNT_LOGIN_TOKEN_SIZE]);
 
-/* Returns whether the user has the permission (RIGHT_READ or RIGHT_WRITE) for all of `keys`,
- * directly or through its roles. */
-bool accounts_may(const struct accounts *all, const struct account *user, enum right right, struct key_extent keys);
+/* Returns whether the user has the permission (PERMISSION_READ or PERMISSION_WRITE) for all of
+ * `keys`, directly or through its roles. */
+bool accounts_may(const struct accounts *all, const struct account *user, enum permission_type permission,
+                  struct key_extent keys);
 /* Appends the key ranges for which the user has the permission, directly or through its roles. The
  * list is sorted and has no duplicates. */
-void accounts_list_ranges(const struct accounts *all, const struct account *user, enum right right, struct bytes *list);
+void accounts_list_ranges(const struct accounts *all, const struct account *user, enum permission_type permission,
+                          struct bytes *list);
 
 #endif

@@ -39,19 +39,19 @@ static struct key_extent extent_of(const struct auth_permission *p)
     return (struct key_extent){p->key, {p->end, view_equal(p->end, TXN_END_OF_KEYS) ? BOUND_NONE : BOUND_BEFORE}};
 }
 
-bool key_set_access_gives(enum auth_access access, enum right right)
+bool key_set_access_gives(enum auth_access access, enum permission_type permission)
 {
-    CHECK(right == RIGHT_READ || right == RIGHT_WRITE);
-    return access == AUTH_READWRITE || access == (right == RIGHT_READ ? AUTH_READ : AUTH_WRITE);
+    CHECK(permission == PERMISSION_READ || permission == PERMISSION_WRITE);
+    return access == AUTH_READWRITE || access == (permission == PERMISSION_READ ? AUTH_READ : AUTH_WRITE);
 }
 
-static size_t count_permissions(struct view permissions, enum right right)
+static size_t count_permissions(struct view permissions, enum permission_type permission)
 {
     struct auth_permission p;
     size_t count = 0;
 
     while (auth_permissions_take(&permissions, &p))
-        count += key_set_access_gives(p.access, right);
+        count += key_set_access_gives(p.access, permission);
     return count;
 }
 
@@ -66,9 +66,9 @@ static void add_extent(struct key_set *set, struct key_extent extent)
         last->end = extent.end;
 }
 
-void key_set_init(struct key_set *set, struct view permissions, enum right right)
+void key_set_init(struct key_set *set, struct view permissions, enum permission_type permission)
 {
-    const size_t count = count_permissions(permissions, right);
+    const size_t count = count_permissions(permissions, permission);
     struct auth_permission p;
 
     *set = (struct key_set){.count = 0};
@@ -76,7 +76,7 @@ void key_set_init(struct key_set *set, struct view permissions, enum right right
         return;
     set->extents = xcalloc(count, sizeof *set->extents);
     while (auth_permissions_take(&permissions, &p))
-        if (key_set_access_gives(p.access, right))
+        if (key_set_access_gives(p.access, permission))
             add_extent(set, extent_of(&p));
 }
 

@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "wire/auth/auth.h"
-#include "wire/auth/right.h"
+#include "wire/auth/permission.h"
 
 /* The exclusive end of a range, that is, the first key after the range. */
 struct key_bound {
@@ -31,11 +31,12 @@ struct key_set {
     size_t count;
 };
 
-/* Returns whether `access` includes the permission, which is RIGHT_READ or RIGHT_WRITE. */
-bool key_set_access_gives(enum auth_access access, enum right right);
+/* Returns whether `access` includes the permission, which is PERMISSION_READ or
+ * PERMISSION_WRITE. */
+bool key_set_access_gives(enum auth_access access, enum permission_type permission);
 /* Builds the set from `permissions`, a sorted list (wire/auth/auth.h). The set points into that
  * list. */
-void key_set_init(struct key_set *set, struct view permissions, enum right right);
+void key_set_init(struct key_set *set, struct view permissions, enum permission_type permission);
 void key_set_clear(struct key_set *set);
 /* Returns the first key at or after `from` that is not in the set. */
 struct key_bound key_set_reach(const struct key_set *set, struct key_bound from);

@@ -11,7 +11,7 @@
 #define USERS_FILE_MAX_MIB   4
 #define USERS_FILE_MAX_BYTES (USERS_FILE_MAX_MIB << 20)
 /* Maximum permissions in the users file, for all users together. */
-#define USERS_RIGHTS_MAX 10000
+#define USERS_PERMISSIONS_MAX 10000
 /* Maximum size of a token user's name, including the NUL. This size affects the hash of the users
  * file, which members compare. */
 #define USER_NAME_SIZE 64

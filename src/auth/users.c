@@ -510,61 +510,63 @@ bool users_password_of(struct users *users, struct view name, struct user_passwo
 /* ---- what a user may do ---- */
 
 /* With the lock. */
-static bool account_may(struct users *users, const struct account *a, enum right right, struct key_extent keys)
+static bool account_may(struct users *users, const struct account *a, enum permission_type permission,
+                        struct key_extent keys)
 {
     if (a == NULL)
         return false;
-    if (right == RIGHT_STATUS || a->is_admin)
+    if (permission == PERMISSION_STATUS || a->is_admin)
         return true;
-    if (right == RIGHT_ADMIN)
+    if (permission == PERMISSION_ADMIN)
         return false;
-    return accounts_may(&users->of_store, a, right, keys); /* the file has no role but root */
+    return accounts_may(&users->of_store, a, permission, keys); /* the file has no role but root */
 }
 
-static bool may(struct users *users, const struct user *u, enum right right, struct key_extent keys)
+static bool may(struct users *users, const struct user *u, enum permission_type permission, struct key_extent keys)
 {
-    bool has_right = false;
+    bool has_permission = false;
 
     if (!lock_if_enabled(users))
         return may_without_users(users, u);
     struct account *a = account_of(users, u);
     if (a != NULL) /* an open watch sends no requests, but is checked at each tick */
         accounts_record_token_use(a, u->token, time(NULL));
-    has_right = account_may(users, a, right, keys);
+    has_permission = account_may(users, a, permission, keys);
     pthread_mutex_unlock(&users->lock);
-    return has_right;
+    return has_permission;
 }
 
-bool users_may_range(struct users *users, const struct user *u, enum right right, struct view begin, struct view end)
+bool users_may_range(struct users *users, const struct user *u, enum permission_type permission, struct view begin,
+                     struct view end)
 {
     const bool has_end = end.size > 0 && !view_equal(end, TXN_END_OF_KEYS);
     const struct key_extent keys = {begin.size > 0 ? begin : FIRST_KEY, {end, has_end ? BOUND_BEFORE : BOUND_NONE}};
 
-    return may(users, u, right, keys);
+    return may(users, u, permission, keys);
 }
 
-bool users_may_key(struct users *users, const struct user *u, enum right right, struct view key)
+bool users_may_key(struct users *users, const struct user *u, enum permission_type permission, struct view key)
 {
     if (key.size == 0)
-        return users_may(users, u, right, ALL_KEYS);
-    return may(users, u, right, (struct key_extent){key, {key, BOUND_AFTER}});
+        return users_may(users, u, permission, ALL_KEYS);
+    return may(users, u, permission, (struct key_extent){key, {key, BOUND_AFTER}});
 }
 
-bool users_may(struct users *users, const struct user *u, enum right right, struct view prefix)
+bool users_may(struct users *users, const struct user *u, enum permission_type permission, struct view prefix)
 {
     uint8_t end[COMMAND_KEY_MAX];
 
-    if (prefix.size > sizeof end) /* the right to a shorter prefix includes it */
+    if (prefix.size > sizeof end) /* the permission to a shorter prefix includes it */
         prefix.size = sizeof end;
-    return users_may_range(users, u, right, prefix, txn_prefix_end(prefix, end));
+    return users_may_range(users, u, permission, prefix, txn_prefix_end(prefix, end));
 }
 
-void users_list_ranges(struct users *users, const struct user *u, enum right right, struct bytes *list)
+void users_list_ranges(struct users *users, const struct user *u, enum permission_type permission, struct bytes *list)
 {
-    const enum auth_access access = right == RIGHT_READ ? AUTH_READ : AUTH_WRITE;
+    const enum auth_access access = permission == PERMISSION_READ ? AUTH_READ : AUTH_WRITE;
     const struct account *a = NULL;
 
-    if (users_may(users, u, RIGHT_ADMIN, NO_KEY)) {
+    if (users_may(users, u, PERMISSION_ADMIN, NO_KEY)) {
         auth_permissions_append(list, &(struct auth_permission){access, FIRST_KEY, TXN_END_OF_KEYS});
         return;
     }
@@ -573,7 +575,7 @@ void users_list_ranges(struct users *users, const struct user *u, enum right rig
     pthread_mutex_lock(&users->lock);
     a = account_of(users, u);
     if (a != NULL)
-        accounts_list_ranges(&users->of_store, a, right, list);
+        accounts_list_ranges(&users->of_store, a, permission, list);
     pthread_mutex_unlock(&users->lock);
 }
 

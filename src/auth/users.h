@@ -18,7 +18,7 @@
 #include "net/certificate.h"
 #include "wire/auth/auth_change.h"
 #include "wire/auth/auth_update.h"
-#include "wire/auth/right.h"
+#include "wire/auth/permission.h"
 
 #define USERS_HASH_SIZE AUTH_TOKEN_HASH_SIZE /* the size of a SHA-256 hash */
 
@@ -104,7 +104,7 @@ bool users_identify(struct users *users, struct view credentials, const struct c
  * member, and updates the time of last use. Returns false if the user has no permissions at all. */
 bool users_record_use(struct users *users, struct user *u);
 /* Returns whether authentication is enabled and the credentials are valid. After a failed check,
- * use this function to choose the error. A check for RIGHT_STATUS would not do, because every
+ * use this function to choose the error. A check for PERMISSION_STATUS would not do, because every
  * client has that permission if authentication has just been disabled. */
 bool users_is_authenticated(struct users *users, const struct user *u);
 /* Returns whether a client with these credentials and this certificate would be an administrator if
@@ -130,20 +130,21 @@ struct user_password {
  * user, if the user has no password or is inactive, or if the store has no login key yet. */
 bool users_password_of(struct users *users, struct view name, struct user_password *out);
 
-/* ---- authorization. RIGHT_WRITE does not imply RIGHT_READ ---- */
+/* ---- authorization. PERMISSION_WRITE does not imply PERMISSION_READ ---- */
 
-/* Returns whether the user has the permission for all keys that begin with `prefix`. RIGHT_STATUS
- * and RIGHT_ADMIN do not depend on the prefix. */
-bool users_may(struct users *users, const struct user *u, enum right right, struct view prefix);
+/* Returns whether the user has the permission for all keys that begin with `prefix`.
+ * PERMISSION_STATUS and PERMISSION_ADMIN do not depend on the prefix. */
+bool users_may(struct users *users, const struct user *u, enum permission_type permission, struct view prefix);
 /* Returns whether the user has the permission for one key. An empty `key`, which is never a valid
  * key, stands for all keys. */
-bool users_may_key(struct users *users, const struct user *u, enum right right, struct view key);
+bool users_may_key(struct users *users, const struct user *u, enum permission_type permission, struct view key);
 /* Returns whether the user has the permission for all keys from `begin` up to but excluding `end`.
  * The range has no upper bound if `end` is empty or a single zero byte. */
-bool users_may_range(struct users *users, const struct user *u, enum right right, struct view begin, struct view end);
-/* Appends the key ranges for which the user has RIGHT_READ or RIGHT_WRITE, directly or through its
- * roles. The result is a sorted list, which auth_permissions_take reads. */
-void users_list_ranges(struct users *users, const struct user *u, enum right right, struct bytes *list);
+bool users_may_range(struct users *users, const struct user *u, enum permission_type permission, struct view begin,
+                     struct view end);
+/* Appends the key ranges for which the user has PERMISSION_READ or PERMISSION_WRITE, directly or
+ * through its roles. The result is a sorted list, which auth_permissions_take reads. */
+void users_list_ranges(struct users *users, const struct user *u, enum permission_type permission, struct bytes *list);
 /* Returns the rate limits that are set for the user's name, or all zeros if there are none. It
  * takes no lock while no name has rate limits. */
 struct rate_limits users_rate_limits(struct users *users, const struct user *u);
@@ -154,10 +155,11 @@ struct rate_limits users_rate_limits(struct users *users, const struct user *u);
 bool users_explain_certificate(struct users *users, const struct user *u, struct why *why);
 /* Appends the reason why the user is denied the permission for `key`, for example:
  *     web may not write "orders/7", only "session/" */
-void users_explain(struct users *users, const struct user *u, enum right right, struct view key, struct bytes *out);
+void users_explain(struct users *users, const struct user *u, enum permission_type permission, struct view key,
+                   struct bytes *out);
 /* Appends the reason why the user is denied a permission, without naming the affected keys. The
  * message describes them with the phrase `keys` instead. */
-void users_explain_unnamed(struct users *users, const struct user *u, enum right right, const char *keys,
+void users_explain_unnamed(struct users *users, const struct user *u, enum permission_type permission, const char *keys,
                            struct bytes *out);
 
 /* ---- listing users, for administrators ---- */

@@ -35,15 +35,16 @@ static void append_range(struct bytes *out, const char *before, const struct aut
         append_key(out, " and before", range->end);
 }
 
-static void append_missing_right(struct users *users, struct bytes *out, const struct user *u, enum right right)
+static void append_missing_permission(struct users *users, struct bytes *out, const struct user *u,
+                                      enum permission_type permission)
 {
     struct bytes list = {.limit = BYTES_NO_LIMIT};
     struct auth_permission range;
     struct view rest;
 
-    if (right != RIGHT_READ && right != RIGHT_WRITE)
+    if (permission != PERMISSION_READ && permission != PERMISSION_WRITE)
         return;
-    users_list_ranges(users, u, right, &list);
+    users_list_ranges(users, u, permission, &list);
     rest = bytes_view(&list);
     for (unsigned shown = 0; shown < USERS_RANGES_LISTED_MAX && auth_permissions_take(&rest, &range); shown++)
         append_range(out, shown == 0 ? ", only" : ",", &range);
@@ -83,20 +84,21 @@ bool users_explain_certificate(struct users *users, const struct user *u, struct
     return true;
 }
 
-void users_explain(struct users *users, const struct user *u, enum right right, struct view key, struct bytes *out)
+void users_explain(struct users *users, const struct user *u, enum permission_type permission, struct view key,
+                   struct bytes *out)
 {
-    if (right == RIGHT_ADMIN) {
+    if (permission == PERMISSION_ADMIN) {
         bytes_printf(out, "%s may not do this: the admin permission is required", users_log_name(u).text);
         return;
     }
     bytes_printf(out, "%s may not ", users_log_name(u).text);
-    append_keys(out, right_name(right), key);
-    append_missing_right(users, out, u, right);
+    append_keys(out, permission_type_name(permission), key);
+    append_missing_permission(users, out, u, permission);
 }
 
-void users_explain_unnamed(struct users *users, const struct user *u, enum right right, const char *keys,
+void users_explain_unnamed(struct users *users, const struct user *u, enum permission_type permission, const char *keys,
                            struct bytes *out)
 {
-    bytes_printf(out, "%s may not %s %s", users_log_name(u).text, right_name(right), keys);
-    append_missing_right(users, out, u, right);
+    bytes_printf(out, "%s may not %s %s", users_log_name(u).text, permission_type_name(permission), keys);
+    append_missing_permission(users, out, u, permission);
 }

@@ -1,7 +1,7 @@
-/* A line of the file is "NAME RIGHT[,RIGHT...] sha256:HASH...". It gives one permission for each of
- * its rights and each of its hashes; a line without a hash counts as having one of zeros. No
- * message quotes the word in the place of a hash, since an operator may have put the token itself
- * there by mistake. */
+/* A line of the file is "NAME PERMISSION[,PERMISSION...] sha256:HASH...". It gives one permission
+ * for each of its permissions and each of its hashes; a line without a hash counts as having one of
+ * zeros. No message quotes the word in the place of a hash, since an operator may have put the
+ * token itself there by mistake. */
 #include "auth/users_file.h"
 
 #include <errno.h>
@@ -18,7 +18,7 @@
 #include "base/log_field.h"
 #include "base/logger.h"
 #include "base/text.h"
-#include "wire/auth/right.h"
+#include "wire/auth/permission.h"
 #include "wire/old/old_lease.h"
 #include "wire/record.h"
 
@@ -67,12 +67,12 @@ static bool parse_hash(const char *word, struct user *user)
     return OPENSSL_hexstr2buf_ex(user->token, sizeof user->token, NULL, digits, '\0') == 1;
 }
 
-static bool parse_right(struct view text, struct permission *g)
+static bool parse_permission(struct view text, struct permission *g)
 {
     uint8_t buffer[COMMAND_KEY_MAX];
     struct view prefix;
 
-    if (!right_parse(text, &g->right, buffer, &prefix))
+    if (!permission_parse(text, &g->permission, buffer, &prefix))
         return false;
     if (prefix.size > 0)
         g->prefix = memcpy(xmalloc(prefix.size), prefix.data, prefix.size);
@@ -103,23 +103,24 @@ static int check_unique(const struct user *user, const struct bytes *all, size_t
     return 0;
 }
 
-static int refuse_right(struct view right, struct why *why)
+static int refuse_permission(struct view permission, struct why *why)
 {
-    if (right.size > COMMAND_KEY_MAX)
+    if (permission.size > COMMAND_KEY_MAX)
         return why_set(why, ERR_INVALID, "unknown permission, or a prefix of more than %d bytes: %.*s", COMMAND_KEY_MAX,
-                       (int)right.size, (const char *)right.data);
-    return why_set(why, ERR_INVALID, "unknown permission %.*s", (int)right.size, (const char *)right.data);
+                       (int)permission.size, (const char *)permission.data);
+    return why_set(why, ERR_INVALID, "unknown permission %.*s", (int)permission.size, (const char *)permission.data);
 }
 
-/* Appends a permission for each right of "RIGHT[,RIGHT...]", until `all` overflows. */
-static int add_permissions(const struct user *user, struct view rights, struct bytes *all, struct why *why)
+/* Appends a permission for each permission of "PERMISSION[,PERMISSION...]", until `all`
+ * overflows. */
+static int add_permissions(const struct user *user, struct view permissions, struct bytes *all, struct why *why)
 {
-    while (rights.size > 0 && !all->overflow) {
-        const struct view right = text_cut(&rights, ',');
+    while (permissions.size > 0 && !all->overflow) {
+        const struct view permission = text_cut(&permissions, ',');
         struct permission g = {.user = *user};
 
-        if (!parse_right(right, &g))
-            return refuse_right(right, why);
+        if (!parse_permission(permission, &g))
+            return refuse_permission(permission, why);
         bytes_append(all, &g, sizeof g);
         if (all->overflow)
             free(g.prefix);
@@ -127,16 +128,16 @@ static int add_permissions(const struct user *user, struct view rights, struct b
     return 0;
 }
 
-static void warn_of_doubt(const struct user *user, struct view rights, struct why *why)
+static void warn_of_doubt(const struct user *user, struct view permissions, struct why *why)
 {
-    const struct right_doubt *doubt = right_find_doubt(rights);
+    const struct permission_warning *doubt = permission_find_warning(permissions);
     struct bytes field = {.limit = BYTES_NO_LIMIT};
 
     if (doubt == NULL)
         return;
     why_set(why, 0, "suspicious permission prefix (%s); %s", doubt->cause, doubt->remedy);
-    log_field_append(&field, "rights", rights);
-    log_warn("a right has a prefix, in which %s: user=%s%.*s to-do=\"%s\"", doubt->cause,
+    log_field_append(&field, "rights", permissions);
+    log_warn("a permission has a prefix, in which %s: user=%s%.*s to-do=\"%s\"", doubt->cause,
              certificate_format_name(user->name).text, (int)field.size, (const char *)field.data, doubt->remedy);
     bytes_clear(&field);
 }
@@ -149,7 +150,7 @@ static bool ends_line(const char *word)
 
 /* The words of a line, as far as it has them. */
 struct words {
-    const char *name, *rights, *hash;
+    const char *name, *permissions, *hash;
     char *rest; /* for strtok_r */
 };
 
@@ -169,7 +170,7 @@ static int add_tokens(struct words *w, struct user *user, struct bytes *all, str
         err = check_unique(user, all, of_earlier_lines, why);
         if (err != 0)
             return err;
-        err = add_permissions(user, view_of_text(w->rights), all, why);
+        err = add_permissions(user, view_of_text(w->permissions), all, why);
         if (err != 0)
             return err;
         w->hash = strtok_r(NULL, BLANKS, &w->rest);
@@ -187,7 +188,7 @@ static int add_common_name(const struct words *w, struct user *user, struct byte
     err = check_unique(user, all, count_of(all), why);
     if (err != 0)
         return err;
-    return add_permissions(user, view_of_text(w->rights), all, why);
+    return add_permissions(user, view_of_text(w->permissions), all, why);
 }
 
 static int parse_words(char *line, enum tokens tokens, struct bytes *all, struct why *why)
@@ -197,19 +198,19 @@ static int parse_words(char *line, enum tokens tokens, struct bytes *all, struct
     int err = 0;
 
     w.name = strtok_r(line, BLANKS, &w.rest);
-    w.rights = strtok_r(NULL, BLANKS, &w.rest);
+    w.permissions = strtok_r(NULL, BLANKS, &w.rest);
     w.hash = strtok_r(NULL, BLANKS, &w.rest);
     if (ends_line(w.name))
         return 0;
-    if (tokens == TOKENS_OPTIONAL && !ends_line(w.rights) && ends_line(w.hash))
+    if (tokens == TOKENS_OPTIONAL && !ends_line(w.permissions) && ends_line(w.hash))
         err = add_common_name(&w, &user, all, why);
     else
         err = add_tokens(&w, &user, all, why);
     if (err != 0)
         return err;
     if (all->overflow)
-        return why_set(why, ERR_TOO_LONG, "all tokens together have more than %d permissions", USERS_RIGHTS_MAX);
-    warn_of_doubt(&user, view_of_text(w.rights), why);
+        return why_set(why, ERR_TOO_LONG, "all tokens together have more than %d permissions", USERS_PERMISSIONS_MAX);
+    warn_of_doubt(&user, view_of_text(w.permissions), why);
     return 0;
 }
 
@@ -286,7 +287,7 @@ static int compare_permissions(const void *a, const void *b)
 
     if (order == 0)
         order = view_compare(permission_prefix(x), permission_prefix(y));
-    return order != 0 ? order : (int)x->right - (int)y->right;
+    return order != 0 ? order : (int)x->permission - (int)y->permission;
 }
 
 static int compare_names(const void *a, const void *b)
@@ -321,20 +322,21 @@ void users_file_encode(const struct permissions *p, struct bytes *out)
     static const uint8_t zeros[OLD_KEY_MAX];
 
     for (const struct permission *g = p->items; g < p->items + p->count; g++) {
-        const uint8_t size_and_right[] = {(uint8_t)(g->prefix_size >> 8), (uint8_t)g->prefix_size, (uint8_t)g->right};
+        const uint8_t size_and_permission[] = {(uint8_t)(g->prefix_size >> 8), (uint8_t)g->prefix_size,
+                                               (uint8_t)g->permission};
 
         bytes_append(out, g->user.token, sizeof g->user.token);
         bytes_append(out, g->user.name, MAX(USER_NAME_SIZE, strlen(g->user.name) + 1));
         bytes_append(out, g->prefix, g->prefix_size);
         if (g->prefix_size < sizeof zeros)
             bytes_append(out, zeros, sizeof zeros - g->prefix_size);
-        bytes_append(out, size_and_right, sizeof size_and_right);
+        bytes_append(out, size_and_permission, sizeof size_and_permission);
     }
 }
 
 int users_file_read(const char *path, enum tokens tokens, struct permissions *out, struct why *why)
 {
-    struct bytes all = {.limit = USERS_RIGHTS_MAX * sizeof(struct permission)};
+    struct bytes all = {.limit = USERS_PERMISSIONS_MAX * sizeof(struct permission)};
     struct permissions read = {.count = 0};
     FILE *file = NULL;
     int err = 0;
@@ -360,34 +362,34 @@ int users_file_read(const char *path, enum tokens tokens, struct permissions *ou
 
 /* ---- as accounts ---- */
 
-static bool is_same_right(const struct permission *a, const struct permission *b)
+static bool is_same_permission(const struct permission *a, const struct permission *b)
 {
-    return a->right == b->right && view_equal(permission_prefix(a), permission_prefix(b));
+    return a->permission == b->permission && view_equal(permission_prefix(a), permission_prefix(b));
 }
 
 /* Appends it to the roles or the permissions of its user. */
-static void append_right(const struct permission *g, struct bytes *roles, struct bytes *permissions)
+static void append_permission(const struct permission *g, struct bytes *roles, struct bytes *permissions)
 {
     uint8_t end[COMMAND_KEY_MAX];
     struct auth_permission range;
 
-    switch (g->right) {
-    case RIGHT_STATUS:
+    switch (g->permission) {
+    case PERMISSION_STATUS:
         break;
-    case RIGHT_READ:
-    case RIGHT_WRITE:
-        range =
-            auth_permission_of_prefix(g->right == RIGHT_READ ? AUTH_READ : AUTH_READWRITE, permission_prefix(g), end);
+    case PERMISSION_READ:
+    case PERMISSION_WRITE:
+        range = auth_permission_of_prefix(g->permission == PERMISSION_READ ? AUTH_READ : AUTH_READWRITE,
+                                          permission_prefix(g), end);
         auth_permissions_append(permissions, &range);
         break;
-    case RIGHT_ADMIN:
+    case PERMISSION_ADMIN:
         auth_names_append(roles, view_of_text(AUTH_ROOT));
         break;
     }
 }
 
 /* Adds the user whose permissions begin at p->by_name[first], and returns where they end. All its
- * tokens have the same rights, so those of the first are taken. */
+ * tokens have the same permissions, so those of the first are taken. */
 static size_t add_account(const struct permissions *p, size_t first, struct accounts *out)
 {
     struct bytes tokens = {.limit = BYTES_NO_LIMIT}, roles = tokens, permissions = tokens;
@@ -401,8 +403,8 @@ static size_t add_account(const struct permissions *p, size_t first, struct acco
 
         if (is_token(g->user.token) && (previous == NULL || compare_holders(previous, g) != 0))
             bytes_append(&tokens, g->user.token, sizeof g->user.token);
-        if (compare_holders(head, g) == 0 && (previous == NULL || !is_same_right(previous, g)))
-            append_right(g, &roles, &permissions);
+        if (compare_holders(head, g) == 0 && (previous == NULL || !is_same_permission(previous, g)))
+            append_permission(g, &roles, &permissions);
     }
     record.roles = bytes_view(&roles);
     record.permissions = bytes_view(&permissions);

@@ -16,7 +16,7 @@
  * token. */
 struct permission {
     struct user user;
-    enum right right;
+    enum permission_type permission;
     uint8_t *prefix; /* owned by this struct */
     size_t prefix_size;
 };

@@ -177,7 +177,7 @@ static void report_reload(struct node *n, enum condition refused, const char *op
 static void report_users(struct security_files *f, struct node *n)
 {
     report_reload(n, CONDITION_USERS_FILE_REFUSED, "-users", &f->users_refusal);
-    node_set_condition(n, CONDITION_DOUBTFUL_RIGHT, users_file_warning(f->users).text);
+    node_set_condition(n, CONDITION_DOUBTFUL_PERMISSION, users_file_warning(f->users).text);
 }
 
 static void report_dates(const struct security_files *f, struct node *n)

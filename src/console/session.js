@@ -1,4 +1,4 @@
-// The token and the rights of the user. The members check the rights; the console knows them only
+// The user's token and permissions. The members check the permissions; the console knows them only
 // so that it offers nothing that they would refuse.
 import {decode} from './bytes.js';
 

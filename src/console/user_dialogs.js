@@ -1,5 +1,5 @@
 // The dialogues that change users, and the one that enables or disables authentication. The members judge names,
-// rights and limits, so these send what was typed.
+// permissions and rate limits, so these send what was typed.
 import {asFailure} from './api.js';
 import {decode, encode, shown, typed} from './bytes.js';
 import {openDialog} from './dialog.js';
@@ -16,8 +16,8 @@ import {postToLeader} from './writes.js';
  * @typedef {import('./dialog.js').Dialog} Dialog
  */
 
-const ABOUT_RIGHTS = 'Separate permissions with spaces, for example write:app/ read:config/. write includes read. ' +
-  'Without a prefix, read and write apply to all keys. admin allows everything. ' +
+const ABOUT_PERMISSIONS = 'Separate permissions with spaces, for example write:app/ read:config/. ' +
+  'write includes read. Without a prefix, read and write apply to all keys. admin allows everything. ' +
   'In a prefix, %20 is a space and %25 is a percent sign.';
 
 /** @type {(encoded: string) => string} */
@@ -35,7 +35,7 @@ const labelled = (label, field, about) =>
   el('div', 'field', el('label', {for: field.id}, label), field, about && el('p', 'soft', about));
 
 /** @type {(field: HTMLInputElement) => string[]} */
-const rightsIn = field => field.value.split(/[ ,]+/).filter(Boolean);
+const permissionsIn = field => field.value.split(/[ ,]+/).filter(Boolean);
 
 /** @type {(dialog: Dialog, ...content: import('./dom.js').Child[]) => void} */
 function present(dialog, ...content) {
@@ -59,32 +59,32 @@ export function addUser(changed) {
   const name = input('name', '', {required: true}), rights = input('rights');
 
   async function run() {
-    const added = await post('add', {name: encode(typed(name.value.trim())), rights: rightsIn(rights)});
+    const added = await post('add', {name: encode(typed(name.value.trim())), rights: permissionsIn(rights)});
     dialog.element.close();
     changed();
     showToken(added.name, added.token, added.checked ? '' : 'It has no effect until you enable authentication.');
   }
 
-  present(dialog, labelled('Name', name), labelled('Permissions', rights, ABOUT_RIGHTS));
+  present(dialog, labelled('Name', name), labelled('Permissions', rights, ABOUT_PERMISSIONS));
 }
 
 /** @type {UserDialog} It grants before it revokes, so that no request fails in between. */
-export function editRights({name, rights, roles}, changed) {
+export function editPermissions({name, rights, roles}, changed) {
   const dialog = openDialog(`Permissions for ${nameOf(name)}`, {label: 'Save', kind: 'primary', run});
   const field = input('rights', rights.join(' '));
 
   async function run() {
-    const wanted = rightsIn(field);
-    const granted = wanted.filter(right => !rights.includes(right));
-    // The answer has them as the list spells them: a right in another spelling is not revoked.
+    const wanted = permissionsIn(field);
+    const granted = wanted.filter(permission => !rights.includes(permission));
+    // The answer has them as the list spells them: a permission in another spelling is not revoked.
     const kept = granted.length > 0 ? [...wanted, ...(await post('grant', {name, rights: granted})).rights] : wanted;
-    const revoked = rights.filter(right => !kept.includes(right));
+    const revoked = rights.filter(permission => !kept.includes(permission));
     const last = revoked.length > 0 ? await post('revoke', {name, rights: revoked}) : {};
     dialog.finish(last.notice ?? `Saved the permissions for ${nameOf(name)}`);
     changed();
   }
 
-  present(dialog, labelled('Direct permissions', field, ABOUT_RIGHTS),
+  present(dialog, labelled('Direct permissions', field, ABOUT_PERMISSIONS),
     roles.length > 0 && el('p', 'soft', 'The user also has permissions from roles. Use etcdctl to change roles.'));
 }
 

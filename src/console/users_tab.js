@@ -4,7 +4,7 @@ import {badge, button, el, emptyState, fill, notice} from './dom.js';
 import {leader} from './members.js';
 import {user as self} from './session.js';
 import {table} from './table.js';
-import {addUser, editLimits, editRights, endToken, nameOf, removeUser, rotate,
+import {addUser, editLimits, editPermissions, endToken, nameOf, removeUser, rotate,
   setAuthentication} from './user_dialogs.js';
 import {age, count, list, number, size} from './words.js';
 
@@ -15,18 +15,19 @@ import {age, count, list, number, size} from './words.js';
  *   unheard: string[], old_token_unheard?: string[]}} Users
  */
 
-const POLL_MS = 5000, ROWS_MAX = 200, RIGHTS_MAX = 20;
+const POLL_MS = 5000, ROWS_MAX = 200, PERMISSIONS_MAX = 20;
 
 /** @type {(rights: string[]) => Child[]} */
-const rightList = rights => [
-  ...rights.slice(0, RIGHTS_MAX).map(right => el('span', 'right mono', right)),
-  rights.length > RIGHTS_MAX && el('span', 'soft', `and ${number(rights.length - RIGHTS_MAX)} more`),
+const permissionList = rights => [
+  ...rights.slice(0, PERMISSIONS_MAX).map(permission => el('span', 'permission mono', permission)),
+  rights.length > PERMISSIONS_MAX && el('span', 'soft', `and ${number(rights.length - PERMISSIONS_MAX)} more`),
 ];
 
 /** @type {(all: Users, user: User) => Child} */
-const rightsOf = (all, {rights, roles}) => rights.length + roles.length === 0 ? el('span', 'soft', 'none') :
-  el('div', 'field', rights.length > 0 && el('div', 'row', ...rightList(rights)), ...roles.map(role =>
-    el('div', 'row', el('span', 'soft', 'role ', el('bdi', '', nameOf(role))), ...rightList(all.roles[role] ?? []))));
+const permissionsOf = (all, {rights, roles}) => rights.length + roles.length === 0 ? el('span', 'soft', 'none') :
+  el('div', 'field', rights.length > 0 && el('div', 'row', ...permissionList(rights)), ...roles.map(role =>
+    el('div', 'row', el('span', 'soft', 'role ', el('bdi', '', nameOf(role))),
+      ...permissionList(all.roles[role] ?? []))));
 
 /** @param {User} user */
 const proofOf = ({tokens, password}) =>
@@ -51,7 +52,7 @@ function actionsOf(user, changed) {
   const action = (label, open, kind = 'quiet') => button(label, () => open(user, changed), kind);
   const isOfStore = user.source === 'store', isChangeable = isOfStore && !user.hidden, isRotating = user.tokens > 1;
   return el('div', 'row',
-    isChangeable && action('Permissions', editRights),
+    isChangeable && action('Permissions', editPermissions),
     !user.hidden && action('Limits', editLimits),
     isChangeable && !isRotating && action('Rotate', rotate),
     isChangeable && isRotating && action('Revoke old token', endToken('old')),
@@ -64,7 +65,7 @@ const userTable = (all, users, changed) => table([
   ['Name', user => el('b', '', el('bdi', '', nameOf(user.name)))],
   ['Source', user => el('span', 'word', user.source, ' ', user.hidden && badge('warn', 'shadowed'))],
   ['Credentials', user => el('div', '', el('span', 'word', proofOf(user) || '–'), oldTokenOf(all, user))],
-  ['Permissions', user => rightsOf(all, user)],
+  ['Permissions', user => permissionsOf(all, user)],
   ['Rate limits', user => el('div', 'word', limitsOf(user))],
   ['Last use', ({last_use_ms: ms}) => ms === null ? el('span', 'soft', 'not seen') : `${age(ms)} ago`, 'number'],
   ['Actions', user => actionsOf(user, changed), 'actions'],

@@ -28,8 +28,8 @@ libetcd_a_SOURCES = \
 	src/etcd/kv/kv_response.h \
 	src/etcd/lease/lease.c \
 	src/etcd/lease/lease.h \
-	src/etcd/lease/lease_rights.c \
-	src/etcd/lease/lease_rights.h \
+	src/etcd/lease/lease_permissions.c \
+	src/etcd/lease/lease_permissions.h \
 	src/etcd/limits.h \
 	src/etcd/lock/candidate.c \
 	src/etcd/lock/candidate.h \
@@ -81,6 +81,8 @@ libetcd_a_SOURCES = \
 	src/etcd/rpc/rpc_output.h \
 	src/etcd/rpc/rpc_passwords.c \
 	src/etcd/rpc/rpc_passwords.h \
+	src/etcd/rpc/rpc_permissions.c \
+	src/etcd/rpc/rpc_permissions.h \
 	src/etcd/rpc/rpc_private.h \
 	src/etcd/rpc/rpc_rate_limits.c \
 	src/etcd/rpc/rpc_rate_limits.h \
@@ -88,8 +90,6 @@ libetcd_a_SOURCES = \
 	src/etcd/rpc/rpc_reads.h \
 	src/etcd/rpc/rpc_release.c \
 	src/etcd/rpc/rpc_release.h \
-	src/etcd/rpc/rpc_rights.c \
-	src/etcd/rpc/rpc_rights.h \
 	src/etcd/rpc/rpc_stats.c \
 	src/etcd/rpc/rpc_stats.h \
 	src/etcd/rpc/rpc_waits.c \

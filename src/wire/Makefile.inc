@@ -8,8 +8,8 @@ libwire_a_SOURCES = \
 	src/wire/auth/auth_lists.h \
 	src/wire/auth/auth_update.c \
 	src/wire/auth/auth_update.h \
-	src/wire/auth/right.c \
-	src/wire/auth/right.h \
+	src/wire/auth/permission.c \
+	src/wire/auth/permission.h \
 	src/wire/backup_name.c \
 	src/wire/backup_name.h \
 	src/wire/base64.c \

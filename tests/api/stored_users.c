@@ -89,10 +89,10 @@ static void append_permission(struct bytes *list, struct view word)
     auth_permissions_append(list, &p);
 }
 
-static void put_with_rights(struct auth_record record, const char *rights)
+static void put_with_permissions(struct auth_record record, const char *words)
 {
     struct bytes roles = {.limit = BYTES_NO_LIMIT}, permissions = {.limit = BYTES_NO_LIMIT};
-    struct view rest = view_of_text(rights);
+    struct view rest = view_of_text(words);
 
     for (struct view word = text_word(&rest, " "); word.size > 0; word = text_word(&rest, " ")) {
         if (text_skip(&word, "@"))
@@ -107,25 +107,25 @@ static void put_with_rights(struct auth_record record, const char *rights)
     bytes_clear(&permissions);
 }
 
-void stored_put_user_with_password(const char *name, const char *rights, const char *hash)
+void stored_put_user_with_password(const char *name, const char *permissions, const char *hash)
 {
     uint8_t token[USERS_HASH_SIZE];
 
     users_hash_token(view_of_text(name), token);
-    put_with_rights((struct auth_record){.kind = AUTH_USER,
-                                         .name = view_of_text(name),
-                                         .token = view_of(token, sizeof token),
-                                         .password = view_of_text(hash),
-                                         .generation = stored_status.revision + 1},
-                    rights);
+    put_with_permissions((struct auth_record){.kind = AUTH_USER,
+                                              .name = view_of_text(name),
+                                              .token = view_of(token, sizeof token),
+                                              .password = view_of_text(hash),
+                                              .generation = stored_status.revision + 1},
+                         permissions);
 }
 
-void stored_put_user(const char *name, const char *rights)
+void stored_put_user(const char *name, const char *permissions)
 {
-    stored_put_user_with_password(name, rights, "");
+    stored_put_user_with_password(name, permissions, "");
 }
 
-void stored_put_role(const char *name, const char *rights)
+void stored_put_role(const char *name, const char *permissions)
 {
-    put_with_rights((struct auth_record){.kind = AUTH_ROLE, .name = view_of_text(name)}, rights);
+    put_with_permissions((struct auth_record){.kind = AUTH_ROLE, .name = view_of_text(name)}, permissions);
 }

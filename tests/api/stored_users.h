@@ -17,10 +17,10 @@ void stored_put(const struct auth_record *record);
 void stored_remove(enum auth_kind kind, const char *name);
 void stored_auth_setting(bool is_on);
 
-/* `rights` has words such as r:a..c, w:k, rw:a.. (without an end) and @ROLE, each kind in ascending
- * order. A ~ in a key is a byte 0. A user's token is its name. */
-void stored_put_user(const char *name, const char *rights);
-void stored_put_role(const char *name, const char *rights);
-void stored_put_user_with_password(const char *name, const char *rights, const char *hash);
+/* `permissions` has words such as r:a..c, w:k, rw:a.. (without an end) and @ROLE, each kind in
+ * ascending order. A ~ in a key is a byte 0. A user's token is its name. */
+void stored_put_user(const char *name, const char *permissions);
+void stored_put_role(const char *name, const char *permissions);
+void stored_put_user_with_password(const char *name, const char *permissions, const char *hash);
 
 #endif

@@ -1,5 +1,5 @@
 /* at=, /history and /undo: their parameters, refusals and answers. A real store is behind
- * them in tests/e2e/api/history.sh and undo.sh; test_users.c has the rights. */
+ * them in tests/e2e/api/history.sh and undo.sh; test_users.c has the permissions. */
 #include <stdio.h>
 #include <string.h>
 

@@ -12,8 +12,8 @@
 #define V(text) view_of(text, sizeof(text) - 1)
 #define HASH    "$2b$04$only.its.presence.matters"
 /* Its token is "a". */
-#define FILE_LINE(name_and_rights)                                                                                     \
-    name_and_rights " sha256:ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb\n"
+#define FILE_LINE(name_and_permissions)                                                                                \
+    name_and_permissions " sha256:ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb\n"
 
 static void begin(void)
 {
@@ -41,11 +41,11 @@ static bool is_known(const char *token)
     return users_find(test_users(), view_of_text(token), &u);
 }
 
-static struct user user_with(const char *rights)
+static struct user user_with(const char *permissions)
 {
     struct user u;
 
-    stored_put_user("web", rights);
+    stored_put_user("web", permissions);
     ck_assert(users_find(test_users(), V("web"), &u));
     return u;
 }
@@ -55,29 +55,33 @@ START_TEST(write_does_not_include_read)
     begin();
     const struct user u = user_with("r:a..b w:b..c rw:c..d");
 
-    ck_assert(users_may(test_users(), &u, RIGHT_READ, V("a")) && !users_may(test_users(), &u, RIGHT_WRITE, V("a")));
-    ck_assert(!users_may(test_users(), &u, RIGHT_READ, V("b")) && users_may(test_users(), &u, RIGHT_WRITE, V("b")));
-    ck_assert(users_may(test_users(), &u, RIGHT_READ, V("c")) && users_may(test_users(), &u, RIGHT_WRITE, V("c")));
-    ck_assert(users_may_range(test_users(), &u, RIGHT_WRITE, V("b"), V("d")) &&
-              !users_may_range(test_users(), &u, RIGHT_READ, V("a"), V("d")));
-    ck_assert(!users_may(test_users(), &u, RIGHT_ADMIN, NO_KEY));
+    ck_assert(users_may(test_users(), &u, PERMISSION_READ, V("a")) &&
+              !users_may(test_users(), &u, PERMISSION_WRITE, V("a")));
+    ck_assert(!users_may(test_users(), &u, PERMISSION_READ, V("b")) &&
+              users_may(test_users(), &u, PERMISSION_WRITE, V("b")));
+    ck_assert(users_may(test_users(), &u, PERMISSION_READ, V("c")) &&
+              users_may(test_users(), &u, PERMISSION_WRITE, V("c")));
+    ck_assert(users_may_range(test_users(), &u, PERMISSION_WRITE, V("b"), V("d")) &&
+              !users_may_range(test_users(), &u, PERMISSION_READ, V("a"), V("d")));
+    ck_assert(!users_may(test_users(), &u, PERMISSION_ADMIN, NO_KEY));
 }
 END_TEST
 
-START_TEST(the_right_to_a_key_is_none_to_its_prefix)
+START_TEST(the_permission_to_a_key_is_none_to_its_prefix)
 {
     begin();
     const struct user u = user_with("r:~ r:k r:m..m5");
 
-    ck_assert(users_may_key(test_users(), &u, RIGHT_READ, V("k")) &&
-              users_may_range(test_users(), &u, RIGHT_READ, V("k"), V("k\0")));
-    ck_assert(!users_may(test_users(), &u, RIGHT_READ, V("k")) &&
-              !users_may_key(test_users(), &u, RIGHT_READ, V("k\0")));
-    ck_assert(users_may_key(test_users(), &u, RIGHT_READ, V("m")) && !users_may(test_users(), &u, RIGHT_READ, V("m")));
-    ck_assert(users_may(test_users(), &u, RIGHT_READ, V("m4")) &&
-              !users_may_key(test_users(), &u, RIGHT_READ, V("m5")));
-    ck_assert(!users_may_key(test_users(), &u, RIGHT_READ, ALL_KEYS) &&
-              !users_may(test_users(), &u, RIGHT_READ, ALL_KEYS));
+    ck_assert(users_may_key(test_users(), &u, PERMISSION_READ, V("k")) &&
+              users_may_range(test_users(), &u, PERMISSION_READ, V("k"), V("k\0")));
+    ck_assert(!users_may(test_users(), &u, PERMISSION_READ, V("k")) &&
+              !users_may_key(test_users(), &u, PERMISSION_READ, V("k\0")));
+    ck_assert(users_may_key(test_users(), &u, PERMISSION_READ, V("m")) &&
+              !users_may(test_users(), &u, PERMISSION_READ, V("m")));
+    ck_assert(users_may(test_users(), &u, PERMISSION_READ, V("m4")) &&
+              !users_may_key(test_users(), &u, PERMISSION_READ, V("m5")));
+    ck_assert(!users_may_key(test_users(), &u, PERMISSION_READ, ALL_KEYS) &&
+              !users_may(test_users(), &u, PERMISSION_READ, ALL_KEYS));
 }
 END_TEST
 
@@ -88,14 +92,15 @@ START_TEST(roles_add_up_and_change_at_once)
     stored_put_role("odd", "r:a~..b r:c..d");
     const struct user u = user_with("r:a r:e.. @even @odd");
 
-    ck_assert(users_may_range(test_users(), &u, RIGHT_READ, V("a"), V("\0")));
+    ck_assert(users_may_range(test_users(), &u, PERMISSION_READ, V("a"), V("\0")));
     stored_put_role("odd", "r:a~~..b r:c..d");
-    ck_assert(!users_may_range(test_users(), &u, RIGHT_READ, V("a"), V("b")) &&
-              users_may_range(test_users(), &u, RIGHT_READ, V("b"), V("z")));
+    ck_assert(!users_may_range(test_users(), &u, PERMISSION_READ, V("a"), V("b")) &&
+              users_may_range(test_users(), &u, PERMISSION_READ, V("b"), V("z")));
     (void)user_with("@root");
-    ck_assert(users_may(test_users(), &u, RIGHT_ADMIN, NO_KEY) && users_may(test_users(), &u, RIGHT_WRITE, ALL_KEYS));
+    ck_assert(users_may(test_users(), &u, PERMISSION_ADMIN, NO_KEY) &&
+              users_may(test_users(), &u, PERMISSION_WRITE, ALL_KEYS));
     stored_remove(AUTH_USER, "web");
-    ck_assert(!users_may(test_users(), &u, RIGHT_STATUS, NO_KEY));
+    ck_assert(!users_may(test_users(), &u, PERMISSION_STATUS, NO_KEY));
 }
 END_TEST
 
@@ -117,8 +122,8 @@ static bool is_one_key(size_t i)
     return i + 1 < BOUNDS && bounds[i + 1][strlen(bounds[i + 1]) - 1] == '~';
 }
 
-/* Writes random rights, and marks each stretch between two bounds that they cover. */
-static void choose_rights(unsigned *seed, char text[200], bool covered[BOUNDS])
+/* Writes random permissions, and marks each stretch between two bounds that they cover. */
+static void choose_permissions(unsigned *seed, char text[200], bool covered[BOUNDS])
 {
     text[0] = '\0';
     for (size_t begin = 0; begin < BOUNDS; begin++) {
@@ -146,8 +151,8 @@ START_TEST(a_range_is_allowed_if_each_of_its_keys_is)
         bool covered[BOUNDS] = {false};
         char one[200], two[200];
 
-        choose_rights(&seed, one, covered);
-        choose_rights(&seed, two, covered);
+        choose_permissions(&seed, one, covered);
+        choose_permissions(&seed, two, covered);
         stored_put_role("one", one);
         stored_put_role("two", two);
         const struct user u = user_with("@one @two");
@@ -160,7 +165,8 @@ START_TEST(a_range_is_allowed_if_each_of_its_keys_is)
 
                 expected = expected && covered[end - 1];
                 allowed += expected;
-                if (users_may_range(test_users(), &u, RIGHT_READ, bound(begin, first), bound(end, last)) != expected)
+                if (users_may_range(test_users(), &u, PERMISSION_READ, bound(begin, first), bound(end, last)) !=
+                    expected)
                     ck_abort_msg("%s and %s: bounds %zu to %zu", one, two, begin, end);
             }
         }
@@ -177,7 +183,7 @@ START_TEST(a_refusal_names_the_ranges_that_are_allowed)
     stored_put_role("role", "r:a/..a0 r:m..p");
     const struct user u = user_with("rw:a/..a0 r:k w:s r:x.. @role");
 
-    users_explain(test_users(), &u, RIGHT_READ, V("q"), &reason);
+    users_explain(test_users(), &u, PERMISSION_READ, V("q"), &reason);
     bytes_append_char(&reason, '\0');
     ck_assert_str_eq((const char *)reason.data, "web may not read \"q\", only \"a/\", the key \"k\", the keys from "
                                                 "\"m\" and before \"p\", the keys from \"x\"");
@@ -239,7 +245,7 @@ START_TEST(the_file_makes_clients_checked_and_wins_a_name)
     ck_assert(!is_known("anybody") && is_known("web") && !users_outside(test_users()).has_administrator);
     load(FILE_LINE("web read"));
     ck_assert(!is_known("web") && !is_known(login.login_token) && !users_password_of(test_users(), V("web"), &login));
-    ck_assert(users_find(test_users(), V("a"), &u) && !users_may(test_users(), &u, RIGHT_ADMIN, NO_KEY));
+    ck_assert(users_find(test_users(), V("a"), &u) && !users_may(test_users(), &u, PERMISSION_ADMIN, NO_KEY));
     (void)login_of("job");
 }
 END_TEST
@@ -253,12 +259,13 @@ START_TEST(a_certificate_names_a_user_of_the_store)
     users_take_certificates(test_users(), hash);
     stored_put_user("web", "r:a..b");
     ck_assert(users_identify(test_users(), V(""), &(struct certificate){.name = "web"}, &u));
-    ck_assert(users_may(test_users(), &u, RIGHT_READ, V("a")) && !users_may(test_users(), &u, RIGHT_WRITE, V("a")));
+    ck_assert(users_may(test_users(), &u, PERMISSION_READ, V("a")) &&
+              !users_may(test_users(), &u, PERMISSION_WRITE, V("a")));
     ck_assert(!users_identify(test_users(), V(""), &(struct certificate){.name = "job"}, &u));
     ck_assert(!users_identify(test_users(), V(""), &(struct certificate){.name = "web", .error = "has expired"}, &u));
     stored_auth_setting(false);
     ck_assert(users_identify(test_users(), V(""), &(struct certificate){.name = "job"}, &u) &&
-              users_may(test_users(), &u, RIGHT_ADMIN, NO_KEY));
+              users_may(test_users(), &u, PERMISSION_ADMIN, NO_KEY));
     ck_assert(!users_identify(test_users(), V("web"), NULL, &u));
 }
 END_TEST
@@ -277,8 +284,8 @@ START_TEST(a_token_from_before_the_auth_setting_wins_over_its_certificate)
     ck_assert(users_identify(test_users(), V("wrong"), &(struct certificate){.name = "ops"}, &unknown));
     ck_assert_str_eq(known.name, "ops");
     stored_auth_setting(true);
-    ck_assert(users_may(test_users(), &known, RIGHT_READ, V("a")) &&
-              !users_may(test_users(), &known, RIGHT_ADMIN, NO_KEY));
+    ck_assert(users_may(test_users(), &known, PERMISSION_READ, V("a")) &&
+              !users_may(test_users(), &known, PERMISSION_ADMIN, NO_KEY));
     ck_assert(users_record_use(test_users(), &known) && !users_record_use(test_users(), &unknown));
     ck_assert_str_eq(known.name, "web");
     ck_assert_str_eq(unknown.name, "");
@@ -391,17 +398,17 @@ START_TEST(a_range_check_searches_each_role_once)
     const struct user u = user_with((const char *)roles.data);
 
     searches = 0;
-    ck_assert(users_may_range(test_users(), &u, RIGHT_READ, V("0000"), V("2000")));
+    ck_assert(users_may_range(test_users(), &u, PERMISSION_READ, V("0000"), V("2000")));
     ck_assert_uint_eq(searches, 1 + ROLES);
-    ck_assert(!users_may_range(test_users(), &u, RIGHT_READ, V("0000"), V("2001")));
+    ck_assert(!users_may_range(test_users(), &u, PERMISSION_READ, V("0000"), V("2001")));
     stored_remove(AUTH_ROLE, "1000");
-    ck_assert(!users_may_range(test_users(), &u, RIGHT_READ, V("0000"), V("2000")));
+    ck_assert(!users_may_range(test_users(), &u, PERMISSION_READ, V("0000"), V("2000")));
     bytes_clear(&roles);
 }
 END_TEST
 
 TEST_MAIN("accounts", a_range_check_searches_each_role_once, write_does_not_include_read,
-          the_right_to_a_key_is_none_to_its_prefix, roles_add_up_and_change_at_once,
+          the_permission_to_a_key_is_none_to_its_prefix, roles_add_up_and_change_at_once,
           a_range_is_allowed_if_each_of_its_keys_is, a_refusal_names_the_ranges_that_are_allowed,
           a_login_ends_with_its_password_its_user_or_the_auth_setting, the_file_makes_clients_checked_and_wins_a_name,
           a_certificate_names_a_user_of_the_store, a_token_from_before_the_auth_setting_wins_over_its_certificate,

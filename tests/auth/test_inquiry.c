@@ -55,7 +55,7 @@ static void grant(void)
     stored_put_user("web", "rw:~..");
 }
 
-static void revoke_right(void)
+static void revoke_permission(void)
 {
     stored_put_user("web", "");
 }
@@ -101,12 +101,12 @@ static void expect_of_reads(void (*before)(void), void (*change)(void), const ch
 START_TEST(a_read_is_decided_after_its_barrier)
 {
     start();
-    expect_of_reads(grant, revoke_right, WEB, 403);
+    expect_of_reads(grant, revoke_permission, WEB, 403);
     expect_of_reads(grant, remove_user, WEB, 401);
     expect_of_reads(disable_auth, enable_auth, "Authorization: Bearer unknown\r\n", 401);
     grant();
     expect_of_reads(disable_auth, enable_auth, WEB, 200);
-    lag_behind(revoke_right);
+    lag_behind(revoke_permission);
     ck_assert_int_eq(status_of("GET", "/db/?prefix=k&watch", WEB, NULL), 403);
     end_world(w);
 }
@@ -117,7 +117,7 @@ START_TEST(scheduled_backups_are_given_out_after_a_barrier)
     start();
     stored_put_user("web", "@root");
     ck_assert_int_eq(status_of("GET", "/backups/none", WEB, NULL), 404);
-    lag_behind(revoke_right);
+    lag_behind(revoke_permission);
     ck_assert_int_eq(status_of("GET", "/backups/none", WEB, NULL), 403);
     disable_auth();
     lag_behind(enable_auth);
@@ -129,19 +129,19 @@ END_TEST
 START_TEST(a_member_catches_up_before_it_refuses)
 {
     start();
-    expect_of_reads(revoke_right, grant, WEB, 200);
+    expect_of_reads(revoke_permission, grant, WEB, 200);
     expect_of_reads(remove_user, grant, WEB, 200);
     expect_of_reads(enable_auth, disable_auth, NULL, 200);
 
     enable_auth();
-    revoke_right();
+    revoke_permission();
     lag_behind(grant);
     ck_assert_int_eq(status_of("PUT", "/db/k", WEB, "1"), 204);
     stored_put_user("web", "rw:a");
     lag_behind(grant); /* after the first line has passed */
     ck_assert_int_eq(status_of("POST", "/txn", WEB, "{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":\"b\",\"value\":\"2\"}"),
                      200);
-    revoke_right();
+    revoke_permission();
     lag_behind(grant);
     ck_assert_int_eq(status_of("POST", "/v3/kv/put", WEB, "{\"key\":\"aw==\"}"), 200);
     end_world(w);
@@ -154,13 +154,14 @@ static void (*_Atomic change_before_refusal)(void);
 __typeof__(users_explain) real_users_explain __asm__("__real_users_explain");
 __typeof__(users_explain) wrap_users_explain __asm__("__wrap_users_explain");
 
-void wrap_users_explain(struct users *users, const struct user *u, enum right right, struct view key, struct bytes *out)
+void wrap_users_explain(struct users *users, const struct user *u, enum permission_type permission, struct view key,
+                        struct bytes *out)
 {
     void (*change)(void) = atomic_exchange(&change_before_refusal, NULL);
 
     if (change != NULL)
         change();
-    real_users_explain(users, u, right, key, out);
+    real_users_explain(users, u, permission, key, out);
 }
 
 /* Clients do not retry after a 403. */
@@ -264,7 +265,7 @@ START_TEST(a_member_that_is_cut_off_calls_no_token_wrong)
 }
 END_TEST
 
-START_TEST(a_condition_needs_the_right_to_read)
+START_TEST(a_condition_needs_the_permission_to_read)
 {
     start();
     stored_put_user("web", "w:k");
@@ -561,7 +562,7 @@ TEST_MAIN("inquiry", a_read_is_decided_after_its_barrier, scheduled_backups_are_
           a_member_catches_up_before_it_refuses, disabling_authentication_does_not_turn_an_invalid_token_into_a_denial,
           wrong_tokens_share_few_rounds, a_member_that_does_not_know_its_users_has_no_administrator,
           a_member_that_does_not_know_its_users_calls_no_token_wrong, a_member_that_is_cut_off_calls_no_token_wrong,
-          a_condition_needs_the_right_to_read, a_right_password_costs_one_bcrypt_and_each_wrong_one_another,
+          a_condition_needs_the_permission_to_read, a_right_password_costs_one_bcrypt_and_each_wrong_one_another,
           a_new_password_counts_at_a_member_that_lags, a_body_may_come_while_its_password_is_checked,
           the_queue_is_bounded_and_holds_up_nobody_else, a_flood_from_two_addresses_lets_a_third_log_in,
           clients_at_many_addresses_share_one_bcrypt, a_cached_password_waits_after_failures_from_its_address,

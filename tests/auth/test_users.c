@@ -1,4 +1,4 @@
-/* -users: the file, rights, and what each route of each profile demands. */
+/* -users: the file, permissions, and what each route of each profile demands. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -42,8 +42,8 @@ START_TEST(without_a_file_all_is_allowed)
     struct user u;
 
     ck_assert(users_find(test_users(), V("Bearer x"), &u));
-    ck_assert(users_may(test_users(), &u, RIGHT_ADMIN, NO_KEY));
-    ck_assert(users_may_range(test_users(), &u, RIGHT_WRITE, NO_KEY, NO_KEY));
+    ck_assert(users_may(test_users(), &u, PERMISSION_ADMIN, NO_KEY));
+    ck_assert(users_may_range(test_users(), &u, PERMISSION_WRITE, NO_KEY, NO_KEY));
 }
 END_TEST
 
@@ -106,7 +106,7 @@ START_TEST(the_hash_is_that_of_release_0_2_0)
 }
 END_TEST
 
-START_TEST(a_user_has_the_present_rights_of_its_token)
+START_TEST(a_user_has_the_present_permissions_of_its_token)
 {
     static const char *const good[] = {"r", "Bearer w", "bearer w", "Basic d2ViOnc=", "Basic Onc="};
     static const char *const bad[] = {"", "Bearer ", "Bearer W", "Basic dw==", "Basic dzo=", "Basic !", &W[1], &W[8]};
@@ -115,33 +115,35 @@ START_TEST(a_user_has_the_present_rights_of_its_token)
     ck_assert_int_eq(load(V("web write" W R EMPTY)), 0);
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
         ck_assert_msg(!users_find(test_users(), view_of_text(bad[i]), &u) &&
-                          !users_may(test_users(), &u, RIGHT_STATUS, NO_KEY),
+                          !users_may(test_users(), &u, PERMISSION_STATUS, NO_KEY),
                       "%s", bad[i]);
     for (size_t i = 0; i < sizeof good / sizeof good[0]; i++)
         ck_assert_msg(users_find(test_users(), view_of_text(good[i]), &u) && strcmp(u.name, "web") == 0, "%s", good[i]);
-    ck_assert(users_may(test_users(), &u, RIGHT_WRITE, V("k")) && !users_may(test_users(), &u, RIGHT_ADMIN, NO_KEY));
+    ck_assert(users_may(test_users(), &u, PERMISSION_WRITE, V("k")) &&
+              !users_may(test_users(), &u, PERMISSION_ADMIN, NO_KEY));
     ck_assert_int_eq(load(V("web read" W)), 0);
-    ck_assert(users_may(test_users(), &u, RIGHT_READ, V("k")) && !users_may(test_users(), &u, RIGHT_WRITE, V("k")));
+    ck_assert(users_may(test_users(), &u, PERMISSION_READ, V("k")) &&
+              !users_may(test_users(), &u, PERMISSION_WRITE, V("k")));
     ck_assert_int_eq(load(V("web read" R)), 0);
-    ck_assert(!users_may(test_users(), &u, RIGHT_STATUS, NO_KEY));
+    ck_assert(!users_may(test_users(), &u, PERMISSION_STATUS, NO_KEY));
 }
 END_TEST
 
-START_TEST(rights_add_up_over_a_range)
+START_TEST(permissions_add_up_over_a_range)
 {
     struct user u;
 
     ck_assert_int_eq(load(V("web write:c,read:b,read:bb,read:e,read:%ff" W)), 0);
     ck_assert(users_find(test_users(), V("w"), &u));
-    ck_assert(users_may_range(test_users(), &u, RIGHT_READ, V("b"), V("d")));
-    ck_assert(users_may_range(test_users(), &u, RIGHT_WRITE, V("c1"), V("c2")));
-    ck_assert(users_may_range(test_users(), &u, RIGHT_READ, V("\xff"), V("")));
-    ck_assert(!users_may_range(test_users(), &u, RIGHT_WRITE, V("b"), V("d")));
-    ck_assert(!users_may_range(test_users(), &u, RIGHT_READ, V("b"), V("d\0")));
-    ck_assert(!users_may_range(test_users(), &u, RIGHT_READ, V("b"), V("f")));
-    ck_assert(!users_may_range(test_users(), &u, RIGHT_READ, V("a"), V("c")));
-    ck_assert(!users_may_range(test_users(), &u, RIGHT_READ, V("e"), V("")));
-    ck_assert(!users_may_range(test_users(), &u, RIGHT_READ, V("e"), V("\0")));
+    ck_assert(users_may_range(test_users(), &u, PERMISSION_READ, V("b"), V("d")));
+    ck_assert(users_may_range(test_users(), &u, PERMISSION_WRITE, V("c1"), V("c2")));
+    ck_assert(users_may_range(test_users(), &u, PERMISSION_READ, V("\xff"), V("")));
+    ck_assert(!users_may_range(test_users(), &u, PERMISSION_WRITE, V("b"), V("d")));
+    ck_assert(!users_may_range(test_users(), &u, PERMISSION_READ, V("b"), V("d\0")));
+    ck_assert(!users_may_range(test_users(), &u, PERMISSION_READ, V("b"), V("f")));
+    ck_assert(!users_may_range(test_users(), &u, PERMISSION_READ, V("a"), V("c")));
+    ck_assert(!users_may_range(test_users(), &u, PERMISSION_READ, V("e"), V("")));
+    ck_assert(!users_may_range(test_users(), &u, PERMISSION_READ, V("e"), V("\0")));
 }
 END_TEST
 
@@ -160,11 +162,11 @@ START_TEST(a_prefix_may_be_as_long_as_a_key)
     ck_assert_mem_ne(first, hash, sizeof first);
     ck_assert(users_find(test_users(), V("w"), &u));
     snprintf(key, sizeof key, "%04096d", 1);
-    ck_assert(users_may(test_users(), &u, RIGHT_WRITE, view_of_text(key)));
+    ck_assert(users_may(test_users(), &u, PERMISSION_WRITE, view_of_text(key)));
     snprintf(key, sizeof key, "%04096d", 2);
-    ck_assert(!users_may(test_users(), &u, RIGHT_WRITE, view_of_text(key)));
+    ck_assert(!users_may(test_users(), &u, PERMISSION_WRITE, view_of_text(key)));
 
-    users_explain(test_users(), &u, RIGHT_WRITE, view_of_text(key), &reason);
+    users_explain(test_users(), &u, PERMISSION_WRITE, view_of_text(key), &reason);
     bytes_append_char(&reason, '\0');
     ck_assert(!reason.overflow);
     ck_assert_ptr_nonnull(strstr((const char *)reason.data, "000\"..., only \"000"));
@@ -184,40 +186,42 @@ static bool identifies(const char *credentials, const char *name, const char *fa
     return users_identify(test_users(), view_of_text(credentials), &c, u);
 }
 
-START_TEST(without_a_file_a_valid_certificate_has_all_rights)
+START_TEST(without_a_file_a_valid_certificate_has_all_permissions)
 {
     struct user u;
 
     free_test_users();
     users_take_certificates(test_users(), hash);
-    ck_assert(identifies("", "", NULL, &u) && users_may(test_users(), &u, RIGHT_ADMIN, NO_KEY));
+    ck_assert(identifies("", "", NULL, &u) && users_may(test_users(), &u, PERMISSION_ADMIN, NO_KEY));
     ck_assert(identifies("Bearer x", "web", NULL, &u) &&
-              users_may_range(test_users(), &u, RIGHT_WRITE, NO_KEY, NO_KEY));
+              users_may_range(test_users(), &u, PERMISSION_WRITE, NO_KEY, NO_KEY));
     ck_assert(!identifies("", "web", "has expired", &u) &&
-              !users_may_range(test_users(), &u, RIGHT_READ, V("a"), V("b")));
+              !users_may_range(test_users(), &u, PERMISSION_READ, V("a"), V("b")));
     ck_assert_str_eq(users_log_name(&u).text, "-");
     ck_assert(!users_identify(test_users(), V("Bearer x"), NULL, &u));
 }
 END_TEST
 
-START_TEST(a_common_name_has_the_present_rights_of_its_line)
+START_TEST(a_common_name_has_the_present_permissions_of_its_line)
 {
     struct user u;
 
     users_take_certificates(test_users(), hash);
     ck_assert_int_eq(load(V("a%20b write:a # no token\nsystem:b read:b,read:c\nweb write:w" W R "\nz admin")), 0);
-    ck_assert(identifies("", "a b", NULL, &u) && users_may(test_users(), &u, RIGHT_WRITE, V("a")));
+    ck_assert(identifies("", "a b", NULL, &u) && users_may(test_users(), &u, PERMISSION_WRITE, V("a")));
     /* the next line has no token either */
-    ck_assert(!users_may(test_users(), &u, RIGHT_READ, V("b")));
-    ck_assert(identifies("", "system:b", NULL, &u) && users_may_range(test_users(), &u, RIGHT_READ, V("b"), V("d")));
+    ck_assert(!users_may(test_users(), &u, PERMISSION_READ, V("b")));
+    ck_assert(identifies("", "system:b", NULL, &u) &&
+              users_may_range(test_users(), &u, PERMISSION_READ, V("b"), V("d")));
     ck_assert(!identifies("", "Web", NULL, &u) && !identifies("", "we", NULL, &u) && !identifies("", "", NULL, &u));
     ck_assert(!identifies("", "z", "has expired", &u));
     ck_assert(!users_identify(test_users(), V(""), NULL, &u));
-    ck_assert(identifies("", "web", NULL, &u) && users_may(test_users(), &u, RIGHT_WRITE, V("w")));
+    ck_assert(identifies("", "web", NULL, &u) && users_may(test_users(), &u, PERMISSION_WRITE, V("w")));
     ck_assert_int_eq(load(V("web read")), 0);
-    ck_assert(users_may(test_users(), &u, RIGHT_READ, V("k")) && !users_may(test_users(), &u, RIGHT_WRITE, V("w")));
+    ck_assert(users_may(test_users(), &u, PERMISSION_READ, V("k")) &&
+              !users_may(test_users(), &u, PERMISSION_WRITE, V("w")));
     ck_assert_int_eq(load(V("other admin")), 0);
-    ck_assert(!users_may(test_users(), &u, RIGHT_STATUS, NO_KEY));
+    ck_assert(!users_may(test_users(), &u, PERMISSION_STATUS, NO_KEY));
 }
 END_TEST
 
@@ -227,10 +231,10 @@ START_TEST(a_token_wins_over_a_certificate)
 
     users_take_certificates(test_users(), hash);
     ck_assert_int_eq(load(V("root admin\nreader read" R)), 0);
-    ck_assert(identifies("Bearer r", "root", NULL, &u) && !users_may(test_users(), &u, RIGHT_WRITE, V("k")));
+    ck_assert(identifies("Bearer r", "root", NULL, &u) && !users_may(test_users(), &u, PERMISSION_WRITE, V("k")));
     ck_assert(identifies("Bearer r", "root", "has expired", &u));
-    ck_assert(!identifies("Bearer x", "root", NULL, &u) && !users_may(test_users(), &u, RIGHT_STATUS, NO_KEY));
-    ck_assert(!identifies("Bearer ", "root", NULL, &u) && !users_may(test_users(), &u, RIGHT_STATUS, NO_KEY));
+    ck_assert(!identifies("Bearer x", "root", NULL, &u) && !users_may(test_users(), &u, PERMISSION_STATUS, NO_KEY));
+    ck_assert(!identifies("Bearer ", "root", NULL, &u) && !users_may(test_users(), &u, PERMISSION_STATUS, NO_KEY));
 }
 END_TEST
 
@@ -302,7 +306,7 @@ START_TEST(without_a_file_a_client_is_told_that_it_may_do_all)
 }
 END_TEST
 
-START_TEST(a_user_is_told_its_rights)
+START_TEST(a_user_is_told_its_permissions)
 {
     struct world *w = start_world(4, &patient);
 
@@ -390,7 +394,7 @@ START_TEST(routes_of_raftd)
 }
 END_TEST
 
-START_TEST(the_undo_of_a_revision_needs_the_right_to_each_key)
+START_TEST(the_undo_of_a_revision_needs_the_permission_to_each_key)
 {
     struct fake_undone_key keys[] = {{UNDO_CHANGED, V("s/1")}, {UNDO_SKIP, V("secret")}};
     struct world *w = start_with_users(PROFILE_RAFTD);
@@ -491,7 +495,8 @@ START_TEST(the_secret_is_for_changes_of_members_alone)
 }
 END_TEST
 
-/* The status of a request of the user root, who loses all rights while it waits for a worker. */
+/* The status of a request of the user root, who loses all permissions while it waits for a
+ * worker. */
 static int status_after_demotion(const char *method, const char *path, const char *body)
 {
     struct world *w;
@@ -536,10 +541,11 @@ END_TEST
 
 TEST_MAIN("users", without_a_file_all_is_allowed, without_a_file_a_client_is_told_that_it_may_do_all,
           an_invalid_file_changes_nothing, the_hash_is_that_of_the_meaning, the_hash_is_that_of_release_0_2_0,
-          a_user_has_the_present_rights_of_its_token, rights_add_up_over_a_range, a_prefix_may_be_as_long_as_a_key,
-          without_a_file_a_valid_certificate_has_all_rights, a_common_name_has_the_present_rights_of_its_line,
-          a_token_wins_over_a_certificate, only_certificates_make_a_line_without_a_token_valid,
-          a_user_is_told_its_rights, only_the_console_gets_no_basic_challenge, routes_of_raftd,
-          the_undo_of_a_revision_needs_the_right_to_each_key, routes_of_other_profiles,
+          a_user_has_the_present_permissions_of_its_token, permissions_add_up_over_a_range,
+          a_prefix_may_be_as_long_as_a_key, without_a_file_a_valid_certificate_has_all_permissions,
+          a_common_name_has_the_present_permissions_of_its_line, a_token_wins_over_a_certificate,
+          only_certificates_make_a_line_without_a_token_valid, a_user_is_told_its_permissions,
+          only_the_console_gets_no_basic_challenge, routes_of_raftd,
+          the_undo_of_a_revision_needs_the_permission_to_each_key, routes_of_other_profiles,
           each_request_that_may_have_changed_the_members_is_logged, the_secret_is_for_changes_of_members_alone,
           a_reload_counts_for_requests_that_wait_for_a_worker)

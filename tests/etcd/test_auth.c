@@ -56,7 +56,7 @@ static void start_with_users(void)
 }
 
 /* Its token is its name. */
-static void load_file_with(const char *name, const char *rights)
+static void load_file_with(const char *name, const char *permissions)
 {
     FILE *file = fopen(temp_path("users"), "we");
     uint8_t hash[USERS_HASH_SIZE];
@@ -66,7 +66,7 @@ static void load_file_with(const char *name, const char *rights)
     ck_assert_ptr_nonnull(file);
     users_hash_token(view_of_text(name), hash);
     text_hex(hex, hash, sizeof hash);
-    fprintf(file, "%s %s sha256:%s\n", name, rights, hex);
+    fprintf(file, "%s %s sha256:%s\n", name, permissions, hex);
     ck_assert_int_eq(fclose(file), 0);
     ck_assert_msg(users_load(member_users(), temp_path("users"), hash, &why) == 0, "%s", why.text);
 }

@@ -82,10 +82,10 @@ enum admission wrap_request_begin(struct api_context *api, const struct new_requ
     return admission;
 }
 
-bool wrap_users_may_key(struct users *users, const struct user *u, enum right right, struct view key)
+bool wrap_users_may_key(struct users *users, const struct user *u, enum permission_type permission, struct view key)
 {
     run_once(&before_key_check);
-    const bool may = real_users_may_key(users, u, right, key);
+    const bool may = real_users_may_key(users, u, permission, key);
     if (!may)
         run_once(&after_key_check);
     return may;
@@ -140,7 +140,7 @@ START_TEST(a_query_that_waits_for_the_table_sees_that_authentication_was_disable
     ck_assert(is_disabled);
     learn_token();
     before_lock = disable;
-    ck_assert(users_may_key(member_users(), &user, RIGHT_READ, view_of_text("k")));
+    ck_assert(users_may_key(member_users(), &user, PERMISSION_READ, view_of_text("k")));
     ck_assert(is_disabled);
     stop_member();
 }

@@ -204,7 +204,7 @@ START_TEST(a_write_is_sent_again_if_it_was_refused)
 }
 END_TEST
 
-/* The member may lead by the next try, and the calls of leases ask for no right to a key. */
+/* The member may lead by the next try, and the calls of leases ask for no permission to a key. */
 START_TEST(a_request_is_not_tried_again_for_a_client_that_is_shut_out)
 {
     const struct auth_update checks_on = {.status = {.is_known = true, .is_on = true, .revision = 2}};

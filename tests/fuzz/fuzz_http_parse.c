@@ -1,5 +1,5 @@
 /* Small parsers of HTTP requests: keys, conditions, queries, media types, the depth of
- * JSON, UTF-8, rights. */
+ * JSON, UTF-8, permissions. */
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,7 +7,7 @@
 #include "api/exchange/etag.h"
 #include "api/exchange/exchange.h"
 #include "api/exchange/query.h"
-#include "api/users/rights_text.h"
+#include "api/users/permissions_text.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "fuzz.h"
@@ -180,17 +180,17 @@ static void check_against_jansson(struct view text)
 }
 
 /* Rights mean the same when they are sent back as the list of users has them. */
-static void check_rights(struct view text)
+static void check_permissions(struct view text)
 {
     struct bytes roles = {.limit = BYTES_NO_LIMIT}, permissions = roles, again = roles;
     struct why why;
 
-    if (rights_text_parse(text, &roles, &permissions, &why) == 0) {
-        json_auto_t *list = rights_text_list(bytes_view(&roles), bytes_view(&permissions));
+    if (permissions_text_parse(text, &roles, &permissions, &why) == 0) {
+        json_auto_t *list = permissions_text_list(bytes_view(&roles), bytes_view(&permissions));
 
         for (size_t i = 0; i < json_array_size(list); i++)
-            CHECK(rights_text_parse(view_of_text(json_string_value(json_array_get(list, i))), &roles, &again, &why) ==
-                  0);
+            CHECK(permissions_text_parse(view_of_text(json_string_value(json_array_get(list, i))), &roles, &again,
+                                         &why) == 0);
         CHECK(view_equal(bytes_view(&permissions), bytes_view(&again)));
     }
     bytes_clear(&roles);
@@ -210,7 +210,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_query(view_of(data, size));
     check_parameters(text);
     check_headers(text);
-    check_rights(view_of(data, size));
+    check_permissions(view_of(data, size));
     check_against_jansson(view_of(data, size));
     free(text);
     return 0;

@@ -1,5 +1,5 @@
 /* The file of -users, and credentials (auth/users.c). An invalid file changes nothing. With a
- * valid one, the right to a range is never more than the rights to its keys.
+ * valid one, the permission to a range is never more than the permissions to its keys.
  *
  * The input is the file, and also the value of an Authorization header. */
 #include <string.h>
@@ -28,7 +28,7 @@ static bool load(struct view text)
     return err == 0;
 }
 
-static void check_ranges(const struct user *u, enum right right)
+static void check_ranges(const struct user *u, enum permission_type permission)
 {
     /* They ascend; the last is the end without a bound. */
     static const char *const keys[] = {"", "a", "a\x01", "aa", "a\xff", "b", "ba", "c", "\xff", "\xff\xff", ""};
@@ -38,8 +38,8 @@ static void check_ranges(const struct user *u, enum right right)
         bool all = true;
 
         for (size_t end = begin + 1; end < count; end++) {
-            all = all && users_may(users, u, right, view_of_text(keys[end - 1]));
-            CHECK(all || !users_may_range(users, u, right, view_of_text(keys[begin]), view_of_text(keys[end])));
+            all = all && users_may(users, u, permission, view_of_text(keys[end - 1]));
+            CHECK(all || !users_may_range(users, u, permission, view_of_text(keys[begin]), view_of_text(keys[end])));
         }
     }
 }
@@ -54,17 +54,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     users = users_new();
     CHECK(load(view_of_text(FIRST)));
     found = users_find(users, view_of(data, size), &u);
-    CHECK(found == users_may(users, &u, RIGHT_WRITE, view_of_text("b")));
+    CHECK(found == users_may(users, &u, PERMISSION_WRITE, view_of_text("b")));
     CHECK(users_find(users, view_of_text("t"), &u));
     if (!load(view_of(data, size))) {
-        CHECK(users_may(users, &u, RIGHT_WRITE, view_of_text("b")));
-        CHECK(!users_may(users, &u, RIGHT_READ, view_of_text("a")));
+        CHECK(users_may(users, &u, PERMISSION_WRITE, view_of_text("b")));
+        CHECK(!users_may(users, &u, PERMISSION_READ, view_of_text("a")));
         return 0;
     }
-    CHECK(!users_may(users, &u, RIGHT_ADMIN, view_of_text("b")) || memmem(data, size, "admin", 5) != NULL);
-    check_ranges(&u, RIGHT_READ);
-    check_ranges(&u, RIGHT_WRITE);
-    users_explain(users, &u, RIGHT_READ, view_of_text("k"), &reason);
+    CHECK(!users_may(users, &u, PERMISSION_ADMIN, view_of_text("b")) || memmem(data, size, "admin", 5) != NULL);
+    check_ranges(&u, PERMISSION_READ);
+    check_ranges(&u, PERMISSION_WRITE);
+    users_explain(users, &u, PERMISSION_READ, view_of_text("k"), &reason);
     CHECK(memchr(reason.data, '\n', reason.size) == NULL);
     bytes_clear(&reason);
     return 0;

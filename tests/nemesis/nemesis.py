@@ -33,13 +33,13 @@ Those of historians.py have keys of up to 4096 bytes. replay.py checks them agai
     compaction    the compact revision rises by Compact, by a small -history, or when disks are full, and never falls.
                   Nothing from there on is refused, to these clients or to the watches above.
 
-A run with an odd seed, or in which members rejoin, has a secret and checks its clients. rights.py then adds users, and
-revokes their rights, tokens or the users themselves. No request that begins after an acknowledged revocation
+A run with an odd seed, or in which members rejoin, has a secret and checks its clients. permissions.py then adds
+users, and revokes their permissions, tokens or the users. No request that begins after an acknowledged revocation
 succeeds, at any member and by either API, apart from stale reads.
 
 In these runs logins.py also sets a password again and rotates a token, while their users hold locks and follow
 watches. A client with valid credentials loses neither. With the fault "auth", which a quarter of the seeds have by
-default, it also calls AuthDisable and AuthEnable; rights.py does not run then.
+default, it also calls AuthDisable and AuthEnable; permissions.py does not run then.
 
 With the fault "places", MemberAdd adds members whose servers start late or never. Each place goes to one server
 only. One member remains unstarted: it gets no vote, and delays neither log compaction nor store comparison.
@@ -77,7 +77,7 @@ import namespaces  # noqa: E402
 from operators import Operator  # noqa: E402
 import replay  # noqa: E402
 import revisions  # noqa: E402
-import rights  # noqa: E402
+import permissions  # noqa: E402
 import users  # noqa: E402
 
 STEP_S = 0.05
@@ -145,7 +145,7 @@ class Run:
         self.historians = [user(kind, edited) for kind in (historians.Editor, historians.Reader) * 2]
         self.chronicler = user(historians.Chronicler, historians.ALL)
         self.last_editor, self.last_reader = user(historians.Editor, edited), user(historians.FinalReader, edited)
-        self.wardens = [user(rights.Warden) for _ in range(3 if self.has_secret and not toggles else 0)]
+        self.wardens = [user(permissions.Warden) for _ in range(3 if self.has_secret and not toggles else 0)]
         self.administrator = user(logins.Administrator, toggles)
         accounts = (self.administrator.by_password, self.administrator.by_token)
         self.holders = [user(logins.Holder, account) for account in accounts]
@@ -409,21 +409,21 @@ class Run:
             self.trouble(f"{rule}: {text}")
         return f"locks: {sum(locker.taken for locker in self.lockers)}, {check.summary()}"
 
-    def check_rights(self):
-        check = rights.Check([record for client in self.wardens for record in client.history])
+    def check_permissions(self):
+        check = permissions.Check([record for client in self.wardens for record in client.history])
         for rule, text in check.wrong[:10]:
             self.trouble(f"{rule}: {text}")
         return check.summary() if self.wardens else "not checked"
 
-    def has_used_rights(self):
-        check = rights.Check([record for client in self.wardens for record in list(client.history)])
+    def has_used_permissions(self):
+        check = permissions.Check([record for client in self.wardens for record in list(client.history)])
         return not self.wardens or (check.allowed > 0 and any(a.outcome == "refused" for a in check.late))
 
     def start_logins(self):
         """False: the run cannot begin. The users come first, so no member has authentication without them."""
         if self.until("users cannot be added", self.administrator.prepare) is None:
             return False
-        if self.until("authentication cannot be enabled", lambda: rights.enable_auth(self.cluster)) is None:
+        if self.until("authentication cannot be enabled", lambda: permissions.enable_auth(self.cluster)) is None:
             return False
         for client in (self.administrator, *self.holders, *self.followers):
             client.start()
@@ -513,7 +513,7 @@ class Run:
         self.run_plan()
         self.operator.finish()
         first = self.heal()
-        self.until("no right is used and revoked", self.has_used_rights)
+        self.until("no permission is used and revoked", self.has_used_permissions)
         self.stop(self.wardens)
         logged_in = self.check_logins() if self.has_secret else "not checked"
         for writer in self.writers + self.historians:  # their keys expire while the other clients go on
@@ -533,7 +533,8 @@ class Run:
             status = member.end(signal.SIGTERM, self.patience)
             if status != 0:
                 self.trouble(f"member {member.number} stops with status {status}")
-        result = f"{self.check_history()}; {self.check_revisions()}; of the past: {past}; rights: {self.check_rights()}"
+        result = f"{self.check_history()}; {self.check_revisions()}; of the past: {past}"
+        result += f"; permissions: {self.check_permissions()}"
         acknowledged = sum(o.outcome == "done" and o.kind != "read" for c in workers for o in c.history)
         acknowledged += sum(len(c.once) for c in workers)
         terms = max(self.cluster.leaders_of_terms(), default=0)

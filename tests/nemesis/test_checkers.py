@@ -16,7 +16,7 @@ import jepsen  # noqa: E402
 import logins  # noqa: E402
 import replay  # noqa: E402
 from replay import Changes, Compact, Edit, Floor, OnlyCompact, Read, Refusal, Undo  # noqa: E402
-import rights  # noqa: E402
+import permissions  # noqa: E402
 from revisions import Check, Era, Listing, Probe, Watch, Write, load, save  # noqa: E402
 
 
@@ -342,20 +342,20 @@ class Registers(unittest.TestCase):
                 "2 :invoke :write 0", "2 :ok :write 0")])
 
 
-class Rights(unittest.TestCase):
-    def rules(self, kind, invoked, outcome, right="web"):
-        history = [rights.Revocation("web", 5), rights.Attempt(right, kind, 1, invoked, outcome)]
-        return [rule for rule, _ in rights.Check(history).wrong]
+class Permissions(unittest.TestCase):
+    def rules(self, kind, invoked, outcome, permission="web"):
+        history = [permissions.Revocation("web", 5), permissions.Attempt(permission, kind, 1, invoked, outcome)]
+        return [rule for rule, _ in permissions.Check(history).wrong]
 
     def test_a_success_after_the_revocation_is_wrong(self):
-        for kind in rights.KINDS:
+        for kind in permissions.KINDS:
             self.assertEqual(self.rules(kind, 5.1, "allowed"), [] if kind == "stale" else ["revoked"])
 
     def test_all_else_is_right(self):
         self.assertEqual(self.rules("put", 4.9, "allowed"), [])
         self.assertEqual(self.rules("put", 5.1, "refused"), [])
         self.assertEqual(self.rules("put", 5.1, "unknown"), [])
-        self.assertEqual(self.rules("put", 5.1, "allowed", right="job"), [])
+        self.assertEqual(self.rules("put", 5.1, "allowed", permission="job"), [])
 
 
 class Logins(unittest.TestCase):

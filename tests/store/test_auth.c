@@ -205,7 +205,7 @@ static struct auth_record get(enum auth_kind kind, const char *name)
 }
 
 /* Such as "ops root 0:a..b 2:c..". */
-static const char *rights_of(enum auth_kind kind, const char *name)
+static const char *permissions_of(enum auth_kind kind, const char *name)
 {
     static char text[200];
     struct auth_record r = get(kind, name);
@@ -266,7 +266,7 @@ START_TEST(users_get_and_lose_roles_and_permissions)
     with_range(AUTH_READWRITE, "c", "");
     with_range(AUTH_READ, "a", "b");
     DONE(AUTH_USER_ADD, "web");
-    ck_assert_str_eq(rights_of(AUTH_USER, "web"), "ops root 0:a..b 2:c..");
+    ck_assert_str_eq(permissions_of(AUTH_USER, "web"), "ops root 0:a..b 2:c..");
     ck_assert(view_equal(get(AUTH_USER, "web").password, T(HASH)));
     REFUSED(AUTH_USER_ADD, "web", AUTH_USER_EXISTS);
     ck_assert_uint_eq(revision(), 3);
@@ -284,7 +284,7 @@ START_TEST(users_get_and_lose_roles_and_permissions)
     with_role(AUTH_ROOT);
     with_range(AUTH_READ, "a", "b");
     DONE(AUTH_USER_REVOKE, "web");
-    ck_assert_str_eq(rights_of(AUTH_USER, "web"), "ops 2:a..b 2:c..");
+    ck_assert_str_eq(permissions_of(AUTH_USER, "web"), "ops 2:a..b 2:c..");
     with_role("");
     REFUSED(AUTH_USER_GRANT, "nobody", AUTH_USER_NOT_FOUND); /* etcd looks for the user first */
 
@@ -317,7 +317,7 @@ START_TEST(a_role_has_one_access_for_each_range)
         with_range(AUTH_WRITE, "b", "");
         DONE(AUTH_ROLE_GRANT, "r");
     }
-    ck_assert_str_eq(rights_of(AUTH_ROLE, "r"), "1:b.. 2:b..c");
+    ck_assert_str_eq(permissions_of(AUTH_ROLE, "r"), "1:b.. 2:b..c");
     ck_assert_uint_eq(revision(), 8); /* as in etcd, each counts */
     with_range(AUTH_READ, "b", "d");
     REFUSED(AUTH_ROLE_REVOKE, "r", AUTH_PERMISSION_NOT_GRANTED);
@@ -325,7 +325,7 @@ START_TEST(a_role_has_one_access_for_each_range)
     REFUSED(AUTH_ROLE_REVOKE, "r", AUTH_PERMISSION_NOT_GRANTED);
     with_range(AUTH_READ, "b", "c");
     DONE(AUTH_ROLE_REVOKE, "r");
-    ck_assert_str_eq(rights_of(AUTH_ROLE, "r"), "1:b..");
+    ck_assert_str_eq(permissions_of(AUTH_ROLE, "r"), "1:b..");
 }
 END_TEST
 
@@ -343,9 +343,9 @@ START_TEST(the_users_of_a_removed_role_lose_it)
     REFUSED(AUTH_ROLE_REMOVE, "r", AUTH_ROLE_NOT_FOUND);
     DONE(AUTH_ROLE_ADD, "r");
     ck_assert_str_eq(names_of(AUTH_USER), "a a2 b");
-    ck_assert_str_eq(rights_of(AUTH_USER, "a"), "r2");
-    ck_assert_str_eq(rights_of(AUTH_USER, "a2"), "r2");
-    ck_assert_str_eq(rights_of(AUTH_USER, "b"), "r2");
+    ck_assert_str_eq(permissions_of(AUTH_USER, "a"), "r2");
+    ck_assert_str_eq(permissions_of(AUTH_USER, "a2"), "r2");
+    ck_assert_str_eq(permissions_of(AUTH_USER, "b"), "r2");
 }
 END_TEST
 
@@ -480,7 +480,7 @@ START_TEST(a_file_of_users_counts_for_the_guard)
     REFUSED(AUTH_ROLE_REMOVE, AUTH_ROOT, AUTH_LAST_ADMINISTRATOR);
     outside.has_administrator = true;
     DONE(AUTH_ROLE_REMOVE, AUTH_ROOT);
-    ck_assert_str_eq(rights_of(AUTH_USER, "ann"), "");
+    ck_assert_str_eq(permissions_of(AUTH_USER, "ann"), "");
     DONE(AUTH_ENABLE_ANY_ADMIN, "");
 }
 END_TEST
@@ -516,7 +516,7 @@ static void check_filled(void)
 {
     ck_assert_int_eq(auth_mirror_load(mirror, s), 0);
     ck_assert_str_eq(names_of(AUTH_USER), "ann web");
-    ck_assert_str_eq(rights_of(AUTH_USER, "web"), "ops");
+    ck_assert_str_eq(permissions_of(AUTH_USER, "web"), "ops");
     ck_assert_uint_eq(get(AUTH_RATE_LIMITS, "web").limits.watches, 3);
     ck_assert(auth_mirror_status(mirror).is_on);
     REFUSED(AUTH_USER_REMOVE, "ann", AUTH_LAST_ADMINISTRATOR);
@@ -662,7 +662,7 @@ START_TEST(a_restore_of_the_keys_leaves_them_alone)
 }
 END_TEST
 
-START_TEST(corruption_is_found_and_gives_no_right)
+START_TEST(corruption_is_found_and_gives_no_permission)
 {
     struct dump_id id;
     unsigned looked = 0;
@@ -812,7 +812,7 @@ static void add(TCase *tests)
     tcase_add_test(tests, only_a_backup_for_administrators_has_them);
     tcase_add_test(tests, a_new_store_takes_those_of_its_backup);
     tcase_add_test(tests, a_restore_of_the_keys_leaves_them_alone);
-    tcase_add_test(tests, corruption_is_found_and_gives_no_right);
+    tcase_add_test(tests, corruption_is_found_and_gives_no_permission);
     tcase_add_test(tests, names_and_lists_have_bounds);
     tcase_add_test(tests, all_together_have_a_bound);
     tcase_add_test(tests, the_cost_is_linear_in_the_number_of_users);

@@ -102,8 +102,8 @@ static bool wants_lines(const struct exchange *x)
 
 static enum backup_scope scope_of(const struct exchange *x)
 {
-    return !wants_lines(x) && users_may(x->api->users, &x->user, RIGHT_ADMIN, NO_KEY) ? BACKUP_WITH_USERS
-                                                                                      : BACKUP_OF_KEYS;
+    return !wants_lines(x) && users_may(x->api->users, &x->user, PERMISSION_ADMIN, NO_KEY) ? BACKUP_WITH_USERS
+                                                                                           : BACKUP_OF_KEYS;
 }
 
 static void send_backup(struct exchange *x, struct service_backup *b, enum backup_scope scope)
@@ -139,7 +139,7 @@ void api_backup_get(struct exchange *x)
     enum backup_scope scope;
     struct service_backup *b = NULL;
 
-    if (!access_may(x, RIGHT_READ, ALL_KEYS) || !exchange_consistency(x, &consistency))
+    if (!access_may(x, PERMISSION_READ, ALL_KEYS) || !exchange_consistency(x, &consistency))
         return;
     if (query_has(x->head->query, "at")) {
         answer_invalid(x->request,
@@ -153,7 +153,7 @@ void api_backup_get(struct exchange *x)
     if (!result_is_ok(x, OPERATION_READ))
         return;
     /* The barrier of the backup may have brought a revocation. */
-    if (access_may(x, scope == BACKUP_WITH_USERS ? RIGHT_ADMIN : RIGHT_READ, ALL_KEYS))
+    if (access_may(x, scope == BACKUP_WITH_USERS ? PERMISSION_ADMIN : PERMISSION_READ, ALL_KEYS))
         send_backup(x, b, scope);
     service_backup_close(b);
 }

@@ -59,7 +59,7 @@ static json_t *backups_of(const struct service_backups *b)
 
 static json_t *conditions_of(struct exchange *x)
 {
-    const bool is_admin = users_may(x->api->users, &x->user, RIGHT_ADMIN, NO_KEY);
+    const bool is_admin = users_may(x->api->users, &x->user, PERMISSION_ADMIN, NO_KEY);
     struct conditions *all = xmalloc(sizeof *all);
     json_t *list = json_array();
 

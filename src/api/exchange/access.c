@@ -130,25 +130,26 @@ static void forbid(struct exchange *x, struct bytes *reason)
     bytes_clear(reason);
 }
 
-void access_forbid(struct exchange *x, enum right right, struct view key)
+void access_forbid(struct exchange *x, enum permission_type permission, struct view key)
 {
     struct bytes reason = {.limit = BYTES_NO_LIMIT};
 
-    users_explain(x->api->users, &x->user, right, key, &reason);
+    users_explain(x->api->users, &x->user, permission, key, &reason);
     forbid(x, &reason);
 }
 
-void access_forbid_unnamed(struct exchange *x, enum right right, const char *keys)
+void access_forbid_unnamed(struct exchange *x, enum permission_type permission, const char *keys)
 {
     struct bytes reason = {.limit = BYTES_NO_LIMIT};
 
-    users_explain_unnamed(x->api->users, &x->user, right, keys, &reason);
+    users_explain_unnamed(x->api->users, &x->user, permission, keys, &reason);
     forbid(x, &reason);
 }
 
-void access_note_right(struct exchange *x, enum right right)
+void access_record_permission(struct exchange *x, enum permission_type permission)
 {
-    x->privilege = right == RIGHT_ADMIN && users_need_credentials(x->api->users) ? PRIVILEGE_ADMIN : PRIVILEGE_NONE;
+    x->privilege =
+        permission == PERMISSION_ADMIN && users_need_credentials(x->api->users) ? PRIVILEGE_ADMIN : PRIVILEGE_NONE;
 }
 
 /* ---- inquiries ---- */
@@ -218,13 +219,13 @@ void access_catch_up(struct exchange *x)
     x->has_inquired = true;
 }
 
-/* ---- rights ---- */
+/* ---- permissions ---- */
 
-static bool has_right(const struct exchange *x, struct asked_right asked)
+static bool has_permission(const struct exchange *x, struct requested_permission asked)
 {
     if (asked.is_prefix)
-        return users_may(x->api->users, &x->user, asked.right, asked.key);
-    return users_may_key(x->api->users, &x->user, asked.right, asked.key);
+        return users_may(x->api->users, &x->user, asked.permission, asked.key);
+    return users_may_key(x->api->users, &x->user, asked.permission, asked.key);
 }
 
 /* Checks have come on since the request began, and a worker cannot check its password. */
@@ -233,44 +234,44 @@ static bool has_unchecked_password(const struct exchange *x)
     struct credentials credentials;
 
     if (!x->began_without_auth || !users_have_passwords(x->api->users) ||
-        users_may(x->api->users, &x->user, RIGHT_STATUS, NO_KEY))
+        users_may(x->api->users, &x->user, PERMISSION_STATUS, NO_KEY))
         return false;
     credentials_parse(x->head->fields.headers[HEADER_AUTHORIZATION], &credentials);
     return credentials.name.size > 0;
 }
 
-static bool grant(struct exchange *x, struct asked_right asked)
+static bool grant(struct exchange *x, struct requested_permission asked)
 {
     x->last_permission = asked;
-    access_note_right(x, asked.right);
+    access_record_permission(x, asked.permission);
     return true;
 }
 
-static bool may(struct exchange *x, struct asked_right asked)
+static bool may(struct exchange *x, struct requested_permission asked)
 {
-    if (has_right(x, asked))
+    if (has_permission(x, asked))
         return grant(x, asked);
     if (http_request_is_in_worker(x->request))
         access_catch_up(x);
     else if (access_inquire(x))
         return false;
-    if (has_right(x, asked))
+    if (has_permission(x, asked))
         return grant(x, asked);
     if (has_unchecked_password(x))
         answer_error(x->request, 503, "busy", "authentication has just been enabled: try again");
     else
-        access_forbid(x, asked.right, asked.key);
+        access_forbid(x, asked.permission, asked.key);
     return false;
 }
 
-bool access_may(struct exchange *x, enum right right, struct view prefix)
+bool access_may(struct exchange *x, enum permission_type permission, struct view prefix)
 {
-    return may(x, (struct asked_right){.right = right, .key = prefix, .is_prefix = true});
+    return may(x, (struct requested_permission){.permission = permission, .key = prefix, .is_prefix = true});
 }
 
-bool access_may_key(struct exchange *x, enum right right, struct view key)
+bool access_may_key(struct exchange *x, enum permission_type permission, struct view key)
 {
-    return may(x, (struct asked_right){.right = right, .key = key, .is_prefix = false});
+    return may(x, (struct requested_permission){.permission = permission, .key = key, .is_prefix = false});
 }
 
 bool access_still_holds(struct exchange *x)
@@ -358,7 +359,7 @@ static bool may_read_all_keys(const struct exchange *x)
 {
     if (!users_auth_enabled(x->api->users) && !service_auth_is_known(x->api->node))
         return false;
-    return users_may(x->api->users, &x->user, RIGHT_READ, ALL_KEYS);
+    return users_may(x->api->users, &x->user, PERMISSION_READ, ALL_KEYS);
 }
 
 void access_mask_hash(const struct exchange *x, struct service_status *status)

@@ -32,15 +32,15 @@ bool access_has_mac(const struct exchange *x);
 bool access_awaits_body(const struct exchange *x);
 bool access_has_secret(struct exchange *x);
 /* Sets x->privilege for a request that has been found to have the given permission. */
-void access_note_right(struct exchange *x, enum right right);
+void access_record_permission(struct exchange *x, enum permission_type permission);
 /* Logs the request if it was admitted to administer the cluster. Call it after the handler. */
 void access_log_privilege(const struct exchange *x);
 
 /* ---- for handlers ---- */
 
 /* Check that the user has the permission for all keys that begin with `prefix`, or for one key. */
-bool access_may(struct exchange *x, enum right right, struct view prefix);
-bool access_may_key(struct exchange *x, enum right right, struct view key);
+bool access_may(struct exchange *x, enum permission_type permission, struct view prefix);
+bool access_may_key(struct exchange *x, enum permission_type permission, struct view key);
 /* Checks that the user still has the last permission that was checked or, if there is none, the
  * permission that the route requires. Call it after a read, because the read barrier may have
  * applied a revocation. The key that was passed to the last check must still be valid. */
@@ -49,10 +49,10 @@ bool access_still_holds(struct exchange *x);
  * depends on permissions that the request is not required to have. Call it only in a worker. */
 void access_catch_up(struct exchange *x);
 /* Rejects the request as access_may would, for a handler that has called users_may itself. */
-void access_forbid(struct exchange *x, enum right right, struct view key);
+void access_forbid(struct exchange *x, enum permission_type permission, struct view key);
 /* Rejects the request without naming the affected keys, which the user may not be allowed to know.
  * The message describes them with the phrase `keys` instead. */
-void access_forbid_unnamed(struct exchange *x, enum right right, const char *keys);
+void access_forbid_unnamed(struct exchange *x, enum permission_type permission, const char *keys);
 /* Masks the store hash in *status unless this client may read all keys. If the hash cannot be
  * masked, it is reported as unknown. */
 void access_mask_hash(const struct exchange *x, struct service_status *status);

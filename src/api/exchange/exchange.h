@@ -35,8 +35,8 @@ typedef void exchange_step(struct exchange *x);
 enum privilege { PRIVILEGE_NONE, PRIVILEGE_ADMIN, PRIVILEGE_SECRET };
 
 /* A permission that a request needs, for one key or for a prefix. */
-struct asked_right {
-    enum right right;
+struct requested_permission {
+    enum permission_type permission;
     struct view key;
     bool is_prefix;
 };
@@ -69,7 +69,8 @@ struct exchange {
     exchange_step *begin_again;
     /* The version of the user table when the request was admitted. */
     uint64_t users_version;
-    struct asked_right last_permission; /* the last permission that the request was found to have */
+    /* The last permission that the request was found to have. */
+    struct requested_permission last_permission;
     /* The inquiry (auth/inquiry.h) that the request is waiting for. */
     struct inquiry *inquiry;
     bool has_inquired; /* the request has made its inquiry; it makes at most one */

@@ -10,10 +10,10 @@
 
 /* ---- in a worker ---- */
 
-/* The right may have been taken away while the request waited for its worker. */
+/* The permission may have been taken away while the request waited for its worker. */
 static void read_in_worker(struct exchange *x)
 {
-    if (!access_may_key(x, RIGHT_READ, x->key))
+    if (!access_may_key(x, PERMISSION_READ, x->key))
         return;
     if (x->at.kind == AS_OF_CURRENT) {
         service_get(x->api->node, x->key, x->consistency, SERVICE_DEADLINE_MS, &x->scratch->value, &x->scratch->result);
@@ -37,7 +37,7 @@ static void go_on_after_barrier(struct http_request *request)
         x->after_call(x);
 }
 
-/* A new leader takes no write whose rights were checked before it knew its users. */
+/* A new leader takes no write whose permissions were checked before it knew its users. */
 static void go_on_after_write(struct http_request *request)
 {
     struct exchange *x = request->state;
@@ -148,13 +148,13 @@ void exchange_barrier(struct exchange *x, enum service_consistency consistency, 
     await_call(x);
 }
 
-/* ---- waits for a change: the right may be taken away meanwhile ---- */
+/* ---- waits for a change: the permission may be taken away meanwhile ---- */
 
 static void go_on_after_wait(struct http_request *request)
 {
     struct exchange *x = request->state;
 
-    if (access_may_key(x, RIGHT_READ, x->key))
+    if (access_may_key(x, PERMISSION_READ, x->key))
         go_on_after_read(request);
 }
 
@@ -162,14 +162,14 @@ static void forbid_wait(struct http_request *request)
 {
     struct exchange *x = request->state;
 
-    access_forbid(x, RIGHT_READ, x->key);
+    access_forbid(x, PERMISSION_READ, x->key);
 }
 
-static bool check_right(struct http_request *request)
+static bool check_permission(struct http_request *request)
 {
     struct exchange *x = request->state;
 
-    if (!users_may_key(x->api->users, &x->user, RIGHT_READ, x->key)) {
+    if (!users_may_key(x->api->users, &x->user, PERMISSION_READ, x->key)) {
         call_abandon(x->call);
         http_request_resume(request, forbid_wait);
     }
@@ -178,7 +178,8 @@ static bool check_right(struct http_request *request)
 
 void exchange_wait(struct exchange *x, uint64_t revision, unsigned ms, exchange_step *next)
 {
-    static const struct http_deferral for_change = {.abandon = abandon, .tick = check_right, .ends_with_input = true};
+    static const struct http_deferral for_change = {
+        .abandon = abandon, .tick = check_permission, .ends_with_input = true};
     struct service_call *call = prepare_call(x, go_on_after_wait);
 
     x->type = FAMILY_WAIT;

@@ -49,9 +49,9 @@ static bool may_be_release(struct exchange *x)
     if (text_percent_decode(x->rest, x->key_bytes, x->key_capacity, &size) != 0 || size == 0)
         return false;
     x->key = view_of(x->key_bytes, size);
-    if (exchange_has_condition(x) && !users_may_key(x->api->users, &x->user, RIGHT_READ, x->key))
+    if (exchange_has_condition(x) && !users_may_key(x->api->users, &x->user, PERMISSION_READ, x->key))
         return false;
-    return users_may_key(x->api->users, &x->user, RIGHT_WRITE, x->key);
+    return users_may_key(x->api->users, &x->user, PERMISSION_WRITE, x->key);
 }
 
 static bool is_release(const struct exchange *x, const struct service_result *read)

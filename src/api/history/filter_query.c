@@ -44,12 +44,12 @@ bool filter_query_take_prefixes(struct exchange *x, struct filter_query *c)
     return true;
 }
 
-bool filter_query_is_allowed(struct exchange *x, enum right right, const struct filter_query *c)
+bool filter_query_is_allowed(struct exchange *x, enum permission_type permission, const struct filter_query *c)
 {
     struct view rest = c->rows.more_prefixes, prefix = c->rows.prefix;
 
     do {
-        if (!access_may(x, right, prefix))
+        if (!access_may(x, permission, prefix))
             return false;
     } while (history_prefixes_take(&rest, &prefix));
     return true;

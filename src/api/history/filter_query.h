@@ -24,7 +24,7 @@ bool filter_query_take_prefixes(struct exchange *x, struct filter_query *c);
 bool filter_query_take_user(struct exchange *x, const char *name, struct filter_query *c);
 bool filter_query_take_kinds(struct exchange *x, struct filter_query *c);
 /* Checks the permission for each prefix, as access_may does. */
-bool filter_query_is_allowed(struct exchange *x, enum right right, const struct filter_query *c);
+bool filter_query_is_allowed(struct exchange *x, enum permission_type permission, const struct filter_query *c);
 void filter_query_clear(struct filter_query *c);
 
 #endif

@@ -156,7 +156,7 @@ static void write_lines(struct history_answer *h)
 static bool still_may_read(struct history_answer *h)
 {
     if (h->choice.rows.more_prefixes.size > 0 && h->query.filter == NULL)
-        return filter_query_is_allowed(h->x, RIGHT_READ, &h->choice);
+        return filter_query_is_allowed(h->x, PERMISSION_READ, &h->choice);
     return access_still_holds(h->x);
 }
 
@@ -253,7 +253,7 @@ void api_history_get_key(struct exchange *x)
                        "/history/KEY takes no prefix: GET /history/?prefix=P lists the changes of many keys");
         return;
     }
-    if (!take_parameters(x, &h) || !exchange_key_of_path(x) || !access_may_key(x, RIGHT_READ, x->key))
+    if (!take_parameters(x, &h) || !exchange_key_of_path(x) || !access_may_key(x, PERMISSION_READ, x->key))
         return;
     h.query.keys = (struct key_span){.key = x->key};
     send_changes(&h);
@@ -263,21 +263,21 @@ static bool user_may_read(void *exchange, struct view key)
 {
     const struct exchange *x = exchange;
 
-    return users_may_key(x->api->users, &x->user, RIGHT_READ, key);
+    return users_may_key(x->api->users, &x->user, PERMISSION_READ, key);
 }
 
 /* A user cannot know beforehand which keys a revision or a search has, so it gets those that it may
  * read. */
-static bool heed_rights(struct exchange *x, struct history_answer *h)
+static bool heed_permissions(struct exchange *x, struct history_answer *h)
 {
     const bool finds_keys = h->query.revision != 0 || h->query.is_search;
 
-    if (!finds_keys || !h->choice.has_all_keys || users_may(x->api->users, &x->user, RIGHT_READ, ALL_KEYS))
-        return filter_query_is_allowed(x, RIGHT_READ, &h->choice);
+    if (!finds_keys || !h->choice.has_all_keys || users_may(x->api->users, &x->user, PERMISSION_READ, ALL_KEYS))
+        return filter_query_is_allowed(x, PERMISSION_READ, &h->choice);
     h->query.filter = user_may_read;
     h->query.context = x;
     bytes_init(&h->permissions, BYTES_NO_LIMIT);
-    users_list_ranges(x->api->users, &x->user, RIGHT_READ, &h->permissions);
+    users_list_ranges(x->api->users, &x->user, PERMISSION_READ, &h->permissions);
     h->query.filter_id = bytes_view(&h->permissions);
     return true;
 }
@@ -292,7 +292,7 @@ static void send_prefixes(struct exchange *x, struct history_answer *h)
     } else {
         h->query.keys = (struct key_span){.key = x->key, .end = txn_prefix_end(x->key, end_bytes)};
     }
-    if (heed_rights(x, h))
+    if (heed_permissions(x, h))
         send_changes(h);
 }
 

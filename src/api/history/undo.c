@@ -1,7 +1,7 @@
 /* POST /undo: puts the keys of a revision or of prefixes back as they were, at one new revision.
  *
- * The leader first works out a plan. That shows the keys, whose rights are checked here, and is the
- * answer to a dry run. If other writes have outdated it when its entry is applied, the entry
+ * The leader first works out a plan. That shows the keys, whose permissions are checked here, and
+ * is the answer to a dry run. If other writes have outdated it when its entry is applied, the entry
  * changes nothing, and the request begins again with a new plan. */
 #include <inttypes.h>
 
@@ -36,7 +36,7 @@ struct undo_request {
     struct bytes diff; /* the items of a JSON array */
     uint64_t diff_keys;
     bool may_fill;
-    bool checks_each_key; /* the user's rights do not cover all that it may have */
+    bool checks_each_key; /* the user's permissions do not cover all that it may have */
     bool is_forbidden;
     bool has_unreadable_key;
 };
@@ -88,9 +88,9 @@ static void note_key(void *request, enum undo_action action, const struct undone
     struct undo_request *u = request;
 
     if (u->checks_each_key && !u->is_forbidden)
-        u->is_forbidden = !users_may_key(u->x->api->users, &u->x->user, RIGHT_WRITE, k->key);
+        u->is_forbidden = !users_may_key(u->x->api->users, &u->x->user, PERMISSION_WRITE, k->key);
     if (u->checks_each_key && !u->has_unreadable_key)
-        u->has_unreadable_key = !users_may_key(u->x->api->users, &u->x->user, RIGHT_READ, k->key);
+        u->has_unreadable_key = !users_may_key(u->x->api->users, &u->x->user, PERMISSION_READ, k->key);
     name_key(&u->named[action], k->key);
     if (action == UNDO_RESTORE || action == UNDO_DELETE)
         note_values(u, k);
@@ -147,24 +147,24 @@ static void refuse_changed(struct undo_request *u)
     bytes_clear(&fields);
 }
 
-/* False: the request is answered. A user without the right to one of the keys learns nothing about
- * any of them. */
+/* False: the request is answered. A user without the permission to one of the keys learns nothing
+ * about any of them. */
 static bool make_plan(struct undo_request *u)
 {
     struct exchange *x = u->x;
 
     forget_plan(u);
-    u->checks_each_key = !users_may(x->api->users, &x->user, RIGHT_WRITE, u->undo.prefix) ||
-                         !users_may(x->api->users, &x->user, RIGHT_READ, u->undo.prefix);
+    u->checks_each_key = !users_may(x->api->users, &x->user, PERMISSION_WRITE, u->undo.prefix) ||
+                         !users_may(x->api->users, &x->user, PERMISSION_READ, u->undo.prefix);
     service_undo_plan(x->api->node, &u->undo, note_key, u, &u->plan, &x->scratch->result);
     if (!result_is_ok(x, OPERATION_WRITE))
         return false;
     if (u->is_forbidden) {
-        access_forbid_unnamed(x, RIGHT_WRITE, "every key that this would undo");
+        access_forbid_unnamed(x, PERMISSION_WRITE, "every key that this would undo");
         return false;
     }
     if (u->has_unreadable_key) {
-        access_forbid_unnamed(x, RIGHT_READ, "every key that the response would list");
+        access_forbid_unnamed(x, PERMISSION_READ, "every key that the response would list");
         return false;
     }
     if (u->plan.effect.keys[UNDO_CHANGED] > 0) {
@@ -290,7 +290,7 @@ static bool take_prefixes(struct exchange *x, struct filter_query *choice, struc
     undo->prefix = choice->rows.prefix;
     undo->more_prefixes = choice->rows.more_prefixes;
     undo->user = choice->rows.user;
-    return filter_query_is_allowed(x, RIGHT_WRITE, choice) && filter_query_is_allowed(x, RIGHT_READ, choice);
+    return filter_query_is_allowed(x, PERMISSION_WRITE, choice) && filter_query_is_allowed(x, PERMISSION_READ, choice);
 }
 
 static bool take_diff(struct exchange *x, struct undo_request *u)

@@ -31,7 +31,7 @@
 static bool submit_lines(struct exchange *x, struct reader *in, struct service_bulk *bulk, struct record *pair)
 {
     while (jsonl_read_bulk(in, (size_t)x->api->options.max_value_size, pair)) {
-        if (!users_may_key(x->api->users, &x->user, RIGHT_WRITE, pair->key))
+        if (!users_may_key(x->api->users, &x->user, PERMISSION_WRITE, pair->key))
             return false;
         if (!service_bulk_set(bulk, pair, in->line))
             break;
@@ -56,7 +56,7 @@ static void write_lines(struct exchange *x, struct service_bulk *bulk)
     } else if (result->code != SERVICE_OK) {
         refuse_from_line(x, written + 1);
     } else if (!is_allowed) {
-        access_forbid(x, RIGHT_WRITE, last_pair.key);
+        access_forbid(x, PERMISSION_WRITE, last_pair.key);
     } else if (in->err == ERR_TOO_LONG) {
         refuse_value_of_line(x, in->line);
     } else if (in->err != 0) {

@@ -85,7 +85,7 @@ void api_kv_get(struct exchange *x)
     enum service_consistency consistency;
     struct view time;
 
-    if (!exchange_key_of_path(x) || !access_may_key(x, RIGHT_READ, x->key))
+    if (!exchange_key_of_path(x) || !access_may_key(x, PERMISSION_READ, x->key))
         return;
     /* Other systems stream changes then, and one value could pass for such a stream. */
     if (watch_is_requested(x))
@@ -223,9 +223,9 @@ void api_kv_write(struct exchange *x)
     enum command_condition condition;
     uint64_t expected = 0;
 
-    if (!exchange_key_of_path(x) || !access_may_key(x, RIGHT_WRITE, x->key))
+    if (!exchange_key_of_path(x) || !access_may_key(x, PERMISSION_WRITE, x->key))
         return;
-    if (exchange_has_condition(x) && !access_may_key(x, RIGHT_READ, x->key)) /* as in etcd */
+    if (exchange_has_condition(x) && !access_may_key(x, PERMISSION_READ, x->key)) /* as in etcd */
         return;
     if (etag_write_condition(if_match, if_none_match, &condition, &expected) != 0) {
         answer_invalid(x->request, "a write takes one of If-Match or If-None-Match, with * or ETags \"N\"");

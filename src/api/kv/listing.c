@@ -83,7 +83,7 @@ struct service_range *listing_open(struct exchange *x, const struct listing_quer
     struct service_range *range = NULL;
 
     CHECK(http_request_is_in_worker(x->request));
-    if (!access_may(x, RIGHT_READ, x->key))
+    if (!access_may(x, PERMISSION_READ, x->key))
         return NULL;
     range = service_range_open(x->api->node, consistency, &of_range, &x->scratch->result);
     if (!access_still_holds(x)) {

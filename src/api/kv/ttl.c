@@ -55,7 +55,7 @@ void api_ttl_get(struct exchange *x)
     struct bytes *out = &x->scratch->text;
     struct expiry e;
 
-    if (!exchange_key_of_path(x) || !access_may_key(x, RIGHT_READ, x->key))
+    if (!exchange_key_of_path(x) || !access_may_key(x, PERMISSION_READ, x->key))
         return;
     if (!read_expiry(x, &e) || !access_still_holds(x))
         return;

@@ -41,11 +41,11 @@ static bool check_headers(struct exchange *x)
 
 /* ---- POST /txn: the lines ---- */
 
-static bool check_rights(struct exchange *x, const struct jsonl_item *item)
+static bool check_permissions(struct exchange *x, const struct jsonl_item *item)
 {
-    if ((item->sets || item->deletes) && !access_may_key(x, RIGHT_WRITE, item->pair.key))
+    if ((item->sets || item->deletes) && !access_may_key(x, PERMISSION_WRITE, item->pair.key))
         return false;
-    return !item->checks || access_may_key(x, RIGHT_READ, item->pair.key);
+    return !item->checks || access_may_key(x, PERMISSION_READ, item->pair.key);
 }
 
 static void add_line(struct exchange *x, struct lines *lines, const struct jsonl_item *item)
@@ -133,7 +133,7 @@ static bool read_lines(struct exchange *x, struct reader *body, const struct bod
     struct jsonl_item item;
 
     while (jsonl_read_step(body, (size_t)max_value_size, &item)) {
-        if (!check_rights(x, &item))
+        if (!check_permissions(x, &item))
             return false;
         add_line(x, lines, &item);
         if (!check_limits(x, lines))
@@ -245,7 +245,7 @@ static bool next_failed_key(const struct exchange *x, struct failed_keys *keys, 
     return false;
 }
 
-/* A right may have been taken away while the request waited for its worker. False: it is
+/* A permission may have been taken away while the request waited for its worker. False: it is
  * answered. */
 static bool may_read_failed_keys(struct exchange *x)
 {
@@ -253,7 +253,7 @@ static bool may_read_failed_keys(struct exchange *x)
     struct view key = NO_KEY;
 
     while (next_failed_key(x, &keys, &key))
-        if (!access_may_key(x, RIGHT_READ, key))
+        if (!access_may_key(x, PERMISSION_READ, key))
             return false;
     return true;
 }
@@ -369,7 +369,7 @@ static bool take_condition_on_prefix(struct exchange *x)
     }
     if (x->txn_seen == 0)
         return true;
-    return exchange_prefix(x) && access_may(x, RIGHT_READ, x->key);
+    return exchange_prefix(x) && access_may(x, PERMISSION_READ, x->key);
 }
 
 void api_txn_post(struct exchange *x)
@@ -435,7 +435,7 @@ void api_txn_delete_prefix(struct exchange *x)
         return;
     if (!exchange_flag(x, "all", &all) || !exchange_flag(x, "dry-run", &dry_run))
         return;
-    if (!access_may(x, RIGHT_WRITE, x->key))
+    if (!access_may(x, PERMISSION_WRITE, x->key))
         return;
     if (x->key.size == 0 && !all)
         answer_invalid(x->request, "specify a key after /db/, or ?prefix=P for the keys that begin with P, or ?all");

@@ -154,7 +154,7 @@ void api_watch_get(struct exchange *x)
         answer_invalid(x->request, "a watch takes prefix, since and stale, not after or limit");
         return;
     }
-    if (!take_since(x) || !exchange_prefix(x) || !access_may(x, RIGHT_READ, x->key))
+    if (!take_since(x) || !exchange_prefix(x) || !access_may(x, PERMISSION_READ, x->key))
         return;
     if (!query_has(x->head->query, "since"))
         exchange_barrier(x, consistency, begin_with_listing);

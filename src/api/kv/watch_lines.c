@@ -42,7 +42,7 @@ static struct feed *feed_of(const struct watcher *w)
 
 static bool is_allowed(const struct watcher *w)
 {
-    return users_may(w->api->users, &w->user, RIGHT_READ, w->watch.keys.prefix);
+    return users_may(w->api->users, &w->user, PERMISSION_READ, w->watch.keys.prefix);
 }
 
 static bool progress_is_due(const struct watcher *w)

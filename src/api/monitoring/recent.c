@@ -22,7 +22,7 @@ static void add_condition(struct exchange *x, json_t *object, const struct servi
     json_object_set_new(object, "severity", json_string(condition_severity(e->condition)));
     if (is_cleared)
         json_object_set_new(object, "message", json_sprintf("%s no longer reports %s", e->member, kind->code));
-    else if (kind->public_message != NULL && !users_may(x->api->users, &x->user, RIGHT_ADMIN, NO_KEY))
+    else if (kind->public_message != NULL && !users_may(x->api->users, &x->user, PERMISSION_ADMIN, NO_KEY))
         json_object_set_new(object, "message", json_string(kind->public_message));
 }
 

@@ -5,7 +5,7 @@
 #include "base/err.h"
 #include "base/text.h"
 
-bool profile_take_key(struct exchange *x, enum right right)
+bool profile_take_key(struct exchange *x, enum permission_type permission)
 {
     if (!exchange_key_of_path(x))
         return false;
@@ -13,14 +13,14 @@ bool profile_take_key(struct exchange *x, enum right right)
         answer_invalid(x->request, "a key has 1 to %d bytes", COMMAND_KEY_MAX);
         return false;
     }
-    return access_may_key(x, right, x->key);
+    return access_may_key(x, permission, x->key);
 }
 
 void profile_get(struct exchange *x, exchange_step *next)
 {
     enum service_consistency consistency;
 
-    if (profile_take_key(x, RIGHT_READ) && exchange_consistency(x, &consistency))
+    if (profile_take_key(x, PERMISSION_READ) && exchange_consistency(x, &consistency))
         exchange_get(x, consistency, next);
 }
 

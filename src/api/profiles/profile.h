@@ -12,7 +12,7 @@
 
 /* Sets x->key to x->rest, percent-decoded once as under /db/. Returns false, after sending an error
  * response, if the key is invalid or the user lacks the permission for it. */
-bool profile_take_key(struct exchange *x, enum right right);
+bool profile_take_key(struct exchange *x, enum permission_type permission);
 /* Reads the key that profile_take_key finds in the path, and then runs `next`, which responds. */
 void profile_get(struct exchange *x, exchange_step *next);
 /* Responds with the value that was read, or with the error. */

@@ -42,7 +42,7 @@ static bool take_value(struct exchange *x, const char *name, uint8_t *out, size_
 }
 
 /* Sets x->key. */
-static bool take_key(struct exchange *x, enum right right)
+static bool take_key(struct exchange *x, enum permission_type permission)
 {
     if (!take_value(x, "key", x->key_bytes, x->key_capacity, &x->key))
         return false;
@@ -50,15 +50,15 @@ static bool take_key(struct exchange *x, enum right right)
         answer_invalid(x->request, "key= has 1 to %d bytes", COMMAND_KEY_MAX);
         return false;
     }
-    return access_may_key(x, right, x->key);
+    return access_may_key(x, permission, x->key);
 }
 
-/* A GET may change the members here, so the route cannot demand the right for it. */
+/* A GET may change the members here, so the route cannot demand the permission for it. */
 static bool take_node(struct exchange *x, char name[MEMBER_NAME_MAX])
 {
     struct view value = {0};
 
-    if (!access_may(x, RIGHT_ADMIN, NO_KEY))
+    if (!access_may(x, PERMISSION_ADMIN, NO_KEY))
         return false;
     if (!take_value(x, "nodeId", (uint8_t *)name, MEMBER_NAME_MAX - 1, &value))
         return false;
@@ -102,7 +102,7 @@ static void set(struct exchange *x)
     struct bytes *value = &x->scratch->value;
 
     log_limited(LOG_LEVEL_INFO, "lines of handlers", "Set handler called");
-    if (!screen_site(x->request) || !take_key(x, RIGHT_WRITE))
+    if (!screen_site(x->request) || !take_key(x, PERMISSION_WRITE))
         return;
     w.key = x->key;
     bytes_reset(value);
@@ -119,7 +119,7 @@ static void get(struct exchange *x)
 {
     enum service_consistency consistency;
 
-    if (screen_site(x->request) && take_key(x, RIGHT_READ) && exchange_consistency(x, &consistency))
+    if (screen_site(x->request) && take_key(x, PERMISSION_READ) && exchange_consistency(x, &consistency))
         exchange_get(x, consistency, profile_answer_read);
 }
 
@@ -127,7 +127,7 @@ static void remove_key(struct exchange *x)
 {
     struct service_write w = {.op = SERVICE_DELETE, .condition = COMMAND_ALWAYS, .origin = exchange_origin(x)};
 
-    if (!take_key(x, RIGHT_WRITE))
+    if (!take_key(x, PERMISSION_WRITE))
         return;
     w.key = x->key;
     service_write(x->api->node, &w, SERVICE_DEADLINE_MS, &x->scratch->result);

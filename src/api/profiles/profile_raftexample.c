@@ -51,7 +51,7 @@ static void put(struct exchange *x)
 {
     struct service_write w = {.op = SERVICE_SET, .condition = COMMAND_ALWAYS};
 
-    if (!profile_take_key(x, RIGHT_WRITE) || !body_receive_value(x))
+    if (!profile_take_key(x, PERMISSION_WRITE) || !body_receive_value(x))
         return;
     w.key = x->key;
     w.value = x->request->body.received;

@@ -125,7 +125,7 @@ static void save(struct exchange *x)
     struct service_write w = {.op = SERVICE_SET, .condition = COMMAND_ALWAYS};
     json_auto_t *object = take_object(x);
 
-    if (object != NULL && take_pair(x, object, &w) && access_may_key(x, RIGHT_WRITE, w.key))
+    if (object != NULL && take_pair(x, object, &w) && access_may_key(x, PERMISSION_WRITE, w.key))
         exchange_write(x, &w, answer_write);
 }
 

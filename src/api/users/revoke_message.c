@@ -1,9 +1,9 @@
 #include "api/users/revoke_message.h"
 
-#include "api/users/rights_text.h"
+#include "api/users/permissions_text.h"
 #include "server/service/service_auth.h"
 
-/* ---- rights that have keys in common ---- */
+/* ---- permissions that have keys in common ---- */
 
 /* Whether all keys of the permission lie before that one. */
 static bool ends_before(const struct auth_permission *p, struct view key)
@@ -30,7 +30,7 @@ static bool name_giver(struct view list, const struct auth_permission *revoked, 
 
     while (auth_permissions_take(&list, &held)) {
         if (gives_some_of(&held, revoked)) {
-            rights_text_append(out, &held);
+            permissions_text_append(out, &held);
             return true;
         }
     }
@@ -88,7 +88,7 @@ static bool explain_missing(struct node *node, const struct auth_record *user, c
                      (int)giver.size, (const char *)giver.data);
     } else {
         bytes_append_text(out, " does not have ");
-        rights_text_append(out, missing);
+        permissions_text_append(out, missing);
         if (name_giver(user->permissions, missing, &giver))
             bytes_printf(out,
                          " exactly, but has %.*s: revoke that permission, and grant the part that the user should keep",

@@ -1,4 +1,4 @@
-/* GET /user: the user that the request is from, and its rights.
+/* GET /user: the user that the request is from, and its permissions.
  *
  * {"name":NAME|null,"admin":bool,"read":[PREFIX,..],"write":[PREFIX,..]}. The prefixes are
  * percent-encoded, and "" stands for all keys. Rights to other ranges, which etcd's calls can
@@ -20,14 +20,15 @@ static json_t *json_of_key(struct view key)
     return text;
 }
 
-static void add_ranges(json_t *object, const struct exchange *x, enum right right, const char *name_of_others)
+static void add_ranges(json_t *object, const struct exchange *x, enum permission_type permission,
+                       const char *name_of_others)
 {
     struct bytes list = {.limit = BYTES_NO_LIMIT};
     json_t *prefixes = json_array(), *others = json_array();
     struct auth_permission range;
     struct view prefix;
 
-    users_list_ranges(x->api->users, &x->user, right, &list);
+    users_list_ranges(x->api->users, &x->user, permission, &list);
     for (struct view rest = bytes_view(&list); auth_permissions_take(&rest, &range);) {
         if (auth_permission_is_prefix(&range, &prefix))
             json_array_append_new(prefixes, json_of_key(prefix));
@@ -35,7 +36,7 @@ static void add_ranges(json_t *object, const struct exchange *x, enum right righ
             json_array_append_new(
                 others, json_pack("{s:o, s:o}", "key", json_of_key(range.key), "end", json_of_key(range.end)));
     }
-    json_object_set_new(object, right_name(right), prefixes);
+    json_object_set_new(object, permission_type_name(permission), prefixes);
     if (json_array_size(others) > 0)
         json_object_set(object, name_of_others, others);
     json_decref(others);
@@ -46,9 +47,10 @@ void api_user_get(struct exchange *x)
 {
     const struct user *u = &x->user;
     json_t *name = u->name[0] != '\0' ? json_string(u->name) : NULL;
-    json_t *object = json_pack("{s:o?, s:b}", "name", name, "admin", users_may(x->api->users, u, RIGHT_ADMIN, NO_KEY));
+    json_t *object =
+        json_pack("{s:o?, s:b}", "name", name, "admin", users_may(x->api->users, u, PERMISSION_ADMIN, NO_KEY));
 
-    add_ranges(object, x, RIGHT_READ, "read_ranges");
-    add_ranges(object, x, RIGHT_WRITE, "write_ranges");
+    add_ranges(object, x, PERMISSION_READ, "read_ranges");
+    add_ranges(object, x, PERMISSION_WRITE, "write_ranges");
     answer_json(x->request, 200, object, NULL);
 }

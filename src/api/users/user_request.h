@@ -12,8 +12,8 @@
 
 /* The fields that a verb takes. */
 enum user_fields {
-    FIELDS_OF_ADDITION, /* a name, and any number of permissions */
-    FIELDS_OF_RIGHTS,   /* a name, and at least one permission */
+    FIELDS_OF_ADDITION,    /* a name, and any number of permissions */
+    FIELDS_OF_PERMISSIONS, /* a name, and at least one permission */
     FIELDS_OF_ROTATION,
     FIELDS_OF_RATE_LIMITS,
     FIELDS_OF_REMOVAL,

@@ -10,8 +10,8 @@
 #include "api/exchange/refusal.h"
 #include "api/handlers.h"
 #include "api/limits.h"
+#include "api/users/permissions_text.h"
 #include "api/users/revoke_message.h"
-#include "api/users/rights_text.h"
 #include "api/users/user_request.h"
 #include "base/clock.h"
 #include "base/text.h"
@@ -73,7 +73,7 @@ static bool is_not_of_file(struct exchange *x, const struct user_request *r)
     return false;
 }
 
-/* For a change that takes the right admin from the user. */
+/* For a change that takes the permission admin from the user. */
 static bool spares_sender(struct exchange *x, const struct user_request *r)
 {
     if (r->force || !users_auth_enabled(x->api->users) || strcmp(users_proven_name(&x->user), r->name) != 0)
@@ -119,7 +119,8 @@ static json_t *answer_of(const struct exchange *x, const struct user_request *r)
         json_object_set_new(answer, "name", json_string(name_text_of(view_of_text(r->name)).text));
     json_object_set_new(answer, "checked", json_boolean(users_auth_enabled(x->api->users)));
     if (r->roles.size + r->permissions.size > 0)
-        json_object_set_new(answer, "rights", rights_text_list(bytes_view(&r->roles), bytes_view(&r->permissions)));
+        json_object_set_new(answer, "rights",
+                            permissions_text_list(bytes_view(&r->roles), bytes_view(&r->permissions)));
     return answer;
 }
 
@@ -176,7 +177,7 @@ static void grant(struct exchange *x, const struct user_request *r)
         commit_and_answer(x, r, AUTH_USER_GRANT);
 }
 
-static void revoke_rights(struct exchange *x, const struct user_request *r)
+static void revoke_permissions(struct exchange *x, const struct user_request *r)
 {
     const bool takes_admin = r->roles.size > 0;
     struct bytes notice = {.limit = BYTES_NO_LIMIT};
@@ -352,12 +353,12 @@ void api_users_add(struct exchange *x)
 
 void api_users_grant(struct exchange *x)
 {
-    handle(x, FIELDS_OF_RIGHTS, grant);
+    handle(x, FIELDS_OF_PERMISSIONS, grant);
 }
 
 void api_users_revoke(struct exchange *x)
 {
-    handle(x, FIELDS_OF_RIGHTS, revoke_rights);
+    handle(x, FIELDS_OF_PERMISSIONS, revoke_permissions);
 }
 
 void api_users_rotate(struct exchange *x)

@@ -7,7 +7,7 @@
 #include "api/handlers.h"
 #include "api/limits.h"
 #include "api/users/last_uses.h"
-#include "api/users/rights_text.h"
+#include "api/users/permissions_text.h"
 #include "base/check.h"
 #include "server/service/service_auth.h"
 
@@ -46,7 +46,7 @@ static void append_copy(void *end_of_list, const struct user_info *facts)
 
 /* ---- rows ---- */
 
-/* The role root is the right admin. */
+/* The role root is the permission admin. */
 static json_t *names_of_roles(struct view roles)
 {
     json_t *names = json_array();
@@ -76,7 +76,7 @@ static json_t *row_of(const struct user_info *facts, json_t *last_use)
     json_t *row = json_pack("{s:s, s:s, s:b}", "name", name_text_of(facts->name).text, "source", sources[facts->source],
                             "hidden", false);
 
-    json_object_set_new(row, "rights", rights_text_list(facts->roles, facts->permissions));
+    json_object_set_new(row, "rights", permissions_text_list(facts->roles, facts->permissions));
     json_object_set_new(row, "roles", names_of_roles(facts->roles));
     json_add_number(row, "tokens", facts->token_count);
     json_object_set_new(row, "password", json_boolean(facts->has_password));
@@ -164,7 +164,7 @@ static void append_roles(struct exchange *x, struct bytes *out)
     for (struct view rest = bytes_view(&records); auth_update_take(&rest, &role);) {
         separate(out);
         bytes_printf(out, "\"%s\":", name_text_of(role.record.name).text);
-        append_value(out, rights_text_list(role.record.roles, role.record.permissions));
+        append_value(out, permissions_text_list(role.record.roles, role.record.permissions));
     }
     bytes_clear(&records);
 }

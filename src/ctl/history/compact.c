@@ -25,7 +25,7 @@ static uint64_t ask_for_compact_revision(struct client *client)
 }
 
 /* For the sake of Kubernetes the gateway also answers OK to a user who may not compact. */
-static void check_right(struct client *client)
+static void check_permission(struct client *client)
 {
     client_request_or_exit(client, &(struct request){.http.path = "/user"});
     json_auto_t *user = fields_parse(&client->body);
@@ -49,8 +49,8 @@ static void send_compaction(struct client *client, uint64_t revision)
     client_request_or_exit(client, &r);
 }
 
-/* The right may have been taken away since check_right, so only the compact revision tells. A
- * follower shows it a moment after the answer. */
+/* The permission may have been taken away since check_permission, so only the compact revision
+ * tells. A follower shows it a moment after the answer. */
 static uint64_t await_compact_revision(struct client *client, uint64_t revision)
 {
     const uint64_t deadline_ms = clock_now_ms() + client->options.timeout_ms;
@@ -74,7 +74,7 @@ int run_compact(struct ctl *ctl)
         errx(EXIT_USAGE, "compact takes a revision, as raftctl history shows it; not \"%s\"", args->operands[0]);
     uint64_t compact_revision = ask_for_compact_revision(&ctl->client);
     if (compact_revision < revision) {
-        check_right(&ctl->client);
+        check_permission(&ctl->client);
         if (!args->json)
             printf("The changes before revision %" PRIu64 " will be discarded, and cannot be read or undone.\n",
                    revision);

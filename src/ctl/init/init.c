@@ -569,12 +569,12 @@ static void admit(struct setup *s, const struct machine *m, const struct new_use
 int run_init_client(struct ctl *ctl)
 {
     const struct new_user user = {.name = ctl->args.operands[0],
-                                  .rights = ctl->args.operand_count > 1 ? ctl->args.operands[1] : NULL};
+                                  .permissions = ctl->args.operand_count > 1 ? ctl->args.operands[1] : NULL};
 
     init_users_check(&user);
     struct setup *s = setup_load(&ctl->args);
 
-    for (unsigned i = 0; user.rights != NULL && i < s->machines.count; i++)
+    for (unsigned i = 0; user.permissions != NULL && i < s->machines.count; i++)
         admit(s, &s->machines.all[i], &user);
     draft_add_directory(s->draft, user.name);
     add_client_files(s, user.name);
@@ -582,7 +582,7 @@ int run_init_client(struct ctl *ctl)
               "Wrote %s/%s: give that directory to the client.\n"
               "It contains the CA in " LAYOUT_CA ", and both certificate and key in " LAYOUT_CERTIFICATE ".",
               s->dir, user.name);
-    if (user.rights == NULL) {
+    if (user.permissions == NULL) {
         steps_say(&s->steps, "The users file is unchanged. Unless the user exists, add it:");
         steps_suggest(&s->steps, "user add %s PERMISSIONS", user.name);
     } else {

@@ -10,7 +10,7 @@
 #include "ctl/init/init_layout.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/limits.h"
-#include "wire/auth/right.h"
+#include "wire/auth/permission.h"
 
 #define BLANKS " \t\r"
 
@@ -22,14 +22,14 @@ static bool is_one_word(const char *text)
     return text[0] != '\0';
 }
 
-static bool are_rights(const char *text)
+static bool are_permissions(const char *text)
 {
     uint8_t buffer[COMMAND_KEY_MAX];
     struct view prefix;
-    enum right right;
+    enum permission_type permission;
 
     for (struct view rest = view_of_text(text); rest.size > 0;)
-        if (!right_parse(text_cut(&rest, ','), &right, buffer, &prefix))
+        if (!permission_parse(text_cut(&rest, ','), &permission, buffer, &prefix))
             return false;
     return is_one_word(text);
 }
@@ -42,15 +42,15 @@ void init_users_check(const struct new_user *u)
              USER_NAME_MAX);
     if (layout_reserves(u->name))
         errx(EXIT_USAGE, "raftctl init reserves the name %s: choose another", u->name);
-    if (u->rights == NULL)
+    if (u->permissions == NULL)
         return;
-    if (!are_rights(u->rights))
+    if (!are_permissions(u->permissions))
         errx(EXIT_USAGE, "permissions are -, read, write, admin, read:PREFIX and write:PREFIX, separated by commas; in "
                          "a prefix write %%20 for a space, %%2C for a comma and %%25 for %%");
-    if (strchr(u->rights, '*') != NULL)
+    if (strchr(u->permissions, '*') != NULL)
         errx(EXIT_USAGE, "a prefix cannot contain wildcards: write read:config/ for the keys below config/, or %%2A "
                          "for an asterisk");
-    const struct right_doubt *doubt = right_find_doubt(view_of_text(u->rights));
+    const struct permission_warning *doubt = permission_find_warning(view_of_text(u->permissions));
     if (doubt != NULL)
         warnx("suspicious permission prefix (%s): %s", doubt->cause, doubt->remedy);
 }
@@ -73,7 +73,8 @@ enum user_presence init_users_find(struct view file, const struct new_user *u)
 
         (void)text_skip(&line, TEXT_BYTE_ORDER_MARK);
         if (spells(text_word(&line, BLANKS), u->name))
-            return view_equal(text_word(&line, BLANKS), view_of_text(u->rights)) ? USER_PRESENT : USER_HAS_OTHER_LINE;
+            return view_equal(text_word(&line, BLANKS), view_of_text(u->permissions)) ? USER_PRESENT
+                                                                                      : USER_HAS_OTHER_LINE;
     }
     return USER_ABSENT;
 }
@@ -82,5 +83,5 @@ void init_users_append(struct bytes *file, const struct new_user *u)
 {
     if (file->size > 0 && file->data[file->size - 1] != '\n')
         bytes_append_char(file, '\n');
-    bytes_printf(file, "%s %s\n", u->name, u->rights);
+    bytes_printf(file, "%s %s\n", u->name, u->permissions);
 }

@@ -7,7 +7,7 @@
 /* A user who is identified by a client certificate. */
 struct new_user {
     const char *name;
-    const char *rights; /* NULL for a stored user, who gets no line in the users file */
+    const char *permissions; /* NULL for a stored user, who gets no line in the users file */
 };
 
 enum user_presence { USER_ABSENT, USER_PRESENT, USER_HAS_OTHER_LINE };

@@ -1,5 +1,5 @@
 /* The subcommands that change a user, or enable or disable authentication. Each is one request to
- * /users/VERB; the member judges names and rights, so that curl and the console get the same
+ * /users/VERB; the member judges names and permissions, so that curl and the console get the same
  * answers. */
 #include "ctl/users/user.h"
 
@@ -20,7 +20,7 @@
 
 /* ---- the request ---- */
 
-/* The name, and the rights that follow it. The caller owns the result. */
+/* The name, and the permissions that follow it. The caller owns the result. */
 static json_t *body_of_operands(const struct arguments *args)
 {
     struct operand name = operand_parse(args->operands[0]);
@@ -29,10 +29,10 @@ static json_t *body_of_operands(const struct arguments *args)
     operand_clear(&name);
     if (args->operand_count == 1)
         return body;
-    json_t *rights = json_array();
-    json_object_set_new(body, "rights", rights);
+    json_t *permissions = json_array();
+    json_object_set_new(body, "rights", permissions);
     for (int i = 1; i < args->operand_count; i++)
-        if (json_array_append_new(rights, json_string(args->operands[i])) != 0)
+        if (json_array_append_new(permissions, json_string(args->operands[i])) != 0)
             errx(EXIT_USAGE, "a permission is not valid UTF-8: write other bytes as %%XX");
     return body;
 }
@@ -134,7 +134,7 @@ static json_t *make_token_or_exit(struct ctl *ctl, const json_t *body)
 
 int run_user_add(struct ctl *ctl)
 {
-    /* The word may be a right, or etcdctl's NAME:PASSWORD, which must not get into a log. */
+    /* The word may be a permission, or etcdctl's NAME:PASSWORD, which must not get into a log. */
     if (strchr(ctl->args.operands[0], ':') != NULL)
         errx(EXIT_USAGE, "user add takes a name and permissions, but no password; write %%3A for a colon in a name");
     json_auto_t *body = body_of_operands(&ctl->args);

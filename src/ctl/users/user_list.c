@@ -12,7 +12,7 @@
 #include "ctl/top/top_grid.h"
 #include "ctl/users/user.h"
 
-/* The rights come last, because they can have any length. */
+/* The permissions come last, because they can have any length. */
 #define HEADINGS     "NAME\tSOURCE\tPROOF\tLAST USE\tLIMITS\tRIGHTS\t"
 #define COLUMN_COUNT 6
 
@@ -97,25 +97,25 @@ static const char *text_at(const json_t *array, size_t i)
     return text != NULL ? text : "?";
 }
 
-static void add_each(struct bytes *cells, const json_t *rights)
+static void add_each(struct bytes *cells, const json_t *permissions)
 {
-    for (size_t i = 0; i < json_array_size(rights); i++)
-        add_item(cells, " ", text_at(rights, i));
+    for (size_t i = 0; i < json_array_size(permissions); i++)
+        add_item(cells, " ", text_at(permissions, i));
 }
 
 /* "write:app/; role readers: read:config/ read:[a,c)" */
-static void add_rights(struct bytes *cells, const json_t *user, const json_t *all_roles)
+static void add_permissions(struct bytes *cells, const json_t *user, const json_t *all_roles)
 {
     const json_t *roles = json_object_get(user, "roles");
 
     add_each(cells, json_object_get(user, "rights"));
     for (size_t i = 0; i < json_array_size(roles); i++) {
-        const json_t *rights = json_object_get(all_roles, text_at(roles, i));
+        const json_t *permissions = json_object_get(all_roles, text_at(roles, i));
 
         add_item(cells, "; ", "role");
         add_item(cells, " ", text_at(roles, i));
-        bytes_append_text(cells, json_array_size(rights) > 0 ? ":" : ": -");
-        add_each(cells, rights);
+        bytes_append_text(cells, json_array_size(permissions) > 0 ? ":" : ": -");
+        add_each(cells, permissions);
     }
 }
 
@@ -128,7 +128,7 @@ static void add_row(struct bytes *cells, const json_t *user, const json_t *all_r
         columns[i](cells, user);
         end_cell(cells);
     }
-    add_rights(cells, user, all_roles);
+    add_permissions(cells, user, all_roles);
     end_cell(cells);
 }
 

@@ -9,7 +9,7 @@
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/rpc_passwords.h"
-#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/rpc_waits.h"
 #include "server/service/service_auth.h"
 
@@ -68,7 +68,7 @@ void auth_handle_enable(struct rpc *r)
 {
     const struct view root = view_of_text(AUTH_ROOT);
 
-    if (!rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY))
+    if (!rpc_may(r, PERMISSION_ADMIN, NO_KEY, NO_KEY))
         return;
     if (users_source_of(r->api->users, root) != USER_OF_FILE)
         auth_write(r, (struct auth_change){.kind = AUTH_ENABLE});
@@ -80,7 +80,7 @@ void auth_handle_enable(struct rpc *r)
 
 void auth_handle_disable(struct rpc *r)
 {
-    if (!rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY))
+    if (!rpc_may(r, PERMISSION_ADMIN, NO_KEY, NO_KEY))
         return;
     if (users_have_file(r->api->users))
         rpc_fail(
@@ -103,6 +103,6 @@ static void answer_status(struct rpc *r)
 
 void auth_handle_status(struct rpc *r)
 {
-    if (rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY))
+    if (rpc_may(r, PERMISSION_ADMIN, NO_KEY, NO_KEY))
         rpc_barrier(r, SERVICE_LINEARIZABLE, answer_status);
 }

@@ -7,7 +7,7 @@
 #include "etcd/rpc/rpc_errors.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_output.h"
-#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/rpc_waits.h"
 #include "server/service/service_auth.h"
 
@@ -15,13 +15,13 @@
 
 void auth_handle_role_add(struct rpc *r)
 {
-    if (rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY))
+    if (rpc_may(r, PERMISSION_ADMIN, NO_KEY, NO_KEY))
         auth_write(r, (struct auth_change){.kind = AUTH_ROLE_ADD, .name = r->request.named.name});
 }
 
 void auth_handle_role_delete(struct rpc *r)
 {
-    if (rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY))
+    if (rpc_may(r, PERMISSION_ADMIN, NO_KEY, NO_KEY))
         auth_write(r, (struct auth_change){.kind = AUTH_ROLE_REMOVE, .name = r->request.role.role});
 }
 
@@ -42,7 +42,7 @@ void auth_handle_role_grant_permission(struct rpc *r)
     const struct etcd_grant_permission_request *q = &r->request.grant_permission;
     struct etcd_permission given;
 
-    if (!rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY))
+    if (!rpc_may(r, PERMISSION_ADMIN, NO_KEY, NO_KEY))
         return;
     if (!rpc_decode(r, etcd_permission, q->perm, &given))
         return;
@@ -60,7 +60,7 @@ void auth_handle_role_revoke_permission(struct rpc *r)
 {
     const struct etcd_revoke_permission_request *q = &r->request.revoke_permission;
 
-    if (rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY))
+    if (rpc_may(r, PERMISSION_ADMIN, NO_KEY, NO_KEY))
         change_permission(r, (struct auth_change){.kind = AUTH_ROLE_REVOKE, .name = q->role},
                           &(struct auth_permission){.key = q->key, .end = q->range_end});
 }
@@ -93,7 +93,7 @@ void auth_handle_role_get(struct rpc *r)
 {
     const bool is_own = auth_user_has_role(r, view_of_text(users_proven_name(&r->caller.user)), r->request.role.role);
 
-    if (rpc_may(r, is_own ? RIGHT_STATUS : RIGHT_ADMIN, NO_KEY, NO_KEY))
+    if (rpc_may(r, is_own ? PERMISSION_STATUS : PERMISSION_ADMIN, NO_KEY, NO_KEY))
         rpc_barrier(r, SERVICE_LINEARIZABLE, after_get_barrier);
 }
 
@@ -122,6 +122,6 @@ static void after_list_barrier(struct rpc *r)
 
 void auth_handle_role_list(struct rpc *r)
 {
-    if (rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY))
+    if (rpc_may(r, PERMISSION_ADMIN, NO_KEY, NO_KEY))
         rpc_barrier(r, SERVICE_LINEARIZABLE, after_list_barrier);
 }

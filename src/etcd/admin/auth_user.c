@@ -12,7 +12,7 @@
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/rpc_passwords.h"
-#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/rpc_waits.h"
 
 _Static_assert(PASSWORD_MAX_BYTES == 72, "etcd's error names the limit");
@@ -20,7 +20,7 @@ _Static_assert(PASSWORD_MAX_BYTES == 72, "etcd's error names the limit");
 /* False: the rpc has failed, or waits. */
 static bool may_change(struct rpc *r, struct view name)
 {
-    if (!rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY))
+    if (!rpc_may(r, PERMISSION_ADMIN, NO_KEY, NO_KEY))
         return false;
     if (users_source_of(r->api->users, name) != USER_OF_FILE)
         return true;
@@ -213,7 +213,7 @@ void auth_handle_user_get(struct rpc *r)
 {
     const bool is_oneself = view_equal(r->request.named.name, view_of_text(users_proven_name(&r->caller.user)));
 
-    if (rpc_may(r, is_oneself ? RIGHT_STATUS : RIGHT_ADMIN, NO_KEY, NO_KEY))
+    if (rpc_may(r, is_oneself ? PERMISSION_STATUS : PERMISSION_ADMIN, NO_KEY, NO_KEY))
         rpc_barrier(r, SERVICE_LINEARIZABLE, after_get_barrier);
 }
 
@@ -240,6 +240,6 @@ static void after_list_barrier(struct rpc *r)
 
 void auth_handle_user_list(struct rpc *r)
 {
-    if (rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY))
+    if (rpc_may(r, PERMISSION_ADMIN, NO_KEY, NO_KEY))
         rpc_barrier(r, SERVICE_LINEARIZABLE, after_list_barrier);
 }

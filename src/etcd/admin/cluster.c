@@ -10,7 +10,7 @@
 #include "etcd/rpc/rpc_errors.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_output.h"
-#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/rpc_waits.h"
 #include "server/service/limits.h"
 
@@ -133,7 +133,7 @@ static enum standing standing_of(const struct rpc *r, int64_t id)
 /* After the barrier this member knows the present members, and their leader. */
 static void begin_change(struct rpc *r, rpc_step *next)
 {
-    if (rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY))
+    if (rpc_may(r, PERMISSION_ADMIN, NO_KEY, NO_KEY))
         rpc_barrier(r, SERVICE_LINEARIZABLE, next);
 }
 

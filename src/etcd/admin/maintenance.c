@@ -15,8 +15,8 @@
 #include "etcd/rpc/rpc_errors.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_output.h"
+#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/rpc_reads.h"
-#include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/rpc_waits.h"
 #include "server/service/limits.h"
 #include "wire/dump.h"
@@ -173,7 +173,7 @@ void maintenance_handle_defragment(struct rpc *r)
 /* Makes the hash one that this user may see. False: the rpc has failed. */
 static bool fit_to_user(struct rpc *r, struct content_hash *hash)
 {
-    if (users_may(r->api->users, &r->caller.user, RIGHT_READ, ALL_KEYS) || service_mask_hash(r->api->node, hash))
+    if (users_may(r->api->users, &r->caller.user, PERMISSION_READ, ALL_KEYS) || service_mask_hash(r->api->node, hash))
         return true;
     rpc_fail(r, GRPC_UNAVAILABLE,
              "a hash for a user that may not read all keys needs store format 6: the format upgrade starts a minute "
@@ -322,7 +322,7 @@ static void send_next_blob(struct rpc *r)
 
 static void open_backup(struct rpc *r)
 {
-    const bool is_administrator = users_may(r->api->users, &r->caller.user, RIGHT_ADMIN, NO_KEY);
+    const bool is_administrator = users_may(r->api->users, &r->caller.user, PERMISSION_ADMIN, NO_KEY);
     struct backup_stream *s = r->kept;
 
     CHECK(rpc_is_offloaded(r));
@@ -354,7 +354,7 @@ void maintenance_handle_snapshot(struct rpc *r)
     if (!rpc_may_maintain(r))
         return;
     /* The empty key is the prefix of all keys. */
-    if (!rpc_may(r, RIGHT_READ, ALL_KEYS, NO_KEY))
+    if (!rpc_may(r, PERMISSION_READ, ALL_KEYS, NO_KEY))
         return;
     rpc_barrier(r, SERVICE_LINEARIZABLE, after_backup_barrier);
 }

@@ -10,7 +10,7 @@
 #include "etcd/kv/kv_list.h"
 #include "etcd/kv/kv_plan.h"
 #include "etcd/kv/kv_response.h"
-#include "etcd/lease/lease_rights.h"
+#include "etcd/lease/lease_permissions.h"
 #include "etcd/limits.h"
 #include "etcd/message/key_range.h"
 #include "etcd/rpc/offload.h"
@@ -18,8 +18,8 @@
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_memory.h"
 #include "etcd/rpc/rpc_output.h"
+#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/rpc_reads.h"
-#include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/rpc_waits.h"
 #include "etcd/rpc/rpc_writes.h"
 #include "wire/command.h"
@@ -185,7 +185,7 @@ static void put_as_set(struct rpc *r, const struct etcd_put_request *q)
 
     if (!kv_check_sizes(r, &as_step))
         return;
-    if (!kv_check_right(r, &as_step))
+    if (!kv_check_permission(r, &as_step))
         return;
     rpc_write(r, &set, after_put);
 }
@@ -200,7 +200,7 @@ void kv_handle_put(struct rpc *r)
     }
     if (!kv_plan_put(r, q))
         return;
-    lease_rights_require_for_steps(r, write_put);
+    lease_permissions_require_for_steps(r, write_put);
 }
 
 /* ---- DeleteRange ---- */
@@ -257,7 +257,7 @@ void kv_handle_txn(struct rpc *r)
     if (!kv_plan_txn(r, &r->request.txn, &needs))
         return;
     if (needs.writes)
-        lease_rights_require_for_steps(r, write_txn);
+        lease_permissions_require_for_steps(r, write_txn);
     else
         rpc_barrier(r, needs.linearizable ? SERVICE_LINEARIZABLE : SERVICE_SERIALIZABLE, after_txn_barrier);
 }
@@ -277,7 +277,7 @@ static bool compact_takes_effect(const struct rpc *r)
 {
     if (r->request.at.revision <= 0)
         return false;
-    return users_may(r->api->users, &r->caller.user, RIGHT_WRITE, ALL_KEYS);
+    return users_may(r->api->users, &r->caller.user, PERMISSION_WRITE, ALL_KEYS);
 }
 
 static void after_compact_barrier(struct rpc *r)

@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "etcd/message/key_range.h"
 #include "etcd/rpc/rpc_fail.h"
-#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_permissions.h"
 
 _Static_assert(COMMAND_KEY_MAX == 4096, "the error of kv_check_sizes names the limit");
 
@@ -64,10 +64,10 @@ bool kv_check_sizes(struct rpc *r, const struct txn_step *step)
     return true;
 }
 
-bool kv_check_right(struct rpc *r, const struct txn_step *step)
+bool kv_check_permission(struct rpc *r, const struct txn_step *step)
 {
     const bool writes = step->kind == TXN_PUT || step->kind == TXN_DELETE;
 
     CHECK(step->kind != TXN_SKIP);
-    return rpc_may(r, writes ? RIGHT_WRITE : RIGHT_READ, step->key, step->end);
+    return rpc_may(r, writes ? PERMISSION_WRITE : PERMISSION_READ, step->key, step->end);
 }

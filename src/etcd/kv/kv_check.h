@@ -21,6 +21,6 @@ bool kv_check_compare(struct rpc *r, const struct etcd_compare *q);
 /* These check the sizes of a txn step's key and value, and the user's permission for the step. The
  * step must have a key, so it must not be a SKIP. */
 bool kv_check_sizes(struct rpc *r, const struct txn_step *step);
-bool kv_check_right(struct rpc *r, const struct txn_step *step);
+bool kv_check_permission(struct rpc *r, const struct txn_step *step);
 
 #endif

@@ -101,7 +101,7 @@ static bool add_keyed_step(struct plan *p, const struct txn_step *step)
         return false;
     if (!append_step(p, step))
         return false;
-    return kv_check_right(p->rpc, step);
+    return kv_check_permission(p->rpc, step);
 }
 
 /* ---- Range, Put and DeleteRange ---- */
@@ -135,7 +135,7 @@ static bool plan_range(struct plan *p, const struct etcd_range_request *q)
 }
 
 /* A write has no output, so a READ before it counts its keys, and takes up to `limit` of their
- * records as they were. As in etcd, the count alone needs no right to read. */
+ * records as they were. As in etcd, the count alone needs no permission to read. */
 static bool plan_read_before(struct plan *p, const struct txn_step *write, uint64_t limit)
 {
     struct txn_step read = key_range_step(TXN_READ, write->key, write->end);

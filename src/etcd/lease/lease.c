@@ -14,15 +14,15 @@
 
 #include "auth/users.h"
 #include "base/check.h"
-#include "etcd/lease/lease_rights.h"
+#include "etcd/lease/lease_permissions.h"
 #include "etcd/limits.h"
 #include "etcd/rpc/offload.h"
 #include "etcd/rpc/rpc_errors.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_memory.h"
 #include "etcd/rpc/rpc_output.h"
+#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/rpc_reads.h"
-#include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/rpc_waits.h"
 #include "wire/entry.h"
 #include "wire/record.h"
@@ -131,10 +131,10 @@ static void after_revoke(struct rpc *r)
 }
 
 /* A revocation deletes keys, so only a user who may write all keys may revoke the lease of another.
- * Unless clients are checked, each has this right. */
+ * Unless clients are checked, each has this permission. */
 static bool may_revoke_any_lease(const struct rpc *r)
 {
-    return users_may(r->api->users, &r->caller.user, RIGHT_WRITE, ALL_KEYS);
+    return users_may(r->api->users, &r->caller.user, PERMISSION_WRITE, ALL_KEYS);
 }
 
 /* The transaction: if the lease has a record, and if that names this owner, then delete it. The
@@ -186,10 +186,10 @@ static void after_owner_read(struct rpc *r)
 {
     if (!rpc_check_result(r))
         return;
-    if (lease_rights_is_ownerless(r, &r->result->found))
-        lease_rights_require_for_revocation(r, (uint64_t)r->request.lease.ID, revoke_ownerless);
+    if (lease_permissions_is_ownerless(r, &r->result->found))
+        lease_permissions_require_for_revocation(r, (uint64_t)r->request.lease.ID, revoke_ownerless);
     else
-        lease_rights_require_for_revocation(r, (uint64_t)r->request.lease.ID, revoke_own);
+        lease_permissions_require_for_revocation(r, (uint64_t)r->request.lease.ID, revoke_own);
 }
 
 void lease_handle_revoke(struct rpc *r)
@@ -233,7 +233,7 @@ static void renew(struct rpc *r)
 
 void lease_handle_keep_alive(struct rpc *r)
 {
-    lease_rights_require_for_renewal(r, (uint64_t)r->request.lease.ID, renew);
+    lease_permissions_require_for_renewal(r, (uint64_t)r->request.lease.ID, renew);
 }
 
 /* ---- LeaseTimeToLive ---- */
@@ -250,7 +250,7 @@ static void append_leased_keys(struct rpc *r)
         return;
     output = bytes_view(&r->fetched);
     while (txn_output_take(&output, &item) && item.kind == TXN_ITEM_RECORD) {
-        if (!users_may_key(r->api->users, &r->caller.user, RIGHT_READ, item.record.key)) {
+        if (!users_may_key(r->api->users, &r->caller.user, PERMISSION_READ, item.record.key)) {
             bytes_clear(&r->answer);
             rpc_continue_in_loop(r, rpc_refuse);
             return;
@@ -308,7 +308,7 @@ static void build_list_txn(struct rpc *r)
     txn_append(&r->txn_steps, &read);
 }
 
-/* Appends those of the records that the user may use. False: as for lease_rights_read. */
+/* Appends those of the records that the user may use. False: as for lease_permissions_read. */
 static bool append_leases(struct rpc *r, struct view records)
 {
     const struct pb_field *leases = pb_field(etcd_leases_response, "leases");
@@ -319,7 +319,7 @@ static bool append_leases(struct rpc *r, struct view records)
         const struct etcd_lease_request listed = {.ID = (int64_t)id};
         bool may_use = false;
 
-        if (!lease_rights_read(r, &item.record, &may_use))
+        if (!lease_permissions_read(r, &item.record, &may_use))
             return false;
         if (may_use)
             pb_nest(&r->answer, leases, &listed);

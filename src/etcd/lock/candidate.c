@@ -23,7 +23,7 @@
 #include "etcd/lock/recipe.h"
 #include "etcd/rpc/internal_request.h"
 #include "etcd/rpc/rpc_fail.h"
-#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/rpc_waits.h"
 #include "front/http.h"
 #include "wire/protobuf.h"
@@ -249,21 +249,21 @@ static void grant_lease(struct candidate *c)
     internal_request_begin(&c->internal_request, PATH_OF_GRANT, after_grant);
 }
 
-/* The right can be taken away at any time. */
-static void check_right(struct rpc *r)
+/* The permission can be taken away at any time. */
+static void check_permission(struct rpc *r)
 {
     const struct candidate *c = r->kept;
 
-    (void)recipe_may(r, &c->keys, RIGHT_WRITE);
+    (void)recipe_may(r, &c->keys, PERMISSION_WRITE);
 }
 
 void candidate_begin(struct rpc *r, const struct candidacy *asked)
 {
-    static const struct rpc_hooks hooks = {.tick = check_right, .end = on_rpc_ended};
+    static const struct rpc_hooks hooks = {.tick = check_permission, .end = on_rpc_ended};
     struct recipe_keys keys;
     struct candidate *c = NULL;
 
-    if (!recipe_keys_init(&keys, r, asked->name, RIGHT_WRITE))
+    if (!recipe_keys_init(&keys, r, asked->name, PERMISSION_WRITE))
         return;
     c = xmalloc(sizeof *c);
     *c = (struct candidate){.rpc = r, .asked = *asked, .keys = keys, .key.limit = BYTES_NO_LIMIT};

@@ -110,7 +110,7 @@ void election_handle_leader(struct rpc *r)
     struct bytes request = {.limit = BYTES_NO_LIMIT};
     struct recipe_keys keys;
 
-    if (!recipe_keys_init(&keys, r, r->request.leader.name, RIGHT_READ))
+    if (!recipe_keys_init(&keys, r, r->request.leader.name, PERMISSION_READ))
         return;
     recipe_encode_first_request(&request, &keys);
     recipe_keys_clear(&keys);

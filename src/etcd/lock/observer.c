@@ -12,7 +12,7 @@
 #include "etcd/lock/recipe.h"
 #include "etcd/rpc/internal_request.h"
 #include "etcd/rpc/rpc_output.h"
-#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/rpc_waits.h"
 #include "wire/protobuf.h"
 
@@ -58,10 +58,10 @@ static void read_leader(struct observer *o)
     internal_request_begin(&o->internal_request, PATH_OF_RANGE, after_read);
 }
 
-/* The right can be taken away at any time. */
-static bool has_right(const struct observer *o)
+/* The permission can be taken away at any time. */
+static bool has_permission(const struct observer *o)
 {
-    return recipe_may(o->rpc, &o->keys, RIGHT_READ);
+    return recipe_may(o->rpc, &o->keys, PERMISSION_READ);
 }
 
 static void send_set(struct observer *o, const struct record *set)
@@ -69,7 +69,7 @@ static void send_set(struct observer *o, const struct record *set)
     struct rpc *r = o->rpc;
     const bool is_new_leader = o->sent_revision == 0;
 
-    if (!has_right(o))
+    if (!has_permission(o))
         return;
     o->sent_revision = (int64_t)set->revision;
     r->header.revision = o->sent_revision;
@@ -115,7 +115,7 @@ static void wake_for_room(struct rpc *r)
 
 static void tick(struct rpc *r)
 {
-    if (has_right(r->kept))
+    if (has_permission(r->kept))
         wake_for_room(r); /* it may have waited for memory */
 }
 
@@ -135,7 +135,7 @@ void election_handle_observe(struct rpc *r)
     struct recipe_keys keys;
     struct observer *o = NULL;
 
-    if (!recipe_keys_init(&keys, r, r->request.leader.name, RIGHT_READ))
+    if (!recipe_keys_init(&keys, r, r->request.leader.name, PERMISSION_READ))
         return;
     o = xmalloc(sizeof *o);
     *o = (struct observer){.rpc = r, .keys = keys};

@@ -7,21 +7,22 @@
 #include "etcd/kv/kv_check.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_output.h"
-#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/rpc_waits.h"
 #include "wire/protobuf.h"
 #include "wire/txn.h"
 
 /* ---- keys ---- */
 
-bool recipe_may(struct rpc *r, const struct recipe_keys *keys, enum right right)
+bool recipe_may(struct rpc *r, const struct recipe_keys *keys, enum permission_type permission)
 {
     const struct view prefix = bytes_view(&keys->prefix), end = bytes_view(&keys->end);
 
-    return rpc_may(r, RIGHT_READ, prefix, end) && (right == RIGHT_READ || rpc_may(r, right, prefix, end));
+    return rpc_may(r, PERMISSION_READ, prefix, end) &&
+           (permission == PERMISSION_READ || rpc_may(r, permission, prefix, end));
 }
 
-bool recipe_keys_init(struct recipe_keys *out, struct rpc *r, struct view name, enum right right)
+bool recipe_keys_init(struct recipe_keys *out, struct rpc *r, struct view name, enum permission_type permission)
 {
     struct txn_step as_key = {.kind = TXN_READ};
 
@@ -31,7 +32,7 @@ bool recipe_keys_init(struct recipe_keys *out, struct rpc *r, struct view name, 
     bytes_append(&out->end, name.data, name.size);
     bytes_append_char(&out->end, '/' + 1);
     as_key.key = bytes_view(&out->prefix);
-    if (kv_check_sizes(r, &as_key) && recipe_may(r, out, right))
+    if (kv_check_sizes(r, &as_key) && recipe_may(r, out, permission))
         return true;
     recipe_keys_clear(out);
     return false;
@@ -83,7 +84,7 @@ void recipe_then(struct bytes *txn, const char *op, const void *request)
 /* ---- outcomes ---- */
 
 /* etcd passes every error of its inner requests on with the status 2. raftd keeps the statuses on
- * which clients try again or log in, and that of a missing right. */
+ * which clients try again or log in, and that of a missing permission. */
 static enum grpc_status status_for_client(const struct internal_request_outcome *inner)
 {
     if (strcmp(inner->error, "etcdserver: " ETCD_NO_TOKEN) == 0)

@@ -29,9 +29,9 @@ struct recipe_keys {
 
 /* Sets *out to the key range for `name`. If the name is too long or the user lacks the permission
  * for the range, it fails the RPC and returns false, and *out need not be cleared. */
-bool recipe_keys_init(struct recipe_keys *out, struct rpc *r, struct view name, enum right right);
+bool recipe_keys_init(struct recipe_keys *out, struct rpc *r, struct view name, enum permission_type permission);
 /* Calls rpc_may for the key range. Any permission also requires read permission. */
-bool recipe_may(struct rpc *r, const struct recipe_keys *keys, enum right right);
+bool recipe_may(struct rpc *r, const struct recipe_keys *keys, enum permission_type permission);
 void recipe_keys_clear(struct recipe_keys *keys);
 
 /* Encodes the Range request that finds the oldest candidate. */

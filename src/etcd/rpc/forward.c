@@ -26,8 +26,8 @@
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_memory.h"
 #include "etcd/rpc/rpc_output.h"
+#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/rpc_private.h"
-#include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/rpc_waits.h"
 #include "etcd/rpc/transport.h"
 #include "wire/protobuf.h"
@@ -58,9 +58,10 @@ static bool send_message(struct rpc *r, uint64_t member, const struct etcd_envel
     return is_sent;
 }
 
-/* A user travels as the hash of its token, followed by its name. The leader looks the rights up in
- * its own table of users. One that is known by its certificate has zeros for the hash, unless it
- * has sent a token that does not count at the follower. A client with neither has no bytes here. */
+/* A user travels as the hash of its token, followed by its name. The leader looks the permissions
+ * up in its own table of users. One that is known by its certificate has zeros for the hash, unless
+ * it has sent a token that does not count at the follower. A client with neither has no bytes
+ * here. */
 static void encode_user(struct users *users, const struct user *user, struct bytes *out)
 {
     if (!user->has_token && !user->is_certified)

@@ -13,9 +13,9 @@
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_memory.h"
 #include "etcd/rpc/rpc_output.h"
+#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/rpc_private.h"
 #include "etcd/rpc/rpc_rate_limits.h"
-#include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/rpc_stats.h"
 #include "etcd/rpc/transport.h"
 #include "front/http2.h"
@@ -531,7 +531,7 @@ static bool proceed(struct rpc *r)
 static void check_input(struct rpc *r)
 {
     const bool needs_user = r->execution.is_admitted && !r->method->needs_no_token;
-    const bool is_unauthenticated = needs_user && !users_may(r->api->users, &r->caller.user, RIGHT_STATUS, NO_KEY);
+    const bool is_unauthenticated = needs_user && !users_may(r->api->users, &r->caller.user, PERMISSION_STATUS, NO_KEY);
 
     if (is_unauthenticated && rpc_end_for_login(r))
         return;

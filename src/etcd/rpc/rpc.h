@@ -5,7 +5,7 @@
  * each. A handler is a chain of steps. Each step does one of three things, and returns:
  *
  *     it responds                 rpc_output.h
- *     it fails the RPC            rpc_fail.h, or a check in rpc_rights.h or rpc_errors.h
+ *     it fails the RPC            rpc_fail.h, or a check in rpc_permissions.h or rpc_errors.h
  *     it names the next step      rpc_waits.h, offload.h
  *
  * When a check returns false, the step must return. A step that offloads may also begin the
@@ -256,7 +256,7 @@ struct rpc_forwarding {
     bool has_met_non_leader; /* a member has returned GRPC_NOT_LEADER for this request */
 };
 
-/* The state of checking the user's permission for a lease. lease_rights.c owns this struct. */
+/* The state of checking the user's permission for a lease. lease_permissions.c owns this struct. */
 struct rpc_lease_check {
     uint64_t id;         /* the ID of the lease that is being checked */
     bool needs_key;      /* the lease is another user's, as of the last read of its record */

@@ -9,8 +9,8 @@
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_memory.h"
 #include "etcd/rpc/rpc_passwords.h"
+#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/rpc_private.h"
-#include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/rpc_stats.h"
 #include "etcd/rpc/transport.h"
 

@@ -101,9 +101,9 @@ static bool may_be_release(const struct rpc *r)
         return true;
     if (release.key.size == 0 || release.key.size > COMMAND_KEY_MAX)
         return false;
-    if (release.condition.key.size > 0 && !users_may_key(r->api->users, &r->caller.user, RIGHT_READ, release.key))
+    if (release.condition.key.size > 0 && !users_may_key(r->api->users, &r->caller.user, PERMISSION_READ, release.key))
         return false;
-    return users_may_key(r->api->users, &r->caller.user, RIGHT_WRITE, release.key);
+    return users_may_key(r->api->users, &r->caller.user, PERMISSION_WRITE, release.key);
 }
 
 /* ---- whether they will release something ---- */
@@ -135,7 +135,7 @@ static bool may_revoke(const struct rpc *r, const struct record *lease)
         return true;
     if (lease->value.size == 0 && service_auth_status(r->api->node).is_on)
         return true;
-    return users_may(r->api->users, &r->caller.user, RIGHT_WRITE, ALL_KEYS);
+    return users_may(r->api->users, &r->caller.user, PERMISSION_WRITE, ALL_KEYS);
 }
 
 static bool is_release(const struct rpc *r, const struct release *release, const struct record *found)

@@ -27,8 +27,9 @@ static void fill_header(struct rpc *r)
     };
 }
 
-/* Whether the rights have to be checked again, since the call has brought a change of users. */
-static bool has_outdated_rights(const struct rpc *r)
+/* Whether the permissions have to be checked again, since the call has brought a change of
+ * users. */
+static bool has_outdated_permissions(const struct rpc *r)
 {
     const enum service_code code = r->result->code;
 
@@ -50,7 +51,7 @@ static void on_call_ended(void *rpc)
     r->execution.next = NULL;
     if (r->result->code == SERVICE_LOST && !r->execution.call_is_read)
         r->execution.writes = false; /* it has not been applied */
-    if (has_outdated_rights(r) && rpc_can_handle_again(r)) {
+    if (has_outdated_permissions(r) && rpc_can_handle_again(r)) {
         r->execution.has_current_users = r->execution.call_is_linearizable;
         next = rpc_handle_again;
     }

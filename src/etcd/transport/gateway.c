@@ -18,7 +18,7 @@
 #include "etcd/rpc/offload.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_output.h"
-#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/transport.h"
 #include "etcd/transport/grpc.h"
 #include "front/body.h"

@@ -15,7 +15,7 @@
 #include "etcd/message/grpc_frame.h"
 #include "etcd/rpc/method_table.h"
 #include "etcd/rpc/rpc_fail.h"
-#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/transport.h"
 #include "front/http2.h"
 #include "front/reply.h"

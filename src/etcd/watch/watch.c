@@ -13,7 +13,7 @@
 #include "etcd/message/key_range.h"
 #include "etcd/rpc/rpc_errors.h"
 #include "etcd/rpc/rpc_fail.h"
-#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/rpc_stats.h"
 #include "etcd/rpc/rpc_waits.h"
 #include "etcd/watch/watch_events.h"
@@ -291,7 +291,7 @@ static void after_linearizable_barrier(struct rpc *r)
  * leader more. */
 static void await_present(struct rpc *r)
 {
-    if (!users_may(r->api->users, &r->caller.user, RIGHT_STATUS, NO_KEY)) {
+    if (!users_may(r->api->users, &r->caller.user, PERMISSION_STATUS, NO_KEY)) {
         rpc_barrier(r, SERVICE_STALE, after_barrier);
         return;
     }

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "etcd/limits.h"
-#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/watch/watch_encoding.h"
 #include "etcd/watch/watch_large.h"
 #include "wire/changes.h"

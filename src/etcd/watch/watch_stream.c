@@ -24,8 +24,8 @@ bool watch_stream_may_read(const struct watch_stream *s, struct key_span range)
     const struct user *user = &s->rpc->caller.user;
 
     if (key_span_is_single(range))
-        return users_may_key(s->rpc->api->users, user, RIGHT_READ, range.key);
-    return users_may_range(s->rpc->api->users, user, RIGHT_READ, range.key, range.end);
+        return users_may_key(s->rpc->api->users, user, PERMISSION_READ, range.key);
+    return users_may_range(s->rpc->api->users, user, PERMISSION_READ, range.key, range.end);
 }
 
 void watch_stream_respond(struct watch_stream *s, uint64_t revision, const struct etcd_watch_response *response)

@@ -46,7 +46,7 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
         {.code = "users_file_refused",
          .public_message =
              "the users file was rejected, and would prevent the next start; an administrator can see the cause"},
-    [CONDITION_DOUBTFUL_RIGHT] =
+    [CONDITION_DOUBTFUL_PERMISSION] =
         {.code = "doubtful_right",
          .public_message =
              "a permission in the users file is probably a mistake; an administrator can see the details"},

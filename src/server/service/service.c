@@ -70,7 +70,7 @@ void service_await_own_term(struct node *n, raft_time until)
         continue;
 }
 
-bool service_rights_are_outdated(const struct shared *s, uint64_t version)
+bool service_permissions_are_outdated(const struct shared *s, uint64_t version)
 {
     return version < s->leader.inherited_users;
 }
@@ -93,7 +93,7 @@ enum service_code service_leads(const struct shared *s)
         return SERVICE_NO_LEADER;
     if (!service_has_applied_own_term(s)) /* its log may have a revocation that its store lacks */
         return s->space.retry_apply_at != 0 ? SERVICE_NO_SPACE : SERVICE_NO_LEADER;
-    return service_rights_are_outdated(s, service_vouched_version()) ? SERVICE_LOST : SERVICE_OK;
+    return service_permissions_are_outdated(s, service_vouched_version()) ? SERVICE_LOST : SERVICE_OK;
 }
 
 bool service_needs_salvage(struct node *n, struct why *why)
@@ -201,7 +201,7 @@ bool service_try_again(struct node *n, enum service_code code, raft_time until)
     if ((code != SERVICE_NO_LEADER && code != SERVICE_LOST) || clock_now_ms() >= until)
         return false;
     s = node_lock(n);
-    serves = s->lifecycle.phase == PHASE_SERVING && !service_rights_are_outdated(s, service_vouched_version());
+    serves = s->lifecycle.phase == PHASE_SERVING && !service_permissions_are_outdated(s, service_vouched_version());
     node_unlock(n, &s);
     if (serves)
         nanosleep(&(struct timespec){.tv_nsec = SERVICE_LEADERLESS_PAUSE_MS * 1000000L}, NULL);

@@ -297,14 +297,14 @@ static enum service_code may_change_users(const struct shared *s, struct service
     return SERVICE_OK;
 }
 
-/* Another try would not help a call whose rights are outdated. */
+/* Another try would not help a call whose permissions are outdated. */
 static enum service_code may_begin(const struct shared *s, struct service_call *c)
 {
     const enum service_code code = service_may_begin(s);
 
     if (code != SERVICE_OK && code != SERVICE_LOST)
         return code;
-    if (!service_rights_are_outdated(s, c->vouched_version))
+    if (!service_permissions_are_outdated(s, c->vouched_version))
         return code;
     c->may_pause = false;
     return SERVICE_LOST;

@@ -18,7 +18,7 @@ void service_await_own_term(struct node *n, raft_time until);
 #define SERVICE_OF_NO_CLIENT UINT64_MAX
 uint64_t service_vouched_version(void);
 /* Returns whether permissions that were checked as of `version` must be checked again. */
-bool service_rights_are_outdated(const struct shared *s, uint64_t version);
+bool service_permissions_are_outdated(const struct shared *s, uint64_t version);
 /* Returns OK if this member is the leader and accepts proposals, and otherwise the reason. */
 enum service_code service_leads(const struct shared *s);
 /* Returns OK if this member is the leader and accepts new writes of keys, and otherwise the reason.

@@ -172,22 +172,22 @@ static void append_permission(struct bytes *details, const struct auth_change *c
 }
 
 /* How many it has, and the first of them. */
-static void append_rights(struct bytes *details, const struct auth_change *change)
+static void append_permissions(struct bytes *details, const struct auth_change *change)
 {
     struct auth_permission p;
     struct view role;
     unsigned count = 0;
 
     for (struct view rest = change->roles; auth_names_take(&rest, &role); count++) {
-        if (count < AUDIT_RIGHTS_SHOWN)
+        if (count < AUDIT_PERMISSIONS_LISTED)
             log_field_append(details, "role", role);
     }
     for (struct view rest = change->permissions; auth_permissions_take(&rest, &p); count++) {
-        if (count < AUDIT_RIGHTS_SHOWN)
+        if (count < AUDIT_PERMISSIONS_LISTED)
             append_permission(details, change, &p);
     }
-    if (count > AUDIT_RIGHTS_SHOWN)
-        bytes_printf(details, " more=%u", count - AUDIT_RIGHTS_SHOWN);
+    if (count > AUDIT_PERMISSIONS_LISTED)
+        bytes_printf(details, " more=%u", count - AUDIT_PERMISSIONS_LISTED);
 }
 
 static void append_limit(struct bytes *details, const char *field, uint64_t limit)
@@ -196,7 +196,7 @@ static void append_limit(struct bytes *details, const char *field, uint64_t limi
         bytes_printf(details, " %s=%" PRIu64, field, limit);
 }
 
-static bool has_rights(enum auth_change_kind kind)
+static bool has_permissions(enum auth_change_kind kind)
 {
     if (kind == AUTH_USER_ADD || kind == AUTH_USER_GRANT || kind == AUTH_USER_REVOKE)
         return true;
@@ -213,8 +213,8 @@ static void audit_auth(const struct entry *e)
     CHECK(auth_change_decode(c.value, &change) == 0);
     if (auth_deeds[change.kind].subject != NULL)
         log_field_append(&details, auth_deeds[change.kind].subject, change.name);
-    if (has_rights(change.kind))
-        append_rights(&details, &change);
+    if (has_permissions(change.kind))
+        append_permissions(&details, &change);
     if (change.kind == AUTH_SET_RATE_LIMITS) {
         append_limit(&details, "requests", change.limits.requests);
         append_limit(&details, "write_bytes", change.limits.write_bytes);

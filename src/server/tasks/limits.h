@@ -130,7 +130,7 @@ _Static_assert(COMPACT_MS < COMPACT_SPACE_MS, "sets wait through the pause betwe
 /* Minimum number of keys for which a deletion is logged. For a range deletion, two keys suffice. */
 #define AUDIT_MANY_KEYS 100
 /* Roles and permissions listed in the log line about a user. */
-#define AUDIT_RIGHTS_SHOWN 8u
+#define AUDIT_PERMISSIONS_LISTED 8u
 
 /* ---- expirer ---- */
 

@@ -114,7 +114,8 @@ int auth_mirror_load(struct auth_mirror *m, struct kv_store *kv)
     struct bytes records = {.limit = BYTES_NO_LIMIT};
     const int err = kv_store_read_auth(kv, &records);
 
-    /* Also after an error: a record that is missing gives no right, but an outdated one may. */
+    /* Also after an error: a record that is missing gives no permission, but an outdated one
+     * may. */
     take_update(m, &metadata, (struct auth_update){.is_whole = true, .records = bytes_view(&records)});
     bytes_clear(&records);
     return err;

@@ -50,7 +50,7 @@ gets 404 '' admin GET 1 /db/missing
 check "a missing key is no refusal" [ "$(total refused)" -le "$before" ]
 SECONDS=0
 flood /db/k
-check "a request without a right is one" [ "$(total refused)" -ge $((before + 150)) ]
+check "a request without a permission is one" [ "$(total refused)" -ge $((before + 150)) ]
 flood /v3/kv/range -d '{"key":"aw=="}'
 check "also in etcd's API" [ "$(total refused)" -ge $((before + 300)) ]
 check "none of them has failed for a reason in the cluster" [ "$(total failed)" -le "$failed" ]

@@ -56,7 +56,7 @@ on_waking() { # TOKEN METHOD PATH [BODY]: the status of a request that member 2 
     read -r -t "$patience" line <&"$member"
     echo "${line:9:3}"
 }
-right='{"name":"web","rights":"write:app/"}'
+permission='{"name":"web","rights":"write:app/"}'
 
 change add '{"name":"ops","rights":"admin"}'
 ops=$token
@@ -65,14 +65,14 @@ equals "the authentication setting counts" 401 "$(on_waking nobody GET /db/app/k
 missed add '{"name":"web","rights":"read:other/"}'
 web=$token
 equals "a new user is known" 200 "$(on_waking "$web" GET /status)"
-missed grant "$right"
-equals "a new right counts for a stale read" 200 "$(on_waking "$web" GET '/db/app/k?stale')"
-missed revoke "$right"
+missed grant "$permission"
+equals "a new permission counts for a stale read" 200 "$(on_waking "$web" GET '/db/app/k?stale')"
+missed revoke "$permission"
 equals "a revocation counts for a read" 403 "$(on_waking "$web" GET /db/app/k)"
 equals "and then for a stale one" 403 "$(as "$web" GET 2 '/db/app/k?stale')"
-missed grant "$right"
-equals "a new right counts for a forwarded write" 200 "$(on_waking "$web" POST /v3/kv/put "{$key}")"
-missed revoke "$right"
+missed grant "$permission"
+equals "a new permission counts for a forwarded write" 200 "$(on_waking "$web" POST /v3/kv/put "{$key}")"
+missed revoke "$permission"
 equals "a revocation counts for etcd's Range" 403 "$(on_waking "$web" POST /v3/kv/range "{$key}")"
 missed remove '{"name":"web"}'
 equals "a removed user is an unauthenticated client" 401 "$(on_waking "$web" GET '/db/?prefix=other/')"
@@ -130,7 +130,7 @@ reads_stale() {
     [ "$(as "$web" GET 2 '/db/app/k?stale')" = 200 ]
 }
 start_member 2
-eventually "member 2 has the right as it was" 10 reads_stale
+eventually "member 2 has the permission as it was" 10 reads_stale
 equals "but leaves an unknown token to a leader" 503 "$(as nobody GET 2 '/db/app/k?stale')"
 equals "and refuses a client without credentials" 401 \
     "$(curl -s -o /dev/null -w '%{http_code}' "localhost:$(port 2)/db/app/k?stale")"

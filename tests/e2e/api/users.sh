@@ -6,7 +6,7 @@
 begin 21
 use_memory
 
-line() { # NAME RIGHTS: the token is the name
+line() { # NAME PERMISSIONS: the token is the name
     echo "$1 $2 sha256:$(printf %s "$1" | sha256sum | cut -c -64)"
 }
 logged() { # N PATTERN
@@ -44,7 +44,7 @@ matches "-check names the line" 'bad:1: unknown permission raed:config/.status 1
 printf 'web read:a%%2A,read:config/* sha256:%064d\napp read:a%%2A sha256:%064d\n' 1 2 >"$dir/stars"
 matches "a star gets a warning" '^[^'$'\n'']*not a wildcard: user=web .*status 0' "$(checked -users "$dir/stars")"
 equals "unless it is encoded" "" "$(checked -users "$dir/stars" | grep user=app)"
-warning_of() { # RIGHTS
+warning_of() { # PERMISSIONS
     printf 'web %s sha256:%064d\n' "$1" 1 >"$dir/doubtful"
     checked -users "$dir/doubtful" | grep user=web
 }
@@ -117,7 +117,7 @@ eventually "the leader sees that a follower differs" 10 shows 1 /cluster 1 '"use
 eventually "and logs it" 5 logged 1 'a member has other users'
 reload 1
 eventually "a follower sees that the leader differs" 10 shows 3 /metrics 1 '^raftd_member_users_agree.* 0$'
-eventually "a wait without its right ends" 10 grep -q 'status 403' "$dir/wait.lost"
+eventually "a wait without its permission ends" 10 grep -q 'status 403' "$dir/wait.lost"
 eventually "and one without its token" 10 grep -q 'status 401' "$dir/wait.gone"
 eventually "and a watch" 10 grep -q 'status 200 0' "$dir/watch.lost"
 answers PUT 1 /db/session/new 201 -u :web -d 1

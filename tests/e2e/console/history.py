@@ -130,7 +130,7 @@ def undo_of_two_prefixes():
     assert root.get("c/3") == b"late"
 
 
-def rights():
+def permissions():
     sign_in("web")
     shows("main", "web may not read all of these keys")
     enter("#by", "root" + ENTER)
@@ -142,4 +142,4 @@ with browser():
     rows_stand_still()
     undo_of_a_user()
     undo_of_two_prefixes()
-    rights()
+    permissions()

@@ -32,10 +32,10 @@ def take_token():
     return token
 
 
-def add(name, rights):
+def add(name, permissions):
     click("Add user")
     enter("#name", name)
-    enter("#rights", rights)
+    enter("#rights", permissions)
     return take_token()
 
 

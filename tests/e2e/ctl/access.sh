@@ -61,7 +61,7 @@ gives 2 'subject name' put web/key x -servers "127.0.0.1:$(port 1)"
 RAFTCTL_CA='' gives 2 certificate put web/key x -servers "https://$(at 1)"
 RAFTCTL_CA='' gives 2 'use https://' put web/key x
 
-# ---- rights ----
+# ---- permissions ----
 
 ctl token a@b >unknown.token
 gives 2 token get web/key -token-file unknown.token

@@ -117,8 +117,8 @@ refuses 64 'already in the cluster' add beta
 refuses 74 'raftd-cluster/beta already exists' client beta read
 refuses 64 'reserves the name admin' client admin read
 for name in ../web .web 'we b' "${long}xx"; do refuses 64 "a client name must be at most" client "$name" read; done
-for rights in raed read: admin:x 'read, write' 'read:a b' $'read:a\tb' read:%zz ''; do
-    refuses 64 'permissions are' client web "$rights"
+for permissions in raed read: admin:x 'read, write' 'read:a b' $'read:a\tb' read:%zz ''; do
+    refuses 64 'permissions are' client web "$permissions"
 done
 refuses 64 'cannot contain wildcards' client web 'read:config/*'
 refuses 64 '"delta": no machine or client has such a directory' renew alpha delta

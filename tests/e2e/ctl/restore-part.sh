@@ -180,7 +180,7 @@ gives 2 "backup -before $deletion $file
 " undo "$deletion"
 gives 2 "restore -prefix '~%24%28x%29%27' " undo -prefix "~\$(x)'" -to 2
 
-# ---- rights ----
+# ---- permissions ----
 
 stop 1
 for user in owner:read:app/,write:app/ reader:read:app/ narrow:read:app/,write:app/color; do
@@ -194,5 +194,5 @@ gives 2 'narrow.*write' restore -prefix app/ old.dump -yes -token-file narrow.to
 gives 2 'owner.*read' restore -prefix ap old.dump -yes -token-file owner.token
 equals "these write no key" "" "$(ctl ls app/ -token-file owner.token)"
 gives 0 'create 4 keys.*Done' restore -prefix app/ old.dump -yes -token-file owner.token
-check "the rights to the prefix are enough" cmp wanted <(ctl get -prefix app/ -token-file owner.token)
+check "the permissions to the prefix are enough" cmp wanted <(ctl get -prefix app/ -token-file owner.token)
 finish

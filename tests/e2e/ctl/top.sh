@@ -24,7 +24,7 @@ run_case the_soonest_of_many_leases_are_listed
 run_case slow_requests_are_listed
 run_case the_screen_refreshes_and_keeps_keys_text
 
-# ---- options and rights ----
+# ---- options and permissions ----
 
 eventually "the tables name all members" 10 says 'MEMBER.*kv1.*CLIENT.*127\.0\.0\.1.*USER.*admin.*LOCK.*LEASE' top -once
 eventually "-limit shortens them" 10 says 'LEASED KEY \(2 of [0-9]+\)' top -limit 2 -sort Bytes

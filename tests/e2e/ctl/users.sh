@@ -79,8 +79,8 @@ gives 2 'web may not write' -token-file old.token put config/a 1
 gives 2 'the admin permission is required' -token-file old.token user list
 gives 2 'the admin permission is required' -token-file old.token user grant web admin
 gives 0 '^$' user remove first
-type_example user-rights
-matches "the list has the rights that are left" \
+type_example user-permissions
+matches "the list has the permissions that are left" \
     $'^NAME +SOURCE +PROOF +LAST USE +LIMITS +RIGHTS\n.*\nweb +store +token +[0-9ms]+ ago +- +write:app/ write:session/$' "$typed"
 gives 0 '^$' -token-file old.token put session/1 x
 gives 2 'web may not read' -token-file old.token get config/a
@@ -113,7 +113,7 @@ equals "they go with their user" "" "$(row rare)"
 gives 0 '^$' user limit ops -requests 1 -write-bytes 1
 gives 0 '^$' user limit ops -requests 0 -write-bytes 0
 
-# ---- rights that are wrong, or that come from elsewhere ----
+# ---- permissions that are wrong, or that come from elsewhere ----
 
 gives 2 'wirte:a/ is not a valid permission' user grant web read:b/ wirte:a/
 gives 2 'is not a wildcard' user grant web 'read:config/*'
@@ -134,7 +134,7 @@ permit pg READ a c
 permit pg WRITE one ''
 permit pg READ x '\0'
 etcd user/grant '{"user":"web","role":"pg"}'
-equals "the list has the rights of a role" \
+equals "the list has the permissions of a role" \
     'write:app/ read:my%20keys/ write:session/; role pg: write:/service/ read:[a,c) write-only:[one] read:[x,)' \
     "$(row web | sed 's/.* ago - //; s/^web store token - - //')"
 gives 2 'write:/service/ from the role pg.*etcdctl user revoke-role' user revoke web write:/service/

@@ -49,7 +49,7 @@ matches "user get of oneself" '^User: pg +Role pg KV Read: \[/pg/main/, /pg/main
 equals "the user writes its keys" OK "$(ctl --user "$pg" put /pg/main/leader a)"
 equals "and locks there" held "$(ctl --user "$pg" lock /pg/main/lock echo held)"
 matches "but no others" 'permission denied' "$(ctl --user "$pg" get a)"
-equals "endpoint health needs no right" 3 "$(etcdctl --user "$pg" endpoint health 2>&1 | grep -c 'is healthy')"
+equals "endpoint health needs no permission" 3 "$(etcdctl --user "$pg" endpoint health 2>&1 | grep -c 'is healthy')"
 token=$(curl -s -m "$patience" "localhost:$(port 2)/v3/auth/authenticate" -d '{"name":"root","password":"confidential-2"}' |
     sed 's/.*"token":"\([^"]*\)".*/\1/')
 matches "status warns of the open peer port" '-secret.*\[open_peer_port\]' "$(conditions -token-file <(echo "$token"))"

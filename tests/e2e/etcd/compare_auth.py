@@ -258,7 +258,7 @@ class Comparison:
     # ---- leases ----
 
     def use_lease(self):
-        """In raftd a lease has an owner, so each user has one of its own, which ends before rights change. Older
+        """In raftd a lease has an owner, so each user has one of its own, which ends before permissions change. Older
         etcds ask for no token here."""
         session = self.user()
         if self.is_on and session == NOBODY:

@@ -131,9 +131,9 @@ ETCDCTL_ENDPOINTS=$(endpoints https://)
 ETCDCTL_USER=app:$(token app) try_commands
 matches "without a user" 'Error: .*user name is empty' "$(ctl get /a/1)"
 matches "with a wrong password" 'Error: .*authentication failed' "$(ctl --user app:wrong get /a/1)"
-matches "without the right" 'Error: .*permission denied' "$(ctl --user "web:$(token web)" get /a/1)"
+matches "without the permission" 'Error: .*permission denied' "$(ctl --user "web:$(token web)" get /a/1)"
 equals "a lock needs only its prefix" held "$(ctl --user "web:$(token web)" lock /web/lock echo held)"
-equals "endpoint health needs no right" 3 "$(etcdctl --user "web:$(token web)" endpoint health 2>&1 | grep -c 'is healthy')"
+equals "endpoint health needs no permission" 3 "$(etcdctl --user "web:$(token web)" endpoint health 2>&1 | grep -c 'is healthy')"
 matches "curl, which offers HTTP/2, reaches the gateway" '"value":"dW5v"' \
     "$(curl -s -m $((5 * slow)) --cacert cert.pem -H "Authorization: $(token app)" "https://localhost:$(port 2)/v3/kv/range" -d '{"key":"L2EvMQ=="}')"
 finish

@@ -60,7 +60,7 @@ token() {
     printf %s "$1" | sha256sum | cut -c -64
 }
 
-# add_user NAME RIGHTS: a line in $dir/users.
+# add_user NAME PERMISSIONS: a line in $dir/users.
 add_user() {
     echo "$1 $2 sha256:$(token "$(token "$1")")" >>"$dir/users"
 }
@@ -92,7 +92,7 @@ use_certificates() {
     done < <(grep -E '^RAFTD_(SECRET|USERS|TLS_)' "$member/raftd.env")
 }
 
-# add_client NAME RIGHTS: its directory is raftd-cluster/NAME.
+# add_client NAME PERMISSIONS: its directory is raftd-cluster/NAME.
 add_client() {
     check "$1 gets a certificate" "${raftd%/*}/raftctl" init client "$@"
 }

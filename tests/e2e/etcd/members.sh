@@ -77,7 +77,7 @@ matches "only the leader takes the call" '"etcdserver: not leader","code":9' "$(
     -d "{\"targetID\":$((16#${ids[3]}))}")"
 for command in "move-leader ${ids[2]}" "member promote ${ids[4]}" "member remove ${ids[4]}"; do
     # shellcheck disable=SC2086 # a list of words
-    matches "${command% *} needs the right admin" 'permission denied' "$(ETCDCTL_USER=app:$(token app) ctl 1 $command)"
+    matches "${command% *} needs the permission admin" 'permission denied' "$(ETCDCTL_USER=app:$(token app) ctl 1 $command)"
 done
 
 # ---- promoting ----

@@ -176,7 +176,7 @@ gets 403 'reader may not write' root PUT "$leader" /db/a -d 1 "${bearer[@]}"
 gets 401 'authentication required: provide a valid token' root GET 1 /db/a "${wrong[@]}"
 gets 401 'invalid auth token' root POST "$follower" /v3/kv/put -d '{"key":"YQ=="}' "${wrong[@]}"
 
-equals "the leader gives etcdctl the rights of its name" OK "$(etcdctl_as app "$follower" put app/2 1)"
+equals "the leader gives etcdctl the permissions of its name" OK "$(etcdctl_as app "$follower" put app/2 1)"
 matches "and no more" 'permission denied' "$(etcdctl_as app "$follower" put a 1)"
 matches "a name that is no user is told so" 'system:guest is not in -users' "$(etcdctl_as guest "$follower" put app/2 1)"
 equals "a token wins" OK "$(etcdctl_as app "$follower" --user "root:$(token root)" put a 2)"

@@ -56,7 +56,7 @@ shows doubtful_right '^warning: a: users:3: .*quotation marks are part of the ke
 ask_status -token-file report.token
 matches "others do not learn which" 'probably a mistake; an administrator can see the details \[doubtful_right' "$said"
 cp users.good users
-eventually "a corrected right ends that" 10 has_none
+eventually "a corrected permission ends that" 10 has_none
 
 printf 'web hidden\xff sha256:%064d\n' 1 >>users
 shows users_file_refused '^warning: a: .*would prevent the next start; correct it: users:3: unknown permission hidden\? '

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A rolling upgrade from release 0.3.0 under load, in which one member goes back, and the format
-# upgrade from format 5 to 6. Until then no revision is bumped, and a user without rights gets no
-# hash.
+# upgrade from format 5 to 6. Until then no revision is bumped, and a user without permissions gets
+# no hash.
 . "$(dirname "$0")/lib.sh"
 has_release 0.3.0 || skip "the history of git has no release 0.3.0 here"
 begin 23
@@ -103,7 +103,7 @@ has_hash() {
     as_monitor POST /v3/maintenance/hashkv -d '{}'
     [ "$status" = 200 ]
 }
-eventually "with the format upgrade the user without rights gets a hash" 70 has_hash
+eventually "with the format upgrade the user without permissions gets a hash" 70 has_hash
 stop 6
 every_acked_is_found_everywhere
 put_backup 1 "$dir/foreign"

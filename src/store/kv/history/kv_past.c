@@ -289,7 +289,7 @@ static void pass(struct kv_past *p, struct meeting m)
         p->live_state = key_span_is_single(p->keys) ? LIVE_ENDED : LIVE_UNKNOWN;
 }
 
-/* The reader may have no right to know a key beyond its range. */
+/* The reader may have no permission to know a key beyond its range. */
 static struct view corrupt_key(const struct kv_past *p)
 {
     const bool is_of_live_record = p->live_state == LIVE_UNKNOWN;

@@ -1,4 +1,4 @@
-"""Tokens, a leader that the browser does not trust, and the tab Activity. Run by rights.sh.
+"""Tokens, a leader that the browser does not trust, and the tab Activity. Run by permissions.sh.
 
 Further arguments: the hash of the one key that the browser trusts, and the process ids of b and c.
 """
@@ -26,7 +26,7 @@ def signing_in():
     assert script("return localStorage.length + document.cookie.length") == 0
 
 
-def rights():
+def permissions():
     shows("#list", "^app/$")
     click("app/")
     click("colour")
@@ -94,7 +94,7 @@ members.put("app/colour", "blue")
 members.put("secret", "1")
 with browser("--ignore-certificate-errors-spki-list=" + trusted_key):
     signing_in()
-    rights()
+    permissions()
     untrusted_leader()
     activity()
     revocation()

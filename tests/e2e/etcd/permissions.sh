@@ -10,7 +10,7 @@ add_user web read:config/,write:own/
 add_user reader read
 add_user monitor -
 form_cluster http -users "$dir/users" -trace # no refusal is left out of the log
-run_cases rights.py
+run_cases permissions.py
 check "refusals are logged with the user" grep -q 'request refused: user=web .*KV/Txn' "$dir"/node.*.log
 for method in LeaseRevoke LeaseKeepAlive LeaseTimeToLive; do
     check "that of $method with the client's address" \

@@ -1,4 +1,4 @@
-#include "wire/auth/right.h"
+#include "wire/auth/permission.h"
 
 #include <ctype.h>
 #include <stddef.h>
@@ -8,47 +8,48 @@
 #include "base/text.h"
 
 static const char *const names[] = {
-    [RIGHT_STATUS] = "-",
-    [RIGHT_READ] = "read",
-    [RIGHT_WRITE] = "write",
-    [RIGHT_ADMIN] = "admin",
+    [PERMISSION_STATUS] = "-",
+    [PERMISSION_READ] = "read",
+    [PERMISSION_WRITE] = "write",
+    [PERMISSION_ADMIN] = "admin",
 };
 
-const char *right_name(enum right right)
+const char *permission_type_name(enum permission_type permission)
 {
-    CHECK(right <= RIGHT_ADMIN);
-    return names[right];
+    CHECK(permission <= PERMISSION_ADMIN);
+    return names[permission];
 }
 
-static bool parse_name(struct view name, enum right *out)
+static bool parse_name(struct view name, enum permission_type *out)
 {
-    for (unsigned right = RIGHT_STATUS; right <= RIGHT_ADMIN; right++) {
-        if (view_equal(name, view_of_text(names[right]))) {
-            *out = (enum right)right;
+    for (unsigned permission = PERMISSION_STATUS; permission <= PERMISSION_ADMIN; permission++) {
+        if (view_equal(name, view_of_text(names[permission]))) {
+            *out = (enum permission_type)permission;
             return true;
         }
     }
     return false;
 }
 
-bool right_parse(struct view text, enum right *right, uint8_t buffer[COMMAND_KEY_MAX], struct view *prefix)
+bool permission_parse(struct view text, enum permission_type *permission, uint8_t buffer[COMMAND_KEY_MAX],
+                      struct view *prefix)
 {
     struct view encoded = text;
     const struct view name = text_cut(&encoded, ':');
     const bool has_colon = name.size < text.size;
-    enum right found = RIGHT_STATUS;
+    enum permission_type found = PERMISSION_STATUS;
     size_t size = 0;
 
     if (!parse_name(name, &found))
         return false;
-    if (has_colon && found != RIGHT_READ && found != RIGHT_WRITE)
+    if (has_colon && found != PERMISSION_READ && found != PERMISSION_WRITE)
         return false;
     /* "read:" is refused, so that a template with an unset variable does not allow all keys. */
     if (has_colon && encoded.size == 0)
         return false;
     if (text_percent_decode(encoded, buffer, COMMAND_KEY_MAX, &size) != 0)
         return false;
-    *right = found;
+    *permission = found;
     *prefix = view_of(buffer, size);
     return true;
 }
@@ -63,7 +64,7 @@ static const char not_separated[] =
 /* Any byte may be part of a key, so one that is percent-encoded raises no doubt. */
 static const struct {
     const char *marks[MARKS_MAX];
-    struct right_doubt doubt;
+    struct permission_warning doubt;
 } doubts[] = {
     {{"*"},
      {"* is not a wildcard",
@@ -84,7 +85,7 @@ static bool has_mark(struct view prefix, const char *const marks[MARKS_MAX])
 }
 
 /* As in read:a/write:b/, and not in read:thread:1. */
-static bool has_another_right(struct view prefix)
+static bool has_another_permission(struct view prefix)
 {
     for (size_t at = 0; at < prefix.size; at++) {
         const struct view rest = view_of(prefix.data + at, prefix.size - at);
@@ -97,24 +98,25 @@ static bool has_another_right(struct view prefix)
     return false;
 }
 
-static const struct right_doubt *doubt_about(struct view prefix)
+static const struct permission_warning *doubt_about(struct view prefix)
 {
-    static const struct right_doubt another_right = {"it seems to contain another permission", not_separated};
+    static const struct permission_warning another_permission = {"it seems to contain another permission",
+                                                                 not_separated};
 
     if (prefix.size == 0)
         return NULL;
     for (size_t i = 0; i < sizeof doubts / sizeof doubts[0]; i++)
         if (has_mark(prefix, doubts[i].marks))
             return &doubts[i].doubt;
-    return has_another_right(prefix) ? &another_right : NULL;
+    return has_another_permission(prefix) ? &another_permission : NULL;
 }
 
-const struct right_doubt *right_find_doubt(struct view rights)
+const struct permission_warning *permission_find_warning(struct view permissions)
 {
-    const struct right_doubt *doubt = NULL;
+    const struct permission_warning *doubt = NULL;
 
-    while (doubt == NULL && rights.size > 0) {
-        struct view prefix = text_cut(&rights, ',');
+    while (doubt == NULL && permissions.size > 0) {
+        struct view prefix = text_cut(&permissions, ',');
 
         (void)text_cut(&prefix, ':');
         doubt = doubt_about(prefix);

@@ -1,6 +1,6 @@
-"""rights.py -- clients that grant, revoke and use rights during the faults, and their checker.
+"""permissions.py -- clients that grant, revoke and use permissions during the faults, and their checker.
 
-No right is granted twice: each has a prefix or a user of its own. So a request that begins after its
+No permission is granted twice: each has a prefix or a user of its own. So a request that begins after its
 revocation was acknowledged has no excuse for succeeding, unless it is a stale read."""
 import collections
 import json
@@ -11,17 +11,17 @@ from clients import Caller, Connection, NotSent
 import gateway
 
 PREFIX = "guarded/"
-STANDING = 5  # rights of a warden at a time
+STANDING = 5  # permissions of a warden at a time
 CHANGE_S = 1  # then another member is asked
 ATTEMPT_S = 6  # longer than a member waits for a leader
 ALLOWED = (200, 201, 204, 404)  # that a key is absent is an answer, too
 REFUSED = (401, 403)
 
-# `right` names it. `revoked`: when the acknowledgement came.
-Revocation = collections.namedtuple("Revocation", "right revoked")
+# `permission` names it. `revoked`: when the acknowledgement came.
+Revocation = collections.namedtuple("Revocation", "permission revoked")
 # outcome: allowed, refused, or unknown.
-Attempt = collections.namedtuple("Attempt", "right kind member invoked outcome")
-Right = collections.namedtuple("Right", "name token")
+Attempt = collections.namedtuple("Attempt", "permission kind member invoked outcome")
+Permission = collections.namedtuple("Permission", "name token")
 
 KINDS = ("put", "get", "list", "history", "stale", "etcd put", "etcd txn", "etcd range")
 
@@ -58,10 +58,10 @@ def request_of(kind, key):
 
 
 class Warden(Caller):
-    """Gives rights, and takes the oldest again: from its user, with its user, or with its user's token.
+    """Gives permissions, and takes the oldest again: from its user, with its user, or with its user's token.
 
-    Each right is tried at all members at once after its revocation. So a member that is paused or cut off has
-    requests with rights that it knows, and whose end it has missed."""
+    Each permission is tried at all members at once after its revocation. So a member that is paused or cut off has
+    requests with permissions that it knows, and whose end it has missed."""
 
     def __init__(self, cluster, number, seed, wrong):
         super().__init__(cluster, number, seed, wrong)
@@ -73,7 +73,7 @@ class Warden(Caller):
         answer = self.write("POST", "/users/" + verb, "", json.dumps(fields).encode(), time.monotonic() + CHANGE_S)
         return json.loads(answer.body) if not isinstance(answer, str) and answer.status == 200 else None
 
-    def take_right(self, name):
+    def take_permission(self, name):
         return self.change("revoke", name=name, rights=f"write:{PREFIX}{name}/") is not None
 
     def take_user(self, name):
@@ -82,34 +82,34 @@ class Warden(Caller):
     def take_token(self, name):
         return all(self.change("rotate", name=name, **more) is not None for more in ({}, {"finish": True}))
 
-    def attempt(self, right, kind, member):
-        method, path, body = request_of(kind, f"{PREFIX}{right.name}/key")
+    def attempt(self, permission, kind, member):
+        method, path, body = request_of(kind, f"{PREFIX}{permission.name}/key")
         invoked = time.monotonic()
         try:
-            status = self.ask(member, method, path, bearer(right.token), body, invoked + ATTEMPT_S).status
+            status = self.ask(member, method, path, bearer(permission.token), body, invoked + ATTEMPT_S).status
         except (NotSent, OSError, ValueError):
             status = None
         outcome = "allowed" if status in ALLOWED else "refused" if status in REFUSED else "unknown"
-        self.history.append(Attempt(right.name, kind, member.number, invoked, outcome))
+        self.history.append(Attempt(permission.name, kind, member.number, invoked, outcome))
 
-    def try_at(self, members, right):
+    def try_at(self, members, permission):
         self.attempts = [thread for thread in self.attempts if thread.is_alive()]
         for member in members:
-            self.attempts.append(threading.Thread(target=self.attempt, args=(right, self.rng.choice(KINDS), member)))
+            self.attempts.append(threading.Thread(target=self.attempt, args=(permission, self.rng.choice(KINDS), member)))
             self.attempts[-1].start()
 
     def give(self):
         name = f"user{self.next_number()}"
         added = self.change("add", name=name, rights=f"write:{PREFIX}{name}/")
         if added is not None:
-            self.standing.append(Right(name, added["token"]))
+            self.standing.append(Permission(name, added["token"]))
             self.try_at([self.rng.choice(self.cluster.inside())], self.standing[-1])
 
     def take(self):
-        right = self.standing.popleft()
-        if self.rng.choice((self.take_right, self.take_user, self.take_token))(right.name):
-            self.history.append(Revocation(right.name, time.monotonic()))
-            self.try_at(self.cluster.inside(), right)
+        permission = self.standing.popleft()
+        if self.rng.choice((self.take_permission, self.take_user, self.take_token))(permission.name):
+            self.history.append(Revocation(permission.name, time.monotonic()))
+            self.try_at(self.cluster.inside(), permission)
 
     def run(self):
         while not self.stopping.wait(self.rng.random() * 0.05):
@@ -123,12 +123,12 @@ class Warden(Caller):
 
 class Check:
     def __init__(self, history):
-        self.revoked = {r.right: r.revoked for r in history if isinstance(r, Revocation)}
+        self.revoked = {r.permission: r.revoked for r in history if isinstance(r, Revocation)}
         attempts = [a for a in history if isinstance(a, Attempt)]
         self.allowed = sum(a.outcome == "allowed" for a in attempts)
-        self.late = [a for a in attempts if a.invoked > self.revoked.get(a.right, a.invoked)]
-        self.wrong = [("revoked", f"{a.kind} of {a.right} succeeds at member {a.member}, and began "
-                                  f"{a.invoked - self.revoked[a.right]:.3f} s after the revocation")
+        self.late = [a for a in attempts if a.invoked > self.revoked.get(a.permission, a.invoked)]
+        self.wrong = [("revoked", f"{a.kind} of {a.permission} succeeds at member {a.member}, and began "
+                                  f"{a.invoked - self.revoked[a.permission]:.3f} s after the revocation")
                       for a in self.late if a.outcome == "allowed" and a.kind != "stale"]
 
     def summary(self):

@@ -1,4 +1,4 @@
-/* The service Auth, and the rights that each method needs with -users (raftd-etcd(7), TLS AND
+/* The service Auth, and the permissions that each method needs with -users (raftd-etcd(7), TLS AND
  * USERS). A process cannot forget its users, so these tests have a program of their own. */
 #include <openssl/evp.h>
 #include <pthread.h>
@@ -15,17 +15,17 @@
 #define DENIED "permission denied"
 
 /* The token of each user is its name. */
-static void write_user(FILE *file, const char *name, const char *rights)
+static void write_user(FILE *file, const char *name, const char *permissions)
 {
     uint8_t hash[EVP_MAX_MD_SIZE];
     char hex[2 * USERS_HASH_SIZE + 1];
 
     ck_assert_int_eq(EVP_Digest(name, strlen(name), hash, NULL, EVP_sha256(), NULL), 1);
     text_hex(hex, hash, USERS_HASH_SIZE);
-    fprintf(file, "%s %s sha256:%s\n", name, rights, hex);
+    fprintf(file, "%s %s sha256:%s\n", name, permissions, hex);
 }
 
-static void load_users(const char *rights_of_web)
+static void load_users(const char *permissions_of_web)
 {
     FILE *file = fopen(temp_path("users"), "we");
     uint8_t hash[USERS_HASH_SIZE];
@@ -36,7 +36,7 @@ static void load_users(const char *rights_of_web)
     write_user(file, "reader", "read");
     write_user(file, "monitor", "-");
     write_user(file, "job", "write:w/job/,write:job/");
-    write_user(file, "web", rights_of_web);
+    write_user(file, "web", permissions_of_web);
     ck_assert_int_eq(fclose(file), 0);
     ck_assert_msg(users_load(member_users(), temp_path("users"), hash, &why) == 0, "%s", why.text);
 }
@@ -85,7 +85,7 @@ START_TEST(only_the_list_of_members_and_the_health_need_no_token)
 }
 END_TEST
 
-START_TEST(a_request_needs_the_right_to_all_of_its_range)
+START_TEST(a_request_needs_the_permission_to_all_of_its_range)
 {
     start_as("web");
     put("w/a", "");
@@ -135,7 +135,7 @@ START_TEST(only_a_user_who_may_write_all_keys_compacts)
 }
 END_TEST
 
-START_TEST(a_txn_needs_the_rights_of_its_comparisons_and_of_both_branches)
+START_TEST(a_txn_needs_the_permissions_of_its_comparisons_and_of_both_branches)
 {
     start_as("web");
     post("kv/txn", "{'compare':[{'key':<r/a>}], 'failure':[{'request_put':{'key':<w/a>}}]}");
@@ -357,12 +357,12 @@ END_TEST
 
 static void permit_ranges_except(int missing)
 {
-    char rights[RANGES * sizeof ",write:w/00/"] = "read";
+    char permissions[RANGES * sizeof ",write:w/00/"] = "read";
 
     for (int i = 0; i < RANGES; i++)
         if (i != missing)
-            snprintf(rights + strlen(rights), sizeof rights - strlen(rights), ",write:w/%02d/", i);
-    load_users(rights);
+            snprintf(permissions + strlen(permissions), sizeof permissions - strlen(permissions), ",write:w/%02d/", i);
+    load_users(permissions);
 }
 
 START_TEST(skipping_permitted_ranges_misses_no_key_of_a_lease)
@@ -436,7 +436,7 @@ START_TEST(the_keys_of_a_lease_are_told_to_a_user_who_may_read_them_all)
 }
 END_TEST
 
-START_TEST(a_watch_needs_the_right_to_read_as_long_as_it_lasts)
+START_TEST(a_watch_needs_the_permission_to_read_as_long_as_it_lasts)
 {
     start_as("web");
     open_stream("/etcdserverpb.Watch/Watch");
@@ -451,7 +451,7 @@ START_TEST(a_watch_needs_the_right_to_read_as_long_as_it_lasts)
 }
 END_TEST
 
-START_TEST(a_backup_needs_the_right_to_read_all_keys)
+START_TEST(a_backup_needs_the_permission_to_read_all_keys)
 {
     start_as("web");
     post("maintenance/snapshot", "{}");
@@ -463,7 +463,7 @@ START_TEST(a_backup_needs_the_right_to_read_all_keys)
 }
 END_TEST
 
-START_TEST(a_lock_needs_the_right_to_write_its_keys_and_to_use_its_lease)
+START_TEST(a_lock_needs_the_permission_to_write_its_keys_and_to_use_its_lease)
 {
     start_as("writer");
     post("lease/grant", "{'ID':10, 'TTL':1000}");
@@ -490,7 +490,7 @@ START_TEST(a_lock_needs_the_right_to_write_its_keys_and_to_use_its_lease)
 }
 END_TEST
 
-START_TEST(a_waiter_and_an_observer_need_their_rights_as_long_as_they_wait)
+START_TEST(a_waiter_and_an_observer_need_their_permissions_as_long_as_they_wait)
 {
     start_as("web");
     put("w/n/first", "");
@@ -598,9 +598,10 @@ START_TEST(only_an_admin_changes_members_or_the_leader)
 }
 END_TEST
 
-TEST_MAIN("etcd rights", the_password_of_a_user_is_its_token, only_the_list_of_members_and_the_health_need_no_token,
-          a_request_needs_the_right_to_all_of_its_range, only_a_user_who_may_write_all_keys_compacts,
-          a_txn_needs_the_rights_of_its_comparisons_and_of_both_branches,
+TEST_MAIN("etcd permissions", the_password_of_a_user_is_its_token,
+          only_the_list_of_members_and_the_health_need_no_token, a_request_needs_the_permission_to_all_of_its_range,
+          only_a_user_who_may_write_all_keys_compacts,
+          a_txn_needs_the_permissions_of_its_comparisons_and_of_both_branches,
           a_lease_is_revoked_by_its_owner_or_by_a_writer_of_all_keys,
           a_lease_is_renewed_and_listed_by_its_owner_and_by_writers_of_its_keys,
           the_renewal_of_a_writer_keeps_the_lease_while_the_applier_is_busy,
@@ -609,8 +610,9 @@ TEST_MAIN("etcd rights", the_password_of_a_user_is_its_token, only_the_list_of_m
           an_owner_of_the_file_keeps_a_lease_with_keys_of_others, skipping_permitted_ranges_misses_no_key_of_a_lease,
           a_key_is_attached_only_to_a_lease_that_its_user_may_renew,
           the_keys_of_a_lease_are_told_to_a_user_who_may_read_them_all,
-          a_watch_needs_the_right_to_read_as_long_as_it_lasts,
-          a_lock_needs_the_right_to_write_its_keys_and_to_use_its_lease,
-          a_waiter_and_an_observer_need_their_rights_as_long_as_they_wait, only_an_admin_changes_members_or_the_leader,
+          a_watch_needs_the_permission_to_read_as_long_as_it_lasts,
+          a_lock_needs_the_permission_to_write_its_keys_and_to_use_its_lease,
+          a_waiter_and_an_observer_need_their_permissions_as_long_as_they_wait,
+          only_an_admin_changes_members_or_the_leader,
           a_watch_stream_ends_for_a_new_login_when_its_credentials_become_invalid,
-          a_waiter_that_has_to_log_in_keeps_its_place, a_backup_needs_the_right_to_read_all_keys)
+          a_waiter_that_has_to_log_in_keeps_its_place, a_backup_needs_the_permission_to_read_all_keys)

@@ -1,4 +1,4 @@
-"""The rights of the users of tests/e2e/etcd/rights.sh, through a follower."""
+"""The permissions of the users of tests/e2e/etcd/permissions.sh, through a follower."""
 import hashlib
 import json
 import os
@@ -35,7 +35,7 @@ def the_history_names_the_user_of_a_lock(client):
 
 
 @case(Grpc)
-def a_watch_without_the_right_counts_as_refused(client):
+def a_watch_without_the_permission_counts_as_refused(client):
     web, = login(client, "web")
     with web.stream("watch", dict(create_request=dict(key=b"denied/k"))) as watch:
         same(next(watch).body["canceled"], True)
@@ -69,7 +69,7 @@ def the_gateway_takes_a_token_as_metadata():
 
 
 @case(Grpc, Gateway)
-def rights_cover_each_key_and_range(client):
+def permissions_cover_each_key_and_range(client):
     admin, web, reader, monitor = login(client, "admin", "web", "reader", "monitor")
     admin.txn(success=puts(b"config/a", b"secret"))
     web.txn(compare=[below(b"config/")], failure=puts(b"own/a"))

@@ -1,4 +1,4 @@
-#include "api/users/rights_text.h"
+#include "api/users/permissions_text.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -6,7 +6,7 @@
 #include "api/limits.h"
 #include "base/check.h"
 #include "base/text.h"
-#include "wire/auth/right.h"
+#include "wire/auth/permission.h"
 #include "wire/key.h"
 
 #define SEPARATORS " ,\t\r\n"
@@ -44,7 +44,7 @@ static void append_range(struct bytes *out, const struct auth_permission *p)
     bytes_append_char(out, ')');
 }
 
-void rights_text_append(struct bytes *out, const struct auth_permission *p)
+void permissions_text_append(struct bytes *out, const struct auth_permission *p)
 {
     static const char *const names[] = {[AUTH_READ] = "read", [AUTH_WRITE] = "write-only", [AUTH_READWRITE] = "write"};
     struct view prefix;
@@ -58,17 +58,17 @@ void rights_text_append(struct bytes *out, const struct auth_permission *p)
     }
 }
 
-json_t *rights_text_list(struct view roles, struct view permissions)
+json_t *permissions_text_list(struct view roles, struct view permissions)
 {
     struct bytes text = {.limit = BYTES_NO_LIMIT};
     json_t *list = json_array();
     struct auth_permission p;
 
     if (auth_names_have(roles, view_of_text(AUTH_ROOT)))
-        json_array_append_new(list, json_string(right_name(RIGHT_ADMIN)));
+        json_array_append_new(list, json_string(permission_type_name(PERMISSION_ADMIN)));
     while (auth_permissions_take(&permissions, &p)) {
         bytes_reset(&text);
-        rights_text_append(&text, &p);
+        permissions_text_append(&text, &p);
         json_array_append_new(list, json_stringn((const char *)text.data, text.size));
     }
     bytes_clear(&text);
@@ -101,12 +101,12 @@ static void append_prefix(struct bytes *permissions, enum auth_access access, st
 
 static int parse_word(struct view word, struct bytes *roles, struct bytes *permissions, struct why *why)
 {
-    const struct right_doubt *doubt = right_find_doubt(word);
+    const struct permission_warning *doubt = permission_find_warning(word);
     uint8_t buffer[COMMAND_KEY_MAX];
     struct view prefix;
-    enum right right;
+    enum permission_type permission;
 
-    if (!right_parse(word, &right, buffer, &prefix))
+    if (!permission_parse(word, &permission, buffer, &prefix))
         return refuse_word(word, why);
     if (doubt != NULL)
         return why_set(why, ERR_INVALID, "suspicious permission prefix (%s): %s", doubt->cause, doubt->remedy);
@@ -115,23 +115,23 @@ static int parse_word(struct view word, struct bytes *roles, struct bytes *permi
         return why_set(why, ERR_INVALID,
                        "single keys and ranges can only be granted to roles: use etcdctl role grant-permission or "
                        "revoke-permission, or write %%5B for a bracket in a prefix");
-    switch (right) {
-    case RIGHT_STATUS:
+    switch (permission) {
+    case PERMISSION_STATUS:
         break;
-    case RIGHT_READ:
+    case PERMISSION_READ:
         append_prefix(permissions, AUTH_READ, prefix);
         break;
-    case RIGHT_WRITE:
+    case PERMISSION_WRITE:
         append_prefix(permissions, AUTH_READWRITE, prefix);
         break;
-    case RIGHT_ADMIN:
+    case PERMISSION_ADMIN:
         auth_names_append(roles, view_of_text(AUTH_ROOT));
         break;
     }
     return 0;
 }
 
-int rights_text_parse(struct view text, struct bytes *roles, struct bytes *permissions, struct why *why)
+int permissions_text_parse(struct view text, struct bytes *roles, struct bytes *permissions, struct why *why)
 {
     for (struct view word = text_word(&text, SEPARATORS); word.size > 0; word = text_word(&text, SEPARATORS)) {
         const int err = parse_word(word, roles, permissions, why);

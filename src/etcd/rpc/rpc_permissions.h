@@ -1,7 +1,7 @@
-/* rpc_rights.h -- checks the permissions of an RPC's user, and rejects the RPC with etcd's errors.
- * Only the event loop's thread may call these functions. */
-#ifndef ETCD_RPC_RPC_RIGHTS_H
-#define ETCD_RPC_RPC_RIGHTS_H
+/* rpc_permissions.h -- checks the permissions of an RPC's user, and rejects the RPC with etcd's
+ * errors. Only the event loop's thread may call these functions. */
+#ifndef ETCD_RPC_RPC_PERMISSIONS_H
+#define ETCD_RPC_RPC_PERMISSIONS_H
 
 #include <stdbool.h>
 
@@ -16,7 +16,7 @@
  * empty. An empty key without a range end means all keys. If the user lacks the permission, the RPC
  * fails, or waits for an inquiry and then runs its handler again. The handler also runs again if
  * the users change during one of its reads, so it must check permissions before anything else. */
-bool rpc_may(struct rpc *r, enum right right, struct view key, struct view range_end);
+bool rpc_may(struct rpc *r, enum permission_type permission, struct view key, struct view range_end);
 /* Like rpc_may, for the calls that etcd reserves for root, such as Compact and Defragment. Any user
  * from the users file passes, as in releases up to 0.3.0. The handler may require more. */
 bool rpc_may_maintain(struct rpc *r);

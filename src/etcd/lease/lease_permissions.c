@@ -6,7 +6,7 @@
  *     4. its current keys            offloaded, since the store may have to commit first
  *
  * Read the functions from the end upwards. */
-#include "etcd/lease/lease_rights.h"
+#include "etcd/lease/lease_permissions.h"
 
 #include <stdlib.h>
 
@@ -16,8 +16,8 @@
 #include "etcd/limits.h"
 #include "etcd/rpc/offload.h"
 #include "etcd/rpc/rpc_errors.h"
+#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/rpc_reads.h"
-#include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/rpc_waits.h"
 #include "server/service/service_auth.h"
 #include "wire/auth/auth.h"
@@ -25,10 +25,10 @@
 
 #define NO_LEASE 0
 
-/* Unless clients are checked, each has this right. */
+/* Unless clients are checked, each has this permission. */
 static bool may_use_any_lease(const struct rpc *r)
 {
-    return users_may(r->api->users, &r->caller.user, RIGHT_WRITE, ALL_KEYS);
+    return users_may(r->api->users, &r->caller.user, PERMISSION_WRITE, ALL_KEYS);
 }
 
 /* The value of a lease's record is the name of its owner. */
@@ -37,7 +37,7 @@ static bool owns(const struct rpc *r, const struct record *lease)
     return record_exists(lease) && view_equal(lease->value, view_of_text(r->caller.user.name));
 }
 
-bool lease_rights_is_ownerless(const struct rpc *r, const struct record *lease)
+bool lease_permissions_is_ownerless(const struct rpc *r, const struct record *lease)
 {
     return record_exists(lease) && lease->value.size == 0 && service_auth_status(r->api->node).is_on;
 }
@@ -51,7 +51,7 @@ static bool is_of_file(const struct rpc *r, const char *name)
 static void note_ownership(struct rpc *r, const struct record *lease)
 {
     r->lease_check.is_own = owns(r, lease);
-    r->lease_check.needs_key = !r->lease_check.is_own && !lease_rights_is_ownerless(r, lease);
+    r->lease_check.needs_key = !r->lease_check.is_own && !lease_permissions_is_ownerless(r, lease);
 }
 
 /* ---- by the keys of the lease ---- */
@@ -87,11 +87,11 @@ static bool visit_key(void *context, struct view key, struct view *skip_to)
     struct auth_permission range;
 
     if (++c->visited <= LEASE_SINGLE_KEYS_MAX) {
-        c->is_denied = !users_may_key(c->users, c->user, RIGHT_WRITE, key);
+        c->is_denied = !users_may_key(c->users, c->user, PERMISSION_WRITE, key);
         return !c->is_denied;
     }
     if (c->ranges.size == 0) {
-        users_list_ranges(c->users, c->user, RIGHT_WRITE, &c->ranges);
+        users_list_ranges(c->users, c->user, PERMISSION_WRITE, &c->ranges);
         c->rest = bytes_view(&c->ranges);
     }
     c->is_denied = !find_range(&c->rest, key, &range);
@@ -124,7 +124,7 @@ static bool is_writing_owner_of_file(const struct rpc *r)
 
     if (!r->lease_check.is_own || !is_of_file(r, r->caller.user.name))
         return false;
-    users_list_ranges(r->api->users, &r->caller.user, RIGHT_WRITE, &ranges);
+    users_list_ranges(r->api->users, &r->caller.user, PERMISSION_WRITE, &ranges);
     const bool may_write = ranges.size > 0;
     bytes_clear(&ranges);
     return may_write;
@@ -151,7 +151,7 @@ static bool published_keys_allow(struct rpc *r, struct budget *budget)
     return auth_version(auth->revision, auth->is_on) >= r->execution.users_version;
 }
 
-bool lease_rights_read(struct rpc *r, const struct record *lease, bool *may_use)
+bool lease_permissions_read(struct rpc *r, const struct record *lease, bool *may_use)
 {
     CHECK(rpc_is_offloaded(r));
     if (may_use_any_lease(r) || owns(r, lease)) {
@@ -172,7 +172,7 @@ static bool may_write_new_keys(const struct rpc *r, const struct user *user)
     while (txn_take(&steps, &step)) {
         const bool attaches = step.kind == TXN_PUT && step.lease == r->lease_check.id;
 
-        if (attaches && !users_may_key(r->api->users, user, RIGHT_WRITE, step.key))
+        if (attaches && !users_may_key(r->api->users, user, PERMISSION_WRITE, step.key))
             return false;
     }
     return true;
@@ -327,17 +327,17 @@ static void require(struct rpc *r, uint64_t id, rpc_step *after_read, rpc_step *
     rpc_get_lease(r, r->lease_check.id, SERVICE_STALE, after_read);
 }
 
-void lease_rights_require_for_renewal(struct rpc *r, uint64_t id, rpc_step *next)
+void lease_permissions_require_for_renewal(struct rpc *r, uint64_t id, rpc_step *next)
 {
     require(r, id, after_stale_read_for_renewal, next);
 }
 
-void lease_rights_require_for_revocation(struct rpc *r, uint64_t id, rpc_step *next)
+void lease_permissions_require_for_revocation(struct rpc *r, uint64_t id, rpc_step *next)
 {
     require(r, id, after_stale_read_for_revocation, next);
 }
 
-void lease_rights_require_for_steps(struct rpc *r, rpc_step *next)
+void lease_permissions_require_for_steps(struct rpc *r, rpc_step *next)
 {
     bytes_reset(&r->lease_check.others);
     if (!may_use_any_lease(r))

@@ -1,4 +1,4 @@
-#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_permissions.h"
 
 #include "base/check.h"
 #include "base/log_limit.h"

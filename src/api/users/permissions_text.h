@@ -1,7 +1,7 @@
-/* rights_text.h -- converts the user names and permissions of /users to and from text. The text is
- * ASCII without spaces, whatever bytes a client of the etcd API has chosen. */
-#ifndef API_USERS_RIGHTS_TEXT_H
-#define API_USERS_RIGHTS_TEXT_H
+/* permissions_text.h -- converts the user names and permissions of /users to and from text. The
+ * text is ASCII without spaces, whatever bytes a client of the etcd API has chosen. */
+#ifndef API_USERS_PERMISSIONS_TEXT_H
+#define API_USERS_PERMISSIONS_TEXT_H
 
 #include <jansson.h>
 
@@ -18,14 +18,14 @@ struct name_text name_text_of(struct view name);
 
 /* Appends a permission, such as "write:app/" or "read". Permissions that only a role can have are
  * written as "write-only:app/", "read:[key]", "read:[from,before)" and "read:[from,)". */
-void rights_text_append(struct bytes *out, const struct auth_permission *p);
+void permissions_text_append(struct bytes *out, const struct auth_permission *p);
 /* Returns a new JSON array of strings: "admin" if `roles` contains AUTH_ROOT, followed by the
  * permissions. Both arguments are lists as in wire/auth/auth.h. */
-json_t *rights_text_list(struct view roles, struct view permissions);
+json_t *permissions_text_list(struct view roles, struct view permissions);
 
 /* Parses the permissions in `text`, which are separated by spaces or commas, and appends them to
  * the lists `roles` and `permissions`. Fails with ERR_INVALID, and then sets *why to the cause and
  * the remedy. */
-int rights_text_parse(struct view text, struct bytes *roles, struct bytes *permissions, struct why *why);
+int permissions_text_parse(struct view text, struct bytes *roles, struct bytes *permissions, struct why *why);
 
 #endif
