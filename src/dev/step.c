@@ -81,21 +81,21 @@ static json_t *message_of(const struct raft_message *m)
     set_number(message, "from", m->from);
     set_number(message, "to", m->to);
     set_number(message, "term", m->term);
-    if (m->type == RAFT_VOTE) {
+    if (m->type == RAFT_REQUEST_VOTE) {
         set_flag(message, "pre", m->vote.pre);
         set_number(message, "index", m->vote.last.index);
         set_number(message, "logTerm", m->vote.last.term);
-    } else if (m->type == RAFT_VOTED) {
-        set_flag(message, "pre", m->voted.pre);
-        set_flag(message, "ok", m->voted.granted);
-    } else if (m->type == RAFT_APPEND) {
+    } else if (m->type == RAFT_REQUEST_VOTE_RESPONSE) {
+        set_flag(message, "pre", m->vote_response.pre);
+        set_flag(message, "ok", m->vote_response.granted);
+    } else if (m->type == RAFT_APPEND_ENTRIES) {
         set_number(message, "index", m->append.prev.index);
         set_number(message, "logTerm", m->append.prev.term);
         set_number(message, "count", m->append.count);
         set_number(message, "commit", m->append.commit);
-    } else if (m->type == RAFT_APPENDED) {
-        set_flag(message, "ok", m->appended.ok);
-        set_number(message, "index", m->appended.index);
+    } else if (m->type == RAFT_APPEND_ENTRIES_RESPONSE) {
+        set_flag(message, "ok", m->append_response.ok);
+        set_number(message, "index", m->append_response.index);
     }
     return message;
 }

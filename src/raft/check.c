@@ -100,7 +100,7 @@ static void check_reads(const struct raft *r)
     assert(r->lost <= r->ticket);
     assert(r->confirmed <= r->ticket);
     assert(r->round <= r->ticket);
-    assert(r->asked <= r->ticket);
+    assert(r->requested <= r->ticket);
 }
 
 static void check_peer(const struct raft *r, const struct progress *p)
@@ -109,7 +109,7 @@ static void check_peer(const struct raft *r, const struct progress *p)
 
     assert(p->id != 0);
     assert(p->id != r->self);
-    assert(progress_look(r, p->id) == p);
+    assert(progress_find_const(r, p->id) == p);
     assert(p->member == (config_find(config_in_force(r), p->id) != NULL));
     assert(p->ack.acked <= r->matched);
     if (r->role != RAFT_LEADER)

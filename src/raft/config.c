@@ -119,7 +119,7 @@ uint64_t quorum_of(const struct raft *r, uint64_t own, uint64_t (*value)(const s
 
     for (unsigned i = 0; i < c->count; i++) {
         const struct raft_member *m = &c->members[i];
-        const struct progress *p = progress_look(r, m->id);
+        const struct progress *p = progress_find_const(r, m->id);
 
         if (m->role != RAFT_VOTER && !MUTANT(LEARNER_COUNTS))
             continue;
@@ -133,7 +133,7 @@ uint64_t quorum_of(const struct raft *r, uint64_t own, uint64_t (*value)(const s
 
 /* ---- peers ---- */
 
-const struct progress *progress_look(const struct raft *r, raft_id id)
+const struct progress *progress_find_const(const struct raft *r, raft_id id)
 {
     for (unsigned i = 0; i < r->peer_count; i++)
         if (r->peers[i].id == id)
@@ -144,7 +144,7 @@ const struct progress *progress_look(const struct raft *r, raft_id id)
 struct progress *progress_find(struct raft *r, raft_id id)
 {
     /* The slot is a part of r, which the caller may write, so the cast may drop the const. */
-    return (struct progress *)(uintptr_t)progress_look(r, id);
+    return (struct progress *)(uintptr_t)progress_find_const(r, id);
 }
 
 /* Returns the least recently used slot of a non-member. There is always such a slot, because a full
@@ -221,7 +221,7 @@ void peers_sync(struct raft *r)
 static void put_in_force(struct raft *r)
 {
     peers_sync(r);
-    raft_note(r, RAFT_EVENT_CONFIG, 0, r->latest.index);
+    raft_queue_event(r, RAFT_EVENT_CONFIG, 0, r->latest.index);
 }
 
 void config_adopt(struct raft *r, raft_index index, const struct raft_config *c)

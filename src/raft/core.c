@@ -154,12 +154,12 @@ static void push_event(struct raft *r, struct raft_event e)
         r->event_count++;
 }
 
-void raft_note(struct raft *r, enum raft_event_type type, raft_id peer, raft_index index)
+void raft_queue_event(struct raft *r, enum raft_event_type type, raft_id peer, raft_index index)
 {
     push_event(r, (struct raft_event){.type = type, .term = r->term, .peer = peer, .index = index});
 }
 
-void raft_note_votes(struct raft *r, enum raft_event_type type, raft_id peer, unsigned votes)
+void raft_queue_vote_event(struct raft *r, enum raft_event_type type, raft_id peer, unsigned votes)
 {
     push_event(r, (struct raft_event){.type = type, .term = r->term, .peer = peer, .votes = votes});
 }
@@ -222,7 +222,7 @@ void become_follower(struct raft *r, raft_term term, raft_id leader)
     if (leader != 0)
         r->tries = 0;
     if (changes)
-        raft_note(r, RAFT_EVENT_FOLLOWER, leader, 0);
+        raft_queue_event(r, RAFT_EVENT_FOLLOWER, leader, 0);
 }
 
 /* ---- inputs ---- */
@@ -253,7 +253,7 @@ void raft_tick(struct raft *r, raft_time now)
 /* Returns whether `id` is a member, or was removed recently and still receives appends. */
 static bool is_known_peer(const struct raft *r, raft_id id)
 {
-    const struct progress *p = progress_look(r, id);
+    const struct progress *p = progress_find_const(r, id);
 
     return p != NULL && (p->member || p->removed_at != 0);
 }
@@ -263,12 +263,12 @@ static bool is_known_peer(const struct raft *r, raft_id id)
  * these rules. */
 static bool of_our_term(struct raft *r, const struct raft_message *m)
 {
-    const bool from_leader = m->type == RAFT_APPEND || m->type == RAFT_SNAPSHOT;
-    const bool answers_prevote = m->type == RAFT_VOTED && m->voted.pre;
+    const bool from_leader = m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_SNAPSHOT;
+    const bool answers_prevote = m->type == RAFT_REQUEST_VOTE_RESPONSE && m->vote_response.pre;
 
-    if (m->type == RAFT_VOTE)
-        return true; /* election_asked has its own rules for terms */
-    if (answers_prevote && m->voted.granted)
+    if (m->type == RAFT_REQUEST_VOTE)
+        return true; /* election_handle_request has its own rules for terms */
+    if (answers_prevote && m->vote_response.granted)
         return true; /* a granted pre-vote carries the term that was requested */
     if (answers_prevote && m->term < r->term)
         return true; /* a denied pre-vote may come from an older term */
@@ -295,27 +295,27 @@ void raft_receive(struct raft *r, raft_time now, const struct raft_message *m, s
     if (!of_our_term(r, m))
         return;
     switch (m->type) {
-    case RAFT_VOTE:
-        election_asked(r, m);
+    case RAFT_REQUEST_VOTE:
+        election_handle_request(r, m);
         break;
-    case RAFT_VOTED:
-        election_answered(r, m);
+    case RAFT_REQUEST_VOTE_RESPONSE:
+        election_handle_response(r, m);
         break;
-    case RAFT_APPEND:
+    case RAFT_APPEND_ENTRIES:
         follower_append(r, m, taken);
         break;
-    case RAFT_APPENDED:
-        leader_answered(r, m);
+    case RAFT_APPEND_ENTRIES_RESPONSE:
+        leader_handle_response(r, m);
         break;
     case RAFT_SNAPSHOT:
         follower_offered(r, m->from, m->term, m->snapshot.pos);
         break;
     case RAFT_READ_INDEX:
-        if (r->role == RAFT_LEADER && progress_look(r, m->from) != NULL)
-            reads_asked(r, progress_find(r, m->from), m->read.ticket);
+        if (r->role == RAFT_LEADER && progress_find_const(r, m->from) != NULL)
+            reads_handle_request(r, progress_find(r, m->from), m->read.ticket);
         break;
     case RAFT_READ_INDEX_RESPONSE:
-        reads_answered(r, m);
+        reads_handle_response(r, m);
         break;
     case RAFT_TIMEOUT_NOW:
         follower_timeout_now(r, m);
@@ -334,7 +334,7 @@ void raft_contact(struct raft *r, raft_time now, raft_id peer)
 
 /* ---- the log and the commit index ---- */
 
-bool log_room_for_term(struct raft *r, raft_term term)
+bool log_reserve_term(struct raft *r, raft_term term)
 {
     if (terms_trim(&r->terms, r->applied, term))
         progress_compacted(r); /* a peer that needs those entries gets a snapshot */
@@ -352,7 +352,7 @@ void log_truncate(struct raft *r, raft_index first, raft_id leader)
     if (!MUTANT(LATE_WRITE_VOUCHES))
         r->writing = min(r->writing, first - 1);
     config_truncated(r, first);
-    raft_note(r, RAFT_EVENT_TRUNCATED, leader, first);
+    raft_queue_event(r, RAFT_EVENT_TRUNCATED, leader, first);
 }
 
 bool committed_in_this_term(const struct raft *r)

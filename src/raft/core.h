@@ -239,8 +239,8 @@ struct raft {
     /* Reads up to this ticket fail if they are still waiting at expire_at. */
     uint64_t expire_ticket;
     raft_time expire_at;
-    uint64_t asked; /* on a follower, the ticket of the ReadIndex request in flight */
-    raft_time ask_at;
+    uint64_t requested; /* on a follower, the ticket of the ReadIndex request in flight */
+    raft_time request_at;
 
     unsigned peer_count;
     struct progress peers[RAFT_PEERS_MAX];
@@ -280,8 +280,8 @@ static inline void input_begin(struct raft *r, const struct raft_input *in)
 
 /* core.c */
 /* Queues an event for raft_next_event. */
-void raft_note(struct raft *r, enum raft_event_type type, raft_id peer, raft_index index);
-void raft_note_votes(struct raft *r, enum raft_event_type type, raft_id peer, unsigned votes);
+void raft_queue_event(struct raft *r, enum raft_event_type type, raft_id peer, raft_index index);
+void raft_queue_vote_event(struct raft *r, enum raft_event_type type, raft_id peer, unsigned votes);
 bool term_jumps_too_far(const struct raft *r, raft_term term); /* see RAFT_TERM_JUMP_MAX */
 void term_raise(struct raft *r, raft_term term);
 /* Makes this member a follower of `leader` (0 if unknown). It adopts `term` if that is higher, and
@@ -292,7 +292,7 @@ bool committed_in_this_term(const struct raft *r);
 void commit_to(struct raft *r, raft_index index); /* raises the commit index */
 void log_truncate(struct raft *r, raft_index first, raft_id leader);
 /* Makes space for one more entry of `term`. Returns false if memory is exhausted. */
-bool log_room_for_term(struct raft *r, raft_term term);
+bool log_reserve_term(struct raft *r, raft_term term);
 /* Brings the election timer forward so that the voters start elections one after another, in ID
  * order, beginning at time `first`. This is used when the leader's process has exited or a
  * candidate cannot win. `loser`, unless it is 0, is a voter that has already had its turn. */
@@ -332,7 +332,7 @@ bool may_lead(const struct raft *r);
 bool has_other_voters(const struct raft *r);
 /* These two functions return the slot of peer `id` in the peer table, or NULL if it has none. */
 struct progress *progress_find(struct raft *r, raft_id id);
-const struct progress *progress_look(const struct raft *r, raft_id id);
+const struct progress *progress_find_const(const struct raft *r, raft_id id);
 /* Returns the slot of peer `id`, and creates one if necessary, even for a non-member. */
 struct progress *progress_slot(struct raft *r, raft_id id);
 void peers_sync(struct raft *r); /* updates the peer table to match the current configuration */
@@ -341,9 +341,9 @@ void peers_sync(struct raft *r); /* updates the peer table to match the current 
 void election_timeout(struct raft *r);
 void election_start(struct raft *r); /* becomes a candidate at once, without a pre-vote */
 /* Handles a RequestVote request, which may be for a pre-vote. */
-void election_asked(struct raft *r, const struct raft_message *m);
+void election_handle_request(struct raft *r, const struct raft_message *m);
 /* Handles a RequestVote response. */
-void election_answered(struct raft *r, const struct raft_message *m);
+void election_handle_response(struct raft *r, const struct raft_message *m);
 /* Advances a precandidate to candidate, or a candidate to leader, if it has a quorum of votes. */
 void election_count(struct raft *r);
 raft_time election_due(const struct raft *r, const struct progress *p);
@@ -355,7 +355,7 @@ void leader_end(struct raft *r);
 void leader_tick(struct raft *r);
 raft_time leader_due(const struct raft *r);
 /* Handles an AppendEntries response. */
-void leader_answered(struct raft *r, const struct raft_message *m);
+void leader_handle_response(struct raft *r, const struct raft_message *m);
 void leader_contact(struct raft *r, raft_id from);
 /* Raises the commit index as far as a quorum allows, and confirms waiting reads. A leader whose own
  * removal is committed steps down. */
@@ -380,7 +380,7 @@ void follower_wrote(struct raft *r);
 /* Handles a snapshot offer, as described at raft_offered in raft.h. */
 bool follower_offered(struct raft *r, raft_id from, raft_term term, struct raft_pos pos);
 /* Fills *m with the AppendEntries response for `p`. */
-void follower_answer(const struct raft *r, const struct progress *p, struct raft_message *m);
+void follower_make_response(const struct raft *r, const struct progress *p, struct raft_message *m);
 
 /* progress.c */
 void progress_begin(struct raft *r, struct progress *p);
@@ -399,7 +399,7 @@ raft_time progress_due(const struct raft *r, const struct progress *p);
 /* Records that an append is being sent to `p`. */
 void thrifty_sending(const struct raft *r, struct progress *p);
 /* Chooses the peers whose appends are delayed (the thrifty peers), after a response from `p`. */
-void thrifty_answered(struct raft *r, struct progress *p);
+void thrifty_handle_response(struct raft *r, struct progress *p);
 /* Stops delaying appends to all peers, because replication to one peer has stalled or restarted. */
 void thrifty_suspend(struct raft *r);
 /* Returns the earliest time at which the next append may be sent to `p`. */
@@ -415,15 +415,15 @@ uint64_t reads_new_ticket(struct raft *r);
 void reads_tick(struct raft *r);
 raft_time reads_tick_due(const struct raft *r);
 /* Handles a ReadIndex request from `p` on the leader. */
-void reads_asked(struct raft *r, struct progress *p, uint64_t ticket);
+void reads_handle_request(struct raft *r, struct progress *p, uint64_t ticket);
 /* Handles a ReadIndex response on a follower. */
-void reads_answered(struct raft *r, const struct raft_message *m);
+void reads_handle_response(struct raft *r, const struct raft_message *m);
 /* Returns when this follower must send a RAFT_READ_INDEX request to `p`. */
-raft_time reads_ask_due(const struct raft *r, const struct progress *p);
+raft_time reads_request_due(const struct raft *r, const struct progress *p);
 /* Returns when this leader must send a RAFT_READ_INDEX_RESPONSE to `p`. */
-raft_time reads_answer_due(const struct raft *r, const struct progress *p);
+raft_time reads_response_due(const struct raft *r, const struct progress *p);
 /* Returns the state of the ReadIndex request from `p`. If the request is ready, sets *index to the
  * index for the response. */
-enum raft_read_state reads_answer(const struct raft *r, const struct progress *p, raft_index *index);
+enum raft_read_state reads_request_state(const struct raft *r, const struct progress *p, raft_index *index);
 
 #endif

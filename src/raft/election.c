@@ -57,7 +57,7 @@ void election_start(struct raft *r)
     r->transfer = false;
     timer_reset(r);
     reset_votes(r);
-    raft_note_votes(r, RAFT_EVENT_CANDIDATE, 0, config_quorum(config_in_force(r)));
+    raft_queue_vote_event(r, RAFT_EVENT_CANDIDATE, 0, config_quorum(config_in_force(r)));
 }
 
 static bool is_power_of_two(unsigned n)
@@ -74,7 +74,7 @@ static void request_prevotes(struct raft *r, raft_id lost)
     /* A partitioned member may retry for hours, so it reports exponentially fewer of its
      * attempts. */
     if (is_power_of_two(r->tries))
-        raft_note(r, RAFT_EVENT_PRECANDIDATE, lost, r->terms.last);
+        raft_queue_event(r, RAFT_EVENT_PRECANDIDATE, lost, r->terms.last);
     election_count(r);
 }
 
@@ -112,7 +112,7 @@ static void answer(struct raft *r, const struct raft_message *m, bool granted)
      * term. */
     p->voted.term = m->vote.pre && granted ? m->term : r->term;
     if (!granted)
-        raft_note(r, RAFT_EVENT_REFUSED, m->from, 0);
+        raft_queue_event(r, RAFT_EVENT_REFUSED, m->from, 0);
 }
 
 /* Returns whether the candidate's log is at least as up to date as this member's [paper 5.4.1]. */
@@ -182,7 +182,7 @@ static bool may_grant_vote(const struct raft *r, const struct raft_message *m)
 
 /* The candidate need not be in this member's configuration, and this member need not be a voter in
  * it, because the candidate may have a newer configuration [thesis 4.1, 4.2.2]. */
-void election_asked(struct raft *r, const struct raft_message *m)
+void election_handle_request(struct raft *r, const struct raft_message *m)
 {
     if (m->vote.pre) {
         asked_for_prevote(r, m);
@@ -202,7 +202,7 @@ void election_asked(struct raft *r, const struct raft_message *m)
     r->vote = m->from;
     timer_reset(r);
     answer(r, m, true);
-    raft_note(r, RAFT_EVENT_GRANTED, m->from, 0);
+    raft_queue_event(r, RAFT_EVENT_GRANTED, m->from, 0);
 }
 
 /* ---- requesting and counting votes ---- */
@@ -244,14 +244,14 @@ static bool may_win(const struct raft *r)
     return votes >= config_quorum(config_in_force(r));
 }
 
-void election_answered(struct raft *r, const struct raft_message *m)
+void election_handle_response(struct raft *r, const struct raft_message *m)
 {
-    enum raft_role asked = m->voted.pre ? RAFT_PRECANDIDATE : RAFT_CANDIDATE;
+    enum raft_role asked = m->vote_response.pre ? RAFT_PRECANDIDATE : RAFT_CANDIDATE;
     struct progress *p = progress_find(r, m->from);
 
     if (p == NULL || !p->member || r->role != asked)
         return;
-    if (!m->voted.granted) {
+    if (!m->vote_response.granted) {
         p->refused = true;
         /* The vote may be split. Unless another candidate announces its victory soon, assume that
          * none has won, and retry early. */
@@ -261,8 +261,8 @@ void election_answered(struct raft *r, const struct raft_message *m)
     }
     if (m->term != term_asked_for(r))
         return;
-    if (!p->granted && !m->voted.pre)
-        raft_note_votes(r, RAFT_EVENT_VOTED, m->from, votes_counted(r) + 1);
+    if (!p->granted && !m->vote_response.pre)
+        raft_queue_vote_event(r, RAFT_EVENT_VOTED, m->from, votes_counted(r) + 1);
     /* A repeated response is still one vote. */
     p->granted = true;
     p->grants++;

@@ -56,13 +56,13 @@ static raft_index acknowledged(const struct raft *r)
     return min(MUTANT(ACK_LAST) ? r->terms.last : r->durable, r->matched); /* D2 */
 }
 
-void follower_answer(const struct raft *r, const struct progress *p, struct raft_message *m)
+void follower_make_response(const struct raft *r, const struct progress *p, struct raft_message *m)
 {
-    m->appended.ok = p->ack.ok;
-    m->appended.index = p->ack.ok ? acknowledged(r) : p->ack.index;
-    m->appended.hint = p->ack.ok ? 0 : p->ack.hint;
-    m->appended.round = p->ack.round;
-    m->appended.full = r->full;
+    m->append_response.ok = p->ack.ok;
+    m->append_response.index = p->ack.ok ? acknowledged(r) : p->ack.index;
+    m->append_response.hint = p->ack.ok ? 0 : p->ack.hint;
+    m->append_response.round = p->ack.round;
+    m->append_response.full = r->full;
 }
 
 void follower_wrote(struct raft *r)
@@ -155,7 +155,7 @@ static unsigned take_entries(struct raft *r, const struct raft_message *m, unsig
     while (skip + taken < m->append.count) {
         const struct raft_head *h = &m->append.heads[skip + taken];
 
-        if (r->terms.last - r->durable >= RAFT_UNFINISHED_MAX || !log_room_for_term(r, h->term))
+        if (r->terms.last - r->durable >= RAFT_UNFINISHED_MAX || !log_reserve_term(r, h->term))
             break; /* the next append will be rejected, and the leader will resend the rest */
         terms_append(&r->terms, h->term);
         if (h->type == RAFT_CONFIG)
@@ -210,7 +210,7 @@ static void refuse(struct raft *r, const struct raft_message *m)
     if (m->append.prev.index <= r->commit)
         return; /* that entry is committed, so every valid leader has it */
     if (r->refused != r->term)
-        raft_note(r, RAFT_EVENT_MISSING, m->from, m->append.prev.index);
+        raft_queue_event(r, RAFT_EVENT_MISSING, m->from, m->append.prev.index);
     r->refused = r->term;
     p->ack.round = max(p->ack.round, m->append.round);
     respond_refused(r, p, m->append.prev.index - 1, m->append.prev.term);
@@ -317,7 +317,7 @@ void follower_timeout_now(struct raft *r, const struct raft_message *m)
         return;
     if (!is_voter(r) || disk_hangs(r))
         return;
-    raft_note(r, RAFT_EVENT_TIMEOUT_NOW, m->from, 0);
+    raft_queue_event(r, RAFT_EVENT_TIMEOUT_NOW, m->from, 0);
     election_start(r);
     r->transfer = true;
 }

@@ -13,7 +13,7 @@ void leader_begin(struct raft *r)
     for (unsigned i = 0; i < r->peer_count; i++)
         if (r->peers[i].member)
             progress_begin(r, &r->peers[i]);
-    raft_note(r, RAFT_EVENT_LEADER, r->self, r->terms.last);
+    raft_queue_event(r, RAFT_EVENT_LEADER, r->self, r->terms.last);
 }
 
 /* Clears the leader's state. Call it just before a leader changes its role. */
@@ -45,7 +45,7 @@ raft_index raft_propose(struct raft *r, raft_time now, enum raft_entry_type type
      * exempt from the limit on uncommitted entries. */
     if (r->terms.last - r->commit >= RAFT_UNFINISHED_MAX && type != RAFT_NOOP)
         return 0;
-    if (!log_room_for_term(r, r->term))
+    if (!log_reserve_term(r, r->term))
         return 0;
     assert((type == RAFT_CONFIG) == (c != NULL));
     if (type == RAFT_CONFIG)
@@ -99,7 +99,7 @@ static void resign(struct raft *r)
     become_follower(r, r->term, 0);
     if (target != NULL) {
         progress_find(r, target->id)->timeout_now = true;
-        raft_note(r, RAFT_EVENT_TRANSFER, target->id, target->match);
+        raft_queue_event(r, RAFT_EVENT_TRANSFER, target->id, target->match);
     }
 }
 
@@ -150,27 +150,27 @@ static bool knows_of_removal(const struct progress *p)
     return p->match >= p->removed_at && p->commit_sent >= p->removed_at;
 }
 
-void leader_answered(struct raft *r, const struct raft_message *m)
+void leader_handle_response(struct raft *r, const struct raft_message *m)
 {
     struct progress *p = progress_find(r, m->from);
 
     if (p == NULL || !leader_serves(r, p) || p->forgot)
         return;
-    if (m->appended.index > r->terms.last)
+    if (m->append_response.index > r->terms.last)
         return; /* this leader has sent no such entry */
-    if (!m->appended.ok && m->appended.index < p->match && !MUTANT(NEXT_BACK)) {
-        progress_contradicted(r, p, m->appended.round);
+    if (!m->append_response.ok && m->append_response.index < p->match && !MUTANT(NEXT_BACK)) {
+        progress_contradicted(r, p, m->append_response.round);
         return;
     }
     p->used = r->now;
     p->heard = r->now;
-    p->full = m->appended.full;
-    p->round = max(p->round, min(m->appended.round, r->ticket));
-    if (m->appended.ok)
-        progress_acked(r, p, m->appended.index);
+    p->full = m->append_response.full;
+    p->round = max(p->round, min(m->append_response.round, r->ticket));
+    if (m->append_response.ok)
+        progress_acked(r, p, m->append_response.index);
     else
-        progress_refused(r, p, m->appended.index, m->appended.hint);
-    thrifty_answered(r, p);
+        progress_refused(r, p, m->append_response.index, m->append_response.hint);
+    thrifty_handle_response(r, p);
     if (p->removed_at != 0 && knows_of_removal(p))
         p->removed_at = 0;
     leader_advance(r);
@@ -221,10 +221,10 @@ void leader_tick(struct raft *r)
     if (r->transfer_to != 0 && r->now >= r->transfer_by)
         r->transfer_to = 0; /* the transfer failed: this member continues to lead */
     if (r->now >= quorum_lost_at(r)) {
-        raft_note(r, RAFT_EVENT_NO_QUORUM, 0, 0);
+        raft_queue_event(r, RAFT_EVENT_NO_QUORUM, 0, 0);
         become_follower(r, r->term, 0);
     } else if (r->now >= disk_hangs_at(r)) {
-        raft_note(r, RAFT_EVENT_DISK_HANGS, 0, 0);
+        raft_queue_event(r, RAFT_EVENT_DISK_HANGS, 0, 0);
         resign(r);
     }
 }
@@ -235,7 +235,7 @@ void leader_tick(struct raft *r)
  * voter, or if there is no target. */
 static struct progress *transfer_target(struct raft *r, raft_id to)
 {
-    const struct progress *p = to != 0 ? progress_look(r, to) : best_target(r);
+    const struct progress *p = to != 0 ? progress_find_const(r, to) : best_target(r);
 
     if (p == NULL || !may_take_over(r, p))
         return NULL;
@@ -256,10 +256,10 @@ void raft_transfer(struct raft *r, raft_time now, raft_id to)
     r->transfer_by = r->now + r->election_ms;
     p->timeout_now_at = 0;
     p->thrifty_at = 0;
-    raft_note(r, RAFT_EVENT_TRANSFER, p->id, p->match);
+    raft_queue_event(r, RAFT_EVENT_TRANSFER, p->id, p->match);
 }
 
-raft_id raft_target_with_room(const struct raft *r)
+raft_id raft_target_with_space(const struct raft *r)
 {
     const struct progress *best = NULL;
 
@@ -278,7 +278,7 @@ static uint64_t has_room(const struct progress *p)
     return !p->full;
 }
 
-bool raft_quorum_has_room(const struct raft *r)
+bool raft_quorum_has_space(const struct raft *r)
 {
     return quorum_of(r, 1, has_room) != 0;
 }
@@ -298,7 +298,7 @@ raft_time leader_timeout_now_due(const struct raft *r, const struct progress *p)
 
 bool raft_progress(const struct raft *r, raft_time now, raft_id peer, struct raft_progress *out)
 {
-    const struct progress *p = progress_look(r, peer);
+    const struct progress *p = progress_find_const(r, peer);
 
     if (r->role != RAFT_LEADER || p == NULL || !p->member)
         return false;
@@ -319,7 +319,7 @@ bool raft_progress(const struct raft *r, raft_time now, raft_id peer, struct raf
 
 bool raft_caught_up(const struct raft *r, raft_id learner)
 {
-    const struct progress *p = progress_look(r, learner);
+    const struct progress *p = progress_find_const(r, learner);
 
     if (r->role != RAFT_LEADER || p == NULL || !p->member)
         return false;

@@ -62,7 +62,7 @@ static void need_snapshot(struct raft *r, struct progress *p)
     p->state = RAFT_NEEDS_SNAPSHOT;
     p->snapshot = (struct raft_pos){.index = 0};
     p->recovering = false;
-    raft_note(r, RAFT_EVENT_SNAPSHOT, p->id, p->next);
+    raft_queue_event(r, RAFT_EVENT_SNAPSHOT, p->id, p->next);
 }
 
 static void progress_probe(struct raft *r, struct progress *p, raft_index next)
@@ -87,7 +87,7 @@ static void replicate(struct raft *r, struct progress *p)
         p->recovering = true;
     p->state = RAFT_REPLICATE;
     p->snapshot = (struct raft_pos){.index = 0};
-    raft_note(r, RAFT_EVENT_REPLICATE, p->id, p->match);
+    raft_queue_event(r, RAFT_EVENT_REPLICATE, p->id, p->match);
 }
 
 void progress_begin(struct raft *r, struct progress *p)
@@ -110,7 +110,7 @@ void progress_begin(struct raft *r, struct progress *p)
     p->caught_up = false;
     p->recovering = false;
     progress_probe(r, p, r->terms.last + 1);
-    raft_note(r, RAFT_EVENT_PEER, p->id, r->terms.last);
+    raft_queue_event(r, RAFT_EVENT_PEER, p->id, r->terms.last);
 }
 
 void progress_compacted(struct raft *r)
@@ -184,7 +184,7 @@ void progress_refused(struct raft *r, struct progress *p, raft_index index, raft
     if (!MUTANT(NEXT_BACK))
         guess = max(guess, p->match);
     progress_probe(r, p, guess + 1);
-    raft_note(r, RAFT_EVENT_PROBE, p->id, guess);
+    raft_queue_event(r, RAFT_EVENT_PROBE, p->id, guess);
 }
 
 /* Acknowledged entries are durable, so a rejection below `match` must be older than the
@@ -205,7 +205,7 @@ void progress_contradicted(struct raft *r, struct progress *p, uint64_t round)
         return;
     p->forgot = true;
     thrifty_suspend(r);
-    raft_note(r, RAFT_EVENT_FORGOT, p->id, p->match);
+    raft_queue_event(r, RAFT_EVENT_FORGOT, p->id, p->match);
 }
 
 /* ---- what to send ---- */
@@ -313,6 +313,6 @@ void raft_unreachable(struct raft *r, raft_time now, raft_id peer)
     /* Appends in flight may be lost. */
     if (leader_serves(r, p) && p->state == RAFT_REPLICATE) {
         progress_probe(r, p, p->match + 1);
-        raft_note(r, RAFT_EVENT_RETRY, p->id, p->match);
+        raft_queue_event(r, RAFT_EVENT_RETRY, p->id, p->match);
     }
 }

@@ -82,10 +82,10 @@ struct raft_head {
 };
 
 enum raft_message_type {
-    RAFT_VOTE = 1, /* RequestVote request */
-    RAFT_VOTED,    /* RequestVote response */
-    RAFT_APPEND,   /* AppendEntries request, or "append" */
-    RAFT_APPENDED, /* AppendEntries response */
+    RAFT_REQUEST_VOTE = 1,
+    RAFT_REQUEST_VOTE_RESPONSE,
+    RAFT_APPEND_ENTRIES, /* "append" for short */
+    RAFT_APPEND_ENTRIES_RESPONSE,
     RAFT_SNAPSHOT, /* the leader's offer of a snapshot */
     RAFT_READ_INDEX,
     RAFT_READ_INDEX_RESPONSE,
@@ -111,7 +111,7 @@ struct raft_message {
         } vote;
         struct {
             bool pre, granted;
-        } voted;
+        } vote_response;
         struct {
             struct raft_pos prev;
             raft_index commit;
@@ -129,7 +129,7 @@ struct raft_message {
             raft_term hint;
             uint64_t round;
             bool full; /* the follower's disk is full (raft_set_full) */
-        } appended;
+        } append_response;
         struct {
             struct raft_pos pos; /* the position of the snapshot that the leader offers */
         } snapshot;
@@ -209,10 +209,10 @@ void raft_set_full(struct raft *r, bool full);
 /* Returns the best target of a leadership transfer for a leader whose disk is full: the active
  * voter that has free disk space and the longest log. Returns 0 if there is no such voter, or if
  * this member is not the leader, is not full, or is already transferring leadership. */
-raft_id raft_target_with_room(const struct raft *r);
+raft_id raft_target_with_space(const struct raft *r);
 /* Returns whether a quorum of the voters has free disk space, as far as the leader knows. The
  * leader counts itself as having space, because the caller knows more about the local disk. */
-bool raft_quorum_has_room(const struct raft *r);
+bool raft_quorum_has_space(const struct raft *r);
 
 /* Reports that `peer` closed or reset its connection, as happens when its process exits. If `peer`
  * is the leader, a follower does not wait for its election timeout: it grants pre-votes, and

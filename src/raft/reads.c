@@ -43,7 +43,7 @@ void reads_lose(struct raft *r)
     r->lost = r->ticket;
     r->round = r->ticket;
     r->confirmed = r->ticket;
-    r->asked = 0;
+    r->requested = 0;
 }
 
 /* Merges the oldest batches that the store has already applied: their reads can be served at
@@ -157,7 +157,7 @@ void reads_confirm(struct raft *r)
         ready(r, r->confirmed, r->commit);
 }
 
-enum raft_read_state reads_answer(const struct raft *r, const struct progress *p, raft_index *index)
+enum raft_read_state reads_request_state(const struct raft *r, const struct progress *p, raft_index *index)
 {
     if (p->read_index == 0)
         return raft_read_poll(r, p->own_ticket, index);
@@ -167,13 +167,13 @@ enum raft_read_state reads_answer(const struct raft *r, const struct progress *p
 
 /* The leader handles one ReadIndex request per peer at a time. If the peer repeats its request
  * meanwhile, it receives the response to the first one. */
-void reads_asked(struct raft *r, struct progress *p, uint64_t ticket)
+void reads_handle_request(struct raft *r, struct progress *p, uint64_t ticket)
 {
     raft_index index;
 
     if (!p->member || p->forgot || ticket == 0)
         return;
-    if (p->read_ticket != 0 && reads_answer(r, p, &index) != RAFT_READ_LOST)
+    if (p->read_ticket != 0 && reads_request_state(r, p, &index) != RAFT_READ_LOST)
         return;
     p->read_ticket = ticket;
     p->read_index = 0;
@@ -184,26 +184,26 @@ void reads_asked(struct raft *r, struct progress *p, uint64_t ticket)
         p->own_ticket = reads_new_ticket(r); /* the leader reads on behalf of the peer */
 }
 
-raft_time reads_answer_due(const struct raft *r, const struct progress *p)
+raft_time reads_response_due(const struct raft *r, const struct progress *p)
 {
     raft_index index;
 
     if (r->role != RAFT_LEADER || p->read_ticket == 0)
         return RAFT_NEVER;
-    return reads_answer(r, p, &index) == RAFT_READ_READY ? 0 : RAFT_NEVER;
+    return reads_request_state(r, p, &index) == RAFT_READ_READY ? 0 : RAFT_NEVER;
 }
 
 /* ---- a follower ---- */
 
-raft_time reads_ask_due(const struct raft *r, const struct progress *p)
+raft_time reads_request_due(const struct raft *r, const struct progress *p)
 {
     if (r->role == RAFT_LEADER || p->id != r->leader || !waiting(r))
         return RAFT_NEVER;
     /* If a request is still in flight, repeat it only at ask_at. */
-    return r->asked > resolved_until(r) ? r->ask_at : 0;
+    return r->requested > resolved_until(r) ? r->request_at : 0;
 }
 
-void reads_answered(struct raft *r, const struct raft_message *m)
+void reads_handle_response(struct raft *r, const struct raft_message *m)
 {
     if (r->role == RAFT_LEADER || m->from != r->leader || m->read.ticket > r->ticket)
         return;

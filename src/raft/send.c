@@ -4,8 +4,10 @@
 #include "raft/core.h"
 
 /* Responses come before entries, because other members wait for them. */
-static const enum raft_message_type by_priority[] = {
-    RAFT_VOTED, RAFT_APPENDED, RAFT_READ_INDEX_RESPONSE, RAFT_TIMEOUT_NOW, RAFT_VOTE, RAFT_READ_INDEX, RAFT_APPEND};
+static const enum raft_message_type by_priority[] = {RAFT_REQUEST_VOTE_RESPONSE, RAFT_APPEND_ENTRIES_RESPONSE,
+                                                     RAFT_READ_INDEX_RESPONSE,   RAFT_TIMEOUT_NOW,
+                                                     RAFT_REQUEST_VOTE,          RAFT_READ_INDEX,
+                                                     RAFT_APPEND_ENTRIES};
 
 #define TYPES (sizeof by_priority / sizeof by_priority[0])
 
@@ -19,19 +21,19 @@ static raft_time snapshot_due(const struct raft *r, const struct progress *p)
 static raft_time type_due(const struct raft *r, const struct progress *p, enum raft_message_type type)
 {
     switch (type) {
-    case RAFT_VOTED:
+    case RAFT_REQUEST_VOTE_RESPONSE:
         return p->voted.pending ? 0 : RAFT_NEVER;
-    case RAFT_APPENDED:
+    case RAFT_APPEND_ENTRIES_RESPONSE:
         return p->ack.pending ? 0 : RAFT_NEVER;
     case RAFT_READ_INDEX_RESPONSE:
-        return reads_answer_due(r, p);
+        return reads_response_due(r, p);
     case RAFT_TIMEOUT_NOW:
         return leader_timeout_now_due(r, p);
-    case RAFT_VOTE:
+    case RAFT_REQUEST_VOTE:
         return election_due(r, p);
     case RAFT_READ_INDEX:
-        return reads_ask_due(r, p);
-    case RAFT_APPEND:
+        return reads_request_due(r, p);
+    case RAFT_APPEND_ENTRIES:
         return progress_due(r, p);
     case RAFT_SNAPSHOT: /* the caller builds this message, so it is not in by_priority */
         return snapshot_due(r, p);
@@ -47,7 +49,7 @@ static bool may_speak(const struct raft *r)
 
 raft_time raft_send_due(const struct raft *r, raft_id peer)
 {
-    const struct progress *p = progress_look(r, peer);
+    const struct progress *p = progress_find_const(r, peer);
     raft_time due = RAFT_NEVER;
 
     if (p == NULL || !may_speak(r))
@@ -61,25 +63,25 @@ static void make(const struct raft *r, const struct progress *p, enum raft_messa
 {
     *m = (struct raft_message){.type = type, .from = r->self, .to = p->id, .term = r->term};
     switch (type) {
-    case RAFT_VOTED:
+    case RAFT_REQUEST_VOTE_RESPONSE:
         m->term = p->voted.term;
-        m->voted.pre = p->voted.pre;
-        m->voted.granted = p->voted.granted;
+        m->vote_response.pre = p->voted.pre;
+        m->vote_response.granted = p->voted.granted;
         break;
-    case RAFT_APPENDED:
-        follower_answer(r, p, m);
+    case RAFT_APPEND_ENTRIES_RESPONSE:
+        follower_make_response(r, p, m);
         break;
     case RAFT_READ_INDEX_RESPONSE:
         m->read.ticket = p->read_ticket;
-        (void)reads_answer(r, p, &m->read.index);
+        (void)reads_request_state(r, p, &m->read.index);
         break;
-    case RAFT_VOTE:
+    case RAFT_REQUEST_VOTE:
         election_request(r, m);
         break;
     case RAFT_READ_INDEX:
         m->read.ticket = r->ticket;
         break;
-    case RAFT_APPEND:
+    case RAFT_APPEND_ENTRIES:
         progress_message(r, p, m);
         break;
     case RAFT_TIMEOUT_NOW:
@@ -90,7 +92,7 @@ static void make(const struct raft *r, const struct progress *p, enum raft_messa
 
 void raft_next_message(const struct raft *r, raft_time now, raft_id peer, struct raft_message *m)
 {
-    const struct progress *p = progress_look(r, peer);
+    const struct progress *p = progress_find_const(r, peer);
 
     *m = (struct raft_message){.from = r->self, .to = peer};
     if (raft_send_due(r, peer) > now)
@@ -114,21 +116,23 @@ static bool is_current(const struct raft *r, const struct progress *p, const str
     if (m->term != now.term)
         return false;
     switch (m->type) {
-    case RAFT_VOTED:
-        return m->voted.pre == now.voted.pre && m->voted.granted == now.voted.granted;
-    case RAFT_APPENDED:
-        return m->appended.ok == now.appended.ok && m->appended.index == now.appended.index &&
-               m->appended.hint == now.appended.hint && m->appended.round == now.appended.round &&
-               m->appended.full == now.appended.full;
+    case RAFT_REQUEST_VOTE_RESPONSE:
+        return m->vote_response.pre == now.vote_response.pre && m->vote_response.granted == now.vote_response.granted;
+    case RAFT_APPEND_ENTRIES_RESPONSE:
+        return m->append_response.ok == now.append_response.ok &&
+               m->append_response.index == now.append_response.index &&
+               m->append_response.hint == now.append_response.hint &&
+               m->append_response.round == now.append_response.round &&
+               m->append_response.full == now.append_response.full;
     case RAFT_READ_INDEX_RESPONSE:
         return m->read.ticket == now.read.ticket;
     case RAFT_READ_INDEX:
         return m->read.ticket <= now.read.ticket;
-    case RAFT_VOTE:
+    case RAFT_REQUEST_VOTE:
         return m->vote.pre == now.vote.pre && m->vote.transfer == now.vote.transfer &&
                m->vote.last.index == now.vote.last.index && m->vote.last.term == now.vote.last.term;
     case RAFT_TIMEOUT_NOW:
-    case RAFT_APPEND:
+    case RAFT_APPEND_ENTRIES:
         return true;
     case RAFT_SNAPSHOT:
         /* A snapshot before the base is useless, because the entries that follow it were
@@ -143,14 +147,14 @@ static bool is_current(const struct raft *r, const struct progress *p, const str
 static bool mark_sent(struct raft *r, struct progress *p, const struct raft_message *m, uint32_t bytes)
 {
     switch (m->type) {
-    case RAFT_VOTED:
+    case RAFT_REQUEST_VOTE_RESPONSE:
         p->voted.pending = false;
         break;
-    case RAFT_APPENDED:
+    case RAFT_APPEND_ENTRIES_RESPONSE:
         p->ack.pending = false;
         p->ack.at = r->now;
-        if (m->appended.ok)
-            p->ack.acked = m->appended.index;
+        if (m->append_response.ok)
+            p->ack.acked = m->append_response.index;
         break;
     case RAFT_READ_INDEX_RESPONSE:
         p->read_ticket = 0;
@@ -161,14 +165,14 @@ static bool mark_sent(struct raft *r, struct progress *p, const struct raft_mess
         p->timeout_now = false;
         p->timeout_now_at = r->now + r->heartbeat_ms;
         break;
-    case RAFT_VOTE:
+    case RAFT_REQUEST_VOTE:
         p->vote_at = r->now + r->heartbeat_ms;
         break;
     case RAFT_READ_INDEX:
-        r->asked = m->read.ticket;
-        r->ask_at = r->now + r->heartbeat_ms;
+        r->requested = m->read.ticket;
+        r->request_at = r->now + r->heartbeat_ms;
         break;
-    case RAFT_APPEND:
+    case RAFT_APPEND_ENTRIES:
         return progress_sending(r, p, m, bytes);
     case RAFT_SNAPSHOT:
         /* The entries after the snapshot are retained for the peer (store.c). */

@@ -18,12 +18,13 @@ static const struct raft_field constant_fields[] =
            R(reset_base.index), R(reset_base.term));
 
 /* Fields that nearly every input changes. */
-static const struct raft_field changing_fields[] = FIELDS(
-    R(now), R(rng_state), R(role), R(term), R(vote), R(leader), R(election_at), R(heard), R(transfer),
-    R(terms.base.index), R(terms.last), R(commit), R(applied), R(matched), R(refused), R(store_durable), R(saved.term),
-    R(saved.vote), R(durable), R(writing), R(write_in_flight), R(write_failed), R(full), R(write_since), R(keep.index),
-    R(kept), R(reset), R(apply_in_flight), R(applying), R(committed.index), R(latest.index), R(transfer_to),
-    R(transfer_by), R(ticket), R(round), R(confirmed), R(lost), R(expire_ticket), R(expire_at), R(asked), R(ask_at));
+static const struct raft_field changing_fields[] =
+    FIELDS(R(now), R(rng_state), R(role), R(term), R(vote), R(leader), R(election_at), R(heard), R(transfer),
+           R(terms.base.index), R(terms.last), R(commit), R(applied), R(matched), R(refused), R(store_durable),
+           R(saved.term), R(saved.vote), R(durable), R(writing), R(write_in_flight), R(write_failed), R(full),
+           R(write_since), R(keep.index), R(kept), R(reset), R(apply_in_flight), R(applying), R(committed.index),
+           R(latest.index), R(transfer_to), R(transfer_by), R(ticket), R(round), R(confirmed), R(lost),
+           R(expire_ticket), R(expire_at), R(requested), R(request_at));
 static const struct raft_field count_fields[] =
     FIELDS(FIELD_UP_TO(raft, ready_count, RAFT_READY_MAX), FIELD_UP_TO(raft, peer_count, RAFT_PEERS_MAX));
 

@@ -105,7 +105,7 @@ void raft_installed(struct raft *r, raft_time now, struct raft_pos pos, const st
     move_store(r, pos);
     if (!MUTANT(INSTALL_OLD_CONFIG))
         config_installed(r, c, config_index);
-    raft_note(r, RAFT_EVENT_INSTALLED, r->leader, pos.index);
+    raft_queue_event(r, RAFT_EVENT_INSTALLED, r->leader, pos.index);
     follower_wrote(r);
 }
 

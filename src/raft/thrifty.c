@@ -47,7 +47,7 @@ static bool is_behind(const struct progress *p, const struct progress *q)
     return p->round < q->round;
 }
 
-void thrifty_answered(struct raft *r, struct progress *p)
+void thrifty_handle_response(struct raft *r, struct progress *p)
 {
     struct progress *last = NULL; /* the slowest voter that is not thrifty */
     unsigned count = 0;

@@ -290,7 +290,8 @@ static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, 
         return ERR_IN_TRANSIT;
     if (err != 0)
         return err;
-    if (type == FRAME_MESSAGE && in->message.type == RAFT_APPENDED) /* the peer leads no more */
+    /* The peer leads no more. */
+    if (type == FRAME_MESSAGE && in->message.type == RAFT_APPEND_ENTRIES_RESPONSE)
         bytes_clear(&r->entry_pieces);
     s = node_lock(r->node);
     note_frame(s, r, type, payload.size);

@@ -66,14 +66,14 @@ static void print_message(const struct raft_message *m)
 {
     printf(" message=%s from=%" PRIu64 " to=%" PRIu64 " term=%" PRIu64, replay_messages[m->type], m->from, m->to,
            m->term);
-    if (m->type == RAFT_APPEND)
+    if (m->type == RAFT_APPEND_ENTRIES)
         printf(" previous-index=%" PRIu64 " entries=%u commit=%" PRIu64, m->append.prev.index, m->append.count,
                m->append.commit);
-    else if (m->type == RAFT_APPENDED)
-        printf(" ok=%d index=%" PRIu64, m->appended.ok, m->appended.index);
-    else if (m->type == RAFT_VOTED)
-        printf(" granted=%d pre=%d", m->voted.granted, m->voted.pre);
-    else if (m->type == RAFT_VOTE)
+    else if (m->type == RAFT_APPEND_ENTRIES_RESPONSE)
+        printf(" ok=%d index=%" PRIu64, m->append_response.ok, m->append_response.index);
+    else if (m->type == RAFT_REQUEST_VOTE_RESPONSE)
+        printf(" granted=%d pre=%d", m->vote_response.granted, m->vote_response.pre);
+    else if (m->type == RAFT_REQUEST_VOTE)
         printf(" last-index=%" PRIu64 " pre=%d", m->vote.last.index, m->vote.pre);
 }
 

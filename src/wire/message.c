@@ -14,12 +14,14 @@
 #define POSITION(f) FIELD_UP_TO(raft_message, f, ENTRY_POSITION_LIMIT - 1)
 
 static const struct raft_field fields[RAFT_TIMEOUT_NOW + 1][6] = {
-    [RAFT_VOTE] = FIELDS(POSITION(vote.last.index), POSITION(vote.last.term), ANY(vote.pre), ANY(vote.transfer)),
-    [RAFT_VOTED] = FIELDS(ANY(voted.pre), ANY(voted.granted)),
-    [RAFT_APPEND] = FIELDS(POSITION(append.prev.index), POSITION(append.prev.term), POSITION(append.commit),
-                           ANY(append.round), FIELD_UP_TO(raft_message, append.count, RAFT_APPEND_MAX)),
-    [RAFT_APPENDED] = FIELDS(ANY(appended.ok), POSITION(appended.index), POSITION(appended.hint), ANY(appended.round),
-                             ANY(appended.full)),
+    [RAFT_REQUEST_VOTE] =
+        FIELDS(POSITION(vote.last.index), POSITION(vote.last.term), ANY(vote.pre), ANY(vote.transfer)),
+    [RAFT_REQUEST_VOTE_RESPONSE] = FIELDS(ANY(vote_response.pre), ANY(vote_response.granted)),
+    [RAFT_APPEND_ENTRIES] = FIELDS(POSITION(append.prev.index), POSITION(append.prev.term), POSITION(append.commit),
+                                   ANY(append.round), FIELD_UP_TO(raft_message, append.count, RAFT_APPEND_MAX)),
+    [RAFT_APPEND_ENTRIES_RESPONSE] =
+        FIELDS(ANY(append_response.ok), POSITION(append_response.index), POSITION(append_response.hint),
+               ANY(append_response.round), ANY(append_response.full)),
     [RAFT_SNAPSHOT] = FIELDS(POSITION(snapshot.pos.index), POSITION(snapshot.pos.term)),
     [RAFT_READ_INDEX] = FIELDS(ANY(read.ticket), POSITION(read.index)),
     [RAFT_READ_INDEX_RESPONSE] = FIELDS(ANY(read.ticket), POSITION(read.index)),
@@ -39,7 +41,7 @@ static void walk_message(struct codec *c, struct raft_message *m)
     member_id_walk(c, &m->to);
     entry_position_walk(c, &m->term);
     m->type = (enum raft_message_type)type;
-    codec_require(c, type >= RAFT_VOTE && type <= RAFT_TIMEOUT_NOW);
+    codec_require(c, type >= RAFT_REQUEST_VOTE && type <= RAFT_TIMEOUT_NOW);
     if (c->err != 0)
         return;
     for (const struct raft_field *f = fields[type]; f->name != NULL; f++) {
@@ -130,7 +132,7 @@ int message_decode(struct view payload, struct incoming *in)
     incoming_clear(in);
     walk_message(&c, &in->message);
     err = c.err;
-    if (in->message.type == RAFT_APPEND) {
+    if (in->message.type == RAFT_APPEND_ENTRIES) {
         in->message.append.heads = in->heads;
         while (err == 0 && in->count < in->message.append.count)
             err = decode_entry(&c.in, in);

@@ -164,8 +164,8 @@ static void walk_message(struct cursor *c, const struct raft_message *m, unsigne
     c->place = 0;
     walk(c, m, envelope_fields);
     walk(c, m, message_fields(m->type));
-    require(c, m->type != RAFT_APPEND || m->append.count <= RAFT_APPEND_MAX);
-    if (m->type == RAFT_APPEND && (has & HAS_HEADS))
+    require(c, m->type != RAFT_APPEND_ENTRIES || m->append.count <= RAFT_APPEND_MAX);
+    if (m->type == RAFT_APPEND_ENTRIES && (has & HAS_HEADS))
         walk_heads(c, m);
 }
 

@@ -210,15 +210,15 @@ static void fill_message(struct raft_message *m)
     raft_index last = status().last;
     bool ok = choose(&w.in, 4) != 0;
 
-    if (m->type == RAFT_VOTE) {
+    if (m->type == RAFT_REQUEST_VOTE) {
         m->vote.last.index = choose_near(&w.in, last, POSITION_LIMIT);
         m->vote.last.term = choose_near(&w.in, raft_term_at(w.raft, last), POSITION_LIMIT);
         m->vote.pre = choose(&w.in, 2) == 0;
         m->vote.transfer = choose(&w.in, 4) == 0;
-    } else if (m->type == RAFT_VOTED) {
-        m->voted.pre = choose(&w.in, 2) == 0;
-        m->voted.granted = ok;
-        m->term += m->voted.pre && ok;
+    } else if (m->type == RAFT_REQUEST_VOTE_RESPONSE) {
+        m->vote_response.pre = choose(&w.in, 2) == 0;
+        m->vote_response.granted = ok;
+        m->term += m->vote_response.pre && ok;
     } else {
         choose_rest(&w.in, w.raft, ok, w.ticket, m);
     }
@@ -226,10 +226,17 @@ static void fill_message(struct raft_message *m)
 
 static void deliver(void)
 {
-    static const enum raft_message_type types[] = {
-        RAFT_APPEND,   RAFT_APPENDED, RAFT_VOTED,      RAFT_VOTE,
-        RAFT_APPEND,   RAFT_APPENDED, RAFT_READ_INDEX, RAFT_READ_INDEX_RESPONSE,
-        RAFT_SNAPSHOT, RAFT_VOTED,    RAFT_TIMEOUT_NOW};
+    static const enum raft_message_type types[] = {RAFT_APPEND_ENTRIES,
+                                                   RAFT_APPEND_ENTRIES_RESPONSE,
+                                                   RAFT_REQUEST_VOTE_RESPONSE,
+                                                   RAFT_REQUEST_VOTE,
+                                                   RAFT_APPEND_ENTRIES,
+                                                   RAFT_APPEND_ENTRIES_RESPONSE,
+                                                   RAFT_READ_INDEX,
+                                                   RAFT_READ_INDEX_RESPONSE,
+                                                   RAFT_SNAPSHOT,
+                                                   RAFT_REQUEST_VOTE_RESPONSE,
+                                                   RAFT_TIMEOUT_NOW};
     struct raft_message m = {.type = types[choose(&w.in, sizeof types / sizeof *types)], .to = SELF};
     struct raft_head heads[BATCH_MAX] = {{0}};
     struct raft_config configs[BATCH_MAX];
@@ -238,7 +245,7 @@ static void deliver(void)
 
     m.from = choose_member(&w.in);
     m.term = choose_near(&w.in, status().term, POSITION_LIMIT - 1);
-    if (m.type == RAFT_APPEND)
+    if (m.type == RAFT_APPEND_ENTRIES)
         fill_append(&m, heads, configs, numbers);
     else
         fill_message(&m);
@@ -276,17 +283,18 @@ static void install_snapshot(void)
 /* Only messages that a crash cannot make untrue. */
 static void check_spoken(const struct raft_message *m)
 {
-    bool pre = (m->type == RAFT_VOTE && m->vote.pre) || (m->type == RAFT_VOTED && m->voted.pre);
+    bool pre = (m->type == RAFT_REQUEST_VOTE && m->vote.pre) ||
+               (m->type == RAFT_REQUEST_VOTE_RESPONSE && m->vote_response.pre);
 
     if (!pre)
         CHECK(m->term <= w.disk.hard.term);
-    if (m->type == RAFT_VOTED && !pre && m->voted.granted)
+    if (m->type == RAFT_REQUEST_VOTE_RESPONSE && !pre && m->vote_response.granted)
         CHECK(w.disk.hard.term == m->term && w.disk.hard.vote == m->to);
-    if (m->type != RAFT_APPENDED || !m->appended.ok)
+    if (m->type != RAFT_APPEND_ENTRIES_RESPONSE || !m->append_response.ok)
         return;
-    CHECK(m->appended.index <= w.disk.last || m->appended.index <= w.store.at.index);
-    if (m->appended.index > w.disk.base.index && m->appended.index > w.store.at.index)
-        CHECK(head_at(w.disk.log, m->appended.index)->term == head_at(w.log, m->appended.index)->term);
+    CHECK(m->append_response.index <= w.disk.last || m->append_response.index <= w.store.at.index);
+    if (m->append_response.index > w.disk.base.index && m->append_response.index > w.store.at.index)
+        CHECK(head_at(w.disk.log, m->append_response.index)->term == head_at(w.log, m->append_response.index)->term);
 }
 
 static void speak(void)
@@ -298,11 +306,11 @@ static void speak(void)
         return;
     raft_next_message(w.raft, w.now, to, &m);
     CHECK(m.type != 0);
-    if (m.type == RAFT_APPEND && m.append.count > 0)
+    if (m.type == RAFT_APPEND_ENTRIES && m.append.count > 0)
         m.append.count = 1 + choose_byte(&w.in) % m.append.count;
     if (choose(&w.in, 8) == 7)
         raft_unreachable(w.raft, w.now, to);
-    else if (raft_sending(w.raft, w.now, &m, m.type == RAFT_APPEND ? 100 * m.append.count : 0))
+    else if (raft_sending(w.raft, w.now, &m, m.type == RAFT_APPEND_ENTRIES ? 100 * m.append.count : 0))
         check_spoken(&m);
 }
 
@@ -412,8 +420,8 @@ static void ask(void)
     if (raft_progress(w.raft, w.now, id, &progress))
         CHECK(progress.match < progress.next);
     (void)raft_caught_up(w.raft, id);
-    (void)raft_quorum_has_room(w.raft);
-    id = raft_target_with_room(w.raft);
+    (void)raft_quorum_has_space(w.raft);
+    id = raft_target_with_space(w.raft);
     if (id != 0)
         raft_transfer(w.raft, w.now, id);
 }

@@ -235,15 +235,15 @@ static void fill_message(struct raft_message *m)
     struct raft_status s = status();
     bool yes = choose(&w.in, 4) != 0;
 
-    if (m->type == RAFT_VOTE) {
+    if (m->type == RAFT_REQUEST_VOTE) {
         m->vote.last.index = choose_near(&w.in, s.last, POSITION_LIMIT);
         m->vote.last.term = choose_near(&w.in, s.term, POSITION_LIMIT);
         m->vote.pre = yes;
         m->vote.transfer = choose(&w.in, 4) == 0;
-    } else if (m->type == RAFT_VOTED) {
-        m->voted.pre = s.role == RAFT_PRECANDIDATE;
-        m->voted.granted = yes;
-        m->term += m->voted.pre;
+    } else if (m->type == RAFT_REQUEST_VOTE_RESPONSE) {
+        m->vote_response.pre = s.role == RAFT_PRECANDIDATE;
+        m->vote_response.granted = yes;
+        m->term += m->vote_response.pre;
     } else {
         choose_rest(&w.in, w.s.raft, yes, w.requests[0].ticket, m);
     }
@@ -251,9 +251,18 @@ static void fill_message(struct raft_message *m)
 
 static void deliver_one_message(unsigned link)
 {
-    static const enum raft_message_type types[] = {
-        RAFT_APPEND,   RAFT_APPENDED,    RAFT_VOTED,  RAFT_VOTE,     RAFT_READ_INDEX, RAFT_READ_INDEX_RESPONSE,
-        RAFT_SNAPSHOT, RAFT_TIMEOUT_NOW, RAFT_APPEND, RAFT_APPENDED, RAFT_VOTED,      RAFT_APPEND};
+    static const enum raft_message_type types[] = {RAFT_APPEND_ENTRIES,
+                                                   RAFT_APPEND_ENTRIES_RESPONSE,
+                                                   RAFT_REQUEST_VOTE_RESPONSE,
+                                                   RAFT_REQUEST_VOTE,
+                                                   RAFT_READ_INDEX,
+                                                   RAFT_READ_INDEX_RESPONSE,
+                                                   RAFT_SNAPSHOT,
+                                                   RAFT_TIMEOUT_NOW,
+                                                   RAFT_APPEND_ENTRIES,
+                                                   RAFT_APPEND_ENTRIES_RESPONSE,
+                                                   RAFT_REQUEST_VOTE_RESPONSE,
+                                                   RAFT_APPEND_ENTRIES};
     struct raft_message m = {
         .type = types[choose(&w.in, sizeof types / sizeof *types)], .from = w.links[link].hello.from, .to = SELF};
     static struct incoming *in;
@@ -264,7 +273,7 @@ static void deliver_one_message(unsigned link)
         in = incoming_new();
     bytes_init(&out, FRAME_PAYLOAD_MAX);
     m.term = choose_near(&w.in, status().term, POSITION_LIMIT - 1);
-    if (m.type == RAFT_APPEND) {
+    if (m.type == RAFT_APPEND_ENTRIES) {
         encode_append(&m, &out);
     } else {
         fill_message(&m);

@@ -19,7 +19,7 @@ static void fix_entries(uint8_t *data, size_t size, unsigned how)
     uint64_t index;
     uint64_t term;
 
-    if (size < APPEND_SIZE || data[0] != RAFT_APPEND)
+    if (size < APPEND_SIZE || data[0] != RAFT_APPEND_ENTRIES)
         return;
     index = codec_get_u64(data + 25);
     term = codec_get_u64(data + 33);
@@ -47,7 +47,7 @@ static void check_decoded(const struct incoming *in, struct view payload)
     uint64_t term = m->append.prev.term;
     struct bytes again;
 
-    CHECK(in->count == (m->type == RAFT_APPEND ? m->append.count : 0));
+    CHECK(in->count == (m->type == RAFT_APPEND_ENTRIES ? m->append.count : 0));
     bytes_init(&again, payload.size);
     message_encode(m, &again);
     for (unsigned i = 0; i < in->count; i++) {

@@ -40,12 +40,12 @@ static inline void choose_rest(struct choices *in, const struct raft *r, bool ok
 {
     struct raft_status s = raft_status(r);
 
-    if (m->type == RAFT_APPENDED) {
-        m->appended.ok = ok;
-        m->appended.index = choose_near(in, s.last, POSITION_LIMIT);
-        m->appended.hint = choose_near(in, s.term, POSITION_LIMIT);
-        m->appended.round = choose(in, 2) == 0 ? UINT64_MAX : choose_u64(in);
-        m->appended.full = choose(in, 4) == 0;
+    if (m->type == RAFT_APPEND_ENTRIES_RESPONSE) {
+        m->append_response.ok = ok;
+        m->append_response.index = choose_near(in, s.last, POSITION_LIMIT);
+        m->append_response.hint = choose_near(in, s.term, POSITION_LIMIT);
+        m->append_response.round = choose(in, 2) == 0 ? UINT64_MAX : choose_u64(in);
+        m->append_response.full = choose(in, 4) == 0;
     } else if (m->type == RAFT_SNAPSHOT) {
         m->snapshot.pos.index = choose_near(in, s.last, POSITION_LIMIT);
         m->snapshot.pos.term = choose_near(in, s.term, POSITION_LIMIT);

@@ -265,7 +265,7 @@ static uint32_t pack(const struct raft *r)
     }
     pack_log(r, &p.log);
     for (unsigned i = 0; i < 2; i++)
-        pack_peer(r, progress_look(r, (r->self + i) % 3 + 1), &p.peers[i]);
+        pack_peer(r, progress_find_const(r, (r->self + i) % 3 + 1), &p.peers[i]);
     return member_number(&p);
 }
 
@@ -360,15 +360,15 @@ static uint32_t crash(struct raft *r, enum step how)
 /* A leader or candidate steps down first. A precandidate gets its pre-votes. */
 static uint32_t timeout(struct raft *r)
 {
-    struct raft_message m = {.type = RAFT_VOTED, .from = 2, .to = 1, .term = r->term + 1};
+    struct raft_message m = {.type = RAFT_REQUEST_VOTE_RESPONSE, .from = 2, .to = 1, .term = r->term + 1};
     bool follows = r->role == RAFT_FOLLOWER;
     struct raft_taken taken;
 
     raft_tick(r, r->role == RAFT_LEADER ? NOW + ELECTION : r->election_at);
     if (follows && r->role != RAFT_PRECANDIDATE)
         return 0; /* its term is not on disk */
-    m.voted.pre = true;
-    m.voted.granted = true;
+    m.vote_response.pre = true;
+    m.vote_response.granted = true;
     if (follows)
         raft_receive(r, NOW, &m, &taken);
     return write_all(r);
@@ -416,15 +416,17 @@ uint32_t member_step(uint32_t member, enum step step)
 /* No message is sent that a crash could make false. */
 static void check_speech(const struct raft *r, const struct raft_message *m)
 {
-    bool pre = (m->type == RAFT_VOTE && m->vote.pre) || (m->type == RAFT_VOTED && m->voted.pre);
+    bool pre = (m->type == RAFT_REQUEST_VOTE && m->vote.pre) ||
+               (m->type == RAFT_REQUEST_VOTE_RESPONSE && m->vote_response.pre);
 
     if (!pre && m->term > disk.now.term)
         explore_failed("a message leaves in a term that is not on disk");
-    if (m->type == RAFT_VOTED && m->voted.granted && !pre && (disk.now.term != m->term || disk.now.vote != m->to))
+    if (m->type == RAFT_REQUEST_VOTE_RESPONSE && m->vote_response.granted && !pre &&
+        (disk.now.term != m->term || disk.now.vote != m->to))
         explore_failed("a vote leaves that is not on disk");
-    if (m->type != RAFT_APPENDED || !m->appended.ok)
+    if (m->type != RAFT_APPEND_ENTRIES_RESPONSE || !m->append_response.ok)
         return;
-    for (raft_index i = 1; i <= m->appended.index; i++)
+    for (raft_index i = 1; i <= m->append_response.index; i++)
         if (i > disk.now.log.last || disk.now.log.terms[i - 1] != terms_at(&r->terms, i))
             explore_failed("an acknowledgement leaves for an entry that is not on disk");
 }
@@ -438,16 +440,16 @@ static uint32_t message_number(const struct raft *r, const struct raft_message *
     p.type = (uint8_t)m->type;
     p.term = (uint8_t)m->term;
     switch (m->type) {
-    case RAFT_VOTE:
+    case RAFT_REQUEST_VOTE:
         p.pre = m->vote.pre;
         p.index = (uint8_t)m->vote.last.index;
         p.index_term = (uint8_t)m->vote.last.term;
         break;
-    case RAFT_VOTED:
-        p.pre = m->voted.pre;
-        p.granted = m->voted.granted;
+    case RAFT_REQUEST_VOTE_RESPONSE:
+        p.pre = m->vote_response.pre;
+        p.granted = m->vote_response.granted;
         break;
-    case RAFT_APPEND:
+    case RAFT_APPEND_ENTRIES:
         p.index = (uint8_t)m->append.prev.index;
         p.index_term = (uint8_t)m->append.prev.term;
         p.commit = (uint8_t)m->append.commit;
@@ -455,10 +457,10 @@ static uint32_t message_number(const struct raft *r, const struct raft_message *
         for (unsigned i = 0; i < m->append.count; i++)
             p.entries.terms[i] = (uint8_t)terms_at(&r->terms, m->append.prev.index + 1 + i);
         break;
-    case RAFT_APPENDED:
-        p.granted = m->appended.ok;
-        p.index = (uint8_t)m->appended.index;
-        p.index_term = (uint8_t)m->appended.hint;
+    case RAFT_APPEND_ENTRIES_RESPONSE:
+        p.granted = m->append_response.ok;
+        p.index = (uint8_t)m->append_response.index;
+        p.index_term = (uint8_t)m->append_response.hint;
         break;
     case RAFT_SNAPSHOT:
     case RAFT_READ_INDEX:
@@ -492,16 +494,16 @@ static void message_make(uint32_t message, enum side from, struct raft_message *
     const struct packed_message *p = message_look(message);
 
     *m = (struct raft_message){.type = (enum raft_message_type)p->type, .from = 2 + from, .to = 1, .term = p->term};
-    if (m->type == RAFT_VOTE) {
+    if (m->type == RAFT_REQUEST_VOTE) {
         m->vote.pre = p->pre;
         m->vote.last = (struct raft_pos){.index = p->index, .term = p->index_term};
-    } else if (m->type == RAFT_VOTED) {
-        m->voted.pre = p->pre;
-        m->voted.granted = p->granted;
-    } else if (m->type == RAFT_APPENDED) {
-        m->appended.ok = p->granted;
-        m->appended.index = p->index;
-        m->appended.hint = p->index_term;
+    } else if (m->type == RAFT_REQUEST_VOTE_RESPONSE) {
+        m->vote_response.pre = p->pre;
+        m->vote_response.granted = p->granted;
+    } else if (m->type == RAFT_APPEND_ENTRIES_RESPONSE) {
+        m->append_response.ok = p->granted;
+        m->append_response.index = p->index;
+        m->append_response.hint = p->index_term;
     } else {
         m->append.prev = (struct raft_pos){.index = p->index, .term = p->index_term};
         m->append.commit = p->commit;
@@ -521,7 +523,7 @@ static void say(struct raft *r, enum side to, unsigned count_max)
     if (raft_send_due(r, 2 + to) > NOW)
         return;
     raft_next_message(r, NOW, 2 + to, &m);
-    if (m.type == RAFT_APPEND)
+    if (m.type == RAFT_APPEND_ENTRIES)
         m.append.count = (unsigned)min(m.append.count, count_max);
     check_speech(r, &m);
     said_add(message_number(r, &m));
@@ -649,11 +651,11 @@ bool message_is_void(uint32_t message, uint32_t member)
     /* Its term never decreases below that; and a refusal needs no request. */
     if (m->term < v->disk_term)
         return true;
-    if (m->type == RAFT_VOTED) /* no member is a candidate twice in a term */
+    if (m->type == RAFT_REQUEST_VOTE_RESPONSE) /* no member is a candidate twice in a term */
         return !v->is_candidate || v->term != m->term;
-    if (m->type == RAFT_APPENDED && m->granted) /* nor leads twice */
+    if (m->type == RAFT_APPEND_ENTRIES_RESPONSE && m->granted) /* nor leads twice */
         return !v->leads || v->term != m->term;
-    return m->type == RAFT_APPENDED && m->term == v->disk_term;
+    return m->type == RAFT_APPEND_ENTRIES_RESPONSE && m->term == v->disk_term;
 }
 
 /* ---- names ---- */
@@ -763,18 +765,18 @@ void message_tell(uint32_t message, FILE *out)
     const struct packed_message *p = message_look(message);
 
     switch ((enum raft_message_type)p->type) {
-    case RAFT_VOTE:
+    case RAFT_REQUEST_VOTE:
         fprintf(out, "asks for a %s in term %u", p->pre ? "pre-vote" : "vote", p->term);
         break;
-    case RAFT_VOTED:
+    case RAFT_REQUEST_VOTE_RESPONSE:
         fprintf(out, "%s a %s in term %u", p->granted ? "grants" : "denies", p->pre ? "pre-vote" : "vote", p->term);
         break;
-    case RAFT_APPEND:
+    case RAFT_APPEND_ENTRIES:
         fprintf(out, "appends in term %u after %u entries ", p->term, p->index);
         log_tell(&p->entries, out);
         fprintf(out, ", committed %u", p->commit);
         break;
-    case RAFT_APPENDED:
+    case RAFT_APPEND_ENTRIES_RESPONSE:
         fprintf(out, "%s up to %u in term %u", p->granted ? "acknowledges" : "refuses, may match", p->index, p->term);
         break;
     case RAFT_SNAPSHOT:

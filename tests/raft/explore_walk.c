@@ -126,7 +126,7 @@ static bool hear(struct message *message)
 
     if (message->m.type == 0)
         return true;
-    if (message->m.type == RAFT_APPEND)
+    if (message->m.type == RAFT_APPEND_ENTRIES)
         message->m.append.heads = message->heads;
     raft_receive(walkers[to].raft, now, &message->m, &taken);
     return look(to);
@@ -140,7 +140,7 @@ static bool speak(unsigned i, unsigned to)
     if (raft_send_due(r, to + 1) > now)
         return true;
     raft_next_message(r, now, to + 1, &said.m);
-    for (unsigned e = 0; said.m.type == RAFT_APPEND && e < said.m.append.count; e++)
+    for (unsigned e = 0; said.m.type == RAFT_APPEND_ENTRIES && e < said.m.append.count; e++)
         said.heads[e] = (struct raft_head){
             .term = terms_at(&r->terms, said.m.append.prev.index + 1 + e),
             .type = RAFT_COMMAND,

@@ -247,7 +247,7 @@ START_TEST(removed_member_learns_of_its_removal)
     write_all(r);
     ck_assert(!raft_progress(r, now, 3, &p));
     m = sent(r, 3);
-    ck_assert_int_eq(m.type, RAFT_APPEND);
+    ck_assert_int_eq(m.type, RAFT_APPEND_ENTRIES);
     ck_assert_uint_eq(m.append.count, 1);
     sent(r, 2);
     acked(r, 2, 2);
@@ -364,7 +364,7 @@ START_TEST(joining_member_starts_no_election)
     receive(r, append(.from = 1, .term = 3, .terms = "13", .config = &c, .commit = 2));
     write_all(r);
 
-    ck_assert_uint_eq(sent(r, 1).appended.index, 2);
+    ck_assert_uint_eq(sent(r, 1).append_response.index, 2);
     ck_assert_uint_eq(raft_config_committed(r)->count, 2);
     ck_assert_uint_eq(leader_of(r), 1);
     raft_free(r);
@@ -379,11 +379,11 @@ START_TEST(slots_of_non_members_are_bounded)
     for (raft_id id = 100; id < 300; id++) {
         wait_ms(1);
         receive(r, vote(.from = id, .term = 1, .pre = true));
-        ck_assert_int_eq(sent(r, id).type, RAFT_VOTED);
+        ck_assert_int_eq(sent(r, id).type, RAFT_REQUEST_VOTE_RESPONSE);
     }
     receive(r, append(.from = 2, .term = 1));
 
-    ck_assert_int_eq(sent(r, 2).type, RAFT_APPENDED);
+    ck_assert_int_eq(sent(r, 2).type, RAFT_APPEND_ENTRIES_RESPONSE);
     ck_assert_uint_eq(raft_send_due(r, 100), RAFT_NEVER);
     raft_free(r);
 }

@@ -17,7 +17,7 @@ START_TEST(vote_is_durable_before_it_is_sent)
     ck_assert_uint_eq(raft_send_due(r, 2), RAFT_NEVER);
     raft_wrote(r, now, &w);
 
-    ck_assert(sent(r, 2).voted.granted);
+    ck_assert(sent(r, 2).vote_response.granted);
     raft_free(r);
 }
 END_TEST
@@ -31,7 +31,7 @@ START_TEST(term_is_durable_before_any_message_in_it)
     ck_assert_uint_eq(raft_send_due(r, 2), RAFT_NEVER);
     write_all(r);
 
-    ck_assert(sent(r, 2).appended.ok);
+    ck_assert(sent(r, 2).append_response.ok);
     raft_free(r);
 }
 END_TEST
@@ -50,7 +50,7 @@ START_TEST(older_write_does_not_save_a_newer_term)
     ck_assert_uint_eq(raft_send_due(r, 3), RAFT_NEVER);
     ck_assert_uint_eq(raft_send_due(r, 2), RAFT_NEVER); /* that vote is of an old term */
     write_all(r);
-    ck_assert(sent(r, 3).voted.granted);
+    ck_assert(sent(r, 3).vote_response.granted);
     ck_assert_int_eq(sent(r, 2).type, 0);
     raft_free(r);
 }
@@ -94,15 +94,15 @@ START_TEST(follower_acknowledges_durable_entries)
     struct raft_write w;
 
     receive(r, append(.from = 2, .term = 1, .terms = "11"));
-    ck_assert_uint_eq(sent(r, 2).appended.index, 0); /* the first response, at once */
+    ck_assert_uint_eq(sent(r, 2).append_response.index, 0); /* the first response, at once */
     raft_next_write(r, now, &w);
     receive(r, append(.from = 2, .term = 1, .prev = at(2, 1), .terms = "1"));
     ck_assert_uint_eq(raft_send_due(r, 2), RAFT_NEVER); /* one response, when it is durable */
     raft_wrote(r, now, &w);
 
-    ck_assert_uint_eq(sent(r, 2).appended.index, 2);
+    ck_assert_uint_eq(sent(r, 2).append_response.index, 2);
     write_all(r);
-    ck_assert_uint_eq(sent(r, 2).appended.index, 3);
+    ck_assert_uint_eq(sent(r, 2).append_response.index, 3);
     ck_assert_int_eq(sent(r, 2).type, 0);
     raft_free(r);
 }
@@ -122,9 +122,9 @@ START_TEST(heartbeat_is_answered_at_once)
     receive(r, append(.from = 2, .term = 1, .prev = at(2, 1)));
 
     m = sent(r, 2);
-    ck_assert_int_eq(m.type, RAFT_APPENDED);
-    ck_assert(m.appended.ok);
-    ck_assert_uint_eq(m.appended.index, 0);
+    ck_assert_int_eq(m.type, RAFT_APPEND_ENTRIES_RESPONSE);
+    ck_assert(m.append_response.ok);
+    ck_assert_uint_eq(m.append_response.index, 0);
     raft_free(r);
 }
 END_TEST
@@ -143,7 +143,7 @@ START_TEST(entries_are_answered_within_a_heartbeat)
     wait_ms(HEARTBEAT);
     receive(r, append(.from = 2, .term = 1, .prev = at(2, 1), .terms = "1"));
 
-    ck_assert_int_eq(sent(r, 2).type, RAFT_APPENDED);
+    ck_assert_int_eq(sent(r, 2).type, RAFT_APPEND_ENTRIES_RESPONSE);
     raft_free(r);
 }
 END_TEST
@@ -229,8 +229,8 @@ START_TEST(late_write_does_not_make_new_entries_durable)
     ck_assert_uint_eq(w.last, 4);
     raft_wrote(r, now, &w);
     m = sent(r, 3);
-    ck_assert(m.appended.ok);
-    ck_assert_uint_eq(m.appended.index, 4);
+    ck_assert(m.append_response.ok);
+    ck_assert_uint_eq(m.append_response.index, 4);
     raft_free(r);
 }
 END_TEST
@@ -268,7 +268,7 @@ START_TEST(write_of_fewer_entries)
     w.last = 3;
     raft_wrote(r, now, &w);
     ck_assert_uint_eq(durable_of(r), 3);
-    ck_assert_uint_eq(sent(r, 2).appended.index, 3);
+    ck_assert_uint_eq(sent(r, 2).append_response.index, 3);
 
     raft_next_write(r, now, &w);
     ck_assert_uint_eq(w.first, 4);
@@ -320,7 +320,7 @@ START_TEST(a_member_with_a_full_disk_votes)
     ck_assert_uint_gt(w.first, w.last);
     raft_wrote(r, now, &w);
 
-    ck_assert(sent(r, 3).voted.granted);
+    ck_assert(sent(r, 3).vote_response.granted);
     ck_assert_uint_eq(durable_of(r), 0);
     ck_assert_uint_eq(raft_write_due(r), 0);
     raft_next_write(r, now, &w);

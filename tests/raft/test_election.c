@@ -14,7 +14,7 @@ START_TEST(prevote_raises_no_term)
     ck_assert_uint_eq(term_of(r), 4);
     ck_assert_uint_eq(raft_write_due(r), RAFT_NEVER);
     m = sent(r, 2);
-    ck_assert_int_eq(m.type, RAFT_VOTE);
+    ck_assert_int_eq(m.type, RAFT_REQUEST_VOTE);
     ck_assert(m.vote.pre);
     ck_assert(!m.vote.transfer);
     ck_assert_uint_eq(m.term, 5);
@@ -37,7 +37,7 @@ START_TEST(lost_connection_of_the_leader_starts_an_election)
     ck_assert_uint_le(raft_tick_due(r), now + HEARTBEAT);
     ck_assert_uint_eq(term_of(r), 4);
     receive(r, vote(.from = 3, .term = 5, .pre = true, .last = at(2, 4)));
-    ck_assert(sent(r, 3).voted.granted); /* it grants a pre-vote to others, too */
+    ck_assert(sent(r, 3).vote_response.granted); /* it grants a pre-vote to others, too */
     raft_free(r);
 }
 END_TEST
@@ -96,10 +96,10 @@ START_TEST(a_log_that_has_bumped_is_newer_than_any_that_has_not)
 
     receive(r, vote(.from = 1, .term = 5, .last = at(RAFT_UNFINISHED_MAX, 3)));
     write_all(r);
-    ck_assert(!sent(r, 1).voted.granted);
+    ck_assert(!sent(r, 1).vote_response.granted);
     receive(r, vote(.from = 2, .term = 5, .last = at(2 + 2 * RAFT_BUMP_MIN, 1)));
     write_all(r);
-    ck_assert(sent(r, 2).voted.granted);
+    ck_assert(sent(r, 2).vote_response.granted);
     raft_free(r);
 }
 END_TEST
@@ -150,7 +150,7 @@ START_TEST(lost_connection_of_a_follower_changes_nothing)
     ck_assert_uint_eq(raft_tick_due(r), due);
     receive(r, vote(.from = 3, .term = 5, .pre = true, .last = at(2, 4)));
     (void)sent(r, 2); /* the response to the append */
-    ck_assert(!sent(r, 3).voted.granted);
+    ck_assert(!sent(r, 3).vote_response.granted);
     raft_free(r);
 }
 END_TEST
@@ -197,11 +197,11 @@ START_TEST(answering_a_prevote_changes_nothing)
     receive(r, vote(.from = 3, .term = 9, .pre = true));
 
     m = sent(r, 2);
-    ck_assert(m.voted.granted);
-    ck_assert(m.voted.pre);
+    ck_assert(m.vote_response.granted);
+    ck_assert(m.vote_response.pre);
     ck_assert_uint_eq(m.term, 5); /* of a grant: the term asked for */
     m = sent(r, 3);
-    ck_assert(m.voted.granted); /* a pre-vote is no promise */
+    ck_assert(m.vote_response.granted); /* a pre-vote is no promise */
     ck_assert_uint_eq(m.term, 9);
     ck_assert_uint_eq(term_of(r), 4);
     ck_assert_uint_eq(raft_write_due(r), RAFT_NEVER);
@@ -295,7 +295,7 @@ START_TEST(precandidate_asks_again)
     for (unsigned i = 0; i < 20; i++) {
         tick(r);
         ck_assert(is_precandidate(r));
-        ck_assert_int_eq(sent(r, 2).type, RAFT_VOTE);
+        ck_assert_int_eq(sent(r, 2).type, RAFT_REQUEST_VOTE);
         receive(r, voted(.from = 2, .term = 4, .pre = true));
         ck_assert_int_eq(sent(r, 2).type, 0);
     }
@@ -310,10 +310,10 @@ START_TEST(unanswered_request_is_repeated)
 {
     struct raft *r = a_candidate(.voters = 3, .term = 2);
 
-    ck_assert_int_eq(sent(r, 2).type, RAFT_VOTE);
+    ck_assert_int_eq(sent(r, 2).type, RAFT_REQUEST_VOTE);
     ck_assert_uint_eq(raft_send_due(r, 2), now + HEARTBEAT);
     wait_ms(HEARTBEAT);
-    ck_assert_int_eq(sent(r, 2).type, RAFT_VOTE);
+    ck_assert_int_eq(sent(r, 2).type, RAFT_REQUEST_VOTE);
     receive(r, voted(.from = 2, .term = 2));
 
     ck_assert_uint_eq(raft_send_due(r, 2), RAFT_NEVER);
@@ -335,7 +335,7 @@ START_TEST(votes_are_refused_while_a_leader_is_alive)
 
     ck_assert_uint_eq(term_of(r), 1);
     ck_assert_uint_eq(leader_of(r), 2);
-    ck_assert(!sent(r, 3).voted.granted);
+    ck_assert(!sent(r, 3).vote_response.granted);
     raft_free(r);
 }
 END_TEST
@@ -352,7 +352,7 @@ START_TEST(votes_are_granted_after_the_leader_failed)
     write_all(r);
 
     ck_assert_uint_eq(term_of(r), 2);
-    ck_assert(sent(r, 3).voted.granted);
+    ck_assert(sent(r, 3).vote_response.granted);
     raft_free(r);
 }
 END_TEST
@@ -366,7 +366,7 @@ START_TEST(old_leader_may_be_voted_for)
     sent(r, 2);
     receive(r, vote(.from = 2, .term = 2, .pre = true));
 
-    ck_assert(sent(r, 2).voted.granted);
+    ck_assert(sent(r, 2).vote_response.granted);
     raft_free(r);
 }
 END_TEST
@@ -383,7 +383,7 @@ START_TEST(transfer_overrides_leader_stickiness)
     receive(leader, vote(.from = 3, .term = 2, .transfer = true));
     write_all(r);
 
-    ck_assert(sent(r, 3).voted.granted);
+    ck_assert(sent(r, 3).vote_response.granted);
     ck_assert(is_follower(leader));
     raft_free(r);
     raft_free(leader);
@@ -400,7 +400,7 @@ START_TEST(leader_refuses_votes)
 
     ck_assert(is_leader(r));
     ck_assert_uint_eq(term_of(r), 1);
-    ck_assert(!sent(r, 3).voted.granted);
+    ck_assert(!sent(r, 3).vote_response.granted);
     raft_free(r);
 }
 END_TEST
@@ -449,8 +449,8 @@ START_TEST(learner_and_non_member_grant_votes)
     write_all(learner);
     write_all(nobody);
 
-    ck_assert(sent(learner, 2).voted.granted);
-    ck_assert(sent(nobody, 7).voted.granted);
+    ck_assert(sent(learner, 2).vote_response.granted);
+    ck_assert(sent(nobody, 7).vote_response.granted);
     raft_free(learner);
     raft_free(nobody);
 }
@@ -579,11 +579,11 @@ START_TEST(only_contact_with_the_leader_counts_as_a_heartbeat)
 
     raft_contact(r, now, 2);
     ck_assert_uint_ge(raft_tick_due(r), now + ELECTION);
-    ck_assert(sent(r, 2).appended.ok);
+    ck_assert(sent(r, 2).append_response.ok);
     raft_contact(r, now, 2);
     ck_assert_uint_eq(raft_send_due(r, 2), RAFT_NEVER); /* one response in a heartbeat interval */
     receive(r, vote(.from = 3, .term = 5, .pre = true, .last = at(2, 4)));
-    ck_assert(!sent(r, 3).voted.granted);
+    ck_assert(!sent(r, 3).vote_response.granted);
     raft_free(r);
 }
 END_TEST
@@ -599,9 +599,9 @@ START_TEST(contact_repeats_a_refusal)
     raft_contact(r, now, 2);
 
     response = sent(r, 2);
-    ck_assert_int_eq(response.type, RAFT_APPENDED);
-    ck_assert(!response.appended.ok);
-    ck_assert_uint_eq(response.appended.index, 2);
+    ck_assert_int_eq(response.type, RAFT_APPEND_ENTRIES_RESPONSE);
+    ck_assert(!response.append_response.ok);
+    ck_assert_uint_eq(response.append_response.index, 2);
     raft_free(r);
 }
 END_TEST

@@ -53,8 +53,8 @@ START_TEST(message_of_an_earlier_term_is_refused)
     ck_assert_uint_eq(leader_of(r), 0);
     ck_assert_uint_eq(commit_of(r), 0);
     m = sent(r, 2);
-    ck_assert_int_eq(m.type, RAFT_APPENDED);
-    ck_assert(!m.appended.ok);
+    ck_assert_int_eq(m.type, RAFT_APPEND_ENTRIES_RESPONSE);
+    ck_assert(!m.append_response.ok);
     ck_assert_uint_eq(m.term, 5);
     raft_free(r);
 }
@@ -87,12 +87,12 @@ START_TEST(leader_sends_heartbeats)
 
     for (raft_id id = 2; id <= 3; id++) {
         m = sent(r, id);
-        ck_assert_int_eq(m.type, RAFT_APPEND);
+        ck_assert_int_eq(m.type, RAFT_APPEND_ENTRIES);
         ck_assert_uint_eq(raft_send_due(r, id), now + HEARTBEAT);
     }
     wait_ms(HEARTBEAT);
     m = sent(r, 2);
-    ck_assert_int_eq(m.type, RAFT_APPEND);
+    ck_assert_int_eq(m.type, RAFT_APPEND_ENTRIES);
     ck_assert_uint_eq(m.append.count, 0);
     raft_free(r);
 }
@@ -146,13 +146,13 @@ START_TEST(one_vote_in_a_term)
 
     receive(r, vote(.from = 2, .term = 1));
     write_all(r);
-    ck_assert(sent(r, 2).voted.granted);
+    ck_assert(sent(r, 2).vote_response.granted);
     receive(r, vote(.from = 3, .term = 1));
     write_all(r); /* it sends nothing before */
     answer = sent(r, 3);
 
-    ck_assert_int_eq(answer.type, RAFT_VOTED);
-    ck_assert(!answer.voted.granted);
+    ck_assert_int_eq(answer.type, RAFT_REQUEST_VOTE_RESPONSE);
+    ck_assert(!answer.vote_response.granted);
     raft_free(r);
 }
 END_TEST
@@ -165,10 +165,10 @@ START_TEST(vote_is_granted_again_to_the_same)
 
     receive(r, vote(.from = 2, .term = 1));
     write_all(r);
-    ck_assert(sent(r, 2).voted.granted);
+    ck_assert(sent(r, 2).vote_response.granted);
     receive(r, vote(.from = 2, .term = 1));
 
-    ck_assert(sent(r, 2).voted.granted);
+    ck_assert(sent(r, 2).vote_response.granted);
     raft_free(r);
 }
 END_TEST
@@ -216,7 +216,7 @@ START_TEST(leader_sends_what_it_appended)
 
     m = sent(r, 2);
 
-    ck_assert_int_eq(m.type, RAFT_APPEND);
+    ck_assert_int_eq(m.type, RAFT_APPEND_ENTRIES);
     ck_assert_uint_eq(m.append.prev.index, index - 1);
     ck_assert_uint_eq(m.append.prev.term, 1);
     ck_assert_uint_eq(m.append.count, 1);
@@ -281,8 +281,8 @@ START_TEST(consistency_check)
         receive(r, append(.from = 2, .term = 3, .prev = cases[i].prev));
 
         m = sent(r, 2);
-        ck_assert_int_eq(m.type, RAFT_APPENDED);
-        ck_assert_int_eq(m.appended.ok, cases[i].ok);
+        ck_assert_int_eq(m.type, RAFT_APPEND_ENTRIES_RESPONSE);
+        ck_assert_int_eq(m.append_response.ok, cases[i].ok);
         raft_free(r);
     }
 }
@@ -419,7 +419,7 @@ START_TEST(vote_needs_a_log_that_is_up_to_date)
             receive(r, vote(.from = 2, .term = 4, .last = cases[i].last, .pre = pre != 0));
             write_all(r);
 
-            ck_assert_int_eq(sent(r, 2).voted.granted, cases[i].granted);
+            ck_assert_int_eq(sent(r, 2).vote_response.granted, cases[i].granted);
             raft_free(r);
         }
 }
@@ -453,7 +453,7 @@ START_TEST(figure_8_d)
 
     receive(s3, vote(.from = 5, .term = 5, .last = at(2, 3)));
     write_all(s3);
-    ck_assert(sent(s3, 5).voted.granted);
+    ck_assert(sent(s3, 5).vote_response.granted);
     receive(s3, append(.from = 5, .term = 5, .prev = at(1, 1), .terms = "3"));
 
     ck_assert_str_eq(log_of(s3), "13");
@@ -469,10 +469,10 @@ START_TEST(append_is_idempotent)
 
     receive(r, m);
     write_all(r);
-    ck_assert_uint_eq(sent(r, 2).appended.index, 2);
+    ck_assert_uint_eq(sent(r, 2).append_response.index, 2);
     ck_assert_uint_eq(receive(r, m).count, 0);
 
-    ck_assert_uint_eq(sent(r, 2).appended.index, 2);
+    ck_assert_uint_eq(sent(r, 2).append_response.index, 2);
     ck_assert_str_eq(log_of(r), "11");
     raft_free(r);
 }

@@ -99,7 +99,7 @@ START_TEST(heartbeats_go_on_with_a_full_window)
     wait_ms(HEARTBEAT);
     m = sent(r, 2);
 
-    ck_assert_int_eq(m.type, RAFT_APPEND);
+    ck_assert_int_eq(m.type, RAFT_APPEND_ENTRIES);
     ck_assert_uint_eq(m.append.count, 0);
     ck_assert_uint_eq(m.append.prev.index, 65);
     raft_free(r);
@@ -157,7 +157,7 @@ static uint64_t contradict(struct raft *r)
     acked(r, 2, 6);
     receive(r, appended(.from = 2, .term = 1, .index = 2, .hint = 1));
     question = sent(r, 2);
-    ck_assert_int_eq(question.type, RAFT_APPEND);
+    ck_assert_int_eq(question.type, RAFT_APPEND_ENTRIES);
     ck_assert_uint_eq(question.append.prev.index, 6);
     return question.append.round;
 }
@@ -244,13 +244,13 @@ START_TEST(the_refusal_of_an_old_term_answers_no_question)
     struct raft_message refusal;
 
     receive(r, append(.from = 2, .term = 2, .prev = at(2, 2), .round = 77));
-    ck_assert_uint_eq(sent(r, 2).appended.round, 77);
+    ck_assert_uint_eq(sent(r, 2).append_response.round, 77);
     tick(r); /* the leader is silent */
     receive(r, append(.from = 2, .term = 1, .prev = at(1, 1)));
     refusal = sent(r, 2);
-    ck_assert_int_eq(refusal.type, RAFT_APPENDED);
-    ck_assert(!refusal.appended.ok);
-    ck_assert_uint_eq(refusal.appended.round, 0);
+    ck_assert_int_eq(refusal.type, RAFT_APPEND_ENTRIES_RESPONSE);
+    ck_assert(!refusal.append_response.ok);
+    ck_assert_uint_eq(refusal.append_response.round, 0);
     raft_free(r);
 }
 END_TEST
@@ -280,7 +280,7 @@ static unsigned round_trips(struct raft *leader, struct raft *follower)
     while (progress_of(leader, 2).state != RAFT_REPLICATE) {
         struct raft_message m = sent(leader, 2);
 
-        ck_assert_int_eq(m.type, RAFT_APPEND);
+        ck_assert_int_eq(m.type, RAFT_APPEND_ENTRIES);
         m.append.heads = heads;
         for (unsigned i = 0; i < m.append.count; i++)
             heads[i] =

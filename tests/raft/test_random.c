@@ -166,17 +166,18 @@ static void check_node(struct node *n)
 /* Messages that a crash of their sender must not make false. */
 static void check_spoken(const struct node *n, const struct raft_message *m)
 {
-    bool pre = (m->type == RAFT_VOTE && m->vote.pre) || (m->type == RAFT_VOTED && m->voted.pre);
+    bool pre = (m->type == RAFT_REQUEST_VOTE && m->vote.pre) ||
+               (m->type == RAFT_REQUEST_VOTE_RESPONSE && m->vote_response.pre);
 
     if (!pre)
         MUST(m->term <= n->disk.hard.term);
-    if (m->type == RAFT_VOTED && !pre && m->voted.granted)
+    if (m->type == RAFT_REQUEST_VOTE_RESPONSE && !pre && m->vote_response.granted)
         MUST(n->disk.hard.term == m->term && n->disk.hard.vote == m->to);
-    if (m->type != RAFT_APPENDED || !m->appended.ok)
+    if (m->type != RAFT_APPEND_ENTRIES_RESPONSE || !m->append_response.ok)
         return;
-    MUST(m->appended.index <= n->disk.last || m->appended.index <= n->store.at.index);
-    if (m->appended.index > n->disk.base.index && m->appended.index > n->store.at.index)
-        MUST(n->disk.log[m->appended.index].value == n->log[m->appended.index].value);
+    MUST(m->append_response.index <= n->disk.last || m->append_response.index <= n->store.at.index);
+    if (m->append_response.index > n->disk.base.index && m->append_response.index > n->store.at.index)
+        MUST(n->disk.log[m->append_response.index].value == n->log[m->append_response.index].value);
 }
 
 /* ---- start and crash ---- */
@@ -259,7 +260,7 @@ static void post(struct node *n, const struct raft_message *m, const struct stor
         mail->at = w.now + chance(w.delay + 1);
         if (store != NULL)
             mail->store = *store;
-        for (unsigned i = 0; m->type == RAFT_APPEND && i < m->append.count; i++) {
+        for (unsigned i = 0; m->type == RAFT_APPEND_ENTRIES && i < m->append.count; i++) {
             mail->entries[i] = n->log[m->append.prev.index + 1 + i];
             mail->heads[i] = (struct raft_head){.term = mail->entries[i].term, .type = mail->entries[i].type};
         }
@@ -275,13 +276,13 @@ static void node_sends(struct node *n, raft_id to)
     for (unsigned i = 0; i < 8 && raft_send_due(n->raft, to) <= w.now; i++) {
         raft_next_message(n->raft, w.now, to, &m);
         MUST(m.type != 0);
-        if (m.type == RAFT_APPEND && m.append.count > BATCH_MAX)
+        if (m.type == RAFT_APPEND_ENTRIES && m.append.count > BATCH_MAX)
             m.append.count = 1 + (unsigned)chance(BATCH_MAX);
         if (chance(50) == 0 && !w.calm) {
             raft_unreachable(n->raft, w.now, to);
             continue;
         }
-        if (!raft_sending(n->raft, w.now, &m, 100 * (m.type == RAFT_APPEND ? m.append.count : 0)))
+        if (!raft_sending(n->raft, w.now, &m, 100 * (m.type == RAFT_APPEND_ENTRIES ? m.append.count : 0)))
             continue; /* a removed member was sent enough */
         post(n, &m, NULL);
         raft_check(n->raft);
@@ -308,7 +309,7 @@ static void node_gets(struct node *n, struct mail *mail)
         w.installs++;
         return;
     }
-    if (mail->m.type == RAFT_APPEND) {
+    if (mail->m.type == RAFT_APPEND_ENTRIES) {
         mail->m.append.heads = mail->heads;
         for (unsigned i = 0; i < mail->m.append.count; i++)
             mail->heads[i].config = mail->heads[i].type == RAFT_CONFIG ? &mail->entries[i].config : NULL;

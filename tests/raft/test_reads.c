@@ -393,7 +393,7 @@ START_TEST(leader_responds_to_read_index)
 
     receive(r, read_message(RAFT_READ_INDEX, 3, 1, 42, 0));
     round = sent(r, 2).append.round;
-    ck_assert_int_eq(sent_last(r, 3).type, RAFT_APPEND);
+    ck_assert_int_eq(sent_last(r, 3).type, RAFT_APPEND_ENTRIES);
     answers(r, 2, round);
     ck_assert_int_ne(sent_last(r, 3).type, RAFT_READ_INDEX_RESPONSE);
     answers(r, 4, round);

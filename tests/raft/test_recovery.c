@@ -10,10 +10,10 @@ START_TEST(vote_survives)
     struct raft *r = a_follower(.voters = 3, .term = 5, .vote = 2);
 
     receive(r, vote(.from = 3, .term = 5));
-    ck_assert(!sent(r, 3).voted.granted);
+    ck_assert(!sent(r, 3).vote_response.granted);
     receive(r, vote(.from = 2, .term = 5));
 
-    ck_assert(sent(r, 2).voted.granted);
+    ck_assert(sent(r, 2).vote_response.granted);
     ck_assert_uint_eq(raft_write_due(r), RAFT_NEVER);
     raft_free(r);
 }
@@ -49,7 +49,7 @@ START_TEST(empty_log_after_a_base)
     receive(r, append(.from = 2, .term = 4, .prev = at(3, 2), .terms = "4"));
     write_all(r);
 
-    ck_assert_uint_eq(sent(r, 2).appended.index, 4);
+    ck_assert_uint_eq(sent(r, 2).append_response.index, 4);
     raft_free(r);
 }
 END_TEST
@@ -179,7 +179,7 @@ START_TEST(terms_overflow_while_running)
     ck_assert_uint_eq(status(r).base.index, 1);
     ck_assert_uint_eq(raft_write_due(r), 0);
     write_all(r);
-    ck_assert_uint_eq(sent(r, 3).appended.index, 1026);
+    ck_assert_uint_eq(sent(r, 3).append_response.index, 1026);
     raft_free(r);
 }
 END_TEST
@@ -213,7 +213,7 @@ START_TEST(snapshot_of_known_entries_is_refused)
 
     ck_assert_uint_eq(commit_of(r), 4);
     ck_assert_uint_eq(last_of(r), 5);
-    ck_assert_uint_eq(sent(r, 2).appended.index, 4);
+    ck_assert_uint_eq(sent(r, 2).append_response.index, 4);
     raft_free(r);
 }
 END_TEST
@@ -247,7 +247,7 @@ START_TEST(installed_snapshot_replaces_the_log)
     ck_assert_uint_eq(w.last, 6);
     raft_wrote(r, now, &w);
     ck_assert_uint_eq(raft_write_due(r), RAFT_NEVER);
-    ck_assert_uint_eq(sent(r, 2).appended.index, 6);
+    ck_assert_uint_eq(sent(r, 2).append_response.index, 6);
     receive(r, append(.from = 2, .term = 5, .prev = at(6, 4), .terms = "5"));
     ck_assert_str_eq(log_of(r), "5");
     raft_free(r);
@@ -263,7 +263,7 @@ START_TEST(installed_snapshot_conflicts_with_acknowledged_entries)
 
     receive(r, append(.from = 2, .term = 5, .terms = "5555555555"));
     write_all(r);
-    ck_assert_uint_eq(sent_last(r, 2).appended.index, 10);
+    ck_assert_uint_eq(sent_last(r, 2).append_response.index, 10);
     ck_assert(raft_offered(r, now, 2, 5, at(5, 4)));
     raft_installed(r, now, at(5, 4), &c, 0);
     raft_check(r);
@@ -468,7 +468,7 @@ START_TEST(append_before_the_base)
     taken = receive(r, append(.from = 2, .term = 2, .terms = "11"));
     ck_assert_uint_eq(taken.count, 0);
     write_all(r);
-    ck_assert_uint_eq(sent(r, 2).appended.index, 6);
+    ck_assert_uint_eq(sent(r, 2).append_response.index, 6);
     raft_free(r);
 }
 END_TEST

@@ -11,8 +11,8 @@ START_TEST(responses_are_sent_before_entries)
     receive(r, vote(.from = 2, .term = 5, .pre = true));
     receive(r, append(.from = 2, .term = 0 + 1, .prev = at(0, 0))); /* invalid, dropped */
 
-    ck_assert_int_eq(sent(r, 2).type, RAFT_VOTED);
-    ck_assert_int_eq(sent(r, 2).type, RAFT_APPEND);
+    ck_assert_int_eq(sent(r, 2).type, RAFT_REQUEST_VOTE_RESPONSE);
+    ck_assert_int_eq(sent(r, 2).type, RAFT_APPEND_ENTRIES);
     raft_free(r);
 }
 END_TEST
@@ -27,8 +27,8 @@ START_TEST(newest_acknowledgement_replaces_older_ones)
     write_all(r);
     struct raft_message m = sent(r, 2);
 
-    ck_assert_uint_eq(m.appended.index, 2);
-    ck_assert_uint_eq(m.appended.round, 4);
+    ck_assert_uint_eq(m.append_response.index, 2);
+    ck_assert_uint_eq(m.append_response.round, 4);
     ck_assert_int_eq(sent(r, 2).type, 0);
     raft_free(r);
 }
@@ -41,7 +41,7 @@ START_TEST(acknowledgement_ends_at_the_matching_entries)
 
     receive(r, append(.from = 2, .term = 3, .prev = at(1, 1)));
 
-    ck_assert_uint_eq(sent(r, 2).appended.index, 1);
+    ck_assert_uint_eq(sent(r, 2).append_response.index, 1);
     raft_free(r);
 }
 END_TEST
@@ -52,11 +52,11 @@ START_TEST(new_term_resets_the_match_index)
     struct raft *r = a_follower(.voters = 3, .term = 1, .log = "111");
 
     receive(r, append(.from = 2, .term = 1, .prev = at(3, 1)));
-    ck_assert_uint_eq(sent(r, 2).appended.index, 3);
+    ck_assert_uint_eq(sent(r, 2).append_response.index, 3);
     receive(r, append(.from = 3, .term = 2, .prev = at(1, 1), .commit = 3));
     write_all(r);
 
-    ck_assert_uint_eq(sent(r, 3).appended.index, 1);
+    ck_assert_uint_eq(sent(r, 3).append_response.index, 1);
     ck_assert_uint_eq(commit_of(r), 1);
     raft_free(r);
 }
@@ -252,7 +252,7 @@ START_TEST(timeout_now_starts_an_election)
     write_all(r);
 
     m = sent(r, 3);
-    ck_assert_int_eq(m.type, RAFT_VOTE);
+    ck_assert_int_eq(m.type, RAFT_REQUEST_VOTE);
     ck_assert(m.vote.transfer);
     ck_assert(!m.vote.pre);
     raft_free(r);
@@ -357,24 +357,24 @@ static struct raft_message random_message(const struct raft *r)
     if (rand() % 2 == 0)
         pos.term = raft_term_at(r, pos.index);
     switch (m.type) {
-    case RAFT_VOTE:
+    case RAFT_REQUEST_VOTE:
         m.vote.last = pos;
         m.vote.pre = rand() % 2;
         m.vote.transfer = rand() % 2;
         break;
-    case RAFT_VOTED:
-        m.voted.pre = rand() % 2;
-        m.voted.granted = rand() % 2;
+    case RAFT_REQUEST_VOTE_RESPONSE:
+        m.vote_response.pre = rand() % 2;
+        m.vote_response.granted = rand() % 2;
         break;
-    case RAFT_APPEND:
+    case RAFT_APPEND_ENTRIES:
         m.append.prev = pos;
         random_entries(&m, pos.term);
         break;
-    case RAFT_APPENDED:
-        m.appended.ok = rand() % 2;
-        m.appended.index = pos.index;
-        m.appended.hint = pos.term;
-        m.appended.round = (uint64_t)rand();
+    case RAFT_APPEND_ENTRIES_RESPONSE:
+        m.append_response.ok = rand() % 2;
+        m.append_response.index = pos.index;
+        m.append_response.hint = pos.term;
+        m.append_response.round = (uint64_t)rand();
         break;
     case RAFT_SNAPSHOT:
         m.snapshot.pos = pos;
@@ -446,13 +446,13 @@ START_TEST(a_follower_reports_a_full_disk)
     struct raft *r = a_follower(.voters = 3, .term = 1);
 
     receive(r, append(.from = 2, .term = 1));
-    ck_assert(!sent(r, 2).appended.full);
+    ck_assert(!sent(r, 2).append_response.full);
     raft_set_full(r, true);
     receive(r, append(.from = 2, .term = 1, .round = 1));
-    ck_assert(sent(r, 2).appended.full);
+    ck_assert(sent(r, 2).append_response.full);
     raft_set_full(r, false);
     receive(r, append(.from = 2, .term = 1, .round = 2));
-    ck_assert(!sent(r, 2).appended.full);
+    ck_assert(!sent(r, 2).append_response.full);
     raft_free(r);
 }
 END_TEST
@@ -464,16 +464,16 @@ START_TEST(a_full_leader_finds_a_transfer_target_with_space)
     receive(r, appended(.from = 2, .term = 1, .ok = true, .index = 1, .full = true));
     propose(r);
     write_all(r);
-    ck_assert_uint_eq(raft_target_with_room(r), 0); /* it has space itself */
+    ck_assert_uint_eq(raft_target_with_space(r), 0); /* it has space itself */
     raft_set_full(r, true);
-    ck_assert_uint_eq(raft_target_with_room(r), 3);
+    ck_assert_uint_eq(raft_target_with_space(r), 3);
 
     receive(r,
             /* A longer log, but a full disk. */
             appended(.from = 2, .term = 1, .ok = true, .index = 2, .full = true));
-    ck_assert_uint_eq(raft_target_with_room(r), 3);
+    ck_assert_uint_eq(raft_target_with_space(r), 3);
     raft_transfer(r, now, 0);
-    ck_assert_uint_eq(raft_target_with_room(r), 0); /* a transfer is under way */
+    ck_assert_uint_eq(raft_target_with_space(r), 0); /* a transfer is under way */
     acked(r, 3, 2);
     ck_assert_int_eq(sent(r, 3).type, RAFT_TIMEOUT_NOW);
     raft_free(r);
@@ -485,20 +485,20 @@ START_TEST(the_leader_stays_if_all_disks_are_full)
     struct raft *r = an_established_leader(.voters = 3, .learners = 1, .term = 1);
 
     raft_set_full(r, true);
-    ck_assert(raft_quorum_has_room(r)); /* its own state is the caller's business */
+    ck_assert(raft_quorum_has_space(r)); /* its own state is the caller's business */
     for (raft_id id = 2; id <= 3; id++)
         receive(r, appended(.from = id, .term = 1, .ok = true, .index = 1, .full = true));
 
-    ck_assert_uint_eq(raft_target_with_room(r), 0); /* a learner with space does not count */
-    ck_assert(!raft_quorum_has_room(r));
+    ck_assert_uint_eq(raft_target_with_space(r), 0); /* a learner with space does not count */
+    ck_assert(!raft_quorum_has_space(r));
     receive(r, appended(.from = 3, .term = 1, .ok = true, .index = 1));
-    ck_assert(raft_quorum_has_room(r));
-    ck_assert_uint_eq(raft_target_with_room(r), 3);
+    ck_assert(raft_quorum_has_space(r));
+    ck_assert_uint_eq(raft_target_with_space(r), 3);
     for (unsigned i = 0; i < 3; i++) { /* it does not answer any more */
         wait_ms(ELECTION / 2);
         receive(r, appended(.from = 2, .term = 1, .ok = true, .index = 1, .full = true));
     }
-    ck_assert_uint_eq(raft_target_with_room(r), 0);
+    ck_assert_uint_eq(raft_target_with_space(r), 0);
     raft_free(r);
 }
 END_TEST

@@ -182,7 +182,7 @@ struct appended_args {
 
 MAYBE struct raft_message make_vote(struct vote_args a)
 {
-    struct raft_message m = {.type = RAFT_VOTE, .from = a.from, .term = a.term};
+    struct raft_message m = {.type = RAFT_REQUEST_VOTE, .from = a.from, .term = a.term};
 
     m.vote.last = a.last;
     m.vote.pre = a.pre;
@@ -192,17 +192,17 @@ MAYBE struct raft_message make_vote(struct vote_args a)
 
 MAYBE struct raft_message make_voted(struct voted_args a)
 {
-    struct raft_message m = {.type = RAFT_VOTED, .from = a.from, .term = a.term};
+    struct raft_message m = {.type = RAFT_REQUEST_VOTE_RESPONSE, .from = a.from, .term = a.term};
 
-    m.voted.pre = a.pre;
-    m.voted.granted = a.granted;
+    m.vote_response.pre = a.pre;
+    m.vote_response.granted = a.granted;
     return m;
 }
 
 MAYBE struct raft_message make_append(struct append_args a)
 {
     static struct raft_head heads[RAFT_APPEND_MAX];
-    struct raft_message m = {.type = RAFT_APPEND, .from = a.from, .term = a.term};
+    struct raft_message m = {.type = RAFT_APPEND_ENTRIES, .from = a.from, .term = a.term};
 
     m.append.prev = a.prev;
     m.append.commit = a.commit;
@@ -219,13 +219,13 @@ MAYBE struct raft_message make_append(struct append_args a)
 
 MAYBE struct raft_message make_appended(struct appended_args a)
 {
-    struct raft_message m = {.type = RAFT_APPENDED, .from = a.from, .term = a.term};
+    struct raft_message m = {.type = RAFT_APPEND_ENTRIES_RESPONSE, .from = a.from, .term = a.term};
 
-    m.appended.ok = a.ok;
-    m.appended.index = a.index;
-    m.appended.hint = a.hint;
-    m.appended.round = a.round;
-    m.appended.full = a.full;
+    m.append_response.ok = a.ok;
+    m.append_response.index = a.index;
+    m.append_response.hint = a.hint;
+    m.append_response.round = a.round;
+    m.append_response.full = a.full;
     return m;
 }
 

@@ -236,7 +236,7 @@ void deliver_append(struct test_member *m, raft_id from, raft_term term, struct 
                     struct entry *const *entries, unsigned count)
 {
     struct hello h = hello_of(m, from);
-    struct raft_message append = {.type = RAFT_APPEND, .from = from, .to = m->self, .term = term};
+    struct raft_message append = {.type = RAFT_APPEND_ENTRIES, .from = from, .to = m->self, .term = term};
 
     append.append.prev = prev;
     append.append.commit = commit;
@@ -248,11 +248,12 @@ void deliver_append(struct test_member *m, raft_id from, raft_term term, struct 
 void deliver_ack(struct test_member *m, raft_id from, raft_index index)
 {
     struct hello h = hello_of(m, from);
-    struct raft_message ack = {.type = RAFT_APPENDED, .from = from, .to = m->self, .term = status_of(m).term};
+    struct raft_message ack = {
+        .type = RAFT_APPEND_ENTRIES_RESPONSE, .from = from, .to = m->self, .term = status_of(m).term};
 
-    ack.appended.ok = true;
-    ack.appended.index = index;
-    ack.appended.round = (uint64_t)1 << 60; /* of the newest read round */
+    ack.append_response.ok = true;
+    ack.append_response.index = index;
+    ack.append_response.round = (uint64_t)1 << 60; /* of the newest read round */
     h.to = m->self;
     ck_assert_int_eq(deliver(m, &h, &ack, NULL, 0), 0);
 }
@@ -261,10 +262,10 @@ static void deliver_vote(struct test_member *m, raft_id from, bool pre)
 {
     struct hello h = hello_of(m, from);
     raft_term term = status_of(m).term + (pre ? 1 : 0);
-    struct raft_message voted = {.type = RAFT_VOTED, .from = from, .to = m->self, .term = term};
+    struct raft_message voted = {.type = RAFT_REQUEST_VOTE_RESPONSE, .from = from, .to = m->self, .term = term};
 
-    voted.voted.pre = pre;
-    voted.voted.granted = true;
+    voted.vote_response.pre = pre;
+    voted.vote_response.granted = true;
     h.to = m->self;
     ck_assert_int_eq(deliver(m, &h, &voted, NULL, 0), 0);
 }
@@ -307,10 +308,11 @@ void lead_with_entries(struct test_member *m, unsigned count)
 void deliver_append_refusal(struct test_member *m, raft_id from, raft_index index)
 {
     struct hello h = hello_of(m, from);
-    struct raft_message refused = {.type = RAFT_APPENDED, .from = from, .to = m->self, .term = status_of(m).term};
+    struct raft_message refused = {
+        .type = RAFT_APPEND_ENTRIES_RESPONSE, .from = from, .to = m->self, .term = status_of(m).term};
 
-    refused.appended.index = index;
-    refused.appended.hint = 1;
+    refused.append_response.index = index;
+    refused.append_response.hint = 1;
     h.to = m->self;
     ck_assert_int_eq(deliver(m, &h, &refused, NULL, 0), 0);
 }

@@ -99,7 +99,7 @@ static void deliver_encoded(struct test_member *m, struct hello *h, struct raft_
     struct refusal refusal;
     struct bytes out;
     raft_term term = message->append.prev.term;
-    unsigned count = message->type == RAFT_APPEND ? message->append.count : 0;
+    unsigned count = message->type == RAFT_APPEND_ENTRIES ? message->append.count : 0;
 
     bytes_init(&out, 1 << 26);
     message_encode(message, &out);
@@ -125,29 +125,29 @@ static void send_false_message(struct test_member *m, struct hello *h)
     struct raft_pos place = {.index = below(12) == 0 ? 0 : near_value(s.last)};
 
     place.term = below(4) == 0 ? near_value(s.term) : raft_term_at(m->s.raft, place.index);
-    x.type = (enum raft_message_type)(RAFT_VOTE + below(RAFT_TIMEOUT_NOW));
+    x.type = (enum raft_message_type)(RAFT_REQUEST_VOTE + below(RAFT_TIMEOUT_NOW));
     switch (x.type) {
-    case RAFT_VOTE:
+    case RAFT_REQUEST_VOTE:
         x.vote.last = place;
         x.vote.pre = below(2) == 0;
         x.vote.transfer = below(2) == 0;
         break;
-    case RAFT_VOTED:
-        x.voted.pre = below(2) == 0;
-        x.voted.granted = below(4) != 0;
+    case RAFT_REQUEST_VOTE_RESPONSE:
+        x.vote_response.pre = below(2) == 0;
+        x.vote_response.granted = below(4) != 0;
         break;
-    case RAFT_APPEND:
+    case RAFT_APPEND_ENTRIES:
         x.append.prev = place;
         x.append.commit = near_value(s.last);
         x.append.round = near_value(1);
         x.append.count = (unsigned)below(6);
         break;
-    case RAFT_APPENDED:
-        x.appended.ok = below(2) == 0;
-        x.appended.index = near_value(s.last);
-        x.appended.hint = near_value(s.term);
-        x.appended.round = near_value(1);
-        x.appended.full = below(5) == 0;
+    case RAFT_APPEND_ENTRIES_RESPONSE:
+        x.append_response.ok = below(2) == 0;
+        x.append_response.index = near_value(s.last);
+        x.append_response.hint = near_value(s.term);
+        x.append_response.round = near_value(1);
+        x.append_response.full = below(5) == 0;
         break;
     case RAFT_SNAPSHOT:
         x.snapshot.pos = place;

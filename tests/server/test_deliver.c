@@ -79,7 +79,7 @@ END_TEST
 START_TEST(removed_members_are_told)
 {
     struct hello h = hello_from(9, 0);
-    struct raft_message vote = {.type = RAFT_VOTE, .from = 9, .to = 1, .term = 5};
+    struct raft_message vote = {.type = RAFT_REQUEST_VOTE, .from = 9, .to = 1, .term = 5};
     enum refusal_reason reason;
 
     vote.vote.pre = true;
@@ -155,8 +155,8 @@ START_TEST(the_address_in_a_hello_outlives_older_configurations)
     snprintf(h.peer, sizeof h.peer, "127.0.0.1:77");
     ck_assert_int_eq(greet(&h, &reason), 0);
     deliver_append(&m, 2, 2, (struct raft_pos){1, 1}, 1, &config, 1);
-    ck_assert_int_eq(deliver(&m, &h, &(struct raft_message){.type = RAFT_VOTE, .from = 4, .to = 1, .term = 3}, NULL, 0),
-                     0);
+    ck_assert_int_eq(
+        deliver(&m, &h, &(struct raft_message){.type = RAFT_REQUEST_VOTE, .from = 4, .to = 1, .term = 3}, NULL, 0), 0);
     ck_assert_str_eq(m.s.peers[slot_of(&m, 4)].address, "127.0.0.1:77");
     entry_unref(config);
     member_destroy(&m);
@@ -327,7 +327,7 @@ END_TEST
 START_TEST(messages_with_a_false_sender_are_malformed)
 {
     struct hello h = hello_from(2, 1);
-    struct raft_message append = {.type = RAFT_APPEND, .from = 3, .to = 1, .term = 1};
+    struct raft_message append = {.type = RAFT_APPEND_ENTRIES, .from = 3, .to = 1, .term = 1};
 
     append.append.prev = (struct raft_pos){1, 1};
     member_open(&m, 1, 3, CLOSED_PORT);
@@ -362,7 +362,8 @@ END_TEST
 /* A release that does not know the reason gets one that ends it, too. */
 START_TEST(a_leader_refuses_an_old_copy)
 {
-    struct raft_message refused = {.type = RAFT_APPENDED, .from = 2, .to = 1, .appended = {.index = 1, .hint = 1}};
+    struct raft_message refused = {
+        .type = RAFT_APPEND_ENTRIES_RESPONSE, .from = 2, .to = 1, .append_response = {.index = 1, .hint = 1}};
     struct hello h = hello_from(2, 1);
     enum refusal_reason reason = 0;
     struct conditions *all = xmalloc(sizeof *all);
@@ -371,7 +372,7 @@ START_TEST(a_leader_refuses_an_old_copy)
     refused.term = status_of(&m).term;
     ck_assert_int_eq(deliver(&m, &h, &refused, NULL, 0), 0);
     ck_assert_int_eq(greet(&h, &reason), 0);
-    refused.appended.round = raft_read(m.s.raft, m.now);
+    refused.append_response.round = raft_read(m.s.raft, m.now);
     ck_assert_int_eq(deliver(&m, &h, &refused, NULL, 0), ERR_REFUSED);
     ck_assert_int_eq(greet(&h, &reason), ERR_REFUSED);
     ck_assert_int_eq(reason, REFUSAL_OLD_COPY);
@@ -571,7 +572,8 @@ END_TEST
  * end all elections. */
 START_TEST(absurd_terms_are_refused)
 {
-    static const enum raft_message_type types[] = {RAFT_VOTE, RAFT_APPEND, RAFT_APPENDED, RAFT_SNAPSHOT};
+    static const enum raft_message_type types[] = {RAFT_REQUEST_VOTE, RAFT_APPEND_ENTRIES, RAFT_APPEND_ENTRIES_RESPONSE,
+                                                   RAFT_SNAPSHOT};
     struct hello h = hello_from(2, 1);
     raft_term before = 0;
 

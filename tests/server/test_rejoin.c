@@ -174,7 +174,7 @@ END_TEST
 START_TEST(a_member_that_only_asks_for_votes_is_not_silent)
 {
     const struct hello h = hello_from(3, 1);
-    struct raft_message prevote = {.type = RAFT_VOTE, .from = 3, .to = 1, .vote.pre = true};
+    struct raft_message prevote = {.type = RAFT_REQUEST_VOTE, .from = 3, .to = 1, .vote.pre = true};
 
     a_leader_of(3, 2);
     pass(AFTER_MS, 0);

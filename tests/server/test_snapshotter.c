@@ -371,16 +371,16 @@ END_TEST
 START_TEST(a_leader_stays_where_all_are_full)
 {
     struct hello h = hello_from(2, 1);
-    struct raft_message ack = {.type = RAFT_APPENDED, .to = 1};
+    struct raft_message ack = {.type = RAFT_APPEND_ENTRIES_RESPONSE, .to = 1};
 
     lead_with_entries(&m, 10);
     free_bytes(1u << 20);
     look();
     ck_assert(space_budget(&m.s).is_full);
     ack.term = status_of(&m).term;
-    ack.appended.ok = true;
-    ack.appended.index = status_of(&m).last;
-    ack.appended.full = true;
+    ack.append_response.ok = true;
+    ack.append_response.index = status_of(&m).last;
+    ack.append_response.full = true;
     for (raft_id id = 2; id <= 3; id++) {
         h = hello_from(id, 1);
         ack.from = id;
@@ -391,7 +391,7 @@ START_TEST(a_leader_stays_where_all_are_full)
 
     ck_assert_int_eq(status_of(&m).role, RAFT_LEADER);
     ck_assert(!status_of(&m).transferring);
-    ck_assert(!raft_quorum_has_room(m.s.raft));
+    ck_assert(!raft_quorum_has_space(m.s.raft));
     member_destroy(&m);
 }
 END_TEST

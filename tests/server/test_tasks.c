@@ -927,7 +927,7 @@ START_TEST(a_slow_greeting_leaves_time_for_messages)
     ck_assert(send_round(2));
 
     ck_assert_uint_eq(atomic_load(&e->hellos), 1);
-    ck_assert_int_eq(received(e, 0)->type, RAFT_APPEND);
+    ck_assert_int_eq(received(e, 0)->type, RAFT_APPEND_ENTRIES);
     member_destroy(&m);
     listener_close(e);
 }
@@ -943,7 +943,7 @@ START_TEST(entries_go_out_of_the_tail)
     open_sender(2);
     ck_assert(send_round(2));
     a = received(e, 0);
-    ck_assert_int_eq(a->type, RAFT_APPEND);
+    ck_assert_int_eq(a->type, RAFT_APPEND_ENTRIES);
     ck_assert_uint_eq(a->to, 2);
     ck_assert_uint_eq(a->append.prev.index + a->append.count, status_of(&m).last);
     ck_assert(m.s.peers[slot_of(&m, 2)].connected);
@@ -986,7 +986,7 @@ START_TEST(blocking_work_of_a_sender_is_left_to_its_thread)
     ck_assert(sender_ops.work_now(job));
     sender_ops.done(&m.s, m.now, job);
 
-    ck_assert_int_eq(received(e, 1)->type, RAFT_APPEND);
+    ck_assert_int_eq(received(e, 1)->type, RAFT_APPEND_ENTRIES);
     ck_assert_uint_eq(m.s.counters.messages_sent, 2);
     member_destroy(&m);
     listener_close(e);
@@ -1036,10 +1036,11 @@ static void lag_behind(struct listener *e)
 static void deliver_refusal_at(raft_id from, raft_index index, raft_term hint)
 {
     struct hello h = hello_from(from, 1);
-    struct raft_message refused = {.type = RAFT_APPENDED, .from = from, .to = 1, .term = status_of(&m).term};
+    struct raft_message refused = {
+        .type = RAFT_APPEND_ENTRIES_RESPONSE, .from = from, .to = 1, .term = status_of(&m).term};
 
-    refused.appended.index = index;
-    refused.appended.hint = hint;
+    refused.append_response.index = index;
+    refused.append_response.hint = hint;
     ck_assert_int_eq(deliver(&m, &h, &refused, NULL, 0), 0);
 }
 

@@ -348,9 +348,9 @@ static void check_acknowledgement(struct machine *m, const struct raft_message *
 {
     struct world *w = m->world;
     struct machine *leader = machine_by_id(w, out->to);
-    raft_index i = out->appended.index;
+    raft_index i = out->append_response.index;
 
-    if (!out->appended.ok || i <= m->kv.committed.applied.index)
+    if (!out->append_response.ok || i <= m->kv.committed.applied.index)
         return; /* the store holds committed entries, whatever the log has */
     if (i > m->log.last) {
         sim_fail(w, "durability", "m%u acknowledges %" PRIu64 ", its disk ends at %" PRIu64, N(m), i, m->log.last);
@@ -371,26 +371,27 @@ static void check_acknowledgement(struct machine *m, const struct raft_message *
 void check_message(struct machine *m, const struct raft_message *out)
 {
     struct world *w = m->world;
-    bool pre = (out->type == RAFT_VOTE && out->vote.pre) || (out->type == RAFT_VOTED && out->voted.pre);
+    bool pre = (out->type == RAFT_REQUEST_VOTE && out->vote.pre) ||
+               (out->type == RAFT_REQUEST_VOTE_RESPONSE && out->vote_response.pre);
 
     if (!pre && out->term > m->log.hard.term)
         sim_fail(w, "durability", "m%u sends a message in term %" PRIu64 ", its disk has %" PRIu64, N(m), out->term,
                  m->log.hard.term);
     switch (out->type) {
-    case RAFT_VOTE:
+    case RAFT_REQUEST_VOTE:
         if (!pre && term_fact(&w->checker, out->term)->vote[m->slot] != m->id)
             sim_fail(w, "durability", "m%u asks for votes in term %" PRIu64 " without its own vote on disk", N(m),
                      out->term);
         break;
-    case RAFT_VOTED:
-        if (!pre && out->voted.granted && term_fact(&w->checker, out->term)->vote[m->slot] != out->to)
+    case RAFT_REQUEST_VOTE_RESPONSE:
+        if (!pre && out->vote_response.granted && term_fact(&w->checker, out->term)->vote[m->slot] != out->to)
             sim_fail(w, "durability", "m%u grants %" PRIu64 " its vote in term %" PRIu64 " before that is on disk",
                      N(m), out->to, out->term);
         break;
-    case RAFT_APPENDED:
+    case RAFT_APPEND_ENTRIES_RESPONSE:
         check_acknowledgement(m, out);
         break;
-    case RAFT_APPEND:
+    case RAFT_APPEND_ENTRIES:
     case RAFT_SNAPSHOT:
     case RAFT_READ_INDEX:
     case RAFT_READ_INDEX_RESPONSE:
@@ -403,9 +404,9 @@ void check_message(struct machine *m, const struct raft_message *out)
  * again. This member's log has not grown meanwhile, because nobody leads, unless it has jumped. */
 bool check_repeats_vote(const struct machine *m, const struct raft_message *in)
 {
-    if (in->type == RAFT_VOTE && m->seen.last > in->vote.last.index + RAFT_BUMP_MIN / 2)
+    if (in->type == RAFT_REQUEST_VOTE && m->seen.last > in->vote.last.index + RAFT_BUMP_MIN / 2)
         return false;
-    return in->type == RAFT_VOTE && !in->vote.pre && in->term == m->seen.term && in->term == m->log.hard.term &&
+    return in->type == RAFT_REQUEST_VOTE && !in->vote.pre && in->term == m->seen.term && in->term == m->log.hard.term &&
            in->from == m->log.hard.vote && term_fact(&m->world->checker, in->term)->leader == 0;
 }
 

@@ -282,10 +282,10 @@ static void deliver_one_message(struct world *w, struct machine *m, struct packe
         return;
     }
     trace(w, TRACE_PACKET, m, c->from + 1, w->incoming->message.type, w->incoming->message.term,
-          w->incoming->message.type == RAFT_APPEND ? w->incoming->message.append.count : 0);
+          w->incoming->message.type == RAFT_APPEND_ENTRIES ? w->incoming->message.append.count : 0);
     if (w->incoming->message.term > m->formats.heard[c->from])
         m->formats.heard[c->from] = w->incoming->message.term;
-    if (w->incoming->message.type == RAFT_APPENDED) /* as receiver.c does */
+    if (w->incoming->message.type == RAFT_APPEND_ENTRIES_RESPONSE) /* as receiver.c does */
         bytes_clear(&c->entry_pieces);
     w->asks_again = check_repeats_vote(m, &w->incoming->message) ? w->incoming->message.from : 0;
     err = deliver_message(&m->shared, machine_ms(m), &c->hello, w->incoming, &refusal);

@@ -226,7 +226,7 @@ END_TEST
 START_TEST(a_message_in_a_term_not_on_disk)
 {
     struct world *w = a_world();
-    struct raft_message out = a_message(a_follower(w), RAFT_APPENDED);
+    struct raft_message out = a_message(a_follower(w), RAFT_APPEND_ENTRIES_RESPONSE);
 
     check_message(a_follower(w), &out);
     ck_assert(!w->failed);
@@ -240,9 +240,9 @@ START_TEST(a_vote_not_on_disk)
 {
     struct world *w = a_world();
     struct machine *m = a_supporter(w);
-    struct raft_message out = a_message(m, RAFT_VOTED);
+    struct raft_message out = a_message(m, RAFT_REQUEST_VOTE_RESPONSE);
 
-    out.voted.granted = true;
+    out.vote_response.granted = true;
     check_message(m, &out);
     ck_assert(!w->failed);
     out.to = m->id;
@@ -255,10 +255,10 @@ START_TEST(an_acknowledgement_ahead_of_the_disk)
 {
     struct world *w = a_world();
     struct machine *m = a_follower(w);
-    struct raft_message out = a_message(m, RAFT_APPENDED);
+    struct raft_message out = a_message(m, RAFT_APPEND_ENTRIES_RESPONSE);
 
-    out.appended.ok = true;
-    out.appended.index = m->log.last + 1;
+    out.append_response.ok = true;
+    out.append_response.index = m->log.last + 1;
     check_message(m, &out);
     objects(w, "durability");
 }

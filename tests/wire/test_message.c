@@ -67,7 +67,7 @@ static struct entry *a_config(enum raft_member_role role)
 static struct raft_message an_append(raft_index prev, raft_term prev_term, unsigned count)
 {
     return (struct raft_message){
-        .type = RAFT_APPEND,
+        .type = RAFT_APPEND_ENTRIES,
         .from = 1,
         .to = 2,
         .term = 9,
@@ -102,7 +102,7 @@ static const struct raft_message *there_and_back(const struct raft_message *m)
 
 START_TEST(votes_come_back_as_they_were)
 {
-    struct raft_message m = {.type = RAFT_VOTE, .from = 1, .to = 2, .term = POSITION_MAX};
+    struct raft_message m = {.type = RAFT_REQUEST_VOTE, .from = 1, .to = 2, .term = POSITION_MAX};
     const struct raft_message *r;
 
     begin();
@@ -113,34 +113,34 @@ START_TEST(votes_come_back_as_they_were)
     ck_assert_uint_eq(r->vote.last.term, 8);
     ck_assert(!r->vote.pre);
     ck_assert(r->vote.transfer);
-    m = (struct raft_message){.type = RAFT_VOTED, .from = 1, .to = 2, .term = 3};
-    m.voted.pre = true;
+    m = (struct raft_message){.type = RAFT_REQUEST_VOTE_RESPONSE, .from = 1, .to = 2, .term = 3};
+    m.vote_response.pre = true;
     r = there_and_back(&m);
-    ck_assert(r->voted.pre);
-    ck_assert(!r->voted.granted);
+    ck_assert(r->vote_response.pre);
+    ck_assert(!r->vote_response.granted);
     end();
 }
 END_TEST
 
 START_TEST(responses_and_offers_come_back_as_they_were)
 {
-    struct raft_message m = {.type = RAFT_APPENDED, .from = 1, .to = 2, .term = 3};
+    struct raft_message m = {.type = RAFT_APPEND_ENTRIES_RESPONSE, .from = 1, .to = 2, .term = 3};
     const struct raft_message *r;
 
     begin();
-    m.appended.ok = true;
-    m.appended.index = 11;
-    m.appended.hint = 2;
-    m.appended.round = UINT64_MAX;
+    m.append_response.ok = true;
+    m.append_response.index = 11;
+    m.append_response.hint = 2;
+    m.append_response.round = UINT64_MAX;
     r = there_and_back(&m);
-    ck_assert(!r->appended.full);
-    m.appended.full = true;
+    ck_assert(!r->append_response.full);
+    m.append_response.full = true;
     r = there_and_back(&m);
-    ck_assert(r->appended.full);
-    ck_assert(r->appended.ok);
-    ck_assert_uint_eq(r->appended.index, 11);
-    ck_assert_uint_eq(r->appended.hint, 2);
-    ck_assert_uint_eq(r->appended.round, UINT64_MAX);
+    ck_assert(r->append_response.full);
+    ck_assert(r->append_response.ok);
+    ck_assert_uint_eq(r->append_response.index, 11);
+    ck_assert_uint_eq(r->append_response.hint, 2);
+    ck_assert_uint_eq(r->append_response.round, UINT64_MAX);
     m = (struct raft_message){.type = RAFT_SNAPSHOT, .from = 1, .to = 2, .term = 3};
     m.snapshot.pos = (struct raft_pos){6, 2};
     r = there_and_back(&m);
@@ -421,7 +421,7 @@ START_TEST(unknown_types_are_malformed)
     payload[1] = 1;
     payload[9] = 2;
     for (unsigned type = 0; type < 256; type++) {
-        if (type >= RAFT_VOTE && type <= RAFT_TIMEOUT_NOW)
+        if (type >= RAFT_REQUEST_VOTE && type <= RAFT_TIMEOUT_NOW)
             continue;
         payload[0] = (uint8_t)type;
         for (size_t size = 0; size < sizeof payload; size += 5)

@@ -23,7 +23,7 @@ static const struct raft_head heads[] = {{.term = 3, .type = RAFT_COMMAND},
  * and a configuration. */
 static void write_inputs(uint64_t seed)
 {
-    const struct raft_message message = {.type = RAFT_APPEND,
+    const struct raft_message message = {.type = RAFT_APPEND_ENTRIES,
                                          .from = seed << 40,
                                          .to = 2,
                                          .term = 4,
@@ -116,7 +116,8 @@ START_TEST(the_largest_input_fits_into_a_new_block)
 {
     static uint8_t members[16384];
     static struct raft_head most[RAFT_APPEND_MAX];
-    const struct raft_message message = {.type = RAFT_APPEND, .append = {.count = RAFT_APPEND_MAX, .heads = most}};
+    const struct raft_message message = {.type = RAFT_APPEND_ENTRIES,
+                                         .append = {.count = RAFT_APPEND_MAX, .heads = most}};
     const struct raft_input in = {.verb = RAFT_DO_RECEIVE, .now = UINT64_MAX / 2, .message = &message};
     const struct recording_head head = {.members = view_of(members, sizeof members), .numbers = RAFT_STATE_MAX};
     struct raft_config large[2] = {{.count = RAFT_MEMBERS_MAX}, {.count = RAFT_MEMBERS_MAX}};

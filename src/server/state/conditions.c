@@ -94,7 +94,7 @@ static void add_follower_space(const struct shared *s, struct conditions *out)
 
 static void add_leader_space(const struct shared *s, struct conditions *out)
 {
-    const bool lacks_quorum = !raft_quorum_has_room(s->raft);
+    const bool lacks_quorum = !raft_quorum_has_space(s->raft);
     const struct space_budget b = space_budget(s);
     const char *place = b.is_at_limit ? "within -max-db-size" : "on the disk";
     const char *remedy = b.is_at_limit ? conditions_quota_remedy(s) : "delete keys, or free disk space";

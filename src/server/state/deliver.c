@@ -232,7 +232,7 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
 
     if (m->from != h->from || m->to != s->self.id)
         return ERR_MALFORMED;
-    if (m->type == RAFT_VOTE && was_removed(s, h))
+    if (m->type == RAFT_REQUEST_VOTE && was_removed(s, h))
         return refuse_removed(s, h, refusal);
     if (has_absurd_term(s, now, h, m))
         return ERR_MALFORMED;
@@ -250,13 +250,13 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
     raft_receive(s->raft, now, &for_core, &taken);
     if (peer_is_old_copy(s, h->from))
         return refuse_old_copy(s, h, refusal);
-    if (m->type == RAFT_APPEND && m->from == raft_leader(s->raft) && m->term == raft_current_term(s->raft)) {
+    if (m->type == RAFT_APPEND_ENTRIES && m->from == raft_leader(s->raft) && m->term == raft_current_term(s->raft)) {
         s->leader.heard_at = now;
         /* This member has to catch up with a leader that is new to it, or far ahead. */
         if (leader_before != m->from || m->append.commit > raft_applied_index(s->raft) + READY_LAG_MAX)
             s->lifecycle.catch_up_to = m->append.commit;
     }
-    if (m->type == RAFT_APPEND)
+    if (m->type == RAFT_APPEND_ENTRIES)
         keep_taken(s, in, &taken);
     note_sender(s, now, h);
     return 0;

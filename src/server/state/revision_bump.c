@@ -27,13 +27,14 @@ bool revision_bump_is_next(const struct shared *s)
  * has an entry of its term at such an index. */
 static bool shows_bump(const struct revision_bump *bump, const struct raft_message *m)
 {
-    return m->type == RAFT_APPEND && m->append.prev.term == bump->entry.term && m->append.prev.index >= bump->to;
+    return m->type == RAFT_APPEND_ENTRIES && m->append.prev.term == bump->entry.term &&
+           m->append.prev.index >= bump->to;
 }
 
 /* Whether a follower has made the revision bump before its leader. */
 static bool acknowledges_bump(const struct revision_bump *bump, const struct raft_message *m)
 {
-    return m->type == RAFT_APPENDED && m->appended.ok && m->appended.index >= bump->to;
+    return m->type == RAFT_APPEND_ENTRIES_RESPONSE && m->append_response.ok && m->append_response.index >= bump->to;
 }
 
 struct raft_message revision_bump_translate(const struct shared *s, const struct raft_message *m)
@@ -53,6 +54,6 @@ struct raft_message revision_bump_translate(const struct shared *s, const struct
      * over to it. It may count for the no-ops that it lacks, since it votes for no log that has not
      * jumped. */
     if (acknowledges_bump(&s->bump, m))
-        for_core.appended.index = raft_last_index(s->raft);
+        for_core.append_response.index = raft_last_index(s->raft);
     return for_core;
 }

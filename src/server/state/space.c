@@ -277,7 +277,7 @@ static bool fits(const struct shared *s, struct cost cost, struct cost ahead)
     CHECK(cost.stored <= cost.written); /* S1; otherwise a put could pass for a delete (S5) */
     if (!b.takes_deletes)
         return false;
-    if (cost.stored > 0 && (!b.takes_sets || !raft_quorum_has_room(s->raft)))
+    if (cost.stored > 0 && (!b.takes_sets || !raft_quorum_has_space(s->raft)))
         return false;
     return !exceeds_limit(&b, cost, ahead) && disk_lacks(majority_room(s), cost, ahead) == 0;
 }

@@ -64,7 +64,7 @@ static enum duty most_urgent_duty(const struct shared *s)
         return DUTY_HAND_OVER;
     if (stall_is_noticed(s) && raft_is_leader(s->raft) && shared_has_other_voter(s))
         return DUTY_HAND_OVER;
-    if (raft_target_with_room(s->raft) != 0 || successor_for_snapshot(s) != 0)
+    if (raft_target_with_space(s->raft) != 0 || successor_for_snapshot(s) != 0)
         return DUTY_HAND_OVER;
     for (unsigned i = 0; i < s->membership.latest.count; i++) {
         const enum duty duty = duty_for_member(s, &s->membership.latest.list[i]);
@@ -171,7 +171,7 @@ static void hand_over(struct shared *s, raft_time now)
             successor_transfer(s, now, best, TIMELINE_QUARANTINED);
     } else if (stall_is_noticed(s)) {
         successor_transfer(s, now, best, TIMELINE_STALLED);
-    } else if (raft_target_with_room(s->raft) != 0) {
+    } else if (raft_target_with_space(s->raft) != 0) {
         successor_transfer_any(s, now, TIMELINE_NO_SPACE);
     } else if (successor_for_snapshot(s) != 0) {
         successor_transfer(s, now, successor_for_snapshot(s), TIMELINE_NO_SPACE);

@@ -226,9 +226,9 @@ static enum sender_step take_message(struct shared *s, raft_time now, struct pee
     unsigned wanted;
 
     raft_next_message(s->raft, now, p->id, &m);
-    if (m.type == RAFT_APPENDED) /* it makes the peer discard its pieces */
+    if (m.type == RAFT_APPEND_ENTRIES_RESPONSE) /* it makes the peer discard its pieces */
         j->pieces.bytes = 0;
-    wanted = m.type == RAFT_APPEND ? m.append.count : 0;
+    wanted = m.type == RAFT_APPEND_ENTRIES ? m.append.count : 0;
     if (wanted > 0 && has_long_entry_for(j, &m))
         return take_long_entry(s, now, &m, j);
     if (wanted > 0)

@@ -190,12 +190,12 @@ static void claim_leadership(struct link *l, const struct hello *h, struct refus
     struct iovec part;
     int err;
 
-    m.type = RAFT_VOTE;
+    m.type = RAFT_REQUEST_VOTE;
     m.vote.last = (struct raft_pos){m.term, m.term};
     m.vote.transfer = true;
     err = say_message(l, &m, refusal);
     memset(&m.vote, 0, sizeof m.vote);
-    m.type = RAFT_APPEND;
+    m.type = RAFT_APPEND_ENTRIES;
     if (err == 0)
         err = say_message(l, &m, refusal);
     bytes_init(&out, 4096);
