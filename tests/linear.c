@@ -372,7 +372,7 @@ static bool set_aside(struct search *s, const struct linear_op *op, bool named, 
     if (op->outcome != LINEAR_UNKNOWN || must(op) || (named && op->kind != LINEAR_DELETE))
         return false;
     switch (op->kind) {
-    case LINEAR_READ: /* without an answer it has no information */
+    case LINEAR_READ: /* without a response it has no information */
         return true;
     case LINEAR_SET:
         add_spare(s, SPARE_SET, op);

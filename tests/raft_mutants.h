@@ -31,7 +31,7 @@
     X(APPLY_UNCOMMITTED, "entries are applied before they are committed")                                              \
     X(READ_WITHOUT_ROUND, "a leader serves reads without asking a quorum")                                             \
     X(READ_BEFORE_COMMIT, "a leader serves reads before it has committed an entry of its term")                        \
-    X(READ_OLD_ANSWER, "a follower takes the response to an earlier ReadIndex for the current one")                    \
+    X(READ_OLD_RESPONSE, "a follower takes the response to an earlier ReadIndex for the current one")                  \
     X(CONFIG_LATE, "a configuration is in force only when committed")                                                  \
     X(CONFIG_STAYS, "truncation does not undo an uncommitted configuration")                                           \
     X(TWO_CHANGES, "a second change is proposed while the first is uncommitted")                                       \

@@ -8,7 +8,7 @@
 
 /* X(name, what is broken): the list exists once; the enum and the texts are made of it. */
 #define SERVER_MUTANTS(X)                                                                                              \
-    X(ANSWER_ANY_TERM, "a write is answered although another leader's entry took its place")                           \
+    X(RESPOND_IN_ANY_TERM, "a write is answered although another leader's entry took its place")                       \
     X(READ_UNCOMMITTED, "a read is served before the map shows what it waits for")                                     \
     X(SCAN_TOO_SOON, "a scan begins as soon as a single key could be read, before the store has committed")            \
     X(LOCAL_READ_AT_ONCE, "a serializable read does not wait for the writes that its member has answered")             \

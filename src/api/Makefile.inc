@@ -47,7 +47,7 @@ libapi_a_SOURCES = \
 	src/api/kv/watch_lines.h \
 	src/api/limits.h \
 	src/api/monitoring/activity.c \
-	src/api/monitoring/activity_reply.c \
+	src/api/monitoring/activity_response.c \
 	src/api/monitoring/activity_rows.c \
 	src/api/monitoring/activity_rows.h \
 	src/api/monitoring/activity_watches.c \

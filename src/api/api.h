@@ -23,11 +23,11 @@ struct api_port api_metrics_port(struct api_context *api);
 
 extern const struct http_protocol api_protocol; /* accepts every path */
 
-/* Responds to the surveys that members send for /activity. activity_replier_new adds the replier to
- * the event loop, which must not be running yet. */
-struct activity_replier;
-struct activity_replier *activity_replier_new(struct api_context *api);
+/* Responds to the surveys that members send for /activity. activity_responder_new adds the replier
+ * to the event loop, which must not be running yet. */
+struct activity_responder;
+struct activity_responder *activity_responder_new(struct api_context *api);
 /* Call it after http_stop; `r` may be NULL. */
-void activity_replier_free(struct activity_replier *r);
+void activity_responder_free(struct activity_responder *r);
 
 #endif

@@ -71,15 +71,16 @@ static bool is_of_etcd_v2(struct view path)
 static void refuse_path(struct exchange *x)
 {
     if (view_equal(x->head->path, view_of_text("*"))) /* only OPTIONS can have it */
-        answer_other_method(x->request, "GET, HEAD, POST, PUT, DELETE, OPTIONS");
+        response_send_other_method(x->request, "GET, HEAD, POST, PUT, DELETE, OPTIONS");
     else if (cors_is_allowed_preflight(x->request)) /* so that the page can read the 404 */
-        answer_other_method(x->request, "OPTIONS");
+        response_send_other_method(x->request, "OPTIONS");
     else if (x->port->routes == &raftd_routes && is_of_etcd_v2(x->head->path))
-        answer_error(x->request, 404, "no_such_path", "etcd's API v2 is not served: use API v3; Patroni: etcd3");
+        response_send_error(x->request, 404, "no_such_path", "etcd's API v2 is not served: use API v3; Patroni: etcd3");
     else if (x->port->routes == &raftd_routes)
-        answer_error(x->request, 404, "no_such_path", "no such path: keys are below /db/, and GET / lists all paths");
+        response_send_error(x->request, 404, "no_such_path",
+                            "no such path: keys are below /db/, and GET / lists all paths");
     else
-        answer_error(x->request, 404, "no_such_path", "no such path");
+        response_send_error(x->request, 404, "no_such_path", "no such path");
 }
 
 /* ---- the handler ---- */
@@ -197,7 +198,7 @@ static void admit(struct exchange *x, struct new_request request)
         break;
     case REFUSED_UNKNOWN_USERS:
         if (!access_inquire(x))
-            answer_error(
+            response_send_error(
                 x->request, 503, "not_ready",
                 "this member cannot check credentials until it has caught up with a leader: try another member");
         break;
@@ -240,7 +241,7 @@ static void serve(struct http_request *request)
     }
     x->action = find_action(x, route);
     if (x->action == NULL) {
-        answer_other_method(request, route->allow);
+        response_send_other_method(request, route->allow);
         return;
     }
     x->type = x->action->type;
@@ -261,7 +262,7 @@ static uint64_t body_max(const struct http_request *request)
 
 static void refuse_busy(struct http_request *request)
 {
-    answer_error(request, 503, "busy", "no file descriptor is left for this request (ulimit -n)");
+    response_send_error(request, 503, "busy", "no file descriptor is left for this request (ulimit -n)");
 }
 
 static void end_request(struct http_request *request)
@@ -281,7 +282,7 @@ const struct http_protocol api_protocol = {
     .body_max = body_max,
     .serve = serve,
     .refuse_busy = refuse_busy,
-    .answered = scratch_trim,
+    .responded = scratch_trim,
     .ended = end_request,
     .release = exchange_free,
 };

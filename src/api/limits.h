@@ -80,7 +80,7 @@ _Static_assert(UNDO_IN_TEXT_MAX <= UNDO_NAMED_MAX, "the sentence names the first
  * use counts as a use of the old token. */
 #define OLD_TOKEN_USES_MAX 2000
 
-_Static_assert((LAST_USES_MAX + OLD_TOKEN_USES_MAX) * LAST_USE_BYTES < SURVEY_REPLY_MAX_BYTES / 2,
+_Static_assert((LAST_USES_MAX + OLD_TOKEN_USES_MAX) * LAST_USE_BYTES < SURVEY_RESPONSE_MAX_BYTES / 2,
                "a reply keeps room for the activity");
 
 /* ---- /activity and the console ---- */

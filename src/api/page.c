@@ -10,7 +10,7 @@
 #include "api_common/limits.h"
 #include "base/address.h"
 #include "base/check.h"
-#include "front/reply.h"
+#include "front/http_response.h"
 
 /* ---- its files ---- */
 
@@ -25,8 +25,8 @@ const struct page_file *page_file_find(const struct page_file *files, struct vie
 
 static void send_file(struct exchange *x, const struct page_file *file)
 {
-    http_reply_header(x->request, "Content-Security-Policy", PAGE_POLICY);
-    answer_send(x->request, &(struct answer){.status = 200, .type = file->type, .body = file->content});
+    http_response_header(x->request, "Content-Security-Policy", PAGE_POLICY);
+    response_send(x->request, &(struct response){.status = 200, .type = file->type, .body = file->content});
 }
 
 void api_page_get(struct exchange *x)
@@ -34,7 +34,7 @@ void api_page_get(struct exchange *x)
     const struct page_file *file = page_file_find(console_files, view_of_text("index.html"));
 
     CHECK(file != NULL);
-    http_reply_header(x->request, "Vary", "Accept");
+    http_response_header(x->request, "Vary", "Accept");
     send_file(x, file);
 }
 
@@ -42,8 +42,8 @@ void api_page_get(struct exchange *x)
  * right at / and at /ui. */
 void api_page_redirect(struct exchange *x)
 {
-    http_reply_header(x->request, "Location", "../ui");
-    answer_send(x->request, &(struct answer){.status = 307});
+    http_response_header(x->request, "Location", "../ui");
+    response_send(x->request, &(struct response){.status = 307});
 }
 
 void api_page_get_file(struct exchange *x)
@@ -51,7 +51,7 @@ void api_page_get_file(struct exchange *x)
     const struct page_file *file = page_file_find(console_files, x->rest);
 
     if (file == NULL)
-        answer_error(x->request, 404, "no_such_path", "no such path: the console is at /ui");
+        response_send_error(x->request, 404, "no_such_path", "no such path: the console is at /ui");
     else if (strcmp(file->name, "index.html") == 0)
         api_page_redirect(x);
     else
@@ -134,12 +134,12 @@ bool page_admit(struct exchange *x, enum page_access access)
         return false;
     if (!allows_method(access, x->head->method) || !is_member(x, origin))
         return false;
-    http_reply_header(x->request, "Access-Control-Allow-Origin", origin);
+    http_response_header(x->request, "Access-Control-Allow-Origin", origin);
     /* Without it the browser would show no client certificate. */
-    http_reply_header(x->request, "Access-Control-Allow-Credentials", "true");
-    http_reply_header(x->request, "Access-Control-Allow-Headers", "Authorization, X-Requested-With");
-    http_reply_header(x->request, "Access-Control-Expose-Headers", "Raftd-Index, Raftd-Node");
-    http_reply_number(x->request, "Access-Control-Max-Age", PAGE_PREFLIGHT_KEPT_S);
-    http_reply_header(x->request, "Vary", "Origin");
+    http_response_header(x->request, "Access-Control-Allow-Credentials", "true");
+    http_response_header(x->request, "Access-Control-Allow-Headers", "Authorization, X-Requested-With");
+    http_response_header(x->request, "Access-Control-Expose-Headers", "Raftd-Index, Raftd-Node");
+    http_response_number(x->request, "Access-Control-Max-Age", PAGE_PREFLIGHT_KEPT_S);
+    http_response_header(x->request, "Vary", "Origin");
     return true;
 }

@@ -2,8 +2,6 @@ noinst_LIBRARIES += libapi_common.a
 libapi_common_a_SOURCES = \
 	src/api_common/activity.c \
 	src/api_common/activity.h \
-	src/api_common/answer.c \
-	src/api_common/answer.h \
 	src/api_common/calls.c \
 	src/api_common/calls.h \
 	src/api_common/context.c \
@@ -26,6 +24,8 @@ libapi_common_a_SOURCES = \
 	src/api_common/request_begin.h \
 	src/api_common/request_end.c \
 	src/api_common/request_end.h \
+	src/api_common/response.c \
+	src/api_common/response.h \
 	src/api_common/samples.c \
 	src/api_common/samples.h \
 	src/api_common/screening.c \

@@ -79,7 +79,7 @@ void api_context_free(struct api_context *api); /* call it after http_stop; `api
 /* Returns the buffers of the thread that runs the request's current step. */
 struct scratch *scratch_of(const struct http_request *request);
 /* Shrinks the thread's buffers if a large request has enlarged them. An HTTP/1.1 protocol uses this
- * function as its `answered` callback. */
+ * function as its `responded` callback. */
 void scratch_trim(struct http_request *request);
 
 #endif

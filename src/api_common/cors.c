@@ -5,7 +5,7 @@
 #include "api_common/context.h"
 #include "api_common/limits.h"
 #include "base/text.h"
-#include "front/reply.h"
+#include "front/http_response.h"
 
 bool cors_allows(const struct http_request *r)
 {
@@ -28,15 +28,15 @@ void cors_add_headers(struct http_request *r)
 {
     if (scratch_of(r)->api->options.cors == NULL)
         return;
-    http_reply_header(r, "Vary", "Origin");
+    http_response_header(r, "Vary", "Origin");
     if (!cors_allows(r))
         return;
-    http_reply_header(r, "Access-Control-Allow-Origin", http_request_header(r, HEADER_ORIGIN));
-    http_reply_header(r, "Access-Control-Expose-Headers", "*");
+    http_response_header(r, "Access-Control-Allow-Origin", http_request_header(r, HEADER_ORIGIN));
+    http_response_header(r, "Access-Control-Expose-Headers", "*");
     if (r->head.method != METHOD_OPTIONS)
         return;
-    http_reply_header(r, "Access-Control-Allow-Methods", "*");
+    http_response_header(r, "Access-Control-Allow-Methods", "*");
     /* The Fetch standard excludes Authorization from the wildcard. */
-    http_reply_header(r, "Access-Control-Allow-Headers", "Authorization, *");
-    http_reply_number(r, "Access-Control-Max-Age", PAGE_PREFLIGHT_KEPT_S);
+    http_response_header(r, "Access-Control-Allow-Headers", "Authorization, *");
+    http_response_number(r, "Access-Control-Max-Age", PAGE_PREFLIGHT_KEPT_S);
 }

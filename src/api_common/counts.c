@@ -69,7 +69,7 @@ static void add_http_status(struct method_counts *row, const struct ended_reques
 
     CHECK(status_class > 0);
     CHECK(status_class < STATUS_CLASSES);
-    row->answers[status_class]++;
+    row->responses[status_class]++;
     histogram_count(&row->durations, &histogram_own_scale, takes_no_time ? 0 : request->duration_us);
 }
 

@@ -38,7 +38,7 @@ struct type_counts {
 
 /* The counters of one HTTP method, for the requests and streams whose client received a status. */
 struct method_counts {
-    uint64_t answers[STATUS_CLASSES];
+    uint64_t responses[STATUS_CLASSES];
     struct histogram durations; /* uses histogram_own_scale */
 };
 

@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "front/reply.h"
+#include "front/http_response.h"
 
 const char *const outcome_names[OUTCOMES] = {
     [OUTCOME_OK] = "ok",         [OUTCOME_REDIRECTED] = "redirected", [OUTCOME_REFUSED] = "refused",
@@ -35,7 +35,7 @@ enum outcome outcome_of_status(int http_status)
 
 struct ended_request ended_request_of_http1(const struct http_request *request, const struct request_type *type)
 {
-    const int status = http_reply_status(request);
+    const int status = http_response_status(request);
 
     return (struct ended_request){
         .type = type,
@@ -45,7 +45,7 @@ struct ended_request ended_request_of_http1(const struct http_request *request, 
         .ip = http_request_ip(request),
         .path = request->head.path,
         .bytes_in = http_request_received_bytes(request),
-        .bytes_out = request->reply.bytes,
+        .bytes_out = request->response.bytes,
         .outcome = http_request_has_client(request) ? outcome_of_status(status) : OUTCOME_ABANDONED,
         .http_status = status,
         .grpc_code = NO_GRPC_CODE,

@@ -17,7 +17,7 @@
 /* ---- responses ---- */
 
 #define SCRATCH_KEPT_MAX_BYTES 65536 /* largest buffer that a thread keeps between requests */
-#define ANSWER_RETRY_AFTER_S   1     /* the value of Retry-After */
+#define RESPONSE_RETRY_AFTER_S 1     /* the value of Retry-After */
 
 /* ---- watches in one turn of the event loop ---- */
 

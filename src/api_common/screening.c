@@ -16,9 +16,9 @@
 
 #include <strings.h>
 
-#include "api_common/answer.h"
 #include "api_common/context.h"
 #include "api_common/cors.h"
+#include "api_common/response.h"
 #include "auth/users.h"
 #include "base/site.h"
 #include "base/text.h"
@@ -47,9 +47,9 @@ bool screen_site(struct http_request *r)
     if (site_is_same(headers))
         return true;
     if (!cors_allows(r))
-        answer_error(r, 403, "cross_site", "cross-origin requests are not allowed");
+        response_send_error(r, 403, "cross_site", "cross-origin requests are not allowed");
     else if (may_have_visitor_credentials(r))
-        answer_error(
+        response_send_error(
             r, 403, "cross_site",
             "a cross-origin write cannot use a password or a client certificate: send \"Authorization: Bearer TOKEN\"");
     else
@@ -73,9 +73,10 @@ static void refuse_fault(struct http_request *r)
     const struct http_head_error *fault = &r->head.error;
 
     if (fault->status == 400)
-        answer_invalid(r, "%s", fault->text);
+        response_send_invalid(r, "%s", fault->text);
     else
-        answer_error(r, fault->status, fault->status == 431 ? "head_too_large" : "bad_request", "%s", fault->text);
+        response_send_error(r, fault->status, fault->status == 431 ? "head_too_large" : "bad_request", "%s",
+                            fault->text);
 }
 
 static void refuse_without_tls(struct http_request *r)
@@ -85,9 +86,9 @@ static void refuse_without_tls(struct http_request *r)
     if (host == NULL)
         host = "";
     if (host[0] != '\0')
-        answer_add_location(r, true, host);
-    r->reply.closes = true;
-    answer_error(r, 400, "tls_required", "this port requires TLS: use https://%.300s", host);
+        response_add_location(r, true, host);
+    r->response.closes = true;
+    response_send_error(r, 400, "tls_required", "this port requires TLS: use https://%.300s", host);
 }
 
 static bool has_other_expectation(const struct http_request *r)
@@ -108,15 +109,16 @@ bool screen_head(struct http_request *r)
     if (r->head.error.text != NULL)
         refuse_fault(r);
     else if (r->head.fields.repeated != NULL)
-        answer_invalid(r, "two %s headers", r->head.fields.repeated);
+        response_send_invalid(r, "two %s headers", r->head.fields.repeated);
     else if (has_other_expectation(r))
-        answer_error(r, 417, "bad_request", "only \"Expect: 100-continue\" is supported");
+        response_send_error(r, 417, "bad_request", "only \"Expect: 100-continue\" is supported");
     else if (is_partial_upload(r))
-        answer_invalid(r, "Content-Range: partial uploads are not supported, send the whole value");
+        response_send_invalid(r, "Content-Range: partial uploads are not supported, send the whole value");
     else if (may_be_rebound(r))
-        answer_error(r, 403, "strange_host",
-                     "this server listens on loopback only, so browsers must address it as localhost; start it with "
-                     "-bind to accept any host name");
+        response_send_error(
+            r, 403, "strange_host",
+            "this server listens on loopback only, so browsers must address it as localhost; start it with "
+            "-bind to accept any host name");
     else if (r->lacks_tls)
         refuse_without_tls(r);
     else
@@ -126,8 +128,8 @@ bool screen_head(struct http_request *r)
 
 void screen_refuse_stopping(struct http_request *r)
 {
-    r->reply.closes = true;
-    answer_error(r, 503, "stopping", "this server is stopping");
+    r->response.closes = true;
+    response_send_error(r, 503, "stopping", "this server is stopping");
 }
 
 bool screen_stopping(struct http_request *r)

@@ -79,7 +79,7 @@ int apis_start(const struct apis_options *o, struct node *node, struct apis **ou
     a->http = http_new(&http);
     a->context = api_context_new(&o->api, node, o->users, a->http);
     a->etcd = etcd_new(a->context);
-    a->replier = activity_replier_new(a->context);
+    a->responder = activity_responder_new(a->context);
     err = listen_at_endpoints(a, o, why);
     if (err == 0 && o->admin_port != 0)
         err = listen_for_administrators(a, o, why);
@@ -102,7 +102,7 @@ void apis_stop(struct apis *a)
     if (a == NULL)
         return;
     http_stop(a->http);
-    activity_replier_free(a->replier);
+    activity_responder_free(a->responder);
     etcd_free(a->etcd);
     api_context_free(a->context);
     http_free(a->http);

@@ -39,7 +39,7 @@ struct apis {
     struct http *http; /* for http_retire, http_drain and http_set_tls */
     struct api_context *context;
     struct etcd *etcd;
-    struct activity_replier *replier;
+    struct activity_responder *responder;
     struct api_port client_port, admin_port, metrics_port;
 };
 

@@ -69,14 +69,14 @@ _Static_assert(2 * (RAFT_MEMBERS_MAX - 1) < HTTP_OTHER_FILES,
 /* Quiet period. Other members still redirect clients to a leader that has just stepped down. */
 #define STOP_QUIET_MS 300
 /* Time after the first three steps for the responses to reach their clients. */
-#define STOP_LAST_ANSWERS_MS 1000
+#define STOP_LAST_RESPONSES_MS 1000
 /* Time after which an unfinished shutdown is attributed to a hung disk (stop_guard.h). */
 #define STOP_GIVE_UP_MS        30000
 #define STOP_GUARD_STACK_BYTES (192u << 10)
 
 _Static_assert(STOP_TRANSFER_MS + STOP_RETIRE_MS < STOP_DRAIN_MS, "time is left for the requests that the node has");
 _Static_assert(STOP_QUIET_MS < STOP_RETIRE_MS, "a quiet port ends the second step early");
-_Static_assert(STOP_DRAIN_MS + STOP_LAST_ANSWERS_MS < STOP_MS, "time is left to close log and store");
+_Static_assert(STOP_DRAIN_MS + STOP_LAST_RESPONSES_MS < STOP_MS, "time is left to close log and store");
 
 /* ---- files of a running member ---- */
 

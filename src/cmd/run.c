@@ -414,7 +414,7 @@ static void close_member(struct run *r, uint64_t until)
     if (r->node != NULL)
         node_drain(r->node, until > now ? (unsigned)(until - now) : 0);
     if (r->apis != NULL)
-        http_drain(r->apis->http, STOP_LAST_ANSWERS_MS);
+        http_drain(r->apis->http, STOP_LAST_RESPONSES_MS);
     apis_stop(r->apis);
     node_close(r->node);
     stop_guard_end(&guard);

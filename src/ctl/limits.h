@@ -37,30 +37,30 @@ _Static_assert(RAFT_MEMBERS_MAX <= CLIENT_SERVERS_MAX, "all members of a cluster
 /* ---- response timeouts ---- */
 
 /* Time within which a running member responds. It waits for a quorum until its deadline. */
-#define CLIENT_ANSWER_MS (SERVICE_DEADLINE_MS + 2000)
+#define CLIENT_RESPONSE_MS (SERVICE_DEADLINE_MS + 2000)
 /* Idle timeout of a listing. A member may find no key to send until it ends the listing after
  * SERVICE_READ_MS. */
 #define LISTING_SILENCE_MS (SERVICE_READ_MS + 5000)
 /* Timeout of a prefix deletion. The leader counts or deletes the keys before it responds, which is
  * slow for millions of keys. */
-#define DELETION_ANSWER_MS 600000
+#define DELETION_RESPONSE_MS 600000
 /* Timeout of an undo, which the leader applies before it responds. */
-#define UNDO_ANSWER_MS 600000
+#define UNDO_RESPONSE_MS 600000
 /* Timeout of a large transaction, for the same reason. */
-#define LARGE_TXN_ANSWER_MS 600000
+#define LARGE_TXN_RESPONSE_MS 600000
 /* Timeout of the dry run that verifies an undo before raftctl suggests it. */
 #define UNDO_OFFER_MS (SERVICE_DEADLINE_MS + SERVICE_READ_MS)
 /* Minimum idle timeout of a backup. A member sends nothing until the backup is on its own disk. */
 #define BACKUP_SILENCE_MIN_MS (10 * 60 * 1000)
 /* Minimum timeout of a restore, and the bytes that extend it by 1 ms. The leader responds when it
  * has replicated the whole backup. */
-#define RESTORE_ANSWER_MIN_MS      600000
+#define RESTORE_RESPONSE_MIN_MS    600000
 #define RESTORE_SLOWEST_BYTES_A_MS 500
 
-_Static_assert(SERVICE_SURVEY_MS < CLIENT_ANSWER_MS, "a member that waits for a survey does not count as hung");
-_Static_assert(SERVICE_DEADLINE_MS + NODE_APPLIER_WAIT_MAX_MS < DELETION_ANSWER_MS,
+_Static_assert(SERVICE_SURVEY_MS < CLIENT_RESPONSE_MS, "a member that waits for a survey does not count as hung");
+_Static_assert(SERVICE_DEADLINE_MS + NODE_APPLIER_WAIT_MAX_MS < DELETION_RESPONSE_MS,
                "raftctl waits for a deletion as long as the leader does");
-_Static_assert(SERVICE_DEADLINE_MS + NODE_APPLIER_WAIT_MAX_MS < UNDO_ANSWER_MS,
+_Static_assert(SERVICE_DEADLINE_MS + NODE_APPLIER_WAIT_MAX_MS < UNDO_RESPONSE_MS,
                "raftctl waits for an undo as long as the leader does");
 
 /* ---- input ---- */
@@ -88,9 +88,9 @@ _Static_assert(MEMBERS_BODY_MAX_BYTES <= JSON_BODY_MAX_BYTES, "a member takes ea
  * line that exceeds this size. */
 #define IMPORT_PART_BYTES (BULK_BATCHES * BULK_BATCH_BYTES)
 /* Response timeout for one part. */
-#define IMPORT_PART_ANSWER_MS 120000
+#define IMPORT_PART_RESPONSE_MS 120000
 
-_Static_assert(HTTP_BODY_MS + IMPORT_PART_BYTES / HTTP_BYTES_A_MS + SERVICE_DEADLINE_MS < IMPORT_PART_ANSWER_MS,
+_Static_assert(HTTP_BODY_MS + IMPORT_PART_BYTES / HTTP_BYTES_A_MS + SERVICE_DEADLINE_MS < IMPORT_PART_RESPONSE_MS,
                "raftctl waits longer than a member allows for the body of a part and its last batch");
 
 /* Write buffer for the temporary file of a large transaction. */

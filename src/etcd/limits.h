@@ -83,7 +83,7 @@ _Static_assert(PIPELINE_STREAM_MAX_BYTES < PIPELINE_MEMBER_MAX_BYTES, "one strea
 /* ---- long responses ---- */
 
 /* Largest response built in the event loop. A larger response would block it, and is offloaded. */
-#define RPC_LOOP_ANSWER_MAX_BYTES 65536u
+#define RPC_LOOP_RESPONSE_MAX_BYTES 65536u
 /* Maximum size of any protobuf message. */
 #define RPC_RESPONSE_MAX_BYTES INT32_MAX
 /* Size of one part of a streamed listing, and capacity of the part's buffer. A part ends with the

@@ -16,6 +16,8 @@ libfront_a_SOURCES = \
 	src/front/http2.c \
 	src/front/http2.h \
 	src/front/http2_private.h \
+	src/front/http_response.c \
+	src/front/http_response.h \
 	src/front/limits.h \
 	src/front/loop.c \
 	src/front/loop.h \
@@ -25,8 +27,6 @@ libfront_a_SOURCES = \
 	src/front/pool.h \
 	src/front/relay.c \
 	src/front/relay.h \
-	src/front/reply.c \
-	src/front/reply.h \
 	src/front/request.c \
 	src/front/request.h \
 	src/front/stream.c \

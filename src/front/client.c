@@ -138,7 +138,7 @@ static void abandon_work(struct client *c)
     case CLIENT_STREAMING:
         stream_end(c);
         break;
-    case CLIENT_ANSWERED:
+    case CLIENT_RESPONDED:
         break;
     case CLIENT_HANDLING:
     case CLIENT_LENT:
@@ -160,7 +160,7 @@ void client_close(struct client *c)
     client_advance(c);
 }
 
-/* A close with unread input resets the connection, and the client may lose the answer. So the
+/* A close with unread input resets the connection, and the client may lose the response. So the
  * connection is closed for output, and its input is discarded until it pauses. */
 static void begin_lingering(struct client *c, unsigned pause_ms)
 {
@@ -215,8 +215,8 @@ static bool go_on_receiving(struct client *c)
     return false;
 }
 
-/* The next request waits until the kernel has taken all of this answer. */
-static bool go_on_answered(struct client *c)
+/* The next request waits until the kernel has taken all of this response. */
+static bool go_on_responded(struct client *c)
 {
     const struct http_limits *limits = &c->loop->http->limits;
     struct http_request *r = c->request;
@@ -224,7 +224,7 @@ static bool go_on_answered(struct client *c)
     if (!client_flush(c))
         return false;
     request_finish(c);
-    if (r->reply.stream != NULL && !c->socket.is_half_closed) {
+    if (r->response.stream != NULL && !c->socket.is_half_closed) {
         stream_begin(c); /* it stays in flight */
         request_release(c);
         return true;
@@ -234,7 +234,7 @@ static bool go_on_answered(struct client *c)
     TAILQ_INSERT_TAIL(&c->loop->clients->all, c, link);
     if (!r->body.is_whole) /* a body that was refused may pause for as long as one that is wanted */
         begin_lingering(c, limits->stall_ms);
-    else if (r->reply.closes)
+    else if (r->response.closes)
         begin_lingering(c, limits->linger_ms);
     else
         http1_await_next(c);
@@ -297,8 +297,8 @@ static bool go_on(struct client *c)
     case CLIENT_RELAYING:
         relay_advance(c->relay);
         return c->state != CLIENT_RELAYING;
-    case CLIENT_ANSWERED:
-        return go_on_answered(c);
+    case CLIENT_RESPONDED:
+        return go_on_responded(c);
     case CLIENT_STREAMING:
         return go_on_streaming(c);
     case CLIENT_HTTP2:

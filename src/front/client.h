@@ -30,7 +30,7 @@ enum client_state {
     CLIENT_DEFERRED,  /* the request is waiting for an event of its protocol */
     CLIENT_QUEUED,    /* the request is waiting for a free worker (relay.c) */
     CLIENT_RELAYING,  /* a worker is handling the request */
-    CLIENT_ANSWERED,  /* the response is complete, and is being sent */
+    CLIENT_RESPONDED, /* the response is complete, and is being sent */
     CLIENT_STREAMING, /* the response is open-ended, and the request is freed (stream.c) */
     CLIENT_LENT,      /* like STREAMING, but a pusher may use the socket and the output */
     CLIENT_HTTP2,     /* the connection carries concurrent requests (http2.c) */

@@ -48,7 +48,7 @@ bool client_certificate_has_lapsed(struct client *c)
 
 /* ---- input ---- */
 
-/* A client without TLS gets a plain answer that tells it to use https. */
+/* A client without TLS gets a plain response that tells it to use https. */
 static void detect_tls(struct client *c)
 {
     struct http *h = c->loop->http;
@@ -152,7 +152,7 @@ void client_write(struct client *c, struct view data)
     size_t sent = 0;
 
     if (c->socket.fd < 0)
-        return; /* the answer of a worker whose client has gone */
+        return; /* the response of a worker whose client has gone */
     if (c->socket.output.size == 0)
         sent = send_some(&c->socket, data.data, data.size, c->loop->now_ms);
     if (sent < data.size)

@@ -25,7 +25,7 @@ bool client_is_dispensable(const struct client *c)
     return is_silent_for(c, c->loop->http->limits.pressed_ms);
 }
 
-/* The reset frees the unread answer, which the kernel would keep after an ordinary close. */
+/* The reset frees the unread response, which the kernel would keep after an ordinary close. */
 static void cut(struct client *c)
 {
     const struct linger reset = {.l_onoff = 1, .l_linger = 0};
@@ -126,7 +126,8 @@ static bool sender_holds_up_memory(struct client *c)
     return memory_is_contended(&h->memory, claim) && is_silent_for(c, h->limits.pressed_ms);
 }
 
-/* A worker may change the claim until its answer begins. The claim stands for the answer's size. */
+/* A worker may change the claim until its response begins. The claim stands for the response's
+ * size. */
 static bool reader_holds_up_memory(struct client *c)
 {
     const struct http *h = c->loop->http;
@@ -191,7 +192,7 @@ static void tick_by_state(struct client *c)
         break;
     case CLIENT_HANDLING:
     case CLIENT_QUEUED:
-    case CLIENT_ANSWERED:
+    case CLIENT_RESPONDED:
     case CLIENT_CLOSED:
     case CLIENT_FREED:
         break;

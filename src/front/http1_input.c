@@ -62,10 +62,10 @@ static void end_head(struct client *c)
     c->arrival.awaits = ARRIVAL_BODY;
     choose_protocol(c);
     if (r->head.error.text != NULL) {
-        r->reply.closes = true;
+        r->response.closes = true;
         return;
     }
-    r->reply.closes = fields->says_close || (r->head.is_http_1_0 && !fields->says_keep_alive);
+    r->response.closes = fields->says_close || (r->head.is_http_1_0 && !fields->says_keep_alive);
     r->body.is_whole = !fields->is_chunked && fields->content_length == 0;
 }
 

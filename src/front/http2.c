@@ -19,7 +19,7 @@ struct http2 {
     bool is_going_away;
 };
 
-/* It lives until the last frame of its answer is submitted. nghttp2's stream may last longer. */
+/* It lives until the last frame of its response is submitted. nghttp2's stream may last longer. */
 struct http2_stream {
     struct http2 *connection;
     int32_t id;
@@ -44,7 +44,7 @@ static void close_stream(struct http2_stream *s)
     free(s);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 const char *http2_address(const struct http2_stream *s)
 {
@@ -155,7 +155,7 @@ void http2_finish(struct http2_stream *s, const struct http2_field *fields, size
 {
     nghttp2_nv converted[HTTP2_FIELDS_MAX];
 
-    release_input(s); /* some clients send their whole request before they look at the answer */
+    release_input(s); /* some clients send their whole request before they look at the response */
     convert_fields(fields, count, converted);
     if (s->has_responded) {
         nghttp2_submit_trailer(s->connection->session, s->id, converted, count);

@@ -72,18 +72,18 @@ _Static_assert(HTTP_FIRST_READ_BYTES <= REQUEST_SPARE_INPUT_BYTES, "a usual requ
 
 /* Largest body that is sent together with its head. The kernel nearly always accepts it
  * immediately. */
-#define REPLY_SMALL_BYTES 16384
+#define RESPONSE_SMALL_BYTES 16384
 /* Preferred size for the pieces of a long body. */
-#define REPLY_PIECE_BYTES 65536
+#define RESPONSE_PIECE_BYTES 65536
 /* Largest buffer that a thread keeps after a response. */
-#define REPLY_THREAD_BUFFER_BYTES 65536
+#define RESPONSE_THREAD_BUFFER_BYTES 65536
 /* Memory for all responses that the event loop buffers for slow readers. */
-#define REPLY_BUFFERED_MAX_BYTES (32U << 20)
+#define RESPONSE_BUFFERED_MAX_BYTES (32U << 20)
 /* Unsent bytes in the socket of a streaming response. The kernel would accept megabytes, and show
  * progress only when a third of them has been read. */
 #define STREAM_UNSENT_MAX_BYTES 65536
 
-_Static_assert(REPLY_SMALL_BYTES < REPLY_THREAD_BUFFER_BYTES, "a small answer does not free the thread's buffer");
+_Static_assert(RESPONSE_SMALL_BYTES < RESPONSE_THREAD_BUFFER_BYTES, "a small answer does not free the thread's buffer");
 
 /* ---- the memory budget (memory.h) ---- */
 

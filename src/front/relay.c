@@ -136,9 +136,9 @@ static bool send_piece(struct relay *r)
 
 static bool body_is_wanted(const struct relay *r)
 {
-    const bool is_answered = atomic_load(&r->client->request->shared.status) != 0;
+    const bool is_response_sent = atomic_load(&r->client->request->shared.status) != 0;
 
-    return !is_answered && r->client->state != CLIENT_CLOSED;
+    return !is_response_sent && r->client->state != CLIENT_CLOSED;
 }
 
 /* Sends what there is of the body, and closes this side after its last byte. */
@@ -174,7 +174,7 @@ void relay_give_up(struct relay *r)
     send_body(r);
 }
 
-/* ---- the answer, to the client ---- */
+/* ---- the response, to the client ---- */
 
 static void end_relay(struct relay *r)
 {
@@ -183,9 +183,9 @@ static void end_relay(struct relay *r)
 
     loop_close(all->loop, r->fd);
     r->fd = -1;
-    if (!atomic_load(&c->request->shared.is_served)) { /* so the client gets no answer */
+    if (!atomic_load(&c->request->shared.is_served)) { /* so the client gets no response */
         workers_withdraw(all->loop->http->workers, c->request);
-        c->request->reply.closes = true;
+        c->request->response.closes = true;
     }
     atomic_fetch_sub(&all->loop->http->busy_workers, 1);
     bytes_append(&c->request->input, r->next_request.data, r->next_request.size);
@@ -195,11 +195,11 @@ static void end_relay(struct relay *r)
     loop_free_later(all->loop, &r->garbage, r);
     c->relay = NULL;
     if (c->state == CLIENT_RELAYING)
-        c->state = CLIENT_ANSWERED;
+        c->state = CLIENT_RESPONDED;
     connect_queued(all);
 }
 
-static void pass_answer_on(struct relay *r)
+static void pass_response_on(struct relay *r)
 {
     struct clients *clients = r->all->loop->clients;
 
@@ -220,7 +220,7 @@ static void pass_answer_on(struct relay *r)
 void relay_advance(struct relay *r)
 {
     send_body(r);
-    pass_answer_on(r);
+    pass_response_on(r);
 }
 
 void relay_abandon(struct client *c)
@@ -288,7 +288,7 @@ static bool connect_relay(struct relay *r)
         return true;
     close(r->fd);
     workers_withdraw(l->http->workers, r->client->request);
-    r->client->request->reply.closes = true;
+    r->client->request->response.closes = true;
     return false;
 }
 

@@ -109,19 +109,19 @@ bool http_request_is_half_closed(const struct http_request *r)
 
 /* ---- the steps ---- */
 
-static void end_answer(struct http_request *r)
+static void end_response(struct http_request *r)
 {
     CHECK(atomic_load(&r->shared.status) != 0);
     stopwatch_switch(&r->stopwatch, TIME_SENDING, clock_now_us());
-    r->protocol->answered(r);
-    bytes_trim(&r->thread->out, REPLY_THREAD_BUFFER_BYTES);
-    bytes_trim(&r->thread->body, REPLY_THREAD_BUFFER_BYTES);
+    r->protocol->responded(r);
+    bytes_trim(&r->thread->out, RESPONSE_THREAD_BUFFER_BYTES);
+    bytes_trim(&r->thread->body, RESPONSE_THREAD_BUFFER_BYTES);
 }
 
 static void close_unless_serving(struct http_request *r)
 {
     if (atomic_load(&r->http->stage) != HTTP_SERVING)
-        r->reply.closes = true;
+        r->response.closes = true;
 }
 
 void request_run(struct client *c, http_step *step)
@@ -138,8 +138,8 @@ void request_run(struct client *c, http_step *step)
     } else if (r->deferral != NULL) {
         c->state = CLIENT_DEFERRED;
     } else {
-        end_answer(r);
-        c->state = CLIENT_ANSWERED;
+        end_response(r);
+        c->state = CLIENT_RESPONDED;
     }
 }
 
@@ -167,8 +167,8 @@ void request_advance(struct client *c)
     if (r->deferral->advance == NULL || !r->deferral->advance(r))
         return;
     r->deferral = NULL;
-    end_answer(r);
-    c->state = CLIENT_ANSWERED;
+    end_response(r);
+    c->state = CLIENT_RESPONDED;
 }
 
 void request_run_in_worker(struct http_request *r)
@@ -179,7 +179,7 @@ void request_run_in_worker(struct http_request *r)
     stopwatch_set_for_thread(&r->stopwatch);
     r->worker_step(r);
     stopwatch_set_for_thread(NULL);
-    end_answer(r);
+    end_response(r);
 }
 
 void request_finish(struct client *c)
@@ -207,7 +207,7 @@ static void free_request(struct http_request *r)
 {
     bytes_clear(&r->input);
     bytes_clear(&r->head.text);
-    bytes_clear(&r->reply.headers);
+    bytes_clear(&r->response.headers);
     free(r);
 }
 
@@ -231,7 +231,7 @@ void request_acquire(struct client *c)
     c->request = xcalloc(1, sizeof *c->request);
     bytes_init(&c->request->input, BYTES_NO_LIMIT);
     bytes_init(&c->request->head.text, HTTP_HEAD_MAX_BYTES);
-    bytes_init(&c->request->reply.headers, BYTES_NO_LIMIT);
+    bytes_init(&c->request->response.headers, BYTES_NO_LIMIT);
 }
 
 void request_reset(struct client *c)
@@ -247,10 +247,10 @@ void request_reset(struct client *c)
         .client = c,
         .input = r->input,
         .head.text = r->head.text,
-        .reply.headers = r->reply.headers,
+        .response.headers = r->response.headers,
     };
     bytes_reset(&r->head.text);
-    bytes_reset(&r->reply.headers);
+    bytes_reset(&r->response.headers);
 }
 
 void request_release(struct client *c)

@@ -4,7 +4,7 @@
  * protocol's `serve` callback. That is the request's first step. Each step does one of three
  * things, and returns:
  *
- *     it responds                             reply.h
+ *     it responds                             http_response.h
  *     it waits for an event, in the loop      http_request_defer
  *     it names a step that may block          http_request_to_worker
  *
@@ -53,7 +53,7 @@ struct http_protocol {
     http_step *refuse_busy;
     /* Called when the response is complete, in the thread of the last step. Not called if the
      * client disconnected while the request was deferred or waiting for a worker. */
-    http_step *answered;
+    http_step *responded;
     /* Called when the kernel has taken the whole response, or the client has disconnected. Called
      * once for each request that was served, after any worker has finished with the request. */
     http_step *ended;
@@ -97,16 +97,16 @@ struct request_body {
     bool is_whole;
 };
 
-enum reply_framing { FRAMING_LENGTH, FRAMING_CHUNKS, FRAMING_UNTIL_CLOSE };
+enum response_framing { FRAMING_LENGTH, FRAMING_CHUNKS, FRAMING_UNTIL_CLOSE };
 
-struct request_reply {
+struct request_response {
     struct bytes headers; /* the header lines that have been added */
-    enum reply_framing framing;
+    enum response_framing framing;
     uint64_t bytes;      /* bytes so far, including the head */
-    uint64_t chunk_left; /* bytes that http_reply_write_part still expects */
+    uint64_t chunk_left; /* bytes that http_response_write_part still expects */
     /* Close the connection after the response; the protocol may set this. */
     bool closes;
-    bool is_probed;                       /* http_reply_probe has sent the first bytes */
+    bool is_probed;                       /* http_response_probe has sent the first bytes */
     const struct stream_protocol *stream; /* set if the response is open-ended (stream.h) */
 };
 
@@ -128,7 +128,7 @@ struct http_request {
     bool lacks_tls;                       /* the port uses TLS, but this client does not */
     struct request_head head;
     struct request_body body;
-    struct request_reply reply;
+    struct request_response response;
     struct memory_claim claim; /* released when the request has ended */
     /* Aligned because compilers read adjacent flags with one wide load, which must not cover these
      * fields. */

@@ -13,9 +13,9 @@
 #include "base/clock.h"
 #include "base/thread.h"
 #include "front/client.h"
+#include "front/http_response.h"
 #include "front/limits.h"
 #include "front/pool.h"
-#include "front/reply.h"
 #include "front/stream_private.h"
 
 struct stream {
@@ -155,11 +155,11 @@ void pushers_free(struct pushers *all)
 
 /* ---- a stream ---- */
 
-void http_reply_continue(struct http_request *r, const struct stream_protocol *protocol)
+void http_response_continue(struct http_request *r, const struct stream_protocol *protocol)
 {
-    CHECK(http_reply_status(r) != 0);
-    CHECK(r->reply.closes); /* no request can follow, and the head has said so */
-    r->reply.stream = protocol;
+    CHECK(http_response_status(r) != 0);
+    CHECK(r->response.closes); /* no request can follow, and the head has said so */
+    r->response.stream = protocol;
 }
 
 void stream_begin(struct client *c)
@@ -167,13 +167,13 @@ void stream_begin(struct client *c)
     struct stream *s = xcalloc(1, sizeof *s);
     const int unsent_max = STREAM_UNSENT_MAX_BYTES;
 
-    CHECK(c->state == CLIENT_ANSWERED);
+    CHECK(c->state == CLIENT_RESPONDED);
     (void)setsockopt(c->socket.fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_max, sizeof unsent_max);
     c->state = CLIENT_STREAMING;
     c->stream = s;
     s->client = c;
-    s->protocol = c->request->reply.stream;
-    s->is_chunked = c->request->reply.framing == FRAMING_CHUNKS;
+    s->protocol = c->request->response.stream;
+    s->is_chunked = c->request->response.framing == FRAMING_CHUNKS;
     s->state = s->protocol->begin(c->request, s);
 }
 

@@ -1,9 +1,9 @@
 /* stream.h -- an open-ended HTTP/1.1 response, such as a watch.
  *
- * A step begins the response, and turns it into a stream with http_reply_continue. When the client
- * has received that beginning, the request is freed. From then on, the protocol produces one piece
- * at a time in the event loop, and only when the socket has accepted the previous piece. A stream
- * therefore needs no thread and little memory.
+ * A step begins the response, and turns it into a stream with http_response_continue. When the
+ * client has received that beginning, the request is freed. From then on, the protocol produces one
+ * piece at a time in the event loop, and only when the socket has accepted the previous piece. A
+ * stream therefore needs no thread and little memory.
  *
  * Sending a piece costs several times as much as producing it. The pieces of many streams are
  * therefore collected in batches, and the event loop lends their sockets to a pool of threads, the
@@ -28,9 +28,9 @@ struct stream_protocol {
     void (*end)(void *state); /* frees the state when the stream ends or its client disconnects */
 };
 
-/* Continues the response as a stream. Call it in any step, after http_reply_begin and instead of
- * http_reply_end. If the client has disconnected, `begin` is not called. */
-void http_reply_continue(struct http_request *r, const struct stream_protocol *protocol);
+/* Continues the response as a stream. Call it in any step, after http_response_begin and instead of
+ * http_response_end. If the client has disconnected, `begin` is not called. */
+void http_response_continue(struct http_request *r, const struct stream_protocol *protocol);
 
 /* Returns whether the stream accepts a piece. If not, `drained` is called when it does. */
 bool stream_is_ready(const struct stream *s);

@@ -15,7 +15,7 @@ void pushers_take_back(struct pushers *all); /* takes back the clients of finish
 void pushers_stop(struct pushers *all);      /* takes back all clients */
 void pushers_free(struct pushers *all);
 
-/* Moves the client from CLIENT_ANSWERED to CLIENT_STREAMING. */
+/* Moves the client from CLIENT_RESPONDED to CLIENT_STREAMING. */
 void stream_begin(struct client *c);
 /* Requests the next piece, once the socket has accepted all output. Returns false after the last
  * piece. */

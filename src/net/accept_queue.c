@@ -129,7 +129,7 @@ static int accept_one(struct accept_queue *q)
 /* ---- greetings ---- */
 
 /* Reads a challenge and answers it with a nonce. Nothing else is read or written here, so there is
- * no need to wait: the answer fits. */
+ * no need to wait: the response fits. */
 static int exchange_nonces(struct pending_connection *c)
 {
     uint8_t frame[FRAME_HEADER_SIZE + NONCE_SIZE] = {0};

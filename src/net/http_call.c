@@ -19,10 +19,10 @@ struct transfer {
     struct socket_wait wait;
     bool uses_peer_tls;
     int fd;
-    struct tls *tls;           /* NULL: none */
-    const char *fault;         /* NULL: the text of the error says it all */
-    struct bytes raw;          /* the request, and then the response */
-    struct http_answer answer; /* points into `raw` */
+    struct tls *tls;               /* NULL: none */
+    const char *fault;             /* NULL: the text of the error says it all */
+    struct bytes raw;              /* the request, and then the response */
+    struct http_response response; /* points into `raw` */
     struct bytes *body;
 };
 
@@ -73,7 +73,7 @@ static int send_request(struct transfer *c, const char *mac)
     return tls_write_all(c->tls, c->fd, &(struct iovec){c->raw.data, c->raw.size}, 1, c->wait);
 }
 
-static int read_answer(struct transfer *c)
+static int read_response(struct transfer *c)
 {
     int err = 0, parsed = HTTP_INCOMPLETE;
 
@@ -86,7 +86,7 @@ static int read_answer(struct transfer *c)
         bytes_append(&c->raw, chunk, got);
         if (c->raw.overflow)
             return ERR_MALFORMED;
-        parsed = http_answer_parse(bytes_view(&c->raw), err == ERR_CLOSED, &c->answer, c->body);
+        parsed = http_response_parse(bytes_view(&c->raw), err == ERR_CLOSED, &c->response, c->body);
     }
     return parsed == HTTP_INCOMPLETE ? err : parsed;
 }
@@ -104,7 +104,7 @@ static int exchange(struct transfer *c, const char *mac)
     err = send_request(c, mac);
     /* A server may respond and close before it has read everything: its response counts. */
     if (err == 0 || err == ERR_CLOSED)
-        err = read_answer(c);
+        err = read_response(c);
     c->fault = c->tls != NULL ? tls_error_text(c->tls) : NULL;
     if (c->uses_peer_tls && peer_tls_failure(c->tls) != NULL) {
         c->fault = peer_tls_failure(c->tls);
@@ -125,10 +125,10 @@ static int exchange_authenticated(struct transfer *c)
 
     if (err != 0)
         return err;
-    if (c->answer.status != 401 || c->asked->secret == NULL)
+    if (c->response.status != 401 || c->asked->secret == NULL)
         return 0;
-    if (request_mac_make(c->asked->secret, c->answer.nonce, &signed_part, mac) != 0)
-        return 0; /* the 401 names no nonce, so it is the answer */
+    if (request_mac_make(c->asked->secret, c->response.nonce, &signed_part, mac) != 0)
+        return 0; /* the 401 names no nonce, so it is the response */
     return exchange(c, mac);
 }
 
@@ -161,10 +161,10 @@ static int follow(struct view location, struct http_call *p)
 
 static bool redirects(const struct transfer *c)
 {
-    if (c->answer.location.size == 0)
+    if (c->response.location.size == 0)
         return false;
     /* A port that speaks TLS alone answers 400, and names its https URL. */
-    return c->answer.status == 307 || c->answer.status == 308 || c->answer.status == 400;
+    return c->response.status == 307 || c->response.status == 308 || c->response.status == 400;
 }
 
 /* Returns the last status, or an error. */
@@ -176,8 +176,8 @@ static int exchange_redirected(struct transfer *c)
         if (err != 0)
             return err;
         if (!redirects(c))
-            return c->answer.status;
-        if (follow(c->answer.location, c->asked) != 0) {
+            return c->response.status;
+        if (follow(c->response.location, c->asked) != 0) {
             c->fault = "redirected to something other than an http URL";
             return ERR_MALFORMED;
         }
@@ -204,7 +204,7 @@ static int perform(struct transfer *c, struct why *why)
     int status = ERR_INVALID;
 
     c->wait = (struct socket_wait){.until_ms = c->asked->until_ms, .wake = -1};
-    c->raw.limit = HTTP_ANSWER_RAW_MAX;
+    c->raw.limit = HTTP_RESPONSE_RAW_MAX;
     if (http_is_target(view_of_text(c->asked->target)))
         status = exchange_redirected(c);
     bytes_clear(&c->raw);

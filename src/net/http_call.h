@@ -2,8 +2,8 @@
  *
  * A call uses TLS if the address specifies it. It follows up to five redirects: 307, 308, and the
  * 400 with which a TLS-only port names its https URL. It closes the connection after each response,
- * and accepts a body of up to HTTP_ANSWER_BODY_MAX bytes that has a Content-Length, is chunked, or
- * ends with the connection. */
+ * and accepts a body of up to HTTP_RESPONSE_BODY_MAX bytes that has a Content-Length, is chunked,
+ * or ends with the connection. */
 #ifndef NET_HTTP_CALL_H
 #define NET_HTTP_CALL_H
 
@@ -24,7 +24,7 @@ struct http_call {
     uint64_t until_ms;           /* the monotonic deadline for the whole call, with redirects */
 };
 /* Sends the request with a JSON body, which may be empty. Returns the HTTP status, and replaces
- * *body, whose limit must be at least HTTP_ANSWER_BODY_MAX, with the response body. On failure,
+ * *body, whose limit must be at least HTTP_RESPONSE_BODY_MAX, with the response body. On failure,
  * *why gives the address and the reason, and the result is one of these errors:
  * - ERR_UNREACHABLE, also for a redirect loop or an untrusted certificate.
  * - ERR_RESOLVE, ERR_TIMEOUT, ERR_CLOSED or ERR_NO_RESOURCES.

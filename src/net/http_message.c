@@ -27,7 +27,7 @@ static int take_head(struct view *in, struct http_head *head)
         return in->size > HTTP_HEAD_MAX_BYTES ? ERR_MALFORMED : HTTP_INCOMPLETE;
     if (http_head_parse(view_of(in->data, size), HTTP_TOLERANT, head).text != NULL)
         return ERR_MALFORMED;
-    if (head->content_length > HTTP_ANSWER_BODY_MAX)
+    if (head->content_length > HTTP_RESPONSE_BODY_MAX)
         return ERR_MALFORMED;
     *in = view_of(in->data + size, in->size - size);
     return 0;
@@ -116,7 +116,7 @@ static int take_chunks(struct view in, struct bytes *body)
         bytes_append(body, piece, chunks_decode(&c, piece, size, &used));
         in = view_of(in.data + used, in.size - used);
     }
-    if (c.state == CHUNKS_MALFORMED || body->size + c.left > HTTP_ANSWER_BODY_MAX)
+    if (c.state == CHUNKS_MALFORMED || body->size + c.left > HTTP_RESPONSE_BODY_MAX)
         return ERR_MALFORMED;
     return c.state == CHUNKS_DONE ? 0 : HTTP_INCOMPLETE;
 }
@@ -131,7 +131,7 @@ static int take_body(struct view in, bool ended, const struct http_head *head, s
         bytes_append(body, in.data, head->content_length);
         return 0;
     }
-    if (in.size > HTTP_ANSWER_BODY_MAX)
+    if (in.size > HTTP_RESPONSE_BODY_MAX)
         return ERR_MALFORMED;
     if (!ended) /* the body ends with the connection */
         return HTTP_INCOMPLETE;
@@ -139,7 +139,7 @@ static int take_body(struct view in, bool ended, const struct http_head *head, s
     return 0;
 }
 
-int http_answer_parse(struct view raw, bool ended, struct http_answer *out, struct bytes *body)
+int http_response_parse(struct view raw, bool ended, struct http_response *out, struct bytes *body)
 {
     struct http_head head;
     int status = 0;

@@ -21,7 +21,7 @@ struct http_peer_request {
     struct view etcd_urls; /* the sender's peer URLs, if it is an etcd member */
     struct view body;
 };
-struct http_answer {
+struct http_response {
     int status; /* 200 .. 599; interim responses (1xx) are skipped */
     struct view location;
     struct view nonce; /* the value after "Raftd " in WWW-Authenticate */
@@ -31,10 +31,10 @@ struct http_answer {
  * The method and the target are set in every case. */
 int http_request_parse(struct view raw, struct http_peer_request *out);
 /* Parses a response. If it is complete, returns 0, sets *out, and replaces *body, whose limit must
- * be at least HTTP_ANSWER_BODY_MAX. Otherwise returns HTTP_INCOMPLETE, or ERR_MALFORMED if the
+ * be at least HTTP_RESPONSE_BODY_MAX. Otherwise returns HTTP_INCOMPLETE, or ERR_MALFORMED if the
  * input is not HTTP or exceeds the limits. `ended` says that the server has closed the
  * connection. */
-int http_answer_parse(struct view raw, bool ended, struct http_answer *out, struct bytes *body);
+int http_response_parse(struct view raw, bool ended, struct http_response *out, struct bytes *body);
 
 /* Returns whether `v` is a path and query that are safe to put in a head. */
 bool http_is_target(struct view v);

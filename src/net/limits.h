@@ -61,9 +61,9 @@ _Static_assert(1 + RAFT_APPEND_MAX <= LINK_PARTS_MAX, "an append has a part for 
 /* Bytes of a request on the peer port, including its head. */
 #define HTTP_REQUEST_MAX 4096
 /* Bytes of the body of another member's response. */
-#define HTTP_ANSWER_BODY_MAX 65536
+#define HTTP_RESPONSE_BODY_MAX 65536
 /* Bytes of another member's response on the wire, including interim responses and chunk sizes. */
-#define HTTP_ANSWER_RAW_MAX (4 * HTTP_HEAD_MAX_BYTES + 4 * HTTP_ANSWER_BODY_MAX)
+#define HTTP_RESPONSE_RAW_MAX (4 * HTTP_HEAD_MAX_BYTES + 4 * HTTP_RESPONSE_BODY_MAX)
 /* Redirects that one call follows. */
 #define HTTP_REDIRECTS_MAX 5
 

@@ -299,8 +299,8 @@ static bool may_refuse(enum frame_type type, const struct refusal *r, enum frame
     return expected != FRAME_CHALLENGE;
 }
 
-int link_read_reply(struct link *l, enum frame_type expected, struct socket_wait w, struct view *payload,
-                    struct refusal *refusal)
+int link_read_response(struct link *l, enum frame_type expected, struct socket_wait w, struct view *payload,
+                       struct refusal *refusal)
 {
     struct frame_header h = {0};
     struct refusal found;
@@ -368,7 +368,7 @@ static int look_for_refusal(struct link *l, struct refusal *refusal)
 
     if (!link_is_usable(l))
         return ERR_CLOSED;
-    err = link_read_reply(l, FRAME_REFUSED, long_past, &payload, refusal);
+    err = link_read_response(l, FRAME_REFUSED, long_past, &payload, refusal);
 
     return err == ERR_TIMEOUT ? 0 : err;
 }

@@ -81,7 +81,7 @@ static int challenge(struct link *l, struct socket_wait w, struct refusal *refus
     nonce_make(nonces.caller);
     err = link_send_frame(l, FRAME_CHALLENGE, (struct iovec){nonces.caller, sizeof nonces.caller}, w);
     if (err == 0)
-        err = link_read_reply(l, FRAME_CHALLENGE, w, &payload, refusal);
+        err = link_read_response(l, FRAME_CHALLENGE, w, &payload, refusal);
     if (err != 0)
         return err;
     if (payload.size != sizeof nonces.called)
@@ -91,7 +91,7 @@ static int challenge(struct link *l, struct socket_wait w, struct refusal *refus
     return 0;
 }
 
-/* Sends the hello and reads the reply. */
+/* Sends the hello and reads the response. */
 static int greet(struct link *l, const struct hello *hello, struct socket_wait w, struct refusal *refusal)
 {
     struct bytes out = {.limit = FRAME_GREETING_MAX};
@@ -102,7 +102,7 @@ static int greet(struct link *l, const struct hello *hello, struct socket_wait w
     hello_encode(hello, &out);
     err = send_greeting(l, FRAME_HELLO, &out, w);
     if (err == 0)
-        err = link_read_reply(l, FRAME_WELCOME, w, &payload, refusal);
+        err = link_read_response(l, FRAME_WELCOME, w, &payload, refusal);
     if (err == 0)
         err = welcome_decode(payload, &welcome);
     if (err != 0)
@@ -279,7 +279,7 @@ void link_refuse(struct link *l, const struct refusal *r, int timeout_ms)
     const int err = send_refusal(l, r, link_wait(l, timeout_ms));
 
     /* A close with unread input could destroy the refusal. Before the welcome there is none, for a
-     * member sends nothing between its hello and the reply. */
+     * member sends nothing between its hello and the response. */
     if (err == 0 && l->accepted)
         socket_drain(l->fd, l->wake);
     link_close(l);

@@ -63,8 +63,8 @@ int link_await_frame(struct link *l, uint32_t limit, struct socket_wait w, struc
 int link_take_frame(struct link *l, const struct frame_header *h, struct view *payload);
 /* Reads a frame that the accepting end has sent, which must be of the type `expected` or a refusal
  * (ERR_REFUSED). After the welcome, `expected` can only be FRAME_REFUSED. */
-int link_read_reply(struct link *l, enum frame_type expected, struct socket_wait w, struct view *payload,
-                    struct refusal *refusal);
+int link_read_response(struct link *l, enum frame_type expected, struct socket_wait w, struct view *payload,
+                       struct refusal *refusal);
 int link_send_frame(struct link *l, enum frame_type type, struct iovec payload, struct socket_wait w);
 
 #endif

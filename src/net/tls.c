@@ -60,7 +60,7 @@ int tls_load_pair(SSL_CTX *ssl, const struct tls_files *f, const char *key_label
 }
 
 /* HTTP/2 comes second, as it carries only gRPC. A client that offers other protocols alone gets no
- * answer to that, and may try HTTP/1.1. */
+ * response to that, and may try HTTP/1.1. */
 static int choose_protocol(SSL *ssl, const unsigned char **out, unsigned char *size, const unsigned char *offered,
                            unsigned offered_size, void *arg)
 {

@@ -264,13 +264,13 @@ static bool is_known_peer(const struct raft *r, raft_id id)
 static bool of_our_term(struct raft *r, const struct raft_message *m)
 {
     const bool from_leader = m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_SNAPSHOT;
-    const bool answers_prevote = m->type == RAFT_REQUEST_VOTE_RESPONSE && m->vote_response.pre;
+    const bool responds_to_prevote = m->type == RAFT_REQUEST_VOTE_RESPONSE && m->vote_response.pre;
 
     if (m->type == RAFT_REQUEST_VOTE)
         return true; /* election_handle_request has its own rules for terms */
-    if (answers_prevote && m->vote_response.granted)
+    if (responds_to_prevote && m->vote_response.granted)
         return true; /* a granted pre-vote carries the term that was requested */
-    if (answers_prevote && m->term < r->term)
+    if (responds_to_prevote && m->term < r->term)
         return true; /* a denied pre-vote may come from an older term */
     if (m->term > r->term) {
         if (!from_leader && !is_known_peer(r, m->from))

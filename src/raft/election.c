@@ -101,7 +101,7 @@ void election_count(struct raft *r)
 
 /* ---- the voter ---- */
 
-static void answer(struct raft *r, const struct raft_message *m, bool granted)
+static void respond(struct raft *r, const struct raft_message *m, bool granted)
 {
     struct progress *p = progress_slot(r, m->from);
 
@@ -161,18 +161,18 @@ static bool could_vote_in_term(const struct raft *r, const struct raft_message *
 static void asked_for_prevote(struct raft *r, const struct raft_message *m)
 {
     if (!could_vote_in_term(r, m) || leader_is_alive(r, m->from)) {
-        answer(r, m, false);
+        respond(r, m, false);
         return;
     }
     if (!up_to_date(r, m->vote.last)) {
-        answer(r, m, false);
+        respond(r, m, false);
         /* There is no leader, and the candidate's log is behind this member's, so the turn to start
          * an election passes to the next voter. */
         if (r->role == RAFT_FOLLOWER)
             timer_in_turn(r, r->now, m->from);
         return;
     }
-    answer(r, m, true);
+    respond(r, m, true);
 }
 
 static bool may_grant_vote(const struct raft *r, const struct raft_message *m)
@@ -194,14 +194,14 @@ void election_handle_request(struct raft *r, const struct raft_message *m)
         become_follower(r, m->term, 0);
     }
     if (!may_grant_vote(r, m)) {
-        answer(r, m, false);
+        respond(r, m, false);
         return;
     }
     if (r->role != RAFT_FOLLOWER)
         become_follower(r, r->term, 0); /* a precandidate has not voted in this term */
     r->vote = m->from;
     timer_reset(r);
-    answer(r, m, true);
+    respond(r, m, true);
     raft_queue_event(r, RAFT_EVENT_GRANTED, m->from, 0);
 }
 

@@ -183,7 +183,8 @@ static void follow_commit(struct raft *r, raft_index commit)
 /* Returns whether to respond to an append before its entries are durable. An immediate response
  * shows that this member is alive, and confirms the read round. If neither is needed, one response
  * after the disk write is enough. */
-static bool answer_at_once(const struct raft *r, const struct raft_message *m, const struct progress *p, unsigned took)
+static bool responds_at_once(const struct raft *r, const struct raft_message *m, const struct progress *p,
+                             unsigned took)
 {
     if (p->ack.pending)
         return true; /* a response is about to be sent anyway */
@@ -221,7 +222,7 @@ static void refuse(struct raft *r, const struct raft_message *m)
 static void acknowledge(struct raft *r, const struct raft_message *m, unsigned took)
 {
     struct progress *p = progress_slot(r, m->from);
-    bool at_once = answer_at_once(r, m, p, took);
+    bool at_once = responds_at_once(r, m, p, took);
 
     r->refused = 0;
     p->ack.round = max(p->ack.round, m->append.round);

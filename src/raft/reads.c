@@ -123,7 +123,7 @@ enum raft_read_state raft_read_poll(const struct raft *r, uint64_t ticket, raft_
 
 /* ---- a leader ---- */
 
-static uint64_t answered_round(const struct progress *p)
+static uint64_t responded_round(const struct progress *p)
 {
     return p->round;
 }
@@ -148,9 +148,9 @@ static bool knows_commit(const struct raft *r)
 
 void reads_confirm(struct raft *r)
 {
-    uint64_t answered = MUTANT(READ_WITHOUT_ROUND) ? r->ticket : quorum_of(r, r->ticket, answered_round);
+    uint64_t responded = MUTANT(READ_WITHOUT_ROUND) ? r->ticket : quorum_of(r, r->ticket, responded_round);
 
-    r->confirmed = max(r->confirmed, answered);
+    r->confirmed = max(r->confirmed, responded);
     if (r->confirmed >= r->round && r->ticket > r->confirmed)
         r->round = r->ticket; /* no round is in flight, so start one for all waiting reads */
     if (knows_commit(r))
@@ -207,7 +207,7 @@ void reads_handle_response(struct raft *r, const struct raft_message *m)
 {
     if (r->role == RAFT_LEADER || m->from != r->leader || m->read.ticket > r->ticket)
         return;
-    ready(r, MUTANT(READ_OLD_ANSWER) ? r->ticket : m->read.ticket, m->read.index);
+    ready(r, MUTANT(READ_OLD_RESPONSE) ? r->ticket : m->read.ticket, m->read.index);
 }
 
 /* ---- time ---- */

@@ -134,14 +134,14 @@ static int greet(struct receiver *r, int timeout_ms, int *idle_ms)
 /* A short frame that concerns only what the lock guards. */
 static int deliver_short_frame(struct shared *s, const struct hello *h, enum frame_type type, struct view payload)
 {
-    struct chunk_taken answer;
+    struct chunk_taken response;
     struct hash_report report;
     struct hash_mismatch mismatch;
     struct space_report space;
     struct about about;
 
-    if (type == FRAME_CHUNK_TAKEN && chunk_taken_decode(payload, &answer) == 0)
-        return snapshot_answered(s, clock_now_ms(), h, &answer);
+    if (type == FRAME_CHUNK_TAKEN && chunk_taken_decode(payload, &response) == 0)
+        return snapshot_handle_response(s, clock_now_ms(), h, &response);
     if (type == FRAME_HASH && hash_report_decode(payload, &report) == 0)
         return integrity_reported(s, h, &report);
     if (type == FRAME_HASH_MISMATCH && hash_mismatch_decode(payload, &mismatch) == 0)
@@ -301,7 +301,7 @@ static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, 
         err = snapshot_receive_chunk(s, clock_now_ms(), &r->hello, &chunk);
     else if (is_forwarded(type))
         err = deliver_forwarded(s, r, type);
-    else if (type == FRAME_SURVEY || type == FRAME_SURVEY_REPLY)
+    else if (type == FRAME_SURVEY || type == FRAME_SURVEY_RESPONSE)
         err = deliver_survey(s, r, type, payload);
     else if (type != FRAME_ENTRY_PIECE)
         err = deliver_short_frame(s, &r->hello, type, payload);

@@ -210,7 +210,7 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->log.max_bytes = o->log_max_size;
     space_init(s, o->max_value_size + COMMAND_KEY_MAX);
     retention_init(s, o->history_ms, o->history_size);
-    s->snapshot.answer_ms = 2 * o->election_ms;
+    s->snapshot.response_ms = 2 * o->election_ms;
     s->snapshot.chunk_size = SNAPSHOT_CHUNK_BYTES_MAX;
     s->rejoin_after_ms = o->rejoin_after_ms;
     s->report_ms = NODE_REPORT_MS;

@@ -58,7 +58,7 @@ enum frame_type {
     FRAME_FORWARD = 13,
     FRAME_SPACE = 14,  /* space_report.h */
     FRAME_SURVEY = 15, /* survey.h */
-    FRAME_SURVEY_REPLY = 16,
+    FRAME_SURVEY_RESPONSE = 16,
     FRAME_ENTRY_PIECE = 17, /* entry_pieces.h; only after the upgrade to store format 6 */
     FRAME_APPEND_OF_PIECES = 18,
     FRAME_EXPECTATION = 19 /* the optional response to REFUSAL_CLUSTER */

@@ -84,7 +84,7 @@ _Static_assert(MEMBERS_SIZE_MAX <= ENTRY_PAYLOAD_MAX, "a configuration fits into
 /* Snapshot file bytes per frame. */
 #define SNAPSHOT_CHUNK_BYTES_MAX (256u << 10)
 /* Maximum size of one member's activity report. */
-#define SURVEY_REPLY_MAX_BYTES (1u << 20)
+#define SURVEY_RESPONSE_MAX_BYTES (1u << 20)
 /* Bytes of a block of a recording: the largest state and the largest input after it
  * (recording.c). */
 #define RECORDING_BLOCK_MAX (384u << 10)

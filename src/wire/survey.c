@@ -12,16 +12,16 @@ void survey_frame_encode(const struct survey_frame *in, struct bytes *out)
 
     codec_put_u64(number, in->number);
     bytes_append(out, number, sizeof number);
-    bytes_append(out, in->reply.data, in->reply.size);
+    bytes_append(out, in->response.data, in->response.size);
 }
 
 int survey_frame_decode(struct view in, struct survey_frame *out)
 {
-    if (in.size < NUMBER_SIZE || in.size > NUMBER_SIZE + SURVEY_REPLY_MAX_BYTES)
+    if (in.size < NUMBER_SIZE || in.size > NUMBER_SIZE + SURVEY_RESPONSE_MAX_BYTES)
         return ERR_MALFORMED;
     if (codec_get_u64(in.data) == 0)
         return ERR_MALFORMED;
     out->number = codec_get_u64(in.data);
-    out->reply = view_of(in.data + NUMBER_SIZE, in.size - NUMBER_SIZE);
+    out->response = view_of(in.data + NUMBER_SIZE, in.size - NUMBER_SIZE);
     return 0;
 }

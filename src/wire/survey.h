@@ -9,15 +9,15 @@
 
 /* The outcome of the request to one member. */
 enum survey_outcome {
-    SURVEY_NO_ANSWER, /* the member did not respond in time */
-    SURVEY_REPLIED,
+    SURVEY_NO_RESPONSE, /* the member did not respond in time */
+    SURVEY_RESPONDED,
     SURVEY_UNREACHABLE
 };
 
-/* The payload of FRAME_SURVEY and FRAME_SURVEY_REPLY. */
+/* The payload of FRAME_SURVEY and FRAME_SURVEY_RESPONSE. */
 struct survey_frame {
-    uint64_t number;   /* not 0; increases with each survey by the requesting member */
-    struct view reply; /* JSON (api/monitoring/activity_reply.c); empty in a request */
+    uint64_t number;      /* not 0; increases with each survey by the requesting member */
+    struct view response; /* JSON (api/monitoring/activity_response.c); empty in a request */
 };
 void survey_frame_encode(const struct survey_frame *in, struct bytes *out);
 int survey_frame_decode(struct view in, struct survey_frame *out); /* ERR_MALFORMED */

@@ -40,7 +40,7 @@ const struct http_limits quick = {
     .tick_ms = 20,
 };
 
-static struct answer last;
+static struct response last;
 static char last_field[1024];
 
 uint64_t now_ms(void)
@@ -130,7 +130,7 @@ void close_client(struct client *c)
     free(c);
 }
 
-/* The server may have closed the connection already; the test looks at its answer. */
+/* The server may have closed the connection already; the test looks at its response. */
 void send_bytes(struct client *c, const void *data, size_t size)
 {
     const char *p = data;
@@ -193,7 +193,7 @@ static const char *find_field(const char *head, const char *name)
     return NULL;
 }
 
-const char *field(const struct answer *a, const char *name)
+const char *field(const struct response *a, const char *name)
 {
     const char *value = find_field(a->head, name);
 
@@ -251,14 +251,14 @@ static void receive_chunks(struct client *c)
     }
 }
 
-const struct answer *receive(struct client *c, bool to_head)
+const struct response *receive(struct client *c, bool to_head)
 {
     char *end = NULL;
     const char *length;
     size_t size;
 
     free(last.body);
-    last = (struct answer){.body = xcalloc(1, 1)};
+    last = (struct response){.body = xcalloc(1, 1)};
     while (end == NULL) {
         if (c->size > 0)
             end = strstr(c->got, "\r\n\r\n");
@@ -293,11 +293,11 @@ bool is_closed(struct client *c)
     return c->size == 0 && recv(c->fd, &byte, 1, 0) <= 0;
 }
 
-const struct answer *send_request(struct world *w, const char *method, const char *path, const char *headers,
-                                  const char *body)
+const struct response *send_request(struct world *w, const char *method, const char *path, const char *headers,
+                                    const char *body)
 {
     struct client *c = connect_client(w);
-    const struct answer *a;
+    const struct response *a;
 
     send_format(c, "%s ", method);
     send_text(c, path);

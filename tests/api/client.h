@@ -43,24 +43,24 @@ void send_bytes(struct client *c, const void *data, size_t size);
 void send_text(struct client *c, const char *text);
 void send_format(struct client *c, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-struct answer {
-    int status;  /* 0: the connection ended without an answer */
+struct response {
+    int status;  /* 0: the connection ended without a response */
     bool broken; /* the connection ended within the body */
     bool chunked;
     char head[4096]; /* with the status line */
     char *body;      /* NUL-terminated */
     size_t size;
 };
-/* The next answer, valid until the next call. `to_head`: it answers a HEAD request, so it has no
+/* The next response, valid until the next call. `to_head`: it answers a HEAD request, so it has no
  * body. */
-const struct answer *receive(struct client *c, bool to_head);
+const struct response *receive(struct client *c, bool to_head);
 bool is_closed(struct client *c); /* the server has closed the connection, and sent nothing more */
-/* The value of a header in the answer, or "". Valid until the next call. */
-const char *field(const struct answer *a, const char *name);
+/* The value of a header in the response, or "". Valid until the next call. */
+const char *field(const struct response *a, const char *name);
 
 /* Sends one request on a new connection. `headers`: lines with CR LF. `body`: NULL for none. */
-const struct answer *send_request(struct world *w, const char *method, const char *path, const char *headers,
-                                  const char *body);
+const struct response *send_request(struct world *w, const char *method, const char *path, const char *headers,
+                                    const char *body);
 /* The same without headers and body; returns the status. */
 int request_status(struct world *w, const char *method, const char *path);
 

@@ -1,6 +1,6 @@
 /* fake_history.h -- service_history.h for tests of HTTP alone. It notes what it is asked, and gives
  * what the test has set. The keys of any moment are the present ones of fake_service.h, whose
- * `answer` holds here, too. */
+ * `response` holds here, too. */
 #ifndef TESTS_API_FAKE_HISTORY_H
 #define TESTS_API_FAKE_HISTORY_H
 

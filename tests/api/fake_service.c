@@ -148,7 +148,7 @@ static void pause_ms(unsigned ms)
 
 static void fill_stamp(const struct node *n, struct service_stamp *out)
 {
-    bool alone = n->fake.answer != SERVICE_NOT_LEADER;
+    bool alone = n->fake.response != SERVICE_NOT_LEADER;
 
     memset(out, 0, sizeof *out);
     snprintf(out->node, sizeof out->node, "one");
@@ -180,7 +180,7 @@ static bool begin_call(struct node *n, struct service_result *r)
     pthread_mutex_lock(&n->lock);
     memset(r, 0, sizeof *r);
     fill_stamp(n, &r->stamp);
-    r->code = n->fake.answer;
+    r->code = n->fake.response;
     r->applied = (struct command_result){.outcome = COMMAND_DONE, .store_revision = n->index};
     snprintf(r->text, sizeof r->text, "%s", n->fake.text);
     return r->code == SERVICE_OK;

@@ -12,10 +12,10 @@ struct fake_call {
 };
 
 struct fake {
-    enum service_code answer;  /* of all blocking calls; SERVICE_OK: as the operation ends */
-    char text[240];            /* returned with `answer` */
-    _Atomic unsigned delay_ms; /* before a call ends */
-    unsigned scan_breaks;      /* a scan or backup is interrupted after so many items; 0: never */
+    enum service_code response; /* of all blocking calls; SERVICE_OK: as the operation ends */
+    char text[240];             /* returned with `response` */
+    _Atomic unsigned delay_ms;  /* before a call ends */
+    unsigned scan_breaks;       /* a scan or backup is interrupted after so many items; 0: never */
     bool not_ready, leader_tls;
     /* The tick of the event loop reads it, too. */
     _Atomic bool no_leader;

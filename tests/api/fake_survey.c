@@ -8,12 +8,12 @@
 static struct {
     _Atomic enum survey_outcome outcome;
     const char *_Atomic text;
-} replies[RAFT_MEMBERS_MAX];
+} responses[RAFT_MEMBERS_MAX];
 
 void fake_survey_set(unsigned member, enum survey_outcome outcome, const char *text)
 {
-    replies[member].outcome = outcome;
-    replies[member].text = text;
+    responses[member].outcome = outcome;
+    responses[member].text = text;
 }
 
 struct service_survey *service_survey(struct node *n)
@@ -22,10 +22,10 @@ struct service_survey *service_survey(struct node *n)
 
     service_cluster(n, &survey->cluster);
     for (unsigned i = 0; i < survey->cluster.count; i++) {
-        survey->replies[i].outcome = replies[i].outcome;
-        bytes_init(&survey->replies[i].text, BYTES_NO_LIMIT);
-        if (replies[i].text != NULL)
-            bytes_append_text(&survey->replies[i].text, replies[i].text);
+        survey->responses[i].outcome = responses[i].outcome;
+        bytes_init(&survey->responses[i].text, BYTES_NO_LIMIT);
+        if (responses[i].text != NULL)
+            bytes_append_text(&survey->responses[i].text, responses[i].text);
     }
     return survey;
 }
@@ -33,7 +33,7 @@ struct service_survey *service_survey(struct node *n)
 void service_survey_free(struct service_survey *survey)
 {
     for (unsigned i = 0; i < survey->cluster.count; i++)
-        bytes_clear(&survey->replies[i].text);
+        bytes_clear(&survey->responses[i].text);
     free(survey);
 }
 
@@ -43,10 +43,10 @@ bool service_survey_take_questions(struct node *n)
     return false;
 }
 
-void service_survey_reply(struct node *n, struct view reply)
+void service_survey_respond(struct node *n, struct view response)
 {
     (void)n;
-    (void)reply;
+    (void)response;
     DIE("a reply without a question");
 }
 

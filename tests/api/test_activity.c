@@ -1,4 +1,4 @@
-/* GET /activity: the merging of the members' replies, and the list of watches in a reply. */
+/* GET /activity: the merging of the members' replies, and the list of watches in a response. */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,7 +15,7 @@
 static json_t *get_activity(void)
 {
     struct world *w = start_world(2, &patient);
-    const struct answer *a = send_request(w, "GET", "/activity", NULL, NULL);
+    const struct response *a = send_request(w, "GET", "/activity", NULL, NULL);
     json_t *activity = json_loads(a->body, 0, NULL);
 
     ck_assert_int_eq(a->status, 200);
@@ -47,14 +47,14 @@ static void assert_rows(const json_t *object, const char *list, const char *cons
 }
 #define FIELDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-START_TEST(replies_are_added_up_by_name)
+START_TEST(responses_are_added_up_by_name)
 {
-    fake_survey_set(0, SURVEY_REPLIED,
+    fake_survey_set(0, SURVEY_RESPONDED,
                     "{\"window_ms\":5000,\"total\":{\"requests\":7,\"time_us\":70},"
                     "\"clients\":[{\"client\":\"a\",\"requests\":4,\"bytes_in\":1},{\"client\":\"b\",\"requests\":3}],"
                     "\"prefixes\":[{\"prefix\":\"p/\",\"depth\":1,\"requests\":2}],"
                     "\"watch_count\":500,\"watches\":[{\"lag\":1}],\"slow\":[{\"age_ms\":9}]}");
-    fake_survey_set(1, SURVEY_REPLIED,
+    fake_survey_set(1, SURVEY_RESPONDED,
                     "{\"window_ms\":60000,\"total\":{\"requests\":5,\"time_us\":50},"
                     "\"clients\":[{\"client\":\"b\",\"requests\":5,\"bytes_in\":2}],"
                     "\"prefixes\":[{\"prefix\":\"p/\",\"depth\":1,\"requests\":1}],"
@@ -77,11 +77,11 @@ START_TEST(replies_are_added_up_by_name)
 }
 END_TEST
 
-START_TEST(members_without_a_reply_are_named_with_the_reason)
+START_TEST(members_without_a_response_are_named_with_the_reason)
 {
-    fake_survey_set(0, SURVEY_NO_ANSWER, NULL);
+    fake_survey_set(0, SURVEY_NO_RESPONSE, NULL);
     fake_survey_set(1, SURVEY_UNREACHABLE, NULL);
-    fake_survey_set(2, SURVEY_REPLIED, "{\"window_ms\":");
+    fake_survey_set(2, SURVEY_RESPONDED, "{\"window_ms\":");
 
     json_auto_t *activity = get_activity();
     assert_rows(activity, "members", FIELDS("id", "state"), "1 no_answer 2 unreachable 3 no_answer ");
@@ -125,15 +125,15 @@ static struct watch_client some_client(const struct watch *w)
     return (struct watch_client){.api = "etcd", .ip = "10.0.0.1", .user = "web"};
 }
 
-static json_t *reply_for(struct watch *watches, size_t count)
+static json_t *response_for(struct watch *watches, size_t count)
 {
     struct feed feed = {.count = 0};
-    json_t *reply = json_object();
+    json_t *response = json_object();
 
     for (size_t i = count; i > 0; i--)
         LIST_INSERT_HEAD(&feed.watches, &watches[i - 1], link);
-    activity_add_watches(reply, &feed);
-    return reply;
+    activity_add_watches(response, &feed);
+    return response;
 }
 
 START_TEST(of_many_watches_those_with_the_greatest_lag_are_listed)
@@ -145,9 +145,9 @@ START_TEST(of_many_watches_those_with_the_greatest_lag_are_listed)
         watches[i] = (struct watch){.client = some_client, .index = 100000 - i * 7919 % COUNT, .until = 100000};
     watches[0] = (struct watch){.until = 100000}; /* of a lock, and not of a client */
 
-    json_auto_t *reply = reply_for(watches, COUNT);
-    const json_t *rows = json_object_get(reply, "watches");
-    ck_assert_uint_eq(row_number(reply, "watch_count"), COUNT - 1);
+    json_auto_t *response = response_for(watches, COUNT);
+    const json_t *rows = json_object_get(response, "watches");
+    ck_assert_uint_eq(row_number(response, "watch_count"), COUNT - 1);
     ck_assert_uint_eq(json_array_size(rows), ACTIVITY_ROWS_MAX);
     for (size_t i = 0; i < ACTIVITY_ROWS_MAX; i++)
         ck_assert_uint_eq(row_number(json_array_get(rows, i), "lag"), COUNT - 1 - i);
@@ -170,13 +170,13 @@ START_TEST(a_watch_shows_as_a_prefix_a_key_or_a_range)
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
         watches[i] = (struct watch){.client = some_client, .keys = keys[i], .index = 9, .until = 5};
 
-    json_auto_t *reply = reply_for(watches, sizeof keys / sizeof keys[0]);
-    assert_rows(reply, "watches", FIELDS("prefix", "key", "end", "lag"),
+    json_auto_t *response = response_for(watches, sizeof keys / sizeof keys[0]);
+    assert_rows(response, "watches", FIELDS("prefix", "key", "end", "lag"),
                 "plain/ - - 0 a/ - - 0  - - 0 one%20key one%20key - 0 r/ r/a r/m 0  from %00 0 ");
 }
 END_TEST
 
-TEST_MAIN("activity", replies_are_added_up_by_name, members_without_a_reply_are_named_with_the_reason,
+TEST_MAIN("activity", responses_are_added_up_by_name, members_without_a_response_are_named_with_the_reason,
           the_heaviest_by_bytes_and_by_time_stay_despite_few_requests,
           a_name_that_was_cut_within_a_character_is_still_text, of_many_watches_those_with_the_greatest_lag_are_listed,
           a_watch_shows_as_a_prefix_a_key_or_a_range)

@@ -34,7 +34,7 @@ static void expect_closed(struct world *w)
 START_TEST(a_backup_names_its_cluster_and_index)
 {
     struct world *w = start_world(4, &patient);
-    const struct answer *a;
+    const struct response *a;
 
     fill(w, 5000); /* sent in several pieces */
     a = send_request(w, "GET", "/backup", NULL, NULL);
@@ -62,9 +62,9 @@ START_TEST(a_backup_is_linearizable_unless_it_may_be_stale)
     ck_assert_int_eq(request_status(w, "GET", "/backup"), 200);
     ck_assert_int_eq(w->fake->consistency, SERVICE_LINEARIZABLE);
     ck_assert_int_eq(request_status(w, "GET", "/backup?stale=perhaps"), 400);
-    w->fake->answer = SERVICE_BUSY;
+    w->fake->response = SERVICE_BUSY;
     ck_assert_int_eq(request_status(w, "GET", "/backup"), 429);
-    w->fake->answer = SERVICE_NO_SPACE;
+    w->fake->response = SERVICE_NO_SPACE;
     ck_assert_int_eq(request_status(w, "GET", "/backup"), 507);
     ck_assert_int_eq(request_status(w, "DELETE", "/backup"), 405);
     end_world(w);
@@ -75,7 +75,7 @@ END_TEST
 START_TEST(a_backup_that_breaks_off_ends_with_an_error)
 {
     struct world *w = start_world(4, &patient);
-    const struct answer *a;
+    const struct response *a;
 
     fill(w, 5000);
     w->fake->scan_breaks = 3000;
@@ -133,7 +133,7 @@ static struct lines_read read_lines(struct view in, size_t piece)
 START_TEST(a_backup_in_lines_can_be_read_again)
 {
     struct world *w = start_world(4, &patient);
-    const struct answer *a;
+    const struct response *a;
     struct lines_read o;
 
     fill(w, 5000);
@@ -342,7 +342,7 @@ END_TEST
 START_TEST(a_restore_names_the_cluster)
 {
     struct world *w = start_world(4, &patient);
-    const struct answer *a = send_request(w, "PUT", "/backup", NULL, DUMP);
+    const struct response *a = send_request(w, "PUT", "/backup", NULL, DUMP);
 
     ck_assert_int_eq(a->status, 428);
     ck_assert_ptr_nonnull(strstr(a->body, "If-Match"));
@@ -365,15 +365,15 @@ END_TEST
 START_TEST(the_leader_alone_restores)
 {
     struct world *w = start_world(4, &patient);
-    const struct answer *a;
+    const struct response *a;
 
-    w->fake->answer = SERVICE_NOT_LEADER;
+    w->fake->response = SERVICE_NOT_LEADER;
     a = send_request(w, "PUT", "/backup", MEANT, DUMP);
     ck_assert_int_eq(a->status, 307);
     ck_assert_str_eq(field(a, "Location"), "http://two.example:4002/backup");
-    w->fake->answer = SERVICE_CONFLICT;
+    w->fake->response = SERVICE_CONFLICT;
     ck_assert_int_eq(send_request(w, "PUT", "/backup", MEANT, DUMP)->status, 409);
-    w->fake->answer = SERVICE_NO_SPACE;
+    w->fake->response = SERVICE_NO_SPACE;
     ck_assert_int_eq(send_request(w, "PUT", "/backup", MEANT, DUMP)->status, 507);
     ck_assert_uint_eq(w->fake->uploaded, 0);
     end_world(w);
@@ -425,7 +425,7 @@ END_TEST
 START_TEST(lines_are_restored_too)
 {
     struct world *w = start_world(4, &patient);
-    const struct answer *a;
+    const struct response *a;
 
     fill(w, 10);
     a = send_request(w, "PUT", "/backup", MEANT, HEAD "{\"key\":\"a%20b\",\"value\":\"1\"}\n{\"count\":2}\n");

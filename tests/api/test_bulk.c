@@ -13,14 +13,14 @@
 
 #define LINES "Content-Type: application/x-ndjson\r\n"
 
-static const struct answer *post(struct world *w, const char *lines)
+static const struct response *post(struct world *w, const char *lines)
 {
     return send_request(w, "POST", "/db/", LINES, lines);
 }
 
 static void expect_value(struct world *w, const char *path, const char *value)
 {
-    const struct answer *a = send_request(w, "GET", path, NULL, NULL);
+    const struct response *a = send_request(w, "GET", path, NULL, NULL);
 
     ck_assert_int_eq(a->status, value != NULL ? 200 : 404);
     if (value != NULL)
@@ -39,11 +39,11 @@ static void expect_closed(struct world *w)
 START_TEST(lines_are_written_in_their_order)
 {
     struct world *w = start_world(4, &http_limits_default);
-    const struct answer *a = post(w, "{\"key\":\"b\",\"etag\":7,\"value\":\"1\"}\n"
-                                     " { \"value_base64\" : \"/w==\", \"key\" : \"a%2Fb%20c\" } \r\n"
-                                     "{\"key\":\"\\u0062\",\"value\":\"\\u00e9\\ud83d\\ude00\\n\",\"more\":null}\n"
-                                     /* An empty line counts, too. */
-                                     "{\"key\":\"c\",\"value\":\"\"}");
+    const struct response *a = post(w, "{\"key\":\"b\",\"etag\":7,\"value\":\"1\"}\n"
+                                       " { \"value_base64\" : \"/w==\", \"key\" : \"a%2Fb%20c\" } \r\n"
+                                       "{\"key\":\"\\u0062\",\"value\":\"\\u00e9\\ud83d\\ude00\\n\",\"more\":null}\n"
+                                       /* An empty line counts, too. */
+                                       "{\"key\":\"c\",\"value\":\"\"}");
 
     ck_assert_int_eq(a->status, 200);
     ck_assert_str_eq(a->body, "{\"written\":4,\"index\":104}\n");
@@ -62,7 +62,7 @@ START_TEST(a_listing_can_be_written_elsewhere)
     struct world *from = start_world(4, &http_limits_default), *to = start_world(4, &http_limits_default);
     char key[16], *listing = NULL;
     uint8_t value[64];
-    const struct answer *a;
+    const struct response *a;
 
     for (unsigned i = 0; i < 5000; i++) {
         snprintf(key, sizeof key, "k%06u", i);
@@ -87,7 +87,7 @@ END_TEST
 START_TEST(a_bad_line_is_named_and_those_before_it_are_written)
 {
     struct world *w = start_world(4, &http_limits_default);
-    const struct answer *a =
+    const struct response *a =
         post(w, "{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":\"b\",\"value\":\"2\"}\n{\"key\":\"c\"}\n"
                 "{\"key\":\"d\",\"value\":\"4\"}\n");
     char *large = malloc(MAX_VALUE + 100);
@@ -140,7 +140,7 @@ START_TEST(lines_may_have_a_bom_crlf_and_blanks)
     struct world *w = start_world(4, &http_limits_default);
 
     for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
-        const struct answer *a = post(w, forms[i].lines);
+        const struct response *a = post(w, forms[i].lines);
 
         ck_assert_msg(a->status == 200, "%s: %s", forms[i].lines, a->body);
         ck_assert_ptr_nonnull(strstr(a->body, "{\"written\":2,"));
@@ -157,7 +157,7 @@ END_TEST
 START_TEST(empty_lines_count_where_a_request_fails)
 {
     struct world *w = start_world(4, &http_limits_default);
-    const struct answer *a = post(w, A "\n\n\n" B "\n\n{\"key\":1}\n");
+    const struct response *a = post(w, A "\n\n\n" B "\n\n{\"key\":1}\n");
 
     ck_assert_str_eq(field(a, "Raftd-Written"), "4");
     ck_assert_ptr_nonnull(strstr(a->body, "line 6: "));
@@ -221,7 +221,7 @@ START_TEST(other_formats_are_refused_by_name)
 
     for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
         struct client *c = connect_client(w);
-        const struct answer *a = NULL;
+        const struct response *a = NULL;
 
         send_format(c, "POST /db/ HTTP/1.1\r\nHost: x\r\n" LINES "Content-Length: %zu\r\n\r\n", forms[i].size);
         send_bytes(c, forms[i].body, forms[i].size);
@@ -292,7 +292,7 @@ START_TEST(a_failure_on_the_way_names_the_first_line_that_was_not_written)
 
     w->fake->bulk_breaks = 2;
     for (size_t i = 0; i < sizeof failures / sizeof failures[0]; i++) {
-        const struct answer *a = NULL;
+        const struct response *a = NULL;
 
         w->fake->bulk_code = failures[i].code;
         a = post(w, "{\"key\":\"a\",\"value\":\"\"}\n{\"key\":\"b\",\"value\":\"\"}\n{\"key\":\"c\",\"value\":\"\"}\n");
@@ -313,15 +313,15 @@ START_TEST(a_follower_redirects_before_the_body_is_read)
                                "Transfer-Encoding: chunked\r\n\r\n";
     struct world *w = start_world(4, &http_limits_default);
     struct client *c = connect_client(w);
-    const struct answer *a;
+    const struct response *a;
 
-    w->fake->answer = SERVICE_NOT_LEADER;
+    w->fake->response = SERVICE_NOT_LEADER;
     send_text(c, head);
     a = receive(c, false);
     ck_assert_int_eq(a->status, 307);
     ck_assert_str_eq(field(a, "Location"), "http://two.example:4002/db/");
     close_client(c);
-    w->fake->answer = SERVICE_OK;
+    w->fake->response = SERVICE_OK;
     c = connect_client(w);
     send_text(c, head);
     ck_assert_int_eq(receive(c, false)->status, 100);
@@ -362,7 +362,7 @@ START_TEST(a_file_of_lines_written_to_one_key_gets_a_hint)
 {
     struct world *w = start_world(4, &http_limits_default);
     char *large = malloc(MAX_VALUE + 2);
-    const struct answer *a = send_request(w, "PUT", "/db/one.jsonl", NULL, A "\n");
+    const struct response *a = send_request(w, "PUT", "/db/one.jsonl", NULL, A "\n");
 
     ck_assert_int_eq(a->status, 201);
     ck_assert_ptr_nonnull(strstr(a->body, "To write one key per line, use: curl"));
@@ -383,7 +383,7 @@ START_TEST(a_body_that_breaks_off_says_what_was_written)
 {
     struct world *w = start_world(4, &quick);
     struct client *c = connect_client(w);
-    const struct answer *a;
+    const struct response *a;
 
     send_text(c, "POST /db/ HTTP/1.1\r\nHost: x\r\n" LINES "Content-Length: 1000\r\n\r\n"
                  "{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":\"b\",\"val");

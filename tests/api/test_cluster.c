@@ -8,7 +8,7 @@
 #include "../suite.h"
 #include "client.h"
 
-static json_t *json_of(const struct answer *a)
+static json_t *json_of(const struct response *a)
 {
     json_t *value = json_loads(a->body, 0, NULL);
 
@@ -75,18 +75,18 @@ END_TEST
 START_TEST(a_member_is_added)
 {
     struct world *w = start_world(4, &patient);
-    const struct answer *a = send_request(w, "POST", "/cluster/members", NULL,
-                                          "{\"name\":\"n\",\"client\":\"http://host:4004/\",\"peer\":\"[::1]:14004\","
-                                          "\"id\":9007199254740991,\"role\":\"learner\",\"of-a-later-version\":[1]}");
-    json_t *answer;
+    const struct response *a = send_request(w, "POST", "/cluster/members", NULL,
+                                            "{\"name\":\"n\",\"client\":\"http://host:4004/\",\"peer\":\"[::1]:14004\","
+                                            "\"id\":9007199254740991,\"role\":\"learner\",\"of-a-later-version\":[1]}");
+    json_t *response;
 
     ck_assert_int_eq(a->status, 201);
-    answer = json_of(a);
-    ck_assert_int_eq(number_in(answer, "cluster"), 123456789);
-    ck_assert_int_eq(number_in(answer, "id"), 9007199254740991);
-    ck_assert_int_eq(number_in(answer, "index"), 101);
-    ck_assert_str_eq(text_in(answer, "name"), "n");
-    json_decref(answer);
+    response = json_of(a);
+    ck_assert_int_eq(number_in(response, "cluster"), 123456789);
+    ck_assert_int_eq(number_in(response, "id"), 9007199254740991);
+    ck_assert_int_eq(number_in(response, "index"), 101);
+    ck_assert_str_eq(text_in(response, "name"), "n");
+    json_decref(response);
     ck_assert_str_eq(w->fake->added.change.name, "n");
     ck_assert_str_eq(w->fake->added.change.client, "host:4004");
     ck_assert_str_eq(w->fake->added.change.peer, "[::1]:14004");
@@ -116,7 +116,7 @@ START_TEST(a_misspelt_field_is_refused_with_the_right_one)
     struct world *w = start_world(4, &patient);
 
     for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
-        const struct answer *a = send_request(w, requests[i].method, requests[i].path, NULL, requests[i].body);
+        const struct response *a = send_request(w, requests[i].method, requests[i].path, NULL, requests[i].body);
 
         ck_assert_int_eq(a->status, 400);
         ck_assert_msg(strstr(a->body, requests[i].meant) != NULL, "%s", a->body);
@@ -237,7 +237,7 @@ START_TEST(leadership_is_handed_over)
     struct world *w = start_world(4, &patient);
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        const struct answer *a;
+        const struct response *a;
 
         w->fake->transferred = (struct fake_call){0};
         a = send_request(w, "POST", "/cluster/leader", NULL, cases[i].body);
@@ -249,7 +249,7 @@ START_TEST(leadership_is_handed_over)
 }
 END_TEST
 
-/* With dry-run=1 the answer says what the change would do; with force=1 a missing quorum does not
+/* With dry-run=1 the response says what the change would do; with force=1 a missing quorum does not
  * prevent it. */
 START_TEST(a_change_can_be_tried_and_forced)
 {
@@ -263,19 +263,19 @@ START_TEST(a_change_can_be_tried_and_forced)
     struct world *w = start_world(4, &patient);
 
     for (size_t i = 0; i < sizeof dry / sizeof dry[0]; i++) {
-        const struct answer *a = send_request(w, dry[i].method, dry[i].path, NULL, dry[i].body);
-        json_t *answer;
+        const struct response *a = send_request(w, dry[i].method, dry[i].path, NULL, dry[i].body);
+        json_t *response;
 
         ck_assert_int_eq(a->status, 200);
-        answer = json_of(a);
-        ck_assert_str_eq(text_in(answer, "message"), "after this: 2 voters and 1 learner, can lose 0");
-        ck_assert(json_is_true(json_object_get(answer, "changes")));
-        ck_assert_int_eq(number_in(answer, "voters"), 2);
-        ck_assert_int_eq(number_in(answer, "learners"), 1);
-        ck_assert_int_eq(number_in(answer, "reachable"), 2);
-        ck_assert_int_eq(number_in(answer, "quorum"), 2);
-        ck_assert_int_eq(number_in(answer, "can_lose"), 0);
-        json_decref(answer);
+        response = json_of(a);
+        ck_assert_str_eq(text_in(response, "message"), "after this: 2 voters and 1 learner, can lose 0");
+        ck_assert(json_is_true(json_object_get(response, "changes")));
+        ck_assert_int_eq(number_in(response, "voters"), 2);
+        ck_assert_int_eq(number_in(response, "learners"), 1);
+        ck_assert_int_eq(number_in(response, "reachable"), 2);
+        ck_assert_int_eq(number_in(response, "quorum"), 2);
+        ck_assert_int_eq(number_in(response, "can_lose"), 0);
+        json_decref(response);
     }
     ck_assert(w->fake->added.change.dry_run && w->fake->updated.change.dry_run && w->fake->removed.change.dry_run);
     ck_assert(!w->fake->added.change.force);
@@ -285,9 +285,9 @@ START_TEST(a_change_can_be_tried_and_forced)
     ck_assert_int_eq(request_status(w, "DELETE", "/cluster/members/2?force=perhaps"), 400);
     ck_assert_int_eq(request_status(w, "DELETE", "/cluster/members/2?dry-run=maybe"), 400);
     ck_assert_uint_eq(w->fake->removed.count, 2);
-    w->fake->answer = SERVICE_CONFLICT;
+    w->fake->response = SERVICE_CONFLICT;
     ck_assert_int_eq(request_status(w, "DELETE", "/cluster/members/2?dry-run=1"), 409);
-    w->fake->answer = SERVICE_NO_LEADER;
+    w->fake->response = SERVICE_NO_LEADER;
     ck_assert_str_eq(field(send_request(w, "DELETE", "/cluster/members/2", NULL, NULL), "Raftd-Cause"),
                      "needs_majority");
     end_world(w);
@@ -297,9 +297,9 @@ END_TEST
 START_TEST(joining_as_goraft_does_and_by_invitation)
 {
     struct world *w = start_world(4, &patient);
-    const struct answer *a =
+    const struct response *a =
         send_request(w, "POST", "/join", NULL, "{\"name\":\"n\",\"connectionString\":\"http://localhost:4003\"}");
-    json_t *answer;
+    json_t *response;
 
     ck_assert_int_eq(a->status, 200);
     ck_assert_str_eq(a->body, "");
@@ -309,11 +309,11 @@ START_TEST(joining_as_goraft_does_and_by_invitation)
     a = send_request(w, "POST", "/cluster/invitation", NULL,
                      "{\"cluster\":77,\"leader\":\"localhost:4001\",\"learner\":true,\"replaces\":5}");
     ck_assert_int_eq(a->status, 200);
-    answer = json_of(a);
-    ck_assert_int_eq(number_in(answer, "cluster"), 77);
-    ck_assert_int_eq(number_in(answer, "id"), 9);
-    ck_assert_str_eq(text_in(answer, "name"), "nine");
-    json_decref(answer);
+    response = json_of(a);
+    ck_assert_int_eq(number_in(response, "cluster"), 77);
+    ck_assert_int_eq(number_in(response, "id"), 9);
+    ck_assert_str_eq(text_in(response, "name"), "nine");
+    json_decref(response);
     ck_assert_uint_eq(w->fake->invitation.cluster, 77);
     ck_assert_str_eq(w->fake->invitation.leader, "localhost:4001");
     ck_assert(w->fake->invitation.learner);
@@ -340,25 +340,25 @@ START_TEST(refusals_about_members)
 
     snprintf(w->fake->text, sizeof w->fake->text, "a change is in flight");
     for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
-        const struct answer *a;
+        const struct response *a;
         char location[64];
 
-        w->fake->answer = SERVICE_NOT_LEADER;
+        w->fake->response = SERVICE_NOT_LEADER;
         a = send_request(w, requests[i].method, requests[i].path, NULL, requests[i].body);
         ck_assert_int_eq(a->status, 307);
         snprintf(location, sizeof location, "http://two.example:4002%s", requests[i].path);
         ck_assert_str_eq(field(a, "Location"), location);
-        w->fake->answer = SERVICE_CONFLICT;
+        w->fake->response = SERVICE_CONFLICT;
         a = send_request(w, requests[i].method, requests[i].path, NULL, requests[i].body);
         ck_assert_int_eq(a->status, 409);
         ck_assert_str_eq(a->body, "raftd: a change is in flight\n");
-        w->fake->answer = SERVICE_NOT_FOUND;
+        w->fake->response = SERVICE_NOT_FOUND;
         a = send_request(w, requests[i].method, requests[i].path, NULL, requests[i].body);
         ck_assert_int_eq(a->status, 404);
         ck_assert_str_eq(a->body, "raftd: no such member\n");
     }
     /* As if one of two members were down: a removal cannot help. */
-    w->fake->answer = SERVICE_NO_LEADER;
+    w->fake->response = SERVICE_NO_LEADER;
     ck_assert_ptr_nonnull(
         strstr(send_request(w, "DELETE", "/cluster/members/x", NULL, NULL)->body, "RECOVERING FROM QUORUM LOSS"));
     ck_assert_str_eq(field(send_request(w, "DELETE", "/cluster/members/x", NULL, NULL), "Raftd-Reason"),
@@ -375,7 +375,7 @@ START_TEST(status_and_health)
 {
     struct world *w = start_world(4, &patient);
     json_t *status = json_of(send_request(w, "GET", "/status", NULL, NULL));
-    const struct answer *a;
+    const struct response *a;
 
     ck_assert_str_eq(text_in(status, "version"), "0.1.0");
     ck_assert_str_eq(text_in(status, "role"), "leader");
@@ -421,10 +421,10 @@ START_TEST(metrics_are_prometheus_text)
     struct world *w = start_world(4, &patient);
     char family[64] = "", type[16] = "", help[64] = "", seen[8192] = "";
     struct client *c =
-        /* One connection, because a request is counted after its answer and before the next
+        /* One connection, because a request is counted after its response and before the next
          * request. */
         connect_client(w);
-    const struct answer *a;
+    const struct response *a;
     char *body;
 
     send_text(c, "PUT /db/k HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n\r\nv");
@@ -489,7 +489,7 @@ START_TEST(methods_that_a_path_does_not_know)
     struct world *w = start_world(4, &patient);
 
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
-        const struct answer *a = send_request(w, "OPTIONS", paths[i].path, NULL, NULL);
+        const struct response *a = send_request(w, "OPTIONS", paths[i].path, NULL, NULL);
 
         ck_assert_int_eq(a->status, 204);
         ck_assert_str_eq(field(a, "Allow"), paths[i].allow);
@@ -511,7 +511,7 @@ START_TEST(methods_that_a_path_does_not_know)
 }
 END_TEST
 
-START_TEST(every_answer_names_its_server)
+START_TEST(every_response_names_its_server)
 {
     static const char *const requests[] = {
         "GET /db/k HTTP/1.1\r\nHost: x\r\n\r\n",
@@ -536,7 +536,7 @@ START_TEST(every_answer_names_its_server)
 
     for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
         struct client *c = connect_client(w);
-        const struct answer *a;
+        const struct response *a;
 
         send_text(c, requests[i]);
         a = receive(c, false);
@@ -558,4 +558,4 @@ TEST_MAIN("http_cluster", the_cluster_is_described, a_member_is_added, bad_bodie
           a_misspelt_field_is_refused_with_the_right_one, a_host_without_a_port_has_the_default_one,
           a_member_is_changed_and_removed, leadership_is_handed_over, a_change_can_be_tried_and_forced,
           joining_as_goraft_does_and_by_invitation, refusals_about_members, status_and_health,
-          metrics_are_prometheus_text, methods_that_a_path_does_not_know, every_answer_names_its_server)
+          metrics_are_prometheus_text, methods_that_a_path_does_not_know, every_response_names_its_server)

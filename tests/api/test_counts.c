@@ -28,7 +28,7 @@ static const struct request_type renew = {.api = "etcd",
 static const struct time_spent slow_client = {
     .us = {[TIME_RECEIVING] = 100000, [TIME_DISK] = 2000, [TIME_SENDING] = 400000}};
 
-static struct ended_request answered(struct counts *counts, struct request_type type, enum ended_unit unit)
+static struct ended_request responded(struct counts *counts, struct request_type type, enum ended_unit unit)
 {
     return (struct ended_request){.type = counts_define(counts, type),
                                   .unit = unit,
@@ -62,7 +62,7 @@ static struct load load_of(struct counts *counts)
 START_TEST(one_end_shows_in_every_view_and_etcd_leaves_out_the_time_of_the_client)
 {
     struct counts *counts = counts_new(SLOW_MS);
-    const struct ended_request request = answered(counts, put, ENDED_REQUEST);
+    const struct ended_request request = responded(counts, put, ENDED_REQUEST);
 
     counts_add_end(counts, &request);
 
@@ -83,7 +83,7 @@ END_TEST
 START_TEST(a_request_whose_client_has_gone_is_counted_but_not_as_answered)
 {
     struct counts *counts = counts_new(SLOW_MS);
-    struct ended_request request = answered(counts, put, ENDED_REQUEST);
+    struct ended_request request = responded(counts, put, ENDED_REQUEST);
 
     request.outcome = OUTCOME_ABANDONED;
     request.grpc_code = CANCELED;
@@ -101,8 +101,8 @@ END_TEST
 START_TEST(a_stream_has_many_requests_but_one_status_and_no_time)
 {
     struct counts *counts = counts_new(SLOW_MS);
-    const struct ended_request renewal = answered(counts, renew, ENDED_REQUEST_IN_STREAM);
-    const struct ended_request stream = answered(counts, renew, ENDED_STREAM_OF_REQUESTS);
+    const struct ended_request renewal = responded(counts, renew, ENDED_REQUEST_IN_STREAM);
+    const struct ended_request stream = responded(counts, renew, ENDED_STREAM_OF_REQUESTS);
 
     for (unsigned i = 0; i < 3; i++)
         counts_add_end(counts, &renewal);

@@ -24,15 +24,15 @@ static void begin(void)
     fake_set(w->node, view_of_text("k"), view_of_text("v"));
 }
 
-static const struct answer *ask(const char *method, const char *path, int status)
+static const struct response *ask(const char *method, const char *path, int status)
 {
-    const struct answer *a = send_request(w, method, path, NULL, NULL);
+    const struct response *a = send_request(w, method, path, NULL, NULL);
 
     ck_assert_msg(a->status == status, "%s %s: %d %s", method, path, a->status, a->body);
     return a;
 }
 
-static void expect_text(const struct answer *a, const char *part)
+static void expect_text(const struct response *a, const char *part)
 {
     ck_assert_msg(strstr(a->body, part) != NULL, "no '%s' in: %s", part, a->body);
 }
@@ -44,7 +44,7 @@ static void expect_refusal(const char *method, const char *path, const char *par
 
 /* ---- at= ---- */
 
-START_TEST(an_answer_for_a_revision_names_it)
+START_TEST(a_response_for_a_revision_names_it)
 {
     static const char *const paths[] = {"/db/k?at=42", "/db/?at=42", "/db?prefix=k&at=42&after=a&limit=1&stale"};
 
@@ -131,10 +131,10 @@ START_TEST(gone_names_the_compact_revision_and_its_time)
 {
     static const char *const requests[][2] = {
         {"GET", "/db/k?at=1"}, {"GET", "/db/?at=1"}, {"GET", "/history/?revision=1"}, {"POST", "/undo?revision=1"}};
-    const struct answer *a;
+    const struct response *a;
 
     begin();
-    w->fake->answer = SERVICE_COMPACTED;
+    w->fake->response = SERVICE_COMPACTED;
     snprintf(w->fake->text, sizeof w->fake->text, "too old");
     fake_history.metadata = (struct metadata){.compact_revision = 50, .compact_time_ms = MOMENT_MS};
     for (size_t i = 0; i < COUNT(requests); i++) {
@@ -194,7 +194,7 @@ static void begin_with_changes(void)
 
 START_TEST(changes_are_the_lines_of_a_watch_with_their_origin)
 {
-    const struct answer *a;
+    const struct response *a;
 
     begin_with_changes();
     a = ask("GET", "/history/", 200);
@@ -211,7 +211,7 @@ END_TEST
 
 START_TEST(previous_adds_the_old_record_and_keys_leaves_values_out)
 {
-    const struct answer *a;
+    const struct response *a;
 
     begin_with_changes();
     a = ask("GET", "/history?previous", 200);
@@ -299,7 +299,7 @@ static void begin_with_undo(void)
 
 START_TEST(an_undo_counts_its_keys_and_names_those_that_it_skips)
 {
-    const struct answer *a;
+    const struct response *a;
 
     begin_with_undo();
     ck_assert_str_eq(ask("POST", "/undo?revision=42", 200)->body,
@@ -343,7 +343,7 @@ END_TEST
 START_TEST(changed_keys_are_counted_and_the_first_are_named)
 {
     struct fake_undone_key keys[150];
-    const struct answer *a;
+    const struct response *a;
 
     begin();
     for (size_t i = 0; i < COUNT(keys); i++)
@@ -415,14 +415,14 @@ END_TEST
 START_TEST(a_follower_redirects_an_undo)
 {
     begin_with_undo();
-    w->fake->answer = SERVICE_NOT_LEADER;
+    w->fake->response = SERVICE_NOT_LEADER;
     ck_assert_str_eq(field(ask("POST", "/undo?revision=5&dry-run", 307), "Location"),
                      "http://two.example:4002/undo?revision=5&dry-run");
     end_world(w);
 }
 END_TEST
 
-TEST_MAIN("history", an_answer_for_a_revision_names_it, a_time_survives_the_ways_into_a_query,
+TEST_MAIN("history", a_response_for_a_revision_names_it, a_time_survives_the_ways_into_a_query,
           what_is_no_moment_is_refused_with_its_cause, at_is_never_ignored,
           gone_names_the_compact_revision_and_its_time, changes_are_the_lines_of_a_watch_with_their_origin,
           previous_adds_the_old_record_and_keys_leaves_values_out, a_summary_has_a_line_for_each_revision,

@@ -16,7 +16,7 @@ static struct view text(const char *t)
 START_TEST(statuses_of_writes_and_their_etags)
 {
     struct world *w = start_world(4, &patient);
-    const struct answer *a = send_request(w, "POST", "/db/foo", NULL, "bar");
+    const struct response *a = send_request(w, "POST", "/db/foo", NULL, "bar");
 
     ck_assert_int_eq(a->status, 200);
     ck_assert_str_eq(field(a, "Content-Length"), "0");
@@ -40,7 +40,7 @@ END_TEST
 START_TEST(a_read_has_the_raw_value_and_its_etag)
 {
     struct world *w = start_world(4, &patient);
-    const struct answer *a;
+    const struct response *a;
 
     send_request(w, "PUT", "/db/foo", NULL, "bar");
     a = send_request(w, "GET", "/db/foo", NULL, NULL);
@@ -67,7 +67,7 @@ START_TEST(any_bytes_are_a_value_and_so_are_none)
     struct world *w = start_world(4, &patient);
     struct client *c = connect_client(w);
     static const char bytes[] = "\0\r\n\r\n\xff\x80GET / HTTP/1.1\r\n\r\n";
-    const struct answer *a;
+    const struct response *a;
 
     send_format(c, "PUT /db/b HTTP/1.1\r\nHost: x\r\nContent-Length: %zu\r\n\r\n", sizeof bytes);
     send_bytes(c, bytes, sizeof bytes);
@@ -148,7 +148,7 @@ START_TEST(unknown_parameters_are_refused_with_a_suggestion)
     struct world *w = start_world(4, &patient);
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        const struct answer *a = send_request(w, cases[i].method, cases[i].path, NULL, NULL);
+        const struct response *a = send_request(w, cases[i].method, cases[i].path, NULL, NULL);
 
         ck_assert_msg(a->status == 400, "%s: %d", cases[i].path, a->status);
         ck_assert_msg(strstr(a->body, cases[i].word) != NULL, "%s: %s", cases[i].path, a->body);
@@ -184,9 +184,9 @@ START_TEST(the_leader_refuses_parameters_and_others_redirect)
     struct world *w = start_world(4, &patient);
     char location[100];
 
-    w->fake->answer = SERVICE_NOT_LEADER;
+    w->fake->response = SERVICE_NOT_LEADER;
     for (unsigned i = 0; i < 3; i++) {
-        const struct answer *a = send_request(w, methods[i], paths[i], NULL, NULL);
+        const struct response *a = send_request(w, methods[i], paths[i], NULL, NULL);
 
         snprintf(location, sizeof location, "http://two.example:4002%s", paths[i]);
         ck_assert_int_eq(a->status, 307);
@@ -204,7 +204,7 @@ END_TEST
 START_TEST(a_part_of_a_value_is_refused)
 {
     struct world *w = start_world(4, &patient);
-    const struct answer *a = send_request(w, "PUT", "/db/k", "Content-Range: bytes 10-12/13\r\n", "end");
+    const struct response *a = send_request(w, "PUT", "/db/k", "Content-Range: bytes 10-12/13\r\n", "end");
 
     ck_assert_int_eq(a->status, 400);
     ck_assert_ptr_nonnull(strstr(a->body, "Content-Range"));
@@ -219,7 +219,7 @@ END_TEST
 START_TEST(conditional_writes)
 {
     struct world *w = start_world(4, &patient);
-    const struct answer *a;
+    const struct response *a;
 
     ck_assert_int_eq(send_request(w, "PUT", "/db/k", "If-Match: *\r\n", "1")->status, 412);
     a = send_request(w, "PUT", "/db/k", "If-Match: \"7\"\r\n", "1");
@@ -323,7 +323,7 @@ START_TEST(conditional_reads)
         {"If-Match: \"100\"\r\n", 412},
     };
     struct world *w = start_world(4, &patient);
-    const struct answer *a;
+    const struct response *a;
 
     fake_set(w->node, text("k"), text("v"));
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
@@ -350,7 +350,7 @@ START_TEST(keys_are_bytes_decoded_once)
     };
     struct world *w = start_world(4, &patient);
     size_t count = sizeof keys / sizeof keys[0];
-    const struct answer *a;
+    const struct response *a;
     char path[64];
     unsigned lines = 0;
 
@@ -378,7 +378,7 @@ START_TEST(a_listed_key_can_be_put_after_db)
     struct world *w = start_world(4, &patient);
     uint8_t every[256];
     char path[1024];
-    const struct answer *a;
+    const struct response *a;
 
     for (unsigned i = 0; i < sizeof every; i++)
         every[i] = (uint8_t)i;
@@ -397,7 +397,7 @@ START_TEST(listed_keys_have_no_segments_of_dots)
     static const char *const keys[] = {"./a", "a/../b", "a/.", "../..", "a/./", "/..", ".a/..b/...", "a//b"};
     static const char listed[] = "..%2F..\n.%2Fa\n.a/..b/...\n%2F..\na%2F.\na%2F..%2Fb\na%2F.%2F\na//b\n";
     struct world *w = start_world(4, &patient);
-    const struct answer *a;
+    const struct response *a;
 
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
         fake_set(w->node, text(keys[i]), text(keys[i]));
@@ -415,7 +415,7 @@ START_TEST(the_limits_of_a_key)
 {
     struct world *w = start_world(4, &patient);
     char path[3 * 4096 + 8] = "/db/", *p = path + 4;
-    const struct answer *a;
+    const struct response *a;
 
     memset(p, 'k', 4096);
     p[4096] = '\0';
@@ -456,9 +456,9 @@ END_TEST
 START_TEST(another_member_redirects_to_the_leader)
 {
     struct world *w = start_world(4, &patient);
-    const struct answer *a;
+    const struct response *a;
 
-    w->fake->answer = SERVICE_NOT_LEADER;
+    w->fake->response = SERVICE_NOT_LEADER;
     a = send_request(w, "PUT", "/db/a%2Fb//%00?x=%20y&z", NULL, "v");
     ck_assert_int_eq(a->status, 307);
     ck_assert_str_eq(field(a, "Location"), "http://two.example:4002/db/a%2Fb//%00?x=%20y&z");
@@ -496,9 +496,9 @@ START_TEST(each_refusal_has_its_status)
 
     snprintf(w->fake->text, sizeof w->fake->text, "because");
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        const struct answer *a;
+        const struct response *a;
 
-        w->fake->answer = cases[i].code;
+        w->fake->response = cases[i].code;
         a = send_request(w, "GET", "/db/k", NULL, NULL);
         ck_assert_int_eq(a->status, cases[i].read);
         ck_assert_str_eq(field(a, "Retry-After"), cases[i].retry);
@@ -521,13 +521,13 @@ START_TEST(without_leader_or_quorum_requests_fail_with_the_reason)
 {
     struct world *w = start_world(4, &patient);
 
-    w->fake->answer = SERVICE_NO_LEADER;
+    w->fake->response = SERVICE_NO_LEADER;
     w->fake->no_leader = true;
     ck_assert_str_eq(send_request(w, "PUT", "/db/k", NULL, "v")->body, "raft.Server: Not current leader\n");
     ck_assert_ptr_nonnull(strstr(send_request(w, "GET", "/db/k", NULL, NULL)->body, "?stale"));
-    w->fake->answer = SERVICE_NO_QUORUM;
+    w->fake->response = SERVICE_NO_QUORUM;
     ck_assert_ptr_nonnull(strstr(send_request(w, "GET", "/db/k", NULL, NULL)->body, "?stale"));
-    w->fake->answer = SERVICE_NOT_LEADER; /* and its address is unknown */
+    w->fake->response = SERVICE_NOT_LEADER; /* and its address is unknown */
     ck_assert_int_eq(send_request(w, "PUT", "/db/k", NULL, "v")->status, 503);
     end_world(w);
 }
@@ -559,7 +559,7 @@ START_TEST(listings_as_text)
 
     fill(w);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        const struct answer *a = send_request(w, "GET", cases[i].path, NULL, NULL);
+        const struct response *a = send_request(w, "GET", cases[i].path, NULL, NULL);
 
         ck_assert_int_eq(a->status, 200);
         ck_assert_str_eq(a->body, cases[i].body);
@@ -593,7 +593,7 @@ START_TEST(listings_of_folders_and_searches)
 
     fill_folders(w);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        const struct answer *a = send_request(w, "GET", cases[i].path, NULL, NULL);
+        const struct response *a = send_request(w, "GET", cases[i].path, NULL, NULL);
 
         ck_assert_msg(a->status == 200 && strcmp(a->body, cases[i].body) == 0, "%s: %s", cases[i].path, a->body);
     }
@@ -640,7 +640,7 @@ START_TEST(listings_as_json_and_pairs)
         {"Accept: text/plain, application/json;q=0.25, application/x-ndjson;q=1.0\r\n", "application/x-ndjson"},
     };
     struct world *w = start_world(4, &patient);
-    const struct answer *a;
+    const struct response *a;
 
     fill(w);
     a = send_request(w, "GET", "/db/?prefix=p/", "Accept: application/json\r\n", NULL);
@@ -713,7 +713,7 @@ static void fill_large(struct world *w, unsigned count)
 START_TEST(a_long_listing_is_streamed)
 {
     struct world *w = start_world(4, &patient);
-    const struct answer *a;
+    const struct response *a;
     struct client *c;
 
     fill_large(w, 1000);
@@ -744,7 +744,7 @@ START_TEST(pairs_of_large_values_are_whole)
     struct world *w = start_world(1, &patient);
     size_t size = 300000;
     char *value = calloc(1, size);
-    const struct answer *a;
+    const struct response *a;
 
     fake_set(w->node, text("a"), view_of(value, size)); /* each becomes \u0000 */
     memset(value, 0xff, size);
@@ -765,7 +765,7 @@ END_TEST
 START_TEST(an_interrupted_listing_ends_with_an_error)
 {
     struct world *w = start_world(4, &patient);
-    const struct answer *a;
+    const struct response *a;
 
     fill_large(w, 100);
     w->fake->scan_breaks = 90;

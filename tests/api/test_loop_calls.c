@@ -36,13 +36,13 @@ static struct world {
     struct service_result result;
     struct bytes value;
     struct stopwatch stopwatch;
-    unsigned answered;
+    unsigned responded;
 } * w;
 
-static void answer(void *call)
+static void respond(void *call)
 {
     call_free(*(struct call **)call);
-    w->answered++;
+    w->responded++;
 }
 
 static void begin(void)
@@ -55,7 +55,7 @@ static void begin(void)
     stopwatch_start(&w->stopwatch, TIME_STORE, clock_now_us());
     calls_init(&w->calls, w->node, &w->loop, &w->result);
     for (unsigned i = 0; i < CLIENTS; i++) {
-        calls[i] = call_new(&w->calls, answer, &calls[i], &w->value, &w->stopwatch);
+        calls[i] = call_new(&w->calls, respond, &calls[i], &w->value, &w->stopwatch);
         service_call_get(calls[i]->service, view_of_text("k"), SERVICE_LINEARIZABLE);
         call_begin(calls[i]);
     }
@@ -63,7 +63,7 @@ static void begin(void)
 
 static void end(void)
 {
-    ck_assert_uint_eq(w->answered, CLIENTS);
+    ck_assert_uint_eq(w->responded, CLIENTS);
     calls_free_spares(&w->calls);
     bytes_clear(&w->value);
     fake_free(w->node);

@@ -171,7 +171,7 @@ START_TEST(disabling_authentication_does_not_turn_an_invalid_token_into_a_denial
     grant();
     lag_behind(remove_user);
     change_before_refusal = disable_auth;
-    const struct answer *a = send_request(w, "GET", "/backup", WEB, NULL);
+    const struct response *a = send_request(w, "GET", "/backup", WEB, NULL);
 
     ck_assert_int_eq(a->status, 401);
     ck_assert_msg(strstr(field(a, "WWW-Authenticate"), "Bearer") != NULL, "%s", a->head);
@@ -259,7 +259,7 @@ START_TEST(a_member_that_is_cut_off_calls_no_token_wrong)
     ck_assert_int_eq(status_of("GET", "/status", "Authorization: job\r\n", NULL), 200);
     w->fake->no_leader = false;
     expect_of_unknown_token(401, 400);
-    w->fake->answer = SERVICE_NO_QUORUM; /* it only believes that it leads */
+    w->fake->response = SERVICE_NO_QUORUM; /* it only believes that it leads */
     expect_of_unknown_token(503, 503);
     end_world(w);
 }

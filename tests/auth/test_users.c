@@ -398,7 +398,7 @@ START_TEST(the_undo_of_a_revision_needs_the_permission_to_each_key)
 {
     struct fake_undone_key keys[] = {{UNDO_CHANGED, V("s/1")}, {UNDO_SKIP, V("secret")}};
     struct world *w = start_with_users(PROFILE_RAFTD);
-    const struct answer *a;
+    const struct response *a;
 
     fake_history = (struct fake_history){.undone = keys, .undone_count = 2};
     a = send_request(w, "POST", "/undo?revision=5", "Authorization: Bearer w\r\n", NULL);
@@ -449,7 +449,7 @@ END_TEST
 #define REPEATS (10 * LOG_LIMIT_LINES)
 
 /* How many of REPEATS such requests of an administrator have a line. */
-static unsigned lines_of(enum profile profile, const char *method, const char *path, enum service_code answer)
+static unsigned lines_of(enum profile profile, const char *method, const char *path, enum service_code response)
 {
     const int real_stderr = dup(STDERR_FILENO);
     FILE *log = fdopen(memfd_create("log", 0), "r");
@@ -457,7 +457,7 @@ static unsigned lines_of(enum profile profile, const char *method, const char *p
     unsigned count = 0;
     char line[400];
 
-    w->fake->answer = answer;
+    w->fake->response = response;
     ck_assert_int_ge(dup2(fileno(log), STDERR_FILENO), 0);
     for (unsigned i = 0; i < REPEATS; i++)
         send_request(w, method, path, "Authorization: Bearer a\r\n", NULL);

@@ -8,15 +8,15 @@
 
 #include <civetweb.h>
 
-static int answer(struct mg_connection *connection, void *unused)
+static int respond(struct mg_connection *connection, void *unused)
 {
-    static const char reply[] = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
+    static const char response[] = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
     char body[4096];
 
     (void)unused;
     while (mg_read(connection, body, sizeof body) > 0)
         ;
-    mg_write(connection, reply, sizeof reply - 1);
+    mg_write(connection, response, sizeof response - 1);
     return 200;
 }
 
@@ -47,7 +47,7 @@ int main(int argc, char **argv)
         fprintf(stderr, "bare: cannot listen on port %s with %s threads\n", argv[1], argv[2]);
         return 1;
     }
-    mg_set_request_handler(context, "/", answer, NULL);
+    mg_set_request_handler(context, "/", response, NULL);
     sigwait(&ends, &number);
     mg_stop(context);
     mg_exit_library();

@@ -24,7 +24,7 @@
 #define BLOCK_BYTES    4096u
 #define JOURNAL_BLOCKS 512u
 #define REQUEST_BYTES  300u
-#define ANSWER_BYTES   30u
+#define RESPONSE_BYTES 30u
 
 struct member {
     int from_above;  /* the connection that brings its requests */
@@ -97,8 +97,8 @@ static void *serve(void *member)
             send_all(m->to_follower, m->block, REQUEST_BYTES);
         write_block(m, written);
         if (is_leader)
-            CHECK(receive_all(m->to_follower, m->block, ANSWER_BYTES));
-        send_all(m->from_above, m->block, ANSWER_BYTES);
+            CHECK(receive_all(m->to_follower, m->block, RESPONSE_BYTES));
+        send_all(m->from_above, m->block, RESPONSE_BYTES);
     }
     if (is_leader)
         close(m->to_follower);
@@ -116,9 +116,9 @@ static void write_for(int to_leader, uint64_t duration_us)
         const uint64_t sent_us = now_us;
 
         send_all(to_leader, message, REQUEST_BYTES);
-        CHECK(receive_all(to_leader, message, ANSWER_BYTES));
+        CHECK(receive_all(to_leader, message, RESPONSE_BYTES));
         now_us = clock_now_us();
-        report_answer(now_us - sent_us);
+        report_response(now_us - sent_us);
     }
     report_print(1, now_us - began_us);
 }

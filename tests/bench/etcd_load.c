@@ -1,6 +1,6 @@
 /* etcd_load.c -- load for any server of etcd's API, through gRPC, on keys that differ.
  *
- * Each caller begins its next call when the last one has ended. An answer counts only if it is
+ * Each caller begins its next call when the last one has ended. A response counts only if it is
  * right: a key has a value of the expected size, a condition holds, a page has the keys and the
  * count that its place in the list demands, and the watches get one event for each write. */
 #include <err.h>
@@ -71,11 +71,11 @@ static void begin_call(struct caller *c)
     grpc_begin(&c->call, load.mode->path);
 }
 
-static void answer_received(struct grpc_call *call, struct view answer)
+static void respond_to_received(struct grpc_call *call, struct view response)
 {
     struct caller *c = (struct caller *)call;
 
-    c->is_right = load.mode->check_answer(c, answer);
+    c->is_right = load.mode->check_response(c, response);
 }
 
 static void note_error(const char *cause)
@@ -89,7 +89,7 @@ static void note_error(const char *cause)
 static void count_call(uint64_t took_us)
 {
     load.counted_calls++;
-    report_answer(took_us);
+    report_response(took_us);
 }
 
 static bool has_work(uint64_t now_us)
@@ -144,7 +144,7 @@ static void await_preparation(void)
 
 static void learn_mod_revisions(struct grpc_channel *channel)
 {
-    static struct caller lister = {.call = {.received = answer_received, .ended = preparation_ended}};
+    static struct caller lister = {.call = {.received = respond_to_received, .ended = preparation_ended}};
     const struct mode *mode = load.mode;
 
     lister.call.channel = channel;
@@ -158,12 +158,12 @@ static void learn_mod_revisions(struct grpc_channel *channel)
     load.mode = mode;
 }
 
-static void lease_received(struct grpc_call *call, struct view answer)
+static void lease_received(struct grpc_call *call, struct view message)
 {
     struct etcd_lease_response response;
 
     (void)call;
-    CHECK(pb_decode(etcd_lease_response, answer, &response));
+    CHECK(pb_decode(etcd_lease_response, message, &response));
     load.lease = response.ID;
 }
 
@@ -291,7 +291,7 @@ static void read_arguments(int count, char **words)
 
 static bool read_once(struct grpc_channel *channel)
 {
-    static struct caller reader = {.call = {.received = answer_received, .ended = preparation_ended}};
+    static struct caller reader = {.call = {.received = respond_to_received, .ended = preparation_ended}};
 
     reader.call.channel = channel;
     begin_call(&reader);
@@ -317,7 +317,7 @@ static void start_callers(struct grpc_channel *first)
     for (unsigned i = 0; i < options.calls && has_work(clock_now_us()); i++) {
         callers[i].number = i;
         callers[i].call = (struct grpc_call){
-            .channel = channels[i % channel_count], .received = answer_received, .ended = call_ended};
+            .channel = channels[i % channel_count], .received = respond_to_received, .ended = call_ended};
         begin_call(&callers[i]);
     }
 }

@@ -105,12 +105,12 @@ static void make_put(struct caller *c, struct bytes *out)
     pb_encode(out, etcd_put_request, &put);
 }
 
-static bool has_revision(struct caller *c, struct view answer)
+static bool has_revision(struct caller *c, struct view message)
 {
     struct etcd_empty response;
 
     (void)c;
-    return pb_decode(etcd_empty, answer, &response) && revision_in(response.header) > 0;
+    return pb_decode(etcd_empty, message, &response) && revision_in(response.header) > 0;
 }
 
 static void make_get(struct caller *c, struct bytes *out)
@@ -131,12 +131,12 @@ static bool take_record(struct view *records, struct etcd_key_value *out)
     return out->key.size == KEY_SIZE && out->value.size == dataset.value_size;
 }
 
-static bool check_get(struct caller *c, struct view answer)
+static bool check_get(struct caller *c, struct view message)
 {
     struct etcd_range_response response;
     struct etcd_key_value record;
 
-    if (!pb_decode(etcd_range_response, answer, &response) || !take_record(&response.kvs, &record))
+    if (!pb_decode(etcd_range_response, message, &response) || !take_record(&response.kvs, &record))
         return false;
     return modes_key_of(record.key) == c->key;
 }
@@ -156,11 +156,11 @@ static void make_update(struct caller *c, struct bytes *out)
     add_op(out, "failure", "request_range", &(struct etcd_range_request){.key = put.key});
 }
 
-static bool check_update(struct caller *c, struct view answer)
+static bool check_update(struct caller *c, struct view message)
 {
     struct etcd_txn_response response;
 
-    if (!pb_decode(etcd_txn_response, answer, &response) || !response.succeeded)
+    if (!pb_decode(etcd_txn_response, message, &response) || !response.succeeded)
         return false;
     state.mod_revisions[c->key] = revision_in(response.header);
     return true;
@@ -178,7 +178,7 @@ static void make_page(struct caller *c, struct bytes *out)
     pb_encode(out, etcd_range_request, &page);
 }
 
-static bool check_page(struct caller *c, struct view answer)
+static bool check_page(struct caller *c, struct view message)
 {
     const unsigned seen = c->list.seen, left = dataset.keys - seen;
     struct etcd_range_response response;
@@ -186,7 +186,7 @@ static bool check_page(struct caller *c, struct view answer)
     unsigned count = 0;
 
     c->list.seen = 0; /* after the last page or a wrong one, the list begins again */
-    if (!pb_decode(etcd_range_response, answer, &response))
+    if (!pb_decode(etcd_range_response, message, &response))
         return false;
     if (seen == 0)
         c->list.revision = revision_in(response.header);

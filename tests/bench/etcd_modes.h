@@ -22,7 +22,7 @@ struct caller {
     struct grpc_call call; /* first, so that its callbacks find the caller */
     unsigned number;
     uint64_t began_us;
-    bool is_right; /* the answer */
+    bool is_right; /* the response */
     unsigned key;
     struct {
         char from[KEY_SIZE + 1]; /* the last key, and the NUL that makes it the next possible one */
@@ -34,7 +34,7 @@ struct caller {
 struct mode {
     const char *name, *path;
     void (*make_request)(struct caller *c, struct bytes *out);
-    bool (*check_answer)(struct caller *c, struct view answer);
+    bool (*check_response)(struct caller *c, struct view response);
     bool writes_one_key;
 };
 

@@ -26,13 +26,13 @@ static bool is_right_record(unsigned watch, struct view encoded)
     return record.value.size == plan.value_size && covers(watch, modes_key_of(record.key));
 }
 
-static void events_received(struct grpc_call *call, struct view answer)
+static void events_received(struct grpc_call *call, struct view message)
 {
     struct etcd_watch_response response;
     struct view item;
 
     (void)call;
-    CHECK(pb_decode(etcd_watch_response, answer, &response));
+    CHECK(pb_decode(etcd_watch_response, message, &response));
     if (response.canceled)
         errx(1, "a watch was cancelled");
     created_count += response.created != 0;

@@ -24,7 +24,7 @@ enum {
     FILL_MIN = 1024, /* bytes of a value */
     FILL_MAX = 4096,
     BODY_MAX = 1 << 30,
-    PIECE = 4096, /* of an answer; most are shorter */
+    PIECE = 4096, /* of a response; most are shorter */
     CONNECT_MS = 10000,
     RECONNECT_MS = 100, /* the other connections wait for it */
     ROUND_MS = 100      /* the interval between two looks at lost and silent connections */
@@ -41,7 +41,7 @@ struct connection {
     struct request request;
     struct iovec *unsent; /* parts of the request */
     int unsent_count;
-    struct bytes answer; /* the bytes received */
+    struct bytes response; /* the bytes received */
 };
 
 static struct {
@@ -181,35 +181,35 @@ static void ask(struct connection *c)
     c->unsent = c->request.parts;
     c->unsent_count = 2;
     c->asked_us = clock_now_us();
-    bytes_reset(&c->answer);
+    bytes_reset(&c->response);
     send_rest(c);
 }
 
 /* 0: complete; ERR_TIMEOUT: incomplete; else the connection is lost. */
-static int receive(struct connection *c, struct http_answer *answer)
+static int receive(struct connection *c, struct http_response *response)
 {
-    static struct bytes body = {.limit = HTTP_ANSWER_BODY_MAX};
+    static struct bytes body = {.limit = HTTP_RESPONSE_BODY_MAX};
     int err = HTTP_INCOMPLETE;
 
     while (err == HTTP_INCOMPLETE) {
-        uint8_t *room = bytes_reserve(&c->answer, PIECE);
+        uint8_t *room = bytes_reserve(&c->response, PIECE);
         size_t size = 0;
 
         err = room == NULL ? ERR_MALFORMED : socket_read_some(c->fd, room, PIECE, socket_wait_for(0, -1), &size);
         if (err == 0) {
-            c->answer.size += size;
-            err = http_answer_parse(bytes_view(&c->answer), false, answer, &body);
+            c->response.size += size;
+            err = http_response_parse(bytes_view(&c->response), false, response, &body);
         }
     }
     if (err == ERR_MALFORMED)
-        DIE("load: an answer is no HTTP, or has more than %d bytes", HTTP_ANSWER_BODY_MAX);
+        DIE("load: an answer is no HTTP, or has more than %d bytes", HTTP_RESPONSE_BODY_MAX);
     return err;
 }
 
 static void serve(struct connection *c, uint32_t events)
 {
-    struct http_answer answer;
-    int err = receive(c, &answer);
+    struct http_response response;
+    int err = receive(c, &response);
 
     if (err == ERR_TIMEOUT) {
         send_rest(c);
@@ -219,12 +219,12 @@ static void serve(struct connection *c, uint32_t events)
         fail(c);
         return;
     }
-    if (answer.status / 100 == 2)
-        report_answer(clock_now_us() - c->asked_us);
+    if (response.status / 100 == 2)
+        report_response(clock_now_us() - c->asked_us);
     else
         report_error();
-    /* A server that answers before the end of a request, or closes after the answer, takes no other
-     * request on this connection. */
+    /* A server that answers before the end of a request, or closes after the response, takes no
+     * other request on this connection. */
     if (c->unsent_count > 0 || (events & EPOLLRDHUP) != 0)
         hang_up(c);
     else
@@ -326,7 +326,7 @@ int main(int argc, char **argv)
     load.epoll = epoll_create1(EPOLL_CLOEXEC);
     all = xcalloc(load.connections, sizeof *all);
     for (struct connection *c = all; c < all + load.connections; c++) {
-        bytes_init(&c->answer, HTTP_HEAD_MAX_BYTES + HTTP_ANSWER_BODY_MAX + PIECE);
+        bytes_init(&c->response, HTTP_HEAD_MAX_BYTES + HTTP_RESPONSE_BODY_MAX + PIECE);
         if (connect_to_server(c, CONNECT_MS) != 0)
             DIE("load: no connection to %s:%u", load.server.host, load.server.port);
     }
@@ -337,7 +337,7 @@ int main(int argc, char **argv)
     report_print(load.connections, clock_now_us() - start_us);
     for (struct connection *c = all; c < all + load.connections; c++) {
         socket_close(c->fd);
-        bytes_clear(&c->answer);
+        bytes_clear(&c->response);
     }
     bytes_clear(&load.rest);
     free(all);

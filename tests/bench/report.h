@@ -9,7 +9,7 @@
 #define REPORT_USAGE                                                                                                   \
     "It prints a line: REQUESTS/S P50-MS P99-MS MAX-MS REQUESTS ERRORS. Only ERRORS counts those that failed.\n"
 
-void report_answer(uint64_t took_us);
+void report_response(uint64_t took_us);
 void report_error(void);
 /* Call it once, at the end: so many connections had one request each in flight, for so long. */
 void report_print(uint64_t connections, uint64_t took_us);

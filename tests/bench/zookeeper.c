@@ -29,23 +29,23 @@ static struct {
     bool puts;
 } load;
 
-/* The answer for the session that the library is processing; ZNOTHING: none yet. */
-static int answer;
+/* The response for the session that the library is processing; ZNOTHING: none yet. */
+static int response;
 
-static void put_answered(int error, const struct Stat *stat, const void *unused)
+static void put_responded(int error, const struct Stat *stat, const void *unused)
 {
     (void)stat;
     (void)unused;
-    answer = error;
+    response = error;
 }
 
-static void get_answered(int error, const char *value, int size, const struct Stat *stat, const void *unused)
+static void get_responded(int error, const char *value, int size, const struct Stat *stat, const void *unused)
 {
     (void)value;
     (void)size;
     (void)stat;
     (void)unused;
-    answer = error;
+    response = error;
 }
 
 /* The library sends it at once: a single request always fits into the socket's buffer. */
@@ -57,9 +57,9 @@ static void ask(struct session *s)
     snprintf(path, sizeof path, "/bench-%lu", 1 + (unsigned long)random() % load.keys);
     s->asked_us = clock_now_us();
     if (load.puts)
-        zoo_aset(s->handle, path, value, sizeof value, -1, put_answered, NULL);
+        zoo_aset(s->handle, path, value, sizeof value, -1, put_responded, NULL);
     else
-        zoo_aget(s->handle, path, 0, get_answered, NULL);
+        zoo_aget(s->handle, path, 0, get_responded, NULL);
 }
 
 /* A lost connection is one error and is not opened again: its socket is closed, so epoll reports
@@ -68,13 +68,13 @@ static void receive(struct session *s)
 {
     int state;
 
-    answer = ZNOTHING;
+    response = ZNOTHING;
     state = zookeeper_process(s->handle, ZOOKEEPER_READ);
     if (state != ZOK && state != ZNOTHING) {
         report_error();
-    } else if (answer != ZNOTHING) {
-        if (answer == ZOK)
-            report_answer(clock_now_us() - s->asked_us);
+    } else if (response != ZNOTHING) {
+        if (response == ZOK)
+            report_response(clock_now_us() - s->asked_us);
         else
             report_error();
         ask(s);

@@ -10,12 +10,12 @@
 
 static void expect(const char *code, const char *cause, const char *expected)
 {
-    struct http_answer answer = {.contact = CONTACT_ANSWERED, .why = {MESSAGE}};
+    struct http_response response = {.contact = CONTACT_RESPONDED, .why = {MESSAGE}};
     struct why advice;
 
-    snprintf(answer.code, sizeof answer.code, "%s", code);
-    snprintf(answer.cause, sizeof answer.cause, "%s", cause);
-    advice = advice_for(&answer, (struct advice_context){.is_read = false});
+    snprintf(response.code, sizeof response.code, "%s", code);
+    snprintf(response.cause, sizeof response.cause, "%s", cause);
+    advice = advice_for(&response, (struct advice_context){.is_read = false});
     ck_assert_str_eq(advice.text, expected);
 }
 

@@ -65,7 +65,7 @@ START_TEST(loads_have_units_and_the_order_that_was_asked_for)
 }
 END_TEST
 
-START_TEST(members_without_a_reply_are_named_above_the_tables)
+START_TEST(members_without_a_response_are_named_above_the_tables)
 {
     const char *text = show(json_loads("{\"members\":[{\"name\":\"a\",\"state\":\"unreachable\",\"leader\":true},"
                                        "{\"name\":\"b\",\"state\":\"older_release\",\"version\":\"0.2.0\"},"
@@ -158,6 +158,6 @@ START_TEST(wide_characters_keep_the_columns_in_line)
 }
 END_TEST
 
-TEST_MAIN("top", loads_have_units_and_the_order_that_was_asked_for, members_without_a_reply_are_named_above_the_tables,
-          a_lock_without_a_holder_shows_its_lease, keys_and_names_stay_text, all_tables_fit_a_small_terminal,
-          wide_characters_keep_the_columns_in_line)
+TEST_MAIN("top", loads_have_units_and_the_order_that_was_asked_for,
+          members_without_a_response_are_named_above_the_tables, a_lock_without_a_holder_shows_its_lease,
+          keys_and_names_stay_text, all_tables_fit_a_small_terminal, wide_characters_keep_the_columns_in_line)

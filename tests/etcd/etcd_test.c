@@ -35,7 +35,7 @@ static int reserved_port = -1;
 static const char *token;
 static bool requires_leader;
 static unsigned leaderless_ms = TIMEOUT_MS;
-static json_t *answer;
+static json_t *response;
 static struct bytes filler = {.limit = NO_LIMIT};
 
 /* The last post. */
@@ -177,8 +177,8 @@ void stop_member(void)
     token = NULL;
     requires_leader = false;
     leaderless_ms = TIMEOUT_MS;
-    json_decref(answer);
-    answer = NULL;
+    json_decref(response);
+    response = NULL;
     bytes_clear(&filler);
     end_test();
     users_free(users);
@@ -287,14 +287,14 @@ void use_token(const char *text)
 }
 
 /* In a stream the gateway wraps each message in "result", and an error in "error". */
-static void set_answer(json_t *line)
+static void set_response(json_t *line)
 {
     json_t *inner = json_object_get(line, "result");
 
     if (json_is_object(json_object_get(line, "error")))
         inner = json_object_get(line, "error");
-    json_decref(answer);
-    answer = json_incref(inner != NULL ? inner : line);
+    json_decref(response);
+    response = json_incref(inner != NULL ? inner : line);
     json_decref(line);
 }
 
@@ -332,7 +332,7 @@ bool receive_line(void)
         found = end > in->data && end[-1] != '\r';
         if (found) {
             bytes_append(&posted.message, in->data, (size_t)(end - in->data));
-            set_answer(parse(bytes_view(&posted.message)));
+            set_response(parse(bytes_view(&posted.message)));
             bytes_reset(&posted.message);
         } else if (end > in->data) {
             take_framing(view_of(in->data, (size_t)(end - in->data) - 1));
@@ -559,19 +559,19 @@ void receive_message(void)
     if (first_message(&message)) {
         message_to_json(stream.response, message, &buffer);
         bytes_consume(&stream.received, GRPC_PREFIX + message.size);
-        set_answer(parse(bytes_view(&buffer)));
+        set_response(parse(bytes_view(&buffer)));
     } else {
-        set_answer(json_pack("{s:i, s:s}", "code", stream.status, "message", stream.error));
+        set_response(json_pack("{s:i, s:s}", "code", stream.status, "message", stream.error));
     }
     bytes_clear(&buffer);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 json_t *field_at(const char *path)
 {
     struct view rest = view_of_text(path);
-    json_t *value = answer;
+    json_t *value = response;
 
     while (rest.size > 0) {
         char name[32];
@@ -664,10 +664,10 @@ const char *difference(const char *format, ...)
     va_end(arguments);
     expected = parse(bytes_view(&json));
     bytes_clear(&json);
-    if (matches(answer, expected))
+    if (matches(response, expected))
         return NULL;
     dumps[0] = json_dumps(expected, JSON_COMPACT);
-    dumps[1] = json_dumps(answer, JSON_COMPACT);
+    dumps[1] = json_dumps(response, JSON_COMPACT);
     snprintf(text, sizeof text, "\nexpected %.900s\n     got %.900s", dumps[0], dumps[1]);
     free(dumps[0]);
     free(dumps[1]);

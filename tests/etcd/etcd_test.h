@@ -8,7 +8,7 @@
  *     post("kv/range", "{'key':<colour>}");
  *     expect("{'kvs':[{'key':<colour>, 'value':<blue>}], 'count':1}");
  *
- * An answer must have exactly the expected fields, but a test may leave out the header, the fields
+ * A response must have exactly the expected fields, but a test may leave out the header, the fields
  * of the header, and the revisions and version of a key. An expected number also matches the string
  * that the gateway makes of it. As in etcd, fields that are 0, false or empty are not sent. */
 #ifndef TESTS_ETCD_ETCD_TEST_H
@@ -76,7 +76,7 @@ void require_leader(void);
 /* So many letters, valid until the next call. */
 const char *letters(size_t count);
 
-/* Posts to /v3/PATH. The first message of the answer becomes the answer to look at. */
+/* Posts to /v3/PATH. The first message of the response becomes the response to look at. */
 void post(const char *path, const char *format, ...) FORMAT(2);
 /* Both succeed, and return the store's revision. */
 long put(const char *key, const char *value);
@@ -93,17 +93,17 @@ void send_protobuf(struct view message);
 void hold_messages(void);
 void close_stream(void);
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-/* These wait for the next message or error, which becomes the answer to look at. */
+/* These wait for the next message or error, which becomes the response to look at. */
 void receive_message(void); /* of the gRPC stream */
-bool receive_line(void);    /* of the last post; false: its answer has ended */
+bool receive_line(void);    /* of the last post; false: its response has ended */
 
-/* A field of the answer, by a path such as "kvs.0.lease". Valid until the next answer. */
-json_t *field_at(const char *path); /* NULL: the answer has none */
-long number_at(const char *path);   /* 0: the answer has none */
+/* A field of the response, by a path such as "kvs.0.lease". Valid until the next response. */
+json_t *field_at(const char *path); /* NULL: the response has none */
+long number_at(const char *path);   /* 0: the response has none */
 
-/* NULL if the answer is as expected; else both, as a text. */
+/* NULL if the response is as expected; else both, as a text. */
 const char *difference(const char *format, ...) FORMAT(1);
 
 /* A macro, so that a failure names the line of the test. */

@@ -1,5 +1,5 @@
 /* A member that does not lead hands requests to its leader (forward.c). The member and its link are
- * real. The test stands for the leader's event loop, and so chooses when an answer comes. */
+ * real. The test stands for the leader's event loop, and so chooses when a response comes. */
 #include <stdatomic.h>
 #include <string.h>
 
@@ -52,7 +52,7 @@ static int64_t lease_of(const struct etcd_envelope *renewal)
 }
 
 /* The link back to the member may still be opening. */
-static void answer(const struct etcd_envelope *message)
+static void respond(const struct etcd_envelope *message)
 {
     const uint64_t until = clock_now_ms() + TIMEOUT_MS;
     const uint64_t to = datadir_identity(member->datadir)->id;
@@ -68,18 +68,18 @@ static void answer(const struct etcd_envelope *message)
     }
 }
 
-static void answer_renewal(int64_t id, int64_t lease)
+static void respond_to_renewal(int64_t id, int64_t lease)
 {
     struct bytes response = {.limit = BYTES_NO_LIMIT};
 
     pb_encode(&response, etcd_lease_response, &(struct etcd_lease_response){.ID = lease, .TTL = 60});
-    answer(&(struct etcd_envelope){.id = id, .message = bytes_view(&response)});
+    respond(&(struct etcd_envelope){.id = id, .message = bytes_view(&response)});
     bytes_clear(&response);
 }
 
-static void answer_error(int64_t id, int status, const char *error)
+static void response_send_error(int64_t id, int status, const char *error)
 {
-    answer(&(struct etcd_envelope){.id = id, .status = status, .error = view_of_text(error)});
+    respond(&(struct etcd_envelope){.id = id, .status = status, .error = view_of_text(error)});
 }
 
 static void stop(void)
@@ -106,7 +106,7 @@ START_TEST(the_leader_gets_only_the_hash_of_a_password)
             request = take_request();
             ck_assert_ptr_nonnull(memmem(request.message.data, request.message.size, "$10$", 4));
             ck_assert_ptr_null(memmem(request.message.data, request.message.size, "confidential", 12));
-            answer_error(request.id, try == 0 ? NOT_LEADER : FAILED_PRECONDITION, "etcdserver: no");
+            response_send_error(request.id, try == 0 ? NOT_LEADER : FAILED_PRECONDITION, "etcdserver: no");
         }
         receive_message();
         expect_error(FAILED_PRECONDITION, "no");
@@ -144,7 +144,7 @@ START_TEST(the_leader_gets_no_hash_of_a_login_password)
 }
 END_TEST
 
-START_TEST(the_client_gets_the_answer_or_the_error_of_the_leader)
+START_TEST(the_client_gets_the_response_or_the_error_of_the_leader)
 {
     struct etcd_envelope request;
 
@@ -154,15 +154,15 @@ START_TEST(the_client_gets_the_answer_or_the_error_of_the_leader)
     request = take_request();
     ck_assert_int_eq(request.from, 101);
     ck_assert_int_eq(lease_of(&request), 7);
-    answer_renewal(request.id + 1000, 8); /* to no request */
-    answer_renewal(request.id, 7);
+    respond_to_renewal(request.id + 1000, 8); /* to no request */
+    respond_to_renewal(request.id, 7);
     expect_message("{'ID':7, 'TTL':60}");
 
     open_stream(TXN);
     send_message(A_WRITE);
     while (!view_equal(request.method, view_of_text(TXN)))
         request = take_request();
-    answer_error(request.id, RESOURCE_EXHAUSTED, "etcdserver: too many requests");
+    response_send_error(request.id, RESOURCE_EXHAUSTED, "etcdserver: too many requests");
     receive_message();
     expect_error(RESOURCE_EXHAUSTED, "too many requests");
     stop();
@@ -170,7 +170,7 @@ START_TEST(the_client_gets_the_answer_or_the_error_of_the_leader)
 END_TEST
 
 /* The leader is slow, and the member cannot tell that from a lost message. */
-START_TEST(a_renewal_is_repeated_and_the_answer_to_the_first_try_counts)
+START_TEST(a_renewal_is_repeated_and_the_response_to_the_first_try_counts)
 {
     struct etcd_envelope repeated;
     int64_t first;
@@ -181,7 +181,7 @@ START_TEST(a_renewal_is_repeated_and_the_answer_to_the_first_try_counts)
     first = take_request().id;
     repeated = take_request();
     ck_assert_int_eq(lease_of(&repeated), 7);
-    answer_renewal(first, 7);
+    respond_to_renewal(first, 7);
     expect_message("{'ID':7, 'TTL':60}");
     stop();
 }
@@ -194,10 +194,10 @@ START_TEST(a_write_is_sent_again_if_it_was_refused)
     start_follower();
     open_stream(TXN);
     send_message(A_WRITE);
-    answer_error(take_request().id, NOT_LEADER, "etcdserver: not leader");
+    response_send_error(take_request().id, NOT_LEADER, "etcdserver: not leader");
     again = take_request();
     ck_assert(view_equal(again.method, view_of_text(TXN)));
-    answer_error(again.id, NOT_FOUND, "etcdserver: requested lease not found");
+    response_send_error(again.id, NOT_FOUND, "etcdserver: requested lease not found");
     receive_message();
     expect_error(NOT_FOUND, "requested lease not found");
     stop();
@@ -215,7 +215,7 @@ START_TEST(a_request_is_not_tried_again_for_a_client_that_is_shut_out)
     send_message("{'ID':7}");
     id = take_request().id;
     users_follow_store(member_users(), &checks_on);
-    answer_error(id, NOT_LEADER, "etcdserver: not leader");
+    response_send_error(id, NOT_LEADER, "etcdserver: not leader");
     receive_message();
     expect_error(INVALID_ARGUMENT, "user name is empty");
     stop();
@@ -267,7 +267,7 @@ START_TEST(a_serializable_read_waits_for_a_write_that_the_member_lacks)
     send_message(A_WRITE);
     id = take_request().id;
     set_phase(PHASE_INVITED); /* refuses the barrier at once */
-    answer(&(struct etcd_envelope){.id = id, .message = bytes_view(&response)});
+    respond(&(struct etcd_envelope){.id = id, .message = bytes_view(&response)});
     bytes_clear(&response);
     expect_message("{}");
     set_phase(PHASE_SERVING);
@@ -293,7 +293,7 @@ static void hold_applier_until(raft_time until)
     node_unlock(member->node, &s);
 }
 
-static atomic_bool answers_late;
+static atomic_bool responds_late;
 static _Atomic uint64_t last_limit_ms, last_allowed_ms;
 static atomic_uint linearizable_barriers;
 
@@ -307,7 +307,7 @@ limit noted_limit __asm__("__wrap_service_call_limit");
 
 void late_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next)
 {
-    if (atomic_exchange(&answers_late, false))
+    if (atomic_exchange(&responds_late, false))
         r->execution.began_us -= 8000000;
     linearizable_barriers += consistency == SERVICE_LINEARIZABLE;
     last_allowed_ms = r->forwarding.allowed_ms;
@@ -333,12 +333,12 @@ START_TEST(a_forwarded_write_has_one_deadline_for_all_its_waits)
     open_stream(TXN);
     send_message(A_WRITE);
     id = take_request().id;
-    answers_late = true;
+    responds_late = true;
     pb_nest(&response, etcd_empty, &(struct etcd_header){.revision = (int64_t)result.stamp.index});
-    answer(&(struct etcd_envelope){.id = id, .message = bytes_view(&response)});
+    respond(&(struct etcd_envelope){.id = id, .message = bytes_view(&response)});
     bytes_clear(&response);
     expect_message("{}");
-    ck_assert(!answers_late);
+    ck_assert(!responds_late);
     ck_assert_uint_eq(last_limit_ms, 0);
     hold_applier_until(0);
     stop();
@@ -373,7 +373,7 @@ START_TEST(a_large_write_has_as_much_more_time_as_at_the_leader)
     open_stream(TXN);
     send_message("{'success':[{'request_put':{'key':<a>, 'value':<%s>}}]}", letters(20 * SERVICE_TXN_BYTES_A_MS));
     pb_nest(&response, etcd_empty, &(struct etcd_header){.revision = 1});
-    answer(&(struct etcd_envelope){.id = take_request().id, .message = bytes_view(&response)});
+    respond(&(struct etcd_envelope){.id = take_request().id, .message = bytes_view(&response)});
     bytes_clear(&response);
     expect_message("{}");
     ck_assert_uint_eq(last_allowed_ms, FORWARD_DEADLINE_MS + 20);
@@ -408,22 +408,22 @@ START_TEST(renewals_do_not_wait_for_each_other_and_are_answered_in_order)
     start_follower();
     forward_renewals(ids, LEASES);
     for (int lease = LEASES; lease >= 1; lease--)
-        answer_renewal(ids[lease], lease);
+        respond_to_renewal(ids[lease], lease);
     for (int lease = 1; lease <= LEASES; lease++)
         expect_message("{'ID':%d, 'TTL':60}", lease);
     stop();
 }
 END_TEST
 
-START_TEST(a_renewal_that_fails_ends_its_stream_after_the_earlier_answers)
+START_TEST(a_renewal_that_fails_ends_its_stream_after_the_earlier_responses)
 {
     int64_t ids[5] = {0};
 
     start_follower();
-    forward_renewals(ids, 4); /* the last gets no answer */
-    answer_renewal(ids[3], 3);
-    answer_error(ids[2], UNAVAILABLE, "etcdserver: no leader");
-    answer_renewal(ids[1], 1);
+    forward_renewals(ids, 4); /* the last gets no response */
+    respond_to_renewal(ids[3], 3);
+    response_send_error(ids[2], UNAVAILABLE, "etcdserver: no leader");
+    respond_to_renewal(ids[1], 1);
     expect_message("{'ID':1, 'TTL':60}");
     receive_message();
     expect_error(UNAVAILABLE, "no leader");
@@ -439,7 +439,7 @@ START_TEST(alarms_are_listed_although_the_leader_fails_the_request_or_ignores_it
     start_follower();
     open_stream("/etcdserverpb.Maintenance/Alarm");
     send_message("{}");
-    answer_error(take_request().id, UNAVAILABLE, "etcdserver: no");
+    response_send_error(take_request().id, UNAVAILABLE, "etcdserver: no");
     expect_message("{'header':{'member_id':101}}");
     post("maintenance/alarm", "{}");
     expect("{'header':{'member_id':101}}");
@@ -449,8 +449,8 @@ END_TEST
 
 TEST_MAIN("etcd forward", alarms_are_listed_although_the_leader_fails_the_request_or_ignores_it,
           the_leader_gets_only_the_hash_of_a_password, the_leader_gets_no_hash_of_a_login_password,
-          the_client_gets_the_answer_or_the_error_of_the_leader,
-          a_renewal_is_repeated_and_the_answer_to_the_first_try_counts, a_write_is_sent_again_if_it_was_refused,
+          the_client_gets_the_response_or_the_error_of_the_leader,
+          a_renewal_is_repeated_and_the_response_to_the_first_try_counts, a_write_is_sent_again_if_it_was_refused,
           a_request_is_not_tried_again_for_a_client_that_is_shut_out,
           the_outcome_of_a_write_is_unknown_if_its_leader_is_lost,
           a_serializable_read_waits_for_a_write_that_the_member_lacks,
@@ -458,4 +458,4 @@ TEST_MAIN("etcd forward", alarms_are_listed_although_the_leader_fails_the_reques
           the_watches_of_an_unauthenticated_client_cost_the_leader_no_round,
           a_large_write_has_as_much_more_time_as_at_the_leader,
           renewals_do_not_wait_for_each_other_and_are_answered_in_order,
-          a_renewal_that_fails_ends_its_stream_after_the_earlier_answers)
+          a_renewal_that_fails_ends_its_stream_after_the_earlier_responses)

@@ -279,8 +279,8 @@ START_TEST(a_serializable_read_sees_a_long_deletion)
 }
 END_TEST
 
-/* The event loop leaves such an answer to a thread of the pool. */
-START_TEST(a_write_may_have_a_large_answer)
+/* The event loop leaves such a response to a thread of the pool. */
+START_TEST(a_write_may_have_a_large_response)
 {
     start_member();
     put("a", letters(100000));
@@ -290,8 +290,8 @@ START_TEST(a_write_may_have_a_large_answer)
 }
 END_TEST
 
-/* Each copy of such an answer discards its source, and the gateway converts it in parts. */
-START_TEST(a_long_answer_comes_whole)
+/* Each copy of such a response discards its source, and the gateway converts it in parts. */
+START_TEST(a_long_response_comes_whole)
 {
     struct bytes value = {.limit = BYTES_NO_LIMIT};
 
@@ -318,7 +318,7 @@ START_TEST(a_long_answer_comes_whole)
 END_TEST
 
 /* raftd-etcd(7), LIMITS: 64 MiB. Each Range of this Txn reads the same value. */
-START_TEST(a_write_whose_answer_is_too_large_is_applied)
+START_TEST(a_write_whose_response_is_too_large_is_applied)
 {
     struct bytes ranges = {.limit = 10000};
 
@@ -342,4 +342,5 @@ TEST_MAIN("etcd kv", a_key_has_its_revisions_and_version, a_put_returns_the_prev
           a_range_is_sorted_before_its_limit_applies, a_range_is_filtered_before_its_limit_applies,
           a_wrong_range_is_refused, a_time_to_live_of_the_http_api_shows_as_a_lease,
           a_delete_counts_its_keys_and_returns_them_if_asked, a_serializable_read_sees_a_long_deletion,
-          a_write_may_have_a_large_answer, a_long_answer_comes_whole, a_write_whose_answer_is_too_large_is_applied)
+          a_write_may_have_a_large_response, a_long_response_comes_whole,
+          a_write_whose_response_is_too_large_is_applied)

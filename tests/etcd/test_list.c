@@ -192,7 +192,7 @@ END_TEST
 START_TEST(the_gateway_then_sends_no_last_chunk)
 {
     static const char body[] = "{\"key\":\"ay8=\", \"range_end\":\"azA=\"}"; /* the prefix "k/" */
-    static char answer[2 * KEYS * VALUE_BYTES];
+    static char response[2 * KEYS * VALUE_BYTES];
     ssize_t size = 0;
     int fd = -1;
 
@@ -203,11 +203,11 @@ START_TEST(the_gateway_then_sends_no_last_chunk)
                              strlen(body), body),
                      0);
     for (ssize_t more = 1; more > 0; size += more) {
-        more = TEMP_FAILURE_RETRY(recv(fd, answer + size, sizeof answer - (size_t)size, 0));
+        more = TEMP_FAILURE_RETRY(recv(fd, response + size, sizeof response - (size_t)size, 0));
         ck_assert_int_ge(more, 0);
     }
-    ck_assert_mem_eq(answer, "HTTP/1.1 200 ", 13);
-    ck_assert_ptr_null(memmem(answer, (size_t)size, "\n0\r\n", 4));
+    ck_assert_mem_eq(response, "HTTP/1.1 200 ", 13);
+    ck_assert_ptr_null(memmem(response, (size_t)size, "\n0\r\n", 4));
     close(fd);
     stop_member();
 }
@@ -508,7 +508,7 @@ static uint64_t fill_folders(void)
 static void expect_page(const char *parameters, const char *suffix, unsigned first)
 {
     const int fd = connect_to_member();
-    char answer[4096] = "", after[32] = "", page[PAGE * 16] = "\r\n\r\n";
+    char response[4096] = "", after[32] = "", page[PAGE * 16] = "\r\n\r\n";
 
     if (first > 0)
         snprintf(after, sizeof after, "&after=%04u%s", first - 1, suffix);
@@ -516,13 +516,13 @@ static void expect_page(const char *parameters, const char *suffix, unsigned fir
                              parameters, PAGE, after),
                      0);
     for (ssize_t size = 0, more = 1; more > 0; size += more) {
-        more = TEMP_FAILURE_RETRY(recv(fd, answer + size, sizeof answer - 1 - (size_t)size, 0));
+        more = TEMP_FAILURE_RETRY(recv(fd, response + size, sizeof response - 1 - (size_t)size, 0));
         ck_assert_int_ge(more, 0);
     }
     close(fd);
     for (unsigned i = first; i < first + PAGE; i++)
         snprintf(page + strlen(page), sizeof page - strlen(page), "%04u%s\n", i, suffix);
-    ck_assert_str_eq(strstr(answer, "\r\n\r\n"), page);
+    ck_assert_str_eq(strstr(response, "\r\n\r\n"), page);
 }
 
 /* Without bookmarks each page would walk all rows after the revision, as the first one does. */

@@ -113,7 +113,7 @@ START_TEST(a_bad_request_leaves_no_key)
 }
 END_TEST
 
-/* The answer's revision shows that it was not given before the last of them had gone. */
+/* The response's revision shows that it was not given before the last of them had gone. */
 START_TEST(a_waiter_wins_when_all_earlier_keys_are_gone)
 {
     long freed = 0;

@@ -131,8 +131,8 @@ START_TEST(shorter_reads_and_backups_pass_long_reads)
 }
 END_TEST
 
-/* The rest of this answer is made before the read. */
-START_TEST(a_read_that_begins_again_has_one_answer)
+/* The rest of this response is made before the read. */
+START_TEST(a_read_that_begins_again_has_one_response)
 {
     start_member();
     post("lease/grant", "{'ID':7, 'TTL':3600}");
@@ -164,7 +164,7 @@ START_TEST(a_read_ends_when_its_client_leaves)
 }
 END_TEST
 
-START_TEST(a_client_that_closes_only_its_side_gets_the_answer)
+START_TEST(a_client_that_closes_only_its_side_gets_the_response)
 {
     int client = -1;
 
@@ -195,6 +195,6 @@ START_TEST(a_read_ends_at_its_timeout_whether_it_runs_or_waits)
 }
 END_TEST
 
-TEST_MAIN("etcd long reads", shorter_reads_and_backups_pass_long_reads, a_read_that_begins_again_has_one_answer,
-          a_read_ends_when_its_client_leaves, a_client_that_closes_only_its_side_gets_the_answer,
+TEST_MAIN("etcd long reads", shorter_reads_and_backups_pass_long_reads, a_read_that_begins_again_has_one_response,
+          a_read_ends_when_its_client_leaves, a_client_that_closes_only_its_side_gets_the_response,
           a_read_ends_at_its_timeout_whether_it_runs_or_waits)

@@ -510,7 +510,7 @@ START_TEST(a_cancelled_watch_gets_no_more_events)
     start_member();
     watch("'key':<a>");
     create("'key':<b>");
-    send_message("{'cancel_request':{'watch_id':9}}"); /* an unknown id gets no answer */
+    send_message("{'cancel_request':{'watch_id':9}}"); /* an unknown id gets no response */
     send_message("{}");
     send_message("{'cancel_request':{'watch_id':1}}");
     expect_message("{'watch_id':1, 'canceled':true}");
@@ -536,7 +536,7 @@ START_TEST(a_progress_request_is_answered_after_the_events)
 }
 END_TEST
 
-START_TEST(a_watch_in_the_future_holds_back_the_answer_to_a_progress_request)
+START_TEST(a_watch_in_the_future_holds_back_the_response_to_a_progress_request)
 {
     start_member();
     watch("'key':<a>, 'start_revision':1000");
@@ -578,7 +578,7 @@ START_TEST(a_malformed_request_ends_the_stream)
 END_TEST
 
 /* Patroni does not look at `canceled`, and would wait for ever. */
-START_TEST(the_gateway_ends_its_answer_with_the_watch)
+START_TEST(the_gateway_ends_its_response_with_the_watch)
 {
     start_member();
     post("watch", "{'create_request':{'key':<a>}}");
@@ -665,7 +665,7 @@ TEST_MAIN("etcd watch", a_watch_gets_the_later_changes_of_its_key, a_watch_gets_
           a_previous_record_is_known_although_no_watch_has_asked_for_it, a_watch_has_the_given_id_or_the_next_free_one,
           a_wrong_watch_is_refused_and_its_stream_goes_on, a_cancelled_watch_gets_no_more_events,
           a_progress_request_is_answered_after_the_events,
-          a_watch_in_the_future_holds_back_the_answer_to_a_progress_request,
+          a_watch_in_the_future_holds_back_the_response_to_a_progress_request,
           a_quiet_watch_is_notified_of_the_revision_if_it_asks, a_malformed_request_ends_the_stream,
           creations_that_come_together_share_one_round, a_burst_of_creations_is_held_back_and_ends_no_stream,
-          the_gateway_ends_its_answer_with_the_watch)
+          the_gateway_ends_its_response_with_the_watch)

@@ -24,7 +24,7 @@ static int put(struct client *c, const char *key, const char *value)
     return receive(c, false)->status;
 }
 
-static const struct answer *get(struct client *c, const char *key)
+static const struct response *get(struct client *c, const char *key)
 {
     send_format(c, "GET /db/%s HTTP/1.1\r\n" HOST "\r\n", key);
     return receive(c, false);
@@ -90,7 +90,7 @@ START_TEST(requests_of_all_kinds_share_a_connection)
         struct client *c = client_with_key(w);
 
         for (int again = 0; again < 7; again++) {
-            const struct answer *a;
+            const struct response *a;
 
             send_text(c, others[i].request);
             a = receive(c, false);
@@ -170,7 +170,7 @@ START_TEST(too_long_a_value_is_refused)
 }
 END_TEST
 
-/* Requests arrive byte by byte, in parts, or several at a time: the answers are the same, in
+/* Requests arrive byte by byte, in parts, or several at a time: the responses are the same, in
  * order. */
 START_TEST(requests_may_come_in_any_pieces)
 {
@@ -236,7 +236,7 @@ START_TEST(a_request_after_a_long_one_is_answered)
 }
 END_TEST
 
-/* A client that reads no answer before it has sent all requests delays no other client. */
+/* A client that reads no response before it has sent all requests delays no other client. */
 START_TEST(a_client_that_does_not_read_delays_no_other)
 {
     struct world *w = start_world(4, &patient);
@@ -267,13 +267,13 @@ START_TEST(a_connection_outlives_errors)
     struct world *w = start_world(4, &patient);
     struct client *c = client_with_key(w);
 
-    w->fake->answer = SERVICE_NOT_LEADER;
+    w->fake->response = SERVICE_NOT_LEADER;
     ck_assert_int_eq(put(c, "k", "v"), 307);
-    w->fake->answer = SERVICE_LOST;
+    w->fake->response = SERVICE_LOST;
     ck_assert_int_eq(put(c, "k", "v"), 503);
-    w->fake->answer = SERVICE_NO_QUORUM;
+    w->fake->response = SERVICE_NO_QUORUM;
     ck_assert_int_eq(get(c, "k")->status, 503);
-    w->fake->answer = SERVICE_OK;
+    w->fake->response = SERVICE_OK;
     ck_assert_int_eq(get(c, "k")->status, 200);
     close_client(c);
     end_world(w);
@@ -287,7 +287,7 @@ START_TEST(a_write_with_an_unknown_outcome_is_not_repeated)
     struct client *c = client_with_key(w);
     unsigned calls = w->fake->calls;
 
-    w->fake->answer = SERVICE_UNKNOWN;
+    w->fake->response = SERVICE_UNKNOWN;
     ck_assert_int_eq(put(c, "k", "v"), 504);
     ck_assert_uint_eq(w->fake->calls, calls + 1);
     close_client(c);
@@ -295,7 +295,7 @@ START_TEST(a_write_with_an_unknown_outcome_is_not_repeated)
 }
 END_TEST
 
-START_TEST(a_slow_answer_delays_no_other_connection)
+START_TEST(a_slow_response_delays_no_other_connection)
 {
     struct world *w = start_world(4, &patient);
     struct client *c = client_with_key(w), *other = client_with_key(w), *gone = client_with_key(w);
@@ -504,7 +504,7 @@ START_TEST(a_client_may_go_before_its_call_begins)
 END_TEST
 
 /* Workers send long values while many answers wait in memory. */
-START_TEST(a_worker_may_send_the_answer_to_a_wait)
+START_TEST(a_worker_may_send_the_response_to_a_wait)
 {
     static uint8_t value[20000];
     struct world *w = start_world(1, &patient);
@@ -519,16 +519,16 @@ START_TEST(a_worker_may_send_the_answer_to_a_wait)
 }
 END_TEST
 
-/* Sends requests and reads their answers as fast as it can. */
+/* Sends requests and reads their responses as fast as it can. */
 static void *ask_for_ever(void *data)
 {
     static const char request[] = "GET /livez HTTP/1.1\r\n" HOST "\r\n";
     const struct client *c = data;
-    char text[200 * (sizeof request - 1)], answers[65536];
+    char text[200 * (sizeof request - 1)], responses[65536];
 
     for (size_t at = 0; at < sizeof text; at += sizeof request - 1)
         memcpy(text + at, request, sizeof request - 1);
-    for (size_t sent = 0; recv(c->fd, answers, sizeof answers, MSG_DONTWAIT) != 0;) {
+    for (size_t sent = 0; recv(c->fd, responses, sizeof responses, MSG_DONTWAIT) != 0;) {
         ssize_t n = send(c->fd, text + sent, sizeof text - sent, MSG_DONTWAIT | MSG_NOSIGNAL);
 
         sent = n > 0 ? (sent + (size_t)n) % sizeof text : sent;
@@ -607,7 +607,7 @@ START_TEST(what_came_of_a_body_is_taken_as_it_came)
         "{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":";
     struct world *w = start_world(1, &patient);
     struct client *c = connect_client(w);
-    const struct answer *a;
+    const struct response *a;
 
     /* The end arrives with it. */
     ck_assert_int_gt(send(c->fd, request, sizeof request - 1, MSG_MORE), 0);
@@ -623,8 +623,8 @@ START_TEST(what_came_of_a_body_is_taken_as_it_came)
 }
 END_TEST
 
-/* A reset would discard the answer. Python's clients read it only after their last byte. */
-START_TEST(an_early_answer_reaches_a_client_that_sends_on)
+/* A reset would discard the response. Python's clients read it only after their last byte. */
+START_TEST(an_early_response_reaches_a_client_that_sends_on)
 {
     static const char piece[1 << 20];
     struct http_limits limits = http_limits_default;
@@ -734,12 +734,12 @@ TEST_MAIN("http_connections", the_event_loop_answers_as_a_worker_does, requests_
           a_value_may_look_like_a_request, a_content_length_may_have_trailing_blanks,
           a_request_after_a_long_one_is_answered, the_body_of_a_delete_is_ignored, too_long_a_value_is_refused,
           requests_may_come_in_any_pieces, a_client_that_does_not_read_delays_no_other, a_connection_outlives_errors,
-          a_write_with_an_unknown_outcome_is_not_repeated, a_slow_answer_delays_no_other_connection,
+          a_write_with_an_unknown_outcome_is_not_repeated, a_slow_response_delays_no_other_connection,
           a_client_may_end_its_side_first, an_idle_connection_ends, a_wait_is_answered_when_the_key_changes,
           a_wait_is_answered_when_its_time_is_over, a_wait_needs_a_time_and_a_tag, a_closed_connection_ends_its_wait,
           no_part_of_a_body_passes_for_the_whole, a_client_may_go_before_its_call_begins,
-          a_worker_may_send_the_answer_to_a_wait, a_client_that_never_pauses_delays_no_other,
+          a_worker_may_send_the_response_to_a_wait, a_client_that_never_pauses_delays_no_other,
           an_empty_line_begins_no_request, no_client_waits_for_a_worker_without_descriptors,
-          what_came_of_a_body_is_taken_as_it_came, an_early_answer_reaches_a_client_that_sends_on,
+          what_came_of_a_body_is_taken_as_it_came, an_early_response_reaches_a_client_that_sends_on,
           a_refused_body_is_not_read_for_ever, a_refused_client_that_stays_silent_is_closed,
           closed_sockets_leave_epoll_while_another_process_has_them)

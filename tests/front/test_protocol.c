@@ -12,11 +12,11 @@
 
 #define SMUGGLED "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n"
 
-/* Exactly one answer, 400 or another error, and the connection ends. */
+/* Exactly one response, 400 or another error, and the connection ends. */
 static void expect_refusal(struct world *w, const char *request, int status)
 {
     struct client *c = connect_client(w);
-    const struct answer *a;
+    const struct response *a;
 
     send_text(c, request);
     a = receive(c, false);
@@ -207,7 +207,7 @@ START_TEST(a_value_that_is_too_large_is_refused_unread)
     struct world *w = start_world(4, &patient);
     struct client *c = connect_client(w);
     char value[MAX_VALUE + 1];
-    const struct answer *a;
+    const struct response *a;
 
     memset(value, 'v', sizeof value);
     send_format(c, "PUT /db/k HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n", MAX_VALUE);
@@ -327,7 +327,7 @@ START_TEST(connections_stay_or_end_as_asked)
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct client *c = connect_client(w);
-        const struct answer *a;
+        const struct response *a;
 
         send_text(c, cases[i].request);
         a = receive(c, false);
@@ -420,7 +420,7 @@ START_TEST(options_can_be_asked_of_the_server)
 {
     struct world *w = start_world(4, &patient);
     struct client *c = connect_client(w);
-    const struct answer *a;
+    const struct response *a;
 
     send_text(c, "OPTIONS * HTTP/1.1\r\nHost: x\r\n\r\n");
     a = receive(c, false);
@@ -432,7 +432,7 @@ START_TEST(options_can_be_asked_of_the_server)
 }
 END_TEST
 
-START_TEST(head_answers_have_no_body)
+START_TEST(head_responses_have_no_body)
 {
     static const char *const paths[] = {"/db/k",   "/db/none", "/db/",     "/cluster",         "/status",
                                         "/livez",  "/readyz",  "/metrics", "/cluster/members", "/nowhere",
@@ -453,10 +453,10 @@ START_TEST(head_answers_have_no_body)
 }
 END_TEST
 
-START_TEST(no_page_of_another_site_may_read_answers)
+START_TEST(no_page_of_another_site_may_read_responses)
 {
     struct world *w = start_world(4, &patient);
-    const struct answer *a = send_request(w, "GET", "/db/k", "Origin: http://evil.example\r\n", NULL);
+    const struct response *a = send_request(w, "GET", "/db/k", "Origin: http://evil.example\r\n", NULL);
 
     ck_assert_ptr_null(strcasestr(a->head, "Access-Control"));
     a = send_request(w, "OPTIONS", "/db/k", "Origin: http://evil.example\r\nAccess-Control-Request-Method: PUT\r\n",
@@ -540,7 +540,7 @@ START_TEST(only_the_leader_answers_200_to_leader)
 
     ck_assert_int_eq(request_status(w, "GET", "/leader"), 200);
     ck_assert_int_eq(request_status(w, "HEAD", "/leader"), 200);
-    w->fake->answer = SERVICE_NOT_LEADER;
+    w->fake->response = SERVICE_NOT_LEADER;
     ck_assert_int_eq(request_status(w, "GET", "/leader"), 503);
     w->fake->no_leader = true;
     ck_assert_int_eq(request_status(w, "GET", "/leader"), 503);
@@ -578,12 +578,12 @@ static void *retire(void *data)
 }
 
 /* A retiring server still answers, so that it can redirect clients, but closes each connection
- * after its answer. */
+ * after its response. */
 START_TEST(a_retiring_server_answers_until_connections_stop)
 {
     struct world *w = start_world(4, &patient);
     struct client *kept = connect_client(w);
-    const struct answer *a;
+    const struct response *a;
     pthread_t thread;
 
     send_text(kept, "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -662,8 +662,8 @@ TEST_MAIN("http_protocol", ambiguous_framing_is_refused, malformed_chunks_are_re
           a_value_that_is_too_large_is_refused_unread, expect_is_answered_when_the_body_is_wanted,
           a_body_that_nobody_asked_for_is_ignored, requests_in_a_row_are_answered_in_order,
           connections_stay_or_end_as_asked, the_target_may_be_a_whole_uri, a_number_may_begin_with_any_number_of_zeros,
-          there_are_no_files, options_can_be_asked_of_the_server, head_answers_have_no_body,
-          no_page_of_another_site_may_read_answers, no_page_of_another_site_may_write,
+          there_are_no_files, options_can_be_asked_of_the_server, head_responses_have_no_body,
+          no_page_of_another_site_may_read_responses, no_page_of_another_site_may_write,
           a_local_server_refuses_browsers_that_use_a_public_name, only_the_leader_answers_200_to_leader,
           a_port_that_is_taken_is_named, a_retiring_server_answers_until_connections_stop,
           a_drain_waits_for_requests_in_flight_and_refuses_new_ones, a_stop_does_not_wait_for_idle_clients)

@@ -25,7 +25,7 @@ static int list(struct world *w)
 
 /* ---- slow clients: without the limits these tests would time out ---- */
 
-static void trickle_until_answered(struct client *c)
+static void trickle_until_responded(struct client *c)
 {
     char byte;
 
@@ -46,7 +46,7 @@ START_TEST(a_trickled_body_is_ended)
         struct client *c = connect_client(w);
 
         send_text(c, heads[i]);
-        trickle_until_answered(c);
+        trickle_until_responded(c);
         ck_assert_int_eq(receive(c, false)->status, 408);
         ck_assert_int_eq(list(w), 200);
         close_client(c);
@@ -212,7 +212,7 @@ END_TEST
 static const struct http_limits held = {
     .stall_ms = 600000, .keep_alive_ms = 600000, .body_ms = 600000, .linger_ms = 100, .pressed_ms = 100, .tick_ms = 20};
 
-static void all_answer(struct client *const *clients, unsigned count)
+static void all_respond(struct client *const *clients, unsigned count)
 {
     for (unsigned i = 0; i < count; i++) {
         send_text(clients[i], "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -238,11 +238,11 @@ START_TEST(many_idle_clients_delay_nobody_and_stay)
     send_text(half, "PUT /db/k HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\nha");
     for (unsigned i = 0; i < count; i++)
         idle[i] = connect_client(w);
-    all_answer(idle, count);
+    all_respond(idle, count);
     for (unsigned i = 0; i < 10; i++)
         ck_assert_int_eq(list(w), 200);
     wait_ms(200); /* longer than pressed_ms: only a lack of descriptors would end them */
-    all_answer(idle, count);
+    all_respond(idle, count);
     ck_assert_uint_eq(atomic_load(&w->apis->http->cut), 0);
     send_text(half, "lf");
     ck_assert_int_eq(receive(half, false)->status, 201);
@@ -446,7 +446,7 @@ START_TEST(without_memory_for_its_threads_a_server_does_not_start)
 END_TEST
 #endif
 
-/* A client that waits for its answer is not idle, however long it takes. */
+/* A client that waits for its response is not idle, however long it takes. */
 START_TEST(a_waiting_request_is_not_idle)
 {
     static const struct http_limits limits = {.stall_ms = 50,
@@ -498,7 +498,7 @@ static unsigned count_time_wait(unsigned port)
 }
 
 /* Else thousands of listings a second would use up the ports of the machine. */
-START_TEST(an_answer_of_a_worker_leaves_no_port_in_use)
+START_TEST(a_response_of_a_worker_leaves_no_port_in_use)
 {
     struct world *w = start_world(1, &patient);
 
@@ -537,5 +537,5 @@ TEST_MAIN("http_slow", a_trickled_body_is_ended, a_client_that_does_not_read_is_
           a_busy_connection_stays_while_others_wait, nobody_else_can_hold_a_worker,
           idle_connections_are_closed_when_descriptors_run_out, too_few_descriptors_fail_the_start_with_a_hint,
           without_memory_for_its_threads_a_server_does_not_start, a_waiting_request_is_not_idle,
-          thousands_of_slow_bodies_take_little_memory, an_answer_of_a_worker_leaves_no_port_in_use,
+          thousands_of_slow_bodies_take_little_memory, a_response_of_a_worker_leaves_no_port_in_use,
           a_server_may_stop_before_a_worker_begins)

@@ -481,7 +481,7 @@ bool link_is_open(const struct link *l)
     return l->open;
 }
 
-static int link_answer_now(struct link *l, struct refusal *refusal)
+static int link_respond_now(struct link *l, struct refusal *refusal)
 {
     l->open = fake_faults.link == 0;
     if (fake_faults.link == ERR_REFUSED)
@@ -496,7 +496,7 @@ int link_open(struct link *l, const struct address *to, const struct hello *hell
     (void)hello;
     (void)timeout_ms;
     l->welcomed = fake_faults.welcome;
-    return link_answer_now(l, refusal);
+    return link_respond_now(l, refusal);
 }
 
 const struct welcome *link_welcomed(const struct link *l)
@@ -509,13 +509,13 @@ int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int
     (void)type;
     (void)parts;
     (void)count;
-    return link_answer_now(l, refusal);
+    return link_respond_now(l, refusal);
 }
 
 int link_send_rest(struct link *l, int timeout_ms, struct refusal *refusal)
 {
     (void)timeout_ms;
-    return link_answer_now(l, refusal);
+    return link_respond_now(l, refusal);
 }
 
 int link_send(struct link *l, enum frame_type type, struct iovec *parts, int count, int timeout_ms,

@@ -324,13 +324,13 @@ static void write_chunk(void)
                                                : ERR_NOT_FOUND);
 }
 
-static void deliver_chunk_answer(unsigned link)
+static void deliver_chunk_response(unsigned link)
 {
     struct chunk_taken t = {.from = w.links[link].hello.from, .to = SELF, .dump = w.s.snapshot.dump.id};
 
     t.offset = choose(&w.in, 5) * (FAKE_DUMP_SIZE / 4);
     if (t.offset <= t.dump.size)
-        snapshot_answered(&w.s, w.now, &w.links[link].hello, &t);
+        snapshot_handle_response(&w.s, w.now, &w.links[link].hello, &t);
 }
 
 static void deliver_hash(unsigned link)
@@ -494,7 +494,7 @@ static void step(void)
         deliver_chunk(link);
         break;
     case 19:
-        deliver_chunk_answer(link);
+        deliver_chunk_response(link);
         break;
     case 20:
         deliver_hash(link);

@@ -175,7 +175,7 @@ static bool receive(int fd)
 {
     ssize_t n = TEMP_FAILURE_RETRY(recv(fd, bytes_reserve(&received, MESSAGE_MAX), MESSAGE_MAX, 0));
 
-    CHECK(n >= 0 || errno == ECONNRESET); /* instead of no answer */
+    CHECK(n >= 0 || errno == ECONNRESET); /* instead of no response */
     received.size += n > 0 ? (size_t)n : 0;
     return n > 0;
 }
@@ -261,7 +261,7 @@ static int on_invalid(UNUSED nghttp2_session *s, UNUSED const nghttp2_frame *fra
     DIE("invalid frame: %s", nghttp2_strerror(error));
 }
 
-static bool awaits_answer(void)
+static bool awaits_response(void)
 {
     for (const struct client_call *c = calls; c < calls + call_count; c++)
         if (c->ended && !c->cancelled && !c->has_status && c->method->response != etcd_watch_response)
@@ -275,7 +275,7 @@ static void settle(int fd, nghttp2_session *s)
     const uint8_t *frame = NULL;
 
     pinged = nghttp2_submit_ping(s, NGHTTP2_FLAG_NONE, NULL) == 0;
-    while (awaits_answer()) {
+    while (awaits_response()) {
         for (ssize_t n; (n = nghttp2_session_mem_send(s, &frame)) != 0;)
             CHECK(n > 0 && send(fd, frame, (size_t)n, MSG_NOSIGNAL) == n);
         bytes_reset(&received);

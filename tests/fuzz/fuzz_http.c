@@ -1,6 +1,6 @@
 /* Arbitrary requests to the real HTTP server of a member whose store is in memory: targets, keys,
- * queries, headers, lengths, JSON. Each answer must have a valid head, and the next client must be
- * served. The first byte chooses the profile. */
+ * queries, headers, lengths, JSON. Each response must have a valid head, and the next client must
+ * be served. The first byte chooses the profile. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <string.h>
@@ -71,8 +71,8 @@ static bool is_printable(const char *line)
     return *line == '\0';
 }
 
-/* The first answer: a status line, and fields of printable characters up to an empty line. */
-static void check_answer(char *text)
+/* The first response: a status line, and fields of printable characters up to an empty line. */
+static void check_response(char *text)
 {
     char *line = text;
     bool first = true;
@@ -94,7 +94,7 @@ static void check_answer(char *text)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static uint16_t ports[PROFILES];
-    static char answer[16384], rest[16384];
+    static char response[16384], rest[16384];
     enum profile profile = size == 0 ? PROFILE_RAFTD : (enum profile)(data[0] % PROFILES);
     size_t got = 0;
     ssize_t n;
@@ -107,15 +107,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     fd = connect_client(ports[profile]);
     (void)send(fd, data + 1, size - 1, MSG_NOSIGNAL);
     (void)shutdown(fd, SHUT_WR);
-    while ((n = recv(fd, got < sizeof answer - 1 ? answer + got : rest,
-                     got < sizeof answer - 1 ? sizeof answer - 1 - got : sizeof rest, 0)) > 0)
-        got += got < sizeof answer - 1 ? (size_t)n : 0;
-    CHECK(n == 0 || errno == ECONNRESET); /* instead of no answer */
+    while ((n = recv(fd, got < sizeof response - 1 ? response + got : rest,
+                     got < sizeof response - 1 ? sizeof response - 1 - got : sizeof rest, 0)) > 0)
+        got += got < sizeof response - 1 ? (size_t)n : 0;
+    CHECK(n == 0 || errno == ECONNRESET); /* instead of no response */
     close(fd);
-    answer[got] = '\0';
-    if (got > 3 && answer[0] == '\0') /* SETTINGS; fuzz_etcd looks at the frames */
-        CHECK(answer[3] == 4 && profile == PROFILE_RAFTD && memmem(data, size, "PRI * HTTP/2.0\r\n", 16) != NULL);
+    response[got] = '\0';
+    if (got > 3 && response[0] == '\0') /* SETTINGS; fuzz_etcd looks at the frames */
+        CHECK(response[3] == 4 && profile == PROFILE_RAFTD && memmem(data, size, "PRI * HTTP/2.0\r\n", 16) != NULL);
     else if (got > 0)
-        check_answer(answer);
+        check_response(response);
     return 0;
 }

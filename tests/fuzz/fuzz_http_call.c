@@ -1,4 +1,4 @@
-/* The parser of HTTP answers. The first byte sets where the first piece of the answer ends, and
+/* The parser of HTTP answers. The first byte sets where the first piece of the response ends, and
  * whether the peer has closed the connection: a result for the first piece must not change with the
  * rest. */
 #include "base/check.h"
@@ -20,8 +20,8 @@ static void check_request(struct view raw)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct http_answer part = {0};
-    struct http_answer whole = {0};
+    struct http_response part = {0};
+    struct http_response whole = {0};
     struct bytes body, body_again;
     struct view raw;
     int err, first;
@@ -30,16 +30,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     raw = view_of(data + 1, size - 1);
     check_request(raw);
-    bytes_init(&body, HTTP_ANSWER_BODY_MAX);
-    bytes_init(&body_again, HTTP_ANSWER_BODY_MAX);
-    first = http_answer_parse(view_of(raw.data, raw.size * (data[0] >> 1) / 127), false, &part, &body);
-    err = http_answer_parse(raw, data[0] & 1, &whole, &body_again);
+    bytes_init(&body, HTTP_RESPONSE_BODY_MAX);
+    bytes_init(&body_again, HTTP_RESPONSE_BODY_MAX);
+    first = http_response_parse(view_of(raw.data, raw.size * (data[0] >> 1) / 127), false, &part, &body);
+    err = http_response_parse(raw, data[0] & 1, &whole, &body_again);
     CHECK(err == 0 || err == HTTP_INCOMPLETE || err == ERR_MALFORMED);
     CHECK(first == HTTP_INCOMPLETE || first == err);
     if (err == 0) {
         CHECK(whole.status >= 200);
         CHECK(whole.status < 600);
-        CHECK(body_again.size <= HTTP_ANSWER_BODY_MAX);
+        CHECK(body_again.size <= HTTP_RESPONSE_BODY_MAX);
     }
     if (first == 0) {
         CHECK(part.status == whole.status);

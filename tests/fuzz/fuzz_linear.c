@@ -18,7 +18,7 @@ static struct linear_op choose_op(struct choices *in, unsigned number)
     if (op.kind == LINEAR_READ)
         op.value = choose(in, OPS_MAX + 1);
     else if (what >> 6 == 3)
-        op.outcome = LINEAR_UNKNOWN; /* a read without an answer is in no history */
+        op.outcome = LINEAR_UNKNOWN; /* a read without a response is in no history */
     else if (op.kind == LINEAR_SET_IF && (what >> 3 & 1))
         op.outcome = LINEAR_REFUSED;
     return op;

@@ -213,7 +213,7 @@ struct side {
     pthread_t thread;
 };
 
-static void *answer_one(void *arg)
+static void *respond_once(void *arg)
 {
     struct side *s = arg;
     struct pending_connection v;
@@ -241,7 +241,7 @@ static int meet(struct side *s, const struct secret *theirs, struct link *l, con
                        .link = link_new()};
     link_set_secret(s->link, theirs);
     link_set_secret(l, ours);
-    ck_assert_int_eq(pthread_create(&s->thread, NULL, answer_one, s), 0);
+    ck_assert_int_eq(pthread_create(&s->thread, NULL, respond_once, s), 0);
     err = link_open(l, &s->port.at, &hello, PATIENT, refusal);
     pthread_join(s->thread, NULL);
     return err;
@@ -473,7 +473,7 @@ static int meet_through(struct recorder *r, struct side *s, struct link *l)
     link_set_secret(s->link, &secret);
     link_set_secret(l, &secret);
     ck_assert_int_eq(pthread_create(&r->thread, NULL, pass_on, r), 0);
-    ck_assert_int_eq(pthread_create(&s->thread, NULL, answer_one, s), 0);
+    ck_assert_int_eq(pthread_create(&s->thread, NULL, respond_once, s), 0);
     err = link_open(l, &r->at, &hello, PATIENT, &refusal);
     pthread_join(s->thread, NULL);
     return err;
@@ -536,7 +536,7 @@ START_TEST(a_replayed_connection_is_rejected)
     stop_recording(&r, l);
 
     link_close(s.link);
-    ck_assert_int_eq(pthread_create(&s.thread, NULL, answer_one, &s), 0);
+    ck_assert_int_eq(pthread_create(&s.thread, NULL, respond_once, &s), 0);
     fd = connected(&s.port);
     loopback_send(fd, r.recorded, r.size);
     pthread_join(s.thread, NULL);

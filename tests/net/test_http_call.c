@@ -13,22 +13,22 @@
 #include "loopback.h"
 #include "net/http_message.h"
 
-#define ANSWERS 8
+#define RESPONSES 8
 
 /* ---- the parser ---- */
 
 static struct bytes body;
 
-static int parse_bytes(struct view raw, bool ended, struct http_answer *a)
+static int parse_bytes(struct view raw, bool ended, struct http_response *a)
 {
     if (body.limit == 0)
-        bytes_init(&body, HTTP_ANSWER_BODY_MAX);
-    return http_answer_parse(raw, ended, a, &body);
+        bytes_init(&body, HTTP_RESPONSE_BODY_MAX);
+    return http_response_parse(raw, ended, a, &body);
 }
 
 static int parse(const char *raw, bool ended)
 {
-    struct http_answer a;
+    struct http_response a;
 
     return parse_bytes(view_of_text(raw), ended, &a);
 }
@@ -41,7 +41,7 @@ struct parsed {
 
 static void expect_parsed(const struct parsed *p)
 {
-    struct http_answer a = {0};
+    struct http_response a = {0};
 
     ck_assert_msg(parse_bytes(view_of_text(p->raw), p->until_close, &a) == 0, "%s", p->raw);
     ck_assert_int_eq(a.status, p->status);
@@ -53,7 +53,7 @@ static void expect_parsed(const struct parsed *p)
 
 START_TEST(responses_are_parsed_and_every_prefix_is_incomplete)
 {
-    static const struct parsed answers[] = {
+    static const struct parsed responses[] = {
         {"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello", "hello", "", 200, false},
         {"HTTP/1.0 404 No such key\r\ncontent-LENGTH:  0 \r\n\r\n", "", "", 404, false},
         {"HTTP/1.1 200\r\nContent-Length: 2\r\nContent-Length: 2\r\n\r\nok", "ok", "", 200, false},
@@ -71,8 +71,8 @@ START_TEST(responses_are_parsed_and_every_prefix_is_incomplete)
         {"HTTP/1.1 500 Oops\r\nX:\r\n\r\n", "", "", 500, true},
     };
 
-    for (size_t i = 0; i < sizeof answers / sizeof *answers; i++)
-        expect_parsed(&answers[i]);
+    for (size_t i = 0; i < sizeof responses / sizeof *responses; i++)
+        expect_parsed(&responses[i]);
     bytes_clear(&body);
 }
 END_TEST
@@ -114,9 +114,9 @@ END_TEST
 
 START_TEST(heads_and_bodies_have_limits)
 {
-    size_t size = 3 * HTTP_ANSWER_BODY_MAX;
+    size_t size = 3 * HTTP_RESPONSE_BODY_MAX;
     char *raw = malloc(size + 1);
-    struct http_answer a;
+    struct http_response a;
     size_t head;
 
     memset(raw, 'x', size);
@@ -128,9 +128,9 @@ START_TEST(heads_and_bodies_have_limits)
     memset(raw, 'x', size);
     head = (size_t)sprintf(raw, "HTTP/1.1 200 OK\r\n\r\n");
     raw[head] = 'x';
-    ck_assert_int_eq(parse_bytes(view_of(raw, head + HTTP_ANSWER_BODY_MAX), true, &a), 0);
-    ck_assert_uint_eq(body.size, HTTP_ANSWER_BODY_MAX);
-    ck_assert_int_eq(parse_bytes(view_of(raw, head + HTTP_ANSWER_BODY_MAX + 1), false, &a), ERR_MALFORMED);
+    ck_assert_int_eq(parse_bytes(view_of(raw, head + HTTP_RESPONSE_BODY_MAX), true, &a), 0);
+    ck_assert_uint_eq(body.size, HTTP_RESPONSE_BODY_MAX);
+    ck_assert_int_eq(parse_bytes(view_of(raw, head + HTTP_RESPONSE_BODY_MAX + 1), false, &a), ERR_MALFORMED);
     memset(raw, 'x', size);
     head = (size_t)sprintf(raw, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n10000\r\n");
     memcpy(raw + head + 0x10000, "\r\n1\r\nx\r\n0\r\n\r\n", 13);
@@ -146,7 +146,7 @@ END_TEST
 struct server {
     int listener;
     struct address at;
-    const char *answers[ANSWERS];
+    const char *responses[RESPONSES];
     unsigned count;
     size_t piece; /* bytes sent at once; 0: all */
     struct tls_context *tls;
@@ -176,7 +176,7 @@ static ssize_t say(struct tls *t, int fd, const char *data, size_t size)
     return t == NULL ? send(fd, data, size, MSG_NOSIGNAL) : tls_write(t, data, size);
 }
 
-static void serve_one(struct server *s, const char *answer)
+static void serve_one(struct server *s, const char *response)
 {
     struct tls *t = NULL;
     size_t at = 0;
@@ -196,10 +196,10 @@ static void serve_one(struct server *s, const char *answer)
         if (end != NULL && (strstr(s->asked, "Content-Length: 0") != NULL || end[4] != '\0'))
             break;
     }
-    for (size_t sent = 0, size = strlen(answer); sent < size;) {
+    for (size_t sent = 0, size = strlen(response); sent < size;) {
         size_t piece = s->piece != 0 && s->piece < size - sent ? s->piece : size - sent;
 
-        if (say(t, fd, answer + sent, piece) < 0)
+        if (say(t, fd, response + sent, piece) < 0)
             break;
         sent += piece;
         if (s->piece != 0)
@@ -216,7 +216,7 @@ static void *server_main(void *arg)
     struct server *s = arg;
 
     for (unsigned i = 0; i < s->count; i++)
-        serve_one(s, s->answers[i]);
+        serve_one(s, s->responses[i]);
     return NULL;
 }
 
@@ -226,10 +226,10 @@ static void server_listen(struct server *s)
     s->listener = loopback_listen(&s->at);
 }
 
-static void server_says(struct server *s, const char *answer)
+static void server_says(struct server *s, const char *response)
 {
-    ck_assert_uint_lt(s->count, ANSWERS);
-    s->answers[s->count++] = answer;
+    ck_assert_uint_lt(s->count, RESPONSES);
+    s->responses[s->count++] = response;
 }
 
 static void server_run(struct server *s)
@@ -255,28 +255,28 @@ static struct result call(const struct address *to, const char *request, int tim
 {
     struct result r = {.err = 0};
     struct http_call c = {"POST", "/join", *to, NULL, clock_now_ms() + (uint64_t)timeout_ms};
-    struct bytes answer;
+    struct bytes response;
 
-    bytes_init(&answer, HTTP_ANSWER_BODY_MAX);
-    bytes_append_text(&answer, "left over from before");
-    r.status = http_call(&c, view_of_text(request), &answer, &r.why);
+    bytes_init(&response, HTTP_RESPONSE_BODY_MAX);
+    bytes_append_text(&response, "left over from before");
+    r.status = http_call(&c, view_of_text(request), &response, &r.why);
     r.err = r.status < 0 ? r.status : 0;
     r.from = c.to;
-    if (answer.size > 0 && answer.size < sizeof r.text)
-        memcpy(r.text, answer.data, answer.size);
-    bytes_clear(&answer);
+    if (response.size > 0 && response.size < sizeof r.text)
+        memcpy(r.text, response.data, response.size);
+    bytes_clear(&response);
     return r;
 }
 
 /* Sends a request to a server with just this response. */
-static struct result call_one(const char *answer, size_t piece)
+static struct result call_one(const char *response, size_t piece)
 {
     struct server s;
     struct result r;
 
     server_listen(&s);
     s.piece = piece;
-    server_says(&s, answer);
+    server_says(&s, response);
     server_run(&s);
     r = call(&s.at, "{}", WAIT);
     server_stop(&s);
@@ -369,12 +369,12 @@ END_TEST
 START_TEST(redirection_loops_and_long_chains_end)
 {
     static const char *const ways[] = {"/1", "/2", "/3", "/4", "/5", "/6"};
-    char answers[6][128];
+    char responses[6][128];
     struct server s;
     struct result r;
 
     server_listen(&s);
-    for (int i = 0; i < ANSWERS; i++)
+    for (int i = 0; i < RESPONSES; i++)
         server_says(&s, "HTTP/1.1 307 Go\r\nLocation: /join\r\nContent-Length: 0\r\n\r\n");
     server_run(&s);
     r = call(&s.at, "{}", WAIT);
@@ -383,9 +383,9 @@ START_TEST(redirection_loops_and_long_chains_end)
     ck_assert_msg(strstr(r.why.text, "redirect loop") != NULL, "%s", r.why.text);
     server_listen(&s);
     for (int i = 0; i < 6; i++) {
-        snprintf(answers[i], sizeof answers[i], "HTTP/1.1 307 Go\r\nLocation: %s\r\nContent-Length: 0\r\n\r\n",
+        snprintf(responses[i], sizeof responses[i], "HTTP/1.1 307 Go\r\nLocation: %s\r\nContent-Length: 0\r\n\r\n",
                  ways[i]);
-        server_says(&s, answers[i]);
+        server_says(&s, responses[i]);
     }
     server_run(&s);
     r = call(&s.at, "{}", WAIT);
@@ -403,11 +403,11 @@ START_TEST(a_redirection_to_another_scheme_is_malformed)
                                         "?x",          "http://h:1?x", "http://[::1/"};
 
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
-        char answer[256];
+        char response[256];
         struct result r;
 
-        snprintf(answer, sizeof answer, "HTTP/1.1 307 Go\r\nLocation: %s\r\nContent-Length: 0\r\n\r\n", wrong[i]);
-        r = call_one(answer, 0);
+        snprintf(response, sizeof response, "HTTP/1.1 307 Go\r\nLocation: %s\r\nContent-Length: 0\r\n\r\n", wrong[i]);
+        r = call_one(response, 0);
         ck_assert_msg(r.err == ERR_MALFORMED, "%s: %d %s", wrong[i], r.err, r.why.text);
     }
 }
@@ -447,21 +447,21 @@ START_TEST(an_https_address_is_asked_with_tls)
 END_TEST
 
 /* A port that speaks TLS alone answers a plain request with 400 and its URL. */
-START_TEST(an_answer_may_lead_to_https)
+START_TEST(a_response_may_lead_to_https)
 {
     static const int statuses[] = {307, 400};
 
     for (size_t i = 0; i < 2; i++) {
         struct server plain, s;
-        char answer[256];
+        char response[256];
         struct result r;
 
         server_listen(&plain);
         server_with_tls(&s);
-        snprintf(answer, sizeof answer,
+        snprintf(response, sizeof response,
                  "HTTP/1.1 %d X\r\nLocation: https://127.0.0.1:%u/there\r\nContent-Length: 0\r\n\r\n", statuses[i],
                  (unsigned)s.at.port);
-        server_says(&plain, answer);
+        server_says(&plain, response);
         server_says(&s, "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok");
         server_run(&plain);
         server_run(&s);
@@ -527,17 +527,17 @@ END_TEST
 START_TEST(an_endless_response_is_rejected)
 {
     static const char chunk[] = "1;aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa\r\nx\r\n";
-    struct bytes answer;
+    struct bytes response;
     struct result r;
 
-    bytes_init(&answer, 1 << 20);
-    bytes_append_text(&answer, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n");
-    while (answer.size < 900000)
-        bytes_append_text(&answer, chunk);
-    bytes_append_char(&answer, '\0');
-    r = call_one((const char *)answer.data, 0);
+    bytes_init(&response, 1 << 20);
+    bytes_append_text(&response, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n");
+    while (response.size < 900000)
+        bytes_append_text(&response, chunk);
+    bytes_append_char(&response, '\0');
+    r = call_one((const char *)response.data, 0);
     ck_assert_int_eq(r.err, ERR_MALFORMED);
-    bytes_clear(&answer);
+    bytes_clear(&response);
 }
 END_TEST
 
@@ -547,7 +547,7 @@ START_TEST(an_invalid_path_is_refused)
     struct why why;
     struct bytes b;
 
-    bytes_init(&b, HTTP_ANSWER_BODY_MAX);
+    bytes_init(&b, HTTP_RESPONSE_BODY_MAX);
     ck_assert_int_eq(http_call(&(struct http_call){"GET", "join", at, NULL, 0}, view_of(NULL, 0), &b, &why),
                      ERR_INVALID);
     ck_assert_int_eq(http_call(&(struct http_call){"GET", "/a\r\nX: y", at, NULL, 0}, view_of(NULL, 0), &b, &why),
@@ -608,8 +608,8 @@ TEST_MAIN("http_call", responses_are_parsed_and_every_prefix_is_incomplete, othe
           heads_and_bodies_have_limits, a_request_has_all_headers_and_its_response_is_returned,
           responses_may_have_any_framing_and_come_in_pieces, an_error_status_is_a_response,
           a_redirection_is_followed_with_method_and_body, redirection_loops_and_long_chains_end,
-          a_redirection_to_another_scheme_is_malformed, an_https_address_is_asked_with_tls, an_answer_may_lead_to_https,
-          a_server_that_is_not_trusted_is_named_with_the_reason, other_protocols_and_early_ends_are_distinguished,
-          unreachable_and_silent_servers_are_named, an_endless_response_is_rejected, an_invalid_path_is_refused,
-          a_request_is_parsed_when_it_is_complete, an_unusual_request_line_has_the_root_as_its_target,
-          a_request_that_is_too_large_or_in_chunks_is_malformed)
+          a_redirection_to_another_scheme_is_malformed, an_https_address_is_asked_with_tls,
+          a_response_may_lead_to_https, a_server_that_is_not_trusted_is_named_with_the_reason,
+          other_protocols_and_early_ends_are_distinguished, unreachable_and_silent_servers_are_named,
+          an_endless_response_is_rejected, an_invalid_path_is_refused, a_request_is_parsed_when_it_is_complete,
+          an_unusual_request_line_has_the_root_as_its_target, a_request_that_is_too_large_or_in_chunks_is_malformed)

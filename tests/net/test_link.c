@@ -433,7 +433,7 @@ START_TEST(a_refusal_together_with_the_welcome_is_seen)
 }
 END_TEST
 
-START_TEST(invalid_replies_to_a_hello_end_the_link)
+START_TEST(invalid_responses_to_a_hello_end_the_link)
 {
     uint8_t raw[512];
     struct link *l = link_new();
@@ -747,7 +747,7 @@ int main(void)
         a_partly_received_frame_is_completed,        a_corrupt_frame_ends_the_link,
         an_invalid_or_too_large_frame_ends_the_link, a_close_and_a_reset_end_the_link_wherever_they_come,
         an_incomplete_refusal_is_not_reported,       a_refusal_together_with_the_welcome_is_seen,
-        invalid_replies_to_a_hello_end_the_link,     any_frame_but_a_refusal_after_the_welcome_ends_the_link,
+        invalid_responses_to_a_hello_end_the_link,   any_frame_but_a_refusal_after_the_welcome_ends_the_link,
         a_send_ends_if_the_other_end_does_not_read,  an_interrupt_ends_a_greeting};
     const TTest *const pairs[] = {frames_arrive_complete_and_in_order,
                                   large_frames_in_many_parts_arrive_complete,

@@ -531,7 +531,7 @@ static void say(struct raft *r, enum side to, unsigned count_max)
         explore_failed("a message is out of date as soon as it is made");
 }
 
-static void say_answers(uint32_t member, enum side to)
+static void say_responses(uint32_t member, enum side to)
 {
     struct raft *r = unpack(member);
     struct progress *p = &r->peers[to];
@@ -571,7 +571,7 @@ unsigned member_say(uint32_t member, enum side to, uint16_t said[SAYINGS_MAX])
 
     if (k->said_count[to] == 0) {
         said_count = 0;
-        say_answers(member, to);
+        say_responses(member, to);
         if (member_views[member].leads)
             say_entries(member, to);
         if (member_views[member].is_candidate) {

@@ -54,7 +54,7 @@ START_TEST(reconfigurations_are_single)
     struct raft_config twice = now_is, none = config_of(0, 3), empty = {.count = 0}, zero = now_is;
     struct {
         struct raft_config next;
-        enum raft_reconfig answer;
+        enum raft_reconfig response;
     } cases[] = {
         {now_is, RAFT_RECONFIG_OK},
         {with(now_is, 4, RAFT_VOTER), RAFT_RECONFIG_OK},
@@ -76,7 +76,7 @@ START_TEST(reconfigurations_are_single)
     cases[13].next.members[cases[13].next.count++] = (struct raft_member){.id = 3, .role = RAFT_VOTER};
     cases[14].next.members[0].id = 0;
     for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++)
-        ck_assert_int_eq(raft_may_reconfigure(r, &cases[i].next), cases[i].answer);
+        ck_assert_int_eq(raft_may_reconfigure(r, &cases[i].next), cases[i].response);
     raft_free(r);
 }
 END_TEST

@@ -142,17 +142,17 @@ END_TEST
 START_TEST(one_vote_in_a_term)
 {
     struct raft *r = a_follower(.voters = 3);
-    struct raft_message answer;
+    struct raft_message response;
 
     receive(r, vote(.from = 2, .term = 1));
     write_all(r);
     ck_assert(sent(r, 2).vote_response.granted);
     receive(r, vote(.from = 3, .term = 1));
     write_all(r); /* it sends nothing before */
-    answer = sent(r, 3);
+    response = sent(r, 3);
 
-    ck_assert_int_eq(answer.type, RAFT_REQUEST_VOTE_RESPONSE);
-    ck_assert(!answer.vote_response.granted);
+    ck_assert_int_eq(response.type, RAFT_REQUEST_VOTE_RESPONSE);
+    ck_assert(!response.vote_response.granted);
     raft_free(r);
 }
 END_TEST

@@ -16,7 +16,7 @@ static enum raft_read_state poll(struct raft *r, uint64_t ticket)
     return poll_at(r, ticket, &index);
 }
 
-static void answers(struct raft *r, raft_id from, uint64_t round)
+static void responds(struct raft *r, raft_id from, uint64_t round)
 {
     receive(
         r, appended(.from = from, .term = term_of(r), .ok = true, .index = progress_of(r, from).match, .round = round));
@@ -53,9 +53,9 @@ START_TEST(read_waits_for_a_quorum)
     ck_assert_int_eq(poll(r, ticket), RAFT_READ_WAIT);
     ck_assert_uint_eq(raft_send_due(r, 2), 0); /* the round begins at once */
     ck_assert_uint_eq(sent(r, 2).append.round, ticket);
-    answers(r, 2, ticket);
+    responds(r, 2, ticket);
     ck_assert_int_eq(poll(r, ticket), RAFT_READ_WAIT);
-    answers(r, 3, ticket);
+    responds(r, 3, ticket);
 
     ck_assert_int_eq(poll_at(r, ticket, &index), RAFT_READ_READY);
     ck_assert_uint_eq(index, commit_of(r));
@@ -72,7 +72,7 @@ START_TEST(older_round_does_not_confirm)
 
     sent(r, 2);
     second = raft_read(r, now);
-    answers(r, 2, first);
+    responds(r, 2, first);
 
     ck_assert_int_eq(poll(r, first), RAFT_READ_READY);
     ck_assert_int_eq(poll(r, second), RAFT_READ_WAIT);
@@ -94,10 +94,10 @@ START_TEST(reads_share_rounds)
         last = raft_read(r, now);
         ck_assert_int_eq(sent(r, 2).type, 0);
     }
-    answers(r, 2, first);
+    responds(r, 2, first);
     ck_assert_int_eq(poll(r, last), RAFT_READ_WAIT);
     ck_assert_uint_eq(sent(r, 2).append.round, last);
-    answers(r, 2, last);
+    responds(r, 2, last);
 
     ck_assert_int_eq(poll(r, last), RAFT_READ_READY);
     ck_assert_uint_gt(raft_send_due(r, 2), now);
@@ -130,7 +130,7 @@ START_TEST(no_read_before_the_first_commit_of_the_term)
     raft_index index;
 
     sent(r, 2);
-    answers(r, 2, ticket);
+    responds(r, 2, ticket);
     ck_assert_int_eq(poll(r, ticket), RAFT_READ_WAIT);
     raft_propose(r, now, RAFT_NOOP, NULL);
     write_all(r);
@@ -159,8 +159,8 @@ START_TEST(learners_confirm_nothing)
     uint64_t ticket = raft_read(r, now);
 
     ck_assert_int_eq(sent(r, 4).type, 0);
-    answers(r, 4, ticket);
-    answers(r, 5, ticket);
+    responds(r, 4, ticket);
+    responds(r, 5, ticket);
 
     ck_assert_int_eq(poll(r, ticket), RAFT_READ_WAIT);
     raft_free(r);
@@ -191,7 +191,7 @@ START_TEST(ready_stays_ready)
     raft_index index;
 
     sent(r, 2);
-    answers(r, 2, ticket);
+    responds(r, 2, ticket);
     receive(r, append(.from = 3, .term = 2));
 
     ck_assert_int_eq(poll_at(r, ticket, &index), RAFT_READ_READY);
@@ -211,7 +211,7 @@ START_TEST(index_of_a_ready_read_does_not_rise)
     for (unsigned i = 0; i < 40; i++) {
         tickets[i] = raft_read(r, now);
         sent(r, 2);
-        answers(r, 2, tickets[i]);
+        responds(r, 2, tickets[i]);
         ck_assert_int_eq(poll_at(r, tickets[i], &index), RAFT_READ_READY);
         ck_assert_uint_eq(index, i + 1);
         propose(r);
@@ -226,7 +226,7 @@ START_TEST(index_of_a_ready_read_does_not_rise)
     ck_assert_int_eq(poll_at(r, tickets[39], &index), RAFT_READ_READY);
     ck_assert_uint_eq(index, 40);
     apply_all(r);
-    answers(r, 2, raft_read(r, now));
+    responds(r, 2, raft_read(r, now));
 
     for (unsigned i = 0; i < 40; i++) { /* applied, whatever the index is */
         ck_assert_int_eq(poll_at(r, tickets[i], &index), RAFT_READ_READY);
@@ -246,7 +246,7 @@ START_TEST(unconfirmed_read_is_lost)
 
     for (unsigned i = 0; i < 9; i++) {
         wait_ms(10);
-        answers(r, 2, 0);
+        responds(r, 2, 0);
     }
     ck_assert_int_eq(poll(r, ticket), RAFT_READ_WAIT);
     ck_assert_uint_eq(raft_tick_due(r), begun + ELECTION);
@@ -267,16 +267,16 @@ START_TEST(later_read_has_its_own_timeout)
     raft_time begun = now;
 
     wait_ms(50);
-    answers(r, 2, 0);
+    responds(r, 2, 0);
     second = raft_read(r, now);
     now = begun + ELECTION;
     raft_tick(r, now);
     ck_assert_int_eq(poll(r, first), RAFT_READ_LOST);
     ck_assert_int_eq(poll(r, second), RAFT_READ_WAIT);
-    answers(r, 2, 0);
+    responds(r, 2, 0);
     ck_assert_uint_eq(raft_tick_due(r), begun + 2 * ELECTION);
     wait_ms(50);
-    answers(r, 2, 0);
+    responds(r, 2, 0);
     tick(r);
 
     ck_assert_int_eq(poll(r, second), RAFT_READ_LOST);
@@ -394,9 +394,9 @@ START_TEST(leader_responds_to_read_index)
     receive(r, read_message(RAFT_READ_INDEX, 3, 1, 42, 0));
     round = sent(r, 2).append.round;
     ck_assert_int_eq(sent_last(r, 3).type, RAFT_APPEND_ENTRIES);
-    answers(r, 2, round);
+    responds(r, 2, round);
     ck_assert_int_ne(sent_last(r, 3).type, RAFT_READ_INDEX_RESPONSE);
-    answers(r, 4, round);
+    responds(r, 4, round);
 
     m = sent(r, 3);
     ck_assert_int_eq(m.type, RAFT_READ_INDEX_RESPONSE);
@@ -447,8 +447,8 @@ START_TEST(repeated_read_index_does_not_delay_the_response)
     round = sent(r, 2).append.round;
     wait_ms(5);
     receive(r, read_message(RAFT_READ_INDEX, 3, 1, 43, 0));
-    answers(r, 2, round);
-    answers(r, 4, round);
+    responds(r, 2, round);
+    responds(r, 4, round);
 
     ck_assert_uint_eq(sent(r, 3).read.ticket, 42);
     raft_free(r);

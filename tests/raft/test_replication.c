@@ -494,7 +494,7 @@ START_TEST(the_leader_stays_if_all_disks_are_full)
     receive(r, appended(.from = 3, .term = 1, .ok = true, .index = 1));
     ck_assert(raft_quorum_has_space(r));
     ck_assert_uint_eq(raft_target_with_space(r), 3);
-    for (unsigned i = 0; i < 3; i++) { /* it does not answer any more */
+    for (unsigned i = 0; i < 3; i++) { /* it does not respond any more */
         wait_ms(ELECTION / 2);
         receive(r, appended(.from = 2, .term = 1, .ok = true, .index = 1, .full = true));
     }

@@ -183,7 +183,7 @@ static void send_false_snapshot(struct test_member *m, const struct hello *h)
         snapshot_wrote(&m->s, &decoded, incoming_write(m->incoming, &decoded));
     t.dump = below(2) == 0 ? m->s.snapshot.dump.id : c.dump;
     t.offset = t.dump.size > 0 ? below(t.dump.size + 1) : 0;
-    (void)snapshot_answered(&m->s, m->now, h, &t);
+    (void)snapshot_handle_response(&m->s, m->now, h, &t);
     bytes_clear(&out);
 }
 

@@ -315,7 +315,7 @@ START_TEST(a_serializable_read_sees_a_bulk_write)
 }
 END_TEST
 
-/* As at a follower whose disk hangs: it has passed on the answer to a write that it lacks. */
+/* As at a follower whose disk hangs: it has passed on the response to a write that it lacks. */
 START_TEST(a_serializable_read_waits_for_a_write_that_was_passed_on)
 {
     struct node *n = NULL;

@@ -93,7 +93,7 @@ START_TEST(removed_members_are_told)
     h.config_index = 1;
     ck_assert_int_eq(greet(&h, &reason), 0);
     ck_assert_int_eq(deliver(&m, &h, &vote, NULL, 0), 0);
-    /* Its answer needs a sender [thesis 4.1]. */
+    /* Its response needs a sender [thesis 4.1]. */
     ck_assert_uint_lt(slot_of(&m, 9), RAFT_MEMBERS_MAX);
     ck_assert(m.s.peers[slot_of(&m, 9)].non_member);
     ck_assert_uint_eq(raft_send_due(m.s.raft, 9), 0);

@@ -90,7 +90,7 @@ START_TEST(a_server_joins_through_any_member)
     while (leader_of(&servers[1]) == 0)
         sleep_ms(5);
     open_node(new_server(2));
-    /* the first address does not answer */
+    /* the first address does not respond */
     snprintf(targets, sizeof targets, "127.0.0.1:1,%s", servers[1].options.peer);
     request.targets = targets;
     request.client = servers[2].options.client;
@@ -105,9 +105,9 @@ START_TEST(a_server_joins_through_any_member)
 END_TEST
 
 /* All that a member of this profile answers at its port for members. */
-static const char *answer_to(enum profile profile, const char *request)
+static const char *response_to(enum profile profile, const char *request)
 {
-    static char answer[1024];
+    static char response[1024];
     struct address at;
     size_t size = 0, got = 0;
     int fd = -1, err;
@@ -118,44 +118,46 @@ static const char *answer_to(enum profile profile, const char *request)
     ck_assert_int_eq(address_parse(servers[0].options.peer, &at), 0);
     ck_assert_int_eq(socket_connect(&at, socket_wait_for(WAIT, -1), &fd), 0);
     loopback_send_text(fd, request);
-    while ((err = socket_read_some(fd, answer + size, sizeof answer - 1 - size, socket_wait_for(WAIT, -1), &got)) == 0)
+    while ((err = socket_read_some(fd, response + size, sizeof response - 1 - size, socket_wait_for(WAIT, -1), &got)) ==
+           0)
         size += got;
     ck_assert_int_eq(err, ERR_CLOSED);
-    answer[size] = '\0';
+    response[size] = '\0';
     socket_close(fd);
     close_server(&servers[0]);
     end_test();
-    return answer;
+    return response;
 }
 
 START_TEST(http_is_redirected_to_the_client_port_by_its_first_line)
 {
-    const char *answer = answer_to(PROFILE_RAFTD, "POST /join?x=1 HTTP/1.1\r\n"), *body = strstr(answer, "\r\n\r\n");
+    const char *response = response_to(PROFILE_RAFTD, "POST /join?x=1 HTTP/1.1\r\n"),
+               *body = strstr(response, "\r\n\r\n");
     char line[2 * ADDRESS_MAX];
 
-    ck_assert_ptr_eq(strstr(answer, "HTTP/1.1 307 Temporary Redirect\r\n"), answer);
+    ck_assert_ptr_eq(strstr(response, "HTTP/1.1 307 Temporary Redirect\r\n"), response);
     snprintf(line, sizeof line, "\r\nLocation: http://%s/join?x=1\r\n", servers[0].options.client);
-    ck_assert_ptr_nonnull(strstr(answer, line));
+    ck_assert_ptr_nonnull(strstr(response, line));
     ck_assert_ptr_nonnull(body);
     snprintf(line, sizeof line, "\r\nContent-Length: %zu\r\nConnection: close\r\n", strlen(body + 4));
-    ck_assert_ptr_nonnull(strstr(answer, line));
+    ck_assert_ptr_nonnull(strstr(response, line));
     ck_assert_int_eq(body[strlen(body) - 1], '\n');
 }
 END_TEST
 
-START_TEST(an_incomplete_request_is_closed_without_an_answer)
+START_TEST(an_incomplete_request_is_closed_without_a_response)
 {
-    ck_assert_str_eq(answer_to(PROFILE_BALSA, "POST /cluster/members HTTP/1.1\r\nContent-Length: 3\r\n\r\n{}"), "");
+    ck_assert_str_eq(response_to(PROFILE_BALSA, "POST /cluster/members HTTP/1.1\r\nContent-Length: 3\r\n\r\n{}"), "");
 }
 END_TEST
 
 START_TEST(the_port_for_members_adds_no_server_without_its_id)
 {
-    const char *answer = answer_to(PROFILE_BALSA, "POST /cluster/members HTTP/1.1\r\nContent-Length: 24\r\n\r\n"
-                                                  "{\"client\":\"127.0.0.1:1\"}");
+    const char *response = response_to(PROFILE_BALSA, "POST /cluster/members HTTP/1.1\r\nContent-Length: 24\r\n\r\n"
+                                                      "{\"client\":\"127.0.0.1:1\"}");
 
-    ck_assert_ptr_eq(strstr(answer, "HTTP/1.1 400 "), answer);
-    ck_assert_ptr_nonnull(strstr(answer, "must contain a member id"));
+    ck_assert_ptr_eq(strstr(response, "HTTP/1.1 400 "), response);
+    ck_assert_ptr_nonnull(strstr(response, "must contain a member id"));
 }
 END_TEST
 
@@ -565,7 +567,7 @@ END_TEST
 
 TEST_MAIN("membership", an_interrupted_bootstrap_is_none, an_interrupted_join_is_resumed,
           a_server_joins_through_any_member, http_is_redirected_to_the_client_port_by_its_first_line,
-          an_incomplete_request_is_closed_without_an_answer, the_port_for_members_adds_no_server_without_its_id,
+          an_incomplete_request_is_closed_without_a_response, the_port_for_members_adds_no_server_without_its_id,
           a_server_that_joined_is_ready_once_it_has_its_vote, a_join_ends,
           an_attempt_that_is_cut_short_does_not_hide_an_earlier_error, a_leader_that_leaves_redirects_clients,
           leadership_is_transferred_to_the_named_member, members_tell_each_other_about_themselves,

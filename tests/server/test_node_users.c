@@ -72,7 +72,7 @@ static void close_all(void)
     end_test();
 }
 
-START_TEST(a_change_counts_before_its_answer_and_before_a_later_read)
+START_TEST(a_change_counts_before_its_response_and_before_a_later_read)
 {
     struct told told[3] = {{0, 0}};
 
@@ -237,6 +237,6 @@ START_TEST(a_full_store_takes_revocations_and_some_new_users)
 }
 END_TEST
 
-TEST_MAIN("node_users", a_change_counts_before_its_answer_and_before_a_later_read, a_refusal_has_its_reason,
+TEST_MAIN("node_users", a_change_counts_before_its_response_and_before_a_later_read, a_refusal_has_its_reason,
           a_snapshot_replaces_the_users, a_member_with_a_corrupt_user_gets_a_snapshot,
           the_only_voter_with_a_corrupt_user_refuses_changes, a_full_store_takes_revocations_and_some_new_users)

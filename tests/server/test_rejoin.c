@@ -14,7 +14,7 @@
 static struct test_member m;
 static struct members next;
 static struct service_result r;
-static unsigned answering; /* the members 2 .. answering answer the leader */
+static unsigned responding; /* the members 2 .. answering answer the leader */
 
 static void hear(raft_id id)
 {
@@ -24,7 +24,7 @@ static void hear(raft_id id)
 
 static void hear_all(void)
 {
-    for (raft_id id = 2; id <= answering; id++)
+    for (raft_id id = 2; id <= responding; id++)
         hear(id);
 }
 
@@ -56,9 +56,9 @@ static void a_leader_of(unsigned count, unsigned staying)
     m.s.rejoin_after_ms = AFTER_MS;
     m.s.self.secret.count = 1;
     make_leader(&m);
-    answering = count;
+    responding = count;
     hear_all();
-    answering = staying;
+    responding = staying;
 }
 
 /* The members of server_test.h share one peer address, which no leader would allow. */
@@ -160,7 +160,7 @@ START_TEST(a_new_leader_counts_the_silence_from_its_election)
     m.s.self.secret.count = 1;
     m.now += 10 * AFTER_MS;
     make_leader(&m);
-    answering = 2;
+    responding = 2;
     hear_all();
 
     pass(AFTER_MS - ELECTION_MS, 0);
@@ -255,7 +255,7 @@ START_TEST(a_lost_learner_delays_no_other_member)
 }
 END_TEST
 
-START_TEST(a_crash_before_the_answer_changes_nothing)
+START_TEST(a_crash_before_the_response_changes_nothing)
 {
     a_rejoined_learner();
     ck_assert_int_eq(rejoin(3, FRESH_ID), SERVICE_OK);
@@ -300,7 +300,7 @@ START_TEST(a_member_that_was_removed_on_purpose_stays_out_however_often_others_r
     next = m.s.membership.latest;
     members_remove(&next, 4, 0);
     commit(&next);
-    answering = 2;
+    responding = 2;
     m.s.rejoin_after_ms = 2 * ELECTION_MS;
     for (unsigned i = 1; i <= 2 * MEMBERS_REMOVED_MAX; i++) {
         pass(m.s.rejoin_after_ms, 0);
@@ -422,7 +422,7 @@ TEST_MAIN("rejoin", one_entry_replaces_a_member_that_was_silent_for_long_enough,
           a_new_leader_counts_the_silence_from_its_election, a_member_that_only_asks_for_votes_is_not_silent,
           the_namesake_of_a_running_member_is_refused, a_leader_without_a_quorum_or_a_secret_replaces_nobody,
           two_members_rejoin_one_at_a_time, a_lost_learner_delays_no_other_member,
-          a_crash_before_the_answer_changes_nothing,
+          a_crash_before_the_response_changes_nothing,
           a_learner_that_loses_its_disk_again_comes_back_and_its_directory_does_not,
           a_copy_of_a_directory_that_waited_is_refused,
           a_member_that_was_removed_on_purpose_stays_out_however_often_others_rejoin, the_place_decides_about_the_vote,

@@ -69,12 +69,12 @@ START_TEST(a_quarantined_member_with_its_log_needs_no_entries)
 }
 END_TEST
 
-static void answer_from(raft_id from, uint64_t offset)
+static void respond_from(raft_id from, uint64_t offset)
 {
     struct hello h = hello_from(from, 1);
     struct chunk_taken t = {.from = from, .to = 1, .dump = m.s.snapshot.dump.id, .offset = offset};
 
-    ck_assert_int_eq(snapshot_answered(&m.s, m.now, &h, &t), 0);
+    ck_assert_int_eq(snapshot_handle_response(&m.s, m.now, &h, &t), 0);
 }
 
 /* The next chunk for member 3: its offset and size; false: none is due. */
@@ -99,7 +99,7 @@ START_TEST(a_transfer_resumes_where_the_receiver_is)
     ck_assert(next(&offset, &size));
     ck_assert_uint_eq(size, 0); /* a probe: it asks for the receiver's position */
     ck_assert(!next(&offset, &size));
-    answer_from(3, 2500);
+    respond_from(3, 2500);
 
     ck_assert(next(&offset, &size));
 
@@ -114,9 +114,9 @@ START_TEST(a_transfer_resumes_where_the_receiver_is)
 END_TEST
 
 /* A broken connection loses chunks, and the next connection carries those after them. The receiver
- * answers each of these with its old position. The first such answer makes the leader go back; the
- * others are about the same loss. */
-START_TEST(a_repeated_answer_resends_a_lost_chunk_at_once)
+ * answers each of these with its old position. The first such response makes the leader go back;
+ * the others are about the same loss. */
+START_TEST(a_repeated_response_resends_a_lost_chunk_at_once)
 {
     uint64_t offset = 1;
     size_t size = 1;
@@ -124,17 +124,17 @@ START_TEST(a_repeated_answer_resends_a_lost_chunk_at_once)
     begin_sending();
     m.s.snapshot.dump.id.size = 10000; /* the file is not read here */
     ck_assert(next(&offset, &size));
-    answer_from(3, 0);
+    respond_from(3, 0);
     for (unsigned i = 0; i < 3; i++, m.now++)
         ck_assert(next(&offset, &size));
     ck_assert_uint_eq(offset, 2000);
 
-    answer_from(3, 0); /* the second chunk came, the first did not */
+    respond_from(3, 0); /* the second chunk came, the first did not */
     ck_assert(next(&offset, &size));
     ck_assert_uint_eq(offset, 0);
     ck_assert_uint_eq(size, 1000);
     m.now++;
-    answer_from(3, 0); /* nor had it when the third came */
+    respond_from(3, 0); /* nor had it when the third came */
     ck_assert(next(&offset, &size));
     ck_assert_uint_eq(offset, 1000);
     member_destroy(&m);
@@ -150,12 +150,12 @@ START_TEST(no_more_is_in_flight_than_the_window)
     m.s.snapshot.dump.id.size = 1u << 30; /* the file is not read here */
     m.s.snapshot.chunk_size = SNAPSHOT_CHUNK_BYTES_MAX;
     ck_assert(next(&offset, &size));
-    answer_from(3, 0);
+    respond_from(3, 0);
     for (unsigned i = 0; i < 100; i++, m.now++)
         if (next(&offset, &size))
             sent += size;
     ck_assert_uint_le(sent, 100u << 10);
-    answer_from(3, 64u << 10);
+    respond_from(3, 64u << 10);
     ck_assert(next(&offset, &size));
     ck_assert_uint_eq(offset, sent);
     member_destroy(&m);
@@ -178,7 +178,7 @@ static uint64_t burst(raft_time ms)
     }
     m.now += ms;
     deliver_ack(&m, 2, status_of(&m).last);
-    answer_from(3, end);
+    respond_from(3, end);
     return end - first;
 }
 
@@ -193,9 +193,9 @@ START_TEST(the_window_follows_the_link)
     m.s.snapshot.dump.id.size = 1u << 30;
     m.s.snapshot.chunk_size = SNAPSHOT_CHUNK_BYTES_MAX;
     /* So that half a second is slow, and the time that this takes is nothing. */
-    m.s.snapshot.answer_ms = 4000;
+    m.s.snapshot.response_ms = 4000;
     ck_assert(next(&offset, &size));
-    answer_from(3, 0);
+    respond_from(3, 0);
     before = burst(1);
     for (unsigned i = 0; i < 10; i++)
         now = burst(1);
@@ -217,15 +217,15 @@ START_TEST(a_silent_receiver_is_asked_again)
 
     begin_sending();
     ck_assert(next(&offset, &size));
-    answer_from(3, 0);
+    respond_from(3, 0);
     ck_assert(next(&offset, &size));
-    m.now += m.s.snapshot.answer_ms;
+    m.now += m.s.snapshot.response_ms;
     deliver_append_refusal(&m, 3, 1); /* it answers the core's messages */
 
     ck_assert(next(&offset, &size));
 
     ck_assert_uint_eq(size, 0);
-    answer_from(3, 0);
+    respond_from(3, 0);
     ck_assert(next(&offset, &size));
     ck_assert_uint_eq(offset, 0);
     ck_assert_uint_eq(size, 1000);
@@ -234,7 +234,7 @@ START_TEST(a_silent_receiver_is_asked_again)
 END_TEST
 
 /* A receiver that restarts refuses connections for a moment. It is asked again soon, and not only
- * when an answer would be overdue. */
+ * when a response would be overdue. */
 START_TEST(a_failed_send_is_followed_by_a_probe)
 {
     struct chunk c;
@@ -243,7 +243,7 @@ START_TEST(a_failed_send_is_followed_by_a_probe)
 
     begin_sending();
     ck_assert(next(&offset, &size));
-    answer_from(3, 0);
+    respond_from(3, 0);
     ck_assert(snapshot_next(&m.s, m.now, peer(3), &c, &size));
     ck_assert_uint_eq(size, 1000);
     snapshot_sent(&m.s, m.now, 0, peer(3), &c, size, ERR_UNREACHABLE);
@@ -267,16 +267,16 @@ START_TEST(a_paused_sender_does_not_slow_the_transfer)
 
     begin_sending();
     ck_assert(next(&offset, &size));
-    answer_from(3, 0);
+    respond_from(3, 0);
     ck_assert(snapshot_next(&m.s, m.now, peer(3), &c, &size));
     m.now += 100000;
     snapshot_sent(&m.s, m.now, 100000, peer(3), &c, size, 0);
-    answer_from(3, size);
+    respond_from(3, size);
     deliver_append_refusal(&m, 3, 1);
 
-    m.now += m.s.snapshot.answer_ms;
+    m.now += m.s.snapshot.response_ms;
     ck_assert(next(&offset, &size)); /* a probe */
-    answer_from(3, size);
+    respond_from(3, size);
     m.now++;
     ck_assert(next(&offset, &size));
 
@@ -316,7 +316,7 @@ START_TEST(a_receiver_that_is_gone_pins_nothing)
 }
 END_TEST
 
-START_TEST(answers_of_others_change_nothing)
+START_TEST(responses_of_others_change_nothing)
 {
     struct hello h = hello_from(2, 1);
     struct chunk_taken t = {.from = 3, .to = 1, .offset = 5};
@@ -326,10 +326,11 @@ START_TEST(answers_of_others_change_nothing)
     begin_sending();
     ck_assert(next(&offset, &size));
     t.dump = m.s.snapshot.dump.id;
-    ck_assert_int_eq(snapshot_answered(&m.s, m.now, &h, &t), ERR_MALFORMED); /* a false sender */
+    /* A false sender. */
+    ck_assert_int_eq(snapshot_handle_response(&m.s, m.now, &h, &t), ERR_MALFORMED);
     h = hello_from(3, 1);
     t.dump.checksum++;
-    ck_assert_int_eq(snapshot_answered(&m.s, m.now, &h, &t), 0); /* of another file */
+    ck_assert_int_eq(snapshot_handle_response(&m.s, m.now, &h, &t), 0); /* of another file */
 
     ck_assert(!peer(3)->out.known);
     ck_assert(!next(&offset, &size));
@@ -365,9 +366,9 @@ static void owes(uint64_t offset)
 {
     struct peer *p = peer(2);
 
-    ck_assert(p->answer_owed);
-    ck_assert_uint_eq(p->answer.offset, offset);
-    p->answer_owed = false;
+    ck_assert(p->response_owed);
+    ck_assert_uint_eq(p->response.offset, offset);
+    p->response_owed = false;
 }
 
 START_TEST(chunks_become_a_file)
@@ -413,10 +414,10 @@ START_TEST(a_newer_snapshot_restarts_the_transfer_and_an_older_one_does_not)
     newer.term = 6;
     ck_assert_int_eq(came(&newer), SNAPSHOT_WRITE);
     ck_assert_uint_eq(m.s.snapshot.incoming.id.pos.index, 101);
-    peer(2)->answer_owed = false;
+    peer(2)->response_owed = false;
     ck_assert_int_eq(came(&late), 0);
 
-    ck_assert(!peer(2)->answer_owed);
+    ck_assert(!peer(2)->response_owed);
     ck_assert_uint_eq(m.s.snapshot.incoming.id.pos.index, 101);
     ck_assert_uint_eq(m.s.snapshot.incoming.have, 6);
     member_destroy(&m);
@@ -459,7 +460,7 @@ START_TEST(a_chunk_that_comes_while_one_is_written_is_dropped)
     member_open(&m, 1, 3, CLOSED_PORT);
     ck_assert_int_eq(snapshot_receive_chunk(&m.s, m.now, &h, &one), SNAPSHOT_WRITE);
     ck_assert_int_eq(snapshot_receive_chunk(&m.s, m.now, &h, &one), 0);
-    ck_assert(!peer(2)->answer_owed);
+    ck_assert(!peer(2)->response_owed);
     snapshot_wrote(&m.s, &one, 0);
     owes(6);
     member_destroy(&m);
@@ -480,7 +481,7 @@ static void run_out_of_space(void)
     ck_assert_int_ne(access(m.incoming, F_OK), 0);
     ck_assert(space_budget(&m.s).lacks_space);
     ck_assert_int_eq(came(&one), 0);
-    ck_assert(!peer(2)->answer_owed);
+    ck_assert(!peer(2)->response_owed);
 }
 
 START_TEST(after_a_snapshot_that_did_not_fit_only_a_smaller_one_is_accepted_at_once)
@@ -629,10 +630,10 @@ END_TEST
 
 TEST_MAIN("transfer", a_failed_send_is_followed_by_a_probe, a_paused_sender_does_not_slow_the_transfer,
           an_installed_snapshot_takes_its_entries_out_of_memory, a_receiver_that_restarts_goes_on,
-          a_transfer_resumes_where_the_receiver_is, a_repeated_answer_resends_a_lost_chunk_at_once,
+          a_transfer_resumes_where_the_receiver_is, a_repeated_response_resends_a_lost_chunk_at_once,
           a_quarantined_member_with_its_log_needs_no_entries, no_more_is_in_flight_than_the_window,
           the_window_follows_the_link, a_silent_receiver_is_asked_again, a_receiver_that_is_gone_pins_nothing,
-          answers_of_others_change_nothing, chunks_become_a_file,
+          responses_of_others_change_nothing, chunks_become_a_file,
           a_newer_snapshot_restarts_the_transfer_and_an_older_one_does_not,
           a_chunk_that_comes_while_one_is_written_is_dropped, a_snapshot_that_was_not_offered_is_dropped,
           after_a_snapshot_that_did_not_fit_only_a_smaller_one_is_accepted_at_once, a_disk_that_is_gone_or_broken,

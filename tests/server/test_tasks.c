@@ -163,7 +163,7 @@ START_TEST(one_write_takes_all_entries_that_came_meanwhile)
 }
 END_TEST
 
-/* A leader whose disk does not answer for a while steps down. This must not look like that. */
+/* A leader whose disk does not respond for a while steps down. This must not look like that. */
 START_TEST(large_entries_are_written_a_few_at_a_time)
 {
     static char value[(1 << 20) + 1];
@@ -549,22 +549,22 @@ END_TEST
 
 /* Clients go on writing that value during a commit of the store. Returns how many of them the
  * decider answers. */
-static unsigned answers_during_commit(void *decider, const char *value)
+static unsigned responses_during_commit(void *decider, const char *value)
 {
     struct request r = {0};
-    unsigned answers = 0;
+    unsigned responses = 0;
     char key[16] = "k0";
 
     begin_commit();
     while (is_decided(decider, &r, key, value)) {
-        answers++;
-        ck_assert_uint_lt(answers, 1000);
-        snprintf(key, sizeof key, "k%u", answers);
+        responses++;
+        ck_assert_uint_lt(responses, 1000);
+        snprintf(key, sizeof key, "k%u", responses);
     }
     finish_applier();
     run_all(&m);
     ck_assert_int_eq(r.state, REQUEST_DONE);
-    return answers;
+    return responses;
 }
 
 START_TEST(the_decider_leads_by_a_megabyte_in_each_commit)
@@ -578,9 +578,9 @@ START_TEST(the_decider_leads_by_a_megabyte_in_each_commit)
     run_all(&m);
     decider = task_job_new(&decider_ops, m.applier);
     for (unsigned commit = 0; commit < 3; commit++) {
-        const unsigned answers = answers_during_commit(decider, value);
+        const unsigned responses = responses_during_commit(decider, value);
 
-        ck_assert_uint_eq(answers * SIZE, 1u << 20);
+        ck_assert_uint_eq(responses * SIZE, 1u << 20);
     }
     task_job_free(&decider_ops, decider);
     free(value);

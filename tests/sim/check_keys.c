@@ -44,7 +44,7 @@ void check_expiry(struct world *w, unsigned key, raft_term term)
     check_lifetime(w, key, v, w->checker.terms[term].elected, fastest_clock(w), "an election");
 }
 
-/* The answer may be so late that the key has expired since. */
+/* The response may be so late that the key has expired since. */
 void check_renewal(struct world *w, unsigned key, raft_index revision, uint64_t sent)
 {
     const struct key_fact *k = &w->checker.keys[key];

@@ -178,7 +178,7 @@ static bool begin_one(struct world *w, struct client *c, struct machine *m, stru
         p->request.term = raft_current_term(m->shared.raft);
         p->request.of_key = p->request.renews || w->op_count % 4 != 0;
         p->is_serializable = !p->request.renews && !p->quarantined && w->op_count % 8 == 1;
-        p->must_see = m->answered;
+        p->must_see = m->responded;
         if (p->is_serializable) {
             request_begin_local_read(&m->shared, &p->request);
         } else if (!request_begin_read(&m->shared, &p->request)) {
@@ -357,8 +357,8 @@ static void write_done(struct world *w, struct client *c, struct pending *p)
     if (p->request.state != REQUEST_DONE)
         return;
     check_result(w, p->request.index, &p->request.result);
-    if (p->request.index > w->machines[c->machine].answered)
-        w->machines[c->machine].answered = p->request.index;
+    if (p->request.index > w->machines[c->machine].responded)
+        w->machines[c->machine].responded = p->request.index;
 }
 
 static int read_key(struct machine *m, struct view key, struct store_record *found, raft_index *applied)

@@ -1,5 +1,5 @@
 /* client_history.c -- a client of the history. It reads the past and the changes at any member, and
- * compares them with the model; at a leader it compacts and undoes, without waiting for an answer:
+ * compares them with the model; at a leader it compacts and undoes, without waiting for a response:
  * the model says what each store must be after those entries. */
 #include <inttypes.h>
 #include <string.h>

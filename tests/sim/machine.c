@@ -499,7 +499,7 @@ void machine_start(struct machine *m)
     m->up = true;
     m->paused = false;
     m->leaves = false;
-    m->answered = 0;
+    m->responded = 0;
     m->hung_store.until = 0;
     m->generation++;
     choose_format(m);

@@ -333,7 +333,7 @@ static void deliver_taken(struct world *w, struct machine *m, struct packet *p)
         return;
     }
     trace(w, TRACE_CHUNK_TAKEN, m, p->conn->from + 1, taken.dump.pos.index, taken.offset, 0);
-    snapshot_answered(&m->shared, machine_ms(m), &p->conn->hello, &taken);
+    snapshot_handle_response(&m->shared, machine_ms(m), &p->conn->hello, &taken);
 }
 
 static void deliver_report(struct world *w, struct machine *m, struct packet *p)

@@ -337,8 +337,8 @@ struct machine {
     uint64_t disk_hangs;  /* duration of the next log write; 0: as usual */
     uint64_t store_hangs; /* the same for the applier's next job */
     uint64_t hangs_until;
-    raft_index answered; /* the last entry whose client it has answered since its start */
-    uint64_t long_entry; /* as store_hangs, but the applier makes progress all the time */
+    raft_index responded; /* the last entry whose client it has answered since its start */
+    uint64_t long_entry;  /* as store_hangs, but the applier makes progress all the time */
     uint64_t long_entry_until;
     struct {
         uint64_t until;    /* the applier's job hangs until then */
@@ -822,7 +822,7 @@ bool script_parse(const char *text, struct script *out, unsigned *line);
 void client_step(struct world *w, uint32_t argument);  /* client number and token */
 void clients_poll(struct world *w, struct machine *m); /* the state of m has changed */
 void clients_stopped(struct world *w, struct machine *m);
-/* writes the key, without waiting for an answer */
+/* writes the key, without waiting for a response */
 void client_overwrite(struct world *w, struct machine *leader, unsigned key);
 /* the last of w->ops */
 struct op *op_new(struct world *w, const struct client *c, enum op_kind kind, unsigned key);

@@ -790,7 +790,7 @@ START_TEST(a_renewal_that_succeeds_after_the_expiry)
     uint64_t later = fastest_clock(w);
 
     world_run_for(w, 2000 * TTL_MS);
-    /* Only its answer is late. */
+    /* Only its response is late. */
     check_renewal(w, 0, revision, w->checker.keys[0].versions[0].fresh);
     ck_assert(!w->failed);
     check_renewal(w, 0, revision, later);

@@ -170,7 +170,7 @@ END_TEST
 
 /* tikv/raft-rs#571 again: responses of a removed member are delayed by several elections, and
  * arrive when it is a member again. */
-START_TEST(late_replies_count_for_nothing)
+START_TEST(late_responses_count_for_nothing)
 {
     for (uint64_t seed = 1; seed <= 10; seed++) {
         struct world *w = a_world(3, seed);
@@ -304,5 +304,5 @@ START_TEST(an_isolated_leader_removes_nobody)
 END_TEST
 
 TEST_MAIN("membership", ongaro_2015_an_addition_and_a_removal, ongaro_2015_two_additions, ongaro_2015_two_removals,
-          a_reconfiguration_is_rolled_back_on_truncation, late_replies_count_for_nothing, a_stopped_server_is_added,
+          a_reconfiguration_is_rolled_back_on_truncation, late_responses_count_for_nothing, a_stopped_server_is_added,
           removed_while_partitioned, removed_and_added_again_in_one_term, an_isolated_leader_removes_nobody)

@@ -566,7 +566,7 @@ START_TEST(a_member_that_has_bumped_meets_a_later_term)
 END_TEST
 
 /* The leader is quarantined before its revision bump, and one follower has made it. The other one
- * needs a snapshot, so it cannot take over, but its answers keep the leader in office. */
+ * needs a snapshot, so it cannot take over, but its responses keep the leader in office. */
 START_TEST(a_leader_that_cannot_bump_hands_over)
 {
     for (uint64_t seed = 1; seed <= 5; seed++) {

@@ -147,7 +147,7 @@ int kv_store_scrub_auth(struct kv_store *s, unsigned *looked)
     return ERR_NOT_FOUND;
 }
 
-/* ---- the administrator, who does not wait for an answer ---- */
+/* ---- the administrator, who does not wait for a response ---- */
 
 void users_change(struct machine *leader)
 {

@@ -212,7 +212,7 @@ static void change_key(const char *key, size_t byte)
     fclose(f);
 }
 
-/* The record is there under another key, so "no such key" would be a wrong answer. */
+/* The record is there under another key, so "no such key" would be a wrong response. */
 START_TEST(a_flipped_bit_in_a_key_does_not_make_it_absent)
 {
     for (unsigned i = 0; i < 300; i++) {

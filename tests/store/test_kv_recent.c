@@ -256,7 +256,7 @@ END_TEST
 #define ROUNDS 10000u
 #define KEYS   5u
 
-static _Atomic raft_index answered; /* the last entry whose client has its answer */
+static _Atomic raft_index responded; /* the last entry whose client has its response */
 
 /* Entry i sets key i % KEYS to i. */
 static void *read_rising(void *arg)
@@ -265,8 +265,8 @@ static void *read_rising(void *arg)
     raft_index seen[KEYS] = {0};
 
     bytes_init(&value, sizeof(raft_index));
-    for (unsigned n = 0; answered < ROUNDS; n++) {
-        raft_index least = answered, changed = 0, as_of = 0, content = 0;
+    for (unsigned n = 0; responded < ROUNDS; n++) {
+        raft_index least = responded, changed = 0, as_of = 0, content = 0;
         char key[2] = {(char)('0' + n % KEYS), '\0'};
         int err = 0;
 
@@ -299,7 +299,7 @@ START_TEST(reads_during_commits_never_go_back)
     for (raft_index i = 1; i <= ROUNDS; i++) {
         key[0] = (char)('0' + i % KEYS);
         ck_assert_int_eq(try_apply(set_at(i, 1, key, &i, sizeof i), &result), 0);
-        answered = i;
+        responded = i;
         if (random_below(10) == 0)
             ck_assert_int_eq(kv_store_commit(s), 0);
     }

@@ -1,4 +1,4 @@
-/* test_pages.c -- the history in pages: what they cost, and that bookmarks change no answer. */
+/* test_pages.c -- the history in pages: what they cost, and that bookmarks change no response. */
 #include <stdio.h>
 
 #include "base/checksum.h"
@@ -199,7 +199,7 @@ START_TEST(the_times_of_a_search_are_walked_to_once_despite_writes_and_compactio
 }
 END_TEST
 
-/* ---- the same answers ---- */
+/* ---- the same responses ---- */
 
 static void change_something(void)
 {

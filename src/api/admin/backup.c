@@ -33,7 +33,7 @@
 #include "base/checksum.h"
 #include "base/text.h"
 #include "base/timestamp.h"
-#include "front/reply.h"
+#include "front/http_response.h"
 #include "server/service/limits.h"
 #include "wire/jsonl/jsonl.h"
 #include "wire/reader.h"
@@ -43,7 +43,7 @@
 /* These three return false if the client has gone. */
 static bool send_piece(struct exchange *x, struct bytes *piece)
 {
-    const bool is_connected = http_reply_write(x->request, bytes_view(piece));
+    const bool is_connected = http_response_write(x->request, bytes_view(piece));
 
     bytes_reset(piece);
     return is_connected;
@@ -51,7 +51,7 @@ static bool send_piece(struct exchange *x, struct bytes *piece)
 
 static bool send_dump(struct exchange *x, struct service_backup *b, struct bytes *piece)
 {
-    while (service_backup_read(b, REPLY_PIECE_BYTES, piece))
+    while (service_backup_read(b, RESPONSE_PIECE_BYTES, piece))
         if (!send_piece(x, piece))
             return false;
     return true;
@@ -71,7 +71,7 @@ static bool send_pairs(struct exchange *x, struct service_backup *b, struct byte
     while (is_connected && service_backup_next(b, &pair)) {
         jsonl_append_backup(piece, format, &pair);
         count++;
-        if (piece->size >= REPLY_PIECE_BYTES) {
+        if (piece->size >= RESPONSE_PIECE_BYTES) {
             checksum_stream_add(sum, piece->data, piece->size);
             is_connected = send_piece(x, piece);
         }
@@ -90,9 +90,9 @@ static void add_headers(struct exchange *x, const struct service_backup_info *in
 
     snprintf(disposition, sizeof disposition, "attachment; filename=\"raftd-%" PRIu64 "-%" PRIu64 ".%s\"",
              info->cluster, info->index, extension);
-    answer_add_headers(x->request, type, &x->scratch->result.stamp);
-    http_reply_number(x->request, "Raftd-Cluster", info->cluster);
-    http_reply_header(x->request, "Content-Disposition", disposition);
+    response_add_headers(x->request, type, &x->scratch->result.stamp);
+    http_response_number(x->request, "Raftd-Cluster", info->cluster);
+    http_response_header(x->request, "Content-Disposition", disposition);
 }
 
 static bool wants_lines(const struct exchange *x)
@@ -115,22 +115,22 @@ static void send_backup(struct exchange *x, struct service_backup *b, enum backu
 
     bytes_reset(piece);
     if (info->cluster_has_users)
-        http_reply_header(x->request, "Raftd-Users", scope == BACKUP_WITH_USERS ? "included" : "left-out");
+        http_response_header(x->request, "Raftd-Users", scope == BACKUP_WITH_USERS ? "included" : "left-out");
     if (wants_lines(x)) {
         add_headers(x, info, TYPE_NDJSON, "ndjson");
-        http_reply_begin(x->request, 200);
+        http_response_begin(x->request, 200);
         if (wants_body)
             is_connected = send_pairs(x, b, piece);
     } else {
         add_headers(x, info, TYPE_BYTES, "dump");
-        http_reply_begin_sized(x->request, 200, info->size);
+        http_response_begin_sized(x->request, 200, info->size);
         if (wants_body)
             is_connected = send_dump(x, b, piece);
     }
     if (is_connected && !service_backup_failed(b))
-        http_reply_end(x->request);
+        http_response_end(x->request);
     else
-        http_reply_break_off(x->request);
+        http_response_break_off(x->request);
 }
 
 void api_backup_get(struct exchange *x)
@@ -142,8 +142,8 @@ void api_backup_get(struct exchange *x)
     if (!access_may(x, PERMISSION_READ, ALL_KEYS) || !exchange_consistency(x, &consistency))
         return;
     if (query_has(x->head->query, "at")) {
-        answer_invalid(x->request,
-                       "a backup cannot be taken at a past revision: GET /db/?at=AT lists the keys as they were");
+        response_send_invalid(
+            x->request, "a backup cannot be taken at a past revision: GET /db/?at=AT lists the keys as they were");
         return;
     }
     if (consistency == SERVICE_LINEARIZABLE)
@@ -219,19 +219,20 @@ void api_backup_list(struct exchange *x)
     free(found.files.all);
     if (!access_still_holds(x))
         return;
-    answer_json(x->request, 200,
-                json_pack("{s:I, s:s, s:b, s:I, s:O, s:b}", "cluster", (json_int_t)result->stamp.cluster, "member",
-                          result->stamp.node, "scheduled", found.has_directory, "of_other_clusters",
-                          (json_int_t)found.of_other_clusters, "backups", list, "incomplete", !is_complete),
-                &result->stamp);
+    response_send_json(x->request, 200,
+                       json_pack("{s:I, s:s, s:b, s:I, s:O, s:b}", "cluster", (json_int_t)result->stamp.cluster,
+                                 "member", result->stamp.node, "scheduled", found.has_directory, "of_other_clusters",
+                                 (json_int_t)found.of_other_clusters, "backups", list, "incomplete", !is_complete),
+                       &result->stamp);
 }
 
 static void send_scheduled(struct exchange *x, const struct backup_name *name, struct service_backup *b)
 {
     if (is_withheld(x, name))
-        answer_error(x->request, 503, "no_quorum",
-                     "this member is behind that backup, so it cannot check your permission: try another member, or "
-                     "copy the file from -backup-dir");
+        response_send_error(
+            x->request, 503, "no_quorum",
+            "this member is behind that backup, so it cannot check your permission: try another member, or "
+            "copy the file from -backup-dir");
     else if (access_still_holds(x))
         send_backup(x, b, wants_lines(x) ? BACKUP_OF_KEYS : BACKUP_WITH_USERS);
 }
@@ -250,7 +251,8 @@ void api_backup_get_scheduled(struct exchange *x)
     if (text_copy(typed.text, sizeof typed.text, x->rest) == 0 && backup_name_parse(typed.text, &name))
         service_scheduled_open(x->api->node, &name, &b, result);
     if (result->code == SERVICE_NOT_FOUND)
-        answer_error(x->request, 404, "no_such_backup", "this member has no such backup: GET /backups lists them");
+        response_send_error(x->request, 404, "no_such_backup",
+                            "this member has no such backup: GET /backups lists them");
     else if (result_is_ok(x, OPERATION_READ))
         send_scheduled(x, &name, b);
     service_backup_close(b);
@@ -268,20 +270,22 @@ static bool check_cluster(struct exchange *x)
     uint64_t cluster = 0;
 
     if (if_match == NULL) {
-        answer_error(x->request, 428, "precondition_required",
-                     "PUT /backup replaces all data of a cluster: confirm the cluster with If-Match: \"ID\" (GET "
-                     "/cluster returns the id)");
+        response_send_error(
+            x->request, 428, "precondition_required",
+            "PUT /backup replaces all data of a cluster: confirm the cluster with If-Match: \"ID\" (GET "
+            "/cluster returns the id)");
         return false;
     }
     /* The id is written as the tag of a key would be. */
     if (etag_write_condition(if_match, NULL, &condition, &cluster) != 0 || condition != COMMAND_IF_REVISION) {
-        answer_invalid(x->request, "If-Match must be the cluster id, in quotes");
+        response_send_invalid(x->request, "If-Match must be the cluster id, in quotes");
         return false;
     }
     service_status(x->api->node, &status);
     if (status.cluster != cluster) {
-        answer_error(x->request, 412, "condition_failed",
-                     "this is cluster %" PRIu64 ", not %" PRIu64 ": nothing was changed", status.cluster, cluster);
+        response_send_error(x->request, 412, "condition_failed",
+                            "this is cluster %" PRIu64 ", not %" PRIu64 ": nothing was changed", status.cluster,
+                            cluster);
         return false;
     }
     return true;
@@ -303,8 +307,9 @@ void api_backup_put(struct exchange *x)
     if (in->err == ERR_CLOSED)
         body_stream_refuse(&body);
     else if (result_is_ok(x, OPERATION_WRITE))
-        answer_json(x->request, 200,
-                    json_pack("{s:I, s:I}", "keys", (json_int_t)in->keys, "index", (json_int_t)result->stamp.index),
-                    &result->stamp);
+        response_send_json(
+            x->request, 200,
+            json_pack("{s:I, s:I}", "keys", (json_int_t)in->keys, "index", (json_int_t)result->stamp.index),
+            &result->stamp);
     reader_free(in);
 }

@@ -77,14 +77,14 @@ static json_t *cluster_object(struct exchange *x)
 
 void api_cluster_get(struct exchange *x)
 {
-    answer_json(x->request, 200, cluster_object(x), NULL);
+    response_send_json(x->request, 200, cluster_object(x), NULL);
 }
 
 void api_cluster_get_members(struct exchange *x)
 {
     json_auto_t *cluster = cluster_object(x);
 
-    answer_json(x->request, 200, json_pack("{s:O}", "members", json_object_get(cluster, "members")), NULL);
+    response_send_json(x->request, 200, json_pack("{s:O}", "members", json_object_get(cluster, "members")), NULL);
 }
 
 /* {"name":..} or {"id":..}. */
@@ -97,7 +97,7 @@ static bool take_target_object(struct exchange *x, char name[MEMBER_NAME_MAX])
         return false;
     if (service_json_leader(object, name, &why))
         return true;
-    answer_invalid(x->request, "%s", why.text);
+    response_send_invalid(x->request, "%s", why.text);
     return false;
 }
 
@@ -109,7 +109,7 @@ static bool take_target(struct exchange *x, char name[MEMBER_NAME_MAX])
         return take_target_object(x, name);
     if (text_copy(name, MEMBER_NAME_MAX, body) == 0)
         return true;
-    answer_invalid(x->request, "a member name must be at most %d bytes", MEMBER_NAME_MAX - 1);
+    response_send_invalid(x->request, "a member name must be at most %d bytes", MEMBER_NAME_MAX - 1);
     return false;
 }
 
@@ -120,5 +120,5 @@ void api_cluster_transfer(struct exchange *x)
     if (!body_receive(x, (struct body_limit){.bytes = JSON_BODY_MAX_BYTES}) || !take_target(x, name))
         return;
     service_transfer(x->api->node, name, SERVICE_DEADLINE_MS, &x->scratch->result);
-    answer_result(x, OPERATION_MEMBERS, 200);
+    respond_with_result(x, OPERATION_MEMBERS, 200);
 }

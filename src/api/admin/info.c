@@ -118,12 +118,12 @@ void api_info_status(struct exchange *x)
     json_object_set_new(object, "ready", json_boolean(ready));
     if (!ready)
         json_object_set_new(object, "reason", json_string(why));
-    answer_json(x->request, 200, object, &stamp);
+    response_send_json(x->request, 200, object, &stamp);
 }
 
 static void send_line(struct exchange *x, const char *line)
 {
-    answer_send(x->request, &(struct answer){.status = 200, .type = TYPE_TEXT, .body = view_of_text(line)});
+    response_send(x->request, &(struct response){.status = 200, .type = TYPE_TEXT, .body = view_of_text(line)});
 }
 
 void api_info_root(struct exchange *x)
@@ -149,7 +149,7 @@ void api_info_readyz(struct exchange *x)
     if (service_ready(x->api->node, why, sizeof why))
         send_line(x, "ready\n");
     else
-        answer_error(x->request, 503, "not_ready", "not ready: %s", why);
+        response_send_error(x->request, 503, "not_ready", "not ready: %s", why);
 }
 
 /* Load balancers use it to send writes to the leader only. */
@@ -161,5 +161,5 @@ void api_info_leader(struct exchange *x)
     if (stamp_is_leader(&stamp))
         send_line(x, "this member leads\n");
     else
-        answer_error(x->request, 503, "not_leader", "this member is not the leader");
+        response_send_error(x->request, 503, "not_leader", "this member is not the leader");
 }

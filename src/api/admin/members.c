@@ -39,17 +39,17 @@ static bool take_options(struct exchange *x, struct service_reconfig *reconfig)
     if (query_flag(x->head->query, "dry-run", &reconfig->dry_run) == 0 &&
         query_flag(x->head->query, "force", &reconfig->force) == 0)
         return true;
-    answer_invalid(x->request, "dry-run and force must be 1 or 0");
+    response_send_invalid(x->request, "dry-run and force must be 1 or 0");
     return false;
 }
 
 /* Answers with what a function of service_json.h has returned. NULL: an error, or no content. */
-static void answer(struct exchange *x, int status, json_t *value)
+static void respond(struct exchange *x, int status, json_t *value)
 {
     if (value != NULL)
-        answer_json(x->request, status, value, &x->scratch->result.stamp);
+        response_send_json(x->request, status, value, &x->scratch->result.stamp);
     else
-        answer_result(x, OPERATION_MEMBERS, 204);
+        respond_with_result(x, OPERATION_MEMBERS, 204);
 }
 
 void api_members_add(struct exchange *x)
@@ -63,7 +63,7 @@ void api_members_add(struct exchange *x)
     if (object == NULL)
         return;
     if (!service_json_addition(object, &reconfig, &why)) {
-        answer_invalid(x->request, "%s", why.text);
+        response_send_invalid(x->request, "%s", why.text);
         return;
     }
     if (!take_options(x, &reconfig))
@@ -72,7 +72,7 @@ void api_members_add(struct exchange *x)
     if (json_object_get(object, "profile") == NULL)
         reconfig.protocol = 0;
     added = service_json_reconfig(x->api->node, &reconfig, &x->scratch->result);
-    answer(x, x->scratch->result.created && !reconfig.dry_run ? 201 : 200, added);
+    respond(x, x->scratch->result.created && !reconfig.dry_run ? 201 : 200, added);
 }
 
 /* Decodes a member's name or id from the path. False, and answered, if it is neither. */
@@ -82,7 +82,7 @@ static bool take_member(struct exchange *x, char name[MEMBER_NAME_MAX])
     int err = text_percent_decode(x->rest, (uint8_t *)name, MEMBER_NAME_MAX - 1, &size);
 
     if (err != 0 || size == 0 || memchr(name, '\0', size) != NULL) {
-        answer_invalid(x->request, "a member name must be 1 to %d bytes", MEMBER_NAME_MAX - 1);
+        response_send_invalid(x->request, "a member name must be 1 to %d bytes", MEMBER_NAME_MAX - 1);
         return false;
     }
     name[size] = '\0';
@@ -97,11 +97,11 @@ static bool take_update(struct exchange *x, struct service_reconfig *reconfig)
     if (object == NULL)
         return false;
     if (!service_json_update(object, reconfig, &why)) {
-        answer_invalid(x->request, "%s", why.text);
+        response_send_invalid(x->request, "%s", why.text);
         return false;
     }
     if (reconfig->client[0] == '\0' && reconfig->peer[0] == '\0' && reconfig->role == SERVICE_ROLE_UNCHANGED) {
-        answer_invalid(x->request, "give one of \"role\", \"client\" and \"peer\"");
+        response_send_invalid(x->request, "give one of \"role\", \"client\" and \"peer\"");
         return false;
     }
     return true;
@@ -113,7 +113,7 @@ void api_members_update(struct exchange *x)
 
     if (!take_member(x, reconfig.name) || !take_update(x, &reconfig) || !take_options(x, &reconfig))
         return;
-    answer(x, 200, service_json_reconfig(x->api->node, &reconfig, &x->scratch->result));
+    respond(x, 200, service_json_reconfig(x->api->node, &reconfig, &x->scratch->result));
 }
 
 /* A body is received, so that the connection can be used again, and ignored. */
@@ -124,7 +124,7 @@ void api_members_remove(struct exchange *x)
 
     if (!take_member(x, reconfig.name) || !body_receive(x, ignored) || !take_options(x, &reconfig))
         return;
-    answer(x, 200, service_json_reconfig(x->api->node, &reconfig, &x->scratch->result));
+    respond(x, 200, service_json_reconfig(x->api->node, &reconfig, &x->scratch->result));
 }
 
 void api_members_join(struct exchange *x)
@@ -136,11 +136,11 @@ void api_members_join(struct exchange *x)
     if (object == NULL)
         return;
     if (!service_json_join(object, &reconfig, &why)) {
-        answer_invalid(x->request, "%s", why.text);
+        response_send_invalid(x->request, "%s", why.text);
         return;
     }
     service_reconfigure(x->api->node, &reconfig, SERVICE_DEADLINE_MS, &x->scratch->result);
-    answer_result(x, OPERATION_MEMBERS, 200);
+    respond_with_result(x, OPERATION_MEMBERS, 200);
 }
 
 /* Called by servers that bootstrap a cluster with this one, and by a leader before it adds this
@@ -150,7 +150,7 @@ void api_members_get_identity(struct exchange *x)
     struct service_stamp stamp;
     json_t *identity = service_json_identity(x->api->node, &stamp);
 
-    answer_json(x->request, 200, identity, &stamp);
+    response_send_json(x->request, 200, identity, &stamp);
 }
 
 void api_members_invite(struct exchange *x)
@@ -162,8 +162,8 @@ void api_members_invite(struct exchange *x)
     if (object == NULL)
         return;
     if (!service_json_invitation(object, &invitation, &why)) {
-        answer_invalid(x->request, "%s", why.text);
+        response_send_invalid(x->request, "%s", why.text);
         return;
     }
-    answer(x, 200, service_json_invited(x->api->node, &invitation, &x->scratch->result));
+    respond(x, 200, service_json_invited(x->api->node, &invitation, &x->scratch->result));
 }

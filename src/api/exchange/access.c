@@ -14,7 +14,7 @@
 #include "base/logger.h"
 #include "base/text.h"
 #include "front/body.h"
-#include "front/reply.h"
+#include "front/http_response.h"
 #include "server/service/service_auth.h"
 
 #define A_TOKEN "a valid token in \"Authorization: Bearer TOKEN\" (curl -L drops it: use --location-trusted)"
@@ -29,7 +29,7 @@ static void log_request(const struct exchange *x, struct log_limit *limit, const
     if (reason != NULL)
         snprintf(field, sizeof field, " reason=\"%s\"", reason);
     log_info("%s: user=%s address=%s status=%d%s method=%s path=%.*s", event, users_log_name(&x->user).text,
-             http_request_address(x->request), http_reply_status(x->request), field, method_names[x->head->method],
+             http_request_address(x->request), http_response_status(x->request), field, method_names[x->head->method],
              (int)x->head->path.size, (const char *)x->head->path.data);
 }
 
@@ -72,8 +72,8 @@ static void add_challenge(struct exchange *x)
         challenge = "Certificate realm=\"raftd\"";
     else if (is_from_console(x))
         challenge = "Bearer realm=\"raftd\"";
-    http_reply_header(x->request, "WWW-Authenticate", challenge);
-    answer_add_cause(x->request, cause_of_challenge(x));
+    http_response_header(x->request, "WWW-Authenticate", challenge);
+    response_add_cause(x->request, cause_of_challenge(x));
 }
 
 static const char *alternative_to_token(const struct exchange *x)
@@ -89,8 +89,8 @@ static bool refuse_certificate(struct exchange *x, const char *addition)
     if (!users_explain_certificate(x->api->users, &x->user, &why))
         return false;
     if (x->user.certificate_error != NULL) /* only a new connection can bring another certificate */
-        x->request->reply.closes = true;
-    answer_error(x->request, 401, "unauthorized", "%s%s", why.text, addition);
+        x->request->response.closes = true;
+    response_send_error(x->request, 401, "unauthorized", "%s%s", why.text, addition);
     log_refusal(x, why.text);
     return true;
 }
@@ -100,8 +100,8 @@ void access_require_credentials(struct exchange *x)
     add_challenge(x);
     if (refuse_certificate(x, ""))
         return;
-    answer_error(x->request, 401, "unauthorized", "authentication required: provide %s" A_TOKEN,
-                 alternative_to_token(x));
+    response_send_error(x->request, 401, "unauthorized", "authentication required: provide %s" A_TOKEN,
+                        alternative_to_token(x));
     log_refusal(x, NULL);
 }
 
@@ -109,12 +109,12 @@ void access_require_credentials(struct exchange *x)
 static void ask_for_secret(struct exchange *x, const char *challenge)
 {
     add_challenge(x);
-    http_reply_line(x->request, challenge);
+    http_response_line(x->request, challenge);
     if (refuse_certificate(x, "; a joining server needs only the cluster's -secret"))
         return;
-    answer_error(x->request, 401, "unauthorized",
-                 "a joining server needs the cluster's -secret, and a client needs %s" A_TOKEN,
-                 alternative_to_token(x));
+    response_send_error(x->request, 401, "unauthorized",
+                        "a joining server needs the cluster's -secret, and a client needs %s" A_TOKEN,
+                        alternative_to_token(x));
     log_refusal(x, NULL);
 }
 
@@ -122,7 +122,7 @@ static void ask_for_secret(struct exchange *x, const char *challenge)
 static void forbid(struct exchange *x, struct bytes *reason)
 {
     if (users_is_authenticated(x->api->users, &x->user)) {
-        answer_error(x->request, 403, "forbidden", "%.*s", (int)reason->size, (const char *)reason->data);
+        response_send_error(x->request, 403, "forbidden", "%.*s", (int)reason->size, (const char *)reason->data);
         log_refusal(x, NULL);
     } else { /* the user has been removed, or authentication has just been disabled */
         access_require_credentials(x);
@@ -174,7 +174,8 @@ static void begin_again(struct http_request *request)
 
 static void refuse_password_for_now(struct http_request *request)
 {
-    answer_error(request, 503, "busy", "too many logins are waiting or have failed: retry later, or use a token");
+    response_send_error(request, 503, "busy",
+                        "too many logins are waiting or have failed: retry later, or use a token");
 }
 
 static void on_inquiry_ended(void *exchange, enum password_outcome outcome, const char *token)
@@ -258,7 +259,7 @@ static bool may(struct exchange *x, struct requested_permission asked)
     if (has_permission(x, asked))
         return grant(x, asked);
     if (has_unchecked_password(x))
-        answer_error(x->request, 503, "busy", "authentication has just been enabled: try again");
+        response_send_error(x->request, 503, "busy", "authentication has just been enabled: try again");
     else
         access_forbid(x, asked.permission, asked.key);
     return false;
@@ -324,7 +325,7 @@ bool access_has_secret(struct exchange *x)
 /* The method says nothing, since a GET changes the members in the profile balsa. */
 static bool may_have_changed_something(const struct exchange *x)
 {
-    const int status = http_reply_status(x->request);
+    const int status = http_response_status(x->request);
     bool is_dry_run = false;
 
     if (x->action->parameters != NULL) /* other routes ignore what they do not know */

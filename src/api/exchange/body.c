@@ -11,10 +11,12 @@ static void refuse_length(struct http_request *request, struct body_limit limit)
     const char *hint = limit.hint != NULL ? limit.hint : "";
 
     if (limit.option != NULL)
-        answer_error(request, 413, "too_large", "the body is longer than %" PRIu64 " bytes, the limit set by %s%s",
-                     limit.bytes, limit.option, hint);
+        response_send_error(request, 413, "too_large",
+                            "the body is longer than %" PRIu64 " bytes, the limit set by %s%s", limit.bytes,
+                            limit.option, hint);
     else
-        answer_error(request, 413, "too_large", "the body is longer than %" PRIu64 " bytes%s", limit.bytes, hint);
+        response_send_error(request, 413, "too_large", "the body is longer than %" PRIu64 " bytes%s", limit.bytes,
+                            hint);
 }
 
 static void refuse(struct http_request *request, struct body_limit limit, int err)
@@ -22,9 +24,9 @@ static void refuse(struct http_request *request, struct body_limit limit, int er
     if (err == ERR_TOO_LONG)
         refuse_length(request, limit);
     else if (atomic_load(&request->shared.body_end) == BODY_TIMED_OUT)
-        answer_error(request, 408, "timeout", "timed out waiting for the rest of the body");
+        response_send_error(request, 408, "timeout", "timed out waiting for the rest of the body");
     else
-        answer_invalid(request, "the body is malformed or incomplete");
+        response_send_invalid(request, "the body is malformed or incomplete");
 }
 
 bool body_is_announced(const struct exchange *x)

@@ -77,7 +77,7 @@ bool exchange_flag(struct exchange *x, const char *name, bool *out)
 {
     if (query_flag(x->head->query, name, out) == 0)
         return true;
-    answer_invalid(x->request, "%s takes no value, or 1 or 0", name);
+    response_send_invalid(x->request, "%s takes no value, or 1 or 0", name);
     return false;
 }
 
@@ -95,7 +95,7 @@ bool exchange_limit(struct exchange *x, uint64_t *out)
 {
     if (query_number(x->head->query, "limit", JSON_NUMBER_MAX, out) == 0)
         return true;
-    answer_invalid(x->request, "limit takes a number from 1");
+    response_send_invalid(x->request, "limit takes a number from 1");
     return false;
 }
 
@@ -109,10 +109,10 @@ bool exchange_has_condition(const struct exchange *x)
 static bool key_has_decoded(struct exchange *x, int err, const char *name)
 {
     if (err == ERR_TOO_LONG)
-        answer_error(x->request, 414, "key_too_long", "%s is longer than %d bytes, the maximum key size", name,
-                     COMMAND_KEY_MAX);
+        response_send_error(x->request, 414, "key_too_long", "%s is longer than %d bytes, the maximum key size", name,
+                            COMMAND_KEY_MAX);
     else if (err != 0)
-        answer_invalid(x->request, "%s has a %% without two hexadecimal digits", name);
+        response_send_invalid(x->request, "%s has a %% without two hexadecimal digits", name);
     return err == 0;
 }
 

@@ -1,7 +1,7 @@
 /* exchange.h -- one HTTP API request and its response, as the request's handler sees them.
  *
  * A handler is a chain of steps. A step is a function that runs once: it examines the request, and
- * then either responds (api_common/answer.h, refusal.h) or schedules the next step, for example
+ * then either responds (api_common/response.h, refusal.h) or schedules the next step, for example
  * with exchange_get, exchange_write or exchange_in_worker. The first step runs in a worker thread
  * if the route requires that, or if the request body has not arrived yet. Otherwise it runs in the
  * event loop, where it must not block.
@@ -15,9 +15,9 @@
 #include <stdint.h>
 
 #include "api/api.h"
-#include "api_common/answer.h"
 #include "api_common/calls.h"
 #include "api_common/context.h"
+#include "api_common/response.h"
 #include "auth/users.h"
 #include "base/bytes.h"
 #include "front/request.h"

@@ -6,21 +6,21 @@
 #include "api/limits.h"
 #include "api_common/limits.h"
 #include "base/clock.h"
+#include "front/http_response.h"
 #include "front/limits.h"
 #include "front/memory.h"
-#include "front/reply.h"
 
 static void refuse(struct http_request *request)
 {
     const struct exchange *x = request->state;
 
     if (x->type == FAMILY_BULK)
-        http_reply_number(request, "Raftd-Written", 0);
-    answer_add_cause(request, "memory");
-    http_reply_number(request, "Retry-After", ANSWER_RETRY_AFTER_S);
-    answer_error_as(
+        http_response_number(request, "Raftd-Written", 0);
+    response_add_cause(request, "memory");
+    http_response_number(request, "Retry-After", RESPONSE_RETRY_AFTER_S);
+    response_send_error_as(
         request,
-        &(struct error_answer){
+        &(struct error_response){
             .status = 429,
             .code = "busy",
             .text = "raftd: too many concurrent large requests (-max-request-memory), nothing was changed: try again"});

@@ -35,16 +35,16 @@ json_t *json_body_object(struct exchange *x, const char *known)
         return NULL;
     body = x->request->body.received;
     if (text_json_depth(body) > JSON_DEPTH_MAX) {
-        answer_invalid(x->request, "the JSON nests deeper than %d", JSON_DEPTH_MAX);
+        response_send_invalid(x->request, "the JSON nests deeper than %d", JSON_DEPTH_MAX);
         return NULL;
     }
     value = json_loadb(body.size == 0 ? "" : (const char *)body.data, body.size, JSON_REJECT_DUPLICATES, &error);
     if (value == NULL) {
-        answer_invalid(x->request, "the body is not a JSON object: %s", error.text);
+        response_send_invalid(x->request, "the body is not a JSON object: %s", error.text);
         return NULL;
     }
     if (!json_is_object(value)) {
-        answer_invalid(x->request, "the body is not a JSON object");
+        response_send_invalid(x->request, "the body is not a JSON object");
         return NULL;
     }
     if (known != NULL && !check_names(x, value, known))

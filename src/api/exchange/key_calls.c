@@ -4,7 +4,7 @@
 #include "api/history/past.h"
 #include "api_common/calls.h"
 #include "base/check.h"
-#include "front/reply.h"
+#include "front/http_response.h"
 #include "server/service/limits.h"
 #include "server/service/service_auth.h"
 
@@ -67,12 +67,12 @@ static uint64_t memory_for_value(const struct exchange *x)
 static void go_on_after_read(struct http_request *request)
 {
     struct exchange *x = request->state;
-    const bool has_long_value = x->scratch->result.code == SERVICE_OK && x->scratch->value.size > REPLY_SMALL_BYTES;
+    const bool has_long_value = x->scratch->result.code == SERVICE_OK && x->scratch->value.size > RESPONSE_SMALL_BYTES;
 
     calls_record_read(&x->api->calls);
     if (!access_still_holds(x))
         return;
-    if (has_long_value && http_reply_memory_is_short(request))
+    if (has_long_value && http_response_memory_is_short(request))
         exchange_in_worker(x, read_in_worker);
     else if (exchange_claim_value(x))
         x->after_call(x);

@@ -9,7 +9,7 @@
 #include "api/routes.h"
 #include "auth/throttle.h"
 #include "base/text.h"
-#include "front/reply.h"
+#include "front/http_response.h"
 #include "wire/record.h"
 
 static void refuse(struct http_request *request)
@@ -18,9 +18,9 @@ static void refuse(struct http_request *request)
     char text[sizeof "raftd: " + sizeof(struct why)];
 
     snprintf(text, sizeof text, "raftd: %s", exceeded_limit_explain(&x->exceeded).text);
-    answer_add_cause(request, exceeded_limit_cause(&x->exceeded));
-    http_reply_number(request, "Retry-After", x->exceeded.retry_after_s);
-    answer_error_as(request, &(struct error_answer){.status = 429, .code = "limited", .text = text});
+    response_add_cause(request, exceeded_limit_cause(&x->exceeded));
+    http_response_number(request, "Retry-After", x->exceeded.retry_after_s);
+    response_send_error_as(request, &(struct error_response){.status = 429, .code = "limited", .text = text});
 }
 
 static bool refuse_at_tick(struct http_request *request)

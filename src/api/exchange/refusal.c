@@ -9,7 +9,7 @@
 #include "base/profile.h"
 #include "base/text.h"
 #include "base/timestamp.h"
-#include "front/reply.h"
+#include "front/http_response.h"
 
 #define APART_TEXT                                                                                                     \
     PREFIX "this member was restored while another cluster is running, and rejects key requests: see raftctl status"
@@ -66,14 +66,14 @@ static const struct refusal {
     [SERVICE_FAILED] = {500, "failed", FINAL, NULL, NULL},
 };
 
-/* An error answer while it is made. */
+/* An error response while it is made. */
 struct draft {
     int status;
     const char *code;
     const char *cause; /* NULL: the code says all */
     enum retry retry;
     struct bytes text;
-    struct bytes fields; /* as in struct error_answer */
+    struct bytes fields; /* as in struct error_response */
 };
 
 static void set_text(struct draft *d, const char *text)
@@ -120,9 +120,9 @@ static bool redirect(struct exchange *x, struct draft *d)
     const bool has_same_profile = stamp->leader_profile == x->port->profile;
 
     if (has_same_profile && stamp->leader_client[0] != '\0')
-        answer_add_location(x->request, stamp->leader_tls, stamp->leader_client);
+        response_add_location(x->request, stamp->leader_tls, stamp->leader_client);
     else if (!has_same_profile && adds_member(x) && stamp->leader_peer[0] != '\0')
-        answer_add_location(x->request, false, stamp->leader_peer);
+        response_add_location(x->request, false, stamp->leader_peer);
     else
         return false;
     d->status = 307;
@@ -214,7 +214,7 @@ static void explain_quorum(struct exchange *x, struct draft *d)
     }
     bytes_append_char(&d->fields, ']');
     bytes_append_char(&reason, '\0');
-    http_reply_header(x->request, "Raftd-Reason", (const char *)reason.data);
+    http_response_header(x->request, "Raftd-Reason", (const char *)reason.data);
     bytes_clear(&reason);
     free(c);
 }
@@ -286,7 +286,7 @@ static void add_details(struct exchange *x, enum operation operation, struct dra
         break;
     case SERVICE_CONDITION_FAILED:
         if (result->revision != 0)
-            http_reply_etag(x->request, result->revision);
+            http_response_etag(x->request, result->revision);
         break;
     case SERVICE_NOT_LEADER:
         explain_not_leader(x, operation, d);
@@ -304,7 +304,7 @@ static void add_details(struct exchange *x, enum operation operation, struct dra
         }
         break;
     case SERVICE_STOPPING:
-        x->request->reply.closes = true;
+        x->request->response.closes = true;
         break;
     case SERVICE_CONFLICT:
         if (operation == OPERATION_MEMBERS)
@@ -353,13 +353,13 @@ static void send_draft(struct exchange *x, struct draft *d)
 {
     bytes_append_char(&d->text, '\0');
     if (d->cause != NULL)
-        answer_add_cause(x->request, d->cause);
-    answer_error_as(x->request, &(struct error_answer){.status = d->status,
-                                                       .code = d->code,
-                                                       .text = (const char *)d->text.data,
-                                                       .may_retry = d->retry == MAY_RETRY,
-                                                       .fields = bytes_view(&d->fields),
-                                                       .stamp = &x->scratch->result.stamp});
+        response_add_cause(x->request, d->cause);
+    response_send_error_as(x->request, &(struct error_response){.status = d->status,
+                                                                .code = d->code,
+                                                                .text = (const char *)d->text.data,
+                                                                .may_retry = d->retry == MAY_RETRY,
+                                                                .fields = bytes_view(&d->fields),
+                                                                .stamp = &x->scratch->result.stamp});
     bytes_clear(&d->text);
     bytes_clear(&d->fields);
 }
@@ -418,10 +418,10 @@ bool result_is_ok(struct exchange *x, enum operation operation)
     return false;
 }
 
-void answer_result(struct exchange *x, enum operation operation, int status)
+void respond_with_result(struct exchange *x, enum operation operation, int status)
 {
     if (result_is_ok(x, operation))
-        answer_send(x->request, &(struct answer){.status = status, .stamp = &x->scratch->result.stamp});
+        response_send(x->request, &(struct response){.status = status, .stamp = &x->scratch->result.stamp});
 }
 
 bool stamp_is_leader(const struct service_stamp *stamp)
@@ -435,7 +435,7 @@ void refuse_unknown(struct exchange *x, const char *fault)
 
     service_stamp(x->api->node, &result->stamp);
     if (http_request_reads(x->request) || stamp_is_leader(&result->stamp)) {
-        answer_invalid(x->request, "%s", fault);
+        response_send_invalid(x->request, "%s", fault);
         return;
     }
     result->code = result->stamp.leader[0] != '\0' ? SERVICE_NOT_LEADER : SERVICE_NO_LEADER;

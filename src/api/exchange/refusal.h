@@ -22,7 +22,7 @@ void refuse_value_of_line(struct exchange *x, uint64_t line);
 /* Returns whether the result is SERVICE_OK. If not, it sends the error response. */
 bool result_is_ok(struct exchange *x, enum operation operation);
 /* Sends the error response or, if there is no error, a response with `status` and no body. */
-void answer_result(struct exchange *x, enum operation operation, int status);
+void respond_with_result(struct exchange *x, enum operation operation, int status);
 
 /* Rejects a parameter or field that this version does not know. Only the leader rejects a write for
  * that reason. Other members redirect it to the leader, which may run a newer version. */

@@ -33,8 +33,8 @@ bool filter_query_take_prefixes(struct exchange *x, struct filter_query *c)
     while (query_take(&rest, "prefix", &raw)) {
         count++;
         if (count > HISTORY_PREFIXES_MAX) {
-            answer_invalid(x->request, "a request takes at most %u prefixes: use fewer, shorter prefixes",
-                           HISTORY_PREFIXES_MAX);
+            response_send_invalid(x->request, "a request takes at most %u prefixes: use fewer, shorter prefixes",
+                                  HISTORY_PREFIXES_MAX);
             return false;
         }
         if (count > 1 && !add_prefix(x, raw, c))
@@ -65,8 +65,8 @@ bool filter_query_take_user(struct exchange *x, const char *name, struct filter_
         return true;
     if (query_decode(raw, c->user, sizeof c->user, &c->rows.user) == 0 && c->rows.user.size > 0)
         return true;
-    answer_invalid(x->request, "%s must be a user name of 1 to %u bytes, with %% encoded as %%25", name,
-                   ORIGIN_TEXT_MAX);
+    response_send_invalid(x->request, "%s must be a user name of 1 to %u bytes, with %% encoded as %%25", name,
+                          ORIGIN_TEXT_MAX);
     return false;
 }
 
@@ -103,7 +103,8 @@ bool filter_query_take_kinds(struct exchange *x, struct filter_query *c)
 
     if (!text_query(x->head->query, "kind", &raw) || parse_kinds(raw, &c->rows.kinds))
         return true;
-    answer_invalid(x->request, "kind must be created, changed, deleted or expired, or a comma-separated list of these");
+    response_send_invalid(x->request,
+                          "kind must be created, changed, deleted or expired, or a comma-separated list of these");
     return false;
 }
 

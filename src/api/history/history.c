@@ -2,7 +2,7 @@
  *
  * - A line is that of a watch, with "time", "user" and "client" as far as they are known.
  * - With `summary` there is a line for each revision instead, which counts its changes.
- * - If limit= has ended the answer, the last line is {"next":"REVISION.N"}, for before=.
+ * - If limit= has ended the response, the last line is {"next":"REVISION.N"}, for before=.
  * - A search also ends when it has looked at its share of rows, with {"next":"REVISION"}. */
 #include <inttypes.h>
 
@@ -21,7 +21,7 @@
 #include "wire/key.h"
 #include "wire/txn.h"
 
-struct history_answer {
+struct history_response {
     struct exchange *x;
     struct bytes *out;
     struct filter_query choice;
@@ -35,7 +35,7 @@ struct history_answer {
     bool has_change;              /* ... unless they have ended */
 };
 
-static void advance(struct history_answer *h)
+static void advance(struct history_response *h)
 {
     h->has_change = service_changes_next(h->changes, &h->change);
 }
@@ -60,7 +60,7 @@ static void append_origin(struct bytes *out, const struct origin *origin)
 }
 
 /* Ends the object of a record, and its line. */
-static void end_record(struct history_answer *h, const struct record *r)
+static void end_record(struct history_response *h, const struct record *r)
 {
     if (h->query.with_values)
         jsonl_append_value(h->out, &(struct jsonl_value){.value = r->value}, SIZE_MAX);
@@ -68,7 +68,7 @@ static void end_record(struct history_answer *h, const struct record *r)
         bytes_append_text(h->out, "}\n");
 }
 
-static void append_previous(struct history_answer *h)
+static void append_previous(struct history_response *h)
 {
     struct record previous = h->change.previous;
 
@@ -79,7 +79,7 @@ static void append_previous(struct history_answer *h)
     h->out->size--; /* the line goes on */
 }
 
-static void append_change(struct history_answer *h)
+static void append_change(struct history_response *h)
 {
     const struct history_change *change = &h->change;
 
@@ -102,7 +102,7 @@ static void append_change(struct history_answer *h)
 }
 
 /* The changes come backwards, so the revision's first key is the last that is seen. */
-static void append_revision(struct history_answer *h)
+static void append_revision(struct history_response *h)
 {
     const uint64_t revision = h->change.position.revision;
     struct bytes first_key = {.limit = COMMAND_KEY_MAX};
@@ -124,7 +124,7 @@ static void append_revision(struct history_answer *h)
     bytes_clear(&first_key);
 }
 
-static void append_next_page(struct history_answer *h)
+static void append_next_page(struct history_response *h)
 {
     struct service_page page;
 
@@ -136,9 +136,9 @@ static void append_next_page(struct history_answer *h)
     }
 }
 
-/* ---- the answer ---- */
+/* ---- the response ---- */
 
-static void write_lines(struct history_answer *h)
+static void write_lines(struct history_response *h)
 {
     bytes_reset(h->out);
     advance(h);
@@ -153,14 +153,14 @@ static void write_lines(struct history_answer *h)
     append_next_page(h);
 }
 
-static bool still_may_read(struct history_answer *h)
+static bool still_may_read(struct history_response *h)
 {
     if (h->choice.rows.more_prefixes.size > 0 && h->query.filter == NULL)
         return filter_query_is_allowed(h->x, PERMISSION_READ, &h->choice);
     return access_still_holds(h->x);
 }
 
-static void send_changes(struct history_answer *h)
+static void send_changes(struct history_response *h)
 {
     h->query.choice = h->choice.rows;
     service_changes_open(h->x->api->node, &h->query, &h->changes, &h->x->scratch->result);
@@ -187,11 +187,11 @@ static bool take_page(struct exchange *x, struct service_page *out)
 
     if (!text_query(x->head->query, "before", &value) || query_page(value, out) == 0)
         return true;
-    answer_invalid(x->request, "before takes a revision, or the value of \"next\" in the last line of a page");
+    response_send_invalid(x->request, "before takes a revision, or the value of \"next\" in the last line of a page");
     return false;
 }
 
-static bool take_form(struct exchange *x, struct history_answer *h)
+static bool take_form(struct exchange *x, struct history_response *h)
 {
     bool only_keys = false;
 
@@ -200,7 +200,7 @@ static bool take_form(struct exchange *x, struct history_answer *h)
     if (!exchange_flag(x, "previous", &h->query.with_previous))
         return false;
     if (h->is_summary && h->query.with_previous) {
-        answer_invalid(x->request, "a summary has no values: omit summary or previous");
+        response_send_invalid(x->request, "a summary has no values: omit summary or previous");
         return false;
     }
     h->query.with_values = !only_keys && !h->is_summary;
@@ -214,7 +214,7 @@ static bool is_backwards(struct service_as_of since, struct service_as_of until)
     return since.kind == AS_OF_TIME ? since.time_ms > until.time_ms : since.revision > until.revision;
 }
 
-static bool take_search(struct exchange *x, struct history_answer *h)
+static bool take_search(struct exchange *x, struct history_response *h)
 {
     struct service_changes_query *q = &h->query;
     const struct history_choice *rows = &h->choice.rows;
@@ -222,7 +222,7 @@ static bool take_search(struct exchange *x, struct history_answer *h)
     if (!past_take_as_of(x, "since", &q->since) || !past_take_as_of(x, "until", &q->until))
         return false;
     if (is_backwards(q->since, q->until)) {
-        answer_invalid(x->request, "since is later than until: since must be the start of the range");
+        response_send_invalid(x->request, "since is later than until: since must be the start of the range");
         return false;
     }
     if (!filter_query_take_user(x, "user", &h->choice) || !filter_query_take_kinds(x, &h->choice))
@@ -234,9 +234,9 @@ static bool take_search(struct exchange *x, struct history_answer *h)
 }
 
 /* All but the keys. */
-static bool take_parameters(struct exchange *x, struct history_answer *h)
+static bool take_parameters(struct exchange *x, struct history_response *h)
 {
-    *h = (struct history_answer){.x = x, .out = &x->scratch->text, .limit = HISTORY_LIMIT_DEFAULT};
+    *h = (struct history_response){.x = x, .out = &x->scratch->text, .limit = HISTORY_LIMIT_DEFAULT};
     if (!exchange_consistency(x, &h->query.consistency) || !exchange_limit(x, &h->limit))
         return false;
     if (!past_take_revision(x, "revision", &h->query.revision) || !take_page(x, &h->query.page))
@@ -246,11 +246,11 @@ static bool take_parameters(struct exchange *x, struct history_answer *h)
 
 void api_history_get_key(struct exchange *x)
 {
-    struct history_answer h;
+    struct history_response h;
 
     if (query_has(x->head->query, "prefix")) {
-        answer_invalid(x->request,
-                       "/history/KEY takes no prefix: GET /history/?prefix=P lists the changes of many keys");
+        response_send_invalid(x->request,
+                              "/history/KEY takes no prefix: GET /history/?prefix=P lists the changes of many keys");
         return;
     }
     if (!take_parameters(x, &h) || !exchange_key_of_path(x) || !access_may_key(x, PERMISSION_READ, x->key))
@@ -268,7 +268,7 @@ static bool user_may_read(void *exchange, struct view key)
 
 /* A user cannot know beforehand which keys a revision or a search has, so it gets those that it may
  * read. */
-static bool heed_permissions(struct exchange *x, struct history_answer *h)
+static bool heed_permissions(struct exchange *x, struct history_response *h)
 {
     const bool finds_keys = h->query.revision != 0 || h->query.is_search;
 
@@ -282,7 +282,7 @@ static bool heed_permissions(struct exchange *x, struct history_answer *h)
     return true;
 }
 
-static void send_prefixes(struct exchange *x, struct history_answer *h)
+static void send_prefixes(struct exchange *x, struct history_response *h)
 {
     uint8_t end_bytes[COMMAND_KEY_MAX];
 
@@ -298,7 +298,7 @@ static void send_prefixes(struct exchange *x, struct history_answer *h)
 
 void api_history_get_prefix(struct exchange *x)
 {
-    struct history_answer h;
+    struct history_response h;
 
     if (take_parameters(x, &h) && filter_query_take_prefixes(x, &h.choice))
         send_prefixes(x, &h);

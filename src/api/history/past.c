@@ -2,7 +2,7 @@
 
 #include "api/exchange/query.h"
 #include "base/text.h"
-#include "front/reply.h"
+#include "front/http_response.h"
 
 bool past_take_as_of(struct exchange *x, const char *name, struct service_as_of *out)
 {
@@ -15,7 +15,7 @@ bool past_take_as_of(struct exchange *x, const char *name, struct service_as_of 
     }
     if (query_as_of(value, out, &why) == 0)
         return true;
-    answer_invalid(x->request, "%s takes a revision or a time: %s", name, why.text);
+    response_send_invalid(x->request, "%s takes a revision or a time: %s", name, why.text);
     return false;
 }
 
@@ -23,7 +23,7 @@ bool past_take_revision(struct exchange *x, const char *name, uint64_t *out)
 {
     if (query_number(x->head->query, name, INT64_MAX, out) == 0)
         return true;
-    answer_invalid(x->request, "%s takes a revision from 1, in digits without quotes", name);
+    response_send_invalid(x->request, "%s takes a revision from 1, in digits without quotes", name);
     return false;
 }
 
@@ -32,5 +32,5 @@ void past_add_header(struct exchange *x)
     const struct service_result *result = &x->scratch->result;
 
     if (result->code == SERVICE_OK || result->code == SERVICE_NOT_FOUND)
-        http_reply_number(x->request, "Raftd-At", result->at);
+        http_response_number(x->request, "Raftd-At", result->at);
 }

@@ -1,8 +1,8 @@
 /* POST /undo: puts the keys of a revision or of prefixes back as they were, at one new revision.
  *
  * The leader first works out a plan. That shows the keys, whose permissions are checked here, and
- * is the answer to a dry run. If other writes have outdated it when its entry is applied, the entry
- * changes nothing, and the request begins again with a new plan. */
+ * is the response to a dry run. If other writes have outdated it when its entry is applied, the
+ * entry changes nothing, and the request begins again with a new plan. */
 #include <inttypes.h>
 
 #include "api/exchange/access.h"
@@ -138,11 +138,11 @@ static void refuse_changed(struct undo_request *u)
     bytes_append_char(&fields, ']');
     if (reaches_before)
         bytes_printf(&fields, ",\"to\":%" PRIu64, since - 1);
-    answer_error_as(u->x->request, &(struct error_answer){.status = 409,
-                                                          .code = "changed",
-                                                          .text = (const char *)text.data,
-                                                          .fields = bytes_view(&fields),
-                                                          .stamp = &u->x->scratch->result.stamp});
+    response_send_error_as(u->x->request, &(struct error_response){.status = 409,
+                                                                   .code = "changed",
+                                                                   .text = (const char *)text.data,
+                                                                   .fields = bytes_view(&fields),
+                                                                   .stamp = &u->x->scratch->result.stamp});
     bytes_clear(&text);
     bytes_clear(&fields);
 }
@@ -174,7 +174,7 @@ static bool make_plan(struct undo_request *u)
     return true;
 }
 
-/* ---- the answer ---- */
+/* ---- the response ---- */
 
 static void append_keys(struct bytes *out, const char *name, const struct named_keys *named)
 {
@@ -183,7 +183,7 @@ static void append_keys(struct bytes *out, const char *name, const struct named_
     bytes_append_char(out, ']');
 }
 
-static void answer_undo(struct undo_request *u, const struct undo_plan *effect)
+static void respond_to_undo(struct undo_request *u, const struct undo_plan *effect)
 {
     const struct service_result *result = &u->x->scratch->result;
     struct bytes *out = &u->x->scratch->text;
@@ -213,8 +213,9 @@ static void answer_undo(struct undo_request *u, const struct undo_plan *effect)
         bytes_append_char(out, ']');
     }
     bytes_append_text(out, "}\n");
-    answer_send(u->x->request,
-                &(struct answer){.status = 200, .type = TYPE_JSON, .body = bytes_view(out), .stamp = &result->stamp});
+    response_send(
+        u->x->request,
+        &(struct response){.status = 200, .type = TYPE_JSON, .body = bytes_view(out), .stamp = &result->stamp});
 }
 
 /* False: the plan was outdated, and the request is not answered. */
@@ -240,7 +241,7 @@ static bool follow_plan(struct undo_request *u)
         effect.keys[UNDO_SKIP] = result->applied.skipped;
     }
     if (result_is_ok(u->x, OPERATION_WRITE))
-        answer_undo(u, &effect);
+        respond_to_undo(u, &effect);
     return true;
 }
 
@@ -249,8 +250,9 @@ static void run(struct undo_request *u)
     for (unsigned plans = 0; plans < UNDO_PLANS_MAX; plans++)
         if (!make_plan(u) || follow_plan(u))
             return;
-    answer_error(u->x->request, 429, "busy",
-                 "other clients change these keys faster than the undo is planned, nothing was changed: try again");
+    response_send_error(
+        u->x->request, 429, "busy",
+        "other clients change these keys faster than the undo is planned, nothing was changed: try again");
 }
 
 /* ---- the request ---- */
@@ -261,7 +263,8 @@ static bool take_revision(struct exchange *x, struct service_undo *undo)
 
     for (size_t i = 0; i < sizeof of_prefix / sizeof of_prefix[0]; i++) {
         if (query_has(x->head->query, of_prefix[i])) {
-            answer_invalid(x->request, "revision takes no %s: undo either revision=N, or prefix=P&to=AT", of_prefix[i]);
+            response_send_invalid(x->request, "revision takes no %s: undo either revision=N, or prefix=P&to=AT",
+                                  of_prefix[i]);
             return false;
         }
     }
@@ -279,11 +282,12 @@ static bool take_prefixes(struct exchange *x, struct filter_query *choice, struc
     if (!past_take_as_of(x, "to", &undo->to) || !past_take_revision(x, "seen", &undo->seen))
         return false;
     if (undo->to.kind == AS_OF_CURRENT) {
-        answer_invalid(x->request, "specify what to undo: ?revision=N, or ?prefix=P&to=AT with a revision or a time");
+        response_send_invalid(x->request,
+                              "specify what to undo: ?revision=N, or ?prefix=P&to=AT with a revision or a time");
         return false;
     }
     if (choice->has_all_keys && !all) {
-        answer_invalid(x->request, "specify the keys: prefix=P for keys that begin with P, or all");
+        response_send_invalid(x->request, "specify the keys: prefix=P for keys that begin with P, or all");
         return false;
     }
     undo->scope = UNDO_PREFIX;
@@ -300,11 +304,11 @@ static bool take_diff(struct exchange *x, struct undo_request *u)
     if (!exchange_flag(x, "diff", &has_diff))
         return false;
     if (has_diff && !u->undo.is_dry_run) {
-        answer_invalid(x->request, "diff applies only to a dry run: add dry-run");
+        response_send_invalid(x->request, "diff applies only to a dry run: add dry-run");
         return false;
     }
     if (!has_diff && query_has(x->head->query, "limit")) {
-        answer_invalid(x->request, "limit applies only to diff: an undo changes all of its keys, or none");
+        response_send_invalid(x->request, "limit applies only to diff: an undo changes all of its keys, or none");
         return false;
     }
     u->diff_keys_max = has_diff ? UNDO_DIFF_KEYS_DEFAULT : 0;
@@ -314,11 +318,12 @@ static bool take_diff(struct exchange *x, struct undo_request *u)
 static bool take_request(struct exchange *x, struct undo_request *u)
 {
     if (body_is_announced(x)) { /* "curl -d dry-run" must not undo */
-        answer_invalid(x->request, "POST /undo takes no body: parameters follow the ?");
+        response_send_invalid(x->request, "POST /undo takes no body: parameters follow the ?");
         return false;
     }
     if (exchange_has_condition(x)) {
-        answer_invalid(x->request, "If-Match and If-None-Match are for one key: an undo of a prefix takes seen=N");
+        response_send_invalid(x->request,
+                              "If-Match and If-None-Match are for one key: an undo of a prefix takes seen=N");
         return false;
     }
     if (!exchange_flag(x, "dry-run", &u->undo.is_dry_run) || !take_diff(x, u))

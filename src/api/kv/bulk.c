@@ -2,7 +2,7 @@
  * a listing (jsonl.h).
  *
  * - The lines are written in order and in batches. Each batch is atomic, the request is not. Every
- *   answer but a redirection has Raftd-Written: the number of lines, from the first, that are
+ *   response but a redirection has Raftd-Written: the number of lines, from the first, that are
  *   written. An error names the next line, from which the client can continue.
  * - "etag" and unknown fields are ignored. If a key is repeated, its last value counts. Empty lines
  *   count as lines.
@@ -18,7 +18,7 @@
 #include "api/exchange/body.h"
 #include "api/exchange/refusal.h"
 #include "api/handlers.h"
-#include "front/reply.h"
+#include "front/http_response.h"
 #include "net/http_list.h"
 #include "server/service/limits.h"
 #include "wire/jsonl/jsonl.h"
@@ -50,7 +50,7 @@ static void write_lines(struct exchange *x, struct service_bulk *bulk)
     uint64_t written = 0;
 
     service_bulk_close(bulk, &written, result);
-    http_reply_number(x->request, "Raftd-Written", written);
+    http_response_number(x->request, "Raftd-Written", written);
     if (in->err == ERR_CLOSED) {
         body_stream_refuse(&body);
     } else if (result->code != SERVICE_OK) {
@@ -60,11 +60,13 @@ static void write_lines(struct exchange *x, struct service_bulk *bulk)
     } else if (in->err == ERR_TOO_LONG) {
         refuse_value_of_line(x, in->line);
     } else if (in->err != 0) {
-        answer_invalid(x->request, "%s%s", in->why.text, written > 0 ? "; the lines before it were written" : "");
+        response_send_invalid(x->request, "%s%s", in->why.text,
+                              written > 0 ? "; the lines before it were written" : "");
     } else {
-        answer_json(x->request, 200,
-                    json_pack("{s:I, s:I}", "written", (json_int_t)in->count, "index", (json_int_t)result->stamp.index),
-                    &result->stamp);
+        response_send_json(
+            x->request, 200,
+            json_pack("{s:I, s:I}", "written", (json_int_t)in->count, "index", (json_int_t)result->stamp.index),
+            &result->stamp);
     }
     reader_free(in);
 }
@@ -85,8 +87,8 @@ void api_bulk_write(struct exchange *x)
     struct service_bulk *bulk = NULL;
 
     if (x->head->method != METHOD_POST || !is_type_of_lines(x->head->fields.headers[HEADER_CONTENT_TYPE])) {
-        answer_invalid(x->request,
-                       "there is no key after /db/. To write JSON Lines with one key per line, use " COMMAND);
+        response_send_invalid(x->request,
+                              "there is no key after /db/. To write JSON Lines with one key per line, use " COMMAND);
         return;
     }
     service_bulk_open(x->api->node, exchange_origin(x), SERVICE_DEADLINE_MS, &bulk, &x->scratch->result);

@@ -24,13 +24,13 @@
 
 /* ---- reads ---- */
 
-static void answer_read(struct exchange *x)
+static void respond_to_read(struct exchange *x)
 {
     struct service_result *result = &x->scratch->result;
     const char *if_match = http_request_header(x->request, HEADER_IF_MATCH);
     const char *if_none_match = http_request_header(x->request, HEADER_IF_NONE_MATCH);
     enum tag_match required = TAG_MATCHES, known = TAG_OTHER;
-    struct answer a = {.etag = result->revision, .stamp = &result->stamp};
+    struct response a = {.etag = result->revision, .stamp = &result->stamp};
 
     if (!result_is_ok(x, OPERATION_READ))
         return;
@@ -39,18 +39,18 @@ static void answer_read(struct exchange *x)
     if (if_none_match != NULL)
         known = etag_list_match(if_none_match, result->revision);
     if (required == TAG_MALFORMED || known == TAG_MALFORMED) {
-        answer_invalid(x->request, "If-Match and If-None-Match take * or quoted ETags");
+        response_send_invalid(x->request, "If-Match and If-None-Match take * or quoted ETags");
     } else if (required == TAG_OTHER) {
         result->code = SERVICE_CONDITION_FAILED;
         refuse_result(x, OPERATION_READ);
     } else if (known == TAG_MATCHES) {
         a.status = 304;
-        answer_send(x->request, &a);
+        response_send(x->request, &a);
     } else {
         a.status = 200;
         a.type = TYPE_BYTES;
         a.body = bytes_view(&x->scratch->value);
-        answer_send(x->request, &a);
+        response_send(x->request, &a);
     }
 }
 
@@ -60,11 +60,11 @@ static void wait_for_change(struct exchange *x, struct view time)
     uint64_t revision = 0, ms = 0;
 
     if (tag == NULL || etag_parse(tag, &revision) != 0 || query_time(time, KEY_WAIT_MAX_MS, &ms) != 0) {
-        answer_invalid(x->request,
-                       "wait takes a duration of up to 10m, and requires If-None-Match: \"N\" (\"0\": no such key)");
+        response_send_invalid(
+            x->request, "wait takes a duration of up to 10m, and requires If-None-Match: \"N\" (\"0\": no such key)");
         return;
     }
-    exchange_wait(x, revision, (unsigned)ms, answer_read);
+    exchange_wait(x, revision, (unsigned)ms, respond_to_read);
 }
 
 static void read_past(struct exchange *x)
@@ -73,11 +73,11 @@ static void read_past(struct exchange *x)
     struct why why;
 
     if (query_has(x->head->query, "wait"))
-        answer_invalid(x->request, "at and wait are mutually exclusive: omit one of them");
+        response_send_invalid(x->request, "at and wait are mutually exclusive: omit one of them");
     else if (!query_has_only(x->head->query, "at, stale", &why))
-        answer_invalid(x->request, "%s", why.text);
+        response_send_invalid(x->request, "%s", why.text);
     else if (past_take_as_of(x, "at", &x->at) && exchange_consistency(x, &consistency))
-        exchange_get(x, consistency, answer_read);
+        exchange_get(x, consistency, respond_to_read);
 }
 
 void api_kv_get(struct exchange *x)
@@ -89,13 +89,14 @@ void api_kv_get(struct exchange *x)
         return;
     /* Other systems stream changes then, and one value could pass for such a stream. */
     if (watch_is_requested(x))
-        answer_invalid(x->request, "watch is not supported on a single key: GET /db/?prefix=KEY&watch streams changes");
+        response_send_invalid(x->request,
+                              "watch is not supported on a single key: GET /db/?prefix=KEY&watch streams changes");
     else if (query_has(x->head->query, "at"))
         read_past(x);
     else if (text_query(x->head->query, "wait", &time))
         wait_for_change(x, time);
     else if (exchange_consistency(x, &consistency))
-        exchange_get(x, consistency, answer_read);
+        exchange_get(x, consistency, respond_to_read);
 }
 
 /* ---- writes ---- */
@@ -117,10 +118,10 @@ static const char *hint_for_value(const struct exchange *x)
     return bulk_hint(x->head->path);
 }
 
-static void answer_write(struct exchange *x)
+static void respond_to_write_call(struct exchange *x)
 {
     struct service_result *result = &x->scratch->result;
-    struct answer a = {.status = status_of_write(x), .stamp = &result->stamp};
+    struct response a = {.status = status_of_write(x), .stamp = &result->stamp};
     const char *hint = hint_for_value(x);
 
     if (x->head->method != METHOD_DELETE)
@@ -131,7 +132,7 @@ static void answer_write(struct exchange *x)
         a.type = TYPE_TEXT;
         a.body = bytes_view(&x->scratch->text);
     }
-    answer_send(x->request, &a);
+    response_send(x->request, &a);
 }
 
 static enum service_op op_of(enum http_method method)
@@ -152,7 +153,8 @@ static bool take_ttl(struct exchange *x, uint64_t *ttl_ms)
         return true;
     if (query_time(ttl, RECORD_TTL_MAX_MS, ttl_ms) == 0 && *ttl_ms >= RECORD_TTL_MIN_MS)
         return true;
-    answer_invalid(x->request, "ttl takes a duration of 1 s to 9000000000 s, such as ttl=30s, 1.5s, 1h30m or 7d");
+    response_send_invalid(x->request,
+                          "ttl takes a duration of 1 s to 9000000000 s, such as ttl=30s, 1.5s, 1h30m or 7d");
     return false;
 }
 
@@ -167,7 +169,7 @@ static void write_if(struct exchange *x, enum command_condition condition, uint6
     if (!take_ttl(x, &w.ttl_ms))
         return;
     if (w.op == SERVICE_RENEW && body.size > 0) {
-        answer_invalid(x->request, "PATCH renews a key and takes no body: PUT writes a value");
+        response_send_invalid(x->request, "PATCH renews a key and takes no body: PUT writes a value");
         return;
     }
     if (w.op == SERVICE_SET)
@@ -206,7 +208,7 @@ static void after_write(struct exchange *x)
     if (failed_by_another_tag(x))
         repeat_write(x);
     else if (result_is_ok(x, OPERATION_WRITE))
-        answer_write(x);
+        respond_to_write_call(x);
 }
 
 static bool take_body(struct exchange *x)
@@ -228,7 +230,7 @@ void api_kv_write(struct exchange *x)
     if (exchange_has_condition(x) && !access_may_key(x, PERMISSION_READ, x->key)) /* as in etcd */
         return;
     if (etag_write_condition(if_match, if_none_match, &condition, &expected) != 0) {
-        answer_invalid(x->request, "a write takes one of If-Match or If-None-Match, with * or ETags \"N\"");
+        response_send_invalid(x->request, "a write takes one of If-Match or If-None-Match, with * or ETags \"N\"");
         return;
     }
     if (take_body(x))

@@ -24,7 +24,7 @@
 #include "api/limits.h"
 #include "base/check.h"
 #include "base/text.h"
-#include "front/reply.h"
+#include "front/http_response.h"
 #include "wire/jsonl/jsonl.h"
 #include "wire/key.h"
 #include "wire/txn.h"
@@ -90,7 +90,7 @@ struct service_range *listing_open(struct exchange *x, const struct listing_quer
         service_range_close(range);
         return NULL;
     }
-    http_reply_number(x->request, "Raftd-Max-Value-Size", x->api->options.max_value_size);
+    http_response_number(x->request, "Raftd-Max-Value-Size", x->api->options.max_value_size);
     if (x->at.kind != AS_OF_CURRENT)
         past_add_header(x);
     return result_is_ok(x, OPERATION_READ) ? range : NULL;
@@ -278,11 +278,11 @@ static enum listing_form form_of(const struct http_request *request)
 static bool take_preview(struct exchange *x, struct listing_query *query)
 {
     if (query_number(x->head->query, "preview", LISTING_PREVIEW_MAX_BYTES, &query->preview_bytes) != 0) {
-        answer_invalid(x->request, "preview takes a number of bytes from 1 to %d", LISTING_PREVIEW_MAX_BYTES);
+        response_send_invalid(x->request, "preview takes a number of bytes from 1 to %d", LISTING_PREVIEW_MAX_BYTES);
         return false;
     }
     if (query->preview_bytes > 0 && query->form != FORM_JSON) {
-        answer_invalid(x->request, "preview needs the header \"Accept: application/json\"");
+        response_send_invalid(x->request, "preview needs the header \"Accept: application/json\"");
         return false;
     }
     return true;
@@ -292,7 +292,7 @@ static void send_listing(struct exchange *x, struct service_range *range, const 
 {
     if (listing_write(x, range, query))
         pieces_end(x, form_types[query->form]);
-    else if (http_reply_status(x->request) == 0 && x->scratch->result.code != SERVICE_TOO_LONG)
+    else if (http_response_status(x->request) == 0 && x->scratch->result.code != SERVICE_TOO_LONG)
         refuse_result(x, OPERATION_READ);
     else
         pieces_break_off(x, "the listing took too long: read it in parts with limit= and after=");
@@ -308,7 +308,7 @@ void api_listing_get(struct exchange *x)
     if (!exchange_consistency(x, &consistency))
         return;
     if (query_has(x->head->query, "since")) {
-        answer_invalid(x->request, "since applies only to a watch: add &watch");
+        response_send_invalid(x->request, "since applies only to a watch: add &watch");
         return;
     }
     if (!exchange_limit(x, &query.limit) || !past_take_as_of(x, "at", &x->at))

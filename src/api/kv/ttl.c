@@ -70,7 +70,7 @@ void api_ttl_get(struct exchange *x)
     if (e.lease != 0)
         bytes_printf(out, ",\"lease\":\"%016" PRIx64 "\"", e.lease);
     bytes_append_text(out, "}\n");
-    answer_send(x->request,
-                &(struct answer){
-                    .status = 200, .type = TYPE_JSON, .body = bytes_view(out), .stamp = &x->scratch->result.stamp});
+    response_send(x->request,
+                  &(struct response){
+                      .status = 200, .type = TYPE_JSON, .body = bytes_view(out), .stamp = &x->scratch->result.stamp});
 }

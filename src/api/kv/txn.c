@@ -10,7 +10,7 @@
 #include "api/limits.h"
 #include "base/check.h"
 #include "front/body.h"
-#include "front/reply.h"
+#include "front/http_response.h"
 #include "server/service/limits.h"
 #include "server/service/service_range.h"
 #include "wire/jsonl/jsonl.h"
@@ -35,7 +35,8 @@ static bool check_headers(struct exchange *x)
 {
     if (!exchange_has_condition(x))
         return true;
-    answer_invalid(x->request, "If-Match and If-None-Match are for one key: a line of POST /txn takes \"etag\":N");
+    response_send_invalid(x->request,
+                          "If-Match and If-None-Match are for one key: a line of POST /txn takes \"etag\":N");
     return false;
 }
 
@@ -78,21 +79,22 @@ static bool check_limits(struct exchange *x, const struct lines *lines)
     const size_t size = x->txn_conditions.size + lines->changes.size;
 
     if (lines->count > TXN_LINES_MAX) {
-        answer_invalid(x->request,
-                       "a transaction is limited to %d lines: POST /db/ writes more, but not at one revision",
-                       TXN_LINES_MAX);
+        response_send_invalid(x->request,
+                              "a transaction is limited to %d lines: POST /db/ writes more, but not at one revision",
+                              TXN_LINES_MAX);
         return false;
     }
     if (lines->count_with_ttl > TXN_TTL_LINES_MAX) {
-        answer_invalid(x->request, "a transaction is limited to %d lines with a TTL: POST /db/ writes more",
-                       TXN_TTL_LINES_MAX);
+        response_send_invalid(x->request, "a transaction is limited to %d lines with a TTL: POST /db/ writes more",
+                              TXN_TTL_LINES_MAX);
         return false;
     }
     if (size > TXN_BYTES_MAX) {
-        answer_error(x->request, 413, "too_large",
-                     "a transaction is limited to %d MiB, counting %u bytes and the key for each condition and each "
-                     "change: POST /db/ writes more, but not at one revision",
-                     TXN_BYTES_MAX_MIB, TXN_STEP_BYTES);
+        response_send_error(
+            x->request, 413, "too_large",
+            "a transaction is limited to %d MiB, counting %u bytes and the key for each condition and each "
+            "change: POST /db/ writes more, but not at one revision",
+            TXN_BYTES_MAX_MIB, TXN_STEP_BYTES);
         return false;
     }
     return true;
@@ -118,8 +120,9 @@ static bool check_keys_differ(struct exchange *x, struct lines *lines)
     qsort_r(places, lines->count, sizeof *places, compare_lines, lines);
     for (unsigned i = 1; i < lines->count; i++) {
         if (view_equal(key_of_line(lines, &places[i - 1]), key_of_line(lines, &places[i]))) {
-            answer_invalid(x->request, "line %" PRIu64 ": duplicate key: put the condition and the change in one line",
-                           places[i].line);
+            response_send_invalid(x->request,
+                                  "line %" PRIu64 ": duplicate key: put the condition and the change in one line",
+                                  places[i].line);
             return false;
         }
     }
@@ -142,13 +145,14 @@ static bool read_lines(struct exchange *x, struct reader *body, const struct bod
     if (body->err == ERR_CLOSED)
         body_stream_refuse(stream);
     else if (body->err == ERR_TOO_LONG)
-        answer_error(x->request, 413, "too_large",
-                     "line %" PRIu64 ": the value is longer than %" PRIu64 " bytes, the limit set by -max-value-size",
-                     body->line, max_value_size);
+        response_send_error(x->request, 413, "too_large",
+                            "line %" PRIu64 ": the value is longer than %" PRIu64
+                            " bytes, the limit set by -max-value-size",
+                            body->line, max_value_size);
     else if (body->err != 0)
         refuse_unknown(x, body->why.text);
     else if (lines->count == 0)
-        answer_invalid(x->request, "the body has no line such as {\"key\":\"K\",\"value\":\"V\"}");
+        response_send_invalid(x->request, "the body has no line such as {\"key\":\"K\",\"value\":\"V\"}");
     else
         return check_keys_differ(x, lines);
     return false;
@@ -180,7 +184,7 @@ static struct bytes make_steps(const struct exchange *x, struct lines *lines)
     return steps;
 }
 
-/* ---- POST /txn: the answer ---- */
+/* ---- POST /txn: the response ---- */
 
 /* False: the read has failed, not just found nothing. */
 static bool read_key(struct exchange *x, struct view key, enum service_consistency consistency)
@@ -224,7 +228,7 @@ static bool send_key(struct exchange *x, struct view key)
         jsonl_append_value(line, &(struct jsonl_value){.value = bytes_view(&x->scratch->value)}, SIZE_MAX);
     else
         bytes_append_text(line, "}\n");
-    return http_reply_write(x->request, bytes_view(line));
+    return http_response_write(x->request, bytes_view(line));
 }
 
 struct failed_keys {
@@ -260,9 +264,9 @@ static bool may_read_failed_keys(struct exchange *x)
 
 static void refuse_changed_prefix(struct exchange *x)
 {
-    answer_error(x->request, 409, "changed",
-                 "nothing was changed, because a key with the prefix has been written since revision %" PRIu64,
-                 x->txn_seen);
+    response_send_error(x->request, 409, "changed",
+                        "nothing was changed, because a key with the prefix has been written since revision %" PRIu64,
+                        x->txn_seen);
 }
 
 /* 412, with the keys whose conditions did not hold. Only the first read has to ask a quorum. */
@@ -284,18 +288,18 @@ static void send_failed_keys(struct exchange *x)
         refuse_result(x, OPERATION_WRITE);
         return;
     }
-    answer_add_headers(x->request, TYPE_NDJSON, &x->scratch->result.stamp);
-    http_reply_begin(x->request, 412);
+    response_add_headers(x->request, TYPE_NDJSON, &x->scratch->result.stamp);
+    http_response_begin(x->request, 412);
     goes_well = send_key(x, key);
     while (goes_well && next_failed_key(x, &keys, &key))
         goes_well = read_key(x, key, SERVICE_STALE) && send_key(x, key);
     if (goes_well)
-        http_reply_end(x->request);
+        http_response_end(x->request);
     else
-        http_reply_break_off(x->request);
+        http_response_break_off(x->request);
 }
 
-static void answer_txn(struct exchange *x)
+static void respond_to_txn(struct exchange *x)
 {
     const struct service_result *result = &x->scratch->result;
 
@@ -303,7 +307,8 @@ static void answer_txn(struct exchange *x)
         x->txn_failed = result->applied.failed;
         exchange_in_worker(x, send_failed_keys);
     } else if (result_is_ok(x, OPERATION_WRITE)) {
-        answer_json(x->request, 200, json_pack("{s:I}", "revision", (json_int_t)result->stamp.index), &result->stamp);
+        response_send_json(x->request, 200, json_pack("{s:I}", "revision", (json_int_t)result->stamp.index),
+                           &result->stamp);
     }
 }
 
@@ -324,7 +329,7 @@ static void write_lines(struct exchange *x, struct reader *body, const struct bo
         steps = make_steps(x, &lines);
     bytes_clear(&lines.changes);
     if (is_valid)
-        exchange_write(x, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&steps)}, answer_txn);
+        exchange_write(x, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&steps)}, respond_to_txn);
     bytes_clear(&steps);
 }
 
@@ -359,12 +364,13 @@ static bool take_condition_on_prefix(struct exchange *x)
     const struct view query = x->head->query;
 
     if (query_has(query, "prefix") != query_has(query, "seen")) {
-        answer_invalid(x->request, "prefix and seen must be used together: they require that no key with the prefix is "
-                                   "newer than revision seen");
+        response_send_invalid(x->request,
+                              "prefix and seen must be used together: they require that no key with the prefix is "
+                              "newer than revision seen");
         return false;
     }
     if (query_number(query, "seen", JSON_NUMBER_MAX, &x->txn_seen) != 0) {
-        answer_invalid(x->request, "seen takes a revision, from 1");
+        response_send_invalid(x->request, "seen takes a revision, from 1");
         return false;
     }
     if (x->txn_seen == 0)
@@ -386,12 +392,13 @@ void api_txn_post(struct exchange *x)
 
 /* ---- DELETE /db/ ---- */
 
-static void answer_deleted(struct exchange *x, uint64_t count)
+static void respond_deleted(struct exchange *x, uint64_t count)
 {
     const struct service_stamp *stamp = &x->scratch->result.stamp;
 
-    answer_json(x->request, 200,
-                json_pack("{s:I, s:I}", "deleted", (json_int_t)count, "revision", (json_int_t)stamp->index), stamp);
+    response_send_json(x->request, 200,
+                       json_pack("{s:I, s:I}", "deleted", (json_int_t)count, "revision", (json_int_t)stamp->index),
+                       stamp);
 }
 
 static void count_keys(struct exchange *x)
@@ -405,15 +412,15 @@ static void count_keys(struct exchange *x)
     if (!access_still_holds(x))
         return;
     if (x->scratch->result.code == SERVICE_TOO_LONG)
-        answer_error(x->request, 503, "interrupted", "counting the keys took too long: try a longer prefix");
+        response_send_error(x->request, 503, "interrupted", "counting the keys took too long: try a longer prefix");
     else if (result_is_ok(x, OPERATION_WRITE))
-        answer_deleted(x, count);
+        respond_deleted(x, count);
 }
 
 static void after_deletion(struct exchange *x)
 {
     if (result_is_ok(x, OPERATION_WRITE))
-        answer_deleted(x, x->scratch->result.applied.deleted);
+        respond_deleted(x, x->scratch->result.applied.deleted);
 }
 
 static void delete_keys(struct exchange *x)
@@ -438,9 +445,10 @@ void api_txn_delete_prefix(struct exchange *x)
     if (!access_may(x, PERMISSION_WRITE, x->key))
         return;
     if (x->key.size == 0 && !all)
-        answer_invalid(x->request, "specify a key after /db/, or ?prefix=P for the keys that begin with P, or ?all");
+        response_send_invalid(x->request,
+                              "specify a key after /db/, or ?prefix=P for the keys that begin with P, or ?all");
     else if (body_is_announced(x)) /* "curl -d dry-run" must not delete */
-        answer_invalid(x->request, "DELETE /db/ takes no body: parameters follow the ?");
+        response_send_invalid(x->request, "DELETE /db/ takes no body: parameters follow the ?");
     else if (dry_run)
         count_keys(x);
     else

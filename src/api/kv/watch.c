@@ -13,7 +13,7 @@
 #include "api/kv/watch_lines.h"
 #include "api_common/feed.h"
 #include "base/text.h"
-#include "front/reply.h"
+#include "front/http_response.h"
 #include "front/stream.h"
 
 /* A value that is neither true nor false counts, too, so that the handler refuses it. */
@@ -24,18 +24,18 @@ bool watch_is_requested(const struct exchange *x)
     return query_flag(x->head->query, "watch", &watches) != 0 || watches;
 }
 
-static void begin_answer(struct exchange *x)
+static void begin_response(struct exchange *x)
 {
-    x->request->reply.closes = true;
-    answer_add_headers(x->request, TYPE_NDJSON, &x->scratch->result.stamp);
-    answer_add_no_buffering(x->request);
-    http_reply_begin(x->request, 200);
+    x->request->response.closes = true;
+    response_add_headers(x->request, TYPE_NDJSON, &x->scratch->result.stamp);
+    response_add_no_buffering(x->request);
+    http_response_begin(x->request, 200);
 }
 
 static void continue_as_stream(struct exchange *x)
 {
     if (x->head->method != METHOD_HEAD)
-        http_reply_continue(x->request, &watch_lines_protocol);
+        http_response_continue(x->request, &watch_lines_protocol);
 }
 
 /* ---- from a listing on ---- */
@@ -49,12 +49,12 @@ static void list_keys(struct exchange *x)
 
     if (range == NULL)
         return;
-    begin_answer(x);
+    begin_response(x);
     if (!listing_write(x, range, &query))
         return;
     x->watch_since = x->scratch->result.stamp.index;
     watch_lines_append_revision(rest, x->watch_since);
-    if (http_reply_write(x->request, bytes_view(rest)))
+    if (http_response_write(x->request, bytes_view(rest)))
         continue_as_stream(x);
 }
 
@@ -85,7 +85,7 @@ static void begin_at_revision(struct exchange *x)
         refuse_as_gone(x);
         return;
     }
-    begin_answer(x);
+    begin_response(x);
     continue_as_stream(x);
 }
 
@@ -104,10 +104,10 @@ static void after_confirmation(struct exchange *x)
     if (!result_is_ok(x, OPERATION_READ))
         return;
     if (lacks_revision(x)) {
-        answer_error(x->request, 410, "gone",
-                     "this cluster has not reached revision %" PRIu64
-                     ", which may belong to an earlier cluster: retry without since",
-                     x->watch_since);
+        response_send_error(x->request, 410, "gone",
+                            "this cluster has not reached revision %" PRIu64
+                            ", which may belong to an earlier cluster: retry without since",
+                            x->watch_since);
         return;
     }
     begin_at_revision(x);
@@ -135,7 +135,7 @@ static bool take_since(struct exchange *x)
         return true;
     if (query_number(x->head->query, "since", INT64_MAX, &x->watch_since) == 0)
         return true;
-    answer_invalid(x->request, "since takes a revision, in digits without quotes");
+    response_send_invalid(x->request, "since takes a revision, in digits without quotes");
     return false;
 }
 
@@ -147,11 +147,11 @@ void api_watch_get(struct exchange *x)
     if (!exchange_consistency(x, &consistency) || !exchange_flag(x, "watch", &watches))
         return;
     if (query_has(x->head->query, "at")) {
-        answer_invalid(x->request, "a watch takes no at: list the keys with at=N, and then watch with since=N");
+        response_send_invalid(x->request, "a watch takes no at: list the keys with at=N, and then watch with since=N");
         return;
     }
     if (query_has(x->head->query, "after") || query_has(x->head->query, "limit")) {
-        answer_invalid(x->request, "a watch takes prefix, since and stale, not after or limit");
+        response_send_invalid(x->request, "a watch takes prefix, since and stale, not after or limit");
         return;
     }
     if (!take_since(x) || !exchange_prefix(x) || !access_may(x, PERMISSION_READ, x->key))

@@ -1,5 +1,5 @@
-/* GET /activity: the member that is asked surveys all members, and merges their replies
- * (activity_reply.c). So a client needs to reach only one, as a browser often does. */
+/* GET /activity: the member that is asked surveys all members, and merges their responses
+ * (activity_response.c). So a client needs to reach only one, as a browser often does. */
 #include <jansson.h>
 
 #include "api/exchange/json_body.h"
@@ -13,18 +13,18 @@ struct merged {
     struct load total;
     json_t *members, *watches, *slow;   /* lists */
     json_t *clients, *users, *prefixes; /* objects, with each row under its name */
-    json_t *of_leader;                  /* the reply that has leases and locks; NULL: none has */
+    json_t *of_leader;                  /* the response that has leases and locks; NULL: none has */
 };
 
-/* ---- one reply ---- */
+/* ---- one response ---- */
 
-static const char *state_without_reply(enum survey_outcome outcome)
+static const char *state_without_response(enum survey_outcome outcome)
 {
     switch (outcome) {
     case SURVEY_UNREACHABLE:
         return "unreachable";
-    case SURVEY_NO_ANSWER:
-    case SURVEY_REPLIED:
+    case SURVEY_NO_RESPONSE:
+    case SURVEY_RESPONDED:
         break;
     }
     return "no_answer";
@@ -56,44 +56,44 @@ static void append_with_member(json_t *all, json_t *rows, const char *member)
     json_array_extend(all, rows);
 }
 
-static void merge_reply(struct merged *m, json_t *reply, const char *member)
+static void merge_response(struct merged *m, json_t *response, const char *member)
 {
-    const struct load total = row_load(json_object_get(reply, "total"));
+    const struct load total = row_load(json_object_get(response, "total"));
 
-    if (row_number(reply, "window_ms") > m->window_ms)
-        m->window_ms = row_number(reply, "window_ms");
+    if (row_number(response, "window_ms") > m->window_ms)
+        m->window_ms = row_number(response, "window_ms");
     load_add(&m->total, &total);
-    add_up_by_name(m->clients, json_object_get(reply, "clients"), "client");
-    add_up_by_name(m->users, json_object_get(reply, "users"), "user");
-    add_up_by_name(m->prefixes, json_object_get(reply, "prefixes"), "prefix");
-    m->watch_count += row_number(reply, "watch_count");
-    append_with_member(m->watches, json_object_get(reply, "watches"), member);
-    append_with_member(m->slow, json_object_get(reply, "slow"), member);
-    if (m->of_leader == NULL && json_object_get(reply, "leases") != NULL)
-        m->of_leader = json_incref(reply);
+    add_up_by_name(m->clients, json_object_get(response, "clients"), "client");
+    add_up_by_name(m->users, json_object_get(response, "users"), "user");
+    add_up_by_name(m->prefixes, json_object_get(response, "prefixes"), "prefix");
+    m->watch_count += row_number(response, "watch_count");
+    append_with_member(m->watches, json_object_get(response, "watches"), member);
+    append_with_member(m->slow, json_object_get(response, "slow"), member);
+    if (m->of_leader == NULL && json_object_get(response, "leases") != NULL)
+        m->of_leader = json_incref(response);
 }
 
 static void merge_member(struct merged *m, const struct service_survey *survey, unsigned which)
 {
     const struct service_member *member = &survey->cluster.members[which];
-    json_auto_t *reply = rows_of_reply(&survey->replies[which]);
-    const char *state = reply != NULL ? "ok" : state_without_reply(survey->replies[which].outcome);
+    json_auto_t *response = rows_of_response(&survey->responses[which]);
+    const char *state = response != NULL ? "ok" : state_without_response(survey->responses[which].outcome);
     json_t *row = json_pack("{s:I, s:s, s:b, s:s}", "id", (json_int_t)member->id, "name", member->name, "leader",
                             member->id == survey->cluster.leader, "state", state);
 
     if (member->version[0] != '\0')
         row_add_name(row, "version", view_of_text(member->version));
-    if (reply != NULL) {
-        const struct load load = row_load(json_object_get(reply, "total"));
+    if (response != NULL) {
+        const struct load load = row_load(json_object_get(response, "total"));
 
         row_add_load(row, &load);
-        json_add_number(row, "watches", row_number(reply, "watch_count"));
-        merge_reply(m, reply, member->name);
+        json_add_number(row, "watches", row_number(response, "watch_count"));
+        merge_response(m, response, member->name);
     }
     json_array_append_new(m->members, row);
 }
 
-/* ---- the answer ---- */
+/* ---- the response ---- */
 
 /* Takes the reference. */
 static json_t *heaviest_of(json_t *sums)
@@ -116,32 +116,32 @@ static int64_t by_youth(const json_t *row)
     return -(int64_t)row_number(row, "age_ms");
 }
 
-static void add_list_of_leader(json_t *answer, const json_t *of_leader, const char *count_field, const char *field)
+static void add_list_of_leader(json_t *response, const json_t *of_leader, const char *count_field, const char *field)
 {
     json_t *rows = json_object_get(of_leader, field);
 
-    json_add_number(answer, count_field, row_number(of_leader, count_field));
-    json_object_set_new(answer, field, rows != NULL ? json_incref(rows) : json_array());
+    json_add_number(response, count_field, row_number(of_leader, count_field));
+    json_object_set_new(response, field, rows != NULL ? json_incref(rows) : json_array());
 }
 
 /* Takes all references of *m. */
-static void add_merged(json_t *answer, struct merged *m)
+static void add_merged(json_t *response, struct merged *m)
 {
     json_t *total = json_object();
 
     row_add_load(total, &m->total);
-    json_add_number(answer, "window_ms", m->window_ms);
-    json_object_set_new(answer, "total", total);
-    json_object_set_new(answer, "members", m->members);
-    json_object_set_new(answer, "clients", heaviest_of(m->clients));
-    json_object_set_new(answer, "users", heaviest_of(m->users));
-    json_object_set_new(answer, "prefixes", heaviest_of(m->prefixes));
-    json_add_number(answer, "watch_count", m->watch_count);
-    json_object_set_new(answer, "watches", rows_keep_first(m->watches, by_lag, ACTIVITY_ROWS_MAX));
-    json_object_set_new(answer, "leases_known", json_boolean(m->of_leader != NULL));
-    add_list_of_leader(answer, m->of_leader, "lease_count", "leases");
-    add_list_of_leader(answer, m->of_leader, "lock_count", "locks");
-    json_object_set_new(answer, "slow", rows_keep_first(m->slow, by_youth, ACTIVITY_ROWS_MAX));
+    json_add_number(response, "window_ms", m->window_ms);
+    json_object_set_new(response, "total", total);
+    json_object_set_new(response, "members", m->members);
+    json_object_set_new(response, "clients", heaviest_of(m->clients));
+    json_object_set_new(response, "users", heaviest_of(m->users));
+    json_object_set_new(response, "prefixes", heaviest_of(m->prefixes));
+    json_add_number(response, "watch_count", m->watch_count);
+    json_object_set_new(response, "watches", rows_keep_first(m->watches, by_lag, ACTIVITY_ROWS_MAX));
+    json_object_set_new(response, "leases_known", json_boolean(m->of_leader != NULL));
+    add_list_of_leader(response, m->of_leader, "lease_count", "leases");
+    add_list_of_leader(response, m->of_leader, "lock_count", "locks");
+    json_object_set_new(response, "slow", rows_keep_first(m->slow, by_youth, ACTIVITY_ROWS_MAX));
     json_decref(m->of_leader);
 }
 
@@ -158,13 +158,13 @@ void api_activity_get(struct exchange *x)
         .prefixes = json_object(),
     };
     struct service_stamp stamp;
-    json_t *answer = NULL;
+    json_t *response = NULL;
 
     for (unsigned i = 0; i < survey->cluster.count; i++)
         merge_member(&merged, survey, i);
     service_survey_free(survey);
     service_stamp(x->api->node, &stamp);
-    answer = json_pack("{s:s}", "member", stamp.node);
-    add_merged(answer, &merged);
-    answer_json(x->request, 200, answer, &stamp);
+    response = json_pack("{s:s}", "member", stamp.node);
+    add_merged(response, &merged);
+    response_send_json(x->request, 200, response, &stamp);
 }

@@ -9,11 +9,11 @@
 #include "base/text.h"
 #include "server/service/service_survey.h"
 
-json_t *rows_of_reply(const struct service_reply *reply)
+json_t *rows_of_response(const struct service_response *response)
 {
-    const struct view text = bytes_view(&reply->text);
+    const struct view text = bytes_view(&response->text);
 
-    if (reply->outcome != SURVEY_REPLIED || text.size == 0 || text_json_depth(text) > JSON_DEPTH_MAX)
+    if (response->outcome != SURVEY_RESPONDED || text.size == 0 || text_json_depth(text) > JSON_DEPTH_MAX)
         return NULL;
     return json_loadb((const char *)text.data, text.size, 0, NULL);
 }

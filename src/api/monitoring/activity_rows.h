@@ -10,9 +10,9 @@
 #include "api_common/tally.h"
 #include "base/bytes.h"
 
-struct service_reply;
+struct service_response;
 /* Returns the JSON object in a member's survey response, or NULL if there is no valid object. */
-json_t *rows_of_reply(const struct service_reply *reply);
+json_t *rows_of_response(const struct service_response *response);
 
 /* Add a field to a row. A key is percent-encoded. A name is cut where it stops being valid
  * UTF-8. */

@@ -68,7 +68,7 @@ static json_t *row_of(const struct watch *w)
     return row;
 }
 
-void activity_add_watches(json_t *reply, const struct feed *feed)
+void activity_add_watches(json_t *response, const struct feed *feed)
 {
     struct laggards laggards = {.count = 0};
     json_t *rows = json_array();
@@ -82,6 +82,6 @@ void activity_add_watches(json_t *reply, const struct feed *feed)
     }
     for (unsigned i = 0; i < laggards.count; i++)
         json_array_append_new(rows, row_of(laggards.list[i]));
-    json_add_number(reply, "watch_count", count);
-    json_object_set_new(reply, "watches", rows);
+    json_add_number(response, "watch_count", count);
+    json_object_set_new(response, "watches", rows);
 }

@@ -8,6 +8,6 @@
 
 /* Adds the fields "watch_count" and "watches", which lists the watches with the greatest lag. Call
  * it in the feed's thread. */
-void activity_add_watches(json_t *reply, const struct feed *feed);
+void activity_add_watches(json_t *response, const struct feed *feed);
 
 #endif

@@ -84,15 +84,15 @@ static void send_report(struct exchange *x)
 
     if (x->health.has_failed) {
         bytes_append_char(report, '\0');
-        answer_error_as(x->request,
-                        &(struct error_answer){
+        response_send_error_as(
+            x->request, &(struct error_response){
                             .status = 503, .code = "not_ready", .text = (const char *)report->data, .may_retry = true});
         return;
     }
     if (!query_has(x->head->query, "verbose"))
         bytes_reset(report);
     bytes_append_text(report, "ok\n");
-    answer_send(x->request, &(struct answer){.status = 200, .type = TYPE_TEXT, .body = bytes_view(report)});
+    response_send(x->request, &(struct response){.status = 200, .type = TYPE_TEXT, .body = bytes_view(report)});
 }
 
 static void run_next_check(struct exchange *x)
@@ -150,7 +150,7 @@ static void run_checks(struct exchange *x, unsigned available)
     const unsigned selected = available & (is_named ? bit_of(x->rest) : ~excluded_by(x->head->query));
 
     if (is_named && selected == 0) {
-        answer_error(x->request, 404, "no_such_path", "no such health check: see raftd-http(7)");
+        response_send_error(x->request, 404, "no_such_path", "no such health check: see raftd-http(7)");
         return;
     }
     x->health = (struct health_progress){.selected = selected, .report.limit = BYTES_NO_LIMIT};

@@ -354,7 +354,7 @@ void api_metrics_get(struct exchange *x)
 {
     struct bytes *out = &x->scratch->text;
     struct service_status status;
-    struct answer a = {.status = 200, .type = "text/plain; version=0.0.4; charset=utf-8"};
+    struct response a = {.status = 200, .type = "text/plain; version=0.0.4; charset=utf-8"};
 
     CHECK(loop_is_this_thread(x->api->loop)); /* which owns the counts */
     service_status(x->api->node, &status);
@@ -375,5 +375,5 @@ void api_metrics_get(struct exchange *x)
     metrics_append_requests(out, x->api->counts);
     append_process(out, x->api->started_s);
     a.body = bytes_view(out);
-    answer_send(x->request, &a);
+    response_send(x->request, &a);
 }

@@ -110,16 +110,16 @@ static void append_by_type(struct bytes *out, const struct counts *counts)
     }
 }
 
-static void append_answers(struct bytes *out, const struct method_counts rows[METHODS])
+static void append_responses(struct bytes *out, const struct method_counts rows[METHODS])
 {
     static const char name[] = "raftd_http_requests_total";
 
     metric_family(out, name, "counter", "HTTP requests completed.");
     for (unsigned method = 0; method < METHODS; method++)
         for (unsigned status_class = 0; status_class < STATUS_CLASSES; status_class++)
-            if (rows[method].answers[status_class] > 0)
+            if (rows[method].responses[status_class] > 0)
                 bytes_printf(out, "%s{method=\"%s\",code=\"%uxx\"} %" PRIu64 "\n", name, method_names[method],
-                             status_class, rows[method].answers[status_class]);
+                             status_class, rows[method].responses[status_class]);
 }
 
 static void append_method_durations(struct bytes *out, const struct method_counts rows[METHODS])
@@ -141,7 +141,7 @@ static void append_method_durations(struct bytes *out, const struct method_count
 void metrics_append_requests(struct bytes *out, const struct counts *counts)
 {
     append_by_type(out, counts);
-    append_answers(out, counts->by_method);
+    append_responses(out, counts->by_method);
     append_method_durations(out, counts->by_method);
     metric_counter(out, "etcd_network_client_grpc_received_bytes_total", counts->message_bytes_in,
                    "Size of etcd API requests, encoded as protobuf.");

@@ -52,7 +52,7 @@ void api_events_get(struct exchange *x)
     json_add_number(object, "dropped", all->dropped);
     json_object_set_new(object, "events", list);
     free(all);
-    answer_json(x->request, 200, object, NULL);
+    response_send_json(x->request, 200, object, NULL);
 }
 
 /* ---- /samples ---- */
@@ -84,5 +84,5 @@ void api_samples_get(struct exchange *x)
     }
     append_sample(out, &present);
     bytes_append_text(out, "]}\n");
-    answer_send(x->request, &(struct answer){.status = 200, .type = TYPE_JSON, .body = bytes_view(out)});
+    response_send(x->request, &(struct response){.status = 200, .type = TYPE_JSON, .body = bytes_view(out)});
 }

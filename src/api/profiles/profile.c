@@ -10,7 +10,7 @@ bool profile_take_key(struct exchange *x, enum permission_type permission)
     if (!exchange_key_of_path(x))
         return false;
     if (x->key.size == 0) {
-        answer_invalid(x->request, "a key has 1 to %d bytes", COMMAND_KEY_MAX);
+        response_send_invalid(x->request, "a key has 1 to %d bytes", COMMAND_KEY_MAX);
         return false;
     }
     return access_may_key(x, permission, x->key);
@@ -24,23 +24,23 @@ void profile_get(struct exchange *x, exchange_step *next)
         exchange_get(x, consistency, next);
 }
 
-void profile_answer_read(struct exchange *x)
+void profile_respond_to_read(struct exchange *x)
 {
     const struct service_result *result = &x->scratch->result;
 
     if (!result_is_ok(x, OPERATION_READ))
         return;
-    answer_send(x->request, &(struct answer){.status = 200,
-                                             .type = TYPE_BYTES,
-                                             .etag = result->revision,
-                                             .body = bytes_view(&x->scratch->value),
-                                             .stamp = &result->stamp});
+    response_send(x->request, &(struct response){.status = 200,
+                                                 .type = TYPE_BYTES,
+                                                 .etag = result->revision,
+                                                 .body = bytes_view(&x->scratch->value),
+                                                 .stamp = &result->stamp});
 }
 
 void profile_error(struct exchange *x, int status, const char *code, const char *text)
 {
-    answer_error_as(x->request,
-                    &(struct error_answer){.status = status, .code = code, .text = text, .may_retry = status == 503});
+    response_send_error_as(
+        x->request, &(struct error_response){.status = status, .code = code, .text = text, .may_retry = status == 503});
 }
 
 /* Removes the prefix that names the base. */

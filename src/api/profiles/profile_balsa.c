@@ -30,14 +30,14 @@ static bool take_value(struct exchange *x, const char *name, uint8_t *out, size_
     int err;
 
     if (!text_query(x->head->query, name, &raw)) {
-        answer_invalid(x->request, "%s= is missing", name);
+        response_send_invalid(x->request, "%s= is missing", name);
         return false;
     }
     err = query_decode(raw, out, size, value);
     if (err == ERR_TOO_LONG)
-        answer_error(x->request, 414, "bad_request", "%s= is longer than %zu bytes", name, size);
+        response_send_error(x->request, 414, "bad_request", "%s= is longer than %zu bytes", name, size);
     else if (err != 0)
-        answer_invalid(x->request, "%s= does not decode", name);
+        response_send_invalid(x->request, "%s= does not decode", name);
     return err == 0;
 }
 
@@ -47,7 +47,7 @@ static bool take_key(struct exchange *x, enum permission_type permission)
     if (!take_value(x, "key", x->key_bytes, x->key_capacity, &x->key))
         return false;
     if (x->key.size == 0) {
-        answer_invalid(x->request, "key= has 1 to %d bytes", COMMAND_KEY_MAX);
+        response_send_invalid(x->request, "key= has 1 to %d bytes", COMMAND_KEY_MAX);
         return false;
     }
     return access_may_key(x, permission, x->key);
@@ -65,7 +65,7 @@ static bool take_node(struct exchange *x, char name[MEMBER_NAME_MAX])
     name[value.size] = '\0';
     if (value.size > 0 && strlen(name) == value.size)
         return true;
-    answer_invalid(x->request, "nodeId= is the name of a node");
+    response_send_invalid(x->request, "nodeId= is the name of a node");
     return false;
 }
 
@@ -74,7 +74,7 @@ static bool take_peer_port(struct exchange *x, char peer[ADDRESS_MAX])
     uint64_t port = 0;
 
     if (query_number(x->head->query, "raftPort", UINT16_MAX, &port) != 0 || port == 0) {
-        answer_invalid(x->request, "raftPort= is a number from 1 to 65535");
+        response_send_invalid(x->request, "raftPort= is a number from 1 to 65535");
         return false;
     }
     snprintf(peer, ADDRESS_MAX, HERE ":%u", (unsigned)port);
@@ -92,7 +92,7 @@ static void finish(struct exchange *x, enum operation operation)
 {
     if (lacks_leadership(&x->scratch->result))
         log_limited(LOG_LEVEL_INFO, "lines of handlers", "Not a leader, do nothing");
-    answer_result(x, operation, 200);
+    respond_with_result(x, operation, 200);
 }
 
 static void set(struct exchange *x)
@@ -120,7 +120,7 @@ static void get(struct exchange *x)
     enum service_consistency consistency;
 
     if (screen_site(x->request) && take_key(x, PERMISSION_READ) && exchange_consistency(x, &consistency))
-        exchange_get(x, consistency, profile_answer_read);
+        exchange_get(x, consistency, profile_respond_to_read);
 }
 
 static void remove_key(struct exchange *x)
@@ -178,7 +178,7 @@ static void join(struct exchange *x)
     log_limited(LOG_LEVEL_INFO, "lines of handlers", "node is %s", reconfig.name);
     log_limited(LOG_LEVEL_INFO, "lines of handlers", "Joining node %s on host %s", reconfig.name, reconfig.peer);
     if (is_member(x, reconfig.name, reconfig.peer)) { /* a repeated join changes nothing */
-        answer_send(x->request, &(struct answer){.status = 200});
+        response_send(x->request, &(struct response){.status = 200});
         return;
     }
     service_reconfigure(x->api->node, &reconfig, SERVICE_DEADLINE_MS, result);
@@ -186,7 +186,7 @@ static void join(struct exchange *x)
         log_limited(LOG_LEVEL_INFO, "lines of handlers", "not a leader");
     if (result->code != SERVICE_OK)
         log_limited(LOG_LEVEL_WARN, "lines of handlers", "Invalid voter");
-    answer_result(x, OPERATION_MEMBERS, 200);
+    respond_with_result(x, OPERATION_MEMBERS, 200);
 }
 
 /* clang-format off */

@@ -18,33 +18,33 @@
 #include "api/routes.h"
 #include "base/address.h"
 #include "base/text.h"
-#include "front/reply.h"
+#include "front/http_response.h"
 
 #define URL_SIZE 1024
 
 /* ---- keys ---- */
 
-static void answer_read(struct exchange *x)
+static void respond_to_read(struct exchange *x)
 {
     const struct service_result *result = &x->scratch->result;
 
     if (result->code != SERVICE_NOT_FOUND) {
-        profile_answer_read(x);
+        profile_respond_to_read(x);
         return;
     }
-    answer_error_as(
-        x->request,
-        &(struct error_answer){.status = 404, .code = "no_such_key", .text = "Failed to GET", .stamp = &result->stamp});
+    response_send_error_as(x->request,
+                           &(struct error_response){
+                               .status = 404, .code = "no_such_key", .text = "Failed to GET", .stamp = &result->stamp});
 }
 
 static void get(struct exchange *x)
 {
-    profile_get(x, answer_read);
+    profile_get(x, respond_to_read);
 }
 
-static void answer_write(struct exchange *x)
+static void respond_to_write_call(struct exchange *x)
 {
-    answer_result(x, OPERATION_WRITE, 204);
+    respond_with_result(x, OPERATION_WRITE, 204);
 }
 
 static void put(struct exchange *x)
@@ -55,7 +55,7 @@ static void put(struct exchange *x)
         return;
     w.key = x->key;
     w.value = x->request->body.received;
-    exchange_write(x, &w, answer_write);
+    exchange_write(x, &w, respond_to_write_call);
 }
 
 /* ---- members ---- */
@@ -90,7 +90,7 @@ static bool take_url(struct exchange *x, char peer[ADDRESS_MAX])
 static void reconfigure(struct exchange *x, struct service_reconfig *reconfig)
 {
     service_reconfigure(x->api->node, reconfig, SERVICE_DEADLINE_MS, &x->scratch->result);
-    answer_result(x, OPERATION_MEMBERS, 204);
+    respond_with_result(x, OPERATION_MEMBERS, 204);
 }
 
 static void add_member(struct exchange *x)
@@ -114,10 +114,10 @@ static void remove_member(struct exchange *x)
 /* The original has a header line for each method. */
 static void refuse_method(struct exchange *x)
 {
-    http_reply_header(x->request, "Allow", "PUT");
-    http_reply_header(x->request, "Allow", "GET");
-    http_reply_header(x->request, "Allow", "POST");
-    http_reply_header(x->request, "Allow", "DELETE");
+    http_response_header(x->request, "Allow", "PUT");
+    http_response_header(x->request, "Allow", "GET");
+    http_response_header(x->request, "Allow", "POST");
+    http_response_header(x->request, "Allow", "DELETE");
     profile_error(x, 405, "method_not_allowed", "Method not allowed");
 }
 

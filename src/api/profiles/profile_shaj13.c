@@ -31,7 +31,7 @@
 /* Values of raftpb.MemberType. Its staging member, 3, is a learner here. */
 enum { MEMBER_VOTER = 0, MEMBER_REMOVED = 1, MEMBER_LEARNER = 2 };
 
-/* Answers with the original's text for an error where it has one; else as answer_result. */
+/* Answers with the original's text for an error where it has one; else as respond_with_result. */
 static void finish(struct exchange *x, enum operation operation, int status)
 {
     const enum service_code code = x->scratch->result.code;
@@ -44,7 +44,7 @@ static void finish(struct exchange *x, enum operation operation, int status)
     else if (code == SERVICE_UNKNOWN)
         profile_error(x, 504, "unknown", "context deadline exceeded");
     else
-        answer_result(x, operation, status);
+        respond_with_result(x, operation, status);
 }
 
 /* ---- keys ---- */
@@ -104,18 +104,19 @@ static bool take_pair(struct exchange *x, json_t *object, struct service_write *
     w->key = view_of(json_string_value(key), json_string_length(key));
     w->value = view_of(json_string_value(value), json_string_length(value));
     if (w->key.size == 0 || w->key.size > COMMAND_KEY_MAX) {
-        answer_invalid(x->request, "Key must have 1 to %d bytes", COMMAND_KEY_MAX);
+        response_send_invalid(x->request, "Key must have 1 to %d bytes", COMMAND_KEY_MAX);
         return false;
     }
     if (w->value.size > max_value_size) {
-        answer_error(x->request, 413, "too_large",
-                     "the value is longer than %" PRIu64 " bytes, the limit set by -max-value-size", max_value_size);
+        response_send_error(x->request, 413, "too_large",
+                            "the value is longer than %" PRIu64 " bytes, the limit set by -max-value-size",
+                            max_value_size);
         return false;
     }
     return true;
 }
 
-static void answer_write(struct exchange *x)
+static void respond_to_write_call(struct exchange *x)
 {
     finish(x, OPERATION_WRITE, 204);
 }
@@ -126,10 +127,10 @@ static void save(struct exchange *x)
     json_auto_t *object = take_object(x);
 
     if (object != NULL && take_pair(x, object, &w) && access_may_key(x, PERMISSION_WRITE, w.key))
-        exchange_write(x, &w, answer_write);
+        exchange_write(x, &w, respond_to_write_call);
 }
 
-static void answer_read(struct exchange *x)
+static void respond_to_read(struct exchange *x)
 {
     const struct service_result *result = &x->scratch->result;
     struct bytes *value = &x->scratch->value;
@@ -139,16 +140,16 @@ static void answer_read(struct exchange *x)
         return;
     }
     bytes_append_char(value, '\n'); /* the original answers a missing key with an empty line */
-    answer_send(x->request, &(struct answer){.status = 200,
-                                             .type = TYPE_TEXT,
-                                             .etag = result->revision,
-                                             .body = bytes_view(value),
-                                             .stamp = &result->stamp});
+    response_send(x->request, &(struct response){.status = 200,
+                                                 .type = TYPE_TEXT,
+                                                 .etag = result->revision,
+                                                 .body = bytes_view(value),
+                                                 .stamp = &result->stamp});
 }
 
 static void get(struct exchange *x)
 {
-    profile_get(x, answer_read);
+    profile_get(x, respond_to_read);
 }
 
 /* ---- members ---- */
@@ -184,7 +185,7 @@ static void list(struct exchange *x)
         json_array_append_new(
             array, node_object(c->removed[i].id, c->removed[i].peer, MEMBER_REMOVED, c->removed[i].removed_ns));
     free(c);
-    answer_json(x->request, 200, array, NULL);
+    response_send_json(x->request, 200, array, NULL);
 }
 
 static void remove_node(struct exchange *x)

@@ -1,4 +1,4 @@
-/* A reply has "last_uses", an object with the age in seconds under the checksum of each name: so
+/* A response has "last_uses", an object with the age in seconds under the checksum of each name: so
  * neither the clocks of the members nor the lengths of the names matter. "last_uses_cut" says that
  * it lacks the oldest. "old_token_uses", which 0.4.0 lacks, has the same for the old token of each
  * rotation, or null if that token was not used. */
@@ -63,7 +63,7 @@ static json_t *age_of(int64_t time_s, int64_t now_s)
     return time_s != 0 ? json_integer(MAX(now_s - time_s, 0)) : json_null();
 }
 
-void last_uses_add_to_reply(struct users *users, json_t *reply)
+void last_uses_add_to_response(struct users *users, json_t *response)
 {
     struct bytes collected = {.limit = BYTES_NO_LIMIT};
     json_t *ages = json_object(), *old_token_ages = json_object();
@@ -81,9 +81,9 @@ void last_uses_add_to_reply(struct users *users, json_t *reply)
         if (uses[i].is_rotating && json_object_size(old_token_ages) < OLD_TOKEN_USES_MAX)
             json_object_set_new(old_token_ages, field.text, age_of(uses[i].old_token_time_s, now_s));
     }
-    json_object_set_new(reply, "old_token_uses", old_token_ages);
-    json_object_set_new(reply, "last_uses", ages);
-    json_object_set_new(reply, "last_uses_cut", json_boolean(count > LAST_USES_MAX));
+    json_object_set_new(response, "old_token_uses", old_token_ages);
+    json_object_set_new(response, "last_uses", ages);
+    json_object_set_new(response, "last_uses_cut", json_boolean(count > LAST_USES_MAX));
     bytes_clear(&collected);
 }
 
@@ -102,10 +102,11 @@ static void keep_least(json_t *min, json_t *ages)
     }
 }
 
-static void add_reply(const struct last_uses *uses, json_t *reply, const char *member)
+static void add_response(const struct last_uses *uses, json_t *response, const char *member)
 {
-    json_t *ages = json_object_get(reply, "last_uses"), *old_token_ages = json_object_get(reply, "old_token_uses");
-    const bool is_complete = ages != NULL && !json_is_true(json_object_get(reply, "last_uses_cut"));
+    json_t *ages = json_object_get(response, "last_uses"),
+           *old_token_ages = json_object_get(response, "old_token_uses");
+    const bool is_complete = ages != NULL && !json_is_true(json_object_get(response, "last_uses_cut"));
 
     if (!is_complete)
         json_array_append_new(uses->unheard, json_string(member));
@@ -126,9 +127,9 @@ struct last_uses last_uses_gather(struct node *node)
                                    .old_token_unheard = json_array()};
 
     for (unsigned i = 0; i < survey->cluster.count; i++) {
-        json_auto_t *reply = rows_of_reply(&survey->replies[i]);
+        json_auto_t *response = rows_of_response(&survey->responses[i]);
 
-        add_reply(&uses, reply, survey->cluster.members[i].name);
+        add_response(&uses, response, survey->cluster.members[i].name);
     }
     service_survey_free(survey);
     return uses;

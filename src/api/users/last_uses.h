@@ -1,5 +1,5 @@
 /* last_uses.h -- determines when each user last sent a request to any member. Each member knows
- * only its own requests, and reports them in its survey response (activity_reply.c). */
+ * only its own requests, and reports them in its survey response (activity_response.c). */
 #ifndef API_USERS_LAST_USES_H
 #define API_USERS_LAST_USES_H
 
@@ -11,7 +11,7 @@
 struct node;
 
 /* Adds the last uses on this member to its survey response. */
-void last_uses_add_to_reply(struct users *users, json_t *reply);
+void last_uses_add_to_response(struct users *users, json_t *response);
 
 struct last_uses {
     /* The time since the last use of each user, and of its old token. Read them with

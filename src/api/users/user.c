@@ -52,5 +52,5 @@ void api_user_get(struct exchange *x)
 
     add_ranges(object, x, PERMISSION_READ, "read_ranges");
     add_ranges(object, x, PERMISSION_WRITE, "write_ranges");
-    answer_json(x->request, 200, object, NULL);
+    response_send_json(x->request, 200, object, NULL);
 }

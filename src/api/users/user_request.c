@@ -158,7 +158,7 @@ bool user_request_take(struct exchange *x, enum user_fields fields, struct user_
     if (body == NULL)
         return false;
     if (read_body(body, &forms[fields], out, &why) != 0) {
-        answer_invalid(x->request, "%s", why.text);
+        response_send_invalid(x->request, "%s", why.text);
         return false;
     }
     return exchange_flag(x, "force", &out->force) && exchange_flag(x, "dry-run", &out->dry_run);

@@ -24,16 +24,16 @@ typedef void verb(struct exchange *x, const struct user_request *r);
 
 /* ---- refusals ---- */
 
-#define refuse_conflict(x, ...) answer_error((x)->request, 409, "conflict", __VA_ARGS__)
+#define refuse_conflict(x, ...) response_send_error((x)->request, 409, "conflict", __VA_ARGS__)
 
 static void refuse_unknown_user(struct exchange *x, const struct user_request *r)
 {
-    answer_error(x->request, 404, "no_such_user", "no such user: %s", r->formatted_name.text);
+    response_send_error(x->request, 404, "no_such_user", "no such user: %s", r->formatted_name.text);
 }
 
 static void refuse_lockout(struct exchange *x, const char *remedy)
 {
-    answer_add_cause(x->request, "would_lock_out");
+    response_add_cause(x->request, "would_lock_out");
     refuse_conflict(x, "this would lock you out: %s", remedy);
 }
 
@@ -42,7 +42,7 @@ static void refuse_revocation(struct exchange *x, const struct user_request *r)
     struct bytes text = {.limit = BYTES_NO_LIMIT};
 
     if (revoke_message_failure(x->api->node, r, &text))
-        answer_add_cause(x->request, "right_of_role");
+        response_add_cause(x->request, "right_of_role");
     refuse_conflict(x, "%.*s", (int)text.size, (const char *)text.data);
     bytes_clear(&text);
 }
@@ -58,9 +58,9 @@ static void refuse_outcome(struct exchange *x, const struct user_request *r, enu
         return;
     }
     if (outcome == AUTH_USER_EXISTS)
-        answer_add_cause(x->request, "user_exists");
+        response_add_cause(x->request, "user_exists");
     if (outcome == AUTH_ROTATING)
-        answer_add_cause(x->request, "rotating");
+        response_add_cause(x->request, "rotating");
     refuse_conflict(x, "%s", auth_outcome_text(outcome));
 }
 
@@ -68,7 +68,7 @@ static bool is_not_of_file(struct exchange *x, const struct user_request *r)
 {
     if (users_source_of(x->api->users, view_of_text(r->name)) != USER_OF_FILE)
         return true;
-    answer_add_cause(x->request, "user_of_file");
+    response_add_cause(x->request, "user_of_file");
     refuse_conflict(x, "%s is defined in the users file: edit that file on every member", r->formatted_name.text);
     return false;
 }
@@ -82,7 +82,7 @@ static bool spares_sender(struct exchange *x, const struct user_request *r)
     return false;
 }
 
-/* ---- the change and its answer ---- */
+/* ---- the change and its response ---- */
 
 static struct auth_change change_of(const struct exchange *x, const struct user_request *r, enum auth_change_kind kind)
 {
@@ -111,28 +111,28 @@ static bool commit(struct exchange *x, const struct user_request *r, struct auth
     return false;
 }
 
-static json_t *answer_of(const struct exchange *x, const struct user_request *r)
+static json_t *response_of(const struct exchange *x, const struct user_request *r)
 {
-    json_t *answer = json_object();
+    json_t *response = json_object();
 
     if (r->name[0] != '\0')
-        json_object_set_new(answer, "name", json_string(name_text_of(view_of_text(r->name)).text));
-    json_object_set_new(answer, "checked", json_boolean(users_auth_enabled(x->api->users)));
+        json_object_set_new(response, "name", json_string(name_text_of(view_of_text(r->name)).text));
+    json_object_set_new(response, "checked", json_boolean(users_auth_enabled(x->api->users)));
     if (r->roles.size + r->permissions.size > 0)
-        json_object_set_new(answer, "rights",
+        json_object_set_new(response, "rights",
                             permissions_text_list(bytes_view(&r->roles), bytes_view(&r->permissions)));
-    return answer;
+    return response;
 }
 
-static void send_answer(struct exchange *x, json_t *answer)
+static void send_response(struct exchange *x, json_t *response)
 {
-    answer_json(x->request, 200, answer, &x->scratch->result.stamp);
+    response_send_json(x->request, 200, response, &x->scratch->result.stamp);
 }
 
-static void commit_and_answer(struct exchange *x, const struct user_request *r, enum auth_change_kind kind)
+static void commit_and_respond(struct exchange *x, const struct user_request *r, enum auth_change_kind kind)
 {
     if (commit(x, r, change_of(x, r, kind)))
-        send_answer(x, answer_of(x, r));
+        send_response(x, response_of(x, r));
 }
 
 /* *out has views of the scratch. */
@@ -157,10 +157,10 @@ static void commit_with_token(struct exchange *x, const struct user_request *r, 
     change.token = view_of(hash, sizeof hash);
     if (!commit(x, r, change))
         return;
-    json_t *answer = answer_of(x, r);
-    json_object_set_new(answer, "token", json_string(token));
-    json_add_number(answer, "tokens", find_stored(x, r, &user) && user.new_token.size > 0 ? 2 : 1);
-    send_answer(x, answer);
+    json_t *response = response_of(x, r);
+    json_object_set_new(response, "token", json_string(token));
+    json_add_number(response, "tokens", find_stored(x, r, &user) && user.new_token.size > 0 ? 2 : 1);
+    send_response(x, response);
 }
 
 /* ---- the verbs ---- */
@@ -174,7 +174,7 @@ static void add(struct exchange *x, const struct user_request *r)
 static void grant(struct exchange *x, const struct user_request *r)
 {
     if (is_not_of_file(x, r))
-        commit_and_answer(x, r, AUTH_USER_GRANT);
+        commit_and_respond(x, r, AUTH_USER_GRANT);
 }
 
 static void revoke_permissions(struct exchange *x, const struct user_request *r)
@@ -188,12 +188,12 @@ static void revoke_permissions(struct exchange *x, const struct user_request *r)
         return;
     if (!commit(x, r, change_of(x, r, AUTH_USER_REVOKE)))
         return;
-    json_t *answer = answer_of(x, r);
+    json_t *response = response_of(x, r);
     revoke_message_remaining(x->api->node, r, &notice);
     if (notice.size > 0)
-        json_object_set_new(answer, "notice", json_stringn((const char *)notice.data, notice.size));
+        json_object_set_new(response, "notice", json_stringn((const char *)notice.data, notice.size));
     bytes_clear(&notice);
-    send_answer(x, answer);
+    send_response(x, response);
 }
 
 /* Whether the request has come with the one of two tokens that it would end. */
@@ -211,7 +211,7 @@ static void end_rotation(struct exchange *x, const struct user_request *r, enum 
     if (!r->force && ends_token_of_sender(x, r))
         refuse_lockout(x, r->finish ? "send the request with the new token" : "send the request with the old token");
     else
-        commit_and_answer(x, r, kind);
+        commit_and_respond(x, r, kind);
 }
 
 static void rotate(struct exchange *x, const struct user_request *r)
@@ -238,7 +238,7 @@ static void limit(struct exchange *x, const struct user_request *r)
     const bool any_certificate_counts = users_have_only_certificates(x->api->users);
 
     if (any_certificate_counts || users_visit_one(x->api->users, view_of_text(r->name), ignore_facts, NULL))
-        commit_and_answer(x, r, AUTH_SET_RATE_LIMITS);
+        commit_and_respond(x, r, AUTH_SET_RATE_LIMITS);
     else
         refuse_unknown_user(x, r);
 }
@@ -251,7 +251,7 @@ static void remove_user(struct exchange *x, const struct user_request *r)
         users_source_of(x->api->users, view_of_text(r->name)) == USER_OF_FILE && find_stored(x, r, &user);
 
     if (is_hidden || (is_not_of_file(x, r) && spares_sender(x, r)))
-        commit_and_answer(x, r, AUTH_USER_REMOVE);
+        commit_and_respond(x, r, AUTH_USER_REMOVE);
 }
 
 /* ---- the authentication setting ---- */
@@ -316,12 +316,12 @@ static void change_auth_setting(struct exchange *x, const struct user_request *r
     if (!(r->on ? may_enable_auth(x, r) : may_disable_auth(x)))
         return;
     if (!r->dry_run) {
-        commit_and_answer(x, r, r->on ? AUTH_ENABLE_ANY_ADMIN : AUTH_DISABLE);
+        commit_and_respond(x, r, r->on ? AUTH_ENABLE_ANY_ADMIN : AUTH_DISABLE);
         return;
     }
-    json_t *answer = answer_of(x, r);
-    json_object_set_new(answer, "message", json_string(outlook_of(x, r)));
-    send_answer(x, answer);
+    json_t *response = response_of(x, r);
+    json_object_set_new(response, "message", json_string(outlook_of(x, r)));
+    send_response(x, response);
 }
 
 /* ---- the handlers ---- */

@@ -104,7 +104,7 @@ static json_t *row_of_hidden(struct exchange *x, const struct user_info *hiding)
     return row;
 }
 
-/* ---- the answer: it becomes text row by row, which takes a tenth of the memory ---- */
+/* ---- the response: it becomes text row by row, which takes a tenth of the memory ---- */
 
 static int append_text(const char *text, size_t size, void *out)
 {
@@ -174,7 +174,7 @@ static const char *truth(bool value)
     return value ? "true" : "false";
 }
 
-static void answer_list(struct exchange *x)
+static void respond_with_list(struct exchange *x)
 {
     struct last_uses uses = last_uses_gather(x->api->node);
     struct bytes *out = &x->scratch->text;
@@ -192,7 +192,7 @@ static void answer_list(struct exchange *x)
     append_value(out, json_incref(uses.old_token_unheard));
     bytes_append_text(out, "}\n");
     last_uses_clear(&uses);
-    answer_send(x->request, &(struct answer){.status = 200, .type = TYPE_JSON, .body = bytes_view(out)});
+    response_send(x->request, &(struct response){.status = 200, .type = TYPE_JSON, .body = bytes_view(out)});
 }
 
 void api_users_list(struct exchange *x)
@@ -205,5 +205,5 @@ void api_users_list(struct exchange *x)
     if (!result_is_ok(x, OPERATION_READ))
         return;
     if (access_still_holds(x))
-        answer_list(x);
+        respond_with_list(x);
 }

@@ -101,7 +101,7 @@ static _Noreturn void explain(const struct subcommand *table, char *const *words
     exit_after_output();
 }
 
-static void answer_question(const struct subcommand *table, const struct user_input *typed)
+static void respond_to_question(const struct subcommand *table, const struct user_input *typed)
 {
     const struct subcommand *named = find_name(table, typed->words);
 
@@ -560,7 +560,7 @@ const struct subcommand *command_line_parse(int argc, char **argv, const struct 
     options_read(argc, argv, &typed);
     const struct subcommand *named = find_name(table, typed.words);
     refuse_doubtful_value(named, &typed);
-    answer_question(table, &typed);
+    respond_to_question(table, &typed);
     if (named == NULL && typed.word_count > 0)
         refuse_name(table, typed.words);
     refuse_needless_prefix(table, named, &typed);

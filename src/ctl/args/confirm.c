@@ -12,15 +12,15 @@
 
 #define NOT_CONFIRMED "nothing was changed: answer y on a terminal, or give -yes"
 
-static bool reply_is_yes(void)
+static bool response_is_yes(void)
 {
-    char reply[8];
+    char response[8];
 
     if (fputs("? [y/N] ", stderr) == EOF)
         return false;
-    if (fgets(reply, sizeof reply, stdin) == NULL)
+    if (fgets(response, sizeof response, stdin) == NULL)
         return false;
-    return rpmatch(reply) == 1;
+    return rpmatch(response) == 1;
 }
 
 void confirm_or_exit(const struct arguments *args, const char *question, ...)
@@ -37,6 +37,6 @@ void confirm_or_exit(const struct arguments *args, const char *question, ...)
     va_start(words, question);
     vfprintf(stderr, question, words);
     va_end(words);
-    if (!reply_is_yes())
+    if (!response_is_yes())
         errx(EXIT_NOT_APPLIED, NOT_CONFIRMED);
 }

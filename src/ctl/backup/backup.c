@@ -144,7 +144,7 @@ static struct http_request request_into(struct draft *draft, const struct ctl *c
 
 static void warn_of_missing_users(const struct ctl *ctl, const char *target)
 {
-    if (ctl->client.answer.leaves_out_users)
+    if (ctl->client.response.leaves_out_users)
         warnx("%s contains only keys: to include users, roles and rate limits, take the backup as an administrator and "
               "without -lines",
               target);
@@ -178,7 +178,7 @@ static void save_present(struct ctl *ctl, const char *target)
 /* False, after a warning, if it does not arrive whole. */
 static bool fetch(struct ctl *ctl, const json_t *backup, const char *target)
 {
-    const struct http_answer *answer = &ctl->client.answer;
+    const struct http_response *response = &ctl->client.response;
     struct draft draft;
 
     draft_open(&draft, target);
@@ -187,7 +187,7 @@ static bool fetch(struct ctl *ctl, const json_t *backup, const char *target)
     client_request_member(&ctl->client, scheduled_server(backup), &get);
     http_request_clear(&get);
     progress_end(&draft.progress);
-    if (answer->status == HTTP_OK && draft_is_whole(&draft, &ctl->args)) {
+    if (response->status == HTTP_OK && draft_is_whole(&draft, &ctl->args)) {
         draft_commit(&draft, target);
         warn_of_missing_users(ctl, target);
         return true;
@@ -195,7 +195,8 @@ static bool fetch(struct ctl *ctl, const json_t *backup, const char *target)
     fclose(draft.file);
     unlink(draft.path);
     warnx("the backup of revision %ld at %s is skipped: %s", field_number(backup, "revision"),
-          field_text(backup, "client"), answer->status == HTTP_OK ? "it is incomplete or corrupt" : answer->why.text);
+          field_text(backup, "client"),
+          response->status == HTTP_OK ? "it is incomplete or corrupt" : response->why.text);
     return false;
 }
 

@@ -74,10 +74,10 @@ static struct part take_part(struct reader *lines, struct view content)
 static _Noreturn void exit_in_part(struct client *client, enum outcome outcome, const struct spool *file,
                                    const struct part *part)
 {
-    const uint64_t written = part->lines_before + client->answer.lines_written;
-    const struct why cause = client->answer.why;
+    const uint64_t written = part->lines_before + client->response.lines_written;
+    const struct why cause = client->response.why;
 
-    why_set(&client->answer.why, 0, "%s, from line %" PRIu64 " on: %s", file->name, written + 1, cause.text);
+    why_set(&client->response.why, 0, "%s, from line %" PRIu64 " on: %s", file->name, written + 1, cause.text);
     if (written > 0)
         warnx("the import is incomplete: the lines up to %" PRIu64 " are written", written);
     client_exit(client, outcome);
@@ -95,7 +95,7 @@ static void send_file(struct client *client, const struct spool *file, uint64_t 
             .http = {.method = "POST", .path = "/db/", .body = part.text, .body_type = "application/x-ndjson"},
             .is_repeatable_write = true,
             .is_part = true,
-            .answer_ms = IMPORT_PART_ANSWER_MS,
+            .response_ms = IMPORT_PART_RESPONSE_MS,
         };
 
         if (lines->err != 0 || part.text.size == 0) {

@@ -87,7 +87,7 @@ static void send_backup(struct client *client, const struct spool *file, uint64_
     struct request r = {
         .http = {.method = "PUT", .path = "/backup", .body = file->content, .progress = &progress},
         .at_most_once = true,
-        .answer_ms = RESTORE_ANSWER_MIN_MS + file->content.size / RESTORE_SLOWEST_BYTES_A_MS,
+        .response_ms = RESTORE_RESPONSE_MIN_MS + file->content.size / RESTORE_SLOWEST_BYTES_A_MS,
     };
 
     http_set_if_match(&r.http, cluster);
@@ -97,7 +97,7 @@ static void send_backup(struct client *client, const struct spool *file, uint64_
         errx(EXIT_UNKNOWN,
              "the outcome is unknown: %s; if the restore succeeded, raftctl info shows that the history begins at the "
              "restore",
-             client->answer.why.text);
+             client->response.why.text);
     if (outcome != OUTCOME_DONE)
         client_exit(client, outcome);
 }

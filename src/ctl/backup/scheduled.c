@@ -18,7 +18,7 @@ struct search {
     struct http_request get;
     long cluster;
     json_t *backups;
-    json_t *answered; /* has a field for the name of each member that has */
+    json_t *responded; /* has a field for the name of each member that has */
     bool is_scheduled;
     long of_other_clusters; /* the most that one member sees */
 };
@@ -28,17 +28,17 @@ struct member_address scheduled_server(const json_t *backup)
     return (struct member_address){.address = field_text(backup, "client"), .tls = field_is_true(backup, "tls")};
 }
 
-static void take_answer(struct search *s, const json_t *answer, struct member_address server)
+static void take_response(struct search *s, const json_t *response, struct member_address server)
 {
-    const json_t *backups = json_object_get(answer, "backups");
+    const json_t *backups = json_object_get(response, "backups");
     const uint64_t revision = s->ctl->args.revision;
 
-    if (field_is_true(answer, "incomplete"))
+    if (field_is_true(response, "incomplete"))
         warnx("%s is behind the newest backups in its -backup-dir, and does not list them",
-              field_text(answer, "member"));
-    json_object_set_new(s->answered, field_text(answer, "member"), json_true());
-    s->is_scheduled = s->is_scheduled || field_is_true(answer, "scheduled");
-    s->of_other_clusters = MAX(s->of_other_clusters, field_number(answer, "of_other_clusters"));
+              field_text(response, "member"));
+    json_object_set_new(s->responded, field_text(response, "member"), json_true());
+    s->is_scheduled = s->is_scheduled || field_is_true(response, "scheduled");
+    s->of_other_clusters = MAX(s->of_other_clusters, field_number(response, "of_other_clusters"));
     for (size_t i = 0; i < json_array_size(backups); i++) {
         json_t *backup = json_array_get(backups, i);
 
@@ -50,22 +50,22 @@ static void take_answer(struct search *s, const json_t *answer, struct member_ad
     }
 }
 
-/* False: client->answer says why not. */
+/* False: client->response says why not. */
 static bool ask(struct search *s, struct member_address server)
 {
     struct client *client = &s->ctl->client;
 
     client_request_member(client, server, &s->get);
-    if (client->answer.status == HTTP_NOT_FOUND)
-        http_fail(&client->answer, CONTACT_UNUSABLE, "scheduled backups require raftd 0.4.0 or later");
-    if (client->answer.status != HTTP_OK)
+    if (client->response.status == HTTP_NOT_FOUND)
+        http_fail(&client->response, CONTACT_UNUSABLE, "scheduled backups require raftd 0.4.0 or later");
+    if (client->response.status != HTTP_OK)
         return false;
-    json_auto_t *answer = fields_parse(&client->body);
-    if (field_number(answer, "cluster") != s->cluster) {
-        http_fail(&client->answer, CONTACT_UNUSABLE, "a server of another cluster responds at its address");
+    json_auto_t *response = fields_parse(&client->body);
+    if (field_number(response, "cluster") != s->cluster) {
+        http_fail(&client->response, CONTACT_UNUSABLE, "a server of another cluster responds at its address");
         return false;
     }
-    take_answer(s, answer, server);
+    take_response(s, response, server);
     return true;
 }
 
@@ -77,16 +77,16 @@ static void ask_all(struct search *s, const json_t *members)
 
     for (unsigned i = 0; i < client->options.server_count; i++) {
         (void)ask(s, (struct member_address){.address = client->options.servers[i]});
-        if (client->answer.status == HTTP_FORBIDDEN)
+        if (client->response.status == HTTP_FORBIDDEN)
             client_exit(client, OUTCOME_REFUSED);
     }
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *member = json_array_get(members, i);
 
-        if (!field_has_text(member, "client") || field_exists(s->answered, field_text(member, "name")))
+        if (!field_has_text(member, "client") || field_exists(s->responded, field_text(member, "name")))
             continue;
         if (!ask(s, scheduled_server(member)))
-            warnx("the backups of %s are not listed: %s", field_text(member, "name"), client->answer.why.text);
+            warnx("the backups of %s are not listed: %s", field_text(member, "name"), client->response.why.text);
     }
 }
 
@@ -118,7 +118,7 @@ static json_t *sorted(const json_t *backups)
 
 static void warn_of_gaps(const struct search *s)
 {
-    if (json_object_size(s->answered) == 0)
+    if (json_object_size(s->responded) == 0)
         errx(EXIT_NOT_APPLIED, "no member reported its backups");
     if (!s->is_scheduled)
         warnx("no member has scheduled backups enabled: see -backup-dir in raftd(8)");
@@ -129,7 +129,7 @@ static void warn_of_gaps(const struct search *s)
 
 json_t *scheduled_find(struct ctl *ctl)
 {
-    struct search s = {.ctl = ctl, .backups = json_array(), .answered = json_object()};
+    struct search s = {.ctl = ctl, .backups = json_array(), .responded = json_object()};
 
     members_request_or_exit(&ctl->client, "/cluster");
     json_auto_t *cluster = fields_parse(&ctl->client.body);
@@ -144,7 +144,7 @@ json_t *scheduled_find(struct ctl *ctl)
     json_t *found = sorted(s.backups);
     http_request_clear(&s.get);
     json_decref(s.backups);
-    json_decref(s.answered);
+    json_decref(s.responded);
     return found;
 }
 

@@ -50,18 +50,18 @@ static const char *look_up(const struct phrase *table, const char *code)
     return table->text;
 }
 
-static bool has_cause(const struct http_answer *answer)
+static bool has_cause(const struct http_response *response)
 {
-    return answer->cause[0] != '\0';
+    return response->cause[0] != '\0';
 }
 
 /* A member that does not lead answers in goraft's words, for the sake of old scripts, unless it has
  * more to say. */
-static bool says_only_not_leader(const struct http_answer *answer)
+static bool says_only_not_leader(const struct http_response *response)
 {
-    if (has_cause(answer))
+    if (has_cause(response))
         return false;
-    return strcmp(answer->code, "not_leader") == 0 || strcmp(answer->code, "no_leader") == 0;
+    return strcmp(response->code, "not_leader") == 0 || strcmp(response->code, "no_leader") == 0;
 }
 
 static void append(struct why *why, const char *separator, const char *text)
@@ -71,29 +71,29 @@ static void append(struct why *why, const char *separator, const char *text)
     why_set(why, 0, "%s%s%s", before.text, separator, text);
 }
 
-struct why advice_for(const struct http_answer *answer, struct advice_context context)
+struct why advice_for(const struct http_response *response, struct advice_context context)
 {
-    const char *failed_read = context.is_read ? look_up(failed_reads, answer->code) : NULL;
-    const char *credentials = look_up(missing_credentials, answer->cause);
-    const char *hint = look_up(hints, has_cause(answer) ? answer->cause : answer->code);
-    struct why why = answer->why;
+    const char *failed_read = context.is_read ? look_up(failed_reads, response->code) : NULL;
+    const char *credentials = look_up(missing_credentials, response->cause);
+    const char *hint = look_up(hints, has_cause(response) ? response->cause : response->code);
+    struct why why = response->why;
 
     if (failed_read != NULL) {
         why_set(&why, 0, "%s", failed_read);
         if (context.suggests_stale)
             append(&why, " ", "(-stale reads one member's local data)");
-    } else if (says_only_not_leader(answer)) {
+    } else if (says_only_not_leader(response)) {
         why_set(&why, 0, NO_LEADER);
-    } else if (credentials != NULL && answer->offers_secret) {
+    } else if (credentials != NULL && response->offers_secret) {
         why_set(&why, 0, "a joining server needs the cluster's -secret, and a client needs %s", credentials);
     } else if (credentials != NULL) {
         why_set(&why, 0, "authentication required: provide %s", credentials);
-        if (context.has_token && strcmp(answer->cause, "needs_certificate") != 0)
+        if (context.has_token && strcmp(response->cause, "needs_certificate") != 0)
             append(&why, "; ", "the token that was sent matches no user, for example after user rotate or user remove");
     } else if (hint != NULL) {
         append(&why, "; ", hint);
     }
-    if (answer->reason.text[0] != '\0')
-        append(&why, "; ", answer->reason.text);
+    if (response->reason.text[0] != '\0')
+        append(&why, "; ", response->reason.text);
     return why;
 }

@@ -15,6 +15,6 @@ struct advice_context {
 };
 
 /* Returns the complete message for a member's error response, including its Raftd-Reason. */
-struct why advice_for(const struct http_answer *answer, struct advice_context context);
+struct why advice_for(const struct http_response *response, struct advice_context context);
 
 #endif

@@ -38,7 +38,7 @@ uint64_t client_probe_ms(const struct client *c)
     /* 0 would mean no limit. */
     uint64_t share_ms = c->options.timeout_ms / CLIENT_PROBES_PER_TIMEOUT + 1;
 
-    return MIN(share_ms, CLIENT_ANSWER_MS);
+    return MIN(share_ms, CLIENT_RESPONSE_MS);
 }
 
 /* ---- refusals that a retry can overcome; neither has applied the request ---- */
@@ -48,7 +48,7 @@ static bool replace_refused_token(struct client *c, uint64_t deadline_ms)
 {
     const uint64_t give_up_ms = clock_now_ms() + CLIENT_TOKEN_FILE_WAIT_MS;
 
-    if (c->answer.status != HTTP_UNAUTHORIZED || c->options.token[0] == '\0')
+    if (c->response.status != HTTP_UNAUTHORIZED || c->options.token[0] == '\0')
         return false;
     for (;;) {
         const enum token_change change = token_reread(c->options.token_file, c->options.token);
@@ -59,20 +59,20 @@ static bool replace_refused_token(struct client *c, uint64_t deadline_ms)
             break;
         usleep(CLIENT_POLL_PAUSE_US);
     }
-    why_set(&c->answer.why, 0,
+    why_set(&c->response.why, 0,
             "the token was rejected, and -token-file no longer contains a token: write a valid token to %s",
             c->options.token_file);
     return false;
 }
 
-static bool is_rate_limited(const struct http_answer *answer)
+static bool is_rate_limited(const struct http_response *response)
 {
-    return answer->status == HTTP_TOO_MANY_REQUESTS && strcmp(answer->code, "limited") == 0;
+    return response->status == HTTP_TOO_MANY_REQUESTS && strcmp(response->code, "limited") == 0;
 }
 
-static unsigned retry_pause_s(const struct http_answer *answer)
+static unsigned retry_pause_s(const struct http_response *response)
 {
-    return answer->retry_after_s == 0 ? 1 : (unsigned)MIN(answer->retry_after_s, CLIENT_RETRY_AFTER_MAX_S);
+    return response->retry_after_s == 0 ? 1 : (unsigned)MIN(response->retry_after_s, CLIENT_RETRY_AFTER_MAX_S);
 }
 
 static void await_rate_limit(struct client *c)
@@ -80,10 +80,10 @@ static void await_rate_limit(struct client *c)
     if (!c->has_reported_rate_limit) {
         if (isatty(STDERR_FILENO)) /* overwrite the progress line */
             fputc('\r', stderr);
-        warnx("waiting for this user's rate limit (%s); raftctl user limit raises it", c->answer.cause);
+        warnx("waiting for this user's rate limit (%s); raftctl user limit raises it", c->response.cause);
         c->has_reported_rate_limit = true;
     }
-    sleep(retry_pause_s(&c->answer));
+    sleep(retry_pause_s(&c->response));
 }
 
 /* ---- one member ---- */
@@ -103,13 +103,13 @@ static void ask_once(struct client *c, struct member_address member, const struc
     };
     const struct advice_context context = {
         .is_read = r->method == NULL, .suggests_stale = c->options.suggests_stale, .has_token = sends_token};
-    struct http_answer *answer = &c->answer;
+    struct http_response *response = &c->response;
 
-    http_perform(&server, r, answer, &c->body);
-    if (answer->status == HTTP_TEMPORARY_REDIRECT && c->options.only_tls && !answer->leader_speaks_tls)
-        http_fail(answer, CONTACT_UNUSABLE, "the leader at %s does not use TLS", answer->leader);
-    else if (answer->contact == CONTACT_ANSWERED && !http_is_success(answer))
-        answer->why = advice_for(answer, context);
+    http_perform(&server, r, response, &c->body);
+    if (response->status == HTTP_TEMPORARY_REDIRECT && c->options.only_tls && !response->leader_speaks_tls)
+        http_fail(response, CONTACT_UNUSABLE, "the leader at %s does not use TLS", response->leader);
+    else if (response->contact == CONTACT_RESPONDED && !http_is_success(response))
+        response->why = advice_for(response, context);
 }
 
 void client_request_member(struct client *c, struct member_address member, const struct http_request *r)
@@ -118,26 +118,26 @@ void client_request_member(struct client *c, struct member_address member, const
 
     do {
         ask_once(c, member, r);
-        if (is_rate_limited(&c->answer) && clock_now_ms() + 1000 * c->answer.retry_after_s < deadline_ms)
-            sleep(retry_pause_s(&c->answer));
+        if (is_rate_limited(&c->response) && clock_now_ms() + 1000 * c->response.retry_after_s < deadline_ms)
+            sleep(retry_pause_s(&c->response));
         else if (!replace_refused_token(c, deadline_ms))
             return;
     } while (clock_now_ms() < deadline_ms);
 }
 
-/* Whether the member shows a sign of life. If not, c->answer says why the request is not sent. */
+/* Whether the member shows a sign of life. If not, c->response says why the request is not sent. */
 static bool probe(struct client *c, struct member_address member, uint64_t request_limit_ms)
 {
     const struct http_request livez = {.path = PROBE_PATH, .limit_ms = MIN(request_limit_ms, client_probe_ms(c))};
-    struct http_answer *answer = &c->answer;
+    struct http_response *response = &c->response;
 
     ask_once(c, member, &livez);
-    if (answer->status == HTTP_OK)
+    if (response->status == HTTP_OK)
         return true;
     /* A port with TLS answers plain HTTP with 400, and a port with a profile lacks the path. */
-    bool is_wrong_port = answer->status == HTTP_BAD_REQUEST || answer->status == HTTP_NOT_FOUND;
-    bool is_unfit = is_wrong_port || answer->contact == CONTACT_UNUSABLE;
-    http_fail(answer, is_unfit ? CONTACT_UNUSABLE : CONTACT_NOT_SENT, "%s", answer->why.text);
+    bool is_wrong_port = response->status == HTTP_BAD_REQUEST || response->status == HTTP_NOT_FOUND;
+    bool is_unfit = is_wrong_port || response->contact == CONTACT_UNUSABLE;
+    http_fail(response, is_unfit ? CONTACT_UNUSABLE : CONTACT_NOT_SENT, "%s", response->why.text);
     return false;
 }
 
@@ -149,8 +149,8 @@ static uint64_t limit_of_attempt_ms(const struct request *r, uint64_t deadline_m
     if (r->http.take != NULL) /* a stream may go on after the deadline */
         return r->http.limit_ms;
     if (r->at_most_once) /* giving up early would leave the outcome unknown */
-        limit_ms = MAX(limit_ms, CLIENT_ANSWER_MS);
-    limit_ms = MAX(limit_ms, r->answer_ms);
+        limit_ms = MAX(limit_ms, CLIENT_RESPONSE_MS);
+    limit_ms = MAX(limit_ms, r->response_ms);
     if (r->http.limit_ms != 0)
         limit_ms = MIN(limit_ms, r->http.limit_ms);
     return limit_ms;
@@ -162,11 +162,11 @@ static bool is_about_keys(const struct request *r)
 }
 
 /* Releases before 0.3.0 ignore the parameter "at" of a key, and answer about the present. */
-static bool ignores_past(const struct request *r, const struct http_answer *answer)
+static bool ignores_past(const struct request *r, const struct http_response *response)
 {
-    if (!r->reads_past || answer->at != 0)
+    if (!r->reads_past || response->at != 0)
         return false;
-    return answer->status == HTTP_OK || answer->status == HTTP_NOT_FOUND;
+    return response->status == HTTP_OK || response->status == HTTP_NOT_FOUND;
 }
 
 /* The probe comes first, because a member that hangs would take all the time, and would leave the
@@ -179,8 +179,8 @@ static void attempt(struct client *c, struct member_address member, const struct
     if (!probe(c, member, http.limit_ms))
         return;
     ask_once(c, member, &http);
-    if (ignores_past(r, &c->answer))
-        http_fail(&c->answer, CONTACT_UNUSABLE, "%s keeps no history: upgrade all members to raftd 0.3.0 or later",
+    if (ignores_past(r, &c->response))
+        http_fail(&c->response, CONTACT_UNUSABLE, "%s keeps no history: upgrade all members to raftd 0.3.0 or later",
                   member.address);
 }
 
@@ -190,9 +190,9 @@ static void attempt(struct client *c, struct member_address member, const struct
 static void attempt_via_server(struct client *c, const struct request *r, uint64_t deadline_ms)
 {
     attempt(c, (struct member_address){.address = c->options.servers[c->current]}, r, deadline_ms);
-    if (c->answer.status != HTTP_TEMPORARY_REDIRECT)
+    if (c->response.status != HTTP_TEMPORARY_REDIRECT)
         return;
-    const struct http_answer redirect = c->answer; /* the next attempt overwrites c->answer */
+    const struct http_response redirect = c->response; /* the next attempt overwrites c->response */
     attempt(c, (struct member_address){.address = redirect.leader, .tls = redirect.leader_speaks_tls}, r, deadline_ms);
 }
 
@@ -206,7 +206,7 @@ static void attempt_until_admitted(struct client *c, const struct request *r, ui
 {
     for (;;) {
         attempt_via_server(c, r, *deadline_ms);
-        if (r->is_part && is_rate_limited(&c->answer))
+        if (r->is_part && is_rate_limited(&c->response))
             await_rate_limit(c);
         else if (!replace_refused_token(c, *deadline_ms))
             return;
@@ -214,24 +214,24 @@ static void attempt_until_admitted(struct client *c, const struct request *r, ui
     }
 }
 
-static bool is_unmet(const struct request *r, const struct http_answer *answer)
+static bool is_unmet(const struct request *r, const struct http_response *response)
 {
-    if (answer->status == HTTP_NOT_FOUND)
-        return is_about_keys(r) || strcmp(answer->code, "no_such_key") == 0;
-    return answer->status == HTTP_PRECONDITION_FAILED;
+    if (response->status == HTTP_NOT_FOUND)
+        return is_about_keys(r) || strcmp(response->code, "no_such_key") == 0;
+    return response->status == HTTP_PRECONDITION_FAILED;
 }
 
 /* With 503 and 507 a member promises that it has written nothing. */
-static bool may_have_been_applied(const struct http_answer *answer)
+static bool may_have_been_applied(const struct http_response *response)
 {
-    if (answer->status == HTTP_UNAVAILABLE || answer->status == HTTP_INSUFFICIENT_STORAGE)
+    if (response->status == HTTP_UNAVAILABLE || response->status == HTTP_INSUFFICIENT_STORAGE)
         return false;
-    return answer->contact == CONTACT_LOST || answer->status >= HTTP_INTERNAL_ERROR;
+    return response->contact == CONTACT_LOST || response->status >= HTTP_INTERNAL_ERROR;
 }
 
 /* The words of a member explain more than a failed connection, and those of a member that lacks a
  * majority (5xx) more than a redirection. */
-static bool explains_more(const struct http_answer *a, const struct http_answer *b)
+static bool explains_more(const struct http_response *a, const struct http_response *b)
 {
     if (a->contact != b->contact)
         return a->contact > b->contact;
@@ -241,45 +241,46 @@ static bool explains_more(const struct http_answer *a, const struct http_answer 
 enum outcome client_request(struct client *c, const struct request *r)
 {
     uint64_t deadline_ms = deadline_of(c, r);
-    const struct http_answer *answer = &c->answer;
-    struct http_answer best = {.contact = CONTACT_NOT_SENT, .why = {"timed out"}};
+    const struct http_response *response = &c->response;
+    struct http_response best = {.contact = CONTACT_NOT_SENT, .why = {"timed out"}};
     unsigned unfit_in_a_row = 0;
     bool is_in_doubt = false;
 
     for (unsigned failures = 0; clock_now_ms() < deadline_ms; failures++) {
         attempt_until_admitted(c, r, &deadline_ms);
-        unfit_in_a_row = answer->contact == CONTACT_UNUSABLE ? unfit_in_a_row + 1 : 0;
-        if (http_is_success(answer) || answer->status == HTTP_NOT_MODIFIED)
+        unfit_in_a_row = response->contact == CONTACT_UNUSABLE ? unfit_in_a_row + 1 : 0;
+        if (http_is_success(response) || response->status == HTTP_NOT_MODIFIED)
             return OUTCOME_DONE;
-        if (is_unmet(r, answer))
+        if (is_unmet(r, response))
             return OUTCOME_UNMET;
         if (unfit_in_a_row == c->options.server_count)
             return OUTCOME_REFUSED;
-        if (http_is_client_error(answer) && answer->status != HTTP_TOO_MANY_REQUESTS)
+        if (http_is_client_error(response) && response->status != HTTP_TOO_MANY_REQUESTS)
             return OUTCOME_REFUSED;
-        if (answer->status == HTTP_INSUFFICIENT_STORAGE)
+        if (response->status == HTTP_INSUFFICIENT_STORAGE)
             return OUTCOME_NOT_APPLIED;
-        if (r->at_most_once && may_have_been_applied(answer))
+        if (r->at_most_once && may_have_been_applied(response))
             return OUTCOME_UNKNOWN;
         /* The attempt may have used up the time, and yet the next leader is to get its chance. */
-        if (r->is_repeatable_write && !is_in_doubt && (may_have_been_applied(answer) || answer->lines_written > 0)) {
+        if (r->is_repeatable_write && !is_in_doubt &&
+            (may_have_been_applied(response) || response->lines_written > 0)) {
             is_in_doubt = true;
             deadline_ms = clock_now_ms() + c->options.timeout_ms;
         }
 
-        if (failures == 0 || explains_more(answer, &best))
-            best = *answer;
+        if (failures == 0 || explains_more(response, &best))
+            best = *response;
         client_next_server(c);
         if (c->current == 0)
             usleep(CLIENT_ROUND_PAUSE_US);
     }
-    c->answer = best;
+    c->response = best;
     return is_in_doubt ? OUTCOME_UNKNOWN : OUTCOME_NOT_APPLIED;
 }
 
 void client_exit(const struct client *c, enum outcome outcome)
 {
-    char *why = shell_adapt_message(c->answer.why.text, c->options.invocation);
+    char *why = shell_adapt_message(c->response.why.text, c->options.invocation);
 
     CHECK(outcome != OUTCOME_DONE);
     warnx("%s%s", outcome == OUTCOME_UNKNOWN ? "the outcome is unknown: " : "", why);

@@ -33,7 +33,7 @@ struct client {
     unsigned current; /* the server for the next request; unchanged while that server responds */
     bool has_reported_rate_limit;
     /* The result of the last request, until the next one. */
-    struct http_answer answer;
+    struct http_response response;
     struct bytes body;
 };
 
@@ -43,7 +43,7 @@ struct request {
     bool is_repeatable_write; /* an idempotent write: retry even if it may have been applied */
     bool reads_past;          /* the request has "at", so the response must have Raftd-At */
     bool is_part;             /* part of a larger job: waits out a rate limit despite -timeout */
-    uint64_t answer_ms;       /* minimum time for an attempt, even beyond the deadline */
+    uint64_t response_ms;     /* minimum time for an attempt, even beyond the deadline */
     uint64_t deadline_ms;     /* clock_now_ms deadline for all attempts; 0 means -timeout */
 };
 
@@ -59,9 +59,9 @@ void client_init(struct client *c, const struct client_options *options);
 void client_clear(struct client *c);
 
 /* Tries the servers in turn, following redirects to the leader, until there is an outcome. After a
- * timeout, c->answer holds the most informative failure. */
+ * timeout, c->response holds the most informative failure. */
 enum outcome client_request(struct client *c, const struct request *r);
-/* Prints the message in c->answer and exits with the status for `outcome`, which must not be
+/* Prints the message in c->response and exits with the status for `outcome`, which must not be
  * OUTCOME_DONE. */
 _Noreturn void client_exit(const struct client *c, enum outcome outcome);
 /* Calls client_request, and then client_exit unless the outcome is OUTCOME_DONE. */

@@ -1,4 +1,4 @@
-/* One request to one server: the options of libcurl, and the reading of the answer. */
+/* One request to one server: the options of libcurl, and the reading of the response. */
 #include "ctl/client/http.h"
 
 #include <curl/curl.h>
@@ -83,28 +83,28 @@ void http_set_if_absent(struct http_request *r)
     snprintf(r->condition, sizeof r->condition, "If-None-Match: *");
 }
 
-void http_fail(struct http_answer *answer, enum contact contact, const char *format, ...)
+void http_fail(struct http_response *response, enum contact contact, const char *format, ...)
 {
-    struct http_answer failed = {.contact = contact}; /* an argument may point into *answer */
+    struct http_response failed = {.contact = contact}; /* an argument may point into *response */
     va_list args;
 
     va_start(args, format);
     vsnprintf(failed.why.text, sizeof failed.why.text, format, args);
     va_end(args);
-    *answer = failed;
+    *response = failed;
 }
 
-bool http_is_success(const struct http_answer *answer)
+bool http_is_success(const struct http_response *response)
 {
-    return answer->status / 100 == 2;
+    return response->status / 100 == 2;
 }
 
-bool http_is_client_error(const struct http_answer *answer)
+bool http_is_client_error(const struct http_response *response)
 {
-    return answer->status / 100 == 4;
+    return response->status / 100 == 4;
 }
 
-/* ---- the answer ---- */
+/* ---- the response ---- */
 
 static long status_of(CURL *curl)
 {
@@ -165,18 +165,18 @@ static uint64_t parse_etag(const char *text)
     return etag;
 }
 
-static void read_location(const char *url, struct http_answer *answer)
+static void read_location(const char *url, struct http_response *response)
 {
     struct view rest = view_of_text(url);
 
-    answer->leader_speaks_tls = text_skip(&rest, "https://");
-    if (answer->leader_speaks_tls || text_skip(&rest, "http://"))
-        text_copy(answer->leader, sizeof answer->leader, text_cut(&rest, '/'));
+    response->leader_speaks_tls = text_skip(&rest, "https://");
+    if (response->leader_speaks_tls || text_skip(&rest, "http://"))
+        text_copy(response->leader, sizeof response->leader, text_cut(&rest, '/'));
 }
 
 /* The body of an error is {"error":CODE,"message":TEXT}, or the text alone. Release 0.3.0 has the
  * code only there, and no cause. A "fault" is the message without a line or parameter. */
-static void read_error(const struct transfer *t, struct http_answer *answer)
+static void read_error(const struct transfer *t, struct http_response *response)
 {
     json_auto_t *error = fields_parse(t->body);
     const char *code = header(t->curl, "Raftd-Error");
@@ -186,40 +186,40 @@ static void read_error(const struct transfer *t, struct http_answer *answer)
         code = field_text(error, "error");
         message = view_of_text(field_text(error, field_has_text(error, "fault") ? "fault" : "message"));
     }
-    snprintf(answer->code, sizeof answer->code, "%s", code);
-    snprintf(answer->cause, sizeof answer->cause, "%s", header(t->curl, "Raftd-Cause"));
+    snprintf(response->code, sizeof response->code, "%s", code);
+    snprintf(response->cause, sizeof response->cause, "%s", header(t->curl, "Raftd-Cause"));
     struct view line = text_cut(&message, '\n');
     (void)text_skip(&line, "raftd: ");
-    why_set(&answer->why, 0, "%.*s", (int)line.size, (const char *)line.data);
+    why_set(&response->why, 0, "%.*s", (int)line.size, (const char *)line.data);
 }
 
-static void read_answer(const struct transfer *t, const char *address, struct http_answer *answer)
+static void read_response(const struct transfer *t, const char *address, struct http_response *response)
 {
     long status = status_of(t->curl);
 
-    /* Every answer of raftd has this header. A proxy's 503 does not promise that nothing was
+    /* Every response of raftd has this header. A proxy's 503 does not promise that nothing was
      * written, as raftd's does. */
     if (header(t->curl, "Raftd-Term")[0] == '\0') {
-        http_fail(answer, CONTACT_LOST, "%s: the response (status %ld) is not from raftd", address, status);
+        http_fail(response, CONTACT_LOST, "%s: the response (status %ld) is not from raftd", address, status);
         return;
     }
-    *answer = (struct http_answer){
-        .contact = CONTACT_ANSWERED,
+    *response = (struct http_response){
+        .contact = CONTACT_RESPONDED,
         .status = status,
         .etag = parse_etag(header(t->curl, "ETag")),
         /* The first of these headers asks for a token. */
         .offers_secret = nth_header(t->curl, "WWW-Authenticate", 1)[0] != '\0',
     };
-    (void)text_u64(header(t->curl, "Raftd-Index"), INT64_MAX, &answer->index);
-    (void)text_u64(header(t->curl, "Raftd-At"), INT64_MAX, &answer->at);
-    (void)text_u64(header(t->curl, "Raftd-Written"), INT64_MAX, &answer->lines_written);
-    (void)text_u64(header(t->curl, "Raftd-Max-Value-Size"), INT64_MAX, &answer->max_value_size);
-    (void)text_u64(header(t->curl, "Retry-After"), INT32_MAX, &answer->retry_after_s);
-    answer->leaves_out_users = strcmp(header(t->curl, "Raftd-Users"), "left-out") == 0;
-    why_set(&answer->reason, 0, "%s", header(t->curl, "Raftd-Reason"));
-    read_location(header(t->curl, "Location"), answer);
-    if (!http_is_success(answer))
-        read_error(t, answer);
+    (void)text_u64(header(t->curl, "Raftd-Index"), INT64_MAX, &response->index);
+    (void)text_u64(header(t->curl, "Raftd-At"), INT64_MAX, &response->at);
+    (void)text_u64(header(t->curl, "Raftd-Written"), INT64_MAX, &response->lines_written);
+    (void)text_u64(header(t->curl, "Raftd-Max-Value-Size"), INT64_MAX, &response->max_value_size);
+    (void)text_u64(header(t->curl, "Retry-After"), INT32_MAX, &response->retry_after_s);
+    response->leaves_out_users = strcmp(header(t->curl, "Raftd-Users"), "left-out") == 0;
+    why_set(&response->reason, 0, "%s", header(t->curl, "Raftd-Reason"));
+    read_location(header(t->curl, "Location"), response);
+    if (!http_is_success(response))
+        read_error(t, response);
 }
 
 static enum contact contact_after(CURLcode failure)
@@ -239,18 +239,18 @@ static bool is_corrupt(const char *file, struct why *corruption)
 }
 
 static void read_failure(const struct transfer *t, const struct http_server *server, CURLcode failure,
-                         struct http_answer *answer)
+                         struct http_response *response)
 {
     struct why corruption;
 
     if (failure == CURLE_PEER_FAILED_VERIFICATION && server->ca_file == NULL)
-        http_fail(answer, CONTACT_UNUSABLE, "%s: %s; specify the cluster's CA with -ca", server->address, t->error);
+        http_fail(response, CONTACT_UNUSABLE, "%s: %s; specify the cluster's CA with -ca", server->address, t->error);
     else if (failure == CURLE_SSL_CACERT_BADFILE && is_corrupt(server->ca_file, &corruption))
-        http_fail(answer, CONTACT_UNUSABLE, "-ca %s: %s", server->ca_file, corruption.text);
+        http_fail(response, CONTACT_UNUSABLE, "-ca %s: %s", server->ca_file, corruption.text);
     else if (failure == CURLE_SSL_CERTPROBLEM && is_corrupt(server->cert_file, &corruption))
-        http_fail(answer, CONTACT_UNUSABLE, "-cert %s: %s", server->cert_file, corruption.text);
+        http_fail(response, CONTACT_UNUSABLE, "-cert %s: %s", server->cert_file, corruption.text);
     else
-        http_fail(answer, contact_after(failure), "%s: %s", server->address, t->error);
+        http_fail(response, contact_after(failure), "%s: %s", server->address, t->error);
 }
 
 /* ---- the request ---- */
@@ -365,7 +365,7 @@ static struct curl_slist *headers_new(const struct http_request *r)
 
 /* Each request has a connection of its own, because libcurl sends a request again if it fails on a
  * connection that was used before. A write could then be applied twice. */
-void http_perform(const struct http_server *server, const struct http_request *r, struct http_answer *answer,
+void http_perform(const struct http_server *server, const struct http_request *r, struct http_response *response,
                   struct bytes *body)
 {
     struct transfer t = {.curl = curl_easy_init(), .request = r, .body = body};
@@ -391,10 +391,10 @@ void http_perform(const struct http_server *server, const struct http_request *r
 
     CURLcode result = curl_easy_perform(t.curl);
     if (result == CURLE_OK || t.stream_has_begun)
-        read_answer(&t, server->address, answer);
+        read_response(&t, server->address, response);
     else
-        read_failure(&t, server, result, answer);
-    answer->has_broken_off = t.stream_has_begun && result != CURLE_OK;
+        read_failure(&t, server, result, response);
+    response->has_broken_off = t.stream_has_begun && result != CURLE_OK;
     curl_easy_cleanup(t.curl);
     curl_slist_free_all(headers);
 }

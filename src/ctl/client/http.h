@@ -71,15 +71,15 @@ enum contact {
     CONTACT_NOT_SENT, /* the request was not sent, so it had no effect */
     CONTACT_UNUSABLE, /* not sent, because the server is untrusted or lacks raftd's API */
     CONTACT_LOST,     /* the request may have arrived, but no response came from raftd */
-    CONTACT_ANSWERED
+    CONTACT_RESPONDED
 };
 
-struct http_answer {
+struct http_response {
     enum contact contact;
     /* The message for the user: the server's error, or the reason why there is no response. */
     struct why why;
 
-    /* The remaining fields are zero unless `contact` is CONTACT_ANSWERED. */
+    /* The remaining fields are zero unless `contact` is CONTACT_RESPONDED. */
     long status;
     uint64_t etag;
     uint64_t index;            /* Raftd-Index: the revision of a listing of the current keys */
@@ -109,14 +109,14 @@ void http_set_if_absent(struct http_request *r);
 
 /* Sends the request, and blocks until the response has ended. The response body replaces *body,
  * unless it is streamed. */
-void http_perform(const struct http_server *server, const struct http_request *r, struct http_answer *answer,
+void http_perform(const struct http_server *server, const struct http_request *r, struct http_response *response,
                   struct bytes *body);
 
-/* Resets *answer to a failure that has only this `contact` and this message. */
-void http_fail(struct http_answer *answer, enum contact contact, const char *format, ...)
+/* Resets *response to a failure that has only this `contact` and this message. */
+void http_fail(struct http_response *response, enum contact contact, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-bool http_is_success(const struct http_answer *answer);      /* 2xx */
-bool http_is_client_error(const struct http_answer *answer); /* 4xx */
+bool http_is_success(const struct http_response *response);      /* 2xx */
+bool http_is_client_error(const struct http_response *response); /* 4xx */
 
 #endif

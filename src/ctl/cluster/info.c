@@ -12,7 +12,7 @@
 
 #define LABEL "%-10s"
 
-/* The caller owns the answer. */
+/* The caller owns the response. */
 static json_t *ask(struct client *client, const char *path)
 {
     client_request_or_exit(client, &(struct request){.http.path = path});
@@ -30,7 +30,7 @@ static const json_t *find_leader(const json_t *cluster)
     return NULL;
 }
 
-/* Only the leader compares the members. The caller owns the answer; NULL: there is none. */
+/* Only the leader compares the members. The caller owns the response; NULL: there is none. */
 static json_t *ask_leader(struct client *client, const json_t *cluster)
 {
     const struct http_request r = {.path = "/cluster", .limit_ms = client_probe_ms(client)};
@@ -40,7 +40,7 @@ static json_t *ask_leader(struct client *client, const json_t *cluster)
         return NULL;
     client_request_member(client, (struct member_address){field_text(leader, "client"), field_is_true(leader, "tls")},
                           &r);
-    return http_is_success(&client->answer) ? fields_parse(&client->body) : NULL;
+    return http_is_success(&client->response) ? fields_parse(&client->body) : NULL;
 }
 
 static void print_history(const json_t *history)

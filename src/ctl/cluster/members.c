@@ -14,9 +14,9 @@
 
 static bool names_members(const struct bytes *body)
 {
-    json_auto_t *answer = fields_parse(body);
+    json_auto_t *response = fields_parse(body);
 
-    return json_array_size(json_object_get(answer, "members")) > 0;
+    return json_array_size(json_object_get(response, "members")) > 0;
 }
 
 void members_request_or_exit(struct client *client, const char *path)
@@ -30,7 +30,7 @@ void members_request_or_exit(struct client *client, const char *path)
     }
 }
 
-/* The caller owns the answer, which ctl->client.body has as text. */
+/* The caller owns the response, which ctl->client.body has as text. */
 static json_t *ask_for_members(struct ctl *ctl)
 {
     members_request_or_exit(&ctl->client, "/cluster/members");
@@ -49,12 +49,12 @@ static void print_members(const json_t *members)
 
 int run_members(struct ctl *ctl)
 {
-    json_auto_t *answer = ask_for_members(ctl);
+    json_auto_t *response = ask_for_members(ctl);
 
     if (ctl->args.json)
         output_write(&ctl->client.body);
     else
-        print_members(json_object_get(answer, "members"));
+        print_members(json_object_get(response, "members"));
     return EXIT_DONE;
 }
 
@@ -77,8 +77,8 @@ static json_t *sort_by_name(const json_t *members)
 
 int run_members_list(struct ctl *ctl)
 {
-    json_auto_t *answer = ask_for_members(ctl);
-    json_auto_t *sorted = sort_by_name(json_object_get(answer, "members"));
+    json_auto_t *response = ask_for_members(ctl);
+    json_auto_t *sorted = sort_by_name(json_object_get(response, "members"));
 
     if (!ctl->args.json) {
         print_members(sorted);

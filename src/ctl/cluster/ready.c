@@ -9,29 +9,29 @@
 #include "ctl/io/output.h"
 #include "ctl/limits.h"
 
-static _Noreturn void give_up(enum exit_status status, const char *server, const struct http_answer *answer)
+static _Noreturn void give_up(enum exit_status status, const char *server, const struct http_response *response)
 {
     output_flush();
-    if (answer->contact == CONTACT_ANSWERED)
-        errx((int)status, "%s: %s", server, answer->why.text);
-    errx((int)status, "%s", answer->why.text); /* it names the server */
+    if (response->contact == CONTACT_RESPONDED)
+        errx((int)status, "%s: %s", server, response->why.text);
+    errx((int)status, "%s", response->why.text); /* it names the server */
 }
 
 /* The server is asked at least once, however long the others have taken. */
 static void await_server(struct client *client, const char *server, uint64_t deadline_ms)
 {
     const struct http_request readyz = {.path = CLIENT_READY_PATH, .limit_ms = client_probe_ms(client)};
-    const struct http_answer *answer = &client->answer;
+    const struct http_response *response = &client->response;
 
     do {
         client_request_member(client, (struct member_address){.address = server}, &readyz);
-        if (answer->status == HTTP_OK)
+        if (response->status == HTTP_OK)
             return;
-        if (answer->contact == CONTACT_UNUSABLE || http_is_client_error(answer))
-            give_up(EXIT_REFUSED, server, answer);
+        if (response->contact == CONTACT_UNUSABLE || http_is_client_error(response))
+            give_up(EXIT_REFUSED, server, response);
         usleep(CLIENT_POLL_PAUSE_US);
     } while (clock_now_ms() < deadline_ms);
-    give_up(EXIT_NOT_APPLIED, server, answer);
+    give_up(EXIT_NOT_APPLIED, server, response);
 }
 
 int run_ready(struct ctl *ctl)

@@ -15,7 +15,7 @@
 /* Any key will do for a read that is expected to fail. */
 #define ANY_KEY_PATH "/db/%00"
 
-/* The answers to GET /cluster. Each of their members has got its "status" or an "error". */
+/* The responses to GET /cluster. Each of their members has got its "status" or an "error". */
 struct survey {
     json_t *first;         /* of the first server that answered */
     json_t *of_leader;     /* only the leader knows who is active and who lags; NULL: none came */
@@ -35,7 +35,7 @@ static json_t *members_of(const json_t *cluster)
 
 /* ---- asking ---- */
 
-/* Returns the JSON of a 200, which the caller owns. Otherwise it returns NULL, and client->answer
+/* Returns the JSON of a 200, which the caller owns. Otherwise it returns NULL, and client->response
  * says why. */
 static json_t *ask_member(struct client *client, const json_t *member, const char *path, uint64_t limit_ms)
 {
@@ -44,11 +44,11 @@ static json_t *ask_member(struct client *client, const json_t *member, const cha
     const struct http_request get = {.path = path, .limit_ms = limit_ms};
 
     if (!field_has_text(member, "client")) {
-        http_fail(&client->answer, CONTACT_NOT_SENT, "it has not joined yet");
+        http_fail(&client->response, CONTACT_NOT_SENT, "it has not joined yet");
         return NULL;
     }
     client_request_member(client, address, &get);
-    if (client->answer.status != HTTP_OK)
+    if (client->response.status != HTTP_OK)
         return NULL;
     return fields_parse(&client->body);
 }
@@ -63,7 +63,7 @@ static const char *explain_other_server(const json_t *members, const json_t *sta
 
 static void add_status(struct client *client, const json_t *members, json_t *member)
 {
-    const struct http_answer *answer = &client->answer;
+    const struct http_response *response = &client->response;
     json_auto_t *status = ask_member(client, member, "/status", client_probe_ms(client));
 
     /* A member that has lost its data may run again, even as the leader of a cluster of its own. */
@@ -71,8 +71,8 @@ static void add_status(struct client *client, const json_t *members, json_t *mem
         json_object_set_new(member, "error", json_string(explain_other_server(members, status)));
     else if (status != NULL)
         json_object_set(member, "status", status);
-    else if (answer->contact == CONTACT_UNUSABLE || answer->status >= HTTP_BAD_REQUEST)
-        json_object_set_new(member, "error", json_string(answer->why.text));
+    else if (response->contact == CONTACT_UNUSABLE || response->status >= HTTP_BAD_REQUEST)
+        json_object_set_new(member, "error", json_string(response->why.text));
     else
         json_object_set_new(member, "error", json_string("no answer"));
 }
@@ -206,13 +206,13 @@ static struct votes count_votes(const struct survey *survey)
 /* Without a leader only the refusal of a read tells since when the other members are silent. */
 static void append_silences(struct bytes *verdict, struct client *client, const struct survey *survey)
 {
-    const struct http_answer *answer = &client->answer;
+    const struct http_response *response = &client->response;
 
     if (survey->of_leader != NULL || survey->witness == NULL)
         return;
-    json_decref(ask_member(client, survey->witness, ANY_KEY_PATH, CLIENT_ANSWER_MS));
-    if (answer->status == HTTP_UNAVAILABLE && answer->reason.text[0] != '\0')
-        bytes_printf(verdict, "; %s", answer->reason.text);
+    json_decref(ask_member(client, survey->witness, ANY_KEY_PATH, CLIENT_RESPONSE_MS));
+    if (response->status == HTTP_UNAVAILABLE && response->reason.text[0] != '\0')
+        bytes_printf(verdict, "; %s", response->reason.text);
 }
 
 static void append_advice(struct bytes *verdict, const char *invocation, const json_t *missing)
@@ -253,7 +253,7 @@ static const char *find_obstacle(const json_t *member)
 /* Writes the last line of the status, and returns whether the cluster can be written to. */
 static bool judge(struct bytes *verdict, struct client *client, const struct survey *survey, struct votes votes)
 {
-    bool leader_answers = survey->of_leader != NULL;
+    bool leader_responds = survey->of_leader != NULL;
     bool leader_is_known = field_number(survey->first, "leader_id") != 0;
     const char *obstacle = find_obstacle(survey->witness);
 
@@ -262,7 +262,7 @@ static bool judge(struct bytes *verdict, struct client *client, const struct sur
                                    "cluster yet; start the others, or list a member in -servers");
         return false;
     }
-    if (!leader_answers && leader_is_known) {
+    if (!leader_responds && leader_is_known) {
         bytes_append_text(verdict, "nothing can be written from here: there is a leader, but it does not respond at "
                                    "its address; try again, or from the leader's machine");
         return false;
@@ -273,7 +273,7 @@ static bool judge(struct bytes *verdict, struct client *client, const struct sur
         bytes_append_text(verdict, "; start the members that are down, or if they are lost: raftd recover");
         return false;
     }
-    if (!leader_answers) {
+    if (!leader_responds) {
         bytes_append_text(verdict, "nothing can be written: no leader is reachable");
         append_silences(verdict, client, survey);
         bytes_append_text(verdict, "; see journalctl -u raftd");

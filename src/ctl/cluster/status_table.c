@@ -74,8 +74,8 @@ static void print_store(const json_t *status)
         printf(" %*ld MiB", digits, kib / 1024);
 }
 
-/* "last_contact_ms" is the time since a member's last answer. If it has never answered this leader,
- * that is null, and "unheard_ms" says for how long it has been missed. */
+/* "last_contact_ms" is the time since a member's last response. If it has never answered this
+ * leader, that is null, and "unheard_ms" says for how long it has been missed. */
 static long silence_ms(const json_t *member)
 {
     return field_number(member, "last_contact_ms") + field_number(member, "unheard_ms");

@@ -16,7 +16,7 @@
 #include "ctl/io/exit_status.h"
 
 enum git_command { GIT_LS_FILES, GIT_CHECK_IGNORE };
-enum answer_field { FIELD_SOURCE, FIELD_LINE, FIELD_PATTERN, FIELD_PATH, FIELDS };
+enum response_field { FIELD_SOURCE, FIELD_LINE, FIELD_PATTERN, FIELD_PATH, FIELDS };
 
 struct gitignore {
     const char *directory;
@@ -132,7 +132,7 @@ bool gitignore_matches(struct gitignore *g, struct view name)
         return false;
     if (send(fileno(g->socket), g->query.data, g->query.size, MSG_NOSIGNAL) != (ssize_t)g->query.size)
         fail(g);
-    for (enum answer_field field = FIELD_SOURCE; field < FIELDS; field++) {
+    for (enum response_field field = FIELD_SOURCE; field < FIELDS; field++) {
         if (!read_field(g))
             fail(g);
         if (field == FIELD_PATTERN)

@@ -50,7 +50,7 @@ static void send_compaction(struct client *client, uint64_t revision)
 }
 
 /* The permission may have been taken away since check_permission, so only the compact revision
- * tells. A follower shows it a moment after the answer. */
+ * tells. A follower shows it a moment after the response. */
 static uint64_t await_compact_revision(struct client *client, uint64_t revision)
 {
     const uint64_t deadline_ms = clock_now_ms() + client->options.timeout_ms;

@@ -26,7 +26,7 @@ struct undoing {
     long seen; /* it fails if one of their keys has changed after this revision; 0: it does not */
 };
 
-/* A count in an answer of /undo, and the list with the first of those keys. */
+/* A count in a response of /undo, and the list with the first of those keys. */
 struct group {
     const char *count, *list;
     const char *verb, *remark;
@@ -40,10 +40,10 @@ static const struct group changed = {"changed", "changed_keys", "cannot undo", "
 
 /* ---- to the user ---- */
 
-static void print_group(const json_t *answer, const struct group *group)
+static void print_group(const json_t *response, const struct group *group)
 {
-    const long count = field_number(answer, group->count);
-    const json_t *keys = json_object_get(answer, group->list);
+    const long count = field_number(response, group->count);
+    const json_t *keys = json_object_get(response, group->list);
     size_t named = 0;
 
     if (count == 0)
@@ -235,7 +235,7 @@ static void print_way_back(const struct arguments *args)
 
 static _Noreturn void exit_below_compact_revision(const struct ctl *ctl, const struct undoing *u)
 {
-    warnx("%s", ctl->client.answer.why.text);
+    warnx("%s", ctl->client.response.why.text);
     if (u->revision != 0)
         restore_hint_print_for_revision(&ctl->args, u->revision);
     else
@@ -247,7 +247,7 @@ static _Noreturn void exit_below_compact_revision(const struct ctl *ctl, const s
 
 static struct request request_of(const struct undoing *u)
 {
-    struct request r = {.http.method = "POST", .answer_ms = UNDO_ANSWER_MS};
+    struct request r = {.http.method = "POST", .response_ms = UNDO_RESPONSE_MS};
 
     if (u->revision != 0)
         http_set_path(&r.http, "/undo?revision=%" PRIu64, u->revision);
@@ -260,33 +260,33 @@ static struct request request_of(const struct undoing *u)
     return r;
 }
 
-/* The caller owns the answer. With -json it has been printed. */
+/* The caller owns the response. With -json it has been printed. */
 static json_t *ask(struct ctl *ctl, const struct undoing *u, const struct request *r)
 {
     struct client *client = &ctl->client;
     const enum outcome outcome = client_request(client, r);
 
-    if (client->answer.status == HTTP_CONFLICT && strcmp(client->answer.code, "changed") == 0)
+    if (client->response.status == HTTP_CONFLICT && strcmp(client->response.code, "changed") == 0)
         exit_after_conflict(ctl, u);
-    if (client->answer.status == HTTP_GONE)
+    if (client->response.status == HTTP_GONE)
         exit_below_compact_revision(ctl, u);
     if (outcome == OUTCOME_UNKNOWN)
         errx(EXIT_UNKNOWN, "the outcome is unknown: %s; raftctl history shows whether the undo has taken place",
-             client->answer.why.text);
+             client->response.why.text);
     if (outcome != OUTCOME_DONE)
         client_exit(client, outcome);
 
-    json_t *answer = fields_parse(&client->body);
-    if (!field_exists(answer, restored.count))
+    json_t *response = fields_parse(&client->body);
+    if (!field_exists(response, restored.count))
         errx(r->at_most_once ? EXIT_UNKNOWN : EXIT_NOT_APPLIED, "the response is malformed: see raftctl history");
     if (ctl->args.json)
         output_write(&client->body);
-    return answer;
+    return response;
 }
 
-static bool changes_keys(const json_t *answer)
+static bool changes_keys(const json_t *response)
 {
-    return field_number(answer, restored.count) > 0 || field_number(answer, deleted.count) > 0;
+    return field_number(response, restored.count) > 0 || field_number(response, deleted.count) > 0;
 }
 
 /* Binds the undo of a prefix to what the dry run has shown. That of a revision needs nothing: it

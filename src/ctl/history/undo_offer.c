@@ -38,7 +38,7 @@ static void offer_plan(const struct ctl *ctl, const char *done, long revision, c
 static void explain_refusal(const struct ctl *ctl, const char *done, long revision, const struct operand *prefix)
 {
     json_auto_t *refusal = fields_parse(&ctl->client.body);
-    const long status = ctl->client.answer.status;
+    const long status = ctl->client.response.status;
 
     fputs(done, stdout);
     if (status == HTTP_CONFLICT && prefix != NULL && field_exists(refusal, "to")) {
@@ -55,7 +55,7 @@ static void explain_refusal(const struct ctl *ctl, const char *done, long revisi
 
 void undo_offer(struct ctl *ctl, const char *done, long revision, const struct operand *prefix)
 {
-    struct request r = {.http.method = "POST", .answer_ms = UNDO_OFFER_MS};
+    struct request r = {.http.method = "POST", .response_ms = UNDO_OFFER_MS};
 
     http_set_path(&r.http, "/undo?revision=%ld&dry-run", revision);
     const enum outcome outcome = client_request(&ctl->client, &r);

@@ -175,13 +175,13 @@ static void read_prefixes(struct variables *all, struct ctl *ctl)
         struct when at = {""};
         enum outcome outcome = add_prefix(all, ctl, 0, &at);
 
-        snprintf(at.text, sizeof at.text, "%" PRIu64, ctl->client.answer.index);
+        snprintf(at.text, sizeof at.text, "%" PRIu64, ctl->client.response.index);
         for (int i = 1; i < ctl->args.prefix_count && outcome == OUTCOME_DONE; i++)
             outcome = add_prefix(all, ctl, i, &at);
         if (outcome == OUTCOME_DONE)
             return;
         clear_variables(all);
-        if (ctl->client.answer.status != HTTP_GONE || clock_now_ms() >= deadline_ms)
+        if (ctl->client.response.status != HTTP_GONE || clock_now_ms() >= deadline_ms)
             client_exit(&ctl->client, outcome);
         usleep(CLIENT_POLL_PAUSE_US);
     }

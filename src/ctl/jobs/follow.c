@@ -99,10 +99,10 @@ static _Noreturn void watch_prefix(struct client *client, const char *prefix)
     for (;;) {
         w.has_changes = true; /* keys may have been deleted between two streams */
         const enum outcome outcome = watch_stream_read(&stream, client);
-        const bool is_limited = client->answer.status == HTTP_TOO_MANY_REQUESTS;
+        const bool is_limited = client->response.status == HTTP_TOO_MANY_REQUESTS;
 
         if (is_limited && !was_limited)
-            warnx("polling \"%s\" until it can be watched: %s", stream.prefix.encoded, client->answer.why.text);
+            warnx("polling \"%s\" until it can be watched: %s", stream.prefix.encoded, client->response.why.text);
         was_limited = is_limited;
         client_next_server(client);
         wake_parent(&w);

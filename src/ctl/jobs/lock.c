@@ -84,7 +84,7 @@ static enum outcome ask(struct lock *lock, struct request *r)
 static void try_to_create(struct lock *lock, uint64_t deadline_ms)
 {
     struct request put = {
-        .http = {.method = "PUT", .body = view_of_text(lock->value), .limit_ms = CLIENT_ANSWER_MS},
+        .http = {.method = "PUT", .body = view_of_text(lock->value), .limit_ms = CLIENT_RESPONSE_MS},
         .at_most_once = true,
         .deadline_ms = deadline_ms,
     };
@@ -102,18 +102,18 @@ static void try_to_create(struct lock *lock, uint64_t deadline_ms)
  * lock, which would stay taken until it expires. */
 static enum outcome read_after_create(struct lock *lock, uint64_t deadline_ms)
 {
-    uint64_t least_deadline_ms = clock_now_ms() + CLIENT_ANSWER_MS;
-    struct request get = {.http.limit_ms = CLIENT_ANSWER_MS, .deadline_ms = MAX(deadline_ms, least_deadline_ms)};
+    uint64_t least_deadline_ms = clock_now_ms() + CLIENT_RESPONSE_MS;
+    struct request get = {.http.limit_ms = CLIENT_RESPONSE_MS, .deadline_ms = MAX(deadline_ms, least_deadline_ms)};
 
     http_set_path(&get.http, "/db/%s", lock->key);
     return ask(lock, &get);
 }
 
 /* The member answers when the key has changed, or with 304 after a time that is shorter than
- * CLIENT_ANSWER_MS. */
+ * CLIENT_RESPONSE_MS. */
 static enum outcome read_after_change(struct lock *lock, uint64_t deadline_ms)
 {
-    struct request get = {.http.limit_ms = CLIENT_ANSWER_MS, .deadline_ms = deadline_ms};
+    struct request get = {.http.limit_ms = CLIENT_RESPONSE_MS, .deadline_ms = deadline_ms};
 
     http_set_path(&get.http, "/db/%s?wait=5s", lock->key);
     http_set_if_none_match(&get.http, lock->etag);
@@ -149,8 +149,8 @@ static void acquire(struct lock *lock)
             errx(EXIT_NOT_APPLIED, "%s is held by %s", lock->key, holder.text);
         if (outcome != OUTCOME_DONE && outcome != OUTCOME_UNMET)
             client_exit(client, outcome);
-        lock->etag = client->answer.etag;
-        if (client->answer.status != HTTP_OK) /* the key is gone, or has not changed */
+        lock->etag = client->response.etag;
+        if (client->response.status != HTTP_OK) /* the key is gone, or has not changed */
             continue;
         if (view_equal(bytes_view(&client->body), view_of_text(lock->value)))
             return;
@@ -165,7 +165,7 @@ static enum outcome ask_as_holder(struct lock *lock, const char *method, uint64_
 {
     uint64_t attempt_ms = tenths_ms(lock, ATTEMPT_TENTHS);
     struct request r = {
-        .http = {.method = method, .limit_ms = MIN(attempt_ms, CLIENT_ANSWER_MS)},
+        .http = {.method = method, .limit_ms = MIN(attempt_ms, CLIENT_RESPONSE_MS)},
         .deadline_ms = deadline_ms,
     };
 
@@ -195,7 +195,7 @@ static bool renew_before_start(struct lock *lock)
 static void tell_job_of_loss(const struct lock *lock, struct process_tree *family)
 {
     process_tree_signal(family, SIGTERM);
-    warnx("%s is lost: %s", lock->key, lock->client->answer.why.text);
+    warnx("%s is lost: %s", lock->key, lock->client->response.why.text);
 }
 
 /* Renews the lock, and tells the guard when to kill the job. False: the lock is lost. */
@@ -255,7 +255,7 @@ static void release(struct lock *lock)
         return;
     if (outcome == OUTCOME_UNMET) /* the key is gone, or belongs to another holder */
         return;
-    warnx("%s remains locked until it expires: %s", lock->key, client->answer.why.text);
+    warnx("%s remains locked until it expires: %s", lock->key, client->response.why.text);
 }
 
 /* A signal must not end raftctl while it has the lock: pass_on_signal takes it for the job. */
@@ -277,7 +277,7 @@ int run_lock(struct ctl *ctl)
     acquire(&lock);
     block_signals();
     if (!renew_before_start(&lock))
-        errx(EXIT_NOT_APPLIED, "%s was lost before the command began: %s", lock.key, ctl->client.answer.why.text);
+        errx(EXIT_NOT_APPLIED, "%s was lost before the command began: %s", lock.key, ctl->client.response.why.text);
     job_set_key(lock.key, lock.etag);
     pid_t job = job_start(ctl->args.command, environ, JOB_IN_OWN_SESSION);
     if (job == JOB_NOT_STARTED) {

@@ -107,14 +107,14 @@ int run_watch(struct ctl *ctl)
         (struct watch_stream){.prefix = operand_parse(ctl->args.operands[0]), .take_line = take_line, .context = &w};
     for (;;) {
         enum outcome outcome = watch_stream_read(&w.stream, client);
-        bool is_gone = client->answer.status == HTTP_GONE;
+        bool is_gone = client->response.status == HTTP_GONE;
 
         json_array_clear(w.pending);
         gone_in_a_row = is_gone ? gone_in_a_row + 1 : 0;
         if (gone_in_a_row == client->options.server_count)
             begin_again(&w);
         else if (outcome == OUTCOME_NOT_APPLIED && has_begun)
-            warnx("still trying: %s", client->answer.why.text);
+            warnx("still trying: %s", client->response.why.text);
         else if (outcome != OUTCOME_DONE && !is_gone)
             client_exit(client, outcome);
         has_begun = true;

@@ -172,7 +172,7 @@ void difference_apply(struct ctl *ctl, const struct wanted_keys *wanted)
     struct listing listing;
 
     listing_open(&listing, ctl, wanted->prefix);
-    d.max_value_size = ctl->client.answer.max_value_size;
+    d.max_value_size = ctl->client.response.max_value_size;
     preview_init(&d.preview, &ctl->args);
     large_txn_open(&d.txn, wanted->conditions);
     compare_all(&d, &listing);

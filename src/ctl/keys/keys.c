@@ -55,7 +55,7 @@ static uint64_t ask_for_key(struct ctl *ctl, const struct operand *key, struct b
     client_request_or_exit(&ctl->client, &get);
     http_request_clear(&get.http);
     *value = bytes_move(&ctl->client.body);
-    return ctl->client.answer.etag;
+    return ctl->client.response.etag;
 }
 
 int run_get(struct ctl *ctl)
@@ -85,7 +85,7 @@ static void print_item(const struct arguments *args, const json_t *item, size_t 
     json_dumpf(item, stdout, JSON_COMPACT);
 }
 
-/* The first answer tells which revision -at means, and all other pages are asked for at that. */
+/* The first response tells which revision -at means, and all other pages are asked for at that. */
 static void list_past(struct ctl *ctl, const struct operand *prefix)
 {
     struct when at = ctl->args.at;
@@ -99,7 +99,7 @@ static void list_past(struct ctl *ctl, const struct operand *prefix)
                       at.text, PAST_PAGE_KEYS, after.encoded);
         client_request_or_exit(&ctl->client, &list);
         http_request_clear(&list.http);
-        snprintf(at.text, sizeof at.text, "%" PRIu64, ctl->client.answer.at);
+        snprintf(at.text, sizeof at.text, "%" PRIu64, ctl->client.response.at);
 
         json_auto_t *page = fields_parse(&ctl->client.body);
         const json_t *items = json_object_get(page, "items");
@@ -182,7 +182,7 @@ int run_put(struct ctl *ctl)
     write_key(ctl, "PUT", bytes_view(&value));
     bytes_clear(&value);
     if (ctl->args.json)
-        printf("{\"etag\":%" PRIu64 "}\n", ctl->client.answer.etag);
+        printf("{\"etag\":%" PRIu64 "}\n", ctl->client.response.etag);
     return EXIT_DONE;
 }
 

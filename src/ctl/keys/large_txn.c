@@ -1,4 +1,4 @@
-/* The lines of large transactions, and what the answers to them mean to the user. */
+/* The lines of large transactions, and what the responses to them mean to the user. */
 #include "ctl/keys/large_txn.h"
 
 #include <err.h>
@@ -165,7 +165,7 @@ void large_txn_close(struct large_txn *t)
 /* A 412 has a line for each of the first keys whose condition failed, and a 409 none. */
 static _Noreturn void exit_after_conflict(const struct large_txn *t, const struct client *client, const char *effect)
 {
-    json_t *lines = client->answer.status == HTTP_PRECONDITION_FAILED ? fields_parse_lines(&client->body) : NULL;
+    json_t *lines = client->response.status == HTTP_PRECONDITION_FAILED ? fields_parse_lines(&client->body) : NULL;
     struct bytes keys = {.limit = BYTES_NO_LIMIT};
 
     for (size_t i = 0; i < json_array_size(lines) && i < UNDO_PRINTED_KEYS_MAX; i++) {
@@ -184,17 +184,17 @@ static _Noreturn void exit_after_conflict(const struct large_txn *t, const struc
 static _Noreturn void exit_in_part(const struct large_txn *t, size_t number, const struct client *client,
                                    enum outcome outcome)
 {
-    const struct http_answer *answer = &client->answer;
+    const struct http_response *response = &client->response;
     const char *effect = number == 0 ? "nothing was changed" : "the other parts were not written";
 
-    if (outcome == OUTCOME_UNMET || strcmp(answer->code, "changed") == 0)
+    if (outcome == OUTCOME_UNMET || strcmp(response->code, "changed") == 0)
         exit_after_conflict(t, client, effect);
     if (outcome == OUTCOME_UNKNOWN)
         errx(EXIT_UNKNOWN, "the outcome is unknown: %s; run the same command again to see what is left to do",
-             answer->why.text);
-    if (strcmp(answer->code, "too_large") == 0)
+             response->why.text);
+    if (strcmp(response->code, "too_large") == 0)
         large_txn_report_longest(t);
-    if (answer->status == HTTP_BAD_REQUEST) /* the lines are valid */
+    if (response->status == HTTP_BAD_REQUEST) /* the lines are valid */
         warnx("a leader of release 0.3.0 cannot do this: raftctl status shows the version of each member");
     if (number > 0)
         warnx("%s: run the same command again to finish", effect);
@@ -203,8 +203,8 @@ static _Noreturn void exit_in_part(const struct large_txn *t, size_t number, con
 
 static void print_done(const struct large_txn *t, size_t number, struct ctl *ctl)
 {
-    json_auto_t *answer = fields_parse(&ctl->client.body);
-    const long revision = field_number(answer, "revision");
+    json_auto_t *response = fields_parse(&ctl->client.body);
+    const long revision = field_number(response, "revision");
     char done[sizeof "Part  of  is done, at revision ." + 3 * sizeof "-9223372036854775808"];
 
     if (ctl->args.json) {
@@ -227,7 +227,7 @@ void large_txn_send(const struct large_txn *t, struct ctl *ctl, const struct ope
             .http = {.method = "POST", .body = part_at(t, number), .body_type = "application/x-ndjson"},
             .at_most_once = true,
             .is_part = count_parts(t) > 1,
-            .answer_ms = LARGE_TXN_ANSWER_MS,
+            .response_ms = LARGE_TXN_RESPONSE_MS,
         };
 
         if (r.http.body.size > TXN_SMALL_MAX_BYTES)

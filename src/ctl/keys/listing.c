@@ -38,7 +38,7 @@ enum outcome listing_open_at(struct listing *l, struct ctl *ctl, const struct op
         spool_close(&l->lines);
         return outcome;
     }
-    if (ctl->client.answer.has_broken_off)
+    if (ctl->client.response.has_broken_off)
         errx(EXIT_NOT_APPLIED,
              "the listing was interrupted (listings time out after 30 seconds): try again, or use a longer prefix");
     spool_map(&l->lines);

@@ -47,7 +47,7 @@ int run_get_prefix(struct ctl *ctl)
 
 static struct request deletion_of(const struct operand *prefix)
 {
-    struct request r = {.http.method = "DELETE", .answer_ms = DELETION_ANSWER_MS};
+    struct request r = {.http.method = "DELETE", .response_ms = DELETION_RESPONSE_MS};
 
     if (prefix->decoded_size > 0)
         http_set_path(&r.http, "/db/?prefix=%s", prefix->encoded);
@@ -56,7 +56,7 @@ static struct request deletion_of(const struct operand *prefix)
     return r;
 }
 
-/* The caller owns the answer. With -json it has been printed. */
+/* The caller owns the response. With -json it has been printed. */
 static json_t *send_deletion(struct ctl *ctl, struct request *r)
 {
     client_request_or_exit(&ctl->client, r);

@@ -8,18 +8,18 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 
-static void print_time_left(const json_t *answer)
+static void print_time_left(const json_t *response)
 {
-    const uint64_t ttl_s = (uint64_t)field_number(answer, "ttl");
-    const uint64_t left_s = (uint64_t)field_number(answer, "left_ms") / 1000;
+    const uint64_t ttl_s = (uint64_t)field_number(response, "ttl");
+    const uint64_t left_s = (uint64_t)field_number(response, "left_ms") / 1000;
 
     if (ttl_s == 0) {
         puts("does not expire");
         return;
     }
     printf("%s left of %s", output_time(left_s).text, output_time(ttl_s).text);
-    if (field_has_text(answer, "lease"))
-        printf(", by lease %s", field_text(answer, "lease"));
+    if (field_has_text(response, "lease"))
+        printf(", by lease %s", field_text(response, "lease"));
     putchar('\n');
 }
 
@@ -39,7 +39,7 @@ int run_ttl(struct ctl *ctl)
         output_write(&client->body);
         return EXIT_DONE;
     }
-    json_auto_t *answer = fields_parse(&client->body);
-    print_time_left(answer);
+    json_auto_t *response = fields_parse(&client->body);
+    print_time_left(response);
     return EXIT_DONE;
 }

@@ -20,9 +20,9 @@
 struct top {
     struct client *client;
     struct top_view view;
-    json_t *activity;     /* the last answer */
-    uint64_t answered_ms; /* when that came */
-    bool is_outdated;     /* a later request has failed; the client's answer says why */
+    json_t *activity;      /* the last response */
+    uint64_t responded_ms; /* when that came */
+    bool is_outdated;      /* a later request has failed; the client's response says why */
 };
 
 static enum top_order parse_order(const char *name)
@@ -39,25 +39,25 @@ static enum top_order parse_order(const char *name)
 
 static enum outcome ask(struct client *client, uint64_t deadline_ms)
 {
-    const struct request get = {.http = {.path = "/activity", .limit_ms = CLIENT_ANSWER_MS},
-                                .answer_ms = CLIENT_ANSWER_MS,
+    const struct request get = {.http = {.path = "/activity", .limit_ms = CLIENT_RESPONSE_MS},
+                                .response_ms = CLIENT_RESPONSE_MS,
                                 .deadline_ms = deadline_ms};
 
     return client_request(client, &get);
 }
 
-static void take_answer(struct top *top)
+static void take_response(struct top *top)
 {
     json_decref(top->activity);
     top->activity = fields_parse(&top->client->body);
-    top->answered_ms = clock_now_ms();
+    top->responded_ms = clock_now_ms();
     if (!field_exists(top->activity, "members")) {
         screen_close();
         errx(EXIT_REFUSED, "the response to GET /activity is not from raftd");
     }
 }
 
-/* An outage is what an operator watches, so the last answer stays, with a line that says so. */
+/* An outage is what an operator watches, so the last response stays, with a line that says so. */
 static void refresh(struct top *top)
 {
     const enum outcome outcome = ask(top->client, clock_now_ms() + TOP_REFRESH_MS);
@@ -68,7 +68,7 @@ static void refresh(struct top *top)
     }
     top->is_outdated = outcome != OUTCOME_DONE;
     if (!top->is_outdated)
-        take_answer(top);
+        take_response(top);
 }
 
 /* ---- in a terminal ---- */
@@ -78,8 +78,8 @@ static void append_first_line(struct bytes *out, const struct top *top)
     struct bytes line = {.limit = BYTES_NO_LIMIT};
 
     if (top->is_outdated) {
-        bytes_printf(&line, "NO RESPONSE for %u s: ", (unsigned)((clock_now_ms() - top->answered_ms) / 1000));
-        visible_append(&line, view_of_text(top->client->answer.why.text));
+        bytes_printf(&line, "NO RESPONSE for %u s: ", (unsigned)((clock_now_ms() - top->responded_ms) / 1000));
+        visible_append(&line, view_of_text(top->client->response.why.text));
     } else {
         bytes_printf(&line, "q: quit   s: sort (by %s)   1-%d: one table   0: all tables",
                      top_order_names[top->view.order], TOP_TABLES);
@@ -162,7 +162,7 @@ int run_top(struct ctl *ctl)
 
     if (outcome != OUTCOME_DONE)
         client_exit(top.client, outcome);
-    take_answer(&top);
+    take_response(&top);
     if (ctl->args.json)
         print_json(&top);
     else if (refreshes)

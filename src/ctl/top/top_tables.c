@@ -26,10 +26,10 @@ struct column {
 };
 
 struct table {
-    const char *list;        /* the field of the answer that has its rows */
+    const char *list;        /* the field of the response that has its rows */
     const char *count_field; /* and that with the number of all there are; NULL: none has */
     const char *if_empty;    /* the line in the place of a table without rows */
-    bool has_order;          /* of the view; the others keep that of the answer */
+    bool has_order;          /* of the view; the others keep that of the response */
     bool needs_leader;
     struct column columns[GRID_COLUMNS_MAX];
 };
@@ -77,7 +77,7 @@ static const struct table tables[TOP_TABLES] = {
 };
 /* clang-format on */
 
-/* One table of one answer. */
+/* One table of one response. */
 struct section {
     const struct table *table;
     const json_t **rows; /* in the order of the view */
@@ -108,7 +108,7 @@ static void add_line(struct page *p, struct bytes *line)
 
 /* ---- the head ---- */
 
-static bool has_failed_to_reply(const json_t *row)
+static bool has_failed_to_respond(const json_t *row)
 {
     return field_exists(row, "state") && strcmp(field_text(row, "state"), "ok") != 0;
 }
@@ -131,7 +131,7 @@ static void add_head(struct page *p)
     bytes_append_text(&line, " out");
     add_line(p, &line);
     for (size_t i = 0; i < json_array_size(members); i++) {
-        if (has_failed_to_reply(json_array_get(members, i))) {
+        if (has_failed_to_respond(json_array_get(members, i))) {
             cell_member_note(&line, cell_of(p, json_array_get(members, i), NULL));
             add_line(p, &line);
         }
@@ -153,7 +153,7 @@ static double weight_of(const json_t *row, enum top_order order)
     return (double)field_number(row, "requests");
 }
 
-/* Rows of one weight keep the order of the answer. */
+/* Rows of one weight keep the order of the response. */
 static void insert_row(struct section *s, const json_t *row, enum top_order order)
 {
     size_t place = s->row_count++;
@@ -169,7 +169,7 @@ static struct section section_of(const struct page *p, const struct table *table
     struct section s = {.table = table, .rows = xcalloc(json_array_size(list) + 1, sizeof(json_t *))};
 
     for (size_t i = 0; i < json_array_size(list); i++)
-        if (!has_failed_to_reply(json_array_get(list, i)))
+        if (!has_failed_to_respond(json_array_get(list, i)))
             insert_row(&s, json_array_get(list, i), p->view->order);
     return s;
 }

@@ -1,6 +1,6 @@
 /* The subcommands that change a user, or enable or disable authentication. Each is one request to
  * /users/VERB; the member judges names and permissions, so that curl and the console get the same
- * answers. */
+ * responses. */
 #include "ctl/users/user.h"
 
 #include <err.h>
@@ -60,32 +60,32 @@ enum outcome user_send_request(struct client *client, const struct request *requ
 {
     const enum outcome outcome = client_request(client, request);
 
-    if (strcmp(client->answer.code, "no_such_path") == 0)
-        why_set(&client->answer.why, 0,
+    if (strcmp(client->response.code, "no_such_path") == 0)
+        why_set(&client->response.why, 0,
                 "this member does not support stored users: upgrade all members to raftd 0.4.0 or later");
     return outcome;
 }
 
-void user_warn_if_auth_disabled(const struct arguments *args, const json_t *answer)
+void user_warn_if_auth_disabled(const struct arguments *args, const json_t *response)
 {
     output_flush();
-    if (!field_is_true(answer, "checked"))
+    if (!field_is_true(response, "checked"))
         warnx("authentication is disabled, so permissions have no effect. To enable it, with an administrator's token "
               "in FILE: %s auth enable -token-file FILE",
               args->invocation);
 }
 
-/* Prints what every answer can have, and returns that answer. */
+/* Prints what every response can have, and returns that response. */
 static json_t *report(struct ctl *ctl)
 {
-    json_t *answer = fields_parse(&ctl->client.body);
+    json_t *response = fields_parse(&ctl->client.body);
 
-    if (field_has_text(answer, "notice"))
-        warnx("%s", field_text(answer, "notice"));
-    return answer;
+    if (field_has_text(response, "notice"))
+        warnx("%s", field_text(response, "notice"));
+    return response;
 }
 
-/* The caller owns the answer. */
+/* The caller owns the response. */
 static json_t *change_or_exit(struct ctl *ctl, const json_t *body)
 {
     const enum outcome outcome = post(ctl, body, "?");
@@ -99,23 +99,23 @@ static json_t *change_or_exit(struct ctl *ctl, const json_t *body)
 
 /* ---- changes that make a token ---- */
 
-static void hand_over_token(const struct arguments *args, json_t *answer, int file)
+static void hand_over_token(const struct arguments *args, json_t *response, int file)
 {
     if (args->out != NULL) {
-        token_file_fill(args->out, file, field_text(answer, "token"));
-        json_object_del(answer, "token");
+        token_file_fill(args->out, file, field_text(response, "token"));
+        json_object_del(response, "token");
     }
     if (args->json) {
-        json_dumpf(answer, stdout, JSON_COMPACT);
+        json_dumpf(response, stdout, JSON_COMPACT);
         putchar('\n');
     } else if (args->out == NULL) {
-        puts(field_text(answer, "token"));
+        puts(field_text(response, "token"));
     }
     output_flush();
 }
 
 /* The file of -out is made first: a token that cannot be saved would be lost. The caller owns the
- * answer. */
+ * response. */
 static json_t *make_token_or_exit(struct ctl *ctl, const json_t *body)
 {
     const int file = ctl->args.out != NULL ? token_file_create(ctl->args.out) : -1;
@@ -127,9 +127,9 @@ static json_t *make_token_or_exit(struct ctl *ctl, const json_t *body)
         warnx("no token was received: if user list shows the change, revert it (user remove, or rotate -cancel)");
     if (outcome != OUTCOME_DONE)
         client_exit(&ctl->client, outcome);
-    json_t *answer = report(ctl);
-    hand_over_token(&ctl->args, answer, file);
-    return answer;
+    json_t *response = report(ctl);
+    hand_over_token(&ctl->args, response, file);
+    return response;
 }
 
 int run_user_add(struct ctl *ctl)
@@ -138,9 +138,9 @@ int run_user_add(struct ctl *ctl)
     if (strchr(ctl->args.operands[0], ':') != NULL)
         errx(EXIT_USAGE, "user add takes a name and permissions, but no password; write %%3A for a colon in a name");
     json_auto_t *body = body_of_operands(&ctl->args);
-    json_auto_t *answer = make_token_or_exit(ctl, body);
+    json_auto_t *response = make_token_or_exit(ctl, body);
 
-    user_warn_if_auth_disabled(&ctl->args, answer);
+    user_warn_if_auth_disabled(&ctl->args, response);
     return EXIT_DONE;
 }
 
@@ -167,9 +167,9 @@ int run_user_rotate(struct ctl *ctl)
         json_decref(change_or_exit(ctl, body));
         return EXIT_DONE;
     }
-    json_auto_t *answer = make_token_or_exit(ctl, body);
-    if (field_number(answer, "tokens") > 1)
-        offer_finish(&ctl->args, field_text(answer, "name"));
+    json_auto_t *response = make_token_or_exit(ctl, body);
+    if (field_number(response, "tokens") > 1)
+        offer_finish(&ctl->args, field_text(response, "name"));
     return EXIT_DONE;
 }
 
@@ -200,8 +200,8 @@ int run_user_limit(struct ctl *ctl)
     add_limit(body, "requests", args->requests);
     add_limit(body, "write_bytes", args->write_bytes);
     add_limit(body, "watches", args->watches);
-    json_auto_t *answer = change_or_exit(ctl, body);
-    user_warn_if_auth_disabled(&ctl->args, answer);
+    json_auto_t *response = change_or_exit(ctl, body);
+    user_warn_if_auth_disabled(&ctl->args, response);
     return EXIT_DONE;
 }
 
@@ -258,8 +258,8 @@ int run_auth_status(struct ctl *ctl)
 
     if (outcome != OUTCOME_DONE)
         client_exit(&ctl->client, outcome);
-    json_auto_t *answer = fields_parse(&ctl->client.body);
-    const bool is_enabled = field_is_true(answer, "checked"), has_file = field_is_true(answer, "file");
+    json_auto_t *response = fields_parse(&ctl->client.body);
+    const bool is_enabled = field_is_true(response, "checked"), has_file = field_is_true(response, "file");
     if (ctl->args.json)
         printf("{\"enabled\":%s,\"users_file\":%s}\n", is_enabled ? "true" : "false", has_file ? "true" : "false");
     else

@@ -12,6 +12,6 @@
 enum outcome user_send_request(struct client *client, const struct request *request);
 /* Prints a warning with the command that enables authentication, unless the member's response says
  * that authentication is enabled. */
-void user_warn_if_auth_disabled(const struct arguments *args, const json_t *answer);
+void user_warn_if_auth_disabled(const struct arguments *args, const json_t *response);
 
 #endif

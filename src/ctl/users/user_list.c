@@ -134,34 +134,34 @@ static void add_row(struct bytes *cells, const json_t *user, const json_t *all_r
 
 /* ---- the table ---- */
 
-static void print_table(const json_t *answer)
+static void print_table(const json_t *response)
 {
-    const json_t *users = json_object_get(answer, "users");
+    const json_t *users = json_object_get(response, "users");
     struct grid grid = {.column_count = COLUMN_COUNT, .cells.limit = BYTES_NO_LIMIT};
     struct bytes table = {.limit = BYTES_NO_LIMIT};
 
     bytes_append_text(&grid.cells, HEADINGS);
     for (size_t i = 0; i < json_array_size(users); i++)
-        add_row(&grid.cells, json_array_get(users, i), json_object_get(answer, "roles"));
+        add_row(&grid.cells, json_array_get(users, i), json_object_get(response, "roles"));
     grid_append(&table, &grid, GRID_ANY_WIDTH);
     output_write(&table);
     bytes_clear(&table);
     bytes_clear(&grid.cells);
 }
 
-static void warn_of_silent_members(const json_t *answer)
+static void warn_of_silent_members(const json_t *response)
 {
-    const json_t *names = json_object_get(answer, "unheard");
+    const json_t *names = json_object_get(response, "unheard");
 
     for (size_t i = 0; i < json_array_size(names); i++)
         warnx("LAST USE excludes requests to %s, which did not report them", text_at(names, i));
 }
 
 /* On standard error, so that the table keeps its columns for scripts. */
-static void report_rotation(const json_t *user, const json_t *answer)
+static void report_rotation(const json_t *user, const json_t *response)
 {
     const json_t *age_ms = json_object_get(user, "old_token_last_use_ms");
-    const json_t *unheard = json_object_get(answer, "old_token_unheard");
+    const json_t *unheard = json_object_get(response, "old_token_unheard");
     struct bytes text = {.limit = BYTES_NO_LIMIT};
 
     if (age_ms == NULL)
@@ -176,9 +176,9 @@ static void report_rotation(const json_t *user, const json_t *answer)
     bytes_clear(&text);
 }
 
-static void report_tokens(const json_t *answer)
+static void report_tokens(const json_t *response)
 {
-    const json_t *users = json_object_get(answer, "users");
+    const json_t *users = json_object_get(response, "users");
 
     for (size_t i = 0; i < json_array_size(users); i++) {
         const json_t *user = json_array_get(users, i);
@@ -187,7 +187,7 @@ static void report_tokens(const json_t *answer)
             warnx("the users file shadows %s and disables its token and password: remove that line, or the user",
                   field_text(user, "name"));
         else if (strcmp(field_text(user, "source"), "store") == 0 && field_number(user, "tokens") > 1)
-            report_rotation(user, answer);
+            report_rotation(user, response);
     }
 }
 
@@ -202,11 +202,11 @@ int run_user_list(struct ctl *ctl)
         output_write(&ctl->client.body);
         return EXIT_DONE;
     }
-    json_auto_t *answer = fields_parse(&ctl->client.body);
-    print_table(answer);
+    json_auto_t *response = fields_parse(&ctl->client.body);
+    print_table(response);
     output_flush();
-    report_tokens(answer);
-    warn_of_silent_members(answer);
-    user_warn_if_auth_disabled(&ctl->args, answer);
+    report_tokens(response);
+    warn_of_silent_members(response);
+    user_warn_if_auth_disabled(&ctl->args, response);
     return EXIT_DONE;
 }

@@ -43,7 +43,7 @@ static void after_login(struct rpc *r)
         fail_login(r);
         return;
     }
-    rpc_answer(r, &(struct etcd_authenticate_response){.token = bytes_view(&r->fetched)});
+    rpc_respond(r, &(struct etcd_authenticate_response){.token = bytes_view(&r->fetched)});
 }
 
 /* A login may wait for long, and must not hold a part of the memory budget meanwhile. */
@@ -92,17 +92,17 @@ void auth_handle_disable(struct rpc *r)
 
 /* ---- AuthStatus ---- */
 
-static void answer_status(struct rpc *r)
+static void respond_with_status(struct rpc *r)
 {
     const uint64_t revision = service_auth_status(r->api->node).revision;
 
     if (rpc_check_result(r))
-        rpc_answer(r, &(struct etcd_auth_status_response){.enabled = users_auth_enabled(r->api->users),
-                                                          .authRevision = (int64_t)revision});
+        rpc_respond(r, &(struct etcd_auth_status_response){.enabled = users_auth_enabled(r->api->users),
+                                                           .authRevision = (int64_t)revision});
 }
 
 void auth_handle_status(struct rpc *r)
 {
     if (rpc_may(r, PERMISSION_ADMIN, NO_KEY, NO_KEY))
-        rpc_barrier(r, SERVICE_LINEARIZABLE, answer_status);
+        rpc_barrier(r, SERVICE_LINEARIZABLE, respond_with_status);
 }

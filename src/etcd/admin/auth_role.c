@@ -78,9 +78,9 @@ static void read_role(struct rpc *r)
         auth_fail(r, AUTH_ROLE_NOT_FOUND);
         return;
     }
-    rpc_answer(r, NULL);
+    rpc_respond(r, NULL);
     while (auth_permissions_take(&role.permissions, &p))
-        pb_nest(&r->answer, list, &(struct etcd_permission){.permType = p.access, .key = p.key, .range_end = p.end});
+        pb_nest(&r->response, list, &(struct etcd_permission){.permType = p.access, .key = p.key, .range_end = p.end});
 }
 
 static void after_get_barrier(struct rpc *r)
@@ -108,9 +108,9 @@ static void list_roles(struct rpc *r)
     CHECK(rpc_is_offloaded(r));
     service_auth_list(r->api->node, AUTH_ROLE, &records);
     rest = bytes_view(&records);
-    rpc_answer(r, NULL);
+    rpc_respond(r, NULL);
     while (auth_update_take(&rest, &role))
-        pb_encode(&r->answer, etcd_roles_response, &(struct etcd_roles_response){.roles = role.record.name});
+        pb_encode(&r->response, etcd_roles_response, &(struct etcd_roles_response){.roles = role.record.name});
     bytes_clear(&records);
 }
 

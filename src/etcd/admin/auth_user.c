@@ -186,13 +186,13 @@ bool auth_user_has_role(const struct rpc *r, struct view name, struct view role)
     return has_role;
 }
 
-static void answer_roles(struct rpc *r, struct view list)
+static void respond_with_roles(struct rpc *r, struct view list)
 {
     struct view role;
 
-    rpc_answer(r, NULL);
+    rpc_respond(r, NULL);
     while (auth_names_take(&list, &role))
-        pb_encode(&r->answer, etcd_roles_response, &(struct etcd_roles_response){.roles = role});
+        pb_encode(&r->response, etcd_roles_response, &(struct etcd_roles_response){.roles = role});
 }
 
 static void after_get_barrier(struct rpc *r)
@@ -203,7 +203,7 @@ static void after_get_barrier(struct rpc *r)
         return;
     roles = roles_of(r, r->request.named.name);
     if (roles.is_user)
-        answer_roles(r, bytes_view(&roles.list));
+        respond_with_roles(r, bytes_view(&roles.list));
     else
         auth_fail(r, AUTH_USER_NOT_FOUND);
     bytes_clear(&roles.list);
@@ -219,17 +219,17 @@ void auth_handle_user_get(struct rpc *r)
 
 /* ---- UserList ---- */
 
-static void append_user(void *answer, const struct user_info *facts)
+static void append_user(void *response, const struct user_info *facts)
 {
     if (facts->source != USER_OF_NOWHERE)
-        pb_encode(answer, etcd_users_response, &(struct etcd_users_response){.users = facts->name});
+        pb_encode(response, etcd_users_response, &(struct etcd_users_response){.users = facts->name});
 }
 
 static void list_users(struct rpc *r)
 {
     CHECK(rpc_is_offloaded(r));
-    rpc_answer(r, NULL);
-    users_visit(r->api->users, append_user, &r->answer);
+    rpc_respond(r, NULL);
+    users_visit(r->api->users, append_user, &r->response);
 }
 
 static void after_list_barrier(struct rpc *r)

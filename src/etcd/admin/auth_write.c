@@ -74,7 +74,7 @@ static void after_write(struct rpc *r)
             r, GRPC_UNAVAILABLE,
             "users and roles need store format 6: the format upgrade starts a minute after all members are upgraded");
     else if (rpc_check_result(r))
-        rpc_answer(r, NULL);
+        rpc_respond(r, NULL);
 }
 
 void auth_write(struct rpc *r, struct auth_change change)

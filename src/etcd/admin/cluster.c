@@ -67,10 +67,10 @@ static void append_member(struct rpc *r, const char *field, const struct service
         snprintf(client_url, sizeof client_url, "%s://%s", speaks_tls(r, m) ? "https" : "http", m->client);
         listed.clientURLs = view_of_text(client_url);
     }
-    pb_nest(&r->answer, pb_field(r->method->response, field), &listed);
+    pb_nest(&r->response, pb_field(r->method->response, field), &listed);
 }
 
-static void answer_change(struct rpc *r, uint64_t added, uint64_t removed)
+static void respond_to_change(struct rpc *r, uint64_t added, uint64_t removed)
 {
     struct service_cluster *cluster = xmalloc(sizeof *cluster);
     struct service_stamp own; /* the header of a forwarded request names the follower instead */
@@ -78,7 +78,7 @@ static void answer_change(struct rpc *r, uint64_t added, uint64_t removed)
     service_stamp(r->api->node, &own);
     service_cluster(r->api->node, cluster);
     r->header.revision = 0; /* as in etcd */
-    rpc_answer(r, NULL);
+    rpc_respond(r, NULL);
     for (unsigned i = 0; i < cluster->count; i++)
         if (cluster->members[i].id == added)
             append_member(r, "member", &cluster->members[i], own.id);
@@ -90,18 +90,18 @@ static void answer_change(struct rpc *r, uint64_t added, uint64_t removed)
 
 /* The list does not come from the store, so it is given even if a read has failed. But
  * clients replace their endpoints by it, so a server outside their cluster gives none. */
-static void answer_members(struct rpc *r)
+static void respond_with_members(struct rpc *r)
 {
     if (service_is_outside_cluster(r->api->node) && !rpc_check_result(r))
         return;
-    answer_change(r, NO_MEMBER, NO_MEMBER);
+    respond_to_change(r, NO_MEMBER, NO_MEMBER);
 }
 
 static void after_linearizable_barrier(struct rpc *r)
 {
     if (!rpc_check_result(r))
         return;
-    answer_members(r);
+    respond_with_members(r);
 }
 
 /* The stale barrier only fills in the header of the response. */
@@ -110,7 +110,7 @@ void cluster_handle_member_list(struct rpc *r)
     if (r->request.members.linearizable)
         rpc_barrier(r, SERVICE_LINEARIZABLE, after_linearizable_barrier);
     else
-        rpc_barrier(r, SERVICE_STALE, answer_members);
+        rpc_barrier(r, SERVICE_STALE, respond_with_members);
 }
 
 /* ---- all changes ---- */
@@ -187,7 +187,7 @@ static void add_member(struct rpc *r)
     addition.role = r->request.member_add.isLearner ? SERVICE_ROLE_LEARNER : SERVICE_ROLE_VOTER;
     service_reconfigure(r->api->node, &addition, SERVICE_DEADLINE_MS, r->result);
     if (change_is_made(r))
-        answer_change(r, addition.id, NO_MEMBER);
+        respond_to_change(r, addition.id, NO_MEMBER);
 }
 
 static void after_addition_barrier(struct rpc *r)
@@ -210,7 +210,7 @@ static void update_member(struct rpc *r)
     member_name_of_id((raft_id)r->request.member_update.ID, update.name);
     service_reconfigure(r->api->node, &update, SERVICE_DEADLINE_MS, r->result);
     if (change_is_made(r))
-        answer_members(r);
+        respond_with_members(r);
 }
 
 static void after_update_barrier(struct rpc *r)
@@ -230,18 +230,18 @@ void cluster_handle_member_update(struct rpc *r)
 
 /* ---- MemberRemove ---- */
 
-static void answer_remaining_members(struct rpc *r)
+static void respond_with_remaining_members(struct rpc *r)
 {
-    answer_change(r, NO_MEMBER, (uint64_t)r->request.member.ID);
+    respond_to_change(r, NO_MEMBER, (uint64_t)r->request.member.ID);
 }
 
 /* After the barrier this member's list lacks the other one. It cannot count on one for itself. */
 static void after_removal(struct rpc *r)
 {
     if (r->request.member.ID == r->header.member_id)
-        answer_remaining_members(r);
+        respond_with_remaining_members(r);
     else
-        rpc_barrier(r, SERVICE_LINEARIZABLE, answer_remaining_members);
+        rpc_barrier(r, SERVICE_LINEARIZABLE, respond_with_remaining_members);
 }
 
 static void remove_member(struct rpc *r)
@@ -251,7 +251,7 @@ static void remove_member(struct rpc *r)
         rpc_continue_in_loop(r, after_removal);
 }
 
-/* The request is not forwarded: the answer would need the link between two members, of which one
+/* The request is not forwarded: the response would need the link between two members, of which one
  * may be the one that it removes. */
 static void after_removal_barrier(struct rpc *r)
 {
@@ -280,7 +280,7 @@ static void promote_member(struct rpc *r)
     if (r->result->code == SERVICE_CONFLICT)
         rpc_fail(r, GRPC_PRECONDITION, "can only promote a learner member which is in sync with leader");
     else if (change_is_made(r))
-        answer_members(r);
+        respond_with_members(r);
 }
 
 static void after_promotion_barrier(struct rpc *r)
@@ -319,7 +319,7 @@ static void move_leader(struct rpc *r)
     if (r->result->stamp.leader_id != (uint64_t)r->request.move.targetID) /* another has won */
         rpc_fail(r, GRPC_UNAVAILABLE, "leader changed");
     else
-        rpc_answer(r, NULL);
+        rpc_respond(r, NULL);
 }
 
 /* As in etcd, only the leader takes this request. */

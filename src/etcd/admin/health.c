@@ -2,7 +2,7 @@
 
 #include "base/err.h"
 
-/* The response is gRPC's and has no header of etcd, so rpc_answer does not make it. */
+/* The response is gRPC's and has no header of etcd, so rpc_respond does not make it. */
 void health_handle_check(struct rpc *r)
 {
     struct etcd_health_response response = {.status = ETCD_HEALTH_NOT_SERVING};
@@ -10,5 +10,5 @@ void health_handle_check(struct rpc *r)
 
     if (service_ready(r->api->node, unused.text, sizeof unused.text))
         response.status = ETCD_HEALTH_SERVING;
-    pb_encode(&r->answer, etcd_health_response, &response);
+    pb_encode(&r->response, etcd_health_response, &response);
 }

@@ -26,27 +26,27 @@
 
 /* ---- Status ---- */
 
-static void answer_status(struct rpc *r)
+static void respond_with_status(struct rpc *r)
 {
     char why_not_ready[NOT_READY_TEXT_SIZE] = "";
     struct service_status s;
 
     service_status(r->api->node, &s);
     (void)service_ready(r->api->node, why_not_ready, sizeof why_not_ready);
-    rpc_answer(r, &(struct etcd_status_response){.version = view_of_text(ETCD_VERSION),
-                                                 .dbSize = (int64_t)s.store_file,
-                                                 .leader = (int64_t)s.leader,
-                                                 .raftIndex = (int64_t)s.commit,
-                                                 .raftTerm = (int64_t)s.term,
-                                                 .raftAppliedIndex = (int64_t)s.applied,
-                                                 .errors = view_of_text(why_not_ready),
-                                                 .dbSizeInUse = (int64_t)(s.store_used + s.history_bytes),
-                                                 .isLearner = strcmp(s.role, "learner") == 0});
+    rpc_respond(r, &(struct etcd_status_response){.version = view_of_text(ETCD_VERSION),
+                                                  .dbSize = (int64_t)s.store_file,
+                                                  .leader = (int64_t)s.leader,
+                                                  .raftIndex = (int64_t)s.commit,
+                                                  .raftTerm = (int64_t)s.term,
+                                                  .raftAppliedIndex = (int64_t)s.applied,
+                                                  .errors = view_of_text(why_not_ready),
+                                                  .dbSizeInUse = (int64_t)(s.store_used + s.history_bytes),
+                                                  .isLearner = strcmp(s.role, "learner") == 0});
 }
 
 void maintenance_handle_status(struct rpc *r)
 {
-    rpc_barrier(r, SERVICE_STALE, answer_status);
+    rpc_barrier(r, SERVICE_STALE, respond_with_status);
 }
 
 /* ---- Alarm ---- */
@@ -83,7 +83,7 @@ static void add_alarm(struct rpc *r, uint64_t member, enum etcd_alarm_type type)
     if (type == ETCD_ALARM_NONE)
         return;
     if (wanted == ETCD_ALARM_NONE || wanted == type)
-        pb_nest(&r->answer, pb_field(etcd_alarm_response, "alarms"), &alarm);
+        pb_nest(&r->response, pb_field(etcd_alarm_response, "alarms"), &alarm);
 }
 
 /* For the leader: whether it is full, or has no majority of responding voters with space. */
@@ -110,14 +110,14 @@ static enum etcd_alarm_type alarm_of_follower(const struct service_member *m, co
 
 /* r->fetched is the leader's response, or empty. This member's alarm comes from its status: a
  * leader of 0.4.0 omits it, and the member list may have been lost with a corrupt store. */
-static void answer_alarms(struct rpc *r)
+static void respond_with_alarms(struct rpc *r)
 {
     struct service_cluster *cluster = xmalloc(sizeof *cluster);
     struct service_status own;
 
     service_status(r->api->node, &own);
     service_cluster(r->api->node, cluster);
-    rpc_answer(r, NULL);
+    rpc_respond(r, NULL);
     add_alarm(r, own.id,
               alarm_of(&(struct service_member){.is_quarantined = own.store_quarantined, .is_full = own.full}));
     for (const struct service_member *m = cluster->members; m < cluster->members + cluster->count; m++) {
@@ -134,19 +134,19 @@ static void answer_alarms(struct rpc *r)
 /* Members report their state to the leader anyway, so no other member needs to be reachable. */
 static void gather_alarms(struct rpc *r)
 {
-    forward_consult_leader(r, answer_alarms);
+    forward_consult_leader(r, respond_with_alarms);
 }
 
-static void answer_with_header(struct rpc *r)
+static void respond_with_header(struct rpc *r)
 {
-    rpc_answer(r, NULL);
+    rpc_respond(r, NULL);
 }
 
 /* The response lists the alarms that it has ended, which are none. */
 static void disarm(struct rpc *r)
 {
     if (rpc_may_maintain(r))
-        rpc_barrier(r, SERVICE_STALE, answer_with_header);
+        rpc_barrier(r, SERVICE_STALE, respond_with_header);
 }
 
 void maintenance_handle_alarm(struct rpc *r)
@@ -165,7 +165,7 @@ void maintenance_handle_alarm(struct rpc *r)
 void maintenance_handle_defragment(struct rpc *r)
 {
     if (rpc_may_maintain(r))
-        rpc_barrier(r, SERVICE_STALE, answer_with_header);
+        rpc_barrier(r, SERVICE_STALE, respond_with_header);
 }
 
 /* ---- Hash and HashKV ---- */
@@ -191,7 +191,7 @@ static void read_hash(struct rpc *r)
         return;
     hash.at = r->result->store_revision;
     if (fit_to_user(r, &hash))
-        rpc_answer(r, &(struct etcd_hash_response){.hash = (uint32_t)hash.value});
+        rpc_respond(r, &(struct etcd_hash_response){.hash = (uint32_t)hash.value});
 }
 
 static void after_hash_barrier(struct rpc *r)
@@ -230,9 +230,9 @@ static void read_hash_kv(struct rpc *r)
     hash.value = keys.hash;
     if (!fit_to_user(r, &hash))
         return;
-    rpc_answer(r,
-               &(struct etcd_hash_kv_response){.hash = (uint32_t)hash.value,
-                                               .compact_revision = compact_revision_of(r->result->compact_revision)});
+    rpc_respond(r,
+                &(struct etcd_hash_kv_response){.hash = (uint32_t)hash.value,
+                                                .compact_revision = compact_revision_of(r->result->compact_revision)});
 }
 
 static void after_hash_kv_barrier(struct rpc *r)
@@ -278,7 +278,7 @@ static void close_backup(struct rpc *r)
     s->backup = NULL;
 }
 
-static void answer_seal(struct rpc *r, struct backup_stream *s)
+static void respond_with_seal(struct rpc *r, struct backup_stream *s)
 {
     uint8_t seal[DUMP_SEAL_BLOCK + DUMP_SEAL_SIZE] = {0};
     const size_t padding = (size_t)s->unsent_bytes;
@@ -286,15 +286,15 @@ static void answer_seal(struct rpc *r, struct backup_stream *s)
     CHECK(padding < DUMP_SEAL_BLOCK);
     CHECK(EVP_DigestUpdate(s->sha256, seal, padding) == 1);
     CHECK(EVP_DigestFinal(s->sha256, seal + padding, NULL) == 1);
-    rpc_answer(r, &(struct etcd_snapshot_response){.blob = view_of(seal, padding + DUMP_SEAL_SIZE)});
+    rpc_respond(r, &(struct etcd_snapshot_response){.blob = view_of(seal, padding + DUMP_SEAL_SIZE)});
 }
 
-static void answer_blob(struct rpc *r, struct backup_stream *s, struct view blob)
+static void respond_with_blob(struct rpc *r, struct backup_stream *s, struct view blob)
 {
     CHECK(blob.size <= s->unsent_bytes);
     CHECK(EVP_DigestUpdate(s->sha256, blob.data, blob.size) == 1);
     s->unsent_bytes -= blob.size;
-    rpc_answer(r, &(struct etcd_snapshot_response){.remaining_bytes = (int64_t)s->unsent_bytes, .blob = blob});
+    rpc_respond(r, &(struct etcd_snapshot_response){.remaining_bytes = (int64_t)s->unsent_bytes, .blob = blob});
 }
 
 /* Makes one response. The next waits until the client has taken it, so a slow client holds neither
@@ -312,10 +312,10 @@ static void send_next_blob(struct rpc *r)
         return;
     }
     if (has_blob) {
-        answer_blob(r, s, bytes_view(&r->fetched));
+        respond_with_blob(r, s, bytes_view(&r->fetched));
         rpc_offload_when_sent(r, send_next_blob);
     } else {
-        answer_seal(r, s);
+        respond_with_seal(r, s);
         rpc_offload_when_sent(r, close_backup);
     }
 }

@@ -43,7 +43,7 @@ static void respond_to_write(struct rpc *r, rpc_step *respond)
         rpc_fail(r, GRPC_INTERNAL, RPC_RESPONSE_DROPPED);
     else if (!rpc_may_keep_write_response(r, r->fetched.size))
         bytes_clear(&r->fetched);
-    else if (r->fetched.size > RPC_LOOP_ANSWER_MAX_BYTES)
+    else if (r->fetched.size > RPC_LOOP_RESPONSE_MAX_BYTES)
         rpc_offload(r, respond);
     else
         respond(r);
@@ -72,7 +72,7 @@ static void after_range_barrier(struct rpc *r)
 }
 
 /* Whether the result of rpc_get is enough to answer, without a walk through the history. */
-static bool key_answers_request(const struct rpc *r, const struct etcd_range_request *q)
+static bool key_matches_request(const struct rpc *r, const struct etcd_range_request *q)
 {
     const struct service_result *read = r->result;
     const uint64_t revision = (uint64_t)q->revision;
@@ -109,7 +109,7 @@ static void after_key_read(struct rpc *r)
 {
     if (!rpc_check_result(r))
         return;
-    if (!key_answers_request(r, &r->request.range) || !rpc_claim_response(r, r->fetched.size)) {
+    if (!key_matches_request(r, &r->request.range) || !rpc_claim_response(r, r->fetched.size)) {
         /* The read of the key has served as the barrier. */
         bytes_clear(&r->fetched);
         rpc_offload(r, read_range);
@@ -165,7 +165,7 @@ static void after_put(struct rpc *r)
     if (r->request.put.prev_kv)
         respond_to_write(r, kv_response_to_put);
     else
-        rpc_answer(r, NULL);
+        rpc_respond(r, NULL);
 }
 
 static void write_put(struct rpc *r)
@@ -268,7 +268,7 @@ static void after_compact(struct rpc *r)
 {
     if (!write_is_applied(r))
         return;
-    rpc_answer(r, NULL);
+    rpc_respond(r, NULL);
 }
 
 /* Kubernetes and others compact as a matter of routine, and release 0.2.0 has answered every user.
@@ -289,7 +289,7 @@ static void after_compact_barrier(struct rpc *r)
     if (revision > r->header.revision)
         rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_FUTURE);
     else if (!compact_takes_effect(r))
-        rpc_answer(r, NULL);
+        rpc_respond(r, NULL);
     else
         rpc_write(r, &(struct service_write){.op = SERVICE_COMPACT, .compact_revision = (uint64_t)revision},
                   after_compact);

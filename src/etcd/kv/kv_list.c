@@ -105,10 +105,10 @@ static bool append_part(struct rpc *r, struct list *l)
     const struct pb_field *kvs = pb_field(etcd_range_response, "kvs");
     struct record record;
 
-    while (r->answer.size < LIST_PART_BYTES) {
+    while (r->response.size < LIST_PART_BYTES) {
         if (!take_record(r, service_range_next, &l->appended, &record))
             return l->appended.has_ended;
-        kv_response_append_record(&r->answer, kvs, &record);
+        kv_response_append_record(&r->response, kvs, &record);
     }
     return true;
 }
@@ -158,7 +158,7 @@ static bool open_range(struct rpc *r, struct list *l)
     if (r->method->is_chunked)
         l->header = r->header;
     else
-        rpc_answer(r, NULL);
+        rpc_respond(r, NULL);
     return true;
 }
 
@@ -168,14 +168,14 @@ static bool resume_range(struct rpc *r, struct list *l)
         rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_COMPACTED);
         return false;
     }
-    (void)bytes_reserve(&r->answer, LIST_PART_CAPACITY);
+    (void)bytes_reserve(&r->response, LIST_PART_CAPACITY);
     return true;
 }
 
 static bool announce_size(struct rpc *r, struct list *l)
 {
     const struct etcd_range_response end = end_of(l, &l->measured);
-    const uint64_t size = r->answer.size + l->rest_bytes + pb_size(etcd_range_response, &end);
+    const uint64_t size = r->response.size + l->rest_bytes + pb_size(etcd_range_response, &end);
 
     if (size > RPC_RESPONSE_MAX_BYTES) {
         rpc_fail(r, GRPC_EXHAUSTED, "a response is limited to 2 GiB: read the range in parts, with a limit");
@@ -185,7 +185,7 @@ static bool announce_size(struct rpc *r, struct list *l)
     return true;
 }
 
-/* Leaves the next part in r->answer. */
+/* Leaves the next part in r->response. */
 static bool make_part(struct rpc *r, struct list *l)
 {
     if (l->stage != LIST_MEASURING && !append_part(r, l))
@@ -204,7 +204,7 @@ static bool make_part(struct rpc *r, struct list *l)
     return announce_size(r, l);
 }
 
-/* Leaves the next chunk in r->answer. As in etcd, only the last chunk has the header, `more` and
+/* Leaves the next chunk in r->response. As in etcd, only the last chunk has the header, `more` and
  * `count`, and it contains a key unless the result is empty: Kubernetes takes any further chunk as
  * a sign of more keys. */
 static bool make_chunk(struct rpc *r, struct list *l)
@@ -212,8 +212,8 @@ static bool make_chunk(struct rpc *r, struct list *l)
     const struct etcd_range_request *q = &r->request.range;
     const uint64_t count = service_range_count(l->range);
 
-    if (r->answer.size == 0)
-        l->chunk_opened = pb_open(&r->answer, pb_field(etcd_range_stream_response, "range_response"));
+    if (r->response.size == 0)
+        l->chunk_opened = pb_open(&r->response, pb_field(etcd_range_stream_response, "range_response"));
     if (!append_part(r, l))
         return rpc_check_read(r);
     end_by_count(q, l, &l->appended);
@@ -226,10 +226,10 @@ static bool make_chunk(struct rpc *r, struct list *l)
             rpc_fail(r, GRPC_UNAVAILABLE, RPC_STORE_CHANGED);
             return false;
         }
-        pb_nest(&r->answer, pb_field(etcd_range_response, "header"), &l->header);
-        pb_encode(&r->answer, etcd_range_response, &end);
+        pb_nest(&r->response, pb_field(etcd_range_response, "header"), &l->header);
+        pb_encode(&r->response, etcd_range_response, &end);
     }
-    pb_close(&r->answer, l->chunk_opened);
+    pb_close(&r->response, l->chunk_opened);
     l->stage = LIST_LATER_PARTS;
     return true;
 }
@@ -248,7 +248,7 @@ static void finish(struct rpc *r, struct list *l)
     release_range(l);
     if (r->method->is_chunked)
         return;
-    pb_encode(&r->answer, etcd_range_response, &end);
+    pb_encode(&r->response, etcd_range_response, &end);
     if (l->stage != LIST_FIRST_PART)
         rpc_end_parts(r);
 }
@@ -258,7 +258,7 @@ static void start_over(struct rpc *r, struct list *l)
 {
     release_range(l);
     *l = (struct list){.stage = LIST_FIRST_PART};
-    bytes_clear(&r->answer);
+    bytes_clear(&r->response);
     if (!r->method->is_chunked)
         rpc_begin_parts(r, 0);
 }
@@ -273,7 +273,7 @@ static void continue_list(struct rpc *r)
     if (!(l->range == NULL ? open_range(r, l) : resume_range(r, l)))
         return;
     has_part = r->method->is_chunked ? make_chunk(r, l) : make_part(r, l);
-    if (has_part && !has_sent && !rpc_claim_response(r, r->answer.size)) {
+    if (has_part && !has_sent && !rpc_claim_response(r, r->response.size)) {
         start_over(r, l);
         return;
     }

@@ -26,7 +26,7 @@ struct response {
 static struct response response_begin(struct rpc *r)
 {
     return (struct response){
-        .out = &r->answer, .output = bytes_view(&r->fetched), .kept = r->fetched.data, .header = r->header};
+        .out = &r->response, .output = bytes_view(&r->fetched), .kept = r->fetched.data, .header = r->header};
 }
 
 /* The item is valid until the next one is taken. */

@@ -15,8 +15,8 @@
  * exist. In that case the store has run none of the steps. */
 bool kv_response_check_absent(struct rpc *r);
 
-/* Each of these is a handler step that appends the response for r->request to r->answer. It may run
- * in the event loop or be offloaded. r->fetched must hold the transaction's whole output. */
+/* Each of these is a handler step that appends the response for r->request to r->response. It may
+ * run in the event loop or be offloaded. r->fetched must hold the transaction's whole output. */
 void kv_response_to_range(struct rpc *r);
 void kv_response_to_put(struct rpc *r);
 void kv_response_to_delete(struct rpc *r);

@@ -32,7 +32,7 @@
 #define MS_PER_S 1000
 
 #define NO_ID           0    /* no lease has it; in a grant it asks the member to choose an id */
-#define TTL_OF_NO_LEASE (-1) /* the answer of LeaseTimeToLive if the lease does not exist */
+#define TTL_OF_NO_LEASE (-1) /* the response of LeaseTimeToLive if the lease does not exist */
 
 /* The full time to live of the lease that the last wait has read or renewed. 0: there is no such
  * lease. */
@@ -55,7 +55,7 @@ static void after_grant(struct rpc *r)
         rpc_fail(r, GRPC_PRECONDITION, "lease already exists");
         return;
     }
-    rpc_answer(r, &(struct etcd_lease_response){.ID = granted->ID, .TTL = granted->TTL});
+    rpc_respond(r, &(struct etcd_lease_response){.ID = granted->ID, .TTL = granted->TTL});
 }
 
 /* A key that got its time to live from the HTTP API shows its revision as its lease. Revisions are
@@ -127,7 +127,7 @@ static void after_revoke(struct rpc *r)
         rpc_deny(r);
         return;
     }
-    rpc_answer(r, NULL);
+    rpc_respond(r, NULL);
 }
 
 /* A revocation deletes keys, so only a user who may write all keys may revoke the lease of another.
@@ -212,12 +212,12 @@ void lease_handle_revoke(struct rpc *r)
 /* ---- LeaseKeepAlive ---- */
 
 /* A lease that does not exist is no error, because that would end the stream, on which the client
- * may renew other leases, too. Its answer has the time to live 0. */
+ * may renew other leases, too. Its response has the time to live 0. */
 static void after_renewal(struct rpc *r)
 {
     if (!rpc_check_result(r))
         return;
-    rpc_answer(r, &(struct etcd_lease_response){.ID = r->request.lease.ID, .TTL = granted_ttl_s(r)});
+    rpc_respond(r, &(struct etcd_lease_response){.ID = r->request.lease.ID, .TTL = granted_ttl_s(r)});
 }
 
 /* A renewal starts the leader's countdown again. It needs the leader as a write does, but only
@@ -251,12 +251,12 @@ static void append_leased_keys(struct rpc *r)
     output = bytes_view(&r->fetched);
     while (txn_output_take(&output, &item) && item.kind == TXN_ITEM_RECORD) {
         if (!users_may_key(r->api->users, &r->caller.user, PERMISSION_READ, item.record.key)) {
-            bytes_clear(&r->answer);
+            bytes_clear(&r->response);
             rpc_continue_in_loop(r, rpc_refuse);
             return;
         }
         /* In protobuf, a list grows by one item each time that its field is encoded. */
-        pb_encode(&r->answer, etcd_lease_response, &(struct etcd_lease_response){.keys = item.record.key});
+        pb_encode(&r->response, etcd_lease_response, &(struct etcd_lease_response){.keys = item.record.key});
     }
 }
 
@@ -269,7 +269,7 @@ static void after_lease_read(struct rpc *r)
     if (!rpc_check_result(r))
         return;
     if (granted_s == 0) {
-        rpc_answer(r, &(struct etcd_lease_response){.ID = q->ID, .TTL = TTL_OF_NO_LEASE});
+        rpc_respond(r, &(struct etcd_lease_response){.ID = q->ID, .TTL = TTL_OF_NO_LEASE});
         return;
     }
 
@@ -278,8 +278,8 @@ static void after_lease_read(struct rpc *r)
     r->result->code = service_time_left(r->api->node, &r->result->found, &left_ms);
     if (!rpc_check_result(r))
         return;
-    rpc_answer(r,
-               &(struct etcd_lease_response){.ID = q->ID, .TTL = (int64_t)left_ms / MS_PER_S, .grantedTTL = granted_s});
+    rpc_respond(
+        r, &(struct etcd_lease_response){.ID = q->ID, .TTL = (int64_t)left_ms / MS_PER_S, .grantedTTL = granted_s});
 
     /* A lease may have any number of keys, so the event loop does not read them itself. The
      * response leaves when append_leased_keys has returned. */
@@ -322,7 +322,7 @@ static bool append_leases(struct rpc *r, struct view records)
         if (!lease_permissions_read(r, &item.record, &may_use))
             return false;
         if (may_use)
-            pb_nest(&r->answer, leases, &listed);
+            pb_nest(&r->response, leases, &listed);
     }
     return true;
 }
@@ -333,9 +333,9 @@ static void list_leases(struct rpc *r)
     if (!rpc_read_steps(r))
         return;
     if (append_leases(r, bytes_view(&r->fetched)))
-        rpc_answer(r, NULL); /* adds the header */
+        rpc_respond(r, NULL); /* adds the header */
     else
-        bytes_clear(&r->answer);
+        bytes_clear(&r->response);
 }
 
 /* After the barrier this member's store has every lease that was granted before the request came.

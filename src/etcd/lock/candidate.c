@@ -6,7 +6,7 @@
  * The watches only say when to look again, so each verdict is from one linearizable read. A key
  * that goes wakes one waiter, however many there are.
  *
- * If the rpc ends without an answer, the candidate outlives it to withdraw its key. By then its
+ * If the rpc ends without a response, the candidate outlives it to withdraw its key. By then its
  * client may have asked again with the same lease, at any member, and may hold the lock by that
  * very key. So each call puts the key even if it exists, which keeps its create_revision, and
  * withdraws it only if its mod_revision is still that of this put.

@@ -12,8 +12,8 @@
 
 static void respond_with_leader_key(struct rpc *r, const struct etcd_leader_key *won)
 {
-    rpc_answer(r, NULL);
-    pb_nest(&r->answer, pb_field(etcd_campaign_response, "leader"), won);
+    rpc_respond(r, NULL);
+    pb_nest(&r->response, pb_field(etcd_campaign_response, "leader"), won);
 }
 
 void election_handle_campaign(struct rpc *r)
@@ -59,7 +59,7 @@ static void respond_to_proclaim(struct rpc *r, struct view response)
     if (!rpc_decode(r, etcd_txn_response, response, &txn))
         return;
     if (txn.succeeded)
-        rpc_answer(r, NULL);
+        rpc_respond(r, NULL);
     else
         rpc_fail_without_prefix(r, GRPC_UNKNOWN, NOT_LEADER);
 }
@@ -102,7 +102,7 @@ static void respond_with_leader(struct rpc *r, struct view response)
     if (first.size == 0)
         rpc_fail_without_prefix(r, GRPC_UNKNOWN, "election: no leader");
     else
-        rpc_answer(r, &(struct etcd_leader_response){.kv = first});
+        rpc_respond(r, &(struct etcd_leader_response){.kv = first});
 }
 
 void election_handle_leader(struct rpc *r)

@@ -7,7 +7,7 @@
 
 static void respond_with_key(struct rpc *r, const struct etcd_leader_key *won)
 {
-    rpc_answer(r, &(struct etcd_lock_response){.key = won->key});
+    rpc_respond(r, &(struct etcd_lock_response){.key = won->key});
 }
 
 void lock_handle_lock(struct rpc *r)

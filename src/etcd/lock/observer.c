@@ -47,7 +47,7 @@ static void after_read(void *observer, const struct internal_request_outcome *ou
     if (leader.mod_revision == o->sent_revision)
         return;
     o->sent_revision = leader.mod_revision;
-    rpc_answer(r, &(struct etcd_leader_response){.kv = first});
+    rpc_respond(r, &(struct etcd_leader_response){.kv = first});
     rpc_send(r);
     rpc_advance(r);
 }
@@ -73,8 +73,8 @@ static void send_set(struct observer *o, const struct record *set)
         return;
     o->sent_revision = (int64_t)set->revision;
     r->header.revision = o->sent_revision;
-    rpc_answer(r, NULL);
-    kv_response_append_record(&r->answer, pb_field(etcd_leader_response, "kv"), set);
+    rpc_respond(r, NULL);
+    kv_response_append_record(&r->response, pb_field(etcd_leader_response, "kv"), set);
     rpc_send(r);
     if (is_new_leader)
         key_watch_open(&o->watch, set->key, NO_KEY, set->revision);

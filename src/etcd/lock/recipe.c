@@ -148,5 +148,5 @@ void recipe_relay(struct rpc *r, const char *grpc_path, struct bytes *request, r
 void recipe_respond_with_header(struct rpc *r, struct view response)
 {
     (void)response;
-    rpc_answer(r, NULL);
+    rpc_respond(r, NULL);
 }

@@ -1,18 +1,18 @@
 /* Clients of etcd follow no redirections. So a member that does not lead, called the follower here,
- * sends such a request to the leader as it came, and passes the leader's answer on:
+ * sends such a request to the leader as it came, and passes the leader's response on:
  *
  *     client          follower                                  leader
  *       | request --->  handler: the service says "not leader"
  *       |               forward_request ---- message ---------> serve_request: a new rpc, whose
  *       |                                                       handler does the work
- *       | <--- answer   take_answer <------- message ---------- send_answer
+ *       | <--- response take_response <------- message ---------- send_response
  *
  * Both messages are a struct etcd_envelope, and have the same id. Only a request names its sender,
  * which tells the two apart. A message arrives once or not at all.
  *
  * A write must not be applied twice. So it is sent again only if it cannot have been applied: it
- * was never sent, or the member that got it has answered that it does not lead. If no answer comes,
- * the client is told that the outcome is unknown. Other requests are simply sent again. */
+ * was never sent, or the member that got it has answered that it does not lead. If no response
+ * comes, the client is told that the outcome is unknown. Other requests are simply sent again. */
 #include "etcd/rpc/forward.h"
 
 #include <string.h>
@@ -39,13 +39,13 @@ static bool send_message(struct rpc *r, uint64_t member, const struct etcd_envel
 {
     struct bytes encoded = {.limit = BYTES_NO_LIMIT};
     struct etcd_envelope head = *message;
-    const bool is_answer = message->from == 0;
+    const bool is_response = message->from == 0;
     bool is_sent;
 
     /* As an item of the one field of etcd_envelopes, which is a list. So the receiver can split
      * messages that arrive together. */
     pb_put_length(&encoded, etcd_envelopes, pb_size(etcd_envelope, message));
-    if (is_answer) /* it may be long, and is sent only once */
+    if (is_response) /* it may be long, and is sent only once */
         head.message.size = 0;
     pb_encode(&encoded, etcd_envelope, &head);
     if (head.message.size < message->message.size) {
@@ -88,14 +88,14 @@ static struct user decode_user(const struct etcd_envelope *request)
 
 /* ---- at the leader ---- */
 
-/* An answer that is not sent is lost, like one on a link that breaks. The follower's ticks deal
+/* A response that is not sent is lost, like one on a link that breaks. The follower's ticks deal
  * with both. False: it is not sent. */
 static bool send_outcome(struct rpc *r)
 {
     const struct time_spent *spent = &r->stats.stopwatch.spent;
-    const struct etcd_envelope answer = {
+    const struct etcd_envelope response = {
         .id = r->caller.message_id,
-        .message = bytes_view(&r->answer),
+        .message = bytes_view(&r->response),
         .status = r->status,
         .error = view_of_text(r->error),
         .queue_us = (int64_t)spent->us[TIME_QUEUE],
@@ -104,16 +104,16 @@ static bool send_outcome(struct rpc *r)
         .store_us = (int64_t)spent->us[TIME_STORE],
     };
 
-    return send_message(r, r->caller.member, &answer);
+    return send_message(r, r->caller.member, &response);
 }
 
 /* If the link's queue has no room for the response to a write, the client at least learns that the
  * write was applied. */
-static void send_answer(struct rpc *r)
+static void send_response(struct rpc *r)
 {
     CHECK(rpc_has_ended(r));
     if (!send_outcome(r) && r->execution.writes && r->status == GRPC_OK) {
-        bytes_clear(&r->answer);
+        bytes_clear(&r->response);
         rpc_fail(r, GRPC_INTERNAL, RPC_RESPONSE_DROPPED);
         (void)send_outcome(r);
     }
@@ -122,8 +122,8 @@ static void send_answer(struct rpc *r)
 
 static void serve_request(struct etcd *e, const struct etcd_envelope *request)
 {
-    /* An rpc without a client keeps its answer, and wakes its transport when it has ended. */
-    static const struct rpc_transport transport = {.wake = send_answer};
+    /* An rpc without a client keeps its response, and wakes its transport when it has ended. */
+    static const struct rpc_transport transport = {.wake = send_response};
     const struct user user = decode_user(request);
     struct rpc *r = rpc_new(e, &transport, NULL);
 
@@ -131,7 +131,8 @@ static void serve_request(struct etcd *e, const struct etcd_envelope *request)
     r->caller.message_id = request->id;
     (void)text_copy(r->caller.ip, sizeof r->caller.ip, request->client); /* else it stays empty */
     rpc_set_method(r, method_of_grpc_path(e->methods, request->method), request->method);
-    if (r->method != NULL && r->method->is_local) /* its many responses would not fit one answer */
+    /* Its many responses would not fit one response. */
+    if (r->method != NULL && r->method->is_local)
         rpc_fail(r, GRPC_UNIMPLEMENTED, "this request cannot be forwarded to another member");
     rpc_submit(r, &user, request->message); /* for an rpc that has failed, this sends the error */
 }
@@ -140,7 +141,7 @@ static void serve_request(struct etcd *e, const struct etcd_envelope *request)
 
 static struct rpc_list *bucket_of(struct etcd *e, uint64_t id)
 {
-    return &e->unanswered[id % FORWARD_BUCKETS];
+    return &e->awaiting_response[id % FORWARD_BUCKETS];
 }
 
 static void leave_bucket(struct rpc *r)
@@ -149,13 +150,13 @@ static void leave_bucket(struct rpc *r)
 }
 
 static rpc_step check_on_leader, end_wait_for_leader;
-static const struct rpc_wait for_answer = {.tick = check_on_leader, .cancel = leave_bucket};
+static const struct rpc_wait for_response = {.tick = check_on_leader, .cancel = leave_bucket};
 static const struct rpc_wait for_leader = {.tick = end_wait_for_leader}; /* none has taken it */
 
-/* An answer that still comes is dropped. */
-static void end_wait_for_answer(struct rpc *r)
+/* A response that still comes is dropped. */
+static void end_wait_for_response(struct rpc *r)
 {
-    rpc_end_wait(r, &for_answer);
+    rpc_end_wait(r, &for_response);
     leave_bucket(r);
 }
 
@@ -188,7 +189,7 @@ void forward_request(struct rpc *r, uint64_t leader)
 
     CHECK(r->execution.state == RPC_IDLE);
     CHECK(r->caller.member == 0);
-    /* Each try has a new id, so a late answer of an earlier leader is dropped. */
+    /* Each try has a new id, so a late response of an earlier leader is dropped. */
     f->id = rpc_unique_number(r);
     /* It grows as the leader's deadline does. */
     f->allowed_ms = FORWARD_DEADLINE_MS + r->txn_steps.size / SERVICE_TXN_BYTES_A_MS;
@@ -197,7 +198,7 @@ void forward_request(struct rpc *r, uint64_t leader)
     f->sent_ms = r->api->loop->now_ms;
     f->repeat_ms = FORWARD_FIRST_REPEAT_MS;
     if (send_request(r)) {
-        rpc_begin_wait(r, &for_answer);
+        rpc_begin_wait(r, &for_response);
         stopwatch_switch_from_last(&r->stats.stopwatch, TIME_FORWARDING);
         LIST_INSERT_HEAD(bucket_of(r->etcd, f->id), r, forwarding.same_bucket);
     } else {
@@ -220,7 +221,7 @@ void forward_consult_leader(struct rpc *r, rpc_step *next)
     forward_request(r, present.leader_id);
 }
 
-/* ---- at the follower: no answer, or not from a leader ---- */
+/* ---- at the follower: no response, or not from a leader ---- */
 
 static bool is_past_deadline(const struct rpc *r)
 {
@@ -249,9 +250,9 @@ static void end_wait_for_leader(struct rpc *r)
         try_again(r);
 }
 
-/* The request or its answer may have been lost with a link, but the leader may also be slow or far
- * away. So the copy has the same id, and the first answer counts. The pauses double, so that copies
- * do not add much to the work of a leader that is slow already. */
+/* The request or its response may have been lost with a link, but the leader may also be slow or
+ * far away. So the copy has the same id, and the first response counts. The pauses double, so that
+ * copies do not add much to the work of a leader that is slow already. */
 static void repeat_if_overdue(struct rpc *r)
 {
     struct rpc_forwarding *f = &r->forwarding;
@@ -273,7 +274,7 @@ static void check_on_repeatable(struct rpc *r)
 
     service_stamp(r->api->node, &present);
     if (present.leader_id != r->forwarding.leader) {
-        end_wait_for_answer(r);
+        end_wait_for_response(r);
         try_again(r);
     } else if (is_past_deadline(r)) {
         rpc_fail(r, GRPC_UNAVAILABLE, "request timed out");
@@ -303,7 +304,7 @@ static void check_on_consultation(struct rpc *r)
 {
     if (r->api->loop->now_ms < r->forwarding.sent_ms + FORWARD_CONSULT_MS)
         return;
-    end_wait_for_answer(r);
+    end_wait_for_response(r);
     r->forwarding.after_consulting(r);
 }
 
@@ -331,58 +332,58 @@ static void take_not_leader(struct rpc *r)
         rpc_begin_wait(r, &for_leader);
 }
 
-/* ---- at the follower: the leader's answer ---- */
+/* ---- at the follower: the leader's response ---- */
 
-/* Of the store after the write, from the header of the leader's answer; 0: that has none. */
-static uint64_t revision_of_answer(const struct rpc *r)
+/* Of the store after the write, from the header of the leader's response; 0: that has none. */
+static uint64_t revision_of_response(const struct rpc *r)
 {
     struct etcd_empty response;
     struct etcd_header header;
 
-    if (!pb_decode(etcd_empty, bytes_view(&r->answer), &response))
+    if (!pb_decode(etcd_empty, bytes_view(&r->response), &response))
         return 0;
     if (!pb_decode(etcd_header, response.header, &header))
         return 0;
     return (uint64_t)header.revision;
 }
 
-/* The write has been applied, so its answer goes to the client even if the barrier has failed. Then
- * serializable reads have to wait for the write. rpc_advance sends r->answer when this step
+/* The write has been applied, so its response goes to the client even if the barrier has failed.
+ * Then serializable reads have to wait for the write. rpc_advance sends r->response when this step
  * returns; a large one is encoded in the pool. */
 static void after_barrier(struct rpc *r)
 {
     if (r->result->code != SERVICE_OK)
-        service_record_response(r->api->node, revision_of_answer(r));
-    if (r->answer.size > RPC_LOOP_ANSWER_MAX_BYTES)
+        service_record_response(r->api->node, revision_of_response(r));
+    if (r->response.size > RPC_LOOP_RESPONSE_MAX_BYTES)
         rpc_offload(r, rpc_send);
 }
 
 /* The error is complete with its prefix, so it is copied and not made by rpc_fail. */
-static void take_outcome(struct rpc *r, const struct etcd_envelope *answer)
+static void take_outcome(struct rpc *r, const struct etcd_envelope *response)
 {
-    if (r->execution.writes && answer->status == GRPC_OK && !rpc_may_keep_write_response(r, answer->message.size))
+    if (r->execution.writes && response->status == GRPC_OK && !rpc_may_keep_write_response(r, response->message.size))
         return;
-    r->status = (enum grpc_status)answer->status;
-    if (answer->error.size > 0)
-        (void)text_copy(r->error, sizeof r->error, answer->error);
-    bytes_append_and_discard(&r->answer, answer->message);
+    r->status = (enum grpc_status)response->status;
+    if (response->error.size > 0)
+        (void)text_copy(r->error, sizeof r->error, response->error);
+    bytes_append_and_discard(&r->response, response->message);
     if (r->status == GRPC_DENIED) /* the leader's own line lacks the client's address */
         rpc_log_refusal(r);
-    /* The answer to a write waits until this member has applied it, too, so that even a stale read
-     * here shows the client its own write. */
+    /* The response to a write waits until this member has applied it, too, so that even a stale
+     * read here shows the client its own write. */
     if (r->execution.writes && r->status == GRPC_OK)
         rpc_barrier(r, SERVICE_LINEARIZABLE, after_barrier);
 }
 
-static void take_consultation(struct rpc *r, const struct etcd_envelope *answer)
+static void take_consultation(struct rpc *r, const struct etcd_envelope *response)
 {
-    if (answer->status == GRPC_OK)
-        bytes_append(&r->fetched, answer->message.data, answer->message.size);
+    if (response->status == GRPC_OK)
+        bytes_append(&r->fetched, response->message.data, response->message.size);
     r->forwarding.after_consulting(r);
 }
 
 /* NULL: its client has gone, or it has given up on this try. */
-static struct rpc *find_unanswered(struct etcd *e, uint64_t id)
+static struct rpc *find_awaiting_response(struct etcd *e, uint64_t id)
 {
     struct rpc *r = LIST_FIRST(bucket_of(e, id));
 
@@ -392,31 +393,31 @@ static struct rpc *find_unanswered(struct etcd *e, uint64_t id)
 }
 
 /* A leader of an older release tells nothing, so all stays with TIME_FORWARDING. */
-static void take_times(struct rpc *r, const struct etcd_envelope *answer)
+static void take_times(struct rpc *r, const struct etcd_envelope *response)
 {
-    const struct time_spent at_leader = {.us = {[TIME_QUEUE] = (uint64_t)answer->queue_us,
-                                                [TIME_DISK] = (uint64_t)answer->disk_us,
-                                                [TIME_MAJORITY] = (uint64_t)answer->majority_us,
-                                                [TIME_STORE] = (uint64_t)answer->store_us}};
+    const struct time_spent at_leader = {.us = {[TIME_QUEUE] = (uint64_t)response->queue_us,
+                                                [TIME_DISK] = (uint64_t)response->disk_us,
+                                                [TIME_MAJORITY] = (uint64_t)response->majority_us,
+                                                [TIME_STORE] = (uint64_t)response->store_us}};
 
     rpc_switch_time(r, TIME_STORE);
     stopwatch_split(&r->stats.stopwatch, TIME_FORWARDING, &at_leader);
 }
 
-static void take_answer(struct etcd *e, const struct etcd_envelope *answer)
+static void take_response(struct etcd *e, const struct etcd_envelope *response)
 {
-    struct rpc *r = find_unanswered(e, (uint64_t)answer->id);
+    struct rpc *r = find_awaiting_response(e, (uint64_t)response->id);
 
     if (r == NULL)
         return;
-    end_wait_for_answer(r);
-    take_times(r, answer);
+    end_wait_for_response(r);
+    take_times(r, response);
     if (r->forwarding.after_consulting != NULL)
-        take_consultation(r, answer);
-    else if (answer->status == GRPC_NOT_LEADER)
+        take_consultation(r, response);
+    else if (response->status == GRPC_NOT_LEADER)
         take_not_leader(r);
     else
-        take_outcome(r, answer);
+        take_outcome(r, response);
     rpc_advance(r);
 }
 
@@ -436,7 +437,7 @@ void forward_receive(struct etcd *e)
         if (is_request)
             serve_request(e, &message);
         else
-            take_answer(e, &message);
+            take_response(e, &message);
     }
     bytes_clear(&received);
 }

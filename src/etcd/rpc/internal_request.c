@@ -109,7 +109,7 @@ static bool may_work_later(const struct rpc *r)
 static struct internal_request_outcome outcome_of(const struct internal_request *e, const struct rpc *r)
 {
     struct internal_request_outcome outcome = {
-        .status = r->status, .error = r->error, .response = bytes_view(&r->answer)};
+        .status = r->status, .error = r->error, .response = bytes_view(&r->response)};
     struct etcd_empty response;
 
     /* The other two statuses would tell the client that nothing was applied. */

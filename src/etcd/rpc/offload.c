@@ -1,4 +1,4 @@
-/* The steps of an rpc that would hold the event loop up: ranges, large answers, backups. They run
+/* The steps of an rpc that would hold the event loop up: ranges, large responses, backups. They run
  * in pools of threads.
  *
  * The length of a read is not known before it runs. So each begins in the pool for short ones, and
@@ -69,7 +69,7 @@ static struct budget budget_of(const struct rpc *r)
     return budget;
 }
 
-/* In a thread of the pool, which also encodes the answer. */
+/* In a thread of the pool, which also encodes the response. */
 static void run_step(void *rpc)
 {
     struct service_result result = {.code = SERVICE_OK}; /* the event loop goes on using its own */

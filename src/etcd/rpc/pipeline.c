@@ -63,36 +63,36 @@ static void free_pipeline(struct rpc *stream)
     free(p);
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
-/* The error of a part ends the stream, after the answers to the requests before it. */
+/* The error of a part ends the stream, after the responses to the requests before it. */
 static void pass_on(struct rpc *stream, struct rpc *ended)
 {
     CHECK(stream->status == GRPC_OK);
-    ended->stats.is_answered = true;
-    ended->stats.bytes_out = ended->answer.size;
+    ended->stats.is_response_sent = true;
+    ended->stats.bytes_out = ended->response.size;
     stream->status = ended->status;
     memcpy(stream->error, ended->error, sizeof stream->error);
-    bytes_append(&stream->answer, ended->answer.data, ended->answer.size);
+    bytes_append(&stream->response, ended->response.data, ended->response.size);
     rpc_send(stream);
 }
 
-static bool has_answer(const struct pipeline *p)
+static bool has_response(const struct pipeline *p)
 {
     const struct part *first = STAILQ_FIRST(&p->parts);
 
     return first != NULL && rpc_has_ended(first->rpc);
 }
 
-/* An rpc without a client wakes its transport when it has ended, and keeps its answer. */
+/* An rpc without a client wakes its transport when it has ended, and keeps its response. */
 static void on_part_ended(struct rpc *r)
 {
     const struct part *ended = r->caller.connection;
     struct pipeline *p = ended->pipeline;
 
-    if (!has_answer(p))
+    if (!has_response(p))
         return;
-    while (has_answer(p) && p->stream->status == GRPC_OK) {
+    while (has_response(p) && p->stream->status == GRPC_OK) {
         pass_on(p->stream, STAILQ_FIRST(&p->parts)->rpc);
         drop_first(p);
     }

@@ -82,7 +82,7 @@ struct rpc *rpc_new(struct etcd *e, const struct rpc_transport *transport, void 
     bytes_init(&r->lease_check.owner, BYTES_NO_LIMIT);
     bytes_init(&r->lease_check.others, BYTES_NO_LIMIT);
     bytes_init(&r->fetched, TXN_OUTPUT_MAX);
-    bytes_init(&r->answer, BYTES_NO_LIMIT);
+    bytes_init(&r->response, BYTES_NO_LIMIT);
     r->execution.began_us = clock_now_us();
     stopwatch_start(&r->stats.stopwatch, TIME_RECEIVING, r->execution.began_us);
     bytes_init(&r->stats.unknown_path, BYTES_NO_LIMIT);
@@ -168,7 +168,7 @@ void rpc_close(struct rpc *r)
     bytes_clear(&r->lease_check.owner);
     bytes_clear(&r->lease_check.others);
     bytes_clear(&r->fetched);
-    bytes_clear(&r->answer);
+    bytes_clear(&r->response);
     bytes_clear(&r->output.queued);
     bytes_clear(&r->output.sending);
     json_writer_free(r->parts.writer);
@@ -412,7 +412,7 @@ bool rpc_can_handle_again(const struct rpc *r)
 void rpc_handle_again(struct rpc *r)
 {
     bytes_reset(&r->fetched);
-    bytes_reset(&r->answer);
+    bytes_reset(&r->response);
     if (users_record_use(r->api->users, &r->caller.user) || r->method->needs_no_token)
         rpc_handle(r);
     else
@@ -493,8 +493,8 @@ static void end_with_input(struct rpc *r)
     end(r);
 }
 
-/* Sends the answer of the last step, and does the next thing that an idle rpc can. Returns whether
- * that was a request, after which there may be more to do. */
+/* Sends the response of the last step, and does the next thing that an idle rpc can. Returns
+ * whether that was a request, after which there may be more to do. */
 static bool proceed(struct rpc *r)
 {
     const bool had_room = rpc_output_has_space(r);

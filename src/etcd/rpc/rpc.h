@@ -235,16 +235,16 @@ struct rpc_output {
 /* A response that is sent in parts. Each part consists of whole fields. */
 struct rpc_parts {
     uint64_t size;       /* the protobuf size of the whole response; 0 if it has no parts */
-    uint64_t sent;       /* the total size of the parts or chunks before r->answer */
-    bool is_last;        /* r->answer is the last part */
+    uint64_t sent;       /* the total size of the parts or chunks before r->response */
+    bool is_last;        /* r->response is the last part */
     unsigned last_field; /* for the transport: the number of the last field sent so far */
-    /* The writer with which the gateway splits a long r->answer into parts itself, or NULL. */
+    /* The writer with which the gateway splits a long r->response into parts itself, or NULL. */
     struct json_writer *writer;
 };
 
 /* The state of a request that is forwarded to the leader. forward.c owns this struct. */
 struct rpc_forwarding {
-    LIST_ENTRY(rpc) same_bucket; /* in etcd.unanswered, while awaiting the response */
+    LIST_ENTRY(rpc) same_bucket; /* in etcd.awaiting_response, while awaiting the response */
     uint64_t id;                 /* identifies the message and its response */
     uint64_t allowed_ms;         /* time limit for all attempts; 0 if not forwarded */
     uint64_t leader;             /* the member that the message was sent to */
@@ -272,9 +272,9 @@ struct rpc_stats {
     uint64_t bytes_in, bytes_out;
     /* The status to count, even if the client has disconnected. */
     enum grpc_status status;
-    bool is_decoded;  /* rpc.request is valid */
-    bool is_answered; /* the transport has sent all output, and the status */
-    bool is_reset;    /* the transport has rejected the RPC without a status */
+    bool is_decoded;       /* rpc.request is valid */
+    bool is_response_sent; /* the transport has sent all output, and the status */
+    bool is_reset;         /* the transport has rejected the RPC without a status */
     /* The RPC is part of a pipeline, and counts as a client's request. */
     bool is_part;
     struct exceeded_limit exceeded_limit; /* the user's rate limit that rejected the RPC */
@@ -299,7 +299,7 @@ struct rpc {
     uint64_t read_index;           /* the log index that the last wait's read reflects */
     struct bytes txn_steps;        /* a buffer for the steps of a transaction (wire/txn.h) */
     struct bytes fetched;          /* the value that rpc_get read, or a transaction's output */
-    struct bytes answer;           /* the next response, in protobuf */
+    struct bytes response;         /* the next response, in protobuf */
     const struct rpc_hooks *hooks; /* rpc_keep sets `hooks` and `kept` */
     void *kept;
     enum grpc_status status; /* rpc_fail sets `status` and `error` */

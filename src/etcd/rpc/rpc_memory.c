@@ -49,7 +49,7 @@ size_t rpc_response_bytes(const struct rpc *r)
 {
     const size_t writer_bytes = r->parts.writer != NULL ? r->parts.size : 0;
 
-    return r->fetched.size + r->answer.size + writer_bytes + r->output.queued.size + r->output.sending.size;
+    return r->fetched.size + r->response.size + writer_bytes + r->output.queued.size + r->output.sending.size;
 }
 
 void rpc_count_bytes(struct rpc *r)

@@ -9,12 +9,12 @@
 #include "etcd/rpc/transport.h"
 #include "wire/protobuf.h"
 
-void rpc_answer(struct rpc *r, const void *response)
+void rpc_respond(struct rpc *r, const void *response)
 {
     /* The header is the first field of every response, also of the one that has no other. */
-    pb_nest(&r->answer, etcd_empty, &r->header);
+    pb_nest(&r->response, etcd_empty, &r->header);
     if (response != NULL)
-        pb_encode(&r->answer, r->method->response, response);
+        pb_encode(&r->response, r->method->response, response);
 }
 
 bool rpc_can_send_parts(const struct rpc *r)
@@ -36,7 +36,7 @@ void rpc_end_parts(struct rpc *r)
 /* Records that were measured and then read may differ if the store is corrupt, or was replaced. */
 static void check_part(struct rpc *r)
 {
-    const uint64_t end = r->parts.sent + r->answer.size;
+    const uint64_t end = r->parts.sent + r->response.size;
 
     if (end > r->parts.size || (r->parts.is_last && end < r->parts.size))
         rpc_fail(r, GRPC_UNAVAILABLE, RPC_STORE_CHANGED);
@@ -44,17 +44,17 @@ static void check_part(struct rpc *r)
 
 void rpc_send(struct rpc *r)
 {
-    const size_t size = r->answer.size;
+    const size_t size = r->response.size;
 
     if (r->parts.size > 0)
         check_part(r);
-    if (!rpc_has_client(r) || r->answer.size == 0 || r->status != GRPC_OK)
+    if (!rpc_has_client(r) || r->response.size == 0 || r->status != GRPC_OK)
         return;
     rpc_stats_record_response(r, size);
     r->caller.transport->encode(r, &r->output.queued);
     if (r->parts.size > 0 || r->method->is_chunked)
         r->parts.sent += size;
-    bytes_clear(&r->answer);
+    bytes_clear(&r->response);
 }
 
 void rpc_begin_encoded(struct rpc *r, uint64_t size)

@@ -10,15 +10,15 @@
 
 #define RPC_STORE_CHANGED "the store of this member changed while the response was being sent: try again"
 
-/* Appends the header and `response`, a response struct of the RPC's method, to r->answer. If
- * `response` is NULL, only the header is appended. r->answer is sent when the step returns, so a
+/* Appends the header and `response`, a response struct of the RPC's method, to r->response. If
+ * `response` is NULL, only the header is appended. r->response is sent when the step returns, so a
  * handler may append repeated fields after this call. */
-void rpc_answer(struct rpc *r, const void *response);
-/* Sends r->answer immediately, for a step that produces several responses. */
+void rpc_respond(struct rpc *r, const void *response);
+/* Sends r->response immediately, for a step that produces several responses. */
 void rpc_send(struct rpc *r);
 /* An RPC's only response may be sent in parts, with its fields in table order. After
- * rpc_begin_parts, each r->answer that is sent is one part. After rpc_end_parts, r->answer is the
- * last part. If the parts do not add up to `size`, the RPC fails. */
+ * rpc_begin_parts, each r->response that is sent is one part. After rpc_end_parts, r->response is
+ * the last part. If the parts do not add up to `size`, the RPC fails. */
 bool rpc_can_send_parts(const struct rpc *r);
 void rpc_begin_parts(struct rpc *r, uint64_t size);
 void rpc_end_parts(struct rpc *r);

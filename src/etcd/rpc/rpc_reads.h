@@ -17,8 +17,8 @@ bool rpc_read_leased(struct rpc *r, uint64_t lease); /* puts the lease's keys in
 bool rpc_read_hash(struct rpc *r, uint64_t *hash);
 bool rpc_read_keys_hash(struct rpc *r, struct service_keys_hash *keys);
 /* A step that reads by other means takes its work limit from rpc_budget, and afterwards checks
- * r->result with rpc_check_read, which returns false in the same cases as rpc_read_steps. r->answer
- * is preserved if the step moves to the next pool. */
+ * r->result with rpc_check_read, which returns false in the same cases as rpc_read_steps.
+ * r->response is preserved if the step moves to the next pool. */
 struct budget *rpc_budget(struct rpc *r);
 bool rpc_check_read(struct rpc *r);
 

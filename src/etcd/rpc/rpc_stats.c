@@ -125,7 +125,7 @@ static enum outcome outcome_of(const struct rpc *r)
         return OUTCOME_LIMITED;
     if (r->stats.is_reset)
         return OUTCOME_REFUSED;
-    if (!r->stats.is_answered || r->status == GRPC_DEADLINE)
+    if (!r->stats.is_response_sent || r->status == GRPC_DEADLINE)
         return OUTCOME_ABANDONED;
     return outcome_of_status(rpc_http_status(r));
 }
@@ -158,7 +158,7 @@ void rpc_stats_record_end(struct rpc *r)
         .bytes_in = r->stats.bytes_in,
         .bytes_out = r->stats.bytes_out,
         .outcome = outcome_of(r),
-        .http_status = r->stats.is_answered ? rpc_http_status(r) : 0,
+        .http_status = r->stats.is_response_sent ? rpc_http_status(r) : 0,
         .grpc_code = r->stats.status,
         .ended_us = stopwatch->since_us,
         .duration_us = time_spent_total_us(&stopwatch->spent),

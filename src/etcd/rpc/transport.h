@@ -25,13 +25,17 @@ struct etcd {
     struct pool pools[RPC_POOLS]; /* for rpc_offload */
     /* The RPCs that no client connection owns. etcd.c calls rpc_tick for them. */
     LIST_HEAD(rpc_list, rpc) clientless;
-    struct rpc_list unanswered[FORWARD_BUCKETS]; /* the forwarded RPCs, hashed by message ID */
-    bool needs_flush;                            /* forward.c has queued a message */
-    uint64_t last_number;                        /* the last result of rpc_unique_number */
-    size_t pipelined_bytes;                      /* memory of all pipeline parts (pipeline.h) */
-    size_t partial_bytes;                        /* total size of all range_watch.partial buffers */
-    bool is_outside_cluster;                     /* as of the last tick or gRPC connection */
-    uint64_t leaderless_since_ms;                /* set by ticks; 0 while there is a leader */
+    /* The forwarded RPCs, hashed by message ID. */
+    struct rpc_list awaiting_response[FORWARD_BUCKETS];
+    bool needs_flush;     /* forward.c has queued a message */
+    uint64_t last_number; /* the last result of rpc_unique_number */
+    /* Memory of all pipeline parts (pipeline.h). */
+    size_t pipelined_bytes;
+    /* Total size of all range_watch.partial buffers. */
+    size_t partial_bytes;
+    bool is_outside_cluster; /* as of the last tick or gRPC connection */
+    /* Set by ticks; 0 while there is a leader. */
+    uint64_t leaderless_since_ms;
     struct internal_requests internal_requests;
     const struct request_type *request_types[REQUEST_TYPES_MAX]; /* one per row of `methods` */
     const struct request_type *other_request_type;               /* for a path that has no method */
@@ -40,10 +44,10 @@ struct etcd {
 };
 
 struct rpc_transport {
-    /* Appends r->answer to `out` in the client's encoding, with each response of a stream in a
-     * frame. May run in a pool thread, and may empty r->answer, which can be one part of a response
-     * (r->parts). NULL if there is no client, in which case the only response stays in
-     * r->answer. */
+    /* Appends r->response to `out` in the client's encoding, with each response of a stream in a
+     * frame. May run in a pool thread, and may empty r->response, which can be one part of a
+     * response (r->parts). NULL if there is no client, in which case the only response stays in
+     * r->response. */
     void (*encode)(struct rpc *r, struct bytes *out);
     /* Called when the RPC has output or has ended. The callback may close the RPC. */
     rpc_step *wake;

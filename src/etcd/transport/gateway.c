@@ -4,9 +4,9 @@
  * /version and /health are here, too, and the refusal of gRPC's own paths. */
 #include <sys/param.h>
 
-#include "api_common/answer.h"
 #include "api_common/cors.h"
 #include "api_common/request_end.h"
+#include "api_common/response.h"
 #include "api_common/screening.h"
 #include "base/check.h"
 #include "base/text.h"
@@ -22,7 +22,7 @@
 #include "etcd/rpc/transport.h"
 #include "etcd/transport/grpc.h"
 #include "front/body.h"
-#include "front/reply.h"
+#include "front/http_response.h"
 
 #define CLUSTER_VERSION "3.5.0"
 
@@ -36,11 +36,11 @@ static bool has_parts(const struct rpc *r)
     return r->parts.size > 0;
 }
 
-/* ---- the answer ---- */
+/* ---- the response ---- */
 
 static void encode_part(struct rpc *r, struct bytes *out)
 {
-    message_part_to_json(r->method->response, bytes_view(&r->answer), &r->parts.last_field, out);
+    message_part_to_json(r->method->response, bytes_view(&r->response), &r->parts.last_field, out);
     if (!r->parts.is_last)
         return;
     message_end_json(r->method->response, r->parts.last_field, out);
@@ -61,8 +61,8 @@ static void continue_object(struct rpc *r)
 static void begin_object(struct rpc *r)
 {
     CHECK(r->execution.next == NULL);
-    rpc_begin_parts(r, r->answer.size);
-    r->parts.writer = json_writer_new(r->method->response, &r->answer);
+    rpc_begin_parts(r, r->response.size);
+    r->parts.writer = json_writer_new(r->method->response, &r->response);
     continue_object(r);
 }
 
@@ -72,7 +72,7 @@ static void encode_line(struct rpc *r, struct bytes *out)
 
     grpc_frame_begin(out, 0);
     bytes_append_text(out, JSON_LINE_BEGIN);
-    message_to_json(r->method->response, bytes_view(&r->answer), out);
+    message_to_json(r->method->response, bytes_view(&r->response), out);
     bytes_append_text(out, JSON_LINE_END);
     grpc_frame_end(out, frame);
 }
@@ -83,10 +83,10 @@ static void encode(struct rpc *r, struct bytes *out)
         encode_part(r, out);
     } else if (is_stream(r)) {
         encode_line(r, out);
-    } else if (r->answer.size > GATEWAY_WHOLE_MAX_BYTES) {
+    } else if (r->response.size > GATEWAY_WHOLE_MAX_BYTES) {
         begin_object(r);
     } else {
-        message_to_json(r->method->response, bytes_view(&r->answer), out);
+        message_to_json(r->method->response, bytes_view(&r->response), out);
         bytes_append_char(out, '\n');
     }
 }
@@ -126,48 +126,48 @@ static void append_error_line(const struct rpc *r, struct bytes *out)
 
 static bool has_begun(const struct http_request *request)
 {
-    return http_reply_status(request) != 0;
+    return http_response_status(request) != 0;
 }
 
 static void begin_pieces(struct http_request *request, const struct rpc *r, struct view output)
 {
-    answer_add_headers(request, TYPE_JSON, NULL);
-    answer_add_no_buffering(request);
+    response_add_headers(request, TYPE_JSON, NULL);
+    response_add_no_buffering(request);
     if (is_stream(r) || has_parts(r))
-        http_reply_begin(request, 200);
+        http_response_begin(request, 200);
     else
-        http_reply_begin_sized(request, 200, output.size);
+        http_response_begin_sized(request, 200, output.size);
 }
 
 /* Each line of a stream is one chunk, because some clients parse chunk by chunk. Its frame has the
  * size. Both return how much of the output they have taken. */
 static size_t send_piece_of_line(struct http_request *request, struct view output)
 {
-    const size_t frame_bytes = request->reply.chunk_left == 0 ? FRAME_BYTES : 0;
-    const uint64_t left = frame_bytes > 0 ? grpc_frame_size(output.data) : request->reply.chunk_left;
-    const size_t size = MIN(MIN(output.size - frame_bytes, REPLY_PIECE_BYTES), left);
+    const size_t frame_bytes = request->response.chunk_left == 0 ? FRAME_BYTES : 0;
+    const uint64_t left = frame_bytes > 0 ? grpc_frame_size(output.data) : request->response.chunk_left;
+    const size_t size = MIN(MIN(output.size - frame_bytes, RESPONSE_PIECE_BYTES), left);
 
-    http_reply_write_part(request, view_of(output.data + frame_bytes, size), left);
+    http_response_write_part(request, view_of(output.data + frame_bytes, size), left);
     return frame_bytes + size;
 }
 
 static size_t send_piece_of_object(struct http_request *request, struct view output)
 {
-    const size_t size = MIN(output.size, REPLY_PIECE_BYTES);
+    const size_t size = MIN(output.size, RESPONSE_PIECE_BYTES);
 
-    (void)http_reply_write(request, view_of(output.data, size));
+    (void)http_response_write(request, view_of(output.data, size));
     return size;
 }
 
 /* Sends as much as the client takes. Returns a short response that is left to be sent whole. */
 static struct view send_pieces(struct http_request *request, struct rpc *r)
 {
-    while (http_reply_flush(request)) {
+    while (http_response_flush(request)) {
         const struct view output = rpc_peek_output(r);
 
         if (output.size == 0)
             break;
-        if (!has_begun(request) && !is_stream(r) && output.size <= REPLY_SMALL_BYTES)
+        if (!has_begun(request) && !is_stream(r) && output.size <= RESPONSE_SMALL_BYTES)
             return output;
         if (!has_begun(request))
             begin_pieces(request, r, output);
@@ -179,25 +179,25 @@ static struct view send_pieces(struct http_request *request, struct rpc *r)
 
 static void end_pieces(struct http_request *request, const struct rpc *r)
 {
-    const bool is_within_object = has_parts(r) || request->reply.chunk_left > 0;
+    const bool is_within_object = has_parts(r) || request->response.chunk_left > 0;
     struct bytes *line = &scratch_of(request)->text;
 
     /* An object that has begun has no place for an error. */
     if (r->status != GRPC_OK && is_within_object) {
-        http_reply_break_off(request);
+        http_response_break_off(request);
         return;
     }
     bytes_reset(line);
     if (r->status != GRPC_OK)
         append_error_line(r, line);
-    (void)http_reply_write(request, bytes_view(line));
-    http_reply_end(request);
+    (void)http_response_write(request, bytes_view(line));
+    http_response_end(request);
 }
 
 static void send_whole(struct http_request *request, const struct rpc *r, struct view response)
 {
     struct bytes *error = &scratch_of(request)->text;
-    struct answer a = {.status = rpc_http_status(r), .type = TYPE_JSON, .body = response};
+    struct response a = {.status = rpc_http_status(r), .type = TYPE_JSON, .body = response};
 
     if (response.size == 0 && r->status != GRPC_OK) {
         bytes_reset(error);
@@ -205,8 +205,8 @@ static void send_whole(struct http_request *request, const struct rpc *r, struct
         a.body = bytes_view(error);
     }
     if (r->stats.exceeded_limit.kind != LIMIT_NONE)
-        http_reply_number(request, "Retry-After", r->stats.exceeded_limit.retry_after_s);
-    answer_send(request, &a);
+        http_response_number(request, "Retry-After", r->stats.exceeded_limit.retry_after_s);
+    response_send(request, &a);
 }
 
 static void close_rpc(struct http_request *request)
@@ -215,7 +215,7 @@ static void close_rpc(struct http_request *request)
     request->state = NULL;
 }
 
-static bool send_answer(struct http_request *request)
+static bool send_response(struct http_request *request)
 {
     struct rpc *r = request->state;
     const struct view short_response = send_pieces(request, r);
@@ -236,7 +236,7 @@ static bool tick(struct http_request *request)
     struct rpc *r = request->state;
 
     if (rpc_is_offloaded(r) && !has_begun(request)) /* a long read ends if its client has gone */
-        http_reply_probe(request);
+        http_response_probe(request);
     r->output.reading_until_ms = http_request_reading_until_ms(request);
     return rpc_tick(r);
 }
@@ -336,7 +336,7 @@ static bool advance(struct http_request *request)
         rpc_advance(r);
     }
     rpc_record_received(r, http_request_received_bytes(request));
-    return send_answer(request);
+    return send_response(request);
 }
 
 static struct view credentials_of(const struct http_request *request)
@@ -376,7 +376,7 @@ static void start_rpc(struct http_request *request, struct view method_path)
     begin(request, r);
     take_body(request, r);
     if (rpc_needs_new_connection(r))
-        request->reply.closes = true;
+        request->response.closes = true;
     may_wait_for_ever = r->method != NULL && r->method->may_wait_for_ever;
     if (may_wait_for_ever && http_request_is_half_closed(request))
         rpc_fail(r, GRPC_INVALID, "a blocking call cannot use a half-closed connection");
@@ -421,20 +421,20 @@ static bool claims(struct view path)
     return is_version_path(path) || is_health_path(path);
 }
 
-static void answer_version(struct http_request *request)
+static void respond_with_version(struct http_request *request)
 {
-    answer_json(request, 200, json_pack("{s:s, s:s}", "etcdserver", ETCD_VERSION, "etcdcluster", CLUSTER_VERSION),
-                NULL);
+    response_send_json(request, 200,
+                       json_pack("{s:s, s:s}", "etcdserver", ETCD_VERSION, "etcdcluster", CLUSTER_VERSION), NULL);
 }
 
-static void answer_health(struct http_request *request)
+static void respond_with_health(struct http_request *request)
 {
     const struct etcd *e = request->context;
     char why[sizeof(struct why)] = "";
     const bool ready = service_ready(e->api->node, why, sizeof why);
 
-    answer_json(request, ready ? 200 : 503,
-                json_pack("{s:s, s:o*}", "health", ready ? "true" : "false", "reason", json_string(why)), NULL);
+    response_send_json(request, ready ? 200 : 503,
+                       json_pack("{s:s, s:o*}", "health", ready ? "true" : "false", "reason", json_string(why)), NULL);
 }
 
 static void serve_probe(struct http_request *request)
@@ -442,18 +442,18 @@ static void serve_probe(struct http_request *request)
     if (!screen_stopping(request))
         return;
     if (!http_request_reads(request))
-        answer_other_method(request, "GET, HEAD, OPTIONS");
+        response_send_other_method(request, "GET, HEAD, OPTIONS");
     else if (is_version_path(request->head.path))
-        answer_version(request);
+        respond_with_version(request);
     else
-        answer_health(request);
+        respond_with_health(request);
 }
 
 /* While the server stops, the rpc fails with an error that etcd's clients know. */
 static void serve_method(struct http_request *request, struct view method_path)
 {
     if (request->head.method != METHOD_POST)
-        answer_other_method(request, "POST, OPTIONS");
+        response_send_other_method(request, "POST, OPTIONS");
     else if (screen_site(request))
         start_rpc(request, method_path);
 }
@@ -485,9 +485,9 @@ static void end_request(struct http_request *request)
         request_ended(e->api, &ended);
         return;
     }
-    r->stats.is_answered = http_request_has_client(request);
+    r->stats.is_response_sent = http_request_has_client(request);
     r->stats.bytes_in = http_request_received_bytes(request);
-    r->stats.bytes_out = request->reply.bytes;
+    r->stats.bytes_out = request->response.bytes;
     close_rpc(request);
 }
 
@@ -495,7 +495,7 @@ const struct http_protocol etcd_gateway_protocol = {
     .claims = claims,
     .body_max = body_max,
     .serve = serve,
-    .answered = scratch_trim,
+    .responded = scratch_trim,
     .ended = end_request,
 };
 
@@ -503,6 +503,6 @@ const struct http_protocol etcd_health_protocol = {
     .claims = is_health_path,
     .body_max = body_max,
     .serve = serve,
-    .answered = scratch_trim,
+    .responded = scratch_trim,
     .ended = end_request,
 };

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "api_common/answer.h"
+#include "api_common/response.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "etcd/etcd.h"
@@ -18,7 +18,7 @@
 #include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/transport.h"
 #include "front/http2.h"
-#include "front/reply.h"
+#include "front/http_response.h"
 
 #define CONTENT_TYPE "application/grpc"
 #define HEAD_FIELDS  2
@@ -45,22 +45,22 @@ static bool is_content_type(struct view value)
     return text_equals_in_any_case(type, CONTENT_TYPE) || text_equals_in_any_case(type, CONTENT_TYPE "+proto");
 }
 
-/* ---- the answer ---- */
+/* ---- the response ---- */
 
 static void encode(struct rpc *r, struct bytes *out)
 {
     if (r->parts.sent == 0 || r->method->is_chunked) {
-        (void)bytes_reserve(out, FRAME_BYTES + r->answer.size); /* one allocation */
-        grpc_frame_begin(out, r->parts.size > 0 ? r->parts.size : r->answer.size);
+        (void)bytes_reserve(out, FRAME_BYTES + r->response.size); /* one allocation */
+        grpc_frame_begin(out, r->parts.size > 0 ? r->parts.size : r->response.size);
     }
     if (out->size == 0) { /* a later part needs no copy */
         bytes_clear(out);
-        *out = bytes_move(&r->answer);
+        *out = bytes_move(&r->response);
     } else if (r->parts.size > 0 || r->method->is_chunked) {
         /* A part is short, and the next one would have to fault its pages in again. */
-        bytes_append(out, r->answer.data, r->answer.size);
+        bytes_append(out, r->response.data, r->response.size);
     } else {
-        bytes_append_and_discard(out, bytes_view(&r->answer));
+        bytes_append_and_discard(out, bytes_view(&r->response));
     }
 }
 
@@ -101,7 +101,7 @@ static void finish(struct grpc_stream *s)
     fields[count++] = (struct http2_field){"grpc-status", view_of_text(status)};
     if (r->error[0] != '\0')
         fields[count++] = (struct http2_field){"grpc-message", encode_error(r->error, &r->api->scratch->text)};
-    r->stats.is_answered = true;
+    r->stats.is_response_sent = true;
     if (rpc_needs_new_connection(r))
         http2_request_reconnect(s->stream);
     http2_finish(s->stream, fields, count);
@@ -287,15 +287,15 @@ void grpc_refuse_http1(struct http_request *request)
     const struct view *headers = request->head.fields.headers;
 
     if (request->head.method != METHOD_POST || !is_content_type(headers[HEADER_CONTENT_TYPE])) {
-        answer_error(request, 404, "no_such_path",
-                     "no such path: gRPC paths accept only a POST of " CONTENT_TYPE " over HTTP/2");
+        response_send_error(request, 404, "no_such_path",
+                            "no such path: gRPC paths accept only a POST of " CONTENT_TYPE " over HTTP/2");
         return;
     }
-    http_reply_number(request, "grpc-status", GRPC_UNIMPLEMENTED);
-    http_reply_header(request, "grpc-message", "raftd: " NEEDS_HTTP2);
+    http_response_number(request, "grpc-status", GRPC_UNIMPLEMENTED);
+    http_response_header(request, "grpc-message", "raftd: " NEEDS_HTTP2);
     /* Libraries of gRPC send this header. They show the message only for 200 without a body. */
     if (headers[HEADER_TE].data != NULL)
-        answer_send(request, &(struct answer){.status = 200, .type = CONTENT_TYPE});
+        response_send(request, &(struct response){.status = 200, .type = CONTENT_TYPE});
     else
-        answer_error(request, 505, "bad_request", NEEDS_HTTP2);
+        response_send_error(request, 505, "bad_request", NEEDS_HTTP2);
 }

@@ -194,8 +194,8 @@ static void create(struct watch_stream *s, const struct etcd_watch_create *q)
 
 /* ---- progress and cancel ---- */
 
-/* As in etcd, the request gets no answer if a watch lags. The client asks again. */
-static void answer_progress(struct watch_stream *s)
+/* As in etcd, the request gets no response if a watch lags. The client asks again. */
+static void respond_with_progress(struct watch_stream *s)
 {
     struct feed *feed = watch_stream_feed(s);
     struct range_watch *w = NULL;
@@ -218,7 +218,7 @@ static void answer_progress(struct watch_stream *s)
         watch_stream_respond(s, feed->store_revision, &(struct etcd_watch_response){.watch_id = NO_WATCH_ID});
 }
 
-/* As in etcd, an unknown id gets no answer. */
+/* As in etcd, an unknown id gets no response. */
 static void cancel(struct watch_stream *s, int64_t id)
 {
     struct range_watch *w = watch_stream_find(s, id);
@@ -249,7 +249,7 @@ static struct etcd_watch_create create_request_of(const struct rpc *r)
     return q;
 }
 
-static void answer_as_of_barrier(struct watch_stream *s)
+static void respond_as_of_barrier(struct watch_stream *s)
 {
     struct rpc *r = s->rpc;
     const struct etcd_watch_create q = create_request_of(r);
@@ -258,7 +258,7 @@ static void answer_as_of_barrier(struct watch_stream *s)
     if (is_create(r))
         create(s, &q);
     else
-        answer_progress(s);
+        respond_with_progress(s);
 }
 
 static void after_barrier(struct rpc *r)
@@ -272,7 +272,7 @@ static void after_barrier(struct rpc *r)
     feed->store_revision = MAX(feed->store_revision, r->result->store_revision);
     s->barrier_revision = r->result->store_revision;
     s->barrier_ms = r->api->loop->now_ms;
-    answer_as_of_barrier(s);
+    respond_as_of_barrier(s);
 }
 
 static void after_linearizable_barrier(struct rpc *r)
@@ -311,7 +311,7 @@ static void share_round(struct watch_stream *s)
     const bool is_fresh = s->barrier_ms == s->rpc->api->loop->now_ms;
 
     if (is_fresh && is_create(s->rpc))
-        answer_as_of_barrier(s);
+        respond_as_of_barrier(s);
     else
         rpc_barrier(s->rpc, SERVICE_STALE, after_barrier);
 }

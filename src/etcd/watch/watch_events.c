@@ -1,4 +1,4 @@
-/* The events of a turn are gathered in the `answer` of the rpc, and then leave as one response. A
+/* The events of a turn are gathered in the `response` of the rpc, and then leave as one response. A
  * revision that does not fit there is left to watch_large.c. */
 #include "etcd/watch/watch_events.h"
 
@@ -58,7 +58,7 @@ void watch_events_cancel_as_compacted(struct range_watch *w)
 struct turn {
     enum feed_result last_result;
     unsigned steps, changes;
-    size_t whole_bytes; /* of the answer, up to the end of its last revision */
+    size_t whole_bytes; /* of the response, up to the end of its last revision */
     bool is_overfull;   /* the open revision has an event that does not fit */
 };
 
@@ -67,14 +67,14 @@ static bool turn_is_over(const struct range_watch *w, const struct turn *t)
     if (t->last_result == FEED_IDLE || t->last_result == FEED_WAITING || t->last_result == FEED_COMPACTED)
         return true;
     if (w->in_feed.open == 0)
-        return t->steps >= WATCH_TURN_STEPS_MAX || w->stream->rpc->answer.size >= RPC_UNSENT_MAX_BYTES;
+        return t->steps >= WATCH_TURN_STEPS_MAX || w->stream->rpc->response.size >= RPC_UNSENT_MAX_BYTES;
     return t->steps >= WATCH_TURN_STEPS_MAX || t->changes >= WATCH_TURN_CHANGES_MAX || t->is_overfull;
 }
 
 static void gather_event(struct range_watch *w, const struct key_change *change, struct turn *t)
 {
-    struct bytes *answer = &w->stream->rpc->answer;
-    const size_t partial_bytes = answer->size - t->whole_bytes;
+    struct bytes *response = &w->stream->rpc->response;
+    const size_t partial_bytes = response->size - t->whole_bytes;
     struct watch_event event;
 
     if (!watch_stream_event(w, change, &event))
@@ -83,18 +83,18 @@ static void gather_event(struct range_watch *w, const struct key_change *change,
         w->first_event = change->number;
     t->is_overfull = partial_bytes + watch_event_size(&event) > watch_stream_turn_bytes(w->stream);
     if (!t->is_overfull)
-        (void)watch_in_protobuf.append_event(&event, (struct event_window){.out = answer, .end = UINT64_MAX});
+        (void)watch_in_protobuf.append_event(&event, (struct event_window){.out = response, .end = UINT64_MAX});
 }
 
 static struct turn gather_events(struct range_watch *w)
 {
-    struct bytes *answer = &w->stream->rpc->answer;
+    struct bytes *response = &w->stream->rpc->response;
     struct feed *feed = watch_stream_feed(w->stream);
     struct turn t = {.last_result = FEED_SKIPPED};
 
-    CHECK(answer->size == 0);
-    bytes_clear(answer);
-    *answer = watch_stream_take_partial(w);
+    CHECK(response->size == 0);
+    bytes_clear(response);
+    *response = watch_stream_take_partial(w);
     while (!turn_is_over(w, &t)) {
         struct key_change change;
 
@@ -108,22 +108,22 @@ static struct turn gather_events(struct range_watch *w)
             t.steps++;
         }
         if (t.last_result == FEED_REVISION)
-            t.whole_bytes = answer->size;
+            t.whole_bytes = response->size;
     }
     return t;
 }
 
-/* Takes the events of the open revision out of the answer. */
-static struct bytes take_partial(struct bytes *answer, size_t whole_bytes)
+/* Takes the events of the open revision out of the response. */
+static struct bytes take_partial(struct bytes *response, size_t whole_bytes)
 {
-    struct bytes partial = {.limit = answer->limit};
+    struct bytes partial = {.limit = response->limit};
 
-    if (whole_bytes == answer->size)
+    if (whole_bytes == response->size)
         return partial;
     if (whole_bytes == 0)
-        return bytes_move(answer);
-    bytes_append(&partial, answer->data + whole_bytes, answer->size - whole_bytes);
-    answer->size = whole_bytes;
+        return bytes_move(response);
+    bytes_append(&partial, response->data + whole_bytes, response->size - whole_bytes);
+    response->size = whole_bytes;
     return partial;
 }
 
@@ -190,10 +190,10 @@ static bool gather_and_send(struct range_watch *w)
     struct feed *feed = watch_stream_feed(w->stream);
     const struct turn turn = gather_events(w);
     const bool is_current = turn.last_result == FEED_IDLE && may_be_told_progress(w, feed);
-    struct bytes partial = take_partial(&r->answer, turn.whole_bytes);
+    struct bytes partial = take_partial(&r->response, turn.whole_bytes);
     bool has_more = turn.last_result != FEED_IDLE && turn.last_result != FEED_WAITING;
 
-    if (r->answer.size > 0 || (is_current && is_due_a_notification(w)))
+    if (r->response.size > 0 || (is_current && is_due_a_notification(w)))
         send_gathered(w);
     if (turn.last_result == FEED_COMPACTED) {
         bytes_clear(&partial);

@@ -82,7 +82,7 @@ static bool measure_event(struct range_watch *w, const struct watch_event *event
     }
     l->protobuf_bytes += protobuf_bytes;
     size = size_of_response(l, response_count(l) - 1);
-    *size += encoding_of(w)->append_event(event, (struct event_window){.out = &w->stream->rpc->answer});
+    *size += encoding_of(w)->append_event(event, (struct event_window){.out = &w->stream->rpc->response});
     return *size <= WATCH_EVENTS_BYTES_MAX;
 }
 
@@ -130,9 +130,9 @@ static void begin_response(struct range_watch *w)
     l->left_bytes = *size_of_response(l, l->begun_count);
     l->begun_count++;
     r->header.revision = (int64_t)w->in_feed.open;
-    rpc_answer(r, &(struct etcd_watch_response){.watch_id = w->id, .fragment = l->begun_count < response_count(l)});
-    encoding->append_head(bytes_view(&r->answer), &head);
-    bytes_clear(&r->answer);
+    rpc_respond(r, &(struct etcd_watch_response){.watch_id = w->id, .fragment = l->begun_count < response_count(l)});
+    encoding->append_head(bytes_view(&r->response), &head);
+    bytes_clear(&r->response);
     rpc_begin_encoded(r, head.size + l->left_bytes + strlen(encoding->tail));
     bytes_append(rpc_encoded_output(r), head.data, head.size);
     bytes_clear(&head);

@@ -33,7 +33,7 @@ void watch_stream_respond(struct watch_stream *s, uint64_t revision, const struc
     struct rpc *r = s->rpc;
 
     r->header.revision = (int64_t)revision;
-    rpc_answer(r, response);
+    rpc_respond(r, response);
     rpc_send(r);
 }
 
@@ -177,7 +177,7 @@ bool watch_stream_take_turn(struct range_watch *w)
     struct watch_stream *s = w->stream;
     const bool is_next = TAILQ_EMPTY(&s->queue) || TAILQ_FIRST(&s->queue) == w;
 
-    if (s->sender == w) /* a request that was taken before the claim gets its answer first */
+    if (s->sender == w) /* a request that was taken before the claim gets its response first */
         return rpc_is_idle(s->rpc) && rpc_may_send(s->rpc);
     if (is_next && s->sender == NULL && rpc_may_send(s->rpc)) {
         leave_queue(w);

@@ -86,7 +86,7 @@ void watch_stream_record_response(struct range_watch *w);
 /* Returns whether the stream's user may read the range. The result can change at any time. */
 bool watch_stream_may_read(const struct watch_stream *s, struct key_span range);
 struct feed *watch_stream_feed(const struct watch_stream *s);
-/* Sends a response with the events in the RPC's `answer` buffer, and with `revision` in its
+/* Sends a response with the events in the RPC's `response` buffer, and with `revision` in its
  * header. */
 void watch_stream_respond(struct watch_stream *s, uint64_t revision, const struct etcd_watch_response *response);
 

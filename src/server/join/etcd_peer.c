@@ -16,7 +16,7 @@
 /* NULL: there was no valid response. etcd's IDs exceed the range of jansson's integers. */
 static json_t *fetch(enum join_port port, struct http_call call)
 {
-    struct bytes body = {.limit = HTTP_ANSWER_BODY_MAX};
+    struct bytes body = {.limit = HTTP_RESPONSE_BODY_MAX};
     const struct view none = view_of_text("");
     const bool uses_peer_tls = port == JOIN_PEER_PORT && peer_tls_is_enabled();
     const int status = uses_peer_tls ? http_call_peer(&call, none, &body, NULL) : http_call(&call, none, &body, NULL);

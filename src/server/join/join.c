@@ -34,19 +34,19 @@ static const char *json_text(json_t *root, const char *name)
     return text != NULL ? text : "";
 }
 
-static enum auth_mode backup_auth_of(json_t *answer)
+static enum auth_mode backup_auth_of(json_t *response)
 {
-    const enum auth_mode mode = auth_mode_of_name(view_of_text(json_text(answer, "backup_auth")));
+    const enum auth_mode mode = auth_mode_of_name(view_of_text(json_text(response, "backup_auth")));
 
     return auth_mode_needs_credentials(mode) ? mode : AUTH_MODE_NONE;
 }
 
-/* The text of an answer: the "fault" or "message" of its JSON, or else all of its body. */
-static const char *message_of(json_t *answer, const char *body)
+/* The text of a response: the "fault" or "message" of its JSON, or else all of its body. */
+static const char *message_of(json_t *response, const char *body)
 {
     static const char lead[] = "raftd: ";
-    const char *message = json_string_value(json_object_get(answer, "message"));
-    const char *fault = json_string_value(json_object_get(answer, "fault"));
+    const char *message = json_string_value(json_object_get(response, "message"));
+    const char *fault = json_string_value(json_object_get(response, "fault"));
 
     if (fault != NULL)
         return fault;
@@ -55,13 +55,14 @@ static const char *message_of(json_t *answer, const char *body)
     return strncmp(message, lead, strlen(lead)) == 0 ? message + strlen(lead) : message;
 }
 
-/* Sends `request` (NULL: no body), and frees it. Returns the JSON of a successful answer, or NULL.
- * *status is the result of http_call; *why has the first line of any answer, or of its message. */
+/* Sends `request` (NULL: no body), and frees it. Returns the JSON of a successful response, or
+ * NULL. *status is the result of http_call; *why has the first line of any response, or of its
+ * message. */
 static json_t *call_at(enum join_port port, struct http_call *c, json_t *request, int *status, struct why *why)
 {
     char *text = json_dumps(request, JSON_COMPACT), at[ADDRESS_MAX];
-    struct bytes body = {.limit = HTTP_ANSWER_BODY_MAX + 1};
-    json_auto_t *answer = NULL;
+    struct bytes body = {.limit = HTTP_RESPONSE_BODY_MAX + 1};
+    json_auto_t *response = NULL;
     const char *line = NULL;
 
     CHECK((text == NULL) == (request == NULL));
@@ -72,15 +73,15 @@ static json_t *call_at(enum join_port port, struct http_call *c, json_t *request
         *status = http_call(c, sent, &body, why);
     if (*status > 0) {
         bytes_append_char(&body, '\0');
-        answer = json_loads((const char *)body.data, 0, NULL);
-        line = message_of(answer, (const char *)body.data);
+        response = json_loads((const char *)body.data, 0, NULL);
+        line = message_of(response, (const char *)body.data);
         why_set(why, 0, "%s returned %d %.*s", address_format(&c->to, at, sizeof at), *status,
                 (int)strcspn(line, "\r\n"), line);
     }
     json_decref(request);
     free(text);
     bytes_clear(&body);
-    return *status / 100 == 2 ? json_incref(answer) : NULL;
+    return *status / 100 == 2 ? json_incref(response) : NULL;
 }
 
 /* A request that changes something. With peer TLS, only the peer port can authenticate it. */
@@ -158,7 +159,7 @@ static json_t *claim_at_peer_port(const struct join_request *j, const struct htt
                                   struct why *why)
 {
     struct http_call c = {"POST", "/cluster/claim", .secret = &j->secret, .until_ms = refused->until_ms};
-    json_auto_t *answer = NULL;
+    json_auto_t *response = NULL;
     struct join_self member;
     struct why reason = {""};
     int result = 0;
@@ -166,12 +167,12 @@ static json_t *claim_at_peer_port(const struct join_request *j, const struct htt
     join_identify(refused->to, JOIN_ANY_PORT, c.until_ms, NULL, &member, NULL);
     if (address_parse(member.peer, &c.to) != 0)
         return NULL;
-    answer = call(&c, request_to_join(j), &result, &reason);
-    if (json_number(answer, "index") == 0 && result != 409 && result != PEER_TLS_REQUIRED_STATUS && result < 500)
+    response = call(&c, request_to_join(j), &result, &reason);
+    if (json_number(response, "index") == 0 && result != 409 && result != PEER_TLS_REQUIRED_STATUS && result < 500)
         return NULL;
     *status = result;
     *why = reason;
-    return json_incref(answer);
+    return json_incref(response);
 }
 
 /* A leader that runs an earlier release, runs under raftd's own name or has a cluster secret lets a
@@ -179,28 +180,28 @@ static json_t *claim_at_peer_port(const struct join_request *j, const struct htt
 static json_t *claim_or_add(const struct join_request *j, struct http_call *c, int *status, struct why *why)
 {
     struct http_call claim = {"POST", "/cluster/claim", c->to, c->secret, c->until_ms};
-    json_auto_t *answer = call(&claim, request_to_join(j), status, why);
+    json_auto_t *response = call(&claim, request_to_join(j), status, why);
     const bool may_add =
-        json_is_true(json_object_get(answer, "waits")) && !json_is_true(json_object_get(answer, "must_be_added"));
+        json_is_true(json_object_get(response, "waits")) && !json_is_true(json_object_get(response, "must_be_added"));
 
     if (may_add || *status == 404)
         return call(c, request_to_join(j), status, why);
     if (*status == 409) /* the claim's error has the better advice */
         return call(c, request_to_join(j), &(int){0}, NULL);
-    return json_incref(answer);
+    return json_incref(response);
 }
 
 static json_t *call_to_join(const struct join_request *j, struct http_call *c, int *status, struct why *why)
 {
-    json_t *answer = NULL;
+    json_t *response = NULL;
 
     snprintf(c->target, sizeof c->target, "/cluster/%s", j->claims ? "claim" : "members");
     if (j->claims_first)
         return claim_or_add(j, c, status, why);
-    answer = call(c, request_to_join(j), status, why);
+    response = call(c, request_to_join(j), status, why);
     if (*status == 401 && j->secret.count == 0 && !j->claims)
         return claim_at_peer_port(j, c, status, why);
-    return answer;
+    return response;
 }
 
 /* ERR_NOT_FOUND: the leader has no place for this server yet. */
@@ -210,18 +211,18 @@ static int attempt(const struct join_request *j, struct address to, raft_time un
     struct http_call c = {"POST", "", to, &j->secret, until};
     char at[ADDRESS_MAX];
     int status = 0;
-    json_auto_t *answer = call_to_join(j, &c, &status, why);
+    json_auto_t *response = call_to_join(j, &c, &status, why);
 
-    *out = (struct joined){json_number(answer, "cluster"), json_number(answer, "index"), backup_auth_of(answer),
-                           json_number(answer, "id")};
+    *out = (struct joined){json_number(response, "cluster"), json_number(response, "index"), backup_auth_of(response),
+                           json_number(response, "id")};
     if (out->id == 0 || out->id >= MEMBER_ID_LIMIT)
         out->id = j->id;
-    if (out->cluster != 0 && out->index != 0) /* check_cluster may have had no answer */
+    if (out->cluster != 0 && out->index != 0) /* check_cluster may have had no response */
         return auth_mode_check(out->backup_auth, j->options, why);
     if (status < 0)
         return status;
-    if (json_is_true(json_object_get(answer, "waits")))
-        return why_set(why, ERR_NOT_FOUND, "%s", json_text(answer, "message"));
+    if (json_is_true(json_object_get(response, "waits")))
+        return why_set(why, ERR_NOT_FOUND, "%s", json_text(response, "message"));
     if (status == 404 && j->waits)
         return ERR_NOT_FOUND;
     if (status == 404 && j->claims)
@@ -229,7 +230,7 @@ static int attempt(const struct join_request *j, struct address to, raft_time un
                        "%s accepts no added members: --initial-cluster must list peer URLs, not client URLs, and all "
                        "members must run raftd 0.5.0 or later",
                        address_format(&to, at, sizeof at));
-    if (status == 401 && j->profile == PROFILE_RAFTD) /* that answer is written for clients */
+    if (status == 401 && j->profile == PROFILE_RAFTD) /* that response is written for clients */
         return refuse_secret(j, c.to, why);
     /* Any other 4xx is final, except 429 and a proxy's 408. */
     if (status / 100 == 4 && status != 429 && status != 408)
@@ -323,15 +324,15 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
 static json_t *ask_identity(enum join_port port, struct http_call *c, int *status, struct why *why)
 {
     json_auto_t *hint = call_at(port, c, NULL, status, why);
-    json_auto_t *answer = NULL;
+    json_auto_t *response = NULL;
 
     if (port == JOIN_PEER_PORT || !peer_tls_is_enabled())
         return json_incref(hint);
     if (*status != PEER_TLS_REQUIRED_STATUS && address_parse(json_text(hint, "peer"), &c->to) != 0)
         return NULL;
-    answer = call_at(JOIN_PEER_PORT, c, NULL, status, why);
-    if (hint == NULL || answer == NULL || json_number(hint, "id") == json_number(answer, "id"))
-        return json_incref(answer);
+    response = call_at(JOIN_PEER_PORT, c, NULL, status, why);
+    if (hint == NULL || response == NULL || json_number(hint, "id") == json_number(response, "id"))
+        return json_incref(response);
     *status = why_set(why, ERR_UNREACHABLE, "a server advertises %s, where another server responds: check its -host",
                       json_text(hint, "peer"));
     return NULL;
@@ -342,26 +343,27 @@ void join_identify(struct address to, enum join_port port, raft_time until, cons
 {
     struct http_call c = {"GET", "/cluster/identity", to, NULL, until};
     int status = 0;
-    json_auto_t *answer = ask_identity(port, &c, &status, why);
-    const char *name = json_text(answer, "name"), *theirs = json_text(answer, "forming");
+    json_auto_t *response = ask_identity(port, &c, &status, why);
+    const char *name = json_text(response, "name"), *theirs = json_text(response, "forming");
     char at[ADDRESS_MAX];
 
-    *out = (struct join_self){.cluster = json_number(answer, "cluster"), .id = json_number(answer, "id"), .at = c.to};
-    out->cluster_token = json_number(answer, "cluster_token");
-    out->protocol = json_number(answer, "protocol");
-    out->backup_auth = backup_auth_of(answer);
-    out->refuses = json_is_false(json_object_get(answer, "pristine"));
+    *out =
+        (struct join_self){.cluster = json_number(response, "cluster"), .id = json_number(response, "id"), .at = c.to};
+    out->cluster_token = json_number(response, "cluster_token");
+    out->protocol = json_number(response, "protocol");
+    out->backup_auth = backup_auth_of(response);
+    out->refuses = json_is_false(json_object_get(response, "pristine"));
     if (member_name_valid(name))
         snprintf(out->name, sizeof out->name, "%s", name);
-    (void)address_normalise(json_text(answer, "peer"), 0, out->peer);
+    (void)address_normalise(json_text(response, "peer"), 0, out->peer);
     out->failed_peer_tls = status == ERR_PERMISSION || status == PEER_TLS_REQUIRED_STATUS;
     out->is_etcd = status == 404 && etcd_peer_probe(c.to, port, until);
-    out->is_serving = json_is_true(json_object_get(answer, "serving"));
+    out->is_serving = json_is_true(json_object_get(response, "serving"));
     if (out->is_etcd)
         why_set(why, 0, "%s runs etcd: " NO_MIXED_CLUSTER, address_format(&c.to, at, sizeof at));
-    else if (status > 0 && answer == NULL && !out->failed_peer_tls)
+    else if (status > 0 && response == NULL && !out->failed_peer_tls)
         why_set(why, 0, "%s did not report its identity: status %d", address_format(&c.to, at, sizeof at), status);
-    if (!json_is_integer(json_object_get(answer, "cluster")) || out->cluster != 0)
+    if (!json_is_integer(json_object_get(response, "cluster")) || out->cluster != 0)
         return;
     out->free = forming == NULL || strcmp(theirs, forming) == 0;
     if (!out->free)
@@ -393,7 +395,7 @@ raft_id join_invite(const struct secret *secret, struct address to, const char *
                     const struct service_invitation *i, raft_time until, struct why *why)
 {
     struct join_self self = {.name = ""};
-    json_auto_t *answer = NULL;
+    json_auto_t *response = NULL;
     json_t *request = NULL;
     char at[ADDRESS_MAX];
     int status = 0;
@@ -409,8 +411,8 @@ raft_id join_invite(const struct secret *secret, struct address to, const char *
         json_pack("{s:I, s:s, s:b, s:I, s:s}", "cluster", (json_int_t)i->cluster, "leader", i->leader, "learner",
                   (int)i->learner, "replaces", (json_int_t)i->replaces, "backup_auth", auth_mode_name(i->backup_auth));
     CHECK(request != NULL);
-    answer = call(&(struct http_call){"POST", "/cluster/invitation", to, secret, until}, request, &status, why);
-    return json_number(answer, "id");
+    response = call(&(struct http_call){"POST", "/cluster/invitation", to, secret, until}, request, &status, why);
+    return json_number(response, "id");
 }
 
 void join_reconfigure(const struct secret *secret, const struct service_reconfig *c, raft_time until,
@@ -476,7 +478,7 @@ static bool roll_has(const struct roll *r, const struct join_self *one)
     return false;
 }
 
-/* A stale name may lead to another server of the list, whose answer says nothing of this one. */
+/* A stale name may lead to another server of the list, whose response says nothing of this one. */
 static void ask_one(const struct join_request *j, struct address target, struct roll *roll, struct join_self *one,
                     struct why *why)
 {
@@ -528,13 +530,13 @@ int join_poll_others(const struct join_request *j, bool *taken, struct why *why)
         *taken = false;
         for (struct view rest = view_of_text(j->targets); rest.size > 0 && !*taken;) {
             struct join_self one = {.free = false};
-            struct why answer = missing;
+            struct why response = missing;
             struct address target;
 
             if (join_next_target(&rest, &target) == 0)
-                ask_one(j, target, &roll, &one, &answer);
+                ask_one(j, target, &roll, &one, &response);
             if (!one.free) {
-                missing = answer;
+                missing = response;
                 all_free = false;
             }
             *taken = one.cluster != 0;

@@ -54,7 +54,7 @@ static bool is_claim(const struct http_peer_request *q)
     return is(q->method, "POST") && is(q->target, "/cluster/claim");
 }
 
-/* ---- the routes: each returns the JSON of its answer, or NULL and its outcome in *r ---- */
+/* ---- the routes: each returns the JSON of its response, or NULL and its outcome in *r ---- */
 
 /* A leader that has handed over sends this (join_reconfigure). `rest` is "ID" or "ID?force=1". */
 static json_t *reconfigure_member(struct node *n, enum reconfig_kind kind, struct view rest, struct view body,
@@ -163,71 +163,71 @@ static bool is_trusted(struct node *n, const struct http_peer_request *q, char *
     return service_knows_secret(n, q->method, q->target, q->body, q->mac, challenge);
 }
 
-/* ---- the answer ---- */
+/* ---- the response ---- */
 
-struct answer {
+struct response {
     int status;
     char header[HEADER_MAX]; /* one line without CR LF, or "" */
     json_t *json;            /* owned; NULL: the body is `text` */
     const char *text;
 };
 
-static void set_answer(struct answer *a, int status, const char *text)
+static void set_response(struct response *a, int status, const char *text)
 {
     a->status = status;
     a->text = text;
 }
 
-static void answer_not_possible(struct answer *a)
+static void respond_not_possible(struct response *a)
 {
-    set_answer(a, 503, "temporarily unavailable: no leader, no space, or the server is busy");
+    set_response(a, 503, "temporarily unavailable: no leader, no space, or the server is busy");
 }
 
-static void answer_not_leader(struct answer *a, const char *leader, struct view target)
+static void respond_not_leader(struct response *a, const char *leader, struct view target)
 {
     if (leader[0] == '\0') {
-        answer_not_possible(a);
+        respond_not_possible(a);
         return;
     }
     snprintf(a->header, sizeof a->header, "Location: %s://%s%.*s", peer_tls_is_enabled() ? "https" : "http", leader,
              (int)target.size, (const char *)target.data);
-    set_answer(a, 307, "not the leader");
+    set_response(a, 307, "not the leader");
 }
 
 /* a->text may point into *r afterwards. */
-static void answer_result(struct answer *a, const struct service_result *r, struct view target)
+static void respond_with_result(struct response *a, const struct service_result *r, struct view target)
 {
     switch (r->code) {
     case SERVICE_OK:
-        set_answer(a, 200, "done");
+        set_response(a, 200, "done");
         break;
     case SERVICE_NOT_LEADER:
-        answer_not_leader(a, r->stamp.leader_peer, target);
+        respond_not_leader(a, r->stamp.leader_peer, target);
         break;
     case SERVICE_INVALID:
-        set_answer(a, 400, r->text);
+        set_response(a, 400, r->text);
         break;
     case SERVICE_NOT_FOUND:
-        set_answer(a, 404, r->text);
+        set_response(a, 404, r->text);
         break;
     case SERVICE_CONFLICT:
     case SERVICE_CONDITION_FAILED:
-        set_answer(a, 409, r->text);
+        set_response(a, 409, r->text);
         break;
     case SERVICE_COMPACTED:
     case SERVICE_TOO_LONG:
     case SERVICE_FAILED:
-        set_answer(a, 500, r->text);
+        set_response(a, 500, r->text);
         break;
     case SERVICE_RESTORED_APART:
     case SERVICE_FENCED:
-        set_answer(a, 503, r->text);
+        set_response(a, 503, r->text);
         break;
     case SERVICE_QUARANTINED:
-        set_answer(a, 503, "the store of the only voter is quarantined: see raftctl status");
+        set_response(a, 503, "the store of the only voter is quarantined: see raftctl status");
         break;
     case SERVICE_UNKNOWN:
-        set_answer(a, 504, "timed out waiting for a quorum");
+        set_response(a, 504, "timed out waiting for a quorum");
         break;
     case SERVICE_NO_LEADER:
     case SERVICE_LOST:
@@ -237,18 +237,18 @@ static void answer_result(struct answer *a, const struct service_result *r, stru
     case SERVICE_STOPPING:
     case SERVICE_NOT_READY:
     case SERVICE_OLD_FORMAT:
-        answer_not_possible(a);
+        respond_not_possible(a);
         break;
     }
 }
 
-static void answer_with_client_port(struct answer *a, const struct node *n, struct view target)
+static void respond_with_client_port(struct response *a, const struct node *n, struct view target)
 {
     const char *scheme = n->options.tls_cert != NULL ? "https" : "http";
 
     snprintf(a->header, sizeof a->header, "Location: %s://%s%.*s", scheme, n->options.client, (int)target.size,
              (const char *)target.data);
-    set_answer(a, 307, "this is the peer port; use the client port in the Location header");
+    set_response(a, 307, "this is the peer port; use the client port in the Location header");
 }
 
 static const char *reason_of(int status)
@@ -261,7 +261,7 @@ static const char *reason_of(int status)
 }
 
 /* The body is `prefix`, `text` and a newline. */
-static void append_answer(struct bytes *out, const struct answer *a, const char *prefix, const char *text)
+static void append_response(struct bytes *out, const struct response *a, const char *prefix, const char *text)
 {
     const char *header_end = a->header[0] != '\0' ? "\r\n" : "";
 
@@ -279,15 +279,15 @@ static void append_answer(struct bytes *out, const struct answer *a, const char 
 
 /* ---- the connection ---- */
 
-static void send_answer(const struct pending_connection *c, const struct answer *a, struct socket_wait w)
+static void send_response(const struct pending_connection *c, const struct response *a, struct socket_wait w)
 {
     char *json = json_dumps(a->json, JSON_COMPACT);
-    struct bytes out = {.limit = HTTP_ANSWER_BODY_MAX};
+    struct bytes out = {.limit = HTTP_RESPONSE_BODY_MAX};
 
     if (json != NULL)
-        append_answer(&out, a, "", json);
+        append_response(&out, a, "", json);
     else
-        append_answer(&out, a, "raftd: ", a->text);
+        append_response(&out, a, "raftd: ", a->text);
     if (tls_write_all(c->tls, c->fd, &(struct iovec){out.data, out.size}, 1, w) == 0)
         socket_drain(c->fd, w.wake);
     bytes_clear(&out);
@@ -303,7 +303,7 @@ static bool redirects(const struct node *n, const struct http_peer_request *q)
     return n->options.profile == PROFILE_RAFTD && !is_claim(q) && !etcd_peer_has_route(q->target);
 }
 
-/* *q gets views of `raw`. False: the request is invalid or incomplete, and gets no answer. */
+/* *q gets views of `raw`. False: the request is invalid or incomplete, and gets no response. */
 static bool read_request(const struct node *n, const struct pending_connection *c, struct socket_wait w,
                          char raw[HTTP_REQUEST_MAX], struct http_peer_request *q)
 {
@@ -327,34 +327,35 @@ static void serve_request(struct node *n, const struct pending_connection *c, co
                           struct socket_wait of_request)
 {
     struct service_result result = {.code = SERVICE_OK};
-    struct answer a = {.status = 0};
+    struct response a = {.status = 0};
     struct why why = {""};
 
     if (redirects(n, q)) {
-        answer_with_client_port(&a, n, q->target);
+        respond_with_client_port(&a, n, q->target);
     } else if (etcd_peer_has_route(q->target)) {
         /* etcd takes 403 and 410 from a peer to mean that it was removed, and exits. */
         etcd_peer_record_request(n, q);
-        set_answer(&a, 503, NO_MIXED_CLUSTER);
+        set_response(&a, 503, NO_MIXED_CLUSTER);
     } else if (!view_starts_with(q->target, view_of_text("/cluster/"))) {
-        set_answer(&a, 404, NO_ROUTE);
+        set_response(&a, 404, NO_ROUTE);
     } else if (c->tls != NULL && check_certificate(n, c->tls, q, &why) != 0) {
         log_limited(LOG_LEVEL_WARN, "rejected peer requests", "peer request rejected: from=%s reason=\"%s\"",
                     c->from.address, why.text);
-        set_answer(&a, 403, why.text);
+        set_response(&a, 403, why.text);
     } else if (c->tls == NULL && !is_trusted(n, q, a.header)) {
-        set_answer(&a, 401, "this cluster requires a cluster secret (-secret), which the joining server does not have");
+        set_response(&a, 401,
+                     "this cluster requires a cluster secret (-secret), which the joining server does not have");
     } else {
         a.json = route(n, q, &result);
-        answer_result(&a, &result, q->target);
+        respond_with_result(&a, &result, q->target);
     }
     if (c->tls != NULL && a.status == 200 && !is(q->method, "GET"))
         log_limited(LOG_LEVEL_INFO, "requests of servers",
                     "request of a server: user=- address=%s status=200 method=%.*s path=%.*s", c->from.address,
                     (int)q->method.size, (const char *)q->method.data, (int)q->target.size,
                     (const char *)q->target.data);
-    /* The service may have used up the time of the request, so the answer gets its own. */
-    send_answer(c, &a, socket_wait_for((int)n->options.election_ms, of_request.wake));
+    /* The service may have used up the time of the request, so the response gets its own. */
+    send_response(c, &a, socket_wait_for((int)n->options.election_ms, of_request.wake));
     json_decref(a.json);
 }
 

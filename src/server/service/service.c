@@ -1,4 +1,4 @@
-/* service.c -- the stamp of every answer, and what all writes have in common. */
+/* service.c -- the stamp of every response, and what all writes have in common. */
 #include "server/service/service.h"
 
 #include <stdatomic.h>

@@ -664,7 +664,7 @@ static enum service_code renew_found(struct shared *s, const struct service_call
 }
 
 /* A read of the store would be a fifth of a renewal's cost, so the key's countdown is asked first.
- * But the answer about a lease has the store's revision, and an entry needs the value's size. */
+ * But the response about a lease has the store's revision, and an entry needs the value's size. */
 static bool recall(struct shared *s, const struct service_call *c, struct record *out)
 {
     if (c->is_lease || !countdowns_recall(s, c->request.index, key_of(c), out))

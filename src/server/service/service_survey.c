@@ -33,14 +33,14 @@ static void copy_outcomes(const struct shared *s, uint64_t number, struct servic
 {
     for (unsigned i = 0; i < out->cluster.count; i++) {
         const struct survey_slot *slot = surveys_heard(s, out->cluster.members[i].id, number);
-        struct service_reply *reply = &out->replies[i];
+        struct service_response *response = &out->responses[i];
 
-        bytes_init(&reply->text, BYTES_NO_LIMIT);
+        bytes_init(&response->text, BYTES_NO_LIMIT);
         if (slot == NULL) {
-            reply->outcome = SURVEY_NO_ANSWER;
+            response->outcome = SURVEY_NO_RESPONSE;
         } else {
-            reply->outcome = slot->outcome;
-            bytes_append(&reply->text, slot->heard.data, slot->heard.size);
+            response->outcome = slot->outcome;
+            bytes_append(&response->text, slot->heard.data, slot->heard.size);
         }
     }
 }
@@ -72,7 +72,7 @@ struct service_survey *service_survey(struct node *n)
 void service_survey_free(struct service_survey *survey)
 {
     for (unsigned i = 0; i < survey->cluster.count; i++)
-        bytes_clear(&survey->replies[i].text);
+        bytes_clear(&survey->responses[i].text);
     free(survey);
 }
 
@@ -89,10 +89,10 @@ bool service_survey_take_questions(struct node *n)
     return true;
 }
 
-void service_survey_reply(struct node *n, struct view reply)
+void service_survey_respond(struct node *n, struct view response)
 {
     struct shared *s = node_lock(n);
 
-    surveys_reply(s, reply);
+    surveys_respond(s, response);
     node_unlock(n, &s);
 }

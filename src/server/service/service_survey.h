@@ -11,10 +11,10 @@
 
 struct service_survey {
     struct service_cluster cluster; /* omits members that have never started */
-    struct service_reply {
+    struct service_response {
         enum survey_outcome outcome;
         struct bytes text;
-    } replies[RAFT_MEMBERS_MAX]; /* one for each of cluster.members, in the same order */
+    } responses[RAFT_MEMBERS_MAX]; /* one for each of cluster.members, in the same order */
 };
 /* Surveys all members. Blocks until each member has an outcome, or for at most
  * SERVICE_SURVEY_MS. */
@@ -23,8 +23,8 @@ void service_survey_free(struct service_survey *survey);
 
 /* Returns whether survey requests have arrived since the last call; service_notifier signals their
  * arrival. Only the event loop may call it. After a true result, some thread must call
- * service_survey_reply before this function is called again. */
+ * service_survey_respond before this function is called again. */
 bool service_survey_take_questions(struct node *n);
-void service_survey_reply(struct node *n, struct view reply);
+void service_survey_respond(struct node *n, struct view response);
 
 #endif

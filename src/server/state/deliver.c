@@ -241,8 +241,8 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
         shared_fail(s, ERR_CORRUPT, "DATADIR is a copy from before other members joined");
         return refuse(s, REFUSAL_NOT_READY, refusal, "stopping: its DATADIR is an older copy");
     }
-    /* A leader or candidate that this member does not know, for its log is shorter, needs an
-     * answer [thesis 4.1]. */
+    /* A leader or candidate that this member does not know, for its log is shorter, needs a
+     * response [thesis 4.1]. */
     peers_add_non_member(s, h->from, h->peer);
     s->counters.messages_received++;
     if (m->type == RAFT_TIMEOUT_NOW && stall_is_noticed(s))

@@ -120,7 +120,7 @@ static unsigned look_at_members(struct shared *s, raft_time now)
 {
     struct format_upgrade *c = &s->format_upgrade;
     unsigned common = KV_STORE_FORMAT;
-    bool all_answer = true;
+    bool all_respond = true;
 
     for (unsigned i = 0; i < s->membership.latest.count; i++) {
         const raft_id id = s->membership.latest.list[i].id;
@@ -128,7 +128,7 @@ static unsigned look_at_members(struct shared *s, raft_time now)
         if (!has_server(s, id))
             continue;
         common = MIN(common, format_taken_by(s, id));
-        all_answer = all_answer && !is_silent(s, now, id);
+        all_respond = all_respond && !is_silent(s, now, id);
     }
     /* A new leader does not know what its predecessor has seen. */
     if (c->term != raft_current_term(s->raft) || (c->common_format != common && !BROKEN(FORMAT_WAIT_KEPT)))
@@ -137,7 +137,7 @@ static unsigned look_at_members(struct shared *s, raft_time now)
     c->common_format = common;
     if (common <= s->format_upgrade.format)
         return 0;
-    if (!all_answer && !BROKEN(FORMAT_UNHEARD))
+    if (!all_respond && !BROKEN(FORMAT_UNHEARD))
         return 0;
     if (now < c->ready_at && !BROKEN(FORMAT_TOO_SOON))
         return 0;

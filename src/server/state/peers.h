@@ -65,8 +65,8 @@ struct peer {
     /* The snapshot transfer to the peer; written by the sender and the snapshotter. */
     struct snapshot_out out;
     /* The response to the peer's snapshot chunks; a newer response replaces it. */
-    struct chunk_taken answer;
-    bool answer_owed; /* the response has yet to be sent; the sender clears this flag */
+    struct chunk_taken response;
+    bool response_owed; /* the response has yet to be sent; the sender clears this flag */
     /* The hash of the peer's store, and the time at which this member reports its own hash. */
     struct reported_hash reported;
     struct peer_space space;

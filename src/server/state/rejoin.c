@@ -78,13 +78,13 @@ enum service_code rejoin_judge(const struct shared *s, raft_time now, struct rec
     if (!shared_authenticates_peers(s))
         return reconfig_refuse(c->r, SERVICE_CONFLICT,
                                "-rejoin needs a cluster whose members have -secret or -peer-cert");
-    /* A server asks only until it has saved the answer, and it gets its vote after that. */
+    /* A server asks only until it has saved the response, and it gets its vote after that. */
     if (same != NULL && same->role == RAFT_VOTER)
         return reconfig_refuse(c->r, SERVICE_CONFLICT,
                                "this DATADIR is a copy from before member %s joined: empty it, or use another",
                                same->name);
     if (same != NULL)
-        return SERVICE_OK; /* the answer to an earlier request was lost */
+        return SERVICE_OK; /* the response to an earlier request was lost */
     if (members_find_removed(&c->next, "", asked->id) != NULL)
         return reconfig_refuse(c->r, SERVICE_CONFLICT,
                                "the member of this DATADIR was removed or replaced: empty it, or use another");

@@ -300,7 +300,7 @@ static void ask_batch(struct shared *s, struct request_batch *g, uint64_t now_us
 
 void requests_record_response(struct shared *s, raft_index index)
 {
-    s->requests.answered = MAX(s->requests.answered, index);
+    s->requests.responded = MAX(s->requests.responded, index);
 }
 
 void request_begin_local_read(struct shared *s, struct request *r)
@@ -308,13 +308,13 @@ void request_begin_local_read(struct shared *s, struct request *r)
     struct requests *q = &s->requests;
 
     CHECK(!r->queued);
-    if (q->answered <= s->store.readable || BROKEN(LOCAL_READ_AT_ONCE)) {
+    if (q->responded <= s->store.readable || BROKEN(LOCAL_READ_AT_ONCE)) {
         request_end(s, r, REQUEST_DONE);
         return;
     }
     r->state = REQUEST_WAITING;
     r->eventcount = take_eventcount(q);
-    r->index = q->answered;
+    r->index = q->responded;
     r->is_local = true;
     request_times_record_local(s, r);
     append(&q->local_reads, r);
@@ -497,7 +497,7 @@ void requests_applied(struct shared *s, raft_index index, raft_term term, const 
         next = r->next;
         if (r->index != index)
             continue;
-        if (r->term != term && !BROKEN(ANSWER_ANY_TERM)) {
+        if (r->term != term && !BROKEN(RESPOND_IN_ANY_TERM)) {
             s->counters.proposals_lost++;
             request_end(s, r, REQUEST_LOST);
             continue;

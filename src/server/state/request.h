@@ -100,7 +100,7 @@ struct requests {
     /* The first read that no quorum has confirmed yet. The reads before it know their index. */
     struct request *unconfirmed;
     /* The last entry that this member has acknowledged to a client. Local reads must reflect it. */
-    raft_index answered;
+    raft_index responded;
     struct request_list local_reads; /* in the order of their indexes */
     /* The index that the store must reach for the confirmed reads, or 0 if no read is waiting. */
     raft_index read_needs;

@@ -197,9 +197,9 @@ struct shared {
 
     /* Snapshot transfers (snapshot_transfer.h). */
     struct {
-        raft_time answer_ms; /* the timeout for the response to a chunk */
-        uint32_t chunk_size; /* SNAPSHOT_CHUNK_BYTES_MAX, or less in simulations */
-        struct dump dump;    /* this member's own snapshot file; written by the snapshotter */
+        raft_time response_ms; /* the timeout for the response to a chunk */
+        uint32_t chunk_size;   /* SNAPSHOT_CHUNK_BYTES_MAX, or less in simulations */
+        struct dump dump;      /* this member's own snapshot file; written by the snapshotter */
         /* The snapshot that is being received. Written by receivers and, from SNAPSHOT_COMPLETE
          * onwards, by the applier. */
         struct snapshot_in incoming;

@@ -73,7 +73,7 @@ void snapshot_poll(struct shared *s, raft_time now, struct peer *p)
     if (!p->out.wanted)
         p->out.known = false;
     if (needed && !p->out.wanted && p->out.begun) /* it fell silent during its transfer */
-        p->out.awaits_it = status.heard + SNAPSHOT_AWAIT_FACTOR * s->snapshot.answer_ms;
+        p->out.awaits_it = status.heard + SNAPSHOT_AWAIT_FACTOR * s->snapshot.response_ms;
     else
         p->out.awaits_it = 0;
 }
@@ -96,7 +96,7 @@ static bool sends_current(const struct shared *s, const struct snapshot_out *t)
     return t->begun && dump_id_equal(&t->id, &s->snapshot.dump.id);
 }
 
-/* Whether there are bytes that may be sent without another answer. */
+/* Whether there are bytes that may be sent without another response. */
 static bool window_is_open(const struct snapshot_out *t)
 {
     return t->known && t->sent < t->id.size && t->sent - t->acked < t->window;
@@ -106,7 +106,7 @@ raft_time snapshot_due(const struct shared *s, const struct peer *p)
 {
     const struct snapshot_out *t = &p->out;
 
-    if (p->answer_owed)
+    if (p->response_owed)
         return 0;
     if (!t->wanted || !s->snapshot.dump.ready)
         return RAFT_NEVER;
@@ -115,7 +115,7 @@ raft_time snapshot_due(const struct shared *s, const struct peer *p)
     return window_is_open(t) ? MIN(t->send_at, t->query_at) : t->query_at;
 }
 
-/* Repeats all bytes after the last answer. */
+/* Repeats all bytes after the last response. */
 static void go_back(struct snapshot_out *t)
 {
     if (t->sent > t->acked)
@@ -139,11 +139,11 @@ static bool core_agrees(struct shared *s, raft_time now, const struct peer *p, r
 }
 
 /* Bytes under way delay the heartbeats and entries that follow them. So their number is limited to
- * what the link and the receiver's disk handle in a quarter of the answer time, which is half an
+ * what the link and the receiver's disk handle in a quarter of the response time, which is half an
  * election timeout. */
 static void fit_window(const struct shared *s, struct snapshot_out *t, raft_time took)
 {
-    raft_time goal = s->snapshot.answer_ms / 4;
+    raft_time goal = s->snapshot.response_ms / 4;
 
     if (took > goal && t->window / 2 >= SNAPSHOT_WINDOW_MIN)
         t->window /= 2;
@@ -171,10 +171,10 @@ bool snapshot_next(struct shared *s, raft_time now, struct peer *p, struct chunk
                                    .window = SNAPSHOT_WINDOW_FIRST};
     if (t->query_at <= now) {
         if (t->sent > t->acked)
-            fit_window(s, t, s->snapshot.answer_ms);
+            fit_window(s, t, s->snapshot.response_ms);
         t->known = false;
         go_back(t);
-        t->query_at = now + s->snapshot.answer_ms;
+        t->query_at = now + s->snapshot.response_ms;
     }
     /* A chunk without bytes asks the peer how many it has. */
     *size = t->known ? (size_t)MIN(MIN(t->id.size - t->sent, t->window / 2), s->snapshot.chunk_size) : 0;
@@ -197,14 +197,14 @@ void snapshot_sent(struct shared *s, raft_time now, raft_time took, struct peer 
     if (err != 0) {
         t->known = false;
         /* The peer may have restarted and be back soon. */
-        t->query_at = now + s->snapshot.answer_ms / SNAPSHOT_RETRY_PART;
+        t->query_at = now + s->snapshot.response_ms / SNAPSHOT_RETRY_PART;
     } else if (size > 0) {
         /* With a limit: this member may have been held up, not the link. */
-        t->send_at = now + 1 + MIN(SNAPSHOT_REST_FACTOR * took, s->snapshot.answer_ms);
+        t->send_at = now + 1 + MIN(SNAPSHOT_REST_FACTOR * took, s->snapshot.response_ms);
     }
 }
 
-int snapshot_answered(struct shared *s, raft_time now, const struct hello *h, const struct chunk_taken *a)
+int snapshot_handle_response(struct shared *s, raft_time now, const struct hello *h, const struct chunk_taken *a)
 {
     struct peer *p = peer_slot(s, a->from);
     struct snapshot_out *t = p != NULL ? &p->out : NULL;
@@ -213,14 +213,14 @@ int snapshot_answered(struct shared *s, raft_time now, const struct hello *h, co
         return ERR_MALFORMED;
     if (t == NULL || !t->begun || !dump_id_equal(&t->id, &a->dump))
         return 0;
-    /* The first answer tells where to begin. An answer that goes back: the peer had to begin
-     * again. An answer that repeats: a chunk was lost. */
+    /* The first response tells where to begin. A response that goes back: the peer had to begin
+     * again. A response that repeats: a chunk was lost. */
     if (!t->known || a->offset < t->acked || a->offset > t->sent)
         t->sent = a->offset;
     else if (a->offset == t->acked && a->offset >= t->again)
         go_back(t);
     if (!t->known || a->offset != t->acked)
-        t->query_at = now + s->snapshot.answer_ms;
+        t->query_at = now + s->snapshot.response_ms;
     if (a->offset == t->id.size && t->acked != a->offset)
         s->counters.snapshots_sent++;
     t->known = true;
@@ -235,15 +235,15 @@ int snapshot_answered(struct shared *s, raft_time now, const struct hello *h, co
 /* ---- the receiving side ---- */
 
 /* Has the sender tell a leader how much of the incoming snapshot is here. */
-static void owe_answer(struct shared *s, raft_id to)
+static void owe_response(struct shared *s, raft_id to)
 {
     const struct snapshot_in *t = &s->snapshot.incoming;
     struct peer *p = peer_slot(s, to);
 
     if (p == NULL)
         return;
-    p->answer = (struct chunk_taken){.from = s->self.id, .to = to, .dump = t->id, .offset = t->have};
-    p->answer_owed = true;
+    p->response = (struct chunk_taken){.from = s->self.id, .to = to, .dump = t->id, .offset = t->have};
+    p->response_owed = true;
 }
 
 void snapshot_resumed(struct shared *s, uint64_t good, int err)
@@ -255,7 +255,7 @@ void snapshot_resumed(struct shared *s, uint64_t good, int err)
     t->state = t->have == t->id.size ? SNAPSHOT_COMPLETE : SNAPSHOT_RECEIVING;
     log_info("snapshot transfer continues: index=%llu bytes=%llu of=%llu", (unsigned long long)t->id.pos.index,
              (unsigned long long)t->have, (unsigned long long)t->id.size);
-    owe_answer(s, t->offered_by);
+    owe_response(s, t->offered_by);
 }
 
 bool snapshot_replaces_store(const struct shared *s, const struct raft_status *status)
@@ -313,13 +313,13 @@ int snapshot_receive_chunk(struct shared *s, raft_time now, const struct hello *
         return ERR_MALFORMED;
     peers_add_non_member(s, h->from, h->peer);
     if (!raft_offered(s->raft, now, c->from, c->term, c->dump.pos) && !ends_quarantine(s, c))
-        return 0; /* of an old leader, or a store that this member has: the core's own answers say
+        return 0; /* of an old leader, or a store that this member has: the core's own responses say
                    * so */
     if (t->writing || t->state == SNAPSHOT_TOO_LARGE || is_rejected(s, now, &c->dump))
         return 0; /* the leader will ask again */
     if (t->state == SNAPSHOT_COMPLETE || t->state == SNAPSHOT_LOADING) {
         if (dump_id_equal(&t->id, &c->dump))
-            owe_answer(s, c->from);
+            owe_response(s, c->from);
         return 0;
     }
     /* A snapshot as of one position has the same bytes on each member. So the file from before the
@@ -337,7 +337,7 @@ int snapshot_receive_chunk(struct shared *s, raft_time now, const struct hello *
         *t = (struct snapshot_in){.state = SNAPSHOT_RECEIVING, .id = c->dump, .began_at = now};
     }
     if (c->bytes.size == 0 || c->offset != t->have) {
-        owe_answer(s, c->from);
+        owe_response(s, c->from);
         return 0;
     }
     t->writing = true;
@@ -366,5 +366,5 @@ void snapshot_wrote(struct shared *s, const struct chunk *c, int err)
         shared_fail(s, err, "the snapshot that a leader sends cannot be written to a file");
         return;
     }
-    owe_answer(s, c->from);
+    owe_response(s, c->from);
 }

@@ -129,7 +129,7 @@ void snapshot_sent(struct shared *s, raft_time now, raft_time took, struct peer 
                    int err);
 /* Handles the peer's response to a chunk. Returns ERR_MALFORMED if the frame names another
  * sender. */
-int snapshot_answered(struct shared *s, raft_time now, const struct hello *h, const struct chunk_taken *a);
+int snapshot_handle_response(struct shared *s, raft_time now, const struct hello *h, const struct chunk_taken *a);
 
 /* ---- the receiving side ---- */
 

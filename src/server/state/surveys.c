@@ -9,7 +9,7 @@
 static void replace_bytes(struct bytes *b, struct view content)
 {
     bytes_clear(b);
-    bytes_init(b, SURVEY_REPLY_MAX_BYTES);
+    bytes_init(b, SURVEY_RESPONSE_MAX_BYTES);
     bytes_append(b, content.data, content.size);
 }
 
@@ -39,7 +39,8 @@ uint64_t surveys_begin(struct shared *s, uint64_t now_us)
     return all->last_number;
 }
 
-static void settle(struct surveys *all, unsigned slot, uint64_t number, enum survey_outcome outcome, struct view reply)
+static void settle(struct surveys *all, unsigned slot, uint64_t number, enum survey_outcome outcome,
+                   struct view response)
 {
     struct survey_slot *to = &all->slots[slot];
 
@@ -47,7 +48,7 @@ static void settle(struct surveys *all, unsigned slot, uint64_t number, enum sur
         return;
     to->settled = number;
     to->outcome = outcome;
-    replace_bytes(&to->heard, reply);
+    replace_bytes(&to->heard, response);
 }
 
 const struct survey_slot *surveys_heard(const struct shared *s, raft_id member, uint64_t number)
@@ -74,25 +75,25 @@ void surveys_end(struct shared *s)
 void surveys_take_questions(struct shared *s)
 {
     for (unsigned i = 0; i <= SURVEYS_OWN_SLOT; i++) {
-        s->surveys.slots[i].replying = s->surveys.slots[i].requested;
+        s->surveys.slots[i].responding = s->surveys.slots[i].requested;
         s->surveys.slots[i].requested = 0;
     }
 }
 
-void surveys_reply(struct shared *s, struct view reply)
+void surveys_respond(struct shared *s, struct view response)
 {
     for (unsigned i = 0; i <= SURVEYS_OWN_SLOT; i++) {
         struct survey_slot *slot = &s->surveys.slots[i];
 
-        if (slot->replying == 0)
+        if (slot->responding == 0)
             continue;
         if (i == SURVEYS_OWN_SLOT) {
-            settle(&s->surveys, i, slot->replying, SURVEY_REPLIED, reply);
+            settle(&s->surveys, i, slot->responding, SURVEY_RESPONDED, response);
         } else {
-            slot->to_reply = slot->replying;
-            replace_bytes(&slot->unsent, reply);
+            slot->to_respond = slot->responding;
+            replace_bytes(&slot->unsent, response);
         }
-        slot->replying = 0;
+        slot->responding = 0;
     }
 }
 
@@ -100,7 +101,7 @@ void surveys_reply(struct shared *s, struct view reply)
 
 bool surveys_have_frame(const struct shared *s, unsigned slot)
 {
-    return s->surveys.slots[slot].to_request != 0 || s->surveys.slots[slot].to_reply != 0;
+    return s->surveys.slots[slot].to_request != 0 || s->surveys.slots[slot].to_respond != 0;
 }
 
 uint64_t surveys_next_frame(struct shared *s, unsigned slot, enum frame_type *type, struct bytes *payload)
@@ -109,10 +110,10 @@ uint64_t surveys_next_frame(struct shared *s, unsigned slot, enum frame_type *ty
     struct survey_frame frame;
 
     CHECK(surveys_have_frame(s, slot));
-    if (from->to_reply != 0) {
-        *type = FRAME_SURVEY_REPLY;
-        frame = (struct survey_frame){.number = from->to_reply, .reply = bytes_view(&from->unsent)};
-        from->to_reply = 0;
+    if (from->to_respond != 0) {
+        *type = FRAME_SURVEY_RESPONSE;
+        frame = (struct survey_frame){.number = from->to_respond, .response = bytes_view(&from->unsent)};
+        from->to_respond = 0;
     } else {
         *type = FRAME_SURVEY;
         frame = (struct survey_frame){.number = from->to_request};
@@ -141,7 +142,7 @@ int surveys_receive(struct shared *s, raft_id from, enum frame_type type, struct
     if (type == FRAME_SURVEY)
         s->surveys.slots[slot].requested = frame.number;
     else
-        settle(&s->surveys, slot, frame.number, SURVEY_REPLIED, frame.reply);
+        settle(&s->surveys, slot, frame.number, SURVEY_RESPONDED, frame.response);
     return 0;
 }
 

@@ -2,7 +2,7 @@
  *
  *   worker               sender, receiver            event loop of each member, including this one
  *   surveys_begin  --->  FRAME_SURVEY        ---->   surveys_take_questions
- *   surveys_heard  <---  FRAME_SURVEY_REPLY  <----   surveys_reply
+ *   surveys_heard  <---  FRAME_SURVEY_RESPONSE  <----   surveys_respond
  *
  * A response is built after its request has arrived, so it also satisfies all earlier surveys by
  * the same member. Only one request and one response are therefore kept for each member, however
@@ -33,9 +33,9 @@ struct survey_slot {
 
     /* The fields of this group are for the surveys that the peer makes. */
     uint64_t requested;  /* the survey whose request the event loop has yet to take */
-    uint64_t replying;   /* the survey whose request the event loop has taken */
-    uint64_t to_reply;   /* the survey whose response the sender is to send */
-    struct bytes unsent; /* the response for `to_reply` */
+    uint64_t responding; /* the survey whose request the event loop has taken */
+    uint64_t to_respond; /* the survey whose response the sender is to send */
+    struct bytes unsent; /* the response for `to_respond` */
 };
 
 struct surveys {
@@ -57,7 +57,7 @@ void surveys_end(struct shared *s);
 
 void surveys_take_questions(struct shared *s);
 /* Responds to the requests that surveys_take_questions has taken. */
-void surveys_reply(struct shared *s, struct view reply);
+void surveys_respond(struct shared *s, struct view response);
 
 /* ---- senders and receivers ---- */
 

@@ -88,7 +88,7 @@ _Static_assert(COMMIT_BYTES / COMMIT_VALUE_COPIES + APPLY_BYTES_MAX + DECIDED_BY
 _Static_assert(SEND_HEAD_BYTES_MAX + SEND_BYTES_MAX + ENTRY_PAYLOAD_MAX <= FRAME_PAYLOAD_MAX,
                "a frame holds the largest append");
 _Static_assert(SEND_HEAD_BYTES_MAX + SNAPSHOT_CHUNK_BYTES_MAX <= FRAME_PAYLOAD_MAX, "a frame holds the largest chunk");
-_Static_assert(SEND_HEAD_BYTES_MAX + SURVEY_REPLY_MAX_BYTES <= FRAME_PAYLOAD_MAX,
+_Static_assert(SEND_HEAD_BYTES_MAX + SURVEY_RESPONSE_MAX_BYTES <= FRAME_PAYLOAD_MAX,
                "a frame holds the largest reply to a survey");
 _Static_assert(SEND_BYTES_MAX < SEND_WHOLE_ENTRY_MAX, "an entry that goes in pieces is alone in its append");
 _Static_assert(SEND_BYTES_MAX < RAFT_WINDOW_BYTES_MAX, "several appends can be in flight to a peer");

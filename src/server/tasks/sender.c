@@ -35,7 +35,7 @@ enum sender_step {
     SENDER_LOAD,
     SENDER_CHUNK,   /* reads the bytes of a chunk into the frame, and sends it */
     SENDER_FORWARD, /* a piece of the outbox, by turns with other frames */
-    SENDER_SURVEY,  /* a question or a reply, by turns with other frames */
+    SENDER_SURVEY,  /* a question or a response, by turns with other frames */
     SENDER_PIECE,   /* of a long entry, by turns with heartbeats */
     SENDER_SEND,
     SENDER_REST /* of a frame that the socket did not take at once */
@@ -91,7 +91,7 @@ static void sender_init(void *job)
 
     j->link = link_new();
     link_set_expectation(j->link, &j->expectation);
-    bytes_init(&j->frame, SEND_HEAD_BYTES_MAX + MAX(SNAPSHOT_CHUNK_BYTES_MAX, SURVEY_REPLY_MAX_BYTES));
+    bytes_init(&j->frame, SEND_HEAD_BYTES_MAX + MAX(SNAPSHOT_CHUNK_BYTES_MAX, SURVEY_RESPONSE_MAX_BYTES));
 }
 
 static void drop_long_entry(struct sender_job *j)
@@ -321,10 +321,10 @@ static enum sender_step take_step(struct shared *s, raft_time now, struct peer *
     snapshot_poll(s, now, p);
     if (p->loaded || raft_send_due(s->raft, p->id) <= now)
         return take_message(s, now, p, j);
-    if (p->answer_owed) {
-        p->answer_owed = false; /* if it is lost, the leader asks again */
+    if (p->response_owed) {
+        p->response_owed = false; /* if it is lost, the leader asks again */
         j->type = FRAME_CHUNK_TAKEN;
-        chunk_taken_encode(&p->answer, &j->frame);
+        chunk_taken_encode(&p->response, &j->frame);
         return SENDER_SEND;
     }
     if (p->announcement_owed)

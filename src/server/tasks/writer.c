@@ -1,6 +1,6 @@
 /* writer.c -- the task that makes the log durable: one write and one flush (log_store.h) for all
  * entries that wait, but at most WRITER_BYTES_MAX of large ones at a time. A longer write would
- * look like a disk that hangs, and delay answers.
+ * look like a disk that hangs, and delay responses.
  *
  * During a write, proposals and appended entries gather, and the next round takes them all (group
  * commit). One write is in flight at a time (raft.h, D4). */

@@ -7,8 +7,8 @@
  *                            after the other
  *   forge CLUSTER FROM TO    greets as member FROM of that cluster. If it is accepted it claims,
  *                            with a vote, an append and a snapshot, to lead a far higher term.
- *                            Prints the answer
- *   ask                      sends stdin and prints the statuses of the answers, then "end" if the
+ *                            Prints the response
+ *   ask sends stdin and prints the statuses of the responses, then "end" if the
  *                            server closed the connection
  *
  * Prints the number of its connections ("crowd", "storm"). */

@@ -1,8 +1,8 @@
-/* Replies to the surveys of all members with the activity of this one.
+/* Responds to the surveys of all members with the activity of this one.
  *
- * A reply has the fields of GET /activity, but neither "members" nor any "member". Only a leader's
- * has leases and locks. It also serves GET /users (last_uses.h). The event loop copies what it
- * alone may read; a thread of its own does the rest, for one reply at a time. */
+ * A response has the fields of GET /activity, but neither "members" nor any "member". Only a
+ * leader's has leases and locks. It also serves GET /users (last_uses.h). The event loop copies
+ * what it alone may read; a thread of its own does the rest, for one response at a time. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -20,13 +20,13 @@
 #include "server/service/service_leases.h"
 #include "server/service/service_survey.h"
 
-struct activity_replier {
+struct activity_responder {
     struct api_context *api;
     struct pool pool;
     struct job job;
 
     /* The job's, while it is pending; else NULL. */
-    json_t *reply;
+    json_t *response;
     struct activity_sums *sums;
     struct slow_requests *slow;
 };
@@ -72,18 +72,18 @@ static json_t *rows_of_users(const struct activity_sums *sums)
     return rows;
 }
 
-static void add_loads(json_t *reply, const struct activity_sums *sums)
+static void add_loads(json_t *response, const struct activity_sums *sums)
 {
     json_t *total = json_object(), *prefixes = json_array();
 
     row_add_load(total, &sums->total);
     append_prefixes(prefixes, &sums->by[BY_FIRST_PREFIX], 1);
     append_prefixes(prefixes, &sums->by[BY_SECOND_PREFIX], 2);
-    json_add_number(reply, "window_ms", sums->window_ms);
-    json_object_set_new(reply, "total", total);
-    json_object_set_new(reply, "clients", rows_keep_heaviest(rows_of_names(&sums->by[BY_CLIENT], "client")));
-    json_object_set_new(reply, "users", rows_keep_heaviest(rows_of_users(sums)));
-    json_object_set_new(reply, "prefixes", rows_keep_heaviest(prefixes));
+    json_add_number(response, "window_ms", sums->window_ms);
+    json_object_set_new(response, "total", total);
+    json_object_set_new(response, "clients", rows_keep_heaviest(rows_of_names(&sums->by[BY_CLIENT], "client")));
+    json_object_set_new(response, "users", rows_keep_heaviest(rows_of_users(sums)));
+    json_object_set_new(response, "prefixes", rows_keep_heaviest(prefixes));
 }
 
 /* ---- slow requests ---- */
@@ -110,14 +110,14 @@ static json_t *row_of_slow(const struct slow_request *slow, uint64_t now_us)
     return row;
 }
 
-static void add_slow(json_t *reply, const struct slow_requests *all)
+static void add_slow(json_t *response, const struct slow_requests *all)
 {
     const uint64_t now_us = clock_now_us();
     json_t *rows = json_array();
 
     for (unsigned i = 0; i < slow_requests_count(all); i++)
         json_array_append_new(rows, row_of_slow(slow_requests_get(all, i), now_us));
-    json_object_set_new(reply, "slow", rows);
+    json_object_set_new(response, "slow", rows);
 }
 
 /* ---- leases and locks ---- */
@@ -160,7 +160,7 @@ static json_t *row_of_lock(const struct service_lock *lock)
     return row;
 }
 
-static void add_lists(json_t *reply, const struct service_leases *leases, const struct service_locks *locks)
+static void add_lists(json_t *response, const struct service_leases *leases, const struct service_locks *locks)
 {
     json_t *lease_rows = json_array(), *lock_rows = json_array();
 
@@ -168,10 +168,10 @@ static void add_lists(json_t *reply, const struct service_leases *leases, const 
         json_array_append_new(lease_rows, row_of_lease(&leases->list[i]));
     for (unsigned i = 0; i < locks->count; i++)
         json_array_append_new(lock_rows, row_of_lock(&locks->list[i]));
-    json_add_number(reply, "lease_count", leases->total);
-    json_object_set_new(reply, "leases", lease_rows);
-    json_add_number(reply, "lock_count", locks->total);
-    json_object_set_new(reply, "locks", lock_rows);
+    json_add_number(response, "lease_count", leases->total);
+    json_object_set_new(response, "leases", lease_rows);
+    json_add_number(response, "lock_count", locks->total);
+    json_object_set_new(response, "locks", lock_rows);
 }
 
 /* The barrier also keeps a deposed leader from showing its old countdowns. */
@@ -186,81 +186,81 @@ static bool leads_with_published_store(struct node *node)
     return result.code == SERVICE_OK;
 }
 
-static void add_leases_and_locks(json_t *reply, struct node *node)
+static void add_leases_and_locks(json_t *response, struct node *node)
 {
     struct service_leases *leases = xmalloc(sizeof *leases);
     struct service_locks *locks = xmalloc(sizeof *locks);
 
     if (service_list_leases(node, leases) && service_list_locks(node, locks))
-        add_lists(reply, leases, locks);
+        add_lists(response, leases, locks);
     free(leases);
     free(locks);
 }
 
 /* ---- the job ---- */
 
-static void complete_and_send(void *replier)
+static void complete_and_send(void *responder)
 {
-    struct activity_replier *r = replier;
+    struct activity_responder *r = responder;
     char *text = NULL;
 
-    add_loads(r->reply, r->sums);
+    add_loads(r->response, r->sums);
     if (leads_with_published_store(r->api->node))
-        add_leases_and_locks(r->reply, r->api->node);
-    add_slow(r->reply, r->slow);
-    last_uses_add_to_reply(r->api->users, r->reply);
-    text = json_dumps(r->reply, JSON_COMPACT);
+        add_leases_and_locks(r->response, r->api->node);
+    add_slow(r->response, r->slow);
+    last_uses_add_to_response(r->api->users, r->response);
+    text = json_dumps(r->response, JSON_COMPACT);
     if (text != NULL)
-        service_survey_reply(r->api->node, view_of_text(text));
+        service_survey_respond(r->api->node, view_of_text(text));
     free(text);
-    json_object_clear(r->reply); /* spares the event loop that work */
+    json_object_clear(r->response); /* spares the event loop that work */
 }
 
-static void end_job(void *replier)
+static void end_job(void *responder)
 {
-    struct activity_replier *r = replier;
+    struct activity_responder *r = responder;
 
-    json_decref(r->reply);
+    json_decref(r->response);
     free(r->sums);
     free(r->slow);
-    r->reply = NULL;
+    r->response = NULL;
     r->sums = NULL;
     r->slow = NULL;
 }
 
-static void begin_job(struct activity_replier *r)
+static void begin_job(struct activity_responder *r)
 {
-    r->reply = json_object();
+    r->response = json_object();
     r->sums = xmalloc(sizeof *r->sums);
     activity_sum_up(r->api->counts->last_minute, clock_now_us(), r->sums);
     r->slow = xmalloc(sizeof *r->slow);
     *r->slow = r->api->counts->last_slow;
-    activity_add_watches(r->reply, &r->api->watches.feed);
+    activity_add_watches(r->response, &r->api->watches.feed);
     pool_add(&r->pool, &r->job);
 }
 
 /* ---- as a part of the event loop ---- */
 
-static void turn(void *replier)
+static void turn(void *responder)
 {
-    struct activity_replier *r = replier;
+    struct activity_responder *r = responder;
 
     pool_serve(&r->pool);
-    if (r->reply == NULL && service_survey_take_questions(r->api->node))
+    if (r->response == NULL && service_survey_take_questions(r->api->node))
         begin_job(r);
 }
 
-static void stop(void *replier)
+static void stop(void *responder)
 {
-    struct activity_replier *r = replier;
+    struct activity_responder *r = responder;
 
     pool_stop(&r->pool);
 }
 
-struct activity_replier *activity_replier_new(struct api_context *api)
+struct activity_responder *activity_responder_new(struct api_context *api)
 {
     static const struct loop_part part = {.turn = turn, .stop = stop};
-    struct activity_replier *r = xcalloc(1, sizeof *r);
+    struct activity_responder *r = xcalloc(1, sizeof *r);
 
     r->api = api;
     r->job = (struct job){.owner = r, .work = complete_and_send, .done = end_job};
@@ -269,7 +269,7 @@ struct activity_replier *activity_replier_new(struct api_context *api)
     return r;
 }
 
-void activity_replier_free(struct activity_replier *r)
+void activity_responder_free(struct activity_responder *r)
 {
     free(r);
 }

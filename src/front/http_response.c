@@ -1,4 +1,4 @@
-#include "front/reply.h"
+#include "front/http_response.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -50,12 +50,12 @@ const char *http_status_reason(int status)
     return reasons[status];
 }
 
-int http_reply_status(const struct http_request *r)
+int http_response_status(const struct http_request *r)
 {
     return atomic_load(&r->shared.status);
 }
 
-/* ---- header lines: every answer has several, so they are made without printf ---- */
+/* ---- header lines: every response has several, so they are made without printf ---- */
 
 /* Returns the first digit, which is somewhere in `digits`. */
 static const char *format_number(char digits[DIGITS_SIZE], uint64_t number)
@@ -84,31 +84,31 @@ static void append_line(struct bytes *out, const char *name, const char *value)
     out->size += size;
 }
 
-void http_reply_header(struct http_request *r, const char *name, const char *value)
+void http_response_header(struct http_request *r, const char *name, const char *value)
 {
-    append_line(&r->reply.headers, name, value);
+    append_line(&r->response.headers, name, value);
 }
 
-void http_reply_number(struct http_request *r, const char *name, uint64_t value)
+void http_response_number(struct http_request *r, const char *name, uint64_t value)
 {
     char digits[DIGITS_SIZE];
 
-    append_line(&r->reply.headers, name, format_number(digits, value));
+    append_line(&r->response.headers, name, format_number(digits, value));
 }
 
-void http_reply_etag(struct http_request *r, uint64_t tag)
+void http_response_etag(struct http_request *r, uint64_t tag)
 {
     char digits[DIGITS_SIZE];
 
-    bytes_append_text(&r->reply.headers, "ETag: \"");
-    bytes_append_text(&r->reply.headers, format_number(digits, tag));
-    bytes_append_text(&r->reply.headers, "\"\r\n");
+    bytes_append_text(&r->response.headers, "ETag: \"");
+    bytes_append_text(&r->response.headers, format_number(digits, tag));
+    bytes_append_text(&r->response.headers, "\"\r\n");
 }
 
-void http_reply_line(struct http_request *r, const char *line)
+void http_response_line(struct http_request *r, const char *line)
 {
-    bytes_append_text(&r->reply.headers, line);
-    bytes_append_text(&r->reply.headers, "\r\n");
+    bytes_append_text(&r->response.headers, line);
+    bytes_append_text(&r->response.headers, "\r\n");
 }
 
 /* ---- the head ---- */
@@ -137,25 +137,25 @@ static void append_status(struct bytes *out, int status)
 }
 
 /* Leaves the head in r->thread->out. */
-static void make_head(struct http_request *r, int status, enum reply_framing framing)
+static void make_head(struct http_request *r, int status, enum response_framing framing)
 {
     struct bytes *out = &r->thread->out;
 
-    CHECK(http_reply_status(r) == 0);
+    CHECK(http_response_status(r) == 0);
     atomic_store(&r->shared.status, status);
-    r->reply.framing = framing;
+    r->response.framing = framing;
     if (!r->body.is_whole || framing == FRAMING_UNTIL_CLOSE)
-        r->reply.closes = true;
+        r->response.closes = true;
     bytes_reset(out);
-    if (!r->reply.is_probed)
+    if (!r->response.is_probed)
         bytes_append_text(out, STATUS_LINE_START);
     append_status(out, status);
     append_line(out, "Date", date_of(r->thread));
-    if (r->reply.closes)
+    if (r->response.closes)
         append_line(out, "Connection", "close");
     else if (r->head.is_http_1_0)
         append_line(out, "Connection", "keep-alive");
-    bytes_append(out, r->reply.headers.data, r->reply.headers.size);
+    bytes_append(out, r->response.headers.data, r->response.headers.size);
     bytes_append_text(out, "\r\n");
 }
 
@@ -163,23 +163,23 @@ static void make_head(struct http_request *r, int status, enum reply_framing fra
 
 static bool write_all(struct http_request *r, struct view data)
 {
-    r->reply.bytes += data.size;
+    r->response.bytes += data.size;
     if (http_request_is_in_worker(r))
         return worker_write(r, data);
     client_write(r->client, data);
     return true;
 }
 
-void http_reply_send(struct http_request *r, int status, struct view body)
+void http_response_send(struct http_request *r, int status, struct view body)
 {
     struct bytes *out = &r->thread->out;
 
     if (http_status_has_body(status))
-        http_reply_number(r, "Content-Length", body.size);
+        http_response_number(r, "Content-Length", body.size);
     make_head(r, status, FRAMING_LENGTH);
     if (r->head.method == METHOD_HEAD) {
         (void)write_all(r, bytes_view(out));
-    } else if (body.size <= REPLY_SMALL_BYTES) {
+    } else if (body.size <= RESPONSE_SMALL_BYTES) {
         bytes_append(out, body.data, body.size);
         (void)write_all(r, bytes_view(out));
     } else if (write_all(r, bytes_view(out))) {
@@ -187,20 +187,20 @@ void http_reply_send(struct http_request *r, int status, struct view body)
     }
 }
 
-void http_reply_begin(struct http_request *r, int status)
+void http_response_begin(struct http_request *r, int status)
 {
     if (r->head.is_http_1_0) {
         make_head(r, status, FRAMING_UNTIL_CLOSE);
     } else {
-        http_reply_header(r, "Transfer-Encoding", "chunked");
+        http_response_header(r, "Transfer-Encoding", "chunked");
         make_head(r, status, FRAMING_CHUNKS);
     }
     (void)write_all(r, bytes_view(&r->thread->out));
 }
 
-void http_reply_begin_sized(struct http_request *r, int status, uint64_t size)
+void http_response_begin_sized(struct http_request *r, int status, uint64_t size)
 {
-    http_reply_number(r, "Content-Length", size);
+    http_response_number(r, "Content-Length", size);
     make_head(r, status, FRAMING_LENGTH);
     (void)write_all(r, bytes_view(&r->thread->out));
 }
@@ -215,66 +215,66 @@ struct view http_chunk(struct bytes *buffer, struct view piece)
     return bytes_view(buffer);
 }
 
-bool http_reply_write(struct http_request *r, struct view piece)
+bool http_response_write(struct http_request *r, struct view piece)
 {
-    CHECK(http_reply_status(r) != 0);
+    CHECK(http_response_status(r) != 0);
     if (piece.size == 0 || r->head.method == METHOD_HEAD)
         return true;
-    if (r->reply.framing == FRAMING_CHUNKS)
+    if (r->response.framing == FRAMING_CHUNKS)
         piece = http_chunk(&r->thread->out, piece);
     return write_all(r, piece);
 }
 
-void http_reply_write_part(struct http_request *r, struct view part, uint64_t size)
+void http_response_write_part(struct http_request *r, struct view part, uint64_t size)
 {
-    const bool has_chunks = r->reply.framing == FRAMING_CHUNKS;
+    const bool has_chunks = r->response.framing == FRAMING_CHUNKS;
     struct bytes *out = &r->thread->out;
 
-    CHECK(http_reply_status(r) != 0);
+    CHECK(http_response_status(r) != 0);
     bytes_reset(out);
-    if (r->reply.chunk_left == 0) {
-        r->reply.chunk_left = size;
+    if (r->response.chunk_left == 0) {
+        r->response.chunk_left = size;
         if (has_chunks)
             bytes_printf(out, "%" PRIx64 "\r\n", size);
     }
-    CHECK(part.size <= r->reply.chunk_left);
-    r->reply.chunk_left -= part.size;
+    CHECK(part.size <= r->response.chunk_left);
+    r->response.chunk_left -= part.size;
     bytes_append(out, part.data, part.size);
-    if (has_chunks && r->reply.chunk_left == 0)
+    if (has_chunks && r->response.chunk_left == 0)
         bytes_append_text(out, "\r\n");
     (void)write_all(r, bytes_view(out));
 }
 
-void http_reply_end(struct http_request *r)
+void http_response_end(struct http_request *r)
 {
-    if (r->reply.framing == FRAMING_CHUNKS && r->head.method != METHOD_HEAD)
+    if (r->response.framing == FRAMING_CHUNKS && r->head.method != METHOD_HEAD)
         (void)write_all(r, view_of_text(HTTP_LAST_CHUNK));
 }
 
-void http_reply_break_off(struct http_request *r)
+void http_response_break_off(struct http_request *r)
 {
-    r->reply.closes = true;
+    r->response.closes = true;
 }
 
-void http_reply_probe(struct http_request *r)
+void http_response_probe(struct http_request *r)
 {
     CHECK(r->deferral != NULL);
-    CHECK(http_reply_status(r) == 0);
-    if (r->reply.is_probed || !http_request_is_half_closed(r))
+    CHECK(http_response_status(r) == 0);
+    if (r->response.is_probed || !http_request_is_half_closed(r))
         return;
-    r->reply.is_probed = true;
+    r->response.is_probed = true;
     client_write(r->client, view_of_text(STATUS_LINE_START));
     http_request_wake(r);
 }
 
-bool http_reply_flush(struct http_request *r)
+bool http_response_flush(struct http_request *r)
 {
     CHECK(!http_request_is_in_worker(r));
     return client_flush(r->client);
 }
 
-bool http_reply_memory_is_short(const struct http_request *r)
+bool http_response_memory_is_short(const struct http_request *r)
 {
     CHECK(!http_request_is_in_worker(r));
-    return r->client->loop->clients->buffered_bytes > REPLY_BUFFERED_MAX_BYTES;
+    return r->client->loop->clients->buffered_bytes > RESPONSE_BUFFERED_MAX_BYTES;
 }

@@ -1,10 +1,10 @@
-/* reply.h -- writes the response to an HTTP/1.1 request.
+/* http_response.h -- writes the response to an HTTP/1.1 request.
  *
  * A step adds header lines, and then sends the response whole or in pieces. This module adds Date,
  * Connection and the framing, and omits the body of a response to HEAD. In a worker, a write waits
  * for the client. In the event loop, the data is buffered until the client reads it. */
-#ifndef FRONT_REPLY_H
-#define FRONT_REPLY_H
+#ifndef FRONT_HTTP_RESPONSE_H
+#define FRONT_HTTP_RESPONSE_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,49 +16,49 @@
 
 /* ---- header lines, which apply to whichever response follows ---- */
 
-void http_reply_header(struct http_request *r, const char *name, const char *value);
-void http_reply_number(struct http_request *r, const char *name, uint64_t value);
-void http_reply_etag(struct http_request *r, uint64_t tag);
-void http_reply_line(struct http_request *r, const char *line); /* "NAME: VALUE" */
+void http_response_header(struct http_request *r, const char *name, const char *value);
+void http_response_number(struct http_request *r, const char *name, uint64_t value);
+void http_response_etag(struct http_request *r, uint64_t tag);
+void http_response_line(struct http_request *r, const char *line); /* "NAME: VALUE" */
 
 /* ---- a whole response ---- */
 
-void http_reply_send(struct http_request *r, int status, struct view body);
+void http_response_send(struct http_request *r, int status, struct view body);
 
 /* ---- a response in pieces ---- */
 
 /* These send the response head. Without a size, the body is chunked or, for HTTP/1.0, ends when the
  * connection closes. */
-void http_reply_begin(struct http_request *r, int status);
-void http_reply_begin_sized(struct http_request *r, int status, uint64_t size);
+void http_response_begin(struct http_request *r, int status);
+void http_response_begin_sized(struct http_request *r, int status, uint64_t size);
 /* Sends a piece of the body. Returns false if the client has disconnected. */
-bool http_reply_write(struct http_request *r, struct view piece);
+bool http_response_write(struct http_request *r, struct view piece);
 /* Sends one part of a long piece, for a client that needs the piece as a single chunk. If
- * r->reply.chunk_left is 0, the part begins a new piece of `size` bytes. Otherwise it continues the
- * current piece. */
-void http_reply_write_part(struct http_request *r, struct view part, uint64_t size);
-void http_reply_end(struct http_request *r);
+ * r->response.chunk_left is 0, the part begins a new piece of `size` bytes. Otherwise it continues
+ * the current piece. */
+void http_response_write_part(struct http_request *r, struct view part, uint64_t size);
+void http_response_end(struct http_request *r);
 /* Closes the connection without the last chunk, so that the client sees that the response is
  * incomplete. */
-void http_reply_break_off(struct http_request *r);
+void http_response_break_off(struct http_request *r);
 
 /* Tests whether a client that has closed its side is still reading, by sending the bytes with which
  * every response begins. If the client has disconnected, the resulting reset abandons the request.
  * Call it in the event loop, while a deferred request has no response. */
-void http_reply_probe(struct http_request *r);
+void http_response_probe(struct http_request *r);
 
 /* ---- queries ---- */
 
 /* Returns the status of the response, or 0 if the response has not begun. */
-int http_reply_status(const struct http_request *r);
-/* Returns the reason phrase, such as "Not Found". A new status needs a line in reply.c. */
+int http_response_status(const struct http_request *r);
+/* Returns the reason phrase, such as "Not Found". A new status needs a line in http_response.c. */
 const char *http_status_reason(int status);
 /* Sends the client's buffered output, and returns whether all of it was sent. Call it in the event
  * loop. */
-bool http_reply_flush(struct http_request *r);
+bool http_response_flush(struct http_request *r);
 /* Returns whether so much output is buffered for slow clients that long responses should be left to
  * workers. A slow client can occupy only one worker. Call it in the event loop. */
-bool http_reply_memory_is_short(const struct http_request *r);
+bool http_response_memory_is_short(const struct http_request *r);
 
 /* Frames a piece as a chunk in *buffer, and returns the result. */
 struct view http_chunk(struct bytes *buffer, struct view piece);

@@ -1,4 +1,4 @@
-#include "api_common/answer.h"
+#include "api_common/response.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -9,7 +9,7 @@
 #include "api_common/limits.h"
 #include "base/check.h"
 #include "base/text.h"
-#include "front/reply.h"
+#include "front/http_response.h"
 #include "net/http_list.h"
 
 #define ERROR_TEXT_SIZE 512 /* enough, as callers shorten the texts that come from clients */
@@ -28,11 +28,11 @@ bool client_is_browser(const struct http_request *r)
  * image. It would learn whether the key exists, and of a value such as "name=1" all. */
 static void forbid_embedding(struct http_request *r)
 {
-    http_reply_header(r, "Cross-Origin-Resource-Policy", "same-origin");
-    http_reply_header(r, "X-Content-Type-Options", "nosniff");
+    http_response_header(r, "Cross-Origin-Resource-Policy", "same-origin");
+    http_response_header(r, "X-Content-Type-Options", "nosniff");
 }
 
-void answer_add_headers(struct http_request *r, const char *type, const struct service_stamp *stamp)
+void response_add_headers(struct http_request *r, const char *type, const struct service_stamp *stamp)
 {
     struct service_stamp present;
 
@@ -40,24 +40,24 @@ void answer_add_headers(struct http_request *r, const char *type, const struct s
         service_stamp(scratch_of(r)->api->node, &present);
         stamp = &present;
     }
-    http_reply_header(r, "Raftd-Node", stamp->node);
-    http_reply_header(r, "Raftd-Leader", stamp->leader);
-    http_reply_number(r, "Raftd-Term", stamp->term);
-    http_reply_number(r, "Raftd-Index", stamp->index);
+    http_response_header(r, "Raftd-Node", stamp->node);
+    http_response_header(r, "Raftd-Leader", stamp->leader);
+    http_response_number(r, "Raftd-Term", stamp->term);
+    http_response_number(r, "Raftd-Index", stamp->index);
     if (http_request_reads(r))
-        http_reply_header(r, "Cache-Control", "no-cache");
+        http_response_header(r, "Cache-Control", "no-cache");
     if (client_is_browser(r))
         forbid_embedding(r);
     if (type != NULL)
-        http_reply_header(r, "Content-Type", type);
+        http_response_header(r, "Content-Type", type);
 }
 
-void answer_add_no_buffering(struct http_request *r)
+void response_add_no_buffering(struct http_request *r)
 {
-    http_reply_header(r, "X-Accel-Buffering", "no");
+    http_response_header(r, "X-Accel-Buffering", "no");
 }
 
-void answer_add_location(struct http_request *r, bool tls, const char *address)
+void response_add_location(struct http_request *r, bool tls, const char *address)
 {
     struct bytes url = {.limit = BYTES_NO_LIMIT};
 
@@ -66,19 +66,19 @@ void answer_add_location(struct http_request *r, bool tls, const char *address)
     if (r->head.query.data != NULL)
         bytes_printf(&url, "?%s", (const char *)r->head.query.data);
     bytes_append_char(&url, '\0');
-    http_reply_header(r, "Location", (const char *)url.data);
+    http_response_header(r, "Location", (const char *)url.data);
     bytes_clear(&url);
 }
 
-void answer_send(struct http_request *r, const struct answer *a)
+void response_send(struct http_request *r, const struct response *a)
 {
-    answer_add_headers(r, a->type, a->stamp);
+    response_add_headers(r, a->type, a->stamp);
     if (a->etag != 0)
-        http_reply_etag(r, a->etag);
-    http_reply_send(r, a->status, a->body);
+        http_response_etag(r, a->etag);
+    http_response_send(r, a->status, a->body);
 }
 
-void answer_json(struct http_request *r, int status, json_t *value, const struct service_stamp *stamp)
+void response_send_json(struct http_request *r, int status, json_t *value, const struct service_stamp *stamp)
 {
     struct bytes *body = &scratch_of(r)->text;
     char *text = json_dumps(value, JSON_COMPACT);
@@ -89,20 +89,20 @@ void answer_json(struct http_request *r, int status, json_t *value, const struct
     bytes_append_char(body, '\n');
     free(text);
     json_decref(value);
-    answer_send(r, &(struct answer){.status = status, .type = TYPE_JSON, .body = bytes_view(body), .stamp = stamp});
+    response_send(r, &(struct response){.status = status, .type = TYPE_JSON, .body = bytes_view(body), .stamp = stamp});
 }
 
 /* ---- errors ---- */
 
-void answer_add_cause(struct http_request *r, const char *cause)
+void response_add_cause(struct http_request *r, const char *cause)
 {
-    http_reply_header(r, "Raftd-Cause", cause);
+    http_response_header(r, "Raftd-Cause", cause);
 }
 
-void answer_error_as(struct http_request *r, const struct error_answer *e)
+void response_send_error_as(struct http_request *r, const struct error_response *e)
 {
     struct bytes *body = &scratch_of(r)->text;
-    struct answer a = {.status = e->status, .stamp = e->stamp};
+    struct response a = {.status = e->status, .stamp = e->stamp};
 
     bytes_reset(body);
     if (client_prefers(r, TYPE_JSON, "text/plain")) {
@@ -116,14 +116,14 @@ void answer_error_as(struct http_request *r, const struct error_answer *e)
         a.type = TYPE_TEXT;
         bytes_printf(body, "%s\n", e->text);
     }
-    http_reply_header(r, "Raftd-Error", e->code);
+    http_response_header(r, "Raftd-Error", e->code);
     if (e->may_retry)
-        http_reply_number(r, "Retry-After", ANSWER_RETRY_AFTER_S);
+        http_response_number(r, "Retry-After", RESPONSE_RETRY_AFTER_S);
     a.body = bytes_view(body);
-    answer_send(r, &a);
+    response_send(r, &a);
 }
 
-void answer_error(struct http_request *r, int status, const char *code, const char *format, ...)
+void response_send_error(struct http_request *r, int status, const char *code, const char *format, ...)
 {
     char text[ERROR_TEXT_SIZE] = "raftd: ";
     const size_t used = strlen(text);
@@ -133,14 +133,15 @@ void answer_error(struct http_request *r, int status, const char *code, const ch
     va_start(args, format);
     vsnprintf(text + used, sizeof text - used, format, args);
     va_end(args);
-    answer_error_as(r, &(struct error_answer){.status = status, .code = code, .text = text, .may_retry = may_retry});
+    response_send_error_as(
+        r, &(struct error_response){.status = status, .code = code, .text = text, .may_retry = may_retry});
 }
 
-void answer_other_method(struct http_request *r, const char *allow)
+void response_send_other_method(struct http_request *r, const char *allow)
 {
-    http_reply_header(r, "Allow", allow);
+    http_response_header(r, "Allow", allow);
     if (r->head.method == METHOD_OPTIONS)
-        answer_send(r, &(struct answer){.status = 204});
+        response_send(r, &(struct response){.status = 204});
     else
-        answer_error(r, 405, "method_not_allowed", "method not allowed for this path");
+        response_send_error(r, 405, "method_not_allowed", "method not allowed for this path");
 }
