@@ -40,12 +40,12 @@ struct history_position watch_position(const struct watch *w)
     return w->next.revision > w->index ? w->next : (struct history_position){w->index + 1, 0};
 }
 
-void watch_move_to(struct watch *w, struct history_position place)
+void watch_move_to(struct watch *w, struct history_position position)
 {
-    if (history_position_compare(place, watch_position(w)) <= 0)
+    if (history_position_compare(position, watch_position(w)) <= 0)
         return;
-    w->index = place.revision - 1;
-    w->next = place;
+    w->index = position.revision - 1;
+    w->next = position;
 }
 
 bool watch_has_had_all(const struct watch *w)

@@ -137,7 +137,7 @@ static void drop_oldest_hold(struct feed *f)
     }
 }
 
-static bool lacks_room(const struct feed *f, uint64_t bytes)
+static bool lacks_space(const struct feed *f, uint64_t bytes)
 {
     return !TAILQ_EMPTY(&f->holds) && f->held_bytes + bytes > f->limits.held_bytes;
 }
@@ -152,7 +152,7 @@ static bool has_due_watch(const struct hold *h)
 
 bool feed_make_space(struct feed *f, uint64_t bytes)
 {
-    while (lacks_room(f, bytes)) {
+    while (lacks_space(f, bytes)) {
         if (has_due_watch(TAILQ_FIRST(&f->holds)))
             return false;
         drop_oldest_hold(f);
@@ -178,7 +178,7 @@ static struct hold *add_hold(struct feed *f, struct changes *list, struct entry 
         h->entry = entry_ref(entry);
         h->bytes += entry->size;
     }
-    while (lacks_room(f, h->bytes))
+    while (lacks_space(f, h->bytes))
         drop_oldest_hold(f);
     TAILQ_INSERT_TAIL(&f->holds, h, link);
     f->held_bytes += h->bytes;

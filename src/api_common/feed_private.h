@@ -9,7 +9,7 @@
 /* Returns the position of the first change that the watch may not have received. */
 struct history_position watch_position(const struct watch *w);
 /* Records that the watch has received all its changes before the given position. */
-void watch_move_to(struct watch *w, struct history_position place);
+void watch_move_to(struct watch *w, struct history_position position);
 /* Returns whether the watch has received all its changes that the feed has examined. */
 bool watch_has_had_all(const struct watch *w);
 

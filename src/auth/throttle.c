@@ -14,28 +14,28 @@
 
 /* ---- refusals ---- */
 
-const char *exceeded_limit_cause(const struct exceeded_limit *excess)
+const char *exceeded_limit_cause(const struct exceeded_limit *exceeded)
 {
     static const char *const causes[] = {
         [LIMIT_REQUESTS] = "requests", [LIMIT_WRITE_BYTES] = "write_bytes", [LIMIT_WATCHES] = "watches"};
 
-    CHECK(excess->kind != LIMIT_NONE);
-    return causes[excess->kind];
+    CHECK(exceeded->kind != LIMIT_NONE);
+    return causes[exceeded->kind];
 }
 
-struct why exceeded_limit_explain(const struct exceeded_limit *excess)
+struct why exceeded_limit_explain(const struct exceeded_limit *exceeded)
 {
     static const char *const subjects[] = {[LIMIT_REQUESTS] = "requests per second",
                                            [LIMIT_WRITE_BYTES] = "bytes written per second",
                                            [LIMIT_WATCHES] = "open watches"};
-    const char *next_step = excess->kind == LIMIT_WATCHES ? "close a watch" : "try again later";
+    const char *next_step = exceeded->kind == LIMIT_WATCHES ? "close a watch" : "try again later";
     struct why why;
 
-    CHECK(excess->kind != LIMIT_NONE);
+    CHECK(exceeded->kind != LIMIT_NONE);
     snprintf(why.text, sizeof why.text,
              "too many requests: this user's rate limit for %s on each member is %" PRIu64
              ": %s, or have it raised with raftctl user limit",
-             subjects[excess->kind], excess->limit, next_step);
+             subjects[exceeded->kind], exceeded->limit, next_step);
     return why;
 }
 
@@ -191,21 +191,21 @@ unsigned throttle_meter_count(const struct throttle *t)
 /* ---- requests ---- */
 
 bool throttle_take_request(struct throttle *t, struct throttled_user user, uint64_t now_ms,
-                           struct exceeded_limit *excess)
+                           struct exceeded_limit *exceeded)
 {
     struct meter *m;
 
     if (user.limits.requests == 0)
         return true;
     m = meter_of(t, user, now_ms);
-    if (!has_room(&m->requests, LIMIT_REQUESTS, excess))
+    if (!has_room(&m->requests, LIMIT_REQUESTS, exceeded))
         return false;
     fill(&m->requests, 1);
     return true;
 }
 
 bool throttle_take_write(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms,
-                         struct exceeded_limit *excess)
+                         struct exceeded_limit *exceeded)
 {
     struct meter *m;
 
@@ -213,9 +213,9 @@ bool throttle_take_write(struct throttle *t, struct throttled_user user, uint64_
         return true;
     m = meter_of(t, user, now_ms);
     /* The bytes come first, since their wait can be the longer one. */
-    if (!has_room(&m->write_bytes, LIMIT_WRITE_BYTES, excess))
+    if (!has_room(&m->write_bytes, LIMIT_WRITE_BYTES, exceeded))
         return false;
-    if (!has_room(&m->requests, LIMIT_REQUESTS, excess))
+    if (!has_room(&m->requests, LIMIT_REQUESTS, exceeded))
         return false;
     fill(&m->requests, 1);
     fill(&m->write_bytes, bytes);
@@ -248,7 +248,7 @@ void throttle_add_written(struct throttle *t, struct throttled_user user, uint64
 /* ---- watches ---- */
 
 bool throttle_open_watch(struct throttle *t, struct throttled_user user, uint64_t now_ms, struct meter **meter,
-                         struct exceeded_limit *excess)
+                         struct exceeded_limit *exceeded)
 {
     struct meter *m;
 
@@ -258,7 +258,7 @@ bool throttle_open_watch(struct throttle *t, struct throttled_user user, uint64_
     }
     m = meter_of(t, user, now_ms);
     if (user.limits.watches != 0 && m->watches >= user.limits.watches) {
-        *excess = (struct exceeded_limit){LIMIT_WATCHES, user.limits.watches, THROTTLE_WATCH_RETRY_S};
+        *exceeded = (struct exceeded_limit){LIMIT_WATCHES, user.limits.watches, THROTTLE_WATCH_RETRY_S};
         return false;
     }
     m->watches++;

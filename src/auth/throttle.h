@@ -33,9 +33,9 @@ struct exceeded_limit {
     uint64_t retry_after_s; /* at least 1 */
 };
 /* Returns the error's cause: "requests", "write_bytes" or "watches". */
-const char *exceeded_limit_cause(const struct exceeded_limit *excess);
+const char *exceeded_limit_cause(const struct exceeded_limit *exceeded);
 /* Returns the error message, which is ASCII and does not contain the user's name. */
-struct why exceeded_limit_explain(const struct exceeded_limit *excess);
+struct why exceeded_limit_explain(const struct exceeded_limit *exceeded);
 
 struct throttled_user {
     const char *name; /* "" for an unknown user, which has no rate limits */
@@ -54,17 +54,17 @@ void throttle_free(struct throttle *t); /* call it after all watches are closed 
 /* ---- admission: each function returns true, or sets *excess and returns false ---- */
 
 bool throttle_take_request(struct throttle *t, struct throttled_user user, uint64_t now_ms,
-                           struct exceeded_limit *excess);
+                           struct exceeded_limit *exceeded);
 /* Admits a request that may write. A rejected request counts against neither the request limit nor
  * the write limit. */
 bool throttle_take_write(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms,
-                         struct exceeded_limit *excess);
+                         struct exceeded_limit *exceeded);
 /* A meter records one user's consumption. throttle_open_watch counts a watch even if the user has
  * no limit, because a limit may be set while the watch is open. It sets *meter for
  * throttle_close_watch, or to NULL for a user without a name. */
 struct meter;
 bool throttle_open_watch(struct throttle *t, struct throttled_user user, uint64_t now_ms, struct meter **meter,
-                         struct exceeded_limit *excess);
+                         struct exceeded_limit *exceeded);
 
 /* ---- after the admission decision ---- */
 

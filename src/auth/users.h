@@ -191,8 +191,8 @@ struct user_info {
     int64_t old_token_use_s;
 };
 /* A visitor runs while the table is locked, so it must not call any function in this header. The
- * views in `facts` are valid only during the call. */
-typedef void users_visitor(void *context, const struct user_info *facts);
+ * views in `info` are valid only during the call. */
+typedef void users_visitor(void *context, const struct user_info *info);
 /* Calls `visit` for each name that belongs to a user or has rate limits, in ascending order. */
 void users_visit(struct users *users, users_visitor *visit, void *context);
 /* Calls `visit` for one name. Returns false, without calling it, if the name neither belongs to a

@@ -99,11 +99,11 @@ static inline uint8_t *bytes_reserve(struct bytes *b, size_t size)
 
 static inline void bytes_append(struct bytes *b, const void *data, size_t size)
 {
-    uint8_t *room = bytes_reserve(b, size);
+    uint8_t *space = bytes_reserve(b, size);
 
-    if (room == NULL || size == 0)
+    if (space == NULL || size == 0)
         return;
-    memcpy(room, data, size);
+    memcpy(space, data, size);
     b->size += size;
 }
 

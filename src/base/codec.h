@@ -86,14 +86,14 @@ static inline void codec_write(struct codec *c, const void *data, size_t size)
 
 static inline void codec_write_integer(struct codec *c, uint64_t v, size_t size)
 {
-    uint8_t *room = c->err == 0 ? bytes_reserve(c->out, size) : NULL;
+    uint8_t *space = c->err == 0 ? bytes_reserve(c->out, size) : NULL;
 
-    if (room == NULL) {
+    if (space == NULL) {
         codec_fail(c, ERR_TOO_LONG);
         return;
     }
     c->out->size += size;
-    codec_put(room, v, size);
+    codec_put(space, v, size);
 }
 
 /* ---- the cursor; inline, because a call costs more than decoding a field ---- */

@@ -128,7 +128,7 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come 
 #define ETCD_FILE_PERCENT_PER_LINE 10u
 /* Number of records exceeding a raftd limit that are listed, and the bytes shown of each key. */
 #define ETCD_FILE_OVER_LIMIT_LISTED 20u
-#define ETCD_FILE_KEY_SHOWN         100u
+#define ETCD_FILE_KEY_QUOTED_BYTES  100u
 
 _Static_assert(SORTER_PAIR_MAX < ETCD_FILE_SORT_BYTES, "the memory for sorting holds the largest pair");
 

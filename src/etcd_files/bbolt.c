@@ -27,19 +27,19 @@
 #define FNV_BASIS      UINT64_C(0xcbf29ce484222325)
 #define FNV_PRIME      UINT64_C(0x100000001b3)
 
-bool bbolt_fail(struct bbolt *b, int err, const char *fault)
+bool bbolt_fail(struct bbolt *b, int err, const char *error)
 {
     if (b->err == 0)
-        b->err = why_set(&b->why, err, "%s", fault);
+        b->err = why_set(&b->why, err, "%s", error);
     return false;
 }
 
-bool bbolt_corrupt(struct bbolt *b, uint64_t offset, const char *fault)
+bool bbolt_corrupt(struct bbolt *b, uint64_t offset, const char *error)
 {
     if (b->err == 0)
         b->err = why_set(&b->why, ERR_CORRUPT,
                          "it is corrupt at byte %" PRIu64 ": %s; take another snapshot, or another member's file",
-                         offset, fault);
+                         offset, error);
     return false;
 }
 

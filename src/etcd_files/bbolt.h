@@ -63,7 +63,7 @@ uint64_t bbolt_find_number(struct bbolt *b, const char *bucket_name, const char 
 bool bbolt_read(struct bbolt *b, struct bbolt_extent part, struct bytes *out);
 
 /* These functions set the error, and return false. */
-bool bbolt_fail(struct bbolt *b, int err, const char *fault);
-bool bbolt_corrupt(struct bbolt *b, uint64_t offset, const char *fault);
+bool bbolt_fail(struct bbolt *b, int err, const char *error);
+bool bbolt_corrupt(struct bbolt *b, uint64_t offset, const char *error);
 
 #endif

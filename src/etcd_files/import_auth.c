@@ -227,17 +227,17 @@ static bool visit_setting(void *context, const struct bbolt_pair *pair)
     return true;
 }
 
-struct import_auth *import_auth_read(struct bbolt *file, const struct redo_auth *newer, struct import_auth_info *facts)
+struct import_auth *import_auth_read(struct bbolt *file, const struct redo_auth *newer, struct import_auth_info *info)
 {
     struct import_auth *a = xmalloc(sizeof *a);
 
     *a = (struct import_auth){.file = file,
                               .newer = newer,
-                              .facts = facts,
+                              .facts = info,
                               .given.limit = BYTES_NO_LIMIT,
                               .sorted.limit = BYTES_NO_LIMIT,
                               .value.limit = BYTES_NO_LIMIT};
-    *facts = (struct import_auth_info){.metadata.revision = AUTH_FIRST_REVISION};
+    *info = (struct import_auth_info){.metadata.revision = AUTH_FIRST_REVISION};
     if (!walk_bucket(a, "auth", visit_setting) || !walk_bucket(a, "authRoles", visit_role))
         return a;
     a->role_count = a->count;

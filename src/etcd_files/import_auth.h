@@ -29,7 +29,7 @@ struct import_auth;
 
 /* Reads the users and roles, and never returns NULL. Errors are left in `file`. Unless `newer` is
  * NULL, its buckets are read instead of the file's. */
-struct import_auth *import_auth_read(struct bbolt *file, const struct redo_auth *newer, struct import_auth_info *facts);
+struct import_auth *import_auth_read(struct bbolt *file, const struct redo_auth *newer, struct import_auth_info *info);
 void import_auth_free(struct import_auth *a); /* `a` may be NULL */
 /* Encodes the next record. Returns false if none is left. */
 bool import_auth_encode_next(struct import_auth *a, struct dump_encoder *encoder);

@@ -213,12 +213,12 @@ static int perform(struct transfer *c, struct why *why)
     return status == ERR_REFUSED ? ERR_UNREACHABLE : status;
 }
 
-int http_call(struct http_call *asked, struct view request, struct bytes *body, struct why *why)
+int http_call(struct http_call *call, struct view request, struct bytes *body, struct why *why)
 {
-    return perform(&(struct transfer){.asked = asked, .request = request, .body = body}, why);
+    return perform(&(struct transfer){.asked = call, .request = request, .body = body}, why);
 }
 
-int http_call_peer(struct http_call *asked, struct view request, struct bytes *body, struct why *why)
+int http_call_peer(struct http_call *call, struct view request, struct bytes *body, struct why *why)
 {
-    return perform(&(struct transfer){.asked = asked, .request = request, .body = body, .uses_peer_tls = true}, why);
+    return perform(&(struct transfer){.asked = call, .request = request, .body = body, .uses_peer_tls = true}, why);
 }

@@ -32,9 +32,9 @@ struct http_call {
  * - ERR_TOO_LONG: the request is too long.
  * - ERR_INVALID: the path is invalid.
  * - ERR_MALFORMED: the response is not TLS, is not HTTP, or is too large. */
-int http_call(struct http_call *asked, struct view request, struct bytes *body, struct why *why);
+int http_call(struct http_call *call, struct view request, struct bytes *body, struct why *why);
 /* Like http_call, but uses peer TLS (peer_tls.h), even for a redirect with a different scheme.
  * Returns ERR_PERMISSION if either end has rejected the other. */
-int http_call_peer(struct http_call *asked, struct view request, struct bytes *body, struct why *why);
+int http_call_peer(struct http_call *call, struct view request, struct bytes *body, struct why *why);
 
 #endif

@@ -229,7 +229,7 @@ void config_adopt(struct raft *r, raft_index index, const struct raft_config *c)
     assert(index > r->latest.index);
     /* The previous configuration is committed, or the leader would not have proposed another. */
     r->committed = r->latest;
-    r->latest = (struct placed_config){.config = *c, .index = index};
+    r->latest = (struct indexed_config){.config = *c, .index = index};
     put_in_force(r);
 }
 
@@ -258,7 +258,7 @@ void config_installed(struct raft *r, const struct raft_config *c, raft_index in
     /* If the log was reset, the snapshot's configuration is the only valid one, because the
      * configurations held before came from a leader whose log conflicts with the snapshot. */
     if (log_is_gone || index >= r->committed.index)
-        r->committed = (struct placed_config){.config = *c, .index = index};
+        r->committed = (struct indexed_config){.config = *c, .index = index};
     if (log_is_gone || r->latest.index < r->committed.index)
         r->latest = r->committed;
     put_in_force(r);

@@ -94,7 +94,7 @@ void raft_recover(struct raft *r, struct raft_hard_state hard, struct raft_pos b
     terms_reset(&r->terms, base);
     r->keep = base;
     r->kept = base.index;
-    r->committed = (struct placed_config){.config = *c, .index = config_index};
+    r->committed = (struct indexed_config){.config = *c, .index = config_index};
     r->latest = r->committed;
 }
 
@@ -114,7 +114,7 @@ void raft_recover_config(struct raft *r, raft_index index, const struct raft_con
     if (index <= r->latest.index)
         return; /* the store already has this configuration or a later one */
     r->committed = r->latest;
-    r->latest = (struct placed_config){.config = *c, .index = index};
+    r->latest = (struct indexed_config){.config = *c, .index = index};
 }
 
 void raft_start(struct raft *r, raft_time now, raft_index last, raft_index applied)

@@ -153,7 +153,7 @@ struct progress {
 
 /* ---- the member ---- */
 
-struct placed_config {
+struct indexed_config {
     struct raft_config config;
     /* The index of the configuration's entry. It is 0 for the initial configuration, and if no
      * configuration is known (config.count is then 0). */
@@ -222,7 +222,7 @@ struct raft {
 
     /* The committed and the latest configuration [thesis 4.1]. At most one configuration is
      * uncommitted, so a truncation that removes `latest` restores `committed`. */
-    struct placed_config committed, latest;
+    struct indexed_config committed, latest;
 
     /* Leadership transfer [thesis 3.10]. */
     raft_id transfer_to;   /* the target, or 0 if no transfer is in progress */

@@ -199,7 +199,7 @@ raft_time reads_request_due(const struct raft *r, const struct progress *p)
 {
     if (r->role == RAFT_LEADER || p->id != r->leader || !waiting(r))
         return RAFT_NEVER;
-    /* If a request is still in flight, repeat it only at ask_at. */
+    /* If a request is still in flight, repeat it only at request_at. */
     return r->requested > resolved_until(r) ? r->request_at : 0;
 }
 

@@ -595,7 +595,7 @@ enum node_news node_news(struct node *n, struct why *failure, struct service_inv
 {
     int err = datadir_check_files(n->datadir, kv_store_is_replaced(n->kv), failure);
     struct shared *s = node_lock(n);
-    const bool has_changed_over = format_upgrade_is_within_window(s);
+    const bool is_upgraded = format_upgrade_is_within_window(s);
     enum node_news news = NODE_NOTHING;
 
     n->main_signalled = false;
@@ -616,7 +616,7 @@ enum node_news node_news(struct node *n, struct why *failure, struct service_inv
     }
     node_unlock(n, &s);
     update_identity(n);
-    if (has_changed_over)
+    if (is_upgraded)
         ballast_make(n->ballast);
     if (news == NODE_NOTHING && clock_now_ms() >= n->conditions_due_ms)
         record_conditions(n);

@@ -12,7 +12,7 @@
 /* Collects the errors that are found. `on_error` receives each as one line, without a newline or a
  * full stop. */
 struct verify {
-    void (*on_error)(void *context, const char *fault);
+    void (*on_error)(void *context, const char *error);
     void *context;
     unsigned errors; /* the number of errors found so far */
 };

@@ -50,12 +50,13 @@ bool key_span_is_single(struct key_span span)
     return span.end.size == 0;
 }
 
-struct key_span key_span_copy(struct key_span span, struct bytes *room)
+struct key_span key_span_copy(struct key_span span, struct bytes *buffer)
 {
-    bytes_reset(room);
-    bytes_append(room, span.key.data, span.key.size);
-    bytes_append(room, span.end.data, span.end.size);
-    return (struct key_span){view_of(room->data, span.key.size), view_of(room->data + span.key.size, span.end.size)};
+    bytes_reset(buffer);
+    bytes_append(buffer, span.key.data, span.key.size);
+    bytes_append(buffer, span.end.data, span.end.size);
+    return (struct key_span){view_of(buffer->data, span.key.size),
+                             view_of(buffer->data + span.key.size, span.end.size)};
 }
 
 bool key_span_has(struct key_span span, struct view key)

@@ -82,8 +82,8 @@ struct key_span {
 #define KEY_SPAN_ALL ((struct key_span){.end = {(const uint8_t *)"", 1}})
 bool key_span_is_single(struct key_span span);
 bool key_span_has(struct key_span span, struct view key);
-/* Copies the span's bounds into *room, replacing its content. The result points into *room. */
-struct key_span key_span_copy(struct key_span span, struct bytes *room);
+/* Copies the span's bounds into *buffer, replacing its content. The result points into *buffer. */
+struct key_span key_span_copy(struct key_span span, struct bytes *buffer);
 
 /* ---- results that the store derives from its rows (store/kv/history/kv_history.h) ---- */
 

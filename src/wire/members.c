@@ -13,9 +13,9 @@ _Static_assert(2 + RAFT_MEMBERS_MAX * (8 + 1 + 1 + 8 + 4 + MEMBER_NAME_MAX + 2 *
                    MEMBERS_SIZE_MAX,
                "the longest list fits");
 
-void member_name_generate(uint64_t chance, char out[MEMBER_NAME_MAX])
+void member_name_generate(uint64_t random_bits, char out[MEMBER_NAME_MAX])
 {
-    snprintf(out, MEMBER_NAME_MAX, "%07llx", (unsigned long long)(0xa000000 + chance % 0x6000000));
+    snprintf(out, MEMBER_NAME_MAX, "%07llx", (unsigned long long)(0xa000000 + random_bits % 0x6000000));
 }
 
 bool member_name_valid(const char *name)
@@ -82,12 +82,12 @@ static void walk_gone(struct codec *c, struct removed_member *g, enum gone_form 
 void members_encode(const struct members *m, struct bytes *out)
 {
     struct codec c = codec_encoder(out);
-    uint8_t count = (uint8_t)m->count, gone_count = (uint8_t)m->removed_count;
+    uint8_t count = (uint8_t)m->count, removed_count = (uint8_t)m->removed_count;
 
     codec_require(&c, m->count <= RAFT_MEMBERS_MAX);
     codec_require(&c, m->removed_count <= MEMBERS_REMOVED_MAX);
     codec_u8(&c, &count);
-    codec_u8(&c, &gone_count);
+    codec_u8(&c, &removed_count);
     for (unsigned i = 0; i < m->count; i++) {
         struct member copy = m->list[i];
 
@@ -104,12 +104,12 @@ static int decode(struct view in, enum gone_form form, struct members *out)
 {
     struct codec c = codec_decoder(in);
     struct members m = {0};
-    uint8_t count = 0, gone_count = 0;
+    uint8_t count = 0, removed_count = 0;
 
     codec_u8(&c, &count);
-    codec_u8(&c, &gone_count);
+    codec_u8(&c, &removed_count);
     codec_require(&c, count <= RAFT_MEMBERS_MAX);
-    codec_require(&c, gone_count <= MEMBERS_REMOVED_MAX);
+    codec_require(&c, removed_count <= MEMBERS_REMOVED_MAX);
     for (unsigned i = 0; i < count && c.err == 0; i++) {
         struct member *member = &m.list[i];
 
@@ -117,7 +117,7 @@ static int decode(struct view in, enum gone_form form, struct members *out)
         codec_require(&c, members_by_id(&m, member->id) == NULL && members_by_name(&m, member->name) == NULL);
         m.count = i + 1;
     }
-    for (unsigned i = 0; i < gone_count && c.err == 0; i++) {
+    for (unsigned i = 0; i < removed_count && c.err == 0; i++) {
         walk_gone(&c, &m.removed[i], form);
         codec_require(&c, members_by_id(&m, m.removed[i].id) == NULL);
         m.removed_count = i + 1;

@@ -46,9 +46,10 @@ struct members {
     struct removed_member removed[MEMBERS_REMOVED_MAX];
 };
 
-/* Generates a default member name from the random number `chance`. It has seven hexadecimal digits
- * and begins with a letter, so that it looks neither like an id nor like a number in JSON logs. */
-void member_name_generate(uint64_t chance, char out[MEMBER_NAME_MAX]);
+/* Generates a default member name from the random number `random_bits`. It has seven hexadecimal
+ * digits and begins with a letter, so that it looks neither like an id nor like a number in JSON
+ * logs. */
+void member_name_generate(uint64_t random_bits, char out[MEMBER_NAME_MAX]);
 /* Returns whether the name is not empty, is not too long, and has only the allowed characters. */
 bool member_name_valid(const char *name);
 /* Returns whether `text` is HOST:PORT, or "" for no address yet. */

@@ -130,14 +130,14 @@ bool reader_ascends(struct reader *r, struct record_name name)
     return ascends;
 }
 
-bool reader_fail(struct reader *r, int err, const char *fault)
+bool reader_fail(struct reader *r, int err, const char *error)
 {
     if (r->err != 0)
         return false; /* the first error counts */
     if (r->line > 0)
-        r->err = why_set(&r->why, err, "line %" PRIu64 ": %s", r->line, fault);
+        r->err = why_set(&r->why, err, "line %" PRIu64 ": %s", r->line, error);
     else
         r->err = why_set(&r->why, err, "at byte %" PRIu64 ", after %" PRIu64 " record%s: %s", r->offset, r->count,
-                         text_plural(r->count), fault);
+                         text_plural(r->count), error);
     return false;
 }

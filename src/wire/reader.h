@@ -73,6 +73,6 @@ struct view reader_take(struct reader *r, size_t size);
 /* Stores `name` in r->last. Returns false if it is not greater than the previous name. */
 bool reader_ascends(struct reader *r, struct record_name name);
 /* Sets the error, with the current line number or byte offset. Returns false. */
-bool reader_fail(struct reader *r, int err, const char *fault);
+bool reader_fail(struct reader *r, int err, const char *error);
 
 #endif

@@ -24,12 +24,12 @@ void row_runs_finish(struct row_runs_writer *w)
     w->run.count = 0;
 }
 
-void row_runs_add(struct row_runs_writer *w, struct history_position place, uint64_t ordinal)
+void row_runs_add(struct row_runs_writer *w, struct history_position position, uint64_t ordinal)
 {
     if (ordinal != w->ordinal + 1)
         row_runs_finish(w);
     if (w->run.count == 0)
-        w->run.begin = place;
+        w->run.begin = position;
     w->run.count++;
     w->ordinal = ordinal;
 }

@@ -24,7 +24,7 @@ struct row_runs_writer {
 };
 /* Adds a row. Rows must be added in history order, and the ordinals of consecutive rows must differ
  * by 1. */
-void row_runs_add(struct row_runs_writer *w, struct history_position place, uint64_t ordinal);
+void row_runs_add(struct row_runs_writer *w, struct history_position position, uint64_t ordinal);
 void row_runs_finish(struct row_runs_writer *w);
 
 /* Replaces *run, which must initially be all zeros, with the next run, and advances *rest. Returns

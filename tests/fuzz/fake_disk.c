@@ -302,13 +302,13 @@ int kv_store_end_quarantine(struct kv_store *s)
 }
 
 int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned most, uint64_t bytes,
-                           unsigned *looked)
+                           unsigned *checked)
 {
     (void)s;
     (void)pass;
     (void)most;
     (void)bytes;
-    *looked = 0;
+    *checked = 0;
     return ERR_NOT_FOUND;
 }
 
@@ -320,19 +320,19 @@ int kv_store_read_auth(struct kv_store *s, struct bytes *records)
     return 0;
 }
 
-int kv_store_scrub_auth(struct kv_store *s, unsigned *looked)
+int kv_store_scrub_auth(struct kv_store *s, unsigned *checked)
 {
     (void)s;
-    *looked = 0;
+    *checked = 0;
     return ERR_NOT_FOUND;
 }
 
-int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned most, unsigned *looked)
+int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned most, unsigned *checked)
 {
     (void)s;
     (void)after;
     (void)most;
-    *looked = 0;
+    *checked = 0;
     return ERR_NOT_FOUND;
 }
 
@@ -353,13 +353,13 @@ int kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const at
     return ERR_NOT_FOUND;
 }
 
-int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *looked)
+int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *checked)
 {
     (void)s;
     (void)after;
     (void)most;
     (void)bytes;
-    *looked = 0;
+    *checked = 0;
     return ERR_NOT_FOUND;
 }
 

@@ -44,9 +44,9 @@ void check_bounds(const struct machine *m)
 /* The timer may be late, so its looks are counted. The first two may see earlier progress. */
 void check_stall(struct machine *m)
 {
-    if (m->world->now >= m->hung_store.until || m->shared.stall.poll_at == m->hung_store.look_at)
+    if (m->world->now >= m->hung_store.until || m->shared.stall.poll_at == m->hung_store.poll_at)
         return;
-    m->hung_store.look_at = m->shared.stall.poll_at;
+    m->hung_store.poll_at = m->shared.stall.poll_at;
     m->hung_store.looks++;
     if (m->hung_store.looks > STALL_MS / STALL_POLL_MS + 2 && !stall_is_noticed(&m->shared))
         sim_fail(m->world, "stall", "m%u has not noticed that its store hangs", m->slot + 1);

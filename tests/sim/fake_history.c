@@ -124,13 +124,13 @@ struct kv_rows sim_rows_committed(struct kv_store *s)
 
 /* No fault corrupts a row. */
 int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned most, uint64_t bytes,
-                           unsigned *looked)
+                           unsigned *checked)
 {
     (void)s;
     (void)pass;
     (void)most;
     (void)bytes;
-    *looked = 0;
+    *checked = 0;
     return ERR_NOT_FOUND;
 }
 

@@ -343,7 +343,7 @@ struct machine {
     struct {
         uint64_t until;    /* the applier's job hangs until then */
         unsigned looks;    /* of the timer, since it began */
-        raft_time look_at; /* shared.stall.look_at after the last of them */
+        raft_time poll_at; /* shared.stall.poll_at after the last of them */
     } hung_store;
     uint64_t clock_us, clock_ms;
     unsigned clock_rate; /* per mille of normal speed */

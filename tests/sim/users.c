@@ -140,10 +140,10 @@ int kv_store_read_auth(struct kv_store *s, struct bytes *records)
 }
 
 /* No fault corrupts these records. */
-int kv_store_scrub_auth(struct kv_store *s, unsigned *looked)
+int kv_store_scrub_auth(struct kv_store *s, unsigned *checked)
 {
     (void)s;
-    *looked = 0;
+    *checked = 0;
     return ERR_NOT_FOUND;
 }
 

@@ -20,7 +20,7 @@ static raft_index last;
 static struct command_result result;
 static uint64_t hash; /* of the store after the last entry */
 static struct bytes scratch;
-static uint64_t history_room;
+static uint64_t history_limit;
 
 static struct kv_store *open_store(const char *name)
 {
@@ -39,7 +39,7 @@ static void apply_entry(struct entry *e)
 static raft_index apply(struct command c)
 {
     c.has_envelope = true;
-    c.envelope = (struct envelope){.origin.time_ms = 1, .history_limit = history_room};
+    c.envelope = (struct envelope){.origin.time_ms = 1, .history_limit = history_limit};
     apply_entry(command_at(++last, 1, &c));
     return last;
 }
@@ -54,7 +54,7 @@ static void setup(void)
     crash_disk_in_memory();
     temp_make();
     bytes_init(&scratch, BYTES_NO_LIMIT);
-    history_room = UINT64_MAX;
+    history_limit = UINT64_MAX;
     s = open_store("kv");
     apply_entry(config_at(1, 1, 1));
     apply_entry(
@@ -176,7 +176,7 @@ START_TEST(an_undo_that_is_too_large_for_a_list_of_changes_fills_none)
                                  &(struct command){.op = COMMAND_UNDO,
                                                    .undo = u,
                                                    .has_envelope = true,
-                                                   .envelope = {.origin.time_ms = 1, .history_limit = history_room}});
+                                                   .envelope = {.origin.time_ms = 1, .history_limit = history_limit}});
     struct changes *changes = NULL;
 
     ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, &hash, &changes), 0);
@@ -220,7 +220,7 @@ START_TEST(long_values_of_the_same_transaction_are_replaced_in_little_memory)
     deletion = erase_from("k");
     commit();
     undo((struct undo){.scope = UNDO_REVISION, .revision = deletion});
-    history_room = 0;
+    history_limit = 0;
     bytes_reset(&scratch);
     for (uint32_t i = 0; i < KEYS; i++) {
         char key[16];

@@ -12,10 +12,10 @@
 struct exchange *exchange_new(struct http_request *request)
 {
     /* No key is longer than its encoding. */
-    const size_t key_room = MIN(request->head.path.size + request->head.query.size, COMMAND_KEY_MAX);
-    struct exchange *x = xcalloc(1, sizeof *x + key_room);
+    const size_t key_capacity = MIN(request->head.path.size + request->head.query.size, COMMAND_KEY_MAX);
+    struct exchange *x = xcalloc(1, sizeof *x + key_capacity);
 
-    x->key_capacity = key_room;
+    x->key_capacity = key_capacity;
     x->request = request;
     x->head = &request->head;
     x->port = request->context;
@@ -126,7 +126,7 @@ bool exchange_key_of_path(struct exchange *x)
     return key_has_decoded(x, err, "the key");
 }
 
-/* `buffer` has at least x->key_room bytes. */
+/* `buffer` has at least x->key_capacity bytes. */
 static bool decode_parameter(struct exchange *x, const char *name, uint8_t *buffer, struct view *out)
 {
     struct view raw;

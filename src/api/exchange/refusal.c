@@ -429,13 +429,13 @@ bool stamp_is_leader(const struct service_stamp *stamp)
     return stamp->leader[0] != '\0' && strcmp(stamp->leader, stamp->node) == 0;
 }
 
-void refuse_unknown(struct exchange *x, const char *fault)
+void refuse_unknown(struct exchange *x, const char *error)
 {
     struct service_result *result = &x->scratch->result;
 
     service_stamp(x->api->node, &result->stamp);
     if (http_request_reads(x->request) || stamp_is_leader(&result->stamp)) {
-        response_send_invalid(x->request, "%s", fault);
+        response_send_invalid(x->request, "%s", error);
         return;
     }
     result->code = result->stamp.leader[0] != '\0' ? SERVICE_NOT_LEADER : SERVICE_NO_LEADER;

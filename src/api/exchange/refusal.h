@@ -26,7 +26,7 @@ void respond_with_result(struct exchange *x, enum operation operation, int statu
 
 /* Rejects a parameter or field that this version does not know. Only the leader rejects a write for
  * that reason. Other members redirect it to the leader, which may run a newer version. */
-void refuse_unknown(struct exchange *x, const char *fault);
+void refuse_unknown(struct exchange *x, const char *error);
 
 /* Returns whether the member that produced the stamp is the leader. */
 bool stamp_is_leader(const struct service_stamp *stamp);

@@ -61,11 +61,11 @@ static void show_excess(void *context, const struct record *r)
 
     if (++f->excesses > ETCD_FILE_OVER_LIMIT_LISTED)
         return;
-    text_percent_encode(&key, view_of(r->key.data, MIN(r->key.size, ETCD_FILE_KEY_SHOWN)));
+    text_percent_encode(&key, view_of(r->key.data, MIN(r->key.size, ETCD_FILE_KEY_QUOTED_BYTES)));
     close_line(f);
     fprintf(stderr, "raftd: %s: too large: the key %.*s%s of revision %" PRIu64 " has %zu bytes, and its value %zu\n",
-            f->name, (int)key.size, (const char *)key.data, r->key.size > ETCD_FILE_KEY_SHOWN ? "..." : "", r->revision,
-            r->key.size, r->value.size);
+            f->name, (int)key.size, (const char *)key.data, r->key.size > ETCD_FILE_KEY_QUOTED_BYTES ? "..." : "",
+            r->revision, r->key.size, r->value.size);
     bytes_clear(&key);
 }
 
@@ -193,20 +193,20 @@ static void print_users(const struct import_auth_info *auth)
                auth->invalid_permissions, text_plural(auth->invalid_permissions));
 }
 
-void etcd_file_print_notes(const struct import_info *facts)
+void etcd_file_print_notes(const struct import_info *info)
 {
-    printf("Skipped: %" PRIu64 " old revision%s, and etcd's members.\n", facts->old_revisions,
-           text_plural(facts->old_revisions));
-    print_users(&facts->auth);
-    if (facts->lost_leases == 1)
+    printf("Skipped: %" PRIu64 " old revision%s, and etcd's members.\n", info->old_revisions,
+           text_plural(info->old_revisions));
+    print_users(&info->auth);
+    if (info->lost_leases == 1)
         printf("1 key has a lease that etcd has lost. It is kept without a lease, and does not expire.\n");
-    if (facts->lost_leases > 1)
+    if (info->lost_leases > 1)
         printf("%" PRIu64 " keys have a lease that etcd has lost. They are kept without a lease, and do not expire.\n",
-               facts->lost_leases);
-    if (facts->largest_value > OPTIONS_VALUE_SIZE_DEFAULT)
+               info->lost_leases);
+    if (info->largest_value > OPTIONS_VALUE_SIZE_DEFAULT)
         printf("The largest value has %zu bytes. To write such values, raftd needs a higher -max-value-size.\n",
-               facts->largest_value);
-    if (!facts->has_checksum)
+               info->largest_value);
+    if (!info->has_checksum)
         printf("The file has no checksum, so corruption within a key or value cannot be detected. If it is a "
                "member/snap/db,\n"
                "it lacks the writes that were only in etcd's log when etcd stopped.\n");

@@ -27,7 +27,7 @@ struct reader *etcd_file_reader(struct etcd_file *f);
  * else. */
 const struct import_info *etcd_file_finish(struct etcd_file *f);
 /* Prints what a restore leaves out, and other information that the user needs. */
-void etcd_file_print_notes(const struct import_info *facts);
+void etcd_file_print_notes(const struct import_info *info);
 
 /* Returns whether `path` is an etcd data directory. If so, prints a line to stderr that names the
  * file to use instead. */

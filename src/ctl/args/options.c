@@ -156,31 +156,31 @@ static bool is_option(const char *word)
     return word[0] == '-' && word[1] != '\0';
 }
 
-void options_read(int argc, char **argv, struct user_input *typed)
+void options_read(int argc, char **argv, struct user_input *input)
 {
     char **rest = argc > 0 ? argv + 1 : argv;
 
-    *typed = (struct user_input){.words = xcalloc((size_t)argc + 1, sizeof *typed->words), .after_dashes = argv + argc};
-    typed->prefixes = xcalloc((size_t)argc + 1, sizeof *typed->prefixes);
-    typed->excludes = xcalloc((size_t)argc + 1, sizeof *typed->excludes);
-    read_environment(typed);
+    *input = (struct user_input){.words = xcalloc((size_t)argc + 1, sizeof *input->words), .after_dashes = argv + argc};
+    input->prefixes = xcalloc((size_t)argc + 1, sizeof *input->prefixes);
+    input->excludes = xcalloc((size_t)argc + 1, sizeof *input->excludes);
+    read_environment(input);
     while (*rest != NULL) {
         char *word = *rest;
 
         if (strcmp(word, "--") == 0) {
-            typed->after_dashes = rest + 1;
+            input->after_dashes = rest + 1;
             return;
         }
         if (!is_option(word)) {
-            typed->words[typed->word_count++] = word;
-            typed->possible_operand = NULL;
+            input->words[input->word_count++] = word;
+            input->possible_operand = NULL;
             rest++;
             continue;
         }
-        typed->error = read_option(&rest, typed);
-        if (typed->error != OPTION_ERROR_NONE) {
-            typed->wrong = word;
-            typed->possible_operand = word;
+        input->error = read_option(&rest, input);
+        if (input->error != OPTION_ERROR_NONE) {
+            input->wrong = word;
+            input->possible_operand = word;
             return;
         }
     }

@@ -106,13 +106,13 @@ struct user_input {
 
 /* Reads the command line. Options may appear anywhere before "--", with one or two dashes, and may
  * be abbreviated. */
-void options_read(int argc, char **argv, struct user_input *typed);
+void options_read(int argc, char **argv, struct user_input *input);
 /* Returns the NAME in -NAME or --NAME, without any =VALUE. */
 struct view option_name_in(const char *word);
 
-static inline bool option_is_given(const struct user_input *typed, enum option_id id)
+static inline bool option_is_given(const struct user_input *input, enum option_id id)
 {
-    return typed->values[id] != NULL;
+    return input->values[id] != NULL;
 }
 
 #endif

@@ -162,10 +162,10 @@ enum option_id suggest_option(struct view name, const struct subcommand *s)
     return meant;
 }
 
-enum option_id suggest_replacement(enum option_id typed, const struct subcommand *s)
+enum option_id suggest_replacement(enum option_id input, const struct subcommand *s)
 {
     static const struct {
-        enum option_id typed, meant;
+        enum option_id input, meant;
     } pairs[] = {
         {OPTION_REVISION, OPTION_AT}, /* etcdctl's --rev */
         {OPTION_BY, OPTION_USER},     {OPTION_SINCE, OPTION_TO},
@@ -173,7 +173,7 @@ enum option_id suggest_replacement(enum option_id typed, const struct subcommand
     };
 
     for (size_t i = 0; i < COUNT_OF(pairs); i++)
-        if (pairs[i].typed == typed && subcommand_takes(s, pairs[i].meant))
+        if (pairs[i].input == input && subcommand_takes(s, pairs[i].meant))
             return pairs[i].meant;
     return OPTION_NONE;
 }

@@ -15,6 +15,6 @@ const char *suggest_subcommand(const struct subcommand *table, const char *first
 enum option_id suggest_option(struct view name, const struct subcommand *s);
 /* Returns the option of `s` that the user probably meant by an option that only other subcommands
  * accept, or OPTION_NONE. */
-enum option_id suggest_replacement(enum option_id typed, const struct subcommand *s);
+enum option_id suggest_replacement(enum option_id input, const struct subcommand *s);
 
 #endif

@@ -183,13 +183,13 @@ static int parse_time(const char *text, uint64_t *wall_ms, struct why *why)
     return parse_reading(text, wall_ms, why);
 }
 
-int when_parse(const char *typed, struct when *out, struct why *why)
+int when_parse(const char *input, struct when *out, struct why *why)
 {
     char text[TYPED_MAX];
     uint64_t revision = 0;
     uint64_t wall_ms = 0;
 
-    if (text_copy(text, sizeof text, text_trim(view_of_text(typed), " \t\r\n")) != 0)
+    if (text_copy(text, sizeof text, text_trim(view_of_text(input), " \t\r\n")) != 0)
         return refuse(why);
     if (text_u64(text, INT64_MAX, &revision) == 0 && revision > 0) {
         snprintf(out->text, sizeof out->text, "%" PRIu64, revision);

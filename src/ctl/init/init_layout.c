@@ -152,22 +152,22 @@ static bool is_inherited(struct setting s, const struct machines *present, const
     return true;
 }
 
-void layout_inherit_options(const struct machines *present, const struct view *files, struct bytes *out)
+void layout_inherit_options(const struct machines *current, const struct view *files, struct bytes *out)
 {
-    for (unsigned i = 0; i < present->count; i++) {
+    for (unsigned i = 0; i < current->count; i++) {
         struct bytes original = {.limit = BYTES_NO_LIMIT};
         struct view rest = files[i];
 
-        layout_write_options(&present->all[i], present, &original);
+        layout_write_options(&current->all[i], current, &original);
         for (struct setting s = take_setting(&rest); s.name.size > 0; s = take_setting(&rest)) {
             if (is_listed(s.name, "RAFTD_NAME RAFTD_HOST RAFTD_PORT RAFTD_CLUSTER"))
                 continue;
             if (!is_in_effect(s, files[i]) || is_in_effect(s, bytes_view(&original)))
                 continue;
-            if (!is_inherited(s, present, files))
+            if (!is_inherited(s, current, files))
                 warnx("%.*s in %s/" LAYOUT_OPTIONS " is specific to that member, and is not copied: add it by hand "
                       "if a new member needs it",
-                      (int)s.name.size, (const char *)s.name.data, present->all[i].directory);
+                      (int)s.name.size, (const char *)s.name.data, current->all[i].directory);
             else if (i == 0)
                 bytes_printf(out, "%.*s=%.*s\n", (int)s.name.size, (const char *)s.name.data, (int)s.value.size,
                              (const char *)s.value.data);

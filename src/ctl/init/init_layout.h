@@ -43,7 +43,7 @@ void layout_write_env(const char *absolute_directory, struct bytes *out);
 bool layout_update_options(struct view old, const struct machines *cluster, struct bytes *out);
 /* Appends, for a new member, the settings that were added or changed on all existing members, and
  * warns about those that were not changed on all. `files` holds the options file of each member in
- * `present`. */
-void layout_inherit_options(const struct machines *present, const struct view *files, struct bytes *out);
+ * `current`. */
+void layout_inherit_options(const struct machines *current, const struct view *files, struct bytes *out);
 
 #endif

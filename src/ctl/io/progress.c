@@ -35,9 +35,9 @@ void progress_update(struct progress *p, struct progress_count count)
     const bool has_just_ended = count.done == count.total && count.done != p->count.done;
 
     p->count = count;
-    if (now_ms < p->shown_at_ms + PROGRESS_REFRESH_MS && !has_just_ended)
+    if (now_ms < p->printed_at_ms + PROGRESS_REFRESH_MS && !has_just_ended)
         return;
-    p->shown_at_ms = now_ms;
+    p->printed_at_ms = now_ms;
     if (isatty(STDERR_FILENO))
         show(p);
 }

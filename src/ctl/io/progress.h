@@ -17,7 +17,7 @@ struct progress {
     const char *label;
     enum progress_unit unit;
     struct progress_count count;
-    uint64_t shown_at_ms;
+    uint64_t printed_at_ms;
     int width; /* the length of the longest line so far; 0 if no line is being shown */
 };
 

@@ -96,15 +96,15 @@ static void show_change(struct preview *p, enum fate fate, struct view key, stru
     diff_print_encoding(values);
 }
 
-void preview_set(struct preview *p, const struct record *next, const struct record *present)
+void preview_set(struct preview *p, const struct record *next, const struct record *current)
 {
-    show_change(p, record_exists(present) ? FATE_CHANGED : FATE_CREATED, next->key,
-                (struct diff_texts){.before = present->value, .after = next->value});
+    show_change(p, record_exists(current) ? FATE_CHANGED : FATE_CREATED, next->key,
+                (struct diff_texts){.before = current->value, .after = next->value});
 }
 
-void preview_delete(struct preview *p, const struct record *present)
+void preview_delete(struct preview *p, const struct record *current)
 {
-    show_change(p, FATE_DELETED, present->key, (struct diff_texts){.before = present->value});
+    show_change(p, FATE_DELETED, current->key, (struct diff_texts){.before = current->value});
 }
 
 void preview_skip(struct preview *p, struct view key, const char *reason)

@@ -34,10 +34,10 @@ struct preview {
 bool preview_masks(const struct arguments *args, struct view key);
 
 void preview_init(struct preview *p, const struct arguments *args);
-/* Shows a created or changed key. `present` is its current record, or all zero if the key is
+/* Shows a created or changed key. `current` is its current record, or all zero if the key is
  * new. */
-void preview_set(struct preview *p, const struct record *next, const struct record *present);
-void preview_delete(struct preview *p, const struct record *present);
+void preview_set(struct preview *p, const struct record *next, const struct record *current);
+void preview_delete(struct preview *p, const struct record *current);
 void preview_skip(struct preview *p, struct view key, const char *reason);
 void preview_count(struct preview *p, enum fate fate);
 uint64_t preview_changes(const struct preview *p); /* keys created, changed or deleted */

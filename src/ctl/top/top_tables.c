@@ -38,7 +38,7 @@ struct table {
 /* The tables with loads have their columns in the same places. */
 #define NAME .layout = {ALIGN_TEXT, 16}
 #define TEXT .layout = {ALIGN_TEXT, 0}
-#define NUMBER(least_width) .layout = {ALIGN_NUMBER, least_width}
+#define NUMBER(min_width) .layout = {ALIGN_NUMBER, min_width}
 #define LOAD_COLUMNS \
     {"REQUESTS", cell_count, "requests", NUMBER(8)}, {"PER S", cell_rate, "requests", NUMBER(5)}, \
     {"FAILED", cell_failures, NULL, NUMBER(6)}, \

@@ -320,7 +320,7 @@ static bool awaits_body(const struct rpc *r)
     return rpc_is_idle(r) && !r->input.has_ended;
 }
 
-static void ask_for_input(struct rpc *r)
+static void request_input(struct rpc *r)
 {
     if (awaits_body(r))
         http_body_request(r->caller.connection);
@@ -362,7 +362,7 @@ static void begin(const struct http_request *request, struct rpc *r)
 static void start_rpc(struct http_request *request, struct view method_path)
 {
     static const struct rpc_transport transport = {
-        .encode = encode, .wake = wake, .request_input = ask_for_input, .has_json = true};
+        .encode = encode, .wake = wake, .request_input = request_input, .has_json = true};
     static const struct http_deferral for_rpc = {.advance = advance, .tick = tick, .is_stream = true};
     static const struct http_deferral for_waiting = {
         .advance = advance, .tick = tick, .is_stream = true, .ends_with_input = true};

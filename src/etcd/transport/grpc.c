@@ -141,7 +141,7 @@ static enum http2_body on_read(void *state, uint8_t *buffer, size_t size, size_t
 
 /* ---- the request ---- */
 
-static void ask_for_input(struct rpc *r)
+static void request_input(struct rpc *r)
 {
     struct grpc_stream *s = r->caller.connection;
 
@@ -163,7 +163,7 @@ static bool accepts(void *etcd)
 
 static void *on_open(void *etcd, struct http2_stream *stream)
 {
-    static const struct rpc_transport transport = {.encode = encode, .wake = wake, .request_input = ask_for_input};
+    static const struct rpc_transport transport = {.encode = encode, .wake = wake, .request_input = request_input};
     struct grpc_stream *s = xmalloc(sizeof *s);
 
     *s = (struct grpc_stream){.stream = stream};

@@ -486,12 +486,12 @@ static void try_again(struct node *n, struct service_call *c)
 
 uint64_t service_call_due(const struct service_call *c)
 {
-    uint64_t look_at = atomic_load_explicit(&c->request.poll_at, memory_order_relaxed);
+    uint64_t poll_at = atomic_load_explicit(&c->request.poll_at, memory_order_relaxed);
 
     if (c->phase != CALL_TRYING)
         return c->resume_at_us;
-    if (look_at != 0) /* the window of its batch ends */
-        return look_at;
+    if (poll_at != 0) /* the window of its batch ends */
+        return poll_at;
     return 1000 * (c->began + c->deadline_ms);
 }
 

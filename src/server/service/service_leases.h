@@ -23,16 +23,16 @@ static inline struct view listed_bytes_part(struct view whole)
     return view_of(whole.data, whole.size < SERVICE_EXCERPT_BYTES ? whole.size : SERVICE_EXCERPT_BYTES);
 }
 
-static inline void listed_bytes_set(struct listed_bytes *shown, struct view whole)
+static inline void listed_bytes_set(struct listed_bytes *listed, struct view whole)
 {
-    shown->size = listed_bytes_part(whole).size;
-    if (shown->size > 0)
-        memcpy(shown->data, whole.data, shown->size);
+    listed->size = listed_bytes_part(whole).size;
+    if (listed->size > 0)
+        memcpy(listed->data, whole.data, listed->size);
 }
 
-static inline struct view listed_bytes_view(const struct listed_bytes *shown)
+static inline struct view listed_bytes_view(const struct listed_bytes *listed)
 {
-    return view_of(shown->data, shown->size);
+    return view_of(listed->data, listed->size);
 }
 
 struct service_lease {

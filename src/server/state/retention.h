@@ -117,9 +117,9 @@ struct retention {
     /* The state of the retainer, which periodically checks the history for revisions to trim. */
     raft_index proposed; /* the last entry that the retainer proposed */
     raft_term proposed_in;
-    raft_index looked;            /* store.published at the last check */
-    uint64_t looked_capacity;     /* the result of retention_capacity at the last check */
-    uint64_t looked_size;         /* the result of retention_size at the last check */
+    raft_index checked;           /* store.published at the last check */
+    uint64_t checked_capacity;    /* the result of retention_capacity at the last check */
+    uint64_t checked_size;        /* the result of retention_size at the last check */
     raft_time next_at;            /* the earliest time of the next check */
     raft_time ages_at;            /* when the retainer next checks for revisions that are too old */
     raft_time space_logged_until; /* until then, trimming for lack of space is not logged again */
@@ -172,7 +172,7 @@ bool retention_is_short_alone(const struct shared *s);
 /* Returns how much longer the member `id` must remain short of space before the history is trimmed
  * for it, or 0 if the member is not waiting for that. */
 raft_time retention_wait_left(const struct shared *s, raft_time now, raft_id id);
-/* Returns envelope.history_room for the next entry: the largest size that the history may have
+/* Returns envelope.history_limit for the next entry: the largest size that the history may have
  * after that entry. `cost` is the entry's cost_per_file. */
 uint64_t retention_history_capacity(const struct shared *s, uint64_t cost);
 /* Records that the history is about to be trimmed for lack of space. retention_frees_space then
@@ -191,7 +191,7 @@ bool retention_displace(struct shared *s, uint64_t lacking);
  * taken up. */
 bool retention_is_displaced(const struct shared *s);
 /* Records that the store has applied the entry `index` without keeping its history, because its
- * changes exceeded its history_room. Logs a rate-limited warning. */
+ * changes exceeded its history_limit. Logs a rate-limited warning. */
 void retention_record_loss(struct shared *s, raft_time now, raft_index index);
 /* Records why the compact revision rose, after the store has applied a COMMAND_AUTO_COMPACT.
  * `before` is the store's metadata before the batch that contained the command. */

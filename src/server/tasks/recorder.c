@@ -43,7 +43,7 @@ struct recorder {
     bool wants_state;
     uint64_t left_out;        /* inputs, while `current` is NULL */
     int err;                  /* the file's last error; 0: none */
-    raft_time look_at;        /* when `current` is written, or a failed file is tried again */
+    raft_time poll_at;        /* when `current` is written, or a failed file is tried again */
     raft_index members_index; /* the configuration whose members a block had last */
     struct bytes members;
     uint64_t state[RAFT_STATE_MAX];
@@ -206,7 +206,7 @@ static raft_time recorder_due(const struct shared *s, unsigned which)
     (void)which;
     if (c == NULL)
         return RAFT_NEVER;
-    return c->finished > 0 ? 0 : c->look_at;
+    return c->finished > 0 ? 0 : c->poll_at;
 }
 
 static void recorder_take(struct shared *s, raft_time now, void *job)
@@ -214,7 +214,7 @@ static void recorder_take(struct shared *s, raft_time now, void *job)
     struct recorder *c = s->recorder;
     struct recorder_job *j = job;
 
-    c->look_at = now + RECORDER_FLUSH_MS;
+    c->poll_at = now + RECORDER_FLUSH_MS;
     if (c->finished == 0 && c->current == NULL)
         begin_block(c);
     else if (c->finished == 0 && c->current->inputs > 0)
@@ -242,7 +242,7 @@ static void note_error(struct recorder *c, raft_time now, int err)
     c->left_out += c->blocks[0].inputs + c->blocks[1].inputs;
     c->finished = 0;
     c->current = NULL;
-    c->look_at = now + RECORDER_RETRY_MS;
+    c->poll_at = now + RECORDER_RETRY_MS;
 }
 
 static void recorder_done(struct shared *s, raft_time now, void *job)

@@ -69,9 +69,9 @@ static bool may_find_more(const struct shared *s)
 {
     const struct retention *r = &s->retention;
 
-    if (s->store.published != r->looked)
+    if (s->store.published != r->checked)
         return true;
-    return retention_capacity(s).bytes < r->looked_capacity || retention_size(s).bytes < r->looked_size;
+    return retention_capacity(s).bytes < r->checked_capacity || retention_size(s).bytes < r->checked_size;
 }
 
 static raft_time retainer_due(const struct shared *s, unsigned which)
@@ -118,9 +118,9 @@ static void retainer_take(struct shared *s, raft_time now, void *job)
     j->cause = (struct history_bound){.member = 0};
     j->wants_top_writer = now >= r->top_writer_at;
     j->has_top_writer = false;
-    r->looked = s->store.published;
-    r->looked_capacity = j->capacity.bytes;
-    r->looked_size = j->size.bytes;
+    r->checked = s->store.published;
+    r->checked_capacity = j->capacity.bytes;
+    r->checked_size = j->size.bytes;
     r->ages_at =
         now + (r->time_ms != 0 ? MIN(r->time_ms / RETAINER_AGE_POLLS, RETAINER_AGE_POLL_MS) : RETAINER_AGE_POLL_MS);
     if (retention_is_displaced(s))

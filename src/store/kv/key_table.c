@@ -658,24 +658,24 @@ static int put_short(struct key_cursor *c, struct view key, unsigned flags, size
     return err == 0 ? put_row(c, key, flags, size, room) : err;
 }
 
-int key_cursor_put(struct key_cursor *c, struct view key, size_t size, uint8_t **room)
+int key_cursor_put(struct key_cursor *c, struct view key, size_t size, uint8_t **space)
 {
-    return is_short(&c->table, key) ? put_short(c, key, 0, size, room) : put_long(c, key, size, room);
+    return is_short(&c->table, key) ? put_short(c, key, 0, size, space) : put_long(c, key, size, space);
 }
 
-int key_cursor_append(struct key_cursor *c, struct view key, size_t size, uint8_t **room)
+int key_cursor_append(struct key_cursor *c, struct view key, size_t size, uint8_t **space)
 {
     struct key_cursor greater;
     int err = 0;
 
     if (is_short(&c->table, key))
-        return put_short(c, key, MDB_APPEND, size, room);
+        return put_short(c, key, MDB_APPEND, size, space);
     /* The tails are in the order of their ids, so LMDB cannot tell what comes last. */
     greater = (struct key_cursor){.table = c->table};
     err = key_cursor_seek(&greater, key);
     key_cursor_close(&greater);
     if (err == ERR_NOT_FOUND)
-        return put_long(c, key, size, room);
+        return put_long(c, key, size, space);
     return err == 0 ? ERR_EXISTS : err;
 }
 

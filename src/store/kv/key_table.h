@@ -71,12 +71,12 @@ int key_cursor_seek_before(struct key_cursor *c, struct view end);
 int key_cursor_previous(struct key_cursor *c);
 
 /* Adds or replaces a key of 1 to prefix_size + COMMAND_KEY_MAX bytes. The caller must fill the
- * `size` bytes of the value at *room before any other write. Afterwards the cursor is not at a
+ * `size` bytes of the value at *space before any other write. Afterwards the cursor is not at a
  * key. */
-int key_cursor_put(struct key_cursor *c, struct view key, size_t size, uint8_t **room);
+int key_cursor_put(struct key_cursor *c, struct view key, size_t size, uint8_t **space);
 /* Works like key_cursor_put, for a key that is greater than all others. For any other key it
  * returns ERR_EXISTS and changes nothing. */
-int key_cursor_append(struct key_cursor *c, struct view key, size_t size, uint8_t **room);
+int key_cursor_append(struct key_cursor *c, struct view key, size_t size, uint8_t **space);
 /* Deletes the current key. Afterwards the cursor is not at a key. */
 int key_cursor_delete(struct key_cursor *c);
 

@@ -178,11 +178,11 @@ static int count_record(void *count, const struct record *r)
     return 0;
 }
 
-int kv_store_scrub_auth(struct kv_store *s, unsigned *looked)
+int kv_store_scrub_auth(struct kv_store *s, unsigned *checked)
 {
     int err = 0;
 
-    *looked = 0;
-    err = visit_published(s, count_record, looked);
+    *checked = 0;
+    err = visit_published(s, count_record, checked);
     return err == 0 ? ERR_NOT_FOUND : err;
 }

@@ -157,22 +157,22 @@ int kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const at
     return pass->offset < size ? 0 : ERR_NOT_FOUND;
 }
 
-int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64_t bytes, unsigned *looked)
+int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64_t bytes, unsigned *checked)
 {
     struct kv_read_txn *t = NULL;
     struct record r = {.revision = 0};
     uint64_t size = 0;
     int err = kv_read_txn_open(s, &t);
 
-    *looked = 0;
+    *checked = 0;
     if (err == 0)
         err = kv_read_txn_seek(t, bytes_view(after), after->size > 0);
-    while (err == 0 && *looked < max && size < bytes) {
+    while (err == 0 && *checked < max && size < bytes) {
         err = kv_read_txn_next(t, &r);
         if (err == 0)
             size += r.key.size + r.value.size;
         if (err != ERR_NOT_FOUND)
-            (*looked)++;
+            (*checked)++;
     }
     if (err != ERR_NOT_FOUND && r.key.data != NULL) {
         bytes_reset(after);
@@ -182,19 +182,19 @@ int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64
     return err;
 }
 
-int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned max, unsigned *looked)
+int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned max, unsigned *checked)
 {
     struct kv_read_txn *t = NULL;
     int err = kv_read_txn_open(s, &t);
 
-    *looked = 0;
-    while (err == 0 && *looked < max) {
+    *checked = 0;
+    while (err == 0 && *checked < max) {
         struct record r = {.revision = 0};
 
         err = kv_read_txn_next_lease(t, bytes_view(after), &r);
         if (err == ERR_NOT_FOUND)
             break;
-        (*looked)++;
+        (*checked)++;
         if (r.key.size > 0) {
             bytes_reset(after);
             bytes_append(after, r.key.data, r.key.size);
@@ -216,14 +216,14 @@ static int scrub_row(const struct kv_rows *rows, struct kv_history_pass *pass, s
 }
 
 int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned max, uint64_t bytes,
-                           unsigned *looked)
+                           unsigned *checked)
 {
     struct bytes buffer = {.limit = BYTES_NO_LIMIT};
     struct kv_read_txn *t = NULL;
     uint64_t size = 0;
     int err = kv_read_txn_open(s, &t);
 
-    *looked = 0;
+    *checked = 0;
     if (err != 0)
         return err;
     if (pass->last == 0)
@@ -232,11 +232,11 @@ int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, uns
         pass->next = (struct history_position){t->state.metadata.first, 0};
     if (!metadata_has_history(&t->state.metadata))
         err = ERR_NOT_FOUND;
-    while (err == 0 && *looked < max && size < bytes) {
+    while (err == 0 && *checked < max && size < bytes) {
         err = scrub_row(&kv_read_txn_tables(t, NULL)->rows, pass, &buffer);
         size += buffer.size;
         if (err != ERR_NOT_FOUND)
-            (*looked)++;
+            (*checked)++;
     }
     if (err == ERR_CORRUPT) {
         pass->corrupt = pass->next.revision;

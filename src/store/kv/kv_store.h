@@ -220,12 +220,12 @@ int kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const at
  * Returns ERR_NOT_FOUND at the end of the store. ERR_CORRUPT means that the record *after is
  * corrupt, or that a page is corrupt, in which case *after is unchanged. Retry later after
  * ERR_NO_RESOURCES. Any thread may call it. */
-int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64_t bytes, unsigned *looked);
+int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64_t bytes, unsigned *checked);
 /* Verifies the leases, like kv_store_scrub. */
-int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned max, unsigned *looked);
+int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned max, unsigned *checked);
 /* Verifies all users, roles and rate limits, like kv_store_scrub but in one call. It therefore
  * returns ERR_NOT_FOUND on success, and never 0. */
-int kv_store_scrub_auth(struct kv_store *s, unsigned *looked);
+int kv_store_scrub_auth(struct kv_store *s, unsigned *checked);
 /* kv_store_scrub_history verifies the history rows and their old records, like kv_store_scrub. A
  * pass begins with a zeroed struct, and ends at the revision that the store had at its start. After
  * ERR_CORRUPT, the corruption is in the revision pass->corrupt or in the next revision with
@@ -235,7 +235,7 @@ struct kv_history_pass {
     raft_index last, corrupt;
 };
 int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned max, uint64_t bytes,
-                           unsigned *looked);
+                           unsigned *checked);
 
 struct kv_stats {
     uint64_t keys, leases; /* before format 5 the leases count as keys */

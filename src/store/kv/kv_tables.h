@@ -40,7 +40,7 @@ enum row_side {
  * row's views are valid until the next `find` or `append`. Moving to an adjacent row is fast. */
 struct kv_rows {
     void *context;
-    int (*find)(void *context, struct history_position place, enum row_side side, struct history_row *out);
+    int (*find)(void *context, struct history_position position, enum row_side side, struct history_row *out);
     /* Reads the old record of a row with this key into *buffer, replacing its content. */
     int (*read_old)(void *context, struct view key, struct history_old old, struct bytes *buffer, struct record *out);
     /* Adds the row for the next `write`. `old` is the record of the last `find`, or all zeros if

@@ -81,7 +81,7 @@ struct history_query {
     /* An optional predicate that selects among the changes of `keys`. It is called once for each
      * change, in order, but ahead of kv_replay_next, so it may see changes that this cursor never
      * returns. */
-    bool (*wants)(void *context, struct history_position place, struct view key);
+    bool (*wants)(void *context, struct history_position position, struct view key);
     void *context;
     /* An optional filter, which is applied before `wants`. It must outlive the cursor. */
     const struct history_filter *filter;

@@ -117,10 +117,10 @@ static int fill_window(struct kv_lookup *q, const struct kv_walk *from)
     return err == 0 ? read_evidence(q) : err;
 }
 
-int kv_lookup_get(struct kv_lookup *q, const struct kv_walk *from, struct history_position place, struct view key,
+int kv_lookup_get(struct kv_lookup *q, const struct kv_walk *from, struct history_position position, struct view key,
                   struct key_note *out)
 {
-    const int err = history_position_compare(place, q->window_end) < 0 ? 0 : fill_window(q, from);
+    const int err = history_position_compare(position, q->window_end) < 0 ? 0 : fill_window(q, from);
     const struct key_note *note = NULL;
 
     if (err != 0)

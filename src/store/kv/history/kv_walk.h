@@ -49,10 +49,10 @@ struct kv_lookup {
     struct history_position window_end; /* initially zero */
 };
 
-/* Sets *out to the note for the next row of *from, which has the position `place` and the key
+/* Sets *out to the note for the next row of *from, which has the position `position` and the key
  * `key`. Later calls must be for the same row or later rows. The call invalidates the views of
  * rows. */
-int kv_lookup_get(struct kv_lookup *q, const struct kv_walk *from, struct history_position place, struct view key,
+int kv_lookup_get(struct kv_lookup *q, const struct kv_walk *from, struct history_position position, struct view key,
                   struct key_note *out);
 void kv_lookup_clear(struct kv_lookup *q);
 
